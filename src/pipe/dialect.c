@@ -82,5 +82,5 @@ int rw_pipe_parse_klog(struct rw_str line, struct rw_pipe_record *r)
     int rc = rw_pipe_record_add(r, RW_STR_LIT("level"), RW_PIPE_STRING, (struct rw_str){line.p, 1});
     if (!rc)
         rc = add_klog_time(r, has_year ? line.p + 1 : "0000", line.p + day);
-    return rc ? rc : rw_pipe_parse_logfmt(line, RW_PIPE_LOGFMT_PAIRS, r, NULL);
+    return rc ? rc : rw_pipe_parse_logfmt(line, RW_PIPE_LOGFMT_SENTENCE, r, NULL);
 }

@@ -97,7 +97,10 @@ static int compare(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
 {
     struct rw_pipe_field v;
     int c = 0;
-    if (!rw_pipe_record_find(r, n->name, &v) || v.value.kind == RW_PIPE_NULL)
+    const bool by_rank = n->level >= 0 && rw_str_is(n->name, "level");
+    const bool found =
+        by_rank ? rw_pipe_record_find_level(r, &v) : rw_pipe_record_find(r, n->name, &v);
+    if (!found || v.value.kind == RW_PIPE_NULL)
         return n->op == RW_PIPE_OP_NE;
     switch (n->op) {
     case RW_PIPE_OP_EXISTS:

@@ -17,6 +17,9 @@ static const struct rw_str level_names[] = {
     N("log_level"), N("@l"), N("@level"), N("severitytext"), N("severity_text"), N("log.level"),
     N("PRIORITY"), N("levelno"), N("level_number"), N("level_value"), N("severitynumber"),
     N("severity_number"), N("error_severity"), N("syslog_severity"), N("leveldisplayname"), {0}};
+/* Not "severity": beside a level it may be that of an alert. */
+static const struct rw_str spelled_level_names[] = {
+    N("levelname"), N("level_name"), N("leveldisplayname"), {0}};
 static const struct rw_str time_names[] = {
     N("time"), N("ts"), N("timestamp"), N("@timestamp"), N("date"), N("@t"), N("datetime"),
     N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
@@ -179,4 +182,24 @@ bool rw_pipe_record_find(struct rw_pipe_record *r, struct rw_str name, struct rw
     look_inside(r);
     struct part inside = {r, r->n, r->n + r->inner};
     return (r->inner > 0 && find_in(&inside, name, ret)) || found;
+}
+
+static bool find_level_in(const struct part *in, struct rw_pipe_field *ret)
+{
+    struct rw_pipe_field spelled = {0};
+    if (!find_in(in, RW_STR_LIT("level"), ret))
+        return false;
+    const struct rw_str text = ret->value.text;
+    if (text.n > 0 && text.p[0] <= '9' && find_usual(in, spelled_level_names, &spelled) &&
+        rw_pipe_level(spelled.value.text) >= 0)
+        *ret = spelled;
+    return true;
+}
+
+bool rw_pipe_record_find_level(struct rw_pipe_record *r, struct rw_pipe_field *ret)
+{
+    if (find_level_in(&(struct part){r, 0, r->n}, ret))
+        return true;
+    look_inside(r);
+    return find_level_in(&(struct part){r, r->n, r->n + r->inner}, ret);
 }

@@ -27,6 +27,9 @@ static const struct name names[] = {
     NAME("dbg", 1), NAME("trc", 0), NAME("vrb", 0), NAME("ftl", 8), NAME("pnc", 8),
     /* log15, .NET's console */
     NAME("eror", 5), NAME("dbug", 1), NAME("trce", 0), NAME("fail", 5),
+    /* logrus, structlog */
+    NAME("erro", 5), NAME("fata", 8), NAME("pani", 8), NAME("debu", 1), NAME("trac", 0),
+    NAME("exception", 5),
     /* java.util.logging */
     NAME("severe", 5), NAME("config", 1), NAME("fine", 1), NAME("finer", 0), NAME("finest", 0),
     /* winston */

@@ -132,18 +132,72 @@ static bool single_quoted(struct reader *in, struct rw_str *ret)
     return true;
 }
 
+static bool skips_words(const struct reader *in)
+{
+    return in->how == RW_PIPE_LOGFMT_PAIRS || in->how == RW_PIPE_LOGFMT_SENTENCE;
+}
+
+static bool is_separator(char c)
+{
+    return c == ',' || c == ';';
+}
+
+/* 1: it opens a bracket; -1: it closes one. */
+static int nesting(char c)
+{
+    static const int8_t steps[256] = {
+        ['('] = 1, ['['] = 1, ['{'] = 1, [')'] = -1, [']'] = -1, ['}'] = -1};
+    return steps[(uint8_t)c];
+}
+
+/* "uid" of "root(uid" and "failed,uid", but all of "args[0]". */
+static struct rw_str name_in_sentence(struct rw_str word)
+{
+    int32_t from = word.n;
+    for (int depth = 0; from > 0; from--) {
+        depth -= nesting(word.p[from - 1]);
+        if (depth < 0 || (depth == 0 && is_separator(word.p[from - 1])))
+            break;
+    }
+    return (struct rw_str){word.p + from, word.n - from};
+}
+
+/* A value ends at a bracket that it did not open, or at a comma before the next pair. These stay
+ * whole: "a,b", "f(x,y=1)", "cn=a,dc=b". */
+static int value_in_sentence(struct reader *in, struct rw_str name)
+{
+    const char *p = in->line.p;
+    const int32_t from = in->at, n = in->line.n;
+    int32_t at = from;
+    bool has_pairs = false;
+    if (at < n && p[at] == '=')
+        return wrong(in, at, "a comparison, not a pair");
+    for (int depth = 0; at < n && !is_blank(p[at]); at++) {
+        depth += nesting(p[at]);
+        has_pairs |= depth == 0 && p[at] == '=';
+        if (depth < 0 || (depth == 0 && !has_pairs && is_separator(p[at]) &&
+                          rw_pipe_is_logfmt((struct rw_str){p + at + 1, n - at - 1})))
+            break;
+    }
+    in->at = at + (at < n);
+    at -= at > from && is_separator(p[at - 1]);
+    return rw_pipe_record_add_bare(in->r, name, (struct rw_str){p + from, at - from});
+}
+
 static int bare(struct reader *in, struct rw_str name)
 {
     const char *p = in->line.p;
     struct rw_str text = {p + in->at, 0};
     if (in->at < in->line.n && p[in->at] == '\'' && single_quoted(in, &text))
         return rw_pipe_record_add(in->r, name, RW_PIPE_STRING, text);
+    if (in->how == RW_PIPE_LOGFMT_SENTENCE)
+        return value_in_sentence(in, name);
     while (in->at < in->line.n && !is_blank(p[in->at]))
         in->at++;
     text.n = (int32_t)(p + in->at - text.p);
     /* "size=10, free=3" and "a == b" are prose, or code. */
     char last = text.n > 0 ? text.p[text.n - 1] : 0;
-    bool comma = last == ',' || last == ';';
+    bool comma = is_separator(last);
     if (in->how != RW_PIPE_LOGFMT_LOOSE && text.n > 0 && *text.p == '=')
         return wrong(in, in->at, "no value as programs write them");
     if (in->how == RW_PIPE_LOGFMT_STRICT && comma)
@@ -159,6 +213,8 @@ static int pair(struct reader *in)
     while (in->at < in->line.n && !is_blank(p[in->at]) && p[in->at] != '=' && p[in->at] != '"')
         in->at++;
     struct rw_str name = {p + from, in->at - from}, text;
+    if (in->how == RW_PIPE_LOGFMT_SENTENCE && in->at < in->line.n && p[in->at] == '=')
+        name = name_in_sentence(name);
     if (name.n == 0)
         return wrong(in, from, "a name was expected");
     if (in->at == in->line.n || is_blank(p[in->at]))
@@ -172,7 +228,7 @@ static int pair(struct reader *in)
         return bare(in, name);
     in->at++;
     int rc = quoted(in, &text);
-    if (!rc && in->at < in->line.n && !is_blank(p[in->at]) && in->how != RW_PIPE_LOGFMT_PAIRS)
+    if (!rc && in->at < in->line.n && !is_blank(p[in->at]) && !skips_words(in))
         rc = wrong(in, in->at, "a blank was expected behind the quote");
     return rc ? rc : rw_pipe_record_add(in->r, name, RW_PIPE_STRING, text);
 }
@@ -191,7 +247,7 @@ int rw_pipe_parse_logfmt(struct rw_str line, enum rw_pipe_logfmt how, struct rw_
         if (rc == RW_E_TOO_BIG)
             return rw_err_set(err, rc, "more than %d fields, or too much of them",
                               RW_PIPE_FIELDS_MAX);
-        if (rc == RW_E_INVAL && how == RW_PIPE_LOGFMT_PAIRS) {
+        if (rc == RW_E_INVAL && skips_words(&in)) {
             while (in.at < line.n && !is_blank(line.p[in.at]))
                 in.at++;
             continue;
@@ -201,9 +257,8 @@ int rw_pipe_parse_logfmt(struct rw_str line, enum rw_pipe_logfmt how, struct rw_
         values = values || memchr(line.p, '=', (size_t)in.at);
     }
     /* Words alone are a sentence, not logfmt. */
-    return values || how == RW_PIPE_LOGFMT_PAIRS
-               ? RW_OK
-               : rw_err_set(err, RW_E_INVAL, "no name=value in the line");
+    return values || skips_words(&in) ? RW_OK
+                                      : rw_err_set(err, RW_E_INVAL, "no name=value in the line");
 }
 
 /* With a key as programs have them: no address with a question in it. */

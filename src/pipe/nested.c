@@ -8,38 +8,68 @@
 #include "pipe/dialect.h"
 #include "pipe/parse.h"
 
-/* "2026-11-23T06:32:30.123456789Z stdout F " before what was written, as containerd and CRI-O have
- * it. Returns what is behind it. */
-static struct rw_str container(struct rw_str line, struct rw_pipe_record *r)
+/* Takes "2026-11-23T06:32:30.123456789Z " off the line, as container runtimes and `kubectl logs
+ * --timestamps` put it before what was written. */
+static bool take_time(struct rw_str *line, struct rw_str *ret_time)
 {
-    enum { TIME_MIN = 20, TIME_MAX = 40, STREAM = 6, HEAD = STREAM + 4 };
-    const char *at = line.p, *end = line.p + line.n;
-    if (line.n < TIME_MIN + HEAD || at[4] != '-' || at[10] != 'T')
-        return line;
-    const char *blank = memchr(at, ' ', line.n < TIME_MAX ? (size_t)line.n : TIME_MAX);
-    if (!blank || end - blank < HEAD || memcmp(blank, " std", 4) != 0 || blank[STREAM + 1] != ' ' ||
-        (blank[STREAM + 2] != 'F' && blank[STREAM + 2] != 'P') || blank[STREAM + 3] != ' ')
-        return line;
-    int rc = rw_pipe_record_add(r, RW_STR_LIT("time"), RW_PIPE_STRING,
-                                (struct rw_str){at, (int32_t)(blank - at)});
-    if (!rc)
-        rc = rw_pipe_record_add(r, RW_STR_LIT("stream"), RW_PIPE_STRING,
-                                (struct rw_str){blank + 1, STREAM});
-    return rc ? line : (struct rw_str){blank + HEAD, (int32_t)(end - blank) - HEAD};
+    enum { TIME_MIN = 20, TIME_MAX = 40 };
+    if (line->n <= TIME_MIN || line->p[4] != '-' || line->p[10] != 'T' || line->p[0] < '0' ||
+        line->p[0] > '9')
+        return false;
+    const char *blank = memchr(line->p, ' ', line->n < TIME_MAX ? (size_t)line->n : TIME_MAX);
+    if (!blank)
+        return false;
+    *ret_time = (struct rw_str){line->p, (int32_t)(blank - line->p)};
+    *line = (struct rw_str){blank + 1, line->n - ret_time->n - 1};
+    return true;
+}
+
+/* The same for "stdout F ", which containerd and CRI-O write after the time. */
+static bool take_stream(struct rw_str *line, struct rw_str *ret_stream)
+{
+    enum { STREAM = 6, HEAD = STREAM + 3 };
+    if (line->n < HEAD || memcmp(line->p, "std", 3) != 0 ||
+        (memcmp(line->p + STREAM, " F ", 3) != 0 && memcmp(line->p + STREAM, " P ", 3) != 0))
+        return false;
+    *ret_stream = (struct rw_str){line->p, STREAM};
+    *line = (struct rw_str){line->p + HEAD, line->n - HEAD};
+    return true;
+}
+
+static int take_prefix(struct rw_str *line, struct rw_pipe_record *r)
+{
+    struct rw_str time, stream;
+    if (!take_time(line, &time))
+        return RW_OK;
+    const bool has_stream = take_stream(line, &stream);
+    if (!has_stream && !r->dialects)
+        return RW_OK;
+    int rc = rw_pipe_record_add(r, RW_STR_LIT("time"), RW_PIPE_STRING, time);
+    if (!rc && has_stream)
+        rc = rw_pipe_record_add(r, RW_STR_LIT("stream"), RW_PIPE_STRING, stream);
+    return rc;
+}
+
+static int parse_inner(struct rw_str line, struct rw_pipe_record *r)
+{
+    const size_t before = r->n;
+    if (line.n > 0 && line.p[0] == '{')
+        return rw_pipe_parse_loose_json(line, r);
+    if (!rw_pipe_is_logfmt(line))
+        return r->dialects ? rw_pipe_parse_klog(line, r) : RW_OK;
+    /* In real logfmt, brackets and commas belong to the values. */
+    int rc = rw_pipe_parse_logfmt(line, RW_PIPE_LOGFMT_STRICT, r, NULL);
+    if (rc != RW_E_INVAL)
+        return rc;
+    r->n = before;
+    return rw_pipe_parse_logfmt(line, RW_PIPE_LOGFMT_SENTENCE, r, NULL);
 }
 
 void rw_pipe_look_inside(struct rw_str message, struct rw_pipe_record *r)
 {
     size_t outer = r->n;
-    struct rw_str line = container(message, r);
-    int rc = RW_OK;
-    if (line.n > 0 && line.p[0] == '{')
-        rc = rw_pipe_parse_loose_json(line, r);
-    else if (rw_pipe_is_logfmt(line))
-        rc = rw_pipe_parse_logfmt(line, RW_PIPE_LOGFMT_PAIRS, r, NULL);
-    else if (r->dialects)
-        rc = rw_pipe_parse_klog(line, r);
-    (void)rc; /* what was understood up to there is there */
+    if (take_prefix(&message, r) == RW_OK)
+        parse_inner(message, r); /* the fields before an error count */
     r->inner = r->n - outer;
     r->n = outer;
 }

@@ -31,9 +31,10 @@ RW_MUST int rw_pipe_parse(enum rw_pipe_parser parser, const struct rw_pipe_patte
 bool rw_pipe_is_blank(struct rw_str line);
 
 enum rw_pipe_logfmt {
-    RW_PIPE_LOGFMT_LOOSE,  /* a word alone is a name that is true */
-    RW_PIPE_LOGFMT_STRICT, /* only what a program has written so, no sentence with a pair in it */
-    RW_PIPE_LOGFMT_PAIRS   /* the pairs of a sentence; never RW_E_INVAL */
+    RW_PIPE_LOGFMT_LOOSE,   /* a word alone is a name that is true */
+    RW_PIPE_LOGFMT_STRICT,  /* only what a program has written so, no sentence with a pair in it */
+    RW_PIPE_LOGFMT_PAIRS,   /* skips what is no pair; never RW_E_INVAL */
+    RW_PIPE_LOGFMT_SENTENCE /* the same, and brackets and commas set pairs off: f(a=1,b=2) */
 };
 RW_MUST int rw_pipe_parse_logfmt(struct rw_str line, enum rw_pipe_logfmt how,
                                  struct rw_pipe_record *r, struct rw_err *ret_err);

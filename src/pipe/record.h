@@ -74,6 +74,8 @@ static inline bool rw_pipe_record_get(struct rw_pipe_record *r, struct rw_str na
     *ret_value = f.value;
     return true;
 }
+/* As finding "level", but the level's name is preferred to its number, whose scale is a guess. */
+bool rw_pipe_record_find_level(struct rw_pipe_record *r, struct rw_pipe_field *ret_field);
 /* True when the name is one of those that stand for the level, or for the time. */
 bool rw_pipe_is_level(struct rw_str name);
 bool rw_pipe_is_time(struct rw_str name);

@@ -359,7 +359,7 @@ static void read_message(struct rw_search_record *r)
     rw_pipe_look_inside(message, parsed);
     if (!parsed->inner && memchr(message.p, '=', (size_t)message.n)) {
         r->failed |=
-            rw_pipe_parse_logfmt(message, RW_PIPE_LOGFMT_PAIRS, parsed, NULL) == RW_E_NOMEM;
+            rw_pipe_parse_logfmt(message, RW_PIPE_LOGFMT_SENTENCE, parsed, NULL) == RW_E_NOMEM;
         parsed->inner = parsed->n - outer;
         parsed->n = outer;
     }
@@ -402,7 +402,6 @@ static enum rw_search_level level_of_headers(struct rw_search_record *r)
 
 static enum rw_search_level level_of_line(struct rw_search_record *r)
 {
-    const struct rw_str name = RW_STR_LIT("level");
     struct rw_pipe_field f;
     read_line(r);
     const struct rw_search_field *usual = field_of_shape(r, r->level_at);
@@ -416,11 +415,11 @@ static enum rw_search_level level_of_line(struct rw_search_record *r)
         level = rw_search_level_of_text(plain.p ? plain : r->line);
         if (level)
             return level;
-    } else if (rw_pipe_record_find(&r->parsed, name, &f)) {
+    } else if (rw_pipe_record_find_level(&r->parsed, &f)) {
         return rw_search_level_of_field(f.name, f.value.text);
     }
     read_message(r);
-    if (r->parsed.inner && rw_pipe_record_find(&r->parsed, name, &f))
+    if (r->parsed.inner && rw_pipe_record_find_level(&r->parsed, &f))
         return rw_search_level_of_field(f.name, f.value.text);
     struct rw_str message = message_of(r);
     return message.p == r->line.p ? RW_SEARCH_UNKNOWN : rw_search_level_of_text(message);

@@ -110,6 +110,10 @@ static void test_levels(void **state)
     assert_false(passes("level>=error"));
     assert_false(passes("severity>=warn")); /* not there by this name */
     assert_true(passes("level!=debug"));
+    assert_int_equal(result_of("level=error", "{\"level\":\"ERRO\"}"), 1);
+    assert_int_equal(result_of("level=error", "{\"level\":\"exception\"}"), 1);
+    assert_int_equal(result_of("level=fatal", "{\"level\":\"FATA\"}"), 1);
+    assert_int_equal(result_of("level=error", "{\"t\":{\"$date\":\"2026\"},\"s\":\"E\"}"), 1);
 }
 
 static void test_levels_by_number(void **state)
@@ -117,6 +121,10 @@ static void test_levels_by_number(void **state)
     (void)state;
     assert_int_equal(result_of("level>=warn", "{\"level\":40}"), 1);
     assert_int_equal(result_of("level>=warn", "{\"level\":30}"), 0);
+    static const char python[] = "{\"level\":40,\"levelname\":\"ERROR\"}";
+    assert_int_equal(result_of("level=error and level=40", python), 1);
+    assert_int_equal(result_of("level=info", "{\"level\":30,\"severity\":\"critical\"}"), 1);
+    assert_int_equal(result_of("level=warn", "{\"level\":40,\"levelname\":\"odd\"}"), 1);
     assert_int_equal(result_of("levelno>=warn", "{\"levelno\":30}"), 1);
     assert_int_equal(result_of("level>=40", "{\"level\":30}"), 0); /* as numbers */
     assert_int_equal(result_of("level=error", "{\"PRIORITY\":\"3\"}"), 1);

@@ -42,10 +42,41 @@ static void test_refusals(void **state)
     unit_refuses(RW_PIPE_LOGFMT, "only a sentence", "no name=value in the line");
 }
 
+static void has_pairs(enum rw_pipe_logfmt how, const char *line, const char *expected)
+{
+    struct rw_pipe_record r;
+    struct rw_buf out = {0};
+    rw_pipe_record_init(&r);
+    assert_int_equal(rw_pipe_parse_logfmt(rw_str(line), how, &r, NULL), RW_OK);
+    unit_show(&r, &out);
+    assert_string_equal(rw_buf_cstr(&out), expected);
+    rw_buf_deinit(&out);
+    rw_pipe_record_deinit(&r);
+}
+
+static void test_sentences(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"opened by root(uid=0)", "uid:n=0"},
+        {"got {code=0,parts=[{a=1,b=2}],n=3}.", "code:n=0 parts:s=[{a=1,b=2}] n:n=3"},
+        {"Retry(max=10, sleep=5 ms)", "max:n=10 sleep:n=5"},
+        {"up,ready=true,policy=3;x=", "ready:b=true policy:n=3 x:s="},
+        {"[a=1][b=\"x)\",c=]", "a:n=1 b:s=x) c:s="},
+        {"as dn=cn=a,dc=b isr=0,2 v[0]=f(x)", "dn:s=cn=a,dc=b isr:s=0,2 v[0]:s=f(x)"},
+        {"if (a==b) (=1) c=1,", "c:n=1"}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        has_pairs(RW_PIPE_LOGFMT_SENTENCE, cases[i][0], cases[i][1]);
+    has_pairs(RW_PIPE_LOGFMT_PAIRS, "a=1,b=2 c=:)", "a:s=1,b=2 c:s=:)");
+    assert_true(unit_finds("{\"log\":\"a=1,b=2 c=:)\"}", "c", ":)"));
+    assert_true(unit_finds("try=2 failed (uid=0)", "uid", "0"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_pairs), cmocka_unit_test(test_escapes),
                                        cmocka_unit_test(test_single_quotes),
-                                       cmocka_unit_test(test_refusals)};
+                                       cmocka_unit_test(test_refusals),
+                                       cmocka_unit_test(test_sentences)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

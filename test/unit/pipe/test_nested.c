@@ -20,6 +20,9 @@ static void test_containers(void **state)
     assert_true(unit_finds(cri, "message", cri));
     assert_true(
         unit_finds("2026-11-23T06:32:30.1+01:00 stderr P level=warn msg=\"cut o", "level", "warn"));
+    assert_true(
+        unit_finds("2026-11-23T06:32:30.123456789Z {\"level\":\"error\"}", "level", "error"));
+    assert_true(unit_finds("2026-11-23T06:32:30Z level=error time=5ms", "time", "5ms"));
     assert_false(
         unit_finds("2026-11-23T06:32:30.123456789Z stdout X level=error", "level", "error"));
 }
