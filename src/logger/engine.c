@@ -87,6 +87,13 @@ int rollway_logger_flush(int timeout_ms)
     return rc ? set_last_error(rc, "some appender has not written everything in time") : RW_OK;
 }
 
+/* Drops are logged only every ten seconds otherwise. The notice needs a second flush. */
+static void flush_and_log_drops(struct rw_lg_engine *e, int64_t deadline)
+{
+    atomic_store(&e->log_drops_at_flush, true);
+    (void)rw_lg_flush(e, deadline);
+}
+
 /* A daemon may never log after daemon(3), while its children do, and exec or give up root. */
 static void start_writer_for_children(void)
 {
@@ -163,14 +170,20 @@ static void in_child(void)
 
 /* A program that ends without rollway_logger_close(): what other threads log from now on is for the
  * next start, and so is what takes longer. */
+static void finish_without_close(struct rw_lg_engine *e)
+{
+    int64_t deadline = deadline_of(EXIT_MS);
+    flush_and_log_drops(e, deadline);
+    if (rw_lg_flush(e, deadline) == RW_OK)
+        rw_lg_before_end(e, deadline);
+}
+
 static void at_exit(void)
 {
     if (rw_lg_self.collects || pthread_mutex_trylock(&rw_lg_process.admin) != 0)
         return;
-    struct rw_lg_engine *e = rw_lg_running();
-    int64_t deadline = deadline_of(EXIT_MS);
-    if (e && rw_lg_flush(e, deadline) == RW_OK)
-        rw_lg_before_end(e, deadline);
+    if (rw_lg_running())
+        finish_without_close(rw_lg_running());
     pthread_mutex_unlock(&rw_lg_process.admin);
 }
 
@@ -417,7 +430,7 @@ int64_t rollway_logger_close(int timeout_ms)
         rw_lg_release_rings();
     }
     if (e) {
-        (void)rw_lg_flush(e, deadline);
+        flush_and_log_drops(e, deadline);
         atomic_store(&rw_lg_now.generation, 0);
         rw_lg_rings_quiesce(e->collector.map);
         /* What came in between. */

@@ -138,6 +138,8 @@ static bool visit(struct rw_lg_engine *e, struct rw_lg_child *c, int64_t now, bo
     atomic_fetch_add(&live->beat, 1);
     bool all = collect_child(e, c, &some);
     *ret_full |= !all;
+    if (some)
+        add_dropped(c);
     if (all)
         some |= answer_flush_request(e, c, asked);
     if (atomic_load(&live->writer) != e->number)

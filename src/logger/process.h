@@ -63,6 +63,7 @@ struct rw_lg_engine {
     struct rollway_logger *own; /* for what the logger itself has to say */
     int64_t adopt_ns;           /* when to look for leftovers again; 0: never */
     int64_t tell_ns;
+    _Atomic bool log_drops_at_flush;
     uint64_t told[ROLLWAY_LEVELS];
 };
 

@@ -162,6 +162,21 @@ static void log_dropped(const struct rw_lg_engine *e, struct rw_lg_appender *a)
     }
 }
 
+static void log_all_dropped(struct rw_lg_engine *e)
+{
+    for (unsigned i = 0; i < e->n_appenders; i++)
+        log_dropped(e, &e->appenders[i]);
+    struct rollway_logger_stats s = {.size = sizeof(s)};
+    rw_lg_ring_stats(&s);
+    for (int i = 0; i < ROLLWAY_LEVELS; i++) {
+        uint64_t n = s.dropped[i] - e->told[i];
+        e->told[i] = s.dropped[i];
+        if (n)
+            rollway_to(e->own, ROLLWAY_WARN, "records were dropped", "count", n, "of_level",
+                       rw_lg_level_name((unsigned)i));
+    }
+}
+
 static void log_suppressed(const struct rw_lg_engine *e)
 {
     char pattern[RW_LG_LIMIT_PATTERN];
@@ -184,18 +199,8 @@ static void log_own_events(struct rw_lg_engine *e)
     if (now < e->tell_ns)
         return;
     e->tell_ns = now + TELL_EVERY_NS;
-    for (unsigned i = 0; i < e->n_appenders; i++)
-        log_dropped(e, &e->appenders[i]);
+    log_all_dropped(e);
     log_suppressed(e);
-    struct rollway_logger_stats s = {.size = sizeof(s)};
-    rw_lg_ring_stats(&s);
-    for (int i = 0; i < ROLLWAY_LEVELS; i++) {
-        uint64_t n = s.dropped[i] - e->told[i];
-        e->told[i] = s.dropped[i];
-        if (n)
-            rollway_to(e->own, ROLLWAY_WARN, "records were dropped", "count", n, "of_level",
-                       rw_lg_level_name((unsigned)i));
-    }
 }
 
 void *rw_lg_collector_run(void *arg)
@@ -219,6 +224,8 @@ void *rw_lg_collector_run(void *arg)
             rw_lg_leftovers(e, rw_lg_adopt_settled);
         }
         if (asked != e->answered && !full) {
+            if (atomic_exchange(&e->log_drops_at_flush, false))
+                log_all_dropped(e);
             e->answered = asked;
             atomic_store(&e->want, atomic_load(&rw_lg_engine_header(e)->head));
             pthread_cond_broadcast(&rw_lg_process.progress);
