@@ -13,6 +13,7 @@
 
 struct rw_lg_await rw_lg_await;
 
+static __thread int64_t write_through_left_ns __attribute__((tls_model("initial-exec")));
 static _Atomic uint32_t own;
 static _Atomic uint32_t *_Atomic wake_word = &own;
 
@@ -144,18 +145,47 @@ static uint32_t await_ring(const struct rw_lg_shared *h, const struct rw_lg_ring
     return rw_os_mono_ns() >= until ? behind(at ? at : atomic_load(&h->head)) : 0;
 }
 
+/* Leaving turns the fast path on, which never waits. */
+static void leave_ring(struct rw_lg_ring *r)
+{
+    rw_lg_ring_leave(r);
+    if (rw_lg_self.write_through_calls)
+        rw_lg_self_changed(&rw_lg_self);
+}
+
 void rw_lg_await_written(struct rw_lg_ring *r)
 {
     /* Its memory stays for as long as this thread has the ring, whoever closes the logger
      * meanwhile. */
     const struct rw_lg_shared *h = rw_lg_header(&rw_lg_caller.map);
     uint64_t end = atomic_load(&r->head);
-    rw_lg_ring_leave(r);
+    leave_ring(r);
     if (atomic_load(&rw_lg_now.sync))
         rw_lg_write_now();
     else
         atomic_fetch_and(&rw_lg_await.appenders,
                          ~await_ring(h, r, end, INT64_MAX, rw_os_mono_ns() + PATIENCE_NS));
+}
+
+void rw_lg_write_through(uint32_t calls)
+{
+    write_through_left_ns = PATIENCE_NS;
+    rw_lg_self.write_through_calls = calls;
+    rw_lg_self_changed(&rw_lg_self);
+}
+
+void rw_lg_await_write_through(struct rw_lg_ring *r)
+{
+    const struct rw_lg_shared *h = rw_lg_header(&rw_lg_caller.map);
+    uint64_t end = atomic_load(&r->head);
+    int64_t from = rw_os_mono_ns();
+    rw_lg_self.write_through_calls--;
+    leave_ring(r);
+    if (!atomic_load(&rw_lg_now.sync))
+        (void)await_ring(h, r, end, PATIENCE_NS, from + write_through_left_ns);
+    write_through_left_ns -= rw_os_mono_ns() - from;
+    if (write_through_left_ns <= 0)
+        rw_lg_self.write_through_calls = 0;
 }
 
 void rw_lg_await_before_fork(void)

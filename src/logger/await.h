@@ -33,8 +33,14 @@ void rw_lg_wake_collector(void);
  * collector yet: at its own. */
 void rw_lg_set_wake_word(_Atomic uint32_t *wake_word);
 
+/* For a process that may end or exec unannounced, with nobody to read its rings: the thread's next
+ * calls wait at any level, for one second in all. The limits keep a busy worker fast. */
+enum { RW_LG_FIRST_CALLS = 1000 };
+void rw_lg_write_through(uint32_t calls);
 /* By the caller, who is inside `r` and has left it when this returns. */
 void rw_lg_await_written(struct rw_lg_ring *r);
+/* The same for one of the calls of rw_lg_write_through(). */
+void rw_lg_await_write_through(struct rw_lg_ring *r);
 /* The parent may end right after fork(), as in daemon(3), and its child may never read its rings.
  * So the calling thread's lines are written first, within 100 ms for all forks together. That
  * time is for threads to get a processor: a slow destination is not waited for. */

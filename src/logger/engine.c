@@ -155,6 +155,7 @@ static void in_child(void)
     rw_lg_self.ring = NULL;
     rw_lg_self_changed(&rw_lg_self);
     rw_lg_self.acquiring = 0;
+    rw_lg_self.write_through_calls = 0;
     atomic_store(&rw_lg_now.generation, 0);
     rw_lg_names_publish(NULL);
     struct rw_lg_engine *e = rw_lg_process.engine;
@@ -176,6 +177,10 @@ static void finish_without_close(struct rw_lg_engine *e)
     flush_and_log_drops(e, deadline);
     if (rw_lg_flush(e, deadline) == RW_OK)
         rw_lg_before_end(e, deadline);
+    if (!atomic_load(&e->writes))
+        return;
+    rw_lg_refresh_metrics(e, deadline + LAST_WAIT_NS);
+    rw_lg_write_through(UINT32_MAX); /* destructors and earlier atexit() handlers are to come */
 }
 
 static void at_exit(void)

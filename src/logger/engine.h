@@ -70,6 +70,7 @@ struct rw_lg_self {
     uint8_t acquiring;   /* a signal that comes now has to do without */
     uint8_t collects;    /* the collector's thread: would wait for itself */
     uint8_t common; /* inside the ring that nobody owns: a signal handler would wait for itself */
+    uint32_t write_through_calls; /* how many more wait for their line (await.h) */
     struct rw_lg_ring *ring;
     struct rw_lg_context *context; /* NULL: none */
 } __attribute__((aligned(64)));    /* the fast path reads one cache line of it */

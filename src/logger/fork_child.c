@@ -98,8 +98,11 @@ void rw_lg_fork_choose_writer(struct rw_lg_engine *e)
         f.writer_pid = parents->pid;
     }
     f.writer_is_parent = parents->forked_by == f.writer_pid;
-    bool alone = !f.bell || !e->number || e->config.sync || is_hidden_from(e, f.writer_pid) ||
-                 has_private_appender(parents, &e->config);
+    bool is_unreadable = !e->number || is_hidden_from(e, f.writer_pid);
+    bool alone =
+        !f.bell || is_unreadable || e->config.sync || has_private_appender(parents, &e->config);
+    if (is_unreadable)
+        rw_lg_write_through(RW_LG_FIRST_CALLS);
     if (alone)
         rw_os_shared_end_view(f.writers_header);
     e->family = alone ? (struct rw_lg_family){.writer = 0} : f;

@@ -93,6 +93,8 @@ RW_MUST int rw_lg_reload(struct rw_lg_engine *e, struct rw_err *err);
 /* Starts the thread when there is something for it to do. */
 RW_MUST int rw_lg_reload_thread_start(struct rw_lg_engine *e);
 void rw_lg_reload_thread_stop(struct rw_lg_engine *e);
+/* Has the thread write the metrics file now, and waits for that. */
+void rw_lg_refresh_metrics(struct rw_lg_engine *e, int64_t deadline_ns);
 /* Takes this signal, 0 gives it back. */
 RW_MUST int rw_lg_reload_on_signal(int number);
 

@@ -249,6 +249,8 @@ static inline void leave(struct rw_lg_ring *r, unsigned level)
 {
     if (__builtin_expect(level >= atomic_load_explicit(&r->waits_from, memory_order_relaxed), 0))
         rw_lg_await_written(r);
+    else if (__builtin_expect(rw_lg_self.write_through_calls, 0))
+        rw_lg_await_write_through(r);
     else
         rw_lg_ring_leave(r);
 }

@@ -15,7 +15,8 @@
 
 enum { TRY_NS = 10000000 };
 
-static _Atomic uint32_t wake; /* a word: the thread waits here (os/word.h) */
+static _Atomic uint32_t wake;   /* a word: the thread waits here (os/word.h) */
+static _Atomic uint32_t served; /* the value of `wake` before the metrics were last written */
 static _Atomic unsigned signals, seen;
 static int taken; /* the signal; 0: none. Under `admin`. */
 static struct sigaction
@@ -107,6 +108,7 @@ static void *reload_thread(void *arg)
         if (n != atomic_exchange(&seen, n))
             read_again(e);
         write_metrics(e, &told);
+        rw_os_word_set(&served, word);
         rw_os_word_wait(&wake, word, rw_os_mono_ns() + atomic_load(&e->metrics_interval_ns));
     }
     write_metrics(e, &told);
@@ -121,6 +123,16 @@ int rw_lg_reload_thread_start(struct rw_lg_engine *e)
     int rc = rw_lg_start_thread(&e->reload_thread, reload_thread, e);
     e->has_reload_thread = !rc;
     return rc;
+}
+
+void rw_lg_refresh_metrics(struct rw_lg_engine *e, int64_t deadline_ns)
+{
+    if (!e->has_reload_thread || !e->config.metrics_path[0])
+        return;
+    uint32_t stale = atomic_load(&wake), last;
+    rw_os_word_ring(&wake);
+    while ((int32_t)((last = atomic_load(&served)) - stale) <= 0 && rw_os_mono_ns() < deadline_ns)
+        rw_os_word_wait(&served, last, deadline_ns);
 }
 
 void rw_lg_reload_thread_stop(struct rw_lg_engine *e)
