@@ -151,6 +151,14 @@ static void log_breaker_state(const struct rw_lg_engine *e, struct rw_lg_appende
         rollway_to(e->own, ROLLWAY_INFO, "an appender writes again", "appender", a->o.name);
 }
 
+static void log_rotation_error(const struct rw_lg_engine *e, struct rw_lg_appender *a)
+{
+    int rc = atomic_exchange(&a->sink->rotation_error, RW_OK);
+    if (rc)
+        rollway_to(e->own, ROLLWAY_WARN, "the log can not be rotated", "appender", a->o.name, "why",
+                   rw_code_text(rc));
+}
+
 static void log_dropped(const struct rw_lg_engine *e, struct rw_lg_appender *a)
 {
     for (unsigned i = 0; i < RW_LG_LEVELS; i++) {
@@ -193,8 +201,10 @@ static void log_own_events(struct rw_lg_engine *e)
     if (e->collector.calibration.stepped_ns)
         rollway_to(e->own, ROLLWAY_WARN, "the clock was set back", "by_ms",
                    e->collector.calibration.stepped_ns / 1000000);
-    for (unsigned i = 0; i < e->n_appenders; i++)
+    for (unsigned i = 0; i < e->n_appenders; i++) {
         log_breaker_state(e, &e->appenders[i]);
+        log_rotation_error(e, &e->appenders[i]);
+    }
     int64_t now = rw_os_mono_coarse_ns();
     if (now < e->tell_ns)
         return;

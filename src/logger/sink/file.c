@@ -11,10 +11,12 @@
  */
 #include "logger/sink/file.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "logger/engine.h"
 #include "logger/sink/find_rotated.h"
 #include "os/os.h"
 #include "os/ticks.h"
@@ -69,6 +71,22 @@ static void truncate_torn_line(struct rw_lg_file *f, uint64_t *size)
         return;
     if (now == *size && rw_os_append_cut(&f->file, end) == RW_OK)
         *size = end;
+}
+
+/* A last line without a newline that was there at the start is somebody else's, and stays. */
+static int end_old_line(struct rw_lg_file *f, uint64_t *size)
+{
+    char last = '\n';
+    size_t n;
+    if (*size && *size == f->size_at_start &&
+        rw_os_append_read(&f->file, *size - 1, &last, 1, &n) == RW_OK && last != '\n') {
+        int rc = rw_os_append_write(&f->file, "\n", 1, &n);
+        if (rc)
+            return rc;
+        *size += n;
+    }
+    f->size_at_start = 0;
+    return RW_OK;
 }
 
 /* ---- writing ---- */
@@ -215,9 +233,14 @@ static int rotate_if_due(struct rw_lg_file *f, size_t n, uint64_t *size)
         return RW_OK;
     int rc = f->log.folder.fd < 0 ? RW_E_UNSUPPORTED : rw_lg_rotate(&f->log, &f->keep, *size, now);
     if (rc && rc != RW_E_NOT_FOUND) {
+        if (!f->rotate_again_ms) { /* once, until it has worked again */
+            rw_lg_report("the log can not be rotated and keeps growing", f->appender, rc);
+            atomic_store(&f->sink.rotation_error, rc);
+        }
         f->rotate_again_ms = now + TIDY_EVERY_MS;
         return RW_OK;
     }
+    f->rotate_again_ms = 0;
     f->folder_dirty = true;
     rw_lg_file_close(f);
     f->moved = rc; /* by somebody else */
@@ -269,6 +292,9 @@ static int prepare_write(struct rw_lg_file *f, size_t n, uint64_t *ret_size)
     *ret_size = 0;
     int rc = rw_lg_file_open_and_lock(f, ret_size);
     if (rc || !f->file.regular)
+        return rc;
+    rc = end_old_line(f, ret_size);
+    if (rc)
         return rc;
     if (f->share && !f->inherited)
         truncate_torn_line(f, ret_size);
@@ -350,12 +376,15 @@ static bool settled(struct rw_lg_sink *s, const struct rw_lg_mark *m, uint64_t l
     }
     if (ready)
         found = has_checksum(at, m->offset, length, hash);
-    /* A part of it, and nothing of anybody else's behind: in a shared file the next writer has done
-     * this already. When it can not be taken away, it is there twice. */
-    if (ready && !found && !f->share && !f->inherited &&
-        rw_os_append_size(at, &size, NULL) == RW_OK && size > m->offset &&
-        size < m->offset + length)
+    /* A partial write is taken back; in a shared file only its torn line, since the whole ones may
+     * be another writer's. What can not be taken back is there twice. */
+    bool is_partial = ready && !found && !f->inherited &&
+                      rw_os_append_size(at, &size, NULL) == RW_OK && size > m->offset &&
+                      size < m->offset + length;
+    if (is_partial && !f->share)
         (void)!rw_os_append_cut(at, m->offset);
+    else if (is_partial && at == &f->file)
+        truncate_torn_line(f, &size);
     rw_os_append_close(&other);
     rw_lg_file_unlock(f);
     return found;
@@ -439,6 +468,12 @@ static void tick(struct rw_lg_sink *s, int64_t ms)
         tidy(f, ms);
 }
 
+static void set_name(struct rw_lg_sink *s, const char *application, const char *appender)
+{
+    (void)application;
+    snprintf(file_of(s)->appender, sizeof(file_of(s)->appender), "%s", appender);
+}
+
 static int is_complete(struct rw_lg_sink *s, struct rw_err *ret_err)
 {
     return file_of(s)->path[0] ? RW_OK
@@ -456,6 +491,8 @@ static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
         return RW_OK; /* that may pass */
     if (rc)
         return rw_err_set(ret_err, rc, "path: %s", rw_os_last_error());
+    if (f->appender[0] && !f->has_predecessor)
+        (void)!rw_os_append_size(&f->file, &f->size_at_start, NULL);
     if (f->file.regular) /* what an earlier process left half done */
         tidy(f, now_ms());
     return RW_OK;
@@ -482,6 +519,7 @@ static void free_sink(struct rw_lg_sink *s)
 
 static const struct rw_lg_sink_ops ops = {.type = "file",
                                           .lines = true,
+                                          .named = set_name,
                                           .set = rw_lg_file_set,
                                           .check_settings = is_complete,
                                           .borrow = rw_lg_file_borrow,

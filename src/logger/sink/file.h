@@ -10,6 +10,7 @@ enum rw_lg_sync { RW_LG_SYNC_NEVER, RW_LG_SYNC_INTERVAL, RW_LG_SYNC_ALWAYS };
 struct rw_lg_file {
     struct rw_lg_sink sink;
     /* settings */
+    char appender[RW_LG_NAME]; /* "": not a logger's, and what is written need not be lines */
     char path[RW_LG_PATH];
     struct rw_os_access access;    /* of new files; mode 0, owner -1: as the one before */
     int64_t size_max, interval_ms; /* 0: not by it */
@@ -25,8 +26,10 @@ struct rw_lg_file {
     struct rw_lg_log log; /* where `path` leads; no folder: that can not be told */
     struct rw_os_access before;
     bool locked, dirty, folder_dirty;
-    bool moved;     /* somebody else has moved or removed it */
-    int64_t period; /* of the interval, in which it was begun */
+    bool moved;             /* somebody else has moved or removed it */
+    int64_t period;         /* of the interval, in which it was begun */
+    uint64_t size_at_start; /* 0 once its last line is known to be complete */
+    bool has_predecessor;   /* a sink of the same path, before a reload or fork */
     /* the write */
     int prepared;          /* what mark() came to, for the write that follows */
     unsigned repeated;     /* writes in a row that went into a file which was moved meanwhile */

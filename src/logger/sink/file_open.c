@@ -104,6 +104,8 @@ void rw_lg_file_borrow(struct rw_lg_sink *s, const struct rw_lg_sink *from, bool
     if (strcmp(f->path, old->path) != 0)
         return;
     f->forked = forked;
+    f->has_predecessor = true;
+    f->size_at_start = old->size_at_start;
     f->borrowed = old->file;
     f->borrowed.fd = rw_os_fd_copy(old->file.fd, old->file.device, old->file.inode);
     if (has_path(old))
