@@ -84,6 +84,7 @@ names end in _f_.
 
 *rollway_logger_open*(path)
 	The same for a program that has one file to log to and nothing to set.
+	_~/_, _$NAME_, _%p_ and _%%_ in the path are expanded as in the settings.
 
 *rollway_logger_reload*()
 	Reads them again. On an error everything stays as it was. Not for signal handlers: let the handler set a flag, or

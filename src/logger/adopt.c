@@ -94,15 +94,6 @@ static bool ours(const struct rw_lg_adoption *a, const char *name)
     return (all > n && strncmp(name, a->name, n) == 0 && name[n] == '.') || strstr(name, pid);
 }
 
-static bool is_mine(const struct rw_lg_adoption *a, uint32_t place)
-{
-    const struct rw_lg_shared *h = rw_lg_header(a->collector->map);
-    for (unsigned i = 0; i < RW_LG_APPENDERS; i++)
-        if (h->cursors[i].name[0] && h->places[i] == place)
-            return true;
-    return false;
-}
-
 /*
  * Whether its lines belong to where this process writes. Two instances of an application may have a
  * log each: then one of the places must be the same. What nobody has come for within a day (a log
@@ -115,7 +106,7 @@ static bool belongs_here(const struct rw_lg_adoption *a, const struct rw_lg_shar
     for (unsigned i = 0; i < RW_LG_APPENDERS; i++)
         if (dead->cursors[i].name[0] && dead->places[i]) {
             places++;
-            mine += is_mine(a, dead->places[i]);
+            mine += rw_lg_has_destination(a->config, a->folder, dead->places[i]);
         }
     if (strncmp(dead->name, a->name, RW_LG_NAME) != 0)
         return places && mine == places;

@@ -3,12 +3,15 @@
  * that had not written it. */
 #pragma once
 
+#include "logger/destination.h"
 #include "logger/translate.h"
 
 struct rw_lg_adoption {
     struct rw_lg_collector *collector;
     struct rw_lg_sites *sites;
     const char *dir, *name;
+    const struct rw_lg_config *config;
+    const char *folder; /* the working directory at the start */
     const struct rw_lg_appender *appenders;
     unsigned n_appenders;
     /* The journal is full: lets the appenders work; false: give up (the file stays for the next

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include "base/crc32c.h"
 #include "base/mem.h"
 #include "logger/await.h"
+#include "logger/destination.h"
 #include "logger/process.h"
 #include "os/console.h"
 #include "os/places.h"
@@ -138,20 +138,6 @@ static void release_cursors(struct rw_lg_engine *e)
     }
 }
 
-/* A hash of what the settings say about where lines go. 0: nothing that would tell two logs
- * apart. */
-static uint32_t place_of(const struct rw_lg_config_appender *c)
-{
-    static const char *const keys[] = {"path",    "address", "app",      "identifier",
-                                       "brokers", "topic",   "spool.dir"};
-    uint32_t hash = 0;
-    for (unsigned i = 0; i < c->n_settings; i++)
-        for (unsigned k = 0; k < sizeof(keys) / sizeof(keys[0]); k++)
-            if (strcmp(c->settings[i].key, keys[k]) == 0)
-                hash = rw_crc32c(hash + k + 1, c->settings[i].value, strlen(c->settings[i].value));
-    return hash;
-}
-
 /* The cursor of this appender, or one that nobody has, which begins at the journal's end. */
 static struct rw_lg_cursor *cursor_of(struct rw_lg_engine *e, const struct rw_lg_config_appender *a)
 {
@@ -169,7 +155,7 @@ static struct rw_lg_cursor *cursor_of(struct rw_lg_engine *e, const struct rw_lg
         atomic_store(&h->cursors[i].done, atomic_load(&h->head));
         atomic_store(&h->cursors[i].intent, 0);
     }
-    h->places[i] = place_of(a);
+    h->places[i] = rw_lg_destination_hash(a);
     return &h->cursors[i];
 }
 

@@ -52,6 +52,11 @@ static int read_environment(struct rw_lg_config *c, struct rw_err *err)
     return rc;
 }
 
+static const char *separator_after(const char *folder)
+{
+    return strcmp(folder, "/") == 0 ? "" : "/";
+}
+
 /* Daemons change to / after their start: relative paths are those of the start. In the path of a
  * file % is doubled. */
 static int from_folder(const struct rw_lg_engine *e, char *path, size_t size, bool percents,
@@ -66,7 +71,7 @@ static int from_folder(const struct rw_lg_engine *e, char *path, size_t size, bo
         if (*p == '%' && percents)
             whole[n++] = '%';
     }
-    snprintf(whole + n, sizeof(whole) - n, "/%s", path);
+    snprintf(whole + n, sizeof(whole) - n, "%s%s", separator_after(e->folder), path);
     if (strlen(whole) >= size)
         return rw_err_set(err, RW_E_TOO_BIG, "%s: the path is too long", whole);
     memcpy(path, whole, strlen(whole) + 1);
@@ -119,7 +124,7 @@ int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_optio
     for (char *p = e->name; *p; p++)
         if (*p == '/')
             *p = '_'; /* it is part of a file's name */
-    if (rw_os_working_dir(e->folder, sizeof(e->folder)) != RW_OK || strcmp(e->folder, "/") == 0)
+    if (rw_os_working_dir(e->folder, sizeof(e->folder)) != RW_OK)
         e->folder[0] = 0; /* too long, or removed: paths are taken as they are */
     if (o && o->file) {
         size_t n = strlen(e->folder) + strlen(o->file) + 2;
@@ -127,7 +132,8 @@ int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_optio
         if (!e->file)
             return RW_E_NOMEM;
         bool relative = e->folder[0] && o->file[0] && o->file[0] != '/';
-        snprintf(e->file, n, "%s%s%s", relative ? e->folder : "", relative ? "/" : "", o->file);
+        snprintf(e->file, n, "%s%s%s", relative ? e->folder : "",
+                 relative ? separator_after(e->folder) : "", o->file);
     }
     return o && o->settings && !(e->settings = rw_strdup(o->settings)) ? RW_E_NOMEM : RW_OK;
 }

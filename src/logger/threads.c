@@ -111,6 +111,8 @@ void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption 
                                .sites = &e->sites,
                                .dir = e->config.dir,
                                .name = e->config.name,
+                               .config = &e->config,
+                               .folder = e->folder,
                                .appenders = e->appenders,
                                .n_appenders = e->n_appenders,
                                .wait = wait_for_appenders,
