@@ -9,25 +9,40 @@
 
 #include <stdio.h>
 #include "base/buf.h"
-#include "logger/engine.h"
+#include "logger/await.h"
+#include "logger/process.h"
+#include "logger/sink/syslog.h"
 
 struct rollway_logger *rollway_category_ = &rollway_default_logger;
 
 static _Atomic int mask = 0xff;
-static _Atomic bool ours; /* the logger that runs was started here */
+static _Atomic bool ours;          /* the logger that runs was started here */
+static char first_tag[RW_LG_NAME]; /* what it was started with */
+static int first_facility;
+static _Atomic int current_facility;
+static struct rollway_logger *_Atomic current_logger = &rollway_default_logger;
 
-/* LOG_LOCAL7 is the last one. */
 static const char *facility_name(int facility)
 {
-    static const char *const names[24] = {
-        "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",    "news",
-        "uucp",   "cron",   "authpriv", "ftp",    "ntp",    "audit",  "alert",  "clock",
-        "local0", "local1", "local2",   "local3", "local4", "local5", "local6", "local7"};
     unsigned i = ((unsigned)facility & LOG_FACMASK) >> 3;
-    return names[i > 0 && i < 24 ? i : 1];
+    return rw_lg_facility_names[i > 0 && i < RW_LG_FACILITIES ? i : 1];
 }
 
-void rollway_openlog(const char *ident, int option, int facility)
+static void adopt_started_logger(const char *ident, int facility)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    if (rw_lg_process.engine)
+        rw_lg_process.engine->skips_absent = true;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    snprintf(first_tag, sizeof(first_tag), "%s", ident ? ident : "");
+    first_facility = facility;
+    atomic_store(&current_facility, facility);
+    atomic_store(&current_logger, &rollway_default_logger);
+    atomic_store(&ours, true);
+    rw_lg_write_through(RW_LG_FIRST_CALLS); /* su and login log, and then exec */
+}
+
+static void start_logger(const char *ident, int option, int facility)
 {
     struct rw_buf settings;
     rw_buf_init(&settings);
@@ -40,12 +55,41 @@ void rollway_openlog(const char *ident, int option, int facility)
         .size = sizeof(options), .name = ident, .settings = rw_buf_cstr(&settings)};
     /* When the program has one, that is where lines go. */
     if (!settings.failed && rollway_logger_start(&options) == 0)
-        atomic_store(&ours, true);
+        adopt_started_logger(ident, facility);
     rw_buf_deinit(&settings);
+}
+
+/* "": that of the start. */
+static const char *current_tag(void)
+{
+    const char *name = atomic_load(&current_logger)->name;
+    return name[0] ? strchr(name + strlen(RW_LG_OPENLOG), ':') + 1 : "";
+}
+
+/* Without a restart, which would lose the socket after chroot(2), and lines of other threads. */
+static void set_tag_and_facility(const char *tag, int facility)
+{
+    char name[RW_LG_NAME] = "";
+    if (strcmp(tag, first_tag) == 0 && !strchr(tag, '/')) /* an application's name has no slash */
+        tag = "";
+    if (tag[0] || facility != first_facility)
+        snprintf(name, sizeof(name), RW_LG_OPENLOG "%s:%s",
+                 facility != first_facility ? facility_name(facility) : "", tag);
+    atomic_store(&current_facility, facility);
+    atomic_store(&current_logger, rollway_logger_get(name));
+}
+
+void rollway_openlog(const char *ident, int option, int facility)
+{
+    start_logger(ident, option, facility);
+    if (atomic_load(&ours))
+        set_tag_and_facility(ident ? ident : current_tag(),
+                             facility ? facility : atomic_load(&current_facility));
 }
 
 void rollway_closelog(void)
 {
+    atomic_store(&current_logger, &rollway_default_logger);
     if (atomic_exchange(&ours, false))
         (void)rollway_logger_close(5000);
 }
@@ -65,7 +109,7 @@ void rollway_vsyslog(int priority, const char *format, va_list args)
         return;
     if (!atomic_load(&rw_lg_now.generation)) {
         int saved = errno;
-        rollway_openlog(NULL, 0, LOG_USER);
+        start_logger(NULL, 0, LOG_USER);
         errno = saved;
     }
     /* Many messages end with a line end, which is none of the message. */
@@ -74,7 +118,7 @@ void rollway_vsyslog(int priority, const char *format, va_list args)
         whole[n - 1] = 0;
         format = whole;
     }
-    rollway_vlog(&rollway_default_logger, levels[LOG_PRI(priority)], format, args);
+    rollway_vlog(atomic_load(&current_logger), levels[LOG_PRI(priority)], format, args);
 }
 
 void rollway_syslog(int priority, const char *format, ...)

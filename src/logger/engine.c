@@ -363,6 +363,7 @@ static struct rw_lg_engine *new_child_engine(const struct rw_lg_engine *old)
     /* What the parent's threads were doing with the old one is unknown: it is left alone. */
     e->parents = old;
     memcpy(&e->config, &old->config, sizeof(e->config));
+    e->skips_absent = old->skips_absent;
     e->file = old->file;
     e->settings = old->settings;
     memcpy(e->name, old->name, sizeof(e->name));

@@ -44,6 +44,7 @@ struct rw_lg_engine {
     bool collecting; /* the collector's thread runs */
     /* Under `lock`. */
     bool stop_collector, stop_appenders;
+    bool skips_absent;    /* as with syslog(3), nothing waits for a daemon that is not there */
     bool pause_appenders; /* they begin no new step */
     unsigned stepping;    /* appender threads that are in a step */
     bool begins;          /* its appenders are being made */
@@ -112,7 +113,8 @@ uint64_t rw_lg_slowest_cursor(const struct rw_lg_engine *e);
 struct rw_lg_entry *rw_lg_room(struct rw_lg_engine *e, uint32_t size);
 /* How many records were taken from the rings of this process, by whomever. */
 uint64_t rw_lg_taken(const struct rw_lg_engine *e);
-bool rw_lg_all_flushed(const struct rw_lg_engine *e, uint64_t upto);
+/* No appender is left that a flush up to this position waits for. With `lock` held. */
+bool rw_lg_flush_is_over(const struct rw_lg_engine *e, uint64_t upto);
 /* Leftovers of earlier processes; `what` is one of adopt.h. With `lock` held. */
 void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption *a));
 /* Waits until all that is there now is written by all appenders. RW_E_TIMEOUT. */

@@ -319,11 +319,22 @@ void rw_lg_write_now(void)
 
 /* ---- flush ---- */
 
-bool rw_lg_all_flushed(const struct rw_lg_engine *e, uint64_t upto)
+static bool all_flushed(const struct rw_lg_engine *e, uint64_t upto)
 {
     for (unsigned i = 0; i < e->n_appenders; i++)
         if (atomic_load(&e->appenders[i].flushed) < upto)
             return false;
+    return true;
+}
+
+bool rw_lg_flush_is_over(const struct rw_lg_engine *e, uint64_t upto)
+{
+    for (unsigned i = 0; i < e->n_appenders; i++) {
+        const struct rw_lg_appender *a = &e->appenders[i];
+        bool is_skipped = e->skips_absent && atomic_load(&a->sink->is_absent);
+        if (!is_skipped && atomic_load(&a->flushed) < upto)
+            return false;
+    }
     return true;
 }
 
@@ -349,8 +360,7 @@ int rw_lg_flush(struct rw_lg_engine *e, int64_t deadline)
 {
     if (e->config.sync) {
         rw_lg_write_now();
-        return rw_lg_all_flushed(e, atomic_load(&rw_lg_engine_header(e)->head)) ? RW_OK
-                                                                                : RW_E_TIMEOUT;
+        return all_flushed(e, atomic_load(&rw_lg_engine_header(e)->head)) ? RW_OK : RW_E_TIMEOUT;
     }
     if (!atomic_load(&e->writes)) {
         int rc = rw_lg_fork_request_flush(deadline);
@@ -366,9 +376,9 @@ int rw_lg_flush(struct rw_lg_engine *e, int64_t deadline)
     while (time && e->answered < asked)
         time = wait_progress(deadline);
     uint64_t upto = atomic_load(&e->want);
-    while (time && !rw_lg_all_flushed(e, upto))
+    while (time && !rw_lg_flush_is_over(e, upto))
         time = wait_progress(deadline);
-    bool done = e->answered >= asked && rw_lg_all_flushed(e, upto);
+    bool done = e->answered >= asked && all_flushed(e, upto);
     pthread_mutex_unlock(&rw_lg_process.lock);
     return done ? RW_OK : RW_E_TIMEOUT;
 }

@@ -9,6 +9,8 @@
  *
  * A message that is too long is cut at a character boundary; fields stay whole or are left out.
  */
+#include "logger/sink/syslog.h"
+
 #include <stdio.h>
 #include "base/utf8.h"
 #include "logger/format/format.h"
@@ -28,6 +30,7 @@ enum {
 struct syslog {
     struct rw_lg_socket socket;
     char app[49], sd_id[33], machine[256];
+    bool has_app;    /* app was given */
     bool structured; /* sd_id was given */
     unsigned facility;
     int64_t size_max; /* 0: by kind of socket */
@@ -55,17 +58,25 @@ static int set_address(struct syslog *l, struct rw_str v, struct rw_err *err)
     return rc ? rc : rw_lg_set_text(key, port, l->socket.port, sizeof(l->socket.port), err);
 }
 
+const char *const rw_lg_facility_names[RW_LG_FACILITIES] = {
+    "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",    "news",
+    "uucp",   "cron",   "authpriv", "ftp",    "ntp",    "audit",  "alert",  "clock",
+    "local0", "local1", "local2",   "local3", "local4", "local5", "local6", "local7"};
+
+static bool parse_facility(struct rw_str name, unsigned *ret_facility)
+{
+    for (unsigned i = 0; i < RW_LG_FACILITIES; i++)
+        if (rw_str_is(name, rw_lg_facility_names[i])) {
+            *ret_facility = i;
+            return true;
+        }
+    return false;
+}
+
 static int set_facility(struct syslog *l, struct rw_str v, struct rw_err *err)
 {
-    static const char *const names[24] = {
-        "kern",   "user",   "mail",     "daemon", "auth",   "syslog", "lpr",    "news",
-        "uucp",   "cron",   "authpriv", "ftp",    "ntp",    "audit",  "alert",  "clock",
-        "local0", "local1", "local2",   "local3", "local4", "local5", "local6", "local7"};
-    for (unsigned i = 0; i < 24; i++)
-        if (rw_str_is(v, names[i])) {
-            l->facility = i;
-            return RW_OK;
-        }
+    if (parse_facility(v, &l->facility))
+        return RW_OK;
     return rw_err_set(err, RW_E_INVAL, "facility: user, daemon, local0 ... local7 and so on");
 }
 
@@ -98,8 +109,10 @@ static int set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct 
         return set_address(l, v, err);
     if (rw_str_is(key, "facility"))
         return set_facility(l, v, err);
-    if (rw_str_is(key, "app"))
+    if (rw_str_is(key, "app")) {
+        l->has_app = true;
         return rw_lg_set_text(key, v, l->app, sizeof(l->app), err);
+    }
     if (rw_str_is(key, "sd_id"))
         return set_sd_id(l, v, err);
     if (rw_str_is(key, "timeout"))
@@ -202,15 +215,28 @@ static bool add_fields(struct syslog *l, const struct rw_lg_view *v)
     return true;
 }
 
-static const char *app_of(const struct syslog *l)
-{
-    return l->app[0] ? l->app : rw_os_program();
-}
+struct header {
+    unsigned priority;
+    const char *app, *logger;
+};
 
-static unsigned priority_of(const struct syslog *l, const struct rw_lg_view *v)
+static struct header header_of(const struct syslog *l, const struct rw_lg_view *v)
 {
     static const unsigned severities[] = {7, 7, 6, 4, 3, 2};
-    return l->facility * 8 + severities[v->level < 6 ? v->level : 2];
+    struct header h = {.app = l->app[0] ? l->app : rw_os_program(),
+                       .logger = v->logger ? v->logger : ""};
+    unsigned facility = l->facility;
+    size_t n = strlen(RW_LG_OPENLOG);
+    const char *colon = strncmp(h.logger, RW_LG_OPENLOG, n) == 0 ? strchr(h.logger + n, ':') : NULL;
+    if (colon) {
+        const char *name = h.logger + n;
+        (void)parse_facility((struct rw_str){name, (int32_t)(colon - name)}, &facility);
+        if (colon[1] && !l->has_app)
+            h.app = colon + 1;
+        h.logger = "";
+    }
+    h.priority = facility * 8 + severities[v->level < 6 ? v->level : 2];
+    return h;
 }
 
 static void cut(struct syslog *l)
@@ -222,16 +248,16 @@ static void cut(struct syslog *l)
 static bool build_5424(struct syslog *l, const struct rw_lg_view *v)
 {
     struct rw_buf *b = &l->socket.message;
+    struct header h = header_of(l, v);
     char time[64];
     struct rw_lg_out o = {time, sizeof(time), 0};
     rw_lg_put_time(&o, v->time_ns, &l->second);
-    rw_buf_printf(b, "<%u>1 %.*s ", priority_of(l, v), (int)o.n, time);
+    rw_buf_printf(b, "<%u>1 %.*s ", h.priority, (int)o.n, time);
     add_name(b, l->machine, strlen(l->machine), 255, "");
     rw_buf_add_u8(b, ' ');
-    add_name(b, app_of(l), strlen(app_of(l)), 48, "");
+    add_name(b, h.app, strlen(h.app), 48, "");
     rw_buf_printf(b, " %u ", v->process);
-    const char *logger = v->logger ? v->logger : "";
-    add_name(b, logger, strlen(logger), 32, "");
+    add_name(b, h.logger, strlen(h.logger), 32, "");
     rw_buf_add_u8(b, ' ');
     if (!add_fields(l, v) || !rw_lg_text_of(&l->socket.text, v, NULL))
         return false;
@@ -277,14 +303,15 @@ static bool add_pair(struct syslog *l, const struct rw_lg_view *v, int field)
 static bool build_local(struct syslog *l, const struct rw_lg_view *v)
 {
     struct rw_buf *b = &l->socket.message;
-    rw_buf_printf(b, "<%u>", priority_of(l, v));
-    add_name(b, app_of(l), strlen(app_of(l)), 48, ":[]");
+    struct header h = header_of(l, v);
+    rw_buf_printf(b, "<%u>", h.priority);
+    add_name(b, h.app, strlen(h.app), 48, ":[]");
     rw_buf_printf(b, "[%u]: ", v->process);
     if (!rw_lg_text_of(&l->socket.text, v, NULL))
         return false;
     add_utf8(b, l->socket.text.p, l->socket.text.n, false);
     cut(l);
-    for (int i = v->logger && v->logger[0] ? -1 : 0; i < (int)v->n_fields; i++)
+    for (int i = h.logger[0] ? -1 : 0; i < (int)v->n_fields; i++)
         if (!add_pair(l, v, i))
             return false;
     return true;
