@@ -88,7 +88,7 @@ bool rw_lg_appender_wants(const struct rw_lg_appender *a, const struct rw_lg_ent
         return false;
     const char *logger = a->o.n_loggers ? rw_lg_logger_name(a->map, e->logger) : "";
     for (unsigned i = 0; i < a->o.n_loggers; i++)
-        if (rw_lg_name_below(logger, a->o.loggers[i]))
+        if (rw_lg_name_below(logger, a->o.loggers[i]) || strcmp(a->o.loggers[i], "*") == 0)
             return true;
     return a->o.n_loggers == 0;
 }

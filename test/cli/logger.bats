@@ -351,6 +351,17 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
     [[ "$output" != *"rotate.size has no unit"* ]]
 }
 
+@test "check: what means something else in other libraries gets a note" {
+    printf '%s\n' level.root=debug appender.s.{type=syslog,address=127.0.0.1:514} \
+        appender.f.{type=file,path=app.log,rotate.age=6M,loggers=ROOT,format=%class%m%n%throwable} >conf
+    run "$R" logger check conf
+    [ "$status" -eq 0 ]
+    [[ "$output" == *'"root" is only'*"socket's path"*"M is minutes"*"%class is not"*"%throwable is not"*'"ROOT" is only'* ]]
+    printf '%s\n' appender.f.{type=file,path=app.log,rotate.age=6m,'loggers=*','format=%X{t}ms %msg 1%%of'} >conf
+    run "$R" logger check conf
+    [[ "$output" == *"is fine"* && "$output" != *note* ]]
+}
+
 @test "check: keywords in any letter case" {
     printf '%s\n' overflow.warn=Block reload=SigHup \
         appender.f.{type=File,path=app.log,format=JSON,site=TRUE,sync=Always,rotate.compress=GZIP} >conf
@@ -369,6 +380,8 @@ assert d["kind"] == "spool" and d["records"] == 5 and not d["alive"] and d["appl
     wrong 'wrong.conf, line 2: appender.a.stream: stdout or stderr' 'appender.a.type=console' 'appender.a.stream=file'
     wrong 'wrong.conf, line 2: appender.a.rotate: no such setting' 'appender.a.type=file' 'appender.a.rotate=1'
     wrong 'wrong.conf, line 1: not UTF-8' $'level = \xff'
+    wrong 'max_size: at least 480' appender.a.{type=syslog,max_size=100}
+    wrong 'the port must be from 1 to 65535' appender.a.{type=syslog,address=udp://127.0.0.1:99999}
     wrong 'appender.a.path: a file appender needs one' 'appender.a.type=file'
     wrong 'appender.a.topic: a broker appender needs one' 'appender.a.type=broker'
     wrong 'appender.a.callback: a callback appender needs one' 'appender.a.type=callback'

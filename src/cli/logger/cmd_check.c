@@ -2,6 +2,7 @@
  * line as each appender would write it. */
 #include "cli/commands.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -74,6 +75,18 @@ static void warn_of_place(struct check *c, const char *path, const char *result)
     warn(c, text);
 }
 
+/* Other libraries have a root logger and wildcards. */
+static void warn_of_logger_name(struct check *c, const char *logger, const char *for_all)
+{
+    char text[256];
+    if (strcasecmp(logger, "root") != 0 && !strchr(logger, '*'))
+        return;
+    snprintf(text, sizeof(text),
+             "\"%s\" is only the logger of that name and those below it; for all, write \"%s\"",
+             logger, for_all);
+    warn(c, text);
+}
+
 /* "drop; error, fatal: block for 100ms": the policy of most levels first. */
 static void overflow(struct check *c, const enum rw_lg_overflow policy[], const int64_t wait_ns[])
 {
@@ -114,6 +127,8 @@ static void levels(struct check *c)
             rw_buf_printf(c->out, "; %s: %s", g->levels[i].name,
                           rw_lg_level_name((unsigned)g->levels[i].level));
     rw_buf_add_u8(c->out, '\n');
+    for (unsigned i = 0; i < g->n_levels; i++)
+        warn_of_logger_name(c, g->levels[i].name, "level = ...");
 }
 
 static void limits(struct check *c)
@@ -252,12 +267,53 @@ static void warn_of_missing_units(struct check *c, const struct rw_lg_config_app
     }
 }
 
+static void warn_of_months(struct check *c, const struct rw_lg_config_appender *a, const char *key)
+{
+    char text[100];
+    const char *unit = strchr(setting(a, key), 'M');
+    if (!unit || unit[1])
+        return;
+    snprintf(text, sizeof(text), "%s: M is minutes, not months; for a month, write 30d", key);
+    warn(c, text);
+}
+
+/* log4j's %throwable reads as %t and the text "hrowable". */
+static void warn_of_unknown_conversions(struct check *c, const struct rw_lg_format *f)
+{
+    for (unsigned i = 1; i < f->n_parts; i++) {
+        const char *rest = f->text + f->parts[i].at;
+        char text[200];
+        int n = 0;
+        if (f->parts[i].what || !isalpha((unsigned char)rest[-1]))
+            continue;
+        while (isalpha((unsigned char)rest[n]))
+            n++;
+        const char *percent = memrchr(f->text, '%', f->parts[i].at);
+        if (n < 2 || !percent)
+            continue;
+        int known = (int)(rest - percent);
+        snprintf(text, sizeof(text),
+                 "%.*s is not a conversion: it writes %.*s and the text \"%.*s\"", known + n,
+                 percent, known, percent, n, rest);
+        warn(c, text);
+    }
+}
+
 /* What is no mistake, but perhaps not meant. */
 static void remarks(struct check *c, const struct rw_lg_config_appender *a)
 {
     if (strcmp(a->type, "file") == 0)
         warn_of_place(c, setting(a, "path"), "the program would not start");
     warn_of_missing_units(c, a);
+    warn_of_months(c, a, "rotate.age");
+    warn_of_months(c, a, "rotate.interval");
+    warn_of_unknown_conversions(c, &a->o.format);
+    for (unsigned i = 0; i < a->o.n_loggers; i++)
+        if (strcmp(a->o.loggers[i], "*") != 0)
+            warn_of_logger_name(c, a->o.loggers[i], "loggers = *");
+    const char *address = setting(a, "address");
+    if (strcmp(a->type, "syslog") == 0 && address[0] && !strchr(address, '/'))
+        warn(c, "the address is taken as a socket's path; for a host, write udp://host:port");
     if (has_own_form(a->type) && strcmp(a->format, "logfmt") != 0)
         warn(c, "records go there in the form of the destination, whatever the format says");
     if (a->o.overflow[ROLLWAY_FATAL] == RW_LG_BLOCK && a->o.wait_ns[ROLLWAY_FATAL] < 0 &&

@@ -12,6 +12,7 @@
 #include "logger/sink/syslog.h"
 
 #include <stdio.h>
+#include "base/units.h"
 #include "base/utf8.h"
 #include "logger/format/format.h"
 #include "logger/sink/settings.h"
@@ -54,6 +55,9 @@ static int set_address(struct syslog *l, struct rw_str v, struct rw_err *err)
     bool bracket = *p == '[' && colon[-1] == ']';
     struct rw_str host = {p + bracket, (int32_t)(colon - p) - 2 * bracket},
                   port = {colon + 1, (int32_t)(end - colon - 1)};
+    int64_t number;
+    if (rw_units_parse_int(port, &number) && (number < 1 || number > UINT16_MAX))
+        return rw_err_set(err, RW_E_INVAL, "address: the port must be from 1 to 65535");
     int rc = rw_lg_set_text(key, host, l->socket.host, sizeof(l->socket.host), err);
     return rc ? rc : rw_lg_set_text(key, port, l->socket.port, sizeof(l->socket.port), err);
 }
@@ -122,14 +126,20 @@ static int set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct 
     return RW_E_NOT_FOUND;
 }
 
+static int check_settings(struct rw_lg_sink *s, struct rw_err *err)
+{
+    const struct syslog *l = (struct syslog *)s;
+    if (l->size_max && l->size_max < SIZE_MIN)
+        return rw_err_set(err, RW_E_INVAL, "max_size: at least %d, which every receiver takes",
+                          SIZE_MIN);
+    return RW_OK;
+}
+
 static int open_sink(struct rw_lg_sink *s, struct rw_err *err)
 {
     struct syslog *l = (struct syslog *)s;
     if (!l->size_max)
         l->size_max = l->socket.over == RW_LG_UDP ? SIZE_UDP : SIZE_LOCAL;
-    if (l->size_max < SIZE_MIN)
-        return rw_err_set(err, RW_E_INVAL, "max_size: at least %d, which every receiver takes",
-                          SIZE_MIN);
     rw_os_host_name(l->machine, sizeof(l->machine));
     return rw_lg_socket_open(s, err);
 }
@@ -368,6 +378,7 @@ static int event(struct rw_lg_sink *s, const struct rw_lg_view *v)
 static const struct rw_lg_sink_ops ops = {.type = "syslog",
                                           .named = named,
                                           .set = set,
+                                          .check_settings = check_settings,
                                           .borrow = rw_lg_socket_borrow,
                                           .open = open_sink,
                                           .event = event,
