@@ -299,6 +299,25 @@ static int reuse_descriptors(void)
     return other_end;
 }
 
+static int logs_in_destructor;
+
+__attribute__((destructor)) static void log_in_destructor(void)
+{
+    if (logs_in_destructor)
+        say(99, 0, 3);
+}
+
+/* Prints how many lines were dropped. */
+static void overflow_ring(void)
+{
+    struct rollway_logger_stats stats = {.size = sizeof(stats)};
+    while (!stats.dropped[ROLLWAY_INFO]) {
+        say(0, 0, 10000);
+        rollway_logger_get_stats(&stats);
+    }
+    printf("%llu\n", (unsigned long long)stats.dropped[ROLLWAY_INFO]);
+}
+
 /* The arguments are steps. After "fork" the child goes on, and the parent waits for it. */
 static void steps(void)
 {
@@ -316,6 +335,14 @@ static void steps(void)
             need(chroot("jail") == 0 && chdir("/") == 0, 29);
         } else if (strcmp(*step, "closefrom") == 0) {
             other_end = reuse_descriptors();
+        } else if (strcmp(*step, "overflow") == 0) {
+            overflow_ring();
+        } else if (strcmp(*step, "destructor") == 0) {
+            logs_in_destructor = 1;
+        } else if (strcmp(*step, "exit") == 0) {
+            exit(0);
+        } else if (strcmp(*step, "_exit") == 0) {
+            _exit(0);
         } else if (strcmp(*step, "reopen") == 0) {
             rollway_logger_reopen();
         } else if (strcmp(*step, "reload") == 0) {

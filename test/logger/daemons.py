@@ -48,6 +48,10 @@ class World:
         out, err = p.communicate(timeout=60)
         return p.returncode, out, err
 
+    def text(self, name="log"):
+        with open(os.path.join(self.dir, name), encoding="utf-8") as f:
+            return f.read()
+
     def lines(self, *names):
         found = collections.defaultdict(list)
         for name in names or ("log",):
@@ -296,6 +300,82 @@ def _():
 
     # fork() waits for a moment only, which a busy machine may miss.
     assert any(written() for _ in range(100))
+
+
+def in_one_of_five_runs(steps, settings, holds):
+    """The library's waits end after a second or two, which a busy machine may miss."""
+    for _ in range(5):
+        with World() as w, mock.patch.dict(os.environ, XDG_STATE_HOME=w.dir + "/state"):
+            os.mkdir(w.dir + "/state")
+            os.chmod(w.dir + "/state", 0o777)
+            code, out, _ = w.run("steps", steps, settings=FILE + "poll = 1s\n" + settings)
+            if code == 0 and holds(w, out):
+                return
+    raise AssertionError("in none of five runs")
+
+
+@test("dropped lines are counted in the log at close", "flush overflow")
+@test("dropped lines are counted in the log at exit", "flush overflow exit")
+@test("a child's dropped lines are counted in the log", "flush fork log flush overflow")
+def _(steps):
+    def all_counted(w, out):
+        return sum(map(int, re.findall(r'were dropped" count=(\d+)', w.text()))) == int(out)
+
+    in_one_of_five_runs(steps, "overflow = drop\nring.bytes = 256KiB\n", all_counted)
+
+
+@test("lines before _exit() of a child without a file of rings", "", "rings.dir = none\n")
+@test("lines before _exit() of a child in another root", "chroot", "")
+@test("lines before _exit() of a child of a worker of another user", "fork setuid", "")
+def _(before, settings):
+    if before:
+        root()
+    steps = before + " fork log flush log _exit"
+    in_one_of_five_runs(steps, settings, lambda w, _: w.lines() == {0: [0, 1, 2], 1: [0, 1, 2]})
+
+
+@test("exit() writes the metrics, and the lines of destructors")
+def _():
+    def written(w, _):
+        return w.lines()[99] == [0, 1, 2] and re.search(r"accepted_total.* 3\n", w.text("m"))
+
+    in_one_of_five_runs("flush log destructor exit", "metrics.path = m\n", written)
+
+
+@test("an old last line without a newline stays a line of its own")
+def _():
+    for share in ("false", "true"):
+        for steps in ("log", "reload log", "daemon log"):
+            with World() as w:
+                with open(w.dir + "/log", "w", encoding="utf-8") as f:
+                    f.write("old\nlast")
+                w.run("steps", steps, settings=f"{FILE}appender.f.share = {share}\n")
+                same("old\nlast\ntime=", w.text()[:14])
+
+
+@test("a killed program's lines are found under another spelling of the path")
+def _():
+    with World() as w:
+        w.run("steps", "flush log _exit", settings=FILE + "appender.f.path = .//log\npoll = 1s\n")
+        same((0, "", ""), w.run("nothing"))
+        w.expect({0: 3})
+
+
+@test("loggers = * takes all")
+def _():
+    with World() as w:
+        w.run("steps", "log", settings=FILE + "appender.f.loggers = *\n")
+        w.expect({0: 3})
+
+
+@test("a rotation that is not allowed is reported once, and no line is lost")
+def _():
+    root()
+    with World() as w:
+        settings = FILE + "appender.f.rotate.size = 100\n"
+        _, _, err = w.run("steps", "setuid log flush log flush", settings=settings)
+        same([1, 1], [text.count("can not be rotated") for text in (err, w.text())])
+        w.expect({0: 3, 1: 3})
 
 
 for who, user, variable in (

@@ -238,6 +238,36 @@ static void a_file_and_nothing_to_set(void **state)
     assert_true(rollway_logger_open(dir) < 0);
 }
 
+static void file_names_are_not_settings(void **state)
+{
+    (void)state;
+    static const char *const names[][2] = {
+        {"job #1.log", "job #1.log"}, {"100%.log", "100%.log"}, {"5%%p", "5%p"}, {"a\"b", "a\"b"}};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        char name[256];
+        snprintf(name, sizeof(name), "%s/%s", dir, names[i][0]);
+        assert_int_equal(rollway_logger_open(name), 0);
+        assert_int_equal(rollway_logger_close(60000), 0);
+        snprintf(name, sizeof(name), "%s/%s", dir, names[i][1]);
+        assert_int_equal(unlink(name), 0);
+    }
+}
+
+static void a_path_relative_to_the_root(void **state)
+{
+    (void)state;
+    char before[4096];
+    assert_non_null(getcwd(before, sizeof(before)));
+    assert_int_equal(chdir("/"), 0);
+    assert_int_equal(rollway_logger_open(path + 1), 0);
+    assert_int_equal(chdir(dir), 0);
+    assert_int_equal(rollway_logger_reload(), 0);
+    rollway_info("moved");
+    assert_int_equal(rollway_logger_close(60000), 0);
+    assert_int_equal(chdir(before), 0);
+    assert_non_null(strstr(content(), "msg=moved"));
+}
+
 /* As redis, nginx and others have one: a level and a format that are known only when it is
  * called. */
 __attribute__((format(printf, 2, 3))) static void log_of_a_program(int level, const char *format,
@@ -348,6 +378,8 @@ int main(void)
         TEST(others_are_not_waited_for),
         TEST(last_words_are_in_the_file),
         TEST(a_file_and_nothing_to_set),
+        TEST(file_names_are_not_settings),
+        TEST(a_path_relative_to_the_root),
         TEST(levels_and_formats_made_at_run_time),
         TEST(long_texts_that_are_formatted_at_once),
         TEST(reports_are_whole_and_counted_once),

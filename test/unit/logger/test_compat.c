@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "rollway/compat.h"
@@ -92,11 +93,56 @@ static void without_openlog(void **state)
     closelog();
 }
 
+static void another_openlog(void **state)
+{
+    (void)state;
+    openlog("postfix/smtpd", 0, LOG_MAIL);
+    syslog(LOG_INFO, "one");
+    openlog("second", 0, LOG_CRON);
+    syslog(LOG_INFO, "two");
+    openlog(NULL, 0, LOG_AUTH);
+    syslog(LOG_INFO, "three");
+    openlog("fourth", 0, 0);
+    syslog(LOG_INFO, "four");
+    arrives(LOG_MAIL | LOG_INFO, "postfix/smtpd", getpid(), "one");
+    arrives(LOG_CRON | LOG_INFO, "second", getpid(), "two");
+    arrives(LOG_AUTH | LOG_INFO, "second", getpid(), "three");
+    arrives(LOG_AUTH | LOG_INFO, "fourth", getpid(), "four");
+    closelog();
+}
+
+/* So an exec may follow. The call gives up after a second, which a busy machine may need. */
+static void sent_when_the_call_returns(void **state)
+{
+    (void)state;
+    char first;
+    openlog("su", 0, LOG_AUTH);
+    time_t began = time(NULL);
+    for (int i = 0; i < 5; i++) {
+        syslog(LOG_INFO, "session");
+        assert_true(recv(daemon_socket, &first, 1, MSG_DONTWAIT) == 1 || time(NULL) != began);
+    }
+    closelog();
+}
+
+static void no_wait_without_a_daemon(void **state)
+{
+    (void)state;
+    close(daemon_socket);
+    daemon_socket = -1;
+    syslog(LOG_INFO, "kept");
+    assert_true(rollway_logger_flush(-1) < 0);
+    closelog();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(as_before, make_socket, remove_socket),
         cmocka_unit_test_setup_teardown(without_openlog, make_socket, remove_socket),
+        cmocka_unit_test_setup_teardown(another_openlog, make_socket, remove_socket),
+        cmocka_unit_test_setup_teardown(sent_when_the_call_returns, make_socket, remove_socket),
+        cmocka_unit_test_setup_teardown(no_wait_without_a_daemon, make_socket, remove_socket),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

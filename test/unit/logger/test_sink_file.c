@@ -432,6 +432,24 @@ static void test_settled(void **state)
     sink_remove(dir);
 }
 
+/* Unlike somebody else's unfinished line, that of a killed writer comes again. */
+static void test_torn_line_in_a_shared_log_at_the_start(void **state)
+{
+    (void)state;
+    char dir[64];
+    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    sink_shell(dir, "printf 'one\\ntw' > app.log");
+    s->ops->named(s, "app", "file");
+    sink_set(s, "share", "true");
+    sink_open(s);
+    const struct rw_os_append *file = &((struct rw_lg_file *)s)->file;
+    assert_false(s->ops->settled(s, &(struct rw_lg_mark){file->device, file->inode, 4}, 4, 0));
+    assert_int_equal(sink_write(s, "two\n"), RW_OK);
+    assert_string_equal(sink_shell(dir, "cat app.log"), "one\ntwo");
+    s->ops->free(s);
+    sink_remove(dir);
+}
+
 static void test_clock_back(void **state)
 {
     (void)state;
@@ -544,6 +562,7 @@ int main(void)
         cmocka_unit_test(test_full),
         cmocka_unit_test(test_partial_write),
         cmocka_unit_test(test_settled),
+        cmocka_unit_test(test_torn_line_in_a_shared_log_at_the_start),
         cmocka_unit_test(test_clock_back),
         cmocka_unit_test(test_two_processes),
         cmocka_unit_test(test_kill)};
