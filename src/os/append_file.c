@@ -224,6 +224,16 @@ int rw_os_append_read(const struct rw_os_append *f, uint64_t at, char *p, size_t
     return RW_OK;
 }
 
+bool rw_os_append_peek(const struct rw_os_append *f, uint64_t at, char *ret_byte)
+{
+    int flags = fcntl(f->fd, F_GETFL);
+    bool is_unnoticed = flags >= 0 && fcntl(f->fd, F_SETFL, flags | O_NOATIME) == 0;
+    bool found = pread(f->fd, ret_byte, 1, (off_t)at) == 1;
+    if (is_unnoticed)
+        (void)fcntl(f->fd, F_SETFL, flags);
+    return found;
+}
+
 int rw_os_append_cut(struct rw_os_append *f, uint64_t size)
 {
     return ftruncate(f->fd, (off_t)size) == 0 ? RW_OK : rw_os_fail(errno, "truncate", NULL);

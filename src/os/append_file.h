@@ -48,6 +48,8 @@ RW_MUST int rw_os_append_position(const struct rw_os_append *f, uint64_t *ret_po
 RW_MUST int rw_os_append_size(struct rw_os_append *f, uint64_t *ret_size, int64_t *ret_modified_ms);
 RW_MUST int rw_os_append_read(const struct rw_os_append *f, uint64_t at, char *p, size_t n,
                               size_t *ret_n);
+/* Reads one byte; for the file's owner and root, without setting `was_read`. */
+bool rw_os_append_peek(const struct rw_os_append *f, uint64_t at, char *ret_byte);
 RW_MUST int rw_os_append_cut(struct rw_os_append *f, uint64_t size);
 /* Its time of change as that of another file, if the system lets us. */
 void rw_os_append_date_as(struct rw_os_append *f, const struct rw_os_append *other);

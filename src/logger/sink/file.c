@@ -76,10 +76,10 @@ static void truncate_torn_line(struct rw_lg_file *f, uint64_t *size)
 /* A last line without a newline that was there at the start is somebody else's, and stays. */
 static int end_old_line(struct rw_lg_file *f, uint64_t *size)
 {
-    char last = '\n';
+    char last;
     size_t n;
-    if (*size && *size == f->size_at_start &&
-        rw_os_append_read(&f->file, *size - 1, &last, 1, &n) == RW_OK && last != '\n') {
+    if (*size && *size == f->size_at_start && rw_os_append_peek(&f->file, *size - 1, &last) &&
+        last != '\n') {
         int rc = rw_os_append_write(&f->file, "\n", 1, &n);
         if (rc)
             return rc;
