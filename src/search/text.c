@@ -164,6 +164,16 @@ double rw_text_size(struct rw_str text)
     return rw_text_number((struct rw_str){copy, n});
 }
 
+double rw_text_quantity(struct rw_str text)
+{
+    if (text.n < 2 || rw_text_is_digit(text.p[text.n - 1]))
+        return rw_text_number(text);
+    const int32_t unit = text.n - 1 - (text.p[text.n - 1] == 'i');
+    const bool is_size = memchr("kKMGT", text.p[unit], 5) &&
+                         rw_text_shortest_decimal((struct rw_str){text.p, unit}).n > 0;
+    return is_size ? rw_text_size(text) : rw_text_number(text);
+}
+
 struct rw_str rw_text_shortest_decimal(struct rw_str text)
 {
     int32_t n = 0;

@@ -57,8 +57,10 @@ struct rw_str rw_text_unescape(struct rw_str text, char *out);
 double rw_text_number(struct rw_str text);
 /* The same where only a size makes sense: "3k", "2M", "1Gi" and "1,024 kB" are sizes too. */
 double rw_text_size(struct rw_str text);
+/* Where it may be either: "2m" is a duration; "2M", "3k" and "1Gi" are sizes. */
+double rw_text_quantity(struct rw_str text);
 /* "1.50" as "1.5", "500.0" as "500". Empty: it is no plain decimal number. */
 struct rw_str rw_text_shortest_decimal(struct rw_str text);
 /* For sorting: numbers by value, then other texts by bytes, then empty ones, in either
- * direction. x and y are rw_text_number() of a and b. */
+ * direction. x and y are the values of a and b. */
 int rw_text_order(struct rw_str a, double x, struct rw_str b, double y, bool ascending);

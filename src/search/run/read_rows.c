@@ -1,9 +1,11 @@
 /* Filling a task's page: from the spans of a piece, or from the end of a log that is followed. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include "base/mem.h"
+#include "search/run/read_ahead.h"
 #include "search/run/state.h"
 
-enum { PAGE_IS_FULL = 1, FOLLOW_OFFSETS_PER_TURN = 100000 };
+enum { PAGE_IS_FULL = 1, FOLLOW_OFFSETS_PER_TURN = 100000, HIT_BYTES_PER_PACKED = 4 };
 
 static struct rw_hit view_of(const struct rw_task *t, const struct rw_record *raw)
 {
@@ -11,7 +13,7 @@ static struct rw_hit view_of(const struct rw_task *t, const struct rw_record *ra
                            .rank = {.partition = t->target->position, .offset = raw->offset}};
 }
 
-static int collect_in_order(struct rw_task *t)
+static inline struct rw_hit ranked_view(const struct rw_task *t)
 {
     const struct rw_query *q = t->run->query;
     struct rw_hit hit = view_of(t, &t->record.raw);
@@ -20,6 +22,14 @@ static int collect_in_order(struct rw_task *t)
     rank->ns = (int32_t)((rw_search_record_time_ns(&t->record) % 1000000 + 1000000) % 1000000);
     if (!q->ascending)
         *rank = (struct rw_rank){~rank->ms, ~rank->ns, ~rank->partition, ~rank->offset};
+    return hit;
+}
+
+static int collect_in_order(struct rw_task *t)
+{
+    const struct rw_query *q = t->run->query;
+    struct rw_hit hit = ranked_view(t);
+    const struct rw_rank *rank = &hit.rank;
     if (!rw_rank_before(t->run->cursor, *rank))
         return RW_OK;
     if (rw_rank_before(*rank, t->span->soonest))
@@ -31,9 +41,60 @@ static int collect_in_order(struct rw_task *t)
         hit.sort_text = rw_search_record_get(&t->record, q->sort);
         hit.sort_number = rw_search_field_is_level(q->sort)
                               ? (int)rw_search_record_level(&t->record)
-                              : rw_text_number(hit.sort_text);
+                              : rw_text_quantity(hit.sort_text);
     }
+    if (t->ahead.n_max && !rw_page_add(&t->ahead, &hit))
+        return RW_E_NOMEM;
     return rw_page_add(&t->page, &hit) ? RW_OK : RW_E_NOMEM;
+}
+
+/* Reads ahead if it has been read before and a later page will need it yet again. */
+static int read_from_log(struct rw_task *t, struct rw_span *span)
+{
+    const size_t share = (size_t)(t->run->ahead_bytes_per_offset * (double)(span->to - span->from));
+    if (rw_rank_before(span->latest, RW_RANK_LAST) &&
+        rw_rank_before(t->page.cutoff, span->latest)) {
+        const int64_t bytes =
+            rw_min(HIT_BYTES_PER_PACKED * (int64_t)share + 1, (int64_t)t->page.bytes_max);
+        t->ahead = (struct rw_page){SIZE_MAX / 2, (size_t)bytes, .cutoff = RW_RANK_LAST};
+    }
+    t->span = span;
+    span->soonest = RW_RANK_LAST;
+    span->latest = RW_RANK_FIRST;
+    const int rc = rw_task_scan(t, span->from, span->to, collect_in_order);
+    rw_page_settle(&t->ahead);
+    rw_free(span->ahead);
+    span->ahead = rw_read_ahead_new(&t->ahead, share);
+    rw_page_deinit(&t->ahead);
+    return rc;
+}
+
+static bool is_in_memory(const struct rw_span *span, struct rw_rank cutoff)
+{
+    return span->ahead && (rw_rank_before(cutoff, span->ahead->end) ||
+                           rw_rank_before(span->latest, span->ahead->end));
+}
+
+/* Rows stay until the cursor has passed them, because the page may yet drop them. */
+static int read_from_memory(struct rw_task *t, struct rw_span *span)
+{
+    span->soonest = span->ahead->end;
+    for (struct rw_unpack rows = span->ahead->rows; rows.n > 0;) {
+        const struct rw_record raw = rw_read_ahead_next(&rows);
+        rw_search_record_set(&t->record, t->source.topic, t->source.partition, &raw);
+        const struct rw_hit hit = ranked_view(t);
+        if (!rw_rank_before(t->run->cursor, hit.rank)) {
+            span->ahead->rows = rows;
+            continue;
+        }
+        if (rw_rank_before(hit.rank, span->soonest))
+            span->soonest = hit.rank;
+        if (rw_rank_before(t->page.cutoff, hit.rank))
+            break;
+        if (raw.offset >= rw_log_start(t->source.log) && !rw_page_add(&t->page, &hit))
+            return RW_E_NOMEM;
+    }
+    return RW_OK;
 }
 
 static int by_soonest(const void *a, const void *b)
@@ -50,6 +111,8 @@ static void tidy_spans(struct rw_piece *p, struct rw_rank cursor)
     for (size_t i = 0; i < p->n_spans; i++)
         if (rw_rank_before(cursor, p->spans[i].latest))
             p->spans[n++] = p->spans[i];
+        else
+            rw_free(p->spans[i].ahead);
     p->n_spans = n;
     if (n > 1)
         qsort(p->spans, n, sizeof(*p->spans), by_soonest);
@@ -62,11 +125,12 @@ int rw_task_read_rows(struct rw_task *t, struct rw_piece *p)
     tidy_spans(p, t->run->cursor);
     for (size_t i = 0; !rc && i < p->n_spans && !rw_rank_before(page->cutoff, p->spans[i].soonest);
          i++) {
-        t->span = &p->spans[i];
-        t->span->soonest = RW_RANK_LAST;
-        t->span->latest = RW_RANK_FIRST;
-        t->progress.granules_read += p->stripe_to > 0;
-        rc = rw_task_scan(t, t->span->from, t->span->to, collect_in_order);
+        if (is_in_memory(&p->spans[i], page->cutoff)) {
+            rc = read_from_memory(t, &p->spans[i]);
+        } else {
+            t->progress.granules_read += p->stripe_to > 0;
+            rc = read_from_log(t, &p->spans[i]);
+        }
         if (page->n >= page->n_max && page->n - page->sorted > page->n_max / 4)
             rw_page_settle(page);
     }

@@ -78,7 +78,7 @@ void rw_run_free(struct rw_run *run)
     for (size_t i = 0; run->tasks && i < run->args.tasks_max; i++)
         rw_task_deinit(&run->tasks[i]);
     for (size_t i = 0; i < run->pieces.n; i++)
-        rw_free(run->pieces.at[i].spans);
+        rw_piece_free_spans(&run->pieces.at[i]);
     rw_free(run->tasks);
     rw_free(run->pieces.at);
     rw_free(run->targets);
@@ -144,6 +144,8 @@ static void begin_page(struct rw_run *run)
         page->n_max = run->rows_left;
     page->bytes_max = run->args.memory_bytes / 4;
     page->cutoff = RW_RANK_LAST;
+    run->ahead_bytes_per_offset =
+        (double)run->args.memory_bytes / (double)(run->progress.records_total + 1);
     for (size_t i = 0; i < run->pieces.n; i++) {
         struct rw_piece *p = &run->pieces.at[i];
         p->state = p->has_spans && !p->n_spans ? RW_PIECE_DONE : RW_PIECE_DUE;
@@ -154,6 +156,25 @@ static void begin_page(struct rw_run *run)
         qsort(run->pieces.at, run->pieces.n, sizeof(*run->pieces.at), by_soonest);
     run->first_open = 0;
     run->phase = RW_RUN_READ;
+}
+
+bool rw_run_has_pages(const struct rw_run *run)
+{
+    const struct rw_query *q = run->query;
+    return q->kind == RW_QUERY_ROWS && q->sort.n <= 0 && (uint64_t)q->limit > run->args.page_rows;
+}
+
+/* It covers at most twice the time of the page before. Without a cutoff from the start, a task
+ * would fill its page with late records that belong to pages far ahead. */
+static void begin_next_page(struct rw_run *run)
+{
+    const uint64_t covered_ms = (uint64_t)run->page.cutoff.ms - (uint64_t)run->cursor.ms;
+    int64_t until_ms;
+    run->cursor = run->page.cutoff;
+    begin_page(run);
+    if (rw_run_has_pages(run) && covered_ms < INT64_MAX / 4 &&
+        !__builtin_add_overflow(run->cursor.ms, 2 * (int64_t)covered_ms + 1, &until_ms))
+        run->page.cutoff.ms = until_ms;
 }
 
 bool rw_run_page_is_complete(struct rw_run *run)
@@ -179,8 +200,7 @@ void rw_run_advance(struct rw_run *run)
         } else if (run->page.n > 0) {
             break;
         } else if (rw_rank_before(run->page.cutoff, RW_RANK_LAST)) {
-            run->cursor = run->page.cutoff;
-            begin_page(run);
+            begin_next_page(run);
         } else {
             end_run(run);
         }

@@ -20,8 +20,17 @@ static int add_span(const struct rw_task *t, struct rw_piece *p, const struct rw
     p->spans = spans;
     spans[p->n_spans++] = (struct rw_span){
         rw_max(g->from, p->from), rw_min(g->to, p->to),
-        rw_rank_soonest(g->min_ms, g->max_ms, t->run->query->ascending), RW_RANK_LAST};
+        rw_rank_soonest(g->min_ms, g->max_ms, t->run->query->ascending), RW_RANK_LAST, NULL};
     return RW_OK;
+}
+
+void rw_piece_free_spans(struct rw_piece *p)
+{
+    for (size_t i = 0; i < p->n_spans; i++)
+        rw_free(p->spans[i].ahead);
+    rw_free(p->spans);
+    p->spans = NULL;
+    p->n_spans = p->spans_cap = 0;
 }
 
 /* ---- words and times ---- */

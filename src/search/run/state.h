@@ -20,6 +20,7 @@ struct rw_target {
 struct rw_span {
     int64_t from, to;
     struct rw_rank soonest, latest;
+    struct rw_read_ahead *ahead; /* may be NULL */
 };
 
 /* The offsets of one stripe, or a few megabytes without an index. */
@@ -82,6 +83,7 @@ struct rw_task {
     struct rw_totals piece_totals;
     struct rw_buf key, packed;
     struct rw_span *span; /* being read */
+    struct rw_page ahead; /* its next matches; n_max 0: they are not wanted */
 };
 
 struct rw_run {
@@ -91,6 +93,7 @@ struct rw_run {
     int64_t started_ms, started_us;
     atomic_bool stop;
     struct rw_rank cursor; /* earlier pages had the rows up to here; constant while tasks are out */
+    double ahead_bytes_per_offset; /* constant too: each span has its share of the memory */
 
     enum rw_run_phase phase;
     struct rw_err err, damage;
@@ -119,6 +122,8 @@ struct rw_run {
 };
 
 /* run.c */
+/* It may have more rows than a page, and keeps its spans. */
+bool rw_run_has_pages(const struct rw_run *run);
 void rw_run_out_of_memory(struct rw_run *run);
 /* Goes on to the next page or phase, if it is time. */
 void rw_run_advance(struct rw_run *run);
@@ -142,6 +147,7 @@ RW_MUST int rw_pieces_add(struct rw_pieces *pieces, const struct rw_piece *piece
 
 /* spans.c. What can be counted without reading goes into t->piece_totals instead. */
 RW_MUST int rw_task_find_spans(struct rw_task *t, struct rw_piece *piece);
+void rw_piece_free_spans(struct rw_piece *piece);
 
 /* scan.c. Calls visit() with each match in t->record, until it returns other than 0. */
 RW_MUST int rw_task_scan(struct rw_task *t, int64_t from, int64_t to,

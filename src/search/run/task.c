@@ -52,23 +52,19 @@ static int compile_once(struct rw_task *t)
 /* Spans are kept only for a run of several pages; else they can be found again. */
 static void forget_spans(struct rw_piece *p)
 {
-    rw_free(p->spans);
     p->has_spans &= p->n_spans == 0;
-    p->spans = NULL;
-    p->n_spans = p->spans_cap = 0;
+    rw_piece_free_spans(p);
 }
 
 static int read_pieces(struct rw_task *t, int64_t until_us)
 {
     const struct rw_query *q = t->run->query;
-    const bool has_pages = q->kind == RW_QUERY_ROWS && !t->page.by_field &&
-                           (uint64_t)q->limit > t->run->args.page_rows;
     int rc;
     t->pieces_left = t->n_pieces;
     do {
         struct rw_piece *p = t->pieces[t->n_pieces - t->pieces_left--];
         rc = q->kind == RW_QUERY_ROWS ? rw_task_read_rows(t, p) : rw_task_read_groups(t, p);
-        if (!has_pages || !p->n_spans)
+        if (!rw_run_has_pages(t->run) || !p->n_spans)
             forget_spans(p);
     } while (!rc && t->pieces_left && rw_mono_us(t->source.env->clock) < until_us &&
              !rw_rank_before(t->page.cutoff, t->pieces[t->n_pieces - t->pieces_left]->soonest));
