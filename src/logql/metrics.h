@@ -18,13 +18,13 @@ struct rw_query *rw_logql_plan_lines(const struct rw_logql *query, int64_t from_
 struct rw_query *rw_logql_plan_range(const struct rw_logql *query, size_t leaf,
                                      const struct rw_logql_grid *grid);
 
-/* One group of such a search. */
+/* One group of such a search, or one bin of its histogram. */
 struct rw_logql_bucket {
     struct rw_str labels; /* see labels.h */
     int64_t time_ms;
     double count;
     double value; /* the first statistic of the search; without one, the bytes of the lines */
-    double extra; /* the sum of squares, or the time in nanoseconds where the order counts */
+    double extra; /* the sum of squares, or the time in nanoseconds for rate_counter */
 };
 
 struct rw_logql_buckets {

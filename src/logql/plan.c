@@ -3,18 +3,17 @@
  * tree, where the index answers them. Only when something is left that changes the result does the
  * search get a stage, which runs the whole pipeline on each record that the tree lets through.
  */
-#include <math.h>
 #include "base/mem.h"
 #include "logql/labels.h"
 #include "logql/metrics.h"
 #include "logql/pipeline.h"
 #include "search/text.h"
 
-#define SERIES_FIELD RW_STR_LIT("__series__")
-#define VALUE_FIELD  RW_STR_LIT("__value__")
-#define EXTRA_FIELD  RW_STR_LIT("__extra__")
-#define NS_PER_MS    1000000
-#define BIN_RATIO    1.02 /* between neighbouring bins of a quantile's histogram */
+#define SERIES_FIELD  RW_STR_LIT("__series__")
+#define VALUE_FIELD   RW_STR_LIT("__value__")
+#define EXTRA_FIELD   RW_STR_LIT("__extra__")
+#define NS_PER_MS     1000000
+#define ORIGINAL_TIME "original_time"
 
 /* In the search's arena, with a syntax tree of its own: a canceled search outlives its request. */
 struct plan {
@@ -24,6 +23,7 @@ struct plan {
     int64_t from_ns, to_ns;
     /* What the stages do, beyond what the tree has. */
     bool filters, parses, cuts_words, changes_line, changes_labels;
+    bool names_original_time;
     bool failed;
 };
 
@@ -56,6 +56,14 @@ static void *open_worker(const struct rw_query_stage *stage, const atomic_bool *
     return NULL;
 }
 
+/* Ingestion adds the original time by itself, and it would make a series of nearly every line. */
+static bool is_series_label(const struct plan *plan, const struct rw_search_field *label)
+{
+    return rw_logql_grouping_keeps(&plan->leaf->grouping, label->name) &&
+           (label->origin != RW_SEARCH_METADATA || plan->names_original_time ||
+            !rw_str_is(label->name, ORIGINAL_TIME));
+}
+
 static void put_series(struct worker *w, struct rw_search_record *r)
 {
     const struct rw_logql_expr *e = w->plan->leaf;
@@ -68,7 +76,7 @@ static void put_series(struct worker *w, struct rw_search_record *r)
         if (s->kind == RW_LOGQL_UNWRAP)
             rw_logql_set_label(p, s->text, RW_STR_LIT(""), RW_SEARCH_ADDED);
     for (size_t i = 0; i < p->n_labels; i++)
-        if (rw_logql_grouping_keeps(&e->grouping, p->labels[i].name))
+        if (is_series_label(w->plan, &p->labels[i]))
             p->labels[n++] = p->labels[i];
     rw_logql_sort_labels(p->labels, n);
     w->series.n = 0;
@@ -84,11 +92,6 @@ static void put_number(struct rw_search_record *r, struct rw_str name, double va
     rw_search_record_put(r, name, rw_str(text));
 }
 
-static bool needs_order(enum rw_logql_function f)
-{
-    return f == RW_LOGQL_FIRST || f == RW_LOGQL_LAST || f == RW_LOGQL_COUNTER_RATE;
-}
-
 static void put_values(const struct worker *w, struct rw_search_record *r)
 {
     enum rw_logql_function f = w->plan->leaf->function;
@@ -97,11 +100,8 @@ static void put_values(const struct worker *w, struct rw_search_record *r)
         put_number(r, VALUE_FIELD, value);
     if (f == RW_LOGQL_STDDEV || f == RW_LOGQL_STDVAR)
         put_number(r, EXTRA_FIELD, value * value);
-    else if (needs_order(f))
+    else if (f == RW_LOGQL_COUNTER_RATE)
         put_number(r, EXTRA_FIELD, (double)rw_search_record_time_ns(r));
-    else if (f == RW_LOGQL_QUANTILE && w->plan->query->n_by > 1)
-        put_number(r, EXTRA_FIELD,
-                   copysign(pow(BIN_RATIO, floor(log(fabs(value)) / log(BIN_RATIO))), value));
 }
 
 static int apply_pipeline(void *state, struct rw_search_record *r, struct rw_err *ret_err)
@@ -237,6 +237,8 @@ static struct plan *new_plan(const struct rw_logql *query, size_t leaf)
         *plan = (struct plan){
             .stage = {.open = open_worker, .apply = apply_pipeline, .close = close_worker},
             .query = q,
+            .names_original_time = memmem(query->text.p, (size_t)query->text.n, ORIGINAL_TIME,
+                                          strlen(ORIGINAL_TIME)) != NULL,
             .leaf = copy.leaves[leaf]};
         for (const struct rw_logql_condition *c = plan->leaf->selection->matchers; c; c = c->next)
             add_condition(plan, q->filter, c);
@@ -290,17 +292,19 @@ static void group_by_stage(struct plan *plan)
 {
     const struct rw_logql_expr *e = plan->leaf;
     const enum rw_logql_function f = e->function;
-    const bool by_time = needs_order(f);
+    const bool by_time = f == RW_LOGQL_COUNTER_RATE;
     struct rw_query *q = plan->query;
     q->stage = &plan->stage;
     q->by[0] = SERIES_FIELD;
     q->by[1] = EXTRA_FIELD;
     /* Quantiles of buckets can not be combined, but histograms can. */
     const bool by_bin = f == RW_LOGQL_QUANTILE && q->step_ms < e->range_ms;
-    q->n_by = by_time || by_bin ? 2 : 1;
+    q->n_by = by_time ? 2 : 1;
     enum rw_stat_kind kind = f == RW_LOGQL_MIN              ? RW_STAT_MIN
                              : f == RW_LOGQL_MAX || by_time ? RW_STAT_MAX
-                             : by_bin                       ? RW_STAT_AVG
+                             : by_bin                       ? RW_STAT_HISTOGRAM
+                             : f == RW_LOGQL_FIRST          ? RW_STAT_FIRST
+                             : f == RW_LOGQL_LAST           ? RW_STAT_LAST
                              : f == RW_LOGQL_QUANTILE       ? RW_STAT_QUANTILE
                                                             : RW_STAT_SUM;
     if (f != RW_LOGQL_COUNT && f != RW_LOGQL_ABSENT)

@@ -65,9 +65,12 @@ enum rw_stat_kind {
     RW_STAT_AVG,
     RW_STAT_MIN,
     RW_STAT_MAX,
-    RW_STAT_QUANTILE, /* within 1 % of the value */
-    RW_STAT_VALUES,   /* records that have the field, whether a number or not */
-    RW_STAT_DISTINCT  /* how many different values they have */
+    RW_STAT_FIRST, /* by the records' time; of several at that time, the largest */
+    RW_STAT_LAST,
+    RW_STAT_HISTOGRAM, /* gives the group its bins; it has to be the only statistic */
+    RW_STAT_QUANTILE,  /* within 1 % of the value */
+    RW_STAT_VALUES,    /* records that have the field, whether a number or not */
+    RW_STAT_DISTINCT   /* how many different values they have */
 };
 
 /* Values that are no numbers are left out. Durations count in seconds, sizes in bytes. */

@@ -11,11 +11,19 @@ struct rw_search_row {
     bool context; /* a neighbour of a match */
 };
 
+/* So many numbers were within 2 % of the value. */
+struct rw_search_bin {
+    double value;
+    uint64_t count;
+};
+
 struct rw_search_group {
-    int64_t time_ms;             /* where its bucket starts; 0 without a step */
-    const struct rw_str *values; /* one for each of the query's `by`; empty: no such field */
-    uint64_t count, bytes;       /* records, and the bytes of their lines */
-    const double *stats;         /* one for each of the query's; NaN: there was no number */
+    int64_t time_ms;                  /* where its bucket starts; 0 without a step */
+    const struct rw_str *values;      /* one for each of the query's `by`; empty: no such field */
+    uint64_t count, bytes;            /* records, and the bytes of their lines */
+    const double *stats;              /* one for each of the query's; NaN: there was no number */
+    const struct rw_search_bin *bins; /* of RW_STAT_HISTOGRAM */
+    size_t n_bins;
 };
 
 struct rw_search_progress {

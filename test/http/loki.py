@@ -621,6 +621,30 @@ def _():
         assert opcode == 8 and b"parse error" in reason
 
 
+@test("original_time makes series only for a query that names it")
+def _():
+    push({"app": "moved"}, [[str(T * S), "x", {"original_time": str(i)}] for i in range(3)])
+    count = 'count_over_time({app="moved"}[1m])'
+    for query, wanted in ((count, ["3"]), (f"avg by (original_time) ({count})", ["1"] * 3)):
+        same(wanted, [s["value"][1] for s in data("query", query=query, time=T)["result"]])
+
+
+@test("first, last and quantiles need no group for each line")
+def _():
+    values = [[str(T * S + i * S // 50), "n=%d" % (i * 37 % 200)] for i in range(1, 3000)]
+    random.Random(1).shuffle(values)
+    small = Web("log.retention.ms=-1", "rollway.search.memory.bytes=65536")
+    try:
+        small.call(API + "push", {"streams": [{"stream": {"app": "a"}, "values": values}]})
+        for function, wanted in (("first_over_time(", "37"), ("last_over_time(", "163"),
+                                 ("quantile_over_time(0.5,", "100")):
+            query = function + '{app="a"} | logfmt | unwrap n [1m]) by (app)'
+            got = small.json(API + "query_range", query=query, start=T, end=T + 60, step=10)
+            same([T + 60, wanted], got["data"]["result"][0]["values"][-1], query)
+    finally:
+        small.close()
+
+
 b = Web("log.retention.ms=-1", "num.partitions=3")
 try:
     main()

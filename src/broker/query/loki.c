@@ -136,7 +136,10 @@ static void collect_groups(void *arg, const struct rw_search_group *groups, size
     struct rw_loki *l = arg;
     const struct rw_query *q = l->queries[l->n_started - 1];
     struct rw_logql_buckets *to = &l->v.buckets[l->n_started - 1];
-    to->at = rw_logql_array(&l->v, n, sizeof(*to->at));
+    size_t buckets = 0;
+    for (size_t i = 0; i < n; i++)
+        buckets += groups[i].bins ? groups[i].n_bins : 1;
+    to->at = rw_logql_array(&l->v, buckets, sizeof(*to->at));
     for (size_t i = 0; i < n && !l->v.err.code; i++) {
         const struct rw_search_group *g = &groups[i];
         struct rw_buf labels = {0};
@@ -146,12 +149,18 @@ static void collect_groups(void *arg, const struct rw_search_group *groups, size
             rw_json_quote(&labels, g->values[0].p, (size_t)g->values[0].n);
         else
             rw_logql_put_group(&labels, q, g->values);
-        to->at[to->n++] =
-            (struct rw_logql_bucket){.labels = rw_logql_keep(&l->v, &labels),
-                                     .time_ms = g->time_ms,
-                                     .count = (double)g->count,
-                                     .value = q->n_stats ? g->stats[0] : (double)g->bytes,
-                                     .extra = q->n_stats > 1 ? g->stats[1] : 0};
+        struct rw_logql_bucket bucket = {.labels = rw_logql_keep(&l->v, &labels),
+                                         .time_ms = g->time_ms,
+                                         .count = (double)g->count,
+                                         .value = q->n_stats ? g->stats[0] : (double)g->bytes,
+                                         .extra = q->n_stats > 1 ? g->stats[1] : 0};
+        if (!g->bins)
+            to->at[to->n++] = bucket;
+        for (size_t k = 0; g->bins && k < g->n_bins; k++) {
+            bucket.count = (double)g->bins[k].count;
+            bucket.value = g->bins[k].value;
+            to->at[to->n++] = bucket;
+        }
     }
 }
 

@@ -6,65 +6,81 @@
 
 enum { CUT_BITS = 52 - 6 };
 
-struct rw_sketch_bin {
-    double value;
-    uint64_t count;
-};
+/* The bits that are cut off hold the bin's count. */
+#define COUNT_MASK ((UINT64_C(1) << CUT_BITS) - 1)
 
-/* Rounds to the nearest, which keeps the integers up to 128 exact. */
-static double bin_of(double v)
+static double value_of(uint64_t bin)
 {
-    uint64_t bits;
-    memcpy(&bits, &v, sizeof(bits));
-    bits = (bits + (UINT64_C(1) << (CUT_BITS - 1))) >> CUT_BITS << CUT_BITS;
+    const uint64_t bits = bin & ~COUNT_MASK;
+    double v;
     memcpy(&v, &bits, sizeof(v));
     return v;
 }
 
-static bool add_to_bin(struct rw_sketch *s, double value, uint64_t count, struct rw_arena *arena)
+/* Rounds to the nearest, which keeps the integers up to 128 exact. */
+static uint64_t bin_of(double v)
 {
+    uint64_t bits;
+    memcpy(&bits, &v, sizeof(bits));
+    return (bits + (UINT64_C(1) << (CUT_BITS - 1))) >> CUT_BITS << CUT_BITS;
+}
+
+static bool add_to_bin(struct rw_sketch *s, uint64_t bin, uint64_t count, struct rw_arena *arena)
+{
+    const double value = value_of(bin);
     size_t at = 0;
     for (size_t to = s->n_bins; at < to;) {
         const size_t middle = (at + to) / 2;
-        if (s->bins[middle].value < value)
+        if (value_of(s->bins[middle]) < value)
             at = middle + 1;
         else
             to = middle;
     }
-    if (at < s->n_bins && s->bins[at].value == value) {
-        s->bins[at].count += count;
+    if (at < s->n_bins && value_of(s->bins[at]) == value) {
+        s->bins[at] += count;
         return true;
     }
     if (s->n_bins == s->cap) {
-        struct rw_sketch_bin *bins = rw_arena_array(arena, 2 * s->cap + 2, sizeof(*bins));
+        uint64_t *bins = rw_arena_array(arena, 2 * s->cap + 2, sizeof(*bins));
         if (!bins)
             return false;
         s->bins = s->cap ? memcpy(bins, s->bins, s->cap * sizeof(*bins)) : bins;
         s->cap = 2 * s->cap + 2;
     }
     memmove(s->bins + at + 1, s->bins + at, (s->n_bins++ - at) * sizeof(*s->bins));
-    s->bins[at] = (struct rw_sketch_bin){value, count};
+    s->bins[at] = bin + count;
     return true;
 }
 
-static void add_summary(struct rw_sketch *s, uint64_t n, double sum, double min, double max)
+static void add_summary(struct rw_sketch *s, int64_t priority, uint64_t n, double sum, double min,
+                        double max)
 {
+    if (s->n && priority < s->priority)
+        return;
+    if (priority != s->priority)
+        *s = (struct rw_sketch){.priority = priority};
     s->min = !s->n || min < s->min ? min : s->min;
     s->max = !s->n || max > s->max ? max : s->max;
     s->sum += sum;
     s->n += n;
 }
 
-bool rw_sketch_add(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_str value,
-                   struct rw_arena *arena)
+bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
+                   struct rw_search_record *r, struct rw_arena *arena)
 {
-    const double v = kind < RW_STAT_VALUES ? rw_text_number(value) : 0;
+    const enum rw_stat_kind kind = stat->kind;
+    const struct rw_str value = rw_search_record_get(r, stat->field);
+    const double v = kind < RW_STAT_VALUES ? rw_text_quantity(value) : 0;
     if (value.n <= 0 || isnan(v))
         return true;
-    add_summary(s, 1, v, v, v);
+    const int64_t priority = kind == RW_STAT_LAST    ? rw_search_record_time_ns(r)
+                             : kind == RW_STAT_FIRST ? -rw_search_record_time_ns(r)
+                                                     : 0;
+    add_summary(s, priority, 1, v, v, v);
     if (kind == RW_STAT_DISTINCT)
         return rw_distinct_add(&s->distinct, value, arena);
-    return kind != RW_STAT_QUANTILE || add_to_bin(s, bin_of(v), 1, arena);
+    return (kind != RW_STAT_QUANTILE && kind != RW_STAT_HISTOGRAM) ||
+           add_to_bin(s, bin_of(v), 1, arena);
 }
 
 void rw_sketch_pack(const struct rw_sketch *s, struct rw_buf *out)
@@ -75,10 +91,11 @@ void rw_sketch_pack(const struct rw_sketch *s, struct rw_buf *out)
     rw_pack_double(out, s->sum);
     rw_pack_double(out, s->min);
     rw_pack_double(out, s->max);
+    rw_pack_number(out, (uint64_t)s->priority);
     rw_pack_number(out, s->n_bins);
     for (size_t i = 0; i < s->n_bins; i++) {
-        rw_pack_double(out, s->bins[i].value);
-        rw_pack_number(out, s->bins[i].count);
+        rw_pack_double(out, value_of(s->bins[i]));
+        rw_pack_number(out, s->bins[i] & COUNT_MASK);
     }
     rw_distinct_pack(&s->distinct, out);
 }
@@ -89,13 +106,21 @@ bool rw_sketch_merge(struct rw_sketch *s, struct rw_unpack *in, struct rw_arena 
     if (!n)
         return true;
     const double sum = rw_unpack_double(in), min = rw_unpack_double(in), max = rw_unpack_double(in);
-    add_summary(s, n, sum, min, max);
+    add_summary(s, (int64_t)rw_unpack_number(in), n, sum, min, max);
     for (uint64_t bins = rw_unpack_number(in); bins > 0 && !in->failed; bins--) {
         const double value = rw_unpack_double(in);
-        if (!add_to_bin(s, value, rw_unpack_number(in), arena))
+        if (!add_to_bin(s, bin_of(value), rw_unpack_number(in), arena))
             return false;
     }
     return rw_distinct_merge(&s->distinct, in, arena);
+}
+
+void rw_sketch_histogram(const struct rw_sketch *s, struct rw_search_bin *bins)
+{
+    for (size_t i = 0; i < s->n_bins; i++) {
+        bins[i].value = i + 1 == s->n_bins ? s->max : i == 0 ? s->min : value_of(s->bins[i]);
+        bins[i].count = s->bins[i] & COUNT_MASK;
+    }
 }
 
 /* The value at this rank, counted from 0. */
@@ -105,8 +130,8 @@ static double value_at(const struct rw_sketch *s, double rank)
     if (rank <= 0)
         return s->min;
     for (size_t i = 0; i < s->n_bins && rank < (double)(s->n - 1); i++)
-        if ((seen += (double)s->bins[i].count) > rank)
-            return fmin(fmax(s->bins[i].value, s->min), s->max);
+        if ((seen += (double)(s->bins[i] & COUNT_MASK)) > rank)
+            return fmin(fmax(value_of(s->bins[i]), s->min), s->max);
     return s->max;
 }
 

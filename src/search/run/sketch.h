@@ -3,20 +3,24 @@
 #pragma once
 
 #include "search/query.h"
+#include "search/result.h"
 #include "search/run/distinct.h"
 
 struct rw_sketch {
     uint64_t n;
+    int64_t priority; /* only the numbers with the highest count: FIRST and LAST set it by time */
     double sum, min, max;
-    struct rw_sketch_bin *bins;
-    size_t n_bins, cap;
+    uint64_t *bins;
+    uint32_t n_bins, cap;
     struct rw_distinct distinct;
 };
 
 /* Bins lie in the arena. False: it is full. */
-bool rw_sketch_add(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_str value,
-                   struct rw_arena *arena);
+bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
+                   struct rw_search_record *r, struct rw_arena *arena);
 void rw_sketch_pack(const struct rw_sketch *s, struct rw_buf *out);
 bool rw_sketch_merge(struct rw_sketch *s, struct rw_unpack *in, struct rw_arena *arena);
+/* Writes s->n_bins. */
+void rw_sketch_histogram(const struct rw_sketch *s, struct rw_search_bin *bins);
 /* For RW_STAT_SUM and the kinds after it. */
 double rw_sketch_result(const struct rw_sketch *s, const struct rw_query_stat *stat);

@@ -112,9 +112,7 @@ void rw_totals_add(struct rw_totals *t, struct rw_search_record *r, uint64_t rec
     struct rw_total *total = count_in(t, rw_packed(&t->key), records, bytes);
     for (size_t i = 0, n = 0; total && n < t->n_sketches; i++) {
         const struct rw_query_stat *stat = &q->stats[i];
-        if (stat->kind > RW_STAT_RATE &&
-            !rw_sketch_add(&total->sketches[n++], stat->kind, rw_search_record_get(r, stat->field),
-                           &t->arena))
+        if (stat->kind > RW_STAT_RATE && !rw_sketch_add(&total->sketches[n++], stat, r, &t->arena))
             t->code = RW_E_TOO_BIG;
     }
 }
@@ -172,8 +170,12 @@ static bool find_sort_value(struct sortable *s)
         }
     for (size_t i = 0; i < q->n_by && q->kind == RW_QUERY_GROUPS; i++)
         if (rw_str_eq(q->by[i], q->sort)) {
+            enum rw_search_level level;
             s->text = s->group.values[i];
-            s->number = rw_text_number(s->text);
+            s->number = rw_search_field_is_level(q->sort) && s->text.n > 0 &&
+                                rw_search_level_parse(s->text, &level)
+                            ? (int)level
+                            : rw_text_quantity(s->text);
             return true;
         }
     s->number = rw_str_is(q->sort, "count") ? (double)s->group.count : (double)s->group.time_ms;
@@ -216,13 +218,21 @@ static bool unpack_group(struct rw_totals *t, const struct rw_total *total, doub
         return false;
     s->query = q;
     s->group = (struct rw_search_group){(int64_t)rw_unpack_number(&key), values, total->records,
-                                        total->bytes, stats};
+                                        total->bytes, .stats = stats};
     for (size_t i = 0; i < values_of(q); i++)
         values[i] = rw_unpack_text(&key);
     for (size_t i = 0, n = 0; i < q->n_stats; i++)
         stats[i] = q->stats[i].kind > RW_STAT_RATE
                        ? rw_sketch_result(&total->sketches[n++], &q->stats[i])
                        : (double)total->records / (q->stats[i].kind == RW_STAT_RATE ? seconds : 1);
+    if (q->n_stats && q->stats[0].kind == RW_STAT_HISTOGRAM) {
+        s->group.n_bins = total->sketches->n_bins;
+        struct rw_search_bin *bins = rw_arena_array(&t->arena, s->group.n_bins + 1, sizeof(*bins));
+        if (!bins)
+            return false;
+        rw_sketch_histogram(total->sketches, bins);
+        s->group.bins = bins;
+    }
     return q->sort.n <= 0 || find_sort_value(s);
 }
 
