@@ -29,7 +29,7 @@ static double value_on(enum rw_scale scale, struct rw_str text)
     int64_t ms;
     const bool is_percentage = text.n > 0 && text.p[text.n - 1] == '%';
     if (scale == RW_SCALE_NUMBER)
-        return rw_text_number((struct rw_str){text.p, text.n - is_percentage});
+        return rw_text_quantity((struct rw_str){text.p, text.n - is_percentage});
     if (scale == RW_SCALE_LEVEL)
         return rw_search_level_parse(text, &level) ? (double)level : NAN;
     if (scale == RW_SCALE_TIME)

@@ -60,8 +60,17 @@ static bool is_glog(struct rw_str text)
            rw_text_is_digit(text.p[4]) && memchr("IWEF", text.p[0], 4);
 }
 
+/* As logrus begins a line on a terminal: "ERRO[0001]". */
+static bool is_logrus(struct rw_str text)
+{
+    static const char *const names[] = {"TRAC[", "DEBU[", "ERRO[", "FATA[", "PANI[", NULL};
+    return text.n > 5 && rw_text_is_one_of((struct rw_str){text.p, 5}, names);
+}
+
 enum rw_search_level rw_search_level_of_text(struct rw_str text)
 {
+    if (is_logrus(text))
+        return of_rank(rw_pipe_level((struct rw_str){text.p, 4}));
     if (is_glog(text))
         return of_rank(rw_pipe_level((struct rw_str){text.p, 1}));
     enum rw_search_level level = RW_SEARCH_UNKNOWN;

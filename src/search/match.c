@@ -162,7 +162,7 @@ static enum rw_verdict test_all_texts(const struct rw_matcher *m, struct rw_sear
     struct rw_slice headers = r->raw.headers;
     struct rw_str text;
     enum rw_verdict verdict = test_value(m, r->line);
-    if (!verdict && (text = rw_search_record_unescaped(r)).p)
+    for (size_t i = 0; !verdict && (text = rw_search_record_unescaped(r)[i]).p; i++)
         verdict = test_value(m, text);
     if (!verdict && r->raw.key.n)
         verdict = test_value(m, rw_text_of(r->raw.key));

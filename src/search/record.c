@@ -74,7 +74,7 @@ void rw_search_record_set(struct rw_search_record *r, struct rw_str topic, int32
     r->topic = topic;
     r->partition = partition;
     r->raw = *raw;
-    r->line = rw_text_of(raw->value);
+    r->uncoloured = r->line = rw_text_of(raw->value);
     r->known = 0;
     r->fields.n = r->added.n = 0;
     if (r->arena.used)
@@ -198,13 +198,42 @@ int64_t rw_search_record_time_ns(const struct rw_search_record *r)
 
 /* ---- the line ---- */
 
-struct rw_str rw_search_record_unescaped(struct rw_search_record *r)
+/* One of its strings holds JSON or logfmt. Elsewhere, C:\\new must not be decoded twice. */
+static bool wraps_a_line(struct rw_str text)
 {
-    if (first_time(r, UNESCAPED)) {
-        char *room = rw_text_has_escapes(r->line) ? allocate(r, r->line.n) : NULL;
-        r->unescaped = room ? rw_text_unescape(r->line, room) : RW_STR_NULL;
+    return memmem(text.p, (size_t)text.n, "\\\":", 3) || memmem(text.p, (size_t)text.n, "=\\\"", 3);
+}
+
+const struct rw_str *rw_search_record_unescaped(struct rw_search_record *r)
+{
+    if (!first_time(r, UNESCAPED))
+        return r->unescaped;
+    struct rw_str text = r->line, outer = text;
+    size_t n = 0;
+    while (n < RW_SEARCH_ESCAPE_LAYERS && rw_text_has_escapes(text) &&
+           (n == 0 || wraps_a_line(outer))) {
+        char *room = allocate(r, text.n);
+        if (!room)
+            break;
+        outer = text;
+        r->unescaped[n++] = text = rw_text_unescape(outer, room);
     }
+    r->unescaped[n] = RW_STR_NULL;
     return r->unescaped;
+}
+
+static struct rw_str without_colours(struct rw_search_record *r, struct rw_str text)
+{
+    char *room =
+        text.n > 0 && memchr(text.p, RW_TEXT_ESC, (size_t)text.n) ? allocate(r, text.n) : NULL;
+    return room ? rw_text_remove_colours(memcpy(room, text.p, (size_t)text.n), text.n) : text;
+}
+
+/* Only a value that was decoded, and so lies outside the line, can still have colours. */
+static inline struct rw_str plain_value(struct rw_search_record *r, struct rw_str value)
+{
+    const bool in_line = (uintptr_t)value.p - (uintptr_t)r->line.p < (uintptr_t)r->line.n;
+    return in_line ? value : without_colours(r, value);
 }
 
 static struct rw_str json_text(struct rw_search_record *r, const struct rw_json_value *v)
@@ -231,7 +260,8 @@ static void add_members(struct rw_search_record *r, struct rw_str outer, struct 
         if (v.kind == RW_JSON_OBJECT && depth < NESTING_MAX)
             add_members(r, (struct rw_str){name, n}, v.text, depth + 1);
         else
-            append(r, &r->fields, (struct rw_str){name, n}, json_text(r, &v), RW_SEARCH_JSON);
+            append(r, &r->fields, (struct rw_str){name, n}, plain_value(r, json_text(r, &v)),
+                   RW_SEARCH_JSON);
     }
 }
 
@@ -243,7 +273,7 @@ static void add_parsed(struct rw_search_record *r, size_t from, size_t to,
         if (f->value.kind == RW_PIPE_NESTED && f->value.text.p[0] == '{')
             add_members(r, f->name, f->value.text, 2);
         else if (f->value.kind != RW_PIPE_NULL)
-            append(r, &r->fields, f->name, f->value.text, origin);
+            append(r, &r->fields, f->name, plain_value(r, f->value.text), origin);
     }
 }
 
@@ -259,9 +289,16 @@ static void parse_line(struct rw_search_record *r)
 {
     if (!first_time(r, PARSED))
         return;
-    r->failed |=
-        rw_pipe_parse(RW_PIPE_AUTO, NULL, rw_text_without_line_end(r->line), &r->parsed, NULL) != 0;
+    r->uncoloured = without_colours(r, r->line);
+    r->failed |= rw_pipe_parse(RW_PIPE_AUTO, NULL, rw_text_without_line_end(r->uncoloured),
+                               &r->parsed, NULL) != 0;
     r->parsed.looked = true; /* into the message: read_message() does that */
+}
+
+struct rw_str rw_search_record_uncoloured(struct rw_search_record *r)
+{
+    parse_line(r);
+    return r->uncoloured;
 }
 
 /* Where several fields may hold the level, their values decide, and each line has to be parsed. */
@@ -310,9 +347,9 @@ static void read_by_parsing(struct rw_search_record *r)
     parse_line(r);
     if (r->parsed.text)
         return;
-    const enum rw_search_origin origin = begins_an_object(r->line)    ? RW_SEARCH_JSON
-                                         : rw_pipe_is_logfmt(r->line) ? RW_SEARCH_LOGFMT
-                                                                      : RW_SEARCH_SYSLOG;
+    const enum rw_search_origin origin = begins_an_object(r->uncoloured)    ? RW_SEARCH_JSON
+                                         : rw_pipe_is_logfmt(r->uncoloured) ? RW_SEARCH_LOGFMT
+                                                                            : RW_SEARCH_SYSLOG;
     add_parsed(r, 0, r->parsed.n, origin);
     if (origin == RW_SEARCH_JSON && !r->failed && r->fields.n < FIELDS_MAX &&
         ++r->shape_misses >= NEW_SHAPE_MISSES)
@@ -343,7 +380,7 @@ static struct rw_str message_of(struct rw_search_record *r)
                                           NAME("@mt"),     NAME("short_message"), {0}};
     read_line(r);
     struct rw_str message = find_any(r, r->n_headers, r->n_outer, names);
-    return rw_text_without_line_end(message.p ? message : r->line);
+    return rw_text_without_line_end(message.p ? message : r->uncoloured);
 }
 
 static void read_message(struct rw_search_record *r)
@@ -354,7 +391,7 @@ static void read_message(struct rw_search_record *r)
     struct rw_str message = message_of(r);
     parse_line(r);
     const size_t outer = parsed->n;
-    if (!parsed->text && message.p == r->line.p)
+    if (!parsed->text && message.p == r->uncoloured.p)
         return;
     rw_pipe_look_inside(message, parsed);
     if (!parsed->inner && memchr(message.p, '=', (size_t)message.n)) {
@@ -411,18 +448,18 @@ static enum rw_search_level level_of_line(struct rw_search_record *r)
         return level;
     parse_line(r);
     if (r->parsed.text) {
-        struct rw_str plain = rw_search_record_unescaped(r);
+        struct rw_str plain = rw_search_record_unescaped(r)[0];
         level = rw_search_level_of_text(plain.p ? plain : r->line);
         if (level)
             return level;
     } else if (rw_pipe_record_find_level(&r->parsed, &f)) {
-        return rw_search_level_of_field(f.name, f.value.text);
+        return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
     }
     read_message(r);
     if (r->parsed.inner && rw_pipe_record_find_level(&r->parsed, &f))
-        return rw_search_level_of_field(f.name, f.value.text);
+        return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
     struct rw_str message = message_of(r);
-    return message.p == r->line.p ? RW_SEARCH_UNKNOWN : rw_search_level_of_text(message);
+    return message.p == r->uncoloured.p ? RW_SEARCH_UNKNOWN : rw_search_level_of_text(message);
 }
 
 enum rw_search_level rw_search_record_level(struct rw_search_record *r)
@@ -497,6 +534,71 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
     return IS(name, "_stream") ? stream_of(r) : RW_STR_NULL;
 }
 
+/* ---- names that no field has ---- */
+
+/* As "a.b" is inside "a". */
+static inline bool is_inside(struct rw_str name, struct rw_str outer)
+{
+    return name.n > outer.n && name.p[outer.n] == '.' &&
+           memcmp(name.p, outer.p, (size_t)outer.n) == 0;
+}
+
+/* The object that `path` names: this one, or one inside it. */
+static struct rw_str object_at(struct rw_search_record *r, struct rw_str name, struct rw_str object,
+                               struct rw_str path)
+{
+    if (!is_inside(path, name))
+        return rw_str_eq(path, name) ? object : RW_STR_NULL;
+    struct rw_json_scan scan = rw_json_scan(object, NULL);
+    struct rw_json_value key, v;
+    struct rw_str found = RW_STR_NULL;
+    path = rw_text_between(path.p + name.n + 1, path.p + path.n);
+    while (!found.p && rw_json_next_member(&scan, &key, &v) == RW_OK)
+        if (v.kind == RW_JSON_OBJECT)
+            found = object_at(r, json_text(r, &key), v.text, path);
+    return found;
+}
+
+/* After read_message(). An object without any value counts as missing. */
+static struct rw_str find_object(struct rw_search_record *r, struct rw_str name)
+{
+    struct rw_str found = RW_STR_NULL;
+    bool has_member = false;
+    for (size_t i = r->n_headers; !has_member && i < r->fields.n; i++)
+        has_member = is_inside(r->fields.at[i].name, name);
+    for (size_t i = 0; has_member && !found.p && i < r->parsed.n + r->parsed.inner; i++) {
+        const struct rw_pipe_field *f = &r->parsed.fields[i];
+        if (f->value.kind == RW_PIPE_NESTED && f->value.text.p[0] == '{')
+            found = object_at(r, f->name, f->value.text, name);
+    }
+    return found;
+}
+
+static bool equals_without_dots(struct rw_str header, struct rw_str name)
+{
+    bool equal = header.n == name.n;
+    for (int32_t i = 0; equal && i < name.n; i++)
+        equal = header.p[i] == (name.p[i] == '.' ? '_' : name.p[i]);
+    return equal;
+}
+
+/* OpenTelemetry's http.status is stored as http_status. */
+static struct rw_str find_attribute(const struct rw_search_record *r, struct rw_str name)
+{
+    for (size_t i = SERVICE_AT + 1; i < r->n_headers; i++)
+        if (equals_without_dots(r->fields.at[i].name, name))
+            return r->fields.at[i].value;
+    /* Not the derived label: that may be the topic's name, which is not in the index. */
+    return IS(name, "service.name") ? header_named(r, RW_STR_LIT("service_name")) : RW_STR_NULL;
+}
+
+static __attribute__((noinline)) struct rw_str find_unlisted(struct rw_search_record *r,
+                                                             struct rw_str name)
+{
+    const struct rw_str object = name.n > 0 ? find_object(r, name) : RW_STR_NULL;
+    return object.p ? object : find_attribute(r, name);
+}
+
 /* ---- by name ---- */
 
 bool rw_search_field_is_level(struct rw_str name)
@@ -553,7 +655,7 @@ struct rw_str rw_search_record_stored(struct rw_search_record *r, struct rw_str 
     for (;;) {
         const struct rw_str value = find_field(r, r->fields.n, name);
         if (value.p || r->known & MESSAGE)
-            return value;
+            return value.p ? value : find_unlisted(r, name);
         if (r->known & LINE)
             read_message(r);
         else

@@ -9,6 +9,9 @@
  *   fields    labels, metadata, and what the line holds as JSON (nested: a.b), logfmt or syslog;
  *             the first of a name counts
  *
+ * Values from the line have no colour codes. A name that no field has may still find a JSON object,
+ * as its text, or a header that has _ for its dots; these are not listed among the fields.
+ *
  * Computed fields: level and detected_level (a name of rw_search_level_name()), _line, _msg (the
  * message, else the line), _key, _time (Unix ms), _partition, _offset, _bytes (of the line), and
  * _stream (the labels as a JSON object, sorted by name).
@@ -23,6 +26,8 @@
 #define RW_SEARCH_HEADER_LEVEL "rollway.level"
 #define RW_SEARCH_HEADER_NS    "rollway.ns"
 #define RW_SEARCH_HEADER_META  "meta."
+
+enum { RW_SEARCH_ESCAPE_LAYERS = 3 };
 
 enum rw_search_level {
     RW_SEARCH_UNKNOWN,
@@ -75,7 +80,7 @@ struct rw_search_record {
     enum rw_search_level level;
     struct rw_search_fields fields, added;
     size_t n_labels, n_headers, n_outer;
-    struct rw_str unescaped;
+    struct rw_str uncoloured, unescaped[RW_SEARCH_ESCAPE_LAYERS + 1];
     struct rw_pipe_record parsed;
     struct rw_buf stream;
     struct rw_shape *shape;      /* of recent lines; may be NULL */
@@ -103,8 +108,11 @@ const struct rw_search_fields *rw_search_record_fields(struct rw_search_record *
 void rw_search_record_put(struct rw_search_record *r, struct rw_str name, struct rw_str value);
 /* The labels alone; valid until the record is asked for something else. */
 struct rw_search_fields rw_search_record_labels(struct rw_search_record *r);
-/* The line after rw_text_unescape(). RW_STR_NULL: it has no escapes. */
-struct rw_str rw_search_record_unescaped(struct rw_search_record *r);
+/* The line after rw_text_unescape(), then again for each line that is wrapped in it, as far as
+ * there are escapes. The list ends with RW_STR_NULL. */
+const struct rw_str *rw_search_record_unescaped(struct rw_search_record *r);
+/* The line that fields are read from: itself, or a copy without colour codes. */
+struct rw_str rw_search_record_uncoloured(struct rw_search_record *r);
 
 /* A record may stand for many that have this much in common; each includes those before it. */
 enum rw_search_extent { RW_SAME_PARTITION, RW_SAME_LEVEL, RW_SAME_LABELS, RW_SAME_RECORD };

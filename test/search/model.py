@@ -33,9 +33,14 @@ class Record:
         self.fields = dict(self.headers, level=level)
         if rng.random() < 0.1:
             self.headers["meta.trace"] = self.fields["trace"] = word(rng)
+        if rng.random() < 0.3:
+            self.headers["meta.http_route"] = self.fields["http.route"] = word(rng)
+        if host == "db":
+            self.headers["service_name"] = self.fields["service.name"] = "cart"
         words, form = [word(rng) for _ in range(rng.randint(2, 12))], rng.random()
         msg, took, user = " ".join(words), rng.randrange(1000), "u%d" % rng.randrange(3000)
         status = rng.choice([200, 200, 500 if host == "db" else 404])
+        wrapped = []
         if form < 0.5:
             msg = "\n".join(words) if form < 0.02 else msg
             members = {"level": level.upper(), "msg": msg, "took": took, "req": {"user": user}}
@@ -43,8 +48,14 @@ class Record:
             self.line = json.dumps(members, ensure_ascii=form < 0.4)
             self.line = self.line.replace("/", "\\/") if form > 0.3 else self.line
             plain = json.dumps(members, ensure_ascii=False).replace("\\n", "\n")
+            self.fields["req"] = json.dumps(members["req"])
+            if form < 0.01 or 0.28 < form < 0.33:
+                wrapped = ['{"log": "%s"}' % text for text in (self.line, plain)]
+                self.line = json.dumps({"log": self.line})
         elif form < 0.7:
             plain = self.line = f'lvl={level} msg="{msg}" took={took} req.user={user}'
+            if form < 0.53:
+                self.line = re.sub(r"([\w.]+)=", "\x1b[36m\\1\x1b[0m=", plain)
             self.headers["meta.status"] = str(status)
         elif form < 0.9:
             plain = f"[{level}] {msg}"
@@ -56,7 +67,8 @@ class Record:
             self.fields.update({"msg": msg, "took": str(took), "req.user": user})
             self.fields["status"] = str(status)
         self.plain = plain
-        self.texts = "\0".join({self.line, plain, self.key or "", *self.headers.values()})
+        texts = {self.line, plain, *wrapped, self.key or "", *self.headers.values()}
+        self.texts = "\0".join(texts)
 
     def get(self, field):
         return self.fields.get(field, "") if field else self.texts
@@ -68,7 +80,7 @@ def by_pattern(field, pattern, flags=0):
 
 
 def text_filter(rng, sample):
-    field = rng.choice(["", "", "", "msg", "req.user", "host", "trace"])
+    field = rng.choice(["", "", "", "msg", "req.user", "host", "trace", "req", "http.route"])
     value = (sample.get(field) if field else sample.key or sample.plain) or "absent"
     name = field and field + ":"
     if field and rng.random() < 0.3:
@@ -112,6 +124,8 @@ def leaf(rng, sample):
         (f'host:="{host}"', lambda r: r.get("host") == host),
         (f"req.user:in({','.join(users)})", lambda r: r.get("req.user") in users),
         (f"status:{sign}404", lambda r: r.get("status") != "" and holds(int(r.get("status")), 404)),
+        ("req:*", lambda r: r.get("req") != ""),
+        ("service.name:(cart OR logs)", lambda r: r.get("service.name") != ""),
         ("trace:*", lambda r: r.get("trace") != ""),
         ("timeout", by_pattern("", r"\btimeout\b", re.I)),
         ("*", lambda r: True),

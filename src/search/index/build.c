@@ -46,6 +46,11 @@ static void add_elements(struct builder *b, struct rw_str value)
 static void add_decoded_fields(struct builder *b, struct rw_search_record *r)
 {
     const struct rw_search_fields *fields = rw_search_record_fields(r);
+    const struct rw_str uncoloured = rw_search_record_uncoloured(r);
+    if (uncoloured.p != r->line.p && rw_text_has_escapes(uncoloured)) { /* _msg and objects */
+        add_text(b, uncoloured, false);
+        add_elements(b, uncoloured);
+    }
     for (size_t i = 0; i < fields->n; i++) {
         const struct rw_search_field *f = &fields->at[i];
         const bool in_line = (uintptr_t)f->value.p - (uintptr_t)r->line.p < (uintptr_t)r->line.n;
@@ -75,11 +80,11 @@ static void add_record(struct builder *b, const struct rw_record *raw)
         add_text(b, value, true);
         add_elements(b, value);
     }
-    const struct rw_str unescaped = rw_search_record_unescaped(r);
-    if (unescaped.p) {
-        add_text(b, unescaped, true);
+    const struct rw_str *unescaped = rw_search_record_unescaped(r);
+    for (size_t i = 0; unescaped[i].p; i++)
+        add_text(b, unescaped[i], true);
+    if (unescaped[0].p)
         add_decoded_fields(b, r);
-    }
 }
 
 static int fill_granule(struct builder *b, struct rw_granule *g)

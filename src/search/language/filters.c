@@ -7,6 +7,7 @@
  *
  * Beside a bare word, operators are upper case only, so `file not found` is three words.
  */
+#include <math.h>
 #include <stdio.h>
 #include "base/units.h"
 #include "search/compare.h"
@@ -505,13 +506,26 @@ static void collapse(const struct rw_parser *p, struct rw_filter *f)
         *f = *f->child;
 }
 
+/* A whole operand of OR, as in rc:(-1 OR -2). In status:(4* -404) the dash means NOT. */
+static bool at_negative_alternative(const struct rw_parser *p, bool follows_or)
+{
+    struct rw_parser ahead = *p;
+    return rw_parser_peek(&ahead) == '-' &&
+           !isnan(rw_text_number(rw_parser_pattern(&ahead, STOPS))) &&
+           (take_or(&ahead, true) || (follows_or && at_end_of_filters(&ahead)));
+}
+
 static void parse_any(struct rw_parser *p, struct rw_filter *parent, struct rw_str field)
 {
     struct rw_filter *any = add_operator(p, parent, RW_FILTER_OR);
     for (bool more = true; more;) {
         struct rw_filter *all = add_operator(p, any, RW_FILTER_AND);
         do {
-            parse_one(p, all, field);
+            rw_parser_peek(p);
+            if (field.n > 0 && !all->child && at_negative_alternative(p, any->child != all))
+                parse_filter(p, all, field);
+            else
+                parse_one(p, all, field);
             more = take_or(p, field.n > 0);
         } while (!more && (take_and(p, field.n > 0) || !at_end_of_filters(p)));
         collapse(p, all);

@@ -36,5 +36,7 @@ struct rw_str rw_parser_pattern(struct rw_parser *p, const char *stops);
 void rw_parse_filters(struct rw_parser *p);
 /* time.c: what follows "_time:". */
 void rw_parse_time_range(struct rw_parser *p, struct rw_filter *parent, unsigned order);
+/* rw_parser_text() where a duration may stand. It refuses what Grafana's users mean as months. */
+struct rw_str rw_parser_time_text(struct rw_parser *p, const char *stops);
 /* pipes.c: what follows a "|". */
 void rw_parse_pipe(struct rw_parser *p);

@@ -35,7 +35,8 @@ static void parse_step(struct rw_parser *p)
 {
     const char *where = p->at;
     int64_t *step = &p->query->step_ms;
-    if (!rw_parser_take(p, ":") || !rw_units_parse_ms(rw_parser_text(p, STOPS), step) || *step < 1)
+    if (!rw_parser_take(p, ":") || !rw_units_parse_ms(rw_parser_time_text(p, STOPS), step) ||
+        *step < 1)
         rw_parser_fail(p, where, "expected a step, as in _time:5m");
     if (!rw_parser_keyword(p, "offset"))
         return;

@@ -16,6 +16,16 @@ struct period {
     int64_t from, to;
 };
 
+struct rw_str rw_parser_time_text(struct rw_parser *p, const char *stops)
+{
+    static const char *const months[] = {"1M", "2M", "3M", "6M", "12M", NULL};
+    const char *where = p->at;
+    const struct rw_str text = rw_parser_text(p, stops);
+    if (rw_text_is_one_of(text, months))
+        rw_parser_fail(p, where, "months are not a unit: write days (30d), or m for minutes");
+    return text;
+}
+
 static bool parse_ago(struct rw_str text, int64_t *ret_ms)
 {
     if (text.n == 0 || !rw_text_is_digit(text.p[0]) || rw_text_is_digit(text.p[text.n - 1]))
@@ -90,7 +100,7 @@ static struct period parse_point(struct rw_parser *p)
     rw_parser_peek(p);
     const char *where = p->at;
     const bool relative = rw_parser_take(p, "now-") || rw_parser_take(p, "-");
-    struct rw_str text = rw_parser_text(p, STOPS);
+    struct rw_str text = rw_parser_time_text(p, STOPS);
     struct period date;
     int64_t v, ms = 0;
     if (parse_ago(text, &v))
@@ -139,7 +149,7 @@ static void parse_interval(struct rw_parser *p, struct rw_filter *all, bool clos
 static void parse_period(struct rw_parser *p, struct rw_filter *all)
 {
     const char *where = p->at;
-    struct rw_str text = rw_parser_text(p, STOPS);
+    struct rw_str text = rw_parser_time_text(p, STOPS);
     struct period date;
     int64_t ms;
     if (parse_ago(text, &ms)) {

@@ -147,6 +147,68 @@ static void arrays(void **state)
     finds("r.errors.code:* | count", "2 ");
 }
 
+static void negative_numbers_sizes_and_levels(void **state)
+{
+    (void)state;
+    add_line("rc=-1 size=5000 level=warn");
+    add_line("rc=1 size=2M level=error");
+    add_line("rc=-2 size=1Gi level=info");
+    finds("rc:(-1 OR -2)", "2 0 ");
+    finds("rc:( 7 or -2 )", "2 ");
+    finds("rc:(* -2) rc:(-2) rc:(-2 1 OR 7)", "1 0 ");
+    finds("size:>1M", "2 1 ");
+    finds("size:>1m size:<6k", "0 ");
+    finds("| sort by size", "0 1 2 ");
+    finds("| count by level | sort by level desc", "error,1 warn,1 info,1 ");
+    finds("| count by _time:15M", "3 ");
+    assert_int_equal(search_rig_search(&rig, rw_str("| count by _time:1M")), RW_E_INVAL);
+    assert_int_equal(search_rig_search(&rig, rw_str("_time:>now-6M")), RW_E_INVAL);
+}
+
+static void wrapped_lines(void **state)
+{
+    (void)state;
+    add_line("{\"log\":\"{\\\"msg\\\":\\\"boom\\\\nCaused by M\\\\u00fcller\\\"}\\n\"}");
+    add_line("{\"log\":\"msg=\\\"boom\\\\nCaused\\\" dir=C:\\\\temp\"}");
+    add_line("{\"dir\":\"C:\\\\new\"}");
+    finds("Caused", "1 0 ");
+    finds("Müller | count", "1 ");
+    finds("`C:\\temp` OR ew", "1 ");
+}
+
+static void colours(void **state)
+{
+    (void)state;
+    add_line("{\"log\":\"\\u001b[31mERROR\\u001b[0m boom\\n\"}");
+    add_line("failed \033[31muser\033[0m=bob C:\\ne\033[mw");
+    add_line("{\"level\":\"\\u001b[31merror\\u001b[39m\",\"a\":{\"b\":\"\\u001b[1mx\"}}");
+    add_line("\033[1mlevel\033[m=warn \033[1muser=\033[mbob");
+    add_line("\033[31mERRO\033[0m[0001] failed");
+    finds("level:error", "4 2 0 ");
+    finds("log:ERROR OR a.b:=x", "2 0 ");
+    finds("user:bob", "3 1 ");
+    finds("_msg:new", "1 ");
+    finds("level:warn _line:~`\\x1b`", "3 ");
+}
+
+static void objects(void **state)
+{
+    (void)state;
+    add_line("{\"err\":{\"type\":\"E\",\"a.b\":{\"c\":1}}}");
+    add_line("{\"log\":\"{\\\"err\\\":{\\\"type\\\":\\\"timeout\\\"}}\"}");
+    add_line("{\"err\":{},\"err.x\":null,\"error\":{\"a\":1}}");
+    finds("_exists_:err", "1 0 ");
+    finds("err:timeout", "1 ");
+    finds("err.a.b:* | count by err.a.b", "{\"c\":1},1 ");
+    for (int i = 0; i < 400; i++) { /* enough for a shape and a facet */
+        search_rig_add(&rig, 0, rw_str(i ? "{\"ssl\":{\"n\":1}}" : "{\"ssl\":\"\"}"));
+        if (i % 100 == 99)
+            search_rig_end_batch(&rig);
+    }
+    add_line("end");
+    finds("ssl:* | count", "399 ");
+}
+
 static void a_huge_stack_trace(void **state)
 {
     (void)state;
@@ -256,6 +318,10 @@ int main(void)
         TEST(a_bare_number_equals_its_forms_with_more_zeros),
         TEST(groups_and_classes_of_regular_expressions),
         TEST(arrays),
+        TEST(negative_numbers_sizes_and_levels),
+        TEST(wrapped_lines),
+        TEST(colours),
+        TEST(objects),
         TEST(a_huge_stack_trace),
         TEST(a_long_word_inside_a_longer_one),
         TEST(a_regular_expression_in_a_long_line_can_be_stopped),

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/assert.h"
+#include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/utf8.h"
 #include "log/checkpoint.h"
@@ -224,6 +225,30 @@ static void pages_are_in_order_however_late_records_are(void **state)
     rw_buf_deinit(&wanted);
 }
 
+static void an_export_reads_late_records_only_a_few_times(void **state)
+{
+    (void)state;
+    enum { RECORDS = 8000 };
+    static const char *const queries[] = {"*", "| sort _time asc"};
+    rig.build.stripe_bytes = 30000;
+    for (int i = 0; i < RECORDS; i++) {
+        search_rig_add(&rig, RECORDS + i - (below(20) ? 0 : below(RECORDS)), rw_str("line"));
+        if (i % 400 == 399)
+            search_rig_end_batch(&rig);
+    }
+    assert_int_equal(search_rig_index(&rig, &indexed), RW_OK);
+    for (size_t i = 0; i < RW_COUNT(queries); i++) {
+        rig.run.page_rows = 2 * RECORDS;
+        rig.run.memory_bytes = 32 << 20;
+        char *in_one_page = strdup(answer(queries[i]));
+        rig.run.page_rows = 100;
+        rig.run.memory_bytes = 120000; /* not for all lines */
+        assert_string_equal(answer(queries[i]), in_one_page);
+        assert_in_range(rig.progress.records_scanned, RECORDS, 10 * RECORDS);
+        free(in_one_page);
+    }
+}
+
 static void frequent_pairs_of_words_are_counted_without_reading(void **state)
 {
     (void)state;
@@ -301,6 +326,28 @@ static void no_damaged_byte_changes_an_answer(void **state)
     rw_buf_deinit(&file);
 }
 
+/* The header's checksum covers the version, and is a part of the key of every stored result. */
+static void an_index_of_version_3_is_built_again(void **state)
+{
+    (void)state;
+    enum { VERSION_AT = 8, CRC_AT = 144 };
+    struct rw_buf file = {0};
+    struct rw_path path;
+    add_three_lines();
+    assert_int_equal(search_rig_index(&rig, &indexed), RW_OK);
+    assert_int_equal(rw_stripe_path(&path, DIR, 0, 3), RW_OK);
+    assert_int_equal(rw_file_load(&sim.env, path.s, &file), RW_OK);
+    rw_store_be32(file.p + VERSION_AT, 3);
+    rw_store_be32(file.p + CRC_AT, rw_crc32c(0, file.p, CRC_AT));
+    assert_int_equal(rw_file_replace(&sim.env, path.s, file.p, file.n, false), RW_OK);
+    check_cases();
+    assert_int_equal(rig.progress.stripes, 0);
+    assert_int_equal(search_rig_index(&rig, &indexed), RW_OK);
+    check_cases();
+    assert_int_equal(rig.progress.stripes, 1);
+    rw_buf_deinit(&file);
+}
+
 static void an_index_of_other_records_is_not_believed(void **state)
 {
     (void)state;
@@ -370,6 +417,8 @@ int main(void)
         TEST(pages_are_in_order_however_late_records_are),
         TEST(frequent_pairs_of_words_are_counted_without_reading),
         TEST(small_stripes_are_merged),
+        TEST(an_export_reads_late_records_only_a_few_times),
+        TEST(an_index_of_version_3_is_built_again),
         TEST(no_damaged_byte_changes_an_answer),
         TEST(an_index_of_other_records_is_not_believed),
         TEST(lack_of_memory_never_gives_a_wrong_answer),
