@@ -1,9 +1,18 @@
-/* Dates of other programs into the form of ISO 8601. What the zone is does not matter here. */
+/* Dates of other programs into the form of ISO 8601. */
 #include "pipe/date.h"
 
 #include <stdlib.h>
 #include "base/datetime.h"
 #include "base/json_scan.h"
+
+bool rw_pipe_has_form_at(struct rw_str text, int32_t at, const char *form)
+{
+    for (; *form && at < text.n; form++, at++)
+        if (*form == '9' ? text.p[at] < '0' || text.p[at] > '9'
+                         : *form != '_' && text.p[at] != *form)
+            return false;
+    return !*form;
+}
 
 static bool digits(struct rw_str text, int32_t from, int32_t n)
 {
@@ -15,6 +24,22 @@ static bool digits(struct rw_str text, int32_t from, int32_t n)
     return true;
 }
 
+/* "12:00:00 +0100", "12:00:00 +0100 CET", "12:00:00 UTC". Other names of zones are ambiguous. */
+static void join_zone(char *date)
+{
+    char *blank = strchr(date, ' ');
+    if (!blank)
+        return;
+    const char *zone = blank + 1;
+    if (*zone == '+' || *zone == '-' || *zone == 'Z') {
+        size_t n = strcspn(zone, " ");
+        memmove(blank, zone, n);
+        blank[n] = 0;
+    } else if (!strcmp(zone, "UTC") || !strcmp(zone, "GMT")) {
+        memcpy(blank, "Z", 2);
+    }
+}
+
 /* 2026-11-23 06:32:30,123 and 2026/11/23 06:32:30 */
 static void iso(struct rw_str text, char *ret)
 {
@@ -24,6 +49,7 @@ static void iso(struct rw_str text, char *ret)
         ret[i] = i < 10 && c == '/' ? '-' : i == 10 ? 'T' : c == ',' ? '.' : c;
     }
     ret[n] = 0;
+    join_zone(ret);
 }
 
 /* From 1 on; 0: it is none. */
@@ -102,6 +128,97 @@ bool rw_pipe_date(struct rw_str text, char ret[RW_PIPE_DATE])
         return true;
     }
     return web(text, ret) || syslog(text, ret) || since_1970(text, ret);
+}
+
+/* ---- dates that text may follow ---- */
+
+enum { SECONDS_END = 19, FRACTION_DIGITS_MAX = 9 };
+
+/* Appends ".123" to a date that ends with its seconds. Returns where the text goes on. */
+static int32_t append_fraction(struct rw_str text, int32_t at, char *date)
+{
+    int n = SECONDS_END;
+    if (digits(text, at + 1, 1) && (text.p[at] == '.' || text.p[at] == ',')) {
+        date[n++] = '.';
+        for (at++; digits(text, at, 1); at++)
+            if (n <= SECONDS_END + FRACTION_DIGITS_MAX)
+                date[n++] = text.p[at];
+    }
+    date[n] = 0;
+    return at;
+}
+
+static void append_zone(struct rw_str text, int32_t at, char *date)
+{
+    static const char *const forms[] = {"Z", "UTC", "GMT", "+99:99", "-99:99", "+9999", "-9999"};
+    at += rw_pipe_has_form_at(text, at, " ");
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        if (!rw_pipe_has_form_at(text, at, forms[i]))
+            continue;
+        const int32_t n = (int32_t)strlen(forms[i]);
+        if (at + n < text.n && !strchr(" \t[]|:,;", text.p[at + n]))
+            continue;
+        const struct rw_str zone = n > 3 ? (struct rw_str){text.p + at, n} : RW_STR_LIT("Z");
+        date += strlen(date);
+        memcpy(date, zone.p, (size_t)zone.n);
+        date[zone.n] = 0;
+        return;
+    }
+}
+
+bool rw_pipe_date_with_weekday(struct rw_str text, char ret[RW_PIPE_DATE])
+{
+    const char *p = text.p;
+    if (rw_pipe_has_form_at(text, 3, ", 99 ___ 9999 99:99:99") && month_of(p + 8)) {
+        write_iso_date(ret, p + 12, month_of(p + 8), p + 5, p + 17);
+        append_zone(text, 25, ret);
+        return true;
+    }
+    if (!rw_pipe_has_form_at(text, 3, " ___ _9 99:99:99") || !month_of(p + 4))
+        return false;
+    write_iso_date(ret, "0000", month_of(p + 4), p + 8, p + 11);
+    const int32_t end = append_fraction(text, SECONDS_END, ret);
+    if (!rw_pipe_has_form_at(text, end, " 9999"))
+        return false;
+    memcpy(ret, p + end + 1, 4);
+    return true;
+}
+
+static bool leading_iso(struct rw_str text, char *ret)
+{
+    if (!rw_pipe_has_form_at(text, 0, "9999_99_99_99:99:99"))
+        return false;
+    iso((struct rw_str){text.p, SECONDS_END}, ret);
+    const int32_t end = append_fraction(text, SECONDS_END, ret);
+    append_zone(text, end, ret);
+    return !rw_pipe_has_form_at(text, end, " AM ") && !rw_pipe_has_form_at(text, end, " PM ");
+}
+
+/* 10.0.0.1 - - [23/Nov/2026:06:32:30 +0000]. Not one that a field or a sentence quotes. */
+static bool access_log(struct rw_str line, char *ret)
+{
+    enum { LOOK_BYTES = 160 };
+    int32_t at = 0;
+    while (at < line.n && at < LOOK_BYTES && line.p[at] != '[' && line.p[at] != '"' &&
+           line.p[at] != '=')
+        at++;
+    return rw_pipe_has_form_at(line, at, "[99/___/9999:99:99:99 _9999]") &&
+           web((struct rw_str){line.p + at + 1, line.n - at - 1}, ret);
+}
+
+bool rw_pipe_date_of_line(struct rw_str line, char ret[RW_PIPE_DATE])
+{
+    if (line.n < SECONDS_END || line.p[0] == '{')
+        return false;
+    const struct rw_str text = line.p[0] == '[' ? (struct rw_str){line.p + 1, line.n - 1} : line;
+    return leading_iso(text, ret) || rw_pipe_date_with_weekday(text, ret) || access_log(line, ret);
+}
+
+/* ---- dates in the common form ---- */
+
+bool rw_pipe_date_has_zone(const char *date)
+{
+    return strlen(date) > 16 && date[16 + strcspn(date + 16, "Z+-")];
 }
 
 void rw_pipe_date_complete(char date[RW_PIPE_DATE])

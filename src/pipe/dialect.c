@@ -1,24 +1,16 @@
 /* JSON with numbers that are not finite, and lines of klog and glog. */
 #include "pipe/dialect.h"
 
+#include "pipe/date.h"
 #include "pipe/json.h"
 #include "pipe/parse.h"
-
-/* '9' in `form` stands for any digit. */
-static bool has_form_at(struct rw_str text, int32_t at, const char *form)
-{
-    for (; *form && at < text.n; form++, at++)
-        if (*form == '9' ? text.p[at] < '0' || text.p[at] > '9' : text.p[at] != *form)
-            return false;
-    return !*form;
-}
 
 /* Its length; 0: there is none. */
 static int32_t non_finite_at(struct rw_str text, int32_t at)
 {
     static const char *const words[] = {"NaN", "Infinity", "-Infinity"};
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-        if (has_form_at(text, at, words[i]))
+        if (rw_pipe_has_form_at(text, at, words[i]))
             return (int32_t)strlen(words[i]);
     return 0;
 }
@@ -75,9 +67,9 @@ static int add_klog_time(struct rw_pipe_record *r, const char *year, const char 
 
 int rw_pipe_parse_klog(struct rw_str line, struct rw_pipe_record *r)
 {
-    bool has_year = has_form_at(line, 1, "99999999");
+    bool has_year = rw_pipe_has_form_at(line, 1, "99999999");
     int32_t day = has_year ? 5 : 1;
-    if (!has_form_at(line, day, "9999 99:99:99.999999 ") || !memchr("IWEF", line.p[0], 4))
+    if (!rw_pipe_has_form_at(line, day, "9999 99:99:99.999999 ") || !memchr("IWEF", line.p[0], 4))
         return RW_E_INVAL;
     int rc = rw_pipe_record_add(r, RW_STR_LIT("level"), RW_PIPE_STRING, (struct rw_str){line.p, 1});
     if (!rc)

@@ -68,10 +68,12 @@ static bool order(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
         *ret = rw_pipe_number_compare(text, n->value);
         return true;
     }
-    if (n->date[0] && rw_pipe_date(text, date)) {
+    if (n->date[0] && (rw_pipe_date(text, date) || rw_pipe_date_with_weekday(text, date))) {
         *ret = compare_dates(f, n, date);
         return true;
     }
+    if (n->date[0] && !rw_pipe_has_form_at(text, 0, "9999"))
+        return false; /* bytes put dates in order only when the year comes first */
     *ret = compare_bytes(text, n->value);
     /* Beside a number only equality has a meaning. */
     return !n->is_number || n->op == RW_PIPE_OP_EQ || n->op == RW_PIPE_OP_NE;

@@ -3,7 +3,7 @@
  *
  *     level>=warn and service=api and not (status=404 or path=~"^/health")
  *
- *   =  !=           equal or not; as numbers when both are numbers
+ *   =  !=           equal or not; as numbers when both are numbers and the value has no quotes
  *   <  <=  >  >=    numbers by value, levels by rank, times by the clock, anything else by bytes
  *   ~               contains the text
  *   =~              matches the regular expression

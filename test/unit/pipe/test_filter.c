@@ -90,6 +90,8 @@ static void test_comparisons(void **state)
     assert_true(passes("service!=web"));
     assert_true(passes("status>=404 and status<405 and status<=404 and status>9"));
     assert_true(passes("status=404.0"));
+    assert_true(passes("ver='1.10' and ver!='1.1' and ver=1.1 and status='404' and big<'10'"));
+    assert_false(passes("big='9e0'"));
     assert_false(passes("status>404"));
     assert_true(passes("big<10")); /* numbers in quotes are numbers too */
     assert_true(passes("t>2026-11-22 and t<\"2026-11-24\""));
@@ -136,6 +138,8 @@ static void test_times(void **state)
     static const char *const lines[] = {"{\"time\":\"2026-11-23T06:32:30Z\"}",
                                         "{\"ts\":1795415550.5}",
                                         "{\"time\":1795415550123}",
+                                        "{\"time\":\"2026-11-23 08:32:30 +0200\"}",
+                                        "{\"time\":\"Mon Nov 23 06:32:30 2026\"}",
                                         "{\"time\":\"2026-11-23 06:32:30,123\"}",
                                         "{\"time\":\"23/Nov/2026:06:32:30 +0000\"}",
                                         "{\"__REALTIME_TIMESTAMP\":\"1795415550123456\"}"};
@@ -151,6 +155,11 @@ static void test_times(void **state)
             assert_int_equal(result_of(yes[j], lines[i]), 1);
             assert_int_equal(result_of("time >= 2027", lines[i]), 0);
         }
+    assert_int_equal(result_of("time < 2026-11-23T07:00Z", lines[3]), 1);
+    assert_int_equal(result_of("time >= 2027 or time < 2027", "{\"time\":\"soon\"}"), 0);
+    assert_int_equal(result_of("time >= 06:00", "{\"time\":\"06:32:30\"}"), 1);
+    wrong("time>=yesterday",
+          "character 7: a time was expected, such as 2026-11-23 or 2026-11-23T06:30Z");
     /* A date is its first moment. */
     assert_int_equal(result_of("time <= '2026-11-23T06:32:30'", lines[0]), 1);
     assert_int_equal(result_of("time > '2026-11-23T06:32:30'", lines[0]), 0);
