@@ -101,7 +101,7 @@ static void put_text(struct rw_buf *out, const char *prefix, struct rw_str text)
 static void push_header(struct rw_ingest *in, const char *prefix, struct rw_str name,
                         struct rw_str value)
 {
-    if (name.n <= 0 || in->n_headers > RW_INGEST_HEADERS_MAX)
+    if (name.n <= 0 || in->n_headers - in->n_copies > RW_INGEST_HEADERS_MAX)
         return; /* one too many is enough to reject the entry */
     put_text(&in->headers, prefix, name);
     put_text(&in->headers, "", value);
@@ -120,6 +120,15 @@ void rw_ingest_push_metadata(struct rw_ingest *in, struct rw_str name, struct rw
     push_header(in, RW_SEARCH_HEADER_META, name, value);
 }
 
+void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str value)
+{
+    enum { COPIES_MAX = 128, VALUE_BYTES_MAX = 1024 };
+    const int32_t before = in->n_headers;
+    if (in->n_copies < COPIES_MAX && value.n <= VALUE_BYTES_MAX)
+        rw_ingest_push_metadata(in, name, value);
+    in->n_copies += in->n_headers - before;
+}
+
 void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level)
 {
     push_header(in, "", RW_STR_LIT(RW_SEARCH_HEADER_LEVEL), level);
@@ -127,13 +136,14 @@ void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level)
 
 struct rw_ingest_mark rw_ingest_mark(const struct rw_ingest *in)
 {
-    return (struct rw_ingest_mark){in->headers.n, in->n_headers};
+    return (struct rw_ingest_mark){in->headers.n, in->n_headers, in->n_copies};
 }
 
 void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark)
 {
     in->headers.n = mark.bytes;
     in->n_headers = mark.count;
+    in->n_copies = mark.copies;
 }
 
 /* ---- records ---- */
@@ -213,7 +223,7 @@ bool rw_ingest_reject(struct rw_ingest *in, const char *why)
 static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line)
 {
     size_t size = RECORD_OVERHEAD + in->headers.n + (size_t)line.n;
-    if (in->n_headers > RW_INGEST_HEADERS_MAX)
+    if (in->n_headers - in->n_copies > RW_INGEST_HEADERS_MAX)
         return rw_ingest_reject(in, "an entry has more than 512 labels and attributes");
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");

@@ -23,7 +23,7 @@ struct rw_ingest_options {
 
 struct rw_ingest_mark {
     size_t bytes;
-    int32_t count;
+    int32_t count, copies;
 };
 
 /* What rw_batch_inspect() says of a batch. */
@@ -45,8 +45,8 @@ struct rw_ingest {
     size_t bytes;
     struct rw_builder builder;
     struct rw_buf headers;
-    int32_t n_headers;
-    struct rw_buf name, value; /* the decoders' scratch */
+    int32_t n_headers, n_copies; /* the copies are among the headers */
+    struct rw_buf name, value;   /* the decoders' scratch */
     struct rw_pipe_record fields;
 };
 
@@ -56,6 +56,9 @@ void rw_ingest_deinit(struct rw_ingest *in);
 /* A label with an empty value is left out, as in Loki. */
 void rw_ingest_push_label(struct rw_ingest *in, struct rw_str name, struct rw_str value);
 void rw_ingest_push_metadata(struct rw_ingest *in, struct rw_str name, struct rw_str value);
+/* Metadata that repeats a part of another header. It does not count towards RW_INGEST_HEADERS_MAX,
+ * and is left out when it is long or there are many. */
+void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str value);
 void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level);
 struct rw_ingest_mark rw_ingest_mark(const struct rw_ingest *in);
 void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark);

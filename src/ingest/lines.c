@@ -35,22 +35,6 @@ bool rw_ingest_take_line(struct rw_str *rest, struct rw_str *ret_line)
     return false;
 }
 
-/* "12:00:00 +0100", "12:00:00 +0100 CET", "12:00:00 UTC". Other names of zones are ambiguous. */
-static void join_zone(char *date)
-{
-    char *blank = strchr(date, ' ');
-    if (!blank)
-        return;
-    const char *zone = blank + 1;
-    if (*zone == '+' || *zone == '-' || *zone == 'Z') {
-        size_t n = strcspn(zone, " ");
-        memmove(blank, zone, n);
-        blank[n] = 0;
-    } else if (!strcmp(zone, "UTC") || !strcmp(zone, "GMT")) {
-        *blank = 0;
-    }
-}
-
 /* Of eight digits, one in each byte. */
 static int64_t decimal_value(uint64_t v)
 {
@@ -96,7 +80,6 @@ int64_t rw_ingest_time_ns(struct rw_str text)
     /* A day alone is more likely the line's subject than its time. */
     if (!rw_pipe_date(text, date) || !strchr(date, 'T'))
         return 0;
-    join_zone(date);
     return rw_time_parse_ns(rw_str(date), &ns) && ns >= YEAR_2000_NS ? ns : 0;
 }
 
@@ -136,13 +119,30 @@ static int64_t leading_time(const struct rw_ingest *in, struct rw_str document)
     return text.p ? rw_ingest_time_ns(text) : 0;
 }
 
-bool rw_ingest_document(struct rw_ingest *in, struct rw_str document)
+/* A recent time without a zone may be a live sender's local time, which read as UTC would hide the
+ * line from a search of the last minutes. */
+static int64_t time_of_text(const struct rw_ingest *in, struct rw_str line)
 {
-    const int64_t time_ns = in->options.label_fields.n > 0 ? 0 : leading_time(in, document);
-    if (time_ns)
+    enum { LOCAL_TIME_BEHIND_MAX_MS = 13 * 3600 * 1000 };
+    char date[RW_PIPE_DATE];
+    int64_t ns;
+    if (in->options.time_field.n > 0 || !rw_pipe_date_of_line(line, date) ||
+        !rw_time_parse_ns(rw_str(date), &ns) || ns < YEAR_2000_NS)
+        return 0;
+    const bool is_recent = in->options.rules.now_ms - ns / 1000000 < LOCAL_TIME_BEHIND_MAX_MS;
+    return is_recent && !rw_pipe_date_has_zone(date) ? 0 : ns;
+}
+
+/* time_ns 0: the fields give the time. */
+static bool add_document(struct rw_ingest *in, struct rw_str document, int64_t time_ns)
+{
+    const bool has_labels = in->options.label_fields.n > 0;
+    if (!time_ns && !has_labels)
+        time_ns = leading_time(in, document);
+    if (time_ns && !has_labels)
         return rw_ingest_add(in, time_ns, document);
     if (rw_pipe_parse(RW_PIPE_AUTO, NULL, document, &in->fields, NULL) != RW_OK)
-        return rw_ingest_add(in, 0, document);
+        return rw_ingest_add(in, time_ns, document);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
     for (struct rw_str rest = in->options.label_fields; rest.n > 0;) {
         struct rw_str name = rw_ingest_take_item(&rest, ',');
@@ -150,9 +150,40 @@ bool rw_ingest_document(struct rw_ingest *in, struct rw_str document)
         if (rw_pipe_record_get(&in->fields, name, &v))
             rw_ingest_push_label(in, rw_ingest_without_dots(in, name), v.text);
     }
-    bool added = rw_ingest_add(in, time_of_fields(in), document);
+    bool added = rw_ingest_add(in, time_ns ? time_ns : time_of_fields(in), document);
     rw_ingest_pop(in, mark);
     return added;
+}
+
+bool rw_ingest_document(struct rw_ingest *in, struct rw_str document)
+{
+    return add_document(in, document, time_of_text(in, document));
+}
+
+static bool is_indented(struct rw_str text)
+{
+    return text.n > 0 && (text.p[0] == ' ' || text.p[0] == '\t');
+}
+
+struct previous_line {
+    int64_t time_ns;
+    bool indented;
+};
+
+/* A stack trace, which is indented lines and the text next to them, stays with the line before it.
+ */
+static void add_line(struct rw_ingest *in, struct rw_str line, struct rw_str rest,
+                     struct previous_line *previous)
+{
+    char date[RW_PIPE_DATE];
+    int64_t time_ns = time_of_text(in, line);
+    if (!time_ns && previous->time_ns &&
+        (previous->indented || is_indented(line) || is_indented(rest)) &&
+        !rw_pipe_date_of_line(line, date) &&
+        rw_pipe_parse(RW_PIPE_AUTO, NULL, line, &in->fields, NULL) == RW_OK && !time_of_fields(in))
+        time_ns = previous->time_ns;
+    *previous = (struct previous_line){time_ns, is_indented(line)};
+    add_document(in, line, time_ns);
 }
 
 /* An array or an indented object, as opposed to a line such as [INFO], ["main"] or {"a":1}. */
@@ -197,10 +228,11 @@ static void add_documents(struct rw_ingest *in, struct rw_str body)
     }
     /* A text log may quote broken JSON, so only a body that begins as JSON is held to it. */
     const bool has_blocks = begins_json_block(body);
+    struct previous_line previous = {0};
     for (struct rw_str line; !in->err.code && rw_ingest_take_line(&body, &line);) {
         scan.at = line.p;
         if (!has_blocks || !begins_json_block(rw_text_between(line.p, scan.end))) {
-            rw_ingest_document(in, line);
+            add_line(in, line, body, &previous);
         } else if (rw_json_next(&scan, &value) == RW_OK) {
             add_json(in, &scan, &value);
             body = rw_text_between(scan.at, scan.end);

@@ -12,7 +12,8 @@
 #include "ingest/protobuf.h"
 #include "search/text.h"
 
-#define DEPTH_MAX 32
+#define DEPTH_MAX       32
+#define MEMBER_NAME_MAX 128
 
 enum { ANY_STRING = 1, ANY_BOOL, ANY_INT, ANY_DOUBLE, ANY_ARRAY, ANY_MAP, ANY_BYTES };
 enum { PAIR_KEY = 1, PAIR_VALUE };
@@ -178,6 +179,41 @@ static bool identifies_resource(struct rw_str name)
     return false;
 }
 
+static bool enter_map(struct rw_proto any, struct rw_proto *ret_map)
+{
+    struct rw_proto_field f;
+    if (!rw_proto_next(&any, any_names, &f) || f.number != ANY_MAP)
+        return false;
+    *ret_map = rw_proto_enter(&any, &f);
+    return true;
+}
+
+/* The member "id" of the map "user" as "user_id". text_of_any() has checked the depth. */
+static void push_members(struct rw_proto map, struct rw_str outer)
+{
+    struct rw_ingest *in = map.in;
+    char path[MEMBER_NAME_MAX];
+    if (outer.n >= MEMBER_NAME_MAX)
+        return;
+    memcpy(path, outer.p, (size_t)outer.n);
+    path[outer.n] = '_';
+    for (struct rw_proto_field f; rw_proto_next(&map, list_names, &f);) {
+        if (f.number != LIST_ITEMS)
+            continue;
+        struct pair pair = read_pair(rw_proto_enter(&map, &f));
+        struct rw_str key = rw_ingest_without_dots(in, rw_ingest_json_text(&pair.key, &in->name));
+        struct rw_str name = {path, outer.n + 1 + key.n};
+        struct rw_proto inner;
+        if (name.n > MEMBER_NAME_MAX)
+            continue;
+        memcpy(path + outer.n + 1, key.p, (size_t)key.n);
+        if (enter_map(pair.value, &inner))
+            push_members(inner, name);
+        else
+            rw_ingest_push_copy(in, name, text_of_any(pair.value));
+    }
+}
+
 static void push_attribute(struct rw_proto attribute, bool of_resource)
 {
     struct rw_ingest *in = attribute.in;
@@ -188,6 +224,9 @@ static void push_attribute(struct rw_proto attribute, bool of_resource)
         rw_ingest_push_label(in, name, value);
     else
         rw_ingest_push_metadata(in, name, value);
+    struct rw_proto map;
+    if (value.n > 0 && value.p[0] == '{' && enter_map(pair.value, &map))
+        push_members(map, name);
 }
 
 static void push_text(struct rw_ingest *in, const char *name, const struct rw_proto_field *f)

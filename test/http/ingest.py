@@ -10,6 +10,7 @@ import socket
 import subprocess
 import tarfile
 import threading
+import time
 
 from web import Web, create, free_port, main, refused, same, test
 
@@ -84,6 +85,20 @@ def _():
     same("2200-01-01T00:00:00.000Z", records[-1]["fields"]["original_time"])
 
 
+@test("text has its own time, unless that may be a live sender's local time")
+def _():
+    trace = ["2015-10-18 18:01:47,978 ERROR x", "IOException", "\tat a", "Caused by: y"]
+    local = [
+        time.strftime("%F %T live", time.gmtime(time.time() + hours * 3600))
+        for hours in (-12, -1, 0.5, 14)
+    ]
+    zoned = time.strftime("%FT%T.000Z", time.gmtime(time.time() - 3600))
+    b.send("text", "\n".join(trace + ["no time"] + local + [zoned + " boom"]))
+    same(set(trace), {r["line"] for r in b.search("_time:2015-10-18", topic="text")})
+    same({"no time", *local}, {r["line"] for r in b.search("_time:15m", topic="text")})
+    same([zoned], [r["time"] for r in b.search("boom", topic="text")])
+
+
 @test("indented JSON stays whole, and text in brackets stays text")
 def _():
     objects = [json.dumps(o, indent=2) for o in ({"a": {"b": [1]}}, {}, {"n": 2, "ts": TIME})]
@@ -109,11 +124,11 @@ def _():
 
 @test("seconds, milli- and microseconds in place of nanoseconds")
 def _():
-    for time in (str(1700000000 * 1000**i) for i in range(3)):
-        logs = [{"timeUnixNano": time}, {"observedTimeUnixNano": time}]
+    for stamp in (str(1700000000 * 1000**i) for i in range(3)):
+        logs = [{"timeUnixNano": stamp}, {"observedTimeUnixNano": stamp}]
         scopes = [{"logRecords": logs}, {"schemaUrl": "none"}]
         b.json("/v1/logs", {"resourceLogs": [{"scopeLogs": scopes}]}, topic="units")
-        b.call("/loki/api/v1/push", {"streams": [{"values": [[time, "x"]]}]}, topic="units")
+        b.call("/loki/api/v1/push", {"streams": [{"values": [[stamp, "x"]]}]}, topic="units")
     same(["2023-11-14T22:13:20.000Z"] * 9, [r["time"] for r in b.records("units")])
 
 
@@ -155,6 +170,20 @@ def _():
         [(TIME, "é\n", labels, "7")] * 4,
         [(r["time"], r["line"], r["labels"], r["fields"]["id"]) for r in b.records("loki")],
     )
+
+
+@test("OTLP: members of maps are fields, and many of them do not get an entry rejected")
+def _():
+    def pair(number, key, value):
+        return field(number, field(1, key), field(2, value))
+
+    home = pair(1, "home", field(6, pair(1, "zip.code", field(1, "x"))))
+    user = pair(6, "user", field(6, pair(1, "id", field(3, 7)), home))
+    wide = pair(6, "wide", field(6, *(pair(1, f"m{i}", field(3, i)) for i in range(600))))
+    log = field(2, user, wide, *(pair(6, f"a{i}", field(3, i)) for i in range(510)))
+    same((200, b""), b.call("/v1/logs", field(1, field(2, log, log)), PROTOBUF, topic="maps"))
+    found = b.search("user_id:7 user_home_zip_code:x a509:509", topic="maps", fields=1)
+    same(['{"id":7,"home":{"zip.code":"x"}}'] * 2, [r["fields"]["user"] for r in found])
 
 
 @test("OTLP: JSON and protobuf say the same, and report partial success")
