@@ -30,6 +30,16 @@ END
     [ "$(stat -c %a out.log)" = 640 ]
 }
 
+@test "a lone line is in the file when the input pauses, on a line of its own" {
+    printf old >lone.log
+    {
+        echo new
+        for _ in {1..600}; do ! grep -q new lone.log || break; sleep 0.1; done
+        cp lone.log seen
+    } | "$R" pipe - --to-file lone.log --commit-interval 1h
+    [ "$(cat seen)" = $'old\nnew' ]
+}
+
 @test "a topic into a topic: partitions, keys, headers and times stay" {
     "$R" topic create from -p 3
     "$R" topic create to -p 3

@@ -115,9 +115,13 @@ int rw_pipe_take(struct rw_pipe *p, const struct rw_pipe_item *r)
 
 bool rw_pipe_commit_due(const struct rw_pipe *p, bool idle)
 {
-    return p->dirty && (p->pending.n >= p->pending_max ||
-                        rw_progress_now() - p->dirty_us >= p->commit_ms * 1000 ||
-                        (idle && p->to == RW_PIPE_TO_STDOUT));
+    enum { FILE_PAUSE_MIN_US = 100000 }; /* the gap between two fetches is not worth a sync */
+    if (!p->dirty)
+        return false;
+    const int64_t waited_us = rw_progress_now() - p->dirty_us;
+    return p->pending.n >= p->pending_max || waited_us >= p->commit_ms * 1000 ||
+           (idle && p->to == RW_PIPE_TO_STDOUT) ||
+           (idle && p->pending.n > 0 && waited_us >= FILE_PAUSE_MIN_US);
 }
 
 int rw_pipe_store(struct rw_pipe *p)
