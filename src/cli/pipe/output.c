@@ -119,6 +119,8 @@ static int open_file(struct rw_pipe *p)
     p->file = rw_lg_sink_file();
     if (!p->file)
         return rw_cli_fail(p->cli, RW_EXIT_FAILED, NULL, "out of memory");
+    /* With a name, the sink ends an unfinished last line of the file before it appends. */
+    p->file->ops->named(p->file, "rollway", "pipe");
     int rc = set_path(p, path, &err);
     if (!rc)
         rc = set_file_option(p, "sync", "always", &err);
