@@ -1,6 +1,7 @@
 /* Copies a C string and finds its end in one pass, for hot paths where two calls cost more. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@
 #endif
 #endif
 
-enum { RW_STRING_BLOCK = 32 };
+enum { RW_STRING_BLOCK = 32, RW_STRING_PAGE = 4096 };
 
 /*
  * Returns the end of the copy, or NULL if that would be behind `last`; `to` is at most `last`.
@@ -21,6 +22,10 @@ enum { RW_STRING_BLOCK = 32 };
  * follows in the source. No page is read that the string does not touch.
  */
 static inline uint8_t *rw_copy_string(uint8_t *to, const uint8_t *last, const char *from);
+
+/* The same in fewer steps, for a string that is shorter than the RW_STRING_BLOCK bytes at `to`.
+ * False: it is longer, NULL, or close to the edge of a page. */
+static inline bool rw_copy_short_string(uint8_t *to, const char *from, unsigned *ret_length);
 
 #if defined(__SSE2__) && !defined(RW_STRING_CHECKED)
 #include <emmintrin.h>
@@ -38,9 +43,9 @@ static inline unsigned rw_copy_block(uint8_t *to, const char *from)
 
 static inline uint8_t *rw_copy_string(uint8_t *to, const uint8_t *last, const char *from)
 {
-    enum { PAGE = 4096 };
     do {
-        if (__builtin_expect((uintptr_t)from % PAGE > PAGE - RW_STRING_BLOCK, 0)) {
+        if (__builtin_expect((uintptr_t)from % RW_STRING_PAGE > RW_STRING_PAGE - RW_STRING_BLOCK,
+                             0)) {
             if (!*from)
                 return to;
             *to++ = (uint8_t)*from++;
@@ -58,10 +63,29 @@ static inline uint8_t *rw_copy_string(uint8_t *to, const uint8_t *last, const ch
     } while (to <= last);
     return NULL;
 }
+
+static inline bool rw_copy_short_string(uint8_t *to, const char *from, unsigned *ret_length)
+{
+    const uintptr_t in_page = ((uintptr_t)from - 1) % RW_STRING_PAGE; /* NULL wraps to the end */
+    if (__builtin_expect(in_page >= RW_STRING_PAGE - RW_STRING_BLOCK, 0))
+        return false;
+    const unsigned zeros = rw_copy_block(to, from);
+    if (__builtin_expect(!zeros, 0))
+        return false;
+    *ret_length = (unsigned)__builtin_ctz(zeros);
+    return true;
+}
 #else
 static inline uint8_t *rw_copy_string(uint8_t *to, const uint8_t *last, const char *from)
 {
     size_t n = strlen(from);
     return n <= (size_t)(last - to) ? (uint8_t *)memcpy(to, from, n) + n : NULL;
+}
+
+static inline bool rw_copy_short_string(uint8_t *to, const char *from, unsigned *ret_length)
+{
+    const uint8_t *end = from ? rw_copy_string(to, to + RW_STRING_BLOCK - 1, from) : NULL;
+    *ret_length = end ? (unsigned)(end - to) : 0;
+    return end != NULL;
 }
 #endif

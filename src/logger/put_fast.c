@@ -158,13 +158,13 @@ QUICK uint8_t *put_followed(uint8_t *p, const uint8_t *last, unsigned type, cons
     return p + n;
 }
 
-/* Values, and behind them what they point to. Returns the record's size; 0: there is no room. */
+/* Values, and behind them what they point to. Returns the record's size; 0: there is no room.
+ * A block stays free for each value that is still to come, so short strings need no check. */
 QUICK size_t put_values_and_text(uintptr_t record, const unsigned long long *values, unsigned n,
                                  uint64_t follow, bool only_strings)
 {
     uint64_t *words = (uint64_t *)(record + RW_LG_RECORD);
     uint8_t *p = (uint8_t *)(words + n);
-    const uint8_t *last = (const uint8_t *)(rw_lg_self.window.end - RW_STRING_BLOCK);
     /* Unrolled, each field has branches of its own, which are predicted better. */
 #pragma GCC unroll 4
     for (unsigned i = 0; i < n; i++) {
@@ -173,8 +173,15 @@ QUICK size_t put_values_and_text(uintptr_t record, const unsigned long long *val
             words[i] = values[i];
             continue;
         }
-        p = put_followed(p, last, only_strings ? ROLLWAY_T_CSTR_ : type,
-                         (const void *)(uintptr_t)values[i], &words[i]);
+        const void *value = (const void *)(uintptr_t)values[i];
+        unsigned length;
+        if (only_strings && rw_copy_short_string(p, value, &length)) {
+            words[i] = length;
+            p += length;
+            continue;
+        }
+        const uint8_t *last = (const uint8_t *)(rw_lg_self.window.end - (n - i) * RW_STRING_BLOCK);
+        p = put_followed(p, last, only_strings ? ROLLWAY_T_CSTR_ : type, value, &words[i]);
         if (RARELY(!p))
             return 0;
     }
@@ -186,8 +193,8 @@ QUICK bool put_text(const struct rollway_site *site, const struct rollway_logger
                     const unsigned long long *values, unsigned n, bool only_strings)
 {
     uint64_t head = head_of(site);
-    size_t least = RW_LG_RECORD + 8 * n + RW_STRING_BLOCK;
-    if (RARELY(!head || rw_lg_self.window.next + least > rw_lg_self.window.end))
+    size_t least = RW_LG_RECORD + 8 * n + (n + 1) * RW_STRING_BLOCK;
+    if (RARELY(!head || !rw_lg_self.window.end))
         return false;
     uint64_t ticks = rw_os_tsc(); /* early: it overlaps with cache misses of the arguments */
     uintptr_t record;

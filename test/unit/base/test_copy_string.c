@@ -9,9 +9,23 @@
 #include <unistd.h>
 #include "base/copy_string.h"
 
+static void check_short(const char *text, size_t n)
+{
+    uint8_t to[RW_STRING_BLOCK + 1] = {[RW_STRING_BLOCK] = '#'};
+    unsigned length;
+    const size_t at = (uintptr_t)text % RW_STRING_PAGE;
+    if (rw_copy_short_string(to, text, &length))
+        assert_true(length == n && memcmp(to, text, n) == 0);
+    else
+        assert_true(n >= RW_STRING_BLOCK || at == 0 || at > RW_STRING_PAGE - RW_STRING_BLOCK);
+    assert_int_equal(to[RW_STRING_BLOCK], '#');
+    assert_false(rw_copy_short_string(to, NULL, &length));
+}
+
 static void check(const char *text, size_t n)
 {
     uint8_t to[200];
+    check_short(text, n);
     for (size_t room = 0; room < 110; room++) {
         memset(to, '#', sizeof(to));
         uint8_t *end = rw_copy_string(to, to + room, text);
