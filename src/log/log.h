@@ -209,6 +209,7 @@ struct rw_log_range {
     size_t n; /* whole batches, except when min_one is false and the first is too large */
     /* base offset of the first batch in it; above the one asked for only in a gap */
     int64_t first_offset;
+    int64_t empty_below; /* where that batch ends, if compaction left it without records; else 0 */
     bool more; /* behind it, below `below`, lies what max_bytes or the segment's end kept out */
     void *hold;
 };
@@ -221,6 +222,10 @@ struct rw_log_range {
  */
 RW_MUST int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
                         bool min_one, struct rw_log_range *ret_range);
+/* The same for consumers: starts behind batches without records, unless nothing follows them. Some
+ * clients (KafkaJS, kafka-python 2.0) never get past an answer that holds no record. */
+RW_MUST int rw_log_read_records(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
+                                bool min_one, struct rw_log_range *ret_range);
 /* True when reading max_bytes at `offset` (start <= offset < end) will hardly wait for the disk:
  * the index that leads there and the bytes themselves are in the page cache. Sending them will not,
  * either. */

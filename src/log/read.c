@@ -14,6 +14,8 @@
 #define LOOK  4352 /* bytes per look: one index interval and a header */
 #define SHORT (64u << 10)
 
+enum { SKIPPED_BATCHES_MAX = 1000 }; /* bounds the time of one read */
+
 int rw_log_hint(struct rw_log *log, const struct rw_index *x, struct rw_index_field field,
                 int64_t value, uint8_t *ret_entry)
 {
@@ -247,6 +249,7 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     ret_range->at = found.at;
     ret_range->n = (size_t)(end - found.at);
     ret_range->first_offset = found.batch.base_offset;
+    ret_range->empty_below = found.batch.records_count ? 0 : rw_batch_last_offset(&found.batch) + 1;
     ret_range->more = more;
     return RW_OK;
 }
@@ -305,6 +308,21 @@ int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_by
         range.hold = s;
     if (!rc)
         *ret_range = range;
+    return rc;
+}
+
+int rw_log_read_records(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
+                        bool min_one, struct rw_log_range *ret_range)
+{
+    int rc = rw_log_read(log, offset, below, max_bytes, min_one, ret_range);
+    for (int i = 0; !rc && ret_range->empty_below && i < SKIPPED_BATCHES_MAX; i++) {
+        struct rw_log_range next;
+        /* An error there is reported to the read that asks for that offset. */
+        if (rw_log_read(log, ret_range->empty_below, below, max_bytes, min_one, &next) || !next.n)
+            break;
+        rw_log_range_release(ret_range);
+        *ret_range = next;
+    }
     return rc;
 }
 

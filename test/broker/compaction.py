@@ -13,7 +13,7 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "support"), os.path.join(HERE, "..", "interop")]
-from broker import Broker, alter, create, delete, delete_records, produce  # noqa: E402
+from broker import Broker, alter, create, delete, delete_records, fetch, produce  # noqa: E402
 from kwire import batch  # noqa: E402
 from tap import Skip, main, same, test  # noqa: E402
 
@@ -225,6 +225,18 @@ def _():
         alter(b, "large", cleanup_policy="compact")
         time.sleep(1)  # the pass begins, and would take hours
         same(0, produce(b, "other", 0, batch())[0])
+
+
+@test("a fetch does not answer with only the empty batch that is left of a segment")
+def _():
+    with start() as b:
+        create(b, "t", segment_bytes=100000)
+        for _ in range(4):
+            same(0, produce(b, "t", 0, batch([b"x" * 99900], key=b"k"))[0])
+        alter(b, "t", cleanup_policy="compact")
+        b.until(lambda: read(b, "t", "%o ") == ["2", "3"], "compacted")
+        same(61, os.path.getsize(files(b, "t", "*.log")[0]))
+        same(fetch(b, "t", offset=2), fetch(b, "t", offset=0))
 
 
 main()

@@ -412,9 +412,11 @@ static void fetch_read_items(struct rw_fan_leg *leg)
         item->more = max == 0 && !first;
         if (item->more)
             continue;
-        item->code =
-            rw_log_read(i->partition->log, item->offset, item->readable, max, first, &item->range);
+        item->code = rw_log_read_records(i->partition->log, item->offset, item->readable, max,
+                                         first, &item->range);
         item->more = item->code == RW_OK && item->range.more;
+        if (item->range.first_offset > item->offset)
+            item->warm = 0; /* behind a gap: it may be another file */
         if (item->code == RW_OK && !first)
             item->code = drop_partial(&item->range, max);
         if (item->code == RW_OK && item->range.n && fetch_of(leg)->committed)
@@ -526,7 +528,7 @@ static bool keeps_waiting(struct rw_shard *owner, struct fetch *fetch, struct fe
     struct rw_log *log = item->base.partition->log;
     size_t max = byte_limit(item, (size_t)fetch->max_bytes);
     if (!log || !rw_log_is_warm(log, item->offset, max) ||
-        rw_log_read(log, item->offset, item->readable, max, true, &range))
+        rw_log_read_records(log, item->offset, item->readable, max, true, &range))
         return false; /* a job's work, or a failure that reading all of them will report */
     rw_metric_add(owner->metrics, RW_METRIC_FETCH_READS, 1);
     int64_t grown = (int64_t)range.n - (int64_t)item->found;
