@@ -203,6 +203,34 @@ int rw_log_dir_set_checkpoint(struct rw_log_dir *d, enum rw_checkpoint which, co
 }
 
 /* [L] */
+static int drop_topic(struct rw_log_dir *d, enum rw_checkpoint which, const char *topic)
+{
+    const struct lines *now = &d->checkpoints[which];
+    struct lines kept = {0};
+    int rc = RW_OK;
+    for (size_t i = 0; i < now->n && !rc; i++)
+        if (strcmp(now->at[i].topic, topic) != 0)
+            rc = lines_add(&kept, now->at[i].topic, now->at[i].partition, now->at[i].offset);
+    if (!rc)
+        return replace_lines(d, which, &kept);
+    lines_clear(&kept);
+    rw_free(kept.at);
+    return rc;
+}
+
+int rw_log_dir_forget_topic(struct rw_log_dir *d, const char *topic, int32_t partition)
+{
+    int rc = RW_OK;
+    lock(d);
+    d->generation++;
+    for (size_t i = 0; i < RW_COUNT(d->checkpoints) && !rc; i++)
+        if (find_line(&d->checkpoints[i], topic, partition))
+            rc = drop_topic(d, (enum rw_checkpoint)i, topic);
+    unlock(d);
+    return rc;
+}
+
+/* [L] */
 static int write_entries(struct rw_log_dir *d, enum rw_checkpoint which,
                          const struct rw_checkpoint_entry *entries, size_t n)
 {

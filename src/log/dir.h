@@ -67,7 +67,9 @@ int64_t rw_log_dir_checkpoint(const struct rw_log_dir *d, enum rw_checkpoint whi
  * no line. What was collected for a file before this call is outdated: see below. */
 RW_MUST int rw_log_dir_set_checkpoint(struct rw_log_dir *d, enum rw_checkpoint which,
                                       const char *topic, int32_t partition, int64_t offset);
-/* Moves with every rw_log_dir_set_checkpoint(). */
+/* Drops all lines of a deleted topic from the files that have one for this partition of it. */
+RW_MUST int rw_log_dir_forget_topic(struct rw_log_dir *d, const char *topic, int32_t partition);
+/* Moves with every call of these two. */
 uint64_t rw_log_dir_generation(const struct rw_log_dir *d);
 /* As rw_log_dir_write_checkpoint(), when the generation is still the one at which the entries were
  * collected; RW_E_AGAIN and nothing written otherwise. */

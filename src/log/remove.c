@@ -55,16 +55,26 @@ int rw_log_finish_remove(const struct rw_env *env, const char *dir)
     return remove_dir(env, dir, false);
 }
 
-int rw_log_remove(const struct rw_env *env, const char *dir)
+/* TOPIC-PARTITION.ID-delete. A name that would be too long loses its start. */
+static int name_for_deletion(const struct rw_env *env, const char *dir, struct rw_path *ret_path)
 {
-    struct rw_vfs *vfs = env->vfs;
-    struct rw_path doomed, parent;
+    enum { KEPT_MAX = 255 - (RW_UUID_TEXT_SIZE - 1) - (sizeof(".-delete") - 1) };
+    const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
+    const size_t cut = strlen(name) > KEPT_MAX ? strlen(name) - KEPT_MAX : 0;
     uint8_t random[16];
     char id[RW_UUID_TEXT_SIZE];
     env->rand->fill(env->rand, random, sizeof(random));
     rw_uuid_format(rw_uuid_v4(random), id);
-    int n = snprintf(doomed.s, sizeof(doomed.s), "%s.%s-delete", dir, id);
-    int rc = n > 0 && (size_t)n < sizeof(doomed.s) ? RW_OK : RW_E_TOO_BIG;
+    int n = snprintf(ret_path->s, sizeof(ret_path->s), "%.*s%s.%s-delete", (int)(name - dir), dir,
+                     name + cut, id);
+    return n > 0 && (size_t)n < sizeof(ret_path->s) ? RW_OK : RW_E_TOO_BIG;
+}
+
+int rw_log_remove(const struct rw_env *env, const char *dir)
+{
+    struct rw_vfs *vfs = env->vfs;
+    struct rw_path doomed, parent;
+    int rc = name_for_deletion(env, dir, &doomed);
     if (!rc)
         rc = rw_path_parent(&parent, dir);
     if (!rc)

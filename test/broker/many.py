@@ -339,4 +339,20 @@ def _():
         same([0] * 20, [fetch(b, "t", i)[0] for i in range(20)])
 
 
+@test("deleting a wide topic of the longest name frees its directories and checkpoint lines")
+def _():
+    name = "x" * 249
+    with Broker("log.flush.offset.checkpoint.interval.ms=3600000") as b:
+        for topic, n in ((name, 40), ("other", 1)):
+            create(b, topic, n)
+            same([(0, 0)] * n, produce(b, topic, range(n)))
+        b.restart()
+        delete(b, name)
+        same(["other-0"], b.directories())
+        with open(os.path.join(b.data, "recovery-point-offset-checkpoint")) as f:
+            same(["other 0 1\n"], [line for line in f if line[0].isalpha()])
+        create(b, name, 40)
+        same([(0, 0)] * 40, produce(b, name, range(40)))
+
+
 main()

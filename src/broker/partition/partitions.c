@@ -14,6 +14,7 @@
 #include "meta/decide.h"
 
 #define RETIRE_TOGETHER 12 /* logs that are closed or deleted at the same time, on all shards */
+#define WIDE_TOPIC      32 /* partitions */
 
 struct key {
     struct rw_uuid id;
@@ -440,11 +441,24 @@ static int destroy_unopened(const struct rw_partition *p)
     return rc && rc != RW_E_NOT_FOUND ? rc : rw_log_remove(env, p->dir);
 }
 
+/* A new topic of this name would rewrite the checkpoints once for each partition
+ * (forget_namesake). Narrow topics are left to that, so that deleting many of them rewrites
+ * nothing. */
+static void forget_wide_topic(const struct rw_partition *p)
+{
+    const struct rw_node *node = p->shard->broker->node;
+    int rc = p->index < WIDE_TOPIC ? RW_OK : rw_log_dir_forget_topic(node->dir, p->topic, p->index);
+    if (rc)
+        rw_diag(p->shard->env->diag, RW_WARN, "checkpoint", "could not write a checkpoint",
+                rw_kv_code("error", rc));
+}
+
 static void retire_work(struct rw_job *job)
 {
     struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
     if (p->destroy) {
         p->code = p->log ? rw_log_destroy(p->log) : destroy_unopened(p);
+        forget_wide_topic(p);
         return;
     }
     rw_log_summarize(p->log, &p->summary);
