@@ -355,4 +355,20 @@ def _():
         same([(0, 0)] * 40, produce(b, name, range(40)))
 
 
+@test("a log with more files than may be open goes offline, says why, and harms no other")
+def _():
+    with Broker() as b:
+        create(b, "t", 2, segment_bytes=1024)
+        for n in range(70):
+            same([(0, n)], produce(b, "t", [0], os.urandom(900)))
+        usual, b.command = b.command, ["prlimit", "--nofile=200", "--"] + b.command
+        b.restart()
+        same(ERRORS["KAFKA_STORAGE_ERROR"], fetch(b, "t")[0])
+        b.says("raise ulimit -n")
+        same([(0, 0)], produce(b, "t", [1]))
+        b.command = usual
+        b.restart()
+        same([(0, 70)], produce(b, "t", [0]))
+
+
 main()

@@ -15,7 +15,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "support"), os.path.join(HERE, "..", "interop")]
 import broker  # noqa: E402
-from broker import alter, create, delete, produce  # noqa: E402
+from broker import alter, create, delete, fetch, produce  # noqa: E402
 from kwire import ERRORS, batch  # noqa: E402
 from tap import main, same, test  # noqa: E402
 
@@ -282,6 +282,21 @@ def _():
                     "resource_type": 2, "resource_name": "t", "configs": [
                         {"name": key, "config_operation": 2, "value": more}]}])["responses"][0]["error_code"])
             same([0, ERRORS["INVALID_CONFIG"], ERRORS["INVALID_CONFIG"]], errors)
+
+
+@test("a fetch is answered even if its log finds no descriptors")
+def _():
+    with Broker() as b:
+        create(b, "t", rollway_search="off")  # the indexer would open the log
+        same((0, 0), produce(b, "t", 0, batch([b"a"])))
+        whole, nothing = fetch(b, "t"), fetch(b, "t", offset=1)
+        b.restart()
+        with b.client() as c:
+            same(nothing, fetch(c, "t", offset=1))
+            limit = b.files(3)
+            same(nothing, fetch(c, "t"))
+            b.files(limit)
+            b.until(lambda: fetch(c, "t") == whole, "the record")
 
 
 main()

@@ -12,6 +12,8 @@
 /* So long rw_fan_each() waits for logs to be open. Clients wait for 30 s and more: whoever asks
  * again must be told so before. */
 #define OPEN_WAIT_US 25000000
+/* A log at rest may lack descriptors or space for good: that must not hold a request, or a stop. */
+#define WAKE_WAIT_US 10000000
 
 int rw_fan_init(struct rw_fan *f, struct rw_request *req)
 {
@@ -136,13 +138,26 @@ void rw_fan_leg_read(struct rw_shard *owner, struct rw_fan_leg *leg,
     rw_shard_submit(owner, RW_JOB_READ, &leg->job);
 }
 
+static void stop_waiting_for_logs(struct rw_timer *t)
+{
+    struct rw_fan_leg *leg = RW_CONTAINER(t, struct rw_fan_leg, patience);
+    rw_timer_stop(leg->owner->loop, t);
+    for (struct rw_fan_item *i = leg->first; leg->waking > 0; i = i->next)
+        if (i->opener.wake) {
+            i->opener.wake = NULL;
+            rw_list_remove(&i->opener.link);
+            leg->waking--;
+        }
+    leg->reading = false;
+    leg->then(leg->owner, leg);
+}
+
 static void log_opened(struct rw_waiter *w)
 {
     struct rw_fan_leg *leg = RW_CONTAINER(w, struct rw_fan_item, opener)->leg;
-    if (--leg->waking > 0)
-        return;
-    leg->reading = false;
-    leg->then(leg->owner, leg);
+    w->wake = NULL;
+    if (--leg->waking == 0)
+        stop_waiting_for_logs(&leg->patience);
 }
 
 bool rw_fan_leg_open(struct rw_fan_leg *leg,
@@ -165,6 +180,9 @@ bool rw_fan_leg_open(struct rw_fan_leg *leg,
         rw_partition_wait_log(i->partition, &i->opener);
     }
     leg->woke = leg->reading = leg->waking > 0;
+    leg->patience.fire = stop_waiting_for_logs;
+    if (leg->reading)
+        rw_timer_start_in(leg->owner->loop, &leg->patience, WAKE_WAIT_US);
     return leg->reading;
 }
 

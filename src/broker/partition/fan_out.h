@@ -46,6 +46,7 @@ struct rw_fan_leg {
     /* Of rw_fan_leg_open(): logs that are being opened; it is done once in a round. */
     int waking;
     bool woke;
+    struct rw_timer patience;
     struct rw_fan_item *next; /* of rw_fan_each(): all before it are done */
 };
 
@@ -98,7 +99,7 @@ void rw_fan_leg_read(struct rw_shard *owner, struct rw_fan_leg *leg,
  * Before items with `reads` set use their logs: those at rest are opened, then() follows, and the
  * leg has to resolve its items again. False: there are none to be opened. At most RW_FAN_OPENS at a
  * time, and once in a round: what is at rest all the same has `reads` false when this returns
- * false, and is left to the client's next request.
+ * false, and is left to the client's next request. So is a log that has not opened in 10 s.
  */
 #define RW_FAN_OPENS 64
 bool rw_fan_leg_open(struct rw_fan_leg *leg,

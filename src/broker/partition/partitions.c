@@ -8,8 +8,10 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
+#include "broker/connection/conn.h"
 #include "broker/metrics/metrics.h"
 #include "broker/node.h"
+#include "log/path.h"
 #include "log/segment.h"
 #include "meta/decide.h"
 
@@ -175,6 +177,28 @@ static int check_files(const struct rw_partition *p)
     return RW_E_NOT_FOUND;
 }
 
+static int count_segment(void *count, const char *name)
+{
+    *(int64_t *)count += rw_name_ends(name, RW_SUFFIX_LOG);
+    return RW_OK;
+}
+
+/* Trying such a log again would only take the descriptors from all others. */
+static bool exceeds_file_limit(const struct rw_partition *p)
+{
+    const struct rw_env *env = p->shard->env;
+    const int64_t limit = p->shard->conns->limits->files_max;
+    int64_t segments = 0;
+    if (!limit || env->vfs->ops->list(env->vfs, p->dir, count_segment, &segments) ||
+        segments * RW_LOG_FILES <= limit)
+        return false;
+    rw_diag(env->diag, RW_ERROR, "partition",
+            "a log has more files than may be open: raise ulimit -n or LimitNOFILE, and restart",
+            rw_kv_str("dir", p->dir), rw_kv_int("files", segments * RW_LOG_FILES),
+            rw_kv_int("limit", limit));
+    return true;
+}
+
 void rw_partition_open_work(struct rw_job *job)
 {
     struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
@@ -192,6 +216,8 @@ void rw_partition_open_work(struct rw_job *job)
         .topic_name = p->topic,
     };
     p->code = rw_log_open(p->shard->env, p->dir, &p->opening, &args, &p->opened);
+    if (p->code == RW_E_LIMIT && exceeds_file_limit(p))
+        p->code = RW_E_TOO_BIG;
     if (p->code == RW_OK)
         p->code = check_end(p, rw_log_end(p->opened));
     /* A recovery point above the end must go before the log grows past it with other records: after
