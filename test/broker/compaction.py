@@ -2,6 +2,7 @@
 """When and how the broker compacts topics: compaction.py ROLLWAY. Speaks TAP."""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -237,6 +238,16 @@ def _():
         b.until(lambda: read(b, "t", "%o ") == ["2", "3"], "compacted")
         same(61, os.path.getsize(files(b, "t", "*.log")[0]))
         same(fetch(b, "t", offset=2), fetch(b, "t", offset=0))
+
+
+@test("an internal topic that somebody creates by hand is compacted too")
+def _():
+    with start() as b:
+        rollway(b, "topic", "create", "__consumer_offsets", "-c", "segment.bytes=2000000")
+        topic = json.loads(rollway(b, "topic", "describe", "__consumer_offsets", "-a", "--json"))[0]
+        same(50, len(topic["partitions"]))
+        same("compact", topic["configs"]["cleanup.policy"]["value"])
+        same("2000000", topic["configs"]["segment.bytes"]["value"])
 
 
 main()

@@ -40,6 +40,14 @@ static const char *broker_value(const struct rw_config *c, const char *name)
     return rw_config_value(c, rw_config_find(RW_SCOPE_BROKER, rw_str(name)), &source);
 }
 
+static bool is_given(const struct rw_create_topics_request_topic *t, const char *name)
+{
+    for (int32_t i = 0; i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, name))
+            return true;
+    return false;
+}
+
 bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
                            struct rw_create_topics_request_topic *t)
 {
@@ -49,12 +57,19 @@ bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
             in = &internals[i];
     if (!in)
         return true;
-    t->configs = rw_arena_array(arena, RW_COUNT(in->settings), sizeof(*t->configs));
-    if (!t->configs)
+    struct rw_create_topics_request_config *configs =
+        rw_arena_array(arena, (size_t)t->n_configs + RW_COUNT(in->settings), sizeof(*configs));
+    if (!configs)
         return false;
-    t->num_partitions = (int32_t)strtol(broker_value(c, in->partitions), NULL, 10);
+    for (int32_t i = 0; i < t->n_configs; i++)
+        configs[i] = t->configs[i];
+    t->configs = configs;
+    if (t->num_partitions == -1 && t->n_assignments == 0)
+        t->num_partitions = (int32_t)strtol(broker_value(c, in->partitions), NULL, 10);
     for (size_t i = 0; i < RW_COUNT(in->settings) && in->settings[i].name; i++) {
         const struct setting *s = &in->settings[i];
+        if (is_given(t, s->name))
+            continue;
         struct rw_create_topics_request_config *to = &t->configs[t->n_configs++];
         rw_create_topics_request_config_init(to);
         to->name = rw_str(s->name);

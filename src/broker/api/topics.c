@@ -133,6 +133,12 @@ static void create_topics_answer(struct rw_request *req, int code)
 
 void rw_handle_create_topics(struct rw_request *req)
 {
+    struct rw_create_topics_request *in = req->in;
+    for (int32_t i = 0; i < in->n_topics; i++)
+        if (!rw_api_internal_topic(req->shard->config, &req->arena, &in->topics[i])) {
+            create_topics_answer(req, RW_E_NOMEM);
+            return;
+        }
     rw_api_create_topics(req, create_topics_answer);
 }
 
