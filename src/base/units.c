@@ -120,3 +120,12 @@ bool rw_units_parse_int(struct rw_str text, int64_t *ret_value)
 {
     return parse(text, durations, 1, false, ret_value);
 }
+
+bool rw_units_may_mean_months(struct rw_str text)
+{
+    static const char *const usual[] = {"1M", "2M", "3M", "6M", "12M"};
+    for (size_t i = 0; i < RW_COUNT(usual); i++)
+        if (rw_str_is(text, usual[i]))
+            return true;
+    return false;
+}

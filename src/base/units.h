@@ -16,3 +16,5 @@ bool rw_units_parse_ms(struct rw_str text, int64_t *ret_ms);
 bool rw_units_parse_bytes(struct rw_str text, int64_t *ret_bytes);
 /* A plain decimal integer that fills the text. */
 bool rw_units_parse_int(struct rw_str text, int64_t *ret_value);
+/* 1M, 2M, 3M, 6M, 12M: minutes here, but months in Grafana and systemd. */
+bool rw_units_may_mean_months(struct rw_str text);

@@ -35,6 +35,8 @@ bool rw_parse_time(const char *text, size_t n, int64_t now_ms, int64_t *ret_ms)
     if (strcmp(copy, "now") == 0) {
         ms = now_ms;
     } else if (copy[0] == '-' && rw_units_parse_ms(rw_str(copy), &ms)) {
+        if (rw_units_may_mean_months(rw_str(copy + 1))) /* a trim would delete too much */
+            return false;
         ms += now_ms;
     } else if (strspn(copy, "0123456789") == n && rw_units_parse_int(rw_str(copy), &ms)) {
         const bool may_be_date = n == 8 && strncmp(copy, "20", 2) == 0; /* 20260131 */

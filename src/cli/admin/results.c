@@ -76,6 +76,8 @@ bool rw_config_split(const char *text, struct rw_str *ret_name, struct rw_str *r
     *ret_value = rw_str(equals + 1);
     bool number = (ends_with(*ret_name, ".ms") && rw_units_parse_ms(rw_str(equals + 1), &v)) ||
                   (ends_with(*ret_name, "bytes") && rw_units_parse_bytes(rw_str(equals + 1), &v));
+    if (ends_with(*ret_name, ".ms") && rw_units_may_mean_months(*ret_value))
+        fprintf(stderr, "warning: %s: M is minutes, not months; for a month, write 30d\n", text);
     if (number) {
         snprintf(value_buf, 32, "%" PRId64, v);
         *ret_value = rw_str(value_buf);

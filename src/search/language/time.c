@@ -18,10 +18,9 @@ struct period {
 
 struct rw_str rw_parser_time_text(struct rw_parser *p, const char *stops)
 {
-    static const char *const months[] = {"1M", "2M", "3M", "6M", "12M", NULL};
     const char *where = p->at;
     const struct rw_str text = rw_parser_text(p, stops);
-    if (rw_text_is_one_of(text, months))
+    if (rw_units_may_mean_months(text))
         rw_parser_fail(p, where, "months are not a unit: write days (30d), or m for minutes");
     return text;
 }

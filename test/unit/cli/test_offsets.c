@@ -38,6 +38,7 @@ static void times(void **state)
                                       "99999999999999",
                                       "2024-02-29T12:30:00Zx",
                                       "-",
+                                      "-1M",
                                       "1h"};
     int64_t v;
     for (size_t i = 0; i < RW_COUNT(good); i++) {
