@@ -313,7 +313,8 @@ static const struct rw_config_key table[] = {
      .doc = "Time that a search may read without giving a result before it is stopped."},
     {"rollway.search.memory.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
      .fallback = "33554432", RANGE(65536, INT32_MAX), BROKER(search_memory_bytes),
-     .doc = "Memory for the groups of one search, on each thread; a quarter of it for its rows. An export may also keep this much of late lines."},
+     .doc = "Memory for the groups of one search, on each thread; a quarter of it for its rows. "
+            "An export may also keep this much of late lines."},
     {"rollway.search.index.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, .fallback = "1",
      RANGE(1, 256), BROKER(search_index_threads),
      .doc = "Threads that build indexes, with about 50 MB each; at most one works for a shard."},
