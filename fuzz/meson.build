@@ -35,6 +35,6 @@ foreach t : fuzz_targets
   elif get_option('tests')
     exe = executable('replay_' + t[0], t[1], 'replay.c', include_directories: inc,
                      dependencies: t[2], c_args: t[3])
-    test('fuzz: replay ' + t[0], exe, suite: 'fuzz', args: meson.current_source_dir() / 'corpus' / t[0])
+    test('fuzz/replay ' + t[0], exe, suite: 'fuzz', args: meson.current_source_dir() / 'corpus' / t[0])
   endif
 endforeach

@@ -18,9 +18,9 @@ subdir('faults')
 subdir('monitoring')
 # What a stranger gets from `meson install`, or from a wrap file; a foreign program can not load a library with sanitizers.
 if get_option('b_sanitize') == 'none' and get_option('default_library') != 'static' and find_program('c++', required: false).found()
-  test('install: files, libraries, service', find_program('install.sh'), suite: 'plain', timeout: 240,
+  test('install/files, libraries, service', find_program('install.sh'), suite: 'plain', timeout: 240,
     args: [meson.project_build_root(), meson.project_source_root()])
   # Scripts that start servers, ended by signals: the plain build, since its programs are what they start.
-  test('scripts: signals', python, args: [files('signals.py'), meson.project_build_root()], protocol: 'tap', suite: 'plain', timeout: 300)
-  test('install: subproject', find_program('subproject.sh'), args: meson.project_source_root(), suite: 'plain', timeout: 400)
+  test('scripts/signals', python, args: [files('signals.py'), meson.project_build_root()], protocol: 'tap', suite: 'plain', timeout: 300)
+  test('install/subproject', find_program('subproject.sh'), args: meson.project_source_root(), suite: 'plain', timeout: 400)
 endif

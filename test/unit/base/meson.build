@@ -2,8 +2,8 @@ foreach name : ['arena', 'base64', 'buf', 'code', 'crc32c', 'datetime', 'diag', 
                 'murmur2', 'properties', 'same', 'units', 'utf8', 'encoding', 'varint']
   exe = executable('test_base_' + name, 'test_' + name + '.c', include_directories: inc,
                    dependencies: [base, dep_cmocka])
-  test('base: ' + name, exe)
+  test('base/' + name, exe)
 endforeach
 # With a sanitizer it is libc's strlen().
-test('base: copy_string', executable('test_copy_string', 'test_copy_string.c', dependencies: [base, dep_cmocka]),
+test('base/copy_string', executable('test_copy_string', 'test_copy_string.c', dependencies: [base, dep_cmocka]),
   suite: 'plain')

@@ -4,13 +4,13 @@ batch_test_args = snappy_oracle.found() ? ['-DHAVE_SNAPPY'] : []
 foreach name : ['build', 'plain', 'record', 'header', 'control', 'validate', 'compress', 'damage']
   exe = executable('test_batch_' + name, 'test_' + name + '.c', include_directories: inc,
                    c_args: batch_test_args, dependencies: [batch, dep_cmocka, snappy_oracle])
-  test('batch: ' + name, exe)
+  test('batch/' + name, exe)
 endforeach
 
 exe = executable('test_batch_golden', 'test_golden.c', include_directories: inc,
                  dependencies: [batch, dep_cmocka])
-test('batch: golden', exe, args: meson.current_source_dir() / 'golden')
+test('batch/golden', exe, args: meson.current_source_dir() / 'golden')
 write_batches = executable('write_batches', 'write_batches.c', include_directories: inc,
                            dependencies: [batch, dep_cmocka])
-test('batch: python3-kafka reads ours', python,
+test('batch/python3-kafka reads ours', python,
      args: [files('python_reads_ours.py'), write_batches])

@@ -1,8 +1,8 @@
-test('broker: config', executable('test_broker_config', 'test_config.c',
+test('broker/config', executable('test_broker_config', 'test_config.c',
   dependencies: [broker_config, dep_cmocka]))
 
 # Fan-out alone; shards, partitions and jobs are the test's.
-test('broker: fan_out', executable('test_broker_fan_out', 'test_fan_out.c',
+test('broker/fan_out', executable('test_broker_fan_out', 'test_fan_out.c',
   objects: [broker_lib.extract_objects('partition/fan_out.c'), broker_runtime_lib.extract_objects('mailbox.c')],
   include_directories: inc, dependencies: [base, part, wire, dep_cmocka]))
 
@@ -11,13 +11,13 @@ broker_rig = static_library('broker_rig', 'rig.c', include_directories: inc,
   dependencies: [broker_runtime.partial_dependency(includes: true, compile_args: true), base, wire,
     os_loop, dep_cmocka])
 foreach name : ['conn', 'http', 'metrics', 'memory', 'refusals']
-  test('broker: ' + name, executable('test_broker_' + name, 'test_' + name + '.c',
+  test('broker/' + name, executable('test_broker_' + name, 'test_' + name + '.c',
     link_with: broker_rig, dependencies: [broker_runtime, os_loop, dep_cmocka]))
 endforeach
 
 # The metadata log on a simulated disk.
-test('broker: metalog', executable('test_broker_metalog', 'test_metalog.c',
+test('broker/metalog', executable('test_broker_metalog', 'test_metalog.c',
   dependencies: [broker, sim, dep_cmocka]))
 
-test('broker: journal files', executable('test_broker_journal_file', 'test_journal_file.c',
+test('broker/journal files', executable('test_broker_journal_file', 'test_journal_file.c',
   dependencies: [broker, sim, dep_cmocka]))

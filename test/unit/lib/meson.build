@@ -2,8 +2,8 @@ lib_test_lib = static_library('lib_test', 'lib_test.c', include_directories: inc
   dependencies: [rollway_lib, dep_cmocka])
 lib_test = declare_dependency(link_with: lib_test_lib, include_directories: [inc, include_directories('.')],
   dependencies: [rollway_lib, dep_cmocka, dep_threads])
-test('lib: api', executable('test_lib', 'test_lib.c', dependencies: lib_test))
-test('lib: append', executable('test_lib_append', 'test_append.c', dependencies: lib_test))
-test('lib: place', executable('test_lib_place', 'test_place.c', dependencies: lib_test))
-test('lib: beside', executable('test_lib_beside', 'test_beside.c', dependencies: lib_test))
-test('lib: compact', executable('test_lib_compact', 'test_compact.c', dependencies: lib_test), timeout: 300)
+test('lib/api', executable('test_lib', 'test_lib.c', dependencies: lib_test))
+test('lib/append', executable('test_lib_append', 'test_append.c', dependencies: lib_test))
+test('lib/place', executable('test_lib_place', 'test_place.c', dependencies: lib_test))
+test('lib/beside', executable('test_lib_beside', 'test_beside.c', dependencies: lib_test))
+test('lib/compact', executable('test_lib_compact', 'test_compact.c', dependencies: lib_test), timeout: 300)

@@ -5,10 +5,10 @@ log_test = declare_dependency(link_with: log_test_lib,
   dependencies: [log, os_files, sim, dep_cmocka])
 foreach name : ['log', 'producers', 'txn', 'epochs', 'recover', 'dir', 'retain', 'pressure', 'zeros_ahead', 'append', 'truncate_batch', 'scan',
                 'power', 'rot', 'summary', 'index', 'index_repair']
-  test('log: ' + name, executable('test_log_' + name, 'test_' + name + '.c',
+  test('log/' + name, executable('test_log_' + name, 'test_' + name + '.c',
     dependencies: log_test))
 endforeach
-test('log: compact', executable('test_log_compact', 'test_compact.c', 'compact_model.c',
+test('log/compact', executable('test_log_compact', 'test_compact.c', 'compact_model.c',
   dependencies: log_test), timeout: 300)
-test('log: damage', executable('test_log_damage', 'test_damage.c', 'compact_model.c',
+test('log/damage', executable('test_log_damage', 'test_damage.c', 'compact_model.c',
   dependencies: log_test), timeout: 300)

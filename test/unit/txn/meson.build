@@ -1,2 +1,2 @@
-test('txn: coordinator', executable('test_txn_coordinator', 'test_coordinator.c',
+test('txn/coordinator', executable('test_txn_coordinator', 'test_coordinator.c',
   dependencies: [txn, dep_cmocka]), timeout: 120)
