@@ -23,16 +23,14 @@
 #include "base/mem.h"
 #include "broker/partition/journal_file.h"
 #include "cli/log/backup_files.h"
-#include "cli/log/checkpoints.h"
+#include "cli/log/backup_plan.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
-#include "log/scan.h"
 #include "os/os.h"
 
 #define LOCK_NAME   ".rollway-backup.lock"
 #define TRIES_MAX   10
-#define DAMAGE_MAX  1000 /* places at the end of a log */
 #define METADATA_AT "__cluster_metadata-0"
 
 struct backup {
@@ -44,118 +42,6 @@ struct backup {
 };
 
 /* ---- one log ---- */
-
-struct plan {
-    struct rw_log_beside beside;
-    /* Its open files are copied: retention and compaction may take their names meanwhile. */
-    struct rw_log *log;
-    uint64_t last_size; /* of the last segment: how much of its file counts */
-    int64_t start, end;
-    uint64_t damaged;
-    bool tail; /* the rest of the last segment can not be read, and counts */
-};
-
-/* How much of the last segment's file holds whole batches. The last one may be damaged where its
- * place was to be found: then the file is copied as it lies. */
-static int find_last_size(struct plan *p, struct rw_log *log, struct rw_file *f, int64_t base)
-{
-    struct rw_log_range range;
-    p->last_size = 0;
-    if (p->end <= base)
-        return RW_OK;
-    int rc = rw_log_read(log, p->end - 1, INT64_MAX, 1, true, &range);
-    if (rc == RW_E_CORRUPT)
-        return f->ops->size(f, &p->last_size);
-    if (rc)
-        return rc;
-    p->last_size = range.at + range.n;
-    rw_log_range_release(&range);
-    return RW_OK;
-}
-
-/* Is there anything behind that: zeros, an append in progress, the rest of one that failed, or
- * damage with intact batches behind it (*ret_intact: the first one's offset, else -1)? */
-static int look_behind(struct plan *p, struct rw_file *f, uint64_t *ret_rest, int64_t *ret_intact)
-{
-    uint64_t size;
-    bool zeros = true;
-    int rc = f->ops->size(f, &size);
-    if (!rc && size > p->last_size)
-        rc = rw_scan_is_zero(f, p->last_size, size, &zeros);
-    if (rc || zeros)
-        return rc;
-    struct rw_scan scan;
-    rw_scan_init(&scan, f, p->last_size, size, NULL, RW_BACKUP_CHUNK);
-    rw_scan_expect(&scan, p->end, INT64_MAX, false);
-    rc = rw_scan_resync(&scan);
-    if (rc == 1)
-        rc = rw_scan_next(&scan);
-    if (rc == 1)
-        *ret_intact = scan.batch.base_offset;
-    rw_scan_deinit(&scan);
-    *ret_rest = size - p->last_size;
-    return rc == 1 ? RW_OK : rc;
-}
-
-/* Where the log ends. What can not be read counts when the log was known to go on behind it: it is
- * damaged then, not unfinished. */
-static int measure(struct plan *p, struct rw_log *log, int64_t *ret_intact)
-{
-    int64_t base;
-    struct rw_file *f = rw_log_segment_file(log, rw_log_segments(log) - 1, &base);
-    uint64_t all = 0, rest = 0;
-    p->end = rw_log_end(log);
-    p->damaged = 0;
-    int rc = find_last_size(p, log, f, base);
-    if (!rc)
-        rc = look_behind(p, f, &rest, ret_intact);
-    if (!rc)
-        rc = rw_log_trailing_bytes(log, &all);
-    p->tail = rest && p->beside.recovery > p->end;
-    if (p->tail)
-        p->last_size += rest;
-    /* Of the other segments everything is copied; what is no batch there is damage. */
-    p->damaged = (p->tail ? 1 : 0) + (all > rest ? 1u : 0u);
-    return rc;
-}
-
-static bool is_interrupted(void *arg)
-{
-    (void)arg;
-    return rw_cli_interrupted();
-}
-
-static int make_plan(const char *dir, struct plan *p)
-{
-    struct rw_log *log = NULL;
-    struct rw_log_verify v = {.stop = is_interrupted};
-    struct rw_log_config config;
-    rw_log_config_init(&config);
-    *p = (struct plan){0};
-    int rc = rw_log_beside_read(dir, &p->beside);
-    struct rw_log_open_args args = {
-        .read_only = true, .clean = true, .recovery_point = p->beside.recovery};
-    int64_t intact = 0;
-    for (int i = 0; i < DAMAGE_MAX && !rc && intact >= 0; i++) {
-        (void)rw_log_close(log, false); /* read-only: nothing to lose */
-        log = NULL;
-        intact = -1;
-        rc = rw_log_open(rw_os_env(), p->beside.real.s, &config, &args, &log);
-        if (!rc)
-            rc = measure(p, log, &intact);
-        /* Damage, and not in what is being written: what lies behind it counts. */
-        args.recovery_point = intact;
-    }
-    if (!rc)
-        rc = rw_log_verify(log, &v);
-    if (!rc) {
-        p->start = rw_log_start(log) > p->beside.start ? rw_log_start(log) : p->beside.start;
-        p->start = p->start > p->end ? p->end : p->start;
-        p->damaged += v.bad_batches;
-    }
-    p->log = log;
-    return rc;
-}
 
 /* What a directory has besides segments that records alone do not say. */
 static bool is_state(const char *name)
@@ -182,7 +68,7 @@ static int store(struct backup *b, const char *from, const char *to, const char 
     return rc;
 }
 
-static int store_state(struct backup *b, const struct plan *p, const char *to,
+static int store_state(struct backup *b, const struct rw_backup_plan *p, const char *to,
                        struct rw_backup_log *log, size_t *ret_copied)
 {
     struct log_names names;
@@ -204,7 +90,7 @@ static int store_state(struct backup *b, const struct plan *p, const char *to,
     return rc;
 }
 
-static int store_segments(struct backup *b, const struct plan *p, const char *to,
+static int store_segments(struct backup *b, const struct rw_backup_plan *p, const char *to,
                           struct rw_backup_log *log, size_t *ret_copied)
 {
     const size_t n = rw_log_segments(p->log);
@@ -259,7 +145,7 @@ static void print_backed_up(struct backup *b, const char *dir, const struct rw_b
     rw_buf_add_u8(rw_cli_out(b->cli), '\n');
 }
 
-static int copy_log(struct backup *b, const struct plan *p, struct rw_backup_log *log,
+static int copy_log(struct backup *b, const struct rw_backup_plan *p, struct rw_backup_log *log,
                     size_t *ret_copied)
 {
     struct rw_path to;
@@ -308,7 +194,7 @@ static int report(struct backup *b, const char *dir, int code)
                        "backup of %s: %s %s", dir, rw_code_text(code), rw_os_last_error());
 }
 
-static int take_plan(struct backup *b, const char *dir, const struct plan *p)
+static int take_plan(struct backup *b, const char *dir, const struct rw_backup_plan *p)
 {
     struct rw_backup_log log = {.start = p->start,
                                 .end = p->end,
@@ -329,7 +215,7 @@ static int take_plan(struct backup *b, const char *dir, const struct plan *p)
     return rw_backup_add_log(&b->now, &log);
 }
 
-static bool is_behind_journal(const struct backup *b, const struct plan *p)
+static bool is_behind_journal(const struct backup *b, const struct rw_backup_plan *p)
 {
     const char *dash = strrchr(p->beside.name, '-');
     return b->journal && dash &&
@@ -339,12 +225,12 @@ static bool is_behind_journal(const struct backup *b, const struct plan *p)
 /* *ret_fatal: no more logs are tried, and the backup before stays what counts. */
 static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 {
-    struct plan p;
+    struct rw_backup_plan p;
     bool is_incomplete = false;
     int rc = RW_E_AGAIN;
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = false;
-        rc = make_plan(dir, &p);
+        rc = rw_backup_plan_make(dir, &p);
         if (!rc)
             rc = take_plan(b, dir, &p);
         is_incomplete = !rc && is_behind_journal(b, &p);

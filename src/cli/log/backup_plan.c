@@ -1,0 +1,112 @@
+/* Opens a log read-only, possibly beside its writer, finds its end and checks every batch. */
+#include "cli/log/backup_plan.h"
+
+#include "cli/log/backup_files.h"
+#include "log/scan.h"
+#include "os/os.h"
+
+#define DAMAGE_MAX 1000 /* places at the end of a log */
+
+/* How much of the last segment's file holds whole batches. The last one may be damaged where its
+ * place was to be found: then the file is copied as it lies. */
+static int find_last_size(struct rw_backup_plan *p, struct rw_log *log, struct rw_file *f,
+                          int64_t base)
+{
+    struct rw_log_range range;
+    p->last_size = 0;
+    if (p->end <= base)
+        return RW_OK;
+    int rc = rw_log_read(log, p->end - 1, INT64_MAX, 1, true, &range);
+    if (rc == RW_E_CORRUPT)
+        return f->ops->size(f, &p->last_size);
+    if (rc)
+        return rc;
+    p->last_size = range.at + range.n;
+    rw_log_range_release(&range);
+    return RW_OK;
+}
+
+/* Is there anything behind that: zeros, an append in progress, the rest of one that failed, or
+ * damage with intact batches behind it (*ret_intact: the first one's offset, else -1)? */
+static int look_behind(struct rw_backup_plan *p, struct rw_file *f, uint64_t *ret_rest,
+                       int64_t *ret_intact)
+{
+    uint64_t size;
+    bool zeros = true;
+    int rc = f->ops->size(f, &size);
+    if (!rc && size > p->last_size)
+        rc = rw_scan_is_zero(f, p->last_size, size, &zeros);
+    if (rc || zeros)
+        return rc;
+    struct rw_scan scan;
+    rw_scan_init(&scan, f, p->last_size, size, NULL, RW_BACKUP_CHUNK);
+    rw_scan_expect(&scan, p->end, INT64_MAX, false);
+    rc = rw_scan_resync(&scan);
+    if (rc == 1)
+        rc = rw_scan_next(&scan);
+    if (rc == 1)
+        *ret_intact = scan.batch.base_offset;
+    rw_scan_deinit(&scan);
+    *ret_rest = size - p->last_size;
+    return rc == 1 ? RW_OK : rc;
+}
+
+/* Where the log ends. What can not be read counts when the log was known to go on behind it: it is
+ * damaged then, not unfinished. */
+static int measure(struct rw_backup_plan *p, struct rw_log *log, int64_t *ret_intact)
+{
+    int64_t base;
+    struct rw_file *f = rw_log_segment_file(log, rw_log_segments(log) - 1, &base);
+    uint64_t all = 0, rest = 0;
+    p->end = rw_log_end(log);
+    p->damaged = 0;
+    int rc = find_last_size(p, log, f, base);
+    if (!rc)
+        rc = look_behind(p, f, &rest, ret_intact);
+    if (!rc)
+        rc = rw_log_trailing_bytes(log, &all);
+    p->tail = rest && p->beside.recovery > p->end;
+    if (p->tail)
+        p->last_size += rest;
+    /* Of the other segments everything is copied; what is no batch there is damage. */
+    p->damaged = (p->tail ? 1 : 0) + (all > rest ? 1u : 0u);
+    return rc;
+}
+
+static bool is_interrupted(void *arg)
+{
+    (void)arg;
+    return rw_cli_interrupted();
+}
+
+int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
+{
+    struct rw_log *log = NULL;
+    struct rw_log_verify v = {.stop = is_interrupted};
+    struct rw_log_config config;
+    rw_log_config_init(&config);
+    *p = (struct rw_backup_plan){0};
+    int rc = rw_log_beside_read(dir, &p->beside);
+    struct rw_log_open_args args = {
+        .read_only = true, .clean = true, .recovery_point = p->beside.recovery};
+    int64_t intact = 0;
+    for (int i = 0; i < DAMAGE_MAX && !rc && intact >= 0; i++) {
+        (void)rw_log_close(log, false); /* read-only: nothing to lose */
+        log = NULL;
+        intact = -1;
+        rc = rw_log_open(rw_os_env(), p->beside.real.s, &config, &args, &log);
+        if (!rc)
+            rc = measure(p, log, &intact);
+        /* Damage, and not in what is being written: what lies behind it counts. */
+        args.recovery_point = intact;
+    }
+    if (!rc)
+        rc = rw_log_verify(log, &v);
+    if (!rc) {
+        p->start = rw_log_start(log) > p->beside.start ? rw_log_start(log) : p->beside.start;
+        p->start = p->start > p->end ? p->end : p->start;
+        p->damaged += v.bad_batches;
+    }
+    p->log = log;
+    return rc;
+}

@@ -1,0 +1,18 @@
+/* What a backup takes of one log: where it starts and ends, and how much of it is damaged. */
+#pragma once
+
+#include "cli/log/checkpoints.h"
+#include "log/log.h"
+
+struct rw_backup_plan {
+    struct rw_log_beside beside;
+    /* Its open files are copied: retention and compaction may take their names meanwhile. */
+    struct rw_log *log;
+    uint64_t last_size; /* of the last segment: how much of its file counts */
+    int64_t start, end;
+    uint64_t damaged;
+    bool tail; /* the rest of the last segment can not be read, and counts */
+};
+
+/* The caller closes p->log, also after a failure. */
+RW_MUST int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p);
