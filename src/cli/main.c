@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "cli/commands.h"
 #include "cli/help/help.h"
+#include "os/machine.h"
 
 static int show_wrong(struct rw_cli *cli)
 {
@@ -67,6 +68,7 @@ static int dispatch(struct rw_cli *cli)
         return show_wrong(cli);
     case RW_PARSE_RUN:
         rw_cli_catch_signals();
+        (void)rw_os_files_max(); /* raises the limit: an open log needs three files per segment */
         return cli->parsed.command->run(cli);
     }
     return RW_EXIT_FAILED;

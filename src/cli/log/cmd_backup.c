@@ -257,11 +257,6 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- which logs ---- */
 
-static bool may_be_log(const char *name)
-{
-    return name[0] != '.' && !rw_name_ends(name, "-delete");
-}
-
 /* Committed offsets come before the records, so that none points beyond them. Transactions and
  * topics come after, so that no partition has a producer epoch or a topic that they do not know. */
 static int rank(const char *name)
@@ -279,7 +274,7 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
     /* Before the logs, so that a running broker's is never ahead. One that stops deletes it. */
     int rc = rw_journal_recovery_load(rw_os_env(), dir, 1, &b->journal);
     if (rc == RW_OK || rc == RW_E_NOT_FOUND)
-        rc = rw_log_names(dir, may_be_log, &names);
+        rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
     if (rc)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     int worst = RW_EXIT_OK;

@@ -14,8 +14,10 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/crc32c.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "cli/log/backup_files.h"
@@ -157,8 +159,10 @@ static int restore_log(struct restore *r, const struct rw_backup_log *log, const
 {
     struct rw_vfs *vfs = rw_os_env()->vfs;
     struct rw_path dest, hidden;
-    char hidden_name[300];
-    snprintf(hidden_name, sizeof(hidden_name), ".%.255s.restoring", name);
+    char hidden_name[NAME_MAX + 1];
+    if (snprintf(hidden_name, sizeof(hidden_name), ".%s.restoring", name) > NAME_MAX)
+        snprintf(hidden_name, sizeof(hidden_name), ".%.200s.%08" PRIx32 ".restoring", name,
+                 rw_crc32c(0, name, strlen(name)));
     int rc = rw_path_join(&dest, parent, name, NULL);
     if (!rc)
         rc = rw_path_join(&hidden, parent, hidden_name, NULL);

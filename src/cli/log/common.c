@@ -71,9 +71,13 @@ bool rw_log_is_log_dir(const char *dir)
     return some;
 }
 
-static bool any_name(const char *name)
+bool rw_log_name_may_be_log(const char *name)
 {
-    return name[0] != '.' && !rw_name_ends(name, "-delete");
+    char topic[256];
+    int32_t partition;
+    if (name[0] == '.')
+        return strlen(name) < sizeof(topic) && rw_name_partition(name, topic, &partition);
+    return !rw_name_ends(name, "-delete");
 }
 
 int rw_log_each_dir(struct rw_cli *cli, const char *dir,
@@ -82,7 +86,7 @@ int rw_log_each_dir(struct rw_cli *cli, const char *dir,
     struct log_names names;
     if (rw_log_is_log_dir(dir))
         return each(cli, dir, arg);
-    int rc = rw_log_names(dir, any_name, &names);
+    int rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     int worst = RW_EXIT_OK;

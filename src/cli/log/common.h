@@ -13,6 +13,8 @@ struct log_names {
 RW_MUST int rw_log_names(const char *dir, bool (*want)(const char *name), struct log_names *ret);
 void rw_log_names_free(struct log_names *names);
 bool rw_log_name_is_segment(const char *name);
+/* False for deleted logs and for hidden directories, except partitions of topics like ".t". */
+bool rw_log_name_may_be_log(const char *name);
 /* Does the directory hold segments itself? */
 bool rw_log_is_log_dir(const char *dir);
 /* Calls each() for dir when it is a log, else for every log right below it. Returns the worst exit
