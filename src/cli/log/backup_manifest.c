@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "base/assert.h"
 #include "base/crc32c.h"
@@ -64,6 +65,34 @@ void rw_backup_deinit(struct rw_backup *b)
     *b = (struct rw_backup){0};
 }
 
+/* What follows <offset>-<epoch>.checkpoint; NULL if the name begins otherwise. */
+static const char *skip_metadata_snapshot(const char *name)
+{
+    static const char form[] = "00000000000000000000-0000000000.checkpoint";
+    for (const char *c = form; *c; c++, name++)
+        if (*c == '0' ? !isdigit((unsigned char)*name) : *name != *c)
+            return NULL;
+    return name;
+}
+
+bool rw_backup_is_metadata_snapshot(const char *name)
+{
+    const char *rest = skip_metadata_snapshot(name);
+    return rest && !*rest;
+}
+
+bool rw_backup_lacks_snapshot(const struct rw_backup_log *log)
+{
+    if (log->start == 0 || strcmp(log->name, RW_BACKUP_METADATA_LOG) != 0)
+        return false;
+    for (size_t i = 0; i < log->files.n; i++) {
+        const char *name = log->files.at[i].name;
+        if (rw_backup_is_metadata_snapshot(name) && strtoll(name, NULL, 10) >= log->start)
+            return false;
+    }
+    return true;
+}
+
 void rw_backup_stored_name(const struct rw_backup_file *file, char ret_name[80])
 {
     snprintf(ret_name, 80, "%s.%08" PRIx32, file->name, file->crc);
@@ -73,8 +102,13 @@ void rw_backup_stored_name(const struct rw_backup_file *file, char ret_name[80])
 static bool skip_source_name(const char *name, const char **ret_rest)
 {
     static const char *const whole[] = {RW_EPOCHS_NAME, RW_METADATA_NAME, RW_CONTIGUOUS_NAME,
-                                        RW_IDENTITY_FILE};
+                                        RW_IDENTITY_FILE, RW_BACKUP_QUORUM_STATE};
     static const char *const suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_SNAPSHOT};
+    const char *rest = skip_metadata_snapshot(name);
+    if (rest && *rest == '.') {
+        *ret_rest = rest;
+        return true;
+    }
     int64_t offset;
     const char *at = name;
     bool numbered = rw_name_parse(name, &offset, &at);

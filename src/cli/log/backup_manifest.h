@@ -25,7 +25,10 @@
 #include "base/buf.h"
 #include "base/code.h"
 
-#define RW_BACKUP_MANIFEST "rollway-backup.manifest"
+#define RW_BACKUP_MANIFEST     "rollway-backup.manifest"
+#define RW_BACKUP_METADATA_LOG "__cluster_metadata-0"
+/* Apache Kafka's. Without it, a broker skips the checks that precede a takeover. */
+#define RW_BACKUP_QUORUM_STATE "quorum-state"
 
 struct rw_backup_file {
     char name[64];
@@ -60,6 +63,12 @@ RW_MUST int rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *l
 const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char *name);
 void rw_backup_log_deinit(struct rw_backup_log *log);
 void rw_backup_deinit(struct rw_backup *b);
+
+/* Is it <offset>-<epoch>.checkpoint? */
+bool rw_backup_is_metadata_snapshot(const char *name);
+/* Is it a metadata log without a snapshot of the records before its start? A snapshot beyond the
+ * log's end is enough: a broker continues from there. */
+bool rw_backup_lacks_snapshot(const struct rw_backup_log *log);
 
 /* <name>.<crc>: what a file is called in the backup. */
 void rw_backup_stored_name(const struct rw_backup_file *file, char ret_name[80]);

@@ -2,6 +2,8 @@
 #include "cli/log/backup_plan.h"
 
 #include "cli/log/backup_files.h"
+#include "cli/log/common.h"
+#include "log/checkpoint.h"
 #include "log/scan.h"
 #include "os/os.h"
 
@@ -79,6 +81,32 @@ static bool is_interrupted(void *arg)
     return rw_cli_interrupted();
 }
 
+static bool holds_intact_batches(const struct rw_buf *bytes)
+{
+    struct rw_batch batch;
+    for (size_t at = 0; at < bytes->n; at += rw_batch_size(&batch))
+        if (rw_batch_check(bytes->p + at, bytes->n - at, &batch))
+            return false;
+    return bytes->n > 0;
+}
+
+static int count_damaged_snapshots(struct rw_backup_plan *p)
+{
+    struct log_names names;
+    int rc = rw_log_names(p->beside.real.s, rw_backup_is_metadata_snapshot, &names);
+    for (size_t i = 0; i < names.n && !rc; i++) {
+        struct rw_path path;
+        struct rw_buf bytes = {0};
+        rc = rw_path_join(&path, p->beside.real.s, names.at[i], NULL);
+        if (!rc)
+            rc = rw_file_load(rw_os_env(), path.s, &bytes);
+        p->damaged += !rc && !holds_intact_batches(&bytes);
+        rw_buf_deinit(&bytes);
+    }
+    rw_log_names_free(&names);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc; /* the broker has written a newer one */
+}
+
 int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
 {
     struct rw_log *log = NULL;
@@ -106,6 +134,7 @@ int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
         p->start = rw_log_start(log) > p->beside.start ? rw_log_start(log) : p->beside.start;
         p->start = p->start > p->end ? p->end : p->start;
         p->damaged += v.bad_batches;
+        rc = count_damaged_snapshots(p);
     }
     p->log = log;
     return rc;

@@ -29,9 +29,8 @@
 #include "log/log.h"
 #include "os/os.h"
 
-#define LOCK_NAME   ".rollway-backup.lock"
-#define TRIES_MAX   10
-#define METADATA_AT "__cluster_metadata-0"
+#define LOCK_NAME ".rollway-backup.lock"
+#define TRIES_MAX 10
 
 struct backup {
     struct rw_backup_copy copy;
@@ -39,6 +38,7 @@ struct backup {
     const char *dest;
     struct rw_backup before, now;
     struct rw_journal_recovery *journal; /* of a data directory, or NULL */
+    bool lacks_snapshot;                 /* why the last attempt to copy a log failed */
 };
 
 /* ---- one log ---- */
@@ -49,7 +49,8 @@ static bool is_state(const char *name)
     int64_t offset;
     const char *suffix;
     return strcmp(name, RW_EPOCHS_NAME) == 0 || strcmp(name, RW_METADATA_NAME) == 0 ||
-           strcmp(name, RW_CONTIGUOUS_NAME) == 0 ||
+           strcmp(name, RW_CONTIGUOUS_NAME) == 0 || strcmp(name, RW_BACKUP_QUORUM_STATE) == 0 ||
+           rw_backup_is_metadata_snapshot(name) ||
            (rw_name_parse(name, &offset, &suffix) && strcmp(suffix, RW_SUFFIX_SNAPSHOT) == 0);
 }
 
@@ -207,6 +208,9 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     if (strlen(p->beside.name) >= sizeof(log.name) || strchr(p->beside.name, '\n'))
         return RW_E_INVAL;
     int rc = copy_log(b, p, &log, &copied);
+    b->lacks_snapshot = !rc && rw_backup_lacks_snapshot(&log);
+    if (b->lacks_snapshot)
+        rc = RW_E_AGAIN; /* the broker may have replaced it after the directory was listed */
     if (rc) {
         rw_backup_log_deinit(&log);
         return rc;
@@ -229,7 +233,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
     bool is_incomplete = false;
     int rc = RW_E_AGAIN;
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
-        b->copy.target_failed = false;
+        b->copy.target_failed = b->lacks_snapshot = false;
         rc = rw_backup_plan_make(dir, &p);
         if (!rc)
             rc = take_plan(b, dir, &p);
@@ -242,13 +246,20 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
                            "only in the broker's journal",
                            dir);
     if (!rc && p.damaged)
-        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log verify shows where",
+        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
+                           strcmp(p.beside.name, RW_BACKUP_METADATA_LOG) == 0
+                               ? "rollway log dump of its *.log and *.checkpoint shows where"
+                               : "rollway log verify shows where",
                            "%s: copied with its damage, in places: %" PRIu64, dir, p.damaged);
     if (!rc)
         return RW_EXIT_OK;
     if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
         return RW_EXIT_OK; /* deleted meanwhile */
-    int exit_code = report(b, dir, rc);
+    int exit_code =
+        b->lacks_snapshot
+            ? rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, NULL,
+                          "%s: not copied, because its snapshot (*.checkpoint) is missing", dir)
+            : report(b, dir, rc);
     *ret_fatal = !b->now.data || b->copy.target_failed || rc == RW_E_CANCELED || rc == RW_E_NOMEM;
     if (!*ret_fatal && keep_before(b, p.beside.name ? p.beside.name : dir))
         *ret_fatal = true;
@@ -261,7 +272,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
  * topics come after, so that no partition has a producer epoch or a topic that they do not know. */
 static int rank(const char *name)
 {
-    if (strcmp(name, METADATA_AT) == 0)
+    if (strcmp(name, RW_BACKUP_METADATA_LOG) == 0)
         return 3;
     if (strstr(name, "__transaction_state-") == name)
         return 2;

@@ -27,6 +27,7 @@
 #include "log/log.h"
 #include "os/os.h"
 
+#define COPY_RECORDS "rollway log export -f json DIR | rollway produce -f json TOPIC"
 #define UNFINISHED                                                                                 \
     "# An unfinished restore: rollway log restore does it again.\nversion=unfinished\n"
 
@@ -181,6 +182,13 @@ static int restore_log(struct restore *r, const struct rw_backup_log *log, const
     if (exit_code)
         return exit_code;
     print_restored(r, log, dest.s);
+    if (rw_backup_lacks_snapshot(log))
+        return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY,
+                           "back up again if the source still exists; otherwise copy each "
+                           "restored partition to a new broker: " COPY_RECORDS,
+                           "%s: an earlier version left the snapshot (*.checkpoint) out of this "
+                           "backup, and a broker cannot start without it",
+                           dest.s);
     if (!log->damaged)
         return RW_EXIT_OK;
     return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY, NULL,
