@@ -15,7 +15,7 @@ cli_sources = files(
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',
   'log/cmd_export.c', 'log/checkpoints.c', 'log/backup_manifest.c', 'log/backup_files.c', 'log/cmd_backup.c',
-  'log/backup_plan.c', 'log/cmd_restore.c',
+  'log/backup_plan.c', 'log/backup_origin.c', 'log/cmd_restore.c',
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
   'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',

@@ -342,3 +342,104 @@ z" ]
     [ "$status" -eq 6 ]
     [[ "$output" == *"stop the broker"* ]]
 }
+
+# start DIR [OPTION...]: a broker on new ports, which the following commands talk to.
+start() {
+    unset RW_PORT RW_HTTP_PORT
+    rw_broker_start "$@"
+    export ROLLWAY_BROKERS=$RW_BROKER
+}
+
+# fails STATUS TEXT ARGUMENT...: rollway exits with STATUS and says TEXT.
+fails() {
+    local code=0
+    "$RW_BIN" "${@:3}" >said 2>&1 || code=$?
+    cat said
+    [ "$code" -eq "$1" ] && grep -qF "$2" said
+}
+
+# omit TEXT MANIFEST: removes the lines with TEXT and corrects the checksum.
+omit() {
+    PYTHONPATH=$RW_TOP/test/support python3 -B -c "import sys, segment
+lines = open(sys.argv[2]).readlines()[:-1]
+text = ''.join(line for line in lines if sys.argv[1] not in line)
+open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.encode()))" "$@"
+}
+
+@test "metadata snapshots come back, and so do topics with a leading dot or the longest name" {
+    meta=__cluster_metadata-0
+    long=$(printf 'x%.0s' {1..249})
+    start broker --set metadata.log.max.record.bytes.between.snapshots=1
+    echo dot | "$RW_BIN" produce .t
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data saved
+    "$RW_BIN" log restore "saved/$meta" older
+    omit .checkpoint saved/rollway-backup.manifest # as earlier versions wrote it
+    fails 8 "left the snapshot" log restore saved partial
+    [ "$("$RW_BIN" log export partial/.t-0)" = dot ]
+    start broker --set metadata.log.max.record.bytes.between.snapshots=1
+    echo long | "$RW_BIN" produce "$long"
+    rw_broker_stop TERM
+    "$RW_BIN" log verify --json broker/data | grep -F /.t-0
+
+    # What a backup sees when the snapshot is replaced after it has opened the log.
+    rm broker/data/$meta/*.{log,index,timeindex}
+    cp older/*.log broker/data/$meta
+    echo '{}' >broker/data/$meta/quorum-state
+    "$RW_BIN" log backup broker/data saved
+    [ "$(find saved -name '*.checkpoint.*' | wc -l)" -eq 1 ]
+    flip broker/data/$meta/*.checkpoint 70
+    fails 8 damage log backup broker/data damaged
+    rm broker/data/$meta/*.checkpoint
+    fails 8 "snapshot (*.checkpoint) is missing" log backup broker/data saved
+
+    mkdir again
+    "$RW_BIN" log restore saved again/data
+    cmp {broker,again}/data/$meta/quorum-state
+    start again
+    [ "$("$RW_BIN" consume .t "$long" -e | sort | xargs)" = "dot long" ]
+}
+
+@test "a loss does not spread to the backup, a deletion does; a partition needs its topic's id" {
+    start broker
+    for t in lost deleted recreated; do echo "$t" | "$RW_BIN" produce "$t"; done
+    "$RW_BIN" log backup broker/data saved
+    cp -r saved first
+    "$RW_BIN" topic delete deleted recreated --yes
+    "$RW_BIN" topic create recreated
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data saved
+    [ "$(echo saved/[a-z]*-0)" = saved/lost-0 ]
+    fails 5 "no such topic" log restore first/deleted-0 broker/data/deleted-0
+    fails 6 "another id" log restore first/recreated-0 broker/data/recreated-0
+    [ ! -e broker/data/recreated-0 ]
+
+    rm -r broker/data/lost-0
+    fails 8 "lost-0 is missing" log backup broker/data saved
+    cp saved/rollway-backup.manifest manifest
+    cp -r broker/data other
+    rm -r other/__cluster_metadata-0/*
+    cp first/__cluster_metadata-0/"$FIRST".log.* "other/__cluster_metadata-0/$FIRST.log"
+    fails 8 "missing or older" log backup other saved
+    for key in cluster.id directory.id; do
+        sed "s/^$key=.*/$key=MkU3OEVBNTcwNTJENDM2Qg/" broker/data/meta.properties >other/meta.properties
+        fails 6 "another data directory" log backup other saved
+    done
+    cmp manifest saved/rollway-backup.manifest
+    "$RW_BIN" log restore saved/lost-0 broker/data/lost-0
+    [ "$("$RW_BIN" log export broker/data/lost-0)" = lost ]
+    flip saved/meta.properties.* 25 # a damaged id is not another id
+    "$RW_BIN" log backup broker/data saved
+}
+
+@test "a log may have more files than the soft limit allows" {
+    start broker
+    "$RW_BIN" topic create t -c segment.bytes=1024
+    seq -f %0900g 20 | "$RW_BIN" produce t --batch-size 1000
+    rw_broker_stop TERM
+    limited() { prlimit --nofile=32: "$RW_BIN" log "$@"; }
+    limited backup broker/data/t-0 saved
+    limited restore saved back
+    limited verify back
+    [ "$(limited export back | wc -l)" -eq 20 ]
+}

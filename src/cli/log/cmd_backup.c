@@ -21,8 +21,10 @@
 #include <string.h>
 #include "base/json.h"
 #include "base/mem.h"
+#include "broker/coordinator/stored_topics.h"
 #include "broker/partition/journal_file.h"
 #include "cli/log/backup_files.h"
+#include "cli/log/backup_origin.h"
 #include "cli/log/backup_plan.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
@@ -315,6 +317,60 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
     return worst;
 }
 
+/* ---- logs that are gone ---- */
+
+/* Keeps the last copy of a log that is gone, unless its topic was deleted. topics: NULL if they
+ * are unknown. */
+static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backup_log *old,
+                        const struct rw_stored_topics *topics, bool *ret_fatal)
+{
+    struct rw_path stored;
+    int rc = place_of(b->dest, &b->before, old->name, &stored);
+    if (!rc && topics &&
+        !rw_stored_topics_have(topics, old->name, rw_backup_topic_id(stored.s, old)))
+        return RW_EXIT_OK;
+    if (!rc)
+        rc = keep_before(b, old->name);
+    *ret_fatal = rc != RW_OK;
+    if (rc)
+        return report(b, dir, rc);
+    return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings it back",
+                       "%s/%s is missing, and %s: its last copy is kept in %s", dir, old->name,
+                       topics ? "its topic still exists" : "the metadata log cannot be read",
+                       stored.s);
+}
+
+/* Runs after the logs were copied: a broker records a deletion before it removes the files. */
+static int keep_lost_logs(struct backup *b, const char *dir, bool *ret_fatal)
+{
+    const struct rw_backup_log *before = rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG);
+    const struct rw_backup_log *now = rw_backup_find(&b->now, RW_BACKUP_METADATA_LOG);
+    struct rw_stored_topics *topics = NULL;
+    if (!before)
+        return RW_EXIT_OK;
+    const bool is_metadata_lost = !now || now->end < before->end;
+    if (is_metadata_lost || now->damaged || rw_stored_topics_read(rw_os_env(), dir, &topics))
+        topics = NULL;
+    int worst = RW_EXIT_OK;
+    for (size_t i = 0; i < b->before.n && !*ret_fatal; i++) {
+        const struct rw_backup_log *old = &b->before.logs[i];
+        if (old->end == 0 || rw_backup_find(&b->now, old->name))
+            continue;
+        if (is_metadata_lost) {
+            *ret_fatal = true;
+            return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
+                               "restore the backup, or give another directory",
+                               "the metadata log of %s is missing or older than that in %s: "
+                               "the previous backup is kept",
+                               dir, b->dest);
+        }
+        int exit_code = keep_if_lost(b, dir, old, topics, ret_fatal);
+        worst = exit_code > worst ? exit_code : worst;
+    }
+    rw_stored_topics_free(topics);
+    return worst;
+}
+
 /* ---- the backup as a whole ---- */
 
 static bool is_named(const struct rw_backup_files *files, const char *name)
@@ -396,6 +452,11 @@ static int load_before(struct backup *b, const char *dir)
         rw_cli_note(b->cli, "%s: the manifest is damaged; everything is copied again", b->dest);
         return RW_EXIT_OK;
     }
+    if (!rc && b->now.data && rw_backup_is_of_other_dir(b->dest, &b->before, dir))
+        return rw_cli_fail(b->cli, RW_EXIT_EXISTS, "restore the backup, or give another directory",
+                           "%s holds a backup of another data directory: %s/" RW_IDENTITY_FILE
+                           " is unreadable or has a different cluster.id or directory.id",
+                           b->dest, dir);
     if (!rc && b->before.data == b->now.data) {
         rc = b->now.data ? RW_OK : rw_log_beside_read(dir, &beside);
         if (!rc && (b->now.data || strcmp(b->before.logs[0].name, beside.name) == 0))
@@ -432,6 +493,8 @@ static int backup_to(struct backup *b, const char *dir)
         rw_progress_start(&b->copy.progress, b->cli, "bytes", 0);
         exit_code = b->now.data ? backup_data_dir(b, dir, &fatal) : backup_log(b, dir, &fatal);
         rw_progress_end(&b->copy.progress);
+        int lost = fatal || !b->now.files.n ? RW_EXIT_OK : keep_lost_logs(b, dir, &fatal);
+        exit_code = lost > exit_code ? lost : exit_code;
         int last = fatal || !b->now.n ? RW_EXIT_OK : commit_backup(b);
         exit_code = last ? last : exit_code;
     }
@@ -489,7 +552,8 @@ const struct rw_command rw_cmd_log_backup = {
         "\n"
         "Everything is read and checked. What is damaged is copied as it is, with the healthy "
         "records around it; the exit status is 8 then. A log that can not be read is kept as the "
-        "last backup has it.",
+        "last backup has it, and so is a missing partition of a topic that still exists. A DEST "
+        "that holds the backup of another data directory is refused.",
     .examples = backup_examples,
     .local = true,
     .run = run_backup,

@@ -20,7 +20,9 @@
 #include "base/crc32c.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "broker/coordinator/stored_topics.h"
 #include "cli/log/backup_files.h"
+#include "cli/log/backup_origin.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
@@ -231,6 +233,35 @@ static int lock_data_dir(struct restore *r, const char *dir, struct rw_file **re
     return rc ? restore_failed(r, dir, rc) : RW_EXIT_OK;
 }
 
+/* A broker deletes or ignores a partition that has another topic's id. It adopts one without id. */
+static int check_topic(struct restore *r, const struct rw_backup_log *log, const char *data_dir,
+                       const char *name)
+{
+    struct rw_path from;
+    struct rw_stored_topics *topics;
+    if (place_of(r, log, &from))
+        return restore_failed(r, name, RW_E_TOO_BIG);
+    struct rw_uuid id = rw_backup_topic_id(from.s, log);
+    if (rw_uuid_is_zero(id) || strcmp(name, RW_BACKUP_METADATA_LOG) == 0)
+        return RW_EXIT_OK;
+    int rc = rw_stored_topics_read(rw_os_env(), data_dir, &topics);
+    if (rc) { /* the metadata log may be restored next */
+        rw_cli_note(r->cli, "%s: the topic id is not checked; metadata log: %s", name,
+                    rw_code_text(rc));
+        return RW_EXIT_OK;
+    }
+    bool exists = rw_stored_topics_have(topics, name, (struct rw_uuid){0});
+    bool is_same = rw_stored_topics_have(topics, name, id);
+    rw_stored_topics_free(topics);
+    if (is_same)
+        return RW_EXIT_OK;
+    return rw_cli_fail(r->cli, exists ? RW_EXIT_EXISTS : RW_EXIT_NOT_FOUND,
+                       "restore it to a DIR outside the data directory, then: " COPY_RECORDS,
+                       "%s was not restored: in %s, %s", name, data_dir,
+                       exists ? "its topic has another id (deleted and created again?)"
+                              : "there is no such topic or partition");
+}
+
 static int restore_single(struct restore *r, const struct rw_backup_log *log)
 {
     struct rw_path parent;
@@ -243,6 +274,8 @@ static int restore_single(struct restore *r, const struct rw_backup_log *log)
         return restore_failed(r, r->place.s, rc ? rc : RW_E_INVAL);
     r->broker = rw_log_is_data_dir(parent.s) && rw_name_partition(name, topic, &partition);
     int exit_code = r->broker ? lock_data_dir(r, parent.s, &lock) : RW_EXIT_OK;
+    if (!exit_code && r->broker)
+        exit_code = check_topic(r, log, parent.s, name);
     if (!exit_code && r->broker) {
         struct rw_path clean;
         rc = rw_path_join(&clean, parent.s, RW_CLEAN_NAME, NULL);
@@ -488,7 +521,7 @@ const struct rw_command rw_cmd_log_restore = {
         "A log gets its name when it is complete. A broker does not start on a data directory "
         "until all of it is there; what was interrupted is done again by the same command. A log "
         "that goes into a data directory is noted in its checkpoints, so its broker must not "
-        "run.\n"
+        "run. Its topic must exist there with the same id.\n"
         "\n"
         "The exit status is 8 when the log was damaged when it was backed up: all that was healthy "
         "is there.",

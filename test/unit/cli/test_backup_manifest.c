@@ -124,7 +124,9 @@ static void stored_names(void **state)
     assert_true(rw_backup_is_stored_name("meta.properties.89abcdef.tmp"));
     assert_false(rw_backup_is_stored_name(".tmp"));
     assert_false(rw_backup_is_stored_name(""));
+    assert_true(rw_backup_is_stored_name("00000000000000000007-0000000001.checkpoint.0123cdef"));
     /* What is somebody else's. */
+    assert_false(rw_backup_is_stored_name("00000000000000000007-0000000001.checkpoint"));
     assert_false(rw_backup_is_stored_name("database.20261122"));
     assert_false(rw_backup_is_stored_name("photo.deadbeef.tmp"));
     assert_false(rw_backup_is_stored_name("00000000000000000000.log.000000ab.old"));

@@ -1,0 +1,63 @@
+/* Replays the metadata log and its snapshot into an image, without a broker. */
+#include "broker/coordinator/stored_topics.h"
+
+#include <string.h>
+#include "base/mem.h"
+#include "broker/coordinator/metadata_private.h"
+#include "log/path.h"
+
+#define TRIES_MAX 10 /* a running broker may replace the snapshot while it is read */
+
+struct rw_stored_topics {
+    struct rw_view view;
+};
+
+static int read_batches(const struct rw_env *env, const char *data_dir, struct rw_buf *batches)
+{
+    struct rw_metalog store;
+    rw_buf_clear(batches);
+    int rc = rw_metalog_inspect(&store, env, data_dir, batches);
+    if (!rc && !store.log)
+        rc = RW_E_NOT_FOUND;
+    (void)rw_metalog_close(&store); /* read-only: nothing to lose */
+    return rc;
+}
+
+int rw_stored_topics_read(const struct rw_env *env, const char *data_dir,
+                          struct rw_stored_topics **ret_topics)
+{
+    struct rw_buf batches = {0};
+    struct rw_stored_topics *topics = rw_alloc(sizeof(*topics));
+    if (!topics)
+        return RW_E_NOMEM;
+    rw_view_init(&topics->view);
+    int rc = RW_E_AGAIN;
+    for (int i = 0; i < TRIES_MAX && rc; i++)
+        rc = read_batches(env, data_dir, &batches);
+    if (!rc)
+        rc = rw_view_apply_batches(&topics->view, rw_slice(batches.p, batches.n));
+    rw_buf_deinit(&batches);
+    if (rc)
+        rw_stored_topics_free(topics);
+    else
+        *ret_topics = topics;
+    return rc;
+}
+
+bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *name,
+                           struct rw_uuid id)
+{
+    char topic[256];
+    int32_t partition;
+    if (strlen(name) >= sizeof(topic) || !rw_name_partition(name, topic, &partition))
+        return false;
+    const struct rw_meta_topic *t = rw_meta_topic(&topics->view.meta, rw_str(topic));
+    return t && partition < t->n_partitions && (rw_uuid_is_zero(id) || rw_uuid_eq(id, t->id));
+}
+
+void rw_stored_topics_free(struct rw_stored_topics *topics)
+{
+    if (topics)
+        rw_view_deinit(&topics->view);
+    rw_free(topics);
+}

@@ -1,0 +1,15 @@
+/* The topics of a data directory, read from its metadata log by commands that work on files. */
+#pragma once
+
+#include "base/uuid.h"
+#include "env/env.h"
+
+struct rw_stored_topics;
+
+/* Writes nothing, and may run beside the broker. RW_E_NOT_FOUND: there is no metadata log. */
+RW_MUST int rw_stored_topics_read(const struct rw_env *env, const char *data_dir,
+                                  struct rw_stored_topics **ret_topics);
+/* Is there a partition with this directory name, such as "t-0"? A zero id matches any topic id. */
+bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *name,
+                           struct rw_uuid id);
+void rw_stored_topics_free(struct rw_stored_topics *topics);
