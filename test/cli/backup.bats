@@ -414,6 +414,9 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 6 "another id" log restore first/recreated-0 broker/data/recreated-0
     [ ! -e broker/data/recreated-0 ]
 
+    truncate -s 0 broker/data/lost-0/*.log
+    rm broker/data/*checkpoint
+    fails 8 "lost-0 is missing or empty" log backup broker/data saved
     rm -r broker/data/lost-0
     fails 8 "lost-0 is missing" log backup broker/data saved
     cp saved/rollway-backup.manifest manifest

@@ -107,13 +107,19 @@ static int count_damaged_snapshots(struct rw_backup_plan *p)
     return rc == RW_E_NOT_FOUND ? RW_OK : rc; /* the broker has written a newer one */
 }
 
+static struct rw_uuid topic_id_in(const char *dir)
+{
+    struct rw_uuid id;
+    return rw_log_dir_topic_id(rw_os_env(), dir, &id) ? (struct rw_uuid){0} : id;
+}
+
 int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
 {
     struct rw_log *log = NULL;
     struct rw_log_verify v = {.stop = is_interrupted};
     struct rw_log_config config;
     rw_log_config_init(&config);
-    *p = (struct rw_backup_plan){0};
+    *p = (struct rw_backup_plan){.topic_id = topic_id_in(dir)};
     int rc = rw_log_beside_read(dir, &p->beside);
     struct rw_log_open_args args = {
         .read_only = true, .clean = true, .recovery_point = p->beside.recovery};
@@ -138,4 +144,9 @@ int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
     }
     p->log = log;
     return rc;
+}
+
+bool rw_backup_plan_is_current(const struct rw_backup_plan *p)
+{
+    return rw_uuid_eq(p->topic_id, topic_id_in(p->beside.real.s));
 }

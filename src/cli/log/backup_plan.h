@@ -8,7 +8,8 @@ struct rw_backup_plan {
     struct rw_log_beside beside;
     /* Its open files are copied: retention and compaction may take their names meanwhile. */
     struct rw_log *log;
-    uint64_t last_size; /* of the last segment: how much of its file counts */
+    struct rw_uuid topic_id; /* before the log was opened; zero: none */
+    uint64_t last_size;      /* of the last segment: how much of its file counts */
     int64_t start, end;
     uint64_t damaged;
     bool tail; /* the rest of the last segment can not be read, and counts */
@@ -16,3 +17,5 @@ struct rw_backup_plan {
 
 /* The caller closes p->log, also after a failure. */
 RW_MUST int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p);
+/* False once the topic was deleted: files that were copied by name may be missing or another's. */
+bool rw_backup_plan_is_current(const struct rw_backup_plan *p);

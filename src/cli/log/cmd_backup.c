@@ -210,6 +210,8 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     if (strlen(p->beside.name) >= sizeof(log.name) || strchr(p->beside.name, '\n'))
         return RW_E_INVAL;
     int rc = copy_log(b, p, &log, &copied);
+    if ((!rc || rc == RW_E_NOT_FOUND) && !rw_backup_plan_is_current(p))
+        rc = RW_E_AGAIN;
     b->lacks_snapshot = !rc && rw_backup_lacks_snapshot(&log);
     if (b->lacks_snapshot)
         rc = RW_E_AGAIN; /* the broker may have replaced it after the directory was listed */
@@ -228,6 +230,17 @@ static bool is_behind_journal(const struct backup *b, const struct rw_backup_pla
            rw_journal_recovery_is_ahead(b->journal, p->log, (int32_t)strtol(dash + 1, NULL, 10));
 }
 
+/* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
+static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
+{
+    struct rw_path stored;
+    if (p->end > 0 || !b->before.files.n || !rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG))
+        return false;
+    const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
+    return old && old->end > old->start && !place_of(b->dest, &b->before, old->name, &stored) &&
+           rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old));
+}
+
 /* *ret_fatal: no more logs are tried, and the backup before stays what counts. */
 static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 {
@@ -237,7 +250,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = b->lacks_snapshot = false;
         rc = rw_backup_plan_make(dir, &p);
-        if (!rc)
+        if (!rc && !has_lost_all_records(b, &p))
             rc = take_plan(b, dir, &p);
         is_incomplete = !rc && is_behind_journal(b, &p);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
@@ -334,10 +347,10 @@ static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backu
     *ret_fatal = rc != RW_OK;
     if (rc)
         return report(b, dir, rc);
-    return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings it back",
-                       "%s/%s is missing, and %s: its last copy is kept in %s", dir, old->name,
-                       topics ? "its topic still exists" : "the metadata log cannot be read",
-                       stored.s);
+    return rw_cli_fail(
+        b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings it back",
+        "%s/%s is missing or empty, and %s: its last copy is kept in %s", dir, old->name,
+        topics ? "its topic still exists" : "the metadata log cannot be read", stored.s);
 }
 
 /* Runs after the logs were copied: a broker records a deletion before it removes the files. */
