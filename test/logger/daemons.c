@@ -318,6 +318,15 @@ static void overflow_ring(void)
     printf("%llu\n", (unsigned long long)stats.dropped[ROLLWAY_INFO]);
 }
 
+/* Lines that the ending parent still takes would wait for the next start (docs/logger.md). */
+static void become_daemon(void)
+{
+    pid_t parent = getpid();
+    need(daemon(1, 1) == 0, 28);
+    while (getppid() == parent)
+        ms(1);
+}
+
 /* The arguments are steps. After "fork" the child goes on, and the parent waits for it. */
 static void steps(void)
 {
@@ -328,7 +337,7 @@ static void steps(void)
         } else if (strcmp(*step, "flush") == 0) {
             need(rollway_logger_flush(30000) == 0, 27);
         } else if (strcmp(*step, "daemon") == 0) {
-            need(daemon(1, 1) == 0, 28);
+            become_daemon();
         } else if (strcmp(*step, "setuid") == 0) {
             become_nobody();
         } else if (strcmp(*step, "chroot") == 0) {
