@@ -446,3 +446,20 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     limited verify back
     [ "$(limited export back | wc -l)" -eq 20 ]
 }
+
+@test "a trimmed partition behind a link keeps its start, and its copy when it is emptied" {
+    start broker
+    "$RW_BIN" topic create t -c segment.bytes=1024
+    seq -f %0400g 4 | "$RW_BIN" produce t --batch-size 1000
+    "$RW_BIN" topic trim t -o 3 --yes
+    rw_broker_stop TERM
+    mv broker/data/t-0 .
+    ln -s "$PWD/t-0" broker/data
+    "$RW_BIN" log backup broker/data saved
+    find t-0 -name '*.log' | sort | head -n -1 | xargs rm -f
+    truncate -s 0 t-0/*.log
+    rm broker/data/*checkpoint
+    fails 8 "t-0 is missing or empty" log backup broker/data saved
+    "$RW_BIN" log restore saved/t-0 back
+    [ "$("$RW_BIN" log export back | wc -l)" -eq 1 ]
+}

@@ -53,6 +53,16 @@ bool rw_log_is_data_dir(const char *dir)
            vfs->ops->stat(vfs, path.s, &st) == RW_OK;
 }
 
+/* A partition that was moved to another disk still has its checkpoints beside the link. */
+static void use_parent_of_link(const char *dir, struct rw_log_beside *b)
+{
+    struct rw_path parent, link, target;
+    if (!rw_path_parent(&parent, dir) && rw_log_is_data_dir(parent.s) &&
+        !rw_path_join(&link, parent.s, b->name, NULL) && realpath(link.s, target.s) &&
+        strcmp(target.s, b->real.s) == 0)
+        b->parent = parent;
+}
+
 int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
 {
     char topic[sizeof(ret->real.s)];
@@ -65,6 +75,7 @@ int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
         return rc;
     const char *slash = strrchr(ret->real.s, '/');
     ret->name = slash ? slash + 1 : ret->real.s;
+    use_parent_of_link(dir, ret);
     int64_t start = checkpoint(ret->real.s, RW_START_NAME, NULL, 0);
     int64_t recovery = checkpoint(ret->real.s, RW_RECOVERY_NAME, NULL, 0);
     ret->high_watermark = -1;

@@ -234,10 +234,12 @@ static bool is_behind_journal(const struct backup *b, const struct rw_backup_pla
 static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
 {
     struct rw_path stored;
-    if (p->end > 0 || !b->before.files.n || !rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG))
+    if (p->end > p->start || !b->before.files.n ||
+        !rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG))
         return false;
     const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
-    return old && old->end > old->start && !place_of(b->dest, &b->before, old->name, &stored) &&
+    return old && old->end > old->start && old->end > p->end &&
+           !place_of(b->dest, &b->before, old->name, &stored) &&
            rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old));
 }
 
