@@ -69,6 +69,7 @@ static const char *current_tag(void)
 /* Without a restart, which would lose the socket after chroot(2), and lines of other threads. */
 static void set_tag_and_facility(const char *tag, int facility)
 {
+    static _Atomic bool has_too_many; /* half of the loggers stay for the program */
     char name[RW_LG_NAME] = "";
     if (strcmp(tag, first_tag) == 0 && !strchr(tag, '/')) /* an application's name has no slash */
         tag = "";
@@ -76,7 +77,10 @@ static void set_tag_and_facility(const char *tag, int facility)
         snprintf(name, sizeof(name), RW_LG_OPENLOG "%s:%s",
                  facility != first_facility ? facility_name(facility) : "", tag);
     atomic_store(&current_facility, facility);
-    atomic_store(&current_logger, rollway_logger_get(name));
+    struct rollway_logger *logger = rollway_logger_get(atomic_load(&has_too_many) ? "" : name);
+    if (logger->id >= RW_LG_LOGGERS / 2)
+        atomic_store(&has_too_many, true);
+    atomic_store(&current_logger, logger);
 }
 
 void rollway_openlog(const char *ident, int option, int facility)

@@ -120,7 +120,7 @@ static bool answer_flush_request(struct rw_lg_engine *e, struct rw_lg_child *c, 
         c->upto = atomic_load(&rw_lg_engine_header(e)->head);
         atomic_store(&e->want, c->upto);
     }
-    if (atomic_load(&c->rescue.live->answered) != c->asked && rw_lg_flush_is_over(e, c->upto))
+    if (atomic_load(&c->rescue.live->answered) != c->asked && rw_lg_all_flushed(e, c->upto))
         rw_os_word_set(&c->rescue.live->answered, c->asked);
     return is_new;
 }

@@ -113,8 +113,7 @@ uint64_t rw_lg_slowest_cursor(const struct rw_lg_engine *e);
 struct rw_lg_entry *rw_lg_room(struct rw_lg_engine *e, uint32_t size);
 /* How many records were taken from the rings of this process, by whomever. */
 uint64_t rw_lg_taken(const struct rw_lg_engine *e);
-/* No appender is left that a flush up to this position waits for. With `lock` held. */
-bool rw_lg_flush_is_over(const struct rw_lg_engine *e, uint64_t upto);
+bool rw_lg_all_flushed(const struct rw_lg_engine *e, uint64_t upto);
 /* Leftovers of earlier processes; `what` is one of adopt.h. With `lock` held. */
 void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption *a));
 /* Waits until all that is there now is written by all appenders. RW_E_TIMEOUT. */

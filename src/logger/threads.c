@@ -5,6 +5,7 @@
 #include "logger/await.h"
 #include "logger/process.h"
 #include "os/places.h"
+#include "os/socket_out.h"
 #include "os/task.h"
 #include "os/ticks.h"
 #include "os/word.h"
@@ -319,7 +320,7 @@ void rw_lg_write_now(void)
 
 /* ---- flush ---- */
 
-static bool all_flushed(const struct rw_lg_engine *e, uint64_t upto)
+bool rw_lg_all_flushed(const struct rw_lg_engine *e, uint64_t upto)
 {
     for (unsigned i = 0; i < e->n_appenders; i++)
         if (atomic_load(&e->appenders[i].flushed) < upto)
@@ -327,12 +328,21 @@ static bool all_flushed(const struct rw_lg_engine *e, uint64_t upto)
     return true;
 }
 
-bool rw_lg_flush_is_over(const struct rw_lg_engine *e, uint64_t upto)
+/* The daemon may have come since the appender's last attempt. */
+static bool is_absent(struct rw_lg_sink *s)
+{
+    const char *path = atomic_load(&s->absent_socket);
+    struct rw_os_out probe = {.fd = -1};
+    bool absent = path && rw_os_out_unix(path, &probe) != RW_OK;
+    rw_os_out_close(&probe);
+    return absent;
+}
+
+static bool flush_is_over(const struct rw_lg_engine *e, uint64_t upto)
 {
     for (unsigned i = 0; i < e->n_appenders; i++) {
         const struct rw_lg_appender *a = &e->appenders[i];
-        bool is_skipped = e->skips_absent && atomic_load(&a->sink->is_absent);
-        if (!is_skipped && atomic_load(&a->flushed) < upto)
+        if (atomic_load(&a->flushed) < upto && !(e->skips_absent && is_absent(a->sink)))
             return false;
     }
     return true;
@@ -360,7 +370,8 @@ int rw_lg_flush(struct rw_lg_engine *e, int64_t deadline)
 {
     if (e->config.sync) {
         rw_lg_write_now();
-        return all_flushed(e, atomic_load(&rw_lg_engine_header(e)->head)) ? RW_OK : RW_E_TIMEOUT;
+        return rw_lg_all_flushed(e, atomic_load(&rw_lg_engine_header(e)->head)) ? RW_OK
+                                                                                : RW_E_TIMEOUT;
     }
     if (!atomic_load(&e->writes)) {
         int rc = rw_lg_fork_request_flush(deadline);
@@ -376,9 +387,9 @@ int rw_lg_flush(struct rw_lg_engine *e, int64_t deadline)
     while (time && e->answered < asked)
         time = wait_progress(deadline);
     uint64_t upto = atomic_load(&e->want);
-    while (time && !rw_lg_flush_is_over(e, upto))
+    while (time && !flush_is_over(e, upto))
         time = wait_progress(deadline);
-    bool done = e->answered >= asked && all_flushed(e, upto);
+    bool done = e->answered >= asked && rw_lg_all_flushed(e, upto);
     pthread_mutex_unlock(&rw_lg_process.lock);
     return done ? RW_OK : RW_E_TIMEOUT;
 }

@@ -97,7 +97,7 @@ struct rw_lg_sink {
     const struct rw_lg_sink_ops *ops;
     /* a chunk has at most one line more than these bytes; 0: it does not matter */
     size_t chunk_max;
-    _Atomic bool is_absent;     /* nobody listened at its local socket at the last attempt */
+    const char *_Atomic absent_socket; /* the path, if nobody listened there at the last attempt */
     _Atomic int rotation_error; /* set by the sink, cleared by the collector when it is logged */
 };
 

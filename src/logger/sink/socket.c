@@ -65,13 +65,13 @@ int rw_lg_socket_deliver(struct rw_lg_socket *s, int (*send)(struct rw_lg_socket
 {
     int wait_ms = s->timeout_ms < INT32_MAX ? (int)s->timeout_ms : INT32_MAX;
     for (int i = 0; i < 2 && connect_if_closed(s, wait_ms) == RW_OK; i++) {
-        atomic_store(&s->sink.is_absent, false);
+        atomic_store(&s->sink.absent_socket, NULL);
         int rc = send(s, wait_ms);
         if (!rc || rc == RW_E_AGAIN || rc == RW_E_TOO_BIG || rc == RW_E_NOMEM)
             return rc;
         rw_os_out_close(&s->out);
     }
-    atomic_store(&s->sink.is_absent, s->over == RW_LG_LOCAL);
+    atomic_store(&s->sink.absent_socket, s->over == RW_LG_LOCAL ? s->host : NULL);
     return RW_E_AGAIN;
 }
 

@@ -135,6 +135,36 @@ static void no_wait_without_a_daemon(void **state)
     closelog();
 }
 
+static void daemon_comes_late(void **state)
+{
+    (void)state;
+    struct sockaddr_un address;
+    socklen_t size = sizeof(address);
+    char away[sizeof(address.sun_path) + 8];
+    assert_int_equal(getsockname(daemon_socket, (struct sockaddr *)&address, &size), 0);
+    snprintf(away, sizeof(away), "%s.away", address.sun_path);
+    assert_int_equal(rename(address.sun_path, away), 0);
+    openlog("early", 0, LOG_USER);
+    syslog(LOG_INFO, "one");
+    assert_true(rollway_logger_flush(-1) < 0);
+    assert_int_equal(rename(away, address.sun_path), 0);
+    assert_int_equal(rollway_logger_flush(-1), 0);
+    arrives(LOG_USER | LOG_INFO, "early", getpid(), "one");
+    closelog();
+}
+
+static void many_tags_leave_loggers(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        char tag[16];
+        snprintf(tag, sizeof(tag), "job%d", i);
+        openlog(tag, 0, LOG_USER);
+    }
+    assert_string_equal(rollway_logger_get("db")->name, "db");
+    closelog();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +173,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(another_openlog, make_socket, remove_socket),
         cmocka_unit_test_setup_teardown(sent_when_the_call_returns, make_socket, remove_socket),
         cmocka_unit_test_setup_teardown(no_wait_without_a_daemon, make_socket, remove_socket),
+        cmocka_unit_test_setup_teardown(daemon_comes_late, make_socket, remove_socket),
+        cmocka_unit_test_setup_teardown(many_tags_leave_loggers, make_socket, remove_socket),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
