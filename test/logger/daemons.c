@@ -319,7 +319,7 @@ static void overflow_ring(void)
 }
 
 /* Lines that the ending parent still takes would wait for the next start (docs/logger.md). */
-static void become_daemon(void)
+static void outlive_parent(void)
 {
     pid_t parent = getpid();
     need(daemon(1, 1) == 0, 28);
@@ -337,7 +337,9 @@ static void steps(void)
         } else if (strcmp(*step, "flush") == 0) {
             need(rollway_logger_flush(30000) == 0, 27);
         } else if (strcmp(*step, "daemon") == 0) {
-            become_daemon();
+            need(daemon(1, 1) == 0, 28);
+        } else if (strcmp(*step, "orphan") == 0) {
+            outlive_parent();
         } else if (strcmp(*step, "setuid") == 0) {
             become_nobody();
         } else if (strcmp(*step, "chroot") == 0) {

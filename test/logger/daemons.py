@@ -259,8 +259,8 @@ def _():
 
 
 STEPS = (
-    "log flush daemon setuid log",
-    "daemon chroot setuid log",
+    "log flush orphan setuid log",
+    "orphan chroot setuid log",
     "fork setuid fork log",
     "setuid log flush daemon log",
     "chroot log fork log",
@@ -289,6 +289,16 @@ for steps in STEPS:
                 w.expect({who: 3 for who in range(steps.count("log"))})
                 for _ in range(3 * steps.count("log")):
                     assert b" who=" in syslog.recv(1000)
+
+
+@test("lines that a daemon logs while its parent ends are there once after the next start")
+def _():
+    root()
+    for steps in ("log flush daemon setuid log", "log flush daemon chroot setuid log") * 10:
+        with World() as w:
+            w.run("steps", steps)
+            w.run("nothing")
+            w.expect({0: 3, 1: 3}, ordered=False)
 
 
 @test("lines before daemon() are written, although the daemon logs nothing")
