@@ -73,6 +73,7 @@ void rw_ingest_deinit(struct rw_ingest *in)
     rw_free(in->checks);
     rw_buf_deinit(&in->reply);
     rw_buf_deinit(&in->headers);
+    rw_buf_deinit(&in->copies);
     rw_buf_deinit(&in->name);
     rw_buf_deinit(&in->value);
 }
@@ -101,7 +102,7 @@ static void put_text(struct rw_buf *out, const char *prefix, struct rw_str text)
 static void push_header(struct rw_ingest *in, const char *prefix, struct rw_str name,
                         struct rw_str value)
 {
-    if (name.n <= 0 || in->n_headers - in->n_copies > RW_INGEST_HEADERS_MAX)
+    if (name.n <= 0 || in->n_headers > RW_INGEST_HEADERS_MAX)
         return; /* one too many is enough to reject the entry */
     put_text(&in->headers, prefix, name);
     put_text(&in->headers, "", value);
@@ -123,10 +124,11 @@ void rw_ingest_push_metadata(struct rw_ingest *in, struct rw_str name, struct rw
 void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str value)
 {
     enum { COPIES_MAX = 128, VALUE_BYTES_MAX = 1024 };
-    const int32_t before = in->n_headers;
-    if (in->n_copies < COPIES_MAX && value.n <= VALUE_BYTES_MAX)
-        rw_ingest_push_metadata(in, name, value);
-    in->n_copies += in->n_headers - before;
+    if (in->n_copies == COPIES_MAX || value.n > VALUE_BYTES_MAX)
+        return;
+    put_text(&in->copies, RW_SEARCH_HEADER_META, name);
+    put_text(&in->copies, "", value);
+    in->n_copies++;
 }
 
 void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level)
@@ -136,13 +138,14 @@ void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level)
 
 struct rw_ingest_mark rw_ingest_mark(const struct rw_ingest *in)
 {
-    return (struct rw_ingest_mark){in->headers.n, in->n_headers, in->n_copies};
+    return (struct rw_ingest_mark){in->headers.n, in->copies.n, in->n_headers, in->n_copies};
 }
 
 void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark)
 {
     in->headers.n = mark.bytes;
     in->n_headers = mark.count;
+    in->copies.n = mark.copied_bytes;
     in->n_copies = mark.copies;
 }
 
@@ -176,6 +179,14 @@ static void push_nanoseconds(struct rw_ingest *in, int64_t ns)
     push_header(in, "", RW_STR_LIT(RW_SEARCH_HEADER_NS), (struct rw_str){digits + 6 - n, n});
 }
 
+bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns)
+{
+    const struct rw_validate_rules *rules = &in->options.rules;
+    const int64_t age_ms = rules->now_ms - time_ns / NS_PER_MS;
+    return (in->options.retention_ms <= 0 || age_ms < in->options.retention_ms) &&
+           -age_ms <= rules->timestamp_after_max_ms && age_ms <= rules->timestamp_before_max_ms;
+}
+
 /* Old logs and wrong clocks lose nothing: where the topic would refuse a time, or delete the record
  * for it at once, the record gets the time of arrival. */
 static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
@@ -185,9 +196,7 @@ static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
     char text[RW_TIME_SIZE];
     if (time_ns <= 0)
         return rules->now_ms;
-    bool expired = in->options.retention_ms > 0 && rules->now_ms - ms >= in->options.retention_ms;
-    if (expired || ms - rules->now_ms > rules->timestamp_after_max_ms ||
-        rules->now_ms - ms > rules->timestamp_before_max_ms) {
+    if (!rw_ingest_keeps_time(in, time_ns)) {
         rw_ingest_push_metadata(in, RW_STR_LIT("original_time"), rw_str(rw_time_format(text, ms)));
         return rules->now_ms;
     }
@@ -222,8 +231,10 @@ bool rw_ingest_reject(struct rw_ingest *in, const char *why)
 
 static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line)
 {
+    if (in->n_copies) /* last, because the first header of a name counts */
+        rw_buf_add(&in->headers, in->copies.p, in->copies.n);
     size_t size = RECORD_OVERHEAD + in->headers.n + (size_t)line.n;
-    if (in->n_headers - in->n_copies > RW_INGEST_HEADERS_MAX)
+    if (in->n_headers > RW_INGEST_HEADERS_MAX)
         return rw_ingest_reject(in, "an entry has more than 512 labels and attributes");
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
@@ -233,7 +244,7 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
         end_batch(in);
     const struct rw_record record = {.timestamp = time_ms,
                                      .value = rw_slice(line.p, (size_t)line.n),
-                                     .headers_count = in->n_headers,
+                                     .headers_count = in->n_headers + in->n_copies,
                                      .headers = rw_slice(in->headers.p, in->headers.n)};
     in->batches.failed |= rw_builder_copy(&in->builder, &record) != RW_OK;
     in->accepted++;
@@ -251,8 +262,8 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
 int rw_ingest_finish(struct rw_ingest *in)
 {
     end_batch(in);
-    if (in->batches.failed || in->reply.failed || in->headers.failed || in->name.failed ||
-        in->value.failed)
+    if (in->batches.failed || in->reply.failed || in->headers.failed || in->copies.failed ||
+        in->name.failed || in->value.failed)
         rw_err_set(&in->err, RW_E_NOMEM, "out of memory");
     return in->err.code;
 }

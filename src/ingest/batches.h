@@ -22,7 +22,7 @@ struct rw_ingest_options {
 };
 
 struct rw_ingest_mark {
-    size_t bytes;
+    size_t bytes, copied_bytes;
     int32_t count, copies;
 };
 
@@ -44,9 +44,9 @@ struct rw_ingest {
 
     size_t bytes;
     struct rw_builder builder;
-    struct rw_buf headers;
-    int32_t n_headers, n_copies; /* the copies are among the headers */
-    struct rw_buf name, value;   /* the decoders' scratch */
+    struct rw_buf headers, copies;
+    int32_t n_headers, n_copies;
+    struct rw_buf name, value; /* the decoders' scratch */
     struct rw_pipe_record fields;
 };
 
@@ -62,6 +62,8 @@ void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str
 void rw_ingest_push_level(struct rw_ingest *in, struct rw_str level);
 struct rw_ingest_mark rw_ingest_mark(const struct rw_ingest *in);
 void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark);
+/* False: the topic would refuse a record of that time, or delete it at once. */
+bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns);
 
 /* time_ns <= 0: now. False: it was rejected. */
 bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line);

@@ -127,7 +127,7 @@ static int64_t time_of_text(const struct rw_ingest *in, struct rw_str line)
     char date[RW_PIPE_DATE];
     int64_t ns;
     if (in->options.time_field.n > 0 || !rw_pipe_date_of_line(line, date) ||
-        !rw_time_parse_ns(rw_str(date), &ns) || ns < YEAR_2000_NS)
+        !rw_time_parse_ns(rw_str(date), &ns) || ns < YEAR_2000_NS || !rw_ingest_keeps_time(in, ns))
         return 0;
     const bool is_recent = in->options.rules.now_ms - ns / 1000000 < LOCAL_TIME_BEHIND_MAX_MS;
     return is_recent && !rw_pipe_date_has_zone(date) ? 0 : ns;

@@ -383,6 +383,14 @@ static struct rw_str message_of(struct rw_search_record *r)
     return rw_text_without_line_end(message.p ? message : r->uncoloured);
 }
 
+/* As in `TIME {"a":1} user=bob`, which is a sentence as well. */
+static bool has_object_as_second_word(struct rw_str message)
+{
+    const char *blank = memchr(message.p, ' ', (size_t)message.n);
+    return blank && rw_text_is_digit(message.p[0]) && blank + 1 < message.p + message.n &&
+           blank[1] == '{';
+}
+
 static void read_message(struct rw_search_record *r)
 {
     if (!first_time(r, MESSAGE))
@@ -394,7 +402,9 @@ static void read_message(struct rw_search_record *r)
     if (!parsed->text && message.p == r->uncoloured.p)
         return;
     rw_pipe_look_inside(message, parsed);
-    if (!parsed->inner && memchr(message.p, '=', (size_t)message.n)) {
+    if ((!parsed->inner || has_object_as_second_word(message)) &&
+        memchr(message.p, '=', (size_t)message.n)) {
+        parsed->n += parsed->inner;
         r->failed |=
             rw_pipe_parse_logfmt(message, RW_PIPE_LOGFMT_SENTENCE, parsed, NULL) == RW_E_NOMEM;
         parsed->inner = parsed->n - outer;

@@ -172,6 +172,28 @@ def _():
     )
 
 
+@test("JSON behind a time has fields, and so has the sentence around it")
+def _():
+    lines = ('{"a":1} user=bob', '{"a":1,"msg":"login user=bob ok"}')
+    b.send("timed", "".join(f"2020-01-01T10:00:00Z {line}\n" for line in lines))
+    same(2, len(b.search("a:1 user:bob", topic="timed")))
+
+
+@test("text whose time the topic refuses needs no original_time")
+def _():
+    b.send("ahead", "2200-01-01T10:00:00Z early")
+    same(1, len(b.search("_time:15m NOT original_time:*", topic="ahead")))
+
+
+@test("OTLP: a member of a map does not hide an attribute")
+def _():
+    user = field(6, field(1, field(1, "id"), field(2, field(1, "copy"))))
+    pairs = (("user", user), ("user_id", field(1, "real")))
+    log = field(2, *(field(6, field(1, key), field(2, value)) for key, value in pairs))
+    b.call("/v1/logs", field(1, field(2, log)), PROTOBUF, topic="hidden")
+    same(1, len(b.search("user_id:real", topic="hidden")))
+
+
 @test("OTLP: members of maps are fields, and many of them do not get an entry rejected")
 def _():
     def pair(number, key, value):

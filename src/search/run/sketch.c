@@ -121,6 +121,8 @@ void rw_sketch_histogram(const struct rw_sketch *s, struct rw_search_bin *bins)
         bins[i].value = i + 1 == s->n_bins ? s->max : i == 0 ? s->min : value_of(s->bins[i]);
         bins[i].count = s->bins[i] & COUNT_MASK;
     }
+    if (s->n_bins == 1)
+        bins[0].value = fmin(fmax(s->sum / (double)s->n, s->min), s->max);
 }
 
 /* The value at this rank, counted from 0. */
