@@ -492,7 +492,7 @@ def _():
             os.unlink(index)
         command, own.command = own.command, ["prlimit", "--nofile=200", "--"] + own.command
         own.start()
-        own.says("no open files")
+        own.says("more files than may be open")
         own.command = command
         own.restart()
         matches(own, "t", committed)

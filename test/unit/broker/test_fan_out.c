@@ -25,6 +25,7 @@ struct world_loop {
     int index;
     struct rw_post *posts[WAITING]; /* in order of arrival */
     int n;
+    struct rw_timer *patience; /* of its leg, in tests with logs at rest */
 };
 
 static struct world_loop loops[SHARDS];
@@ -45,18 +46,22 @@ static void post(struct rw_loop *l, struct rw_post *p)
 
 static void timer_start(struct rw_loop *l, struct rw_timer *t, int64_t at_us)
 {
-    assert_ptr_equal(l, &loops[0].loop);
-    assert_null(armed);
+    assert_false(t->armed);
     t->at_us = at_us;
     t->armed = true;
+    if (t == RW_CONTAINER(l, struct world_loop, loop)->patience)
+        return;
+    assert_ptr_equal(l, &loops[0].loop);
+    assert_null(armed);
     armed = t;
 }
 
 static void timer_stop(struct rw_loop *l, struct rw_timer *t)
 {
-    (void)l;
-    assert_ptr_equal(armed, t);
     t->armed = false;
+    if (t == RW_CONTAINER(l, struct world_loop, loop)->patience)
+        return;
+    assert_ptr_equal(armed, t);
     armed = NULL;
 }
 
@@ -597,6 +602,8 @@ static void logs_at_rest_are_opened_before_the_work(void **state)
                                .rests = i != 1};
     add(0, ITEMS);
     fan->rests = is_five;
+    for (int i = 0; i < SHARDS; i++)
+        loops[i].patience = &fan->legs[i].patience;
     rw_fan_each(fan, count_work, NULL, count_answer);
     settle();
     assert_int_equal(worked, 2); /* one that is open, and one that need not be */
@@ -606,6 +613,10 @@ static void logs_at_rest_are_opened_before_the_work(void **state)
             opened(i, i != 6);
     assert_int_equal(worked, ITEMS - 1);
     opened(6, false); /* closed again: it had a second turn, alone */
+    for (int i = 0; i < SHARDS; i++) {
+        assert_false(loops[i].patience->armed);
+        loops[i].patience = NULL;
+    }
     settle();
     assert_int_equal(answered, ITEMS);
     assert_int_equal(requests_done, 1);
