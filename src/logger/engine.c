@@ -151,7 +151,7 @@ static void in_child(void)
     rw_lg_process.n_retired = 0;
     rw_lg_set_wake_word(NULL);
     memset(&rw_lg_await, 0, sizeof(rw_lg_await));
-    bool inside = rw_lg_self.acquiring || rw_lg_self.busy;
+    bool inside = rw_lg_self.acquiring || rw_lg_self.at.busy;
     rw_lg_self.ring = NULL;
     rw_lg_self_changed(&rw_lg_self);
     rw_lg_self.acquiring = 0;

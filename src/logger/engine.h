@@ -49,11 +49,21 @@ void rw_lg_counts_reset(void); /* at a start: statistics are those of one engine
 
 /* ---- rings.c, ring_full.c ---- */
 
+/* Two values in one word, so that a single store ends a call. */
+union rw_lg_position {
+    struct {
+        uint32_t used; /* bytes of the window */
+        uint32_t busy; /* 1: inside its own ring; a call that finds it so is a signal handler's */
+    };
+    uint64_t both;
+};
+
 /* The free bytes at the head of a thread's ring, as the fast path sees them. It is a copy, because
  * the collector's polling takes the ring's control block out of this processor's cache. */
 struct rw_lg_window {
-    uintptr_t next, end; /* addresses; end 0: the fast path is off */
-    uint64_t to_head;    /* next + to_head is the ring's head */
+    uintptr_t start;
+    uint64_t head; /* the ring's, at `start` */
+    size_t bytes;  /* 0: the fast path is off */
     struct rw_lg_ring *ring;
     uint32_t generation; /* the ring's, valid while `closes` is that of rw_lg_now */
     uint32_t closes;
@@ -63,7 +73,7 @@ struct rw_lg_window {
  * is one instruction. */
 struct rw_lg_self {
     struct rw_lg_window window;
-    uint8_t busy;        /* inside its own ring: a call that finds it set is a signal handler's */
+    union rw_lg_position at;
     bool quick;          /* a call needs nothing but room in the ring (put_fast.c) */
     uint32_t generation; /* of the ring */
     uint8_t left;        /* the thread is ending: no ring any more */

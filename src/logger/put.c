@@ -370,7 +370,7 @@ static bool prepare(const struct call *c, bool *ret_common)
     struct rw_lg_ring *r = self->generation == generation ? self->ring : NULL;
     if (r && atomic_load_explicit(&r->generation, memory_order_relaxed) != generation)
         r = NULL;
-    bool nested = self->acquiring || self->busy;
+    bool nested = self->acquiring || self->at.busy;
     if (!r && !nested && !self->left) {
         self->acquiring = 1;
         r = rw_lg_ring_acquire(generation);
@@ -382,7 +382,7 @@ static bool prepare(const struct call *c, bool *ret_common)
 
 static bool enter(struct rw_lg_ring *r, const struct rollway_site *site)
 {
-    rw_lg_self.busy = 1;
+    rw_lg_self.at.busy = 1;
     atomic_signal_fence(memory_order_seq_cst);
     atomic_store_explicit(&r->busy, 1, memory_order_relaxed);
     atomic_signal_fence(memory_order_seq_cst);
@@ -396,7 +396,7 @@ static bool enter(struct rw_lg_ring *r, const struct rollway_site *site)
 
 static inline bool usable(struct rw_lg_ring *r)
 {
-    return r && !rw_lg_self.busy;
+    return r && !rw_lg_self.at.busy;
 }
 
 /* ---- fields ---- */

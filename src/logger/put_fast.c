@@ -6,8 +6,11 @@
  * of the call site, the thread's struct, rw_lg_now. The ring only gets stores, which the processor
  * completes in the background.
  *
- * The ring's `busy` is set before `closes` is read (rw_lg_rings_quiesce), and the record is stored
- * before the head.
+ * Stores are what counts: behind one that misses the cache, the processor queues a few dozen and
+ * then stalls. So a call makes only three besides its record.
+ *
+ * `busy` is set before `closes` is read (rw_lg_rings_quiesce), and the record is stored before the
+ * head.
  */
 #include <string.h>
 #include "base/copy.h"
@@ -55,14 +58,8 @@ void rw_lg_site_update_fast_path(struct rollway_site *site)
 QUICK void set_thread_busy(bool busy)
 {
     atomic_signal_fence(memory_order_seq_cst);
-    rw_lg_self.busy = busy;
+    rw_lg_self.at.busy = busy;
     atomic_signal_fence(memory_order_seq_cst);
-}
-
-QUICK void leave_ring(struct rw_lg_ring *r)
-{
-    atomic_store_explicit(&r->busy, 0, memory_order_release);
-    set_thread_busy(false);
 }
 
 /* The collector's processor read these lines last. The near ones matter after a pause, when its
@@ -74,37 +71,37 @@ QUICK void prefetch_ahead(uintptr_t record)
     rw_os_prefetch_write((const void *)(record + RW_LG_AHEAD));
 }
 
+/* A load costs less than a register that has to be saved, which is a store. */
+QUICK uint32_t used_bytes(void)
+{
+    return *(volatile uint32_t *)&rw_lg_self.at.used;
+}
+
 /* True: the ring is entered, and has `size` bytes at *ret_record for a record with this head. */
 QUICK bool enter_ring(uint64_t head, size_t size, uintptr_t *ret_record)
 {
-    if (RARELY(rw_lg_self.busy))
+    const struct rw_lg_window *w = &rw_lg_self.window;
+    if (RARELY(rw_lg_self.at.busy))
         return false;
     set_thread_busy(true);
-    uintptr_t record = rw_lg_self.window.next;
-    if (RARELY(record + size > rw_lg_self.window.end) ||
-        RARELY((uint32_t)(head >> RW_LG_GENERATION_AT) != rw_lg_self.window.generation)) {
+    if (RARELY((uint32_t)(head >> RW_LG_GENERATION_AT) != w->generation) ||
+        RARELY(atomic_load_explicit(&rw_lg_now.closes, memory_order_relaxed) != w->closes) ||
+        RARELY(used_bytes() + size > w->bytes)) {
         set_thread_busy(false);
         return false;
     }
-    prefetch_ahead(record);
-    atomic_store_explicit(&rw_lg_self.window.ring->busy, 1, memory_order_relaxed);
-    atomic_signal_fence(memory_order_seq_cst);
-    if (RARELY(atomic_load_explicit(&rw_lg_now.closes, memory_order_relaxed) !=
-               rw_lg_self.window.closes)) {
-        leave_ring(rw_lg_self.window.ring);
-        return false;
-    }
-    *ret_record = record;
+    *ret_record = w->start + used_bytes();
+    prefetch_ahead(*ret_record);
     return true;
 }
 
-/* Publishes the record that ends at `next`, and leaves the ring. */
-QUICK void commit_record(uintptr_t next)
+/* Publishes the record, and leaves the ring. */
+QUICK void commit_record(size_t size)
 {
-    struct rw_lg_ring *r = rw_lg_self.window.ring;
-    rw_lg_self.window.next = next;
-    atomic_store_explicit(&r->head, next + rw_lg_self.window.to_head, memory_order_release);
-    leave_ring(r);
+    const struct rw_lg_window *w = &rw_lg_self.window;
+    union rw_lg_position idle = {.used = used_bytes() + (uint32_t)size, .busy = 0};
+    atomic_store_explicit(&w->ring->head, w->head + idle.used, memory_order_release);
+    __atomic_store_n(&rw_lg_self.at.both, idle.both, __ATOMIC_RELEASE);
 }
 
 /* ---- records; false: put.c has to look at this call ---- */
@@ -127,7 +124,7 @@ QUICK bool put_numbers(uint64_t head, const struct rollway_logger *logger,
     for (unsigned i = 0; i < n; i++)
         put_word(record, 2 + i, values[i]);
     put_word(record, 1, rw_os_tsc());
-    commit_record(record + size);
+    commit_record(size);
     return true;
 }
 
@@ -180,7 +177,8 @@ QUICK size_t put_values_and_text(uintptr_t record, const unsigned long long *val
             p += length;
             continue;
         }
-        const uint8_t *last = (const uint8_t *)(rw_lg_self.window.end - (n - i) * RW_STRING_BLOCK);
+        uintptr_t end = rw_lg_self.window.start + rw_lg_self.window.bytes;
+        const uint8_t *last = (const uint8_t *)(end - (n - i) * RW_STRING_BLOCK);
         p = put_followed(p, last, only_strings ? ROLLWAY_T_CSTR_ : type, value, &words[i]);
         if (RARELY(!p))
             return 0;
@@ -194,7 +192,7 @@ QUICK bool put_text(const struct rollway_site *site, const struct rollway_logger
 {
     uint64_t head = head_of(site);
     size_t least = RW_LG_RECORD + 8 * n + (n + 1) * RW_STRING_BLOCK;
-    if (RARELY(!head || !rw_lg_self.window.end))
+    if (RARELY(!head || !rw_lg_self.window.bytes))
         return false;
     uint64_t ticks = rw_os_tsc(); /* early: it overlaps with cache misses of the arguments */
     uintptr_t record;
@@ -204,11 +202,11 @@ QUICK bool put_text(const struct rollway_site *site, const struct rollway_logger
     put_word(record, 1, ticks);
     size_t size = put_values_and_text(record, values, n, follow_of(site), only_strings);
     if (RARELY(!size || size > LONG)) {
-        leave_ring(rw_lg_self.window.ring);
+        set_thread_busy(false);
         return false;
     }
     put_word(record, 0, head | size / 8 | (uint64_t)logger->id << RW_LG_LOGGER_AT);
-    commit_record(record + size);
+    commit_record(size);
     return true;
 }
 

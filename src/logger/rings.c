@@ -15,6 +15,7 @@
 #include "logger/record.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum { MARK = sizeof(uint64_t) }; /* behind each record there is a page to say that the lap ends */
 
@@ -91,6 +92,7 @@ struct rw_lg_ring *rw_lg_ring_acquire(uint32_t generation)
             atomic_store(&r->used, 0); /* full to the last byte, or closed in this moment */
             continue;
         }
+        atomic_store(&r->owner_busy, &rw_lg_self.at.busy);
         rw_lg_ring_enable(r, generation);
         if (atomic_load(&rw_lg_now.generation) != generation) {
             atomic_store(&r->generation, RW_LG_NOBODY); /* closed in this moment */
@@ -194,15 +196,17 @@ bool rw_lg_ring_own(struct rw_lg_ring *r, uint32_t thread)
     return true;
 }
 
-static void open_window(struct rw_lg_window *w, struct rw_lg_ring *r)
+static void open_window(struct rw_lg_self *self, struct rw_lg_ring *r)
 {
+    struct rw_lg_window *w = &self->window;
     uint64_t head = atomic_load_explicit(&r->head, memory_order_relaxed);
     w->ring = r;
     w->closes = atomic_load(&rw_lg_now.closes); /* first: a close changes it last */
     w->generation = atomic_load(&r->generation);
-    w->next = (uintptr_t)at(r, head);
-    w->to_head = head - w->next;
-    w->end = r->limit > head ? w->next + (r->limit - head) : 0;
+    w->start = (uintptr_t)at(r, head);
+    w->head = head;
+    w->bytes = r->limit > head ? r->limit - head : 0;
+    self->at.used = 0;
 }
 
 void rw_lg_ring_leave(struct rw_lg_ring *r)
@@ -210,11 +214,11 @@ void rw_lg_ring_leave(struct rw_lg_ring *r)
     struct rw_lg_self *self = &rw_lg_self;
     bool own = r->index != 0;
     if (self->quick && self->ring == r)
-        open_window(&self->window, r);
+        open_window(self, r);
     atomic_store_explicit(&r->busy, 0, memory_order_release);
     atomic_signal_fence(memory_order_seq_cst);
     if (own)
-        self->busy = 0;
+        self->at.busy = 0;
 }
 
 /* ---- the end of a thread ---- */
@@ -247,13 +251,20 @@ void rw_lg_self_changed(struct rw_lg_self *self)
     self->quick = r && r->tsc && !rw_lg_caller.under_valgrind && !atomic_load(&rw_lg_now.sync) &&
                   !(self->context && self->context->n);
     atomic_signal_fence(memory_order_seq_cst);
-    self->window.end = 0;
+    self->window.bytes = 0;
 }
 
 void rw_lg_self_register(void)
 {
     pthread_once(&key_once, make_key);
     (void)pthread_setspecific(key, &rw_lg_self);
+}
+
+/* The fast path says so only in its thread's own memory, which saves it two stores. */
+static bool is_in_use(const struct rw_lg_ring *r)
+{
+    return atomic_load(&r->busy) ||
+           (atomic_load(&r->used) && rw_os_word_equals(atomic_load(&r->owner_busy), 1));
 }
 
 void rw_lg_rings_quiesce(struct rw_lg_map *m)
@@ -264,6 +275,6 @@ void rw_lg_rings_quiesce(struct rw_lg_map *m)
     /* Every thread either sees that or has been seen inside. */
     rw_os_barrier_all_threads();
     for (unsigned i = 0, tries = 0; i < rw_lg_header(m)->rings; i++)
-        for (; atomic_load(&rw_lg_ring(m, i)->busy) && tries < 20000; tries++)
+        for (; is_in_use(rw_lg_ring(m, i)) && tries < 20000; tries++)
             nanosleep(&(struct timespec){.tv_nsec = 50000}, NULL);
 }

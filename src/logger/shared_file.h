@@ -65,13 +65,14 @@ struct rw_lg_ring {
     uint64_t bytes;  /* of the ring, a power of two */
     uint32_t thread; /* whose records follow, as an OWNER in the ring says */
     uint16_t index;
-    /* a call is inside; a second one on the same thread is a signal handler */
-    _Atomic uint8_t busy;
-    uint8_t tsc; /* the time of a record is the processor's counter */
+    _Atomic uint8_t busy; /* a call of put.c is inside */
+    uint8_t tsc;          /* the time of a record is the processor's counter */
     /* of the logger that takes records from it; RW_LG_NOBODY: none any more */
     _Atomic uint32_t generation;
     _Atomic uint8_t waits_from; /* calls from this level on return when their record is written */
     uint64_t there;             /* so many of its bytes have pages, from the first on */
+    /* In the owner's thread-local storage: 1 during any call. It may go with its thread. */
+    const uint32_t *_Atomic owner_busy;
     /* Rare things, by the owner as well. */
     _Alignas(64) _Atomic uint64_t dropped[RW_LG_LEVELS];
     _Atomic uint32_t blocked, truncated;

@@ -17,6 +17,16 @@ void rw_os_word_wait(_Atomic uint32_t *word, uint32_t seen, int64_t until_ns)
     errno = saved;
 }
 
+/* A wait of no time: EAGAIN if the word differs, EFAULT if it is not mapped. */
+bool rw_os_word_equals(const uint32_t *word, uint32_t value)
+{
+    int saved = errno;
+    long rc = syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, value, &(struct timespec){0}, NULL, 0);
+    bool equals = rc == 0 || errno == ETIMEDOUT || errno == EINTR;
+    errno = saved;
+    return equals;
+}
+
 static void wake(_Atomic uint32_t *word)
 {
     int saved = errno;

@@ -6,11 +6,14 @@
 #pragma once
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Waits as long as the word is `seen`, until `until_ns` (monotonic) at the latest; may return for
  * no reason. */
 void rw_os_word_wait(_Atomic uint32_t *word, uint32_t seen, int64_t until_ns);
+/* Reads through the kernel, for a word whose memory may be gone: false then, and for NULL. */
+bool rw_os_word_equals(const uint32_t *word, uint32_t value);
 /* Changes the word, and wakes all who wait there. Leaves errno alone. */
 void rw_os_word_ring(_Atomic uint32_t *word);
 /* The same, with a value that means something. */

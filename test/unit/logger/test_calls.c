@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -367,6 +368,47 @@ static void reports_are_whole_and_counted_once(void **state)
     assert_string_equal(at, "");
 }
 
+/* ---- a close beside other threads ---- */
+
+enum { MAPPED = 1 << 21 };
+static char *mapped;
+static _Atomic bool call_is_held;
+
+static void hold_call(int signal_number)
+{
+    (void)signal_number;
+    call_is_held = true;
+    usleep(200000);
+    mprotect(mapped, MAPPED, PROT_READ);
+}
+
+static void *log_unreadable_text(void *unused)
+{
+    for (int i = 0; i < 2; i++) /* the second call takes the fast path */
+        rollway_info("text", "of", i ? mapped + 8 : "first");
+    return unused;
+}
+
+static void close_waits_for_a_call_that_is_under_way(void **state)
+{
+    (void)state;
+    struct sigaction hold = {.sa_handler = hold_call}, before;
+    pthread_t thread;
+    mapped = mmap(NULL, MAPPED, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    memcpy(mapped + 8, "second", 7);
+    assert_int_equal(mprotect(mapped, MAPPED, PROT_NONE), 0);
+    sigaction(SIGSEGV, &hold, &before);
+    start("");
+    assert_int_equal(pthread_create(&thread, NULL, log_unreadable_text, NULL), 0);
+    while (!call_is_held)
+        usleep(1000);
+    assert_int_equal(rollway_logger_close(60000), 0);
+    pthread_join(thread, NULL);
+    sigaction(SIGSEGV, &before, NULL);
+    munmap(mapped, MAPPED);
+    assert_non_null(strstr(content(), "of=second"));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, make_dir, remove_dir)
 
 int main(void)
@@ -383,6 +425,7 @@ int main(void)
         TEST(levels_and_formats_made_at_run_time),
         TEST(long_texts_that_are_formatted_at_once),
         TEST(reports_are_whole_and_counted_once),
+        TEST(close_waits_for_a_call_that_is_under_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

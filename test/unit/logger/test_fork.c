@@ -6,7 +6,10 @@
 #include "sink_test.h"
 
 #include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <rollway/logger.h>
@@ -278,6 +281,47 @@ static void fork_does_not_wait_for_a_destination_that_hangs(void **state)
     expect_lines("one");
 }
 
+/* ---- a thread whose end the library does not see ---- */
+
+static pthread_key_t last_key;
+
+static void log_in_last_round(void *value)
+{
+    static int rounds;
+    if (++rounds < PTHREAD_DESTRUCTOR_ITERATIONS)
+        pthread_setspecific(last_key, value);
+    else
+        rollway_info("last");
+}
+
+static void *set_last_key(void *value)
+{
+    pthread_setspecific(last_key, value);
+    return NULL;
+}
+
+static void close_survives_a_ring_whose_thread_has_no_memory_left(void **state)
+{
+    enum { STACK = 1 << 20 };
+    (void)state;
+    sink_dir(dir);
+    if (in_new_program()) {
+        pthread_attr_t attr;
+        pthread_t thread;
+        void *stack = mmap(NULL, STACK, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        rollway_info("first"); /* the library's key is made first, so its turn is over */
+        pthread_key_create(&last_key, log_in_last_round);
+        pthread_attr_init(&attr);
+        pthread_attr_setstack(&attr, stack, STACK);
+        if (pthread_create(&thread, &attr, set_last_key, dir) || pthread_join(thread, NULL) ||
+            mprotect(stack, STACK, PROT_NONE))
+            abort();
+        close_and_exit();
+    }
+    wait_for_all();
+    expect_lines("first last");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,7 +329,8 @@ int main(void)
         cmocka_unit_test(a_daemon_writes_its_last_words_before_its_parent_is_reaped),
         cmocka_unit_test(a_daemon_that_never_logs_writes_for_its_children),
         cmocka_unit_test(a_child_notices_that_its_living_parent_writes_no_more),
-        cmocka_unit_test(fork_does_not_wait_for_a_destination_that_hangs)};
+        cmocka_unit_test(fork_does_not_wait_for_a_destination_that_hangs),
+        cmocka_unit_test(close_survives_a_ring_whose_thread_has_no_memory_left)};
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
         return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
