@@ -43,14 +43,21 @@ static void resolve_interrupted_write(struct rw_lg_adoption *a, struct rw_lg_cur
     }
 }
 
-static void settle_file(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
+static void settle_map(struct rw_lg_adoption *a, struct rw_lg_map *m)
 {
     for (unsigned i = 0; i < RW_LG_APPENDERS; i++)
-        resolve_interrupted_write(a, &rw_lg_header(&r->map)->cursors[i]);
+        resolve_interrupted_write(a, &rw_lg_header(m)->cursors[i]);
+}
+
+static void settle_file(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
+{
+    settle_map(a, &r->map);
     rw_lg_rescue_close(r, false);
 }
 
-static void adopt_file(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
+/* `claim` may be NULL. */
+static void adopt_records(struct rw_lg_adoption *a, struct rw_lg_rescue *r,
+                          struct rw_lg_claim *claim)
 {
     struct rw_lg_translation t;
     rw_lg_translation_init(&t, &r->map, a->collector->map, a->sites);
@@ -59,10 +66,16 @@ static void adopt_file(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
     int64_t ns;
     uint8_t done;
     bool fine = true;
-    while (fine && (e = rw_lg_rescue_next(r, &ns, &done)))
+    while (fine && (!claim || rw_lg_claim_advance(claim, r->at)) &&
+           (e = rw_lg_rescue_next(r, &ns, &done)))
         fine = adopt_entry(a, r, &t, e, ns, done);
     rw_lg_translation_deinit(&t);
     rw_lg_rescue_close(r, fine);
+}
+
+static void adopt_file(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
+{
+    adopt_records(a, r, NULL);
 }
 
 static void adopt_settled(struct rw_lg_adoption *a, struct rw_lg_rescue *r)
@@ -204,4 +217,39 @@ void rw_lg_adopt(struct rw_lg_adoption *a)
 void rw_lg_adopt_settled(struct rw_lg_adoption *a)
 {
     walk(a, adopt_settled);
+}
+
+/* ---- the journal of a child's own writer ---- */
+
+void rw_lg_inherited_settle(struct rw_lg_adoption *a)
+{
+    struct rw_lg_inherited *i = a->inherited;
+    if (!i->claim || i->is_claimed)
+        return;
+    i->is_claimed = rw_lg_claim_take(i->claim);
+    if (i->is_claimed)
+        settle_map(a, &i->map);
+    else
+        rw_lg_inherited_deinit(i);
+}
+
+void rw_lg_inherited_adopt(struct rw_lg_adoption *a)
+{
+    struct rw_lg_inherited *i = a->inherited;
+    struct rw_lg_rescue r;
+    if (!i->is_claimed)
+        return;
+    if (rw_lg_rescue_inherit(&i->map, &r) == RW_OK)
+        adopt_records(a, &r, i->claim);
+    rw_lg_claim_free(i->claim);
+    *i = (struct rw_lg_inherited){.claim = NULL};
+}
+
+void rw_lg_inherited_deinit(struct rw_lg_inherited *i)
+{
+    if (!i->claim)
+        return;
+    rw_lg_claim_free(i->claim);
+    rw_lg_map_free(&i->map);
+    *i = (struct rw_lg_inherited){.claim = NULL};
 }

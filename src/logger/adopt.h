@@ -3,8 +3,16 @@
  * that had not written it. */
 #pragma once
 
+#include "logger/claim.h"
 #include "logger/destination.h"
 #include "logger/translate.h"
+
+/* What a child has of its writer that has ended (claim.h). */
+struct rw_lg_inherited {
+    struct rw_lg_claim *claim; /* NULL: nothing */
+    struct rw_lg_map map;
+    bool is_claimed;
+};
 
 struct rw_lg_adoption {
     struct rw_lg_collector *collector;
@@ -23,6 +31,7 @@ struct rw_lg_adoption {
     bool (*known)(void *arg, const char *path);
     /* A process that lives has it. True: it is known from now on. */
     bool (*living)(void *arg, const char *path);
+    struct rw_lg_inherited *inherited;
     uint64_t records;     /* how many were taken over */
     uint64_t of_children; /* and of processes for which this one writes */
     /* somebody had a file: its process, or `rollway logger rescue`, for as long as it copies */
@@ -37,3 +46,8 @@ void rw_lg_adopt(struct rw_lg_adoption *a);
 /* The same while appenders already write, when their destinations can not be asked what became of a
  * write: only files that had none under way. The others wait for the next start. */
 void rw_lg_adopt_settled(struct rw_lg_adoption *a);
+
+/* The same two steps for `inherited`. */
+void rw_lg_inherited_settle(struct rw_lg_adoption *a);
+void rw_lg_inherited_adopt(struct rw_lg_adoption *a);
+void rw_lg_inherited_deinit(struct rw_lg_inherited *i);

@@ -166,6 +166,7 @@ static void in_child(void)
     if (!e)
         return;
     atomic_store(&orphan, true);
+    rw_lg_fork_begin_child(e);
     rw_lg_reserve_rings(e);
 }
 
@@ -446,6 +447,7 @@ int64_t rollway_logger_close(int timeout_ms)
         int64_t at_least = rw_os_mono_ns() + LAST_WAIT_NS;
         bool joined = rw_lg_join_appenders(e, deadline > at_least ? deadline : at_least);
         lost = unwritten(e);
+        atomic_store(&rw_lg_engine_header(e)->has_left, joined);
         rw_lg_fork_leave(e);
         atomic_store(&rw_lg_engine_header(e)->closed, lost == 0);
         if (lost == 0 && atomic_load(&e->writes)) /* or who writes takes it away */

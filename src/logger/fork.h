@@ -15,6 +15,7 @@
  */
 #pragma once
 
+#include "logger/claim.h"
 #include "logger/rescue.h"
 #include "logger/translate.h"
 
@@ -30,6 +31,7 @@ struct rw_lg_family {
     struct rw_lg_bell *bell;
     /* Mapped before the fork, since a child may lose the right to open the file. May be NULL. */
     const struct rw_lg_shared *_Atomic writers_header;
+    struct rw_lg_claim *_Atomic claim; /* likewise; only a writer that began as root has one */
     struct rw_lg_child *children;
     uint32_t births; /* of the bell, when they were looked for */
     int64_t look_ns; /* when to do so again */
@@ -41,6 +43,8 @@ struct rw_lg_family {
 /* Before fork(): notes what the child will want to know. Of a process that is itself a child and
  * has not logged yet, too. */
 void rw_lg_fork_prepare(struct rw_lg_engine *e);
+/* In the child, at once. */
+void rw_lg_fork_begin_child(struct rw_lg_engine *parents);
 /* In a child that has not logged yet: its writer has ended, and it could be that of its own
  * children. */
 bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents);
@@ -59,6 +63,8 @@ int rw_lg_fork_request_flush(int64_t deadline_ns);
 
 /* ---- as the writer: fork_parent.c; with `lock` held ---- */
 
+/* Makes ready what children need and a root may have no right to make by its first fork(). */
+void rw_lg_fork_begin_writing(struct rw_lg_engine *e);
 /* It reads this file. */
 bool rw_lg_fork_is_attached(const struct rw_lg_engine *e, const char *path);
 /* Somebody who lives has this file. True: it is a child, and known from now on. */

@@ -57,10 +57,17 @@ void rw_lg_fork_prepare(struct rw_lg_engine *e)
         e->streams[i] = rw_os_console_identity(1 + i);
     if (!rw_lg_running() || !atomic_load(&e->writes) || e->config.sync)
         return;
-    if (!e->family.bell && (e->family.bell = rw_os_shared_page()))
+    if (!e->family.bell && (e->family.bell = rw_os_shared_page()) && !e->family.writers_header)
         e->family.writers_header = rw_os_shared_view(e->collector.map->path);
     if (e->family.bell && rw_lg_collector_wake_word() != &e->family.bell->wake_word)
         rw_lg_set_wake_word(&e->family.bell->wake_word);
+}
+
+/* From another pid namespace, a writer that lives can not be told from one that has ended. */
+void rw_lg_fork_begin_child(struct rw_lg_engine *parents)
+{
+    if (rw_os_parent_id() == 0)
+        rw_lg_claim_free(atomic_exchange(&parents->family.claim, NULL));
 }
 
 bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents)
@@ -92,7 +99,8 @@ void rw_lg_fork_choose_writer(struct rw_lg_engine *e)
     struct rw_lg_family f = {.writer = parents->family.writer,
                              .writer_pid = parents->family.writer_pid,
                              .bell = parents->family.bell,
-                             .writers_header = parents->family.writers_header};
+                             .writers_header = parents->family.writers_header,
+                             .claim = parents->family.claim};
     if (!f.writer) {
         f.writer = parents->number;
         f.writer_pid = parents->pid;
@@ -103,8 +111,10 @@ void rw_lg_fork_choose_writer(struct rw_lg_engine *e)
         !f.bell || is_unreadable || e->config.sync || has_private_appender(parents, &e->config);
     if (is_unreadable)
         rw_lg_write_through(RW_LG_FIRST_CALLS);
-    if (alone)
+    if (alone) {
         rw_os_shared_end_view(f.writers_header);
+        rw_lg_claim_free(f.claim);
+    }
     e->family = alone ? (struct rw_lg_family){.writer = 0} : f;
     atomic_store(&writers_bell, e->family.bell);
     atomic_store(&rw_lg_engine_header(e)->writer, e->family.writer);
@@ -162,6 +172,26 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
     return now - p->since_ns > SUSPECT_NS && writer_has_left(e);
 }
 
+/* For certain: one that is only silent may be stopped, and go on. */
+static bool writer_has_ended(const struct rw_lg_family *f)
+{
+    return atomic_load(&f->writers_header->has_left) ||
+           (f->writer_is_parent && rw_os_parent_id() != f->writer_pid) ||
+           !rw_os_process_exists(f->writer_pid) || rw_os_process_is_zombie(f->writer_pid);
+}
+
+/* What the writer has not written is adopted from its file as usual, if that can be opened. */
+static void inherit_journal(struct rw_lg_engine *e)
+{
+    const struct rw_lg_family *f = &e->family;
+    if (f->claim && f->writers_header && writer_has_ended(f) &&
+        !rw_lg_map_can_open(e->config.dir, e->config.name, f->writer) &&
+        rw_lg_map_inherit(f->writers_header, &e->inherited.map) == RW_OK)
+        e->inherited.claim = f->claim;
+    else
+        rw_lg_claim_free(f->claim);
+}
+
 /* It may be reading just now, although it was slow; or has died while it did. */
 static void take_rings_back(struct rw_lg_engine *e)
 {
@@ -185,6 +215,7 @@ bool rw_lg_fork_watch_writer(struct rw_lg_engine *e)
         _Atomic uint32_t *wake_word = rw_lg_collector_wake_word();
         uint32_t seen = atomic_load(wake_word);
         if (writer_is_gone(e, &pulse)) {
+            inherit_journal(e);
             take_rings_back(e);
             e->family = (struct rw_lg_family){.writer = 0};
             return true;

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "logger/await.h"
 #include "logger/process.h"
+#include "os/task.h"
 #include "os/ticks.h"
 #include "os/word.h"
 
@@ -22,6 +23,14 @@ struct rw_lg_child {
     uint64_t upto;
     uint64_t dropped[RW_LG_LEVELS]; /* by its rings, and counted here */
 };
+
+void rw_lg_fork_begin_writing(struct rw_lg_engine *e)
+{
+    if (rw_os_user_id() != 0 || e->config.sync || !e->number)
+        return;
+    e->family.writers_header = rw_os_shared_view(e->collector.map->path);
+    e->family.claim = rw_lg_claim_new(e->collector.map);
+}
 
 /* ---- who there is ---- */
 
@@ -175,6 +184,7 @@ bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
 void rw_lg_fork_leave(struct rw_lg_engine *e)
 {
     rw_os_shared_end_view(atomic_exchange(&e->family.writers_header, NULL));
+    rw_lg_claim_free(atomic_exchange(&e->family.claim, NULL));
     for (struct rw_lg_child *c = e->family.children, *next; c; c = next) {
         next = c->next;
         uint64_t me = e->number;

@@ -262,6 +262,7 @@ void rw_lg_engine_free(struct rw_lg_engine *e)
         rw_lg_appender_deinit(&e->appenders[i]);
     rw_lg_collector_deinit(&e->collector);
     rw_lg_sites_deinit(&e->sites);
+    rw_lg_inherited_deinit(&e->inherited);
     rw_free(e->file);
     rw_free(e->settings);
     rw_free(e);
@@ -388,6 +389,7 @@ static int begin_to_write(struct rw_lg_engine *e, struct rw_err *err)
     pthread_mutex_lock(&rw_lg_process.lock);
     rc = rw_lg_start_appenders(e, sinks, err);
     if (!rc) {
+        rw_lg_leftovers(e, rw_lg_inherited_settle);
         rw_lg_leftovers(e, rw_lg_adopt_settle);
         if (e->config.sync)
             rw_lg_leftovers(e, rw_lg_adopt);
@@ -395,6 +397,8 @@ static int begin_to_write(struct rw_lg_engine *e, struct rw_err *err)
         if (rc)
             rw_err_set(err, rc, "no thread could be started");
     }
+    if (!rc)
+        rw_lg_fork_begin_writing(e);
     atomic_store(&e->writes, !rc);
     pthread_mutex_unlock(&rw_lg_process.lock);
     return rc;
@@ -481,6 +485,7 @@ int rw_lg_launch(struct rw_lg_engine *e, struct rw_err *err)
     if (rc) {
         rw_lg_stop_threads(e);
         end_writing(e);
+        rw_lg_fork_leave(e);
         close_rings();
         return rc;
     }

@@ -24,6 +24,7 @@ struct rw_lg_engine {
     uint32_t pid, user;
     uint64_t number;
     struct rw_lg_family family;
+    struct rw_lg_inherited inherited;
     /* After fork(): the parent's logger, of which nothing runs here, and what the parent noted for
      * its child: its pid, where its standard output and error led, and its clock. */
     const struct rw_lg_engine *parents;

@@ -158,35 +158,41 @@ static int begin_reading(struct rw_lg_rescue *r, bool all)
     return rc;
 }
 
+/* Takes the map, also when it fails. */
+static int read_map(const struct rw_lg_map *map, bool all, struct rw_lg_rescue *ret_rescue)
+{
+    struct rw_lg_rescue r = {.map = *map};
+    int rc = begin_reading(&r, all);
+    if (rc)
+        rw_lg_rescue_close(&r, false);
+    else
+        *ret_rescue = r;
+    return rc;
+}
+
 int rw_lg_rescue_open(const char *path, struct rw_lg_rescue *ret_rescue, struct rw_err *ret_err)
 {
-    struct rw_lg_rescue r = {.lost = 0};
-    int rc = rw_lg_map_open(path, &r.map, ret_err);
-    if (rc)
-        return rc;
-    rc = begin_reading(&r, false);
-    if (rc) {
-        rw_lg_rescue_close(&r, false);
-        return rw_err_set(ret_err, rc, "%s: %s", path, rw_code_text(rc));
-    }
-    *ret_rescue = r;
-    return RW_OK;
+    struct rw_lg_map map;
+    int rc = rw_lg_map_open(path, &map, ret_err);
+    if (!rc && (rc = read_map(&map, false, ret_rescue)) != RW_OK)
+        rw_err_set(ret_err, rc, "%s: %s", path, rw_code_text(rc));
+    return rc;
 }
 
 int rw_lg_rescue_look(const char *path, bool all, struct rw_lg_rescue *ret_rescue,
                       struct rw_err *ret_err)
 {
-    struct rw_lg_rescue r = {.lost = 0};
-    int rc = rw_lg_map_copy(path, &r.map, ret_err);
-    if (rc)
-        return rc;
-    rc = begin_reading(&r, all);
-    if (rc) {
-        rw_lg_rescue_close(&r, false);
-        return rw_err_set(ret_err, rc, "%s: %s", path, rw_code_text(rc));
-    }
-    *ret_rescue = r;
-    return RW_OK;
+    struct rw_lg_map map;
+    int rc = rw_lg_map_copy(path, &map, ret_err);
+    if (!rc && (rc = read_map(&map, all, ret_rescue)) != RW_OK)
+        rw_err_set(ret_err, rc, "%s: %s", path, rw_code_text(rc));
+    return rc;
+}
+
+int rw_lg_rescue_inherit(struct rw_lg_map *map, struct rw_lg_rescue *ret_rescue)
+{
+    rw_lg_header(map)->rings_used = 0; /* their tails could not be moved */
+    return read_map(map, false, ret_rescue);
 }
 
 /* ---- of a process that lives ---- */

@@ -32,6 +32,9 @@ RW_MUST int rw_lg_rescue_open(const char *path, struct rw_lg_rescue *ret_rescue,
  * copying takes. `all`: what every appender has written too, as far as the journal still has it. */
 RW_MUST int rw_lg_rescue_look(const char *path, bool all, struct rw_lg_rescue *ret_rescue,
                               struct rw_err *ret_err);
+/* The journal of a writer that has ended, through the view that its child has (claim.h). Takes the
+ * map, also when it fails. */
+RW_MUST int rw_lg_rescue_inherit(struct rw_lg_map *map, struct rw_lg_rescue *ret_rescue);
 /* A process that lives and leaves its writing to `writer`. Nothing is there before the first
  * rw_lg_rescue_refresh(). RW_E_NOT_FOUND: it does not, or has nothing yet. */
 RW_MUST int rw_lg_rescue_attach(const char *path, uint64_t writer, struct rw_lg_rescue *ret_rescue);

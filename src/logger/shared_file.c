@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "env/env.h"
+#include "logger/claim.h"
 #include "os/os.h"
 
 enum { HEADER = 4096, PAGE_MAX = 1024 * 1024, OLDEST_VERSION = 3 };
@@ -114,13 +115,24 @@ int rw_lg_map_new(const struct rw_lg_shape *shape, uint32_t pid, struct rw_lg_ma
     return RW_OK;
 }
 
-bool rw_lg_map_lives(const char *dir, const char *name, uint64_t number)
+static bool test_file(const char *dir, const char *name, uint64_t number,
+                      bool (*test)(const char *path))
 {
     char path[sizeof(((struct rw_lg_map *)NULL)->path)];
     return number &&
            path_of(path, sizeof(path), dir, name, (uint32_t)(number >> 32), (uint32_t)number - 1) ==
                RW_OK &&
-           rw_os_shared_is_owned(path);
+           test(path);
+}
+
+bool rw_lg_map_lives(const char *dir, const char *name, uint64_t number)
+{
+    return test_file(dir, name, number, rw_os_shared_is_owned);
+}
+
+bool rw_lg_map_can_open(const char *dir, const char *name, uint64_t number)
+{
+    return test_file(dir, name, number, rw_os_shared_can_open);
 }
 
 bool rw_lg_map_has_number(const struct rw_lg_map *m, uint64_t number)
@@ -190,6 +202,7 @@ static int map_found(const char *path, bool copy, struct rw_lg_map *ret_map, str
         rw_os_shared_close(&m.mem);
         return rc;
     }
+    rw_lg_claim_apply(&m, path, !copy);
     if (copy)
         m.path[0] = 0;
     *ret_map = m;
@@ -225,6 +238,20 @@ int rw_lg_map_attach(const char *path, struct rw_lg_map *ret_map, struct rw_lg_s
     return RW_OK;
 }
 
+int rw_lg_map_inherit(const struct rw_lg_shared *view, struct rw_lg_map *ret_map)
+{
+    struct rw_lg_map m = {.path = ""};
+    int rc = rw_os_shared_widen_view(view, view->file_bytes, &m.mem);
+    if (rc)
+        return rc;
+    rc = check_header(&m, "", NULL);
+    if (rc)
+        rw_lg_map_free(&m);
+    else
+        *ret_map = m;
+    return rc;
+}
+
 void rw_lg_map_detach(struct rw_lg_map *m, struct rw_lg_shared *live)
 {
     rw_os_shared_detach(&m->mem, live);
@@ -232,8 +259,8 @@ void rw_lg_map_detach(struct rw_lg_map *m, struct rw_lg_shared *live)
 
 void rw_lg_map_unlink(struct rw_lg_map *m)
 {
-    if (m->path[0])
-        (void)rw_os_env()->vfs->ops->unlink(rw_os_env()->vfs, m->path);
+    if (m->path[0] && rw_os_env()->vfs->ops->unlink(rw_os_env()->vfs, m->path) == RW_OK)
+        rw_lg_claim_remove(m->path);
     m->path[0] = 0;
 }
 

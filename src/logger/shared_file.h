@@ -125,7 +125,9 @@ struct rw_lg_shared {
     /* What the writer says: */
     _Alignas(64) _Atomic uint32_t answered;
     _Atomic uint32_t beat;          /* moves while it comes by */
-    struct rw_lg_handover handover; /* zeros in files of release 0.1.0 */
+    struct rw_lg_handover handover; /* zeros in files of release 0.1.0, as is what follows */
+    uint32_t has_claim;             /* the file of claim.h beside it is its own */
+    _Atomic uint32_t has_left;      /* the logger was closed: nobody here writes any more */
 };
 _Static_assert(sizeof(struct rw_lg_shared) <= 4096, "the header is one page");
 
@@ -188,12 +190,15 @@ RW_MUST int rw_lg_map_open(const char *path, struct rw_lg_map *ret_map, struct r
  * is; *ret_live is the one that its process sees. */
 RW_MUST int rw_lg_map_attach(const char *path, struct rw_lg_map *ret_map,
                              struct rw_lg_shared **ret_live);
+/* From a view of the header of a process that has ended. All but the header is read-only. */
+RW_MUST int rw_lg_map_inherit(const struct rw_lg_shared *view, struct rw_lg_map *ret_map);
 /* Also of any other map, with `live` NULL. */
 void rw_lg_map_detach(struct rw_lg_map *m, struct rw_lg_shared *live);
 /* The same from a copy in memory: the file stays as it is, and free for whoever takes it over. */
 RW_MUST int rw_lg_map_copy(const char *path, struct rw_lg_map *ret_map, struct rw_err *ret_err);
 /* Whether the process lives that has the file of this name and number. */
 bool rw_lg_map_lives(const char *dir, const char *name, uint64_t number);
+bool rw_lg_map_can_open(const char *dir, const char *name, uint64_t number);
 /* By the name of its file, which its process can not forge by writing to it. */
 bool rw_lg_map_has_number(const struct rw_lg_map *m, uint64_t number);
 /* Takes the name away. The memory stays for threads that are still inside a call. */

@@ -119,6 +119,7 @@ void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption 
                                .wait = wait_for_appenders,
                                .known = knows,
                                .living = meet,
+                               .inherited = &e->inherited,
                                .number = e->number,
                                .arg = e};
     if (!e->number)
@@ -224,8 +225,10 @@ void *rw_lg_collector_run(void *arg)
     pthread_mutex_lock(&rw_lg_process.lock);
     while (!atomic_load(&e->writes) && rw_lg_fork_watch_writer(e))
         rw_lg_take_over(e);
-    if (!e->stop_collector)
+    if (!e->stop_collector) {
+        rw_lg_leftovers(e, rw_lg_inherited_adopt);
         rw_lg_leftovers(e, rw_lg_adopt);
+    }
     while (!e->stop_collector) {
         _Atomic uint32_t *wake_word = rw_lg_collector_wake_word();
         uint32_t seen = atomic_load(wake_word);

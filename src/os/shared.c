@@ -190,6 +190,51 @@ void rw_os_shared_end_view(const void *view)
         munmap((void *)(uintptr_t)view, rw_os_page_bytes());
 }
 
+int rw_os_shared_widen_view(const void *view, size_t n, struct rw_os_shared *ret_shared)
+{
+    /* With an old size of 0, mremap(2) makes a second mapping of the same file. */
+    size_t page = rw_os_page_bytes();
+    void *p = mremap((void *)(uintptr_t)view, 0, n, MREMAP_MAYMOVE);
+    if (p == MAP_FAILED)
+        return rw_os_fail(errno, "map", NULL);
+    if (mmap(p, page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) ==
+        MAP_FAILED) {
+        int rc = rw_os_fail(errno, "map", NULL);
+        munmap(p, n);
+        return rc;
+    }
+    memcpy(p, view, page);
+    *ret_shared = (struct rw_os_shared){.fd = -1, .file = true, .p = p, .n = n};
+    return RW_OK;
+}
+
+/* Closes `fd`. */
+static void *map_word(int fd)
+{
+    struct stat st;
+    void *p = MAP_FAILED;
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size == sizeof(uint64_t))
+        p = mmap(NULL, rw_os_page_bytes(), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    close(fd);
+    return p == MAP_FAILED ? NULL : p;
+}
+
+void *rw_os_shared_word_new(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0)
+        return NULL;
+    /* Written, so that its page is there. Without space the file is too short to be mapped. */
+    (void)!write(fd, &(uint64_t){0}, sizeof(uint64_t));
+    return map_word(fd);
+}
+
+void *rw_os_shared_word_open(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    return fd < 0 ? NULL : map_word(fd);
+}
+
 bool rw_os_shared_is_owned(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -197,6 +242,14 @@ bool rw_os_shared_is_owned(const char *path)
     if (fd >= 0)
         close(fd);
     return owned;
+}
+
+bool rw_os_shared_can_open(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
 }
 
 /* The parts of the file that are there. */

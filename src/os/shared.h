@@ -40,8 +40,16 @@ void *rw_os_shared_page(void);
 /* The first page of a file, read-only and without its lock. NULL: it can not be had. */
 const void *rw_os_shared_view(const char *path);
 void rw_os_shared_end_view(const void *view);
+/* The first n bytes of the file of a view, without any right to open it. Read-only, but for the
+ * first page, which is a copy. */
+RW_MUST int rw_os_shared_widen_view(const void *view, size_t n, struct rw_os_shared *ret_shared);
+/* A file of one 64-bit word, at first 0, mapped shared and writable until rw_os_shared_end_view().
+ * NULL: it can not be had. */
+void *rw_os_shared_word_new(const char *path);
+void *rw_os_shared_word_open(const char *path);
 /* Somebody has the file: its creator, or who looks at it. False too when there is no such file. */
 bool rw_os_shared_is_owned(const char *path);
+bool rw_os_shared_can_open(const char *path);
 /* In a child after fork(): the memory is the parent's business, and so is the lock, which a mapping
  * would keep. The addresses stay, with zeros behind them; with keep_mapped the memory stays as
  * well. */

@@ -318,15 +318,6 @@ static void overflow_ring(void)
     printf("%llu\n", (unsigned long long)stats.dropped[ROLLWAY_INFO]);
 }
 
-/* Lines that the ending parent still takes would wait for the next start (docs/logger.md). */
-static void outlive_parent(void)
-{
-    pid_t parent = getpid();
-    need(daemon(1, 1) == 0, 28);
-    while (getppid() == parent)
-        ms(1);
-}
-
 /* The arguments are steps. After "fork" the child goes on, and the parent waits for it. */
 static void steps(void)
 {
@@ -338,8 +329,6 @@ static void steps(void)
             need(rollway_logger_flush(30000) == 0, 27);
         } else if (strcmp(*step, "daemon") == 0) {
             need(daemon(1, 1) == 0, 28);
-        } else if (strcmp(*step, "orphan") == 0) {
-            outlive_parent();
         } else if (strcmp(*step, "setuid") == 0) {
             become_nobody();
         } else if (strcmp(*step, "chroot") == 0) {

@@ -259,8 +259,8 @@ def _():
 
 
 STEPS = (
-    "log flush orphan setuid log",
-    "orphan chroot setuid log",
+    "log flush daemon setuid log",
+    "daemon chroot setuid log",
     "fork setuid fork log",
     "setuid log flush daemon log",
     "chroot log fork log",
@@ -291,14 +291,15 @@ for steps in STEPS:
                     assert b" who=" in syslog.recv(1000)
 
 
-@test("lines that a daemon logs while its parent ends are there once after the next start")
+@test("lines that a daemon logs while its parent ends are there at once, and once")
 def _():
     root()
     for steps in ("log flush daemon setuid log", "log flush daemon chroot setuid log") * 10:
         with World() as w:
             w.run("steps", steps)
+            w.expect({0: 3, 1: 3})
             w.run("nothing")
-            w.expect({0: 3, 1: 3}, ordered=False)
+            w.expect({0: 3, 1: 3})
 
 
 @test("lines before daemon() are written, although the daemon logs nothing")

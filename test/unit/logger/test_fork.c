@@ -24,7 +24,8 @@ enum { LIMIT_S = 100, NOBODY = 65534 };
 static char dir[64];
 static _Atomic enum { NEVER, BEFORE_PUBLISH, AFTER_PUBLISH } dies;
 static _Atomic int64_t clock_stops_ns = INT64_MAX;
-static _Atomic bool child_stops, writes_hang, write_hangs, collector_has_read_clock;
+static _Atomic bool child_stops, writes_hang, hangs_after_write, write_hangs,
+    collector_has_read_clock;
 
 __typeof__(rw_lg_collector_publish) __real_rw_lg_collector_publish, __wrap_rw_lg_collector_publish;
 __typeof__(rw_os_append_write) __real_rw_os_append_write, __wrap_rw_os_append_write;
@@ -44,7 +45,10 @@ int __wrap_rw_os_append_write(struct rw_os_append *f, const char *p, size_t n, s
 {
     while ((write_hangs = writes_hang))
         usleep(1000);
-    return __real_rw_os_append_write(f, p, n, ret_n);
+    int rc = __real_rw_os_append_write(f, p, n, ret_n);
+    while ((write_hangs = hangs_after_write))
+        usleep(1000);
+    return rc;
 }
 
 int64_t __wrap_rw_os_mono_ns(void)
@@ -281,6 +285,65 @@ static void fork_does_not_wait_for_a_destination_that_hangs(void **state)
     expect_lines("one");
 }
 
+/* ---- the writer ends with lines of children that can not open its rings ---- */
+
+enum confinement { OTHER_USER, OTHER_ROOT, OTHER_ROOT_AND_USER, CONFINEMENTS };
+
+static void confine(enum confinement how)
+{
+    if (how != OTHER_USER &&
+        ((mkdir("jail", 0755) != 0 && errno != EEXIST) || chroot("jail") != 0 || chdir("/") != 0))
+        abort();
+    if (how != OTHER_ROOT && setuid(NOBODY) != 0)
+        abort();
+}
+
+static void log_around_the_parents_end(enum confinement how, pid_t parent)
+{
+    writes_hang = hangs_after_write = false;
+    confine(how);
+    rollway_info("one");
+    while (getppid() == parent)
+        usleep(1000);
+    rollway_info("two");
+    close_and_exit();
+}
+
+static void end_in_a_write(enum confinement how, _Atomic bool *hangs, int children)
+{
+    const pid_t parent = getpid();
+    *hangs = true;
+    for (int i = 0; i < children; i++)
+        if (in_new_child())
+            log_around_the_parents_end(how, parent);
+    for (struct rollway_logger_stats s = {.size = sizeof(s)};
+         !write_hangs || s.accepted < (uint64_t)children; usleep(1000))
+        rollway_logger_get_stats(&s);
+    _exit(0);
+}
+
+static void a_confined_daemon_writes_what_its_parent_took(void **state)
+{
+    (void)state;
+    if (getuid() != 0)
+        skip();
+    for (enum confinement how = 0; how < CONFINEMENTS; how++)
+        for (int variant = 0; variant < 4; variant++) {
+            int children = variant & 1 ? 3 : 1;
+            const char *lines = children == 1 ? "one two" : "one one one two two two";
+            sink_dir(dir);
+            if (in_new_program())
+                end_in_a_write(how, variant & 2 ? &hangs_after_write : &writes_hang, children);
+            wait_for_all();
+            assert_string_equal(sink_shell(dir, children == 1 ? "xargs <log" : "sort log | xargs"),
+                                lines);
+            start_again();
+            assert_string_equal(sink_shell(dir, "sort log | xargs"), lines);
+            assert_string_equal(sink_shell(dir, "ls -A | grep -vx jail | xargs"), "log");
+            sink_remove(dir);
+        }
+}
+
 /* ---- a thread whose end the library does not see ---- */
 
 static pthread_key_t last_key;
@@ -330,6 +393,7 @@ int main(void)
         cmocka_unit_test(a_daemon_that_never_logs_writes_for_its_children),
         cmocka_unit_test(a_child_notices_that_its_living_parent_writes_no_more),
         cmocka_unit_test(fork_does_not_wait_for_a_destination_that_hangs),
+        cmocka_unit_test(a_confined_daemon_writes_what_its_parent_took),
         cmocka_unit_test(close_survives_a_ring_whose_thread_has_no_memory_left)};
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
         return 1;
