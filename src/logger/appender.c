@@ -204,14 +204,6 @@ static int64_t chunk_max(const struct rw_lg_appender *a)
     return sink && sink < most ? sink : most;
 }
 
-/* The collector moves the cursor of an appender that has nothing to read, when the journal begins
- * again (collector.c). */
-static uint64_t next_to_read(const struct rw_lg_appender *a)
-{
-    uint64_t done = atomic_load(&a->cursor->done);
-    return a->read > done ? a->read : done;
-}
-
 /* Reads on until the chunk is large or the journal ends. True: there is more. */
 static bool read_journal(struct rw_lg_appender *a)
 {
@@ -219,7 +211,7 @@ static bool read_journal(struct rw_lg_appender *a)
     uint64_t head = atomic_load_explicit(&h->head, memory_order_acquire);
     int64_t most = chunk_max(a);
     pthread_mutex_lock(&a->lock);
-    uint64_t at = next_to_read(a);
+    uint64_t at = rw_lg_appender_next_to_read(a);
     const struct rw_lg_entry *e;
     rw_lg_appender_note_orphans(a);
     while ((int64_t)a->n < most && a->lines < LINES_AT_ONCE && (e = rw_lg_kept_next(a))) {
@@ -251,7 +243,7 @@ static bool read_event(struct rw_lg_appender *a)
     const struct rw_lg_shared *h = rw_lg_header(a->map);
     uint64_t head = atomic_load_explicit(&h->head, memory_order_acquire);
     pthread_mutex_lock(&a->lock);
-    uint64_t at = next_to_read(a);
+    uint64_t at = rw_lg_appender_next_to_read(a);
     const struct rw_lg_entry *found = rw_lg_kept_next(a);
     while (at < head && !found) {
         const struct rw_lg_entry *e = rw_lg_journal(a->map, at);

@@ -109,6 +109,14 @@ void rw_lg_appender_take(struct rw_lg_appender *a, const struct rw_lg_entry *e);
 void rw_lg_appender_join(struct rw_lg_appender *a, struct rw_lg_appender *piece);
 bool rw_lg_appender_wants(const struct rw_lg_appender *a, const struct rw_lg_entry *e);
 
+/* The collector moves the cursor of an appender that has nothing to read, when the journal begins
+ * again (collector.c). What lay at `read` may be overwritten by now. */
+static inline uint64_t rw_lg_appender_next_to_read(const struct rw_lg_appender *a)
+{
+    uint64_t done = atomic_load(&a->cursor->done);
+    return a->read > done ? a->read : done;
+}
+
 /* ---- journal_full.c ---- */
 
 /* The journal is full: by its policies gives up records so that `room` bytes behind the journal's

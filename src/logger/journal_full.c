@@ -64,6 +64,7 @@ static bool chunk_waits(const struct rw_lg_appender *a, int64_t now)
 /* From a->read to `end`, or to the first one that waits. */
 static void make_way(struct rw_lg_appender *a, uint64_t end, int64_t now)
 {
+    a->read = rw_lg_appender_next_to_read(a);
     while (a->read < end) {
         const struct rw_lg_entry *e = rw_lg_journal(a->map, a->read);
         if (!(e->size & RW_LG_PAD) && rw_lg_appender_wants(a, e)) {

@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "logger/process.h"
 #include "rollway/logger.h"
 
 enum { MANY = 40000, WAIT_MS = 20000 };
@@ -284,6 +285,38 @@ static void levels_have_policies_of_their_own(void **state)
     assert_true(s.dropped[ROLLWAY_INFO] > 0);
     stop();
     assert_int_equal(count("sub/bad.log", "msg=rare"), MANY / 100);
+    remove_dir();
+}
+
+/* As if their threads got no processor. */
+static void pause_appenders(bool pause)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    rw_lg_process.engine->pause_appenders = pause;
+    pthread_cond_broadcast(&rw_lg_process.moved);
+    pthread_mutex_unlock(&rw_lg_process.lock);
+}
+
+/* An empty journal begins again, and then overwrites the place where the appender last read. */
+static void an_appender_that_sleeps_through_a_lap_counts_its_drops(void **state)
+{
+    (void)state;
+    make_dir();
+    start("poll = 1s\njournal.bytes = 1MiB\nring.bytes = 4MiB\nlevel.rollway = off\n"
+          "appender.f.type = file\nappender.f.path = @/app.log\n");
+    for (int i = 0; i < 2001; i++)
+        rollway_info("before", "i", i);
+    assert_int_equal(rollway_logger_flush(WAIT_MS), 0);
+    pause_appenders(true);
+    for (int i = 0; i < MANY; i++)
+        rollway_info("flood", "i", i, "text", "so that it takes some room");
+    for (int i = 0; i < 2000 && !stats_of("f").dropped[ROLLWAY_INFO]; i++)
+        (void)rollway_logger_flush(10);
+    pause_appenders(false);
+    adds_up();
+    struct rollway_logger_appender_stats s = stats_of("f");
+    stop();
+    assert_int_equal(count("app.log", "msg=flood") + dropped(&s), MANY);
     remove_dir();
 }
 
@@ -696,6 +729,7 @@ int main(void)
         cmocka_unit_test_teardown(waiting_has_an_end, end),
         cmocka_unit_test_teardown(blocked_until_it_writes_again, end),
         cmocka_unit_test_teardown(levels_have_policies_of_their_own, end),
+        cmocka_unit_test_teardown(an_appender_that_sleeps_through_a_lap_counts_its_drops, end),
         cmocka_unit_test_teardown(what_fails_is_counted, end),
         cmocka_unit_test_teardown(appenders_go_on_after_a_reload_that_timed_out, end),
         cmocka_unit_test_teardown(a_flush_ends_although_the_appender_never_catches_up, end),
