@@ -90,6 +90,9 @@ names end in _f_.
 	Reads them again. On an error everything stays as it was. Not for signal handlers: let the handler set a flag, or
 	use *sigwait*(3), or *rollway_logger_reload_on*.
 
+*rollway_logger_reload_from*(file)
+	The same with another file, which later reloads read too.
+
 *rollway_logger_reload_on*(signal)
 	Has a thread of the library read them again after this signal, SIGHUP for example. 0 gives the signal back.
 

@@ -7,9 +7,8 @@
  * not started one gets one that writes to the system's log, as before; ROLLWAY_LOG in the
  * environment still says otherwise.
  *
- * syslog: LOG_EMERG, LOG_ALERT and LOG_CRIT are FATAL, LOG_NOTICE is INFO. The facility is that of
- * openlog() for all messages. zlog: the file that zlog_init() takes has the settings of
- * docs/logger.md; "notice" is INFO.
+ * syslog: LOG_EMERG, LOG_ALERT and LOG_CRIT are FATAL, LOG_NOTICE is INFO. zlog: the file that
+ * zlog_init() takes has the settings of docs/logger.md; "notice" is INFO.
  */
 #ifndef ROLLWAY_COMPAT_H
 #define ROLLWAY_COMPAT_H
@@ -49,11 +48,9 @@ static inline int zlog_init(const char *file)
     options.file = file && *file ? file : ROLLWAY_NONE_;
     return rollway_logger_start(&options) == 0 ? 0 : -1;
 }
-/* The file that was given at the start. */
 static inline int zlog_reload(const char *file)
 {
-    (void)file;
-    return rollway_logger_reload() == 0 ? 0 : -1;
+    return rollway_logger_reload_from(file && *file ? file : ROLLWAY_NONE_) == 0 ? 0 : -1;
 }
 static inline int zlog_put_mdc(const char *key, const char *value)
 {

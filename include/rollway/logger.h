@@ -177,6 +177,8 @@ ROLLWAY_API int rollway_logger_open(const char *path);
 /* Reads the settings file again: levels, rules and appenders change, and what was queued is written
  * to the old ones first. On an error everything stays as it was. */
 ROLLWAY_API int rollway_logger_reload(void);
+/* The same with another file, which later reloads read too. NULL: the one from before. */
+ROLLWAY_API int rollway_logger_reload_from(const char *file);
 /* From now on this signal (SIGHUP) has the settings read again, by a thread of the library; how
  * that went is told in the log, by the logger "rollway". A handler that was there is called as
  * well. 0: no longer, and the handler from before is back. The library never takes a signal without

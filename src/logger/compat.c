@@ -7,11 +7,16 @@
  */
 #include "rollway/compat.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include "base/buf.h"
 #include "logger/await.h"
 #include "logger/process.h"
 #include "logger/sink/syslog.h"
+#include "os/task.h"
+#include "os/word.h"
+
+enum { CLOSE_MS = 5000 };
 
 struct rollway_logger *rollway_category_ = &rollway_default_logger;
 
@@ -19,8 +24,31 @@ static _Atomic int mask = 0xff;
 static _Atomic bool ours;          /* the logger that runs was started here */
 static char first_tag[RW_LG_NAME]; /* what it was started with */
 static int first_facility;
-static _Atomic int current_facility;
+static _Atomic int current_facility = LOG_USER; /* as in glibc, closelog() leaves it */
 static struct rollway_logger *_Atomic current_logger = &rollway_default_logger;
+
+/* Threads that are inside one of these functions, and the process in which one closes the logger:
+ * after a fork() that is another one. */
+static _Atomic unsigned callers;
+static _Atomic uint32_t closing_process;
+static __thread volatile bool is_closer;
+
+static void enter(void)
+{
+    for (;;) {
+        atomic_fetch_add(&callers, 1);
+        uint32_t closing = atomic_load(&closing_process);
+        if (!closing || is_closer || closing != rw_os_process_id())
+            return;
+        atomic_fetch_sub(&callers, 1);
+        rw_os_word_wait(&closing_process, closing, rw_os_mono_ns() + CLOSE_MS * 1000000ll);
+    }
+}
+
+static void leave(void)
+{
+    atomic_fetch_sub(&callers, 1);
+}
 
 static const char *facility_name(int facility)
 {
@@ -42,6 +70,16 @@ static void adopt_started_logger(const char *ident, int facility)
     rw_lg_write_through(RW_LG_FIRST_CALLS); /* su and login log, and then exec */
 }
 
+/* "tag[pid]: message", as glibc writes it. Nothing of the tag may be taken for a setting. */
+static void add_stderr_appender(struct rw_buf *settings, const char *tag, int option)
+{
+    rw_buf_add_str(settings, "appender.stderr.type = console\nappender.stderr.format = ");
+    for (size_t i = 0; tag[i] && i < RW_LG_NAME; i++)
+        rw_buf_add_u8(settings,
+                      isalnum((uint8_t)tag[i]) || strchr("./-", tag[i]) ? (uint8_t)tag[i] : '_');
+    rw_buf_add_str(settings, option & LOG_PID ? "[%i]: %m\n" : ": %m\n");
+}
+
 static void start_logger(const char *ident, int option, int facility)
 {
     struct rw_buf settings;
@@ -50,7 +88,7 @@ static void start_logger(const char *ident, int option, int facility)
                   "level = trace\nappender.syslog.type = syslog\nappender.syslog.facility = %s\n",
                   facility_name(facility));
     if (option & LOG_PERROR)
-        rw_buf_add_str(&settings, "appender.stderr.type = console\nappender.stderr.format = %m\n");
+        add_stderr_appender(&settings, ident ? ident : rw_os_program(), option);
     struct rollway_logger_options options = {
         .size = sizeof(options), .name = ident, .settings = rw_buf_cstr(&settings)};
     /* When the program has one, that is where lines go. */
@@ -67,7 +105,7 @@ static const char *current_tag(void)
 }
 
 /* Without a restart, which would lose the socket after chroot(2), and lines of other threads. */
-static void set_tag_and_facility(const char *tag, int facility)
+static struct rollway_logger *logger_for(const char *tag, int facility)
 {
     static _Atomic bool has_too_many; /* half of the loggers stay for the program */
     char name[RW_LG_NAME] = "";
@@ -76,26 +114,50 @@ static void set_tag_and_facility(const char *tag, int facility)
     if (tag[0] || facility != first_facility)
         snprintf(name, sizeof(name), RW_LG_OPENLOG "%s:%s",
                  facility != first_facility ? facility_name(facility) : "", tag);
-    atomic_store(&current_facility, facility);
     struct rollway_logger *logger = rollway_logger_get(atomic_load(&has_too_many) ? "" : name);
     if (logger->id >= RW_LG_LOGGERS / 2)
         atomic_store(&has_too_many, true);
-    atomic_store(&current_logger, logger);
+    return logger;
+}
+
+/* A message may name a facility of its own, as those that belong into auth.log do. */
+static struct rollway_logger *logger_of_message(int priority)
+{
+    int facility = priority & LOG_FACMASK;
+    if (!facility || facility == atomic_load(&current_facility) || !atomic_load(&ours))
+        return atomic_load(&current_logger);
+    return logger_for(current_tag(), facility);
 }
 
 void rollway_openlog(const char *ident, int option, int facility)
 {
+    enter();
+    facility = facility ? facility : atomic_load(&current_facility);
     start_logger(ident, option, facility);
-    if (atomic_load(&ours))
-        set_tag_and_facility(ident ? ident : current_tag(),
-                             facility ? facility : atomic_load(&current_facility));
+    if (atomic_load(&ours)) {
+        atomic_store(&current_facility, facility);
+        atomic_store(&current_logger, logger_for(ident ? ident : current_tag(), facility));
+    }
+    leave();
 }
 
+/* The logger stays while another thread is using it. */
 void rollway_closelog(void)
 {
-    atomic_store(&current_logger, &rollway_default_logger);
-    if (atomic_exchange(&ours, false))
-        (void)rollway_logger_close(5000);
+    enter();
+    uint32_t process = rw_os_process_id();
+    is_closer = true; /* already for a signal handler that comes in between */
+    is_closer = atomic_exchange(&closing_process, process) != process;
+    if (is_closer && atomic_load(&callers) == 1 && atomic_exchange(&ours, false)) {
+        atomic_store(&current_logger, &rollway_default_logger);
+        (void)rollway_logger_close(CLOSE_MS);
+    }
+    if (is_closer)
+        rw_os_word_set(&closing_process, 0);
+    is_closer = false;
+    leave();
+    if (atomic_load(&ours))
+        (void)rollway_logger_flush(CLOSE_MS);
 }
 
 int rollway_setlogmask(int new_mask)
@@ -103,26 +165,51 @@ int rollway_setlogmask(int new_mask)
     return new_mask ? atomic_exchange(&mask, new_mask) : atomic_load(&mask);
 }
 
+static ROLLWAY_PRINTF_(3, 4) void log_formatted(const struct rollway_logger *logger, int level,
+                                                const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    rollway_vlog(logger, level, format, args);
+    va_end(args);
+}
+
+/* Many messages end with a line end, in the format or in an argument, which is none of the
+ * message. */
+static ROLLWAY_PRINTF_(3, 0) void log_without_line_end(const struct rollway_logger *logger,
+                                                       int level, const char *format, va_list args)
+{
+    char text[1024];
+    size_t length = strlen(format);
+    va_list copy;
+    va_copy(copy, args);
+    int n = rollway_wanted(logger, level) ? vsnprintf(text, sizeof(text), format, copy) : -1;
+    va_end(copy);
+    if (n > 0 && n < (int)sizeof(text)) {
+        log_formatted(logger, level, "%.*s", n - (text[n - 1] == '\n'), text);
+    } else if (length > 0 && format[length - 1] == '\n' && length < sizeof(text)) {
+        snprintf(text, length, "%s", format);
+        rollway_vlog(logger, level, text, args);
+    } else {
+        rollway_vlog(logger, level, format, args);
+    }
+}
+
 void rollway_vsyslog(int priority, const char *format, va_list args)
 {
     static const int levels[8] = {ROLLWAY_FATAL, ROLLWAY_FATAL, ROLLWAY_FATAL, ROLLWAY_ERROR,
                                   ROLLWAY_WARN,  ROLLWAY_INFO,  ROLLWAY_INFO,  ROLLWAY_DEBUG};
-    char whole[1024];
-    size_t n = strlen(format);
     if (!(LOG_MASK(LOG_PRI(priority)) & atomic_load(&mask)))
         return;
-    if (!atomic_load(&rw_lg_now.generation)) {
-        int saved = errno;
-        start_logger(NULL, 0, LOG_USER);
-        errno = saved;
-    }
-    /* Many messages end with a line end, which is none of the message. */
-    if (n > 0 && format[n - 1] == '\n' && n < sizeof(whole)) {
-        memcpy(whole, format, n - 1);
-        whole[n - 1] = 0;
-        format = whole;
-    }
-    rollway_vlog(atomic_load(&current_logger), levels[LOG_PRI(priority)], format, args);
+    int saved = errno;
+    enter();
+    if (!atomic_load(&rw_lg_now.generation))
+        start_logger(NULL, 0, atomic_load(&current_facility));
+    const struct rollway_logger *logger = logger_of_message(priority);
+    errno = saved;
+    log_without_line_end(logger, levels[LOG_PRI(priority)], format, args);
+    leave();
+    errno = saved;
 }
 
 void rollway_syslog(int priority, const char *format, ...)

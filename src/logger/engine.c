@@ -333,14 +333,43 @@ int rw_lg_reload(struct rw_lg_engine *e, struct rw_err *err)
     return rc ? rc : rw_lg_reload_thread_start(e);
 }
 
+/* Returns the path from before. Under `lock`, since a child of a fork() takes it over. */
+static char *swap_settings_path(struct rw_lg_engine *e, char *path)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    char *before = e->file;
+    e->file = path;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    return before;
+}
+
+static int reload_from(struct rw_lg_engine *e, const char *file, struct rw_err *err)
+{
+    if (!file)
+        return rw_lg_reload(e, err);
+    char *path = rw_lg_settings_path(e, file);
+    if (!path)
+        return RW_E_NOMEM;
+    char *before = swap_settings_path(e, path);
+    int rc = rw_lg_reload(e, err);
+    rw_free(rc ? swap_settings_path(e, before) : before);
+    return rc;
+}
+
 int rollway_logger_reload(void)
+{
+    return rollway_logger_reload_from(NULL);
+}
+
+int rollway_logger_reload_from(const char *file)
 {
     RW_OS_NOT_CANCELLED;
     struct rw_err err = {.text = ""};
     (void)rw_lg_start_in_child();
     pthread_mutex_lock(&rw_lg_process.admin);
     struct rw_lg_engine *e = rw_lg_running();
-    int rc = e ? rw_lg_reload(e, &err) : rw_err_set(&err, RW_E_INVAL, "the logger does not run");
+    int rc =
+        e ? reload_from(e, file, &err) : rw_err_set(&err, RW_E_INVAL, "the logger does not run");
     pthread_mutex_unlock(&rw_lg_process.admin);
     return rc ? set_last_error(rc, err.text[0] ? err.text : rw_code_text(rc)) : RW_OK;
 }

@@ -168,6 +168,8 @@ void rw_lg_retire(struct rw_lg_map *m);
 
 /* ---- settings.c ---- */
 
+/* A new string: `file` from the working directory of the start. NULL: no memory. */
+char *rw_lg_settings_path(const struct rw_lg_engine *e, const char *file);
 /* Copies what the program gave. */
 RW_MUST int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_options *o,
                                struct rw_err *err);

@@ -114,6 +114,17 @@ int rw_lg_read_settings(struct rw_lg_engine *e, struct rw_lg_config *c, struct r
     return rc ? rc : rw_lg_config_finish(c, err);
 }
 
+char *rw_lg_settings_path(const struct rw_lg_engine *e, const char *file)
+{
+    size_t n = strlen(e->folder) + strlen(file) + 2;
+    char *path = rw_alloc(n);
+    bool relative = e->folder[0] && file[0] && file[0] != '/';
+    if (path)
+        snprintf(path, n, "%s%s%s", relative ? e->folder : "",
+                 relative ? separator_after(e->folder) : "", file);
+    return path;
+}
+
 int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_options *o,
                        struct rw_err *err)
 {
@@ -126,14 +137,7 @@ int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_optio
             *p = '_'; /* it is part of a file's name */
     if (rw_os_working_dir(e->folder, sizeof(e->folder)) != RW_OK)
         e->folder[0] = 0; /* too long, or removed: paths are taken as they are */
-    if (o && o->file) {
-        size_t n = strlen(e->folder) + strlen(o->file) + 2;
-        e->file = rw_alloc(n);
-        if (!e->file)
-            return RW_E_NOMEM;
-        bool relative = e->folder[0] && o->file[0] && o->file[0] != '/';
-        snprintf(e->file, n, "%s%s%s", relative ? e->folder : "",
-                 relative ? separator_after(e->folder) : "", o->file);
-    }
+    if (o && o->file && !(e->file = rw_lg_settings_path(e, o->file)))
+        return RW_E_NOMEM;
     return o && o->settings && !(e->settings = rw_strdup(o->settings)) ? RW_E_NOMEM : RW_OK;
 }

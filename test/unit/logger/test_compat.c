@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -62,6 +63,10 @@ static void as_before(void **state)
     openlog("shop", LOG_PID | LOG_NDELAY, LOG_DAEMON);
     syslog(LOG_NOTICE, "order %d\n", 5);
     arrives(LOG_DAEMON | LOG_INFO, "shop", getpid(), "order 5");
+    syslog(LOG_INFO, "%s", "through a wrapper\n");
+    arrives(LOG_DAEMON | LOG_INFO, "shop", getpid(), "through a wrapper");
+    syslog(LOG_AUTHPRIV | LOG_INFO, "secret");
+    arrives(LOG_AUTHPRIV | LOG_INFO, "shop", getpid(), "secret");
     errno = ENOENT;
     syslog(LOG_ERR, "%s: %m", "/x");
     arrives(LOG_DAEMON | LOG_ERR, "shop", getpid(), "/x: No such file or directory");
@@ -82,6 +87,9 @@ static void as_before(void **state)
     arrives(LOG_DAEMON | LOG_INFO, "shop", child, "from the child");
 #endif
     closelog();
+    syslog(LOG_INFO, "the facility stays");
+    arrives(LOG_DAEMON | LOG_INFO, program_invocation_short_name, getpid(), "the facility stays");
+    closelog();
 }
 
 /* The first message opens it. */
@@ -89,7 +97,9 @@ static void without_openlog(void **state)
 {
     (void)state;
     syslog(LOG_WARNING | LOG_MAIL, "hello");
-    arrives(LOG_USER | LOG_WARNING, program_invocation_short_name, getpid(), "hello");
+    arrives(LOG_MAIL | LOG_WARNING, program_invocation_short_name, getpid(), "hello");
+    syslog(LOG_WARNING, "plain");
+    arrives(LOG_USER | LOG_WARNING, program_invocation_short_name, getpid(), "plain");
     closelog();
 }
 
@@ -165,16 +175,85 @@ static void many_tags_leave_loggers(void **state)
     closelog();
 }
 
+enum { THREADS = 4, EACH = 50 };
+
+static void *open_log_and_close(void *unused)
+{
+    for (int i = 0; i < EACH; i++) {
+        openlog("library", 0, LOG_USER);
+        syslog(LOG_INFO, "line");
+        closelog();
+    }
+    return unused;
+}
+
+static void closelog_of_another_thread_loses_nothing(void **state)
+{
+    (void)state;
+    pthread_t threads[THREADS];
+    char first;
+    int n = 0;
+    for (int i = 0; i < THREADS; i++)
+        assert_int_equal(pthread_create(&threads[i], NULL, open_log_and_close, NULL), 0);
+    while (n < THREADS * EACH && recv(daemon_socket, &first, 1, 0) == 1)
+        n++;
+    for (int i = 0; i < THREADS; i++)
+        pthread_join(threads[i], NULL);
+    closelog();
+    assert_int_equal(n, THREADS * EACH);
+}
+
+static void standard_error_has_tag_and_process(void **state)
+{
+    (void)state;
+    char got[64] = "", want[64];
+    int ends[2], before = dup(STDERR_FILENO);
+    assert_int_equal(pipe(ends), 0);
+    dup2(ends[1], STDERR_FILENO);
+    openlog("50%\nx", LOG_PERROR | LOG_PID, LOG_USER);
+    syslog(LOG_INFO, "seen");
+    closelog();
+    dup2(before, STDERR_FILENO);
+    close(before);
+    close(ends[1]);
+    assert_true(read(ends[0], got, sizeof(got) - 1) > 0);
+    close(ends[0]);
+    snprintf(want, sizeof(want), "50__x[%d]: seen\n", getpid());
+    assert_string_equal(got, want);
+}
+
+static void zlog_reload_reads_the_file_that_it_is_given(void **state)
+{
+    (void)state;
+    char path[96];
+    snprintf(path, sizeof(path), "%s/other.conf", dir);
+    setenv("ROLLWAY_LOG", "rings.dir=none", 1);
+    assert_int_equal(zlog_init(NULL), 0);
+    assert_int_equal(zlog_reload(path), -1);
+    assert_int_equal(zlog_reload(NULL), 0);
+    FILE *f = fopen(path, "w");
+    assert_true(f && fputs("level = debug\n", f) >= 0 && fclose(f) == 0);
+    assert_int_equal(zlog_reload(path), 0);
+    assert_int_equal(zlog_reload(NULL), 0);
+    assert_true(zlog_debug_enabled(zlog_get_category("any")));
+    zlog_fini();
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, make_socket, remove_socket)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(as_before, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(without_openlog, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(another_openlog, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(sent_when_the_call_returns, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(no_wait_without_a_daemon, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(daemon_comes_late, make_socket, remove_socket),
-        cmocka_unit_test_setup_teardown(many_tags_leave_loggers, make_socket, remove_socket),
+        TEST(without_openlog), /* first: a facility stays for the life of the process */
+        TEST(as_before),
+        TEST(another_openlog),
+        TEST(sent_when_the_call_returns),
+        TEST(no_wait_without_a_daemon),
+        TEST(daemon_comes_late),
+        TEST(closelog_of_another_thread_loses_nothing),
+        TEST(standard_error_has_tag_and_process),
+        TEST(zlog_reload_reads_the_file_that_it_is_given),
+        TEST(many_tags_leave_loggers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
