@@ -14,6 +14,9 @@ OURS, FLOOR, BINARY = "rollway", "floor", {"nanolog"}
 # What all of them are compared with: those whose file is text must be behind; a binary one may be ahead by this much.
 BINARY_ALLOWED = 1.2
 FIELDS = ("p50", "p99", "p999")
+COLUMNS = ("p50", "p50_median", "p99", "p999")
+# Many rounds are for telling close rivals apart. A library so many times slower than ours leaves after a few.
+FAR_BEHIND, FEW_ROUNDS = 5, 5
 NANOLOG = ("Cycles", "Util", "Log", "NanoLog", "RuntimeLogger", "TimeTrace")
 WORDS = {"busy": "bursts of 20 with spinning between them",
          "numbers": "3 numbers", "order": "4 fields, 2 of them text",
@@ -113,13 +116,24 @@ def measure(args, peers, name, program, mode, scenario, threads, bursts):
     return row
 
 
+def rounds_of(args: argparse.Namespace, mode: str) -> int:
+    return min(args.rounds, FEW_ROUNDS) if mode in ("through", "process") else args.rounds
+
+
+def is_far_behind(rows: dict[str, list[dict[str, float]]], name: str) -> bool:
+    best = {n: min((r["p50"] for r in rows[n]), default=0) for n in (name, OURS)}
+    return best[name] > FAR_BEHIND * best[OURS] > 0
+
+
 def rounds(args, peers, programs, mode, scenario, threads):
     """Per library, all rounds' rows. Each round begins with another library."""
     rows = {name: [] for name in programs}
     bursts = {"warm": args.bursts // threads, "busy": args.bursts // threads,
               "cold": args.bursts // 10 // threads, "through": args.records // 20}[mode]
     names = list(programs)
-    for i in range(args.rounds):
+    for i in range(rounds_of(args, mode)):
+        if i == FEW_ROUNDS:
+            names = [name for name in names if not is_far_behind(rows, name)]
         for name in names[i % len(names):] + names[:i % len(names)]:
             row = measure(args, peers, name, programs[name], mode, scenario, threads, max(1, bursts))
             if row:
@@ -138,33 +152,35 @@ def verdict(best, name, field):
     if name in (OURS, FLOOR) or OURS not in best:
         return ""
     allowed = BINARY_ALLOWED if name in BINARY else 1.0
-    return "ok" if best[OURS][field] <= allowed * best[name][field] else "BEHIND"
+    ratio = best[OURS][field] / (allowed * best[name][field])
+    return "level" if abs(ratio - 1) < 0.005 else "ok" if ratio < 1 else "BEHIND"
 
 
 def latency(args, peers, programs, mode, scenario, threads):
     rows = rounds(args, peers, programs, mode, scenario, threads)
     best = {n: {f: min(r[f] for r in rs) for f in (*FIELDS, "max")} for n, rs in rows.items()}
+    for n, rs in rows.items():
+        best[n].update({f + "_median": statistics.median(r[f] for r in rs) for f in FIELDS})
     say(f"\n{WORDS[scenario]}, {threads} thread{'s' * (threads > 1)}, {WORDS[mode]}: ns for a call, best of {args.rounds} rounds;"
         f" in brackets: ours / theirs")
-    head = f"{'library':<10}" + "".join(f"{w:>10} {'':<14}" for w in ("p50", "p99", "p99.9")) + f"{'max':>10}"
+    head = f"{'library':<10}" + "".join(f"{w:>10} {'':<14}" for w in ("p50", "median p50", "p99", "p99.9")) + f"{'max':>10}"
     say(head)
     for name, b in sorted(best.items(), key=lambda item: item[1]["p50"]):
         cells = ""
-        for f in FIELDS:
+        for f in COLUMNS:
             ratio = best[OURS][f] / b[f] if OURS in best and name != OURS and b[f] else 0
             note = f"({ratio:.2f} {verdict(best, name, f)})" if ratio and name != FLOOR else f"({ratio:.2f})" if ratio else ""
             cells += f"{b[f]:>10.1f} {note:<14}"
         say(f"{name:<10}{cells}{b['max']:>10.0f}")
-        median = {f + "_median": statistics.median(r[f] for r in rows[name]) for f in FIELDS}
         save(args, {"case": "latency", "library": name, "scenario": scenario, "mode": mode, "threads": threads, "unit": "ns",
-                    **b, **median, "rounds": len(rows[name]), "lost": sum(max(0, r["calls"] - r["lines"]) for r in rows[name])
+                    **b, "rounds": len(rows[name]), "lost": sum(max(0, r["calls"] - r["lines"]) for r in rows[name])
                     if name not in BINARY | {FLOOR} else None,
-                    "target": {f: verdict(best, name, f) for f in FIELDS} if verdict(best, name, "p50") else None})
+                    "target": {f: verdict(best, name, f) for f in COLUMNS} if verdict(best, name, "p50") else None})
 
 
 def throughput(args, peers, programs, scenario):
     rows = rounds(args, peers, {n: p for n, p in programs.items() if n != FLOOR}, "through", scenario, 1)
-    say(f"\n{WORDS[scenario]}, 1 thread, {args.records} records back to back until they are in the file: median of {args.rounds} rounds")
+    say(f"\n{WORDS[scenario]}, 1 thread, {args.records} records back to back until they are in the file: median of {rounds_of(args, 'through')} rounds")
     say(f"{'library':<10}{'records/s':>14}{'lost':>12}{'bytes/record':>14}")
     median = {n: statistics.median(min(r["lines"], r["calls"]) / r["seconds"] for r in rs) for n, rs in rows.items()}
     for name, rate in sorted(median.items(), key=lambda item: -item[1]):
@@ -180,14 +196,15 @@ def short_process(args: argparse.Namespace) -> None:
     programs = {name: os.path.join(args.bin, "bench", "loggers", "short_" + name)
                 for name in ("fprintf", OURS)}
     times: dict[str, list[float]] = {name: [] for name in programs}
-    for _ in range(60 * args.rounds):
+    starts = 200 * rounds_of(args, "process")
+    for _ in range(starts):
         for name, program in programs.items():
             began = time.perf_counter()
             _, status = os.waitpid(os.posix_spawn(program, [program, path], os.environ), 0)
             times[name].append(time.perf_counter() - began)
             if status:
                 sys.exit(f"{program} failed")
-    say(f"\na process that logs one line, from spawn to exit: median of {60 * args.rounds}")
+    say(f"\na process that logs one line, from spawn to exit: median of {starts}")
     say(f"{'library':<10}{'ms':>10}{'resident KiB':>14}")
     for name, program in programs.items():
         ms = statistics.median(times[name]) * 1000
