@@ -116,7 +116,7 @@ static int64_t at_most(int64_t ns_from_now, int64_t until)
 /* False: this process has no writer, or none any more. */
 static bool await_writer(const struct rw_lg_shared *h, int64_t slow_ns, int64_t until)
 {
-    if (!atomic_load(&h->writer))
+    if (!rw_lg_fork_has_writer())
         return false;
     int rc = rw_lg_fork_request_flush(at_most(slow_ns, until));
     if (rc == RW_E_TIMEOUT && !atomic_load(&h->beat)) /* not slow: it has not come yet */

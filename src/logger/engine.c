@@ -100,9 +100,11 @@ static void start_writer_for_children(void)
     RW_OS_NOT_CANCELLED;
     pthread_mutex_lock(&rw_lg_process.lock);
     const struct rw_lg_engine *e = rw_lg_process.engine;
-    bool is_needed = e && e->pid != rw_os_process_id() && rw_lg_fork_needs_writer(e);
+    bool is_parents = e && e->pid != rw_os_process_id();
+    bool is_needed = is_parents && rw_lg_fork_needs_writer(e);
+    bool will_be_needed = is_parents && rw_lg_fork_is_daemon(e);
     pthread_mutex_unlock(&rw_lg_process.lock);
-    if (!is_needed || !rw_lg_start_in_child())
+    if (!(is_needed || will_be_needed) || !rw_lg_start_in_child() || !is_needed)
         return;
     int64_t until = rw_os_mono_ns() + REVIVE_NS;
     while (atomic_load(&rw_lg_await.takeover) && rw_os_mono_ns() < until)
@@ -478,6 +480,7 @@ int64_t rollway_logger_close(int timeout_ms)
         lost = unwritten(e);
         atomic_store(&rw_lg_engine_header(e)->has_left, joined);
         rw_lg_fork_leave(e);
+        rw_lg_fork_forget_writer(e);
         atomic_store(&rw_lg_engine_header(e)->closed, lost == 0);
         if (lost == 0 && atomic_load(&e->writes)) /* or who writes takes it away */
             rw_lg_map_unlink(e->collector.map);

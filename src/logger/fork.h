@@ -6,8 +6,8 @@
  * root, exec or die, and one process still rotates the log, holds the connections and has the
  * metrics.
  *
- * A child writes for itself when its writer has ended, or when its appenders only make sense in its
- * own process (rw_lg_fork_choose_writer()).
+ * A child writes for itself when its writer has ended and has no successor, when the writer can not
+ * read its file, or when its appenders only make sense in its own process.
  *
  * They communicate through the header of the child's file (shared_file.h): the child names its
  * writer and requests flushes; the writer answers them and keeps a heartbeat. The writer trusts
@@ -22,16 +22,33 @@
 struct rw_lg_engine;
 struct rw_lg_child;
 
+/* Memory that a writer shares with all that come of it. */
+struct rw_lg_bell {
+    _Atomic uint32_t births;
+    _Atomic uint32_t births_seen; /* of these it reads all that it can */
+    _Atomic uint32_t wake_word;   /* the writer's collector waits here */
+};
+
+/* What a process needs of the one that writes for it. */
+struct rw_lg_writer {
+    uint64_t number; /* rw_lg_shared.number; 0: there is none */
+    uint32_t pid;    /* 0: it is in another pid namespace */
+    uint32_t session;
+    struct rw_lg_bell *bell; /* there from its first fork() on */
+    /* Mapped before the fork, since a child may lose the right to open them. May be NULL. */
+    const struct rw_lg_shared *_Atomic header;
+    struct rw_lg_claim *_Atomic claim;
+};
+
 struct rw_lg_family {
     /* As a child. */
-    uint64_t writer; /* rw_lg_shared.number of who writes for this process; 0: it does so itself */
-    uint32_t writer_pid;
+    struct rw_lg_writer writer;
+    struct rw_lg_writer successor; /* an ancestor that writes when the writer has ended: a daemon */
     bool writer_is_parent;
-    /* As the writer; children have it, too, to ring. */
-    struct rw_lg_bell *bell;
-    /* Mapped before the fork, since a child may lose the right to open the file. May be NULL. */
-    const struct rw_lg_shared *_Atomic writers_header;
-    struct rw_lg_claim *_Atomic claim; /* likewise; only a writer that began as root has one */
+    bool has_rung, is_overlooked; /* the writer could not read its rings */
+    uint32_t birth;               /* the bell's count with this process */
+    /* As the writer, or its successor. */
+    struct rw_lg_writer self;
     struct rw_lg_child *children;
     uint32_t births; /* of the bell, when they were looked for */
     int64_t look_ns; /* when to do so again */
@@ -48,11 +65,14 @@ void rw_lg_fork_begin_child(struct rw_lg_engine *parents);
 /* In a child that has not logged yet: its writer has ended, and it could be that of its own
  * children. */
 bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents);
+/* Likewise: it has left its writer's session, so that one may be about to end. */
+bool rw_lg_fork_is_daemon(const struct rw_lg_engine *parents);
 /* With a child's first record: decides who writes for `e`. */
 void rw_lg_fork_choose_writer(struct rw_lg_engine *e);
 /* Its rings are there: tells the writer. */
-void rw_lg_fork_announce_child(const struct rw_lg_engine *e);
-uint32_t rw_lg_fork_births(const struct rw_lg_engine *e);
+void rw_lg_fork_announce_child(struct rw_lg_engine *e);
+/* Another process writes for this one. Signal-safe. */
+bool rw_lg_fork_has_writer(void);
 /* Its parent has no logger that lives: it has started the log, or goes on with it. */
 bool rw_lg_fork_is_first(const struct rw_lg_engine *e);
 /* Waits as long as somebody writes for `e`, with `lock` held. False: the logger ends. */
@@ -60,6 +80,11 @@ bool rw_lg_fork_watch_writer(struct rw_lg_engine *e);
 /* Waits until the writer has written what is in the rings. RW_E_TIMEOUT; RW_E_NOT_FOUND: there is
  * none (any more). Signal-safe. */
 int rw_lg_fork_request_flush(int64_t deadline_ns);
+
+/* At its close. */
+void rw_lg_fork_forget_writer(struct rw_lg_engine *e);
+/* Unmaps header and claim. */
+void rw_lg_writer_deinit(struct rw_lg_writer *w);
 
 /* ---- as the writer: fork_parent.c; with `lock` held ---- */
 

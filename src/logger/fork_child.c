@@ -10,18 +10,12 @@
 #include "os/ticks.h"
 #include "os/word.h"
 
-enum { CLAIM_TRIES = 100 };
+enum { CLAIM_TRIES = 100, FOUND_MS = 100 };
 #define MS         1000000ll
 #define LOOK_NS    (250 * MS)
 #define AGAIN_NS   (20 * MS)
 #define SUSPECT_NS (200 * MS)
 #define SILENCE_NS (2000 * MS)
-
-/* Memory that the writer shares with all that come of it. */
-struct rw_lg_bell {
-    _Atomic uint32_t births;
-    _Atomic uint32_t wake_word; /* the writer's collector waits here */
-};
 
 /* For calls, which may look at nothing that is freed. */
 static struct rw_lg_bell *_Atomic writers_bell;
@@ -50,33 +44,76 @@ static bool has_private_appender(const struct rw_lg_engine *parents, const struc
     return false;
 }
 
+/* For certain. It may take a descriptor for a moment. */
+static bool has_ended(const struct rw_lg_writer *w)
+{
+    return w->pid && (!rw_os_process_exists(w->pid) || rw_os_process_is_zombie(w->pid));
+}
+
+static bool lives(const struct rw_lg_writer *w)
+{
+    return w->number && !has_ended(w);
+}
+
+void rw_lg_writer_deinit(struct rw_lg_writer *w)
+{
+    rw_os_shared_end_view(atomic_exchange(&w->header, NULL));
+    rw_lg_claim_free(atomic_exchange(&w->claim, NULL));
+}
+
 void rw_lg_fork_prepare(struct rw_lg_engine *e)
 {
+    struct rw_lg_writer *self = &e->family.self;
     e->forked_by = rw_os_process_id();
     for (int i = 0; i < 2; i++)
         e->streams[i] = rw_os_console_identity(1 + i);
-    if (!rw_lg_running() || !atomic_load(&e->writes) || e->config.sync)
+    if (!rw_lg_running() || e->config.sync || self->bell || !(self->bell = rw_os_shared_page()))
         return;
-    if (!e->family.bell && (e->family.bell = rw_os_shared_page()) && !e->family.writers_header)
-        e->family.writers_header = rw_os_shared_view(e->collector.map->path);
-    if (e->family.bell && rw_lg_collector_wake_word() != &e->family.bell->wake_word)
-        rw_lg_set_wake_word(&e->family.bell->wake_word);
+    self->number = e->number;
+    self->pid = e->pid;
+    self->session = rw_os_session_id();
+    if (!self->header)
+        self->header = rw_os_shared_view(e->collector.map->path);
+    rw_lg_set_wake_word(&self->bell->wake_word);
 }
 
-/* From another pid namespace, a writer that lives can not be told from one that has ended. */
 void rw_lg_fork_begin_child(struct rw_lg_engine *parents)
 {
-    if (rw_os_parent_id() == 0)
-        rw_lg_claim_free(atomic_exchange(&parents->family.claim, NULL));
+    struct rw_lg_family *f = &parents->family;
+    atomic_store(&writers_bell, NULL);
+    if (rw_os_parent_id() == 0) /* the first process of a new pid namespace */
+        f->writer.pid = f->successor.pid = f->self.pid = 0;
+}
+
+static const struct rw_lg_writer *writer_for_children(const struct rw_lg_family *f)
+{
+    return f->writer.number ? &f->writer : &f->self;
+}
+
+static const struct rw_lg_writer *successor_for_children(const struct rw_lg_family *f)
+{
+    static const struct rw_lg_writer none;
+    if (lives(&f->successor))
+        return &f->successor;
+    return f->writer.number && lives(&f->self) ? &f->self : &none;
+}
+
+static bool could_be_successor(const struct rw_lg_engine *parents)
+{
+    return !successor_for_children(&parents->family)->number &&
+           !has_private_appender(parents, &parents->config);
 }
 
 bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents)
 {
-    uint32_t writer = parents->family.writer ? parents->family.writer_pid : parents->pid;
-    uint32_t parent = rw_os_parent_id(); /* 0: in another namespace, where pids say nothing */
-    return parents->family.bell && parent && parent != writer &&
-           (!rw_os_process_exists(writer) || rw_os_process_is_zombie(writer)) &&
-           !has_private_appender(parents, &parents->config);
+    const struct rw_lg_writer *writer = writer_for_children(&parents->family);
+    return rw_os_parent_id() != writer->pid && has_ended(writer) && could_be_successor(parents);
+}
+
+bool rw_lg_fork_is_daemon(const struct rw_lg_engine *parents)
+{
+    const struct rw_lg_writer *writer = writer_for_children(&parents->family);
+    return writer->pid && rw_os_session_id() != writer->session && could_be_successor(parents);
 }
 
 static bool has_rings_in_usual_folder(const struct rw_lg_engine *e)
@@ -90,45 +127,89 @@ static bool has_rings_in_usual_folder(const struct rw_lg_engine *e)
  * user does not look. */
 static bool is_hidden_from(const struct rw_lg_engine *e, uint32_t writer_pid)
 {
-    return !has_rings_in_usual_folder(e) && rw_os_process_is_foreign(writer_pid);
+    return !has_rings_in_usual_folder(e) && writer_pid && rw_os_process_is_foreign(writer_pid);
+}
+
+static void set_writer(struct rw_lg_engine *e, const struct rw_lg_writer *w)
+{
+    struct rw_lg_shared *h = rw_lg_engine_header(e);
+    e->family.writer = *w;
+    e->family.writer_is_parent = e->parents->forked_by == w->pid;
+    atomic_store(&h->beat, 0);
+    atomic_store(&h->writer, w->number);
+    atomic_store(&writers_bell, w->number ? w->bell : NULL);
 }
 
 void rw_lg_fork_choose_writer(struct rw_lg_engine *e)
 {
-    const struct rw_lg_engine *parents = e->parents;
-    struct rw_lg_family f = {.writer = parents->family.writer,
-                             .writer_pid = parents->family.writer_pid,
-                             .bell = parents->family.bell,
-                             .writers_header = parents->family.writers_header,
-                             .claim = parents->family.claim};
-    if (!f.writer) {
-        f.writer = parents->number;
-        f.writer_pid = parents->pid;
-    }
-    f.writer_is_parent = parents->forked_by == f.writer_pid;
-    bool is_unreadable = !e->number || is_hidden_from(e, f.writer_pid);
-    bool alone =
-        !f.bell || is_unreadable || e->config.sync || has_private_appender(parents, &e->config);
+    const struct rw_lg_family *of = &e->parents->family;
+    struct rw_lg_writer writer = *writer_for_children(of);
+    bool is_unreadable = !e->number || is_hidden_from(e, writer.pid);
     if (is_unreadable)
         rw_lg_write_through(RW_LG_FIRST_CALLS);
-    if (alone) {
-        rw_os_shared_end_view(f.writers_header);
-        rw_lg_claim_free(f.claim);
+    if (!writer.number || is_unreadable || has_private_appender(e->parents, &e->config)) {
+        rw_lg_writer_deinit(&writer);
+        return;
     }
-    e->family = alone ? (struct rw_lg_family){.writer = 0} : f;
-    atomic_store(&writers_bell, e->family.bell);
-    atomic_store(&rw_lg_engine_header(e)->writer, e->family.writer);
+    set_writer(e, &writer);
+    e->family.successor = *successor_for_children(of);
 }
 
-void rw_lg_fork_announce_child(const struct rw_lg_engine *e)
+/* With `lock` held. */
+static void ring_bell(struct rw_lg_family *f)
 {
-    if (e->family.writer)
-        atomic_fetch_add(&e->family.bell->births, 1);
+    f->birth = atomic_fetch_add(&f->writer.bell->births, 1) + 1;
+    f->has_rung = true;
+    rw_os_word_ring(&f->writer.bell->wake_word);
 }
 
-uint32_t rw_lg_fork_births(const struct rw_lg_engine *e)
+/* The writer has looked for this process, and has not found it. */
+static bool was_overlooked(const struct rw_lg_engine *e)
 {
-    return atomic_load(&e->family.bell->births);
+    const struct rw_lg_family *f = &e->family;
+    return f->has_rung && (int32_t)(atomic_load(&f->writer.bell->births_seen) - f->birth) >= 0 &&
+           !atomic_load(&rw_lg_engine_header(e)->beat);
+}
+
+/* A writer that began as root may have given up the right to read this process's rings by now.
+ * The first call finds out, since an exec or _exit() may follow it. */
+static void wait_to_be_found(struct rw_lg_engine *e)
+{
+    for (int i = 0; i < FOUND_MS && e->family.writer.number; i++) {
+        _Atomic uint32_t *births_seen = &e->family.writer.bell->births_seen;
+        uint32_t seen = atomic_load(births_seen);
+        if (atomic_load(&rw_lg_engine_header(e)->beat))
+            return;
+        if (was_overlooked(e))
+            rw_lg_wake_collector();
+        pthread_mutex_unlock(&rw_lg_process.lock);
+        rw_os_word_wait(births_seen, seen, rw_os_mono_ns() + MS);
+        pthread_mutex_lock(&rw_lg_process.lock);
+    }
+}
+
+void rw_lg_fork_announce_child(struct rw_lg_engine *e)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    if (e->family.writer.number)
+        ring_bell(&e->family);
+    if (e->user == 0)
+        wait_to_be_found(e);
+    if (e->family.is_overlooked)
+        rw_lg_write_through(RW_LG_FIRST_CALLS);
+    pthread_mutex_unlock(&rw_lg_process.lock);
+}
+
+bool rw_lg_fork_has_writer(void)
+{
+    return atomic_load(&writers_bell) != NULL;
+}
+
+void rw_lg_fork_forget_writer(struct rw_lg_engine *e)
+{
+    atomic_store(&writers_bell, NULL);
+    rw_lg_writer_deinit(&e->family.writer);
+    rw_lg_writer_deinit(&e->family.successor);
 }
 
 bool rw_lg_fork_is_first(const struct rw_lg_engine *e)
@@ -149,25 +230,29 @@ struct pulse {
 static bool writer_has_left(const struct rw_lg_engine *e)
 {
     return rw_os_user_id() == e->user && has_rings_in_usual_folder(e) &&
-           !rw_lg_map_lives(e->config.dir, e->config.name, e->family.writer) &&
+           !rw_lg_map_lives(e->config.dir, e->config.name, e->family.writer.number) &&
            rw_os_shared_is_owned(e->collector.map->path);
+}
+
+static bool is_orphan(const struct rw_lg_family *f)
+{
+    return f->writer_is_parent && rw_os_parent_id() != f->writer.pid;
 }
 
 static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
 {
     const struct rw_lg_shared *h = rw_lg_engine_header(e);
+    const struct rw_lg_family *f = &e->family;
     int64_t now = rw_os_mono_ns();
     uint32_t beat = atomic_load(&h->beat);
     p->missed = true;
     if (beat != p->beat || !p->since_ns)
         *p = (struct pulse){.beat = beat, .since_ns = now};
-    if (!atomic_load(&h->writer) || now - p->since_ns > SILENCE_NS ||
-        !rw_os_process_exists(e->family.writer_pid))
-        return true;
-    if (e->family.writer_is_parent && rw_os_parent_id() != e->family.writer_pid)
+    if (!atomic_load(&h->writer) || now - p->since_ns > SILENCE_NS || was_overlooked(e) ||
+        is_orphan(f) || (f->writer.pid && !rw_os_process_exists(f->writer.pid)))
         return true;
     /* Only on suspicion: these take a descriptor, and children rearrange theirs. */
-    if (p->missed && !e->family.writer_is_parent && rw_os_process_is_zombie(e->family.writer_pid))
+    if (p->missed && !f->writer_is_parent && has_ended(&f->writer))
         return true;
     return now - p->since_ns > SUSPECT_NS && writer_has_left(e);
 }
@@ -175,30 +260,25 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
 /* For certain: one that is only silent may be stopped, and go on. */
 static bool writer_has_ended(const struct rw_lg_family *f)
 {
-    return atomic_load(&f->writers_header->has_left) ||
-           (f->writer_is_parent && rw_os_parent_id() != f->writer_pid) ||
-           !rw_os_process_exists(f->writer_pid) || rw_os_process_is_zombie(f->writer_pid);
+    return (f->writer.header && atomic_load(&f->writer.header->has_left)) || is_orphan(f) ||
+           has_ended(&f->writer);
 }
 
 /* What the writer has not written is adopted from its file as usual, if that can be opened. */
 static void inherit_journal(struct rw_lg_engine *e)
 {
-    const struct rw_lg_family *f = &e->family;
-    if (f->claim && f->writers_header && writer_has_ended(f) &&
-        !rw_lg_map_can_open(e->config.dir, e->config.name, f->writer) &&
-        rw_lg_map_inherit(f->writers_header, &e->inherited.map) == RW_OK)
-        e->inherited.claim = f->claim;
-    else
-        rw_lg_claim_free(f->claim);
+    struct rw_lg_writer *w = &e->family.writer;
+    if (w->claim && w->header && !rw_lg_map_can_open(e->config.dir, e->config.name, w->number) &&
+        rw_lg_map_inherit(w->header, &e->inherited.map) == RW_OK)
+        e->inherited.claim = atomic_exchange(&w->claim, NULL);
 }
 
 /* It may be reading just now, although it was slow; or has died while it did. */
 static void take_rings_back(struct rw_lg_engine *e)
 {
     struct rw_lg_shared *h = rw_lg_engine_header(e);
-    if (e->family.writers_header)
-        rw_lg_rescue_finish_own_handover(e->family.writers_header, e->collector.map);
-    rw_os_shared_end_view(e->family.writers_header);
+    if (e->family.writer.header)
+        rw_lg_rescue_finish_own_handover(e->family.writer.header, e->collector.map);
     atomic_store(&h->writer, 0);
     for (unsigned i = 0, tries = 0; i < atomic_load(&h->rings_used); i++) {
         struct rw_lg_ring *r = rw_lg_ring(e->collector.map, i);
@@ -208,17 +288,38 @@ static void take_rings_back(struct rw_lg_engine *e)
     }
 }
 
+/* For the successor, or for none. */
+static void change_writer(struct rw_lg_engine *e)
+{
+    struct rw_lg_family *f = &e->family;
+    struct rw_lg_writer next = {.number = 0};
+    f->is_overlooked = was_overlooked(e);
+    bool ended = writer_has_ended(f);
+    if (ended && lives(&f->successor))
+        next = f->successor;
+    else
+        rw_lg_writer_deinit(&f->successor);
+    if (ended && !next.number)
+        inherit_journal(e);
+    take_rings_back(e);
+    rw_lg_writer_deinit(&f->writer);
+    f->successor = (struct rw_lg_writer){.number = 0};
+    set_writer(e, &next);
+    if (next.number)
+        ring_bell(f);
+    rw_os_word_wake(&rw_lg_engine_header(e)->answered);
+}
+
 bool rw_lg_fork_watch_writer(struct rw_lg_engine *e)
 {
     struct pulse pulse = {0};
-    while (!e->stop_collector) {
+    while (!e->stop_collector && e->family.writer.number) {
         _Atomic uint32_t *wake_word = rw_lg_collector_wake_word();
         uint32_t seen = atomic_load(wake_word);
         if (writer_is_gone(e, &pulse)) {
-            inherit_journal(e);
-            take_rings_back(e);
-            e->family = (struct rw_lg_family){.writer = 0};
-            return true;
+            change_writer(e);
+            pulse = (struct pulse){0};
+            continue;
         }
         /* For who finds the file when both have been killed. */
         rw_lg_clock_correct(&rw_lg_engine_header(e)->clock, &e->collector.calibration,
@@ -228,7 +329,7 @@ bool rw_lg_fork_watch_writer(struct rw_lg_engine *e)
                         rw_os_mono_ns() + (pulse.beat && !pulse.missed ? LOOK_NS : AGAIN_NS));
         pthread_mutex_lock(&rw_lg_process.lock);
     }
-    return false;
+    return !e->stop_collector;
 }
 
 int rw_lg_fork_request_flush(int64_t deadline_ns)
@@ -242,8 +343,10 @@ int rw_lg_fork_request_flush(int64_t deadline_ns)
         uint32_t answered = atomic_load(&h->answered);
         if ((int32_t)(answered - mine) >= 0)
             return RW_OK;
-        if (!atomic_load(&h->writer))
+        if (!rw_lg_fork_has_writer())
             return RW_E_NOT_FOUND;
+        if (!atomic_load(&h->writer))
+            rw_lg_wake_collector(); /* it finds out who writes now */
         int64_t now = rw_os_mono_ns();
         if (now >= deadline_ns)
             return RW_E_TIMEOUT;

@@ -28,8 +28,9 @@ void rw_lg_fork_begin_writing(struct rw_lg_engine *e)
 {
     if (rw_os_user_id() != 0 || e->config.sync || !e->number)
         return;
-    e->family.writers_header = rw_os_shared_view(e->collector.map->path);
-    e->family.claim = rw_lg_claim_new(e->collector.map);
+    if (!e->family.self.header)
+        e->family.self.header = rw_os_shared_view(e->collector.map->path);
+    e->family.self.claim = rw_lg_claim_new(e->collector.map);
 }
 
 /* ---- who there is ---- */
@@ -44,7 +45,7 @@ bool rw_lg_fork_is_attached(const struct rw_lg_engine *e, const char *path)
 
 bool rw_lg_fork_attach_child(struct rw_lg_engine *e, const char *path)
 {
-    if (!e->family.bell)
+    if (!e->family.self.bell)
         return false;
     struct rw_lg_child *c = rw_zalloc(sizeof(*c));
     if (!c || rw_lg_rescue_attach(path, e->number, &c->rescue) != RW_OK) {
@@ -134,14 +135,29 @@ static bool answer_flush_request(struct rw_lg_engine *e, struct rw_lg_child *c, 
     return is_new;
 }
 
+enum life { LIVES, ENDED, PROBABLY_ENDED };
+
+/* Only its lock is certain. That may be out of reach, after a setuid() or chroot() of the writer
+ * or without a free descriptor; and a pid may be of another namespace. */
+static enum life life_of(const struct rw_lg_child *c)
+{
+    const struct rw_lg_map *m = &c->rescue.map;
+    if (rw_os_shared_is_owned(m->path))
+        return LIVES;
+    if (rw_os_shared_is_abandoned(m->path))
+        return ENDED;
+    return rw_os_process_exists(rw_lg_header(m)->pid) ? LIVES : PROBABLY_ENDED;
+}
+
 /* *ret_full as below. False: there is nothing new. */
 static bool visit(struct rw_lg_engine *e, struct rw_lg_child *c, int64_t now, bool *ret_full)
 {
     struct rw_lg_shared *live = c->rescue.live;
-    bool some = false, gone = false;
+    bool some = false;
+    enum life life = LIVES;
     uint32_t asked = atomic_load(&live->asked);
     if (now >= c->look_ns) {
-        gone = !rw_os_shared_is_owned(c->rescue.map.path);
+        life = life_of(c);
         c->look_ns = now + LOOK_NS;
     }
     atomic_fetch_add(&live->beat, 1);
@@ -153,18 +169,18 @@ static bool visit(struct rw_lg_engine *e, struct rw_lg_child *c, int64_t now, bo
         some |= answer_flush_request(e, c, asked);
     if (atomic_load(&live->writer) != e->number)
         part(e, c, false); /* it has lost patience */
-    else if (gone && all)
-        part(e, c, true);
+    else if (life != LIVES && all)
+        part(e, c, life == ENDED);
     return some;
 }
 
 bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
 {
     struct rw_lg_family *f = &e->family;
-    if (!f->bell || !atomic_load(&e->writes))
+    if (!f->self.bell || !atomic_load(&e->writes))
         return false;
     int64_t now = rw_os_mono_ns();
-    uint32_t births = rw_lg_fork_births(e);
+    uint32_t births = atomic_load(&f->self.bell->births);
     if (births != f->births || now >= f->look_ns) {
         f->births = births;
         f->look_ns = now + 4 * LOOK_NS;
@@ -178,17 +194,18 @@ bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
     for (const struct rw_lg_child *c = f->children; c; c = c->next)
         wait |= atomic_load(&c->rescue.live->answered) != c->asked;
     atomic_store(&rw_lg_await.children, wait);
+    if (atomic_load(&f->self.bell->births_seen) != births)
+        rw_os_word_set(&f->self.bell->births_seen, births);
     return some;
 }
 
 void rw_lg_fork_leave(struct rw_lg_engine *e)
 {
-    rw_os_shared_end_view(atomic_exchange(&e->family.writers_header, NULL));
-    rw_lg_claim_free(atomic_exchange(&e->family.claim, NULL));
+    rw_lg_writer_deinit(&e->family.self);
     for (struct rw_lg_child *c = e->family.children, *next; c; c = next) {
         next = c->next;
         uint64_t me = e->number;
-        bool gone = !rw_os_shared_is_owned(c->rescue.map.path);
+        bool gone = rw_os_shared_is_abandoned(c->rescue.map.path);
         (void)atomic_compare_exchange_strong(&c->rescue.live->writer, &me, 0);
         part(e, c, gone && !rw_lg_rescue_refresh(&c->rescue));
     }

@@ -235,13 +235,24 @@ void *rw_os_shared_word_open(const char *path)
     return fd < 0 ? NULL : map_word(fd);
 }
 
-bool rw_os_shared_is_owned(const char *path)
+/* 0, or the errno of open(2) or flock(2). */
+static int try_lock(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    bool owned = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    int error = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) == 0 ? 0 : errno;
     if (fd >= 0)
         close(fd);
-    return owned;
+    return error;
+}
+
+bool rw_os_shared_is_owned(const char *path)
+{
+    return try_lock(path) == EWOULDBLOCK;
+}
+
+bool rw_os_shared_is_abandoned(const char *path)
+{
+    return try_lock(path) == 0;
 }
 
 bool rw_os_shared_can_open(const char *path)

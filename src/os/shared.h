@@ -49,6 +49,8 @@ void *rw_os_shared_word_new(const char *path);
 void *rw_os_shared_word_open(const char *path);
 /* Somebody has the file: its creator, or who looks at it. False too when there is no such file. */
 bool rw_os_shared_is_owned(const char *path);
+/* Nobody has it. False too when that can not be told: without rights, or a free descriptor. */
+bool rw_os_shared_is_abandoned(const char *path);
 bool rw_os_shared_can_open(const char *path);
 /* In a child after fork(): the memory is the parent's business, and so is the lock, which a mapping
  * would keep. The addresses stay, with zeros behind them; with keep_mapped the memory stays as

@@ -37,6 +37,11 @@ uint32_t rw_os_parent_id(void)
     return (uint32_t)getppid();
 }
 
+uint32_t rw_os_session_id(void)
+{
+    return (uint32_t)getsid(0);
+}
+
 bool rw_os_process_exists(uint32_t id)
 {
     return kill((pid_t)id, 0) == 0 || errno != ESRCH;

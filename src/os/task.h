@@ -11,6 +11,7 @@ uint32_t rw_os_task_id(void);
 uint32_t rw_os_process_id(void);
 /* Changes when the parent has ended. */
 uint32_t rw_os_parent_id(void);
+uint32_t rw_os_session_id(void);
 /* False: there is none of this number, for sure. */
 bool rw_os_process_exists(uint32_t id);
 /* It has ended and was not reaped yet. Takes a descriptor for a moment; false before Linux 5.3. */

@@ -27,7 +27,7 @@ bool rw_os_word_equals(const uint32_t *word, uint32_t value)
     return equals;
 }
 
-static void wake(_Atomic uint32_t *word)
+void rw_os_word_wake(_Atomic uint32_t *word)
 {
     int saved = errno;
     (void)syscall(SYS_futex, word, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
@@ -37,11 +37,11 @@ static void wake(_Atomic uint32_t *word)
 void rw_os_word_ring(_Atomic uint32_t *word)
 {
     atomic_fetch_add(word, 1);
-    wake(word);
+    rw_os_word_wake(word);
 }
 
 void rw_os_word_set(_Atomic uint32_t *word, uint32_t value)
 {
     atomic_store(word, value);
-    wake(word);
+    rw_os_word_wake(word);
 }

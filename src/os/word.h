@@ -14,6 +14,8 @@
 void rw_os_word_wait(_Atomic uint32_t *word, uint32_t seen, int64_t until_ns);
 /* Reads through the kernel, for a word whose memory may be gone: false then, and for NULL. */
 bool rw_os_word_equals(const uint32_t *word, uint32_t value);
+/* Wakes all who wait there now. Leaves errno alone. */
+void rw_os_word_wake(_Atomic uint32_t *word);
 /* Changes the word, and wakes all who wait there. Leaves errno alone. */
 void rw_os_word_ring(_Atomic uint32_t *word);
 /* The same, with a value that means something. */

@@ -8,9 +8,11 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <rollway/logger.h>
 #include "logger/collector.h"
@@ -195,14 +197,18 @@ static void a_daemon_writes_its_last_words_before_its_parent_is_reaped(void **st
     expect_lines("last");
 }
 
+static void wait_for_lines_in(int log, const char *wanted)
+{
+    for (char text[64] = ""; strcmp(text, wanted) != 0; usleep(1000))
+        if (pread(log, text, sizeof(text) - 1, 0) < 0)
+            abort();
+}
+
 static void wait_for_lines(const char *wanted)
 {
-    char text[64] = "";
-    for (; strcmp(text, wanted) != 0; usleep(1000)) {
-        FILE *log = fopen("log", "r");
-        text[fread(text, 1, sizeof(text) - 1, log)] = 0;
-        fclose(log);
-    }
+    int log = open("log", O_RDONLY);
+    wait_for_lines_in(log, wanted);
+    close(log);
 }
 
 static void a_daemon_that_never_logs_writes_for_its_children(void **state)
@@ -344,6 +350,141 @@ static void a_confined_daemon_writes_what_its_parent_took(void **state)
         }
 }
 
+/* ---- the writer lives, and can not open the rings of its children ---- */
+
+enum { SEVERAL_LOOKS_US = 600000 };
+
+/* Forks. In the child it returns true after its first line, if any, once the parent has written to
+ * *ret_go. */
+static bool in_waiting_child(const char *first_line, int *ret_go)
+{
+    int go[2];
+    char byte;
+    if (pipe(go) != 0)
+        abort();
+    *ret_go = go[1];
+    if (!in_new_child())
+        return false;
+    if (first_line)
+        rollway_infof("%s", first_line);
+    return read(go[0], &byte, 1) == 1;
+}
+
+static void children_of_a_writer_that_confines_itself_are_heard(void **state)
+{
+    (void)state;
+    if (getuid() != 0)
+        skip();
+    for (int variant = 0; variant < 4; variant++) {
+        bool logs_before = variant & 1;
+        sink_dir(dir);
+        if (in_new_program()) {
+            int log = open("log", O_RDONLY), go;
+            if (in_waiting_child(logs_before ? "one" : NULL, &go)) {
+                rollway_info("two");
+                _exit(0);
+            }
+            wait_for_lines_in(log, logs_before ? "one\n" : "");
+            confine(variant & 2 ? OTHER_ROOT : OTHER_USER);
+            usleep(logs_before ? SEVERAL_LOOKS_US : 0);
+            (void)!write(go, "", 1);
+            wait_for_lines_in(log, logs_before ? "one\ntwo\n" : "two\n");
+            _exit(0);
+        }
+        wait_for_all();
+        start_again();
+        expect_lines(logs_before ? "one two" : "two");
+    }
+}
+
+static void a_writer_without_descriptors_keeps_its_children(void **state)
+{
+    (void)state;
+    sink_dir(dir);
+    if (in_new_program()) {
+        struct rlimit before;
+        int go;
+        if (in_waiting_child("one", &go)) {
+            rollway_info("two");
+            _exit(0);
+        }
+        wait_for_lines("one\n");
+        getrlimit(RLIMIT_NOFILE, &before);
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_max = before.rlim_max});
+        usleep(SEVERAL_LOOKS_US);
+        setrlimit(RLIMIT_NOFILE, &before);
+        (void)!write(go, "", 1);
+        wait_for_lines("one\ntwo\n");
+        _exit(0);
+    }
+    wait_for_all();
+    expect_lines("one two");
+}
+
+/* ---- who writes ---- */
+
+/* As under systemd's Type=forking: the starter ends when the workers are there. */
+static void outlive_starter(bool daemon_logs)
+{
+    sink_dir(dir);
+    if (in_new_program()) {
+        const pid_t starter = getpid();
+        int go;
+        if (!in_new_child()) {
+            wait_for_lines(daemon_logs ? "daemon\nworker\n" : "worker\n");
+            _exit(0);
+        }
+        setsid();
+        if (daemon_logs) {
+            rollway_info("daemon");
+            wait_for_lines("daemon\n");
+        }
+        if (in_waiting_child("worker", &go)) {
+            writes_hang = true; /* as if it had no right to the next log */
+            rollway_info("later");
+            close_and_exit();
+        }
+        while (getppid() == starter)
+            usleep(1000);
+        usleep(SEVERAL_LOOKS_US);
+        (void)!write(go, "", 1);
+        int status;
+        if (wait(&status) < 0 || status != 0)
+            abort();
+        close_and_exit();
+    }
+    wait_for_all();
+    start_again();
+    expect_lines(daemon_logs ? "daemon worker later" : "worker later");
+}
+
+static void workers_go_on_with_the_daemon_when_its_starter_ends(void **state)
+{
+    (void)state;
+    outlive_starter(true);
+    outlive_starter(false);
+}
+
+static void a_child_in_another_pid_namespace_keeps_its_writer(void **state)
+{
+    (void)state;
+    sink_dir(dir);
+    if (in_new_program()) {
+        int status;
+        (void)unshare(CLONE_NEWPID); /* without the right, it is an ordinary child */
+        if (in_new_child()) {
+            writes_hang = true;
+            rollway_info("one");
+            usleep(SEVERAL_LOOKS_US);
+            rollway_info("two");
+            _exit(rollway_logger_flush(20000) != 0);
+        }
+        _exit(wait(&status) < 0 || status != 0);
+    }
+    wait_for_all();
+    expect_lines("one two");
+}
+
 /* ---- a thread whose end the library does not see ---- */
 
 static pthread_key_t last_key;
@@ -394,6 +535,10 @@ int main(void)
         cmocka_unit_test(a_child_notices_that_its_living_parent_writes_no_more),
         cmocka_unit_test(fork_does_not_wait_for_a_destination_that_hangs),
         cmocka_unit_test(a_confined_daemon_writes_what_its_parent_took),
+        cmocka_unit_test(children_of_a_writer_that_confines_itself_are_heard),
+        cmocka_unit_test(a_writer_without_descriptors_keeps_its_children),
+        cmocka_unit_test(workers_go_on_with_the_daemon_when_its_starter_ends),
+        cmocka_unit_test(a_child_in_another_pid_namespace_keeps_its_writer),
         cmocka_unit_test(close_survives_a_ring_whose_thread_has_no_memory_left)};
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
         return 1;
