@@ -480,7 +480,6 @@ int64_t rollway_logger_close(int timeout_ms)
         lost = unwritten(e);
         atomic_store(&rw_lg_engine_header(e)->has_left, joined);
         rw_lg_fork_leave(e);
-        rw_lg_fork_forget_writer(e);
         atomic_store(&rw_lg_engine_header(e)->closed, lost == 0);
         if (lost == 0 && atomic_load(&e->writes)) /* or who writes takes it away */
             rw_lg_map_unlink(e->collector.map);

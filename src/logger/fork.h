@@ -55,7 +55,14 @@ struct rw_lg_family {
     uint64_t taken;  /* records of children */
 };
 
-/* ---- as a child: fork_child.c ---- */
+/* ---- who writes for a child: fork_choice.c ---- */
+
+/* For certain. These two may take a descriptor for a moment. */
+bool rw_lg_writer_has_ended(const struct rw_lg_writer *w);
+bool rw_lg_writer_lives(const struct rw_lg_writer *w);
+/* Unmaps header and claim. */
+void rw_lg_writer_deinit(struct rw_lg_writer *w);
+bool rw_lg_has_rings_in_usual_folder(const struct rw_lg_engine *e);
 
 /* Before fork(): notes what the child will want to know. Of a process that is itself a child and
  * has not logged yet, too. */
@@ -69,6 +76,12 @@ bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents);
 bool rw_lg_fork_is_daemon(const struct rw_lg_engine *parents);
 /* With a child's first record: decides who writes for `e`. */
 void rw_lg_fork_choose_writer(struct rw_lg_engine *e);
+
+/* ---- as a child: fork_child.c ---- */
+
+void rw_lg_fork_set_writer(struct rw_lg_engine *e, const struct rw_lg_writer *w);
+/* After a fork() or a close: calls ask no other process to write. */
+void rw_lg_fork_set_no_writer(void);
 /* Its rings are there: tells the writer. */
 void rw_lg_fork_announce_child(struct rw_lg_engine *e);
 /* Another process writes for this one. Signal-safe. */
@@ -81,11 +94,6 @@ bool rw_lg_fork_watch_writer(struct rw_lg_engine *e);
  * none (any more). Signal-safe. */
 int rw_lg_fork_request_flush(int64_t deadline_ns);
 
-/* At its close. */
-void rw_lg_fork_forget_writer(struct rw_lg_engine *e);
-/* Unmaps header and claim. */
-void rw_lg_writer_deinit(struct rw_lg_writer *w);
-
 /* ---- as the writer: fork_parent.c; with `lock` held ---- */
 
 /* Makes ready what children need and a root may have no right to make by its first fork(). */
@@ -97,5 +105,5 @@ bool rw_lg_fork_attach_child(struct rw_lg_engine *e, const char *path);
 /* Moves what children have logged to the journal. *ret_full: there is more, but no room. True:
  * there was something, or somebody asks. */
 bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full);
-/* Children write themselves from now on. */
+/* At the close: children write themselves from now on. */
 void rw_lg_fork_leave(struct rw_lg_engine *e);

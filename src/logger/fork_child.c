@@ -1,11 +1,9 @@
-/* The child's side of fork.h: chooses a writer, watches it and asks it to flush. */
+/* The child's side of fork.h: announces itself to its writer, watches it and asks it to flush. */
 #include "logger/fork.h"
 
-#include <string.h>
 #include <time.h>
 #include "logger/await.h"
 #include "logger/process.h"
-#include "os/console.h"
 #include "os/task.h"
 #include "os/ticks.h"
 #include "os/word.h"
@@ -20,117 +18,7 @@ enum { CLAIM_TRIES = 100, FOUND_MS = 100 };
 /* For calls, which may look at nothing that is freed. */
 static struct rw_lg_bell *_Atomic writers_bell;
 
-/* Lines that another process can not write for this one: for a callback or memory of its own, into
- * a file that has its number, or to where its standard output leads by now. */
-static bool is_private(const struct rw_lg_engine *parents, const struct rw_lg_config_appender *a)
-{
-    if (strcmp(a->type, "callback") == 0 || strcmp(a->type, "memory") == 0)
-        return true;
-    if (strcmp(a->type, "console") == 0)
-        for (int i = 0; i < 2; i++)
-            if (parents->streams[i] != rw_os_console_identity(1 + i))
-                return true;
-    for (unsigned i = 0; i < a->n_settings; i++)
-        if (strcmp(a->settings[i].key, "path") == 0 && strstr(a->settings[i].value, "%p"))
-            return true;
-    return false;
-}
-
-static bool has_private_appender(const struct rw_lg_engine *parents, const struct rw_lg_config *c)
-{
-    for (unsigned i = 0; i < c->n_appenders; i++)
-        if (is_private(parents, &c->appenders[i]))
-            return true;
-    return false;
-}
-
-/* For certain. It may take a descriptor for a moment. */
-static bool has_ended(const struct rw_lg_writer *w)
-{
-    return w->pid && (!rw_os_process_exists(w->pid) || rw_os_process_is_zombie(w->pid));
-}
-
-static bool lives(const struct rw_lg_writer *w)
-{
-    return w->number && !has_ended(w);
-}
-
-void rw_lg_writer_deinit(struct rw_lg_writer *w)
-{
-    rw_os_shared_end_view(atomic_exchange(&w->header, NULL));
-    rw_lg_claim_free(atomic_exchange(&w->claim, NULL));
-}
-
-void rw_lg_fork_prepare(struct rw_lg_engine *e)
-{
-    struct rw_lg_writer *self = &e->family.self;
-    e->forked_by = rw_os_process_id();
-    for (int i = 0; i < 2; i++)
-        e->streams[i] = rw_os_console_identity(1 + i);
-    if (!rw_lg_running() || e->config.sync || self->bell || !(self->bell = rw_os_shared_page()))
-        return;
-    self->number = e->number;
-    self->pid = e->pid;
-    self->session = rw_os_session_id();
-    if (!self->header)
-        self->header = rw_os_shared_view(e->collector.map->path);
-    rw_lg_set_wake_word(&self->bell->wake_word);
-}
-
-void rw_lg_fork_begin_child(struct rw_lg_engine *parents)
-{
-    struct rw_lg_family *f = &parents->family;
-    atomic_store(&writers_bell, NULL);
-    if (rw_os_parent_id() == 0) /* the first process of a new pid namespace */
-        f->writer.pid = f->successor.pid = f->self.pid = 0;
-}
-
-static const struct rw_lg_writer *writer_for_children(const struct rw_lg_family *f)
-{
-    return f->writer.number ? &f->writer : &f->self;
-}
-
-static const struct rw_lg_writer *successor_for_children(const struct rw_lg_family *f)
-{
-    static const struct rw_lg_writer none;
-    if (lives(&f->successor))
-        return &f->successor;
-    return f->writer.number && lives(&f->self) ? &f->self : &none;
-}
-
-static bool could_be_successor(const struct rw_lg_engine *parents)
-{
-    return !successor_for_children(&parents->family)->number &&
-           !has_private_appender(parents, &parents->config);
-}
-
-bool rw_lg_fork_needs_writer(const struct rw_lg_engine *parents)
-{
-    const struct rw_lg_writer *writer = writer_for_children(&parents->family);
-    return rw_os_parent_id() != writer->pid && has_ended(writer) && could_be_successor(parents);
-}
-
-bool rw_lg_fork_is_daemon(const struct rw_lg_engine *parents)
-{
-    const struct rw_lg_writer *writer = writer_for_children(&parents->family);
-    return writer->pid && rw_os_session_id() != writer->session && could_be_successor(parents);
-}
-
-static bool has_rings_in_usual_folder(const struct rw_lg_engine *e)
-{
-    const char *path = e->collector.map->path;
-    size_t n = strlen(e->config.dir);
-    return strncmp(path, e->config.dir, n) == 0 && path[n] == '/';
-}
-
-/* Forked after a setuid(), it has its rings in a folder of the new user, where a writer of another
- * user does not look. */
-static bool is_hidden_from(const struct rw_lg_engine *e, uint32_t writer_pid)
-{
-    return !has_rings_in_usual_folder(e) && writer_pid && rw_os_process_is_foreign(writer_pid);
-}
-
-static void set_writer(struct rw_lg_engine *e, const struct rw_lg_writer *w)
+void rw_lg_fork_set_writer(struct rw_lg_engine *e, const struct rw_lg_writer *w)
 {
     struct rw_lg_shared *h = rw_lg_engine_header(e);
     e->family.writer = *w;
@@ -138,21 +26,6 @@ static void set_writer(struct rw_lg_engine *e, const struct rw_lg_writer *w)
     atomic_store(&h->beat, 0);
     atomic_store(&h->writer, w->number);
     atomic_store(&writers_bell, w->number ? w->bell : NULL);
-}
-
-void rw_lg_fork_choose_writer(struct rw_lg_engine *e)
-{
-    const struct rw_lg_family *of = &e->parents->family;
-    struct rw_lg_writer writer = *writer_for_children(of);
-    bool is_unreadable = !e->number || is_hidden_from(e, writer.pid);
-    if (is_unreadable)
-        rw_lg_write_through(RW_LG_FIRST_CALLS);
-    if (!writer.number || is_unreadable || has_private_appender(e->parents, &e->config)) {
-        rw_lg_writer_deinit(&writer);
-        return;
-    }
-    set_writer(e, &writer);
-    e->family.successor = *successor_for_children(of);
 }
 
 /* With `lock` held. */
@@ -205,11 +78,9 @@ bool rw_lg_fork_has_writer(void)
     return atomic_load(&writers_bell) != NULL;
 }
 
-void rw_lg_fork_forget_writer(struct rw_lg_engine *e)
+void rw_lg_fork_set_no_writer(void)
 {
     atomic_store(&writers_bell, NULL);
-    rw_lg_writer_deinit(&e->family.writer);
-    rw_lg_writer_deinit(&e->family.successor);
 }
 
 bool rw_lg_fork_is_first(const struct rw_lg_engine *e)
@@ -229,7 +100,7 @@ struct pulse {
  * still open the files of rings can tell. */
 static bool writer_has_left(const struct rw_lg_engine *e)
 {
-    return rw_os_user_id() == e->user && has_rings_in_usual_folder(e) &&
+    return rw_os_user_id() == e->user && rw_lg_has_rings_in_usual_folder(e) &&
            !rw_lg_map_lives(e->config.dir, e->config.name, e->family.writer.number) &&
            rw_os_shared_is_owned(e->collector.map->path);
 }
@@ -252,7 +123,7 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
         is_orphan(f) || (f->writer.pid && !rw_os_process_exists(f->writer.pid)))
         return true;
     /* Only on suspicion: these take a descriptor, and children rearrange theirs. */
-    if (p->missed && !f->writer_is_parent && has_ended(&f->writer))
+    if (p->missed && !f->writer_is_parent && rw_lg_writer_has_ended(&f->writer))
         return true;
     return now - p->since_ns > SUSPECT_NS && writer_has_left(e);
 }
@@ -261,7 +132,7 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
 static bool writer_has_ended(const struct rw_lg_family *f)
 {
     return (f->writer.header && atomic_load(&f->writer.header->has_left)) || is_orphan(f) ||
-           has_ended(&f->writer);
+           rw_lg_writer_has_ended(&f->writer);
 }
 
 /* What the writer has not written is adopted from its file as usual, if that can be opened. */
@@ -295,7 +166,7 @@ static void change_writer(struct rw_lg_engine *e)
     struct rw_lg_writer next = {.number = 0};
     f->is_overlooked = was_overlooked(e);
     bool ended = writer_has_ended(f);
-    if (ended && lives(&f->successor))
+    if (ended && rw_lg_writer_lives(&f->successor))
         next = f->successor;
     else
         rw_lg_writer_deinit(&f->successor);
@@ -304,7 +175,7 @@ static void change_writer(struct rw_lg_engine *e)
     take_rings_back(e);
     rw_lg_writer_deinit(&f->writer);
     f->successor = (struct rw_lg_writer){.number = 0};
-    set_writer(e, &next);
+    rw_lg_fork_set_writer(e, &next);
     if (next.number)
         ring_bell(f);
     rw_os_word_wake(&rw_lg_engine_header(e)->answered);

@@ -201,6 +201,9 @@ bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
 
 void rw_lg_fork_leave(struct rw_lg_engine *e)
 {
+    rw_lg_fork_set_no_writer();
+    rw_lg_writer_deinit(&e->family.writer);
+    rw_lg_writer_deinit(&e->family.successor);
     rw_lg_writer_deinit(&e->family.self);
     for (struct rw_lg_child *c = e->family.children, *next; c; c = next) {
         next = c->next;
