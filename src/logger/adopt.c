@@ -144,6 +144,7 @@ static void found(struct walk *w, struct rw_lg_rescue *r)
         rw_lg_rescue_close(r, false);
         return;
     }
+    rw_lg_rescue_stop_children(r);
     rw_lg_rescue_finish_handover(r);
     w->file(a, r);
     if (child) {
@@ -241,6 +242,7 @@ void rw_lg_inherited_adopt(struct rw_lg_adoption *a)
         return;
     if (rw_lg_rescue_inherit(&i->map, &r) == RW_OK)
         adopt_records(a, &r, i->claim);
+    rw_lg_claim_finish(i->claim);
     rw_lg_claim_free(i->claim);
     *i = (struct rw_lg_inherited){.claim = NULL};
 }

@@ -3,10 +3,12 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include "env/env.h"
 #include "os/os.h"
 
-enum { TAKEN = 1, ADVANCED = 2, STOPPED = 4, FLAGS = 7 };
+enum { AT_WORK = 1, ADVANCED = 2, STOPPED = 4, FLAGS = 7 };
+enum { PATIENCE_MS = 200 };
 
 struct rw_lg_claim {
     _Atomic uint64_t word;
@@ -46,24 +48,44 @@ void rw_lg_claim_remove(const char *rings_path)
 bool rw_lg_claim_take(struct rw_lg_claim *c)
 {
     uint64_t untouched = 0;
-    return atomic_compare_exchange_strong(&c->word, &untouched, TAKEN);
+    return atomic_compare_exchange_strong(&c->word, &untouched, AT_WORK);
 }
 
 bool rw_lg_claim_advance(struct rw_lg_claim *c, uint64_t upto)
 {
     uint64_t word = atomic_load(&c->word);
-    return !(word & STOPPED) &&
-           atomic_compare_exchange_strong(&c->word, &word, upto | TAKEN | ADVANCED);
+    while (!atomic_compare_exchange_weak(&c->word, &word, upto | (word & FLAGS) | ADVANCED))
+        ;
+    return !(word & STOPPED);
 }
 
-void rw_lg_claim_apply(struct rw_lg_map *dead, const char *rings_path, bool stop_children)
+void rw_lg_claim_finish(struct rw_lg_claim *c)
 {
-    struct rw_lg_shared *h = rw_lg_header(dead);
-    struct rw_lg_claim *c = h->has_claim ? rw_os_shared_word_open(path_of(rings_path).s) : NULL;
+    atomic_fetch_or(&c->word, STOPPED);
+    atomic_fetch_and(&c->word, ~(uint64_t)AT_WORK);
+}
+
+static struct rw_lg_claim *open_claim(const struct rw_lg_map *dead, const char *rings_path)
+{
+    return rw_lg_header(dead)->has_claim ? rw_os_shared_word_open(path_of(rings_path).s) : NULL;
+}
+
+void rw_lg_claim_stop(const struct rw_lg_map *dead)
+{
+    struct rw_lg_claim *c = open_claim(dead, dead->path);
     if (!c)
         return;
-    uint64_t word = stop_children ? atomic_fetch_or(&c->word, STOPPED) : atomic_load(&c->word);
-    uint64_t upto = word & ~(uint64_t)FLAGS;
+    for (int i = 0; atomic_fetch_or(&c->word, STOPPED) & AT_WORK && i < PATIENCE_MS; i++)
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    rw_lg_claim_finish(c); /* for a child that was killed */
+    rw_lg_claim_free(c);
+}
+
+void rw_lg_claim_apply(struct rw_lg_map *dead, const char *rings_path)
+{
+    struct rw_lg_shared *h = rw_lg_header(dead);
+    struct rw_lg_claim *c = open_claim(dead, rings_path);
+    uint64_t word = c ? atomic_load(&c->word) : 0, upto = word & ~(uint64_t)FLAGS;
     rw_lg_claim_free(c);
     if (!(word & ADVANCED) || upto > h->head)
         return;

@@ -23,7 +23,10 @@ void rw_lg_claim_remove(const char *rings_path);
 bool rw_lg_claim_take(struct rw_lg_claim *c);
 /* It has the journal up to this position. False: somebody else goes on. */
 bool rw_lg_claim_advance(struct rw_lg_claim *c, uint64_t upto);
+/* It takes no more. */
+void rw_lg_claim_finish(struct rw_lg_claim *c);
 
-/* By who has opened the rings: moves their cursors behind what a child has. `stop_children`: none
- * takes more from now on. */
-void rw_lg_claim_apply(struct rw_lg_map *dead, const char *rings_path, bool stop_children);
+/* By who has opened the rings: moves their cursors behind what a child has so far. */
+void rw_lg_claim_apply(struct rw_lg_map *dead, const char *rings_path);
+/* Before that one takes records: waits until a child has finished the one that it is copying. */
+void rw_lg_claim_stop(const struct rw_lg_map *dead);

@@ -3,7 +3,7 @@
  * that writes to the system's log.
  *
  * Like their models these functions start it by themselves, so the first call is not for signal
- * handlers.
+ * handlers; nor is the first one with each facility.
  */
 #include "rollway/compat.h"
 
@@ -27,33 +27,57 @@ static int first_facility;
 static _Atomic int current_facility = LOG_USER; /* as in glibc, closelog() leaves it */
 static struct rollway_logger *_Atomic current_logger = &rollway_default_logger;
 
-/* Threads that are inside one of these functions, and the process in which one closes the logger:
- * after a fork() that is another one. */
-static _Atomic unsigned callers;
-static _Atomic uint32_t closing_process;
-static __thread volatile bool is_closer;
+/* Of messages that name a facility. Looking a logger up takes a lock, which a signal handler may
+ * have interrupted. */
+static struct rollway_logger *_Atomic logger_of_facility[RW_LG_FACILITIES];
+
+/* ---- closelog() beside other threads ---- */
+
+static _Atomic unsigned callers; /* threads that are inside one of these functions */
+static _Atomic uint32_t is_closing;
+static __thread volatile unsigned depth; /* above 1: a signal handler's call */
+
+static void forget_other_threads(void)
+{
+    atomic_store(&callers, depth > 0);
+    atomic_store(&is_closing, 0);
+}
+
+static void watch_forks(void)
+{
+    pthread_atfork(NULL, NULL, forget_other_threads);
+}
 
 static void enter(void)
 {
-    for (;;) {
-        atomic_fetch_add(&callers, 1);
-        uint32_t closing = atomic_load(&closing_process);
-        if (!closing || is_closer || closing != rw_os_process_id())
-            return;
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    if (depth++ > 0)
+        return;
+    pthread_once(&once, watch_forks);
+    for (atomic_fetch_add(&callers, 1); atomic_load(&is_closing); atomic_fetch_add(&callers, 1)) {
         atomic_fetch_sub(&callers, 1);
-        rw_os_word_wait(&closing_process, closing, rw_os_mono_ns() + CLOSE_MS * 1000000ll);
+        rw_os_word_wait(&is_closing, 1, rw_os_mono_ns() + CLOSE_MS * 1000000ll);
     }
 }
 
 static void leave(void)
 {
-    atomic_fetch_sub(&callers, 1);
+    if (depth == 1)
+        atomic_fetch_sub(&callers, 1);
+    depth--;
+}
+
+/* ---- syslog(3) ---- */
+
+static unsigned facility_index(int facility)
+{
+    unsigned i = ((unsigned)facility & LOG_FACMASK) >> 3;
+    return i > 0 && i < RW_LG_FACILITIES ? i : 1;
 }
 
 static const char *facility_name(int facility)
 {
-    unsigned i = ((unsigned)facility & LOG_FACMASK) >> 3;
-    return rw_lg_facility_names[i > 0 && i < RW_LG_FACILITIES ? i : 1];
+    return rw_lg_facility_names[facility_index(facility)];
 }
 
 static void adopt_started_logger(const char *ident, int facility)
@@ -64,6 +88,8 @@ static void adopt_started_logger(const char *ident, int facility)
     pthread_mutex_unlock(&rw_lg_process.lock);
     snprintf(first_tag, sizeof(first_tag), "%s", ident ? ident : "");
     first_facility = facility;
+    for (unsigned i = 0; i < RW_LG_FACILITIES; i++)
+        atomic_store(&logger_of_facility[i], NULL);
     atomic_store(&current_facility, facility);
     atomic_store(&current_logger, &rollway_default_logger);
     atomic_store(&ours, true);
@@ -98,9 +124,9 @@ static void start_logger(const char *ident, int option, int facility)
 }
 
 /* "": that of the start. */
-static const char *current_tag(void)
+static const char *tag_of(const struct rollway_logger *logger)
 {
-    const char *name = atomic_load(&current_logger)->name;
+    const char *name = logger->name;
     return name[0] ? strchr(name + strlen(RW_LG_OPENLOG), ':') + 1 : "";
 }
 
@@ -126,7 +152,12 @@ static struct rollway_logger *logger_of_message(int priority)
     int facility = priority & LOG_FACMASK;
     if (!facility || facility == atomic_load(&current_facility) || !atomic_load(&ours))
         return atomic_load(&current_logger);
-    return logger_for(current_tag(), facility);
+    const char *tag = tag_of(atomic_load(&current_logger));
+    struct rollway_logger *_Atomic *known = &logger_of_facility[facility_index(facility)];
+    struct rollway_logger *logger = atomic_load(known);
+    if (!logger || strcmp(tag_of(logger), tag) != 0)
+        atomic_store(known, logger = logger_for(tag, facility));
+    return logger;
 }
 
 void rollway_openlog(const char *ident, int option, int facility)
@@ -136,28 +167,31 @@ void rollway_openlog(const char *ident, int option, int facility)
     start_logger(ident, option, facility);
     if (atomic_load(&ours)) {
         atomic_store(&current_facility, facility);
-        atomic_store(&current_logger, logger_for(ident ? ident : current_tag(), facility));
+        atomic_store(&current_logger,
+                     logger_for(ident ? ident : tag_of(atomic_load(&current_logger)), facility));
     }
     leave();
 }
 
-/* The logger stays while another thread is using it. */
-void rollway_closelog(void)
+static void close_unless_in_use(void)
 {
-    enter();
-    uint32_t process = rw_os_process_id();
-    is_closer = true; /* already for a signal handler that comes in between */
-    is_closer = atomic_exchange(&closing_process, process) != process;
-    if (is_closer && atomic_load(&callers) == 1 && atomic_exchange(&ours, false)) {
+    if (atomic_exchange(&is_closing, 1))
+        return;
+    if (atomic_load(&callers) == 1 && atomic_exchange(&ours, false)) {
         atomic_store(&current_logger, &rollway_default_logger);
         (void)rollway_logger_close(CLOSE_MS);
     }
-    if (is_closer)
-        rw_os_word_set(&closing_process, 0);
-    is_closer = false;
-    leave();
-    if (atomic_load(&ours))
+    rw_os_word_set(&is_closing, 0);
+}
+
+void rollway_closelog(void)
+{
+    enter();
+    if (depth == 1)
+        close_unless_in_use();
+    if (depth == 1 && atomic_load(&ours))
         (void)rollway_logger_flush(CLOSE_MS);
+    leave();
 }
 
 int rollway_setlogmask(int new_mask)

@@ -25,8 +25,9 @@ struct rw_lg_child;
 /* Memory that a writer shares with all that come of it. */
 struct rw_lg_bell {
     _Atomic uint32_t births;
-    _Atomic uint32_t births_seen; /* of these it reads all that it can */
-    _Atomic uint32_t wake_word;   /* the writer's collector waits here */
+    _Atomic uint32_t births_given_up; /* of these, it will never read who has no beat yet */
+    _Atomic uint32_t looks;           /* moves when it has looked for children */
+    _Atomic uint32_t wake_word;       /* the writer's collector waits here */
 };
 
 /* What a process needs of the one that writes for it. */
@@ -44,9 +45,10 @@ struct rw_lg_family {
     /* As a child. */
     struct rw_lg_writer writer;
     struct rw_lg_writer successor; /* an ancestor that writes when the writer has ended: a daemon */
-    bool writer_is_parent;
-    bool has_rung, is_overlooked; /* the writer could not read its rings */
-    uint32_t birth;               /* the bell's count with this process */
+    bool writer_is_parent, writer_is_successor;
+    bool has_rung;
+    bool is_overlooked; /* the writer could not read its rings */
+    uint32_t birth;     /* the bell's count with this process */
     /* As the writer, or its successor. */
     struct rw_lg_writer self;
     struct rw_lg_child *children;
@@ -57,9 +59,10 @@ struct rw_lg_family {
 
 /* ---- who writes for a child: fork_choice.c ---- */
 
-/* For certain. These two may take a descriptor for a moment. */
+/* Its process, for certain. These two may take a descriptor for a moment. */
 bool rw_lg_writer_has_ended(const struct rw_lg_writer *w);
 bool rw_lg_writer_lives(const struct rw_lg_writer *w);
+bool rw_lg_writer_has_closed(const struct rw_lg_writer *w);
 /* Unmaps header and claim. */
 void rw_lg_writer_deinit(struct rw_lg_writer *w);
 bool rw_lg_has_rings_in_usual_folder(const struct rw_lg_engine *e);
@@ -97,7 +100,7 @@ int rw_lg_fork_request_flush(int64_t deadline_ns);
 /* ---- as the writer: fork_parent.c; with `lock` held ---- */
 
 /* Makes ready what children need and a root may have no right to make by its first fork(). */
-void rw_lg_fork_begin_writing(struct rw_lg_engine *e);
+void rw_lg_fork_prepare_as_root(struct rw_lg_engine *e);
 /* It reads this file. */
 bool rw_lg_fork_is_attached(const struct rw_lg_engine *e, const char *path);
 /* Somebody who lives has this file. True: it is a child, and known from now on. */

@@ -8,11 +8,13 @@
 #include "os/ticks.h"
 #include "os/word.h"
 
-enum { CLAIM_TRIES = 100, FOUND_MS = 100 };
+enum { CLAIM_TRIES = 100 };
 #define MS         1000000ll
 #define LOOK_NS    (250 * MS)
 #define AGAIN_NS   (20 * MS)
+#define FOUND_NS   (100 * MS)
 #define SUSPECT_NS (200 * MS)
+#define DOUBT_NS   (500 * MS)
 #define SILENCE_NS (2000 * MS)
 
 /* For calls, which may look at nothing that is freed. */
@@ -40,7 +42,8 @@ static void ring_bell(struct rw_lg_family *f)
 static bool was_overlooked(const struct rw_lg_engine *e)
 {
     const struct rw_lg_family *f = &e->family;
-    return f->has_rung && (int32_t)(atomic_load(&f->writer.bell->births_seen) - f->birth) >= 0 &&
+    return f->has_rung &&
+           (int32_t)(atomic_load(&f->writer.bell->births_given_up) - f->birth) >= 0 &&
            !atomic_load(&rw_lg_engine_header(e)->beat);
 }
 
@@ -48,21 +51,24 @@ static bool was_overlooked(const struct rw_lg_engine *e)
  * The first call finds out, since an exec or _exit() may follow it. */
 static void wait_to_be_found(struct rw_lg_engine *e)
 {
-    for (int i = 0; i < FOUND_MS && e->family.writer.number; i++) {
-        _Atomic uint32_t *births_seen = &e->family.writer.bell->births_seen;
-        uint32_t seen = atomic_load(births_seen);
+    int64_t until = rw_os_mono_ns() + FOUND_NS;
+    while (e->family.writer.number && rw_os_mono_ns() < until) {
+        _Atomic uint32_t *looks = &e->family.writer.bell->looks;
+        uint32_t seen = atomic_load(looks);
         if (atomic_load(&rw_lg_engine_header(e)->beat))
             return;
         if (was_overlooked(e))
             rw_lg_wake_collector();
         pthread_mutex_unlock(&rw_lg_process.lock);
-        rw_os_word_wait(births_seen, seen, rw_os_mono_ns() + MS);
+        rw_os_word_wait(looks, seen, rw_os_mono_ns() + MS);
         pthread_mutex_lock(&rw_lg_process.lock);
     }
 }
 
 void rw_lg_fork_announce_child(struct rw_lg_engine *e)
 {
+    if (e->config.sync)
+        return; /* it has no writer, and a signal handler's call would need `lock` */
     pthread_mutex_lock(&rw_lg_process.lock);
     if (e->family.writer.number)
         ring_bell(&e->family);
@@ -110,6 +116,13 @@ static bool is_orphan(const struct rw_lg_family *f)
     return f->writer_is_parent && rw_os_parent_id() != f->writer.pid;
 }
 
+/* Less where the writer's end may show in no other way: it has no pid here, or is a successor that
+ * may have become another program before its turn. */
+static int64_t patience_ns(const struct rw_lg_family *f, uint32_t beat)
+{
+    return !f->writer.pid || (f->writer_is_successor && !beat) ? DOUBT_NS : SILENCE_NS;
+}
+
 static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
 {
     const struct rw_lg_shared *h = rw_lg_engine_header(e);
@@ -119,8 +132,9 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
     p->missed = true;
     if (beat != p->beat || !p->since_ns)
         *p = (struct pulse){.beat = beat, .since_ns = now};
-    if (!atomic_load(&h->writer) || now - p->since_ns > SILENCE_NS || was_overlooked(e) ||
-        is_orphan(f) || (f->writer.pid && !rw_os_process_exists(f->writer.pid)))
+    if (!atomic_load(&h->writer) || rw_lg_writer_has_closed(&f->writer) ||
+        now - p->since_ns > patience_ns(f, beat) || was_overlooked(e) || is_orphan(f) ||
+        (f->writer.pid && !rw_os_process_exists(f->writer.pid)))
         return true;
     /* Only on suspicion: these take a descriptor, and children rearrange theirs. */
     if (p->missed && !f->writer_is_parent && rw_lg_writer_has_ended(&f->writer))
@@ -131,7 +145,7 @@ static bool writer_is_gone(const struct rw_lg_engine *e, struct pulse *p)
 /* For certain: one that is only silent may be stopped, and go on. */
 static bool writer_has_ended(const struct rw_lg_family *f)
 {
-    return (f->writer.header && atomic_load(&f->writer.header->has_left)) || is_orphan(f) ||
+    return rw_lg_writer_has_closed(&f->writer) || is_orphan(f) ||
            rw_lg_writer_has_ended(&f->writer);
 }
 
@@ -139,7 +153,8 @@ static bool writer_has_ended(const struct rw_lg_family *f)
 static void inherit_journal(struct rw_lg_engine *e)
 {
     struct rw_lg_writer *w = &e->family.writer;
-    if (w->claim && w->header && !rw_lg_map_can_open(e->config.dir, e->config.name, w->number) &&
+    if (w->claim && w->header &&
+        rw_lg_map_is_out_of_reach(e->config.dir, e->config.name, w->number) &&
         rw_lg_map_inherit(w->header, &e->inherited.map) == RW_OK)
         e->inherited.claim = atomic_exchange(&w->claim, NULL);
 }
@@ -176,6 +191,7 @@ static void change_writer(struct rw_lg_engine *e)
     rw_lg_writer_deinit(&f->writer);
     f->successor = (struct rw_lg_writer){.number = 0};
     rw_lg_fork_set_writer(e, &next);
+    f->writer_is_successor = true;
     if (next.number)
         ring_bell(f);
     rw_os_word_wake(&rw_lg_engine_header(e)->answered);

@@ -37,9 +37,15 @@ bool rw_lg_writer_has_ended(const struct rw_lg_writer *w)
     return w->pid && (!rw_os_process_exists(w->pid) || rw_os_process_is_zombie(w->pid));
 }
 
+bool rw_lg_writer_has_closed(const struct rw_lg_writer *w)
+{
+    const struct rw_lg_shared *header = w->header;
+    return header && atomic_load(&header->has_left);
+}
+
 bool rw_lg_writer_lives(const struct rw_lg_writer *w)
 {
-    return w->number && !rw_lg_writer_has_ended(w);
+    return w->number && !rw_lg_writer_has_closed(w) && !rw_lg_writer_has_ended(w);
 }
 
 void rw_lg_writer_deinit(struct rw_lg_writer *w)
@@ -59,6 +65,7 @@ void rw_lg_fork_prepare(struct rw_lg_engine *e)
     self->number = e->number;
     self->pid = e->pid;
     self->session = rw_os_session_id();
+    rw_lg_fork_prepare_as_root(e);
     if (!self->header)
         self->header = rw_os_shared_view(e->collector.map->path);
     rw_lg_set_wake_word(&self->bell->wake_word);

@@ -24,13 +24,14 @@ struct rw_lg_child {
     uint64_t dropped[RW_LG_LEVELS]; /* by its rings, and counted here */
 };
 
-void rw_lg_fork_begin_writing(struct rw_lg_engine *e)
+void rw_lg_fork_prepare_as_root(struct rw_lg_engine *e)
 {
     if (rw_os_user_id() != 0 || e->config.sync || !e->number)
         return;
     if (!e->family.self.header)
         e->family.self.header = rw_os_shared_view(e->collector.map->path);
-    e->family.self.claim = rw_lg_claim_new(e->collector.map);
+    if (!e->family.self.claim)
+        e->family.self.claim = rw_lg_claim_new(e->collector.map);
 }
 
 /* ---- who there is ---- */
@@ -174,6 +175,16 @@ static bool visit(struct rw_lg_engine *e, struct rw_lg_child *c, int64_t now, bo
     return some;
 }
 
+/* Those that were found have a beat by now. The others wait for the next look, unless this process
+ * has lost the right to look. */
+static void answer_births(struct rw_lg_engine *e, uint32_t births)
+{
+    struct rw_lg_bell *bell = e->family.self.bell;
+    if (rw_os_shared_is_out_of_reach(e->collector.map->path))
+        atomic_store(&bell->births_given_up, births);
+    rw_os_word_ring(&bell->looks);
+}
+
 bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
 {
     struct rw_lg_family *f = &e->family;
@@ -181,7 +192,8 @@ bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
         return false;
     int64_t now = rw_os_mono_ns();
     uint32_t births = atomic_load(&f->self.bell->births);
-    if (births != f->births || now >= f->look_ns) {
+    bool looks = births != f->births || now >= f->look_ns;
+    if (looks) {
         f->births = births;
         f->look_ns = now + 4 * LOOK_NS;
         rw_lg_leftovers(e, rw_lg_adopt_settled);
@@ -194,8 +206,8 @@ bool rw_lg_fork_collect(struct rw_lg_engine *e, bool *ret_full)
     for (const struct rw_lg_child *c = f->children; c; c = c->next)
         wait |= atomic_load(&c->rescue.live->answered) != c->asked;
     atomic_store(&rw_lg_await.children, wait);
-    if (atomic_load(&f->self.bell->births_seen) != births)
-        rw_os_word_set(&f->self.bell->births_seen, births);
+    if (looks)
+        answer_births(e, births);
     return some;
 }
 

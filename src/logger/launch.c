@@ -398,7 +398,7 @@ static int begin_to_write(struct rw_lg_engine *e, struct rw_err *err)
             rw_err_set(err, rc, "no thread could be started");
     }
     if (!rc)
-        rw_lg_fork_begin_writing(e);
+        rw_lg_fork_prepare_as_root(e);
     atomic_store(&e->writes, !rc);
     pthread_mutex_unlock(&rw_lg_process.lock);
     return rc;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "logger/claim.h"
 #include "logger/clock.h"
 #include "logger/collector.h"
 #include "logger/record.h"
@@ -177,6 +178,15 @@ int rw_lg_rescue_open(const char *path, struct rw_lg_rescue *ret_rescue, struct 
     if (!rc && (rc = read_map(&map, false, ret_rescue)) != RW_OK)
         rw_err_set(ret_err, rc, "%s: %s", path, rw_code_text(rc));
     return rc;
+}
+
+void rw_lg_rescue_stop_children(struct rw_lg_rescue *r)
+{
+    rw_lg_claim_stop(&r->map);
+    rw_lg_claim_apply(&r->map, r->map.path);
+    uint64_t floor = lowest_cursor(rw_lg_header(&r->map));
+    if (r->at < floor && floor <= r->head)
+        r->at = floor;
 }
 
 int rw_lg_rescue_look(const char *path, bool all, struct rw_lg_rescue *ret_rescue,

@@ -28,8 +28,11 @@ struct rw_lg_rescue {
 /* RW_E_LOCKED: the process lives. RW_E_CORRUPT, RW_E_NOMEM, and what the system says. */
 RW_MUST int rw_lg_rescue_open(const char *path, struct rw_lg_rescue *ret_rescue,
                               struct rw_err *ret_err);
-/* The same to look only: from a copy, the file stays as it is and is held for no longer than
- * copying takes. `all`: what every appender has written too, as far as the journal still has it. */
+/* Before records of an opened file are taken: no child of its process takes any more (claim.h). */
+void rw_lg_rescue_stop_children(struct rw_lg_rescue *r);
+/* As rw_lg_rescue_open(), to look only: from a copy, the file stays as it is and is held for no
+ * longer than copying takes. `all`: what every appender has written too, as far as the journal
+ * still has it. */
 RW_MUST int rw_lg_rescue_look(const char *path, bool all, struct rw_lg_rescue *ret_rescue,
                               struct rw_err *ret_err);
 /* The journal of a writer that has ended, through the view that its child has (claim.h). Takes the

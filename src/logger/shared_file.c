@@ -130,9 +130,9 @@ bool rw_lg_map_lives(const char *dir, const char *name, uint64_t number)
     return test_file(dir, name, number, rw_os_shared_is_owned);
 }
 
-bool rw_lg_map_can_open(const char *dir, const char *name, uint64_t number)
+bool rw_lg_map_is_out_of_reach(const char *dir, const char *name, uint64_t number)
 {
-    return test_file(dir, name, number, rw_os_shared_can_open);
+    return test_file(dir, name, number, rw_os_shared_is_out_of_reach);
 }
 
 bool rw_lg_map_has_number(const struct rw_lg_map *m, uint64_t number)
@@ -202,7 +202,7 @@ static int map_found(const char *path, bool copy, struct rw_lg_map *ret_map, str
         rw_os_shared_close(&m.mem);
         return rc;
     }
-    rw_lg_claim_apply(&m, path, !copy);
+    rw_lg_claim_apply(&m, path);
     if (copy)
         m.path[0] = 0;
     *ret_map = m;

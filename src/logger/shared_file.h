@@ -198,7 +198,8 @@ void rw_lg_map_detach(struct rw_lg_map *m, struct rw_lg_shared *live);
 RW_MUST int rw_lg_map_copy(const char *path, struct rw_lg_map *ret_map, struct rw_err *ret_err);
 /* Whether the process lives that has the file of this name and number. */
 bool rw_lg_map_lives(const char *dir, const char *name, uint64_t number);
-bool rw_lg_map_can_open(const char *dir, const char *name, uint64_t number);
+/* This process has no right or no path to open it. */
+bool rw_lg_map_is_out_of_reach(const char *dir, const char *name, uint64_t number);
 /* By the name of its file, which its process can not forge by writing to it. */
 bool rw_lg_map_has_number(const struct rw_lg_map *m, uint64_t number);
 /* Takes the name away. The memory stays for threads that are still inside a call. */

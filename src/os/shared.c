@@ -136,6 +136,12 @@ static int keep_first_page(struct rw_os_shared *s, void **ret_live)
     return RW_OK;
 }
 
+static bool begins_with_zeros(int fd)
+{
+    uint64_t first = 0;
+    return pread(fd, &first, sizeof(first), 0) >= 0 && first == 0;
+}
+
 int rw_os_shared_attach(const char *path, size_t least, struct rw_os_shared *ret_shared,
                         void **ret_live)
 {
@@ -145,7 +151,8 @@ int rw_os_shared_attach(const char *path, size_t least, struct rw_os_shared *ret
     if (s.fd < 0)
         return rw_os_fail(errno, "open", path);
     int rc = RW_E_SHORT;
-    if (fstat(s.fd, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size >= least) {
+    if (fstat(s.fd, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size >= least &&
+        !begins_with_zeros(s.fd)) {
         s.n = (size_t)st.st_size;
         rc = map(&s, MAP_SHARED);
     }
@@ -255,12 +262,10 @@ bool rw_os_shared_is_abandoned(const char *path)
     return try_lock(path) == 0;
 }
 
-bool rw_os_shared_can_open(const char *path)
+bool rw_os_shared_is_out_of_reach(const char *path)
 {
-    int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    if (fd >= 0)
-        close(fd);
-    return fd >= 0;
+    int error = try_lock(path);
+    return error == EACCES || error == EPERM || error == ENOENT || error == ENOTDIR;
 }
 
 /* The parts of the file that are there. */
@@ -314,13 +319,12 @@ int rw_os_shared_copy(const char *path, size_t least, struct rw_os_shared *ret_s
 
 void rw_os_shared_tidy(const char *path)
 {
-    uint64_t first = 0;
     int fd = rw_os_fd_apart(open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
     struct stat st;
     if (fd < 0)
         return;
     if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-        pread(fd, &first, sizeof(first), 0) >= 0 && first == 0)
+        begins_with_zeros(fd))
         (void)unlink(path);
     close(fd);
 }

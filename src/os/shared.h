@@ -29,7 +29,8 @@ RW_MUST int rw_os_shared_open(const char *path, size_t least, struct rw_os_share
  * rw_os_shared_open(). */
 RW_MUST int rw_os_shared_copy(const char *path, size_t least, struct rw_os_shared *ret_shared);
 /* Maps all of a file whose creator lives. Its first page is a copy, of which this process can be
- * sure; *ret_live is that page as the others see it. RW_E_SHORT as above. */
+ * sure; *ret_live is that page as the others see it. RW_E_SHORT as above, or it begins with
+ * zeros. */
 RW_MUST int rw_os_shared_attach(const char *path, size_t least, struct rw_os_shared *ret_shared,
                                 void **ret_live);
 /* `live` may be NULL: then it is rw_os_shared_close(). */
@@ -51,7 +52,8 @@ void *rw_os_shared_word_open(const char *path);
 bool rw_os_shared_is_owned(const char *path);
 /* Nobody has it. False too when that can not be told: without rights, or a free descriptor. */
 bool rw_os_shared_is_abandoned(const char *path);
-bool rw_os_shared_can_open(const char *path);
+/* It can not be opened by this user, or from this root. A lack of descriptors does not count. */
+bool rw_os_shared_is_out_of_reach(const char *path);
 /* In a child after fork(): the memory is the parent's business, and so is the lock, which a mapping
  * would keep. The addresses stay, with zeros behind them; with keep_mapped the memory stays as
  * well. */

@@ -292,6 +292,8 @@ static void visit_rings(struct rescue *r, const char *path)
         visit_other(r, path, &f, rc, err.text);
         return;
     }
+    if (r->remove)
+        rw_lg_rescue_stop_children(&rings);
     const struct rw_lg_shared *h = rw_lg_header(&rings.map);
     memcpy(application, h->name, sizeof(application)); /* was seen to end */
     f.pid = h->pid;

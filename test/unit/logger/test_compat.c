@@ -7,6 +7,7 @@
 #include <cmocka.h>
 #include <errno.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -15,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "logger/engine.h"
 #include "rollway/compat.h"
 
 static char dir[64];
@@ -203,6 +205,27 @@ static void closelog_of_another_thread_loses_nothing(void **state)
     assert_int_equal(n, THREADS * EACH);
 }
 
+static void log_in_handler(int signal_number)
+{
+    (void)signal_number;
+    syslog(LOG_DAEMON | LOG_DEBUG, "from the handler");
+}
+
+/* The handler comes while its thread holds the lock of the loggers' names. */
+static void a_facility_takes_no_lock_the_second_time(void **state)
+{
+    (void)state;
+    signal(SIGUSR1, log_in_handler);
+    openlog("timer", 0, LOG_USER);
+    raise(SIGUSR1);
+    assert_int_equal(rollway_logger_set_level("", ROLLWAY_OFF), 0);
+    rw_lg_names_lock(true);
+    raise(SIGUSR1);
+    rw_lg_names_lock(false);
+    arrives(LOG_DAEMON | LOG_DEBUG, "timer", getpid(), "from the handler");
+    closelog();
+}
+
 static void standard_error_has_tag_and_process(void **state)
 {
     (void)state;
@@ -251,6 +274,7 @@ int main(void)
         TEST(no_wait_without_a_daemon),
         TEST(daemon_comes_late),
         TEST(closelog_of_another_thread_loses_nothing),
+        TEST(a_facility_takes_no_lock_the_second_time),
         TEST(standard_error_has_tag_and_process),
         TEST(zlog_reload_reads_the_file_that_it_is_given),
         TEST(many_tags_leave_loggers),

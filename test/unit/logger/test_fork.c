@@ -251,6 +251,14 @@ static void be_left_by_parent(bool by_exec)
     _exit(read(STDIN_FILENO, &byte, 1) != 0);
 }
 
+static void *let_a_second_pass(void *unused)
+{
+    while (!collector_has_read_clock)
+        usleep(1000);
+    clock_stops_ns += 1000 * MS;
+    return unused;
+}
+
 static void a_child_notices_that_its_living_parent_writes_no_more(void **state)
 {
     (void)state;
@@ -259,10 +267,8 @@ static void a_child_notices_that_its_living_parent_writes_no_more(void **state)
         if (in_new_program()) {
             be_left_by_parent(by_exec);
             stop_clock_in(0);
+            pthread_create(&(pthread_t){0}, NULL, let_a_second_pass, NULL);
             rollway_info("one");
-            while (!collector_has_read_clock)
-                usleep(1000);
-            clock_stops_ns += 1000 * MS;
             wait_for_lines("one\n");
             _exit(0);
         }
@@ -350,6 +356,42 @@ static void a_confined_daemon_writes_what_its_parent_took(void **state)
         }
 }
 
+/* The daemon is stopped while another instance starts: one with the same log takes the line, one
+ * with another log leaves it to the daemon. */
+static void a_start_before_the_daemons_turn_repeats_and_hides_nothing(void **state)
+{
+    (void)state;
+    if (getuid() != 0)
+        skip();
+    for (int has_other_log = 0; has_other_log < 2; has_other_log++) {
+        int status;
+        sink_dir(dir);
+        if (in_new_program()) {
+            writes_hang = true;
+            if (in_new_child()) {
+                writes_hang = false;
+                confine(OTHER_USER);
+                rollway_info("one");
+                raise(SIGSTOP);
+                close_and_exit();
+            }
+            waitid(P_ALL, 0, &(siginfo_t){0}, WSTOPPED | WNOWAIT);
+            while (!write_hangs)
+                usleep(1000);
+            _exit(0);
+        }
+        assert_true(wait(&status) > 0 && status == 0);
+        pid_t daemon_id = waitpid(-1, &status, WUNTRACED);
+        assert_true(daemon_id > 0 && WIFSTOPPED(status));
+        setenv("ROLLWAY_LOG", has_other_log ? "appender.f.path = other" : "", 1);
+        start_again();
+        unsetenv("ROLLWAY_LOG");
+        kill(daemon_id, SIGCONT);
+        wait_for_all();
+        expect_lines("one");
+    }
+}
+
 /* ---- the writer lives, and can not open the rings of its children ---- */
 
 enum { SEVERAL_LOOKS_US = 600000 };
@@ -365,6 +407,7 @@ static bool in_waiting_child(const char *first_line, int *ret_go)
     *ret_go = go[1];
     if (!in_new_child())
         return false;
+    stop_clock_in(0); /* it waits for its writer as long as that takes */
     if (first_line)
         rollway_infof("%s", first_line);
     return read(go[0], &byte, 1) == 1;
@@ -421,6 +464,31 @@ static void a_writer_without_descriptors_keeps_its_children(void **state)
     expect_lines("one two");
 }
 
+/* Its child logs for the first time meanwhile, and must not take the log for itself. */
+static void a_writer_without_descriptors_finds_a_child_later(void **state)
+{
+    (void)state;
+    sink_dir(dir);
+    if (in_new_program()) {
+        struct rlimit before;
+        int go;
+        if (in_waiting_child(NULL, &go)) {
+            writes_hang = true;
+            rollway_info("one");
+            close_and_exit();
+        }
+        getrlimit(RLIMIT_NOFILE, &before);
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_max = before.rlim_max});
+        (void)!write(go, "", 1);
+        usleep(SEVERAL_LOOKS_US);
+        setrlimit(RLIMIT_NOFILE, &before);
+        wait(NULL);
+        _exit(0);
+    }
+    wait_for_all();
+    expect_lines("one");
+}
+
 /* ---- who writes ---- */
 
 /* As under systemd's Type=forking: the starter ends when the workers are there. */
@@ -465,14 +533,26 @@ static void workers_go_on_with_the_daemon_when_its_starter_ends(void **state)
     outlive_starter(false);
 }
 
+static bool may_unshare(void)
+{
+    int status;
+    if (in_new_child())
+        _exit(unshare(CLONE_NEWPID) != 0);
+    return wait(&status) > 0 && status == 0;
+}
+
 static void a_child_in_another_pid_namespace_keeps_its_writer(void **state)
 {
     (void)state;
+    if (!may_unshare())
+        skip();
     sink_dir(dir);
     if (in_new_program()) {
         int status;
-        (void)unshare(CLONE_NEWPID); /* without the right, it is an ordinary child */
+        if (unshare(CLONE_NEWPID) != 0)
+            abort();
         if (in_new_child()) {
+            stop_clock_in(0); /* a slow writer is not taken for dead */
             writes_hang = true;
             rollway_info("one");
             usleep(SEVERAL_LOOKS_US);
@@ -535,8 +615,10 @@ int main(void)
         cmocka_unit_test(a_child_notices_that_its_living_parent_writes_no_more),
         cmocka_unit_test(fork_does_not_wait_for_a_destination_that_hangs),
         cmocka_unit_test(a_confined_daemon_writes_what_its_parent_took),
+        cmocka_unit_test(a_start_before_the_daemons_turn_repeats_and_hides_nothing),
         cmocka_unit_test(children_of_a_writer_that_confines_itself_are_heard),
         cmocka_unit_test(a_writer_without_descriptors_keeps_its_children),
+        cmocka_unit_test(a_writer_without_descriptors_finds_a_child_later),
         cmocka_unit_test(workers_go_on_with_the_daemon_when_its_starter_ends),
         cmocka_unit_test(a_child_in_another_pid_namespace_keeps_its_writer),
         cmocka_unit_test(close_survives_a_ring_whose_thread_has_no_memory_left)};
