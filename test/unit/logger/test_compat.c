@@ -217,12 +217,12 @@ static void a_facility_takes_no_lock_the_second_time(void **state)
     (void)state;
     signal(SIGUSR1, log_in_handler);
     openlog("timer", 0, LOG_USER);
-    raise(SIGUSR1);
+    syslog(LOG_DAEMON | LOG_DEBUG, "first");
     assert_int_equal(rollway_logger_set_level("", ROLLWAY_OFF), 0);
     rw_lg_names_lock(true);
     raise(SIGUSR1);
     rw_lg_names_lock(false);
-    arrives(LOG_DAEMON | LOG_DEBUG, "timer", getpid(), "from the handler");
+    arrives(LOG_DAEMON | LOG_DEBUG, "timer", getpid(), "first");
     closelog();
 }
 
