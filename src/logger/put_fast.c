@@ -71,6 +71,16 @@ QUICK void prefetch_ahead(uintptr_t record)
     rw_os_prefetch_write((const void *)(record + RW_LG_AHEAD));
 }
 
+/* Records with text are longer than a cache line, and use the ring up about twice as fast. */
+QUICK void prefetch_ahead_of_text(uintptr_t record)
+{
+    rw_os_prefetch_write((const void *)(record + LINE));
+    rw_os_prefetch_write((const void *)(record + 2 * LINE));
+    rw_os_prefetch_write((const void *)(record + 3 * LINE));
+    rw_os_prefetch_write((const void *)(record + 2 * RW_LG_AHEAD));
+    rw_os_prefetch_write((const void *)(record + 2 * RW_LG_AHEAD + LINE));
+}
+
 /* A load costs less than a register that has to be saved, which is a store. */
 QUICK uint32_t used_bytes(void)
 {
@@ -91,7 +101,6 @@ QUICK bool enter_ring(uint64_t head, size_t size, uintptr_t *ret_record)
         return false;
     }
     *ret_record = w->start + used_bytes();
-    prefetch_ahead(*ret_record);
     return true;
 }
 
@@ -119,6 +128,7 @@ QUICK bool put_numbers(uint64_t head, const struct rollway_logger *logger,
     uintptr_t record;
     if (RARELY(!enter_ring(head, size, &record)))
         return false;
+    prefetch_ahead(record);
     put_word(record, 0, head | (uint64_t)logger->id << RW_LG_LOGGER_AT);
 #pragma GCC unroll 4
     for (unsigned i = 0; i < n; i++)
@@ -198,7 +208,7 @@ QUICK bool put_text(const struct rollway_site *site, const struct rollway_logger
     uintptr_t record;
     if (RARELY(!enter_ring(head, least, &record)))
         return false;
-    prefetch_ahead(record + LINE); /* these records are longer than a cache line */
+    prefetch_ahead_of_text(record);
     put_word(record, 1, ticks);
     size_t size = put_values_and_text(record, values, n, follow_of(site), only_strings);
     if (RARELY(!size || size > LONG)) {
