@@ -440,22 +440,30 @@ static void children_of_a_writer_that_confines_itself_are_heard(void **state)
     }
 }
 
+/* Returns the limit from before. */
+static rlim_t limit_descriptors(rlim_t most)
+{
+    struct rlimit before;
+    if (getrlimit(RLIMIT_NOFILE, &before) != 0 ||
+        setrlimit(RLIMIT_NOFILE, &(struct rlimit){most, before.rlim_max}) != 0)
+        abort();
+    return before.rlim_cur;
+}
+
 static void a_writer_without_descriptors_keeps_its_children(void **state)
 {
     (void)state;
     sink_dir(dir);
     if (in_new_program()) {
-        struct rlimit before;
         int go;
         if (in_waiting_child("one", &go)) {
             rollway_info("two");
             _exit(0);
         }
         wait_for_lines("one\n");
-        getrlimit(RLIMIT_NOFILE, &before);
-        setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_max = before.rlim_max});
+        rlim_t before = limit_descriptors(0);
         usleep(SEVERAL_LOOKS_US);
-        setrlimit(RLIMIT_NOFILE, &before);
+        limit_descriptors(before);
         (void)!write(go, "", 1);
         wait_for_lines("one\ntwo\n");
         _exit(0);
@@ -470,18 +478,16 @@ static void a_writer_without_descriptors_finds_a_child_later(void **state)
     (void)state;
     sink_dir(dir);
     if (in_new_program()) {
-        struct rlimit before;
         int go;
         if (in_waiting_child(NULL, &go)) {
             writes_hang = true;
             rollway_info("one");
             close_and_exit();
         }
-        getrlimit(RLIMIT_NOFILE, &before);
-        setrlimit(RLIMIT_NOFILE, &(struct rlimit){.rlim_max = before.rlim_max});
+        rlim_t before = limit_descriptors(0);
         (void)!write(go, "", 1);
         usleep(SEVERAL_LOOKS_US);
-        setrlimit(RLIMIT_NOFILE, &before);
+        limit_descriptors(before);
         wait(NULL);
         _exit(0);
     }
