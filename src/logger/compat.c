@@ -35,7 +35,8 @@ static struct rollway_logger *_Atomic logger_of_facility[RW_LG_FACILITIES];
 
 static _Atomic unsigned callers; /* threads that are inside one of these functions */
 static _Atomic uint32_t is_closing;
-static __thread volatile unsigned depth; /* above 1: a signal handler's call */
+/* Above 1: a signal handler's call. */
+static __thread volatile unsigned depth __attribute__((tls_model("initial-exec")));
 
 static void forget_other_threads(void)
 {

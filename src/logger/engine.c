@@ -104,7 +104,9 @@ static void start_writer_for_children(void)
     bool is_needed = is_parents && rw_lg_fork_needs_writer(e);
     bool will_be_needed = is_parents && rw_lg_fork_is_daemon(e);
     pthread_mutex_unlock(&rw_lg_process.lock);
-    if (!(is_needed || will_be_needed) || !rw_lg_start_in_child() || !is_needed)
+    if (!is_needed && will_be_needed)
+        (void)rw_lg_start_in_child(); /* it takes over later: nothing to wait for */
+    if (!is_needed || !rw_lg_start_in_child())
         return;
     int64_t until = rw_os_mono_ns() + REVIVE_NS;
     while (atomic_load(&rw_lg_await.takeover) && rw_os_mono_ns() < until)

@@ -174,7 +174,7 @@ static void take_rings_back(struct rw_lg_engine *e)
     }
 }
 
-/* For the successor, or for none. */
+/* The successor becomes the writer; without one, this process writes for itself. */
 static void change_writer(struct rw_lg_engine *e)
 {
     struct rw_lg_family *f = &e->family;
@@ -191,7 +191,7 @@ static void change_writer(struct rw_lg_engine *e)
     rw_lg_writer_deinit(&f->writer);
     f->successor = (struct rw_lg_writer){.number = 0};
     rw_lg_fork_set_writer(e, &next);
-    f->writer_is_successor = true;
+    f->writer_is_successor = next.number != 0;
     if (next.number)
         ring_bell(f);
     rw_os_word_wake(&rw_lg_engine_header(e)->answered);
