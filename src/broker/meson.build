@@ -61,42 +61,76 @@ broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_direc
 # The content: partitions, metadata, one file per Kafka API. It comes as `rw_service` (service.h).
 broker_lib = static_library('rw_broker',
   'service.c',
-  'ingest/routes.c',
-  'ingest/elasticsearch.c',
-  'ingest/syslog.c',
-  'ingest/write.c',
   'advertised_address.c',
-  'coordinator/metadata.c',
-  'coordinator/creation.c',
-  'coordinator/metalog.c',
-  'coordinator/kafka_takeover.c',
-  'coordinator/orphan_dirs.c',
-  'coordinator/stored_topics.c',
+
+  # peer
+
+  # partition
   'partition/summaries.c',
   'partition/partitions.c',
   'partition/partition.c',
-  'partition/journal.c', 'partition/journal_file.c',
+  'partition/journal.c',
+  'partition/journal_file.c',
   'partition/idle.c',
   'partition/appends.c',
   'partition/precheck.c',
   'partition/recompress.c',
-  'partition/retention.c', 'partition/cleaner.c', 'partition/cleaner_task.c',
+  'partition/retention.c',
+  'partition/cleaner.c',
+  'partition/cleaner_task.c',
   'partition/disk_pressure.c',
-  'partition/measure.c', 'partition/lag.c',
+  'partition/measure.c',
+  'partition/lag.c',
   'partition/checkpoint.c',
   'partition/fan_out.c',
+  'partition/store.c',
+
+  # metadata
+  'metadata/view.c',
+
+  # quorum
+  'quorum/metalog.c',
+  'quorum/kafka_takeover.c',
+  'quorum/stored_topics.c',
+
+  # controller
+  'controller/controller.c',
+
+  # link
+  'link/creation.c',
+
+  # replica
+  'replica/survey.c',
+
+  # route
+
+  # coordinator
   'coordinator/cell.c',
   'coordinator/cells.c',
   'coordinator/cell_kinds.c',
-  'api/ask.c',
   'coordinator/groups.c',
-  'api/groups.c',
-  'api/share_groups.c',
-  'api/share_fetch.c',
+  'coordinator/transactions.c',
+  'coordinator/txn_verify.c',
+  'coordinator/txn_markers.c',
+
+  # share
   'share/runner.c',
   'share/scan.c',
   'share/dead_letters.c',
   'share/reader.c',
+
+  # search
+  'search/engine.c',
+  'search/topics.c',
+  'search/indexer.c',
+  'search/search.c',
+  'search/errands.c',
+
+  # api
+  'api/ask.c',
+  'api/groups.c',
+  'api/share_groups.c',
+  'api/share_fetch.c',
   'api/table.c',
   'api/api.c',
   'api/find_topic.c',
@@ -119,9 +153,6 @@ broker_lib = static_library('rw_broker',
   'api/write_txn_markers.c',
   'api/describe_transactions.c',
   'api/describe_producers.c',
-  'coordinator/transactions.c',
-  'coordinator/txn_verify.c',
-  'coordinator/txn_markers.c',
   'api/describe_configs.c',
   'api/describe_cluster.c',
   'api/describe_topic_partitions.c',
@@ -136,11 +167,14 @@ broker_lib = static_library('rw_broker',
   'api/sasl.c',
   'api/absent.c',
   'api/internal_topics.c',
-  'search/engine.c',
-  'search/topics.c',
-  'search/indexer.c',
-  'search/search.c',
-  'search/errands.c',
+
+  # ingest
+  'ingest/routes.c',
+  'ingest/elasticsearch.c',
+  'ingest/syslog.c',
+  'ingest/write.c',
+
+  # query
   'query/params.c',
   'query/rows.c',
   'query/output.c',
@@ -151,6 +185,7 @@ broker_lib = static_library('rw_broker',
   'query/loki_labels.c',
   'query/loki_patterns.c',
   'query/console.c',
+
   console_c,
   include_directories: inc, dependencies: [base, wire, batch, part, meta, machine, group, txn, share, search, log])
 broker = declare_dependency(link_with: broker_lib, include_directories: inc,

@@ -16,42 +16,35 @@
 #include "broker/coordinator/groups.h"
 #include "broker/metrics/metrics.h"
 #include "broker/ingest/ingest.h"
-#include "broker/node.h"
+#include "broker/advertised_address.h"
+#include "broker/api/shared.h"
+#include "broker/controller/controller.h"
+#include "broker/partition/store.h"
+#include "broker/replica/replicas.h"
+#include "broker/search/hooks.h"
 #include "broker/partition/journal_file.h"
 #include "broker/partition/lag.h"
 #include "broker/query/routes.h"
-#include "broker/coordinator/kafka_takeover.h"
+#include "broker/quorum/kafka_takeover.h"
 
-void rw_node_unclean(struct rw_node *n)
+static const struct rw_partition_listener *const partition_listeners[] = {&rw_indexer_listener,
+                                                                          NULL};
+
+static void free_rooms(struct rw_broker *b)
 {
-    atomic_store(&n->unclean, true);
+    rw_api_shared_free(b->api);
+    rw_addresses_free(b->addresses);
+    rw_search_engine_free(b->search);
+    rw_free(b->controller);
 }
 
-void rw_node_recovery_of(const struct rw_node *n, struct rw_partition *p)
+/* On each shard, when its image has changed. */
+static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta,
+                            struct rw_batch_gone *gone)
 {
-    p->clean = n->was_clean && !p->journal.needs_restore;
-    p->hw_checkpoint =
-        rw_log_dir_checkpoint(n->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
-    int64_t recovery =
-        rw_log_dir_checkpoint(n->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic, p->index);
-    int64_t start = rw_log_dir_checkpoint(n->dir, RW_CHECKPOINT_LOG_START, p->topic, p->index);
-    p->recovery_point = recovery < 0 ? 0 : recovery;
-    p->start_checkpoint = start < 0 ? 0 : start;
-}
-
-static void node_free(struct rw_node *n)
-{
-    for (int i = 0; n->finals && i < n->broker->n_shards; i++)
-        rw_checkpoint_set_deinit(&n->finals[i]);
-    for (int i = 0; i <= RW_API_VERSIONS_LAST; i++)
-        rw_buf_deinit(&n->api_versions[i]);
-    rw_free(n->finals);
-    rw_free(n->stops);
-    rw_addresses_free(n->addresses);
-    rw_search_engine_free(n->search);
-    rw_summaries_free(n->summaries);
-    rw_journal_recovery_free(n->journal_recovery);
-    rw_free(n);
+    int rc = rw_partitions_apply(s, &s->view->meta, delta, gone);
+    rw_cells_metadata_changed(s, delta);
+    return rc;
 }
 
 /* Before anything in it is changed. */
@@ -67,81 +60,34 @@ static int look_at_dir(void *arg, const struct rw_log_dir *d, struct rw_err *ret
     return rw_takeover_inspect(broker, d, ret_err);
 }
 
-static int open_dir(struct rw_node *n, struct rw_err *ret_err)
-{
-    const struct rw_env *env = n->broker->env;
-    const struct rw_broker_config *b = rw_config_broker(n->broker->config);
-    struct rw_log_dir_identity want = {.node_id = b->node_id};
-    uint8_t random[16];
-    char made_up[RW_UUID_TEXT_SIZE];
-    env->rand->fill(env->rand, random, sizeof(random));
-    rw_uuid_format(rw_uuid_v4(random), made_up);
-    (void)snprintf(want.cluster_id, sizeof(want.cluster_id), "%s",
-                   b->cluster_id ? b->cluster_id : made_up);
-    env->rand->fill(env->rand, random, sizeof(random));
-    want.directory_id = rw_uuid_v4(random);
-    int rc = rw_log_dir_open_if(env, b->log_dirs, &want, look_at_dir, n->broker, &n->dir, ret_err);
-    if (rc)
-        return rc;
-    rw_log_dir_identity(n->dir, &n->identity);
-    n->was_clean = rw_log_dir_was_clean(n->dir);
-    return RW_OK;
-}
-
-static int load_dir(struct rw_node *n, struct rw_err *ret_err)
-{
-    struct rw_broker *b = n->broker;
-    const char *path = rw_log_dir_path(n->dir);
-    int rc = rw_summaries_load(b->env, path, b->n_shards, &n->summaries);
-    if (rc)
-        return rw_err_set(ret_err, rc, "out of memory");
-    rc = rw_journal_recovery_load(b->env, path, b->n_shards, &n->journal_recovery);
-    if (rc)
-        return rw_err_set(ret_err, rc, "cannot read %s/rollway-journal-*: %s", path,
-                          rw_code_text(rc));
-    return rw_controller_open(&n->controller, b, n->was_clean, n->dir, n->summaries, ret_err);
-}
-
 static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 {
-    struct rw_node *n = rw_zalloc(sizeof(*n));
-    if (!n)
-        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    n->broker = b;
-    n->finals = rw_alloc_array((size_t)b->n_shards, sizeof(*n->finals));
-    n->stops = rw_alloc_array((size_t)b->n_shards, sizeof(*n->stops));
-    n->addresses = rw_addresses_new(b);
-    n->search = rw_search_engine_new(b);
-    int rc = n->finals && n->stops && n->addresses && n->search ? rw_node_encode_api_versions(n)
-                                                                : RW_E_NOMEM;
-    if (rc)
-        (void)rw_err_set(ret_err, rc, "out of memory");
-    for (int i = 0; rc == RW_OK && i < b->n_shards; i++) {
-        n->finals[i] = (struct rw_checkpoint_set){0};
-        rw_arena_init(&n->finals[i].arena, 0);
-    }
-    if (rc == RW_OK)
-        rc = open_dir(n, ret_err);
+    b->api = rw_api_shared_new();
+    b->addresses = rw_addresses_new(b);
+    b->search = rw_search_engine_new(b);
+    b->controller = rw_zalloc(sizeof(*b->controller));
+    int rc = b->api && b->addresses && b->search && b->controller
+                 ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
+                 : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK) {
-        rc = load_dir(n, ret_err);
+        rc = rw_controller_open(b->controller, b, metadata_changed, rw_replicas_survey, ret_err);
         if (rc)
-            rw_log_dir_close(n->dir, n->was_clean);
+            rw_store_abandon(b);
     }
     if (rc) {
-        node_free(n);
+        free_rooms(b);
         return rc;
     }
-    b->node = n;
     rw_diag(b->env->diag, RW_INFO, "broker", "data directory is open",
-            rw_kv_str("dir", rw_log_dir_path(n->dir)), rw_kv_bool("clean", n->was_clean),
-            rw_kv_str("cluster", n->identity.cluster_id));
+            rw_kv_str("dir", rw_log_dir_path(b->store->dir)),
+            rw_kv_bool("clean", b->store->was_clean),
+            rw_kv_str("cluster", b->store->identity.cluster_id));
     return RW_OK;
 }
 
 static int service_start(struct rw_shard *s)
 {
-    struct rw_node *n = s->broker->node;
-    int rc = rw_view_start(s, &n->controller);
+    int rc = rw_controller_start_shard(s, s->broker->controller);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
     if (rc == RW_OK)
@@ -149,20 +95,19 @@ static int service_start(struct rw_shard *s)
     if (rc == RW_OK)
         rc = rw_cells_start(s);
     if (rc == RW_OK)
-        rw_journal_recovery_release(n->journal_recovery);
-    rw_summaries_release(n->summaries);
+        rw_journal_recovery_release(s->broker->store->journal_recovery);
+    rw_summaries_release(s->broker->store->summaries);
     if (rc == RW_OK && s->index == 0)
         rc = rw_checkpointer_start(s);
     if (rc == RW_OK && s->index == 0)
-        rw_addresses_start(n->addresses);
+        rw_addresses_start(s->broker->addresses);
     return rc;
 }
 
 static void partitions_stopped(struct rw_shard *s)
 {
-    struct rw_node *n = s->broker->node;
     rw_view_stop(s);
-    rw_search_engine_drain(s, n->stops[s->index]);
+    rw_search_engine_drain(s, s->service_stopped);
 }
 
 static void checkpointer_stopped(struct rw_shard *s)
@@ -180,59 +125,35 @@ static void controller_stopped(struct rw_shard *zero)
 
 static void cells_stopped(struct rw_shard *s)
 {
-    struct rw_node *n = s->broker->node;
     if (s->index == 0)
-        rw_addresses_stop(n->addresses);
+        rw_addresses_stop(s->broker->addresses);
     if (s->index == 0)
-        rw_controller_stop(&n->controller, controller_stopped);
+        rw_controller_stop(s->broker->controller, controller_stopped);
     else
         checkpointer_stopped(s);
 }
 
 static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
-    struct rw_node *n = s->broker->node;
-    n->stops[s->index] = stopped;
+    s->service_stopped = stopped;
     rw_search_engine_stop(s);
     rw_cells_stop(s, cells_stopped);
 }
 
-/* All logs' last numbers in one set; what could not be closed has none and is scanned next time. */
-static void write_finals(struct rw_node *n)
-{
-    struct rw_checkpoint_set all = {0};
-    rw_arena_init(&all.arena, 0);
-    for (int s = 0; s < n->broker->n_shards; s++)
-        rw_checkpoint_add_all(&all, &n->finals[s]);
-    if (all.failed)
-        rw_node_unclean(n);
-    else
-        (void)rw_checkpoint_write(n->broker, &all, ~0u,
-                                  rw_log_dir_generation(n->dir)); /* reported there */
-    rw_checkpoint_set_deinit(&all);
-}
-
 static void service_close(struct rw_broker *b, bool clean)
 {
-    struct rw_node *n = b->node;
-    if (rw_controller_close(&n->controller))
-        rw_node_unclean(n);
-    write_finals(n);
-    clean = clean && !atomic_load(&n->unclean);
-    if (clean && rw_journal_recovery_is_finished(n->journal_recovery))
-        rw_journal_files_remove(b->env, rw_log_dir_path(n->dir));
-    rw_log_dir_close(n->dir, clean);
-    b->node = NULL;
-    node_free(n);
+    if (rw_controller_close(b->controller))
+        rw_store_unclean(b->store);
+    rw_store_close(b, clean);
+    free_rooms(b);
 }
 
 static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
 {
-    struct rw_node *n = s->broker->node;
     size_t opening = s->partitions ? rw_partitions_opening(s) : 0;
     if (opening > 0)
         rw_buf_printf(reasons, "%zu logs are being recovered\n", opening);
-    if (n && n->controller.code)
+    if (s->broker->controller->code)
         rw_buf_add_str(reasons, "the metadata log has failed\n");
 }
 

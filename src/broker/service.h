@@ -21,8 +21,8 @@ struct rw_service {
     bool (*home_page)(struct rw_http_call *call);
 
     /* Opens data directories, recovers logs, replays metadata. On the thread that starts the
-     * broker, may block; shards run already, but have no connections. Sets broker->node. A failure
-     * must have undone itself. ret_err: words for the operator. */
+     * broker, may block; shards run already, but have no connections. Sets its pieces of the
+     * broker. A failure must have undone itself. ret_err: words for the operator. */
     int (*open)(struct rw_broker *b, struct rw_err *ret_err);
     /* On each shard's thread, once, after open and before its first connection: sets the shard's
      * pieces. RW_E_NOMEM ends the start. */

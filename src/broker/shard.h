@@ -48,6 +48,7 @@ struct rw_shard {
     struct rw_partitions *partitions;
     struct rw_cells *cells;
     struct rw_view *view;
+    void (*service_stopped)(struct rw_shard *s); /* how the runtime goes on after its stop() */
     /* Flushers that wait for the end of the turn; partition/flusher.c. */
     struct rw_link flushes_due;
     struct rw_hook flush_hook;
@@ -55,8 +56,8 @@ struct rw_shard {
     struct rw_msg life;
 };
 
-/* What all shards share. Constant from the start of the loops to their end, but for `node`, whose
- * inside is the service's business. */
+/* What all shards share. Constant from the start of the loops to their end, but for the pieces of
+ * the service. */
 struct rw_broker {
     const struct rw_env *env;
     struct rw_net *net;
@@ -71,7 +72,13 @@ struct rw_broker {
     const char *data_dir;         /* absolute; whose free space is shown; NULL: none */
     struct rw_acceptor *acceptor; /* shard 0's */
     uint16_t *ports;              /* of the listeners, as the system gave them */
-    void *node;                   /* the service's broker-wide state, set by its open() */
+    /* Set by the service's open(). Each is known only to its own room and those above it. */
+    struct rw_store *store;           /* partition/store.h */
+    struct rw_controller *controller; /* controller/; NULL: this node is none */
+    struct rw_addresses *addresses;   /* advertised_address.h */
+    struct rw_search_engine *search;  /* search/ */
+    struct rw_syslog *syslog;         /* ingest/syslog.c, shard 0's; NULL: not listening */
+    struct rw_api_shared *api;        /* api/shared.h */
 };
 
 /* ---- made by server.c, while the loop does not run (shard.c) ---- */

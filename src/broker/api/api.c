@@ -79,7 +79,7 @@ bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str 
     const struct rw_broker_config *b = rw_api_config(req);
     if (broker_id == b->node_id) {
         struct rw_address at;
-        rw_addresses_of(rw_api_node(req)->addresses, rw_conn_listener(req->conn), req->conn->sock,
+        rw_addresses_of(req->shard->broker->addresses, rw_conn_listener(req->conn), req->conn->sock,
                         &at);
         *ret_host = rw_arena_str(&req->arena, at.host);
         *ret_port = at.port;

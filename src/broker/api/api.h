@@ -6,7 +6,10 @@
 #pragma once
 
 #include "broker/connection/conn.h"
-#include "broker/node.h"
+#include "broker/advertised_address.h"
+#include "broker/api/shared.h"
+#include "broker/controller/controller.h"
+#include "broker/partition/store.h"
 #include "broker/connection/request.h"
 #include "wire/error.h"
 #include "wire/messages.h"
@@ -64,11 +67,6 @@ static inline const struct rw_broker_config *rw_api_config(const struct rw_reque
     return rw_config_broker(req->shard->config);
 }
 
-static inline struct rw_node *rw_api_node(const struct rw_request *req)
-{
-    return req->shard->broker->node;
-}
-
 /* n zeroed elements in the request's arena. NULL only when memory ran out, also for n <= 0. */
 static inline void *rw_api_array(struct rw_request *req, int32_t n, size_t size)
 {
@@ -110,7 +108,7 @@ struct rw_api_failure rw_api_failure(int code);
 void rw_api_end(struct rw_request *req, int code,
                 bool (*fail)(struct rw_request *req, struct rw_api_failure f));
 
-/* A request that changes metadata; see broker/coordinator/metadata.h. */
+/* A request that changes metadata; see broker/controller/controller.h. */
 struct rw_api_change {
     struct rw_change change;
     struct rw_request *req;

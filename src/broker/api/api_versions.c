@@ -3,6 +3,7 @@
  * Only APIs with a handler are listed. Unknown versions of this API are the pipeline's business.
  */
 #include "base/assert.h"
+#include "base/mem.h"
 #include "broker/api/api.h"
 
 static bool is_word(struct rw_str s)
@@ -73,7 +74,7 @@ static void list_features(struct rw_api_versions_response *out)
     }
 }
 
-int rw_node_encode_api_versions(struct rw_node *n)
+static int encode_api_versions(struct rw_api_shared *n)
 {
     const struct rw_api *api = rw_api_find(RW_API_API_VERSIONS);
     struct rw_api_versions_response_api_key keys[RW_API_KEYS_MAX];
@@ -100,6 +101,22 @@ int rw_node_encode_api_versions(struct rw_node *n)
 }
 
 /* Clients ask this first, and load balancers all the time; the answer never changes. */
+struct rw_api_shared *rw_api_shared_new(void)
+{
+    struct rw_api_shared *shared = rw_zalloc(sizeof(*shared));
+    if (shared && encode_api_versions(shared) == RW_OK)
+        return shared;
+    rw_api_shared_free(shared);
+    return NULL;
+}
+
+void rw_api_shared_free(struct rw_api_shared *shared)
+{
+    for (int i = 0; shared && i <= RW_API_VERSIONS_LAST; i++)
+        rw_buf_deinit(&shared->api_versions[i]);
+    rw_free(shared);
+}
+
 void rw_handle_api_versions(struct rw_request *req)
 {
     const struct rw_api_versions_request *in = req->in;
@@ -109,7 +126,7 @@ void rw_handle_api_versions(struct rw_request *req)
         (!is_word(in->client_software_name) || !is_word(in->client_software_version))) {
         out->error_code = RW_KERR_INVALID_REQUEST;
     } else {
-        const struct rw_buf *body = &rw_api_node(req)->api_versions[version];
+        const struct rw_buf *body = &req->shard->broker->api->api_versions[version];
         req->encoded = rw_slice(body->p, body->n);
     }
     rw_request_done(req);

@@ -8,7 +8,7 @@ void rw_handle_describe_cluster(struct rw_request *req)
     const struct rw_describe_cluster_request *in = req->in;
     struct rw_describe_cluster_response *out = req->out;
     const struct rw_meta *meta = rw_api_meta(req);
-    out->cluster_id = rw_str(rw_api_node(req)->identity.cluster_id);
+    out->cluster_id = rw_str(req->shard->broker->store->identity.cluster_id);
     if (in->endpoint_type != ENDPOINT_BROKERS) {
         bool known = in->endpoint_type == ENDPOINT_CONTROLLERS;
         out->error_code =

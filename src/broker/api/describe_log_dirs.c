@@ -23,7 +23,7 @@ struct question {
 
 static const char *log_dir(const struct rw_request *req)
 {
-    return rw_log_dir_path(rw_api_node(req)->dir);
+    return rw_log_dir_path(req->shard->broker->store->dir);
 }
 
 static void log_dirs_on_shard(struct rw_fan *fan, struct rw_fan_item *i)

@@ -4,8 +4,8 @@
 static bool describe_metadata_log(struct rw_request *req,
                                   struct rw_describe_quorum_response_partition *p)
 {
-    const struct rw_node *node = rw_api_node(req);
-    struct rw_log *log = node->controller.store.log; /* any thread may read its positions */
+    struct rw_log *log =
+        req->shard->broker->controller->store.log; /* any thread may read its positions */
     p->current_voters = rw_api_array(req, 1, sizeof(*p->current_voters));
     if (!p->current_voters)
         return false;
@@ -15,7 +15,7 @@ static bool describe_metadata_log(struct rw_request *req,
     struct rw_describe_quorum_response_replica_state *voter =
         &p->current_voters[p->n_current_voters++];
     voter->replica_id = p->leader_id;
-    voter->replica_directory_id = node->identity.directory_id;
+    voter->replica_directory_id = req->shard->broker->store->identity.directory_id;
     voter->log_end_offset = rw_log_end(log);
     voter->last_fetch_timestamp = voter->last_caught_up_timestamp = rw_shard_wall_ms(req->shard);
     return true;

@@ -26,7 +26,6 @@
 #include "broker/api/fetch_session.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
-#include "broker/node.h"
 #include "log/txn.h"
 
 struct fetch_item {

@@ -34,7 +34,7 @@ struct entry {
 };
 
 struct rw_fetch_session {
-    struct rw_node *node;
+    struct rw_api_shared *shared;
     int32_t id, epoch; /* the epoch that the next request must have */
     bool by_id;
     uint64_t seed;
@@ -81,7 +81,7 @@ static bool remember_partition(struct rw_fetch_session *s, struct rw_str topic,
         e->key = k;
         e->key.topic.p = memcpy(e->topic, topic.p, (size_t)topic.n);
         rw_list_push(&s->order, &e->link);
-        s->node->fetch_session_bytes += entry_bytes(topic);
+        s->shared->fetch_session_bytes += entry_bytes(topic);
     }
     e->asked = *asked;
     return true;
@@ -93,7 +93,7 @@ static void forget_partition(struct rw_fetch_session *s, struct key k)
     struct entry *e = rw_map_get(&s->entries, hash, has_key, &k);
     if (!e)
         return;
-    s->node->fetch_session_bytes -= entry_bytes(k.topic);
+    s->shared->fetch_session_bytes -= entry_bytes(k.topic);
     rw_map_remove(&s->entries, hash, e);
     rw_list_remove(&e->link);
     rw_free(e);
@@ -108,7 +108,7 @@ static void session_close(struct rw_conn *c)
         return;
     while (!rw_list_empty(&s->order))
         forget_partition(s, RW_CONTAINER(s->order.next, struct entry, link)->key);
-    s->node->fetch_sessions--;
+    s->shared->fetch_sessions--;
     rw_map_deinit(&s->entries);
     rw_free(s);
     c->fetch_session = NULL;
@@ -118,21 +118,21 @@ static void session_close(struct rw_conn *c)
 static void session_open(struct rw_request *req)
 {
     const struct rw_fetch_request *in = req->in;
-    struct rw_node *node = rw_api_node(req);
+    struct rw_api_shared *shared = req->shard->broker->api;
     int64_t n = 0;
     for (int32_t i = 0; i < in->n_topics; i++)
         n += in->topics[i].n_partitions;
     if (n < PARTITIONS_MIN)
         return;
-    bool has_slot = node->fetch_sessions++ < rw_api_config(req)->fetch_sessions_max;
+    bool has_slot = shared->fetch_sessions++ < rw_api_config(req)->fetch_sessions_max;
     struct rw_fetch_session *s = has_slot ? rw_zalloc(sizeof(*s)) : NULL;
     if (!s) {
-        node->fetch_sessions--;
+        shared->fetch_sessions--;
         return;
     }
     struct rw_rand *rand = req->shard->env->rand;
     rand->fill(rand, &s->seed, sizeof(s->seed));
-    s->node = node;
+    s->shared = shared;
     s->id = (int32_t)(rw_hash_seeded(s->seed, "id", 2) % INT32_MAX) + 1;
     s->by_id = req->header.api_version >= 13;
     rw_list_init(&s->order);
@@ -145,7 +145,7 @@ static void session_open(struct rw_request *req)
 static bool request_fits(const struct rw_fetch_session *s, const struct rw_request *req)
 {
     const struct rw_fetch_request *in = req->in;
-    size_t bytes = s->node->fetch_session_bytes;
+    size_t bytes = s->shared->fetch_session_bytes;
     for (int32_t i = 0; !s->by_id && i < in->n_forgotten_topics_data; i++)
         if (rw_topic_name_problem(in->forgotten_topics_data[i].topic))
             return false;

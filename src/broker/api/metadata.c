@@ -7,7 +7,7 @@
  * an answer without brokers: the own broker is always in it.
  */
 #include "broker/api/api.h"
-#include "broker/coordinator/creation.h"
+#include "broker/link/creation.h"
 
 typedef struct rw_metadata_response_topic topic_out;
 
@@ -117,7 +117,7 @@ static void metadata_answer(struct rw_request *req)
     const struct rw_metadata_request *in = req->in;
     struct rw_metadata_response *out = req->out;
     bool all = in->n_topics < 0 || (in->n_topics == 0 && req->header.api_version == 0);
-    out->cluster_id = rw_str(rw_api_node(req)->identity.cluster_id);
+    out->cluster_id = rw_str(req->shard->broker->store->identity.cluster_id);
     out->controller_id = rw_api_config(req)->node_id;
     if (in->include_cluster_authorized_operations)
         out->cluster_authorized_operations = RW_API_CLUSTER_OPERATIONS;

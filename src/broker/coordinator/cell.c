@@ -10,7 +10,7 @@
 #include "broker/coordinator/cell_private.h"
 
 #include "base/mem.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
 #include "wire/error.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/java_hash.h"
 #include "base/mem.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "wire/error.h"
 
 struct topic_cells {

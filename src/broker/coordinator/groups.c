@@ -5,7 +5,7 @@
 #include <strings.h>
 #include "base/mem.h"
 #include "base/utf8.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/groups.h"
 #include "group/assignor.h"
 #include "group/state.h"

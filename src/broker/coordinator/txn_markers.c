@@ -4,7 +4,7 @@
  */
 #include "broker/coordinator/transactions.h"
 
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
 #include "wire/error.h"
 

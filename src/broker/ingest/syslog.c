@@ -9,7 +9,6 @@
 #include "broker/connection/conn.h"
 #include "broker/ingest/ingest.h"
 #include "broker/ingest/write.h"
-#include "broker/node.h"
 #include "ingest/formats.h"
 
 #define QUEUES      64 /* further partitions are not used */
@@ -263,13 +262,12 @@ static void write_gathered(struct rw_timer *t)
 int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err)
 {
     const struct rw_broker_config *config = rw_config_broker(zero->config);
-    struct rw_node *node = zero->broker->node;
     if (!config->has_syslog)
         return RW_OK;
     const char *problem = rw_ingest_topic_problem(rw_str(config->syslog_topic));
     if (problem)
         return rw_err_set(ret_err, RW_E_INVAL, "rollway.syslog.topic: %s", problem);
-    struct rw_syslog *s = node->syslog = rw_zalloc(sizeof(*s));
+    struct rw_syslog *s = zero->broker->syslog = rw_zalloc(sizeof(*s));
     if (!s)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     s->shard = zero;
@@ -298,13 +296,12 @@ int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err)
 
 void rw_syslog_close(struct rw_shard *zero, void (*closed)(void *arg), void *arg)
 {
-    struct rw_node *node = zero->broker->node;
-    struct rw_syslog *s = node->syslog;
+    struct rw_syslog *s = zero->broker->syslog;
     if (!s) {
         closed(arg);
         return;
     }
-    node->syslog = NULL;
+    zero->broker->syslog = NULL;
     s->closed = closed;
     s->closed_arg = arg;
     rw_listener_close(s->tcp);

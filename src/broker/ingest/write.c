@@ -6,7 +6,7 @@
 #include "broker/ingest/write.h"
 
 #include "base/assert.h"
-#include "broker/coordinator/creation.h"
+#include "broker/link/creation.h"
 #include "broker/metrics/metrics.h"
 
 struct rw_ingest_batch {

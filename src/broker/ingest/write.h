@@ -1,7 +1,8 @@
 /* Writes log entries into one partition of a topic, as a producer with acks=all would. */
 #pragma once
 
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
+#include "broker/partition/partitions.h"
 #include "ingest/batches.h"
 
 struct rw_ingest_batch;

@@ -12,7 +12,7 @@
  * it needs to be scanned after a crash.
  */
 #include "base/mem.h"
-#include "broker/node.h"
+#include "broker/partition/store.h"
 
 struct rw_checkpointer {
     struct rw_shard *home;
@@ -117,12 +117,12 @@ void rw_checkpoint_set_deinit(struct rw_checkpoint_set *set)
 int rw_checkpoint_write(struct rw_broker *b, const struct rw_checkpoint_set *set, unsigned wanted,
                         uint64_t generation)
 {
-    struct rw_node *node = b->node;
+    struct rw_store *store = b->store;
     int first = RW_OK;
     for (int i = 0; i < RW_CHECKPOINTS; i++) {
         if (!(wanted & 1u << i))
             continue;
-        int rc = rw_log_dir_write_collected(node->dir, (enum rw_checkpoint)i, set->entries[i],
+        int rc = rw_log_dir_write_collected(store->dir, (enum rw_checkpoint)i, set->entries[i],
                                             set->n, generation);
         if (rc && rc != RW_E_AGAIN) /* an older checkpoint only means a longer scan after a crash */
             rw_diag(b->env->diag, RW_WARN, "checkpoint", "could not write a checkpoint",
@@ -133,7 +133,7 @@ int rw_checkpoint_write(struct rw_broker *b, const struct rw_checkpoint_set *set
     if (!(wanted & 1u << RW_CHECKPOINT_RECOVERY_POINT))
         return first;
     int rc =
-        rw_summaries_write(b->env, rw_log_dir_path(node->dir), set->summaries, set->summaries_n);
+        rw_summaries_write(b->env, rw_log_dir_path(store->dir), set->summaries, set->summaries_n);
     if (rc) /* the next start opens more logs than it needs */
         rw_diag(b->env->diag, RW_WARN, "checkpoint", "could not write the summaries of logs",
                 rw_kv_code("error", rc));
@@ -153,9 +153,9 @@ static void write_work(struct rw_job *job)
 
 static void checkpointer_free(struct rw_checkpointer *c)
 {
-    struct rw_node *node = c->home->broker->node;
+    struct rw_store *store = c->home->broker->store;
     rw_checkpoint_set_deinit(&c->set);
-    node->checkpointer = NULL;
+    store->checkpointer = NULL;
     rw_free(c);
 }
 
@@ -182,10 +182,10 @@ static void answer_all(struct rw_link *list, int code)
 
 static void round_end(struct rw_checkpointer *c)
 {
-    struct rw_node *node = c->home->broker->node;
+    struct rw_store *store = c->home->broker->store;
     c->busy = false;
     if (c->code)
-        atomic_fetch_or(&node->unsaved, c->wanted);
+        atomic_fetch_or(&store->unsaved, c->wanted);
     /* Outdated by a partition that was made meanwhile: once more. */
     while (c->code == RW_E_AGAIN && !rw_list_empty(&c->served))
         rw_list_push(&c->waiting, rw_list_pop(&c->served));
@@ -240,11 +240,11 @@ static void tour_visit(struct rw_shard *self, struct rw_msg *m)
 
 static void start_round(struct rw_checkpointer *c)
 {
-    struct rw_node *node = c->home->broker->node;
+    struct rw_store *store = c->home->broker->store;
     rw_arena_reset(&c->set.arena);
     c->set.n = c->set.summaries_n = 0;
     c->set.failed = false;
-    c->generation = rw_log_dir_generation(node->dir);
+    c->generation = rw_log_dir_generation(store->dir);
     c->busy = true;
     c->code = RW_OK;
     while (!rw_list_empty(&c->waiting)) {
@@ -252,7 +252,7 @@ static void start_round(struct rw_checkpointer *c)
         rw_list_push(&c->served, rw_list_pop(&c->waiting));
     }
     /* Before the first shard is asked: what moves from now on is for the next round. */
-    atomic_fetch_and(&node->unsaved, ~c->wanted);
+    atomic_fetch_and(&store->unsaved, ~c->wanted);
     c->at = 0;
     c->tour.run = tour_visit;
     rw_shard_send(c->home, &c->tour);
@@ -261,7 +261,7 @@ static void start_round(struct rw_checkpointer *c)
 static void checkpoint_timer_fired(struct rw_timer *t)
 {
     struct rw_checkpointer *c = RW_CONTAINER(t, struct rw_checkpointer, timer);
-    const struct rw_node *node = c->home->broker->node;
+    const struct rw_store *store = c->home->broker->store;
     int64_t now = rw_shard_now_us(c->home);
     c->wanted = 0;
     for (int i = 0; i < RW_CHECKPOINTS; i++)
@@ -269,7 +269,7 @@ static void checkpoint_timer_fired(struct rw_timer *t)
             c->wanted |= 1u << i;
             c->due_us[i] = now + c->period_us[i];
         }
-    c->wanted &= atomic_load(&node->unsaved);
+    c->wanted &= atomic_load(&store->unsaved);
     if (c->wanted)
         start_round(c);
     else
@@ -292,7 +292,7 @@ static int64_t period_us(int64_t ms)
 int rw_checkpointer_start(struct rw_shard *s)
 {
     const struct rw_broker_config *b = rw_config_broker(s->broker->config);
-    struct rw_node *node = s->broker->node;
+    struct rw_store *store = s->broker->store;
     struct rw_checkpointer *c = rw_zalloc(sizeof(*c));
     if (!c)
         return RW_E_NOMEM;
@@ -306,15 +306,15 @@ int rw_checkpointer_start(struct rw_shard *s)
     c->period_us[RW_CHECKPOINT_HIGH_WATERMARK] = period_us(b->hw_checkpoint_ms);
     for (int i = 0; i < RW_CHECKPOINTS; i++)
         c->due_us[i] = rw_shard_now_us(s) + c->period_us[i];
-    node->checkpointer = c;
+    store->checkpointer = c;
     checkpoint_arm_timer(c);
     return RW_OK;
 }
 
 void rw_checkpointer_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
-    struct rw_node *node = s->broker->node;
-    struct rw_checkpointer *c = node ? node->checkpointer : NULL;
+    struct rw_store *store = s->broker->store;
+    struct rw_checkpointer *c = store ? store->checkpointer : NULL;
     if (!c) {
         stopped(s);
         return;
@@ -328,8 +328,8 @@ void rw_checkpointer_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s
 static void checkpoint_add_waiter(struct rw_shard *self, struct rw_msg *m)
 {
     struct rw_checkpoint_wait *w = RW_CONTAINER(m, struct rw_checkpoint_wait, msg);
-    struct rw_node *node = self->broker->node;
-    struct rw_checkpointer *c = node->checkpointer;
+    struct rw_store *store = self->broker->store;
+    struct rw_checkpointer *c = store->checkpointer;
     if (!c || c->stopped) {
         checkpoint_answer_waiter(w, RW_E_CLOSED);
         return;

@@ -7,7 +7,6 @@
 
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
-#include "broker/node.h"
 #include "broker/partition/partitions_private.h"
 
 #define BACKOFF_MIN_MS 10
@@ -95,10 +94,10 @@ static void look_at_partitions(struct rw_cleaner *c)
 
 static bool take_slot(struct rw_cleaner *c)
 {
-    struct rw_node *node = c->shard->broker->node;
-    int running = atomic_load(&node->compactions);
+    struct rw_store *store = c->shard->broker->store;
+    int running = atomic_load(&store->compactions);
     while (running < rw_cleaner_settings(c->shard)->threads)
-        if (atomic_compare_exchange_weak(&node->compactions, &running, running + 1))
+        if (atomic_compare_exchange_weak(&store->compactions, &running, running + 1))
             return true;
     return false;
 }
@@ -106,7 +105,7 @@ static bool take_slot(struct rw_cleaner *c)
 static void start_tasks(struct rw_timer *t)
 {
     struct rw_cleaner *c = RW_CONTAINER(t, struct rw_cleaner, start);
-    struct rw_node *node = c->shard->broker->node;
+    struct rw_store *store = c->shard->broker->store;
     if (c->queue_n == 0 && c->compacted) {
         c->compacted = false;
         look_at_partitions(c);
@@ -117,7 +116,7 @@ static void start_tasks(struct rw_timer *t)
         if (!p || !rw_cleaner_covers(p))
             continue;
         if (!take_slot(c)) {
-            atomic_store(&node->compaction_waits, true);
+            atomic_store(&store->compaction_waits, true);
             rw_timer_start_in(c->shard->loop, &c->start, SLOT_RETRY_US);
             return;
         }
@@ -128,13 +127,13 @@ static void start_tasks(struct rw_timer *t)
 
 void rw_cleaner_task_ended(struct rw_cleaner *c, bool compacted)
 {
-    struct rw_node *node = c->shard->broker->node;
-    atomic_fetch_sub(&node->compactions, 1);
+    struct rw_store *store = c->shard->broker->store;
+    atomic_fetch_sub(&store->compactions, 1);
     if (rw_partitions_stopping(c->shard))
         return;
     c->compacted |= compacted;
     /* A shard that waits for the slot gets time to take it. */
-    const bool yields = compacted && atomic_exchange(&node->compaction_waits, false);
+    const bool yields = compacted && atomic_exchange(&store->compaction_waits, false);
     rw_timer_start_in(c->shard->loop, &c->start, yields ? 2 * SLOT_RETRY_US : 0);
 }
 

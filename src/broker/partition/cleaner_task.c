@@ -5,7 +5,6 @@
  */
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
-#include "broker/node.h"
 #include "broker/partition/partitions_private.h"
 
 #define STEP_BYTES_MAX      (8 << 20)
@@ -103,9 +102,9 @@ static bool blocks_urgent_retention(struct rw_partition *p)
 /* This task's share of the budget. */
 static double bytes_per_second(const struct rw_shard *s)
 {
-    struct rw_node *node = s->broker->node;
+    struct rw_store *store = s->broker->store;
     const double all = rw_cleaner_settings(s)->bytes_per_second;
-    return (all > 1 ? all : 1) / atomic_load(&node->compactions);
+    return (all > 1 ? all : 1) / atomic_load(&store->compactions);
 }
 
 static void run_step(struct rw_job *job)

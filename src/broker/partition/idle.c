@@ -10,7 +10,6 @@
 #include "broker/partition/partitions_private.h"
 
 #include "broker/connection/conn.h"
-#include "broker/node.h"
 
 #define TELL_US     (60 * 1000000ll)
 #define AGAIN_US    (100 * 1000)
@@ -30,9 +29,9 @@ uint64_t rw_partition_bytes(const struct rw_partition *p)
 
 static void count_files(struct rw_partition *p, int32_t files)
 {
-    struct rw_node *node = p->shard->broker->node;
+    struct rw_store *store = p->shard->broker->store;
     p->shard->partitions->files += files - p->files;
-    atomic_fetch_add(&node->log_files, files - p->files);
+    atomic_fetch_add(&store->log_files, files - p->files);
     p->files = files;
 }
 
@@ -53,9 +52,9 @@ void rw_idle_count(struct rw_partition *p)
 bool rw_idle_is_crowded(const struct rw_partitions *ps)
 {
     const struct rw_broker *b = ps->shard->broker;
-    const struct rw_node *node = b->node;
+    const struct rw_store *store = b->store;
     const int64_t max = ps->shard->conns->limits->files_max / 2;
-    return max > 0 && atomic_load(&node->log_files) > max && ps->files * b->n_shards > max;
+    return max > 0 && atomic_load(&store->log_files) > max && ps->files * b->n_shards > max;
 }
 
 /* ---- closing ---- */
@@ -116,7 +115,7 @@ bool rw_partition_rest(struct rw_partition *p)
     rw_timer_stop(p->shard->loop, &p->flush_timer);
     rw_list_remove(&p->link);
     rw_cleaner_note_closing(p);
-    rw_indexer_note_closing(p);
+    RW_TELL_LISTENERS(p, resting);
     rw_log_summarize(p->log, &p->summary);
     /* Until it is closed the next start has to look at what is behind this. */
     p->recovery_point = rw_log_recovery_point(p->log);

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions_private.h"
 

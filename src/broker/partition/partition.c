@@ -9,8 +9,8 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/assert.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
-#include "broker/node.h"
 #include "wire/error.h"
 
 static bool is_durable_policy(const struct rw_topic_config *c)
@@ -97,8 +97,8 @@ void rw_partition_step(struct rw_partition *p, const struct rw_part_event *event
 {
     struct rw_part_out out;
     rw_part_step(&p->part, event, &out);
-    rw_indexer_notice(p);
-    rw_node_moved(p->shard->broker->node);
+    RW_TELL_LISTENERS(p, moved);
+    rw_store_moved(p->shard->broker->store);
     if (out.flush_wanted)
         rw_partition_request_sync(p);
     if (out.failed) {
@@ -225,7 +225,7 @@ void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config
 {
     p->search.is_surveyed &= p->config.search == config->search;
     p->config = *config;
-    rw_indexer_notice(p);
+    RW_TELL_LISTENERS(p, moved);
     p->compaction.next_ms = p->compaction.retry_us = 0;
     if (p->part.role != RW_PART_LEADER)
         return;

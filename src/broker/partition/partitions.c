@@ -10,7 +10,6 @@
 #include "base/mem.h"
 #include "broker/connection/conn.h"
 #include "broker/metrics/metrics.h"
-#include "broker/node.h"
 #include "log/path.h"
 #include "log/segment.h"
 #include "meta/decide.h"
@@ -134,7 +133,7 @@ static void open_next(struct rw_partitions *ps);
  * be ignored but go, or they are found after the next crash. */
 static int forget_namesake(struct rw_partition *p)
 {
-    const struct rw_node *node = p->shard->broker->node;
+    const struct rw_store *store = p->shard->broker->store;
     struct rw_uuid id;
     if (!p->is_new && rw_log_dir_topic_id(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND) {
         p->is_new = true; /* made by a change, and the broker died before the directory was there */
@@ -142,7 +141,7 @@ static int forget_namesake(struct rw_partition *p)
     }
     int rc = RW_OK;
     for (int i = 0; p->is_new && i < RW_CHECKPOINTS && rc == RW_OK; i++)
-        rc = rw_log_dir_set_checkpoint(node->dir, (enum rw_checkpoint)i, p->topic, p->index, -1);
+        rc = rw_log_dir_set_checkpoint(store->dir, (enum rw_checkpoint)i, p->topic, p->index, -1);
     return rc;
 }
 
@@ -202,7 +201,7 @@ static bool exceeds_file_limit(const struct rw_partition *p)
 void rw_partition_open_work(struct rw_job *job)
 {
     struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
-    const struct rw_node *node = p->shard->broker->node;
+    const struct rw_store *store = p->shard->broker->store;
     p->code = check_files(p);
     if (p->code == RW_OK)
         p->code = forget_namesake(p);
@@ -223,17 +222,17 @@ void rw_partition_open_work(struct rw_job *job)
     /* A recovery point above the end must go before the log grows past it with other records: after
      * the next crash it would be taken for their proof. */
     if (p->code == RW_OK && args.recovery_point > rw_log_end(p->opened))
-        p->code = rw_log_dir_set_checkpoint(node->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic,
+        p->code = rw_log_dir_set_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic,
                                             p->index, rw_log_end(p->opened));
     if (p->code == RW_OK && p->journal.needs_restore)
-        p->code = rw_journal_recovery_restore(node->journal_recovery, p->opened, p->index);
+        p->code = rw_journal_recovery_restore(store->journal_recovery, p->opened, p->index);
     /* After a crash the end of the log may be in the page cache only. It was shown and acknowledged
      * before; it must be durable before anybody is told where the log ends. */
     if (p->code == RW_OK && rw_log_durable(p->opened) < rw_log_end(p->opened))
         p->code = rw_log_flush_now(p->opened, NULL);
     if (p->code == RW_OK && p->journal.needs_restore) {
         p->journal.needs_restore = false;
-        rw_journal_recovery_release(node->journal_recovery);
+        rw_journal_recovery_release(store->journal_recovery);
     }
     if (p->code && p->opened) {
         (void)rw_log_close(p->opened, false); /* the first failure is the one to report */
@@ -318,19 +317,19 @@ static char *make_dir(const struct rw_broker *b, const char *topic, int32_t inde
  * holds. */
 static bool find_resting(struct rw_partition *p)
 {
-    const struct rw_node *node = p->shard->broker->node;
+    const struct rw_store *store = p->shard->broker->store;
     struct rw_log_summary summary;
     enum rw_summary_state known = RW_SUMMARY_NO_FILES;
     rw_log_summary_init(&summary);
     if (!p->is_new)
-        known = rw_summaries_find(node->summaries, p->topic_id, p->index, &summary);
+        known = rw_summaries_find(store->summaries, p->topic_id, p->index, &summary);
     /* After a power cut, the files of a log whose end is in the journal can look untouched. */
     p->journal.needs_restore =
-        !p->is_new && rw_journal_recovery_claim(node->journal_recovery, p->topic_id, p->index);
+        !p->is_new && rw_journal_recovery_claim(store->journal_recovery, p->topic_id, p->index);
     if (p->journal.needs_restore && known != RW_SUMMARY_GONE)
         known = RW_SUMMARY_UNKNOWN;
     if (known != RW_SUMMARY_NO_FILES)
-        rw_node_recovery_of(node, p);
+        rw_store_recovery_of(store, p);
     if (known == RW_SUMMARY_GONE) { /* check_files() finds that out, and says it */
         p->summary.end = summary.end;
         return false;
@@ -472,8 +471,9 @@ static int destroy_unopened(const struct rw_partition *p)
  * nothing. */
 static void forget_wide_topic(const struct rw_partition *p)
 {
-    const struct rw_node *node = p->shard->broker->node;
-    int rc = p->index < WIDE_TOPIC ? RW_OK : rw_log_dir_forget_topic(node->dir, p->topic, p->index);
+    const struct rw_store *store = p->shard->broker->store;
+    int rc =
+        p->index < WIDE_TOPIC ? RW_OK : rw_log_dir_forget_topic(store->dir, p->topic, p->index);
     if (rc)
         rw_diag(p->shard->env->diag, RW_WARN, "checkpoint", "could not write a checkpoint",
                 rw_kv_code("error", rc));
@@ -499,12 +499,12 @@ static void retire_work(struct rw_job *job)
 /* Without these numbers the next start would scan everything, and bring back what was trimmed. */
 static void note_final(const struct rw_partition *p)
 {
-    struct rw_node *node = p->shard->broker->node;
-    rw_checkpoint_add(&node->finals[p->shard->index], p);
+    struct rw_store *store = p->shard->broker->store;
+    rw_checkpoint_add(&store->finals[p->shard->index], p);
     /* Not closed cleanly, or never opened after a shutdown that was not clean: it is still to be
      * recovered. */
     if (!p->clean && p->has_files)
-        rw_node_unclean(node);
+        rw_store_unclean(store);
 }
 
 static void retire_end(struct rw_partition *p)
@@ -515,7 +515,7 @@ static void retire_end(struct rw_partition *p)
     rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS, -1);
     if (p->part.role == RW_PART_OFFLINE) {
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, -1);
-        rw_node_unclean(p->shard->broker->node);
+        rw_store_unclean(p->shard->broker->store);
     }
     batch_step(p);
     partition_free(p);
@@ -566,11 +566,11 @@ static void retire_done(struct rw_job *job)
         rw_diag(p->shard->env->diag, RW_ERROR, "partition",
                 p->destroy ? "could not delete a log" : "could not close a log cleanly",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", p->code));
-        struct rw_node *node = p->shard->broker->node;
+        struct rw_store *store = p->shard->broker->store;
         if (p->destroy)
-            atomic_fetch_add(&node->undeleted, 1);
+            atomic_fetch_add(&store->undeleted, 1);
         else
-            rw_node_unclean(node);
+            rw_store_unclean(store);
     }
     retire_end(p);
 }

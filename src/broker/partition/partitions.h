@@ -9,7 +9,7 @@
 
 #include "broker/config/config.h"
 #include "broker/partition/flusher.h"
-#include "broker/search/hooks.h"
+#include "broker/partition/search_state.h"
 #include "broker/shard.h"
 #include "log/summary.h"
 #include "meta/image.h"
@@ -47,7 +47,7 @@ struct rw_partition {
     struct rw_log_summary summary; /* what it said when it was closed */
     struct rw_flusher flusher;
     struct {
-        bool needs_restore; /* it has a hold on node->journal_recovery */
+        bool needs_restore; /* it has a hold on store->journal_recovery */
         bool is_in_round;
         struct rw_link member, queue;
         int64_t end; /* of what was copied */

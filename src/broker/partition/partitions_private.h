@@ -6,6 +6,7 @@
 #include "broker/partition/journal.h"
 #include "broker/partition/partitions.h"
 #include "broker/partition/recompress.h"
+#include "broker/partition/store.h"
 #include "log/pressure.h"
 
 /* disk_pressure.c */

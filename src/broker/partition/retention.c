@@ -12,7 +12,7 @@ static void unlink_work(struct rw_job *job)
     struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
     rw_log_check_times(p->log, rw_wall_ms(p->shard->env->clock));
     rw_log_unlink_deleted(p->log, p->hurry ? INT64_MAX : rw_wall_ms(p->shard->env->clock));
-    rw_indexer_prune(p);
+    RW_TELL_LISTENERS(p, pruned);
 }
 
 static void submit(struct rw_partition *p);

@@ -3,7 +3,7 @@
  * of the answer waits for the first result, so that a search which fails early has a status.
  */
 #include "base/assert.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/query/output.h"
 #include "broker/query/routes.h"
 #include "broker/query/rows.h"

@@ -1,7 +1,9 @@
 /* Private to broker/search. */
 #pragma once
 
-#include "broker/node.h"
+#include "broker/metadata/view.h"
+#include "broker/partition/partitions.h"
+#include "broker/search/hooks.h"
 #include "broker/search/search.h"
 #include "search/index/catalog.h"
 #include "search/run/run.h"
@@ -71,7 +73,7 @@ struct rw_search_engine {
 
 static inline struct rw_search_engine *rw_search_engine_of(const struct rw_shard *s)
 {
-    return ((struct rw_node *)s->broker->node)->search;
+    return s->broker->search;
 }
 
 /* A search has been freed. */

@@ -121,7 +121,7 @@ static void task_executed(struct rw_job *job)
     struct rw_partition *p = e->visit.partition;
     if (e->index_needs_work) {
         p->search.is_surveyed = false;
-        rw_indexer_notice(p);
+        rw_indexer_listener.moved(p);
     }
     if (e->dates_log && e->latest_ms < INT64_MAX) {
         p->search.dated_end = e->visit.end;

@@ -256,7 +256,7 @@ static void choose_partition(struct rw_timer *timer)
         rw_timer_start_in(x->shard->loop, timer, TICK_US);
 }
 
-void rw_indexer_notice(struct rw_partition *p)
+static void partition_moved(struct rw_partition *p)
 {
     struct rw_indexer *x = &rw_search_engine_of(p->shard)->indexers[p->shard->index];
     atomic_store_explicit(&x->changes, atomic_load_explicit(&x->changes, memory_order_relaxed) + 1,
@@ -267,7 +267,7 @@ void rw_indexer_notice(struct rw_partition *p)
     rw_timer_start_in(p->shard->loop, &x->timer, TICK_US);
 }
 
-void rw_indexer_note_closing(struct rw_partition *p)
+static void partition_resting(struct rw_partition *p)
 {
     const struct rw_partition_search *known = &p->search;
     p->search.is_left_behind =
@@ -277,10 +277,10 @@ void rw_indexer_note_closing(struct rw_partition *p)
     if (!known->is_left_behind)
         return;
     rw_search_engine_of(p->shard)->indexers[p->shard->index].may_have_left_behind = true;
-    rw_indexer_notice(p);
+    partition_moved(p);
 }
 
-void rw_indexer_prune(const struct rw_partition *p)
+static void prune_stripes(const struct rw_partition *p)
 {
     const int64_t start = rw_log_start(p->log);
     const int rc = start > 0 ? rw_catalog_prune(p->shard->env, p->dir, start) : RW_OK;
@@ -288,6 +288,9 @@ void rw_indexer_prune(const struct rw_partition *p)
         rw_diag(p->shard->env->diag, RW_WARN, "search", "could not delete old index files",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
 }
+
+const struct rw_partition_listener rw_indexer_listener = {
+    .moved = partition_moved, .resting = partition_resting, .pruned = prune_stripes};
 
 void rw_indexer_measure(struct rw_shard *s, struct rw_metrics *sum)
 {

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "batch/dead_letter.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"

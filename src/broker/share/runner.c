@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "broker/coordinator/metadata.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/share/reader.h"
 

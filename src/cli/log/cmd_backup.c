@@ -21,7 +21,7 @@
 #include <string.h>
 #include "base/json.h"
 #include "base/mem.h"
-#include "broker/coordinator/stored_topics.h"
+#include "broker/quorum/stored_topics.h"
 #include "broker/partition/journal_file.h"
 #include "cli/log/backup_files.h"
 #include "cli/log/backup_origin.h"

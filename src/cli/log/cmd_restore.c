@@ -20,7 +20,7 @@
 #include "base/crc32c.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "broker/coordinator/stored_topics.h"
+#include "broker/quorum/stored_topics.h"
 #include "cli/log/backup_files.h"
 #include "cli/log/backup_origin.h"
 #include "cli/log/checkpoints.h"

@@ -9,7 +9,11 @@
 #include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
-#include "broker/coordinator/metadata_private.h"
+#include "broker/metadata/view.h"
+#include "broker/quorum/metalog.h"
+#include "wire/messages.h"
+#include "broker/quorum/metalog.h"
+#include "wire/messages.h"
 #include "sim/env.h"
 
 #define ROOT    "/data"
@@ -48,7 +52,7 @@ static int open_store(struct world *w, bool clean)
     rw_view_init(&w->view);
     int rc = rw_metalog_open(&w->store, &w->sim.env, ROOT, clean, &found);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&w->view, rw_slice(found.p, found.n));
+        rc = rw_view_apply_batches(&w->view, rw_slice(found.p, found.n), NULL);
     rw_buf_deinit(&found);
     w->applied = w->view.meta.next_producer_id / 1000;
     if (rc)
@@ -81,7 +85,7 @@ static int change(struct world *w)
         rc = rw_log_flush(w->store.log, NULL);
     rw_arena_reset(&w->view.scratch);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&w->view, w->store.batch);
+        rc = rw_view_apply_batches(&w->view, w->store.batch, NULL);
     if (rc == RW_OK)
         w->applied = w->committed = w->tried;
     return rc;

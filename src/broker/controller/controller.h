@@ -13,23 +13,13 @@
 #pragma once
 
 #include <stdatomic.h>
+#include "broker/metadata/view.h"
 #include "broker/partition/flusher.h"
-#include "broker/coordinator/metalog.h"
+#include "broker/quorum/metalog.h"
 #include "broker/partition/partitions.h"
 #include "broker/partition/summaries.h"
 #include "log/dir.h"
 #include "meta/decide.h"
-
-struct rw_view {
-    struct rw_meta meta;
-    struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
-    struct rw_arena scratch;  /* decoding */
-    /* The block of producer ids that this shard hands out. */
-    int64_t next_producer_id, producer_ids_end;
-    /* Auto-creations that were refused: when one was told last, and how many were not since. */
-    int64_t refusals_from_us;
-    uint64_t refusals_untold;
-};
 
 /* A change on its way to shard 0 and back. Memory: the caller's, usually the request's arena. */
 struct rw_change {
@@ -57,8 +47,10 @@ struct rw_controller {
     struct rw_msg tour;        /* visits all shards with the last batch of `store` */
     int at;                    /* shard that the tour is at */
     struct rw_batch_gone gone;
+    int (*changed)(struct rw_shard *s, const struct rw_meta_delta *delta,
+                   struct rw_batch_gone *gone);
     size_t removed;     /* topics whose directories were not gone before this tour */
-    unsigned undeleted; /* node->undeleted then */
+    unsigned undeleted; /* store->undeleted then */
     bool leftovers;     /* at the start some directories of removed topics could not be deleted */
     bool busy;          /* a job makes a snapshot: changes wait */
     struct rw_job job;
@@ -74,8 +66,11 @@ void rw_metadata_submit(struct rw_shard *s, struct rw_change *c);
 
 /* On the starting thread: opens and reads the log, deletes the directories of topics whose deletion
  * was committed but not finished, registers this broker. */
-RW_MUST int rw_controller_open(struct rw_controller *c, struct rw_broker *b, bool was_clean,
-                               struct rw_log_dir *dir, struct rw_summaries *summaries,
+RW_MUST int rw_controller_open(struct rw_controller *c, struct rw_broker *b,
+                               int (*changed)(struct rw_shard *, const struct rw_meta_delta *,
+                                              struct rw_batch_gone *),
+                               int (*survey)(struct rw_broker *, const struct rw_meta *,
+                                             bool *ret_kept),
                                struct rw_err *ret_err);
 /* On shard 0: stopped(), at once or later, when no job refers to the log any more. */
 void rw_controller_stop(struct rw_controller *c, void (*stopped)(struct rw_shard *zero));
@@ -83,5 +78,4 @@ void rw_controller_stop(struct rw_controller *c, void (*stopped)(struct rw_shard
 int rw_controller_close(struct rw_controller *c);
 
 /* On each shard: makes the image from what was read at open. */
-RW_MUST int rw_view_start(struct rw_shard *s, struct rw_controller *c);
-void rw_view_stop(struct rw_shard *s);
+RW_MUST int rw_controller_start_shard(struct rw_shard *s, struct rw_controller *c);

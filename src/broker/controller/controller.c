@@ -6,89 +6,16 @@
  * batches in the same order; at most one change is between decide and the end of its tour. When the
  * metadata log fails, changes are refused from then on; what is there stays readable.
  */
-#include "broker/coordinator/metadata_private.h"
+#include "broker/controller/controller.h"
 
 #include <stdlib.h>
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/connection/conn.h"
-#include "broker/connection/listener.h"
-#include "broker/coordinator/cell.h"
-#include "broker/node.h"
+#include "broker/partition/store.h"
 #include "meta/kafka_only_records.h"
 #include "meta/replay.h"
 #include "meta/takeover.h"
-
-#define SCRATCH_MAX (256u << 20)
-
-/* ---- a shard's image ---- */
-
-void rw_view_init(struct rw_view *v)
-{
-    *v = (struct rw_view){0};
-    rw_meta_init(&v->meta);
-    rw_arena_init(&v->scratch, SCRATCH_MAX);
-}
-
-void rw_view_deinit(struct rw_view *v)
-{
-    rw_meta_deinit(&v->meta);
-    rw_config_free(v->config);
-    rw_arena_deinit(&v->scratch);
-}
-
-/* Applies one batch of metadata records. */
-static int apply_batch(struct rw_view *v, struct rw_slice batch, struct rw_meta_delta *delta)
-{
-    struct rw_records records = {0};
-    struct rw_record record;
-    int rc = rw_records_open(&records, batch.p, batch.n), more;
-    while (rc == RW_OK && (more = rw_records_next(&records, &record)) != 0) {
-        rc = more < 0 ? more : rw_meta_replay(&v->meta, record.value, &v->scratch, delta);
-    }
-    rw_records_deinit(&records);
-    rw_arena_reset(&v->scratch);
-    return rc;
-}
-
-int rw_view_apply_batches(struct rw_view *v, struct rw_slice bytes)
-{
-    while (bytes.n > 0) {
-        struct rw_batch b;
-        int rc = rw_batch_decode(bytes.p, bytes.n, &b);
-        if (rc == RW_OK && !rw_batch_is_control(&b)) /* a snapshot's header and footer */
-            rc = apply_batch(v, rw_slice(bytes.p, rw_batch_size(&b)), NULL);
-        if (rc)
-            return rc;
-        bytes = rw_slice(bytes.p + rw_batch_size(&b), bytes.n - rw_batch_size(&b));
-    }
-    return RW_OK;
-}
-
-/* What the image says of this broker's configuration becomes the shard's. */
-static int configure(struct rw_shard *s)
-{
-    static const struct rw_meta_broker_configs none;
-    struct rw_view *v = s->view;
-    const struct rw_config *base = s->broker->config;
-    const struct rw_meta_broker_configs *all =
-        rw_meta_broker_configs(&v->meta, RW_META_ALL_BROKERS);
-    const struct rw_meta_broker_configs *own =
-        rw_meta_broker_configs(&v->meta, rw_config_broker(base)->node_id);
-    struct rw_config *made;
-    all = all ? all : &none;
-    own = own ? own : &none;
-    int rc =
-        rw_config_overlay(base, all->configs, all->n_configs, own->configs, own->n_configs, &made);
-    if (rc)
-        return rc;
-    rw_config_free(v->config);
-    s->config = v->config = made;
-    const struct rw_broker_config *b = rw_config_broker(made);
-    if (s->index == 0)
-        rw_acceptor_limit(s->broker->acceptor, b->connections_max, b->connections_max_per_ip);
-    return RW_OK;
-}
 
 static bool is_configured(const struct rw_meta_delta *delta)
 {
@@ -98,31 +25,21 @@ static bool is_configured(const struct rw_meta_delta *delta)
     return false;
 }
 
-int rw_view_start(struct rw_shard *s, struct rw_controller *c)
+int rw_controller_start_shard(struct rw_shard *s, struct rw_controller *c)
 {
     struct rw_view *v = rw_alloc(sizeof(*v));
     if (!v)
         return RW_E_NOMEM;
     rw_view_init(v);
     s->view = v;
-    int rc = rw_view_apply_batches(v, rw_slice(c->boot.p, c->boot.n));
+    int rc = rw_view_apply_batches(v, rw_slice(c->boot.p, c->boot.n), NULL);
     if (s->index != 0 || !c->leftovers) /* else open deleted what was left of them */
         rw_meta_forget_removed(&v->meta, 0);
     if (s->index != 0) /* which makes no snapshots */
         rw_meta_forget_kept(&v->meta);
     if (atomic_fetch_sub(&c->shards_to_start, 1) == 1)
         rw_buf_deinit(&c->boot);
-    return rc == RW_OK && v->meta.n_broker_configs > 0 ? configure(s) : rc;
-}
-
-void rw_view_stop(struct rw_shard *s)
-{
-    if (!s->view)
-        return;
-    s->config = s->broker->config;
-    rw_view_deinit(s->view);
-    rw_free(s->view);
-    s->view = NULL;
+    return rc == RW_OK && v->meta.n_broker_configs > 0 ? rw_view_configure(s) : rc;
 }
 
 /* ---- the tour ---- */
@@ -132,8 +49,7 @@ static bool snapshot_begin(struct rw_controller *c);
 
 static struct rw_controller *controller_of(const struct rw_shard *s)
 {
-    struct rw_node *n = s->broker->node;
-    return &n->controller;
+    return s->broker->controller;
 }
 
 static void answer_back(struct rw_shard *self, struct rw_msg *m)
@@ -155,7 +71,7 @@ static void change_answer(struct rw_controller *c, int code)
 static void tour_end(struct rw_shard *self, struct rw_msg *m)
 {
     struct rw_controller *c = RW_CONTAINER(m, struct rw_controller, tour);
-    struct rw_node *n = c->broker->node;
+    struct rw_store *n = c->broker->store;
     /* Directories that could not be deleted are tried again at the next start. */
     if (atomic_load(&n->undeleted) == c->undeleted)
         rw_meta_forget_removed(&self->view->meta, c->removed);
@@ -180,16 +96,15 @@ static void tour_visit(struct rw_shard *self, struct rw_msg *m)
     struct rw_controller *c = RW_CONTAINER(m, struct rw_controller, tour);
     struct rw_meta_delta delta = {0};
     if (self->index == 0) {
-        struct rw_node *n = c->broker->node;
+        struct rw_store *n = c->broker->store;
         c->removed = self->view->meta.n_removed;
         c->undeleted = atomic_load(&n->undeleted);
     }
-    int rc = apply_batch(self->view, c->store.batch, &delta);
+    int rc = rw_view_apply_batches(self->view, c->store.batch, &delta);
     if (rc == RW_OK && is_configured(&delta))
-        rc = configure(self);
+        rc = rw_view_configure(self);
     c->gone.done = tour_next;
-    int rc2 = rw_partitions_apply(self, &self->view->meta, &delta, &c->gone);
-    rw_cells_metadata_changed(self, &delta);
+    int rc2 = c->changed(self, &delta, &c->gone);
     rw_meta_delta_deinit(&delta);
     if (self->index != 0) /* shard 0 keeps them for the snapshot */
         rw_meta_forget_removed(&self->view->meta, 0);
@@ -475,17 +390,20 @@ static int note_start(struct rw_controller *c, struct rw_view *v, bool was_clean
         rw_buf_add(&c->boot, c->store.batch.p, c->store.batch.n);
     rw_arena_reset(&v->scratch);
     if (rc == RW_OK)
-        rc = c->boot.failed ? (int)RW_E_NOMEM : apply_batch(v, c->store.batch, NULL);
+        rc = c->boot.failed ? (int)RW_E_NOMEM : rw_view_apply_batches(v, c->store.batch, NULL);
     return rc;
 }
 
-int rw_controller_open(struct rw_controller *c, struct rw_broker *b, bool was_clean,
-                       struct rw_log_dir *dir, struct rw_summaries *summaries,
+int rw_controller_open(struct rw_controller *c, struct rw_broker *b,
+                       int (*changed)(struct rw_shard *, const struct rw_meta_delta *,
+                                      struct rw_batch_gone *),
+                       int (*survey)(struct rw_broker *, const struct rw_meta *, bool *ret_kept),
                        struct rw_err *ret_err)
 {
+    const bool was_clean = b->store->was_clean;
     const char *root = rw_config_broker(b->config)->log_dirs;
     struct rw_view v;
-    *c = (struct rw_controller){.broker = b};
+    *c = (struct rw_controller){.broker = b, .changed = changed};
     atomic_init(&c->shards_to_start, b->n_shards);
     rw_list_init(&c->queue);
     rw_buf_init(&c->boot);
@@ -493,12 +411,11 @@ int rw_controller_open(struct rw_controller *c, struct rw_broker *b, bool was_cl
     rw_view_init(&v);
     int rc = rw_metalog_open(&c->store, b->env, root, was_clean, &c->boot);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&v, rw_slice(c->boot.p, c->boot.n));
+        rc = rw_view_apply_batches(&v, rw_slice(c->boot.p, c->boot.n), NULL);
     if (rc)
         (void)rw_err_set(ret_err, rc, "cannot read the metadata log in %s: %s", root,
                          rw_code_text(rc));
-    if (rc == RW_OK &&
-        (rc = rw_orphan_dirs_remove(b->env, &v.meta, dir, summaries, &c->leftovers)) != RW_OK)
+    if (rc == RW_OK && (rc = survey(b, &v.meta, &c->leftovers)) != RW_OK)
         (void)rw_err_set(ret_err, rc, "cannot tidy up %s: %s", root, rw_code_text(rc));
     if (rc == RW_OK) {
         if (!c->leftovers)
@@ -511,7 +428,7 @@ int rw_controller_open(struct rw_controller *c, struct rw_broker *b, bool was_cl
     const struct rw_meta_broker *self =
         rc == RW_OK ? rw_meta_broker(&v.meta, rw_config_broker(b->config)->node_id) : NULL;
     if (self)
-        rw_log_dir_set_broker_epoch(dir, self->epoch);
+        rw_log_dir_set_broker_epoch(b->store->dir, self->epoch);
     /* One record stands for the new leader epochs after an unclean stop: Apache Kafka does not know
      * that rule, and reads them in a snapshot if it gets the directory back. */
     bool for_kafka = !was_clean && v.meta.n_kept > 0;

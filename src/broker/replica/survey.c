@@ -5,8 +5,10 @@
  *
  * The same pass finds which partitions have files and whether their summaries are still valid.
  */
+#include "broker/replica/replicas.h"
+
 #include "base/mem.h"
-#include "broker/coordinator/metadata_private.h"
+#include "broker/partition/store.h"
 
 struct leftovers {
     const struct rw_env *env;
@@ -63,11 +65,10 @@ static bool destroy(const struct rw_env *env, const char *path)
     return rc == RW_OK;
 }
 
-int rw_orphan_dirs_remove(const struct rw_env *env, const struct rw_meta *meta,
-                          struct rw_log_dir *dir, struct rw_summaries *summaries, bool *ret_kept)
+int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta, bool *ret_kept)
 {
-    struct leftovers l = {.env = env, .meta = meta, .summaries = summaries};
-    int rc = rw_log_dir_partitions(dir, look_at, &l);
+    struct leftovers l = {.env = b->env, .meta = meta, .summaries = b->store->summaries};
+    int rc = rw_log_dir_partitions(b->store->dir, look_at, &l);
     *ret_kept = false;
     for (size_t i = 0; i < l.n; i++) {
         if (rc == RW_OK && !destroy(l.env, l.dirs[i]))

@@ -5,7 +5,7 @@
  * temporary file, synced and renamed, and the directory is synced; only then are older segments,
  * and after them older snapshots, removed. It is valid when its footer and all checksums are.
  */
-#include "broker/coordinator/metalog.h"
+#include "broker/quorum/metalog.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* A nearly full disk refuses here; meta/decide_create.c decides the rest on shard 0. */
-#include "broker/coordinator/creation.h"
+#include "broker/link/creation.h"
 
 #include <stdio.h>
 #include "wire/error.h"

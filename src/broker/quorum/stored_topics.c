@@ -1,9 +1,10 @@
 /* Replays the metadata log and its snapshot into an image, without a broker. */
-#include "broker/coordinator/stored_topics.h"
+#include "broker/quorum/stored_topics.h"
 
 #include <string.h>
 #include "base/mem.h"
-#include "broker/coordinator/metadata_private.h"
+#include "broker/metadata/view.h"
+#include "broker/quorum/metalog.h"
 #include "log/path.h"
 
 #define TRIES_MAX 10 /* a running broker may replace the snapshot while it is read */
@@ -35,7 +36,7 @@ int rw_stored_topics_read(const struct rw_env *env, const char *data_dir,
     for (int i = 0; i < TRIES_MAX && rc; i++)
         rc = read_batches(env, data_dir, &batches);
     if (!rc)
-        rc = rw_view_apply_batches(&topics->view, rw_slice(batches.p, batches.n));
+        rc = rw_view_apply_batches(&topics->view, rw_slice(batches.p, batches.n), NULL);
     rw_buf_deinit(&batches);
     if (rc)
         rw_stored_topics_free(topics);

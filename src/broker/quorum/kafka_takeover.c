@@ -2,14 +2,15 @@
  * Checks whether a data directory last used by Apache Kafka (it has a quorum-state file) can be
  * served, by reading its metadata log. Obstacles are errors; unsupported features are warnings.
  */
-#include "broker/coordinator/kafka_takeover.h"
+#include "broker/quorum/kafka_takeover.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/json_scan.h"
 #include "base/mem.h"
 #include "broker/config/config.h"
-#include "broker/coordinator/metadata_private.h"
+#include "broker/metadata/view.h"
+#include "broker/quorum/metalog.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "meta/kafka_only_records.h"
@@ -231,7 +232,7 @@ static int read_metadata(struct look *l)
     rw_buf_init(&batches);
     int rc = rw_metalog_inspect(&l->store, l->env, l->dir, &batches);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&l->view, rw_slice(batches.p, batches.n));
+        rc = rw_view_apply_batches(&l->view, rw_slice(batches.p, batches.n), NULL);
     rw_buf_deinit(&batches);
     if (rc == RW_E_UNSUPPORTED) {
         const struct rw_meta_foreign *f = &l->view.meta.foreign;

@@ -2,7 +2,7 @@
  * names a topic that is missing. */
 #pragma once
 
-#include "broker/coordinator/metadata.h"
+#include "broker/controller/controller.h"
 
 struct rw_creation {
     struct rw_change change; /* the caller sets list.arena and done */

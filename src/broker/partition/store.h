@@ -1,0 +1,67 @@
+/*
+ * The data directory, and what the partitions of all shards share. rw_broker.store points to it.
+ */
+#pragma once
+
+#include <stdatomic.h>
+#include "broker/partition/checkpoint.h"
+
+/* What rooms above hear of every partition, on its shard. Any member may be NULL. */
+struct rw_partition_listener {
+    /* Its offsets or settings have changed. Must be cheap: it is on the path of every append. */
+    void (*moved)(struct rw_partition *p);
+    /* Its log is about to go to rest. */
+    void (*resting)(struct rw_partition *p);
+    /* In the job that deletes old segments, after them. */
+    void (*pruned)(const struct rw_partition *p);
+};
+
+struct rw_store {
+    struct rw_broker *broker;
+    const struct rw_partition_listener *const *listeners; /* up to NULL */
+    struct rw_log_dir *dir;
+    struct rw_log_dir_identity identity; /* constant after open */
+    bool was_clean;
+    struct rw_summaries *summaries; /* as they were found; read by every shard's start */
+    struct rw_journal_recovery *journal_recovery; /* each shard holds it during its start */
+    /* bits by enum rw_checkpoint: partitions moved since the file was written */
+    atomic_uint unsaved;
+    _Atomic int64_t log_files;    /* descriptors that logs have, on all shards */
+    atomic_int compactions;       /* under way, on all shards */
+    atomic_bool compaction_waits; /* a shard was refused one for log.cleaner.threads */
+    atomic_uint undeleted;        /* logs of removed topics that could not be deleted */
+    atomic_bool unclean; /* something was not closed as it should: leave no clean-shutdown mark */
+    struct rw_checkpointer *checkpointer; /* shard 0's */
+    struct rw_checkpoint_set *finals;     /* per shard: its logs as they were closed */
+};
+
+#define RW_TELL_LISTENERS(p, news)                                                                 \
+    for (const struct rw_partition_listener *const *l_ = (p)->shard->broker->store->listeners;     \
+         *l_; l_++)                                                                                \
+        if ((*l_)->news)                                                                           \
+    (*l_)->news(p)
+
+/* Locks and reads the data directory, and sets b->store. check() has the last word before anything
+ * in it is changed. Blocks. */
+RW_MUST int rw_store_open(struct rw_broker *b, const struct rw_partition_listener *const *listeners,
+                          int (*check)(void *broker, const struct rw_log_dir *d,
+                                       struct rw_err *ret_err),
+                          struct rw_err *ret_err);
+/* After all shards have stopped: the last checkpoints and, if clean, the clean-shutdown mark. */
+void rw_store_close(struct rw_broker *b, bool clean);
+/* Instead of that when no shard has started: the directory stays as it was found. */
+void rw_store_abandon(struct rw_broker *b);
+
+/* Sets the partition's recovery point, log start and high watermark from the checkpoints. Only
+ * while shards start: nobody writes checkpoints yet. */
+void rw_store_recovery_of(const struct rw_store *store, struct rw_partition *p);
+/* From any thread. */
+void rw_store_unclean(struct rw_store *store);
+/* Something that a checkpoint says of a partition may have changed. From any thread, and often:
+ * nearly always it only reads. */
+static inline void rw_store_moved(struct rw_store *store)
+{
+    const unsigned all = (1u << RW_CHECKPOINTS) - 1;
+    if (atomic_load_explicit(&store->unsaved, memory_order_relaxed) != all)
+        atomic_store(&store->unsaved, all);
+}
