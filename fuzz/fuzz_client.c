@@ -211,7 +211,7 @@ static void delivered(void *arg, const struct rw_delivery *d)
 static void produce(struct rw_cluster *c)
 {
     struct rw_producer_options options;
-    struct rw_producer *producer;
+    struct rw_client_producer *producer;
     struct rw_client_err err = {0};
     int sent = 0, reported = 0;
     rw_producer_options_init(&options);

@@ -19,7 +19,7 @@ struct member {
     atomic_int generation; /* in which it has its partitions; 0: it is joining */
     atomic_bool leave;
     _Atomic int64_t noticed_us; /* when it began its last join */
-    struct rw_conn *coordinator;
+    struct rw_client_conn *coordinator;
     int64_t sent_us;
 };
 

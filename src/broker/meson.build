@@ -79,8 +79,6 @@ broker_lib = static_library('rw_broker',
   'partition/cleaner.c',
   'partition/cleaner_task.c',
   'partition/disk_pressure.c',
-  'partition/measure.c',
-  'partition/lag.c',
   'partition/checkpoint.c',
   'partition/fan_out.c',
   'partition/store.c',
@@ -125,6 +123,10 @@ broker_lib = static_library('rw_broker',
   'search/indexer.c',
   'search/search.c',
   'search/errands.c',
+
+  # gauges
+  'gauges/replicas.c',
+  'gauges/lag.c',
 
   # api
   'api/ask.c',

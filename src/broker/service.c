@@ -23,7 +23,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/search/hooks.h"
 #include "broker/partition/journal_file.h"
-#include "broker/partition/lag.h"
+#include "broker/gauges/gauges.h"
 #include "broker/query/routes.h"
 #include "broker/quorum/kafka_takeover.h"
 
@@ -35,6 +35,7 @@ static void free_rooms(struct rw_broker *b)
     rw_api_shared_free(b->api);
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
+    rw_gauges_free(b->gauges);
     rw_free(b->controller);
 }
 
@@ -65,8 +66,9 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     b->api = rw_api_shared_new();
     b->addresses = rw_addresses_new(b);
     b->search = rw_search_engine_new(b);
+    b->gauges = rw_gauges_new(b);
     b->controller = rw_zalloc(sizeof(*b->controller));
-    int rc = b->api && b->addresses && b->search && b->controller
+    int rc = b->api && b->addresses && b->search && b->gauges && b->controller
                  ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
                  : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK) {
@@ -160,7 +162,7 @@ static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
 static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each)
 {
     const struct rw_meta *meta = s->view ? &s->view->meta : NULL;
-    int rc = each && meta && s->partitions ? rw_partitions_measure(s, meta, sum) : RW_OK;
+    int rc = each && meta && s->partitions ? rw_gauges_measure_replicas(s, sum) : RW_OK;
     if (rc == RW_OK)
         rc = rw_groups_measure(s, sum);
     rw_txn_measure(s, sum);
@@ -203,5 +205,5 @@ const struct rw_service rw_service = {
     .close = service_close,
     .unready = service_unready,
     .measure = service_measure,
-    .measure_lag = rw_partitions_measure_lag,
+    .measure_lag = rw_gauges_measure_lag,
 };

@@ -77,6 +77,7 @@ struct rw_broker {
     struct rw_controller *controller; /* controller/; NULL: this node is none */
     struct rw_addresses *addresses;   /* advertised_address.h */
     struct rw_search_engine *search;  /* search/ */
+    struct rw_gauges *gauges;         /* gauges/ */
     struct rw_syslog *syslog;         /* ingest/syslog.c, shard 0's; NULL: not listening */
     struct rw_api_shared *api;        /* api/shared.h */
 };

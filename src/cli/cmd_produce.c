@@ -29,7 +29,7 @@
 struct produce {
     struct rw_cli *cli;
     struct rw_cli_client client;
-    struct rw_producer *producer;
+    struct rw_client_producer *producer;
     struct rw_format *format, *output;
     struct rw_format *keyless; /* with -K: for records without its delimiter; else NULL */
     bool json;                 /* lines of JSON instead of a format */

@@ -121,7 +121,7 @@ struct rw_topic *rw_cluster_topic(struct rw_cluster *c, const char *name)
     return NULL;
 }
 
-void rw_cluster_drop(struct rw_cluster *c, struct rw_conn *conn)
+void rw_cluster_drop(struct rw_cluster *c, struct rw_client_conn *conn)
 {
     if (c->bootstrap == conn)
         c->bootstrap = NULL;
@@ -244,7 +244,8 @@ static int advertised_wrong(struct rw_cluster *c, const struct rw_node *n, int r
 }
 
 /* A connection that has nothing under way: a call must not wait behind a long poll. */
-static int any_conn(struct rw_cluster *c, struct rw_conn **ret_conn, struct rw_client_err *err)
+static int any_conn(struct rw_cluster *c, struct rw_client_conn **ret_conn,
+                    struct rw_client_err *err)
 {
     int rc = RW_OK;
     if (c->bootstrap && c->bootstrap->sent_n == 0) {
@@ -268,7 +269,7 @@ static int any_conn(struct rw_cluster *c, struct rw_conn **ret_conn, struct rw_c
     return rc;
 }
 
-int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_conn **ret_conn,
+int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
                     struct rw_client_err *err)
 {
     if (node == RW_CONTROLLER)
@@ -298,7 +299,7 @@ int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_conn **ret_con
 }
 
 /* For a call to a broker whose connection has a fetch or batches under way. */
-static int open_beside(struct rw_cluster *c, int32_t node, struct rw_conn **ret_conn,
+static int open_beside(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
                        struct rw_client_err *err)
 {
     struct rw_node *n = rw_cluster_node(c, node);
@@ -312,7 +313,7 @@ int rw_cluster_call(struct rw_cluster *c, int32_t node, int16_t api_key, int16_t
                     struct rw_client_err *err)
 {
     for (int attempt = 0;; attempt++) {
-        struct rw_conn *conn = NULL, *beside = NULL;
+        struct rw_client_conn *conn = NULL, *beside = NULL;
         int rc = rw_cluster_conn(c, node, &conn, err);
         if (rc == RW_OK && conn->sent_n > 0)
             rc = open_beside(c, node == RW_CONTROLLER ? c->controller : node, &beside, err);
@@ -376,7 +377,7 @@ static int take_nodes(struct rw_cluster *c, const struct rw_metadata_response *m
         }
     }
     for (int i = 0; i < c->n_nodes; i++) {
-        struct rw_conn *conn = c->nodes[i].conn;
+        struct rw_client_conn *conn = c->nodes[i].conn;
         if (conn && conn->sent_n > 0 && c->lost)
             c->lost(c->lost_arg, conn);
         else if (conn && conn->sent_n == 0 && !c->bootstrap)

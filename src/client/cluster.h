@@ -22,7 +22,7 @@ struct rw_node {
     char host[256];
     int32_t port;
     char rack[64]; /* "" none */
-    struct rw_conn *conn;
+    struct rw_client_conn *conn;
 };
 
 struct rw_topic_partition {
@@ -49,7 +49,7 @@ struct rw_cluster {
     struct rw_cluster_options options; /* strings copied */
     struct rw_node *nodes;
     int n_nodes;
-    struct rw_conn *bootstrap; /* until it is known which node it is, and for RW_ANY_NODE */
+    struct rw_client_conn *bootstrap; /* until it is known which node it is, and for RW_ANY_NODE */
     int32_t controller;
     char cluster_id[64];
     struct rw_topic **topics; /* stable addresses */
@@ -57,7 +57,7 @@ struct rw_cluster {
     int64_t deadline_us; /* the whole command's; INT64_MAX: none */
     /* Called before a connection with requests under way is closed because its broker has left or
      * moved: whoever has sent them takes them out of conn->sent. May be NULL. */
-    void (*lost)(void *arg, struct rw_conn *conn);
+    void (*lost)(void *arg, struct rw_client_conn *conn);
     void *lost_arg;
 };
 
@@ -85,10 +85,10 @@ RW_MUST int rw_cluster_get_topic(struct rw_cluster *c, const char *name, bool au
                                  struct rw_topic **ret_topic, struct rw_client_err *err);
 struct rw_node *rw_cluster_node(struct rw_cluster *c, int32_t id);
 /* The connection to a node (or RW_ANY_NODE, RW_CONTROLLER), made when needed. */
-RW_MUST int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_conn **ret_conn,
+RW_MUST int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
                             struct rw_client_err *err);
 /* Forgets a connection after an error on it. */
-void rw_cluster_drop(struct rw_cluster *c, struct rw_conn *conn);
+void rw_cluster_drop(struct rw_cluster *c, struct rw_client_conn *conn);
 
 /*
  * One request and its response, with retries when connections fail (the request must not mind being

@@ -22,12 +22,12 @@
 #define IN_INITIAL 65536
 #define RECV_MIN   65536 /* room for one recv() at least */
 
-static int64_t now_us(const struct rw_conn *c)
+static int64_t now_us(const struct rw_client_conn *c)
 {
     return rw_mono_us(c->env->clock);
 }
 
-void rw_conn_close(struct rw_conn *c)
+void rw_conn_close(struct rw_client_conn *c)
 {
     if (!c)
         return;
@@ -37,7 +37,7 @@ void rw_conn_close(struct rw_conn *c)
     rw_free(c);
 }
 
-int16_t rw_conn_version(const struct rw_conn *c, int16_t api_key, int16_t cap)
+int16_t rw_conn_version(const struct rw_client_conn *c, int16_t api_key, int16_t cap)
 {
     const struct rw_api *api = rw_api_find(api_key);
     if (!api || api_key < 0 || api_key >= RW_CONN_KEYS_MAX)
@@ -54,7 +54,7 @@ int16_t rw_conn_version(const struct rw_conn *c, int16_t api_key, int16_t cap)
 
 /* ---- sending ---- */
 
-static int lost(struct rw_conn *c, int rc, const char *doing, struct rw_client_err *err)
+static int lost(struct rw_client_conn *c, int rc, const char *doing, struct rw_client_err *err)
 {
     if (rc == RW_E_TIMEOUT)
         return rw_client_fail(err, rc, "%s: no answer from %s in time", doing, c->address);
@@ -63,7 +63,7 @@ static int lost(struct rw_conn *c, int rc, const char *doing, struct rw_client_e
     return rw_client_fail(err, rc, "%s: %s: %s", doing, c->address, rw_code_text(rc));
 }
 
-static int send_version(struct rw_conn *c, const struct rw_api *api, int16_t version,
+static int send_version(struct rw_client_conn *c, const struct rw_api *api, int16_t version,
                         const void *request, void *tag, bool expect_reply, int64_t timeout_us,
                         struct rw_client_err *err)
 {
@@ -91,8 +91,8 @@ static int send_version(struct rw_conn *c, const struct rw_api *api, int16_t ver
     return RW_OK;
 }
 
-int rw_conn_send(struct rw_conn *c, int16_t api_key, int16_t cap, const void *request, void *tag,
-                 bool expect_reply, int64_t timeout_us, struct rw_client_err *err)
+int rw_conn_send(struct rw_client_conn *c, int16_t api_key, int16_t cap, const void *request,
+                 void *tag, bool expect_reply, int64_t timeout_us, struct rw_client_err *err)
 {
     const struct rw_api *api = rw_api_find(api_key);
     RW_ASSERT(api != NULL);
@@ -108,19 +108,19 @@ int rw_conn_send(struct rw_conn *c, int16_t api_key, int16_t cap, const void *re
 
 /* The size of the response at in_at with its prefix, 0 while the prefix is not complete. Negative
  * code when it makes no sense. */
-static int frame_size(const struct rw_conn *c, size_t *ret_size)
+static int frame_size(const struct rw_client_conn *c, size_t *ret_size)
 {
     return rw_frame_check(c->in + c->in_at, c->in_n - c->in_at, RW_CONN_RESPONSE_MAX, ret_size);
 }
 
-bool rw_conn_has_reply(const struct rw_conn *c)
+bool rw_conn_has_reply(const struct rw_client_conn *c)
 {
     size_t size;
     return c->in_n > c->in_at && frame_size(c, &size) != RW_E_SHORT;
 }
 
 /* The size makes no sense: who speaks there? */
-static int not_kafka(struct rw_conn *c, struct rw_client_err *err)
+static int not_kafka(struct rw_client_conn *c, struct rw_client_err *err)
 {
     const uint8_t *p = c->in + c->in_at;
     if (memcmp(p, "HTTP", 4) == 0) {
@@ -140,7 +140,7 @@ static int not_kafka(struct rw_conn *c, struct rw_client_err *err)
 }
 
 /* Makes room for `size` bytes from in_at on, moving what is there to the front. */
-static int make_room(struct rw_conn *c, size_t size)
+static int make_room(struct rw_client_conn *c, size_t size)
 {
     if (c->in_at > 0 && c->in_at + size > c->in_cap) {
         memmove(c->in, c->in + c->in_at, c->in_n - c->in_at);
@@ -159,7 +159,7 @@ static int make_room(struct rw_conn *c, size_t size)
 }
 
 /* Receives until a whole response is there; its size with the prefix. */
-static int receive_frame(struct rw_conn *c, int64_t timeout_us, size_t *ret_size)
+static int receive_frame(struct rw_client_conn *c, int64_t timeout_us, size_t *ret_size)
 {
     int64_t deadline = now_us(c) + timeout_us;
     for (;;) {
@@ -183,7 +183,7 @@ static int receive_frame(struct rw_conn *c, int64_t timeout_us, size_t *ret_size
     }
 }
 
-int rw_conn_receive(struct rw_conn *c, struct rw_arena *arena, int64_t timeout_us,
+int rw_conn_receive(struct rw_client_conn *c, struct rw_arena *arena, int64_t timeout_us,
                     struct rw_conn_reply *ret_reply, struct rw_client_err *err)
 {
     RW_ASSERT(c->sent_n > 0);
@@ -212,7 +212,7 @@ int rw_conn_receive(struct rw_conn *c, struct rw_arena *arena, int64_t timeout_u
     return RW_OK;
 }
 
-int rw_conn_decode(struct rw_conn *c, struct rw_conn_reply *reply, void **ret_response,
+int rw_conn_decode(struct rw_client_conn *c, struct rw_conn_reply *reply, void **ret_response,
                    struct rw_client_err *err)
 {
     const struct rw_api *api = reply->request.api;
@@ -227,7 +227,7 @@ int rw_conn_decode(struct rw_conn *c, struct rw_conn_reply *reply, void **ret_re
     return RW_OK;
 }
 
-int rw_conn_call(struct rw_conn *c, int16_t api_key, int16_t cap, const void *request,
+int rw_conn_call(struct rw_client_conn *c, int16_t api_key, int16_t cap, const void *request,
                  struct rw_arena *arena, int64_t timeout_us, void **ret_response,
                  struct rw_client_err *err)
 {
@@ -249,7 +249,7 @@ int rw_conn_call(struct rw_conn *c, int16_t api_key, int16_t cap, const void *re
 
 /* ---- opening ---- */
 
-static int call_api_versions(struct rw_conn *c, int16_t version, struct rw_arena *arena,
+static int call_api_versions(struct rw_client_conn *c, int16_t version, struct rw_arena *arena,
                              int64_t timeout_us, struct rw_api_versions_response *ret,
                              struct rw_client_err *err)
 {
@@ -275,7 +275,7 @@ static int call_api_versions(struct rw_conn *c, int16_t version, struct rw_arena
     return RW_OK;
 }
 
-static int negotiate(struct rw_conn *c, int64_t timeout_us, struct rw_client_err *err)
+static int negotiate(struct rw_client_conn *c, int64_t timeout_us, struct rw_client_err *err)
 {
     struct rw_arena arena;
     struct rw_api_versions_response response;
@@ -306,10 +306,10 @@ static int negotiate(struct rw_conn *c, int64_t timeout_us, struct rw_client_err
 
 int rw_conn_open(const struct rw_env *env, struct rw_dialer *dialer, const char *host,
                  uint16_t port, const char *client_id, int64_t timeout_us,
-                 struct rw_conn **ret_conn, struct rw_client_err *err)
+                 struct rw_client_conn **ret_conn, struct rw_client_err *err)
 {
     struct rw_err why = {0, ""};
-    struct rw_conn *c = rw_zalloc(sizeof(*c));
+    struct rw_client_conn *c = rw_zalloc(sizeof(*c));
     int64_t deadline = rw_mono_us(env->clock) + timeout_us;
     if (!c)
         return rw_client_fail(err, RW_E_NOMEM, "out of memory");

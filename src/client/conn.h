@@ -26,7 +26,7 @@ struct rw_conn_sent {
     int64_t sent_us;
 };
 
-struct rw_conn {
+struct rw_client_conn {
     const struct rw_env *env;
     struct rw_stream *stream;
     char address[280]; /* "host:port", for messages */
@@ -51,26 +51,26 @@ struct rw_conn_reply {
 /* Connects and negotiates. client_id must outlive the connection. */
 RW_MUST int rw_conn_open(const struct rw_env *env, struct rw_dialer *dialer, const char *host,
                          uint16_t port, const char *client_id, int64_t timeout_us,
-                         struct rw_conn **ret_conn, struct rw_client_err *err);
-void rw_conn_close(struct rw_conn *c); /* NULL is fine */
+                         struct rw_client_conn **ret_conn, struct rw_client_err *err);
+void rw_conn_close(struct rw_client_conn *c); /* NULL is fine */
 
 /* The version to speak for an API, at most `cap`; -1 when there is no common one. */
-int16_t rw_conn_version(const struct rw_conn *c, int16_t api_key, int16_t cap);
+int16_t rw_conn_version(const struct rw_client_conn *c, int16_t api_key, int16_t cap);
 
 /* Sends a request (the generated struct). RW_E_UNSUPPORTED: no common version; RW_E_AGAIN: too many
  * are under way. `expect_reply` false (Produce with acks=0): no response will come. */
-RW_MUST int rw_conn_send(struct rw_conn *c, int16_t api_key, int16_t cap, const void *request,
-                         void *tag, bool expect_reply, int64_t timeout_us,
+RW_MUST int rw_conn_send(struct rw_client_conn *c, int16_t api_key, int16_t cap,
+                         const void *request, void *tag, bool expect_reply, int64_t timeout_us,
                          struct rw_client_err *err);
 /* The next response. RW_E_TIMEOUT leaves the connection usable. */
-RW_MUST int rw_conn_receive(struct rw_conn *c, struct rw_arena *arena, int64_t timeout_us,
+RW_MUST int rw_conn_receive(struct rw_client_conn *c, struct rw_arena *arena, int64_t timeout_us,
                             struct rw_conn_reply *ret_reply, struct rw_client_err *err);
 /* Decodes the body into a new struct in the reader's arena. */
-RW_MUST int rw_conn_decode(struct rw_conn *c, struct rw_conn_reply *reply, void **ret_response,
-                           struct rw_client_err *err);
+RW_MUST int rw_conn_decode(struct rw_client_conn *c, struct rw_conn_reply *reply,
+                           void **ret_response, struct rw_client_err *err);
 /* Send, receive, decode; nothing else may be under way. The whole response lives in the arena. */
-RW_MUST int rw_conn_call(struct rw_conn *c, int16_t api_key, int16_t cap, const void *request,
-                         struct rw_arena *arena, int64_t timeout_us, void **ret_response,
-                         struct rw_client_err *err);
+RW_MUST int rw_conn_call(struct rw_client_conn *c, int16_t api_key, int16_t cap,
+                         const void *request, struct rw_arena *arena, int64_t timeout_us,
+                         void **ret_response, struct rw_client_err *err);
 /* True when a whole response lies in memory: rw_conn_receive() will not wait. */
-bool rw_conn_has_reply(const struct rw_conn *c);
+bool rw_conn_has_reply(const struct rw_client_conn *c);

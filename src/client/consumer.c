@@ -249,7 +249,7 @@ static void lost_connection(struct rw_consumer *c, const struct rw_node *node, s
 static int send_fetch(struct rw_consumer *c, struct rw_node *node, struct rw_client_err *err)
 {
     struct rw_fetch_request request;
-    struct rw_conn *conn;
+    struct rw_client_conn *conn;
     int rc = fill_request(c, node->id, &request);
     if (rc != RW_OK)
         return rw_client_fail(err, rc, "out of memory");

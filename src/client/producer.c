@@ -44,9 +44,9 @@ void rw_producer_options_init(struct rw_producer_options *o)
 }
 
 int rw_producer_new(struct rw_cluster *cluster, const struct rw_producer_options *options,
-                    struct rw_producer **ret_producer)
+                    struct rw_client_producer **ret_producer)
 {
-    struct rw_producer *p = rw_zalloc(sizeof(*p));
+    struct rw_client_producer *p = rw_zalloc(sizeof(*p));
     if (!p)
         return RW_E_NOMEM;
     p->cluster = cluster;
@@ -69,7 +69,7 @@ int rw_producer_new(struct rw_cluster *cluster, const struct rw_producer_options
 
 /* ---- batches ---- */
 
-static void batch_free(struct rw_producer *p, struct batch *b)
+static void batch_free(struct rw_client_producer *p, struct batch *b)
 {
     if (p->n_spare < SPARE_BUFFERS && b->bytes.cap > 0) {
         rw_buf_clear(&b->bytes);
@@ -80,7 +80,7 @@ static void batch_free(struct rw_producer *p, struct batch *b)
     rw_free(b);
 }
 
-static void part_free(struct rw_producer *p, struct part *part)
+static void part_free(struct rw_client_producer *p, struct part *part)
 {
     struct rw_link *link;
     while ((link = rw_list_pop(&part->queue)))
@@ -89,7 +89,7 @@ static void part_free(struct rw_producer *p, struct part *part)
     rw_free(part);
 }
 
-static void request_free(struct rw_producer *p, struct request *r)
+static void request_free(struct rw_client_producer *p, struct request *r)
 {
     struct rw_link *link;
     while ((link = rw_list_pop(&r->batches)))
@@ -97,13 +97,13 @@ static void request_free(struct rw_producer *p, struct request *r)
     rw_free(r);
 }
 
-void rw_producer_free(struct rw_producer *p)
+void rw_producer_free(struct rw_client_producer *p)
 {
     if (!p)
         return;
     p->cluster->lost = NULL;
     for (int i = 0; i < p->cluster->n_nodes; i++) {
-        struct rw_conn *c = p->cluster->nodes[i].conn;
+        struct rw_client_conn *c = p->cluster->nodes[i].conn;
         if (!c || c->sent_n == 0)
             continue;
         for (unsigned k = 0; k < c->sent_n; k++)
@@ -124,7 +124,7 @@ void rw_producer_free(struct rw_producer *p)
 }
 
 /* Puts a batch where its records belong; new ones go to the end. */
-void rw_producer_enqueue(struct rw_producer *p, struct batch *b)
+void rw_producer_enqueue(struct rw_client_producer *p, struct batch *b)
 {
     struct rw_link *at = &b->part->queue;
     while (at->prev != &b->part->queue && batch_of(at->prev)->first_number > b->first_number)
@@ -134,7 +134,7 @@ void rw_producer_enqueue(struct rw_producer *p, struct batch *b)
 }
 
 /* Writes the producer's identity into a finished batch (byte offsets: see batch.h). */
-static void stamp(struct rw_producer *p, struct batch *b, int32_t sequence)
+static void stamp(struct rw_client_producer *p, struct batch *b, int32_t sequence)
 {
     rw_store_be64(b->bytes.p + 43, (uint64_t)p->producer_id);
     rw_store_be16(b->bytes.p + 51, (uint16_t)p->producer_epoch);
@@ -143,7 +143,7 @@ static void stamp(struct rw_producer *p, struct batch *b, int32_t sequence)
 }
 
 /* Closes the open batch of a partition. */
-static int close_batch(struct rw_producer *p, struct part *part)
+static int close_batch(struct rw_client_producer *p, struct part *part)
 {
     struct rw_slice finished;
     struct rw_builder *builder = &part->builder;
@@ -181,8 +181,8 @@ static int close_batch(struct rw_producer *p, struct part *part)
 }
 
 /* The end of a batch: report, account, free. */
-void rw_producer_finish(struct rw_producer *p, struct batch *b, int64_t base_offset, int code,
-                        const struct rw_client_err *err)
+void rw_producer_finish(struct rw_client_producer *p, struct batch *b, int64_t base_offset,
+                        int code, const struct rw_client_err *err)
 {
     struct rw_delivery d = {.topic = b->part->topic->name,
                             .partition = b->part->index,
@@ -210,7 +210,7 @@ void rw_producer_finish(struct rw_producer *p, struct batch *b, int64_t base_off
 
 /* ---- topics and partitions ---- */
 
-static int find_topic(struct rw_producer *p, const char *name, struct topic_parts **ret,
+static int find_topic(struct rw_client_producer *p, const char *name, struct topic_parts **ret,
                       struct rw_client_err *err)
 {
     struct rw_topic *topic;
@@ -240,8 +240,8 @@ static int find_topic(struct rw_producer *p, const char *name, struct topic_part
     return RW_OK;
 }
 
-static int find_part(struct rw_producer *p, struct topic_parts *t, int32_t index, struct part **ret,
-                     struct rw_client_err *err)
+static int find_part(struct rw_client_producer *p, struct topic_parts *t, int32_t index,
+                     struct part **ret, struct rw_client_err *err)
 {
     if (index < 0 || index >= t->topic->n_partitions)
         return rw_client_fail(err, RW_E_NOT_FOUND, "topic %s has no partition %d (it has %d)",
@@ -275,7 +275,7 @@ static int find_part(struct rw_producer *p, struct topic_parts *t, int32_t index
 }
 
 /* A partition for records without a key: any that has a leader. */
-static int32_t pick_sticky(struct rw_producer *p, struct topic_parts *t)
+static int32_t pick_sticky(struct rw_client_producer *p, struct topic_parts *t)
 {
     int32_t n = t->topic->n_partitions;
     if (t->sticky >= 0 && t->sticky < n)
@@ -294,7 +294,7 @@ static int32_t pick_sticky(struct rw_producer *p, struct topic_parts *t)
 
 /* ---- identity ---- */
 
-static void renumber(struct rw_producer *p)
+static void renumber(struct rw_client_producer *p)
 {
     for (int i = 0; i < p->n_topics; i++) {
         for (int32_t k = 0; k < p->topics[i].n_parts; k++) {
@@ -313,7 +313,7 @@ static void renumber(struct rw_producer *p)
     }
 }
 
-static int take_identity(struct rw_producer *p, struct rw_client_err *err)
+static int take_identity(struct rw_client_producer *p, struct rw_client_err *err)
 {
     struct rw_init_producer_id_request request;
     void *response;
@@ -357,7 +357,7 @@ static bool has_unknown(const struct part *part)
     return false;
 }
 
-static bool any_unknown(const struct rw_producer *p)
+static bool any_unknown(const struct rw_client_producer *p)
 {
     for (int i = 0; i < p->n_topics; i++)
         for (int32_t k = 0; k < p->topics[i].n_parts; k++)
@@ -367,7 +367,7 @@ static bool any_unknown(const struct rw_producer *p)
 }
 
 /* The batch of a partition that is sent next; NULL: none now. */
-static struct batch *next_batch(const struct rw_producer *p, const struct part *part)
+static struct batch *next_batch(const struct rw_client_producer *p, const struct part *part)
 {
     bool held = p->renew;
     RW_LIST_EACH (link, &part->queue) {
@@ -379,7 +379,7 @@ static struct batch *next_batch(const struct rw_producer *p, const struct part *
     return NULL;
 }
 
-static bool can_send(const struct rw_producer *p, const struct part *part)
+static bool can_send(const struct rw_client_producer *p, const struct part *part)
 {
     if (!next_batch(p, part))
         return false;
@@ -397,7 +397,7 @@ static int32_t leader_of(const struct part *part)
 }
 
 /* The next batch, after it was split when it is known to be too large. There is one. */
-static struct batch *next_fitting(struct rw_producer *p, const struct part *part)
+static struct batch *next_fitting(struct rw_client_producer *p, const struct part *part)
 {
     struct batch *b = next_batch(p, part);
     if (!rw_producer_is_too_large(p, b))
@@ -410,7 +410,7 @@ static struct batch *next_fitting(struct rw_producer *p, const struct part *part
 }
 
 /* Moves the next batch of each partition led by `node` into a new request. */
-static int gather(struct rw_producer *p, int32_t node, struct request **ret)
+static int gather(struct rw_client_producer *p, int32_t node, struct request **ret)
 {
     struct request *r = rw_zalloc(sizeof(*r));
     if (!r)
@@ -436,7 +436,7 @@ static int gather(struct rw_producer *p, int32_t node, struct request **ret)
 }
 
 /* The batches of a request are grouped by topic because gather() walks them so. */
-static int fill_request(struct rw_producer *p, const struct request *r,
+static int fill_request(struct rw_client_producer *p, const struct request *r,
                         struct rw_produce_request *request)
 {
     int32_t n = 0;
@@ -466,7 +466,7 @@ static int fill_request(struct rw_producer *p, const struct request *r,
     return RW_OK;
 }
 
-static void put_back(struct rw_producer *p, struct request *r)
+static void put_back(struct rw_client_producer *p, struct request *r)
 {
     struct rw_link *link;
     while ((link = rw_list_pop(&r->batches)))
@@ -475,11 +475,12 @@ static void put_back(struct rw_producer *p, struct request *r)
 }
 
 /* Sends one request to a node when there is something for it. *ret_sent: it was. */
-static int send_to(struct rw_producer *p, int32_t node, bool *ret_sent, struct rw_client_err *err)
+static int send_to(struct rw_client_producer *p, int32_t node, bool *ret_sent,
+                   struct rw_client_err *err)
 {
     struct rw_produce_request request;
     struct request *r;
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     int rc = gather(p, node, &r);
     *ret_sent = false;
     if (rc != RW_OK)
@@ -525,7 +526,7 @@ static int send_to(struct rw_producer *p, int32_t node, bool *ret_sent, struct r
 }
 
 /* Closes batches that are due: all when `all`. */
-static int close_due(struct rw_producer *p, bool all)
+static int close_due(struct rw_client_producer *p, bool all)
 {
     int64_t now = rw_producer_now(p);
     for (int i = 0; i < p->n_topics; i++) {
@@ -546,7 +547,7 @@ static int close_due(struct rw_producer *p, bool all)
 }
 
 /* Gives up what is too late, and what can not be told any more. */
-static void expire(struct rw_producer *p)
+static void expire(struct rw_client_producer *p)
 {
     int64_t now = rw_producer_now(p);
     for (int i = 0; i < p->n_topics; i++) {
@@ -566,7 +567,7 @@ static void expire(struct rw_producer *p)
     }
 }
 
-static int refresh(struct rw_producer *p, struct rw_client_err *err)
+static int refresh(struct rw_client_producer *p, struct rw_client_err *err)
 {
     int rc = RW_OK;
     for (int i = 0; i < p->n_topics && rc == RW_OK; i++) {
@@ -579,7 +580,7 @@ static int refresh(struct rw_producer *p, struct rw_client_err *err)
 }
 
 /* Sends what can be sent. Connection troubles are not errors here: they only delay. */
-static int send_ready_batches(struct rw_producer *p, struct rw_client_err *err)
+static int send_ready_batches(struct rw_client_producer *p, struct rw_client_err *err)
 {
     int rc = RW_OK;
     if (p->n_queued == 0 || rw_producer_now(p) < p->retry_at_us)
@@ -609,14 +610,14 @@ static int send_ready_batches(struct rw_producer *p, struct rw_client_err *err)
 }
 
 /* Takes all answers that are there; waits for one up to timeout_us when none is. */
-static int take_answers(struct rw_producer *p, int64_t timeout_us, struct rw_client_err *err)
+static int take_answers(struct rw_client_producer *p, int64_t timeout_us, struct rw_client_err *err)
 {
     for (;;) {
         struct rw_stream *streams[256];
-        struct rw_conn *conns[256];
+        struct rw_client_conn *conns[256];
         size_t n = 0, ready;
         for (int i = 0; i < p->cluster->n_nodes && n < RW_COUNT(streams); i++) {
-            struct rw_conn *c = p->cluster->nodes[i].conn;
+            struct rw_client_conn *c = p->cluster->nodes[i].conn;
             if (!c || c->sent_n == 0)
                 continue;
             if (rw_conn_has_reply(c)) {
@@ -648,7 +649,7 @@ static int take_answers(struct rw_producer *p, int64_t timeout_us, struct rw_cli
     }
 }
 
-int64_t rw_producer_due_us(const struct rw_producer *p)
+int64_t rw_producer_due_us(const struct rw_client_producer *p)
 {
     int64_t due = -1, now = rw_producer_now(p);
     if (p->n_queued > 0)
@@ -666,7 +667,7 @@ int64_t rw_producer_due_us(const struct rw_producer *p)
     return due;
 }
 
-int rw_producer_poll(struct rw_producer *p, int64_t timeout_us, struct rw_client_err *err)
+int rw_producer_poll(struct rw_client_producer *p, int64_t timeout_us, struct rw_client_err *err)
 {
     int rc = close_due(p, false);
     if (rc == RW_OK)
@@ -682,7 +683,7 @@ int rw_producer_poll(struct rw_producer *p, int64_t timeout_us, struct rw_client
     return rc == RW_OK ? send_ready_batches(p, err) : rc;
 }
 
-int rw_producer_flush(struct rw_producer *p, struct rw_client_err *err)
+int rw_producer_flush(struct rw_client_producer *p, struct rw_client_err *err)
 {
     int rc = close_due(p, true);
     while (rc == RW_OK && (p->n_queued > 0 || p->n_in_flight > 0)) {
@@ -699,7 +700,7 @@ int rw_producer_flush(struct rw_producer *p, struct rw_client_err *err)
     return rc;
 }
 
-static int wait_for_room(struct rw_producer *p, struct rw_client_err *err)
+static int wait_for_room(struct rw_client_producer *p, struct rw_client_err *err)
 {
     while (p->buffered > p->options.buffer_bytes) {
         int rc = rw_producer_poll(p, 100000, err);
@@ -722,7 +723,7 @@ static size_t record_size(const struct rw_record *r, const struct rw_record_head
 }
 
 /* The open batch of the partition is as large as it may be. */
-static int close_full(struct rw_producer *p, struct topic_parts *t, struct part *part,
+static int close_full(struct rw_client_producer *p, struct topic_parts *t, struct part *part,
                       struct rw_client_err *err)
 {
     int rc = close_batch(p, part);
@@ -734,7 +735,7 @@ static int close_full(struct rw_producer *p, struct topic_parts *t, struct part 
     return rc == RW_OK ? wait_for_room(p, err) : rc;
 }
 
-int rw_producer_send(struct rw_producer *p, const char *topic, int32_t partition,
+int rw_producer_send(struct rw_client_producer *p, const char *topic, int32_t partition,
                      const struct rw_record *record, const struct rw_record_header *headers,
                      size_t n_headers, struct rw_client_err *err)
 {
@@ -772,12 +773,12 @@ int rw_producer_send(struct rw_producer *p, const char *topic, int32_t partition
     return rw_builder_size(&part->builder) < t->batch_bytes ? RW_OK : close_full(p, t, part, err);
 }
 
-int64_t rw_producer_acked(const struct rw_producer *p)
+int64_t rw_producer_acked(const struct rw_client_producer *p)
 {
     return p->acked;
 }
 
-int64_t rw_producer_failed(const struct rw_producer *p)
+int64_t rw_producer_failed(const struct rw_client_producer *p)
 {
     return p->failed;
 }

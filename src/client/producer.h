@@ -39,13 +39,13 @@ struct rw_producer_options {
     void *arg;
 };
 
-struct rw_producer;
+struct rw_client_producer;
 
 void rw_producer_options_init(struct rw_producer_options *o);
 RW_MUST int rw_producer_new(struct rw_cluster *cluster, const struct rw_producer_options *options,
-                            struct rw_producer **ret_producer);
+                            struct rw_client_producer **ret_producer);
 /* What was not acknowledged is forgotten without a report: flush first. NULL is fine. */
-void rw_producer_free(struct rw_producer *p);
+void rw_producer_free(struct rw_client_producer *p);
 
 #define RW_PARTITION_AUTO                                                                          \
     (-1) /* by the key's hash, or for records without a key any, batch by batch */
@@ -54,15 +54,16 @@ void rw_producer_free(struct rw_producer *p);
 
 /* Copies the record. May wait when the buffer is full. Errors are those that
  * concern this record (RW_E_NOT_FOUND: no such topic or partition, RW_E_TOO_BIG) or all of them. */
-RW_MUST int rw_producer_send(struct rw_producer *p, const char *topic, int32_t partition,
+RW_MUST int rw_producer_send(struct rw_client_producer *p, const char *topic, int32_t partition,
                              const struct rw_record *record, const struct rw_record_header *headers,
                              size_t n_headers, struct rw_client_err *err);
 /* Sends what is due and takes answers, waiting up to timeout_us when there is nothing to do. */
-RW_MUST int rw_producer_poll(struct rw_producer *p, int64_t timeout_us, struct rw_client_err *err);
+RW_MUST int rw_producer_poll(struct rw_client_producer *p, int64_t timeout_us,
+                             struct rw_client_err *err);
 /* Sends everything and waits until all is acknowledged or failed. RW_E_CANCELED. */
-RW_MUST int rw_producer_flush(struct rw_producer *p, struct rw_client_err *err);
+RW_MUST int rw_producer_flush(struct rw_client_producer *p, struct rw_client_err *err);
 /* Microseconds until poll has something to send; -1: nothing is waiting. */
-int64_t rw_producer_due_us(const struct rw_producer *p);
+int64_t rw_producer_due_us(const struct rw_client_producer *p);
 /* Totals since the start. */
-int64_t rw_producer_acked(const struct rw_producer *p);
-int64_t rw_producer_failed(const struct rw_producer *p);
+int64_t rw_producer_acked(const struct rw_client_producer *p);
+int64_t rw_producer_failed(const struct rw_client_producer *p);

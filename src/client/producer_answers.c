@@ -23,7 +23,7 @@
     1000000 /* an answer has this long, also when the time of its batch is over                    \
              */
 
-void rw_producer_give_up_late(struct rw_producer *p, struct batch *b)
+void rw_producer_give_up_late(struct rw_client_producer *p, struct batch *b)
 {
     struct rw_client_err err;
     const struct rw_client_err *why = b->part->why.text[0] ? &b->part->why : &p->last_err;
@@ -36,7 +36,8 @@ void rw_producer_give_up_late(struct rw_producer *p, struct batch *b)
 }
 
 /* A batch comes back: try again, or give it up. */
-static void came_back(struct rw_producer *p, struct batch *b, const struct rw_client_err *err)
+static void came_back(struct rw_client_producer *p, struct batch *b,
+                      const struct rw_client_err *err)
 {
     b->part->retrying = true;
     p->stale = true;
@@ -48,7 +49,7 @@ static void came_back(struct rw_producer *p, struct batch *b, const struct rw_cl
         rw_producer_enqueue(p, b);
 }
 
-void rw_producer_delay_retry(struct rw_producer *p)
+void rw_producer_delay_retry(struct rw_client_producer *p)
 {
     int shift = p->failures < 4 ? p->failures : 4;
     p->failures++;
@@ -67,7 +68,8 @@ static bool first_in_line(const struct batch *b)
 }
 
 /* The broker waits for another sequence number. */
-static void out_of_order(struct rw_producer *p, struct batch *b, const struct rw_client_err *err)
+static void out_of_order(struct rw_client_producer *p, struct batch *b,
+                         const struct rw_client_err *err)
 {
     if (first_in_line(b)) {
         if (may_be_stored(b)) {
@@ -85,7 +87,7 @@ static void out_of_order(struct rw_producer *p, struct batch *b, const struct rw
 }
 
 /* b is stored, and so is all before it. */
-static void stored(struct rw_producer *p, struct batch *b, int64_t base_offset)
+static void stored(struct rw_client_producer *p, struct batch *b, int64_t base_offset)
 {
     struct rw_link *queue = &b->part->queue;
     p->failures = 0;
@@ -97,7 +99,7 @@ static void stored(struct rw_producer *p, struct batch *b, int64_t base_offset)
     rw_producer_finish(p, b, base_offset, RW_OK, NULL);
 }
 
-void rw_producer_give_up_doubted(struct rw_producer *p, struct part *part)
+void rw_producer_give_up_doubted(struct rw_client_producer *p, struct part *part)
 {
     struct rw_client_err err;
     if (part->in_flight > 0)
@@ -153,7 +155,7 @@ static void name_refused(const struct batch *b, struct rw_buf *out)
     rw_records_deinit(&records);
 }
 
-static void refused(struct rw_producer *p, struct batch *b,
+static void refused(struct rw_client_producer *p, struct batch *b,
                     const struct rw_produce_response_partition *m)
 {
     struct rw_client_err err;
@@ -174,7 +176,7 @@ static void refused(struct rw_producer *p, struct batch *b,
     rw_producer_finish(p, b, -1, code, &err);
 }
 
-static void answer_batch(struct rw_producer *p, struct batch *b,
+static void answer_batch(struct rw_client_producer *p, struct batch *b,
                          const struct rw_produce_response_partition *m)
 {
     struct rw_client_err err;
@@ -221,7 +223,7 @@ static const struct rw_produce_response_partition *find_answer(const struct rw_p
     return NULL;
 }
 
-void rw_producer_take_answer(struct rw_producer *p, struct request *r,
+void rw_producer_take_answer(struct rw_client_producer *p, struct request *r,
                              const struct rw_produce_response *m)
 {
     struct rw_link *link;
@@ -239,7 +241,8 @@ void rw_producer_take_answer(struct rw_producer *p, struct request *r,
 }
 
 /* All that was under way on a connection comes back. */
-static void take_back(struct rw_producer *p, struct rw_conn *c, const struct rw_client_err *err)
+static void take_back(struct rw_client_producer *p, struct rw_client_conn *c,
+                      const struct rw_client_err *err)
 {
     rw_producer_delay_retry(p);
     for (; c->sent_n > 0; c->sent_n--) {
@@ -257,21 +260,21 @@ static void take_back(struct rw_producer *p, struct rw_conn *c, const struct rw_
     }
 }
 
-void rw_producer_lost_connection(struct rw_producer *p, struct rw_conn *c,
+void rw_producer_lost_connection(struct rw_client_producer *p, struct rw_client_conn *c,
                                  const struct rw_client_err *err)
 {
     take_back(p, c, err);
     rw_cluster_drop(p->cluster, c);
 }
 
-void rw_producer_broker_left(void *arg, struct rw_conn *c)
+void rw_producer_broker_left(void *arg, struct rw_client_conn *c)
 {
     struct rw_client_err err;
     rw_client_fail(&err, RW_E_CLOSED, "%s is no broker of the cluster any more", c->address);
     take_back(arg, c, &err);
 }
 
-int64_t rw_producer_check_overdue(struct rw_producer *p, struct rw_conn *c)
+int64_t rw_producer_check_overdue(struct rw_client_producer *p, struct rw_client_conn *c)
 {
     struct rw_client_err err;
     const struct rw_conn_sent *sent = &c->sent[c->sent_head];
@@ -294,7 +297,8 @@ int64_t rw_producer_check_overdue(struct rw_producer *p, struct rw_conn *c)
     return INT64_MAX;
 }
 
-int rw_producer_receive(struct rw_producer *p, struct rw_conn *c, struct rw_client_err *err)
+int rw_producer_receive(struct rw_client_producer *p, struct rw_client_conn *c,
+                        struct rw_client_err *err)
 {
     struct rw_conn_reply reply;
     void *response;

@@ -51,7 +51,7 @@ struct topic_parts {
     int32_t sticky;     /* where records without a key go until the batch is full; -1: choose */
 };
 
-struct rw_producer {
+struct rw_client_producer {
     struct rw_cluster *cluster;
     struct rw_producer_options options;
     struct topic_parts *topics;
@@ -72,7 +72,7 @@ struct rw_producer {
     struct rw_client_err last_err; /* why nothing could be sent the last time */
 };
 
-static inline int64_t rw_producer_now(const struct rw_producer *p)
+static inline int64_t rw_producer_now(const struct rw_client_producer *p)
 {
     return rw_cluster_now(p->cluster);
 }
@@ -91,43 +91,44 @@ static inline bool may_be_stored(const struct batch *b)
 /* ---- producer.c ---- */
 
 /* Puts a batch where its records belong; new ones go to the end. */
-void rw_producer_enqueue(struct rw_producer *p, struct batch *b);
+void rw_producer_enqueue(struct rw_client_producer *p, struct batch *b);
 /* The end of a batch that is in no list: report, account, free. */
-void rw_producer_finish(struct rw_producer *p, struct batch *b, int64_t base_offset, int code,
-                        const struct rw_client_err *err);
+void rw_producer_finish(struct rw_client_producer *p, struct batch *b, int64_t base_offset,
+                        int code, const struct rw_client_err *err);
 
 /* ---- producer_split.c ---- */
 
 /* Was b closed before it was known that its topic takes only smaller ones? */
-bool rw_producer_is_too_large(const struct rw_producer *p, const struct batch *b);
+bool rw_producer_is_too_large(const struct rw_client_producer *p, const struct batch *b);
 /* Both replace b, which is in no list and surely not stored, by several in the queue. False: it
  * stays as it is. */
 /* Smaller ones. */
-bool rw_producer_split(struct rw_producer *p, struct batch *b);
+bool rw_producer_split(struct rw_client_producer *p, struct batch *b);
 /* Without the records that an answer names: those are in batches that are appended to `refused`. */
-bool rw_producer_split_bad(struct rw_producer *p, struct batch *b,
+bool rw_producer_split_bad(struct rw_client_producer *p, struct batch *b,
                            const struct rw_produce_response_partition *m, struct rw_link *refused);
 
 /* For acks=0, where no answer tells that a batch is too large: asks for the topic's limit. When
  * that can not be had, it is not known. */
-void rw_producer_ask_limit(struct rw_producer *p, struct topic_parts *t);
+void rw_producer_ask_limit(struct rw_client_producer *p, struct topic_parts *t);
 
 /* ---- producer_answers.c ---- */
 
 /* The batches of a request are answered (m NULL: acks=0, none will come); frees the request. */
-void rw_producer_take_answer(struct rw_producer *p, struct request *r,
+void rw_producer_take_answer(struct rw_client_producer *p, struct request *r,
                              const struct rw_produce_response *m);
 /* Takes one answer; a connection that breaks brings back what was under way on it. */
-int rw_producer_receive(struct rw_producer *p, struct rw_conn *c, struct rw_client_err *err);
-void rw_producer_lost_connection(struct rw_producer *p, struct rw_conn *c,
+int rw_producer_receive(struct rw_client_producer *p, struct rw_client_conn *c,
+                        struct rw_client_err *err);
+void rw_producer_lost_connection(struct rw_client_producer *p, struct rw_client_conn *c,
                                  const struct rw_client_err *err);
 /* For rw_cluster.lost. */
-void rw_producer_broker_left(void *arg, struct rw_conn *c);
+void rw_producer_broker_left(void *arg, struct rw_client_conn *c);
 /* Takes back what an overdue answer holds up. Else the time when that would be, INT64_MAX:
  * never. */
-int64_t rw_producer_check_overdue(struct rw_producer *p, struct rw_conn *c);
-void rw_producer_delay_retry(struct rw_producer *p);
+int64_t rw_producer_check_overdue(struct rw_client_producer *p, struct rw_client_conn *c);
+void rw_producer_delay_retry(struct rw_client_producer *p);
 /* Gives up a batch that is in no list, because its time is over. */
-void rw_producer_give_up_late(struct rw_producer *p, struct batch *b);
+void rw_producer_give_up_late(struct rw_client_producer *p, struct batch *b);
 /* Gives up what stays in doubt because nothing is left that could tell. */
-void rw_producer_give_up_doubted(struct rw_producer *p, struct part *part);
+void rw_producer_give_up_doubted(struct rw_client_producer *p, struct part *part);

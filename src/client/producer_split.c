@@ -99,7 +99,7 @@ static void free_all(struct rw_link *batches)
 }
 
 /* In the place of b, when there are several; else all stays as it was. */
-static bool replace(struct rw_producer *p, struct batch *b, struct split *s)
+static bool replace(struct rw_client_producer *p, struct batch *b, struct split *s)
 {
     struct rw_link *link;
     s->first_number = b->first_number;
@@ -127,12 +127,12 @@ static bool replace(struct rw_producer *p, struct batch *b, struct split *s)
     return true;
 }
 
-bool rw_producer_is_too_large(const struct rw_producer *p, const struct batch *b)
+bool rw_producer_is_too_large(const struct rw_client_producer *p, const struct batch *b)
 {
     return b->count > 1 && !b->unknown && b->size > p->topics[b->part->at].batch_bytes + ESTIMATE;
 }
 
-bool rw_producer_split(struct rw_producer *p, struct batch *b)
+bool rw_producer_split(struct rw_client_producer *p, struct batch *b)
 {
     size_t *limit = &p->topics[b->part->at].batch_bytes;
     struct split s = {.size = b->size / 2 < *limit ? b->size / 2 : *limit};
@@ -142,7 +142,7 @@ bool rw_producer_split(struct rw_producer *p, struct batch *b)
     return true;
 }
 
-bool rw_producer_split_bad(struct rw_producer *p, struct batch *b,
+bool rw_producer_split_bad(struct rw_client_producer *p, struct batch *b,
                            const struct rw_produce_response_partition *m, struct rw_link *refused)
 {
     struct split s = {.size = SIZE_MAX,
@@ -154,7 +154,7 @@ bool rw_producer_split_bad(struct rw_producer *p, struct batch *b,
     return true;
 }
 
-void rw_producer_ask_limit(struct rw_producer *p, struct topic_parts *t)
+void rw_producer_ask_limit(struct rw_client_producer *p, struct topic_parts *t)
 {
     int64_t limit;
     if (rw_topic_setting(p->cluster, t->topic->name, "max.message.bytes", &limit) && limit > 0 &&

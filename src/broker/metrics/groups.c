@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics_private.h"
 
-static int add_position(struct rw_positions *to, struct rw_position_row row)
+static int add_position(struct rw_position_rows *to, struct rw_position_row row)
 {
     struct rw_position_row *grown = rw_array_grow(to->rows, to->n, &to->cap, sizeof(row));
     if (!grown)

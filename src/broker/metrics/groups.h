@@ -1,6 +1,6 @@
 /*
  * Consumer groups in a scrape. Groups and the partitions that they read are on different shards:
- * first each shard adds its groups, then each fills in the lag (partition/lag.h).
+ * first each shard adds its groups, then each fills in the lag (gauges/gauges.h).
  */
 #pragma once
 
@@ -24,7 +24,7 @@ struct rw_group_row {
     size_t first, n;                               /* its commits */
 };
 
-struct rw_positions {
+struct rw_position_rows {
     struct rw_position_row *rows;
     size_t n, cap;
 };
@@ -32,7 +32,7 @@ struct rw_positions {
 struct rw_group_rows {
     struct rw_group_row *rows;
     size_t n, cap;
-    struct rw_positions commits;
+    struct rw_position_rows commits;
 };
 
 /* Strings are copied. RW_E_NOMEM. A commit belongs to the group that was added last. */

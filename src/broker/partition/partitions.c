@@ -531,7 +531,6 @@ void rw_partitions_stop_end(struct rw_partitions *ps)
     struct rw_shard *s = ps->shard;
     rw_map_deinit(&ps->map);
     rw_map_deinit(&ps->txn_questions);
-    rw_free(ps->backlogs);
     rw_precheck_deinit(&ps->precheck);
     s->partitions = NULL;
     rw_free(ps);

@@ -117,10 +117,6 @@ struct rw_partition *rw_partitions_next(const struct rw_shard *s, size_t *at);
 /* The same, also those that are not open yet. */
 struct rw_partition *rw_partitions_each(const struct rw_shard *s, size_t *at);
 
-/* Adds the shard's partitions to a scrape. RW_E_NOMEM. (measure.c) */
-RW_MUST int rw_partitions_measure(struct rw_shard *s, const struct rw_meta *meta,
-                                  struct rw_metrics *sum);
-
 /* ---- at rest: a partition that nobody used for a while has no open files. Its positions (`part`)
  * hold; who needs the log itself must have it opened first: rw_fan_leg_open(), or
  * rw_partition_append(), which sees to it. (idle.c) ---- */

@@ -62,8 +62,6 @@ struct rw_partitions {
     struct rw_link appends_due;
     struct rw_msg append_turn;
     struct rw_map txn_questions; /* txn_verify.c: batches that wait for the coordinator */
-    struct rw_backlog *backlogs; /* lag.c: what the last scrape found, sorted */
-    size_t n_backlogs;
     void (*stopped)(struct rw_shard *s);
 };
 

@@ -26,7 +26,6 @@ static void empty_cache(struct rw_timer *timer)
 struct rw_search_engine *rw_search_engine_new(struct rw_broker *b)
 {
     struct rw_search_engine *e = rw_zalloc(sizeof(*e) + (size_t)b->n_shards * sizeof(*e->indexers));
-    struct rw_sync *sync = b->env->sync;
     if (!e)
         return NULL;
     e->broker = b;
@@ -36,8 +35,7 @@ struct rw_search_engine *rw_search_engine_new(struct rw_broker *b)
         e->indexers[i].shard = b->shards[i];
     e->cache = rw_cache_new(b->env, (size_t)rw_config_broker(b->config)->search_cache_bytes);
     e->store = new_store(b);
-    if (e->cache && e->store && !sync->mutex_new(sync, &e->pause_mutex) &&
-        !sync->cond_new(sync, &e->pause))
+    if (e->cache && e->store)
         return e;
     rw_search_engine_free(e);
     return NULL;
@@ -47,11 +45,6 @@ void rw_search_engine_free(struct rw_search_engine *e)
 {
     if (!e)
         return;
-    struct rw_sync *sync = e->broker->env->sync;
-    if (e->pause)
-        sync->cond_free(sync, e->pause);
-    if (e->pause_mutex)
-        sync->mutex_free(sync, e->pause_mutex);
     rw_stripe_free_spare(&e->spare_terms);
     rw_result_store_free(e->store);
     rw_cache_free(e->cache);

@@ -48,8 +48,7 @@ struct rw_indexer {
     struct rw_log_visit visit;
     int64_t tail_min;
     struct rw_index_state state;
-    int64_t awake_since_us;
-    uint64_t bytes_since;
+    uint64_t bytes_read;
 };
 
 void rw_indexer_measure(struct rw_shard *s, struct rw_metrics *sum);
@@ -59,8 +58,7 @@ void rw_indexer_measure(struct rw_shard *s, struct rw_metrics *sum);
 struct rw_search_engine {
     struct rw_cache *cache;
     struct rw_result_store *store;
-    struct rw_mutex *pause_mutex; /* only for index jobs to sleep on */
-    struct rw_cond *pause;
+    _Atomic int64_t index_resume_us;        /* no stripe is begun before */
     _Atomic(struct rw_terms *) spare_terms; /* kept while there is more to index */
     struct rw_broker *broker;
     /* Shard 0's: */

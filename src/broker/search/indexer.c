@@ -14,8 +14,7 @@ enum {
     TAIL_BYTES_MIN = 64 << 10, /* less is scanned about as fast as it is looked up */
     TICK_US = 500000,          /* also how long a log must be quiet for its tail to be indexed */
     BUSY_TAIL_US = 15000000,   /* when it is never quiet */
-    RETRY_US = 30000000,
-    PACE_US = 10000
+    RETRY_US = 30000000
 };
 
 static const struct rw_broker_config *settings(const struct rw_indexer *x)
@@ -25,28 +24,25 @@ static const struct rw_broker_config *settings(const struct rw_indexer *x)
 
 /* ---- the job ---- */
 
-/* Sleeps as long as the budgets of time and bytes demand. */
-static bool pace(void *arg, size_t bytes)
+static bool note_granule(void *arg, size_t bytes)
 {
     struct rw_indexer *x = arg;
-    const struct rw_search_engine *e = rw_search_engine_of(x->shard);
-    const struct rw_env *env = x->shard->env;
-    const atomic_bool *is_retired = &x->visit.partition->search.is_retired;
-    int64_t now = rw_mono_us(env->clock);
-    x->bytes_since += bytes;
-    const int64_t by_time = (now - x->awake_since_us) * 100 / settings(x)->search_index_percent;
-    const int64_t by_bytes = (int64_t)x->bytes_since * 1000000 / settings(x)->search_index_rate;
-    const int64_t until = x->awake_since_us + (by_time > by_bytes ? by_time : by_bytes);
-    if (until - x->awake_since_us >= PACE_US) {
-        env->sync->lock(env->sync, e->pause_mutex);
-        for (; now < until && !atomic_load(is_retired); now = rw_mono_us(env->clock))
-            env->sync->wait(env->sync, e->pause, e->pause_mutex,
-                            until - now < PACE_US ? until - now : PACE_US);
-        env->sync->unlock(env->sync, e->pause_mutex);
-        x->awake_since_us = now;
-        x->bytes_since = 0;
-    }
-    return !atomic_load(is_retired);
+    x->bytes_read += bytes;
+    return !atomic_load(&x->visit.partition->search.is_retired);
+}
+
+/* Puts the next stripe of any shard off for as long as the budgets of time and bytes demand. */
+static void pay_for_job(const struct rw_indexer *x, int64_t began_us, int64_t ended_us)
+{
+    _Atomic int64_t *resume_us = &rw_search_engine_of(x->shard)->index_resume_us;
+    const struct rw_broker_config *c = settings(x);
+    const int64_t by_time = (ended_us - began_us) * 100 / c->search_index_percent;
+    const int64_t by_bytes = (int64_t)x->bytes_read * 1000000 / c->search_index_rate;
+    const int64_t cost_us = (by_time > by_bytes ? by_time : by_bytes) / c->search_index_threads;
+    int64_t was = atomic_load(resume_us);
+    while (
+        !atomic_compare_exchange_weak(resume_us, &was, (was > began_us ? was : began_us) + cost_us))
+        continue;
 }
 
 static void index_partition(struct rw_job *job)
@@ -56,16 +52,18 @@ static void index_partition(struct rw_job *job)
     const struct rw_build_args args = {GRANULE_BYTES,
                                        (size_t)settings(x)->search_stripe_bytes,
                                        TERMS_MEMORY_BYTES,
-                                       pace,
+                                       note_granule,
                                        x,
                                        x->shard->broker->jobs->ops->give_way,
                                        &rw_search_engine_of(x->shard)->spare_terms};
     x->state = (struct rw_index_state){0};
-    x->awake_since_us = rw_mono_us(v->source.env->clock);
+    x->bytes_read = 0;
+    const int64_t began_us = rw_mono_us(v->source.env->clock);
     if (rw_log_visit_judge(v))
         v->code = rw_catalog_extend(&v->source, &args, v->end, x->tail_min, &x->state);
     else if (!v->code)
         v->code = rw_catalog_prune(v->source.env, rw_log_dir(v->source.log), INT64_MAX);
+    pay_for_job(x, began_us, rw_mono_us(v->source.env->clock));
 }
 
 static void partition_indexed(struct rw_job *job)
@@ -240,6 +238,12 @@ static void choose_partition(struct rw_timer *timer)
     struct rw_indexer *x = RW_CONTAINER(timer, struct rw_indexer, timer);
     struct rw_partition *chosen = NULL;
     bool work_is_left = false;
+    const int64_t pause_us =
+        atomic_load(&rw_search_engine_of(x->shard)->index_resume_us) - rw_shard_now_us(x->shard);
+    if (pause_us > 0) {
+        rw_timer_start_in(x->shard->loop, timer, pause_us);
+        return;
+    }
     RW_LIST_EACH (it, &x->shard->partitions->open_logs) {
         struct rw_partition *p = RW_CONTAINER(it, struct rw_partition, link);
         const enum urgency urgency = urgency_of(x, p);

@@ -134,7 +134,7 @@ static int probe_brokers(struct rw_cli_client *c, struct health *h)
     h->brokers = c->cluster->n_nodes;
     h->controller = rw_cluster_node(c->cluster, c->cluster->controller) != NULL;
     for (int i = 0; i < c->cluster->n_nodes; i++) {
-        struct rw_conn *conn;
+        struct rw_client_conn *conn;
         int rc = rw_cluster_conn(c->cluster, c->cluster->nodes[i].id, &conn, &c->err);
         if (rc == RW_E_CANCELED)
             return rc;

@@ -45,7 +45,7 @@ struct replay {
     struct rw_cli_client *client;
     struct rw_cli_client target; /* what reads and what writes do not share connections */
     struct rw_arena *arena;
-    struct rw_producer *producer;
+    struct rw_client_producer *producer;
     struct rw_dead_replayed progress;
     struct rw_dead_place place;
     struct rw_record_header *headers;

@@ -25,7 +25,7 @@ struct rw_logger_out {
     struct rw_buf line;
     /* topic */
     struct rw_cli_client client;
-    struct rw_producer *producer;
+    struct rw_client_producer *producer;
     const char *topic;
     /* configuration */
     size_t unflushed;

@@ -43,7 +43,7 @@ struct rw_pipe {
         groups; /* of their own: none waits behind the requests of another */
     struct rw_consumer *consumer;
     struct rw_uuid topic_id; /* of the topic that is read; zeros: not known yet */
-    struct rw_producer *producer;
+    struct rw_client_producer *producer;
     struct rw_lg_sink *file;
     struct rw_pipe_checkpoint checkpoint;
     struct rw_pipe_group group_offsets;

@@ -15,7 +15,7 @@ enum { PRODUCE_CAP = 12, CONNECT_MS = 5000 }; /* 13 addresses topics by id */
 #define BACKOFF_MAX_US  30000000
 #define BACKOFF_META_US 50000
 
-static void broker_left(void *arg, struct rw_conn *c)
+static void broker_left(void *arg, struct rw_client_conn *c)
 {
     rw_lg_ship_lost(arg, c);
 }
@@ -196,8 +196,8 @@ static void stamp(const struct rw_lg_ship *s, const struct rw_lg_lane *l, int64_
     rw_store_be32(b->p + 17, rw_batch_crc(b->p, b->n));
 }
 
-static int connection(struct rw_lg_ship *s, const struct rw_lg_lane *l, struct rw_conn **ret_conn,
-                      struct rw_client_err *err)
+static int connection(struct rw_lg_ship *s, const struct rw_lg_lane *l,
+                      struct rw_client_conn **ret_conn, struct rw_client_err *err)
 {
     const struct rw_topic *t = rw_cluster_topic(s->cluster, l->topic);
     int32_t partition = l->at.partition;
@@ -212,7 +212,7 @@ static int connection(struct rw_lg_ship *s, const struct rw_lg_lane *l, struct r
 
 /* The bytes of s->batch. They are copied by the call. */
 static int send(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t first, int64_t end,
-                struct rw_conn *c, struct rw_client_err *err)
+                struct rw_client_conn *c, struct rw_client_err *err)
 {
     struct rw_lg_flight *f = l->flight;
     struct rw_produce_request request;
@@ -270,7 +270,7 @@ static int64_t ready_of(const struct rw_lg_lane *l)
 static int send_next(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
 {
     struct rw_lg_flight *f = l->flight;
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     int64_t first = f->next, end = first;
     if (f->unsaved + f->n >= RW_LG_WINDOW && save(l))
         return rw_client_fail(err, RW_E_IO, "the spool can not be written");

@@ -48,11 +48,11 @@ struct rw_lg_flight {
         int64_t first, end;
     } sent[RW_LG_WINDOW];
     unsigned n;
-    struct rw_conn *conn; /* that they were sent on */
-    unsigned doubtful;    /* batches from `acked` on that may be stored already */
-    unsigned unsaved;     /* acknowledged since `shipped` was stored */
-    bool draining;        /* after a failure: nothing is sent until the rest is answered */
-    int16_t refused;      /* for good: what the broker said about the batch at `acked` */
+    struct rw_client_conn *conn; /* that they were sent on */
+    unsigned doubtful;           /* batches from `acked` on that may be stored already */
+    unsigned unsaved;            /* acknowledged since `shipped` was stored */
+    bool draining;               /* after a failure: nothing is sent until the rest is answered */
+    int16_t refused;             /* for good: what the broker said about the batch at `acked` */
     int64_t refused_end;
 };
 
@@ -109,7 +109,7 @@ void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err);
 /* ship_answers.c: takes one answer, or finds that it is overdue. */
 void rw_lg_ship_receive(struct rw_lg_ship *s);
 /* What was under way on the connection comes back. It is closed by who calls. */
-void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_conn *c);
+void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_client_conn *c);
 int64_t rw_lg_ship_acked(const struct rw_lg_lane *l);
 unsigned rw_lg_ship_lanes_of(struct rw_lg_spool *spool, struct rw_lg_lane *lanes[RW_LG_LANES]);
 /* ship_prepare.c: all that has to be asked before the lane can be sent: topic, partition, identity,

@@ -141,7 +141,7 @@ static void take_back(struct rw_lg_ship *s, struct rw_lg_lane *l)
     f->next = rw_lg_ship_acked(l);
 }
 
-void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_conn *c)
+void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_client_conn *c)
 {
     struct rw_lg_lane *lanes[RW_LG_LANES];
     for (; c->sent_n > 0; c->sent_n--)
@@ -155,14 +155,14 @@ void rw_lg_ship_lost(struct rw_lg_ship *s, struct rw_conn *c)
     s->stale = true;
 }
 
-static void broken(struct rw_lg_ship *s, struct rw_conn *c, const struct rw_client_err *err)
+static void broken(struct rw_lg_ship *s, struct rw_client_conn *c, const struct rw_client_err *err)
 {
     rw_lg_ship_lost(s, c);
     rw_cluster_drop(s->cluster, c);
     rw_lg_ship_failed(s, err);
 }
 
-static unsigned busy(struct rw_lg_ship *s, struct rw_conn *conns[CONNS_MAX])
+static unsigned busy(struct rw_lg_ship *s, struct rw_client_conn *conns[CONNS_MAX])
 {
     unsigned n = 0;
     for (int i = 0; i < s->cluster->n_nodes && n < CONNS_MAX; i++)
@@ -181,7 +181,7 @@ static int16_t error_of(const struct rw_produce_response *m, const struct rw_lg_
     return RW_KERR_UNKNOWN_SERVER_ERROR;
 }
 
-static void receive(struct rw_lg_ship *s, struct rw_conn *c)
+static void receive(struct rw_lg_ship *s, struct rw_client_conn *c)
 {
     struct rw_conn_reply reply;
     struct rw_client_err err;
@@ -196,7 +196,7 @@ static void receive(struct rw_lg_ship *s, struct rw_conn *c)
         handle_answer(s, reply.request.tag, error_of(response, reply.request.tag));
 }
 
-static void check_overdue(struct rw_lg_ship *s, struct rw_conn *const *conns, unsigned n)
+static void check_overdue(struct rw_lg_ship *s, struct rw_client_conn *const *conns, unsigned n)
 {
     struct rw_client_err err;
     int64_t now = rw_mono_us(s->env->clock);
@@ -209,7 +209,7 @@ static void check_overdue(struct rw_lg_ship *s, struct rw_conn *const *conns, un
 
 void rw_lg_ship_receive(struct rw_lg_ship *s)
 {
-    struct rw_conn *conns[CONNS_MAX];
+    struct rw_client_conn *conns[CONNS_MAX];
     struct rw_stream *streams[CONNS_MAX];
     unsigned n = busy(s, conns);
     size_t i = 0;

@@ -67,7 +67,7 @@ static int to_topic(struct rw_lg_ship *s, struct dead *d)
 {
     struct rw_client_err err;
     struct rw_topic *t;
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     void *response;
     struct rw_produce_request request;
     struct rw_produce_request_partition partition = {.records = {.p = d->bytes.p, .n = d->bytes.n}};

@@ -15,11 +15,11 @@ static int teardown(void **state)
     return 0;
 }
 
-static struct rw_conn *busy_conn(struct rw_cluster *cluster, int32_t node)
+static struct rw_client_conn *busy_conn(struct rw_cluster *cluster, int32_t node)
 {
     struct rw_fetch_request request;
     struct rw_client_err err;
-    struct rw_conn *conn;
+    struct rw_client_conn *conn;
     rw_fetch_request_init(&request);
     assert_int_equal(rw_cluster_conn(cluster, node, &conn, &err), RW_OK);
     assert_int_equal(rw_conn_send(conn, RW_API_FETCH, 12, &request, NULL, true, 1000000, &err),
@@ -27,9 +27,9 @@ static struct rw_conn *busy_conn(struct rw_cluster *cluster, int32_t node)
     return conn;
 }
 
-static void lost(void *arg, struct rw_conn *conn)
+static void lost(void *arg, struct rw_client_conn *conn)
 {
-    struct rw_conn **to = arg;
+    struct rw_client_conn **to = arg;
     *to = conn;
     conn->sent_n = 0;
 }
@@ -40,13 +40,13 @@ static void a_busy_broker_leaves(void **state)
     struct fake_broker *broker = *state;
     struct rw_cluster *cluster = fake_cluster(broker);
     struct rw_client_err err;
-    struct rw_conn *first, *told = NULL;
+    struct rw_client_conn *first, *told = NULL;
     broker->twins = broker->mute_fetch = true;
     cluster->lost = lost;
     cluster->lost_arg = &told;
     assert_int_equal(rw_cluster_connect(cluster, &err), RW_OK);
     assert_int_equal(rw_cluster_conn(cluster, 1, &first, &err), RW_OK);
-    struct rw_conn *second = busy_conn(cluster, 2);
+    struct rw_client_conn *second = busy_conn(cluster, 2);
     broker->twins = false;
     assert_int_equal(rw_cluster_refresh(cluster, NULL, 0, false, &err), RW_OK);
     assert_ptr_equal(told, second);

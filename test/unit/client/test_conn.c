@@ -17,7 +17,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static int open_conn(struct rw_conn **ret, struct rw_client_err *err)
+static int open_conn(struct rw_client_conn **ret, struct rw_client_err *err)
 {
     return rw_conn_open(&broker.env, &broker.dialer, "fake", 9092, "test", 1000000, ret, err);
 }
@@ -25,7 +25,7 @@ static int open_conn(struct rw_conn **ret, struct rw_client_err *err)
 static void negotiates(void **state)
 {
     (void)state;
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     struct rw_client_err err;
     assert_int_equal(open_conn(&c, &err), RW_OK);
     assert_int_equal(rw_conn_version(c, RW_API_PRODUCE, 12), 12);
@@ -38,7 +38,7 @@ static void negotiates(void **state)
 static void falls_back_to_version_0(void **state)
 {
     (void)state;
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     struct rw_client_err err;
     broker.api_versions_max = 0;
     assert_int_equal(open_conn(&c, &err), RW_OK);
@@ -49,7 +49,7 @@ static void falls_back_to_version_0(void **state)
 
 static void no_broker(const char *raw, int code, const char *words)
 {
-    struct rw_conn *c;
+    struct rw_client_conn *c;
     struct rw_client_err err;
     broker.raw_answer = raw;
     assert_int_equal(open_conn(&c, &err), code);

@@ -14,7 +14,7 @@ static struct rw_consumer *consumer;
 static int setup(void **state)
 {
     struct rw_producer_options o;
-    struct rw_producer *p;
+    struct rw_client_producer *p;
     struct rw_client_err err;
     (void)state;
     fake_broker_init(&broker);

@@ -17,7 +17,7 @@ struct seen {
 static struct fake_broker broker;
 static struct seen seen;
 static struct rw_cluster *cluster;
-static struct rw_producer *producer; /* from start() to the end of the test */
+static struct rw_client_producer *producer; /* from start() to the end of the test */
 
 static void delivered(void *arg, const struct rw_delivery *d)
 {

@@ -1,9 +1,11 @@
 /* Collects per-partition offsets and sizes for a metrics scrape. */
-#include "broker/metrics/metrics.h"
+#include "broker/gauges/gauges.h"
+#include "broker/metadata/view.h"
 #include "broker/partition/partitions.h"
 
-int rw_partitions_measure(struct rw_shard *s, const struct rw_meta *meta, struct rw_metrics *sum)
+int rw_gauges_measure_replicas(struct rw_shard *s, struct rw_metrics *sum)
 {
+    const struct rw_meta *meta = &s->view->meta;
     struct rw_partition *p;
     size_t at = 0;
     int rc = RW_OK;

@@ -1,15 +1,14 @@
 /*
- * See lag.h. A scrape must not keep idle logs open, nor read the disk again for groups that stand
- * still: a closed log is opened read-only by the job, and each scrape reuses the last one's
+ * The lag of groups. A scrape must not keep idle logs open, nor read the disk again for groups that
+ * stand still: a closed log is opened read-only by the job, and each scrape reuses the last one's
  * results.
  */
-#include "broker/partition/lag.h"
+#include "broker/gauges/gauges.h"
 
 #include <stdlib.h>
 #include "base/mem.h"
-#include "broker/metadata/view.h"
 #include "broker/metrics/metrics_private.h"
-#include "broker/partition/partitions_private.h"
+#include "broker/partition/partitions.h"
 
 enum { READ_BUDGET_US = 1000000 }; /* what is left then is read by later scrapes */
 enum { MARKERS_MAX = 1000 };
@@ -26,6 +25,30 @@ struct rw_backlog {
     struct rw_partition *partition; /* held */
     struct rw_log *log;             /* NULL: closed */
 };
+
+/* What the last scrape found on each shard, sorted. */
+struct rw_gauges {
+    int n_shards;
+    struct last_survey {
+        struct rw_backlog *backlogs;
+        size_t n;
+    } of[];
+};
+
+struct rw_gauges *rw_gauges_new(const struct rw_broker *b)
+{
+    struct rw_gauges *g = rw_zalloc(sizeof(*g) + (size_t)b->n_shards * sizeof(*g->of));
+    if (g)
+        g->n_shards = b->n_shards;
+    return g;
+}
+
+void rw_gauges_free(struct rw_gauges *g)
+{
+    for (int i = 0; g && i < g->n_shards; i++)
+        rw_free(g->of[i].backlogs);
+    rw_free(g);
+}
 
 struct survey {
     struct rw_shard *shard;
@@ -45,10 +68,11 @@ static int order_backlogs(const void *a, const void *b)
 
 /* ---- on the shard: lag in records ---- */
 
-static void reuse_last_result(const struct rw_partitions *ps, struct rw_backlog *b)
+static void reuse_last_result(const struct rw_shard *s, struct rw_backlog *b)
 {
+    const struct last_survey *l = &s->broker->gauges->of[s->index];
     const struct rw_backlog *last =
-        ps->backlogs ? bsearch(b, ps->backlogs, ps->n_backlogs, sizeof(*b), order_backlogs) : NULL;
+        l->backlogs ? bsearch(b, l->backlogs, l->n, sizeof(*b), order_backlogs) : NULL;
     if (last && (last->state == HAS_RECORDS || last->end == b->end)) {
         b->state = last->state;
         b->timestamp = last->timestamp;
@@ -75,7 +99,7 @@ static void measure_commit(struct survey *v, struct rw_position_row *c)
     v->backlogs = grown;
     grown[v->n] = (struct rw_backlog){p->topic_id, p->index,       from,         end,
                                       .commit = c, .partition = p, .log = p->log};
-    reuse_last_result(v->shard->partitions, &grown[v->n++]);
+    reuse_last_result(v->shard, &grown[v->n++]);
     p->held++;
 }
 
@@ -163,12 +187,10 @@ static int64_t age_seconds(const struct rw_backlog *b, int64_t now_ms)
 static void finish_survey(struct rw_job *job)
 {
     struct survey *v = RW_CONTAINER(job, struct survey, job);
-    struct rw_partitions *ps = v->shard->partitions;
+    struct last_survey *last = &v->shard->broker->gauges->of[v->shard->index];
     const int64_t now_ms = rw_shard_wall_ms(v->shard);
-    rw_free(ps->backlogs);
-    ps->backlogs = v->backlogs;
-    ps->n_backlogs = v->n;
-    /* During a stop, the last release frees the set and the backlogs with it. */
+    rw_free(last->backlogs);
+    *last = (struct last_survey){v->backlogs, v->n};
     for (size_t i = 0; i < v->n; i++) {
         v->backlogs[i].commit->lag_seconds = age_seconds(&v->backlogs[i], now_ms);
         rw_partition_release(v->backlogs[i].partition);
@@ -177,7 +199,7 @@ static void finish_survey(struct rw_job *job)
     rw_free(v);
 }
 
-void rw_partitions_measure_lag(struct rw_shard *s, struct rw_metrics *sum, struct rw_msg *then)
+void rw_gauges_measure_lag(struct rw_shard *s, struct rw_metrics *sum, struct rw_msg *then)
 {
     struct survey *v = s->partitions ? rw_alloc(sizeof(*v)) : NULL;
     if (!v) {
