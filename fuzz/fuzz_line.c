@@ -6,8 +6,8 @@
 #include "fuzz.h"
 #include "pipe/filter.h"
 #include "pipe/format.h"
-#include "pipe/json.h"
-#include "pipe/parse.h"
+#include "line/json.h"
+#include "line/parse.h"
 #include "pipe/progress.h"
 
 static void *compile(const char *pattern, char error[120])
@@ -26,13 +26,13 @@ static int match(void *regex, struct rw_str text)
 static const struct rw_pipe_regex regex = {compile, match, free};
 
 /* Formats of whatever was parsed. */
-static void formats(struct rw_pipe_record *r, struct rw_str line)
+static void formats(struct rw_line_record *r, struct rw_str line)
 {
     struct rw_buf out;
-    struct rw_pipe_record again;
+    struct rw_line_record again;
     struct rw_err err = {0};
     rw_buf_init(&out);
-    rw_pipe_record_init(&again);
+    rw_line_record_init(&again);
     rw_pipe_format(RW_PIPE_AS_TEXT, r, rw_slice(line.p, (size_t)line.n), &out);
     rw_buf_clear(&out);
     rw_pipe_format(RW_PIPE_AS_LOGFMT, r, rw_slice(line.p, (size_t)line.n), &out);
@@ -41,59 +41,59 @@ static void formats(struct rw_pipe_record *r, struct rw_str line)
     rw_pipe_format(RW_PIPE_AS_JSON, r, rw_slice(line.p, (size_t)line.n), &out);
     struct rw_str json = {(const char *)out.p, (int32_t)out.n};
     RW_ASSERT(!memchr(out.p, '\n', out.n));
-    RW_ASSERT(rw_pipe_json_object(json, &again, &err) == RW_OK);
+    RW_ASSERT(rw_line_json_object(json, &again, &err) == RW_OK);
     RW_ASSERT(again.n == r->n);
-    rw_pipe_record_deinit(&again);
+    rw_line_record_deinit(&again);
     rw_buf_deinit(&out);
 }
 
-static void parse(enum rw_pipe_parser parser, const struct rw_pipe_pattern *pattern,
+static void parse(enum rw_line_parser parser, const struct rw_line_pattern *pattern,
                   struct rw_str line)
 {
     static const char text[] = "level>=warn and not (a.b.c=1 or time<2026) or message~x or n>3.5";
-    struct rw_pipe_record r;
+    struct rw_line_record r;
     struct rw_pipe_filter *f = NULL;
     struct rw_err err = {0};
-    rw_pipe_record_init(&r);
+    rw_line_record_init(&r);
     r.dialects = true;
-    int rc = rw_pipe_parse(parser, pattern, line, &r, &err);
+    int rc = rw_line_parse(parser, pattern, line, &r, &err);
     RW_ASSERT(rc == RW_OK || err.text[0]);
-    RW_ASSERT(rc == RW_OK || parser != RW_PIPE_AUTO);
+    RW_ASSERT(rc == RW_OK || parser != RW_LINE_AUTO);
     if (rc == RW_OK) {
         RW_ASSERT(rw_pipe_filter_new(RW_STR_LIT(text), &regex, &f, &err) == RW_OK);
         RW_ASSERT(rw_pipe_filter_match(f, &r) >= 0);
         formats(&r, line);
         rw_pipe_filter_free(f);
     }
-    rw_pipe_record_deinit(&r);
+    rw_line_record_deinit(&r);
 }
 
 static void filter(struct rw_str text)
 {
     struct rw_pipe_filter *f = NULL;
-    struct rw_pipe_record r;
+    struct rw_line_record r;
     struct rw_err err = {0};
-    rw_pipe_record_init(&r);
+    rw_line_record_init(&r);
     int rc = rw_pipe_filter_new(text, &regex, &f, &err);
     RW_ASSERT(rc == RW_OK || err.text[0]);
     if (rc == RW_OK) {
-        RW_ASSERT(rw_pipe_parse(RW_PIPE_LOGFMT, NULL, RW_STR_LIT("level=info a=1 b=x"), &r, &err) ==
+        RW_ASSERT(rw_line_parse(RW_LINE_LOGFMT, NULL, RW_STR_LIT("level=info a=1 b=x"), &r, &err) ==
                   RW_OK);
         RW_ASSERT(rw_pipe_filter_match(f, &r) >= 0);
     }
     rw_pipe_filter_free(f);
-    rw_pipe_record_deinit(&r);
+    rw_line_record_deinit(&r);
 }
 
 static void pattern(struct rw_str text)
 {
-    struct rw_pipe_pattern *p = NULL;
+    struct rw_line_pattern *p = NULL;
     struct rw_err err = {0};
-    int rc = rw_pipe_pattern_new(text, &p, &err);
+    int rc = rw_line_pattern_new(text, &p, &err);
     RW_ASSERT(rc == RW_OK || err.text[0]);
     if (rc == RW_OK)
-        parse(RW_PIPE_PATTERN, p, RW_STR_LIT("10.0.0.1 - - [23/Nov/2026] \"GET / HTTP/1.1\" 200"));
-    rw_pipe_pattern_free(p);
+        parse(RW_LINE_PATTERN, p, RW_STR_LIT("10.0.0.1 - - [23/Nov/2026] \"GET / HTTP/1.1\" 200"));
+    rw_line_pattern_free(p);
 }
 
 static void progress(struct rw_str text)
@@ -132,7 +132,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         progress(text);
         break;
     default:
-        parse((enum rw_pipe_parser)(data[0] % 8), NULL, text);
+        parse((enum rw_line_parser)(data[0] % 8), NULL, text);
     }
     free(copy);
     return 0;

@@ -51,7 +51,7 @@ struct rw_str rw_ingest_without_dots(struct rw_ingest *in, struct rw_str name)
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options)
 {
     *in = (struct rw_ingest){.options = *options};
-    rw_pipe_record_init(&in->fields);
+    rw_line_record_init(&in->fields);
     rw_builder_init(&in->builder);
     in->builder.codec = options->codec;
     in->builder.level = options->level;
@@ -68,7 +68,7 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
 void rw_ingest_deinit(struct rw_ingest *in)
 {
     rw_builder_deinit(&in->builder);
-    rw_pipe_record_deinit(&in->fields);
+    rw_line_record_deinit(&in->fields);
     rw_buf_deinit(&in->batches);
     rw_free(in->checks);
     rw_buf_deinit(&in->reply);

@@ -6,7 +6,7 @@
 
 #include "base/json_scan.h"
 #include "batch/batch.h"
-#include "pipe/record.h"
+#include "line/record.h"
 
 enum { RW_INGEST_HEADERS_MAX = 512 };
 
@@ -47,7 +47,7 @@ struct rw_ingest {
     struct rw_buf headers, copies;
     int32_t n_headers, n_copies;
     struct rw_buf name, value; /* the decoders' scratch */
-    struct rw_pipe_record fields;
+    struct rw_line_record fields;
 };
 
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options);

@@ -5,9 +5,9 @@
 #include "base/datetime.h"
 #include "base/encoding.h"
 #include "ingest/formats.h"
-#include "pipe/date.h"
-#include "pipe/json.h"
-#include "pipe/parse.h"
+#include "line/date.h"
+#include "line/json.h"
+#include "line/parse.h"
 #include "search/text.h"
 
 /* Smaller numbers in a field named "time" are durations, or come from an unset clock. */
@@ -27,7 +27,7 @@ bool rw_ingest_take_line(struct rw_str *rest, struct rw_str *ret_line)
         int32_t taken = line.n + (end != NULL);
         *rest = (struct rw_str){rest->p + taken, rest->n - taken};
         line.n -= line.n && line.p[line.n - 1] == '\r';
-        if (!rw_pipe_is_blank(line)) {
+        if (!rw_line_is_blank(line)) {
             *ret_line = line;
             return true;
         }
@@ -73,12 +73,12 @@ static int64_t unix_ms(struct rw_str text)
 
 int64_t rw_ingest_time_ns(struct rw_str text)
 {
-    char date[RW_PIPE_DATE];
+    char date[RW_LINE_DATE];
     int64_t ns = unix_ms(text) * 1000000;
     if (ns || (text.n > 10 && rw_time_parse_ns(text, &ns) && ns >= YEAR_2000_NS))
         return ns;
     /* A day alone is more likely the line's subject than its time. */
-    if (!rw_pipe_date(text, date) || !strchr(date, 'T'))
+    if (!rw_line_date(text, date) || !strchr(date, 'T'))
         return 0;
     return rw_time_parse_ns(rw_str(date), &ns) && ns >= YEAR_2000_NS ? ns : 0;
 }
@@ -94,8 +94,8 @@ int64_t rw_ingest_unix_ns(int64_t number)
 
 static int64_t time_of_field(struct rw_ingest *in, struct rw_str name)
 {
-    struct rw_pipe_value v;
-    return rw_pipe_record_get(&in->fields, name, &v) ? rw_ingest_time_ns(v.text) : 0;
+    struct rw_line_value v;
+    return rw_line_record_get(&in->fields, name, &v) ? rw_ingest_time_ns(v.text) : 0;
 }
 
 static int64_t time_of_fields(struct rw_ingest *in)
@@ -104,8 +104,8 @@ static int64_t time_of_fields(struct rw_ingest *in)
         return time_of_field(in, in->options.time_field);
     int64_t ns = time_of_field(in, RW_STR_LIT("time"));
     for (size_t i = 0; !ns && i < in->fields.n + in->fields.inner; i++) {
-        const struct rw_pipe_field *f = &in->fields.fields[i];
-        if (rw_pipe_is_time(f->name) || rw_str_is(f->name, "_time"))
+        const struct rw_line_field *f = &in->fields.fields[i];
+        if (rw_line_is_time(f->name) || rw_str_is(f->name, "_time"))
             ns = rw_ingest_time_ns(f->value.text);
     }
     return ns;
@@ -115,7 +115,7 @@ static int64_t time_of_fields(struct rw_ingest *in)
 static int64_t leading_time(const struct rw_ingest *in, struct rw_str document)
 {
     const struct rw_str name = in->options.time_field;
-    const struct rw_str text = rw_pipe_json_peek(document, name.n > 0 ? name : RW_STR_LIT("time"));
+    const struct rw_str text = rw_line_json_peek(document, name.n > 0 ? name : RW_STR_LIT("time"));
     return text.p ? rw_ingest_time_ns(text) : 0;
 }
 
@@ -124,13 +124,13 @@ static int64_t leading_time(const struct rw_ingest *in, struct rw_str document)
 static int64_t time_of_text(const struct rw_ingest *in, struct rw_str line)
 {
     enum { LOCAL_TIME_BEHIND_MAX_MS = 13 * 3600 * 1000 };
-    char date[RW_PIPE_DATE];
+    char date[RW_LINE_DATE];
     int64_t ns;
-    if (in->options.time_field.n > 0 || !rw_pipe_date_of_line(line, date) ||
+    if (in->options.time_field.n > 0 || !rw_line_date_of_line(line, date) ||
         !rw_time_parse_ns(rw_str(date), &ns) || ns < YEAR_2000_NS || !rw_ingest_keeps_time(in, ns))
         return 0;
     const bool is_recent = in->options.rules.now_ms - ns / 1000000 < LOCAL_TIME_BEHIND_MAX_MS;
-    return is_recent && !rw_pipe_date_has_zone(date) ? 0 : ns;
+    return is_recent && !rw_line_date_has_zone(date) ? 0 : ns;
 }
 
 /* time_ns 0: the fields give the time. */
@@ -141,13 +141,13 @@ static bool add_document(struct rw_ingest *in, struct rw_str document, int64_t t
         time_ns = leading_time(in, document);
     if (time_ns && !has_labels)
         return rw_ingest_add(in, time_ns, document);
-    if (rw_pipe_parse(RW_PIPE_AUTO, NULL, document, &in->fields, NULL) != RW_OK)
+    if (rw_line_parse(RW_LINE_AUTO, NULL, document, &in->fields, NULL) != RW_OK)
         return rw_ingest_add(in, time_ns, document);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
     for (struct rw_str rest = in->options.label_fields; rest.n > 0;) {
         struct rw_str name = rw_ingest_take_item(&rest, ',');
-        struct rw_pipe_value v;
-        if (rw_pipe_record_get(&in->fields, name, &v))
+        struct rw_line_value v;
+        if (rw_line_record_get(&in->fields, name, &v))
             rw_ingest_push_label(in, rw_ingest_without_dots(in, name), v.text);
     }
     bool added = rw_ingest_add(in, time_ns ? time_ns : time_of_fields(in), document);
@@ -175,12 +175,12 @@ struct previous_line {
 static void add_line(struct rw_ingest *in, struct rw_str line, struct rw_str rest,
                      struct previous_line *previous)
 {
-    char date[RW_PIPE_DATE];
+    char date[RW_LINE_DATE];
     int64_t time_ns = time_of_text(in, line);
     if (!time_ns && previous->time_ns &&
         (previous->indented || is_indented(line) || is_indented(rest)) &&
-        !rw_pipe_date_of_line(line, date) &&
-        rw_pipe_parse(RW_PIPE_AUTO, NULL, line, &in->fields, NULL) == RW_OK && !time_of_fields(in))
+        !rw_line_date_of_line(line, date) &&
+        rw_line_parse(RW_LINE_AUTO, NULL, line, &in->fields, NULL) == RW_OK && !time_of_fields(in))
         time_ns = previous->time_ns;
     *previous = (struct previous_line){time_ns, is_indented(line)};
     add_document(in, line, time_ns);

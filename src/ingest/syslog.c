@@ -1,6 +1,6 @@
 /* Syslog messages: the text becomes the line, and the header becomes labels and metadata. */
 #include "ingest/formats.h"
-#include "pipe/parse.h"
+#include "line/parse.h"
 
 /* "123 <34>..." announces a length. The "<" tells it from a line that begins with a number. */
 static void take_length(struct rw_syslog_framer *f, struct rw_str *rest)
@@ -43,17 +43,17 @@ bool rw_syslog_take_frame(struct rw_syslog_framer *f, struct rw_str *rest,
 }
 
 /* Returns the text. Of a header that breaks the rules the priority still counts. */
-static struct rw_str parse_header(struct rw_str message, struct rw_pipe_record *fields)
+static struct rw_str parse_header(struct rw_str message, struct rw_line_record *fields)
 {
     const char *bracket = message.p[0] == '<' ? memchr(message.p, '>', (size_t)message.n) : NULL;
     const struct rw_str priority = {message.p, bracket ? (int32_t)(bracket + 1 - message.p) : 0};
-    struct rw_pipe_value text;
-    if (bracket && rw_pipe_parse(RW_PIPE_SYSLOG, NULL, message, fields, NULL) == RW_OK &&
-        rw_pipe_record_get(fields, RW_STR_LIT("message"), &text))
+    struct rw_line_value text;
+    if (bracket && rw_line_parse(RW_LINE_SYSLOG, NULL, message, fields, NULL) == RW_OK &&
+        rw_line_record_get(fields, RW_STR_LIT("message"), &text))
         return text.text;
-    if (bracket && rw_pipe_parse(RW_PIPE_SYSLOG, NULL, priority, fields, NULL) == RW_OK)
+    if (bracket && rw_line_parse(RW_LINE_SYSLOG, NULL, priority, fields, NULL) == RW_OK)
         return (struct rw_str){bracket + 1, message.n - priority.n};
-    rw_pipe_record_clear(fields);
+    rw_line_record_clear(fields);
     return message;
 }
 

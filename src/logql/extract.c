@@ -2,7 +2,7 @@
 #include "base/json_scan.h"
 #include "base/units.h"
 #include "logql/pipeline.h"
-#include "pipe/parse.h"
+#include "line/parse.h"
 #include "search/text.h"
 
 enum { NAME_BYTES_MAX = 512 };
@@ -158,12 +158,12 @@ static void extract_logfmt(struct rw_logql_pipeline *p, const struct rw_logql_st
     /* Grafana asks for `| json | logfmt` when it does not know which it is. */
     if (p->line.n && p->line.p[0] == '{' && !stage->strict)
         return;
-    rw_pipe_record_clear(&p->pairs);
-    if (rw_pipe_parse_logfmt(p->line, stage->strict ? RW_PIPE_LOGFMT_STRICT : RW_PIPE_LOGFMT_PAIRS,
+    rw_line_record_clear(&p->pairs);
+    if (rw_line_parse_logfmt(p->line, stage->strict ? RW_LINE_LOGFMT_STRICT : RW_LINE_LOGFMT_PAIRS,
                              &p->pairs, NULL))
         rw_logql_set_error(p, "LogfmtParserErr", "the line is not logfmt");
     for (size_t i = 0; i < p->pairs.n; i++) {
-        const struct rw_pipe_field *f = &p->pairs.fields[i];
+        const struct rw_line_field *f = &p->pairs.fields[i];
         /* A later logfmt stage reuses the memory of the pairs. */
         struct rw_str value = rw_logql_copy(p, f->value.text);
         if (!stage->items)

@@ -18,7 +18,7 @@ struct rw_logql_pipeline *rw_logql_pipeline_new(const struct rw_logql_selection 
     p->selection = selection;
     p->stop = stop;
     rw_arena_init(&p->arena, LINE_MEMORY_MAX);
-    rw_pipe_record_init(&p->pairs);
+    rw_line_record_init(&p->pairs);
     return p;
 }
 
@@ -32,7 +32,7 @@ void rw_logql_pipeline_free(struct rw_logql_pipeline *p)
         rw_regex_free(p->kept[i].compiled);
         rw_buf_deinit(&p->kept[i].text);
     }
-    rw_pipe_record_deinit(&p->pairs);
+    rw_line_record_deinit(&p->pairs);
     rw_arena_deinit(&p->arena);
     rw_free(p);
 }

@@ -23,7 +23,7 @@ struct rw_logql_pipeline {
         struct rw_buf text;
         struct rw_regex *compiled;
     } kept[RW_LOGQL_KEPT_REGEXES];
-    struct rw_pipe_record pairs;
+    struct rw_line_record pairs;
     struct rw_arena arena; /* for the last record */
     int64_t work; /* of templates on the last record: about the bytes that they looked at */
     const char *failure;

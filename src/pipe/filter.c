@@ -2,8 +2,8 @@
 #include "base/json_scan.h"
 #include "base/mem.h"
 #include "pipe/filter_private.h"
-#include "pipe/level.h"
-#include "pipe/number.h"
+#include "line/level.h"
+#include "line/number.h"
 
 void rw_pipe_filter_free(struct rw_pipe_filter *f)
 {
@@ -49,30 +49,30 @@ static int compare_dates(const struct rw_pipe_filter *f, const struct rw_pipe_no
     guess_year(f, date);
     if (n->date_ms >= 0 && rw_time_parse(rw_str(date), &ms))
         return (ms > n->date_ms) - (ms < n->date_ms);
-    rw_pipe_date_complete(date);
+    rw_line_date_complete(date);
     return strcmp(date, n->date);
 }
 
 /* False: they can not be put in an order, as a level and a word that is none. */
 static bool order(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
-                  const struct rw_pipe_field *field, int *ret)
+                  const struct rw_line_field *field, int *ret)
 {
     struct rw_str text = field->value.text;
-    char date[RW_PIPE_DATE];
+    char date[RW_LINE_DATE];
     if (n->level >= 0) {
-        int level = rw_pipe_level_in(field->name, text);
+        int level = rw_line_level_in(field->name, text);
         *ret = level - n->level;
         return level >= 0;
     }
     if (n->is_number && rw_json_is_number(text)) {
-        *ret = rw_pipe_number_compare(text, n->value);
+        *ret = rw_line_number_compare(text, n->value);
         return true;
     }
-    if (n->date[0] && (rw_pipe_date(text, date) || rw_pipe_date_with_weekday(text, date))) {
+    if (n->date[0] && (rw_line_date(text, date) || rw_line_date_with_weekday(text, date))) {
         *ret = compare_dates(f, n, date);
         return true;
     }
-    if (n->date[0] && !rw_pipe_has_form_at(text, 0, "9999"))
+    if (n->date[0] && !rw_line_has_form_at(text, 0, "9999"))
         return false; /* bytes put dates in order only when the year comes first */
     *ret = compare_bytes(text, n->value);
     /* Beside a number only equality has a meaning. */
@@ -95,14 +95,14 @@ static bool contains(struct rw_str text, struct rw_str what)
 }
 
 static int compare(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
-                   struct rw_pipe_record *r)
+                   struct rw_line_record *r)
 {
-    struct rw_pipe_field v;
+    struct rw_line_field v;
     int c = 0;
     const bool by_rank = n->level >= 0 && rw_str_is(n->name, "level");
     const bool found =
-        by_rank ? rw_pipe_record_find_level(r, &v) : rw_pipe_record_find(r, n->name, &v);
-    if (!found || v.value.kind == RW_PIPE_NULL)
+        by_rank ? rw_line_record_find_level(r, &v) : rw_line_record_find(r, n->name, &v);
+    if (!found || v.value.kind == RW_LINE_NULL)
         return n->op == RW_PIPE_OP_NE;
     switch (n->op) {
     case RW_PIPE_OP_EXISTS:
@@ -131,7 +131,7 @@ static int compare(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
     return false;
 }
 
-static int holds(const struct rw_pipe_filter *f, int i, struct rw_pipe_record *r)
+static int holds(const struct rw_pipe_filter *f, int i, struct rw_line_record *r)
 {
     const struct rw_pipe_node *n = &f->nodes[i];
     int is;
@@ -159,7 +159,7 @@ static int holds(const struct rw_pipe_filter *f, int i, struct rw_pipe_record *r
     return compare(f, n, r);
 }
 
-int rw_pipe_filter_match(const struct rw_pipe_filter *f, struct rw_pipe_record *r)
+int rw_pipe_filter_match(const struct rw_pipe_filter *f, struct rw_line_record *r)
 {
     return holds(f, f->root, r);
 }

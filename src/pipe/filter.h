@@ -15,7 +15,7 @@
  */
 #pragma once
 
-#include "pipe/record.h"
+#include "line/record.h"
 
 struct rw_pipe_regex {
     /* NULL: the error says why. The pattern is NUL-terminated. */
@@ -36,4 +36,4 @@ RW_MUST int rw_pipe_filter_new(struct rw_str text, const struct rw_pipe_regex *r
 void rw_pipe_filter_now(struct rw_pipe_filter *f, int64_t ms);
 void rw_pipe_filter_free(struct rw_pipe_filter *f); /* NULL is fine */
 /* 1: it goes on, 0: it does not, < 0: a regular expression was too much work for it. */
-RW_MUST int rw_pipe_filter_match(const struct rw_pipe_filter *f, struct rw_pipe_record *r);
+RW_MUST int rw_pipe_filter_match(const struct rw_pipe_filter *f, struct rw_line_record *r);

@@ -4,7 +4,7 @@
 #include "base/json_scan.h"
 #include "base/mem.h"
 #include "pipe/filter_private.h"
-#include "pipe/level.h"
+#include "line/level.h"
 
 struct reader {
     struct rw_pipe_filter *f;
@@ -110,14 +110,14 @@ static bool take_operator(struct reader *in, enum rw_pipe_op *ret)
 /* For < and the like. "2026" is a year, not a number of seconds. False: it is no date. */
 static bool prepare_date(struct rw_pipe_node *n)
 {
-    if (!rw_pipe_date(n->value, n->date) && !rw_pipe_date_with_weekday(n->value, n->date)) {
+    if (!rw_line_date(n->value, n->date) && !rw_line_date_with_weekday(n->value, n->date)) {
         n->date[0] = 0;
         return false;
     }
     n->is_number &= n->value.n != 4;
-    if (!rw_pipe_date_has_zone(n->date) || !rw_time_parse(rw_str(n->date), &n->date_ms))
+    if (!rw_line_date_has_zone(n->date) || !rw_time_parse(rw_str(n->date), &n->date_ms))
         n->date_ms = -1;
-    rw_pipe_date_complete(n->date);
+    rw_line_date_complete(n->date);
     return true;
 }
 
@@ -126,9 +126,9 @@ static bool is_time_in_words(const struct rw_pipe_node *n)
 {
     bool has_digit = false;
     for (int32_t i = 0; i < n->value.n; i++)
-        has_digit |= rw_pipe_has_form_at(n->value, i, "9");
+        has_digit |= rw_line_has_form_at(n->value, i, "9");
     return n->name.n > 1 && n->value.n > 0 &&
-           (!has_digit || rw_pipe_has_form_at(n->value, 0, "now"));
+           (!has_digit || rw_line_has_form_at(n->value, 0, "now"));
 }
 
 static int prepare_value(struct reader *in, int32_t at, struct rw_pipe_node *n)
@@ -138,10 +138,10 @@ static int prepare_value(struct reader *in, int32_t at, struct rw_pipe_node *n)
     const bool equality = n->op == RW_PIPE_OP_EQ || n->op == RW_PIPE_OP_NE;
     const bool quoted = !is_word(in->text.p[at]);
     n->is_number = ordered && !(equality && quoted) && rw_json_is_number(n->value);
-    if (ordered && !equality && rw_pipe_is_time(n->name) && !prepare_date(n) && is_time_in_words(n))
+    if (ordered && !equality && rw_line_is_time(n->name) && !prepare_date(n) && is_time_in_words(n))
         return wrong(in, at, "a time was expected, such as 2026-11-23 or 2026-11-23T06:30Z");
-    if (ordered && rw_pipe_is_level(n->name)) {
-        n->level = rw_pipe_level(n->value);
+    if (ordered && rw_line_is_level(n->name)) {
+        n->level = rw_line_level(n->value);
         if (n->level < 0 && !n->is_number && !equality)
             return wrong(in, at,
                          "no level has this name: trace, debug, info, notice, warn, error, "

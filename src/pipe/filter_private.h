@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/datetime.h"
-#include "pipe/date.h"
+#include "line/date.h"
 #include "pipe/filter.h"
 
 enum { RW_PIPE_NODES_MAX = 512, RW_PIPE_FILTER_DEPTH_MAX = 64 };
@@ -29,7 +29,7 @@ struct rw_pipe_node {
     bool is_number;
     int level;               /* the value's rank when the field is the level; -1 */
     int64_t date_ms;         /* of a date that says its zone; -1 */
-    char date[RW_PIPE_DATE]; /* complete, when the field is the time and the value one; "" */
+    char date[RW_LINE_DATE]; /* complete, when the field is the time and the value one; "" */
     void *regex;
 };
 

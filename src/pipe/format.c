@@ -28,16 +28,16 @@ static void add_nested(struct rw_buf *out, struct rw_str text)
             out->p[i] = ' ';
 }
 
-static void json(const struct rw_pipe_record *r, struct rw_buf *out)
+static void json(const struct rw_line_record *r, struct rw_buf *out)
 {
     rw_buf_add_u8(out, '{');
     for (size_t i = 0; i < r->n; i++) {
-        const struct rw_pipe_field *f = &r->fields[i];
+        const struct rw_line_field *f = &r->fields[i];
         if (i > 0)
             rw_buf_add_u8(out, ',');
         rw_json_quote(out, f->name.p, (size_t)f->name.n);
         rw_buf_add_u8(out, ':');
-        if (f->value.kind == RW_PIPE_STRING)
+        if (f->value.kind == RW_LINE_STRING)
             rw_json_quote(out, f->value.text.p, (size_t)f->value.text.n);
         else
             add_nested(out, f->value.text);
@@ -65,13 +65,13 @@ static bool needs_quotes(struct rw_str text)
     return text.n == 0;
 }
 
-static void add_value(struct rw_buf *out, const struct rw_pipe_value *v)
+static void add_value(struct rw_buf *out, const struct rw_line_value *v)
 {
     struct rw_str bare = v->text;
     /* Text that looks like a number or a word of JSON is quoted, so that it is text again when it
      * is read. */
     bool looks =
-        v->kind == RW_PIPE_STRING && (rw_str_is(bare, "true") || rw_str_is(bare, "false") ||
+        v->kind == RW_LINE_STRING && (rw_str_is(bare, "true") || rw_str_is(bare, "false") ||
                                       rw_str_is(bare, "null") || rw_json_is_number(bare));
     if (looks || needs_quotes(bare))
         rw_json_quote(out, bare.p, (size_t)bare.n);
@@ -79,7 +79,7 @@ static void add_value(struct rw_buf *out, const struct rw_pipe_value *v)
         rw_buf_add(out, bare.p, (size_t)bare.n);
 }
 
-static void logfmt(const struct rw_pipe_record *r, struct rw_buf *out)
+static void logfmt(const struct rw_line_record *r, struct rw_buf *out)
 {
     for (size_t i = 0; i < r->n; i++) {
         if (i > 0)
@@ -90,10 +90,10 @@ static void logfmt(const struct rw_pipe_record *r, struct rw_buf *out)
     }
 }
 
-void rw_pipe_format(enum rw_pipe_format format, struct rw_pipe_record *r, struct rw_slice raw,
+void rw_pipe_format(enum rw_pipe_format format, struct rw_line_record *r, struct rw_slice raw,
                     struct rw_buf *out)
 {
-    struct rw_pipe_value v;
+    struct rw_line_value v;
     switch (format) {
     case RW_PIPE_AS_JSON:
         json(r, out);
@@ -102,7 +102,7 @@ void rw_pipe_format(enum rw_pipe_format format, struct rw_pipe_record *r, struct
         logfmt(r, out);
         return;
     case RW_PIPE_AS_TEXT:
-        if (rw_pipe_record_get(r, RW_STR_LIT("message"), &v)) {
+        if (rw_line_record_get(r, RW_STR_LIT("message"), &v)) {
             rw_buf_add(out, v.text.p, (size_t)v.text.n);
             return;
         }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/buf.h"
-#include "pipe/record.h"
+#include "line/record.h"
 
 enum rw_pipe_format {
     RW_PIPE_AS_RAW, /* the line as it was */
@@ -13,5 +13,5 @@ enum rw_pipe_format {
 
 bool rw_pipe_format_named(const char *name, enum rw_pipe_format *ret_format);
 /* Without a line end. raw: what the record was parsed from. Errors are sticky in out. */
-void rw_pipe_format(enum rw_pipe_format format, struct rw_pipe_record *r, struct rw_slice raw,
+void rw_pipe_format(enum rw_pipe_format format, struct rw_line_record *r, struct rw_slice raw,
                     struct rw_buf *out);

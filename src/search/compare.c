@@ -4,7 +4,7 @@
 #include <math.h>
 #include "base/datetime.h"
 #include "base/json_scan.h"
-#include "pipe/number.h"
+#include "line/number.h"
 #include "search/text.h"
 
 /* IPv4; a port may follow. */
@@ -56,7 +56,7 @@ unsigned rw_bound_order(const struct rw_bound *bound, struct rw_str value)
     if (bound->scale == RW_SCALE_LEVEL && own == RW_SEARCH_UNKNOWN && order)
         return 0; /* an unknown level is not below the others */
     if (!order && rw_json_is_number(value) && rw_json_is_number(bound->text))
-        order = rw_pipe_number_compare(value, bound->text); /* 64-bit ids do not fit a double */
+        order = rw_line_number_compare(value, bound->text); /* 64-bit ids do not fit a double */
     else if (isnan(own))
         return 0;
     return order < 0 ? RW_LESS : order ? RW_GREATER : RW_EQUAL;

@@ -1,8 +1,8 @@
-/* The names and numbers that loggers use are known to pipe/level.c; here they become the seven
+/* The names and numbers that loggers use are known to line/level.c; here they become the seven
  * levels that Grafana has colours for. */
 #include "search/level.h"
 
-#include "pipe/level.h"
+#include "line/level.h"
 #include "search/text.h"
 
 enum { LOOK_BYTES = 160, WORD_MAX = 9, TIME_NUMBERS_MIN = 5 };
@@ -24,7 +24,7 @@ static enum rw_search_level of_rank(int rank)
 
 bool rw_search_level_parse(struct rw_str text, enum rw_search_level *ret_level)
 {
-    enum rw_search_level level = of_rank(rw_pipe_level(text));
+    enum rw_search_level level = of_rank(rw_line_level(text));
     if (!level && !rw_str_is(text, "unknown"))
         return false;
     *ret_level = level;
@@ -33,7 +33,7 @@ bool rw_search_level_parse(struct rw_str text, enum rw_search_level *ret_level)
 
 enum rw_search_level rw_search_level_of_field(struct rw_str name, struct rw_str value)
 {
-    return of_rank(rw_pipe_level_in(name, value));
+    return of_rank(rw_line_level_in(name, value));
 }
 
 /* Fewer names count than in a field: HTTP and CONFIG in a sentence are no levels. */
@@ -50,7 +50,7 @@ static enum rw_search_level of_word(struct rw_str word, bool set_off)
             return RW_SEARCH_UNKNOWN;
     }
     word.p = lower;
-    return rw_text_is_one_of(word, names) ? of_rank(rw_pipe_level(word)) : RW_SEARCH_UNKNOWN;
+    return rw_text_is_one_of(word, names) ? of_rank(rw_line_level(word)) : RW_SEARCH_UNKNOWN;
 }
 
 /* As glog and Kubernetes begin a line: "E0102 15:04:05". */
@@ -70,9 +70,9 @@ static bool is_logrus(struct rw_str text)
 enum rw_search_level rw_search_level_of_text(struct rw_str text)
 {
     if (is_logrus(text))
-        return of_rank(rw_pipe_level((struct rw_str){text.p, 4}));
+        return of_rank(rw_line_level((struct rw_str){text.p, 4}));
     if (is_glog(text))
-        return of_rank(rw_pipe_level((struct rw_str){text.p, 1}));
+        return of_rank(rw_line_level((struct rw_str){text.p, 1}));
     enum rw_search_level level = RW_SEARCH_UNKNOWN;
     for (int32_t at = 0, numbers = 0, words = 0; !level && at < text.n && at < LOOK_BYTES; at++) {
         struct rw_str word = {text.p + at, 0};
@@ -84,7 +84,7 @@ enum rw_search_level rw_search_level_of_text(struct rw_str text)
         }
         const bool follows_time = words++ == 0 && numbers >= TIME_NUMBERS_MIN;
         if (follows_time && word.n == 1 && memchr("VDIWEF", word.p[0], 6)) /* Android */
-            level = of_rank(rw_pipe_level(word));
+            level = of_rank(rw_line_level(word));
         else if (word.n >= 3 && word.n <= WORD_MAX)
             level = of_word(word, follows_time || (at < text.n && memchr("]:>|\t", text.p[at], 5)));
     }

@@ -1,5 +1,5 @@
 # search: sources are listed here, in reading order.
-search_deps = [base, batch, log, pipe, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
+search_deps = [base, batch, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
   dependency('dl'), dependency('hiredis').partial_dependency(includes: true)]
 search_lib = static_library('rw_search',
   'text.c', 'unicode.c', 'needle.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c',

@@ -12,8 +12,8 @@
 #include "base/json_scan.h"
 #include "base/mem.h"
 #include "base/units.h"
-#include "pipe/nested.h"
-#include "pipe/parse.h"
+#include "line/nested.h"
+#include "line/parse.h"
 #include "search/level.h"
 #include "search/shape.h"
 #include "search/short_text.h"
@@ -55,13 +55,13 @@ void rw_search_record_init(struct rw_search_record *r)
 {
     *r = (struct rw_search_record){0};
     rw_arena_init(&r->arena, 0);
-    rw_pipe_record_init(&r->parsed);
+    rw_line_record_init(&r->parsed);
 }
 
 void rw_search_record_deinit(struct rw_search_record *r)
 {
     rw_arena_deinit(&r->arena);
-    rw_pipe_record_deinit(&r->parsed);
+    rw_line_record_deinit(&r->parsed);
     rw_buf_deinit(&r->stream);
     rw_free(r->fields.at);
     rw_free(r->added.at);
@@ -269,10 +269,10 @@ static void add_parsed(struct rw_search_record *r, size_t from, size_t to,
                        enum rw_search_origin origin)
 {
     for (size_t i = from; i < to; i++) {
-        const struct rw_pipe_field *f = &r->parsed.fields[i];
-        if (f->value.kind == RW_PIPE_NESTED && f->value.text.p[0] == '{')
+        const struct rw_line_field *f = &r->parsed.fields[i];
+        if (f->value.kind == RW_LINE_NESTED && f->value.text.p[0] == '{')
             add_members(r, f->name, f->value.text, 2);
-        else if (f->value.kind != RW_PIPE_NULL)
+        else if (f->value.kind != RW_LINE_NULL)
             append(r, &r->fields, f->name, plain_value(r, f->value.text), origin);
     }
 }
@@ -290,7 +290,7 @@ static void parse_line(struct rw_search_record *r)
     if (!first_time(r, PARSED))
         return;
     r->uncoloured = without_colours(r, r->line);
-    r->failed |= rw_pipe_parse(RW_PIPE_AUTO, NULL, rw_text_without_line_end(r->uncoloured),
+    r->failed |= rw_line_parse(RW_LINE_AUTO, NULL, rw_text_without_line_end(r->uncoloured),
                                &r->parsed, NULL) != 0;
     r->parsed.looked = true; /* into the message: read_message() does that */
 }
@@ -305,15 +305,15 @@ struct rw_str rw_search_record_uncoloured(struct rw_search_record *r)
 static size_t position_of_level(struct rw_search_record *r)
 {
     const struct rw_search_field *fields = r->fields.at + r->n_headers;
-    struct rw_pipe_field found;
+    struct rw_line_field found;
     size_t at = 0, candidates = 0;
     for (size_t i = 0; i < r->shape->n; i++)
-        if (rw_pipe_is_level(fields[i].name)) {
+        if (rw_line_is_level(fields[i].name)) {
             at = i;
             candidates++;
         }
     const bool is_certain = candidates == 1 &&
-                            rw_pipe_record_find(&r->parsed, RW_STR_LIT("level"), &found) &&
+                            rw_line_record_find(&r->parsed, RW_STR_LIT("level"), &found) &&
                             found.value.text.p == fields[at].value.p;
     return is_certain ? at : r->shape->n;
 }
@@ -348,7 +348,7 @@ static void read_by_parsing(struct rw_search_record *r)
     if (r->parsed.text)
         return;
     const enum rw_search_origin origin = begins_an_object(r->uncoloured)    ? RW_SEARCH_JSON
-                                         : rw_pipe_is_logfmt(r->uncoloured) ? RW_SEARCH_LOGFMT
+                                         : rw_line_is_logfmt(r->uncoloured) ? RW_SEARCH_LOGFMT
                                                                             : RW_SEARCH_SYSLOG;
     add_parsed(r, 0, r->parsed.n, origin);
     if (origin == RW_SEARCH_JSON && !r->failed && r->fields.n < FIELDS_MAX &&
@@ -395,18 +395,18 @@ static void read_message(struct rw_search_record *r)
 {
     if (!first_time(r, MESSAGE))
         return;
-    struct rw_pipe_record *parsed = &r->parsed;
+    struct rw_line_record *parsed = &r->parsed;
     struct rw_str message = message_of(r);
     parse_line(r);
     const size_t outer = parsed->n;
     if (!parsed->text && message.p == r->uncoloured.p)
         return;
-    rw_pipe_look_inside(message, parsed);
+    rw_line_look_inside(message, parsed);
     if ((!parsed->inner || has_object_as_second_word(message)) &&
         memchr(message.p, '=', (size_t)message.n)) {
         parsed->n += parsed->inner;
         r->failed |=
-            rw_pipe_parse_logfmt(message, RW_PIPE_LOGFMT_SENTENCE, parsed, NULL) == RW_E_NOMEM;
+            rw_line_parse_logfmt(message, RW_LINE_LOGFMT_SENTENCE, parsed, NULL) == RW_E_NOMEM;
         parsed->inner = parsed->n - outer;
         parsed->n = outer;
     }
@@ -441,7 +441,7 @@ static enum rw_search_level level_of_headers(struct rw_search_record *r)
     read_headers(r);
     for (size_t i = SERVICE_AT + 1; !level && i < r->n_headers; i++) {
         const struct rw_search_field *f = &r->fields.at[i];
-        if (rw_search_field_is_level(f->name) || rw_pipe_is_level(f->name))
+        if (rw_search_field_is_level(f->name) || rw_line_is_level(f->name))
             level = rw_search_level_of_field(f->name, f->value);
     }
     return level;
@@ -449,7 +449,7 @@ static enum rw_search_level level_of_headers(struct rw_search_record *r)
 
 static enum rw_search_level level_of_line(struct rw_search_record *r)
 {
-    struct rw_pipe_field f;
+    struct rw_line_field f;
     read_line(r);
     const struct rw_search_field *usual = field_of_shape(r, r->level_at);
     enum rw_search_level level =
@@ -462,11 +462,11 @@ static enum rw_search_level level_of_line(struct rw_search_record *r)
         level = rw_search_level_of_text(plain.p ? plain : r->line);
         if (level)
             return level;
-    } else if (rw_pipe_record_find_level(&r->parsed, &f)) {
+    } else if (rw_line_record_find_level(&r->parsed, &f)) {
         return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
     }
     read_message(r);
-    if (r->parsed.inner && rw_pipe_record_find_level(&r->parsed, &f))
+    if (r->parsed.inner && rw_line_record_find_level(&r->parsed, &f))
         return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
     struct rw_str message = message_of(r);
     return message.p == r->uncoloured.p ? RW_SEARCH_UNKNOWN : rw_search_level_of_text(message);
@@ -577,8 +577,8 @@ static struct rw_str find_object(struct rw_search_record *r, struct rw_str name)
     for (size_t i = r->n_headers; !has_member && i < r->fields.n; i++)
         has_member = is_inside(r->fields.at[i].name, name);
     for (size_t i = 0; has_member && !found.p && i < r->parsed.n + r->parsed.inner; i++) {
-        const struct rw_pipe_field *f = &r->parsed.fields[i];
-        if (f->value.kind == RW_PIPE_NESTED && f->value.text.p[0] == '{')
+        const struct rw_line_field *f = &r->parsed.fields[i];
+        if (f->value.kind == RW_LINE_NESTED && f->value.text.p[0] == '{')
             found = object_at(r, f->name, f->value.text, name);
     }
     return found;

@@ -21,7 +21,7 @@
 #pragma once
 
 #include "batch/batch.h"
-#include "pipe/record.h"
+#include "line/record.h"
 
 #define RW_SEARCH_HEADER_LEVEL "rollway.level"
 #define RW_SEARCH_HEADER_NS    "rollway.ns"
@@ -81,7 +81,7 @@ struct rw_search_record {
     struct rw_search_fields fields, added;
     size_t n_labels, n_headers, n_outer;
     struct rw_str uncoloured, unescaped[RW_SEARCH_ESCAPE_LAYERS + 1];
-    struct rw_pipe_record parsed;
+    struct rw_line_record parsed;
     struct rw_buf stream;
     struct rw_shape *shape;      /* of recent lines; may be NULL */
     size_t level_at, service_at; /* among its fields; their number: not known */

@@ -56,14 +56,14 @@ static int take_parser(struct rw_pipe *p)
 {
     struct rw_err err = {.text = ""};
     const char *parser = rw_cli_string(p->cli, "parse", "auto");
-    if (rw_pipe_parser_named(parser, &p->parser))
+    if (rw_line_parser_named(parser, &p->parser))
         return RW_EXIT_OK;
     if (strncmp(parser, "pattern:", 8) != 0)
         return rw_cli_usage(
             p->cli, "--parse is one of auto, text, json, logfmt, syslog, pattern:..., not \"%s\"",
             parser);
-    p->parser = RW_PIPE_PATTERN;
-    return rw_pipe_pattern_new(rw_str(parser + 8), &p->pattern, &err) == RW_OK
+    p->parser = RW_LINE_PATTERN;
+    return rw_line_pattern_new(rw_str(parser + 8), &p->pattern, &err) == RW_OK
                ? RW_EXIT_OK
                : rw_cli_usage(p->cli, "--parse: %s", err.text);
 }
@@ -208,7 +208,7 @@ static int run_pipe(struct rw_cli *cli)
     if (!p)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory");
     p->cli = cli;
-    rw_pipe_record_init(&p->fields);
+    rw_line_record_init(&p->fields);
     p->fields.dialects = true;
     rw_buf_init(&p->rendered);
     rw_buf_init(&p->pending);
@@ -226,8 +226,8 @@ static int run_pipe(struct rw_cli *cli)
     rw_pipe_checkpoint_deinit(&p->checkpoint);
     rw_pipe_group_deinit(&p->group_offsets);
     rw_pipe_filter_free(p->filter);
-    rw_pipe_pattern_free(p->pattern);
-    rw_pipe_record_deinit(&p->fields);
+    rw_line_pattern_free(p->pattern);
+    rw_line_record_deinit(&p->fields);
     rw_buf_deinit(&p->rendered);
     rw_buf_deinit(&p->pending);
     rw_free(p->ends);

@@ -66,10 +66,10 @@ static int format(struct rw_pipe *p, const struct rw_pipe_item *r)
  * text they are text. */
 static int parse(struct rw_pipe *p, struct rw_str text, struct rw_err *err)
 {
-    bool blank = rw_pipe_is_blank(text);
-    if (blank && p->parser == RW_PIPE_AUTO && !p->in_text)
+    bool blank = rw_line_is_blank(text);
+    if (blank && p->parser == RW_LINE_AUTO && !p->in_text)
         return RW_E_NOT_FOUND;
-    int rc = rw_pipe_parse(p->parser, p->pattern, text, &p->fields, err);
+    int rc = rw_line_parse(p->parser, p->pattern, text, &p->fields, err);
     p->in_text = p->fields.text;
     return blank && rc == RW_E_INVAL ? RW_E_NOT_FOUND : rc;
 }

@@ -300,9 +300,9 @@ static int put_topic(struct rw_pipe *p, const struct rw_pipe_item *r, struct rw_
     struct rw_record_header headers[HEADERS_MAX];
     struct rw_record out = *r->record;
     int32_t partition = RW_PARTITION_AUTO;
-    struct rw_pipe_value key;
+    struct rw_line_value key;
     out.value = value;
-    if (p->key_field && rw_pipe_record_get(&p->fields, rw_str(p->key_field), &key))
+    if (p->key_field && rw_line_record_get(&p->fields, rw_str(p->key_field), &key))
         out.key = rw_slice(key.text.p, (size_t)key.text.n);
     /* The order of a partition is kept by keeping what was together together. */
     if (r->partition >= 0 && !p->by_key && !p->key_field)

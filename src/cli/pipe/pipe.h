@@ -10,7 +10,7 @@
 #include "logger/sink/sink.h"
 #include "pipe/filter.h"
 #include "pipe/format.h"
-#include "pipe/parse.h"
+#include "line/parse.h"
 
 enum rw_pipe_to { RW_PIPE_TO_STDOUT, RW_PIPE_TO_FILE, RW_PIPE_TO_TOPIC };
 enum rw_pipe_on_error { RW_PIPE_FAIL, RW_PIPE_SKIP, RW_PIPE_PASS, RW_PIPE_DLQ };
@@ -35,8 +35,8 @@ struct rw_pipe {
     bool framed;           /* standard input has had an octet-counted message */
     bool arrays, in_array; /* it began with a JSON array; one is open */
     bool cr_ends_lines;
-    enum rw_pipe_parser parser;
-    struct rw_pipe_pattern *pattern; /* of the parser, or NULL */
+    enum rw_line_parser parser;
+    struct rw_line_pattern *pattern; /* of the parser, or NULL */
     struct rw_pipe_filter *filter;   /* NULL: all */
     /* running */
     struct rw_cli_client source, target,
@@ -47,7 +47,7 @@ struct rw_pipe {
     struct rw_lg_sink *file;
     struct rw_pipe_checkpoint checkpoint;
     struct rw_pipe_group group_offsets;
-    struct rw_pipe_record fields;    /* of the line */
+    struct rw_line_record fields;    /* of the line */
     struct rw_buf rendered, pending; /* one line; lines for the file */
     size_t pending_lines, pending_max;
     bool in_text;  /* a blank line belongs to the lines of text around it */

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "cli/pipe/pipe.h"
 #include "base/encoding.h"
-#include "pipe/array.h"
+#include "line/array.h"
 
 #define WAIT_US      200000
 #define NEW_EVERY_US 5000000
@@ -238,28 +238,28 @@ static int pass_over(struct rw_pipe *p, const struct rw_buf *in, size_t *at, boo
 }
 
 /* Whether the input goes on with a frame. The automatic parser decides by its beginning. */
-static enum rw_pipe_frame next_frame(struct rw_pipe *p, struct rw_slice rest,
+static enum rw_line_frame next_frame(struct rw_pipe *p, struct rw_slice rest,
                                      struct rw_slice *ret_message, size_t *ret_used)
 {
-    bool may = p->parser == RW_PIPE_SYSLOG ||
-               (p->parses && p->parser == RW_PIPE_AUTO && (p->framed || p->read == 0));
-    enum rw_pipe_frame frame = may ? rw_pipe_frame(rest, ret_message, ret_used) : RW_PIPE_NO_FRAME;
-    p->framed |= frame == RW_PIPE_FRAME;
+    bool may = p->parser == RW_LINE_SYSLOG ||
+               (p->parses && p->parser == RW_LINE_AUTO && (p->framed || p->read == 0));
+    enum rw_line_frame frame = may ? rw_line_frame(rest, ret_message, ret_used) : RW_LINE_NO_FRAME;
+    p->framed |= frame == RW_LINE_FRAME;
     return frame;
 }
 
 /* The same for an element of a JSON array at `rest`, which is made one line. */
-static enum rw_pipe_frame next_element(struct rw_pipe *p, uint8_t *rest, size_t n, bool all,
+static enum rw_line_frame next_element(struct rw_pipe *p, uint8_t *rest, size_t n, bool all,
                                        struct rw_slice *ret_line, size_t *ret_used)
 {
-    if (!p->parses || p->parser != RW_PIPE_AUTO || (p->read > 0 && !p->arrays))
-        return RW_PIPE_NO_FRAME;
-    enum rw_pipe_frame frame =
-        rw_pipe_array_element(rw_slice(rest, n), all, &p->in_array, ret_line, ret_used);
-    if (frame == RW_PIPE_FRAME)
-        ret_line->n = rw_pipe_join_lines(rest + (ret_line->p - rest), ret_line->n);
-    if (frame != RW_PIPE_FRAME_INCOMPLETE) /* an empty array stays a line */
-        p->arrays = frame == RW_PIPE_FRAME || (n >= 2 && memcmp(rest, "[]", 2) == 0);
+    if (!p->parses || p->parser != RW_LINE_AUTO || (p->read > 0 && !p->arrays))
+        return RW_LINE_NO_FRAME;
+    enum rw_line_frame frame =
+        rw_line_array_element(rw_slice(rest, n), all, &p->in_array, ret_line, ret_used);
+    if (frame == RW_LINE_FRAME)
+        ret_line->n = rw_line_join_lines(rest + (ret_line->p - rest), ret_line->n);
+    if (frame != RW_LINE_FRAME_INCOMPLETE) /* an empty array stays a line */
+        p->arrays = frame == RW_LINE_FRAME || (n >= 2 && memcmp(rest, "[]", 2) == 0);
     return frame;
 }
 
@@ -270,9 +270,9 @@ static void translate_line_ends(struct rw_pipe *p, struct rw_buf *in, bool all)
     size_t n = in->n < CR_LOOK ? in->n : CR_LOOK;
     struct rw_slice message;
     size_t used;
-    if (p->parses && p->parser == RW_PIPE_AUTO && p->read == 0 && n > 1 && (all || n == CR_LOOK))
+    if (p->parses && p->parser == RW_LINE_AUTO && p->read == 0 && n > 1 && (all || n == CR_LOOK))
         p->cr_ends_lines |= !memchr(in->p, '\n', n) && memchr(in->p, '\r', n - 1) &&
-                            rw_pipe_frame(rw_slice(in->p, n), &message, &used) == RW_PIPE_NO_FRAME;
+                            rw_line_frame(rw_slice(in->p, n), &message, &used) == RW_LINE_NO_FRAME;
     for (size_t i = 0; p->cr_ends_lines && i < in->n; i++)
         if (in->p[i] == '\n')
             p->cr_ends_lines = false;
@@ -288,15 +288,15 @@ static int take_lines(struct rw_pipe *p, struct rw_buf *in, bool all)
     while (rc == RW_EXIT_OK && at < in->n) {
         struct rw_slice line = rw_slice(in->p + at, in->n - at);
         size_t used = 0;
-        enum rw_pipe_frame frame = next_frame(p, line, &line, &used);
-        if (frame == RW_PIPE_NO_FRAME)
+        enum rw_line_frame frame = next_frame(p, line, &line, &used);
+        if (frame == RW_LINE_NO_FRAME)
             frame = next_element(p, in->p + at, line.n, all, &line, &used);
-        bool complete = frame == RW_PIPE_FRAME;
+        bool complete = frame == RW_LINE_FRAME;
         if (!complete) {
             const uint8_t *end = memchr(line.p, '\n', line.n);
             line.n = end ? (size_t)(end - line.p) : line.n;
             used = line.n + (end != NULL);
-            complete = end && frame == RW_PIPE_NO_FRAME;
+            complete = end && frame == RW_LINE_NO_FRAME;
         }
         if (line.n > LINE_MAX) {
             rc = pass_over(p, in, &at, true);

@@ -11,7 +11,7 @@
 #include "cli/search/print.h"
 #include "cli/search/request.h"
 #include "os/os.h"
-#include "pipe/json.h"
+#include "line/json.h"
 
 enum { HTTP_PORT = 9644, TERMINAL_LINES = 100, FOLLOW_LINES = 10, RETRY_US = 300000 };
 
@@ -171,8 +171,8 @@ static int take_position(struct command *c)
 
 static int read_message(struct command *c, struct rw_str line, struct rw_err *err)
 {
-    rw_pipe_record_clear(&c->printer.message);
-    if (rw_pipe_json_object(line, &c->printer.message, NULL))
+    rw_line_record_clear(&c->printer.message);
+    if (rw_line_json_object(line, &c->printer.message, NULL))
         return RW_E_CORRUPT;
     const struct rw_str type = rw_search_member(&c->printer, "type");
     if (rw_cli_json(c->cli) && (rw_str_is(type, "record") || rw_str_is(type, "group")))
@@ -216,8 +216,8 @@ static int report_refusal(struct command *c)
 {
     const int status = c->request.status;
     struct rw_str why = rw_text_without_line_end(rw_str(rw_buf_cstr(&c->request.body)));
-    rw_pipe_record_clear(&c->printer.message);
-    if (rw_pipe_json_object(why, &c->printer.message, NULL) == RW_OK)
+    rw_line_record_clear(&c->printer.message);
+    if (rw_line_json_object(why, &c->printer.message, NULL) == RW_OK)
         why = rw_search_member(&c->printer, "error");
     const int exit_code = status == 400                    ? RW_EXIT_USAGE
                           : status == 401 || status == 403 ? RW_EXIT_AUTH

@@ -5,7 +5,7 @@
 #include <math.h>
 #include "base/units.h"
 #include "cli/printable.h"
-#include "pipe/json.h"
+#include "line/json.h"
 #include "search/needle.h"
 
 #define DIM   "2"
@@ -18,7 +18,7 @@ bool rw_search_printer_init(struct rw_search_printer *p, struct rw_cli *cli,
     const char *names[2 * RW_QUERY_NAMES_MAX + 2] = {0};
     size_t n = 0;
     *p = (struct rw_search_printer){.cli = cli, .plan = plan};
-    rw_pipe_record_init(&p->message);
+    rw_line_record_init(&p->message);
     if (q->step_ms)
         names[n++] = "_time";
     for (size_t i = 0; i < q->n_by; i++)
@@ -32,7 +32,7 @@ bool rw_search_printer_init(struct rw_search_printer *p, struct rw_cli *cli,
 
 void rw_search_printer_deinit(struct rw_search_printer *p)
 {
-    rw_pipe_record_deinit(&p->message);
+    rw_line_record_deinit(&p->message);
     rw_table_deinit(&p->table);
     rw_buf_deinit(&p->marks);
     rw_buf_deinit(&p->place);
@@ -55,10 +55,10 @@ int64_t rw_search_number(struct rw_search_printer *p, const char *name)
 static struct rw_str inner_member(struct rw_search_printer *p, const char *object,
                                   struct rw_str name)
 {
-    struct rw_pipe_value v;
+    struct rw_line_value v;
     const bool found =
-        rw_pipe_json_member(rw_search_member(p, object), name, &p->message.arena, &v);
-    return found && v.kind != RW_PIPE_NULL ? v.text : RW_STR_LIT("");
+        rw_line_json_member(rw_search_member(p, object), name, &p->message.arena, &v);
+    return found && v.kind != RW_LINE_NULL ? v.text : RW_STR_LIT("");
 }
 
 /* ---- records ---- */

@@ -8,7 +8,7 @@
 struct rw_search_printer {
     struct rw_cli *cli;
     const struct rw_plan *plan;
-    struct rw_pipe_record message; /* the line of the answer that is being printed */
+    struct rw_line_record message; /* the line of the answer that is being printed */
     struct rw_table table;
     struct rw_buf marks, place;
     int64_t last_offset;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include "base/mem.h"
 #include "pipe/filter.h"
-#include "unit.h"
+#include "../line/unit.h"
 
 /* Regular expressions of one kind: "^text", the beginning of a value; "^!" is too much work. */
 static void *compile(const char *pattern, char error[120])
@@ -31,17 +31,17 @@ static const char *const line =
 static int result_of(const char *text, const char *in)
 {
     struct rw_pipe_filter *f = NULL;
-    struct rw_pipe_record r;
+    struct rw_line_record r;
     struct rw_err err = {0};
     int rc = rw_pipe_filter_new(rw_str(text), &regex, &f, &err);
     if (rc)
         print_message("%s: %s\n", text, err.text);
     assert_int_equal(rc, RW_OK);
     rw_pipe_filter_now(f, INT64_C(1798700000000)); /* 2026-12-31 */
-    rw_pipe_record_init(&r);
-    assert_int_equal(rw_pipe_parse(RW_PIPE_JSON, NULL, rw_str(in), &r, &err), RW_OK);
+    rw_line_record_init(&r);
+    assert_int_equal(rw_line_parse(RW_LINE_JSON, NULL, rw_str(in), &r, &err), RW_OK);
     int is = rw_pipe_filter_match(f, &r);
-    rw_pipe_record_deinit(&r);
+    rw_line_record_deinit(&r);
     rw_pipe_filter_free(f);
     return is;
 }

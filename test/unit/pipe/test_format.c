@@ -1,19 +1,19 @@
 /* Records as lines: valid, on one line, and the same again when they are parsed. */
 #include "pipe/format.h"
-#include "unit.h"
+#include "../line/unit.h"
 
 static void becomes(const char *line, enum rw_pipe_format format, const char *expected)
 {
-    struct rw_pipe_record r;
+    struct rw_line_record r;
     struct rw_buf out;
     struct rw_err err = {0};
-    rw_pipe_record_init(&r);
+    rw_line_record_init(&r);
     rw_buf_init(&out);
-    assert_int_equal(rw_pipe_parse(RW_PIPE_AUTO, NULL, rw_str(line), &r, &err), RW_OK);
+    assert_int_equal(rw_line_parse(RW_LINE_AUTO, NULL, rw_str(line), &r, &err), RW_OK);
     rw_pipe_format(format, &r, rw_slice(line, strlen(line)), &out);
     assert_string_equal(rw_buf_cstr(&out), expected);
     rw_buf_deinit(&out);
-    rw_pipe_record_deinit(&r);
+    rw_line_record_deinit(&r);
 }
 
 static void test_json(void **state)

@@ -1,6 +1,6 @@
 /* Checkpoints: there and back, and nothing believed that was damaged. */
 #include "pipe/progress.h"
-#include "unit.h"
+#include "../line/unit.h"
 
 static void fill(struct rw_pipe_progress *p)
 {

@@ -1,0 +1,205 @@
+/*
+ * Finds a field by its name or by the aliases that other loggers use. Only this file knows the
+ * aliases: parsers keep names as they are.
+ */
+#include <limits.h>
+#include "line/nested.h"
+#include "line/json.h"
+#include "line/level.h"
+
+/* clang-format off */
+#define N(literal) {literal, sizeof(literal) - 1}
+
+/* What says most comes first. Names without a capital fit in any case; a.b is the member b of a, or
+ * a name with a dot. */
+static const struct rw_str level_names[] = {
+    N("level"), N("severity"), N("lvl"), N("levelname"), N("level_name"), N("loglevel"),
+    N("log_level"), N("@l"), N("@level"), N("severitytext"), N("severity_text"), N("log.level"),
+    N("PRIORITY"), N("levelno"), N("level_number"), N("level_value"), N("severitynumber"),
+    N("severity_number"), N("error_severity"), N("syslog_severity"), N("leveldisplayname"), {0}};
+/* Not "severity": beside a level it may be that of an alert. */
+static const struct rw_str spelled_level_names[] = {
+    N("levelname"), N("level_name"), N("leveldisplayname"), {0}};
+static const struct rw_str time_names[] = {
+    N("time"), N("ts"), N("timestamp"), N("@timestamp"), N("date"), N("@t"), N("datetime"),
+    N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
+    N("time_local"), N("t.$date"), N("t"), {0}};
+static const struct rw_str message_names[] = {
+    N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"), N("log"),
+    N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"), {0}};
+/* clang-format on */
+
+/* The fields of the line, or those of the line in it. */
+struct part {
+    struct rw_line_record *r;
+    size_t from, to;
+};
+
+static char lower(char c)
+{
+    return c >= 'A' && c <= 'Z' ? (char)(c | 32) : c;
+}
+
+static bool is_spelled(struct rw_str name, const char *p)
+{
+    int32_t at = 0;
+    while (at < name.n && (name.p[at] == p[at] || lower(name.p[at]) == p[at]))
+        at++;
+    return at == name.n;
+}
+
+/* Which of the names it is; -1: none. Unrolled over a constant list, it is a few comparisons. */
+static inline __attribute__((always_inline)) int index_of(struct rw_str name,
+                                                          const struct rw_str *names)
+{
+#pragma GCC unroll 32
+    for (int i = 0; names[i].p; i++)
+        if (name.n == names[i].n && (name.p[0] | 32) == (names[i].p[0] | 32) &&
+            is_spelled(name, names[i].p))
+            return i;
+    return -1;
+}
+
+bool rw_line_is_level(struct rw_str name)
+{
+    return index_of(name, level_names) >= 0;
+}
+
+bool rw_line_is_time(struct rw_str name)
+{
+    return index_of(name, time_names) >= 0;
+}
+
+static bool find_in_part(const struct part *in, struct rw_str name, struct rw_line_field *ret)
+{
+    for (size_t i = in->from; i < in->to; i++)
+        if (rw_str_eq(in->r->fields[i].name, name)) {
+            *ret = in->r->fields[i];
+            return true;
+        }
+    return false;
+}
+
+/* "a.b.c": each dot may be the one where the name of an object ends. */
+static bool find_nested(const struct part *in, struct rw_str name, struct rw_line_field *ret)
+{
+    struct rw_line_field outer;
+    for (int32_t i = 1; i + 1 < name.n; i++) {
+        if (name.p[i] != '.' || !find_in_part(in, (struct rw_str){name.p, i}, &outer) ||
+            outer.value.kind != RW_LINE_NESTED)
+            continue;
+        struct rw_str rest = {name.p + i + 1, name.n - i - 1};
+        if (rw_line_json_member(outer.value.text, rest, &in->r->arena, &ret->value)) {
+            ret->name = name;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A name that stands for the level must hold one, for "severity" and "PRIORITY" may be something
+ * else. */
+static inline __attribute__((always_inline)) bool find_usual(const struct part *in,
+                                                             const struct rw_str *names,
+                                                             struct rw_line_field *ret)
+{
+    int best = INT_MAX;
+    bool nested = false;
+    for (size_t i = in->from; i < in->to; i++) {
+        const struct rw_line_field *f = &in->r->fields[i];
+        nested |= f->value.kind == RW_LINE_NESTED;
+        int at = f->value.kind == RW_LINE_NULL ? -1 : index_of(f->name, names);
+        if (at < 0 || at >= best ||
+            (names == level_names && rw_line_level_in(f->name, f->value.text) < 0))
+            continue;
+        best = at;
+        *ret = *f;
+    }
+    for (int i = 0; nested && names[i].p && i < best; i++)
+        if (strchr(names[i].p, '.') && find_nested(in, names[i], ret))
+            return true;
+    return best < INT_MAX;
+}
+
+/* Serilog leaves the level out when it is this one; MongoDB calls it "s". */
+static bool find_odd_level(const struct part *in, struct rw_line_field *ret)
+{
+    struct rw_line_field time;
+    if (find_in_part(in, RW_STR_LIT("t"), &time) && time.value.kind == RW_LINE_NESTED)
+        return find_in_part(in, RW_STR_LIT("s"), ret);
+    if (!find_in_part(in, RW_STR_LIT("@t"), &time))
+        return false;
+    *ret = (struct rw_line_field){RW_STR_LIT("@l"), {RW_LINE_STRING, RW_STR_LIT("Information")}};
+    return true;
+}
+
+/* Without the line end that a container's runtime keeps; of bytes, as the journal has what is not
+ * all text. */
+static bool as_message(struct rw_line_record *r, struct rw_line_field *f)
+{
+    struct rw_str *text = &f->value.text;
+    if (f->value.kind == RW_LINE_NESTED && rw_line_json_bytes(*text, &r->arena, text))
+        f->value.kind = RW_LINE_STRING;
+    if (f->value.kind == RW_LINE_STRING && text->n > 0 && text->p[text->n - 1] == '\n')
+        text->n -= text->n > 1 && text->p[text->n - 2] == '\r' ? 2 : 1;
+    return true;
+}
+
+static bool says_something(const struct rw_line_value *v)
+{
+    return v->kind != RW_LINE_NULL && v->kind != RW_LINE_NESTED && v->text.n > 0;
+}
+
+static bool find_in(const struct part *in, struct rw_str name, struct rw_line_field *ret)
+{
+    bool found = find_in_part(in, name, ret) || find_nested(in, name, ret);
+    if (rw_str_is(name, "message"))
+        return (found || find_usual(in, message_names, ret)) && as_message(in->r, ret);
+    if (rw_str_is(name, "time"))
+        return found || find_usual(in, time_names, ret);
+    if (!rw_str_is(name, "level") || (found && says_something(&ret->value)))
+        return found;
+    return find_usual(in, level_names, ret) || find_odd_level(in, ret) || found;
+}
+
+static void look_inside(struct rw_line_record *r)
+{
+    struct rw_line_field message;
+    struct part line = {r, 0, r->n};
+    if (!r->looked && find_in(&line, RW_STR_LIT("message"), &message) &&
+        message.value.kind == RW_LINE_STRING)
+        rw_line_look_inside(message.value.text, r);
+    r->looked = true;
+}
+
+bool rw_line_record_find(struct rw_line_record *r, struct rw_str name, struct rw_line_field *ret)
+{
+    struct part line = {r, 0, r->n};
+    bool found = find_in(&line, name, ret);
+    /* "log" is all that a program wrote, and may have a message of its own. */
+    if (found && !(rw_str_is(name, "message") && rw_str_is(ret->name, "log")))
+        return true;
+    look_inside(r);
+    struct part inside = {r, r->n, r->n + r->inner};
+    return (r->inner > 0 && find_in(&inside, name, ret)) || found;
+}
+
+static bool find_level_in(const struct part *in, struct rw_line_field *ret)
+{
+    struct rw_line_field spelled = {0};
+    if (!find_in(in, RW_STR_LIT("level"), ret))
+        return false;
+    const struct rw_str text = ret->value.text;
+    if (text.n > 0 && text.p[0] <= '9' && find_usual(in, spelled_level_names, &spelled) &&
+        rw_line_level(spelled.value.text) >= 0)
+        *ret = spelled;
+    return true;
+}
+
+bool rw_line_record_find_level(struct rw_line_record *r, struct rw_line_field *ret)
+{
+    if (find_level_in(&(struct part){r, 0, r->n}, ret))
+        return true;
+    look_inside(r);
+    return find_level_in(&(struct part){r, r->n, r->n + r->inner}, ret);
+}

@@ -1,0 +1,77 @@
+/* Lines in lines: found by name, and no fields of the line. */
+#include "unit.h"
+
+static void test_containers(void **state)
+{
+    (void)state;
+    static const char docker[] =
+        "{\"log\":\"{\\\"level\\\":\\\"error\\\",\\\"msg\\\":\\\"full\\\"}\\n\","
+        "\"stream\":\"stderr\",\"time\":\"2026-11-23T06:32:30Z\"}";
+    assert_true(unit_finds(docker, "level", "error"));
+    assert_true(unit_finds(docker, "message", "full"));
+    assert_true(unit_finds(docker, "time", "2026-11-23T06:32:30Z"));
+    unit_parses(RW_LINE_AUTO, "{\"log\":\"n=2\\n\",\"stream\":\"a\"}", "log:s=n=2\n stream:s=a");
+
+    static const char cri[] =
+        "2026-11-23T06:32:30.123456789Z stdout F {\"level\":\"error\",\"msg\":\"full\"}";
+    assert_true(unit_finds(cri, "level", "error"));
+    assert_true(unit_finds(cri, "stream", "stdout"));
+    assert_true(unit_finds(cri, "time", "2026-11-23T06:32:30.123456789Z"));
+    assert_true(unit_finds(cri, "message", cri));
+    assert_true(
+        unit_finds("2026-11-23T06:32:30.1+01:00 stderr P level=warn msg=\"cut o", "level", "warn"));
+    assert_true(
+        unit_finds("2026-11-23T06:32:30.123456789Z {\"level\":\"error\"}", "level", "error"));
+    assert_true(unit_finds("2026-11-23T06:32:30Z level=error time=5ms", "time", "5ms"));
+    assert_false(
+        unit_finds("2026-11-23T06:32:30.123456789Z stdout X level=error", "level", "error"));
+}
+
+static void test_daemons(void **state)
+{
+    (void)state;
+    static const char syslog[] = "Nov  3 06:32:30 web1 dockerd[411]: level=error msg=\"it failed\"";
+    assert_true(unit_finds(syslog, "level", "error"));
+    assert_true(unit_finds(syslog, "message", "level=error msg=\"it failed\""));
+    /* What the line says itself counts. */
+    assert_true(
+        unit_finds("<14>Nov  3 06:32:30 web1 dockerd[411]: level=error n=2", "level", "info"));
+    assert_true(unit_finds("{\"MESSAGE\":\"level=error n=2\",\"PRIORITY\":\"6\"}", "level", "6"));
+    assert_true(unit_finds("{\"MESSAGE\":\"level=error n=2\",\"PRIORITY\":\"6\"}", "n", "2"));
+}
+
+static void test_sentences(void **state)
+{
+    (void)state;
+    static const char sentence[] = "retry=3 upload of x failed, host=web1, size=10; n='a b' k=\"";
+    assert_true(unit_finds(sentence, "message", sentence));
+    assert_true(unit_finds(sentence, "retry", "3"));
+    assert_true(unit_finds(sentence, "host", "web1"));
+    assert_true(unit_finds(sentence, "size", "10"));
+    assert_true(unit_finds(sentence, "n", "a b"));
+    assert_false(unit_finds(sentence, "upload", "true"));
+    assert_false(unit_finds(sentence, "k", ""));
+    /* An object that was cut off, and one with what is no JSON. */
+    assert_true(unit_finds("{\"level\":\"error\",\"msg\":\"a long li", "level", "error"));
+    assert_true(unit_finds("{\"level\":\"error\",\"ratio\":NaN}", "level", "error"));
+}
+
+static void test_text_that_was_asked_for(void **state)
+{
+    (void)state;
+    struct rw_line_record r;
+    struct rw_line_value v;
+    struct rw_err err;
+    rw_line_record_init(&r);
+    assert_int_equal(rw_line_parse(RW_LINE_TEXT, NULL, RW_STR_LIT("a=1 b=2"), &r, &err), RW_OK);
+    assert_false(rw_line_record_get(&r, RW_STR_LIT("a"), &v));
+    rw_line_record_deinit(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_containers), cmocka_unit_test(test_daemons),
+        cmocka_unit_test(test_sentences), cmocka_unit_test(test_text_that_was_asked_for)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
