@@ -6,6 +6,7 @@ broker_config_lib = static_library('rw_broker_config',
   'config/warnings.c',
   'config/source.c',
   'config/listeners.c',
+  'config/cluster.c',
   'config/dynamic.c',
   'config/unlisted_keys.c',
   'config/group.c',
@@ -95,6 +96,7 @@ broker_lib = static_library('rw_broker',
   'controller/controller.c',
 
   # link
+  'link/ask.c',
   'link/creation.c',
 
   # replica
@@ -146,6 +148,7 @@ broker_lib = static_library('rw_broker',
   'api/list_offsets.c',
   'api/offset_for_leader_epoch.c',
   'api/topics.c',
+  'api/addresses.c',
   'api/alter_configs.c',
   'api/delete_records.c',
   'api/init_producer_id.c',

@@ -107,7 +107,7 @@ zookeeper.ssl.keystore.password=secret
 port=9092
 group.coordinator.threads=4
 controller.quorum.voters=1@localhost:9093
-share.coordinator.state.topic.min.isr=1
+share.coordinator.threads=1
 ssl.endpoint.identification.algorithm=
 remote.log.storage.system.enable=false
 listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=org.example.Module required;
@@ -241,8 +241,8 @@ def _():
             [(n["host"], n["port"]) for n in b.ask("Metadata", 9, topics=[])["brokers"]],
         )
         try:
-            Client(("127.0.0.1", other))
-        except OSError:
+            Client(("127.0.0.1", other)).ask("Metadata", 9, topics=[])
+        except (OSError, EOFError):
             return
         raise AssertionError("served")
 

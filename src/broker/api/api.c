@@ -72,21 +72,3 @@ void rw_api_submit(struct rw_request *req,
     rw_request_parks(req);
     rw_metadata_submit(req->shard, &a->change);
 }
-
-bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str *ret_host,
-                       int32_t *ret_port)
-{
-    const struct rw_broker_config *b = rw_api_config(req);
-    if (broker_id == b->node_id) {
-        struct rw_address at;
-        rw_addresses_of(req->shard->broker->addresses, rw_conn_listener(req->conn), req->conn->sock,
-                        &at);
-        *ret_host = rw_arena_str(&req->arena, at.host);
-        *ret_port = at.port;
-        return ret_host->n >= 0;
-    }
-    const struct rw_meta_broker *other = rw_meta_broker(rw_api_meta(req), broker_id);
-    *ret_host = rw_str(other && other->host ? other->host : "");
-    *ret_port = other ? other->port : -1;
-    return true;
-}

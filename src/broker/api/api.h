@@ -142,10 +142,23 @@ void rw_api_create_internal(struct rw_request *req, struct rw_str name,
 bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
                            struct rw_create_topics_request_topic *t);
 
-/* How clients reach a broker; this one through the listener that the request came in by. False: no
- * memory. */
+/* How clients reach a broker; this one through the listener that the request came in by. Port -1: it
+ * has no such listener. False: no memory. (addresses.c) */
 bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str *ret_host,
                        int32_t *ret_port);
+
+/* The NodeEndpoints of one answer; zeroed at first, in the request's arena. */
+struct rw_api_nodes {
+    struct rw_api_node {
+        int32_t id, port;
+        struct rw_str host, rack;
+    } *items;
+    int32_t n, cap;
+};
+/* KIP-951: the CurrentLeader that goes with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH, whose
+ * address is added to `nodes`. -1 and -1: none can be named. On the request's shard. */
+void rw_api_current_leader(struct rw_request *req, struct rw_uuid topic_id, int32_t partition,
+                           struct rw_api_nodes *nodes, int32_t *ret_id, int32_t *ret_epoch);
 
 /* Names the records for which a batch was refused, if it was for records; `out` has its error
  * code. */

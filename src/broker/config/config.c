@@ -382,9 +382,12 @@ int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
     if (rc)
         return rc;
     rw_config_fill(c);
+    rw_config_roles(c);
     rc = rw_config_cross_check(c, ret_err);
     if (rc == RW_OK)
         rc = rw_config_listeners(c, ret_err);
+    if (rc == RW_OK)
+        rc = rw_config_cluster(c, ret_err);
     if (rc == RW_OK && rw_config_warn(c))
         rc = rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK && c->mistakes.n)

@@ -21,6 +21,7 @@
 #include "log/log.h"
 
 #define RW_LISTENERS_MAX 8
+#define RW_VOTERS_MAX 16
 #define RW_HOST_MAX      256
 #define RW_SYNONYMS_MAX  3
 #define RW_LOG_DIRS_MAX  1 /* one data directory per broker, for now */
@@ -106,15 +107,29 @@ enum rw_security {
     RW_SECURITY_SASL_SSL
 };
 
+enum rw_listener_kind {
+    RW_LISTENER_CLIENTS,
+    RW_LISTENER_BROKERS, /* inter.broker.listener.name in a cluster; serves clients too */
+    RW_LISTENER_CONTROLLER
+};
+
 struct rw_endpoint {
     char name[64];          /* "PLAINTEXT", "INTERNAL" */
     char host[RW_HOST_MAX]; /* "" binds every address; IPv6 without brackets */
     int32_t port;           /* 0: any free one (tests) */
     enum rw_security security;
+    enum rw_listener_kind kind;
 };
 
 /* It listens on every address of the machine: that is none to tell a client. */
 bool rw_endpoint_is_any(const struct rw_endpoint *e);
+
+/* Where a controller listens. */
+struct rw_voter {
+    int32_t id; /* -1: not told, as in controller.quorum.bootstrap.servers */
+    char host[RW_HOST_MAX];
+    int32_t port;
+};
 
 /* share_keys.inc */
 struct rw_share_settings {
@@ -135,10 +150,21 @@ struct rw_broker_config {
     const char *cluster_id; /* NULL: the data directory's, made up when new */
     const char *rack;       /* NULL: none */
     const char *log_dirs;
-    struct rw_endpoint listeners[RW_LISTENERS_MAX];
+    struct rw_endpoint listeners[RW_LISTENERS_MAX]; /* the controller's come last */
     size_t n_listeners;
     struct rw_endpoint advertised[RW_LISTENERS_MAX]; /* one per listener, same order */
     bool is_advertised[RW_LISTENERS_MAX];            /* that entry is advertised.listeners' */
+
+    bool is_broker, is_controller; /* process.roles; unset: both */
+    bool is_clustered;             /* there is a controller listener, or a quorum elsewhere */
+    size_t peer_listener;          /* of a broker: the index of the one that other brokers use */
+    struct rw_voter voters[RW_VOTERS_MAX]; /* where a broker without a controller looks for one */
+    size_t n_voters;
+    int64_t heartbeat_ms, session_ms; /* broker.heartbeat.interval.ms, .session.timeout.ms */
+    bool controlled_shutdown, auto_leader_rebalance;
+    int64_t leader_imbalance_check_s;
+    int64_t replica_lag_ms, replica_fetch_wait_ms, replica_fetch_backoff_ms;
+    int64_t replica_fetch_bytes, replica_fetch_response_bytes, replica_socket_timeout_ms;
 
     int32_t shards; /* rollway.shards; 0: one per core */
     const char *http_listen;
@@ -219,6 +245,7 @@ enum rw_search_mode { RW_SEARCH_AUTO, RW_SEARCH_ON, RW_SEARCH_OFF };
 struct rw_topic_config {
     struct rw_log_config log;
     int32_t min_insync_replicas;
+    bool unclean_election;
     enum rw_compression compression;
     enum rw_search_mode search;
     int32_t gzip_level, lz4_level, zstd_level;

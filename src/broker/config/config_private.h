@@ -52,6 +52,12 @@ const char *rw_config_effective(const struct rw_config *c, const struct rw_confi
 void rw_config_store(const struct rw_config_key *key, const char *text, void *field);
 /* Parses listeners and advertised.listeners into c->broker. */
 RW_MUST int rw_config_listeners(struct rw_config *c, struct rw_err *ret_err);
+/* "host:port", "[::1]:port", ":port". */
+bool rw_config_parse_address(const char *host, const char *end, struct rw_endpoint *ret);
+/* cluster.c: the roles before the listeners are parsed, the rest after. */
+bool rw_config_has_roles(const struct rw_config *c);
+void rw_config_roles(struct rw_config *c);
+RW_MUST int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err);
 /* One "key = value" from any source. */
 RW_MUST int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str value,
                              const char *origin, struct rw_err *ret_err);

@@ -7,8 +7,7 @@
  * business.
  *
  * Names of listeners are the same in upper and lower case, as in Kafka. Those of
- * controller.listener.names are left out everywhere: firewalls let others through to them than to
- * those for clients.
+ * controller.listener.names are opened only on a node that process.roles makes a controller.
  */
 #include <stdio.h>
 #include <strings.h>
@@ -24,8 +23,7 @@ static bool copy_text(char *into, size_t size, const char *p, size_t n)
     return true;
 }
 
-/* "host:port", "[::1]:port", ":port". */
-static bool parse_address(const char *host, const char *end, struct rw_endpoint *ret)
+bool rw_config_parse_address(const char *host, const char *end, struct rw_endpoint *ret)
 {
     const char *host_end, *colon = memrchr(host, ':', (size_t)(end - host));
     int64_t port;
@@ -49,7 +47,7 @@ static bool parse_one(struct rw_str text, struct rw_endpoint *ret)
     const char *sep = memmem(text.p, (size_t)text.n, "://", 3);
     return sep && sep != text.p &&
            copy_text(ret->name, sizeof(ret->name), text.p, (size_t)(sep - text.p)) &&
-           parse_address(sep + 3, text.p + text.n, ret);
+           rw_config_parse_address(sep + 3, text.p + text.n, ret);
 }
 
 /* One entry, given those before it. */
@@ -103,34 +101,43 @@ static bool is_for_controllers(const struct rw_config *c, const char *name)
     return false;
 }
 
-static size_t without_controllers(const struct rw_config *c, struct rw_endpoint *list, size_t n)
+/* The controller's go to the end, or away where none is wanted. Returns how many are left. */
+static size_t controllers_last(const struct rw_config *c, struct rw_endpoint *list, size_t n)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < n; i++)
-        if (!is_for_controllers(c, list[i].name))
-            list[kept++] = list[i];
-    return kept;
+    struct rw_endpoint last[RW_LISTENERS_MAX];
+    size_t kept = 0, n_last = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (is_for_controllers(c, list[i].name))
+            list[i].kind = RW_LISTENER_CONTROLLER;
+        *(list[i].kind == RW_LISTENER_CONTROLLER ? &last[n_last++] : &list[kept++]) = list[i];
+    }
+    if (!c->broker.is_controller || !rw_config_has_roles(c))
+        return kept;
+    memcpy(list + kept, last, n_last * sizeof(*last));
+    return n;
 }
 
-/* Those for clients. */
 static int parse_listeners(struct rw_config *c, struct rw_err *ret_err)
 {
     struct rw_broker_config *b = &c->broker;
     size_t n = 0;
     int rc = parse_list(c, "listeners", rw_config_text(c, "listeners"), b->listeners, &n, ret_err);
-    if (rc)
+    if (rc || n == 0)
         return rc;
-    b->n_listeners = without_controllers(c, b->listeners, n);
-    if (n && b->n_listeners == 0)
-        return rw_config_mistaken(
-            c,
-            rw_err_set(ret_err, RW_E_INVAL,
-                       "listeners has none for clients: all are in controller.listener.names"),
-            ret_err);
-    if (b->n_listeners < n)
-        return rw_config_note(c, "the listeners of controller.listener.names are not opened: each "
-                                 "node is a cluster of its own");
-    return RW_OK;
+    b->n_listeners = controllers_last(c, b->listeners, n);
+    bool for_clients = b->n_listeners > 0 && b->listeners[0].kind != RW_LISTENER_CONTROLLER;
+    if (b->is_broker && !for_clients)
+        rc = rw_err_set(ret_err, RW_E_INVAL,
+                        "listeners has none for clients: all are in controller.listener.names");
+    else if (!b->is_broker && for_clients)
+        rc = rw_err_set(ret_err, RW_E_INVAL,
+                        "process.roles=controller serves no clients, but listener %s is not in "
+                        "controller.listener.names",
+                        b->listeners[0].name);
+    else if (b->n_listeners < n)
+        return rw_config_note(c, "the listeners of controller.listener.names are not opened: "
+                                 "process.roles does not name controller");
+    return rw_config_mistaken(c, rc, ret_err);
 }
 
 /* The protocol that listener.security.protocol.map gives a name; false when it is not in it. */
@@ -191,7 +198,7 @@ static int advertise(struct rw_config *c, bool listeners_are_right, struct rw_er
         int rc = parse_list(c, "advertised.listeners", text, given, &n_given, ret_err);
         if (rc)
             return rc;
-        n_given = without_controllers(c, given, n_given);
+        n_given = controllers_last(c, given, n_given);
     }
     for (size_t i = 0; i < b->n_listeners; i++) {
         b->advertised[i] = b->listeners[i];
@@ -216,7 +223,8 @@ static int advertise(struct rw_config *c, bool listeners_are_right, struct rw_er
 
 static int check_protocol(const char *map, struct rw_endpoint *l, struct rw_err *ret_err)
 {
-    if (!protocol_of(map, l->name, &l->security))
+    /* A controller's listener that the map leaves out is PLAINTEXT, as in Kafka. */
+    if (!protocol_of(map, l->name, &l->security) && l->kind != RW_LISTENER_CONTROLLER)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "listener %s has no entry in listener.security.protocol.map", l->name);
     if (l->security != RW_SECURITY_PLAINTEXT)
@@ -225,12 +233,24 @@ static int check_protocol(const char *map, struct rw_endpoint *l, struct rw_err 
     return RW_OK;
 }
 
+/* A broker speaks to its controllers as the first of their listeners' names says. */
+static int check_protocol_of_controllers(const struct rw_config *c, const char *map,
+                                         struct rw_err *ret_err)
+{
+    const char *names = rw_config_text(c, "controller.listener.names");
+    struct rw_endpoint first = {.kind = RW_LISTENER_CONTROLLER};
+    if (c->broker.is_controller || !names ||
+        !copy_text(first.name, sizeof(first.name), names, strcspn(names, ",")))
+        return RW_OK;
+    return check_protocol(map, &first, ret_err);
+}
+
 /* host:port, or "off". */
 static int optional_address(struct rw_config *c, const char *key, const char *text, bool *ret_on,
                             struct rw_endpoint *ret_endpoint, struct rw_err *ret_err)
 {
     *ret_on = text && *text && strcmp(text, "off") != 0;
-    if (!*ret_on || parse_address(text, text + strlen(text), ret_endpoint))
+    if (!*ret_on || rw_config_parse_address(text, text + strlen(text), ret_endpoint))
         return RW_OK;
     return rw_config_mistaken(c,
                               rw_err_set(ret_err, RW_E_INVAL,
@@ -248,6 +268,8 @@ int rw_config_listeners(struct rw_config *c, struct rw_err *ret_err)
     const char *map = rw_config_text(c, "listener.security.protocol.map");
     for (size_t i = 0; rc == RW_OK && i < b->n_listeners; i++)
         rc = rw_config_mistaken(c, check_protocol(map, &b->listeners[i], ret_err), ret_err);
+    if (rc == RW_OK)
+        rc = rw_config_mistaken(c, check_protocol_of_controllers(c, map, ret_err), ret_err);
     if (rc == RW_OK)
         rc = advertise(c, right, ret_err);
     if (rc == RW_OK)

@@ -112,11 +112,8 @@ static const struct rw_config_key table[] = {
      .doc = "Identity of the cluster; made up for a new data directory when not given."},
     {"broker.rack", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(rack),
      .doc = "Rack or availability zone of this broker."},
-    {"process.roles", RW_SCOPE_BROKER, RW_CONFIG_LIST, .flags = RW_CONFIG_COMPAT,
-     .doc = "Every node is both broker and controller."},
-    {"controller.listener.names", RW_SCOPE_BROKER, RW_CONFIG_LIST,
-     .doc = "Listeners between controllers, where clients are not served. They are not opened: "
-            "each node is a cluster of its own."},
+
+#include "broker/config/cluster_keys.inc"
 
     /* listeners */
     {"listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST, .flags = RW_CONFIG_DYNAMIC,
@@ -518,10 +515,9 @@ static const struct rw_config_key table[] = {
      TOPIC(min_insync_replicas),
      .doc = "Replicas that must have a record before acks=all is answered."},
     {"unclean.leader.election.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false",
-     .synonyms = {{"unclean.leader.election.enable", 1}},
-     .doc = "Accepted and reported; a replica that misses acknowledged records never becomes "
-            "leader."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "false",
+     .synonyms = {{"unclean.leader.election.enable", 1}}, TOPIC(unclean_election),
+     .doc = "Whether a replica that misses acknowledged records may lead when no other can."},
     {"compression.type", RW_SCOPE_TOPIC, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "producer", .one_of = "producer|uncompressed|gzip|snappy|lz4|zstd",
      .synonyms = {{"compression.type", 1}},

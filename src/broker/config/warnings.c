@@ -24,6 +24,10 @@ static int warn_of_order(struct rw_config *c)
          "members expire between heartbeats"},
         {"group.share.heartbeat.interval.ms", "group.share.session.timeout.ms", false,
          "members expire between heartbeats"},
+        {"broker.heartbeat.interval.ms", "broker.session.timeout.ms", false,
+         "brokers are fenced between heartbeats"},
+        {"replica.fetch.wait.max.ms", "replica.lag.time.max.ms", true,
+         "idle followers leave the in-sync set"},
         {"log.cleaner.min.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", true,
          "topics that inherit both are invalid"},
     };
@@ -54,7 +58,7 @@ static int warn_of_shell_syntax(struct rw_config *c)
 int rw_config_warn(struct rw_config *c)
 {
     int rc = warn_of_order(c);
-    if (rc == RW_OK && number_of(c, "default.replication.factor") > 1)
+    if (rc == RW_OK && !c->broker.is_clustered && number_of(c, "default.replication.factor") > 1)
         rc = rw_config_note(c, "default.replication.factor is above 1, but there is one broker: "
                                "topics that rely on this default can not be created");
     return rc ? rc : warn_of_shell_syntax(c);

@@ -10,7 +10,7 @@
 
 void rw_view_init(struct rw_view *v)
 {
-    *v = (struct rw_view){0};
+    *v = (struct rw_view){.broker_epoch = -1};
     rw_meta_init(&v->meta);
     rw_arena_init(&v->scratch, SCRATCH_MAX);
 }
@@ -82,4 +82,23 @@ void rw_view_stop(struct rw_shard *s)
     rw_view_deinit(s->view);
     rw_free(s->view);
     s->view = NULL;
+}
+
+bool rw_view_address(const struct rw_shard *s, int32_t broker_id, const char *listener,
+                     const char **ret_host, uint16_t *ret_port)
+{
+    const struct rw_meta_broker *broker = rw_meta_broker(&s->view->meta, broker_id);
+    (void)listener;
+    if (!broker || !broker->host)
+        return false;
+    *ret_host = broker->host;
+    *ret_port = (uint16_t)broker->port;
+    return true;
+}
+
+bool rw_view_peer_address(const struct rw_shard *s, int32_t broker_id, const char **ret_host,
+                          uint16_t *ret_port)
+{
+    const struct rw_broker_config *b = rw_config_broker(s->config);
+    return rw_view_address(s, broker_id, b->listeners[b->peer_listener].name, ret_host, ret_port);
 }

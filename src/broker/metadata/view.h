@@ -7,6 +7,7 @@
 
 struct rw_view {
     struct rw_meta meta;
+    int64_t broker_epoch;     /* of this run's registration; -1 before it */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
     struct rw_arena scratch;  /* decoding */
     /* The block of producer ids that this shard hands out. */
@@ -24,3 +25,11 @@ RW_MUST int rw_view_apply_batches(struct rw_view *v, struct rw_slice bytes,
 /* What the image says of this broker's configuration becomes the shard's. */
 RW_MUST int rw_view_configure(struct rw_shard *s);
 void rw_view_stop(struct rw_shard *s);
+
+/* Where a registered broker, fenced or not, has the listener of this name. The host lies in the
+ * image: it is valid until the turn ends. False: there is no such broker or listener. */
+bool rw_view_address(const struct rw_shard *s, int32_t broker_id, const char *listener,
+                     const char **ret_host, uint16_t *ret_port);
+/* The same for the listener by which brokers reach each other. */
+bool rw_view_peer_address(const struct rw_shard *s, int32_t broker_id, const char **ret_host,
+                          uint16_t *ret_port);

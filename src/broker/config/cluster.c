@@ -1,0 +1,137 @@
+/*
+ * A node's place in a cluster: its roles, where the controllers are, and which listener the other
+ * brokers use.
+ *
+ *   process.roles       controller listener   the node is
+ *   unset               not opened            a cluster of its own
+ *   broker,controller   none                  the same
+ *   broker,controller   one                   a cluster that other brokers may join
+ *   controller          one                   the controller of other brokers
+ *   broker              not opened            a broker of the controllers that it is told of
+ */
+#include <strings.h>
+#include "base/units.h"
+#include "broker/config/config_private.h"
+
+bool rw_config_has_roles(const struct rw_config *c)
+{
+    const char *roles = rw_config_text(c, "process.roles");
+    return roles && *roles;
+}
+
+void rw_config_roles(struct rw_config *c)
+{
+    const char *roles = rw_config_text(c, "process.roles");
+    c->broker.is_broker = !rw_config_has_roles(c) || strstr(roles, "broker");
+    c->broker.is_controller = !rw_config_has_roles(c) || strstr(roles, "controller");
+}
+
+/* "host:port", or "id@host:port". */
+static bool parse_voter(const char *p, const char *end, bool with_id, struct rw_voter *ret_voter)
+{
+    const char *at = memchr(p, '@', (size_t)(end - p));
+    struct rw_endpoint e = {0};
+    int64_t id = -1;
+    if (with_id != (at != NULL))
+        return false;
+    if (at && (!rw_units_parse_int((struct rw_str){p, (int32_t)(at - p)}, &id) || id < 0 ||
+               id > INT32_MAX))
+        return false;
+    if (!rw_config_parse_address(at ? at + 1 : p, end, &e) || strpbrk(e.host, "/ "))
+        return false;
+    *ret_voter = (struct rw_voter){.id = (int32_t)id, .port = e.port};
+    memcpy(ret_voter->host, e.host, sizeof(e.host));
+    return true;
+}
+
+static int parse_voters(struct rw_broker_config *b, const char *key, const char *text, bool with_id,
+                        struct rw_err *ret_err)
+{
+    b->n_voters = 0;
+    for (const char *p = text; *p; p += *p == ',') {
+        const char *end = p + strcspn(p, ",");
+        if (b->n_voters == RW_VOTERS_MAX)
+            return rw_err_set(ret_err, RW_E_INVAL, "%s: more than %d controllers", key,
+                              RW_VOTERS_MAX);
+        if (!parse_voter(p, end, with_id, &b->voters[b->n_voters++]))
+            return rw_err_set(ret_err, RW_E_INVAL, "%s: '%.*s' is not %shost:port", key,
+                              (int)(end - p), p, with_id ? "id@" : "");
+        p = end;
+    }
+    return RW_OK;
+}
+
+static int find_controllers(struct rw_config *c, struct rw_err *ret_err)
+{
+    struct rw_broker_config *b = &c->broker;
+    const bool with_id = *rw_config_text(c, "controller.quorum.voters");
+    const char *key = with_id ? "controller.quorum.voters" : "controller.quorum.bootstrap.servers";
+    const char *text = rw_config_text(c, key);
+    if (!rw_config_has_roles(c))
+        return *text ? rw_config_note(c, rw_arena_printf(&c->arena,
+                                                         "%s has no effect without process.roles: "
+                                                         "this node is a cluster of its own",
+                                                         key))
+                     : RW_OK;
+    int rc = parse_voters(b, key, text, with_id, ret_err);
+    if (rc)
+        return rc;
+    if (!b->is_controller && b->n_voters == 0)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "process.roles=broker needs controllers: name them in "
+                          "controller.quorum.bootstrap.servers=HOST:PORT, or leave process.roles "
+                          "out for a single node");
+    if (b->is_controller && b->n_voters > 1)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "%s names %zu controllers, but Rollway's own controller works alone: name "
+                          "one and give the other nodes process.roles=broker, or run Apache Kafka's "
+                          "controllers",
+                          key, b->n_voters);
+    if (with_id && b->is_controller && b->voters[0].id != b->node_id)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "%s names node %d as the controller, so node %d needs "
+                          "process.roles=broker",
+                          key, b->voters[0].id, b->node_id);
+    for (size_t i = 0; !b->is_controller && i < b->n_voters; i++)
+        if (b->voters[i].id == b->node_id)
+            return rw_err_set(ret_err, RW_E_INVAL,
+                              "node.id %d is a controller's in %s: each node needs its own",
+                              b->node_id, key);
+    return RW_OK;
+}
+
+static int choose_peer_listener(struct rw_config *c, struct rw_err *ret_err)
+{
+    struct rw_broker_config *b = &c->broker;
+    const char *name = rw_config_text(c, "inter.broker.listener.name");
+    const bool named = name && *name;
+    bool found = false;
+    for (size_t i = 0; i < b->n_listeners; i++)
+        if (b->listeners[i].kind != RW_LISTENER_CONTROLLER &&
+            strcasecmp(b->listeners[i].name, named ? name : "PLAINTEXT") == 0) {
+            b->peer_listener = i;
+            found = true;
+        }
+    if (named && !found)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "inter.broker.listener.name is %s, which is none of this broker's "
+                          "listeners for clients or brokers",
+                          name);
+    b->listeners[b->peer_listener].kind = RW_LISTENER_BROKERS;
+    return RW_OK;
+}
+
+int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
+{
+    struct rw_broker_config *b = &c->broker;
+    int rc = rw_config_mistaken(c, find_controllers(c, ret_err), ret_err);
+    if (rc || b->n_listeners == 0)
+        return rc;
+    b->is_clustered =
+        !b->is_controller || b->listeners[b->n_listeners - 1].kind == RW_LISTENER_CONTROLLER;
+    if (b->is_clustered && b->is_broker)
+        rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);
+    for (size_t i = 0; i < b->n_listeners; i++)
+        b->advertised[i].kind = b->listeners[i].kind;
+    return rc;
+}
