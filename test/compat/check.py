@@ -2,7 +2,9 @@
 """Do programs, commands and data of an earlier version still work with this build? One line for
 each item; exit status 1 when one fails.
 
-    test/compat/check.py BUILD_FOLDER RELEASE [programs] [data] [config] [cli] [http] [protocol]
+    test/compat/check.py BUILD_FOLDER RELEASE [PART...]
+
+The parts: programs data state config cli http protocol.
 
 It writes to a temporary folder alone, and its brokers listen on free ports of 127.0.0.1
 (ROLLWAY_PORTS=FROM-TO limits the choice). Speaks TAP."""
@@ -20,6 +22,8 @@ from typing import Any
 
 import common as c
 import parts
+import state
+import web
 from ending import clean_up_at_signals
 from kwire import crc32c
 
@@ -72,9 +76,11 @@ def program(build: c.Build, path: str, name: str, work: str) -> str:
 
 
 def check_programs(build: c.Build, work: str) -> None:
-    for name in parts.PROGRAMS:
+    """Sources of an earlier release are compiled with that; here only as they were built then."""
+    for name in sorted(os.listdir(build.kept("programs", "bin"))):
         path = os.path.join(work, name)
-        attempt("%s compiles without a warning" % name, parts.compile_program, build, name, path)
+        if parts.source_of(name).startswith(build.kept("programs")):
+            attempt(name + " compiles without a warning", parts.compile_program, build, name, path)
         if name not in parts.TOOLS:
             if os.path.exists(path):
                 attempt("%s, compiled now" % name, program, build, path, name, work)
@@ -425,7 +431,9 @@ def check_http(build: c.Build, work: str) -> None:
             gone = [x for x in old.get(key, []) if x not in now.get(key, [])]
             if gone:
                 faults.append("without " + ", ".join(gone[:8]))
-        item("GET " + route, "; ".join(faults))
+        if not web.within(old.get("documents"), now.get("documents")):
+            faults.append(c.unlike(old["documents"], now.get("documents")))
+        item(("GET " + route if route.startswith("/") else route)[:170], "; ".join(faults))
 
 
 def check_protocol(build: c.Build, work: str) -> None:
@@ -438,9 +446,16 @@ def check_protocol(build: c.Build, work: str) -> None:
         )
 
 
+def check_state(build: c.Build, work: str) -> None:
+    for folder in state.FOLDERS:
+        state.check(build, work, folder, attempt)
+    build.more = {}
+
+
 PARTS = {
     "programs": check_programs,
     "data": check_data,
+    "state": check_state,
     "config": check_config,
     "cli": check_cli,
     "http": check_http,
@@ -453,7 +468,7 @@ def main() -> None:
         sys.exit(__doc__)
     clean_up_at_signals()
     build = c.Build(sys.argv[1], sys.argv[2])
-    for name in sys.argv[3:] or PARTS:
+    for name in sys.argv[3:] or [part for part in PARTS if os.path.isdir(build.kept(part))]:
         with tempfile.TemporaryDirectory(prefix="rollway-compat.") as work:
             try:
                 PARTS[name](build, work)

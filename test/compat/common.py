@@ -29,6 +29,11 @@ def read(path: str) -> str:
         return f.read()
 
 
+def read_bytes(path: str) -> bytes:
+    with open(path, "rb") as f:
+        return f.read()
+
+
 def write(path: str, text: str) -> None:
     os.makedirs(os.path.dirname(path) or ".", exist_ok=True)
     with open(path, "w", encoding="utf-8") as f:
@@ -43,6 +48,7 @@ class Build:
         self.rollway = os.path.join(self.folder, "rollway")
         self.include = os.path.join(HERE, "..", "..", "include")
         self.libs: dict[str, str] = {}
+        self.more: Environment = {}  # variables for all that is started
         for top, _, names in os.walk(self.folder):
             for name in names:
                 if re.fullmatch(r"librollway(-logger)?\.so(\.0)?", name):
@@ -81,7 +87,7 @@ class Build:
             NO_COLOR="1",
         )
         os.makedirs(env["XDG_RUNTIME_DIR"], exist_ok=True)
-        env.update(more)
+        env.update(self.more, **more)
         return env
 
 
@@ -148,7 +154,7 @@ class Broker:
         raise RuntimeError("the broker does not start: " + read(self.log)[-600:])
 
     def ready(self) -> bool:
-        for _ in range(600):
+        for _ in range(3000):
             if self.process.poll() is not None:
                 return False
             try:
@@ -156,16 +162,22 @@ class Broker:
                     return True
             except OSError:
                 pass
-            time.sleep(0.05)
+            time.sleep(0.01)
         return False
 
     def get(self, path: str, **headers: str) -> tuple[int, str, str]:
+        return self.send("GET", path, None, headers)
+
+    def send(
+        self, method: str, path: str, body: bytes | None, headers: dict[str, str]
+    ) -> tuple[int, str, str]:
         """(status, content type, text)"""
-        request = urllib.request.Request(self.http + path, headers=headers)
+        request = urllib.request.Request(self.http + path, body, headers, method=method)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
             with opener.open(request, timeout=10) as answer:
-                return answer.status, answer.headers.get("Content-Type", ""), answer.read().decode()
+                text = answer.read().decode("utf-8", "replace")
+                return answer.status, answer.headers.get("Content-Type", ""), text
         except urllib.error.HTTPError as e:
             return e.code, e.headers.get("Content-Type", ""), e.read().decode()
 
@@ -282,6 +294,20 @@ def difference(old: dict[str, Any], new: dict[str, Any]) -> str:
     return ""
 
 
+def unlike(old: Any, new: Any, where: str = "") -> str:
+    """'' or the first difference of two values of JSON."""
+    if isinstance(old, dict) and isinstance(new, dict):
+        pairs = [(old.get(k, "nothing"), new.get(k, "nothing"), f"{k}: ") for k in [*old, *new]]
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new) > 3:
+        pairs = [(a, b, f"[{i}] ") for i, (a, b) in enumerate(zip(old, new))]
+    elif old == new:
+        return ""
+    else:
+        now, then = (json.dumps(v, ensure_ascii=False) for v in (new, old))
+        return "%s%.250s, expected %.250s" % (where, now, then)
+    return next(filter(None, (unlike(a, b, where + name) for a, b, name in pairs)), "")
+
+
 def commands(build: Build) -> Iterator[tuple[str, str]]:
     """(kind, command) of cli/commands.txt"""
     for line in read(build.kept("cli", "commands.txt")).splitlines():
@@ -327,17 +353,17 @@ def metrics_in(text: str) -> set[str]:
     return names
 
 
-def pack(build: Build, name: str, folder: str) -> None:
+def pack(build: Build, name: str, folder: str, part: str = "data") -> None:
     """An archive without names of users and, by tar's sparse files, without holes."""
     command = (
         "tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C '%s' -c . | xz -9e >'%s'"
     )
-    subprocess.run(command % (folder, build.kept("data", name + ".tar.xz")), shell=True, check=True)
+    subprocess.run(command % (folder, build.kept(part, name + ".tar.xz")), shell=True, check=True)
 
 
-def unpack(build: Build, name: str, work: str) -> str:
+def unpack(build: Build, name: str, work: str, part: str = "data") -> str:
     folder = os.path.join(work, name)
     os.makedirs(folder)
-    with tarfile.open(build.kept("data", name + ".tar.xz")) as tar:
+    with tarfile.open(build.kept(part, name + ".tar.xz")) as tar:
         tar.extractall(folder)
     return folder

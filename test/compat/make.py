@@ -2,7 +2,9 @@
 """Writes the baseline of a version: what it answers, and data as it leaves them. Once for a
 release, never again for one that is out.
 
-    test/compat/make.py BUILD_FOLDER RELEASE [programs] [data] [config] [cli] [http] [protocol]
+    test/compat/make.py BUILD_FOLDER RELEASE [PART...]
+
+The parts: programs data state config cli http protocol.
 
 Look through the difference before you keep it: a fault that is recorded here becomes a promise.
 """
@@ -19,6 +21,7 @@ from typing import Any
 
 import common as c
 import parts
+import state
 from ending import clean_up_at_signals
 
 
@@ -198,6 +201,11 @@ def make_data(build: c.Build, work: str) -> None:
     make_broker(build, work, "broker-killed", signal.SIGKILL)
 
 
+def make_state(build: c.Build, work: str) -> None:
+    os.makedirs(build.kept("state"), exist_ok=True)
+    state.make(build, work, save)
+
+
 def make_config(build: c.Build, work: str) -> None:
     """A file with every key of the broker that has a value by default, one with every setting of
     the logging library."""
@@ -237,6 +245,7 @@ def make_protocol(build: c.Build, work: str) -> None:
 PARTS = {
     "programs": make_programs,
     "data": make_data,
+    "state": make_state,
     "config": make_config,
     "cli": make_cli,
     "http": make_http,

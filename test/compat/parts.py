@@ -1,6 +1,7 @@
 """The parts of the baseline: how each is looked at, for make.py to record and for check.py to
 compare."""
 
+import glob
 import os
 import re
 import subprocess
@@ -9,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import common as c
+import web
 from kwire import Client, batch
 
 # Program: its libraries. Tools have no expected output; data are made and taken over with them.
@@ -19,15 +21,20 @@ PROGRAMS = {
     "both_cpp": ["rollway-logger", "rollway"],
     "app": ["rollway-logger"],
     "log_writer": ["rollway"],
+    "compact_api": ["rollway"],
+    "vlog_api": ["rollway-logger"],
+    "syslog_api": ["rollway-logger"],
+    "zlog_api": ["rollway-logger"],
 }
 TOOLS = ("app", "log_writer")
 
+# Rings belong to the place that their log had: this path is the same wherever they are unpacked.
 APP_CONF = """level.rollway = off
 ring.bytes = 256KiB
 journal.bytes = 1MiB
 rings.dir = run
 appender.file.type = file
-appender.file.path = app.log
+appender.file.path = /proc/self/cwd/app.log
 appender.file.format = json
 appender.central.type = broker
 appender.central.topic = app-logs
@@ -35,10 +42,15 @@ appender.central.spool.dir = state
 """
 
 
+def source_of(name: str) -> str:
+    """The source of a program lies with the release that brought it."""
+    return glob.glob(os.path.join(c.HERE, "*", "programs", name + ".c*"))[0]
+
+
 def compile_program(build: c.Build, name: str, to: str) -> str:
     """'' or what the compiler says."""
-    cpp = os.path.exists(build.kept("programs", name + ".cc"))
-    source = name + (".cc" if cpp else ".c")
+    folder, source = os.path.split(source_of(name))
+    cpp = source.endswith(".cc")
     standard = "c++11" if cpp else "c99" if name.endswith("c99") else "gnu11"
     command = [
         "c++" if cpp else "cc",
@@ -56,7 +68,7 @@ def compile_program(build: c.Build, name: str, to: str) -> str:
         + ["-l" + lib for lib in PROGRAMS[name]]
     )
     p = subprocess.run(
-        command, cwd=build.kept("programs"), capture_output=True, text=True, check=False
+        command, cwd=folder, capture_output=True, text=True, check=False
     )
     told = [line for line in p.stderr.splitlines() if "error" in line or "warning" in line]
     return "" if p.returncode == 0 and not p.stderr else "; ".join(told or [p.stderr])[:800]
@@ -152,6 +164,7 @@ def cli(build: c.Build, work: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
         env = build.environment(
             work,
             ROLLWAY_BROKERS=broker.address,
+            ROLLWAY_URL=broker.http,
             RINGS=os.path.join(work, "logger", "run"),
             AWAY=away.address,
             SYSLOG_PORT=syslog.port,
@@ -196,8 +209,17 @@ def not_covered(build: c.Build) -> Iterator[str]:
         "topic rm": "topic delete",
         "cluster status": "cluster info",
         "dlq ls": "dlq list",
+        "groups list": "group list",
+        "group ls": "group list",
+        "groups describe": "group describe",
+        "groups reset": "group reset",
+        "group seek": "group reset",
+        "groups delete": "group delete",
+        "group rm": "group delete",
+        "txn ls": "txn list",
     }
-    for _, line in c.commands(build):
+    lists = glob.glob(os.path.join(c.HERE, "*", "cli", "commands.txt"))
+    for line in "".join(map(c.read, lists)).splitlines():
         for part in re.split(r"rollway (?=[a-z])", line)[1:]:
             name = max(
                 (n for n in [*names, *aliases] if re.match(re.escape(n) + r"\b", part)),
@@ -246,6 +268,8 @@ ROUTES: tuple[tuple[str, dict[str, str]], ...] = (
 def http(build: c.Build, work: str) -> dict[str, dict[str, Any]]:
     """{route: status, type, fields or samples}, beside a broker that has been used by every kind of
     client"""
+    if os.path.exists(build.kept("http", "requests.txt")):
+        return web.answers(build, work)
     found: dict[str, dict[str, Any]] = {}
     with c.Broker(build, work, os.path.join(work, "data")) as broker:
         env = build.environment(work, ROLLWAY_BROKERS=broker.address)
