@@ -1,0 +1,239 @@
+"""Stock clients (librdkafka) that run beside a scenario and remember what they were told, and the
+check of that history against every replica."""
+
+import collections
+import itertools
+import threading
+import time
+
+import confluent_kafka as ck
+import txn_history
+
+from .cluster import dotted, numbered
+from .run import PATIENCE, note, step, until
+
+# They come back sooner than by default, which only saves time.
+EAGER = {"reconnect.backoff.max.ms": 200, "topic.metadata.refresh.interval.ms": 1000}
+
+Seen = collections.namedtuple("Seen", "partition offset value time assignment")
+Commit = collections.namedtuple("Commit", "partition offset time")
+
+_numbers = itertools.count(1)
+
+
+class Client(threading.Thread):
+    """Runs work() until finish(). `errors`: what has reached the application."""
+
+    def __init__(self):
+        super().__init__(daemon=True, name="%s%d" % (type(self).__name__.lower(), next(_numbers)))
+        self.errors, self.ending = [], False
+
+    def run(self):
+        try:
+            self.work()
+        except Exception as e:  # sound() tells the scenario
+            self.errors.append(repr(e))
+
+    def sound(self):
+        assert not self.errors, f"{self.name} gets {len(self.errors)} errors: {self.errors[0]}"
+        return True
+
+    def finish(self):
+        self.ending = True
+        until(lambda: self.sound() and not self.is_alive(), f"{self.name} does not end")
+        self.sound()
+
+
+class Writer(Client):
+    """An idempotent producer of numbered values, to the partitions in turn, about 200 a second."""
+
+    def __init__(self, cluster, topic, partitions=1, pause=0.005, **keys):
+        super().__init__()
+        self.topic, self.partitions, self.pause = topic, partitions, pause
+        self.sent, self.acked = {}, {}  # value: partition; value: offset
+        self.times = [[] for _ in range(partitions)]
+        settings = {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True}
+        self.producer = ck.Producer({**settings, **EAGER, **dotted(keys)})
+        self.start()
+
+    def delivered(self, error, message):
+        if error:
+            self.errors.append("%s: %s" % (message.value().decode(), error.str()))
+        else:
+            self.acked[message.value().decode()] = message.offset()
+            self.times[message.partition()].append(time.monotonic())
+
+    def work(self):
+        while not self.ending:
+            value, partition = f"{self.name}-{len(self.sent)}", len(self.sent) % self.partitions
+            self.sent[value] = partition
+            self.producer.produce(
+                self.topic, value, partition=partition, on_delivery=self.delivered
+            )
+            time.sleep(self.pause)
+            self.producer.poll(0)
+        while self.producer.flush(1):
+            pass
+
+    def goes_on(self, more=10):
+        """Waits until every partition has acknowledged so many records that are sent from now."""
+        first = len(self.sent) + (more - 1) * self.partitions
+        wanted = numbered(self.name, self.partitions, first)
+        until(
+            lambda: self.sound() and all(value in self.acked for value in wanted),
+            lambda: f"{self.name} is stuck: {len(self.acked)} of {len(self.sent)} acknowledged",
+        )
+
+    def gap(self, since):
+        """The longest time that a partition acknowledged nothing, of those that end after this."""
+        return max(b - a for t in self.times for a, b in zip(t, t[1:]) if b > since)
+
+    def history(self):
+        for value, partition in self.sent.items():
+            event = {"op": "send", "proc": self.name, "log": partition, "value": value}
+            yield {**event, "type": "invoke"}
+            if value in self.acked:
+                yield {**event, "type": "ok", "offset": self.acked[value]}
+
+
+class Reader(Client):
+    """A consumer of all partitions from their start, or a member of `group`. With `commits`, it
+    commits after each handful of records and remembers which commits were acknowledged."""
+
+    def __init__(self, cluster, topic, partitions=1, group=None, commits=False, **keys):
+        super().__init__()
+        self.commits, self.seen, self.committed = commits, [], []
+        self.owns, self.losses = set(), 0
+        settings = {
+            "bootstrap.servers": cluster.bootstrap,
+            "group.id": group or "none",
+            "check.crcs": True,
+            "enable.auto.commit": bool(group) and not commits,
+            "auto.offset.reset": "earliest" if group else "error",
+            "heartbeat.interval.ms": 300,
+            "fetch.error.backoff.ms": 100,
+            "on_commit": self.acknowledged,
+        }
+        self.consumer = ck.Consumer({**settings, **EAGER, **dotted(keys)})
+        if group:
+            self.consumer.subscribe([topic], self.assigned, self.revoked, self.revoked)
+        else:
+            start = ck.OFFSET_BEGINNING
+            self.consumer.assign([ck.TopicPartition(topic, i, start) for i in range(partitions)])
+        self.start()
+
+    def assigned(self, _, partitions):
+        self.owns.update(p.partition for p in partitions)
+
+    def revoked(self, _, partitions):
+        self.owns.difference_update(p.partition for p in partitions)
+        self.losses += bool(partitions)
+
+    def acknowledged(self, error, partitions):
+        """A commit may fail; one that succeeds has to hold."""
+        good = [p for p in partitions if not error and not p.error and p.offset >= 0]
+        self.committed += [Commit(p.partition, p.offset, time.monotonic()) for p in good]
+
+    def work(self):
+        while not self.ending:
+            ends = {}
+            # Not consume(): a rebalance in the middle of it would blur which assignment read what.
+            for m in itertools.islice(iter(lambda: self.consumer.poll(0.05), None), 20):
+                if m.error():
+                    self.errors.append(m.error().str())
+                    continue
+                where = m.partition(), m.offset()
+                self.seen.append(Seen(*where, m.value().decode(), time.monotonic(), self.losses))
+                ends[m.topic(), m.partition()] = m.offset() + 1
+            offsets = [
+                ck.TopicPartition(*at, end) for at, end in ends.items() if at[1] in self.owns
+            ]
+            if self.commits and offsets:
+                # librdkafka 2.0.2 can hang in a synchronous commit whose broker is killed.
+                self.consumer.commit(offsets=offsets, asynchronous=True)
+        self.consumer.close()
+
+    def history(self):
+        for s in list(self.seen):
+            event = {"op": "poll", "type": "ok", "proc": f"{self.name}/{s.assignment}"}
+            yield {**event, "log": s.partition, "records": [[s.offset, s.value]]}
+
+
+class Watcher(Client):
+    """Asks all brokers again and again. No leader epoch may have two leaders, and the end of a
+    partition may not go back, unless a leader tells it that does not know of its successor yet."""
+
+    def __init__(self, cluster, topic):
+        super().__init__()
+        self.cluster, self.topic, self.leaders, self.ends = cluster, topic, {}, {}
+        self.start()
+
+    def look_at(self, node):
+        for i, p in enumerate(node.view(2).topics.get(self.topic, [])):
+            first = self.leaders.setdefault((i, p.epoch), p.leader) if p.leader >= 0 else p.leader
+            assert first == p.leader, f"partition {i} has two leaders: {first} and {p}"
+            if p.leader == node.id:
+                error, end, _ = node.offset(self.topic, i, seconds=2)
+                epoch, before = self.ends.get(i, (-1, -1))
+                if error == "NONE" and p.epoch >= epoch:
+                    assert end >= before, f"the end of partition {i}: {before}, {end} at {node}"
+                    self.ends[i] = p.epoch, end
+
+    def work(self):
+        while not self.ending:
+            for node in self.cluster.running():
+                try:
+                    self.look_at(node)
+                except OSError:
+                    pass  # it has just been killed or paused
+            time.sleep(0.05)
+
+
+def fill(cluster, topic, megabytes, partition=0):
+    """Writes records of 10 kB, each with its number in front."""
+    settings = {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True}
+    producer, outcomes = ck.Producer({**settings, **EAGER, "batch.size": 200000}), []
+    for value in numbered("fill", megabytes * 100):
+        value = value.ljust(10000)
+        producer.produce(
+            topic, value, partition=partition, callback=lambda e, _: outcomes.append(e)
+        )
+    assert producer.flush(PATIENCE) == 0 and not any(outcomes), list(filter(None, outcomes))[:1]
+
+
+def anomalies(logs, clients, by_hand=()):
+    """What is wrong with a topic ({partition: [Record]}), given what the clients were told.
+    by_hand:
+    values that the scenario has written itself."""
+    events = [event for client in clients for event in client.history()]
+    for i, log in logs.items():
+        sent = {"op": "send", "type": "invoke", "log": i}
+        events += [{**sent, "value": value} for value in by_hand]
+        records = [[r.offset, r.value] for r in log]
+        events.append({"op": "final", "type": "ok", "log": i, "records": records})
+    return txn_history.check(events)
+
+
+def check(cluster, topic, writers, readers=(), by_hand=(), once=True):
+    """Ends the clients. All replicas are equal; they have every acknowledged record once, in order
+    and where it was acknowledged; the readers together got just that (once: none of it twice)."""
+    step("the producers come to their end")
+    for writer in writers:
+        writer.finish()
+    logs = cluster.equal_replicas(topic)
+    places = {(i, r.offset) for i, log in logs.items() for r in log}
+
+    def missed():
+        return sorted(places - {s[:2] for r in readers if r.sound() for s in list(r.seen)})
+
+    step("the history is checked")
+    if readers:
+        until(lambda: not missed(), lambda: f"the consumers do not get {missed()[:5]}")
+    for reader in readers:
+        reader.finish()
+    found = anomalies(logs, [*writers, *readers], by_hand)
+    assert not found, f"{len(found)} anomalies: {found[:3]}"
+    twice = sum(len(r.seen) for r in readers) - len(places)
+    assert not (once and twice > 0), f"the consumers get {twice} records a second time"
+    note(f"{len(places)} records")
+    return logs

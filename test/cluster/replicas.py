@@ -1,0 +1,155 @@
+#!/usr/bin/python3
+"""What a replica holds after it was away: what its leader has, and nothing else."""
+
+from kit.clients import Writer, check, fill
+from kit.cluster import Cluster, numbered, values
+from kit.relays import Relays
+from kit.run import main, same, scenario, stays, step, until
+
+
+@scenario("a tail that no follower got is seen by nobody, and is cut")
+def _():
+    c = Cluster(network=Relays())
+    c.create("t", [(1, 2, 3)] * 3)
+    for i in range(3):
+        c.write("t", numbered("old", 10), i)
+    step("the followers get nothing any more; the leader takes records with acks=1")
+    c.network.cut(c[1], [c[2], c[3]], ["INNER"])
+    for i in range(3):
+        for first in (0, 10):
+            same("NONE", c[1].produce("t", i, numbered("tail", 10, first), acks=1)[0], "acks=1")
+    for i in range(3):
+        same(numbered("old", 10), values(c[1].fetch("t", i, 0)[1]), "what a consumer gets")
+        same(10, c[1].offset("t", i)[1], "the end that a consumer is told")
+    step("the leader is killed; its successor takes more than the tail, less, and nothing")
+    c[1].kill()
+    c.mend()
+    c.settled("t")
+    new = [numbered("new", 35), numbered("new", 5), []]
+    for i in range(2):
+        c.write("t", new[i], i)
+    step("the old leader comes back")
+    c[1].start()
+    for i, log in c.equal_replicas("t").items():
+        same(numbered("old", 10) + new[i], values(log), f"partition {i}")
+
+
+@scenario("with too few replicas in sync, acks=all is refused and leaves nothing")
+def _():
+    c = Cluster()
+    c.create("all-three", min_insync_replicas=3)
+    c.create("both", [(1, 3)])
+    c.create("two-of-three")
+    for topic in ("all-three", "both"):
+        c.write(topic, ["before"])
+    step("node 3 is stopped")
+    c[3].stop()
+    c.write("two-of-three", ["goes on"])
+    for topic in ("all-three", "both"):
+        c.settled(topic, {0: 1})
+        same("NOT_ENOUGH_REPLICAS", c[1].produce(topic, 0, ["refused"])[0], "acks=all")
+        same(("NONE", 1), c[1].produce(topic, 0, ["acks=1"], acks=1), "acks=1")
+        same(["before"], values(c.read(topic))[:1], "what was there before")
+    writer = Writer(c, "all-three", pause=0.05)
+    stays(lambda: not writer.acked, "two of three demanded replicas acknowledge", 1)
+    step("the operator lowers min.insync.replicas of one topic")
+    c.configure("both", min_insync_replicas=1)
+    c.write("both", ["lowered"])
+    step("node 3 comes back")
+    c[3].start()
+    writer.goes_on(5)
+    same(["before", "acks=1", "lowered"], values(c.equal_replicas("both")[0]), "both")
+    check(c, "all-three", [writer], by_hand=["before", "acks=1"])
+
+
+@scenario("a follower that retention has passed starts anew where the leader starts")
+def _():
+    c = Cluster(log_retention_check_interval_ms=200, log_initial_task_delay_ms=0)
+    c.create("t", segment_bytes=1 << 20, retention_bytes=2 << 20)
+    c.write("t", numbered("old", 20))
+    step("node 3 is stopped, and retention passes its end")
+    c[3].stop()
+    c.settled("t")
+    fill(c, "t", 8)
+    until(lambda: c.start_of("t") > 400, lambda: "the log starts at %d" % c.start_of("t"))
+    c.configure("t", retention_bytes=-1)
+    step("node 3 comes back")
+    c[3].start()
+    c.settled("t")
+    kept = c.read("t")
+    same(list(range(620, 820)), [r.offset for r in kept[-200:]], "the last 2 MB at the leader")
+    c.lead("t", {0: 3})
+    same(kept, c.read("t"), "node 3 as the leader")
+    same("OFFSET_OUT_OF_RANGE", c[3].fetch("t", 0, 10)[0], "a fetch of a deleted offset")
+    same(820, c.write("t", ["next"]), "the next offset")
+
+
+@scenario("a deleted key does not come back from a follower that was away for long")
+def _():
+    def table():
+        return {r.key: r.value for r in c.read("t") if r.key != "filler"}
+
+    def churn():
+        c.write("t", ["x" * 500], key="filler")
+        return table()
+
+    c = Cluster(log_cleaner_backoff_ms=50)
+    eager = {"segment_ms": 100, "min_cleanable_dirty_ratio": 0.01, "max_compaction_lag_ms": 100}
+    c.create("t", cleanup_policy="compact", delete_retention_ms=100, **eager)
+    for key in ("kept", "deleted", "changed"):
+        c.write("t", ["old"], key=key)
+    step("node 3 is stopped; a key is deleted, and its tombstone outlives delete.retention.ms")
+    c[3].stop()
+    c.write("t", [None], key="deleted")
+    c.write("t", ["new"], key="changed")
+    stays(lambda: churn().get("deleted") is None, "the key is back", 3)
+    step("node 3 comes back and leads")
+    c[3].start()
+    c.lead("t", {0: 3})
+    wanted = {"kept": "old", "changed": "new"}
+    same(wanted, {k: v for k, v in table().items() if v}, "the table at node 3")
+    step("now that all replicas have it, the tombstone goes")
+    until(lambda: churn() == wanted, lambda: f"the table is {table()}")
+
+
+@scenario("a topic that was made again while a broker was down has nothing of the old one")
+def _():
+    c = Cluster()
+    c.create("t", [(3, 1, 2)] * 2, max_message_bytes=200, retention_ms=123456789)
+    c.create("gone")
+    for topic in ("t", "gone"):
+        c.write(topic, ["old", "old"])
+    step("node 3 is killed; the topics are deleted, and one is made again")
+    c[3].kill()
+    c.formed()
+    c.delete("t")
+    c.delete("gone")
+    c.create("t")
+    c.write("t", ["new"])
+    step("node 3 comes back and leads")
+    c[3].start()
+    c.lead("t", {0: 3})
+    same(c[1].configs("t"), c[3].configs("t"), "the settings")
+    same(1, c.write("t", ["x" * 1000]), "the offset of a record above the old limit")
+    same(["new", "x" * 1000], values(c.equal_replicas("t")[0]), "the records")
+    until(lambda: not c[3].segments("t", 1) + c[3].segments("gone"), "the old files stay")
+
+
+@scenario("a broker with a new disk leads nothing before it has copied everything")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3), (2, 1, 3)])
+    fill(c, "t", 2)
+    writer = Writer(c, "t", 2)
+    writer.goes_on()
+    step("node 1 is killed, and is back at once with an empty folder")
+    c[1].kill()
+    c[1].wipe()
+    c[1].start()
+    writer.goes_on()
+    c.formed()
+    check(c, "t", [writer], by_hand=[value.ljust(10000) for value in numbered("fill", 200)])
+    same(200, sum(value.startswith("fill") for value in values(c.read("t"))), "old records")
+
+
+main()
