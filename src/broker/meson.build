@@ -65,6 +65,7 @@ broker_lib = static_library('rw_broker',
   'advertised_address.c',
 
   # peer
+  'peer/peer.c',
 
   # partition
   'partition/summaries.c',
@@ -103,11 +104,11 @@ broker_lib = static_library('rw_broker',
   'replica/survey.c',
 
   # route
+  'route/route.c',
 
   # coordinator
   'coordinator/cell.c',
   'coordinator/cells.c',
-  'coordinator/cell_kinds.c',
   'coordinator/groups.c',
   'coordinator/transactions.c',
   'coordinator/txn_verify.c',

@@ -21,7 +21,9 @@
 #include "broker/controller/controller.h"
 #include "broker/partition/store.h"
 #include "broker/replica/replicas.h"
+#include "broker/route/route.h"
 #include "broker/search/hooks.h"
+#include "broker/share/runner.h"
 #include "broker/partition/journal_file.h"
 #include "broker/gauges/gauges.h"
 #include "broker/query/routes.h"
@@ -29,6 +31,11 @@
 
 static const struct rw_partition_listener *const partition_listeners[] = {&rw_indexer_listener,
                                                                           NULL};
+
+static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
+    [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
+    [RW_COORDINATOR_TXN] = {&rw_txn_machine, rw_txn_cell_configure, rw_txn_cell_effect},
+    [RW_COORDINATOR_SHARE] = {&rw_share_machine, rw_share_cell_configure, rw_share_run_task}};
 
 static void free_rooms(struct rw_broker *b)
 {
@@ -44,6 +51,7 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
                             struct rw_batch_gone *gone)
 {
     int rc = rw_partitions_apply(s, &s->view->meta, delta, gone);
+    rw_routes_metadata_changed(s);
     rw_cells_metadata_changed(s, delta);
     return rc;
 }
@@ -95,7 +103,9 @@ static int service_start(struct rw_shard *s)
     if (rc == RW_OK)
         rc = rw_partitions_start(s, &s->view->meta);
     if (rc == RW_OK)
-        rc = rw_cells_start(s);
+        rc = rw_routes_start(s);
+    if (rc == RW_OK)
+        rc = rw_cells_start(s, cell_kinds);
     if (rc == RW_OK)
         rw_journal_recovery_release(s->broker->store->journal_recovery);
     rw_summaries_release(s->broker->store->summaries);
@@ -138,6 +148,7 @@ static void cells_stopped(struct rw_shard *s)
 static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
     s->service_stopped = stopped;
+    rw_routes_stop(s);
     rw_search_engine_stop(s);
     rw_cells_stop(s, cells_stopped);
 }

@@ -25,6 +25,7 @@ struct rw_memory;     /* connection/memory.c */
 struct rw_metrics;    /* metrics/metrics.c: this shard's own counters */
 struct rw_partitions; /* partition/partitions.c */
 struct rw_cells;      /* coordinator/cells.c */
+struct rw_routes;     /* route/route.c */
 struct rw_view;       /* the metadata image this shard works with */
 
 struct rw_msg {
@@ -47,6 +48,7 @@ struct rw_shard {
     /* Set by the service's start(), NULL before; see service.h. */
     struct rw_partitions *partitions;
     struct rw_cells *cells;
+    struct rw_routes *routes;
     struct rw_view *view;
     void (*service_stopped)(struct rw_shard *s); /* how the runtime goes on after its stop() */
     /* Flushers that wait for the end of the turn; partition/flusher.c. */

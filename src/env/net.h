@@ -4,7 +4,7 @@
  * until it is attached; from then on it is used on that loop's thread only. The implementation,
  * os/net.c, embeds the structs as first members.
  *
- * Outgoing connections are in env/dial.h.
+ * env/dial.h has outgoing connections for those who may block.
  */
 #pragma once
 
@@ -62,6 +62,10 @@ struct rw_net_ops {
     void (*listener_pause)(struct rw_listener *l, bool paused);
     void (*listener_close)(struct rw_listener *l);
 
+    int (*connect)(struct rw_net *n, const uint8_t ip[16], uint16_t port,
+                   struct rw_sock **ret_sock);
+    int (*connect_result)(struct rw_sock *s);
+
     int (*attach)(struct rw_sock *s, struct rw_loop *loop,
                   void (*ready)(void *arg, unsigned events), void *arg);
     void (*want)(struct rw_sock *s, unsigned events);
@@ -84,7 +88,7 @@ struct rw_listener {
 
 struct rw_sock {
     const struct rw_net_ops *ops;
-    struct rw_net_peer peer; /* of an accepted socket */
+    struct rw_net_peer peer;
 };
 
 /*
@@ -145,6 +149,21 @@ static inline void rw_listener_close(struct rw_listener *l)
 {
     if (l)
         l->ops->listener_close(l);
+}
+
+/* Begins to connect to an address that rw_net_look_up() gave; never waits. Attach the socket and
+ * want RW_NET_WRITE: after the first event rw_sock_connect_result() knows the outcome.
+ * RW_E_REFUSED, RW_E_NOMEM, RW_E_LIMIT. */
+RW_MUST static inline int rw_net_connect(struct rw_net *n, const uint8_t ip[16], uint16_t port,
+                                         struct rw_sock **ret_sock)
+{
+    return n->ops->connect(n, ip, port, ret_sock);
+}
+
+/* RW_E_REFUSED: nobody listens, or there is no way to the host; RW_E_TIMEOUT. */
+RW_MUST static inline int rw_sock_connect_result(struct rw_sock *s)
+{
+    return s->ops->connect_result(s);
 }
 
 /* ready() is called on the loop's thread with the events that happened. Starts with no wish.
@@ -211,7 +230,8 @@ RW_MUST static inline int rw_net_host_name(struct rw_net *n, char *name, size_t 
     return n->ops->host_name(n, name, size);
 }
 
-/* Begins to look a name up; never waits. RW_E_NOMEM, RW_E_LIMIT, RW_E_TOO_BIG. */
+/* Begins to look a name up; never waits. An address in digits is known at once. RW_E_NOMEM,
+ * RW_E_LIMIT, RW_E_TOO_BIG. */
 RW_MUST static inline int rw_net_look_up(struct rw_net *n, const char *host,
                                          struct rw_lookup **ret_lookup)
 {

@@ -5,6 +5,7 @@
  */
 #include "os/lookup.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -72,6 +73,18 @@ static void *resolve(void *arg)
     return NULL;
 }
 
+static bool take_digits(struct rw_lookup *l)
+{
+    uint8_t ip[16] = {[10] = 0xff, [11] = 0xff};
+    if (inet_pton(AF_INET, l->host, ip + 12) != 1 && inet_pton(AF_INET6, l->host, ip) != 1)
+        return false;
+    memcpy(l->result.name, l->host, sizeof(l->host));
+    memcpy(l->result.ip[l->result.n++], ip, sizeof(ip));
+    atomic_init(&l->refs, 1);
+    atomic_init(&l->done, true);
+    return true;
+}
+
 int rw_os_lookup(struct rw_net *net, const char *host, struct rw_lookup **ret_lookup)
 {
     (void)net;
@@ -83,6 +96,10 @@ int rw_os_lookup(struct rw_net *net, const char *host, struct rw_lookup **ret_lo
         return l ? RW_E_TOO_BIG : RW_E_NOMEM;
     }
     snprintf(l->host, sizeof(l->host), "%s", host);
+    if (take_digits(l)) {
+        *ret_lookup = l;
+        return RW_OK;
+    }
     atomic_init(&l->refs, 2);
     int rc = pthread_attr_init(&attr);
     if (rc == 0) {

@@ -227,6 +227,64 @@ struct rw_sock *rw_os_sock_new(int fd, const struct sockaddr_storage *peer)
     return &s->base;
 }
 
+static socklen_t fill_address(struct sockaddr_storage *a, const uint8_t ip[16], uint16_t port)
+{
+    struct sockaddr_in6 in6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    struct sockaddr_in in = {.sin_family = AF_INET, .sin_port = htons(port)};
+    memcpy(&in6.sin6_addr, ip, 16);
+    if (!IN6_IS_ADDR_V4MAPPED(&in6.sin6_addr)) {
+        memcpy(a, &in6, sizeof(in6));
+        return sizeof(in6);
+    }
+    memcpy(&in.sin_addr, ip + 12, 4);
+    memcpy(a, &in, sizeof(in));
+    return sizeof(in);
+}
+
+static int connect_code(int err)
+{
+    if (err == ENOMEM || err == ENOBUFS)
+        return RW_E_NOMEM;
+    if (err == EMFILE || err == ENFILE || err == EAGAIN)
+        return RW_E_LIMIT;
+    return err == ETIMEDOUT ? RW_E_TIMEOUT : RW_E_REFUSED;
+}
+
+static int net_connect(struct rw_net *net, const uint8_t ip[16], uint16_t port,
+                       struct rw_sock **ret_sock)
+{
+    struct sockaddr_storage a = {0};
+    const socklen_t n = fill_address(&a, ip, port);
+    (void)net;
+    int fd = socket(a.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return connect_code(errno);
+    const bool begun = connect(fd, (struct sockaddr *)&a, n) == 0 || errno == EINPROGRESS;
+    const int code = begun ? RW_E_NOMEM : connect_code(errno);
+    struct rw_sock *sock = begun ? rw_os_sock_new(fd, &a) : NULL;
+    if (!sock) {
+        close(fd);
+        return code;
+    }
+    *ret_sock = sock;
+    return RW_OK;
+}
+
+static int net_connect_result(struct rw_sock *sock)
+{
+    struct rw_net_peer own;
+    int err = 0;
+    socklen_t n = sizeof(err);
+    if (getsockopt(sock_of(sock)->fd, SOL_SOCKET, SO_ERROR, &err, &n) || err)
+        return connect_code(err ? err : errno);
+    /* Who keeps calling a free port of the own machine is given that very port in the end, and
+     * TCP connects the socket to itself. */
+    if (net_local(sock, &own) ||
+        (own.port == sock->peer.port && memcmp(own.ip, sock->peer.ip, sizeof(own.ip)) == 0))
+        return RW_E_REFUSED;
+    return RW_OK;
+}
+
 static const struct rw_net_ops ops = {.host_name = rw_os_net_host_name,
                                       .look_up = rw_os_lookup,
                                       .lookup_result = rw_os_lookup_result,
@@ -239,6 +297,8 @@ static const struct rw_net_ops ops = {.host_name = rw_os_net_host_name,
                                       .listener_open = rw_os_listener_open,
                                       .listener_pause = rw_os_listener_pause,
                                       .listener_close = rw_os_listener_close,
+                                      .connect = net_connect,
+                                      .connect_result = net_connect_result,
                                       .attach = net_attach,
                                       .want = net_want,
                                       .recv = net_recv,

@@ -50,6 +50,8 @@ struct rw_api {
 
 /* NULL when the key is unknown. */
 const struct rw_api *rw_api_find(int16_t key);
+/* Keys from here on are Rollway's own, between brokers. */
+enum { RW_API_OWN_KEYS = 10000 };
 /* All rows in key order. */
 const struct rw_api *rw_api_table(size_t *ret_n);
 

@@ -32,7 +32,7 @@ struct asking {
 
 static const struct rw_meta_topic *topic_of(const struct rw_request *req, enum rw_coordinator kind)
 {
-    return rw_meta_topic(rw_api_meta(req), rw_str(rw_cell_kinds[kind].topic));
+    return rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(kind)));
 }
 
 /* ---- the internal topic ---- */
@@ -43,7 +43,7 @@ void rw_api_need_coordinator(struct rw_request *req, enum rw_coordinator kind,
     if (topic_of(req, kind))
         then(req);
     else
-        rw_api_create_internal(req, rw_str(rw_cell_kinds[kind].topic), then);
+        rw_api_create_internal(req, rw_str(rw_coordinator_topic(kind)), then);
 }
 
 /* ---- consumer groups and share groups have one space of ids ---- */

@@ -34,7 +34,7 @@ static bool locate(struct rw_request *req, struct rw_str key,
         return true;
     }
     const struct rw_meta_topic *t =
-        rw_meta_topic(rw_api_meta(req), rw_str(rw_cell_kinds[kind].topic));
+        rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(kind)));
     out->node_id = t->partitions[index].leader;
     return rw_api_advertised(req, out->node_id, &out->host, &out->port);
 }

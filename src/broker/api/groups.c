@@ -218,7 +218,7 @@ static void delete_share_groups(struct rw_request *req)
     static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_delete,
                                           .refuse = refuse_delete};
     const struct rw_delete_groups_request *in = req->in;
-    if (rw_meta_topic(rw_api_meta(req), rw_str(rw_cell_kinds[how.kind].topic)))
+    if (rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(how.kind))))
         rw_api_ask_each(req, &how, in->groups_names, in->n_groups_names);
     else
         rw_request_done(req);

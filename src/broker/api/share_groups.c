@@ -43,7 +43,7 @@ void rw_handle_share_group_describe(struct rw_request *req)
     out->n_groups = in->n_group_ids;
     if (!(out->groups = rw_api_array(req, in->n_group_ids, sizeof(*out->groups)))) {
         rw_api_no_memory(req);
-    } else if (rw_meta_topic(rw_api_meta(req), rw_str(rw_cell_kinds[how.kind].topic))) {
+    } else if (rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(how.kind)))) {
         rw_api_ask_each(req, &how, in->group_ids, in->n_group_ids);
     } else { /* a tool that tries every type of group shall not create the topic */
         for (int32_t i = 0; i < in->n_group_ids; i++)

@@ -17,6 +17,6 @@ void rw_api_new_producer_id(struct rw_request *req,
 static inline struct rw_txn_partition rw_api_offsets_partition(const struct rw_request *req,
                                                                struct rw_str group)
 {
-    return (struct rw_txn_partition){rw_str(rw_cell_kinds[RW_COORDINATOR_GROUP].topic),
+    return (struct rw_txn_partition){rw_str(rw_coordinator_topic(RW_COORDINATOR_GROUP)),
                                      rw_cell_index(req->shard, RW_COORDINATOR_GROUP, group)};
 }

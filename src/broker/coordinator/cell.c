@@ -54,7 +54,7 @@ static void reload_later(struct rw_cell *c, int code)
     if (code != RW_E_FULL || !c->full)
         rw_diag(c->shard->env->diag, rw_is_shortage(code) ? RW_WARN : RW_ERROR, "coordinator",
                 "cannot read or write a coordinator's log; it will be loaded again",
-                rw_kv_str("topic", c->kind->topic), rw_kv_int("partition", c->index),
+                rw_kv_str("topic", c->topic), rw_kv_int("partition", c->index),
                 rw_kv_int("offset", c->machine.end), rw_kv_code("error", code));
     c->full = code == RW_E_FULL;
     unload(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
@@ -169,7 +169,7 @@ static void renew_reserve(struct rw_cell *c, struct rw_log *log)
     rw_partitions_found_full(c->shard);
     rw_diag(c->shard->env->diag, RW_WARN, "coordinator",
             "the disk is full: commits are refused until there is space",
-            rw_kv_str("topic", c->kind->topic), rw_kv_int("partition", c->index));
+            rw_kv_str("topic", c->topic), rw_kv_int("partition", c->index));
 }
 
 static void append_batches(struct rw_cell *c, struct rw_partition *p)
@@ -271,7 +271,7 @@ static void report_refused_ids(struct rw_cell *c)
         rw_diag(
             c->shard->env->diag, RW_WARN, "coordinator",
             "new groups or transactional ids are refused: rollway.coordinator.ids.max is reached",
-            rw_kv_str("topic", c->kind->topic), rw_kv_int("partition", c->index));
+            rw_kv_str("topic", c->topic), rw_kv_int("partition", c->index));
     }
     c->machine.refused_id = false;
 }
@@ -344,7 +344,7 @@ static void patience_ended(struct rw_timer *t)
         reload_later(c, RW_E_TIMEOUT);
 }
 
-struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind,
+struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind, const char *topic,
                             struct rw_uuid topic_id, int32_t index)
 {
     struct rw_cell *c = rw_alloc(sizeof(*c));
@@ -352,6 +352,7 @@ struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind,
         return NULL;
     *c = (struct rw_cell){.shard = s,
                           .kind = kind,
+                          .topic = topic,
                           .topic_id = topic_id,
                           .index = index,
                           .turn.run = take_turn,

@@ -20,17 +20,17 @@
 enum rw_coordinator { RW_COORDINATOR_GROUP, RW_COORDINATOR_TXN, RW_COORDINATOR_SHARE };
 enum { RW_COORDINATORS = 3 };
 
-/* A row of the table in cell_kinds.c. */
+/* The internal topic that a kind of coordinator keeps its state in. */
+const char *rw_coordinator_topic(enum rw_coordinator kind);
+
+/* What runs on it; service.c has one for each kind. */
 struct rw_cell_kind {
-    const char *topic;
     const struct rw_machine_type *machine;
     /* Copies settings into m->state: before loaded(), and after each change of the metadata. */
     void (*configure)(struct rw_machine *m, const struct rw_config *config);
     /* On the cell's shard, when the records before it are committed. Results return as asks. */
     void (*effect)(struct rw_shard *s, struct rw_effect *take_effect);
 };
-
-extern const struct rw_cell_kind rw_cell_kinds[RW_COORDINATORS];
 
 /* The partition for a group or transactional id, by Kafka's formula. -1: there is no topic yet. */
 int32_t rw_cell_index(const struct rw_shard *s, enum rw_coordinator kind, struct rw_str key);
@@ -75,9 +75,9 @@ bool rw_cells_stopping(const struct rw_shard *s);
 const struct rw_machine *rw_cells_next(const struct rw_shard *s, enum rw_coordinator kind,
                                        size_t *at);
 
-/* ---- for service.c and metadata.c ---- */
+/* ---- for service.c ---- */
 
-RW_MUST int rw_cells_start(struct rw_shard *s);
+RW_MUST int rw_cells_start(struct rw_shard *s, const struct rw_cell_kind kinds[RW_COORDINATORS]);
 /* After the shard's image and partitions have taken in a change. */
 void rw_cells_metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta);
 void rw_cells_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s));

@@ -13,6 +13,7 @@ enum rw_cell_state {
 struct rw_cell {
     struct rw_shard *shard;
     const struct rw_cell_kind *kind;
+    const char *topic;
     struct rw_uuid topic_id;
     int32_t index;
     enum rw_cell_state state;
@@ -31,7 +32,7 @@ struct rw_cell {
 };
 
 /* The cell holds the shard (rw_cells_hold) until it has retired. NULL: no memory. */
-struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind,
+struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind, const char *topic,
                             struct rw_uuid topic_id, int32_t index);
 void rw_cell_retire(struct rw_cell *c);
 void rw_cell_enqueue(struct rw_cell *c, struct rw_cell_ask *a);

@@ -13,17 +13,27 @@ struct topic_cells {
 };
 
 struct rw_cells {
+    const struct rw_cell_kind *kinds;
     struct topic_cells topics[RW_COORDINATORS];
     size_t holds;
     void (*stopped)(struct rw_shard *s);
     struct rw_msg last;
 };
 
+const char *rw_coordinator_topic(enum rw_coordinator kind)
+{
+    static const char *const topics[RW_COORDINATORS] = {
+        [RW_COORDINATOR_GROUP] = "__consumer_offsets",
+        [RW_COORDINATOR_TXN] = "__transaction_state",
+        [RW_COORDINATOR_SHARE] = "__share_group_state"};
+    return topics[kind];
+}
+
 static const struct rw_meta_topic *topic_of(const struct rw_shard *s, enum rw_coordinator kind)
 {
-    const struct rw_cell_kind *k = &rw_cell_kinds[kind];
-    const struct rw_meta_topic *t = rw_meta_topic(&s->view->meta, rw_str(k->topic));
-    return t && t->n_partitions > 0 && k->machine ? t : NULL;
+    const struct rw_meta_topic *t =
+        rw_meta_topic(&s->view->meta, rw_str(rw_coordinator_topic(kind)));
+    return t && t->n_partitions > 0 ? t : NULL;
 }
 
 int32_t rw_cell_index(const struct rw_shard *s, enum rw_coordinator kind, struct rw_str key)
@@ -59,17 +69,22 @@ static int follow_topic(struct rw_shard *s, enum rw_coordinator kind)
     set->cells = cells;
     for (set->id = t->id; set->n < t->n_partitions; set->n++) {
         bool mine = rw_partition_find(s, t->id, set->n) != NULL;
-        cells[set->n] = mine ? rw_cell_new(s, &rw_cell_kinds[kind], t->id, set->n) : NULL;
+        cells[set->n] =
+            mine ? rw_cell_new(s, &s->cells->kinds[kind], rw_coordinator_topic(kind), t->id, set->n)
+                 : NULL;
         if (mine && !cells[set->n])
             return RW_E_NOMEM;
     }
     return RW_OK;
 }
 
-int rw_cells_start(struct rw_shard *s)
+int rw_cells_start(struct rw_shard *s, const struct rw_cell_kind kinds[RW_COORDINATORS])
 {
     s->cells = rw_zalloc(sizeof(*s->cells));
-    int rc = s->cells ? RW_OK : RW_E_NOMEM;
+    if (!s->cells)
+        return RW_E_NOMEM;
+    s->cells->kinds = kinds;
+    int rc = RW_OK;
     for (int kind = 0; kind < RW_COORDINATORS && rc == RW_OK; kind++)
         rc = follow_topic(s, (enum rw_coordinator)kind);
     return rc;

@@ -7,7 +7,7 @@
 
 /* ---- transactions.c ---- */
 
-/* For rw_cell_kinds. */
+/* For struct rw_cell_kind. */
 void rw_txn_cell_configure(struct rw_machine *m, const struct rw_config *config);
 void rw_txn_cell_effect(struct rw_shard *s, struct rw_effect *take_effect);
 /* Adds this shard's transactions to a scrape. */

@@ -112,7 +112,7 @@ void rw_marker_send(struct rw_shard *s, struct rw_txn_partition to, struct rw_ma
         return;
     }
     for (int kind = 0; kind < RW_COORDINATORS; kind++)
-        if (rw_cell_kinds[kind].machine && rw_str_is(to.topic, rw_cell_kinds[kind].topic)) {
+        if (rw_str_is(to.topic, rw_coordinator_topic(kind))) {
             w->cell = (struct rw_cell_ask){.kind = (enum rw_coordinator)kind,
                                            .index = to.index,
                                            .with_log = write_in_cell,

@@ -21,3 +21,7 @@ test('broker/metalog', executable('test_broker_metalog', 'test_metalog.c',
 
 test('broker/journal files', executable('test_broker_journal_file', 'test_journal_file.c',
   dependencies: [broker, sim, dep_cmocka]))
+
+test('broker/peer', executable('test_broker_peer', 'test_peer.c',
+  objects: broker_lib.extract_objects('peer/peer.c'),
+  include_directories: inc, dependencies: [base, wire, os_loop, dep_cmocka]))

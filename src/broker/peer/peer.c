@@ -1,0 +1,363 @@
+/*
+ * See peer.h. A connection goes from looking the name up over connecting, to one address after the
+ * other, to open. The name is looked up anew for each connection: a broker may come back elsewhere.
+ *
+ * The start of an answer is read into a small buffer, which is all that most answers need; the
+ * rest of a large one goes straight to where it stays.
+ */
+#include "broker/peer/peer.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "base/assert.h"
+#include "base/mem.h"
+#include "wire/api.h"
+#include "wire/frame.h"
+
+enum { STAGE_BYTES = 4096, KEPT_BYTES = 1 << 20, LOOKUP_POLL_US = 2000 };
+enum { HEAD_BYTES = RW_FRAME_PREFIX + 4 }; /* with the correlation id */
+
+struct rw_peer {
+    struct rw_shard *shard;
+    char client_id[48];
+    char host[RW_NET_NAME_MAX];
+    uint16_t port;
+
+    struct rw_lookup *lookup; /* until the connection is open */
+    struct rw_timer lookup_poll;
+    size_t next_address;
+    struct rw_sock *sock;
+
+    struct rw_link calls;  /* waiting for their answers, oldest first */
+    struct rw_link failed; /* waiting for done() */
+    struct rw_timer report;
+    uint32_t calls_made;
+    bool calling_back, freed;
+
+    struct rw_writer out;
+    size_t sent;
+
+    uint8_t *body; /* of the oldest call's answer, once its size is known */
+    size_t body_size, body_got;
+    size_t staged;
+    uint8_t stage[STAGE_BYTES];
+};
+
+static struct rw_peer_call *call_of(struct rw_link *link)
+{
+    return RW_CONTAINER(link, struct rw_peer_call, link);
+}
+
+static bool is_open(const struct rw_peer *p)
+{
+    return p->sock && !p->lookup;
+}
+
+/* ---- endings ---- */
+
+/* False: the peer is gone. */
+static bool call_back(struct rw_peer *p, struct rw_peer_call *c)
+{
+    rw_list_remove(&c->link);
+    rw_timer_stop(p->shard->loop, &c->deadline);
+    p->calling_back = true;
+    c->done(c);
+    p->calling_back = false;
+    if (!p->freed)
+        return true;
+    rw_free(p);
+    return false;
+}
+
+/* Not those that fail meanwhile: a caller that tries again at once must not stop the loop. */
+static void report_failed(struct rw_timer *t)
+{
+    struct rw_peer *p = RW_CONTAINER(t, struct rw_peer, report);
+    const struct rw_link *last = p->failed.prev;
+    for (bool more = !rw_list_empty(&p->failed); more;) {
+        more = p->failed.next != last;
+        more = call_back(p, call_of(p->failed.next)) && more;
+    }
+}
+
+static void fail_call(struct rw_peer *p, struct rw_peer_call *c, int code)
+{
+    c->code = code;
+    rw_timer_stop(p->shard->loop, &c->deadline);
+    rw_list_push(&p->failed, &c->link);
+    if (!p->report.armed)
+        rw_timer_start_in(p->shard->loop, &p->report, 1);
+}
+
+static void end_lookup(struct rw_peer *p)
+{
+    rw_timer_stop(p->shard->loop, &p->lookup_poll);
+    rw_net_lookup_free(p->shard->broker->net, p->lookup);
+    p->lookup = NULL;
+}
+
+static void drop_connection(struct rw_peer *p, int code)
+{
+    end_lookup(p);
+    rw_sock_close(p->sock);
+    p->sock = NULL;
+    rw_writer_deinit(&p->out);
+    rw_writer_init(&p->out);
+    p->sent = p->staged = 0;
+    p->body = NULL;
+    for (struct rw_link *it; (it = rw_list_pop(&p->calls));)
+        fail_call(p, call_of(it), code);
+}
+
+static void deadline_passed(struct rw_timer *t)
+{
+    drop_connection(RW_CONTAINER(t, struct rw_peer_call, deadline)->peer, RW_E_TIMEOUT);
+}
+
+/* ---- out ---- */
+
+static int encode_request(struct rw_peer *p, const struct rw_peer_call *c)
+{
+    const struct rw_api *api = rw_api_find(c->api_key);
+    const struct rw_request_header header = {c->api_key, c->version, c->correlation_id,
+                                             rw_str(p->client_id)};
+    struct rw_writer *w = &p->out;
+    const size_t start = w->buf.n;
+    RW_ASSERT(api && c->version >= api->min && c->version <= api->max);
+    rw_write_i32(w, 0);
+    rw_request_header_write(w, api, &header);
+    api->request_write(w, c->version, c->request);
+    RW_ASSERT(w->n_inserts == 0);
+    const int code = rw_writer_code(w);
+    if (code == RW_OK) {
+        rw_store_be32(w->buf.p + start, (uint32_t)(w->buf.n - start - RW_FRAME_PREFIX));
+    } else { /* the requests before this one are whole */
+        w->buf.n = start;
+        w->buf.failed = false;
+        w->code = RW_OK;
+    }
+    return code;
+}
+
+static void send_requests(struct rw_peer *p)
+{
+    struct rw_buf *out = &p->out.buf;
+    const struct rw_iov rest = {out->p + p->sent, out->n - p->sent};
+    size_t n = 0;
+    const int code = rest.n ? rw_sock_send(p->sock, &rest, 1, false, &n) : RW_OK;
+    if (code && code != RW_E_AGAIN) {
+        drop_connection(p, code);
+        return;
+    }
+    p->sent += n;
+    if (p->sent > out->n / 2) {
+        rw_buf_consume(out, p->sent);
+        p->sent = 0;
+    }
+    if (out->n == 0 && out->cap > KEPT_BYTES)
+        rw_buf_deinit(out);
+    rw_sock_want(p->sock, out->n ? RW_NET_READ | RW_NET_WRITE : RW_NET_READ);
+}
+
+/* ---- in ---- */
+
+static void unstage(struct rw_peer *p, size_t n)
+{
+    p->staged -= n;
+    memmove(p->stage, p->stage + n, p->staged);
+}
+
+/* The stage has the head of an answer: finds the place for all of it. */
+static int begin_answer(struct rw_peer *p)
+{
+    if (rw_list_empty(&p->calls))
+        return RW_E_CORRUPT;
+    struct rw_peer_call *c = call_of(p->calls.next);
+    const size_t size = rw_load_be32(p->stage);
+    if ((int32_t)rw_load_be32(p->stage + RW_FRAME_PREFIX) != c->correlation_id || size < 4)
+        return RW_E_CORRUPT;
+    if (size > (c->answer_bytes ? c->answer_bytes : RW_PEER_ANSWER_BYTES))
+        return RW_E_TOO_BIG;
+    if (c->frame)
+        rw_buf_clear(c->frame);
+    p->body = c->frame ? rw_buf_extend(c->frame, size) : rw_arena_alloc(c->arena, size);
+    if (!p->body)
+        return RW_E_NOMEM;
+    const size_t have = p->staged - RW_FRAME_PREFIX;
+    p->body_size = size;
+    p->body_got = have < size ? have : size;
+    memcpy(p->body, p->stage + RW_FRAME_PREFIX, p->body_got);
+    unstage(p, RW_FRAME_PREFIX + p->body_got);
+    return RW_OK;
+}
+
+static int decode_answer(struct rw_peer_call *c, const uint8_t *body, size_t size)
+{
+    const struct rw_api *api = rw_api_find(c->api_key);
+    void *response = rw_arena_alloc(c->arena, api->response_size);
+    struct rw_reader r;
+    int32_t correlation_id;
+    rw_reader_init(&r, body, size, c->arena);
+    int code =
+        response ? rw_response_header_read(&r, api, c->version, &correlation_id) : RW_E_NOMEM;
+    if (code == RW_OK)
+        code = api->response_read(&r, c->version, response);
+    if (code == RW_OK)
+        c->response = response;
+    return code == RW_E_SHORT ? RW_E_CORRUPT : code;
+}
+
+/* One read. *ret_more: it filled its room, so the socket may have more. */
+static int receive(struct rw_peer *p, bool *ret_more)
+{
+    size_t *got = p->body ? &p->body_got : &p->staged;
+    const size_t room = (p->body ? p->body_size : STAGE_BYTES) - *got;
+    size_t n;
+    const int code = rw_sock_recv(p->sock, (p->body ? p->body : p->stage) + *got, room, &n);
+    if (code || n == 0)
+        return code ? code : RW_E_CLOSED;
+    *got += n;
+    *ret_more = n == room && !p->body;
+    return RW_OK;
+}
+
+static void read_answers(struct rw_peer *p)
+{
+    int code = RW_OK;
+    for (bool more = true; code == RW_OK && is_open(p);) {
+        if (p->body && p->body_got == p->body_size) {
+            struct rw_peer_call *c = call_of(p->calls.next);
+            c->code = decode_answer(c, p->body, p->body_size);
+            p->body = NULL;
+            if (!call_back(p, c))
+                return;
+        } else if (!p->body && p->staged >= HEAD_BYTES) {
+            code = begin_answer(p);
+        } else {
+            code = more ? receive(p, &more) : RW_E_AGAIN;
+        }
+    }
+    if (code && code != RW_E_AGAIN)
+        drop_connection(p, code);
+}
+
+/* ---- connecting ---- */
+
+static void socket_ready(void *arg, unsigned events);
+
+/* code: why the address before did not do. */
+static void try_next_address(struct rw_peer *p, int code)
+{
+    struct rw_net *net = p->shard->broker->net;
+    const struct rw_net_lookup *found = NULL;
+    const int looked = rw_net_lookup_result(net, p->lookup, &found);
+    if (looked == RW_E_AGAIN) {
+        rw_timer_start_in(p->shard->loop, &p->lookup_poll, LOOKUP_POLL_US);
+        return;
+    }
+    while (looked == RW_OK && p->next_address < found->n) {
+        rw_sock_close(p->sock);
+        p->sock = NULL;
+        code = rw_net_connect(net, found->ip[p->next_address++], p->port, &p->sock);
+        if (code == RW_OK)
+            code = rw_sock_attach(p->sock, p->shard->loop, socket_ready, p);
+        if (code == RW_OK) {
+            rw_sock_want(p->sock, RW_NET_WRITE);
+            return;
+        }
+    }
+    drop_connection(p, code);
+}
+
+static void poll_lookup(struct rw_timer *t)
+{
+    try_next_address(RW_CONTAINER(t, struct rw_peer, lookup_poll), RW_E_DNS);
+}
+
+static void begin_connecting(struct rw_peer *p)
+{
+    const int code =
+        p->host[0] ? rw_net_look_up(p->shard->broker->net, p->host, &p->lookup) : RW_E_DNS;
+    p->next_address = 0;
+    if (code)
+        drop_connection(p, code);
+    else
+        try_next_address(p, RW_E_DNS);
+}
+
+static void socket_ready(void *arg, unsigned events)
+{
+    struct rw_peer *p = arg;
+    const int code = is_open(p) ? RW_OK : rw_sock_connect_result(p->sock);
+    if (code) {
+        try_next_address(p, code);
+        return;
+    }
+    end_lookup(p);
+    if (events & RW_NET_WRITE)
+        send_requests(p);
+    if (events & (RW_NET_READ | RW_NET_HANGUP))
+        read_answers(p);
+}
+
+/* ---- for callers ---- */
+
+struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose)
+{
+    struct rw_peer *p = rw_zalloc(sizeof(*p));
+    if (!p)
+        return NULL;
+    p->shard = s;
+    snprintf(p->client_id, sizeof(p->client_id), "rollway-peer-%s", purpose);
+    p->lookup_poll.fire = poll_lookup;
+    p->report.fire = report_failed;
+    rw_list_init(&p->calls);
+    rw_list_init(&p->failed);
+    rw_writer_init(&p->out);
+    return p;
+}
+
+void rw_peer_free(struct rw_peer *p)
+{
+    if (!p)
+        return;
+    drop_connection(p, RW_E_CANCELED);
+    rw_timer_stop(p->shard->loop, &p->report);
+    p->freed = true;
+    if (!p->calling_back)
+        rw_free(p);
+}
+
+void rw_peer_aim(struct rw_peer *p, const char *host, uint16_t port)
+{
+    if (port == p->port && strcmp(host, p->host) == 0)
+        return;
+    drop_connection(p, RW_E_CLOSED);
+    snprintf(p->host, sizeof(p->host), "%s", host);
+    p->port = port;
+}
+
+void rw_peer_call(struct rw_peer *p, struct rw_peer_call *c)
+{
+    const bool backed_up = p->out.buf.n > 0;
+    c->peer = p;
+    c->response = NULL;
+    c->correlation_id = (int32_t)(p->calls_made++ & INT32_MAX);
+    c->deadline = (struct rw_timer){.fire = deadline_passed};
+    const int code = encode_request(p, c);
+    if (code) {
+        fail_call(p, c, code);
+        return;
+    }
+    rw_list_push(&p->calls, &c->link);
+    rw_timer_start_in(p->shard->loop, &c->deadline, c->timeout_us);
+    if (!p->sock && !p->lookup)
+        begin_connecting(p);
+    else if (is_open(p) && !backed_up)
+        send_requests(p);
+}
+
+void rw_peer_reset(struct rw_peer *p)
+{
+    drop_connection(p, RW_E_CLOSED);
+}

@@ -1,0 +1,50 @@
+/*
+ * Kafka requests to one other node, over one connection that is made when a call needs it. Calls
+ * are pipelined and answered in their order, so one that waits holds up those behind it. When a
+ * call times out or the connection fails, the connection is dropped and all its calls fail. A call
+ * that failed may have been carried out all the same.
+ *
+ * Everything happens on the shard that made the peer.
+ */
+#pragma once
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "broker/shard.h"
+
+enum { RW_PEER_ANSWER_BYTES = 128 << 20 };
+
+struct rw_peer;
+
+struct rw_peer_call {
+    int16_t api_key, version;
+    const void *request; /* encoded before rw_peer_call() returns */
+    /* The answer, when code is RW_OK. It lives in the arena, with the frame that its strings and
+     * records point into; the frame may be written to. */
+    void *response;
+    struct rw_arena *arena;
+    struct rw_buf *frame; /* not NULL: the frame goes here instead, and the memory is used again */
+    size_t answer_bytes;  /* a larger answer is RW_E_TOO_BIG; 0: RW_PEER_ANSWER_BYTES */
+    int64_t timeout_us;
+    /* RW_E_REFUSED: nobody listens; RW_E_DNS; RW_E_CLOSED; RW_E_TIMEOUT; RW_E_CORRUPT: no answer to
+     * this request; RW_E_NOMEM, RW_E_LIMIT; RW_E_INVAL, RW_E_UNSUPPORTED: it cannot be encoded. */
+    int code;
+    void (*done)(struct rw_peer_call *c); /* always later */
+
+    /* peer.c's. */
+    struct rw_peer *peer;
+    struct rw_link link;
+    struct rw_timer deadline;
+    int32_t correlation_id;
+};
+
+/* purpose becomes part of the client id, which the other side logs. NULL: no memory. */
+struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose);
+/* done() of open calls is not called. Allowed inside done(). p may be NULL. */
+void rw_peer_free(struct rw_peer *p);
+
+/* Cheap when nothing changes; otherwise like rw_peer_reset(). Copies host. */
+void rw_peer_aim(struct rw_peer *p, const char *host, uint16_t port);
+void rw_peer_call(struct rw_peer *p, struct rw_peer_call *c);
+/* Drops the connection: its calls end with RW_E_CLOSED. */
+void rw_peer_reset(struct rw_peer *p);

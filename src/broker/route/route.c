@@ -1,0 +1,159 @@
+/* See route.h. A line is one pooled connection with the asks that are on it. */
+#include "broker/route/route.h"
+
+#include "base/mem.h"
+#include "broker/metadata/view.h"
+
+enum { IDLE_US = 60000000, ALONE_MAX = 1024 /* for each broker and shard */ };
+
+struct rw_route_line {
+    struct rw_link link;
+    struct rw_shard *shard;
+    struct rw_peer *peer;
+    int32_t broker;
+    enum rw_lane lane;
+    struct rw_link asks;
+    struct rw_timer idle;
+};
+
+struct rw_routes {
+    struct rw_link lines;
+};
+
+static struct rw_route_line *line_of(struct rw_link *link)
+{
+    return RW_CONTAINER(link, struct rw_route_line, link);
+}
+
+static void ask_ended(struct rw_shard *s, struct rw_msg *m)
+{
+    struct rw_route_ask *a = RW_CONTAINER(m, struct rw_route_ask, ending);
+    (void)s;
+    a->done(a);
+}
+
+static void end_later(struct rw_shard *s, struct rw_route_ask *a, int code)
+{
+    a->line = NULL;
+    a->code = code;
+    a->ending.run = ask_ended;
+    rw_shard_send(s, &a->ending);
+}
+
+static void close_line(struct rw_route_line *line, int code)
+{
+    rw_peer_free(line->peer);
+    for (struct rw_link *it; (it = rw_list_pop(&line->asks));)
+        end_later(line->shard, RW_CONTAINER(it, struct rw_route_ask, link), code);
+    rw_timer_stop(line->shard->loop, &line->idle);
+    rw_list_remove(&line->link);
+    rw_free(line);
+}
+
+static void idle_too_long(struct rw_timer *t)
+{
+    close_line(RW_CONTAINER(t, struct rw_route_line, idle), RW_E_CLOSED);
+}
+
+static int find_line(struct rw_shard *s, const struct rw_route_ask *a,
+                     struct rw_route_line **ret_line)
+{
+    static const char *const purposes[] = {[RW_LANE_ALONE] = "ask",
+                                           [RW_LANE_QUICK] = "quick",
+                                           [RW_LANE_APPENDS] = "append",
+                                           [RW_LANE_VERIFY] = "verify"};
+    size_t taken = 0;
+    RW_LIST_EACH (it, &s->routes->lines) {
+        struct rw_route_line *line = line_of(it);
+        if (line->broker != a->broker || line->lane != a->lane)
+            continue;
+        if (a->lane != RW_LANE_ALONE || rw_list_empty(&line->asks)) {
+            *ret_line = line;
+            return RW_OK;
+        }
+        if (++taken == ALONE_MAX)
+            return RW_E_LIMIT;
+    }
+    struct rw_route_line *line = rw_alloc(sizeof(*line));
+    struct rw_peer *peer = line ? rw_peer_new(s, purposes[a->lane]) : NULL;
+    if (!peer) {
+        rw_free(line);
+        return RW_E_NOMEM;
+    }
+    *line = (struct rw_route_line){
+        .shard = s, .peer = peer, .broker = a->broker, .lane = a->lane, .idle.fire = idle_too_long};
+    rw_list_init(&line->asks);
+    rw_list_push(&s->routes->lines, &line->link);
+    *ret_line = line;
+    return RW_OK;
+}
+
+static void call_ended(struct rw_peer_call *c)
+{
+    struct rw_route_ask *a = RW_CONTAINER(c, struct rw_route_ask, call);
+    rw_list_remove(&a->link);
+    if (rw_list_empty(&a->line->asks))
+        rw_timer_start_in(a->line->shard->loop, &a->line->idle, IDLE_US);
+    a->line = NULL;
+    a->code = c->code;
+    a->response = c->response;
+    a->done(a);
+}
+
+void rw_route_ask(struct rw_shard *s, struct rw_route_ask *a)
+{
+    const struct rw_meta_broker *to = s->routes ? rw_meta_broker(&s->view->meta, a->broker) : NULL;
+    const int code = !s->routes ? RW_E_CANCELED : to ? find_line(s, a, &a->line) : RW_E_NOT_FOUND;
+    a->response = NULL;
+    if (code) {
+        end_later(s, a, code);
+        return;
+    }
+    a->call = (struct rw_peer_call){.api_key = a->api_key,
+                                    .version = a->version,
+                                    .request = a->request,
+                                    .arena = a->arena,
+                                    .timeout_us = a->timeout_us,
+                                    .done = call_ended};
+    rw_timer_stop(s->loop, &a->line->idle);
+    rw_list_push(&a->line->asks, &a->link);
+    rw_peer_aim(a->line->peer, to->host, (uint16_t)to->port);
+    rw_peer_call(a->line->peer, &a->call);
+}
+
+void rw_route_cancel(struct rw_route_ask *a)
+{
+    if (a->line && a->lane == RW_LANE_ALONE)
+        close_line(a->line, RW_E_CANCELED);
+}
+
+int rw_routes_start(struct rw_shard *s)
+{
+    s->routes = rw_alloc(sizeof(*s->routes));
+    if (!s->routes)
+        return RW_E_NOMEM;
+    rw_list_init(&s->routes->lines);
+    return RW_OK;
+}
+
+/* A broker that hangs or is cut off says nothing; that it was fenced is the first sign. */
+void rw_routes_metadata_changed(struct rw_shard *s)
+{
+    if (!s->routes)
+        return;
+    RW_LIST_EACH_SAFE (it, next, &s->routes->lines) {
+        const struct rw_meta_broker *b = rw_meta_broker(&s->view->meta, line_of(it)->broker);
+        if (!b || b->fenced)
+            close_line(line_of(it), RW_E_CLOSED);
+    }
+}
+
+void rw_routes_stop(struct rw_shard *s)
+{
+    if (!s->routes)
+        return;
+    RW_LIST_EACH_SAFE (it, next, &s->routes->lines)
+        close_line(line_of(it), RW_E_CANCELED);
+    rw_free(s->routes);
+    s->routes = NULL;
+}

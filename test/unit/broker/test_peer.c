@@ -1,0 +1,266 @@
+/* A peer on a real loop, against a thread that plays the other side from a script. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+#include <arpa/inet.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "broker/peer/peer.h"
+#include "os/loop.h"
+#include "os/net.h"
+#include "os/os.h"
+#include "wire/api.h"
+#include "wire/messages.h"
+
+enum { CALLS = 3, LARGE = 6 << 20, PATIENCE_US = 60000000 };
+
+enum script { ECHO, HANG_UP_AFTER_ONE, SAY_NOTHING, SPEAK_HTTP };
+
+static struct {
+    enum script script;
+    int listener;
+    uint16_t port;
+    pthread_t other_side;
+    struct rw_broker broker;
+    struct rw_shard shard;
+    struct rw_peer *peer;
+    struct rw_arena arena;
+    struct rw_peer_call calls[CALLS];
+    int ended, expected;
+    bool free_in_done;
+    uint8_t bytes[LARGE];
+} t;
+
+/* ---- the other side: SaslAuthenticate carries bytes both ways ---- */
+
+static bool read_frame(int fd, struct rw_buf *frame)
+{
+    uint8_t size[4];
+    if (recv(fd, size, 4, MSG_WAITALL) != 4)
+        return false;
+    const size_t n = rw_load_be32(size);
+    rw_buf_clear(frame);
+    return recv(fd, rw_buf_extend(frame, n), n, MSG_WAITALL) == (ssize_t)n;
+}
+
+static void echo(int fd, const struct rw_buf *frame)
+{
+    struct rw_request_header h;
+    struct rw_sasl_authenticate_request in;
+    struct rw_sasl_authenticate_response out;
+    struct rw_reader r;
+    struct rw_writer w;
+    rw_reader_init(&r, frame->p, frame->n, NULL);
+    if (rw_request_header_read(&r, &h) || rw_sasl_authenticate_request_read(&r, 2, &in))
+        return;
+    rw_sasl_authenticate_response_init(&out);
+    out.auth_bytes = in.auth_bytes;
+    rw_writer_init(&w);
+    rw_write_i32(&w, 0);
+    rw_response_header_write(&w, rw_api_find(h.api_key), 2, h.correlation_id);
+    rw_sasl_authenticate_response_write(&w, 2, &out);
+    rw_store_be32(w.buf.p, (uint32_t)w.buf.n - 4);
+    send(fd, w.buf.p, 3, MSG_NOSIGNAL); /* a size in two pieces */
+    send(fd, w.buf.p + 3, w.buf.n - 3, MSG_NOSIGNAL);
+    rw_writer_deinit(&w);
+}
+
+static void *play_other_side(void *arg)
+{
+    static const char http[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
+    struct rw_buf frame = {0};
+    for (int fd; (fd = accept(t.listener, NULL, NULL)) >= 0; close(fd))
+        for (int n = 0; read_frame(fd, &frame); n++) {
+            if (t.script == SPEAK_HTTP)
+                send(fd, http, sizeof(http) - 1, MSG_NOSIGNAL);
+            else if (t.script == HANG_UP_AFTER_ONE && n > 0)
+                shutdown(fd, SHUT_WR);
+            else if (t.script != SAY_NOTHING)
+                echo(fd, &frame);
+        }
+    rw_buf_deinit(&frame);
+    return arg;
+}
+
+/* ---- this side ---- */
+
+static void begin(enum script script, const char *host)
+{
+    struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t n = sizeof(a);
+    t.script = script;
+    t.listener = socket(AF_INET, SOCK_STREAM, 0);
+    assert_true(t.listener >= 0);
+    assert_int_equal(bind(t.listener, (struct sockaddr *)&a, n), 0);
+    assert_int_equal(listen(t.listener, 4), 0);
+    assert_int_equal(getsockname(t.listener, (struct sockaddr *)&a, &n), 0);
+    assert_int_equal(pthread_create(&t.other_side, NULL, play_other_side, NULL), 0);
+    t.port = ntohs(a.sin_port);
+    t.broker.net = rw_os_net();
+    t.shard.broker = &t.broker;
+    assert_int_equal(rw_os_loop_new(rw_os_env()->clock, &t.shard.loop), RW_OK);
+    t.peer = rw_peer_new(&t.shard, "test");
+    assert_non_null(t.peer);
+    rw_peer_aim(t.peer, host, t.port);
+    rw_arena_init(&t.arena, 0);
+    for (size_t i = 0; i < LARGE; i++)
+        t.bytes[i] = (uint8_t)(i % 251);
+    memset(t.calls, 0, sizeof(t.calls));
+    t.ended = 0;
+    t.free_in_done = false;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    rw_peer_free(t.peer);
+    rw_os_loop_free(t.shard.loop);
+    rw_arena_deinit(&t.arena);
+    shutdown(t.listener, SHUT_RDWR);
+    pthread_join(t.other_side, NULL);
+    return close(t.listener);
+}
+
+static void call_ended(struct rw_peer_call *c)
+{
+    assert_ptr_equal(c, &t.calls[t.ended++]);
+    if (t.free_in_done) {
+        rw_peer_free(t.peer);
+        t.peer = NULL;
+    }
+    if (t.ended == t.expected)
+        rw_loop_stop(t.shard.loop);
+}
+
+static void call(int i, size_t n, int64_t timeout_us)
+{
+    const struct rw_sasl_authenticate_request request = {.auth_bytes = rw_slice(t.bytes, n)};
+    struct rw_peer_call *c = &t.calls[i];
+    const int ended = t.ended;
+    c->api_key = RW_API_SASL_AUTHENTICATE;
+    c->version = 2;
+    c->request = &request;
+    c->arena = &t.arena;
+    c->timeout_us = timeout_us;
+    c->done = call_ended;
+    rw_peer_call(t.peer, c);
+    c->request = NULL;
+    assert_int_equal(t.ended, ended);
+}
+
+static void run_until_ended(int n)
+{
+    t.expected = n;
+    rw_os_loop_run(t.shard.loop);
+    assert_int_equal(t.ended, n);
+}
+
+static struct rw_slice assert_echoed(int i, size_t n)
+{
+    const struct rw_sasl_authenticate_response *response = t.calls[i].response;
+    assert_int_equal(t.calls[i].code, RW_OK);
+    assert_int_equal(response->auth_bytes.n, n);
+    assert_true(memcmp(response->auth_bytes.p, t.bytes, n) == 0);
+    return response->auth_bytes;
+}
+
+static void test_answers_of_any_size_keep_their_order(void **state)
+{
+    struct rw_buf frame = {0};
+    (void)state;
+    begin(ECHO, "localhost");
+    t.calls[1].frame = &frame;
+    call(0, 10, PATIENCE_US);
+    call(1, LARGE, PATIENCE_US);
+    call(2, 5000, PATIENCE_US);
+    run_until_ended(3);
+    assert_echoed(0, 10);
+    assert_in_range(assert_echoed(1, LARGE).p, frame.p, frame.p + 32);
+    assert_echoed(2, 5000);
+    rw_buf_deinit(&frame);
+}
+
+static void test_a_lost_connection_fails_its_calls_and_is_made_again(void **state)
+{
+    (void)state;
+    begin(HANG_UP_AFTER_ONE, "127.0.0.1");
+    call(0, 1, PATIENCE_US);
+    call(1, 2, PATIENCE_US);
+    run_until_ended(2);
+    assert_echoed(0, 1);
+    assert_int_equal(t.calls[1].code, RW_E_CLOSED);
+    call(2, 3, PATIENCE_US);
+    run_until_ended(3);
+    assert_echoed(2, 3);
+}
+
+static void test_one_time_out_fails_all_calls(void **state)
+{
+    (void)state;
+    begin(SAY_NOTHING, "127.0.0.1");
+    call(0, 1, PATIENCE_US);
+    call(1, 1, 20000);
+    run_until_ended(2);
+    assert_int_equal(t.calls[0].code, RW_E_TIMEOUT);
+    assert_int_equal(t.calls[1].code, RW_E_TIMEOUT);
+}
+
+static void test_nobody_listens(void **state)
+{
+    (void)state;
+    begin(ECHO, "127.0.0.1");
+    shutdown(t.listener, SHUT_RDWR);
+    call(0, 1, PATIENCE_US);
+    run_until_ended(1);
+    assert_int_equal(t.calls[0].code, RW_E_REFUSED);
+}
+
+static void test_another_protocol_is_no_answer(void **state)
+{
+    (void)state;
+    begin(SPEAK_HTTP, "127.0.0.1");
+    call(0, 1, PATIENCE_US);
+    run_until_ended(1);
+    assert_int_equal(t.calls[0].code, RW_E_CORRUPT);
+    assert_int_equal(t.arena.used, 0);
+}
+
+static void test_an_answer_is_bounded(void **state)
+{
+    (void)state;
+    begin(ECHO, "127.0.0.1");
+    t.calls[0].answer_bytes = 1000;
+    call(0, 1000, PATIENCE_US);
+    run_until_ended(1);
+    assert_int_equal(t.calls[0].code, RW_E_TOO_BIG);
+}
+
+static void test_freed_inside_done_it_calls_nobody_else(void **state)
+{
+    (void)state;
+    begin(ECHO, "127.0.0.1");
+    t.free_in_done = true;
+    call(0, 1, PATIENCE_US);
+    call(1, 1, PATIENCE_US);
+    rw_peer_reset(t.peer);
+    run_until_ended(1);
+    assert_int_equal(t.calls[0].code, RW_E_CLOSED);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_answers_of_any_size_keep_their_order, end),
+        cmocka_unit_test_teardown(test_a_lost_connection_fails_its_calls_and_is_made_again, end),
+        cmocka_unit_test_teardown(test_one_time_out_fails_all_calls, end),
+        cmocka_unit_test_teardown(test_nobody_listens, end),
+        cmocka_unit_test_teardown(test_another_protocol_is_no_answer, end),
+        cmocka_unit_test_teardown(test_an_answer_is_bounded, end),
+        cmocka_unit_test_teardown(test_freed_inside_done_it_calls_nobody_else, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
