@@ -4,7 +4,7 @@
 #include "logql/metrics.h"
 #include "logql/patterns.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static void apply_stage(const struct rw_query *q, struct rw_slice line)
 {

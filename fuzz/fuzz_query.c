@@ -2,7 +2,7 @@
 #include "../test/unit/search/rig.h"
 #include "fuzz.h"
 #include "search/pack.h"
-#include "search/text.h"
+#include "line/text.h"
 #include "sim/env.h"
 
 static struct rw_str take_line(const char **at, const char *end)

@@ -4,7 +4,7 @@
  */
 #include "base/json.h"
 #include "ingest/formats.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { INDEX_NAME_MAX = 255 }; /* as in Elasticsearch */
 enum { ANSWER_SHARE = 4 };     /* the answer may take this part of what the records may */

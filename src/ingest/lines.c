@@ -8,7 +8,7 @@
 #include "line/date.h"
 #include "line/json.h"
 #include "line/parse.h"
-#include "search/text.h"
+#include "line/text.h"
 
 /* Smaller numbers in a field named "time" are durations, or come from an unset clock. */
 #define YEAR_2000_NS INT64_C(946684800000000000)

@@ -9,7 +9,7 @@
 #include "base/unquote.h"
 #include "ingest/formats.h"
 #include "ingest/protobuf.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { REQUEST_STREAMS = 1 };
 enum { STREAM_LABELS = 1, STREAM_ENTRIES = 2 };

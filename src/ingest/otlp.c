@@ -10,7 +10,7 @@
 #include "base/json.h"
 #include "ingest/formats.h"
 #include "ingest/protobuf.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define DEPTH_MAX       32
 #define MEMBER_NAME_MAX 128

@@ -4,7 +4,7 @@
 #include "logql/labels.h"
 #include "logql/metrics.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 void *rw_logql_array(struct rw_logql_evaluation *v, size_t count, size_t size)
 {

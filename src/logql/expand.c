@@ -1,7 +1,7 @@
 /* Replacements for what a regular expression has matched, in Go's notation. */
 #include "base/units.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static struct rw_str group_text(const struct rw_regex *r, struct rw_str subject, struct rw_str name)
 {

@@ -3,7 +3,7 @@
 #include "base/units.h"
 #include "logql/pipeline.h"
 #include "line/parse.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { NAME_BYTES_MAX = 512 };
 

@@ -3,7 +3,7 @@
 #include <ctype.h>
 #include "base/units.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define IPV4_PREFIX "\0\0\0\0\0\0\0\0\0\0\xff\xff"
 

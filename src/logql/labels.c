@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include "base/json.h"
-#include "search/text.h"
+#include "line/text.h"
 
 bool rw_logql_grouping_keeps(const struct rw_logql_grouping *grouping, struct rw_str name)
 {

@@ -4,7 +4,7 @@
  * operators, inside brackets, before stages.
  */
 #include "logql/lexer.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { WIDTH = 100, INDENT = 2 };
 

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/unquote.h"
 #include "search/regex.h"
-#include "search/text.h"
+#include "line/text.h"
 
 void rw_lex_fail(struct rw_lexer *x, const char *format, ...)
 {

@@ -2,7 +2,7 @@
 #include <math.h>
 #include "base/assert.h"
 #include "logql/lexer.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define DURATION_S_MAX 3e9
 

@@ -2,7 +2,7 @@
 #include "base/assert.h"
 #include "logql/lexer.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static struct rw_logql_condition *new_condition(struct rw_lexer *x, enum rw_logql_test test)
 {

@@ -6,7 +6,7 @@
 #include "logql/patterns.h"
 
 #include "base/utf8.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define PATTERN_FIELD RW_STR_LIT("__pattern__")
 

@@ -3,7 +3,7 @@
 
 #include <math.h>
 #include "base/mem.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define LINE_MEMORY_MAX (32u << 20)
 #define DETAILS_LABEL   RW_STR_LIT("__error_details__")

@@ -7,7 +7,7 @@
 #include "logql/labels.h"
 #include "logql/metrics.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define SERIES_FIELD  RW_STR_LIT("__series__")
 #define VALUE_FIELD   RW_STR_LIT("__value__")

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include "logql/labels.h"
 #include "logql/metrics.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define STEPS_MAX  UINT64_C(1000000000) /* a few seconds */
 #define SORT_STEPS 50                   /* what a bucket costs when its window is sorted */

@@ -5,7 +5,7 @@
 #include "base/datetime.h"
 #include "base/json_scan.h"
 #include "line/number.h"
-#include "search/text.h"
+#include "line/text.h"
 
 /* IPv4; a port may follow. */
 static double address_of(struct rw_str text)

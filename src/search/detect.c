@@ -2,7 +2,7 @@
 #include "search/detect.h"
 
 #include "search/record.h"
-#include "search/text.h"
+#include "line/text.h"
 
 bool rw_detect_by_name(struct rw_str topic)
 {

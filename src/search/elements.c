@@ -2,7 +2,7 @@
 #include "search/elements.h"
 
 #include "base/json_scan.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static bool visit_scalar(struct rw_elements *e, const struct rw_json_value *v)
 {

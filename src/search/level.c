@@ -3,7 +3,7 @@
 #include "search/level.h"
 
 #include "line/level.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { LOOK_BYTES = 160, WORD_MAX = 9, TIME_NUMBERS_MIN = 5 };
 

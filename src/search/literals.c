@@ -1,7 +1,7 @@
 /* Runs of plain characters are required, unless a quantifier makes them or their group optional. */
 #include "search/literals.h"
 
-#include "search/text.h"
+#include "line/text.h"
 
 enum { DEPTH_MAX = 16, LITERAL_MAX = 128 };
 

@@ -2,7 +2,7 @@
 search_deps = [base, batch, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
   dependency('dl'), dependency('hiredis').partial_dependency(includes: true)]
 search_lib = static_library('rw_search',
-  'text.c', 'unicode.c', 'needle.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c',
+  'unicode.c', 'needle.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c',
   'language/parser.c', 'language/filters.c', 'language/time.c', 'language/pipes.c',
   'literals.c', 'prefilter.c', 'compare.c', 'elements.c', 'match.c', 'compiled.c', 'plan.c',
   'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'batches.c', 'detect.c',

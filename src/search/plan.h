@@ -2,7 +2,7 @@
 #pragma once
 
 #include "search/compiled.h"
-#include "search/text.h"
+#include "line/text.h"
 
 struct rw_plan {
     const struct rw_query *query;

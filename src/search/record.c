@@ -17,7 +17,7 @@
 #include "search/level.h"
 #include "search/shape.h"
 #include "search/short_text.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { FIELDS_MAX = 2048, NAME_BYTES_MAX = 512, NESTING_MAX = 8 };
 enum { TOPIC_AT, SERVICE_AT }; /* in `fields` */

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "search/hiredis.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { BUDGET_US = 100000, PAUSE_US = 5000000, REPLY_MAX = 1 << 20, READ_BYTES = 16384 };
 enum { WORDS_MAX = 5 };

@@ -5,7 +5,7 @@
 #include "base/json_scan.h"
 #include "base/mem.h"
 #include "search/short_text.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static struct rw_str copy_text(char **room, struct rw_str text)
 {

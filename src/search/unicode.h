@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include "search/text.h"
+#include "line/text.h"
 
 /* A byte that is not UTF-8 is a character of its own, with a negative code. */
 struct rw_character {

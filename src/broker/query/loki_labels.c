@@ -6,7 +6,7 @@
 #include "broker/query/loki.h"
 #include "logql/labels.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define STREAM RW_STR_LIT("_stream")
 

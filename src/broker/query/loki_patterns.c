@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "broker/query/loki.h"
 #include "logql/patterns.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { SLICES = 10, WARNING_SLICES = 4, SLICE_LINES = 1500, POINTS_MAX = 250 };
 

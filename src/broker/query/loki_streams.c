@@ -7,7 +7,7 @@
 #include "broker/search/search.h"
 #include "logql/labels.h"
 #include "logql/pipeline.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define LABELS     (1u << RW_SEARCH_LABEL)
 #define METADATA   (1u << RW_SEARCH_METADATA)

@@ -8,7 +8,7 @@
 #include "base/datetime.h"
 #include "base/json.h"
 #include "base/json_scan.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { TIME_SIZE = RW_TIME_SIZE + 8 };
 

@@ -4,7 +4,7 @@
 #include "base/datetime.h"
 #include "base/units.h"
 #include "broker/query/routes.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define DURATION_S_MAX 3e9 /* keeps sums of times and durations within nanoseconds' range */
 #define YEAR_2000_NS   INT64_C(946684800000000000)

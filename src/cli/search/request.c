@@ -6,7 +6,7 @@
 #include "cli/command.h"
 #include "os/dial.h"
 #include "os/os.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { READ_BYTES = 65536, BODY_MAX = 1 << 30 };
 

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/unquote.h"
 #include "logql/template/functions.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { DEPTH_MAX = 32, VARIABLES_MAX = 32, WORK_MAX = 64 << 20, ACTION_WORK = 1024 };
 

@@ -3,7 +3,7 @@
 #include <math.h>
 #include "base/units.h"
 #include "logql/template/functions.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { INTEGER_DIGITS = 19 };
 enum operation { ADD, SUBTRACT, MULTIPLY, DIVIDE, REMAINDER, LEAST, GREATEST };

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/units.h"
 #include "logql/template/functions.h"
-#include "search/text.h"
+#include "line/text.h"
 
 #define NS_PER_S     1000000000
 #define VALUE_LAYOUT "2006-01-02 15:04:05.999999999 -0700 MST"

@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "search/index/hash.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum {
     NAME_BYTES_MAX = 128,

@@ -2,7 +2,7 @@
 #include "search/index/granules.h"
 
 #include "search/pack.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { LEVELS_AT = 41, ROW_SIZE = LEVELS_AT + 8 * RW_SEARCH_LEVELS };
 enum { DAMAGED = 1, MIXED = 2 };

@@ -2,7 +2,7 @@
 #include "search/index/levels.h"
 
 #include "search/pack.h"
-#include "search/text.h"
+#include "line/text.h"
 
 enum { POSITIONS_MAX = 1 << 23 }; /* a compacted log may have any gaps between its offsets */
 enum { GROWTH_BYTES = 64 };

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "search/query.h"
-#include "search/text.h"
+#include "line/text.h"
 
 struct rw_parser {
     const char *start, *at, *end;

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static const void *copy_to(uint8_t **at, const void *p, size_t n)
 {

@@ -2,7 +2,7 @@
 #include "search/run/read_ahead.h"
 
 #include "base/mem.h"
-#include "search/text.h"
+#include "line/text.h"
 
 static void pack_nullable(struct rw_buf *out, struct rw_slice bytes)
 {

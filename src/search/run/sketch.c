@@ -2,7 +2,7 @@
 #include "search/run/sketch.h"
 
 #include <math.h>
-#include "search/text.h"
+#include "line/text.h"
 
 enum { CUT_BITS = 52 - 6 };
 

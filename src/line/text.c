@@ -1,5 +1,5 @@
 /* Text that is not what it should be is left as it is, or is no number; nothing here fails. */
-#include "search/text.h"
+#include "line/text.h"
 
 #include <math.h>
 #include <stdlib.h>
