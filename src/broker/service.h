@@ -14,6 +14,8 @@ struct rw_http_route;
 
 struct rw_service {
     const struct rw_handler_row *handlers;
+    /* What the brokers' listener serves besides, and all that the controller's serves. May be NULL. */
+    const struct rw_handler_row *broker_handlers, *controller_handlers;
     /* Tables of HTTP routes, up to NULL. May be NULL. */
     const struct rw_http_route *const *routes;
     /* Answers "/" for clients that want more than its line of text, or returns false. May be NULL.

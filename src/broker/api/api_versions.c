@@ -20,23 +20,24 @@ static bool is_word(struct rw_str s)
 }
 
 /* Both tables are in the order of their keys. */
-static void list_served_apis(struct rw_api_versions_response *out,
+static void list_served_apis(const struct rw_handler_row *handlers, struct rw_api_versions_response *out,
                              struct rw_api_versions_response_api_key keys[RW_API_KEYS_MAX])
 {
     size_t n_apis;
     const struct rw_api *api = rw_api_table(&n_apis), *end = api + n_apis;
     out->api_keys = keys;
-    for (size_t i = 0; rw_handlers[i].handle; i++) {
-        while (api < end && api->key < rw_handlers[i].api_key)
+    for (size_t i = 0; handlers[i].handle; i++) {
+        while (api < end && api->key < handlers[i].api_key)
             api++;
-        RW_ASSERT(api < end && api->key == rw_handlers[i].api_key);
-        if (api->advertised_max < 0)
+        RW_ASSERT(api < end && api->key == handlers[i].api_key);
+        bool is_for_clients = api->advertised_max >= 0;
+        if (!is_for_clients && handlers != rw_controller_handlers)
             continue;
         struct rw_api_versions_response_api_key *k = &out->api_keys[out->n_api_keys++];
         rw_api_versions_response_api_key_init(k);
         k->api_key = api->key;
-        k->min_version = api->advertised_min;
-        k->max_version = api->advertised_max;
+        k->min_version = is_for_clients ? api->advertised_min : api->min;
+        k->max_version = is_for_clients ? api->advertised_max : api->max;
     }
 }
 
@@ -74,7 +75,7 @@ static void list_features(struct rw_api_versions_response *out)
     }
 }
 
-static int encode_api_versions(struct rw_api_shared *n)
+static int encode_api_versions(const struct rw_handler_row *handlers, struct rw_buf *ret_by_version)
 {
     const struct rw_api *api = rw_api_find(RW_API_API_VERSIONS);
     struct rw_api_versions_response_api_key keys[RW_API_KEYS_MAX];
@@ -83,7 +84,7 @@ static int encode_api_versions(struct rw_api_shared *n)
     struct rw_api_versions_response out;
     RW_ASSERT(api && api->min == 0 && api->max == RW_API_VERSIONS_LAST);
     rw_api_versions_response_init(&out);
-    list_served_apis(&out, keys);
+    list_served_apis(handlers, &out, keys);
     out.supported_features = supported;
     out.finalized_features = finalized;
     list_features(&out);
@@ -95,7 +96,7 @@ static int encode_api_versions(struct rw_api_shared *n)
             rw_writer_deinit(&w);
             return RW_E_NOMEM;
         }
-        n->api_versions[v] = w.buf;
+        ret_by_version[v] = w.buf;
     }
     return RW_OK;
 }
@@ -104,7 +105,8 @@ static int encode_api_versions(struct rw_api_shared *n)
 struct rw_api_shared *rw_api_shared_new(void)
 {
     struct rw_api_shared *shared = rw_zalloc(sizeof(*shared));
-    if (shared && encode_api_versions(shared) == RW_OK)
+    if (shared && encode_api_versions(rw_handlers, shared->api_versions) == RW_OK &&
+ encode_api_versions(rw_controller_handlers, shared->controller_api_versions) == RW_OK)
         return shared;
     rw_api_shared_free(shared);
     return NULL;
@@ -112,8 +114,10 @@ struct rw_api_shared *rw_api_shared_new(void)
 
 void rw_api_shared_free(struct rw_api_shared *shared)
 {
-    for (int i = 0; shared && i <= RW_API_VERSIONS_LAST; i++)
+    for (int i = 0; shared && i <= RW_API_VERSIONS_LAST; i++) {
         rw_buf_deinit(&shared->api_versions[i]);
+        rw_buf_deinit(&shared->controller_api_versions[i]);
+    }
     rw_free(shared);
 }
 
@@ -126,7 +130,9 @@ void rw_handle_api_versions(struct rw_request *req)
         (!is_word(in->client_software_name) || !is_word(in->client_software_version))) {
         out->error_code = RW_KERR_INVALID_REQUEST;
     } else {
-        const struct rw_buf *body = &req->shard->broker->api->api_versions[version];
+        const struct rw_api_shared *shared = req->shard->broker->api;
+        const struct rw_buf *body = rw_conn_kind(req->conn) == RW_LISTENER_CONTROLLER
+            ? &shared->controller_api_versions[version] : &shared->api_versions[version];
         req->encoded = rw_slice(body->p, body->n);
     }
     rw_request_done(req);

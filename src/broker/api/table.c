@@ -72,3 +72,14 @@ const struct rw_handler_row rw_handlers[] = {
     {RW_API_DELETE_SHARE_GROUP_OFFSETS, rw_handle_delete_share_group_offsets, false},
     {0},
 };
+
+/* What brokers ask each other: served besides on the brokers' listener, and not advertised. */
+const struct rw_handler_row rw_broker_handlers[] = {
+    {0},
+};
+
+/* All that the controller's listener serves, in the order of the keys. */
+const struct rw_handler_row rw_controller_handlers[] = {
+    {RW_API_API_VERSIONS, rw_handle_api_versions, false},
+    {0},
+};

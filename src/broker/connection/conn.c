@@ -14,6 +14,7 @@
 #include "broker/metrics/metrics.h"
 
 #define SWEEP_US 1000000
+#define PEERS_SHARE 4 /* their budget: a quarter of the clients', on top of it */
 
 void rw_limits_init(struct rw_limits *l)
 {
@@ -73,10 +74,18 @@ static void tell_gone(struct rw_shard *zero, struct rw_msg *m)
     c->gone(c);
 }
 
+static bool is_stopped(const struct rw_conn *c)
+{
+    return (int)c->party < c->shard->conns->parties_stopped;
+}
+
 static void check_stopped(struct rw_conns *conns)
 {
-    if (!conns->stopping || conns->count || !conns->stopped)
+    if (!conns->stopped)
         return;
+    for (int party = 0; party < conns->parties_stopped; party++)
+        if (conns->count[party])
+            return;
     void (*stopped)(struct rw_shard *) = conns->stopped;
     conns->stopped = NULL;
     stopped(conns->shard);
@@ -106,8 +115,8 @@ static void conn_dispose(struct rw_conns *conns)
     while ((it = rw_list_pop(&conns->dead))) {
         struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, dirty);
         c->msg.run = tell_gone;
+        conns->count[c->party]--;
         rw_shard_send(s->broker->shards[0], &c->msg);
-        conns->count--;
         rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS, -1);
     }
     check_stopped(conns);
@@ -205,6 +214,7 @@ static bool turn_end(struct rw_hook *h)
 {
     struct rw_conns *conns = RW_CONTAINER(h, struct rw_conns, hook);
     bool any = rw_memory_wake(conns->shard->memory);
+    any |= rw_memory_wake(conns->peers_memory);
     struct rw_link *it;
     while ((it = rw_list_pop(&conns->dirty))) {
         conn_send_and_resume(RW_CONTAINER(it, struct rw_conn, dirty));
@@ -231,6 +241,8 @@ static const char *overdue(const struct rw_conn *c, const struct rw_limits *l, i
     int64_t quiet_us = now - c->active_us;
     if ((c->mute & RW_MUTE_END) && quiet_us >= l->linger_us)
         return "the peer has gone before its answers were ready";
+    if (c->is_over_limit && c->opening.is_awaited && quiet_us >= l->pressure_us)
+        return "it is beyond max.connections and did not show itself to be a broker";
     if (awaited_us(c, now) >= l->stall_us && quiet_us >= l->stall_us)
         return "a request was begun and not finished";
     if (quiet_us >= l->idle_us && (rw_list_empty(&c->calls) || rw_output_pending(c)))
@@ -254,10 +266,11 @@ static void relieve(struct rw_conns *conns)
     struct rw_shard *s = conns->shard;
     int64_t now = rw_shard_now_us(s);
     /* Not everybody who was told has ended: its peer does not read, perhaps. */
-    (void)rw_calls_hurry(conns, conns->hurried + relief(conns));
+    if (rw_memory_scarce(s->memory))
+        (void)rw_calls_hurry(conns, conns->hurried + relief(conns));
     RW_LIST_EACH_SAFE (it, next, &conns->all) {
         struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, link);
-        if (hogs(c, conns->limits, now))
+        if (rw_memory_scarce(c->memory) && hogs(c, conns->limits, now))
             rw_conn_abort(c, "request memory is short and this peer holds some without progress");
     }
 }
@@ -267,16 +280,17 @@ static void sweep(struct rw_timer *t)
     struct rw_conns *conns = RW_CONTAINER(t, struct rw_conns, sweep);
     struct rw_shard *s = conns->shard;
     int64_t now = rw_shard_now_us(s);
-    if (rw_memory_scarce(s->memory))
+    if (rw_memory_scarce(s->memory) || rw_memory_scarce(conns->peers_memory))
         relieve(conns);
     rw_memory_trim(s->memory);
+    rw_memory_trim(conns->peers_memory);
     rw_metric_set(s->metrics, RW_METRIC_REQUEST_MEMORY, (int64_t)rw_memory_used(s->memory));
     rw_timer_start_in(s->loop, t, SWEEP_US);
     RW_LIST_EACH_SAFE (it, next, &conns->all) {
         struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, link);
         if (now - c->active_us < SWEEP_US && !conns->stopping)
             break; /* all that follow were active later */
-        if (conns->stopping && now >= conns->stop_at_us) {
+        if (is_stopped(c) && now >= conns->stop_at_us) {
             rw_conn_abort(c, "the broker stops and the request was not done in time");
             continue;
         }
@@ -297,6 +311,11 @@ int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits)
     struct rw_conns *conns = rw_zalloc(sizeof(*conns));
     if (!conns)
         return RW_E_NOMEM;
+    conns->peers_memory = rw_memory_new(rw_memory_limit(s->memory) / PEERS_SHARE);
+    if (!conns->peers_memory) {
+        rw_free(conns);
+        return RW_E_NOMEM;
+    }
     const struct rw_service *service = s->broker->service;
     for (size_t i = 0; service->handlers[i].handle; i++) {
         int16_t key = service->handlers[i].api_key;
@@ -309,6 +328,7 @@ int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits)
     rw_list_init(&conns->dirty);
     rw_list_init(&conns->dead);
     rw_list_init(&conns->patient);
+    rw_list_init(&conns->patient_peers);
     conns->hook.run = turn_end;
     conns->sweep.fire = sweep;
     s->conns = conns;
@@ -322,12 +342,14 @@ void rw_conns_free(struct rw_shard *s)
     struct rw_conns *conns = s->conns;
     if (!conns)
         return;
-    RW_ASSERT(conns->count == 0);
+    for (int party = 0; party < RW_PARTIES; party++)
+        RW_ASSERT(conns->count[party] == 0);
     rw_timer_stop(s->loop, &conns->sweep);
     rw_loop_hook_remove(s->loop, &conns->hook);
     rw_calls_free(conns);
     while (conns->n_spare)
         rw_output_deinit(&conns->spare[--conns->n_spare]);
+    rw_memory_free(conns->peers_memory);
     rw_free(conns);
     s->conns = NULL;
 }
@@ -347,23 +369,32 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
     rw_list_init(&c->link);
     rw_list_push(&conns->all, &c->link);
     c->active_us = rw_shard_now_us(s);
-    conns->count++;
+    rw_party_presume(c);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS, 1);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS_TOTAL, 1);
-    if (conns->stopping || rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
-        rw_conn_abort(c, conns->stopping ? NULL : "no memory or descriptors to watch it");
+    if (is_stopped(c) || rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
+        rw_conn_abort(c, is_stopped(c) ? NULL : "no memory or descriptors to watch it");
     else
         rw_conn_dirty(c);
 }
 
 void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s))
 {
+    rw_conns_stop_party(s, RW_PARTY_CONTROLLERS, grace_us, stopped);
+}
+
+void rw_conns_stop_party(struct rw_shard *s, enum rw_party party, int64_t grace_us,
+                         void (*stopped)(struct rw_shard *s))
+{
     struct rw_conns *conns = s->conns;
+    conns->parties_stopped = (int)party + 1;
     conns->stopping = true;
     conns->stopped = stopped;
     conns->stop_at_us = rw_shard_now_us(s) + grace_us;
     RW_LIST_EACH (it, &conns->all) {
         struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, link);
+        if (!is_stopped(c))
+            continue;
         rw_conn_mute(c, RW_MUTE_END, true); /* ends as soon as what is in flight was answered */
         rw_pipeline_hurry(c);
         rw_conn_dirty(c);

@@ -1,6 +1,7 @@
 /*
  * A Kafka connection. It belongs to one shard; everything here is called on that shard's thread.
  *
+ *   party.c     first bytes -> is it a client, or a node of the cluster?
  *   input.c     socket -> chunks -> frames
  *   pipeline.c  frame -> request -> handler -> answer in request order
  *   output.c    answers -> socket, with file ranges by sendfile
@@ -13,6 +14,7 @@
  */
 #pragma once
 
+#include "broker/config/config.h"
 #include "broker/connection/memory.h"
 #include "broker/connection/refusals.h"
 #include "broker/connection/request.h"
@@ -45,6 +47,18 @@ struct rw_limits {
 /* Kafka's defaults, and ours where Kafka has none. */
 void rw_limits_init(struct rw_limits *l);
 
+/*
+ * Who is at the other end, in the order in which they are closed at a stop. All but clients are
+ * "peers": they have a memory budget of their own, so that producers who wait for followers never
+ * hold the memory that the followers need to ask.
+ */
+enum rw_party { RW_PARTY_CLIENTS, RW_PARTY_BROKERS, RW_PARTY_CONTROLLERS, RW_PARTIES };
+
+/* On the brokers' listener, which serves clients too, a broker's client id begins with this. */
+#define RW_PEER_CLIENT_ID "rollway-peer"
+/* A frame's size, a request header up to the client id, and that much of it. */
+#define RW_OPENING_BYTES (14 + sizeof(RW_PEER_CLIENT_ID) - 1)
+
 enum rw_mute {
     RW_MUTE_MEMORY = 1,    /* the shard has no chunk to give */
     RW_MUTE_IN_FLIGHT = 2, /* too many unanswered requests */
@@ -57,6 +71,7 @@ enum rw_mute {
 /* One request and what the runtime knows about it. */
 struct rw_call {
     struct rw_request req;
+    const struct rw_handler_row *handler;
     struct rw_chunk *chunk; /* holds the frame; NULL: not needed any more */
     size_t frame_bytes;
     size_t charged;         /* of the arena, to the shard's memory */
@@ -98,6 +113,15 @@ struct rw_conn {
     struct rw_msg msg;               /* carries it between shards */
     void (*gone)(struct rw_conn *c); /* on shard 0: frees it */
     int listener;                    /* index in the configuration's listeners */
+    enum rw_listener_kind kind;      /* of that listener */
+    enum rw_party party;
+    struct rw_memory *memory; /* its party's budget */
+    bool is_over_limit;       /* max.connections or the limit per address: only a peer may stay */
+    struct {
+        bool is_awaited; /* the party is not known yet */
+        uint8_t n;       /* bytes that were received and are not in a chunk yet */
+        uint8_t bytes[RW_OPENING_BYTES];
+    } opening;
     unsigned mute;
     bool closing;  /* close when everything encoded has left; other requests are dropped */
     bool released; /* dead, and on its way to gone(): in `dead`, then in a message */
@@ -140,18 +164,21 @@ struct rw_conns {
     struct rw_link all; /* by activity */
     struct rw_link dirty;
     struct rw_link dead; /* released in this turn, by `dirty`: the stack may still refer to them */
-    uint32_t count;
+    uint32_t count[RW_PARTIES];
+    struct rw_memory *peers_memory; /* clients use the shard's */
     struct rw_hook hook;
     struct rw_timer sweep;
-    const struct rw_handler_row *handlers[RW_API_KEYS_MAX]; /* by API key */
+    const struct rw_handler_row *handlers[RW_API_KEYS_MAX]; /* the service's, by API key */
     struct rw_refusals refusals;
     struct rw_link patient; /* requests that could end early, the first parked first */
+    struct rw_link patient_peers; /* the same, but that would free no memory for clients */
     size_t hurried;         /* what those that were told to will give back */
     struct rw_call *free_calls;
     uint32_t n_free_calls;
     struct rw_output spare[32];
     uint32_t n_spare;
-    bool stopping;
+    int parties_stopped; /* so many, from the first */
+    bool stopping;       /* clients at least */
     int64_t stop_at_us; /* stopping: when what is left is cut off */
     void (*stopped)(struct rw_shard *s);
 };
@@ -159,13 +186,21 @@ struct rw_conns {
 RW_MUST int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits);
 /* All connections must be gone. */
 void rw_conns_free(struct rw_shard *s);
-/* Takes over a connection whose sock, listener and gone are set. In any case gone(c) is called on
+/* Takes over a connection whose sock, listener, kind and gone are set. In any case gone(c) is called on
  * shard 0 in the end. */
 void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c);
 /* No new requests; what is in flight is answered within grace_us; then stopped(s). */
 void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s));
+/* The same for one party and those before it; the others go on. One such call at a time. */
+void rw_conns_stop_party(struct rw_shard *s, enum rw_party party, int64_t grace_us,
+                         void (*stopped)(struct rw_shard *s));
 
 /* ---- for handlers ---- */
+
+static inline enum rw_listener_kind rw_conn_kind(const struct rw_conn *c)
+{
+    return c->kind;
+}
 
 static inline int rw_conn_listener(const struct rw_conn *c)
 {
@@ -188,6 +223,11 @@ void rw_conn_abort(struct rw_conn *c, const char *why);
 void rw_conn_finish(struct rw_conn *c);
 /* Frees a dead connection once nothing refers to it. */
 void rw_conn_release(struct rw_conn *c);
+
+/* Gives a new connection its party, by the kind of its listener. */
+void rw_party_presume(struct rw_conn *c);
+/* Receives the opening. True: the party is known now, and the connection may stay. */
+bool rw_party_hear(struct rw_conn *c);
 
 void rw_input_read(struct rw_conn *c);
 /* Handles complete frames as long as reading is allowed. */

@@ -40,7 +40,7 @@ static void wait_for_memory(struct rw_conn *c)
         return;
     rw_metric_add(c->shard->metrics, RW_METRIC_MUTED_TOTAL, 1);
     rw_conn_mute(c, RW_MUTE_MEMORY, true);
-    rw_memory_wait(c->shard->memory, &c->waiter);
+    rw_memory_wait(c->memory, &c->waiter);
 }
 
 /* Gives back a chunk that holds nothing unread. */
@@ -64,9 +64,9 @@ static struct rw_chunk *next_chunk(struct rw_conn *c, size_t need, size_t left)
         want = c->read_hint;
     if (want > need && need > c->read_hint)
         want = need;
-    if (rw_memory_fits(c->shard->memory, want))
-        return rw_chunk_take(c->shard->memory, want);
-    return rw_chunk_take(c->shard->memory, need);
+    if (rw_memory_fits(c->memory, want))
+        return rw_chunk_take(c->memory, want);
+    return rw_chunk_take(c->memory, need);
 }
 
 /* Makes sure that there is room for at least one more byte. False: there is no memory now, and the
@@ -74,9 +74,9 @@ static struct rw_chunk *next_chunk(struct rw_conn *c, size_t need, size_t left)
 static bool make_room(struct rw_conn *c)
 {
     if (!c->in) {
-        c->in = rw_chunk_take(c->shard->memory, c->read_hint);
+        c->in = rw_chunk_take(c->memory, c->read_hint);
         if (!c->in && c->read_hint > RW_CHUNK_MIN)
-            c->in = rw_chunk_take(c->shard->memory, RW_CHUNK_MIN);
+            c->in = rw_chunk_take(c->memory, RW_CHUNK_MIN);
         c->at = c->n = 0;
         if (!c->in)
             wait_for_memory(c);
@@ -160,7 +160,7 @@ static bool next_frame(struct rw_conn *c)
     size_t whole = 4 + (size_t)size;
     if (left < whole)
         return false;
-    if (!rw_memory_admits(c->shard->memory)) {
+    if (!rw_memory_admits(c->memory)) {
         wait_for_memory(c);
         return false;
     }
@@ -200,13 +200,24 @@ void rw_input_pump(struct rw_conn *c)
     (void)handle_whole_frames(c);
 }
 
+/* What party.c has heard comes first. */
+static int receive_bytes(struct rw_conn *c, uint8_t *to, size_t room, size_t *ret_got)
+{
+    if (c->opening.n == 0)
+        return rw_sock_recv(c->sock, to, room, ret_got);
+    memcpy(to, c->opening.bytes, c->opening.n);
+    *ret_got = c->opening.n;
+    c->opening.n = 0;
+    return RW_OK;
+}
+
 /* False: nothing came, or the connection is muted or gone. */
 static bool receive(struct rw_conn *c)
 {
-    if (c->mute || !make_room(c))
+    if (c->mute || (c->opening.is_awaited && !rw_party_hear(c)) || !make_room(c))
         return false;
     size_t room = c->in->cap - c->n, got;
-    int code = rw_sock_recv(c->sock, c->in->data + c->n, room, &got);
+    int code = receive_bytes(c, c->in->data + c->n, room, &got);
     if (code == RW_E_AGAIN || code == RW_E_NOMEM) {
         drop_empty(c);
         return false;

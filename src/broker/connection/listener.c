@@ -3,7 +3,8 @@
  * max.connections.per.ip hold without a lock. Closed connections come back here to be freed.
  *
  * At max.connections accepting pauses and new connections wait in the kernel, as in Kafka; above
- * max.connections.per.ip they are closed at once.
+ * max.connections.per.ip they are closed at once. The cluster must not fall apart over that: the
+ * listeners that peers use go on a little longer, and party.c closes the clients among those guests.
  */
 #include "broker/connection/listener.h"
 
@@ -12,6 +13,7 @@
 #include "broker/metrics/metrics.h"
 
 #define IP_CHAINS 256
+#define PEERS_ROOM 64 /* connections beyond max.connections */
 
 struct ip_count {
     struct rw_link link;
@@ -21,8 +23,10 @@ struct ip_count {
 
 struct door {
     struct rw_acceptor *acceptor;
-    struct rw_listener *listener;
+    struct rw_listener *listener; /* NULL: closed */
     int index;
+    enum rw_listener_kind kind;
+    bool is_open, is_paused;
 };
 
 struct rw_acceptor {
@@ -33,7 +37,6 @@ struct rw_acceptor {
     int n_doors;
     int next_shard;
     int32_t count;
-    bool paused, closed;
     struct rw_link ips[IP_CHAINS];
 };
 
@@ -78,11 +81,17 @@ static struct ip_count *ip_of(struct rw_acceptor *a, const uint8_t ip[16])
     return c;
 }
 
-static void pause_all(struct rw_acceptor *a, bool paused)
+static void pause_full_doors(struct rw_acceptor *a)
 {
-    a->paused = paused;
-    for (int i = 0; i < a->n_doors && !a->closed; i++)
-        rw_listener_pause(a->doors[i].listener, paused);
+    for (int i = 0; i < a->n_doors; i++) {
+        struct door *d = &a->doors[i];
+        int32_t extra = d->kind == RW_LISTENER_CLIENTS ? 0 : PEERS_ROOM;
+        bool is_full = a->count - extra >= a->connections_max;
+        if (!d->is_open || is_full == d->is_paused)
+            continue;
+        d->is_paused = is_full;
+        rw_listener_pause(d->listener, is_full);
+    }
 }
 
 static void uncount(struct rw_acceptor *a, struct ip_count *from)
@@ -92,8 +101,7 @@ static void uncount(struct rw_acceptor *a, struct ip_count *from)
         rw_list_remove(&from->link);
         rw_free(from);
     }
-    if (a->paused && a->count < a->connections_max)
-        pause_all(a, false);
+    pause_full_doors(a);
 }
 
 void rw_acceptor_limit(struct rw_acceptor *a, int64_t connections, int64_t per_ip)
@@ -103,9 +111,7 @@ void rw_acceptor_limit(struct rw_acceptor *a, int64_t connections, int64_t per_i
                                                             : a->limits->connections_room);
     a->connections_per_ip_max = (int32_t)per_ip;
     rw_metric_set(a->broker->shards[0]->metrics, RW_METRIC_CONNECTIONS_LIMIT, a->connections_max);
-    bool full = a->count >= a->connections_max;
-    if (full != a->paused)
-        pause_all(a, full);
+    pause_full_doors(a);
 }
 
 static void gone(struct rw_conn *c)
@@ -143,7 +149,7 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     }
     a->count++;
     from->count++;
-    if (refused(a, from, take_sock)) {
+    if (d->kind == RW_LISTENER_CLIENTS && refused(a, from, take_sock)) {
         rw_sock_close(take_sock);
         uncount(a, from);
         return;
@@ -158,16 +164,25 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     g->from = from;
     g->conn.sock = take_sock;
     g->conn.listener = d->index;
+    g->conn.kind = d->kind;
+    g->conn.is_over_limit =
+        a->count > a->connections_max || from->count > a->connections_per_ip_max;
     g->conn.gone = gone;
     g->conn.msg.run = adopt;
     rw_shard_send(a->broker->shards[a->next_shard], &g->conn.msg);
     a->next_shard = (a->next_shard + 1) % a->broker->n_shards;
-    if (a->count >= a->connections_max) {
+    if (a->count == a->connections_max)
         rw_diag(a->broker->env->diag, RW_WARN, "listener",
                 "max.connections or the limit of open files reached: new connections wait",
                 rw_kv_int("max.connections", a->connections_max));
-        pause_all(a, true);
-    }
+    pause_full_doors(a);
+}
+
+/* A node without a cluster has no peers. */
+static enum rw_listener_kind kind_of(const struct rw_acceptor *a, int index)
+{
+    const struct rw_broker_config *b = a->broker->config ? rw_config_broker(a->broker->config) : NULL;
+    return b && b->is_clustered ? b->listeners[index].kind : RW_LISTENER_CLIENTS;
 }
 
 int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port, struct rw_err *ret_err)
@@ -181,6 +196,7 @@ int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port, str
     rw_listener_buffers(d->listener, a->limits->socket_send_bytes, a->limits->socket_receive_bytes);
     d->acceptor = a;
     d->index = a->n_doors++;
+    d->kind = kind_of(a, d->index);
     return RW_OK;
 }
 
@@ -189,28 +205,56 @@ uint16_t rw_acceptor_port(const struct rw_acceptor *a, int index)
     return rw_listener_port(a->doors[index].listener);
 }
 
+static int open_door(struct door *d, struct rw_err *ret_err)
+{
+    struct rw_acceptor *a = d->acceptor;
+    if (d->is_open || !d->listener)
+        return RW_OK;
+    int code = rw_listener_open(d->listener, a->broker->shards[0]->loop, a->limits->listen_backlog,
+                                accepted, d);
+    if (code)
+        return rw_err_set(ret_err, code, "cannot listen on port %u: %s",
+                          rw_listener_port(d->listener), rw_code_text(code));
+    d->is_open = true;
+    return RW_OK;
+}
+
+int rw_acceptor_open_kind(struct rw_acceptor *a, enum rw_listener_kind kind, struct rw_err *ret_err)
+{
+    int code = RW_OK;
+    for (int i = 0; code == RW_OK && i < a->n_doors; i++)
+        if (a->doors[i].kind == kind)
+            code = open_door(&a->doors[i], ret_err);
+    return code;
+}
+
 int rw_acceptor_open(struct rw_acceptor *a, struct rw_err *ret_err)
 {
-    for (int i = 0; i < a->n_doors; i++) {
-        struct door *d = &a->doors[i];
-        int code = rw_listener_open(d->listener, a->broker->shards[0]->loop,
-                                    a->limits->listen_backlog, accepted, d);
-        if (code)
-            return rw_err_set(ret_err, code, "cannot listen on port %u: %s",
-                              rw_listener_port(d->listener), rw_code_text(code));
-    }
-    return RW_OK;
+    int code = RW_OK;
+    for (int i = 0; code == RW_OK && i < a->n_doors; i++)
+        code = open_door(&a->doors[i], ret_err);
+    return code;
+}
+
+static void close_door(struct door *d)
+{
+    if (d->listener)
+        rw_listener_close(d->listener);
+    d->listener = NULL;
+    d->is_open = false;
+}
+
+void rw_acceptor_close_kind(struct rw_acceptor *a, enum rw_listener_kind kind)
+{
+    for (int i = 0; i < a->n_doors; i++)
+        if (a->doors[i].kind == kind)
+            close_door(&a->doors[i]);
 }
 
 void rw_acceptor_close(struct rw_acceptor *a)
 {
-    if (a->closed)
-        return;
-    a->closed = true;
-    for (int i = 0; i < a->n_doors; i++) {
-        rw_listener_close(a->doors[i].listener);
-        a->doors[i].listener = NULL;
-    }
+    for (int i = 0; i < a->n_doors; i++)
+        close_door(&a->doors[i]);
 }
 
 void rw_acceptor_free(struct rw_acceptor *a)

@@ -16,11 +16,15 @@ RW_MUST int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t p
                              struct rw_err *ret_err);
 /* The port of a listener: the one chosen when 0 was asked for. */
 uint16_t rw_acceptor_port(const struct rw_acceptor *a, int index);
-/* Starts to accept on all of them. */
+/* Starts to accept on the listeners of one kind. */
+RW_MUST int rw_acceptor_open_kind(struct rw_acceptor *a, enum rw_listener_kind kind,
+                                  struct rw_err *ret_err);
+/* The same on all that do not accept yet. */
 RW_MUST int rw_acceptor_open(struct rw_acceptor *a, struct rw_err *ret_err);
 /* max.connections and max.connections.per.ip have changed; connections that exist stay. */
 void rw_acceptor_limit(struct rw_acceptor *a, int64_t connections, int64_t per_ip);
 /* No more connections; those that exist go on. */
 void rw_acceptor_close(struct rw_acceptor *a);
+void rw_acceptor_close_kind(struct rw_acceptor *a, enum rw_listener_kind kind);
 /* All connections must be gone. a may be NULL. */
 void rw_acceptor_free(struct rw_acceptor *a);

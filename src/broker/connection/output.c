@@ -84,7 +84,7 @@ static void recycle(struct rw_conn *c)
 
 void rw_output_charge(struct rw_conn *c)
 {
-    rw_memory_charge(c->shard->memory, &c->out_charged, c->out.w.buf.cap);
+    rw_memory_charge(c->memory, &c->out_charged, c->out.w.buf.cap);
 }
 
 void rw_output_drop(struct rw_conn *c)

@@ -18,18 +18,40 @@
 
 /* ---- in ---- */
 
-static bool is_served(const struct rw_conns *conns, const struct rw_api *api, int16_t key)
+static const struct rw_handler_row *find_row(const struct rw_handler_row *rows, int16_t key)
 {
-    return api && key >= 0 && (size_t)key < RW_COUNT(conns->handlers) && conns->handlers[key];
+    for (; rows && rows->handle; rows++)
+        if (rows->api_key == key)
+            return rows;
+    return NULL;
+}
+
+/* NULL: not served on this kind of listener. */
+static const struct rw_handler_row *handler_of(const struct rw_conn *c, int16_t key)
+{
+    const struct rw_service *service = c->shard->broker->service;
+    if (c->kind == RW_LISTENER_CONTROLLER)
+        return find_row(service->controller_handlers, key);
+    if (key >= 0 && key < RW_API_KEYS_MAX && c->shard->conns->handlers[key])
+        return c->shard->conns->handlers[key];
+    return c->kind == RW_LISTENER_BROKERS ? find_row(service->broker_handlers, key) : NULL;
 }
 
 /* What the operator can do about a request that closed its connection. */
-static const char *advice(const struct rw_conns *conns, const struct rw_request_header *h)
+static const char *advice(const struct rw_conn *c, const struct rw_request_header *h)
 {
     const struct rw_api *api = rw_api_find(h->api_key);
     if (!api)
         return "the client is much newer than this broker, or does not speak Kafka's protocol";
-    if (!is_served(conns, api, h->api_key))
+    const struct rw_service *service = c->shard->broker->service;
+    bool is_served = handler_of(c, h->api_key) != NULL;
+    if (!is_served && c->kind == RW_LISTENER_CONTROLLER)
+        return "this is the controller's listener: give the client the address of a broker's";
+    if (!is_served && find_row(service->broker_handlers, h->api_key))
+        return "only the brokers' listener serves it: see inter.broker.listener.name on all nodes";
+    if (!is_served && find_row(service->controller_handlers, h->api_key))
+        return "only the controller's listener serves it: see controller.quorum.voters";
+    if (!is_served)
         return "this version of Rollway does not serve it, and the client did not ask "
                "(ApiVersions)";
     if (h->api_version < api->min)
@@ -43,7 +65,7 @@ static bool refuse_request(struct rw_conn *c, const char *why, const struct rw_r
 {
     rw_metric_add(c->shard->metrics, RW_METRIC_BAD_FRAMES, 1);
     rw_conn_refused(
-        c, &(struct rw_refusal){why, advice(c->shard->conns, h), h->api_key, h->api_version});
+        c, &(struct rw_refusal){why, advice(c, h), h->api_key, h->api_version});
     rw_conn_abort(c, NULL);
     return false;
 }
@@ -59,8 +81,7 @@ static void remember_client(struct rw_conn *c, struct rw_str id)
 }
 
 /* Header and body. NULL: everything is decoded; otherwise why not. */
-static const char *decode_request(struct rw_call *call, const uint8_t *frame, size_t n,
-                                  const struct rw_conns *conns)
+static const char *decode_request(struct rw_call *call, const uint8_t *frame, size_t n)
 {
     struct rw_request *req = &call->req;
     struct rw_reader r;
@@ -75,7 +96,8 @@ static const char *decode_request(struct rw_call *call, const uint8_t *frame, si
         req->header.api_version = (int16_t)rw_load_be16(frame + 2);
     }
     req->api = rw_api_find(req->header.api_key);
-    if (!is_served(conns, req->api, req->header.api_key))
+    call->handler = handler_of(req->conn, req->header.api_key);
+    if (!req->api || !call->handler)
         return req->api ? "closed: a request that is not served" : "closed: unknown API";
     int16_t version = req->header.api_version;
     if (version < req->api->min || version > req->api->max) {
@@ -127,7 +149,7 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     c->in_flight_bytes += n;
     rw_metric_add(c->shard->metrics, RW_METRIC_REQUESTS_IN_FLIGHT, 1);
 
-    const char *why = decode_request(call, frame, n, conns);
+    const char *why = decode_request(call, frame, n);
     remember_client(c, req->header.client_id);
     if (why) {
         struct rw_request_header h = req->header;
@@ -136,19 +158,20 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     }
     /* Again when it is parked and when it is done: in between its arena may belong to another
      * shard. */
-    rw_memory_charge(c->shard->memory, &call->charged, req->arena.used);
+    rw_memory_charge(c->memory, &call->charged, req->arena.used);
     if (call->error) {
         call->done = true;
     } else {
         c->dispatching = true;
-        conns->handlers[req->header.api_key]->handle(req);
+        call->handler->handle(req);
         c->dispatching = false;
         /* The call may be gone only through encode(), which does not run while dispatching. */
         call->parked = !call->done;
         if (call->parked && req->hurry)
-            rw_list_push(&conns->patient, &call->patient);
+            rw_list_push(c->party == RW_PARTY_CLIENTS ? &conns->patient : &conns->patient_peers,
+                         &call->patient);
     }
-    call->over = rw_memory_is_over(c->shard->memory);
+    call->over = rw_memory_is_over(c->memory);
     if (!c->sock)
         return false;
     rw_pipeline_encode(c);
@@ -272,7 +295,7 @@ static void count_errors(const struct rw_conn *c, const struct rw_call *call)
     struct rw_metrics *m = c->shard->metrics;
     if (call->error)
         rw_metric_error(m, req->api->key, call->error);
-    else if (!req->encoded.p && !c->shard->conns->handlers[req->api->key]->counts_errors)
+    else if (!req->encoded.p && !call->handler->counts_errors)
         rw_metric_errors(m, req->api, req->header.api_version, req->out);
 }
 

@@ -43,9 +43,9 @@ void rw_call_free(struct rw_conn *c, struct rw_call *call)
     c->in_flight_bytes -= call->frame_bytes;
     rw_metric_add(c->shard->metrics, RW_METRIC_REQUESTS_IN_FLIGHT, -1);
     rw_chunk_unref(call->chunk);
-    rw_memory_charge(c->shard->memory, &call->charged, 0);
+    rw_memory_charge(c->memory, &call->charged, 0);
     if (call->over)
-        rw_memory_over_ended(c->shard->memory);
+        rw_memory_over_ended(c->memory);
     rw_list_remove(&call->patient);
     conns->hurried -= call->hurried;
     if (conns->n_free_calls == FREE_CALLS_MAX) {
@@ -77,7 +77,7 @@ void rw_request_done(struct rw_request *req)
     RW_ASSERT(!call->done);
     call->done = true;
     rw_list_remove(&call->patient);
-    rw_memory_charge(c->shard->memory, &call->charged, req->arena.used);
+    rw_memory_charge(c->memory, &call->charged, req->arena.used);
     if (c->sock) {
         /* Inside the handler, rw_pipeline_frame() encodes right after it. */
         if (!c->dispatching)
@@ -93,7 +93,7 @@ void rw_request_done(struct rw_request *req)
 void rw_request_parks(struct rw_request *req)
 {
     struct rw_call *call = rw_call_of(req);
-    rw_memory_charge(req->conn->shard->memory, &call->charged, req->arena.used);
+    rw_memory_charge(req->conn->memory, &call->charged, req->arena.used);
 }
 
 void rw_request_drop_frame(struct rw_request *req)

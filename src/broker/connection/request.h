@@ -88,5 +88,5 @@ struct rw_handler_row {
      * (rw_metric_error()); otherwise the pipeline looks for them in what is sent. */
     bool counts_errors;
 };
-/* The table is in api/table.c; broker/service.h hands it to the runtime. */
-extern const struct rw_handler_row rw_handlers[];
+/* The tables are in api/table.c; broker/service.h hands them to the runtime. */
+extern const struct rw_handler_row rw_handlers[], rw_broker_handlers[], rw_controller_handlers[];
