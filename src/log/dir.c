@@ -448,6 +448,17 @@ static int check_before_open(struct rw_log_dir *d, const struct rw_log_dir_ident
     return check->run ? check->run(check->arg, d, err) : RW_OK;
 }
 
+/* Whoever made the directory may have been killed before its name was durable. Where the parent
+ * cannot be read, an administrator has made it. */
+static int begin_directory(struct rw_log_dir *d)
+{
+    struct rw_path parent;
+    int rc = rw_path_parent(&parent, d->path);
+    if (!rc)
+        rc = d->env->vfs->ops->sync_dir(d->env->vfs, parent.s);
+    return rc == RW_E_IO ? rc : rw_identity_write(d->env, d->path, &d->identity);
+}
+
 static int open_steps(struct rw_log_dir *d, const struct rw_log_dir_identity *want,
                       const struct check *check, struct rw_err *err)
 {
@@ -470,7 +481,7 @@ static int open_steps(struct rw_log_dir *d, const struct rw_log_dir_identity *wa
         return rc;
     }
     if (is_new)
-        rc = rw_identity_write(d->env, d->path, &d->identity);
+        rc = begin_directory(d);
     if (rc)
         return rw_err_set(err, rc, "cannot write %s/" RW_IDENTITY_FILE ": %s", d->path,
                           rw_code_text(rc));

@@ -166,7 +166,8 @@ static int ensure_dir(struct rw_log *log)
 }
 
 /* Once for all that an open put into the directory that it made. And its entry in the parent: a log
- * must not vanish with its records. */
+ * must not vanish with its records. An earlier open may have made the directory and then failed or
+ * been killed, so this is due as long as the log is empty. */
 static int sync_new_dir(struct rw_log *log)
 {
     const struct rw_vfs_ops *ops = log->env->vfs->ops;
@@ -222,7 +223,7 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
     if (!rc)
         rc = rw_log_load(log, args);
     const bool as_closed = args->clean || log->is_new;
-    if (!rc && log->is_new)
+    if (!rc && !log->read_only && rw_log_bytes(log) == 0)
         rc = sync_new_dir(log);
     if (rc) {
         log_free(log);

@@ -301,6 +301,28 @@ static void a_reserve_outlasts_a_roll(void **state)
     }
 }
 
+/* The first open has made the directory; the second must still make its name durable. */
+static void an_open_after_one_that_found_no_space(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < ROUNDS; seed++) {
+        struct log_test t;
+        log_test_init_sim(&t, seed, false);
+        struct rw_sim_disk_stats stats;
+        rw_sim_disk_stats(t.disk, &stats);
+        rw_sim_disk_set_capacity(t.disk, stats.used + 512); /* a directory, and no file in it */
+        assert_int_equal(log_test_open(&t, false, 0), RW_E_FULL);
+        rw_sim_disk_set_capacity(t.disk, 0);
+        assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+        assert_int_equal(append_zeros(&t), RW_OK);
+        assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+        log_test_power_cut(&t, seed);
+        assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+        assert_int_equal(rw_log_end(t.log), 1);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -312,6 +334,7 @@ int main(void)
         cmocka_unit_test(a_read_error_at_a_roll),
         cmocka_unit_test(a_disk_without_one_free_byte),
         cmocka_unit_test(a_reserve_outlasts_a_roll),
+        cmocka_unit_test(an_open_after_one_that_found_no_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
