@@ -1,0 +1,251 @@
+/*
+ * A log is compared with the history as its high watermark moves, and from its start whenever its
+ * node has started or it begins to lead.
+ */
+#include "sim/checks/replicas.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include "base/assert.h"
+#include "base/mem.h"
+
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static struct rw_sim_history *history_of(const struct rw_partition *p)
+{
+    enum rw_sim_topic topic = rw_sim_topic_named(rw_str(p->topic));
+    RW_SIM_CHECK(topic < RW_SIM_TOPICS, "nobody has made the topic %s", p->topic);
+    return rw_sim_history(topic, p->topic_id, p->index);
+}
+
+struct rw_partition *rw_sim_replica_at(int node, const struct rw_sim_history *h)
+{
+    const struct rw_sim_node *n = rw_sim_node(node);
+    for (int i = 0; i < RW_SIM_SHARDS; i++) {
+        const struct rw_shard *s = n->shards[i];
+        struct rw_partition *p =
+            s && s->partitions ? rw_partition_find(s, h->topic_id, h->index) : NULL;
+        if (p)
+            return p;
+    }
+    return NULL;
+}
+
+bool rw_sim_is_true_leader(int node, const struct rw_sim_history *h)
+{
+    const struct rw_partition *p = rw_sim_replica_at(node, h);
+    return p && p->part.role == RW_PART_LEADER && p->part.leader_epoch >= h->epoch;
+}
+
+/* ---- logs ---- */
+
+struct walk {
+    struct rw_sim_history *history;
+    int64_t at, below; /* the next offset, and where to stop */
+    bool *is_present;  /* by offset; may be NULL */
+};
+
+static void compare_batch(struct walk *w, const uint8_t *bytes, const struct rw_batch *b)
+{
+    struct rw_records records = {0};
+    struct rw_record r;
+    RW_SIM_CHECK(rw_records_open(&records, bytes, rw_batch_size(b)) == RW_OK, "a bad batch");
+    while (rw_records_next(&records, &r) == 1 && r.offset < w->below) {
+        if (r.offset < w->at)
+            continue;
+        rw_sim_history_miss(w->history, w->at, r.offset);
+        rw_sim_history_meet(w->history, b, &r);
+        if (w->is_present)
+            w->is_present[r.offset] = true;
+        w->at = r.offset + 1;
+    }
+    rw_records_deinit(&records);
+    int64_t end = least(rw_batch_last_offset(b) + 1, w->below);
+    rw_sim_history_miss(w->history, w->at, end);
+    if (end > w->at)
+        w->at = end;
+}
+
+static void compare_range(struct walk *w, const struct rw_log_range *range)
+{
+    uint8_t *bytes = rw_alloc(range->n);
+    size_t n;
+    RW_ASSERT(bytes);
+    RW_SIM_CHECK(rw_file_read_at(range->file, range->at, bytes, range->n, &n) == RW_OK &&
+                     n == range->n,
+                 "%s cannot be read at %" PRId64, w->history->name, w->at);
+    struct rw_batch b;
+    for (size_t at = 0; at < n && w->at < w->below; at += rw_batch_size(&b)) {
+        RW_SIM_CHECK(rw_batch_check(bytes + at, n - at, &b) == RW_OK, "%s is damaged at %" PRId64,
+                     w->history->name, w->at);
+        compare_batch(w, bytes + at, &b);
+    }
+    rw_free(bytes);
+}
+
+static void compare_log(struct walk *w, struct rw_log *log)
+{
+    while (w->at < w->below) {
+        struct rw_log_range range;
+        int code = rw_log_read(log, w->at, INT64_MAX, 1 << 16, true, &range);
+        RW_SIM_CHECK(code == RW_OK, "%s cannot be read at %" PRId64 ": %s", w->history->name, w->at,
+                     rw_code_text(code));
+        if (range.n) {
+            compare_range(w, &range);
+        } else {
+            rw_sim_history_miss(w->history, w->at, w->below);
+            w->at = w->below;
+        }
+        rw_log_range_release(&range);
+    }
+}
+
+/* Of a key whose tombstone is gone nothing older may be left, and nothing of a transaction whose
+ * marker of abort is. */
+static void check_removals(const struct walk *w, int64_t start)
+{
+    const struct rw_sim_entry *entries = w->history->entries;
+    for (int64_t gone = start; gone < w->below; gone++) {
+        const struct rw_sim_entry *e = &entries[gone];
+        if (w->is_present[gone] ||
+            !(e->is_marker || (e->is_tombstone && e->fate == RW_SIM_COMMITTED)))
+            continue;
+        bool has_later = false;
+        for (int64_t at = gone + 1; at < w->history->end && !e->is_marker; at++)
+            has_later |= entries[at].key == e->key && entries[at].fate == RW_SIM_COMMITTED &&
+                         (at >= w->below || w->is_present[at]);
+        for (int64_t at = gone - 1; at >= start && !has_later; at--) {
+            const struct rw_sim_entry *older = &entries[at];
+            if (e->is_marker && older->is_marker && older->producer_id == e->producer_id)
+                break;
+            bool is_its = e->is_marker ? older->producer_id == e->producer_id
+                                       : older->key == e->key && older->fate == RW_SIM_COMMITTED &&
+                                             !older->is_tombstone;
+            RW_SIM_CHECK(!is_its || !w->is_present[at],
+                         "came back: %s has the record at %" PRId64 " without the %s at %" PRId64,
+                         w->history->name, at, e->is_marker ? "marker" : "tombstone", gone);
+        }
+    }
+}
+
+/* Of a replica whose own is closed. */
+static struct rw_log *open_for_reading(const struct rw_sim_history *h, const struct rw_partition *p)
+{
+    char dir[64];
+    snprintf(dir, sizeof(dir), "/data/%s", h->name);
+    struct rw_log *log;
+    struct rw_log_open_args args = {.read_only = true, .start_offset = p->part.start};
+    int code = rw_log_open(p->shard->env, dir, &p->config.log, &args, &log);
+    RW_SIM_CHECK(code == RW_OK, "%s cannot be opened: %s", h->name, rw_code_text(code));
+    return log;
+}
+
+static void compare_replica(struct rw_sim_history *h, struct rw_sim_replica *seen,
+                            struct rw_partition *p)
+{
+    struct rw_log *log = p->log ? p->log : open_for_reading(h, p);
+    int64_t start = rw_log_start(log);
+    struct walk w = {.history = h, .at = seen->compared, .below = p->part.high_watermark};
+    if (w.at <= start) {
+        w.at = start;
+        w.is_present = rw_zalloc((size_t)w.below + 1);
+        RW_ASSERT(w.is_present);
+    }
+    if (h->topic == RW_SIM_TRIMMED)
+        rw_sim_history_skip(h, start);
+    else if (seen->compared < start)
+        rw_sim_history_miss(h, seen->compared, start);
+    compare_log(&w, log);
+    if (log != p->log)
+        rw_log_close(log, false);
+    if (w.is_present && rw_sim_topics[h->topic].is_compacted)
+        check_removals(&w, start);
+    rw_free(w.is_present);
+    seen->compared = w.below;
+}
+
+void rw_sim_audit_replica(struct rw_sim_node *n, struct rw_partition *p)
+{
+    struct rw_sim_history *h = history_of(p);
+    h->replicas[n->id].compared = 0;
+    if (p->part.high_watermark > p->part.start)
+        compare_replica(h, &h->replicas[n->id], p);
+}
+
+/* ---- states ---- */
+
+static void check_new_leader(struct rw_sim_history *h, int node, const struct rw_part *p)
+{
+    int8_t *leader = &h->leaders[p->leader_epoch % RW_SIM_EPOCHS];
+    RW_SIM_CHECK(p->leader_epoch >= RW_SIM_EPOCHS || !*leader || *leader == node,
+                 "two leaders: %d leads %s in epoch %d too", *leader, h->name, p->leader_epoch);
+    *leader = (int8_t)node;
+    rw_sim_tell("leads %s in epoch %d: %" PRId64 " to %" PRId64 ", high watermark %" PRId64,
+                h->name, p->leader_epoch, p->start, p->end, p->high_watermark);
+}
+
+static void check_leader(const struct rw_sim_history *h, const struct rw_part *p)
+{
+    if (p->leader_epoch < h->epoch)
+        return;
+    RW_SIM_CHECK(p->end >= h->end,
+                 "lost: the leader of %s in epoch %d ends at %" PRId64 ", but all below %" PRId64
+                 " was committed",
+                 h->name, p->leader_epoch, p->end, h->end);
+}
+
+static void check_commit(const struct rw_sim_history *h)
+{
+    int copies = 0;
+    for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
+        copies += h->replicas[node].durable >= h->end;
+    RW_SIM_CHECK(copies >= rw_sim_plan.in_sync_min,
+                 "committed early: %d replicas of %s have synced up to %" PRId64, copies, h->name,
+                 h->end);
+}
+
+static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
+{
+    const struct rw_part *part = &p->part;
+    RW_SIM_CHECK(!(part->role == RW_PART_OFFLINE) || n->was_starved, "%s-%d is offline", p->topic,
+                 p->index);
+    if (!(part->role != RW_PART_CLOSED) || (part->role == RW_PART_OFFLINE))
+        return;
+    struct rw_sim_history *h = history_of(p);
+    struct rw_sim_replica *seen = &h->replicas[n->id];
+    if (seen->incarnation != n->incarnation)
+        *seen = (struct rw_sim_replica){.incarnation = n->incarnation, .led_epoch = -1};
+    seen->durable = part->durable;
+    seen->compared = least(seen->compared, part->high_watermark);
+    RW_SIM_CHECK(part->start == 0 || h->topic == RW_SIM_TRIMMED ||
+                     rw_sim_topics[h->topic].is_compacted,
+                 "lost: %s starts at %" PRId64, h->name, part->start);
+    if (part->start > h->start)
+        h->start = part->start;
+    if (part->role == RW_PART_LEADER && seen->led_epoch != part->leader_epoch) {
+        check_new_leader(h, n->id, part);
+        seen->led_epoch = part->leader_epoch;
+        seen->compared = 0;
+    }
+    if (part->role == RW_PART_LEADER)
+        check_leader(h, part);
+    if (seen->compared == part->high_watermark || (!p->log && part->high_watermark <= h->end))
+        return;
+    int64_t end = h->end;
+    compare_replica(h, seen, p);
+    if (h->end == end)
+        return;
+    check_commit(h);
+    if (part->leader_epoch > h->epoch)
+        h->epoch = part->leader_epoch;
+}
+
+void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
+{
+    struct rw_partition *p;
+    for (size_t at = 0; s->partitions && (p = rw_partitions_each(s, &at));)
+        check_replica(n, p);
+}

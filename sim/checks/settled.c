@@ -1,0 +1,83 @@
+/*
+ * Settled: all nodes serve, every partition has a leader and all of its replicas in sync, all that
+ * was written is committed everywhere, no transaction is open, and nobody has a replica too many.
+ */
+#include "sim/checks/settled.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include "broker/metadata/view.h"
+#include "sim/checks/replicas.h"
+
+static char words[200];
+
+#define BECAUSE(...) (snprintf(words, sizeof(words), __VA_ARGS__), words)
+
+static const char *why_replica_unsettled(const struct rw_sim_history *h,
+                                         const struct rw_meta_partition *m, int node)
+{
+    const struct rw_partition *p = rw_sim_replica_at(node, h);
+    bool is_replica = false;
+    for (int32_t i = 0; i < m->n_replicas; i++)
+        is_replica |= m->replicas[i] == node;
+    if (is_replica != (p != NULL))
+        return BECAUSE("node %d %s %s", node, p ? "still has" : "lacks", h->name);
+    if (!p)
+        return NULL;
+    const struct rw_part *part = &p->part;
+    if ((part->role == RW_PART_OFFLINE) || part->leader_epoch != m->leader_epoch)
+        return BECAUSE("%s on node %d is %s", h->name, node,
+                       (part->role == RW_PART_OFFLINE) ? "offline" : "in an old epoch");
+    if (part->end != part->high_watermark || part->end < h->end ||
+        rw_part_last_stable(part) != part->end)
+        return BECAUSE("%s on node %d ends at %" PRId64 ", with the high watermark at %" PRId64
+                       " and stable below %" PRId64 "; committed is all below %" PRId64,
+                       h->name, node, part->end, part->high_watermark, rw_part_last_stable(part),
+                       h->end);
+    return NULL;
+}
+
+static const char *why_topic_unsettled(enum rw_sim_topic topic, const struct rw_meta_topic *t)
+{
+    for (int32_t i = 0; t && i < t->n_partitions; i++) {
+        const struct rw_meta_partition *m = &t->partitions[i];
+        const struct rw_sim_history *h = rw_sim_history(topic, t->id, i);
+        if (m->leader < 0 || m->n_isr != m->n_replicas || m->n_replicas > rw_sim_plan.replicas)
+            return BECAUSE("%s has the leader %d and %d of %d replicas in sync", h->name, m->leader,
+                           m->n_isr, m->n_replicas);
+        if (h->decided != h->end)
+            return BECAUSE("%s has an open transaction at %" PRId64, h->name, h->decided);
+        for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
+            if (why_replica_unsettled(h, m, node))
+                return words;
+    }
+    return NULL;
+}
+
+const char *rw_sim_why_unsettled(void)
+{
+    for (int node = 1; node <= rw_sim_plan.n_nodes; node++)
+        if (!rw_sim_node(node)->is_ready)
+            return BECAUSE("node %d is not ready", node);
+    const struct rw_meta *meta = &rw_sim_node(1)->shards[0]->view->meta;
+    for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS; topic++)
+        if (why_topic_unsettled(topic, rw_meta_topic(meta, rw_str(rw_sim_topics[topic].name))))
+            return words;
+    return NULL;
+}
+
+static void audit_node(void *arg)
+{
+    struct rw_sim_node *n = arg;
+    for (int i = 0; i < n->n_shards; i++) {
+        struct rw_partition *p;
+        for (size_t at = 0; (p = rw_partitions_each(n->shards[i], &at));)
+            rw_sim_audit_replica(n, p);
+    }
+}
+
+void rw_sim_check_settled(void)
+{
+    for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
+        rw_sim_process_call(&rw_sim_node(node)->process, audit_node, rw_sim_node(node));
+}

@@ -1,0 +1,7 @@
+/* What a healed cluster must reach, and what must hold then. */
+#pragma once
+
+/* Why it has not settled yet, in words that last until the next call. NULL: it has. */
+const char *rw_sim_why_unsettled(void);
+/* When it has settled: every replica, whole. */
+void rw_sim_check_settled(void);

@@ -1,0 +1,153 @@
+/* Makes the topics, and does what operators do meanwhile. */
+#include "sim/clients/work.h"
+
+#define SETTING(name, value)                                                                       \
+    ((struct rw_create_topics_request_config){RW_STR_LIT(name), RW_STR_LIT(value)})
+
+static int32_t settings_of(enum rw_sim_topic topic, struct rw_create_topics_request_config *ret)
+{
+    int32_t n = 0;
+    if (topic == RW_SIM_KEYED)
+        ret[n++] = SETTING("cleanup.policy", "compact");
+    if (topic == RW_SIM_TRIMMED && rw_sim_chance(60))
+        ret[n++] =
+            rw_sim_chance(50) ? SETTING("retention.bytes", "2000") : SETTING("retention.ms", "700");
+    /* The scratch topic differs from life to life. */
+    if (topic == RW_SIM_KEYED || topic == RW_SIM_TRIMMED ||
+        (topic == RW_SIM_SCRATCH && rw_sim_chance(50)))
+        ret[n++] = SETTING("segment.bytes", "1024");
+    return n;
+}
+
+static bool make_topics(struct rw_sim_client *c, enum rw_sim_topic first)
+{
+    struct rw_create_topics_request_topic topics[RW_SIM_TOPICS];
+    struct rw_create_topics_request_config settings[RW_SIM_TOPICS][2];
+    struct rw_create_topics_request request = {.topics = topics, .timeout_ms = rw_sim_timeout_ms()};
+    for (enum rw_sim_topic t = first; t <= RW_SIM_SCRATCH; t++)
+        topics[request.n_topics++] = (struct rw_create_topics_request_topic){
+            .name = rw_str(rw_sim_topics[t].name),
+            .num_partitions = rw_sim_topics[t].n_partitions,
+            .replication_factor = (int16_t)rw_sim_plan.replicas,
+            .n_configs = settings_of(t, settings[t]),
+            .configs = settings[t]};
+    const struct rw_create_topics_response *r =
+        rw_sim_call(c, rw_sim_any_broker(), RW_API_CREATE_TOPICS, 7, &request);
+    for (int32_t i = 0; r && i < r->n_topics; i++)
+        if (r->topics[i].error_code != RW_KERR_TOPIC_ALREADY_EXISTS &&
+            rw_sim_error("CreateTopics", r->topics[i].error_code))
+            return false;
+    return r != NULL;
+}
+
+void rw_sim_make_topics(struct rw_sim_client *c)
+{
+    while (!make_topics(c, 0))
+        rw_sim_sleep(c, 100 * RW_SIM_MS);
+}
+
+/* By id: a request that arrives late must not take the last one away. */
+static void remake_topic(struct rw_sim_client *c)
+{
+    if (rw_sim_leader(c, RW_SIM_SCRATCH, 0) <= 0)
+        return;
+    struct rw_delete_topics_request_topic topic = {RW_STR_NULL, c->routes[RW_SIM_SCRATCH].id};
+    struct rw_delete_topics_request request = {
+        .n_topics = 1, .topics = &topic, .timeout_ms = rw_sim_timeout_ms()};
+    c->routes[RW_SIM_SCRATCH].leader[0] = 0;
+    rw_sim_tell("deletes scratch");
+    for (;;) {
+        const struct rw_delete_topics_response *r =
+            rw_sim_call(c, rw_sim_any_broker(), RW_API_DELETE_TOPICS, 6, &request);
+        int16_t error = RW_SIM_ERROR("DeleteTopics", r, responses[0].error_code);
+        if (!error || error == RW_KERR_UNKNOWN_TOPIC_ID)
+            break;
+        rw_sim_back_off(c);
+    }
+    while (!make_topics(c, RW_SIM_SCRATCH))
+        rw_sim_back_off(c);
+}
+
+static void delete_records(struct rw_sim_client *c)
+{
+    int leader = rw_sim_leader(c, RW_SIM_TRIMMED, 0);
+    struct rw_sim_history *h = rw_sim_history_find(RW_SIM_TRIMMED, 0);
+    if (!h || h->end == 0)
+        return;
+    struct rw_delete_records_request_partition below = {.offset =
+                                                            rw_sim_between(h->end / 2, h->end)};
+    struct rw_delete_records_request request = {
+        .n_topics = 1,
+        .topics = &(struct rw_delete_records_request_topic){.name = rw_str(
+                                                                rw_sim_topics[RW_SIM_TRIMMED].name),
+                                                            .n_partitions = 1,
+                                                            .partitions = &below},
+        .timeout_ms = rw_sim_timeout_ms()};
+    const struct rw_delete_records_response *r =
+        rw_sim_call(c, leader, RW_API_DELETE_RECORDS, 2, &request);
+    if (RW_SIM_ERROR("DeleteRecords", r, topics[0].partitions[0].error_code)) {
+        rw_sim_back_off(c);
+        return;
+    }
+    rw_sim_tell("has deleted the records below %lld", (long long)below.offset);
+    if (below.offset > h->deleted_below)
+        h->deleted_below = below.offset;
+}
+
+static void elect_preferred(struct rw_sim_client *c)
+{
+    struct rw_elect_leaders_request request = {.n_topic_partitions = -1,
+                                               .timeout_ms = rw_sim_timeout_ms()};
+    const struct rw_elect_leaders_response *r =
+        rw_sim_call(c, rw_sim_any_broker(), RW_API_ELECT_LEADERS, 2, &request);
+    RW_SIM_ERROR("ElectLeaders", r, error_code);
+}
+
+/* To other brokers in another order, or back to where it was. */
+static void reassign_partition(struct rw_sim_client *c)
+{
+    int32_t brokers[RW_SIM_NODES] = {0};
+    for (int i = 0; i < rw_sim_plan.n_brokers; i++) {
+        int k = rw_sim_below(i + 1);
+        brokers[i] = brokers[k];
+        brokers[k] = i + 1;
+    }
+    const struct rw_sim_topic_kind *topic = &rw_sim_topics[rw_sim_below(RW_SIM_TOPICS)];
+    struct rw_alter_partition_reassignments_request_partition move = {
+        .partition_index = rw_sim_chance(70) ? 0 : topic->n_partitions - 1, .replicas = brokers};
+    move.n_replicas =
+        rw_sim_chance(15)
+            ? -1
+            : (int32_t)rw_sim_between(rw_sim_plan.replicas - (rw_sim_plan.replicas > 2),
+                                      rw_sim_plan.replicas);
+    struct rw_alter_partition_reassignments_request request = {
+        .timeout_ms = rw_sim_timeout_ms(),
+        .allow_replication_factor_change = true,
+        .n_topics = 1,
+        .topics = &(struct rw_alter_partition_reassignments_request_topic){
+            .name = rw_str(topic->name), .n_partitions = 1, .partitions = &move}};
+    rw_sim_tell("moves %s-%d to %d of %d %d %d", topic->name, move.partition_index, move.n_replicas,
+                brokers[0], brokers[1], brokers[2]);
+    const struct rw_alter_partition_reassignments_response *r =
+        rw_sim_call(c, rw_sim_any_broker(), RW_API_ALTER_PARTITION_REASSIGNMENTS, 0, &request);
+    RW_SIM_ERROR("AlterPartitionReassignments", r, error_code);
+}
+
+static bool administer_step(struct rw_sim_client *c, void *state)
+{
+    (void)state;
+    static void (*const tasks[])(struct rw_sim_client * c) = {
+        remake_topic,       delete_records,     delete_records,    elect_preferred,
+        reassign_partition, reassign_partition, reassign_partition};
+    if (!rw_sim_is_finishing())
+        tasks[rw_sim_below(sizeof(tasks) / sizeof(tasks[0]))](c);
+    return true;
+}
+
+void rw_sim_administer(struct rw_sim_client *c)
+{
+    /* Its predecessor may have been killed between a deletion and a creation. */
+    while (!make_topics(c, RW_SIM_SCRATCH))
+        rw_sim_back_off(c);
+    rw_sim_take_steps(c, administer_step, NULL);
+}

@@ -1,0 +1,51 @@
+/* Which clients a seed has. */
+#include "sim/clients/work.h"
+
+int16_t rw_sim_error(const char *what, int16_t error)
+{
+    if (error)
+        rw_sim_tell("%s: %s", what, rw_kerr_name(error));
+    return error;
+}
+
+static void add_client(const char *name, void (*work)(struct rw_sim_client *c),
+                       enum rw_sim_topic topic, int32_t partition)
+{
+    rw_sim_client_add((struct rw_sim_role){name, work, topic, partition});
+}
+
+void rw_sim_work_begin(void)
+{
+    rw_sim_clients_begin();
+    rw_sim_offsets_begin();
+    rw_sim_members_begin();
+    add_client("setup", rw_sim_make_topics, 0, 0);
+}
+
+static void add_stream(enum rw_sim_topic topic, int32_t partition)
+{
+    add_client("prod", rw_sim_produce, topic, partition);
+    if (rw_sim_chance(50))
+        add_client("cons", rw_sim_consume, topic, partition);
+}
+
+void rw_sim_work_choose(void)
+{
+    bool has_copy = rw_sim_chance(30), has_transactions = rw_sim_chance(30);
+    add_stream(has_copy ? RW_SIM_SOURCE : RW_SIM_MIXED, 0);
+    if (rw_sim_chance(50))
+        add_client("prod", rw_sim_produce, has_copy ? RW_SIM_SOURCE : RW_SIM_MIXED, has_copy);
+    for (int i = 0; has_copy && i < 2; i++)
+        add_client("copy", rw_sim_copy, RW_SIM_COPY, 0);
+    if (has_transactions) {
+        add_client("txn", rw_sim_transact, RW_SIM_MIXED, 0);
+        add_client("cons", rw_sim_consume, rw_sim_chance(50) ? RW_SIM_MIXED : RW_SIM_KEYED, 0);
+    }
+    for (enum rw_sim_topic topic = RW_SIM_KEYED; topic <= RW_SIM_SCRATCH; topic++)
+        if (rw_sim_chance(30))
+            add_stream(topic, 0);
+    for (int32_t i = 0, n = rw_sim_chance(30) ? 2 : 0; i < n; i++)
+        add_client("commit", rw_sim_commit_offsets, RW_SIM_SOURCE, i);
+    if (rw_sim_chance(50))
+        add_client("admin", rw_sim_administer, 0, 0);
+}

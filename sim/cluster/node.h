@@ -1,0 +1,36 @@
+/* A machine that runs the real server, and starts it again whenever it has ended. */
+#pragma once
+
+#include "broker/server.h"
+#include "sim/plan.h"
+#include "sim/world/jobs.h"
+#include "sim/world/net.h"
+
+enum { RW_SIM_SHARDS = 2 };
+
+struct rw_sim_node {
+    int id;
+    struct rw_sim_process process;
+    struct rw_sim_volume volume;
+    struct rw_sim_jobs jobs;
+    struct rw_sim_loop loops[RW_SIM_SHARDS];
+    struct rw_loop *loop_list[RW_SIM_SHARDS];
+    int n_shards;
+    struct rw_shard *shards[RW_SIM_SHARDS]; /* between their start and their stop; else NULL */
+    struct rw_config *config;
+    struct rw_server *server;
+    struct rw_sim_event start, exit; /* the world's */
+    struct rw_sim_event step;        /* of the main thread */
+    int incarnation;
+    bool is_ready, is_stopping;
+    bool dies_by_power;           /* when its disk cuts it off */
+    bool is_starved, was_starved; /* its disk is full; it was since the process began */
+};
+
+/* Makes and starts the plan's nodes. turned() is called after each turn of a shard that serves. */
+void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s));
+void rw_sim_nodes_stay_down(void);
+struct rw_sim_node *rw_sim_node(int id);
+/* These do nothing to a node that is down. */
+void rw_sim_node_kill(struct rw_sim_node *n, bool lost_power);
+void rw_sim_node_stop(struct rw_sim_node *n);

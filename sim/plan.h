@@ -1,0 +1,46 @@
+/*
+ * What a seed is about: the shape of its cluster, its settings, and which faults and clients it
+ * has. Each seed leaves some kinds out, so that the others reach states that a crowd would prevent
+ * (swarm testing, Groce and others 2012).
+ */
+#pragma once
+
+#include "sim/world/world.h"
+
+/* Nodes have the ids and hosts 1 to n_nodes; the brokers come first. */
+enum { RW_SIM_NODES = 5, RW_SIM_PARTITIONS = 2, RW_SIM_PORT = 9092 };
+
+enum rw_sim_topic {
+    RW_SIM_SOURCE,  /* what the copy reads */
+    RW_SIM_COPY,    /* and writes */
+    RW_SIM_MIXED,   /* transactions between plain records */
+    RW_SIM_KEYED,   /* compacted */
+    RW_SIM_TRIMMED, /* retention and DeleteRecords */
+    RW_SIM_SCRATCH, /* deleted and made again */
+    RW_SIM_OFFSETS,
+    RW_SIM_TXN_STATE,
+    RW_SIM_TOPICS
+};
+
+extern const struct rw_sim_topic_kind {
+    const char *name;
+    int n_partitions;
+    bool is_compacted;
+} rw_sim_topics[RW_SIM_TOPICS];
+
+/* RW_SIM_TOPICS: none of them. */
+enum rw_sim_topic rw_sim_topic_named(struct rw_str name);
+
+extern struct rw_sim_plan {
+    int n_nodes, n_brokers;
+    int controller; /* its node */
+    int replicas, in_sync_min;
+    int64_t storm_us;                       /* how long there are faults */
+    int64_t fault_every_us;                 /* at most */
+    int64_t think_us;                       /* of a client between two steps, at most */
+    int64_t session_ms;                     /* of brokers; other time-outs follow from it */
+    bool has_txn_v2, has_consumer_protocol; /* KIP-890, KIP-848 */
+} rw_sim_plan;
+
+/* n_brokers 0: as the seed says. */
+void rw_sim_plan_choose(int n_brokers);

@@ -1,0 +1,36 @@
+/*
+ * env/net.h in the world: TCP as a program sees it. Bytes of one connection keep their order, and
+ * nothing else does. What a cut holds back arrives when it has healed, even if its sender has given
+ * up or died long ago. A host without power says nothing, and resets old connections when it is
+ * back. Host n has the address 10.0.0.n and no name.
+ */
+#pragma once
+
+#include "env/net.h"
+#include "sim/world/loop.h"
+
+enum { RW_SIM_HOSTS = 32 };
+
+struct rw_sim_weather {
+    int64_t latency_us; /* at most, of an ordinary packet */
+    size_t window;      /* bytes that may be sent and not read yet */
+    /* Of a million packets: how many are late by up to seconds, reset their connection, or find it
+     * lost without a word to either side. */
+    int late_ppm, reset_ppm, lost_ppm;
+    bool is_cut[RW_SIM_HOSTS][RW_SIM_HOSTS]; /* from, to */
+};
+
+struct rw_sim_host {
+    struct rw_net net; /* first: the interface */
+    int number;
+    bool is_off;
+    struct rw_link listeners, sockets;
+};
+
+/* At the beginning of a world. The weather may be changed at any time. */
+void rw_sim_net_init(void);
+struct rw_sim_weather *rw_sim_weather(void);
+struct rw_sim_host *rw_sim_host(int number);
+/* The host's process is gone: the kernel closes its sockets, unless it lost power too. Returns how
+ * many were open. Before the process's loops are. */
+size_t rw_sim_host_release(struct rw_sim_host *h, bool lost_power);

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# run.sh SIMULATOR: each line of seeds.txt, as TAP.
+set -uo pipefail
+n=0
+while read -r line; do
+    read -ra arguments <<<"${line%%#*}"
+    [ ${#arguments[@]} -gt 0 ] || continue
+    n=$((n + 1))
+    if output=$("$1" "${arguments[@]}" 2>&1); then
+        echo "ok $n - ${arguments[*]}"
+    else
+        echo "not ok $n - ${arguments[*]}"
+        echo "# ${output//$'\n'/$'\n'# }"
+    fi
+done <"$(dirname "$0")/seeds.txt"
+echo "1..$n"
