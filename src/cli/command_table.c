@@ -24,6 +24,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_group_reset,
     &rw_cmd_group_config,
     &rw_cmd_group_delete,
+    &rw_cmd_cluster_start,
     &rw_cmd_cluster_info,
     &rw_cmd_cluster_health,
     &rw_cmd_cluster_config_get,

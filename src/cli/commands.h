@@ -21,6 +21,7 @@ extern const struct rw_command rw_cmd_group_describe;       /* group/cmd_describ
 extern const struct rw_command rw_cmd_group_reset;          /* group/cmd_change.c */
 extern const struct rw_command rw_cmd_group_config;         /* admin/cmd_group_config.c */
 extern const struct rw_command rw_cmd_group_delete;         /* group/cmd_change.c */
+extern const struct rw_command rw_cmd_cluster_start;        /* cluster/cmd_start.c */
 extern const struct rw_command rw_cmd_cluster_info;         /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_cluster_health;       /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_cluster_config_get;   /* admin/cmd_cluster.c */
