@@ -22,6 +22,21 @@ rw_npm_install() {
         { npm ci --prefer-offline >&2 && cp package-lock.json node_modules/.installed; }
 }
 
+# rw_build_program: from a clone to build/rollway with its console. Silent, unless something is installed or goes wrong.
+rw_build_program() {
+    local log page=$RW_TOP/build/console/app.js
+    "$RW_TOP/script/bootstrap" --build-only || return 1
+    # Empty: an earlier build has had no npm or no registry, and has embedded the plain page.
+    [ -s "$page" ] || rm -f "$page"
+    log=$(mktemp "${TMPDIR:-/tmp}/rollway-build.XXXXXX")
+    if ! "$RW_TOP/script/build" rollway >"$log" 2>&1; then
+        cat "$log" >&2
+        rw_die "the build failed (its output is above and in $log)"
+    fi
+    grep '^console: ' "$log" >&2 || true
+    rm -f "$log"
+}
+
 # rw_tmp NAME: a new directory below TMPDIR, printed.
 rw_tmp() { mktemp -d "${TMPDIR:-/tmp}/rollway-${1:-tmp}.XXXXXX"; }
 

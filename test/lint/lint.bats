@@ -124,6 +124,41 @@ archive() {
     fails symbols "rw_one is defined in src/log/two.c, too"
 }
 
+# objects FILE...: below src/, built where circles.py and tidy.py look for them.
+objects() {
+    local file
+    for file; do
+        mkdir -p "$TREE/build/src/${file%/*}"
+        gcc -c -o "$TREE/build/src/$file.o" "$TREE/src/$file"
+        jq -n --arg d "$TREE/build" --arg f "src/$file" \
+            '{directory: $d, file: "../\($f)", output: "\($f).o", command: "cc -c ../\($f)"}'
+    done | jq -s . >"$TREE/build/compile_commands.json"
+}
+
+@test "circles: by symbols through a file at the top, and in the table" {
+    mkdir -p "$TREE/src/broker/api"
+    echo 'void up(void); void down(void) { up(); }' >"$TREE/src/broker/api/a.c"
+    echo 'void up(void) {}' >"$TREE/src/broker/top.c"
+    objects broker/api/a.c broker/top.c
+    lint circles
+    [ "$status" = 0 ]
+    echo 'void down(void); void again(void) { down(); }' >>"$TREE/src/broker/top.c"
+    objects broker/api/a.c broker/top.c
+    fails circles "broker/api/a.c uses up; broker/top.c uses down"
+    printf 'room x/%s\n' 'a: b' 'b: c' 'c: a' >>"$TREE/tools/lint/layers.txt"
+    fails circles "allows a circle: x/a -> x/b -> x/c -> x/a"
+}
+
+@test "clang-tidy: a null pointer in a new file, not in an unchecked one" {
+    command -v clang-tidy-14 || skip "clang-tidy-14 is missing"
+    cp "$TOP/.clang-tidy" "$TREE/"
+    echo 'int f(void) { int *p = 0; return *p; }' | tee "$TREE"/src/log/{old,new}.c
+    printf 'src/%s\n' log/old.c base/one.c >"$TREE/tools/lint/c_unchecked.txt"
+    objects log/old.c log/new.c
+    fails tidy "src/log/new.c:1: Dereference of null pointer"
+    [[ $output != *old.c* ]]
+}
+
 @test "purity: no library to look at" {
     fails purity "build first"
 }

@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "broker/http/http_private.h"
-#include "broker/metrics/scrape.h"
+#include "broker/http/scrape.h"
 #include "broker/service.h"
 
 #define TEXT4 "text/plain; version=0.0.4; charset=utf-8"

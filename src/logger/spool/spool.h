@@ -20,7 +20,7 @@
 #include <pthread.h>
 #include "batch/batch.h"
 #include "log/log.h"
-#include "logger/sink/sink.h"
+#include "logger/format/view.h"
 #include "logger/spool/slot.h"
 
 enum {

@@ -14,6 +14,7 @@ import traceback
 from ending import clean_up_at_signals, remove
 
 PATIENCE = int(os.environ.get("ROLLWAY_PATIENCE", 60))  # seconds for any one step
+ALARMING = r"\b(WARN|ERROR|FATAL|warn|error|fatal)\b|Sanitizer"
 
 options = argparse.Namespace(program="", controller="rollway", brokers="rollway", verbose=False)
 guards = []  # called in every wait; they raise when it has become pointless
@@ -113,7 +114,7 @@ def _explain():
     lines = _steps[-8:] + traceback.format_exc().splitlines()[-14:]
     for folder in sorted(name for name in os.listdir() if os.path.exists(name + "/log")):
         told = text_of(folder + "/log").splitlines()
-        alarming = [line for line in told if re.search(r"(?i)\b(warn|error|fatal)|Sanitizer", line)]
+        alarming = [line for line in told if re.search(ALARMING, line)]
         lines += ["%s: %s" % (folder, line) for line in (alarming or told)[-4:]]
     return "".join("\n# " + line[:400] for line in lines)
 

@@ -3,7 +3,7 @@
  * the same way for the lag of groups. Then a worker writes the text, which for many topics takes
  * longer than a shard should be busy.
  */
-#include "broker/metrics/scrape.h"
+#include "broker/http/scrape.h"
 
 #include <stdio.h>
 #include <string.h>
