@@ -95,7 +95,7 @@ broker_lib = static_library('rw_broker',
   'quorum/stored_topics.c',
 
   # controller
-  'controller/controller.c',
+  'controller/tour.c',
 
   # link
   'link/ask.c',

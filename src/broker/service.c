@@ -43,7 +43,7 @@ static void free_rooms(struct rw_broker *b)
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
-    rw_free(b->controller);
+    rw_free(b->tour);
 }
 
 /* On each shard, when its image has changed. */
@@ -75,12 +75,12 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     b->addresses = rw_addresses_new(b);
     b->search = rw_search_engine_new(b);
     b->gauges = rw_gauges_new(b);
-    b->controller = rw_zalloc(sizeof(*b->controller));
-    int rc = b->api && b->addresses && b->search && b->gauges && b->controller
+    b->tour = rw_zalloc(sizeof(*b->tour));
+    int rc = b->api && b->addresses && b->search && b->gauges && b->tour
                  ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
                  : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK) {
-        rc = rw_controller_open(b->controller, b, metadata_changed, rw_replicas_survey, ret_err);
+        rc = rw_tour_open(b->tour, b, metadata_changed, rw_replicas_survey, ret_err);
         if (rc)
             rw_store_abandon(b);
     }
@@ -97,7 +97,7 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 
 static int service_start(struct rw_shard *s)
 {
-    int rc = rw_controller_start_shard(s, s->broker->controller);
+    int rc = rw_tour_start_shard(s, s->broker->tour);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
     if (rc == RW_OK)
@@ -140,7 +140,7 @@ static void cells_stopped(struct rw_shard *s)
     if (s->index == 0)
         rw_addresses_stop(s->broker->addresses);
     if (s->index == 0)
-        rw_controller_stop(s->broker->controller, controller_stopped);
+        rw_tour_stop(s->broker->tour, controller_stopped);
     else
         checkpointer_stopped(s);
 }
@@ -155,7 +155,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
 
 static void service_close(struct rw_broker *b, bool clean)
 {
-    if (rw_controller_close(b->controller))
+    if (rw_tour_close(b->tour))
         rw_store_unclean(b->store);
     rw_store_close(b, clean);
     free_rooms(b);
@@ -166,7 +166,7 @@ static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
     size_t opening = s->partitions ? rw_partitions_opening(s) : 0;
     if (opening > 0)
         rw_buf_printf(reasons, "%zu logs are being recovered\n", opening);
-    if (s->broker->controller->code)
+    if (s->broker->tour->code)
         rw_buf_add_str(reasons, "the metadata log has failed\n");
 }
 

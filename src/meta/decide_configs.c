@@ -15,6 +15,7 @@ enum { OP_SET = 0, OP_DELETE = 1, OP_APPEND = 2, OP_SUBTRACT = 3 };
 struct row {
     int8_t type;
     struct rw_str name;
+    struct rw_uuid topic_id;
     int16_t *error; /* 0: nothing is wrong so far */
     struct rw_str *message;
     enum rw_meta_setting kind;
@@ -70,14 +71,15 @@ static int begin_settings(const struct row *row, bool keep, size_t room, struct 
 static int add_difference(const struct row *row, const struct settings *s,
                           struct rw_meta_records *list)
 {
+    const struct rw_meta_resource of = {row->type, row->name, row->topic_id};
     int rc = RW_OK;
     for (size_t i = 0; i < row->n_configs && rc == RW_OK; i++)
         if (!find_setting(s->own, s->n, row->configs[i].name))
-            rc = rw_meta_add_config(list, row->type, row->name, row->configs[i].name, RW_STR_NULL);
+            rc = rw_meta_add_config(list, &of, row->configs[i].name, RW_STR_NULL);
     for (size_t i = 0; i < s->n && rc == RW_OK; i++) {
         const struct rw_pair *old = find_setting(row->configs, row->n_configs, s->own[i].name);
         if (!old || !rw_str_eq(old->value, s->own[i].value))
-            rc = rw_meta_add_config(list, row->type, row->name, s->own[i].name, s->own[i].value);
+            rc = rw_meta_add_config(list, &of, s->own[i].name, s->own[i].value);
     }
     return rc;
 }
@@ -124,6 +126,7 @@ static void find_topic(const struct rw_meta *meta, struct row *row)
         return;
     }
     row->kind = RW_META_TOPIC_SETTING;
+    row->topic_id = found->id;
     row->configs = found->configs;
     row->n_configs = found->n_configs;
 }

@@ -170,8 +170,9 @@ static int take_configs(const struct rw_meta_policy *policy, const topic_in *in,
         out->error_message = why;
         return RW_OK;
     }
+    const struct rw_meta_resource topic = {RW_RESOURCE_TOPIC, in->name, out->topic_id};
     for (int32_t i = 0; i < in->n_configs && rc == RW_OK; i++)
-        rc = rw_meta_add_config(list, RW_RESOURCE_TOPIC, in->name, own[i].name, own[i].value);
+        rc = rw_meta_add_config(list, &topic, own[i].name, own[i].value);
     return rc ? rc : tell_configs(own, in->n_configs, list->arena, out);
 }
 

@@ -125,7 +125,7 @@ int rw_decide_register_broker(const struct rw_meta *meta, int32_t broker_id, str
                               struct rw_meta_records *list)
 {
     const struct rw_meta_broker *known = rw_meta_broker(meta, broker_id);
-    if (known && !unclean && !known->is_kafka && known->host && rw_str_is(host, known->host) &&
+    if (known && !unclean && rw_uuid_is_zero(known->incarnation) && rw_str_is(host, known->host) &&
         known->port == port && rw_str_eq(rack, rw_str(known->rack)))
         return RW_OK;
     struct rw_register_broker_record *r = rw_meta_add(list, RW_REGISTER_BROKER_RECORD);

@@ -13,5 +13,3 @@ const char *rw_meta_assignment_problem(const struct rw_meta *meta, const int32_t
 /* A new partition led by its first replica. */
 RW_MUST int rw_meta_add_partition(struct rw_meta_records *list, struct rw_uuid topic_id,
                                   int32_t index, int32_t *replicas, int32_t n_replicas);
-RW_MUST int rw_meta_add_config(struct rw_meta_records *list, int8_t resource_type,
-                               struct rw_str resource, struct rw_str name, struct rw_str value);

@@ -16,10 +16,8 @@ void rw_meta_init(struct rw_meta *m)
 
 static void free_partitions(struct rw_meta_topic *t)
 {
-    for (int32_t i = 0; i < t->n_partitions; i++) {
-        rw_free(t->partitions[i].replicas);
-        rw_free(t->partitions[i].isr);
-    }
+    for (int32_t i = 0; i < t->n_partitions; i++)
+        rw_free(t->partitions[i].directories); /* with which the allocation begins */
     rw_free(t->partitions);
 }
 
@@ -37,7 +35,15 @@ void rw_meta_topic_free(struct rw_meta_topic *t)
 
 void rw_meta_broker_deinit(struct rw_meta_broker *b)
 {
-    rw_free(b->host);
+    for (int32_t i = 0; i < b->n_endpoints; i++) {
+        rw_free(b->endpoints[i].name);
+        rw_free(b->endpoints[i].host);
+    }
+    for (int32_t i = 0; i < b->n_ranges; i++)
+        rw_free(b->ranges[i].name);
+    rw_free(b->endpoints);
+    rw_free(b->ranges);
+    rw_free(b->directories);
     rw_free(b->rack);
 }
 
@@ -67,6 +73,9 @@ void rw_meta_deinit(struct rw_meta *m)
         rw_free(g);
     }
     rw_map_deinit(&m->group_configs);
+    for (size_t i = 0; i < m->n_features; i++)
+        rw_free(m->features[i].name);
+    rw_free(m->features);
     rw_free(m->removed);
     rw_meta_forget_kept(m);
     rw_buf_deinit(&m->transaction);
@@ -151,6 +160,38 @@ const struct rw_meta_broker *rw_meta_broker(const struct rw_meta *m, int32_t id)
         if (m->brokers[i].id == id)
             return &m->brokers[i];
     return NULL;
+}
+
+const struct rw_meta_partition *rw_meta_partition(const struct rw_meta *m, struct rw_uuid topic_id,
+                                                  int32_t index)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(m, topic_id);
+    return t && index >= 0 && index < t->n_partitions ? &t->partitions[index] : NULL;
+}
+
+const struct rw_meta_endpoint *rw_meta_endpoint(const struct rw_meta_broker *b,
+                                                const char *listener_name)
+{
+    for (int32_t i = 0; b && i < b->n_endpoints; i++)
+        if (strcmp(b->endpoints[i].name, listener_name) == 0)
+            return &b->endpoints[i];
+    return NULL;
+}
+
+int32_t rw_meta_index_of(const int32_t *ids, int32_t n, int32_t id)
+{
+    for (int32_t i = 0; i < n; i++)
+        if (ids[i] == id)
+            return i;
+    return -1;
+}
+
+int16_t rw_meta_feature(const struct rw_meta *m, const char *name)
+{
+    for (size_t i = 0; i < m->n_features; i++)
+        if (strcmp(m->features[i].name, name) == 0)
+            return m->features[i].level;
+    return 0;
 }
 
 bool rw_meta_broker_name(struct rw_str name, int32_t *ret_id)

@@ -1,8 +1,8 @@
 /*
  * The cluster metadata as one broker (one shard) knows it: topics, partitions, settings, brokers,
- * producer ids. Built by nothing but rw_meta_apply() from the records of the metadata log, so that
- * the same records give the same image everywhere, live and at replay. Not thread-safe: each shard
- * has its own.
+ * features, producer ids. Built by nothing but rw_meta_apply() from the records of the metadata
+ * log, so that the same records give the same image everywhere, live and at replay. Not
+ * thread-safe: each shard has its own.
  */
 #pragma once
 
@@ -14,32 +14,63 @@
 
 #define RW_META_NO_LEADER (-1)
 
+/* KIP-704: the leader was elected though it was not in sync, and has not said that it is ready. */
+enum { RW_META_RECOVERED = 0, RW_META_RECOVERING = 1 };
+
+/* Its lists lie in one allocation, which every change of them replaces. */
 struct rw_meta_partition {
     int32_t leader;
     int32_t leader_epoch;
     int32_t partition_epoch;
     int32_t n_replicas, n_isr;
-    bool has_eligible; /* Apache Kafka named replicas that may lead though they are not in sync */
-    int32_t *replicas, *isr;
+    int32_t n_adding, n_removing;     /* of the replicas, while a reassignment goes on */
+    int32_t n_eligible, n_last_known; /* KIP-966; only Apache Kafka's controller names any */
+    int8_t recovery_state;
+    int32_t *replicas, *isr, *adding, *removing, *eligible, *last_known;
+    struct rw_uuid *directories; /* the data directory of each replica; zero: not known */
 };
 
 struct rw_meta_topic {
     struct rw_uuid id;
     char *name;
-    int32_t n_partitions;
+    int32_t n_partitions, cap_partitions;
     struct rw_meta_partition *partitions;
     size_t n_configs;
     struct rw_pair *configs; /* the topic's own, canonical, in order of their setting */
 };
 
+struct rw_meta_endpoint {
+    char *name; /* of the listener */
+    char *host;
+    uint16_t port;
+    int16_t security_protocol;
+};
+
+/* The levels of a feature that a broker can work with. */
+struct rw_meta_range {
+    char *name;
+    int16_t min, max;
+};
+
 struct rw_meta_broker {
     int32_t id;
-    int64_t epoch; /* moves with every start after an unclean stop */
-    char *host;    /* of the first endpoint */
+    int64_t epoch;              /* the offset of its registration */
+    struct rw_uuid incarnation; /* new with every start; zero: written before there were clusters */
+    bool fenced;                /* it does not serve: starting, stopped or not heard of */
+    bool in_controlled_shutdown;
+    char *rack;       /* NULL: none */
+    const char *host; /* of the first endpoint; "" without one */
     int32_t port;
-    char *rack;    /* NULL: none */
-    bool fenced;   /* it had not said that it serves, or that it stops */
-    bool is_kafka; /* Apache Kafka wrote its registration: it had the directory last */
+    int32_t n_endpoints, n_ranges, n_directories;
+    struct rw_meta_endpoint *endpoints;
+    struct rw_meta_range *ranges;
+    struct rw_uuid *directories;
+};
+
+/* A finalized feature; its level is above 0. */
+struct rw_meta_feature {
+    char *name;
+    int16_t level;
 };
 
 #define RW_META_ALL_BROKERS (-1)
@@ -71,6 +102,8 @@ struct rw_meta {
     size_t n_broker_configs;
     struct rw_meta_broker_configs *broker_configs; /* in order of their first setting */
     struct rw_map group_configs;                   /* group_configs.h */
+    size_t n_features;
+    struct rw_meta_feature *features; /* in order of their first setting */
     int64_t next_producer_id;
     size_t n_partitions; /* over all topics */
     size_t n_removed;    /* ids of deleted topics: their directories may still have to go */
@@ -81,6 +114,9 @@ struct rw_meta {
     bool in_transaction; /* of the metadata log; its records so far: */
     struct rw_buf transaction;
     struct rw_meta_foreign foreign;
+    /* Set by its owner. Others go by the same records, so one of an unknown type is an error: to
+     * pass over it would make images differ in silence. A node alone keeps it for Apache Kafka. */
+    bool is_shared;
 };
 
 void rw_meta_init(struct rw_meta *m);
@@ -95,6 +131,25 @@ bool rw_meta_was_removed(const struct rw_meta *m, struct rw_uuid id);
 /* The directories of all but the first `keep` removed topics are gone. */
 void rw_meta_forget_removed(struct rw_meta *m, size_t keep);
 const struct rw_meta_broker *rw_meta_broker(const struct rw_meta *m, int32_t id);
+/* NULL: there is no such topic or partition. */
+const struct rw_meta_partition *rw_meta_partition(const struct rw_meta *m, struct rw_uuid topic_id,
+                                                  int32_t index);
+/* NULL: it has no listener of that name, or b is NULL. */
+const struct rw_meta_endpoint *rw_meta_endpoint(const struct rw_meta_broker *b,
+                                                const char *listener_name);
+/* May be a leader or join an in-sync set (KIP-841). b may be NULL. */
+static inline bool rw_meta_is_active(const struct rw_meta_broker *b)
+{
+    return b && !b->fenced && !b->in_controlled_shutdown;
+}
+/* Where a broker is in a list of a partition; -1: nowhere. */
+int32_t rw_meta_index_of(const int32_t *ids, int32_t n, int32_t id);
+static inline bool rw_meta_has_id(const int32_t *ids, int32_t n, int32_t id)
+{
+    return rw_meta_index_of(ids, n, id) >= 0;
+}
+/* 0: it is not finalized. */
+int16_t rw_meta_feature(const struct rw_meta *m, const char *name);
 /* NULL: it has none. */
 const struct rw_meta_broker_configs *rw_meta_broker_configs(const struct rw_meta *m, int32_t id);
 /* All topics in order of their names, in the arena. NULL with *ret_n == 0 when there are none, NULL
@@ -109,14 +164,18 @@ enum rw_meta_change_kind {
     RW_META_PARTITION_CREATED,
     RW_META_TOPIC_CONFIGURED,
     RW_META_TOPIC_REMOVED,
-    RW_META_BROKERS_CONFIGURED
+    RW_META_BROKERS_CONFIGURED,
+    RW_META_PARTITION_CHANGED, /* leader, epochs, replicas or in-sync set */
+    RW_META_BROKER_CHANGED,    /* registered, fenced, unfenced, stopping or forgotten */
+    RW_META_IMAGE_REPLACED     /* by a snapshot: anything may differ. Said by who replaces it. */
 };
 
 /* What a record did, for who runs partitions. */
 struct rw_meta_change {
     enum rw_meta_change_kind kind;
     struct rw_uuid topic_id;
-    int32_t partition; /* PARTITION_CREATED: which; TOPIC_REMOVED: how many there were */
+    /* PARTITION_*: which; TOPIC_REMOVED: how many there were; BROKER_CHANGED: the broker's id. */
+    int32_t partition;
 };
 
 struct rw_meta_delta {
@@ -125,6 +184,9 @@ struct rw_meta_delta {
 };
 
 void rw_meta_delta_deinit(struct rw_meta_delta *d);
+/* d may be NULL. RW_E_NOMEM. */
+RW_MUST int rw_meta_delta_add(struct rw_meta_delta *d, enum rw_meta_change_kind kind,
+                              struct rw_uuid topic_id, int32_t partition);
 
 /* Applies one record (type: enum rw_record_type_id, m: its struct). Strings are copied. Records
  * that this part does not care about, and changes to things that are gone, do nothing. The only

@@ -1,9 +1,10 @@
-/* What image.c and apply.c share. */
+/* What image.c and the apply*.c files share. */
 #pragma once
 
 #include "base/mem.h"
 #include "meta/group_configs.h"
 #include "meta/image.h"
+#include "wire/messages.h"
 
 /* Of ConfigRecord and the configuration APIs. */
 enum { RW_RESOURCE_TOPIC = 2, RW_RESOURCE_BROKER = 4, RW_RESOURCE_GROUP = 32 };
@@ -23,3 +24,25 @@ static inline void rw_meta_pair_free(struct rw_pair *p)
     rw_free((void *)(uintptr_t)p->name.p);
     *p = (struct rw_pair){RW_STR_NULL, RW_STR_NULL};
 }
+
+/* NUL-terminated copy of a string that is not null; NULL: no memory. */
+char *rw_meta_copy_str(struct rw_str s);
+
+/* The parts of rw_meta_apply(). */
+RW_MUST int rw_meta_apply_partition(struct rw_meta *meta, const struct rw_partition_record *r,
+                                    struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_partition_change(struct rw_meta *meta,
+                                           const struct rw_partition_change_record *r,
+                                           struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_clear_eligible(struct rw_meta *meta, const struct rw_clear_elr_record *r,
+                                         struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_config(struct rw_meta *meta, const struct rw_config_record *r,
+                                 struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_registration(struct rw_meta *meta,
+                                       const struct rw_register_broker_record *r,
+                                       struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_broker_change(struct rw_meta *meta,
+                                        const struct rw_broker_registration_change_record *r,
+                                        struct rw_meta_delta *delta);
+RW_MUST int rw_meta_apply_unregistration(struct rw_meta *meta, int32_t id,
+                                         struct rw_meta_delta *delta);

@@ -10,7 +10,7 @@
 #include "wire/messages.h"
 
 /* Types that have no schema here, since nothing in them is looked at. */
-enum { DELEGATION_TOKEN_RECORD = 10, REGISTER_CONTROLLER_RECORD = 27, KNOWN_LAST = 28 };
+enum { DELEGATION_TOKEN_RECORD = 10, UNREGISTER_CONTROLLER_RECORD = 29 };
 
 /* key: s string, u uuid, 1 int8, 4 int32. */
 static const struct kind {
@@ -20,10 +20,10 @@ static const struct kind {
     {RW_CONFIG_RECORD, -1, "1ss"}, /* of what is no topic, broker or group */
     {RW_USER_SCRAM_CREDENTIAL_RECORD, -1, "s1"},
     {RW_REMOVE_USER_SCRAM_CREDENTIAL_RECORD, RW_USER_SCRAM_CREDENTIAL_RECORD, "s1"},
-    {RW_FEATURE_LEVEL_RECORD, -1, "s"},
     {RW_ACCESS_CONTROL_ENTRY_RECORD, -1, "u"},
     {RW_REMOVE_ACCESS_CONTROL_ENTRY_RECORD, RW_ACCESS_CONTROL_ENTRY_RECORD, "u"},
-    {REGISTER_CONTROLLER_RECORD, -1, "4"},
+    {RW_REGISTER_CONTROLLER_RECORD, -1, "4"},
+    {UNREGISTER_CONTROLLER_RECORD, RW_REGISTER_CONTROLLER_RECORD, "4"},
 };
 
 static const struct kind *find_kind(int16_t type)
@@ -136,7 +136,7 @@ struct rw_meta_unserved rw_meta_unserved(const struct rw_meta *meta)
         u.users += type == RW_USER_SCRAM_CREDENTIAL_RECORD;
         u.tokens += type == DELEGATION_TOKEN_RECORD;
         u.quotas += type == RW_CLIENT_QUOTA_RECORD;
-        u.unknown += type > KNOWN_LAST;
+        u.unknown += type > RW_META_LAST_KNOWN_TYPE;
     }
     return u;
 }

@@ -9,6 +9,8 @@
 #include "base/slice.h"
 #include "meta/image.h"
 
+#define RW_META_LAST_KNOWN_TYPE 29 /* of records, as of Kafka 4.4 */
+
 /* What operators relied on and this broker does not do. */
 struct rw_meta_unserved {
     size_t acls, users, tokens, quotas; /* users: SCRAM credentials; tokens: delegation tokens */

@@ -1,7 +1,10 @@
 # meta: sources are listed here, in reading order.
 # Pure: no system calls, no clock, no threads.
 meta_lib = static_library('rw_meta',
-  'image.c', 'group_configs.c', 'apply.c', 'records.c', 'kafka_only_records.c', 'replay.c', 'takeover.c', 'placement.c', 'decide_create.c', 'decide_delete.c',
-  'decide_configs.c', 'internal_topics.c',
-  include_directories: inc, pic: true, dependencies: [base, wire])
-meta = declare_dependency(link_with: meta_lib, include_directories: inc, dependencies: [base, wire])
+  'image.c', 'group_configs.c', 'own_keys.c',
+  'apply.c', 'apply_partitions.c', 'apply_brokers.c', 'apply_configs.c',
+  'records.c', 'snapshot.c', 'kafka_only_records.c', 'replay.c', 'takeover.c',
+  'placement.c', 'decide_create.c', 'decide_delete.c', 'decide_configs.c', 'internal_topics.c',
+  include_directories: inc, pic: true, dependencies: [base, wire, batch])
+meta = declare_dependency(link_with: meta_lib, include_directories: inc,
+  dependencies: [base, wire, batch])

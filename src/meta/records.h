@@ -10,8 +10,7 @@
 #include "meta/image.h"
 
 struct rw_meta_record {
-    int16_t type;    /* enum rw_record_type_id */
-    int16_t version; /* it is stored in this one: 0, unless only a later one can say it */
+    int16_t type; /* enum rw_record_type_id */
     void *m;
     struct rw_slice stored; /* in place of m: a record as it was found */
 };
@@ -25,6 +24,19 @@ struct rw_meta_records {
 
 /* Adds a record with its schema's defaults and returns its struct; NULL when memory is refused. */
 void *rw_meta_add(struct rw_meta_records *list, int16_t type);
+/* A record as it was found; the bytes are not copied. RW_E_NOMEM. */
+RW_MUST int rw_meta_add_stored(struct rw_meta_records *list, int16_t type, struct rw_slice value);
+
+/* Whose settings. */
+struct rw_meta_resource {
+    int8_t type; /* as in ConfigRecord */
+    struct rw_str name;
+    struct rw_uuid topic_id; /* of a topic */
+};
+
+/* A null value takes the setting away. Our own keys get their stored name. RW_E_NOMEM. */
+RW_MUST int rw_meta_add_config(struct rw_meta_records *list, const struct rw_meta_resource *of,
+                               struct rw_str name, struct rw_str value);
 /* One record's value, as it is stored. RW_E_NOMEM. */
 RW_MUST int rw_meta_record_encode(const struct rw_meta_record *record, struct rw_buf *out);
 /* RW_E_CORRUPT, RW_E_SHORT, RW_E_UNSUPPORTED (written by a newer version), RW_E_NOMEM. */

@@ -4,13 +4,14 @@
  */
 #include "meta/replay.h"
 
+#include "batch/batch.h"
 #include "meta/image_private.h"
 #include "meta/kafka_only_records.h"
 #include "wire/messages.h"
 #include "wire/record.h"
 
 /* Of Kafka's types that have no schema here. */
-enum { FENCE_BROKER = 7, UNFENCE_BROKER = 8, ZK_MIGRATION = 21, CLEAR_ELR = 28 };
+enum { ZK_MIGRATION = 21 };
 
 /* type and version of a record; RW_E_SHORT, RW_E_CORRUPT. */
 static int peek(struct rw_slice value, struct rw_meta_foreign *ret)
@@ -32,6 +33,10 @@ static bool is_applied(int16_t type)
     case RW_REGISTER_BROKER_RECORD:
     case RW_UNREGISTER_BROKER_RECORD:
     case RW_BROKER_REGISTRATION_CHANGE_RECORD:
+    case RW_FENCE_BROKER_RECORD:
+    case RW_UNFENCE_BROKER_RECORD:
+    case RW_FEATURE_LEVEL_RECORD:
+    case RW_CLEAR_ELR_RECORD:
     case RW_TOPIC_RECORD:
     case RW_PARTITION_RECORD:
     case RW_PARTITION_CHANGE_RECORD:
@@ -47,8 +52,7 @@ static bool is_applied(int16_t type)
 /* They say nothing that outlasts the Kafka that wrote them. */
 static bool is_of_no_account(int16_t type)
 {
-    return type == RW_NO_OP_RECORD || type == FENCE_BROKER || type == UNFENCE_BROKER ||
-           type == ZK_MIGRATION || type == CLEAR_ELR;
+    return type == RW_NO_OP_RECORD || type == ZK_MIGRATION;
 }
 
 /* Settings of client metrics, groups and loggers. */
@@ -65,6 +69,8 @@ static int take_in(struct rw_meta *meta, int16_t type, struct rw_slice value,
     struct rw_meta_record r;
     if (is_of_no_account(type))
         return RW_OK;
+    if (type > RW_META_LAST_KNOWN_TYPE && meta->is_shared)
+        return RW_E_UNSUPPORTED;
     if (!is_applied(type))
         return rw_meta_keep(meta, type, value);
     int rc = rw_meta_record_decode(value, arena, &r);
@@ -125,4 +131,52 @@ int rw_meta_replay(struct rw_meta *meta, struct rw_slice value, struct rw_arena 
         return meta->in_transaction ? hold_back(meta, value)
                                     : take_in(meta, meta->foreign.type, value, arena, delta);
     }
+}
+
+static int replay_batch(struct rw_meta *meta, struct rw_slice batch, struct rw_arena *scratch,
+                        struct rw_meta_delta *delta)
+{
+    struct rw_records records = {0};
+    struct rw_record record;
+    int rc = rw_records_open(&records, batch.p, batch.n), more;
+    while (rc == RW_OK && (more = rw_records_next(&records, &record)) != 0) {
+        rc = more < 0 ? more : rw_meta_replay(meta, record.value, scratch, delta);
+        rw_arena_reset(scratch);
+    }
+    rw_records_deinit(&records);
+    return rc;
+}
+
+int rw_meta_replay_batches(struct rw_meta *meta, struct rw_slice bytes, struct rw_meta_delta *delta)
+{
+    struct rw_arena scratch;
+    int rc = RW_OK;
+    rw_arena_init(&scratch, 0);
+    while (rc == RW_OK && bytes.n > 0) {
+        struct rw_batch b;
+        rc = rw_batch_decode(bytes.p, bytes.n, &b);
+        const size_t n = rc ? 0 : rw_batch_size(&b);
+        if (n > bytes.n)
+            rc = RW_E_SHORT;
+        if (rc)
+            break;
+        if (!rw_batch_is_control(&b)) /* the quorum's, and a snapshot's header and footer */
+            rc = replay_batch(meta, rw_slice(bytes.p, n), &scratch, delta);
+        bytes = rw_slice(bytes.p + n, bytes.n - n);
+    }
+    rw_arena_deinit(&scratch);
+    return rc;
+}
+
+int rw_meta_replay_explain(const struct rw_meta *meta, int code, struct rw_err *ret_err)
+{
+    const struct rw_record_type *type = rw_record_type_find(meta->foreign.type);
+    if (code != RW_E_UNSUPPORTED)
+        return rw_err_set(ret_err, code, "a metadata record cannot be read: %s",
+                          rw_code_text(code));
+    return rw_err_set(ret_err, code,
+                      "the metadata log has a record that this version of Rollway does not know "
+                      "(%s, type %d, version %d): upgrade Rollway, or keep the cluster's "
+                      "metadata.version and features at levels that it knows",
+                      type ? type->name : "no name", meta->foreign.type, meta->foreign.version);
 }

@@ -13,3 +13,8 @@
  * NULL. */
 RW_MUST int rw_meta_replay(struct rw_meta *meta, struct rw_slice value, struct rw_arena *arena,
                            struct rw_meta_delta *delta);
+/* The same for whole batches of the log or of a snapshot. Checksums are the caller's matter. */
+RW_MUST int rw_meta_replay_batches(struct rw_meta *meta, struct rw_slice bytes,
+                                   struct rw_meta_delta *delta);
+/* Words for the operator after one of the two has failed. Returns the code. */
+int rw_meta_replay_explain(const struct rw_meta *meta, int code, struct rw_err *ret_err);

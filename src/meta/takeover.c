@@ -9,7 +9,7 @@
 bool rw_meta_is_kafkas(const struct rw_meta *meta, int32_t node_id)
 {
     const struct rw_meta_broker *b = rw_meta_broker(meta, node_id);
-    return b ? b->is_kafka : meta->n_brokers > 0;
+    return b ? !rw_uuid_is_zero(b->incarnation) : meta->n_brokers > 0;
 }
 
 /* Replicas on other brokers; *ret_other: one of those. */
@@ -54,14 +54,6 @@ int rw_takeover_check(const struct rw_meta *meta, int32_t node_id, struct rw_err
     return RW_OK;
 }
 
-/* Kafka 4 counts a replica as in sync or as eligible, and complains of both. Its field came with
- * version 2. */
-static void forget_eligible(struct rw_partition_change_record *r, struct rw_meta_records *list)
-{
-    r->n_eligible_leader_replicas = r->n_last_known_elr = 0;
-    list->items[list->n - 1].version = 2;
-}
-
 static int lead(const struct rw_meta_topic *t, int32_t partition, int32_t node_id,
                 struct rw_meta_records *list)
 {
@@ -75,8 +67,9 @@ static int lead(const struct rw_meta_topic *t, int32_t partition, int32_t node_i
     r->leader = node_id;
     r->isr = isr;
     r->n_isr = 1;
-    if (t->partitions[partition].has_eligible)
-        forget_eligible(r, list);
+    /* Kafka 4 counts a replica as in sync or as eligible, and complains of both. */
+    if (t->partitions[partition].n_eligible + t->partitions[partition].n_last_known > 0)
+        r->n_eligible_leader_replicas = r->n_last_known_elr = 0;
     return RW_OK;
 }
 
@@ -100,7 +93,7 @@ int rw_decide_take_over(const struct rw_meta *meta, int32_t node_id, struct rw_m
         return RW_E_NOMEM;
     for (size_t i = 0; i < meta->n_brokers; i++) {
         const struct rw_meta_broker *b = &meta->brokers[i];
-        if (b->id == node_id || !b->is_kafka)
+        if (b->id == node_id || rw_uuid_is_zero(b->incarnation))
             continue;
         struct rw_unregister_broker_record *r = rw_meta_add(list, RW_UNREGISTER_BROKER_RECORD);
         if (!r)

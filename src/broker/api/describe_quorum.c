@@ -5,7 +5,7 @@ static bool describe_metadata_log(struct rw_request *req,
                                   struct rw_describe_quorum_response_partition *p)
 {
     struct rw_log *log =
-        req->shard->broker->controller->store.log; /* any thread may read its positions */
+        req->shard->broker->tour->store.log; /* any thread may read its positions */
     p->current_voters = rw_api_array(req, 1, sizeof(*p->current_voters));
     if (!p->current_voters)
         return false;

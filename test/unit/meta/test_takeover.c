@@ -131,7 +131,6 @@ static void eligible_replicas_are_forgotten_with_the_new_leader(void **state)
         c->partition_id = 0;
         c->leader = -1;
         if (id == 1) {
-            r->list.items[r->list.n - 1].version = 2;
             c->eligible_leader_replicas = &me;
             c->n_eligible_leader_replicas = 1;
         }
@@ -144,10 +143,9 @@ static void eligible_replicas_are_forgotten_with_the_new_leader(void **state)
         bool was_eligible = c->topic_id.b[0] == 1;
         assert_int_equal(c->n_eligible_leader_replicas, was_eligible ? 0 : -1);
         assert_int_equal(c->n_last_known_elr, was_eligible ? 0 : -1);
-        assert_int_equal(r->list.items[i].version, was_eligible ? 2 : 0);
     }
     assert_int_equal(replay(r), RW_OK);
-    assert_false(partition(r, "eligible")->has_eligible);
+    assert_int_equal(partition(r, "eligible")->n_eligible, 0);
 }
 
 /* Kafka writes every new leader itself: its registrations elect nobody. */
@@ -278,12 +276,11 @@ static void what_is_not_served_is_kept(void **state)
     assert_int_equal(replay_raw(r, 20, 0, "", 1), RW_OK); /* NoOp */
     for (int i = 0; i < 2; i++) {
         struct rw_meta_unserved s = rw_meta_unserved(&r->meta);
-        assert_int_equal(r->meta.n_kept, 6);
+        assert_int_equal(r->meta.n_kept, 4);
         assert_int_equal(s.acls, 1);
         assert_int_equal(s.users, 1);
         assert_int_equal(s.unknown, 1);
-        assert_int_equal(r->meta.kept[0].value.p[r->meta.kept[0].value.n - 2],
-                         21); /* the later level */
+        assert_int_equal(rw_meta_feature(&r->meta, "metadata.version"), 21);
         through_a_snapshot(r);
     }
 }
@@ -294,6 +291,11 @@ static void a_later_version_of_what_matters_is_named(void **state)
     assert_int_equal(replay_raw(r, RW_PARTITION_RECORD, 9, "", 0), RW_E_UNSUPPORTED);
     assert_int_equal(r->meta.foreign.type, RW_PARTITION_RECORD);
     assert_int_equal(r->meta.foreign.version, 9);
+    r->meta.is_shared = true;
+    assert_int_equal(replay_raw(r, 77, 0, "later", 5), RW_E_UNSUPPORTED);
+    struct rw_err err;
+    assert_int_equal(rw_meta_replay_explain(&r->meta, RW_E_UNSUPPORTED, &err), RW_E_UNSUPPORTED);
+    assert_non_null(strstr(err.text, "type 77"));
     assert_int_equal(replay_raw(r, RW_USER_SCRAM_CREDENTIAL_RECORD, 0, "\x09x", 2), RW_E_SHORT);
 }
 

@@ -6,7 +6,7 @@
  * batches in the same order; at most one change is between decide and the end of its tour. When the
  * metadata log fails, changes are refused from then on; what is there stays readable.
  */
-#include "broker/controller/controller.h"
+#include "broker/controller/tour.h"
 
 #include <stdlib.h>
 #include "base/assert.h"
@@ -25,7 +25,7 @@ static bool is_configured(const struct rw_meta_delta *delta)
     return false;
 }
 
-int rw_controller_start_shard(struct rw_shard *s, struct rw_controller *c)
+int rw_tour_start_shard(struct rw_shard *s, struct rw_tour *c)
 {
     struct rw_view *v = rw_alloc(sizeof(*v));
     if (!v)
@@ -44,12 +44,12 @@ int rw_controller_start_shard(struct rw_shard *s, struct rw_controller *c)
 
 /* ---- the tour ---- */
 
-static void change_decide_next(struct rw_controller *c);
-static bool snapshot_begin(struct rw_controller *c);
+static void change_decide_next(struct rw_tour *c);
+static bool snapshot_begin(struct rw_tour *c);
 
-static struct rw_controller *controller_of(const struct rw_shard *s)
+static struct rw_tour *controller_of(const struct rw_shard *s)
 {
-    return s->broker->controller;
+    return s->broker->tour;
 }
 
 static void answer_back(struct rw_shard *self, struct rw_msg *m)
@@ -59,7 +59,7 @@ static void answer_back(struct rw_shard *self, struct rw_msg *m)
     change->done(change);
 }
 
-static void change_answer(struct rw_controller *c, int code)
+static void change_answer(struct rw_tour *c, int code)
 {
     struct rw_change *change = c->current;
     c->current = NULL;
@@ -70,7 +70,7 @@ static void change_answer(struct rw_controller *c, int code)
 
 static void tour_end(struct rw_shard *self, struct rw_msg *m)
 {
-    struct rw_controller *c = RW_CONTAINER(m, struct rw_controller, tour);
+    struct rw_tour *c = RW_CONTAINER(m, struct rw_tour, tour);
     struct rw_store *n = c->broker->store;
     /* Directories that could not be deleted are tried again at the next start. */
     if (atomic_load(&n->undeleted) == c->undeleted)
@@ -84,7 +84,7 @@ static void tour_visit(struct rw_shard *self, struct rw_msg *m);
 
 static void tour_next(struct rw_batch_gone *gone)
 {
-    struct rw_controller *c = RW_CONTAINER(gone, struct rw_controller, gone);
+    struct rw_tour *c = RW_CONTAINER(gone, struct rw_tour, gone);
     struct rw_broker *b = c->broker;
     bool last = ++c->at == b->n_shards;
     c->tour.run = last ? tour_end : tour_visit;
@@ -93,7 +93,7 @@ static void tour_next(struct rw_batch_gone *gone)
 
 static void tour_visit(struct rw_shard *self, struct rw_msg *m)
 {
-    struct rw_controller *c = RW_CONTAINER(m, struct rw_controller, tour);
+    struct rw_tour *c = RW_CONTAINER(m, struct rw_tour, tour);
     struct rw_meta_delta delta = {0};
     if (self->index == 0) {
         struct rw_store *n = c->broker->store;
@@ -117,7 +117,7 @@ static void tour_visit(struct rw_shard *self, struct rw_msg *m)
 
 static void change_committed(struct rw_flusher *f, int code, int64_t durable)
 {
-    struct rw_controller *c = RW_CONTAINER(f, struct rw_controller, flusher);
+    struct rw_tour *c = RW_CONTAINER(f, struct rw_tour, flusher);
     (void)durable;
     if (!c->current)
         return;
@@ -135,7 +135,7 @@ static void change_committed(struct rw_flusher *f, int code, int64_t durable)
     rw_shard_send(c->broker->shards[0], &c->tour);
 }
 
-static void not_stored(struct rw_controller *c, int code)
+static void not_stored(struct rw_tour *c, int code)
 {
     rw_diag(c->broker->env->diag, RW_WARN, "metadata", "a change could not be stored",
             rw_kv_code("error", code));
@@ -145,7 +145,7 @@ static void not_stored(struct rw_controller *c, int code)
         rw_partitions_found_full(c->broker->shards[0]);
 }
 
-static void change_decide_next(struct rw_controller *c)
+static void change_decide_next(struct rw_tour *c)
 {
     struct rw_shard *s = c->broker->shards[0];
     while (!c->current && !c->busy && !rw_list_empty(&c->queue)) {
@@ -167,7 +167,7 @@ static void change_decide_next(struct rw_controller *c)
 
 static void change_enqueue(struct rw_shard *self, struct rw_msg *m)
 {
-    struct rw_controller *c = controller_of(self);
+    struct rw_tour *c = controller_of(self);
     rw_list_push(&c->queue, &RW_CONTAINER(m, struct rw_change, msg)->link);
     if (!c->flusher.shard)
         rw_flusher_init(&c->flusher, self, c->store.log, change_committed);
@@ -186,7 +186,7 @@ void rw_metadata_submit(struct rw_shard *s, struct rw_change *change)
 
 static struct rw_uuid new_id(void *arg)
 {
-    const struct rw_controller *c = arg;
+    const struct rw_tour *c = arg;
     uint8_t random[16];
     c->broker->env->rand->fill(c->broker->env->rand, random, sizeof(random));
     return rw_uuid_v4(random);
@@ -212,12 +212,12 @@ static enum rw_config_scope scope_of(enum rw_meta_setting kind)
 
 /* Apache Kafka 4 ends at its start when a topic has smaller segments, and may get the directory
  * back. */
-static int check_for_kafka(const struct rw_controller *c, const struct rw_config_key *key,
+static int check_for_kafka(const struct rw_tour *c, const struct rw_config_key *key,
                            const char *value, struct rw_err *ret_err)
 {
     const long long least = 1 << 20;
-    if (c->broker->shards[0]->view->meta.n_kept == 0 || strcmp(key->name, "segment.bytes") != 0 ||
-        strtoll(value, NULL, 10) >= least)
+    if (c->broker->shards[0]->view->meta.n_features == 0 ||
+        strcmp(key->name, "segment.bytes") != 0 || strtoll(value, NULL, 10) >= least)
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,
                       "Invalid value %s for segment.bytes: at least %lld here, since this data "
@@ -267,7 +267,7 @@ static int check_value(void *arg, enum rw_meta_setting kind, struct rw_str name,
 static int check_all(void *arg, enum rw_meta_setting kind, const struct rw_pair *own, size_t n_own,
                      struct rw_arena *arena, struct rw_str *ret_why)
 {
-    const struct rw_controller *c = arg;
+    const struct rw_tour *c = arg;
     const struct rw_shard *zero = c->broker->shards[0];
     struct rw_err err;
     int rc = kind == RW_META_TOPIC_SETTING ? rw_topic_config_check(zero->config, own, n_own, &err)
@@ -282,7 +282,7 @@ static int check_all(void *arg, enum rw_meta_setting kind, const struct rw_pair 
 static bool is_list(void *arg, enum rw_meta_setting kind, struct rw_str name,
                     struct rw_str *ret_value)
 {
-    const struct rw_controller *c = arg;
+    const struct rw_tour *c = arg;
     enum rw_config_source source;
     const struct rw_config_key *key = rw_config_find(scope_of(kind), name);
     if (!key || key->type != RW_CONFIG_LIST)
@@ -293,7 +293,7 @@ static bool is_list(void *arg, enum rw_meta_setting kind, struct rw_str name,
     return true;
 }
 
-static void init_policy(struct rw_controller *c)
+static void init_policy(struct rw_tour *c)
 {
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
     c->policy = (struct rw_meta_policy){
@@ -312,13 +312,13 @@ static void init_policy(struct rw_controller *c)
 
 /* ---- snapshots ---- */
 
-static bool snapshot_due(const struct rw_controller *c)
+static bool snapshot_due(const struct rw_tour *c)
 {
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
     return c->store.since >= (uint64_t)b->metadata_snapshot_bytes;
 }
 
-static void log_snapshot_result(const struct rw_controller *c, int code)
+static void log_snapshot_result(const struct rw_tour *c, int code)
 {
     rw_diag(c->broker->env->diag, code ? RW_WARN : RW_INFO, "metadata",
             code ? "could not make a snapshot of the metadata" : "made a snapshot of the metadata",
@@ -328,7 +328,7 @@ static void log_snapshot_result(const struct rw_controller *c, int code)
 /* No change is decided or applied meanwhile: shard 0's image stays as it is. */
 static void snapshot_work(struct rw_job *job)
 {
-    struct rw_controller *c = RW_CONTAINER(job, struct rw_controller, job);
+    struct rw_tour *c = RW_CONTAINER(job, struct rw_tour, job);
     const struct rw_shard *zero = c->broker->shards[0];
     c->job_code =
         rw_metalog_snapshot(&c->store, &zero->view->meta, rw_wall_ms(c->broker->env->clock));
@@ -336,7 +336,7 @@ static void snapshot_work(struct rw_job *job)
 
 static void snapshot_done(struct rw_job *job)
 {
-    struct rw_controller *c = RW_CONTAINER(job, struct rw_controller, job);
+    struct rw_tour *c = RW_CONTAINER(job, struct rw_tour, job);
     void (*stopped)(struct rw_shard *) = c->stopped;
     c->busy = false;
     log_snapshot_result(c, c->job_code);
@@ -351,7 +351,7 @@ static void snapshot_done(struct rw_job *job)
         change_decide_next(c);
 }
 
-static bool snapshot_begin(struct rw_controller *c)
+static bool snapshot_begin(struct rw_tour *c)
 {
     if (!snapshot_due(c) || c->code || c->stopped)
         return false;
@@ -361,7 +361,7 @@ static bool snapshot_begin(struct rw_controller *c)
     return true;
 }
 
-void rw_controller_stop(struct rw_controller *c, void (*stopped)(struct rw_shard *zero))
+void rw_tour_stop(struct rw_tour *c, void (*stopped)(struct rw_shard *zero))
 {
     c->stopped = stopped;
     if (!c->busy)
@@ -372,7 +372,7 @@ void rw_controller_stop(struct rw_controller *c, void (*stopped)(struct rw_shard
 
 /* What the start itself changes: this broker's registration, and what Apache Kafka left open.
  * Written before there are shards: by hand. */
-static int note_start(struct rw_controller *c, struct rw_view *v, bool was_clean)
+static int note_start(struct rw_tour *c, struct rw_view *v, bool was_clean)
 {
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
     struct rw_meta_records list = {.arena = &v->scratch};
@@ -394,16 +394,16 @@ static int note_start(struct rw_controller *c, struct rw_view *v, bool was_clean
     return rc;
 }
 
-int rw_controller_open(struct rw_controller *c, struct rw_broker *b,
-                       int (*changed)(struct rw_shard *, const struct rw_meta_delta *,
-                                      struct rw_batch_gone *),
-                       int (*survey)(struct rw_broker *, const struct rw_meta *, bool *ret_kept),
-                       struct rw_err *ret_err)
+int rw_tour_open(struct rw_tour *c, struct rw_broker *b,
+                 int (*changed)(struct rw_shard *, const struct rw_meta_delta *,
+                                struct rw_batch_gone *),
+                 int (*survey)(struct rw_broker *, const struct rw_meta *, bool *ret_kept),
+                 struct rw_err *ret_err)
 {
     const bool was_clean = b->store->was_clean;
     const char *root = rw_config_broker(b->config)->log_dirs;
     struct rw_view v;
-    *c = (struct rw_controller){.broker = b, .changed = changed};
+    *c = (struct rw_tour){.broker = b, .changed = changed};
     atomic_init(&c->shards_to_start, b->n_shards);
     rw_list_init(&c->queue);
     rw_buf_init(&c->boot);
@@ -431,16 +431,16 @@ int rw_controller_open(struct rw_controller *c, struct rw_broker *b,
         rw_log_dir_set_broker_epoch(b->store->dir, self->epoch);
     /* One record stands for the new leader epochs after an unclean stop: Apache Kafka does not know
      * that rule, and reads them in a snapshot if it gets the directory back. */
-    bool for_kafka = !was_clean && v.meta.n_kept > 0;
+    bool for_kafka = !was_clean && v.meta.n_features > 0;
     if (rc == RW_OK && (snapshot_due(c) || for_kafka))
         log_snapshot_result(c, rw_metalog_snapshot(&c->store, &v.meta, rw_wall_ms(b->env->clock)));
     rw_view_deinit(&v);
     if (rc)
-        (void)rw_controller_close(c);
+        (void)rw_tour_close(c);
     return rc;
 }
 
-int rw_controller_close(struct rw_controller *c)
+int rw_tour_close(struct rw_tour *c)
 {
     int rc = rw_metalog_close(&c->store);
     rw_buf_deinit(&c->boot);
