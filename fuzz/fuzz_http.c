@@ -42,11 +42,13 @@ static void parse(const char *p, size_t n, size_t piece, struct rw_buf *said)
             keep(said, &parser->req);
             if (!parser->req.keep_alive)
                 break; /* the broker closes: what follows is not read */
+            rw_buf_deinit(&parser->long_query);
             rw_http_parser_next(parser);
         }
         p += used;
         n -= used;
     }
+    rw_buf_deinit(&parser->long_query);
     free(parser);
 }
 

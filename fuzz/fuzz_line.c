@@ -55,7 +55,6 @@ static void parse(enum rw_line_parser parser, const struct rw_line_pattern *patt
     struct rw_pipe_filter *f = NULL;
     struct rw_err err = {0};
     rw_line_record_init(&r);
-    r.dialects = true;
     int rc = rw_line_parse(parser, pattern, line, &r, &err);
     RW_ASSERT(rc == RW_OK || err.text[0]);
     RW_ASSERT(rc == RW_OK || parser != RW_LINE_AUTO);

@@ -176,6 +176,7 @@ broker_lib = static_library('rw_broker',
   'api/internal_topics.c',
 
   # ingest
+  'ingest/options.c',
   'ingest/routes.c',
   'ingest/elasticsearch.c',
   'ingest/syslog.c',

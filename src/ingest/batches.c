@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/varint.h"
 #include "batch/built.h"
+#include "ingest/ignore.h"
 #include "search/record.h"
 
 /* A search reads whole batches, so larger ones would make the index less exact. */
@@ -48,6 +49,16 @@ struct rw_str rw_ingest_without_dots(struct rw_ingest *in, struct rw_str name)
     return rw_ingest_text(&in->name);
 }
 
+bool rw_ingest_may_skip_pipeline(struct rw_str name)
+{
+    const struct rw_str prefix = RW_STR_LIT("filebeat-");
+    return rw_str_is(name, "_none") ||
+           (name.n > prefix.n && !memcmp(name.p, prefix.p, (size_t)prefix.n));
+}
+
+static void push_header(struct rw_ingest *in, const char *prefix, struct rw_str name,
+                        struct rw_str value);
+
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options)
 {
     *in = (struct rw_ingest){.options = *options};
@@ -56,6 +67,11 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
     in->builder.codec = options->codec;
     in->builder.level = options->level;
     rw_builder_reset(&in->builder, 0);
+    if (options->time_zone.n > 0 &&
+        rw_zone_init(&in->zone, options->time_zone, options->zone_files, &in->err) != RW_OK)
+        return;
+    if (options->tenant.n > 0) /* first, so that no label of the sender's hides it */
+        push_header(in, "", RW_STR_LIT(RW_SEARCH_LABEL_TENANT), options->tenant);
     for (struct rw_str rest = options->extra_labels; rest.n > 0;) {
         struct rw_str value = rw_ingest_take_item(&rest, ',');
         struct rw_str name = rw_ingest_take_item(&value, '=');
@@ -69,6 +85,7 @@ void rw_ingest_deinit(struct rw_ingest *in)
 {
     rw_builder_deinit(&in->builder);
     rw_line_record_deinit(&in->fields);
+    rw_zone_deinit(&in->zone);
     rw_buf_deinit(&in->batches);
     rw_free(in->checks);
     rw_buf_deinit(&in->reply);
@@ -109,22 +126,38 @@ static void push_header(struct rw_ingest *in, const char *prefix, struct rw_str 
     in->n_headers++;
 }
 
+/* A value that ignore_fields can not be applied to is left out as a whole. */
+static void push_field(struct rw_ingest *in, const char *prefix, struct rw_str name,
+                       struct rw_str value)
+{
+    struct rw_buf clean = {0};
+    if (in->options.ignored_fields.n > 0 &&
+        (rw_ingest_ignores_header(in, name) ||
+         !(value = rw_ingest_clean_header(in, name, value, &clean)).p))
+        name.n = 0;
+    push_header(in, prefix, name, value);
+    rw_buf_deinit(&clean);
+}
+
 void rw_ingest_push_label(struct rw_ingest *in, struct rw_str name, struct rw_str value)
 {
     /* Our own label "topic" would hide the sender's; Prometheus renames in the same way. */
     if (value.n > 0)
-        push_header(in, rw_str_is(name, "topic") ? "exported_" : "", name, value);
+        push_field(in, rw_str_is(name, "topic") ? "exported_" : "", name, value);
 }
 
 void rw_ingest_push_metadata(struct rw_ingest *in, struct rw_str name, struct rw_str value)
 {
-    push_header(in, RW_SEARCH_HEADER_META, name, value);
+    push_field(in, RW_SEARCH_HEADER_META, name, value);
 }
 
 void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str value)
 {
     enum { COPIES_MAX = 128, VALUE_BYTES_MAX = 1024 };
     if (in->n_copies == COPIES_MAX || value.n > VALUE_BYTES_MAX)
+        return;
+    /* ignore_fields is applied to the whole value, and a copy must not bring a part back. */
+    if (in->options.ignored_fields.n > 0)
         return;
     put_text(&in->copies, RW_SEARCH_HEADER_META, name);
     put_text(&in->copies, "", value);
@@ -191,18 +224,22 @@ bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns)
  * for it at once, the record gets the time of arrival. */
 static int64_t push_time(struct rw_ingest *in, int64_t time_ns)
 {
-    const struct rw_validate_rules *rules = &in->options.rules;
-    int64_t ms = time_ns / NS_PER_MS;
     char text[RW_TIME_SIZE];
-    if (time_ns <= 0)
-        return rules->now_ms;
-    if (!rw_ingest_keeps_time(in, time_ns)) {
-        rw_ingest_push_metadata(in, RW_STR_LIT("original_time"), rw_str(rw_time_format(text, ms)));
-        return rules->now_ms;
+    if (time_ns > 0 && !rw_ingest_keeps_time(in, time_ns)) {
+        rw_time_format(text, time_ns / NS_PER_MS);
+        rw_ingest_push_metadata(in, RW_STR_LIT("original_time"), rw_str(text));
+        in->why_untimed = RW_INGEST_TIME_REFUSED;
+        time_ns = 0;
+    }
+    if (time_ns <= 0) {
+        /* No two are equal, because Loki's clients page by time. */
+        time_ns = in->options.arrival_ns + (int64_t)in->untimed++;
+        if (!in->options.arrival_ns || !rw_ingest_keeps_time(in, time_ns))
+            return in->options.rules.now_ms;
     }
     if (time_ns % NS_PER_MS)
         push_nanoseconds(in, time_ns % NS_PER_MS);
-    return ms;
+    return time_ns / NS_PER_MS;
 }
 
 /* Compression may add a little to bytes that do not shrink. */
@@ -254,7 +291,15 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
 bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
 {
     struct rw_ingest_mark mark = rw_ingest_mark(in);
-    bool added = !in->err.code && add_record(in, push_time(in, time_ns), line);
+    struct rw_buf clean = {0};
+    const uint64_t untimed = in->untimed;
+    bool added = !in->err.code;
+    if (added && in->options.ignored_fields.n > 0 &&
+        !(line = rw_ingest_clean_line(in, line, &clean)).p)
+        added = rw_ingest_reject(in, "a field of ignore_fields can only be cut out of JSON and name=value pairs");
+    added = added && add_record(in, push_time(in, time_ns), line);
+    in->untimed = added ? in->untimed : untimed;
+    rw_buf_deinit(&clean);
     rw_ingest_pop(in, mark);
     return added;
 }

@@ -7,8 +7,13 @@
 #include "base/json_scan.h"
 #include "batch/batch.h"
 #include "line/record.h"
+#include "line/time.h"
+#include "line/zone.h"
 
 enum { RW_INGEST_HEADERS_MAX = 512 };
+
+#define RW_INGEST_TIME_REFUSED "the time is past the topic's retention.ms, or too far ahead"
+#define RW_INGEST_NO_PIPELINES "ingest pipelines are not run: change documents in the shipper, or use ignore_fields"
 
 struct rw_ingest_options {
     struct rw_validate_rules rules; /* the topic's */
@@ -16,7 +21,13 @@ struct rw_ingest_options {
     int level;
     int64_t retention_ms;       /* the topic's; <= 0: lines of any age keep their time */
     size_t bytes_max;           /* of all records with their headers, before compression */
-    struct rw_str time_field;   /* of JSON documents; empty: the usual names */
+    int64_t arrival_ns;         /* lines without a time count up from it; 0: all get rules.now_ms */
+    struct rw_str time_field;   /* "a,b": of documents; empty: the usual names */
+    const char *time_format;    /* see line/time.h; NULL: the usual ones */
+    struct rw_str time_zone;    /* of times without one; empty: UTC */
+    struct rw_zone_files zone_files;
+    struct rw_str tenant;
+    struct rw_str ignored_fields; /* "a,b.c,d*" */
     struct rw_str label_fields; /* "a,b": their fields that become labels */
     struct rw_str extra_labels; /* "a=1,b=2": for every entry */
 };
@@ -39,6 +50,8 @@ struct rw_ingest {
     size_t n_batches, checks_cap;
     uint64_t accepted, rejected;
     const char *why_rejected; /* the last time */
+    uint64_t untimed;         /* of those accepted: they got the time of arrival ... */
+    const char *why_untimed;  /* ... the last one that had a time; NULL: none had */
     struct rw_buf reply;      /* the body of the answer, for protocols that have one */
     struct rw_err err;
 
@@ -48,6 +61,12 @@ struct rw_ingest {
     int32_t n_headers, n_copies;
     struct rw_buf name, value; /* the decoders' scratch */
     struct rw_line_record fields;
+    const char *missing_member; /* otlp.c */
+    /* times.c */
+    struct rw_str body; /* the lines that may settle what one of them leaves open */
+    struct rw_zone zone;
+    enum rw_line_order order; /* 0: not looked for yet */
+    int time_column;          /* the same; -1: there is none */
 };
 
 void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *options);
@@ -74,6 +93,9 @@ void rw_ingest_fail(struct rw_ingest *in, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Ends the last batch. RW_E_INVAL, RW_E_TOO_BIG or RW_E_NOMEM, with words in in->err. */
 RW_MUST int rw_ingest_finish(struct rw_ingest *in);
+
+/* Filebeat's modules name pipelines of their own, which only take lines apart. */
+bool rw_ingest_may_skip_pipeline(struct rw_str name);
 
 /* A view of a buffer. */
 static inline struct rw_str rw_ingest_text(const struct rw_buf *b)

@@ -11,6 +11,7 @@ enum { ANSWER_SHARE = 4 };     /* the answer may take this part of what the reco
 
 struct action {
     struct rw_str verb, index;
+    bool needs_pipeline;
 };
 
 static bool read_action(struct rw_ingest *in, struct rw_str line, struct action *action)
@@ -27,6 +28,8 @@ static bool read_action(struct rw_ingest *in, struct rw_str line, struct action 
     while (rw_json_next_member(&scan, &name, &value) == RW_OK)
         if (rw_str_is(name.text, "_index") && value.kind == RW_JSON_STRING)
             action->index = rw_ingest_json_text(&value, &in->value);
+        else if (rw_str_is(name.text, "pipeline") && value.kind == RW_JSON_STRING)
+            action->needs_pipeline = value.text.n > 0 && !rw_ingest_may_skip_pipeline(value.text);
     return rw_str_is(action->verb, "create") || rw_str_is(action->verb, "index") ||
            rw_str_is(action->verb, "update") || rw_str_is(action->verb, "delete");
 }
@@ -57,6 +60,8 @@ static bool apply_action(struct rw_ingest *in, const struct action *action, stru
 {
     if (rw_str_is(action->verb, "update") || rw_str_is(action->verb, "delete"))
         return rw_ingest_reject(in, "a log can only be appended to: use create or index");
+    if (action->needs_pipeline)
+        return rw_ingest_reject(in, RW_INGEST_NO_PIPELINES);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
     rw_ingest_push_label(in, RW_STR_LIT("index"), action->index);
     push_telegraf_tags(in, document);
@@ -93,7 +98,7 @@ void rw_ingest_bulk(struct rw_ingest *in, struct rw_str body, struct rw_str defa
 {
     struct rw_buf items = {0};
     struct rw_str line;
-    body = rw_ingest_without_bom(body);
+    in->body = body = rw_ingest_without_bom(body);
     for (size_t n = 1; !in->err.code && rw_ingest_take_line(&body, &line); n++) {
         struct action action = {.index = default_index};
         if (!read_action(in, line, &action))
@@ -119,7 +124,7 @@ void rw_ingest_single(struct rw_ingest *in, struct rw_str body, struct rw_str in
     body = rw_text_without_line_end(rw_ingest_without_bom(body));
     if (!body.n)
         rw_ingest_fail(in, "the body is empty: expected a document");
-    else if (!apply_action(in, &(struct action){RW_STR_LIT("index"), index}, body) && in->rejected)
+    else if (!apply_action(in, &(struct action){RW_STR_LIT("index"), index, false}, body) && in->rejected)
         rw_ingest_fail(in, "%s", in->why_rejected);
     put_index(&in->reply, index);
     rw_buf_add_str(&in->reply, "\"_id\":\"\",\"_version\":1,\"result\":\"created\","

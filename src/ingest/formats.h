@@ -21,10 +21,6 @@ struct rw_str rw_ingest_without_bom(struct rw_str text);
 bool rw_ingest_take_line(struct rw_str *rest, struct rw_str *ret_line);
 /* Adds it as it is, with the time and the labels that its fields give. False: rejected. */
 bool rw_ingest_document(struct rw_ingest *in, struct rw_str document);
-/* Unix nanoseconds of a time as logs write it; 0: it is none, or has no year. */
-int64_t rw_ingest_time_ns(struct rw_str text);
-/* The same of a number that should be nanoseconds: seconds or milliseconds are a common slip. */
-int64_t rw_ingest_unix_ns(int64_t number);
 
 /* ---- syslog.c ---- */
 

@@ -9,7 +9,7 @@
 #include "base/unquote.h"
 #include "ingest/formats.h"
 #include "ingest/protobuf.h"
-#include "line/text.h"
+#include "ingest/times.h"
 
 enum { REQUEST_STREAMS = 1 };
 enum { STREAM_LABELS = 1, STREAM_ENTRIES = 2 };
@@ -35,14 +35,6 @@ static bool read_time(struct rw_str text, int64_t *ret_ns)
     int64_t number;
     bool is_integer = rw_units_parse_int(text, &number);
     *ret_ns = is_integer ? rw_ingest_unix_ns(number) : rw_ingest_time_ns(text);
-    /* That keeps only the milliseconds of Unix seconds. */
-    const int32_t point = (int32_t)strlen("1700000000");
-    if (*ret_ns && text.n > point && text.p[point] == '.') {
-        *ret_ns -= *ret_ns % 1000000000;
-        for (int64_t i = point + 1, unit = 100000000; i < text.n && rw_text_is_digit(text.p[i]);
-             i++, unit /= 10)
-            *ret_ns += (text.p[i] - '0') * unit;
-    }
     return is_integer || *ret_ns;
 }
 

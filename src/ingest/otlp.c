@@ -4,6 +4,7 @@
  * Names get "_" for each ".", which LogQL does not allow in them.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include <strings.h>
 #include "base/assert.h"
 #include "base/base64.h"
@@ -11,6 +12,7 @@
 #include "ingest/formats.h"
 #include "ingest/protobuf.h"
 #include "line/text.h"
+#include "ingest/times.h"
 
 #define DEPTH_MAX       32
 #define MEMBER_NAME_MAX 128
@@ -26,7 +28,8 @@ enum {
     LOG_SEVERITY_TEXT,
     LOG_BODY = 5,
     LOG_ATTRIBUTES,
-    LOG_TRACE_ID = 9,
+    LOG_FLAGS = 8,
+    LOG_TRACE_ID,
     LOG_SPAN_ID,
     LOG_OBSERVED_TIME,
     LOG_EVENT_NAME
@@ -50,7 +53,8 @@ static const struct rw_proto_name log_names[] = {{"timeUnixNano", LOG_TIME},
                                                  {"severityText", LOG_SEVERITY_TEXT},
                                                  {"body", LOG_BODY},
                                                  {"attributes", LOG_ATTRIBUTES},
-                                                 {"traceId", LOG_TRACE_ID},
+                                                 {"flags", LOG_FLAGS},
+{"traceId", LOG_TRACE_ID},
                                                  {"spanId", LOG_SPAN_ID},
                                                  {"observedTimeUnixNano", LOG_OBSERVED_TIME},
                                                  {"eventName", LOG_EVENT_NAME},
@@ -134,7 +138,10 @@ static void put_list(struct rw_proto list, bool is_map, int depth)
 static void put_any(struct rw_proto any, int depth)
 {
     struct rw_proto_field f;
-    if (!rw_proto_next(&any, any_names, &f) || f.number > ANY_BYTES)
+    bool found;
+    while ((found = rw_proto_next(&any, any_names, &f)) && f.number > ANY_BYTES)
+        continue; /* of a later version */
+    if (!found)
         rw_buf_add_str(&any.in->value, depth ? "null" : "");
     else if (f.number == ANY_ARRAY || f.number == ANY_MAP)
         put_list(rw_proto_enter(&any, &f), f.number == ANY_MAP, depth + 1);
@@ -159,18 +166,18 @@ static struct rw_str text_of_any(struct rw_proto any)
 static bool identifies_resource(struct rw_str name)
 {
     static const char *const names[] = {"service_name",
-                                        "service_namespace",
+                                        "service_namespace", "service_instance_id",
                                         "deployment_environment",
                                         "deployment_environment_name",
                                         "host_name",
-                                        "cloud_region",
+                                        "cloud_region", "cloud_availability_zone",
                                         "container_name",
                                         "k8s_cluster_name",
                                         "k8s_namespace_name",
-                                        "k8s_deployment_name",
+                                        "k8s_deployment_name", "k8s_replicaset_name",
                                         "k8s_statefulset_name",
                                         "k8s_daemonset_name",
-                                        "k8s_cronjob_name",
+                                        "k8s_cronjob_name", "k8s_job_name",
                                         "k8s_pod_name",
                                         "k8s_container_name"};
     for (size_t i = 0; i < RW_COUNT(names); i++)
@@ -256,20 +263,39 @@ static void push_id(const struct rw_proto *log, const char *name, struct rw_prot
         rw_ingest_push_metadata(in, rw_str(name), rw_str(hex));
 }
 
+/* Each has four numbers. */
+static const char *const levels[] = {"trace", "debug", "info", "warn", "error", "fatal"};
+
 /* Some senders write the enum's name in JSON: SEVERITY_NUMBER_WARN2. */
+static int64_t severity_of_name(struct rw_str text)
+{
+    const size_t prefix = strlen("SEVERITY_NUMBER_");
+    for (size_t i = 0; i < RW_COUNT(levels); i++) {
+        const size_t n = strlen(levels[i]);
+        if ((size_t)text.n < prefix + n || strncasecmp(text.p + prefix, levels[i], n) != 0)
+            continue;
+        const char last = text.p[text.n - 1];
+        return 4 * (int64_t)i + (last >= '2' && last <= '4' ? last - '0' : 1);
+    }
+    return 0;
+}
+
+static void push_number(struct rw_ingest *in, const char *name, int64_t number)
+{
+    char text[24];
+    snprintf(text, sizeof(text), "%" PRId64, number);
+    if (number > 0)
+        rw_ingest_push_metadata(in, rw_str(name), rw_str(text));
+}
+
 static void push_severity(const struct rw_proto *log, const struct rw_proto_field *f)
 {
-    static const char *const levels[] = {"trace", "debug", "info", "warn", "error", "fatal"};
-    const struct rw_str text = f->value.text;
-    const size_t prefix = strlen("SEVERITY_NUMBER_");
-    const int64_t number = !log->json || rw_json_is_number(text) ? rw_proto_int(log, f) : 0;
-    for (size_t i = 0; i < RW_COUNT(levels); i++) {
-        size_t n = strlen(levels[i]);
-        if (number > 0
-                ? (size_t)(number - 1) / 4 == i
-                : (size_t)text.n >= prefix + n && !strncasecmp(text.p + prefix, levels[i], n))
-            rw_ingest_push_level(log->in, rw_str(levels[i]));
-    }
+    const int64_t number = !log->json || rw_json_is_number(f->value.text)
+                               ? rw_proto_int(log, f)
+                               : severity_of_name(f->value.text);
+    if (number > 0 && (size_t)(number - 1) / 4 < RW_COUNT(levels))
+        rw_ingest_push_level(log->in, rw_str(levels[(number - 1) / 4]));
+    push_number(log->in, "severity_number", number);
 }
 
 static void push_scope(struct rw_proto scope)
@@ -312,6 +338,8 @@ static void add_log(struct rw_proto log)
             push_text(log.in, "severity_text", &f);
         else if (f.number == LOG_EVENT_NAME)
             push_text(log.in, "event_name", &f);
+        else if (f.number == LOG_FLAGS)
+            push_number(log.in, "flags", rw_proto_int(&log, &f));
         else if (f.number == LOG_TRACE_ID)
             push_id(&log, "trace_id", f);
         else if (f.number == LOG_SPAN_ID)
@@ -340,18 +368,25 @@ static struct rw_proto owner_of(struct rw_proto group)
     return (struct rw_proto){.in = group.in};
 }
 
+/* OTLP has unknown members ignored. They are a mistake only in a request without any record. */
+static void note_unknown(const struct rw_proto *group, uint64_t number, const char *name)
+{
+    if (rw_proto_lacks(group, number))
+        group->in->missing_member = name;
+}
+
 static void add_scope_logs(struct rw_proto group)
 {
     push_scope(owner_of(group));
     add_each(&group, group_names, GROUP_ITEMS, add_log);
-    rw_proto_expect(&group, GROUP_ITEMS, "logRecords");
+    note_unknown(&group, GROUP_ITEMS, "logRecords");
 }
 
 static void add_resource_logs(struct rw_proto group)
 {
     push_resource(owner_of(group));
     add_each(&group, group_names, GROUP_ITEMS, add_scope_logs);
-    rw_proto_expect(&group, GROUP_ITEMS, "scopeLogs");
+    note_unknown(&group, GROUP_ITEMS, "scopeLogs");
 }
 
 void rw_ingest_otlp_json(struct rw_ingest *in, struct rw_str body)
@@ -359,6 +394,8 @@ void rw_ingest_otlp_json(struct rw_ingest *in, struct rw_str body)
     struct rw_proto request = rw_proto_open(in, body, true);
     add_each(&request, list_names, LIST_ITEMS, add_resource_logs);
     rw_proto_expect(&request, LIST_ITEMS, "resourceLogs");
+    if (in->missing_member && !in->accepted && !in->rejected)
+        rw_ingest_fail(in, "the request has no record: expected \"%s\", found other names", in->missing_member);
     if (in->rejected)
         rw_buf_printf(&in->reply,
                       "{\"partialSuccess\":{\"rejectedLogRecords\":\"%" PRIu64

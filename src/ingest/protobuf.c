@@ -119,9 +119,14 @@ bool rw_proto_next(struct rw_proto *m, const struct rw_proto_name *names,
     return false;
 }
 
+bool rw_proto_lacks(const struct rw_proto *m, uint64_t number)
+{
+    return (m->met & 1) && !(m->met >> number & 1);
+}
+
 void rw_proto_expect(const struct rw_proto *m, uint64_t number, const char *name)
 {
-    if ((m->met & 1) && !(m->met >> number & 1))
+    if (rw_proto_lacks(m, number))
         rw_ingest_fail(
             m->in, "expected \"%s\", found other names; plain JSON goes to /api/v1/ingest", name);
 }

@@ -34,8 +34,9 @@ struct rw_proto rw_proto_enter(const struct rw_proto *parent, const struct rw_pr
 /* False at the end. `names` is needed for JSON only. */
 bool rw_proto_next(struct rw_proto *m, const struct rw_proto_name *names,
                    struct rw_proto_field *ret_field);
-/* At the end of a JSON message: fails if it had unknown members but not this field, so that a
- * misspelled name or another format is not taken for an empty message. */
+/* At the end of a JSON message: it had unknown members, but not this field. */
+bool rw_proto_lacks(const struct rw_proto *m, uint64_t number);
+/* Fails if so: a misspelled name or another format must not be taken for an empty message. */
 void rw_proto_expect(const struct rw_proto *m, uint64_t number, const char *name);
 int64_t rw_proto_int(const struct rw_proto *m, const struct rw_proto_field *f);
 

@@ -1,5 +1,6 @@
 /* Syslog messages: the text becomes the line, and the header becomes labels and metadata. */
 #include "ingest/formats.h"
+#include "ingest/times.h"
 #include "line/parse.h"
 
 /* "123 <34>..." announces a length. The "<" tells it from a line that begins with a number. */

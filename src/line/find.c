@@ -6,6 +6,8 @@
 #include "line/nested.h"
 #include "line/json.h"
 #include "line/level.h"
+#include "line/head.h"
+#include "line/text.h"
 
 /* clang-format off */
 #define N(literal) {literal, sizeof(literal) - 1}
@@ -23,9 +25,9 @@ static const struct rw_str spelled_level_names[] = {
 static const struct rw_str time_names[] = {
     N("time"), N("ts"), N("timestamp"), N("@timestamp"), N("date"), N("@t"), N("datetime"),
     N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
-    N("time_local"), N("t.$date"), N("t"), {0}};
+    N("time_local"), N("_time"), N("t.$date"), N("t"), {0}};
 static const struct rw_str message_names[] = {
-    N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"), N("log"),
+    N("_msg"), N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"), N("log"),
     N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"), {0}};
 /* clang-format on */
 
@@ -68,6 +70,11 @@ bool rw_line_is_level(struct rw_str name)
 bool rw_line_is_time(struct rw_str name)
 {
     return index_of(name, time_names) >= 0;
+}
+
+int rw_line_message_rank(struct rw_str name)
+{
+    return index_of(name, message_names);
 }
 
 static bool find_in_part(const struct part *in, struct rw_str name, struct rw_line_field *ret)
@@ -162,26 +169,48 @@ static bool find_in(const struct part *in, struct rw_str name, struct rw_line_fi
     return find_usual(in, level_names, ret) || find_odd_level(in, ret) || found;
 }
 
-static void look_inside(struct rw_line_record *r)
+int rw_line_record_look(struct rw_line_record *r)
 {
     struct rw_line_field message;
-    struct part line = {r, 0, r->n};
-    if (!r->looked && find_in(&line, RW_STR_LIT("message"), &message) &&
-        message.value.kind == RW_LINE_STRING)
-        rw_line_look_inside(message.value.text, r);
+    const bool looked = r->looked;
     r->looked = true;
+    if (looked || !find_in(&(struct part){r, 0, r->n}, RW_STR_LIT("message"), &message) ||
+        message.value.kind != RW_LINE_STRING)
+        return RW_OK;
+    return rw_line_look_inside(message.value.text, r);
+}
+
+static bool as_field(struct rw_str name, struct rw_str text, struct rw_line_field *ret)
+{
+    if (text.p)
+        *ret = (struct rw_line_field){name, {RW_LINE_STRING, text}};
+    return text.p != NULL;
 }
 
 bool rw_line_record_find(struct rw_line_record *r, struct rw_str name, struct rw_line_field *ret)
 {
     struct part line = {r, 0, r->n};
+    struct rw_line_time time;
     bool found = find_in(&line, name, ret);
     /* "log" is all that a program wrote, and may have a message of its own. */
     if (found && !(rw_str_is(name, "message") && rw_str_is(ret->name, "log")))
         return true;
-    look_inside(r);
+    if (rw_str_is(name, "level"))
+        return rw_line_record_find_level(r, ret);
+    rw_line_record_look(r);
+    if (rw_str_is(name, "time") && rw_line_head_time(r->message, NULL, &time))
+        return as_field(name, time.text, ret);
     struct part inside = {r, r->n, r->n + r->inner};
     return (r->inner > 0 && find_in(&inside, name, ret)) || found;
+}
+
+bool rw_line_record_own_time(struct rw_line_record *r, struct rw_line_value *ret_value)
+{
+    struct rw_line_field f;
+    if (!find_in(&(struct part){r, 0, r->n}, RW_STR_LIT("time"), &f))
+        return false;
+    *ret_value = f.value;
+    return true;
 }
 
 static bool find_level_in(const struct part *in, struct rw_line_field *ret)
@@ -196,10 +225,29 @@ static bool find_level_in(const struct part *in, struct rw_line_field *ret)
     return true;
 }
 
+/* What stands before the first pair or object, as far as a level is looked for. */
+static struct rw_str before_fields(struct rw_str text)
+{
+    int32_t n = 0;
+    while (n < text.n && n < 200 && text.p[n] != '=' && text.p[n] != '{' && text.p[n] != '"')
+        n++;
+    return (struct rw_str){text.p, n};
+}
+
 bool rw_line_record_find_level(struct rw_line_record *r, struct rw_line_field *ret)
 {
+    const struct rw_str name = RW_STR_LIT("level");
     if (find_level_in(&(struct part){r, 0, r->n}, ret))
         return true;
-    look_inside(r);
-    return find_level_in(&(struct part){r, r->n, r->n + r->inner}, ret);
+    /* Most lines of text say it first, and need not be taken apart. */
+    if (r->text && r->n > 0 && (!r->looked || r->message.n > 0) &&
+        as_field(name,
+                 rw_line_head_level(
+                     rw_line_without_colours(before_fields(r->fields[0].value.text), &r->arena)),
+                 ret))
+        return true;
+    rw_line_record_look(r);
+    return find_level_in(&(struct part){r, r->n, r->n + r->inner}, ret) ||
+           (r->message.n > 0 && r->inner_form != RW_LINE_ACCESS &&
+            as_field(name, rw_line_head_level(r->message), ret));
 }

@@ -146,3 +146,10 @@ int rw_line_level_in(struct rw_str field, struct rw_str text)
         return step_of(opentelemetry, sizeof(opentelemetry) / sizeof(opentelemetry[0]), number);
     return step_of(usual, sizeof(usual) / sizeof(usual[0]), number);
 }
+
+const char *rw_line_level_name(int rank)
+{
+    static const char *const by_rank[] = {"trace", "debug",    "info",  "notice", "warn",
+                                          "error", "critical", "alert", "fatal"};
+    return rank < 0 ? NULL : by_rank[rank];
+}

@@ -111,7 +111,7 @@ static int quoted(struct reader *in, struct rw_str *ret)
 
 static bool is_blank(char c)
 {
-    return c == ' ' || c == '\t';
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
 /* 'op=login res=failed' from its first quote on. False: it has no blank or no end, and is a word
@@ -206,6 +206,25 @@ static int bare(struct reader *in, struct rw_str name)
     return rw_line_record_add_bare(in->r, name, text);
 }
 
+/* The start of /find?q=1 or of http://host/a=b. */
+static bool is_address(struct rw_str name)
+{
+    for (int32_t i = 0; i < name.n; i++)
+        if (name.p[i] == '?' || name.p[i] == '&' ||
+            (name.p[i] == '/' && (i == 0 || name.p[i - 1] == '/')))
+            return true;
+    return false;
+}
+
+static int word_alone(struct reader *in, struct rw_str word)
+{
+    if (in->how == RW_LINE_LOGFMT_LOOSE)
+        return rw_line_record_add(in->r, word, RW_LINE_BOOL, RW_STR_LIT("true"));
+    return in->how == RW_LINE_LOGFMT_KEYS || skips_words(in)
+               ? RW_OK
+               : wrong(in, in->at - word.n, "a word without a value");
+}
+
 static int pair(struct reader *in)
 {
     int32_t from = in->at;
@@ -218,9 +237,10 @@ static int pair(struct reader *in)
     if (name.n == 0)
         return wrong(in, from, "a name was expected");
     if (in->at == in->line.n || is_blank(p[in->at]))
-        return in->how != RW_LINE_LOGFMT_LOOSE
-                   ? wrong(in, from, "a word without a value")
-                   : rw_line_record_add(in->r, name, RW_LINE_BOOL, RW_STR_LIT("true"));
+        return word_alone(in, name);
+    if ((in->how == RW_LINE_LOGFMT_SENTENCE || in->how == RW_LINE_LOGFMT_STRICT) &&
+        is_address(name))
+        return wrong(in, from, "an address, not a name");
     if (p[in->at] == '"')
         return wrong(in, in->at, "a quote in a name");
     in->at++;
@@ -257,7 +277,7 @@ int rw_line_parse_logfmt(struct rw_str line, enum rw_line_logfmt how, struct rw_
         values = values || memchr(line.p, '=', (size_t)in.at);
     }
     /* Words alone are a sentence, not logfmt. */
-    return values || skips_words(&in) ? RW_OK
+    return values || how == RW_LINE_LOGFMT_KEYS || skips_words(&in) ? RW_OK
                                       : rw_err_set(err, RW_E_INVAL, "no name=value in the line");
 }
 

@@ -2,25 +2,31 @@
  * Lines in lines: {"log":"level=error n=2\n","stream":"stderr"} is a line of a program that a
  * container's runtime has put into one of its own. Syslog daemons, the journal and collectors do
  * the same. And a sentence, or an object that was cut off, may have fields, too.
+ *
+ * The fields before a mistake count, so only lack of memory is an error here.
  */
 #include "line/nested.h"
 
-#include "line/dialect.h"
+#include "base/json_scan.h"
+#include "line/head.h"
+#include "line/json.h"
+#include "line/mend.h"
 #include "line/parse.h"
+#include "line/text.h"
 
 /* Takes "2026-11-23T06:32:30.123456789Z " off the line, as container runtimes and `kubectl logs
  * --timestamps` put it before what was written. */
 static bool take_time(struct rw_str *line, struct rw_str *ret_time)
 {
     enum { TIME_MIN = 20, TIME_MAX = 40 };
-    if (line->n <= TIME_MIN || line->p[4] != '-' || line->p[10] != 'T' || line->p[0] < '0' ||
-        line->p[0] > '9')
+    if (line->n <= TIME_MIN || line->p[4] != '-' || line->p[10] != 'T' ||
+        !rw_text_is_digit(line->p[0]))
         return false;
     const char *blank = memchr(line->p, ' ', line->n < TIME_MAX ? (size_t)line->n : TIME_MAX);
     if (!blank)
         return false;
-    *ret_time = (struct rw_str){line->p, (int32_t)(blank - line->p)};
-    *line = (struct rw_str){blank + 1, line->n - ret_time->n - 1};
+    *ret_time = rw_text_between(line->p, blank);
+    *line = rw_text_between(blank + 1, line->p + line->n);
     return true;
 }
 
@@ -39,37 +45,94 @@ static bool take_stream(struct rw_str *line, struct rw_str *ret_stream)
 static int take_prefix(struct rw_str *line, struct rw_line_record *r)
 {
     struct rw_str time, stream;
-    if (!take_time(line, &time))
+    if (!take_time(line, &time) || !take_stream(line, &stream))
         return RW_OK;
-    const bool has_stream = take_stream(line, &stream);
-    if (!has_stream && !r->dialects)
-        return RW_OK;
-    int rc = rw_line_record_add(r, RW_STR_LIT("time"), RW_LINE_STRING, time);
-    if (!rc && has_stream)
-        rc = rw_line_record_add(r, RW_STR_LIT("stream"), RW_LINE_STRING, stream);
-    return rc;
+    const int rc = rw_line_record_add(r, RW_STR_LIT("time"), RW_LINE_STRING, time);
+    return rc ? rc : rw_line_record_add(r, RW_STR_LIT("stream"), RW_LINE_STRING, stream);
 }
 
-static int parse_inner(struct rw_str line, struct rw_line_record *r)
+const char *rw_line_find_object(struct rw_str text)
+{
+    const char *end = text.p + text.n;
+    for (const char *p = text.p; p < end && (p = memchr(p, '{', (size_t)(end - p))); p++) {
+        const char *next = p + 1;
+        while (next < end && (uint8_t)*next <= ' ')
+            next++;
+        if (next < end && *next == '"')
+            return p > text.p && p[-1] == '=' ? NULL : p; /* that is the value of a pair */
+    }
+    return NULL;
+}
+
+static int add_pairs(struct rw_str sentence, struct rw_line_record *r)
+{
+    return sentence.n > 0 && memchr(sentence.p, '=', (size_t)sentence.n)
+               ? rw_line_parse_logfmt(sentence, RW_LINE_LOGFMT_SENTENCE, r, NULL)
+               : RW_OK;
+}
+
+static int add_object_and_pairs(struct rw_str line, const char *object, bool has_prefix, struct rw_line_record *r)
+{
+    const struct rw_str before = rw_text_between(line.p, object);
+    const struct rw_str rest = rw_text_between(object, line.p + line.n);
+    struct rw_json_scan scan = rw_json_scan(rest, NULL);
+    struct rw_json_value whole;
+    struct rw_line_mended mended;
+    if (rw_json_next(&scan, &whole) == RW_OK)
+        mended = (struct rw_line_mended){whole.text, whole.text.n, false};
+    else if (!rw_line_mend_json(rest, &r->arena, &mended))
+        mended = (struct rw_line_mended){rest, rest.n, true};
+    r->inner_form = RW_LINE_JSON;
+    r->inner_is_quoted = rw_line_head_is_prose(before);
+    if (rw_line_json_object(mended.json, r, NULL) == RW_E_NOMEM ||
+        add_pairs(before, r) == RW_E_NOMEM)
+        return RW_E_NOMEM;
+    /* Behind a prefix, the pairs in its strings belong to the sentence as well. */
+    const int32_t skipped = has_prefix || before.n > 0 ? 0 : mended.used;
+    return add_pairs((struct rw_str){rest.p + skipped, rest.n - skipped}, r);
+}
+
+static int parse_inner(struct rw_str line, bool has_prefix, struct rw_line_record *r)
 {
     const size_t before = r->n;
-    if (line.n > 0 && line.p[0] == '{')
-        return rw_line_parse_loose_json(line, r);
-    if (!rw_line_is_logfmt(line))
-        return r->dialects ? rw_line_parse_klog(line, r) : RW_OK;
-    /* In real logfmt, brackets and commas belong to the values. */
-    int rc = rw_line_parse_logfmt(line, RW_LINE_LOGFMT_STRICT, r, NULL);
-    if (rc != RW_E_INVAL)
+    const bool begins_with_pair = rw_line_is_logfmt(line);
+    r->inner_form = RW_LINE_LOGFMT;
+    r->inner_is_quoted = false;
+    if (begins_with_pair) { /* in real logfmt, brackets and commas belong to the values */
+        const int rc = rw_line_parse_logfmt(line, RW_LINE_LOGFMT_STRICT, r, NULL);
+        if (rc != RW_E_INVAL)
+            return rc;
+        r->n = before;
+    }
+    const int rc = rw_line_parse_access(line, r, NULL);
+    if (rc != RW_E_INVAL) {
+        r->inner_form = RW_LINE_ACCESS;
         return rc;
-    r->n = before;
-    return rw_line_parse_logfmt(line, RW_LINE_LOGFMT_SENTENCE, r, NULL);
+    }
+    const char *object = rw_line_find_object(line);
+    if (object)
+        return add_object_and_pairs(line, object, has_prefix, r);
+    r->inner_is_quoted = !begins_with_pair;
+    return add_pairs(line, r);
 }
 
-void rw_line_look_inside(struct rw_str message, struct rw_line_record *r)
+struct rw_str rw_line_without_colours(struct rw_str text, struct rw_arena *arena)
 {
-    size_t outer = r->n;
-    if (take_prefix(&message, r) == RW_OK)
-        parse_inner(message, r); /* the fields before an error count */
+    char *copy = text.n > 0 && memchr(text.p, RW_TEXT_ESC, (size_t)text.n)
+                     ? rw_arena_cstr(arena, text)
+                     : NULL;
+    return copy ? rw_text_remove_colours(copy, text.n) : text;
+}
+
+int rw_line_look_inside(struct rw_str message, struct rw_line_record *r)
+{
+    const size_t outer = r->n;
+    r->looked = true;
+    r->message = message = rw_line_without_colours(message, &r->arena);
+    int rc = take_prefix(&message, r);
+    if (!rc)
+        rc = parse_inner(message, message.p != r->message.p, r);
     r->inner = r->n - outer;
     r->n = outer;
+    return rc == RW_E_NOMEM ? rc : RW_OK;
 }

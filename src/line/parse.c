@@ -2,14 +2,14 @@
  * RW_LINE_AUTO, not a mistake. */
 #include "line/parse.h"
 
-#include "line/dialect.h"
 #include "line/json.h"
+#include "line/mend.h"
 
 bool rw_line_parser_named(const char *name, enum rw_line_parser *ret)
 {
-    static const char *const names[] = {"auto", "text", "json", "logfmt", "syslog"};
-    for (int i = 0; i < 5; i++)
-        if (strcmp(name, names[i]) == 0) {
+    static const char *const names[] = {"auto", "text", "json", "logfmt", "syslog", NULL, "access"};
+    for (int i = 0; i <= RW_LINE_ACCESS; i++)
+        if (names[i] && strcmp(name, names[i]) == 0) {
             *ret = (enum rw_line_parser)i;
             return true;
         }
@@ -44,6 +44,17 @@ static enum rw_line_parser guess(struct rw_str line)
     return rw_line_is_syslog_file(line) ? RW_LINE_SYSLOG : RW_LINE_TEXT;
 }
 
+static int parse_loose_json(struct rw_str line, struct rw_line_record *r)
+{
+    struct rw_line_mended mended;
+    const int rc = rw_line_json_object(line, r, NULL);
+    if (rc != RW_E_INVAL || !rw_line_mend_json(line, &r->arena, &mended) || mended.is_cut ||
+        !rw_line_is_blank((struct rw_str){line.p + mended.used, line.n - mended.used}))
+        return rc;
+    r->n = 0;
+    return rw_line_json_object(mended.json, r, NULL);
+}
+
 int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *pattern,
                   struct rw_str line, struct rw_line_record *r, struct rw_err *err)
 {
@@ -58,7 +69,7 @@ int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *patt
         r->looked = parser == RW_LINE_TEXT; /* as it was asked for, and nothing else */
         return text(line, r);
     case RW_LINE_JSON:
-        rc = parser == RW_LINE_AUTO ? rw_line_parse_loose_json(line, r)
+        rc = parser == RW_LINE_AUTO ? parse_loose_json(line, r)
                                     : rw_line_json_object(line, r, err);
         break;
     case RW_LINE_LOGFMT:
@@ -67,6 +78,9 @@ int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *patt
         break;
     case RW_LINE_SYSLOG:
         rc = rw_line_parse_syslog(line, r, err);
+        break;
+    case RW_LINE_ACCESS:
+        rc = rw_line_parse_access(line, r, err);
         break;
     case RW_LINE_PATTERN:
         rc = rw_line_parse_pattern(pattern, line, r, err);

@@ -3,17 +3,6 @@
 
 #include "line/record.h"
 
-enum rw_line_parser {
-    /* by its beginning: JSON, syslog, logfmt; what is none of them is text. Never fails but for
-     * memory. */
-    RW_LINE_AUTO,
-    RW_LINE_TEXT, /* one field, "message" */
-    RW_LINE_JSON,
-    RW_LINE_LOGFMT,
-    RW_LINE_SYSLOG, /* RFC 5424, or what RFC 3164 tells of */
-    RW_LINE_PATTERN
-};
-
 struct rw_line_pattern;
 
 /* "json"; false: there is no such one. RW_LINE_PATTERN has no name: it is what else there is. */
@@ -33,6 +22,7 @@ bool rw_line_is_blank(struct rw_str line);
 enum rw_line_logfmt {
     RW_LINE_LOGFMT_LOOSE,   /* a word alone is a name that is true */
     RW_LINE_LOGFMT_STRICT,  /* only what a program has written so, no sentence with a pair in it */
+    RW_LINE_LOGFMT_KEYS,    /* skips a word alone, and refuses a malformed pair */
     RW_LINE_LOGFMT_PAIRS,   /* skips what is no pair; never RW_E_INVAL */
     RW_LINE_LOGFMT_SENTENCE /* the same, and brackets and commas set pairs off: f(a=1,b=2) */
 };
@@ -46,6 +36,10 @@ RW_MUST int rw_line_parse_syslog(struct rw_str line, struct rw_line_record *r,
 /* A line of a syslog daemon's file: a time, a host, and TAG[PID]: or TAG:. */
 bool rw_line_is_syslog_file(struct rw_str line);
 
+/* RW_E_INVAL, with nothing added: it is no line of an access log. */
+RW_MUST int rw_line_parse_access(struct rw_str line, struct rw_line_record *r,
+                                 struct rw_err *ret_err);
+
 /*
  * A pattern is text with fields in angle brackets: '<ip> - - [<time>] "<method> <path> <_>"
  * <status>'. A field takes everything up to the text behind it; <_> takes it and forgets it. "\<"
@@ -56,3 +50,6 @@ RW_MUST int rw_line_pattern_new(struct rw_str text, struct rw_line_pattern **ret
 void rw_line_pattern_free(struct rw_line_pattern *p); /* NULL is fine */
 RW_MUST int rw_line_parse_pattern(const struct rw_line_pattern *p, struct rw_str line,
                                   struct rw_line_record *r, struct rw_err *ret_err);
+/* The same from wherever the pattern's first text stands in the line. */
+RW_MUST int rw_line_find_pattern(const struct rw_line_pattern *p, struct rw_str line,
+                                 struct rw_line_record *r);

@@ -135,3 +135,12 @@ int rw_line_parse_pattern(const struct rw_line_pattern *p, struct rw_str line,
     }
     return RW_OK;
 }
+
+int rw_line_find_pattern(const struct rw_line_pattern *p, struct rw_str line,
+                         struct rw_line_record *r)
+{
+    const char *end = line.p + line.n;
+    const char *from = p->parts[0].text.n > 0 ? search(line.p, end, p->parts[0].text) : line.p;
+    return from ? rw_line_parse_pattern(p, (struct rw_str){from, (int32_t)(end - from)}, r, NULL)
+                : RW_E_INVAL;
+}

@@ -1,5 +1,5 @@
 /*
- * A record as the pipe sees it after parsing: fields in the order of the line, each with a type.
+ * A line after parsing: fields in the order of the line, each with a type.
  * Names and values are views into the line, or into the record's own memory where an escape had to
  * be undone. Pure.
  */
@@ -14,6 +14,18 @@
 
 /* More fields than this, or more memory, and the line is refused: RW_E_TOO_BIG. */
 enum { RW_LINE_FIELDS_MAX = 1024, RW_LINE_MEMORY_MAX = 64 << 20 };
+
+enum rw_line_parser {
+    /* by its beginning: JSON, syslog, logfmt; what is none of them is text. Never fails but for
+     * memory. */
+    RW_LINE_AUTO,
+    RW_LINE_TEXT, /* one field, "message" */
+    RW_LINE_JSON,
+    RW_LINE_LOGFMT,
+    RW_LINE_SYSLOG, /* RFC 5424, or what RFC 3164 tells of */
+    RW_LINE_PATTERN,
+    RW_LINE_ACCESS /* of a web server; to RW_LINE_AUTO it is text with inner fields */
+};
 
 enum rw_line_kind {
     RW_LINE_NULL,
@@ -42,8 +54,10 @@ struct rw_line_record {
     size_t n, inner, cap;
     bool looked; /* what is inside is there, or not wanted */
     bool text;   /* the line has no form: all of it is the message */
-    /* Set by its owner (dialect.h). Search does not: stored indexes depend on what is a field. */
-    bool dialects;
+    /* Once it has looked: */
+    struct rw_str message; /* without colours; may be empty */
+    enum rw_line_parser inner_form;
+    bool inner_is_quoted; /* a sentence speaks of them, so a time among them is not the line's */
     struct rw_arena arena;
 };
 
@@ -74,8 +88,15 @@ static inline bool rw_line_record_get(struct rw_line_record *r, struct rw_str na
     *ret_value = f.value;
     return true;
 }
-/* As finding "level", but the level's name is preferred to its number, whose scale is a guess. */
+/* As finding "level", but the level's name is preferred to its number, whose scale is a guess. Text
+ * has the level and the time that it begins with (head.h). */
 bool rw_line_record_find_level(struct rw_line_record *r, struct rw_line_field *ret_field);
+/* As getting "time", without a look into the message. */
+bool rw_line_record_own_time(struct rw_line_record *r, struct rw_line_value *ret_value);
 /* True when the name is one of those that stand for the level, or for the time. */
 bool rw_line_is_level(struct rw_str name);
 bool rw_line_is_time(struct rw_str name);
+/* Of the names that stand for the message, 0 says most; -1: it is none of them. */
+int rw_line_message_rank(struct rw_str name);
+/* Adds the fields in its message (nested.h), unless that was done. RW_E_NOMEM. */
+int rw_line_record_look(struct rw_line_record *r);

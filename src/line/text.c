@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include "base/json_scan.h"
+#include "line/number.h"
 
 int rw_text_compare(struct rw_str a, struct rw_str b)
 {
@@ -27,8 +28,7 @@ bool rw_text_has_escapes(struct rw_str text)
     return memchr(text.p, '\\', (size_t)text.n) || memchr(text.p, RW_TEXT_ESC, (size_t)text.n);
 }
 
-/* Of the JSON escape at p; 0: there is none. */
-static int escape_length(const char *p, const char *end)
+int rw_text_escape_length(const char *p, const char *end)
 {
     if (end - p < 2 || p[0] != '\\' || !p[1])
         return 0;
@@ -38,6 +38,13 @@ static int escape_length(const char *p, const char *end)
         if (p + i == end || !p[i] || !strchr("0123456789abcdefABCDEF", p[i]))
             return 0;
     return 6;
+}
+
+int rw_text_escaped_byte(const char *p, const char *end)
+{
+    if (end - p < 4 || p[0] != '\\' || p[1] != 'x' || rw_text_hex_digit(p[2]) < 0 || rw_text_hex_digit(p[3]) < 0)
+        return -1;
+    return rw_text_hex_digit(p[2]) * 16 + rw_text_hex_digit(p[3]);
 }
 
 struct rw_str rw_text_remove_colours(char *text, int32_t n)
@@ -51,7 +58,7 @@ struct rw_str rw_text_remove_colours(char *text, int32_t n)
             char *last = p + 2;
             while (last < end && (rw_text_is_digit(*last) || *last == ';'))
                 last++;
-            if (last < end && *last == 'm') {
+            if (last < end && (*last == 'm' || *last == 'K')) { /* grep and gcc add K */
                 p = last + 1;
                 continue;
             }
@@ -61,16 +68,21 @@ struct rw_str rw_text_remove_colours(char *text, int32_t n)
     return rw_text_between(text, out);
 }
 
-struct rw_str rw_text_decode(struct rw_str text, char *out)
+static struct rw_str decode_escapes(struct rw_str text, bool with_bytes, char *out)
 {
     const char *p = text.p, *end = text.p + text.n;
     char *to = out;
     while (p < end) {
         const char *from = p;
-        for (int n; (n = escape_length(p, end)) > 0;) /* together: they may be surrogate pairs */
+        for (int n; (n = rw_text_escape_length(p, end)) > 0;) /* together: they may be surrogate pairs */
             p += n;
         if (p > from) {
             to += rw_json_decode(rw_text_between(from, p), (uint8_t *)to, NULL);
+            continue;
+        }
+        if (with_bytes && rw_text_escaped_byte(p, end) >= 0) {
+            *to++ = (char)rw_text_escaped_byte(p, end);
+            p += 4;
             continue;
         }
         p = memchr(from + 1, '\\', (size_t)(end - from - 1));
@@ -81,9 +93,14 @@ struct rw_str rw_text_decode(struct rw_str text, char *out)
     return rw_text_between(out, to);
 }
 
+struct rw_str rw_text_decode(struct rw_str text, char *out)
+{
+    return decode_escapes(text, false, out);
+}
+
 struct rw_str rw_text_unescape(struct rw_str text, char *out)
 {
-    return rw_text_remove_colours(out, rw_text_decode(text, out).n);
+    return rw_text_remove_colours(out, decode_escapes(text, true, out).n);
 }
 
 /* ---- numbers ---- */
@@ -198,5 +215,7 @@ int rw_text_order(struct rw_str a, double x, struct rw_str b, double y, bool asc
     if (a_is_text != b_is_text)
         return a_is_text - b_is_text;
     int order = a_is_text ? rw_text_compare(a, b) : (x > y) - (x < y);
+    if (!order && !a_is_text && rw_json_is_number(a) && rw_json_is_number(b))
+        order = rw_line_number_compare(a, b); /* long ids do not fit a double */
     return ascending ? order : -order;
 }

@@ -15,6 +15,13 @@ static inline char rw_text_lower(char c)
     return c >= 'A' && c <= 'Z' ? (char)(c | 32) : c;
 }
 
+/* -1: it is none. */
+static inline int rw_text_hex_digit(char c)
+{
+    c = rw_text_lower(c);
+    return rw_text_is_digit(c) ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
+
 /* The ASCII characters of words; unicode.h knows the others. */
 static inline bool rw_text_is_word(char c)
 {
@@ -46,11 +53,15 @@ bool rw_text_is_one_of(struct rw_str text, const char *const *names);
 
 /* It has a backslash or a terminal's escape character, so it may say what it does not spell. */
 bool rw_text_has_escapes(struct rw_str text);
+/* Of the JSON escape at p; 0: there is none. */
+int rw_text_escape_length(const char *p, const char *end);
+/* What \x22 at p stands for, as nginx and Go write bytes; -1: something else is there. */
+int rw_text_escaped_byte(const char *p, const char *end);
 /* With JSON's escapes decoded; other backslashes stay. `out` has room for text.n bytes. */
 struct rw_str rw_text_decode(struct rw_str text, char *out);
 /* Without a terminal's colour codes, in place. */
 struct rw_str rw_text_remove_colours(char *text, int32_t n);
-/* Both. */
+/* Both, and with \x22 decoded too. */
 struct rw_str rw_text_unescape(struct rw_str text, char *out);
 
 /* A number, a duration in seconds ("1m30s", "2.5ms") or a size in bytes ("4KiB"). NaN: none. */

@@ -68,7 +68,7 @@ static bool order(const struct rw_pipe_filter *f, const struct rw_pipe_node *n,
         *ret = rw_line_number_compare(text, n->value);
         return true;
     }
-    if (n->date[0] && (rw_line_date(text, date) || rw_line_date_with_weekday(text, date))) {
+    if (n->date[0] && rw_line_date(text, date)) {
         *ret = compare_dates(f, n, date);
         return true;
     }

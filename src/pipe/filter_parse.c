@@ -110,7 +110,7 @@ static bool take_operator(struct reader *in, enum rw_pipe_op *ret)
 /* For < and the like. "2026" is a year, not a number of seconds. False: it is no date. */
 static bool prepare_date(struct rw_pipe_node *n)
 {
-    if (!rw_line_date(n->value, n->date) && !rw_line_date_with_weekday(n->value, n->date)) {
+    if (!rw_line_date(n->value, n->date)) {
         n->date[0] = 0;
         return false;
     }

@@ -5,5 +5,3 @@
 
 /* What a field of this name means by this value, which may be a number. */
 enum rw_search_level rw_search_level_of_field(struct rw_str name, struct rw_str value);
-/* By the first word near the start that is written like a level: ERROR, [warn], "info:", E0102. */
-enum rw_search_level rw_search_level_of_text(struct rw_str text);

@@ -18,12 +18,15 @@
 #include "search/shape.h"
 #include "search/short_text.h"
 #include "line/text.h"
+#include <limits.h>
 
 enum { FIELDS_MAX = 2048, NAME_BYTES_MAX = 512, NESTING_MAX = 8 };
 enum { TOPIC_AT, SERVICE_AT }; /* in `fields` */
-enum step { HEADERS = 1, LINE = 2, MESSAGE = 4, LEVEL = 8, UNESCAPED = 16, PARSED = 32 };
+enum step { HEADERS = 1, LINE = 2, MESSAGE = 4, LEVEL = 8, UNESCAPED = 16, PARSED = 32, HIDDEN = 64 };
 /* Lines without the shape, less those with it, after which it is no longer tried, and replaced. */
 enum { SHAPE_MISSES_MAX = 8, NEW_SHAPE_MISSES = 64 };
+
+#define HIDDEN_SUFFIX "_extracted"
 
 #define IS(text, literal) rw_str_eq(text, RW_STR_LIT(literal))
 
@@ -38,16 +41,22 @@ static const struct rw_str service_names[] = {NAME("service_name"),
                                               NAME("app"),
                                               NAME("application"),
                                               NAME("app_name"),
-                                              NAME("container"),
+                                              NAME("app_kubernetes_io_name"), NAME("container"),
                                               NAME("container_name"),
                                               NAME("kubernetes.container_name"),
-                                              NAME("SYSLOG_IDENTIFIER"),
+                                              NAME("k8s_container_name"), NAME("SYSLOG_IDENTIFIER"),
                                               NAME("job"),
                                               {0}};
 
+/* Loki's list. In a line, "name" and "component" seldom mean the service. */
+static const struct rw_str service_labels[] = {
+    NAME("service.name"), NAME("service"), NAME("app"), NAME("application"), NAME("app_name"), NAME("name"),
+    NAME("app_kubernetes_io_name"), NAME("container"), NAME("container_name"), NAME("kubernetes.container_name"),
+    NAME("k8s_container_name"), NAME("component"), NAME("workload"), NAME("SYSLOG_IDENTIFIER"), NAME("job"), NAME("k8s_job_name"), {0}};
+
 const char *rw_search_origin_name(enum rw_search_origin origin)
 {
-    static const char *const names[] = {"label", "metadata", "json", "logfmt", "syslog", "added"};
+    static const char *const names[] = {"label", "metadata", "json", "logfmt", "syslog", "access", "added"};
     return names[origin];
 }
 
@@ -292,7 +301,6 @@ static void parse_line(struct rw_search_record *r)
     r->uncoloured = without_colours(r, r->line);
     r->failed |= rw_line_parse(RW_LINE_AUTO, NULL, rw_text_without_line_end(r->uncoloured),
                                &r->parsed, NULL) != 0;
-    r->parsed.looked = true; /* into the message: read_message() does that */
 }
 
 struct rw_str rw_search_record_uncoloured(struct rw_search_record *r)
@@ -313,7 +321,7 @@ static size_t position_of_level(struct rw_search_record *r)
             candidates++;
         }
     const bool is_certain = candidates == 1 &&
-                            rw_line_record_find(&r->parsed, RW_STR_LIT("level"), &found) &&
+                            rw_line_record_find_level(&r->parsed, &found) &&
                             found.value.text.p == fields[at].value.p;
     return is_certain ? at : r->shape->n;
 }
@@ -374,21 +382,18 @@ static const struct rw_search_field *field_of_shape(const struct rw_search_recor
 
 static struct rw_str message_of(struct rw_search_record *r)
 {
-    static const struct rw_str names[] = {NAME("_msg"),    NAME("message"),       NAME("msg"),
-                                          NAME("MESSAGE"), NAME("Message"),       NAME("log"),
-                                          NAME("body"),    NAME("@message"),      NAME("@m"),
-                                          NAME("@mt"),     NAME("short_message"), {0}};
+    int best = INT_MAX;
     read_line(r);
-    struct rw_str message = find_any(r, r->n_headers, r->n_outer, names);
-    return rw_text_without_line_end(message.p ? message : r->uncoloured);
-}
-
-/* As in `TIME {"a":1} user=bob`, which is a sentence as well. */
-static bool has_object_as_second_word(struct rw_str message)
-{
-    const char *blank = memchr(message.p, ' ', (size_t)message.n);
-    return blank && rw_text_is_digit(message.p[0]) && blank + 1 < message.p + message.n &&
-           blank[1] == '{';
+    struct rw_str message = r->uncoloured;
+    for (size_t i = r->n_headers; i < r->n_outer; i++) {
+        const struct rw_search_field *f = &r->fields.at[i];
+        const int rank = f->value.n > 0 ? rw_line_message_rank(f->name) : -1;
+        if (rank >= 0 && rank < best) {
+            best = rank;
+            message = f->value;
+        }
+    }
+    return rw_text_without_line_end(message);
 }
 
 static void read_message(struct rw_search_record *r)
@@ -396,22 +401,13 @@ static void read_message(struct rw_search_record *r)
     if (!first_time(r, MESSAGE))
         return;
     struct rw_line_record *parsed = &r->parsed;
-    struct rw_str message = message_of(r);
+    read_line(r);
     parse_line(r);
-    const size_t outer = parsed->n;
-    if (!parsed->text && message.p == r->uncoloured.p)
-        return;
-    rw_line_look_inside(message, parsed);
-    if ((!parsed->inner || has_object_as_second_word(message)) &&
-        memchr(message.p, '=', (size_t)message.n)) {
-        parsed->n += parsed->inner;
-        r->failed |=
-            rw_line_parse_logfmt(message, RW_LINE_LOGFMT_SENTENCE, parsed, NULL) == RW_E_NOMEM;
-        parsed->inner = parsed->n - outer;
-        parsed->n = outer;
-    }
-    add_parsed(r, outer, outer + parsed->inner,
-               begins_an_object(message) ? RW_SEARCH_JSON : RW_SEARCH_LOGFMT);
+    r->failed |= rw_line_record_look(parsed) != RW_OK;
+    add_parsed(r, parsed->n, parsed->n + parsed->inner,
+               parsed->inner_form == RW_LINE_JSON     ? RW_SEARCH_JSON
+               : parsed->inner_form == RW_LINE_ACCESS ? RW_SEARCH_ACCESS
+                                                      : RW_SEARCH_LOGFMT);
 }
 
 /* ---- what is derived ---- */
@@ -421,7 +417,9 @@ static void derive_service(struct rw_search_record *r)
     read_headers(r);
     if (r->fields.n <= SERVICE_AT || r->fields.at[SERVICE_AT].value.p)
         return;
-    struct rw_str name = find_any(r, SERVICE_AT + 1, r->n_headers, service_names);
+    struct rw_str name = find_any(r, SERVICE_AT + 1, r->n_labels, service_labels);
+    if (!name.p)
+        name = find_any(r, r->n_labels, r->n_headers, service_names);
     if (!name.p) {
         read_line(r);
         const struct rw_search_field *usual = field_of_shape(r, r->service_at);
@@ -457,19 +455,9 @@ static enum rw_search_level level_of_line(struct rw_search_record *r)
     if (level)
         return level;
     parse_line(r);
-    if (r->parsed.text) {
-        struct rw_str plain = rw_search_record_unescaped(r)[0];
-        level = rw_search_level_of_text(plain.p ? plain : r->line);
-        if (level)
-            return level;
-    } else if (rw_line_record_find_level(&r->parsed, &f)) {
-        return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
-    }
-    read_message(r);
-    if (r->parsed.inner && rw_line_record_find_level(&r->parsed, &f))
-        return rw_search_level_of_field(f.name, plain_value(r, f.value.text));
-    struct rw_str message = message_of(r);
-    return message.p == r->uncoloured.p ? RW_SEARCH_UNKNOWN : rw_search_level_of_text(message);
+    return rw_line_record_find_level(&r->parsed, &f)
+               ? rw_search_level_of_field(f.name, plain_value(r, f.value.text))
+               : RW_SEARCH_UNKNOWN;
 }
 
 enum rw_search_level rw_search_record_level(struct rw_search_record *r)
@@ -546,6 +534,41 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
 
 /* ---- names that no field has ---- */
 
+static bool is_hidden(struct rw_search_record *r, const struct rw_search_field *f)
+{
+    if (f->name.n > 0 && f->name.p[0] == '_')
+        return !IS(f->name, "_msg") && !rw_search_field_is_stored(f->name);
+    const struct rw_str own = find_field(r, r->n_headers, f->name);
+    return IS(f->name, "topic") || (own.p && !rw_str_eq(own, f->value));
+}
+
+/* A line's own "topic" is topic_extracted, as in Loki. */
+static void add_hidden(struct rw_search_record *r)
+{
+    if (!first_time(r, HIDDEN))
+        return;
+    derive_service(r);
+    read_message(r);
+    for (size_t i = r->n_headers, n = r->fields.n; i < n; i++) {
+        const struct rw_search_field f = r->fields.at[i];
+        if (!is_hidden(r, &f))
+            continue;
+        const char *name = rw_arena_printf(&r->arena, "%.*s" HIDDEN_SUFFIX, f.name.n, f.name.p);
+        r->failed |= !name;
+        if (name)
+            append(r, &r->fields, rw_str(name), f.value, f.origin);
+    }
+}
+
+static struct rw_str find_hidden(struct rw_search_record *r, struct rw_str name)
+{
+    const size_t n = strlen(HIDDEN_SUFFIX);
+    if ((size_t)name.n <= n || memcmp(name.p + name.n - n, HIDDEN_SUFFIX, n) != 0)
+        return RW_STR_NULL;
+    add_hidden(r);
+    return find_field(r, r->fields.n, name);
+}
+
 /* As "a.b" is inside "a". */
 static inline bool is_inside(struct rw_str name, struct rw_str outer)
 {
@@ -605,8 +628,12 @@ static struct rw_str find_attribute(const struct rw_search_record *r, struct rw_
 static __attribute__((noinline)) struct rw_str find_unlisted(struct rw_search_record *r,
                                                              struct rw_str name)
 {
-    const struct rw_str object = name.n > 0 ? find_object(r, name) : RW_STR_NULL;
-    return object.p ? object : find_attribute(r, name);
+    if (name.n <= 0)
+        return RW_STR_NULL;
+    struct rw_str value = find_object(r, name);
+    if (!value.p)
+        value = find_attribute(r, name);
+    return value.p ? value : find_hidden(r, name);
 }
 
 /* ---- by name ---- */
@@ -675,8 +702,7 @@ struct rw_str rw_search_record_stored(struct rw_search_record *r, struct rw_str 
 
 const struct rw_search_fields *rw_search_record_fields(struct rw_search_record *r)
 {
-    derive_service(r);
-    read_message(r);
+    add_hidden(r);
     return &r->fields;
 }
 

@@ -6,8 +6,8 @@
  *   level     from the header "rollway.level", else from a field that holds one, else from the text
  *   labels    "topic", the headers, and "service_name" (a field such as "app", else the topic)
  *   metadata  headers named "meta.NAME", seen as NAME: they do not make a stream of their own
- *   fields    labels, metadata, and what the line holds as JSON (nested: a.b), logfmt or syslog;
- *             the first of a name counts
+ *   fields    labels, metadata, and what the line holds (line/; nested JSON as a.b); the first of a
+ *             name counts, and what a label hides in the line is NAME_extracted
  *
  * Values from the line have no colour codes. A name that no field has may still find a JSON object,
  * as its text, or a header that has _ for its dots; these are not listed among the fields.
@@ -26,6 +26,7 @@
 #define RW_SEARCH_HEADER_LEVEL "rollway.level"
 #define RW_SEARCH_HEADER_NS    "rollway.ns"
 #define RW_SEARCH_HEADER_META  "meta."
+#define RW_SEARCH_LABEL_TENANT "__tenant_id__" /* from X-Scope-OrgID */
 
 enum { RW_SEARCH_ESCAPE_LAYERS = 3 };
 
@@ -52,10 +53,11 @@ enum rw_search_origin {
     RW_SEARCH_JSON,
     RW_SEARCH_LOGFMT,
     RW_SEARCH_SYSLOG,
+    RW_SEARCH_ACCESS,
     RW_SEARCH_ADDED /* by rw_search_record_put() */
 };
 
-/* "label", "metadata", "json", "logfmt", "syslog", "added". */
+/* "label", "metadata", "json", "logfmt", "syslog", "access", "added". */
 const char *rw_search_origin_name(enum rw_search_origin origin);
 
 struct rw_search_field {

@@ -51,6 +51,9 @@ bool rw_http_flag(struct rw_http_call *call, const char *name);
 /* What the "*" of the route's path stood for, decoded; null when it has none. */
 struct rw_str rw_http_wildcard(struct rw_http_call *call);
 
+/* Unix time, finer than the wall clock: requests that follow each other have rising times. */
+int64_t rw_http_arrival_ns(struct rw_http_call *call);
+
 /* ---- whole answers (answer.c) ---- */
 
 void rw_http_answer(struct rw_http_call *call, int status, const char *type, const void *body,

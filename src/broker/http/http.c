@@ -64,6 +64,8 @@ static void clear_call(struct rw_http_conn *c)
     c->body_counted = 0;
     c->route = NULL;
     rw_buf_deinit(&c->parse.body);
+    rw_buf_deinit(&c->parse.long_query);
+    c->parse.req.query = "";
     rw_buf_deinit(&c->call.headers);
     rw_arena_deinit(&c->call.arena);
     c->call =
@@ -130,7 +132,7 @@ void rw_http_end_call(struct rw_http_conn *c)
 static bool count_body(struct rw_http_conn *c)
 {
     struct rw_http *h = c->http;
-    size_t more = c->parse.body.n - c->body_counted;
+    size_t more = c->parse.body.n + c->parse.long_query.n - c->body_counted;
     if (!more)
         return true;
     c->body_counted += more;

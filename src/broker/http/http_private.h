@@ -26,6 +26,7 @@ struct rw_http_parser {
     enum rw_http_body (*admit)(struct rw_http_parser *p);
     struct rw_http_request req;
     struct rw_buf body;
+    struct rw_buf long_query; /* all of a query that does not fit into req.path */
     size_t header_bytes, body_bytes, body_max;
     size_t url_n, name_n, value_n;
     char name[32]; /* of the current header, lower case, cut */
@@ -43,7 +44,7 @@ enum rw_http_parse { RW_HTTP_MORE, RW_HTTP_COMPLETE, RW_HTTP_BAD };
 
 void rw_http_parser_init(struct rw_http_parser *p);
 /* Consumes up to the end of one request. After COMPLETE call rw_http_parser_next() before going
- * on. The caller frees p->body. */
+ * on. The caller frees p->body and p->long_query. */
 enum rw_http_parse rw_http_parse(struct rw_http_parser *p, const char *bytes, size_t n,
                                  size_t *ret_used);
 void rw_http_parser_next(struct rw_http_parser *p);
@@ -110,6 +111,7 @@ struct rw_http {
     size_t body_bytes;             /* of all requests */
     bool serving;                  /* guarded routes are open */
     bool closing;
+    int64_t arrival_ms, arrival_us; /* the wall and the monotonic clock when that one last changed */
     int64_t quiet_until_us;  /* no refusal is logged before */
     void (*idle)(void *arg); /* who waits for the end of a drain or of the close */
     void *idle_arg;

@@ -35,22 +35,31 @@ static int on_begin(llhttp_t *l)
     return 0;
 }
 
+/* Grafana sends every query by GET, with all the values of a variable in it. */
+static void add_to_long_query(struct rw_http_parser *p, const char *at, size_t n)
+{
+    if (!p->long_query.n)
+        rw_buf_add_str(&p->long_query, strchr(p->req.path, '?'));
+    rw_buf_add(&p->long_query, at, n);
+    rw_buf_cstr(&p->long_query);
+    if (p->long_query.failed || p->long_query.n > RW_HTTP_LONG_QUERY_BYTES)
+        p->req.refuse = p->long_query.failed ? 429 : 414;
+}
+
 static int on_url(llhttp_t *l, const char *at, size_t n)
 {
     struct rw_http_parser *p = parser_of(l);
-    if (!count(p, n))
+    const size_t room = sizeof(p->req.path) - 1 - p->url_n, kept = n < room ? n : room;
+    if (!count(p, kept))
         return -1;
-    if (p->url_n + n >= sizeof(p->req.path)) {
-        p->req.refuse = 414;
-        return -1;
-    }
-    memcpy(p->req.path + p->url_n, at, n);
-    p->url_n += n;
+    memcpy(p->req.path + p->url_n, at, kept);
+    p->url_n += kept;
     p->req.path[p->url_n] = 0;
-    if (strcspn(p->req.path, "?") < RW_HTTP_PATH_BYTES)
-        return 0;
-    p->req.refuse = 414;
-    return -1;
+    if (strcspn(p->req.path, "?") >= RW_HTTP_PATH_BYTES)
+        p->req.refuse = 414;
+    else if (kept < n && strchr(p->req.path, '?'))
+        add_to_long_query(p, at + kept, n - kept);
+    return p->req.refuse ? -1 : 0;
 }
 
 static int on_field(llhttp_t *l, const char *at, size_t n)
@@ -87,6 +96,13 @@ static char *place_of(struct rw_http_parser *p, size_t *ret_cap)
                 {"upgrade", r->upgrade, sizeof(r->upgrade)},
                 {"sec-websocket-key", r->websocket_key, sizeof(r->websocket_key)},
                 {"sec-websocket-version", r->websocket_version, sizeof(r->websocket_version)},
+                {"x-scope-orgid", r->tenant, sizeof(r->tenant)},
+                {"vl-ignore-fields", r->vl_ignore_fields, sizeof(r->vl_ignore_fields)},
+                {"vl-stream-fields", r->vl_stream_fields, sizeof(r->vl_stream_fields)},
+                {"vl-extra-fields", r->vl_extra_fields, sizeof(r->vl_extra_fields)},
+                {"vl-time-field", r->vl_time_field, sizeof(r->vl_time_field)},
+                {"vl-decolorize-fields", r->vl_decolorize_fields, sizeof(r->vl_decolorize_fields)},
+                {"vl-debug", r->vl_debug, sizeof(r->vl_debug)},
                 {"x-rollway-topic", r->topic, sizeof(r->topic)},
                 {"x-loki-response-encoding-flags", r->loki_flags, sizeof(r->loki_flags)}};
     for (size_t i = 0; i < RW_COUNT(kept); i++)
@@ -103,7 +119,7 @@ static int on_field_complete(llhttp_t *l)
     /* Trailers must not change a head that was checked already. */
     p->value = p->req.query ? NULL : place_of(p, &p->value_cap);
     /* These are no lists, and Elastic's client sends them twice. */
-    if (p->value == p->req.authorization || p->value == p->req.topic)
+    if (p->value == p->req.authorization || p->value == p->req.topic || p->value == p->req.tenant)
         p->value[0] = 0;
     p->value_n = p->value ? strlen(p->value) : 0;
     p->name_n = 0;
@@ -125,6 +141,10 @@ static int on_value(llhttp_t *l, const char *at, size_t n)
     struct rw_http_parser *p = parser_of(l);
     if (!count(p, n))
         return -1;
+    if (p->value && p->value >= p->req.tenant && p->value_n + n >= p->value_cap) {
+        p->req.refuse = 431;
+        return -1;
+    }
     for (size_t i = 0; p->value && i < n && p->value_n < p->value_cap - 1; i++)
         p->value[p->value_n++] = at[i];
     if (p->value)
@@ -186,6 +206,8 @@ static int on_headers_complete(llhttp_t *l)
                                                               : 0;
     p->req.old = is_old(l);
     split_target(&p->req);
+    if (p->long_query.n)
+        p->req.query = (const char *)p->long_query.p + 1;
 
     p->body_max = RW_HTTP_BODY_BYTES;
     enum rw_http_body use = p->admit ? p->admit(p) : RW_HTTP_BODY_DISCARD;

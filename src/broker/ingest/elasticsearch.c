@@ -1,8 +1,11 @@
 /*
- * What Filebeat, Logstash and Vector ask an Elasticsearch before they send. Templates, policies and
- * pipelines mean nothing here: they are said to exist, and new ones are accepted and ignored.
+ * What Filebeat, Logstash and Vector ask an Elasticsearch before they send. Indexes, aliases,
+ * templates and policies mean nothing here: they are said to exist, and new ones are accepted and
+ * ignored. A pipeline would change documents, so it is refused.
  */
 #include "broker/ingest/ingest.h"
+#include "base/json.h"
+#include "ingest/batches.h"
 
 static void answer_fixed(struct rw_http_call *call, const char *json)
 {
@@ -34,8 +37,41 @@ static void answer_setup(struct rw_http_call *call)
     answer_fixed(call, call->req->method == RW_HTTP_GET ? "{}" : "{\"acknowledged\":true}");
 }
 
+/* Names with "_" are Elasticsearch's own routes: {} would look like the result of a _search. */
+static void answer_index(struct rw_http_call *call)
+{
+    const struct rw_str name = rw_http_wildcard(call);
+    if (name.n > 0 && name.p[0] == '_')
+        rw_http_fail(call, 404, "of Elasticsearch's API, only what shippers need is answered");
+    else
+        answer_setup(call);
+}
+
+static void answer_pipeline(struct rw_http_call *call)
+{
+    if (call->req->method == RW_HTTP_GET || rw_ingest_may_skip_pipeline(rw_http_wildcard(call)))
+        answer_setup(call);
+    else
+        rw_http_fail(call, 400, RW_INGEST_NO_PIPELINES);
+}
+
+/* Clients go on with the address in the answer, so it is the one that they have used. */
+static void answer_nodes(struct rw_http_call *call)
+{
+    const char *host = call->req->host, *colon = strrchr(host, ':');
+    struct rw_buf out = {0};
+    rw_buf_add_str(&out, "{\"cluster_name\":\"rollway\",\"nodes\":{\"rollway\":{\"name\":\"rollway\","
+                         "\"version\":\"8.9.0\",\"roles\":[\"data\",\"ingest\"],\"attributes\":{},"
+                         "\"http\":{\"publish_address\":\"");
+    rw_json_escape(&out, host, strlen(host));
+    rw_buf_printf(&out, "%s\"}}}}", colon && !strchr(colon, ']') ? "" : ":80");
+    rw_buf_add_str(&call->headers, RW_ELASTIC_HEADER);
+    rw_http_answer_json(call, 200, &out);
+}
+
 #define ROOT  "/insert/elasticsearch"
-#define SETUP RW_HTTP_GET | RW_HTTP_PUT | RW_HTTP_POST, RW_HTTP_INGEST, answer_setup
+#define ANY RW_HTTP_GET | RW_HTTP_PUT | RW_HTTP_POST, RW_HTTP_INGEST
+#define SETUP ANY, answer_setup
 #define READS RW_HTTP_GET, RW_HTTP_INGEST
 /* With and without the prefix: not every shipper can be given one. */
 #define BOTH(path, ...)                                                                            \
@@ -52,14 +88,21 @@ const struct rw_http_route rw_elasticsearch_routes[] = {
     BOTH("/_xpack", SETUP),
     BOTH("/logstash", SETUP),
     BOTH("/ecs-logstash", SETUP),
-    BOTH("/_nodes", SETUP),
-    BOTH("/_nodes/**", SETUP),
+    BOTH("/_nodes", READS, answer_nodes),
+    BOTH("/_nodes/**", READS, answer_nodes),
     BOTH("/_cat/**", SETUP),
     BOTH("/_ilm/**", SETUP),
     BOTH("/_template/**", SETUP),
     BOTH("/_index_template/**", SETUP),
     BOTH("/_component_template/**", SETUP),
+    BOTH("/_ingest/pipeline/*", ANY, answer_pipeline),
     BOTH("/_ingest/**", SETUP),
     BOTH("/_alias/**", SETUP),
+    BOTH("/_aliases", SETUP),
     BOTH("/_data_stream/**", SETUP),
+    BOTH("/*/_alias/**", SETUP),
+    BOTH("/*/_mapping", SETUP),
+    BOTH("/*/_refresh", SETUP),
+    {"/<*", SETUP}, /* <logs-{now/d}-000001>, the first index of an alias */
+    {ROOT "/*", RW_HTTP_GET | RW_HTTP_PUT, RW_HTTP_INGEST, answer_index},
     {0}};

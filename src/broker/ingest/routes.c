@@ -6,7 +6,9 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/ingest/ingest.h"
+#include "broker/ingest/options.h"
 #include "broker/ingest/write.h"
+#include "broker/metrics/metrics.h"
 #include "ingest/encodings.h"
 #include "ingest/formats.h"
 
@@ -66,10 +68,21 @@ static void decode_body(struct rw_ingest_write *w)
     rw_buf_deinit(&inner);
 }
 
+/* Shippers expect an answer without a body. */
+static void report_untimed(struct rw_http_call *call, const struct rw_ingest *in)
+{
+    rw_metric_add(call->shard->metrics, RW_METRIC_INGEST_UNTIMED, (int64_t)in->untimed);
+    rw_buf_printf(&call->headers, "X-Rollway-Untimed: %" PRIu64 " of %" PRIu64 " lines got the time of arrival; %s\r\n",
+                  in->untimed, in->accepted,
+                  in->why_untimed ? in->why_untimed : "no time was found in them: set _time_field or _time_format");
+}
+
 static void answer_push(struct rw_ingest_write *w)
 {
     struct push *p = RW_CONTAINER(w, struct push, write);
     const struct rw_ingest *in = &w->in;
+    if (!in->err.code && in->untimed)
+        report_untimed(p->call, in);
     if (in->err.code)
         rw_http_fail(p->call, in->err.code == RW_E_TOO_BIG ? 413 : rw_http_status_of(in->err.code),
                      "%s", in->err.text);
@@ -99,6 +112,10 @@ static void start_push(struct rw_http_call *call, struct format format)
                      encoding);
         return;
     }
+    struct rw_ingest_options options;
+    if (!rw_ingest_read_options(call, &options))
+        return;
+    options.bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max;
     struct push *p = rw_alloc(sizeof(*p));
     if (!p) {
         rw_http_fail(call, 503, "out of memory");
@@ -116,11 +133,8 @@ static void start_push(struct rw_http_call *call, struct format format)
         (struct rw_ingest_write){.shard = call->shard,
                                  .topic = topic,
                                  .sender = rw_hash_str(rw_str(call->peer.text)),
-                                 .options = {.bytes_max = EXPANSION_MAX * p->bytes_max,
-                                             .time_field = rw_http_param(call, "_time_field"),
-                                             .label_fields = rw_http_param(call, "_stream_fields"),
-                                             .extra_labels = rw_http_param(call, "extra_fields")},
-                                 .decode = decode_body,
+                                 .options = options,
+.decode = decode_body,
                                  .done = answer_push};
     rw_ingest_write_start(&p->write);
 }
@@ -191,4 +205,10 @@ const struct rw_http_route rw_ingest_routes[] = {
     {"/insert/elasticsearch/*/_doc", WRITES, push_document},
     {"/insert/elasticsearch/_bulk", WRITES, push_bulk},
     {"/insert/elasticsearch/*/_bulk", WRITES, push_bulk},
+    {"/insert/elasticsearch/*/_doc/_bulk", WRITES, push_bulk},
+    /* With an id, which is not kept. */
+    {"/*/_doc/**", WRITES, push_document},
+    {"/*/_create/**", WRITES, push_document},
+    {"/insert/elasticsearch/*/_doc/**", WRITES, push_document},
+    {"/insert/elasticsearch/*/_create/**", WRITES, push_document},
     {0}};

@@ -36,6 +36,7 @@ enum rw_metric {
     RW_METRIC_INGEST_RECORDS,
     RW_METRIC_INGEST_REJECTED,
     RW_METRIC_INGEST_FAILURES,
+    RW_METRIC_INGEST_UNTIMED,
     RW_METRIC_PARTITIONS,         /* gauge, the service's: replicas on this broker */
     RW_METRIC_PARTITIONS_OFFLINE, /* gauge, the service's */
     RW_METRIC_TXN_IDS,

@@ -60,7 +60,7 @@ static int take_parser(struct rw_pipe *p)
         return RW_EXIT_OK;
     if (strncmp(parser, "pattern:", 8) != 0)
         return rw_cli_usage(
-            p->cli, "--parse is one of auto, text, json, logfmt, syslog, pattern:..., not \"%s\"",
+            p->cli, "--parse is one of auto, text, json, logfmt, syslog, access, pattern:..., not \"%s\"",
             parser);
     p->parser = RW_LINE_PATTERN;
     return rw_line_pattern_new(rw_str(parser + 8), &p->pattern, &err) == RW_OK
@@ -209,7 +209,6 @@ static int run_pipe(struct rw_cli *cli)
         return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory");
     p->cli = cli;
     rw_line_record_init(&p->fields);
-    p->fields.dialects = true;
     rw_buf_init(&p->rendered);
     rw_buf_init(&p->pending);
     rw_pipe_checkpoint_init(&p->checkpoint);
@@ -239,8 +238,8 @@ static const struct rw_option options[] = {
     {"to-file", 0, RW_OPT_STRING, "FILE", "write lines to this file", "file"},
     {"to-topic", 0, RW_OPT_STRING, "TOPIC", "write records to this topic", "topic"},
     {"parse", 0, RW_OPT_STRING, "FORMAT",
-     "how lines are written: auto, text, json, logfmt, syslog, pattern:... (default auto)",
-     "auto|text|json|logfmt|syslog"},
+     "how lines are written: auto, text, json, logfmt, syslog, access, pattern:... (default auto)",
+     "auto|text|json|logfmt|syslog|access"},
     {"where", 'w', RW_OPT_STRING, "EXPRESSION", "only lines for which this holds: see below", NULL},
     {"format", 'f', RW_OPT_STRING, "FORMAT",
      "write raw (as it came), json, logfmt or text (the message alone; default raw)",

@@ -71,6 +71,10 @@ static int parse(struct rw_pipe *p, struct rw_str text, struct rw_err *err)
         return RW_E_NOT_FOUND;
     int rc = rw_line_parse(p->parser, p->pattern, text, &p->fields, err);
     p->in_text = p->fields.text;
+    /* The filter finds an access log's fields in the text; the output shall have them too. */
+    if (!rc && p->in_text && p->parser == RW_LINE_AUTO && p->format != RW_PIPE_AS_RAW &&
+        (rc = rw_line_parse_access(text, &p->fields, err)) == RW_E_INVAL)
+        return RW_OK;
     return blank && rc == RW_E_INVAL ? RW_E_NOT_FOUND : rc;
 }
 

@@ -1,0 +1,254 @@
+/*
+ * Members of JSON and name=value pairs are cut out, also of a line that is wrapped in a message. A
+ * line that has none of the fields stays as it is, byte for byte.
+ */
+#include "ingest/ignore.h"
+
+#include "base/json.h"
+#include "line/mend.h"
+#include "line/nested.h"
+#include "line/parse.h"
+#include "line/text.h"
+
+enum { WRAPPINGS_MAX = 4 };
+
+struct cleaner {
+    struct rw_ingest *in;
+    struct rw_line_record pairs;
+    struct rw_buf path; /* of the member that is being copied */
+    size_t path_from;   /* a wrapped line's names begin anew */
+    bool is_header;
+    int wrappings;
+    bool has_cut, failed;
+};
+
+static bool is_listed(struct rw_str list, struct rw_str name, bool is_header)
+{
+    while (list.n > 0) {
+        struct rw_str item = rw_ingest_take_item(&list, ',');
+        const bool is_prefix = item.n > 0 && item.p[item.n - 1] == '*';
+        int32_t i = 0;
+        item.n -= is_prefix;
+        while (i < item.n && i < name.n &&
+               (item.p[i] == name.p[i] || (is_header && item.p[i] == '.' && name.p[i] == '_')))
+            i++;
+        if (i == item.n && (is_prefix || (i > 0 && (i == name.n || name.p[i] == '.'))))
+            return true;
+    }
+    return false;
+}
+
+bool rw_ingest_ignores_header(const struct rw_ingest *in, struct rw_str name)
+{
+    return is_listed(in->options.ignored_fields, name, true);
+}
+
+/* For text that can not be read: it has the last part of a listed name somewhere. */
+static bool may_have_listed(struct rw_str list, struct rw_str text)
+{
+    while (list.n > 0) {
+        struct rw_str item = rw_ingest_take_item(&list, ',');
+        while (item.n > 0 && memchr("*.", item.p[item.n - 1], 2))
+            item.n--;
+        const char *dot = memrchr(item.p, '.', (size_t)item.n), *leaf = dot ? dot + 1 : item.p;
+        if (item.n > 0 && memmem(text.p, (size_t)text.n, leaf, (size_t)(item.p + item.n - leaf)))
+            return true;
+    }
+    return false;
+}
+
+static void put(struct rw_buf *out, struct rw_str text)
+{
+    rw_buf_add(out, text.p, (size_t)text.n);
+}
+
+/* ---- JSON ---- */
+
+static void copy_line(struct cleaner *c, struct rw_str line, struct rw_buf *out);
+static void copy_value(struct cleaner *c, const struct rw_json_scan *outer,
+                       const struct rw_json_value *v, struct rw_buf *out);
+
+static void copy_message(struct cleaner *c, const struct rw_json_value *v, struct rw_buf *out)
+{
+    struct rw_buf decoded = {0}, clean = {0};
+    const size_t path_from = c->path_from;
+    c->path_from = c->path.n;
+    copy_line(c, rw_ingest_json_text(v, &decoded), &clean);
+    c->path_from = path_from;
+    rw_json_quote(out, rw_ingest_text(&clean).p, clean.n);
+    out->failed |= decoded.failed || clean.failed;
+    rw_buf_deinit(&decoded);
+    rw_buf_deinit(&clean);
+}
+
+static void copy_members(struct cleaner *c, struct rw_json_scan scan, struct rw_buf *out)
+{
+    const size_t outer_n = c->path.n;
+    struct rw_json_value key, v;
+    struct rw_buf decoded = {0};
+    for (const char *comma = ""; rw_json_next_member(&scan, &key, &v) == RW_OK;) {
+        const struct rw_str name = rw_ingest_json_text(&key, &decoded);
+        rw_buf_add_str(&c->path, outer_n > c->path_from ? "." : "");
+        put(&c->path, name);
+        const struct rw_str path = rw_ingest_text(&c->path);
+        if (is_listed(c->in->options.ignored_fields,
+                      rw_text_between(path.p + c->path_from, path.p + path.n), c->is_header)) {
+            c->has_cut = true;
+        } else {
+            rw_buf_add_str(out, comma);
+            put(out, (struct rw_str){key.text.p - 1, key.text.n + 2});
+            rw_buf_add_u8(out, ':');
+            if (v.kind == RW_JSON_STRING && rw_line_message_rank(name) >= 0)
+                copy_message(c, &v, out);
+            else
+                copy_value(c, &scan, &v, out);
+            comma = ",";
+        }
+        c->path.n = outer_n;
+    }
+    out->failed |= decoded.failed;
+    rw_buf_deinit(&decoded);
+}
+
+/* The scanner limits the depth. */
+static void copy_value(struct cleaner *c, const struct rw_json_scan *outer,
+                       const struct rw_json_value *v, struct rw_buf *out)
+{
+    const bool is_string = v->kind == RW_JSON_STRING, is_object = v->kind == RW_JSON_OBJECT;
+    if (!is_object && v->kind != RW_JSON_ARRAY) {
+        put(out, (struct rw_str){v->text.p - is_string, v->text.n + 2 * is_string});
+        return;
+    }
+    struct rw_json_scan scan = rw_json_inside(outer, v);
+    struct rw_json_value element;
+    rw_buf_add_u8(out, is_object ? '{' : '[');
+    if (is_object)
+        copy_members(c, scan, out);
+    for (int i = 0; !is_object && rw_json_next_element(&scan, &element) == RW_OK; i++) {
+        rw_buf_add_str(out, i ? "," : "");
+        copy_value(c, &scan, &element, out);
+    }
+    rw_buf_add_u8(out, is_object ? '}' : ']');
+}
+
+/* Of the object that `text` begins with. Returns what follows it. */
+static struct rw_str copy_object(struct cleaner *c, struct rw_str text, struct rw_buf *out)
+{
+    struct rw_json_scan scan = rw_json_scan(text, NULL);
+    struct rw_line_mended mended = {text, text.n, true};
+    struct rw_json_value v;
+    struct rw_arena arena;
+    if (rw_json_next(&scan, &v) == RW_OK) {
+        copy_value(c, &scan, &v, out);
+        return rw_text_between(scan.at, text.p + text.n);
+    }
+    rw_arena_init(&arena, 0);
+    rw_line_mend_json(text, &arena, &mended);
+    scan = rw_json_scan(mended.json, NULL);
+    const struct rw_str own = {text.p, mended.used};
+    if (!may_have_listed(c->in->options.ignored_fields, own)) {
+        put(out, own);
+    } else if (rw_json_next(&scan, &v) == RW_OK) {
+        c->has_cut |= mended.is_cut; /* the unfinished member may be one of them */
+        copy_value(c, &scan, &v, out);
+    } else {
+        c->failed = true;
+    }
+    rw_arena_deinit(&arena);
+    return (struct rw_str){text.p + own.n, text.n - own.n};
+}
+
+/* ---- text ---- */
+
+/* Behind the value, which goes on to a blank or its closing quote. */
+static const char *end_of_pair(const struct rw_line_field *f, const char *end)
+{
+    const char *at = f->name.p + f->name.n + 1;
+    if (at < end && *at == '"') {
+        for (at++; at < end && *at != '"'; at++)
+            at += *at == '\\' && at + 1 < end;
+        return at + (at < end);
+    }
+    for (at = f->value.text.p + f->value.text.n; at < end && (uint8_t)*at > ' ';)
+        at++;
+    return at;
+}
+
+static void copy_pairs(struct cleaner *c, struct rw_str text, struct rw_buf *out)
+{
+    const struct rw_str list = c->in->options.ignored_fields;
+    const char *at = text.p, *end = text.p + text.n;
+    rw_line_record_clear(&c->pairs);
+    if (may_have_listed(list, text))
+        c->failed |= rw_line_parse_logfmt(text, RW_LINE_LOGFMT_SENTENCE, &c->pairs, NULL) != RW_OK;
+    for (size_t i = 0; i < c->pairs.n; i++) {
+        const struct rw_line_field *f = &c->pairs.fields[i];
+        if (f->name.p < at || !is_listed(list, f->name, false))
+            continue;
+        put(out, rw_text_between(at, f->name.p));
+        at = end_of_pair(f, end);
+        if (at < end && *at == ' ')
+            at++;
+        else if (at == end && out->n > 0 && out->p[out->n - 1] == ' ')
+            out->n--;
+        c->has_cut = true;
+    }
+    put(out, rw_text_between(at, end));
+}
+
+static void copy_line(struct cleaner *c, struct rw_str line, struct rw_buf *out)
+{
+    c->failed |= ++c->wrappings > WRAPPINGS_MAX;
+    for (const char *object; !c->failed && (object = rw_line_find_object(line));) {
+        copy_pairs(c, rw_text_between(line.p, object), out);
+        line = copy_object(c, rw_text_between(object, line.p + line.n), out);
+    }
+    copy_pairs(c, line, out);
+    c->wrappings--;
+}
+
+/* Fields that are known by their place, as in syslog and access logs, can not be cut out. */
+static bool still_has_listed(struct cleaner *c, struct rw_str line)
+{
+    struct rw_line_record *r = &c->pairs;
+    if (rw_line_parse(RW_LINE_AUTO, NULL, line, r, NULL) || rw_line_record_look(r))
+        return true;
+    for (size_t i = r->text; i < r->n + r->inner; i++)
+        if (is_listed(c->in->options.ignored_fields, r->fields[i].name, false))
+            return true;
+    return false;
+}
+
+static struct rw_str finish(struct cleaner *c, struct rw_str text, struct rw_buf *out)
+{
+    c->in->batches.failed |= out->failed || c->path.failed;
+    text = c->has_cut ? rw_ingest_text(out) : text;
+    if (c->failed || out->failed || c->path.failed || (!c->is_header && still_has_listed(c, text)))
+        text = RW_STR_NULL;
+    rw_buf_deinit(&c->path);
+    rw_line_record_deinit(&c->pairs);
+    return text;
+}
+
+struct rw_str rw_ingest_clean_line(struct rw_ingest *in, struct rw_str line, struct rw_buf *out)
+{
+    struct cleaner c = {.in = in};
+    struct rw_arena arena;
+    rw_line_record_init(&c.pairs);
+    rw_arena_init(&arena, 0);
+    copy_line(&c, rw_line_without_colours(line, &arena), out);
+    rw_arena_deinit(&arena);
+    return finish(&c, line, out);
+}
+
+struct rw_str rw_ingest_clean_header(struct rw_ingest *in, struct rw_str name, struct rw_str value,
+                                     struct rw_buf *out)
+{
+    struct cleaner c = {.in = in, .is_header = true};
+    if (value.n <= 0 || (value.p[0] != '{' && value.p[0] != '['))
+        return value;
+    rw_line_record_init(&c.pairs);
+    put(&c.path, name);
+    copy_line(&c, value, out);
+    return finish(&c, value, out);
+}

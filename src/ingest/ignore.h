@@ -1,0 +1,12 @@
+/* The option ignore_fields: what it names is never stored. */
+#pragma once
+
+#include "ingest/batches.h"
+
+/* In the name of a header, "_" stands for "." too. */
+bool rw_ingest_ignores_header(const struct rw_ingest *in, struct rw_str name);
+/* Both return a view of the text or of `out`; null: a field can not be taken out of it. */
+struct rw_str rw_ingest_clean_line(struct rw_ingest *in, struct rw_str line, struct rw_buf *out);
+/* A header's value may be JSON, whose members count as NAME.MEMBER. */
+struct rw_str rw_ingest_clean_header(struct rw_ingest *in, struct rw_str name, struct rw_str value,
+                                     struct rw_buf *out);

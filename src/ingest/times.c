@@ -1,0 +1,218 @@
+/*
+ * A wrong time hides a line and looks right, so one that could mean two things is not used. What a
+ * line leaves open, the request's parameters or its other lines may settle.
+ */
+#include "ingest/times.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include "ingest/formats.h"
+#include "line/head.h"
+#include "line/json.h"
+#include "line/nested.h"
+#include "line/parse.h"
+#include "line/text.h"
+
+#define NS_PER_S INT64_C(1000000000)
+/* Smaller numbers in a field named "time" are durations, or come from an unset clock. */
+#define YEAR_2000_NS (946684800 * NS_PER_S)
+
+enum { LOCAL_TIME_BEHIND_MAX_S = 13 * 3600 };
+enum { COLUMNS_MAX = 8, SAMPLE_LINES_MIN = 20, SAMPLE_LINES_MAX = 200, SAMPLE_SPAN_MIN_S = 3600 };
+
+struct found {
+    struct rw_line_time time;
+    bool is_in_text; /* and not in a field */
+};
+
+static bool is_plausible(const struct rw_line_time *t)
+{
+    return t->unix_ns ? t->unix_ns >= YEAR_2000_NS : t->year == 0 || t->year >= 2000;
+}
+
+int64_t rw_ingest_time_ns(struct rw_str text)
+{
+    struct rw_line_time t;
+    if (!rw_line_time_of_value(text, NULL, &t) || !is_plausible(&t))
+        return 0;
+    if (t.unix_ns || !t.year || t.zone == RW_LINE_UNCLEAR_ZONE || t.order == RW_LINE_UNCLEAR_ORDER)
+        return t.unix_ns;
+    return (rw_line_clock_s(&t, 0) - t.offset_s) * NS_PER_S + t.ns;
+}
+
+int64_t rw_ingest_unix_ns(int64_t number)
+{
+    char text[24];
+    if (number >= YEAR_2000_NS / 10)
+        return number;
+    snprintf(text, sizeof(text), "%" PRId64, number);
+    return rw_ingest_time_ns(rw_str(text));
+}
+
+/* ---- where a line has its time ---- */
+
+static bool read_value(const struct rw_ingest *in, struct rw_str value, struct found *ret)
+{
+    ret->is_in_text = false;
+    return rw_line_time_of_value(value, in->options.time_format, &ret->time) &&
+           is_plausible(&ret->time);
+}
+
+static bool read_text(const struct rw_ingest *in, struct rw_str text, struct found *ret)
+{
+    ret->is_in_text = true;
+    return rw_line_head_time(text, in->options.time_format, &ret->time) && is_plausible(&ret->time);
+}
+
+static bool read_fields(const struct rw_ingest *in, const struct rw_line_field *fields, size_t n,
+                        struct found *ret)
+{
+    for (size_t i = 0; i < n; i++)
+        if (rw_line_is_time(fields[i].name) && read_value(in, fields[i].value.text, ret))
+            return true;
+    return false;
+}
+
+static bool find_time(const struct rw_ingest *in, struct rw_line_record *r, struct rw_str line,
+                      struct found *ret)
+{
+    struct rw_line_value v;
+    for (struct rw_str names = in->options.time_field; names.n > 0;)
+        if (rw_line_record_get(r, rw_ingest_take_item(&names, ','), &v) &&
+            read_value(in, v.text, ret))
+            return true;
+    if (in->options.time_field.n > 0)
+        return false;
+    if (r->text && read_text(in, rw_line_without_colours(line, &r->arena), ret))
+        return true;
+    if (!r->text && ((rw_line_record_own_time(r, &v) && read_value(in, v.text, ret)) ||
+                     read_fields(in, r->fields, r->n, ret)))
+        return true;
+    rw_line_record_look(r);
+    return (!r->text && read_text(in, r->message, ret)) ||
+           (r->inner > 0 && !r->inner_is_quoted &&
+            read_fields(in, r->fields + r->n, r->inner, ret));
+}
+
+/* ---- what the other lines say ---- */
+
+/* One 25/06/2026 tells what 03/04/2026 means. */
+static enum rw_line_order order_of_body(const struct rw_ingest *in)
+{
+    bool seen[RW_LINE_UNCLEAR_ORDER + 1] = {false};
+    struct rw_line_record r;
+    struct found f;
+    rw_line_record_init(&r);
+    for (struct rw_str rest = in->body, line; rw_ingest_take_line(&rest, &line);)
+        if (rw_line_parse(RW_LINE_AUTO, NULL, line, &r, NULL) == RW_OK &&
+            find_time(in, &r, line, &f))
+            seen[f.time.order] = true;
+    rw_line_record_deinit(&r);
+    return seen[RW_LINE_DAY_FIRST] == seen[RW_LINE_MONTH_FIRST] ? RW_LINE_UNCLEAR_ORDER
+           : seen[RW_LINE_DAY_FIRST]                            ? RW_LINE_DAY_FIRST
+                                                                : RW_LINE_MONTH_FIRST;
+}
+
+/* From 1 on. */
+static struct rw_str word_at(struct rw_str line, int column)
+{
+    struct rw_str word = RW_STR_LIT("");
+    while (column-- > 0)
+        word = rw_ingest_take_item(&line, ' ');
+    return word;
+}
+
+static int64_t past_unix_ns(const struct rw_ingest *in, struct rw_str word)
+{
+    const int64_t ns = rw_line_unix_ns(word);
+    return ns >= YEAR_2000_NS && ns / 1000000 <= in->options.rules.now_ms ? ns : 0;
+}
+
+/* Ids look like Unix times too. But they follow a word that names them, or lie close together. */
+static bool is_time_column(const struct rw_ingest *in, int column)
+{
+    struct rw_str rest = in->body, line, first_before = RW_STR_NULL;
+    int64_t earliest = INT64_MAX, latest = 0;
+    bool is_named = column > 1;
+    int n = 0;
+    for (; n < SAMPLE_LINES_MAX && rw_ingest_take_line(&rest, &line); n++) {
+        const int64_t ns = past_unix_ns(in, word_at(line, column));
+        const struct rw_str before = word_at(line, column - 1);
+        struct rw_line_time other;
+        if (!ns || rw_line_head_time(line, NULL, &other))
+            return false;
+        first_before = n == 0 ? before : first_before;
+        is_named &= rw_str_eq(before, first_before);
+        earliest = ns < earliest ? ns : earliest;
+        latest = ns > latest ? ns : latest;
+    }
+    return n >= SAMPLE_LINES_MIN && !is_named && latest - earliest >= SAMPLE_SPAN_MIN_S * NS_PER_S;
+}
+
+static int64_t time_in_column(struct rw_ingest *in, struct rw_str line)
+{
+    for (int column = 1; !in->time_column && column <= COLUMNS_MAX; column++)
+        if (is_time_column(in, column))
+            in->time_column = column;
+    if (!in->time_column)
+        in->time_column = -1;
+    return in->time_column > 0 ? past_unix_ns(in, word_at(line, in->time_column)) : 0;
+}
+
+/* ---- from the clock to the instant ---- */
+
+static int64_t untimed(struct rw_ingest *in, const char *why)
+{
+    in->why_untimed = why;
+    return 0;
+}
+
+static int64_t instant_of(struct rw_ingest *in, struct found f)
+{
+    struct rw_line_time *t = &f.time;
+    const int64_t now_ms = in->options.rules.now_ms;
+    if (t->unix_ns)
+        return t->unix_ns;
+    if (t->order == RW_LINE_UNCLEAR_ORDER) {
+        const int first = t->month, second = t->day;
+        if (!in->order)
+            in->order = order_of_body(in);
+        if (in->order == RW_LINE_UNCLEAR_ORDER)
+            return untimed(in, "day and month could be in either order: set _time_format");
+        t->month = in->order == RW_LINE_DAY_FIRST ? second : first;
+        t->day = in->order == RW_LINE_DAY_FIRST ? first : second;
+    }
+    int64_t s = rw_line_clock_s(t, now_ms);
+    if (t->zone == RW_LINE_OFFSET)
+        s -= t->offset_s;
+    else if (in->options.time_zone.n > 0)
+        s = rw_zone_unix_s(&in->zone, s);
+    else if (t->zone == RW_LINE_UNCLEAR_ZONE)
+        return untimed(in, "the name of the time zone is unclear: set _time_zone");
+    /* Read as UTC, a live sender's local time would hide the line from a search of the last minutes. */
+    else if ((f.is_in_text || !t->year) && now_ms / 1000 - s < LOCAL_TIME_BEHIND_MAX_S)
+        return untimed(in, "a time of the last 13 hours has no zone: set _time_zone");
+    const int64_t ns = s * NS_PER_S + t->ns;
+    /* Text keeps its time in itself, and needs no original_time. */
+    return !f.is_in_text || rw_ingest_keeps_time(in, ns) ? ns : untimed(in, RW_INGEST_TIME_REFUSED);
+}
+
+int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document)
+{
+    const struct rw_str name = in->options.time_field;
+    const struct rw_str text = rw_line_json_peek(document, name.n > 0 ? name : RW_STR_LIT("time"));
+    struct found f;
+    return text.p && read_value(in, text, &f) ? instant_of(in, f) : 0;
+}
+
+int64_t rw_ingest_time_of(struct rw_ingest *in, struct rw_str line, bool *ret_has_time)
+{
+    struct found f;
+    *ret_has_time = find_time(in, &in->fields, line, &f);
+    if (*ret_has_time)
+        return instant_of(in, f);
+    const bool is_named = in->options.time_field.n > 0 || in->options.time_format;
+    const int64_t ns = in->fields.text && !is_named ? time_in_column(in, line) : 0;
+    *ret_has_time = ns > 0;
+    return ns;
+}
