@@ -54,7 +54,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                         .from_client = true},
                                               .bytes_max = 1 << 20,
                                               .label_fields = RW_STR_LIT("a,b.c"),
-.ignored_fields = rw_str(size % 2 ? "a.b,c*,ts" : NULL)};
+                                              .ignored_fields =
+                                                  rw_str(size % 2 ? "a.b,c*,ts" : NULL)};
     char *body = (char *)fuzz_copy(data, size);
     for (size_t i = 0; i < RW_COUNT(decoders); i++) {
         struct rw_ingest in;

@@ -50,7 +50,7 @@ static void check_layout(struct rw_str text, struct rw_arena *arena)
 {
     struct rw_buf once = {0}, twice = {0};
     struct rw_err err;
-    if (rw_logql_lay_out(text, arena, &once, &err) == RW_OK && once.n <= RW_QUERY_TEXT_MAX) {
+    if (rw_logql_lay_out(text, arena, &once, &err) == RW_OK && once.n <= RW_LOGQL_QUERY_BYTES_MAX) {
         RW_ASSERT(rw_logql_lay_out(text_of(&once), arena, &twice, &err) == RW_OK);
         RW_ASSERT(rw_str_eq(text_of(&once), text_of(&twice)));
     }

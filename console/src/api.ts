@@ -11,6 +11,7 @@ export interface Row {
   level: string;
   context?: boolean;
   line?: string;
+  key?: string;
   labels?: Record<string, string>;
   fields?: Record<string, string | null>;
 }

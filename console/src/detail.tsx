@@ -1,4 +1,4 @@
-// One record: its line, its fields, and its neighbours in the partition.
+// One record: its line with the rest of its entry, its key and fields, and its neighbours in the partition.
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Row } from "./api";
 import { marked, printable } from "./line";
@@ -30,9 +30,10 @@ function Context({ id }: { id: string }) {
 }
 
 function Fields({ row, filter }: { row: Row; filter: AddFilter }) {
+  const key = row.key === undefined ? {} : { _key: row.key };
   return (
     <table class="fields">
-      {Object.entries({ ...row.fields, level: row.level }).map(([name, value]) => (
+      {Object.entries({ ...key, ...row.fields, level: row.level }).map(([name, value]) => (
         <tr key={name}>
           <th scope="row">{printable(name)}</th>
           <td>{printable(value)}</td>
@@ -71,9 +72,11 @@ export function Detail({
   filter: AddFilter;
   close: () => void;
 }) {
-  const { rows, state, error } = useResults({ query: queryOfRecord(id), fields: "1" });
+  const query = `${queryOfRecord(id)} | context entry`;
+  const { rows, state, error } = useResults({ query, fields: "1", order: "oldest" });
   const [context, setContext] = useState(false);
-  const row = rows[0];
+  const row = rows.find((one) => !one.context);
+  const entry = rows.map((one) => one.line ?? "").join("\n");
   return (
     <aside class="detail" aria-label="Record">
       <div class="bar">
@@ -81,7 +84,7 @@ export function Detail({
         <button aria-pressed={context} onClick={() => setContext(!context)}>
           Context
         </button>
-        <CopyButton label="Copy" text={() => row?.line ?? ""} />
+        <CopyButton label="Copy" text={() => entry} />
         <button class="icon" aria-label="Close" onClick={close}>
           ×
         </button>
@@ -93,7 +96,7 @@ export function Detail({
       {row && !context && (
         <div class="body">
           <time class="dim">{row.time}</time>
-          <pre class={row.level}>{marked(printable(row.line ?? ""), hits)}</pre>
+          <pre class={row.level}>{marked(printable(entry), hits)}</pre>
           <Fields row={row} filter={filter} />
         </div>
       )}

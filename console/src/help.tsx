@@ -4,7 +4,7 @@ const SYNTAX = {
   'user:="bob" took:>250ms': "fields, exactly or compared",
   "level:>=warn -topic:noise": "levels; a minus excludes",
   "(a OR b) _time:15m": "brackets and time",
-  "* | top 5 by path": "also count, stats, sort, fields, context",
+  "* | top 5 by path": "also count, stats, sort, fields, extract, filter, context entry",
 };
 
 const KEYS = {

@@ -156,8 +156,8 @@ void rw_ingest_push_copy(struct rw_ingest *in, struct rw_str name, struct rw_str
     enum { COPIES_MAX = 128, VALUE_BYTES_MAX = 1024 };
     if (in->n_copies == COPIES_MAX || value.n > VALUE_BYTES_MAX)
         return;
-    /* ignore_fields is applied to the whole value, and a copy must not bring a part back. */
-    if (in->options.ignored_fields.n > 0)
+    if (in->options.ignored_fields.n > 0 && /* an array may have them inside */
+        (rw_ingest_ignores_header(in, name) || (value.n > 0 && value.p[0] == '[')))
         return;
     put_text(&in->copies, RW_SEARCH_HEADER_META, name);
     put_text(&in->copies, "", value);
@@ -296,7 +296,8 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     bool added = !in->err.code;
     if (added && in->options.ignored_fields.n > 0 &&
         !(line = rw_ingest_clean_line(in, line, &clean)).p)
-        added = rw_ingest_reject(in, "a field of ignore_fields can only be cut out of JSON and name=value pairs");
+        added = rw_ingest_reject(
+            in, "a field of ignore_fields can only be cut out of JSON and name=value pairs");
     added = added && add_record(in, push_time(in, time_ns), line);
     in->untimed = added ? in->untimed : untimed;
     rw_buf_deinit(&clean);

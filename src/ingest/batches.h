@@ -13,23 +13,24 @@
 enum { RW_INGEST_HEADERS_MAX = 512 };
 
 #define RW_INGEST_TIME_REFUSED "the time is past the topic's retention.ms, or too far ahead"
-#define RW_INGEST_NO_PIPELINES "ingest pipelines are not run: change documents in the shipper, or use ignore_fields"
+#define RW_INGEST_NO_PIPELINES                                                                     \
+    "ingest pipelines are not run: change documents in the shipper, or use ignore_fields"
 
 struct rw_ingest_options {
     struct rw_validate_rules rules; /* the topic's */
     enum rw_codec codec;
     int level;
-    int64_t retention_ms;       /* the topic's; <= 0: lines of any age keep their time */
-    size_t bytes_max;           /* of all records with their headers, before compression */
-    int64_t arrival_ns;         /* lines without a time count up from it; 0: all get rules.now_ms */
-    struct rw_str time_field;   /* "a,b": of documents; empty: the usual names */
-    const char *time_format;    /* see line/time.h; NULL: the usual ones */
-    struct rw_str time_zone;    /* of times without one; empty: UTC */
+    int64_t retention_ms;     /* the topic's; <= 0: lines of any age keep their time */
+    size_t bytes_max;         /* of all records with their headers, before compression */
+    int64_t arrival_ns;       /* lines without a time count up from it; 0: all get rules.now_ms */
+    struct rw_str time_field; /* "a,b": of documents; empty: the usual names */
+    const char *time_format;  /* see line/time.h; NULL: the usual ones */
+    struct rw_str time_zone;  /* of times without one; empty: UTC */
     struct rw_zone_files zone_files;
     struct rw_str tenant;
     struct rw_str ignored_fields; /* "a,b.c,d*" */
-    struct rw_str label_fields; /* "a,b": their fields that become labels */
-    struct rw_str extra_labels; /* "a=1,b=2": for every entry */
+    struct rw_str label_fields;   /* "a,b": their fields that become labels */
+    struct rw_str extra_labels;   /* "a=1,b=2": for every entry */
 };
 
 struct rw_ingest_mark {

@@ -124,7 +124,8 @@ void rw_ingest_single(struct rw_ingest *in, struct rw_str body, struct rw_str in
     body = rw_text_without_line_end(rw_ingest_without_bom(body));
     if (!body.n)
         rw_ingest_fail(in, "the body is empty: expected a document");
-    else if (!apply_action(in, &(struct action){RW_STR_LIT("index"), index, false}, body) && in->rejected)
+    else if (!apply_action(in, &(struct action){RW_STR_LIT("index"), index, false}, body) &&
+             in->rejected)
         rw_ingest_fail(in, "%s", in->why_rejected);
     put_index(&in->reply, index);
     rw_buf_add_str(&in->reply, "\"_id\":\"\",\"_version\":1,\"result\":\"created\","

@@ -13,6 +13,7 @@
 #include "ingest/protobuf.h"
 #include "line/text.h"
 #include "ingest/times.h"
+#include "ingest/ignore.h"
 
 #define DEPTH_MAX       32
 #define MEMBER_NAME_MAX 128
@@ -54,7 +55,7 @@ static const struct rw_proto_name log_names[] = {{"timeUnixNano", LOG_TIME},
                                                  {"body", LOG_BODY},
                                                  {"attributes", LOG_ATTRIBUTES},
                                                  {"flags", LOG_FLAGS},
-{"traceId", LOG_TRACE_ID},
+                                                 {"traceId", LOG_TRACE_ID},
                                                  {"spanId", LOG_SPAN_ID},
                                                  {"observedTimeUnixNano", LOG_OBSERVED_TIME},
                                                  {"eventName", LOG_EVENT_NAME},
@@ -166,18 +167,22 @@ static struct rw_str text_of_any(struct rw_proto any)
 static bool identifies_resource(struct rw_str name)
 {
     static const char *const names[] = {"service_name",
-                                        "service_namespace", "service_instance_id",
+                                        "service_namespace",
+                                        "service_instance_id",
                                         "deployment_environment",
                                         "deployment_environment_name",
                                         "host_name",
-                                        "cloud_region", "cloud_availability_zone",
+                                        "cloud_region",
+                                        "cloud_availability_zone",
                                         "container_name",
                                         "k8s_cluster_name",
                                         "k8s_namespace_name",
-                                        "k8s_deployment_name", "k8s_replicaset_name",
+                                        "k8s_deployment_name",
+                                        "k8s_replicaset_name",
                                         "k8s_statefulset_name",
                                         "k8s_daemonset_name",
-                                        "k8s_cronjob_name", "k8s_job_name",
+                                        "k8s_cronjob_name",
+                                        "k8s_job_name",
                                         "k8s_pod_name",
                                         "k8s_container_name"};
     for (size_t i = 0; i < RW_COUNT(names); i++)
@@ -200,7 +205,7 @@ static void push_members(struct rw_proto map, struct rw_str outer)
 {
     struct rw_ingest *in = map.in;
     char path[MEMBER_NAME_MAX];
-    if (outer.n >= MEMBER_NAME_MAX)
+    if (outer.n >= MEMBER_NAME_MAX || rw_ingest_ignores_header(in, outer))
         return;
     memcpy(path, outer.p, (size_t)outer.n);
     path[outer.n] = '_';
@@ -395,7 +400,8 @@ void rw_ingest_otlp_json(struct rw_ingest *in, struct rw_str body)
     add_each(&request, list_names, LIST_ITEMS, add_resource_logs);
     rw_proto_expect(&request, LIST_ITEMS, "resourceLogs");
     if (in->missing_member && !in->accepted && !in->rejected)
-        rw_ingest_fail(in, "the request has no record: expected \"%s\", found other names", in->missing_member);
+        rw_ingest_fail(in, "the request has no record: expected \"%s\", found other names",
+                       in->missing_member);
     if (in->rejected)
         rw_buf_printf(&in->reply,
                       "{\"partialSuccess\":{\"rejectedLogRecords\":\"%" PRIu64

@@ -189,7 +189,8 @@ static int64_t instant_of(struct rw_ingest *in, struct found f)
         s = rw_zone_unix_s(&in->zone, s);
     else if (t->zone == RW_LINE_UNCLEAR_ZONE)
         return untimed(in, "the name of the time zone is unclear: set _time_zone");
-    /* Read as UTC, a live sender's local time would hide the line from a search of the last minutes. */
+    /* Read as UTC, a live sender's local time would hide the line from a search of the last
+     * minutes. */
     else if ((f.is_in_text || !t->year) && now_ms / 1000 - s < LOCAL_TIME_BEHIND_MAX_S)
         return untimed(in, "a time of the last 13 hours has no zone: set _time_zone");
     const int64_t ns = s * NS_PER_S + t->ns;

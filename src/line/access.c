@@ -1,7 +1,8 @@
 /*
  * Access logs of Apache and nginx, in the common and the combined format:
  *
- *     [HOST] IP IDENT USER [TIME] "METHOD PATH?QUERY PROTOCOL" STATUS BYTES ["REFERER" "USER_AGENT"]
+ *     [HOST] IP IDENT USER [TIME] "METHOD PATH?QUERY PROTOCOL" STATUS BYTES ["REFERER"
+ * "USER_AGENT"]
  *
  * A dash is no value. Escapes stay as they are, so every value stands in the line.
  */
@@ -121,7 +122,8 @@ int rw_line_parse_access(struct rw_str line, struct rw_line_record *r, struct rw
     struct request request;
     int rc = RW_OK;
     if (!take_request(&line, &request))
-        return rw_err_set(ret_err, RW_E_INVAL, "expected [TIME] \"REQUEST\" STATUS of an access log");
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "expected [TIME] \"REQUEST\" STATUS of an access log");
     add_client(r, request.before, &rc);
     add_field(r, "time", request.time, &rc);
     add_request_line(r, request.line, &rc);
@@ -135,6 +137,7 @@ int rw_line_parse_access(struct rw_str line, struct rw_line_record *r, struct rw
     add_field(r, "referer", take_quoted(&line), &rc);
     add_field(r, "user_agent", take_quoted(&line), &rc);
     if (rc)
-        return rw_err_set(ret_err, rc, "more than %d fields, or too much of them", RW_LINE_FIELDS_MAX);
+        return rw_err_set(ret_err, rc, "more than %d fields, or too much of them",
+                          RW_LINE_FIELDS_MAX);
     return rw_line_parse_logfmt(line, RW_LINE_LOGFMT_SENTENCE, r, ret_err);
 }

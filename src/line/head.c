@@ -90,8 +90,10 @@ static bool read_unix_time(struct rw_str text, bool is_first, bool in_brackets,
 static bool read_audit_time(struct rw_str text, struct rw_line_time *ret_time)
 {
     static const char sign[] = " msg=audit(";
-    const char *p = memmem(text.p, text.n < LOOK_BYTES ? (size_t)text.n : LOOK_BYTES, sign, strlen(sign));
-    return p && rw_line_time_read(rw_text_between(p + strlen(sign), text.p + text.n), "%s", ret_time);
+    const char *p =
+        memmem(text.p, text.n < LOOK_BYTES ? (size_t)text.n : LOOK_BYTES, sign, strlen(sign));
+    return p &&
+           rw_line_time_read(rw_text_between(p + strlen(sign), text.p + text.n), "%s", ret_time);
 }
 
 /* Web servers, proxies and load balancers have names of all kinds before it. */
@@ -137,12 +139,13 @@ bool rw_line_head_time(struct rw_str text, const char *format, struct rw_line_ti
 /* Fewer names count than in a field: HTTP and CONFIG in a sentence are no levels. */
 static bool is_level(struct rw_str word, bool follows_time, bool leads, bool is_closed)
 {
-    static const char *const anywhere[] = {
-        "info",   "warn",  "error", "debug", "warning", "trace", "fatal", "notice", "crit", "critical",
-        "severe", "emerg", "alert", "panic", "err",     "inf",   "wrn",   "dbg",    "ftl",  NULL};
+    static const char *const anywhere[] = {"info",   "warn",  "error",  "debug", "warning",
+                                           "trace",  "fatal", "notice", "crit",  "critical",
+                                           "severe", "emerg", "alert",  "panic", "err",
+                                           "inf",    "wrn",   "dbg",    "ftl",   NULL};
     /* Of .NET, log15, Serilog, java.util.logging, PostgreSQL and MySQL. */
-    static const char *const leading[] = {"fail", "dbug",  "trce",   "eror",    "vrb",       "trc", "fine",
-                                          "finer", "finest", "verbose", "emergency", NULL};
+    static const char *const leading[] = {"fail", "dbug",  "trce",   "eror",    "vrb",       "trc",
+                                          "fine", "finer", "finest", "verbose", "emergency", NULL};
     char lower[LEVEL_BYTES_MAX];
     bool is_upper = true;
     if (rw_str_is(word, "LOG") || rw_str_is(word, "Note"))

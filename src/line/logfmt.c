@@ -277,8 +277,9 @@ int rw_line_parse_logfmt(struct rw_str line, enum rw_line_logfmt how, struct rw_
         values = values || memchr(line.p, '=', (size_t)in.at);
     }
     /* Words alone are a sentence, not logfmt. */
-    return values || how == RW_LINE_LOGFMT_KEYS || skips_words(&in) ? RW_OK
-                                      : rw_err_set(err, RW_E_INVAL, "no name=value in the line");
+    return values || how == RW_LINE_LOGFMT_KEYS || skips_words(&in)
+               ? RW_OK
+               : rw_err_set(err, RW_E_INVAL, "no name=value in the line");
 }
 
 /* With a key as programs have them: no address with a question in it. */

@@ -71,7 +71,8 @@ static int add_pairs(struct rw_str sentence, struct rw_line_record *r)
                : RW_OK;
 }
 
-static int add_object_and_pairs(struct rw_str line, const char *object, bool has_prefix, struct rw_line_record *r)
+static int add_object_and_pairs(struct rw_str line, const char *object, bool has_prefix,
+                                struct rw_line_record *r)
 {
     const struct rw_str before = rw_text_between(line.p, object);
     const struct rw_str rest = rw_text_between(object, line.p + line.n);

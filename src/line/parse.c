@@ -69,8 +69,7 @@ int rw_line_parse(enum rw_line_parser parser, const struct rw_line_pattern *patt
         r->looked = parser == RW_LINE_TEXT; /* as it was asked for, and nothing else */
         return text(line, r);
     case RW_LINE_JSON:
-        rc = parser == RW_LINE_AUTO ? parse_loose_json(line, r)
-                                    : rw_line_json_object(line, r, err);
+        rc = parser == RW_LINE_AUTO ? parse_loose_json(line, r) : rw_line_json_object(line, r, err);
         break;
     case RW_LINE_LOGFMT:
         rc = rw_line_parse_logfmt(

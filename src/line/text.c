@@ -42,7 +42,8 @@ int rw_text_escape_length(const char *p, const char *end)
 
 int rw_text_escaped_byte(const char *p, const char *end)
 {
-    if (end - p < 4 || p[0] != '\\' || p[1] != 'x' || rw_text_hex_digit(p[2]) < 0 || rw_text_hex_digit(p[3]) < 0)
+    if (end - p < 4 || p[0] != '\\' || p[1] != 'x' || rw_text_hex_digit(p[2]) < 0 ||
+        rw_text_hex_digit(p[3]) < 0)
         return -1;
     return rw_text_hex_digit(p[2]) * 16 + rw_text_hex_digit(p[3]);
 }
@@ -74,7 +75,8 @@ static struct rw_str decode_escapes(struct rw_str text, bool with_bytes, char *o
     char *to = out;
     while (p < end) {
         const char *from = p;
-        for (int n; (n = rw_text_escape_length(p, end)) > 0;) /* together: they may be surrogate pairs */
+        for (int n;
+             (n = rw_text_escape_length(p, end)) > 0;) /* together: they may be surrogate pairs */
             p += n;
         if (p > from) {
             to += rw_json_decode(rw_text_between(from, p), (uint8_t *)to, NULL);

@@ -18,19 +18,31 @@
  *   %-  one of - / .         %1 %2  day and month in either order      %o  perhaps a zone
  *   %_  between day and clock       %L  what Hadoop and Spark write next: "INFO name:"
  */
-static const char *const with_digit_first[] = {
-    "%Y%-%m%-%d%_%H:%M:%S", "%Y-%m-%d-%H.%M.%S",    "%Y%-%m%-%d%_%H:%M",  "%d%-%b%-%Y%_%H:%M:%S",
-    "%d %b %Y%_%H:%M:%S",   "%d.%m.%Y%_%H:%M:%S",   "%d.%m.%Y %H:%M",     "%1%-%2%-%Y%_%H:%M:%S",
-    "%1%-%2%-%Y %H:%M",     "%Y%m%d%_%H:%M:%S",     "%Y%m%d%_%H%M%S",     "%y%m%d %H%M%S%L",
-    "%y/%m/%d %H:%M:%S%L",  "%m-%d %H:%M:%S.%f",    "%m%d %H:%M:%S.%f",   "%1.%2 %H:%M:%S",
-    NULL};
-static const char *const with_name_first[] = {
-    "%b %d %H:%M:%S",       "%b %d %Y%_%H:%M:%S",    "%b %d, %Y%_%H:%M:%S", "%a %b %d %H:%M:%S%o %Y",
-    "%a %b %d %Y %H:%M:%S", "%a, %d %b %Y %H:%M:%S", "%a %d %b %Y %H:%M:%S", NULL};
+static const char *const with_digit_first[] = {"%Y%-%m%-%d%_%H:%M:%S",
+                                               "%Y-%m-%d-%H.%M.%S",
+                                               "%Y%-%m%-%d%_%H:%M",
+                                               "%d%-%b%-%Y%_%H:%M:%S",
+                                               "%d %b %Y%_%H:%M:%S",
+                                               "%d.%m.%Y%_%H:%M:%S",
+                                               "%d.%m.%Y %H:%M",
+                                               "%1%-%2%-%Y%_%H:%M:%S",
+                                               "%1%-%2%-%Y %H:%M",
+                                               "%Y%m%d%_%H:%M:%S",
+                                               "%Y%m%d%_%H%M%S",
+                                               "%y%m%d %H%M%S%L",
+                                               "%y/%m/%d %H:%M:%S%L",
+                                               "%m-%d %H:%M:%S.%f",
+                                               "%m%d %H:%M:%S.%f",
+                                               "%1.%2 %H:%M:%S",
+                                               NULL};
+static const char *const with_name_first[] = {"%b %d %H:%M:%S",       "%b %d %Y%_%H:%M:%S",
+                                              "%b %d, %Y%_%H:%M:%S",  "%a %b %d %H:%M:%S%o %Y",
+                                              "%a %b %d %Y %H:%M:%S", "%a, %d %b %Y %H:%M:%S",
+                                              "%a %d %b %Y %H:%M:%S", NULL};
 
-static const char *const months[] = {"January",   "February", "March",    "April",    "May",
-                                     "June",      "July",     "August",   "September", "October",
-                                     "November",  "December", NULL};
+static const char *const months[] = {"January",  "February", "March",  "April",     "May",
+                                     "June",     "July",     "August", "September", "October",
+                                     "November", "December", NULL};
 static const char *const weekdays[] = {"Sunday",   "Monday", "Tuesday",  "Wednesday",
                                        "Thursday", "Friday", "Saturday", NULL};
 
@@ -39,17 +51,18 @@ enum { UNCLEAR = INT16_MAX };
 static const struct {
     char name[5];
     int16_t minutes;
-} zones[] = {{"Z", 0},       {"UTC", 0},     {"GMT", 0},     {"WET", 0},     {"WEST", 60},
-             {"BST", 60},    {"CET", 60},    {"MEZ", 60},    {"WAT", 60},    {"CEST", 120},
-             {"MESZ", 120},  {"EET", 120},   {"SAST", 120},  {"CAT", 120},   {"EEST", 180},
-             {"MSK", 180},   {"EAT", 180},   {"IDT", 180},   {"PKT", 300},   {"WIB", 420},
-             {"ICT", 420},   {"HKT", 480},   {"SGT", 480},   {"AWST", 480},  {"JST", 540},
-             {"KST", 540},   {"ACST", 570},  {"AEST", 600},  {"ACDT", 630},  {"AEDT", 660},
-             {"NZST", 720},  {"NZDT", 780},  {"NDT", -150},  {"BRT", -180},  {"ART", -180},
-             {"ADT", -180},  {"NST", -210},  {"EDT", -240},  {"EST", -300},  {"CDT", -300},
-             {"MDT", -360},  {"MST", -420},  {"PDT", -420},  {"PST", -480},  {"AKDT", -480},
-             {"AKST", -540}, {"HST", -600},  {"CST", UNCLEAR}, {"IST", UNCLEAR},
-             {"AST", UNCLEAR}, {"GST", UNCLEAR}, {"SST", UNCLEAR}};
+} zones[] = {
+    {"Z", 0},         {"UTC", 0},      {"GMT", 0},       {"WET", 0},       {"WEST", 60},
+    {"BST", 60},      {"CET", 60},     {"MEZ", 60},      {"WAT", 60},      {"CEST", 120},
+    {"MESZ", 120},    {"EET", 120},    {"SAST", 120},    {"CAT", 120},     {"EEST", 180},
+    {"MSK", 180},     {"EAT", 180},    {"IDT", 180},     {"PKT", 300},     {"WIB", 420},
+    {"ICT", 420},     {"HKT", 480},    {"SGT", 480},     {"AWST", 480},    {"JST", 540},
+    {"KST", 540},     {"ACST", 570},   {"AEST", 600},    {"ACDT", 630},    {"AEDT", 660},
+    {"NZST", 720},    {"NZDT", 780},   {"NDT", -150},    {"BRT", -180},    {"ART", -180},
+    {"ADT", -180},    {"NST", -210},   {"EDT", -240},    {"EST", -300},    {"CDT", -300},
+    {"MDT", -360},    {"MST", -420},   {"PDT", -420},    {"PST", -480},    {"AKDT", -480},
+    {"AKST", -540},   {"HST", -600},   {"CST", UNCLEAR}, {"IST", UNCLEAR}, {"AST", UNCLEAR},
+    {"GST", UNCLEAR}, {"SST", UNCLEAR}};
 
 struct cursor {
     const char *start, *at, *end;
@@ -137,8 +150,8 @@ static bool take_half_of_day(struct cursor *c)
     struct cursor ahead = *c;
     take_blanks(&ahead);
     const struct rw_str word = take_letters(&ahead);
-    if (!rw_text_is_one_of(word, halves) ||
-        c->time.hour < 1 || c->time.hour > 12 || rw_text_is_word(next_of(&ahead, 0)))
+    if (!rw_text_is_one_of(word, halves) || c->time.hour < 1 || c->time.hour > 12 ||
+        rw_text_is_word(next_of(&ahead, 0)))
         return false;
     c->time.hour = c->time.hour % 12 + (rw_text_lower(word.p[0]) == 'p' ? 12 : 0);
     c->at = ahead.at;
@@ -166,7 +179,7 @@ static bool take_offset(struct cursor *c, int hour_digits)
 
 static bool take_zone_name(struct cursor *c)
 {
-    static const char *const regions[] = {"Africa", "America", "Asia",    "Atlantic",
+    static const char *const regions[] = {"Africa", "America", "Asia",      "Atlantic",
                                           "Europe", "Pacific", "Australia", NULL};
     const struct rw_str name = take_letters(c);
     if (next_of(c, 0) == '/' && rw_text_is_one_of(name, regions)) {
@@ -233,7 +246,8 @@ static bool is_before_level_and_name(struct cursor c)
 static bool take_unix_time(struct cursor *c)
 {
     const char *from = c->at;
-    while (rw_text_is_digit(next_of(c, 0)) || (next_of(c, 0) == '.' && rw_text_is_digit(next_of(c, 1))))
+    while (rw_text_is_digit(next_of(c, 0)) ||
+           (next_of(c, 0) == '.' && rw_text_is_digit(next_of(c, 1))))
         c->at++;
     c->time.unix_ns = rw_line_unix_ns(rw_text_between(from, c->at));
     return c->time.unix_ns > 0;
@@ -361,9 +375,9 @@ static bool read_as(struct rw_str text, const char *format, struct rw_line_time 
         take_conversion(&c, 'o', "");
     if (t->order)
         settle_order(t);
-    if (!t->unix_ns && (t->month < 1 || t->month > 12 || t->day < 1 ||
-                        t->day > days_in(t->year, t->month) || t->hour > 23 || t->minute > 59 ||
-                        t->second > 60 || t->year > 2261))
+    if (!t->unix_ns &&
+        (t->month < 1 || t->month > 12 || t->day < 1 || t->day > days_in(t->year, t->month) ||
+         t->hour > 23 || t->minute > 59 || t->second > 60 || t->year > 2261))
         return false;
     t->text = rw_text_between(c.start, c.at);
     *ret_time = *t;

@@ -4,6 +4,7 @@
 #include "logql/pipeline.h"
 #include "line/parse.h"
 #include "line/text.h"
+#include "line/mend.h"
 
 enum { NAME_BYTES_MAX = 512 };
 
@@ -30,9 +31,11 @@ void rw_logql_add_label(struct rw_logql_pipeline *p, struct rw_str name, struct 
         return;
     name = join_name(p, RW_STR_LIT(""), name);
     const struct rw_search_field *other = rw_logql_find_label(p, name);
-    if (other && other->origin <= RW_SEARCH_METADATA)
+    if (other && other->origin <= RW_SEARCH_METADATA) {
         name = join_name(p, name, RW_STR_LIT("extracted"));
-    if (name.n)
+        other = rw_logql_find_label(p, name);
+    }
+    if (name.n && !(other && other->value.n && p->set_by[other - p->labels] == p->parser))
         rw_logql_set_label(p, name, value, origin);
 }
 
@@ -135,11 +138,24 @@ static struct rw_str follow_path(struct rw_logql_pipeline *p, struct rw_json_sca
     return rw_logql_json_text(p, &v);
 }
 
+/* The members before the place where a line was cut off count, beside the error. */
+static bool read_mended(struct rw_logql_pipeline *p, struct rw_json_scan *scan,
+                        struct rw_json_value *ret_whole)
+{
+    struct rw_line_mended mended;
+    if (!rw_line_mend_json(p->line, &p->arena, &mended))
+        return false;
+    if (mended.is_cut)
+        rw_logql_set_error(p, "JSONParserErr", "the line is not a whole JSON object");
+    *scan = rw_json_scan(mended.json, NULL);
+    return rw_json_next(scan, ret_whole) == RW_OK;
+}
+
 static void extract_json(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
     struct rw_json_scan scan = rw_json_scan(p->line, NULL);
     struct rw_json_value whole;
-    if (rw_json_next(&scan, &whole) ||
+    if ((rw_json_next(&scan, &whole) && !read_mended(p, &scan, &whole)) ||
         (whole.kind != RW_JSON_OBJECT && (whole.kind != RW_JSON_ARRAY || !stage->items))) {
         rw_logql_set_error(p, "JSONParserErr", "the line is not a JSON object");
         return;
@@ -159,7 +175,7 @@ static void extract_logfmt(struct rw_logql_pipeline *p, const struct rw_logql_st
     if (p->line.n && p->line.p[0] == '{' && !stage->strict)
         return;
     rw_line_record_clear(&p->pairs);
-    if (rw_line_parse_logfmt(p->line, stage->strict ? RW_LINE_LOGFMT_STRICT : RW_LINE_LOGFMT_PAIRS,
+    if (rw_line_parse_logfmt(p->line, stage->strict ? RW_LINE_LOGFMT_KEYS : RW_LINE_LOGFMT_PAIRS,
                              &p->pairs, NULL))
         rw_logql_set_error(p, "LogfmtParserErr", "the line is not logfmt");
     for (size_t i = 0; i < p->pairs.n; i++) {
@@ -178,7 +194,7 @@ static void extract_groups(struct rw_logql_pipeline *p, size_t regex)
 {
     const char *name;
     size_t from, to;
-    if (!rw_logql_matches(p, regex, p->line))
+    if (!rw_logql_captures(p, regex, p->line))
         return;
     for (size_t i = 0; (name = rw_regex_group(p->regexes[regex], i, &from, &to)); i++)
         if (from < to)
@@ -188,6 +204,7 @@ static void extract_groups(struct rw_logql_pipeline *p, size_t regex)
 
 void rw_logql_extract(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
+    p->parser++;
     if (stage->kind == RW_LOGQL_LOGFMT)
         extract_logfmt(p, stage);
     else if (stage->kind == RW_LOGQL_REGEXP)

@@ -118,7 +118,7 @@ int rw_logql_lay_out(struct rw_str text, struct rw_arena *arena, struct rw_buf *
     struct rw_logql query = {.text = text};
     struct rw_lexer x = {.arena = arena,
                          .query = &query,
-                         .tokens = rw_arena_alloc(arena, RW_QUERY_TEXT_MAX * sizeof(*x.tokens))};
+                         .tokens = rw_arena_array(arena, (size_t)text.n + 1, sizeof(*x.tokens))};
     struct layout l = {.out = out, .done = text.p};
     int rc = x.tokens ? rw_logql_parse_query(&x, ret_err)
                       : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");

@@ -60,12 +60,12 @@ void rw_lex_set_role(struct rw_lexer *x, enum rw_token_role role)
         x->tokens[x->n_tokens - 1].role = role;
 }
 
-void rw_lex_check_regex(struct rw_lexer *x, struct rw_str pattern)
+void rw_lex_check_regex(struct rw_lexer *x, struct rw_str pattern, bool whole)
 {
     struct rw_regex *compiled = NULL;
     char why[RW_REGEX_WHY];
-    if (!x->err.code &&
-        rw_regex_new(pattern.p, (size_t)pattern.n, RW_REGEX_ANYWHERE, &compiled, why))
+    if (!x->err.code && rw_regex_new(pattern.p, (size_t)pattern.n,
+                                     whole ? RW_REGEX_WHOLE : RW_REGEX_ANYWHERE, &compiled, why))
         rw_lex_fail(x, "bad regular expression: %s", why);
     rw_regex_free(compiled);
 }
@@ -151,7 +151,7 @@ static double number_of(struct rw_str text)
     return seconds + rw_text_number(text);
 }
 
-double rw_lex_number(struct rw_lexer *x)
+static double take_number(struct rw_lexer *x, bool may_be_size, bool *ret_is_size)
 {
     const char sign = rw_lex_peek(x), *from = x->at;
     x->at += sign == '-' || sign == '+';
@@ -159,7 +159,8 @@ double rw_lex_number(struct rw_lexer *x)
     while (p < x->end && (rw_text_is_word(*p) || *p == '.' || (*p & 0x80) ||
                           (p > x->at && p[-1] == 'e' && (*p == '-' || *p == '+'))))
         p++;
-    double value = number_of(rw_text_between(x->at, p));
+    *ret_is_size = may_be_size && p > x->at && strchr("bBiIkKMgGtTpP", p[-1]);
+    double value = (*ret_is_size ? rw_text_size : number_of)(rw_text_between(x->at, p));
     if (isnan(value)) {
         rw_lex_fail(x, "expected a number, a duration or a size");
         return 0;
@@ -167,6 +168,17 @@ double rw_lex_number(struct rw_lexer *x)
     x->at = p;
     keep_token(x, from);
     return sign == '-' ? -value : value;
+}
+
+double rw_lex_number(struct rw_lexer *x)
+{
+    bool is_size;
+    return take_number(x, false, &is_size);
+}
+
+double rw_lex_quantity(struct rw_lexer *x, bool *ret_is_size)
+{
+    return take_number(x, true, ret_is_size);
 }
 
 unsigned rw_lex_order(struct rw_lexer *x)

@@ -43,7 +43,7 @@ struct rw_str rw_lex_keep(struct rw_lexer *x, struct rw_buf *take_text);
 /* Of the token that was taken last. */
 void rw_lex_set_role(struct rw_lexer *x, enum rw_token_role role);
 /* Fails unless it compiles. */
-void rw_lex_check_regex(struct rw_lexer *x, struct rw_str pattern);
+void rw_lex_check_regex(struct rw_lexer *x, struct rw_str pattern, bool whole);
 
 /* All of these skip blanks and comments first. */
 char rw_lex_peek(struct rw_lexer *x);
@@ -56,6 +56,8 @@ struct rw_str rw_lex_name(struct rw_lexer *x);
 struct rw_str rw_lex_string(struct rw_lexer *x);
 /* With or without a unit: durations count in seconds, sizes in bytes. */
 double rw_lex_number(struct rw_lexer *x);
+/* The same where a size may stand: 1m is a minute, 1M a million bytes. */
+double rw_lex_quantity(struct rw_lexer *x, bool *ret_is_size);
 /* ==, !=, <, <=, > or >= as bits of enum rw_filter_order; 0: none. */
 unsigned rw_lex_order(struct rw_lexer *x);
 

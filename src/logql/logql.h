@@ -1,9 +1,12 @@
 /* The syntax tree of LogQL. It lies in the arena that it was parsed into, texts included. */
 #pragma once
 
+#include "line/address.h"
+#include "line/zone.h"
 #include "search/query.h"
 
 enum { RW_LOGQL_SELECTIONS_MAX = 16, RW_LOGQL_REGEXES_MAX = 64, RW_LOGQL_NODES_MAX = 300 };
+enum { RW_LOGQL_QUERY_BYTES_MAX = 128 << 10 };
 
 /* ---- selections ---- */
 
@@ -17,9 +20,8 @@ enum rw_logql_test {
     RW_LOGQL_IP
 };
 
-/* IPv6, with IPv4 mapped into it. */
 struct rw_logql_addresses {
-    uint8_t low[16], high[16];
+    struct rw_address low, high;
 };
 
 struct rw_logql_condition {
@@ -73,6 +75,7 @@ struct rw_logql_selection {
     struct rw_logql_stage *stages;
     bool unwraps;
     int64_t now_ms; /* for templates */
+    struct rw_zone_files zone_files;
     struct rw_str regexes[RW_LOGQL_REGEXES_MAX];
     bool is_whole[RW_LOGQL_REGEXES_MAX]; /* that one must match all of a value */
     size_t n_regexes;
@@ -162,6 +165,8 @@ struct rw_logql {
 /* RW_E_INVAL says what is wrong and where. `text` must outlive the result. */
 RW_MUST int rw_logql_parse(struct rw_str text, int64_t now_ms, struct rw_arena *arena,
                            struct rw_logql *ret_query, struct rw_err *ret_err);
+/* Without this, templates know only zones with a fixed offset. */
+void rw_logql_use_zones(struct rw_logql *query, struct rw_zone_files files);
 /* Appends the query in a uniform layout. Errors are those of rw_logql_parse(). */
 RW_MUST int rw_logql_lay_out(struct rw_str text, struct rw_arena *arena, struct rw_buf *out,
                              struct rw_err *ret_err);

@@ -146,7 +146,7 @@ static void parse_label_replace(struct rw_lexer *x, struct rw_logql_expr *e)
     }
     if (!e->target.n)
         rw_lex_fail(x, "label_replace needs the name of the label to set");
-    rw_lex_check_regex(x, e->regex);
+    rw_lex_check_regex(x, e->regex, false);
     rw_lex_expect(x, ")");
 }
 
@@ -273,9 +273,9 @@ static struct rw_logql_expr *parse_expr(struct rw_lexer *x, enum precedence leas
 int rw_logql_parse_query(struct rw_lexer *x, struct rw_err *ret_err)
 {
     const struct rw_str text = x->query->text;
-    if (text.n > RW_QUERY_TEXT_MAX)
+    if (text.n > RW_LOGQL_QUERY_BYTES_MAX)
         return rw_err_set(ret_err, RW_E_INVAL, "the query is longer than %d bytes",
-                          RW_QUERY_TEXT_MAX);
+                          RW_LOGQL_QUERY_BYTES_MAX);
     x->start = x->at = text.p;
     x->end = text.p + text.n;
     x->query->root = parse_expr(x, OR);
@@ -294,4 +294,10 @@ int rw_logql_parse(struct rw_str text, int64_t now_ms, struct rw_arena *arena,
     if (rc == RW_OK)
         *ret_query = query;
     return rc;
+}
+
+void rw_logql_use_zones(struct rw_logql *query, struct rw_zone_files files)
+{
+    for (size_t i = 0; i < query->n_leaves; i++)
+        query->leaves[i]->selection->zone_files = files;
 }

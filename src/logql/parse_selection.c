@@ -16,7 +16,7 @@ static size_t add_regex(struct rw_lexer *x, struct rw_str pattern, bool whole)
     struct rw_logql_selection *s = x->selection;
     if (s->n_regexes == RW_LOGQL_REGEXES_MAX)
         rw_lex_fail(x, "more than %d regular expressions", RW_LOGQL_REGEXES_MAX);
-    rw_lex_check_regex(x, pattern);
+    rw_lex_check_regex(x, pattern, whole);
     if (x->err.code)
         return 0;
     s->regexes[s->n_regexes] = pattern;
@@ -106,9 +106,8 @@ static struct rw_logql_condition *parse_comparison(struct rw_lexer *x, struct rw
     } else if (is_equality && rw_lex_take(x, "ip")) {
         parse_ip(x, c);
     } else {
-        *c = (struct rw_logql_condition){
-            .test = RW_LOGQL_COMPARES, .name = name, .order = order, .number = rw_lex_number(x)};
-        c->is_size = !x->err.code && rw_text_lower(x->at[-1]) == 'b';
+        *c = (struct rw_logql_condition){.test = RW_LOGQL_COMPARES, .name = name, .order = order};
+        c->number = rw_lex_quantity(x, &c->is_size);
     }
     return c;
 }

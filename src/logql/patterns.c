@@ -218,7 +218,8 @@ static int assign_pattern(void *state, struct rw_search_record *r, struct rw_err
 {
     const struct rw_patterns *all = state;
     const size_t index = rw_patterns_find(all, r->line);
-    const char *text = rw_arena_printf(&r->arena, "%zu", index);
+    const char *text =
+        rw_arena_printf(&r->arena, "%zu", index * RW_SEARCH_LEVELS + rw_search_record_level(r));
     if (!text)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     rw_search_record_put(r, PATTERN_FIELD, rw_str(text));

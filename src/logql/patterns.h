@@ -26,5 +26,6 @@ bool rw_patterns_learn(struct rw_patterns *all, struct rw_str line);
 /* The index of the first pattern that fits; all->n: none does. */
 size_t rw_patterns_find(const struct rw_patterns *all, struct rw_str line);
 void rw_patterns_put_text(const struct rw_patterns *all, size_t index, struct rw_buf *out);
-/* Makes `q` group its lines by that index, in decimal. `all` must lie in its arena. */
+/* Makes `q` group its lines by that index times RW_SEARCH_LEVELS plus their level, in decimal.
+ * `all` must lie in its arena. */
 void rw_patterns_group_by(struct rw_patterns *all, struct rw_query *q);

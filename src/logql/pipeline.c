@@ -32,6 +32,7 @@ void rw_logql_pipeline_free(struct rw_logql_pipeline *p)
         rw_regex_free(p->kept[i].compiled);
         rw_buf_deinit(&p->kept[i].text);
     }
+    rw_zone_deinit(&p->zone);
     rw_line_record_deinit(&p->pairs);
     rw_arena_deinit(&p->arena);
     rw_free(p);
@@ -64,9 +65,10 @@ struct rw_search_field *rw_logql_find_label(struct rw_logql_pipeline *p, struct 
 struct rw_str rw_logql_label(struct rw_logql_pipeline *p, struct rw_str name)
 {
     const struct rw_search_field *f = rw_logql_find_label(p, name);
-    if (!f && rw_str_is(name, "level")) /* as in a selector */
-        f = rw_logql_find_label(p, RW_STR_LIT("detected_level"));
-    return f ? f->value : RW_STR_LIT("");
+    if (f || !rw_str_is(name, "level"))
+        return f ? f->value : RW_STR_LIT("");
+    const struct rw_str detected = rw_logql_label(p, RW_STR_LIT("detected_level"));
+    return rw_str_is(detected, "unknown") ? RW_STR_LIT("") : detected; /* as in a selector */
 }
 
 void rw_logql_set_label(struct rw_logql_pipeline *p, struct rw_str name, struct rw_str value,
@@ -75,8 +77,10 @@ void rw_logql_set_label(struct rw_logql_pipeline *p, struct rw_str name, struct 
     struct rw_search_field *f = rw_logql_find_label(p, name);
     if (!f && p->n_labels < RW_LOGQL_LABELS_MAX)
         f = &p->labels[p->n_labels++];
-    if (f)
-        *f = (struct rw_search_field){name, value, origin};
+    if (!f)
+        return;
+    *f = (struct rw_search_field){name, value, origin};
+    p->set_by[f - p->labels] = p->parser;
 }
 
 void rw_logql_set_error(struct rw_logql_pipeline *p, const char *error, const char *details)
@@ -87,9 +91,12 @@ void rw_logql_set_error(struct rw_logql_pipeline *p, const char *error, const ch
     rw_logql_set_label(p, DETAILS_LABEL, rw_str(details), RW_SEARCH_ADDED);
 }
 
+/* Null: there is none. */
 static struct rw_str take_label(struct rw_logql_pipeline *p, struct rw_str name)
 {
-    struct rw_str value = rw_logql_label(p, name);
+    const struct rw_str value = rw_logql_label(p, name);
+    if (!value.n)
+        return RW_STR_NULL;
     rw_logql_set_label(p, name, RW_STR_LIT(""), RW_SEARCH_ADDED);
     return value;
 }
@@ -109,16 +116,28 @@ struct rw_regex *rw_logql_compile(struct rw_logql_pipeline *p, struct rw_str pat
     return regex;
 }
 
-bool rw_logql_matches(struct rw_logql_pipeline *p, size_t regex, struct rw_str text)
+static bool run_regex(struct rw_logql_pipeline *p, size_t regex, struct rw_str text,
+                      bool with_groups)
 {
     enum rw_regex_at at = p->selection->is_whole[regex] ? RW_REGEX_WHOLE : RW_REGEX_ANYWHERE;
     struct rw_regex **compiled = &p->regexes[regex];
     if (!*compiled && !(*compiled = rw_logql_compile(p, p->selection->regexes[regex], at)))
         return false;
-    const int rc = rw_regex_find(*compiled, text.p, (size_t)text.n, 0);
+    const int rc = with_groups ? rw_regex_find(*compiled, text.p, (size_t)text.n, 0)
+                               : rw_regex_test(*compiled, text.p, (size_t)text.n);
     if (rc < 0)
         p->failure = "a regular expression takes too many steps; make it simpler";
     return rc == 1;
+}
+
+bool rw_logql_matches(struct rw_logql_pipeline *p, size_t regex, struct rw_str text)
+{
+    return run_regex(p, regex, text, false);
+}
+
+bool rw_logql_captures(struct rw_logql_pipeline *p, size_t regex, struct rw_str text)
+{
+    return run_regex(p, regex, text, true);
 }
 
 /* A value that is no number passes with an error, as LogQL has it. */
@@ -195,6 +214,23 @@ static void decolorize(struct rw_logql_pipeline *p)
     p->line = rw_text_between(plain, to);
 }
 
+/* What a template fails for, or what is to be renamed from a missing label, stays as it is. */
+static void format_line(struct rw_logql_pipeline *p, struct rw_str template)
+{
+    const struct rw_str line = rw_logql_format(p, template);
+    p->line = line.p ? line : p->line;
+}
+
+static void format_labels(struct rw_logql_pipeline *p, const struct rw_logql_item *item)
+{
+    for (; item; item = item->next) {
+        const struct rw_str value =
+            item->renames ? take_label(p, item->text) : rw_logql_format(p, item->text);
+        if (value.p)
+            rw_logql_set_label(p, item->name, value, RW_SEARCH_ADDED);
+    }
+}
+
 static bool apply_stage(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage)
 {
     switch (stage->kind) {
@@ -207,14 +243,10 @@ static bool apply_stage(struct rw_logql_pipeline *p, const struct rw_logql_stage
         rw_logql_extract(p, stage);
         break;
     case RW_LOGQL_LINE_FORMAT:
-        p->line = rw_logql_format(p, stage->text);
+        format_line(p, stage->text);
         break;
     case RW_LOGQL_LABEL_FORMAT:
-        for (const struct rw_logql_item *item = stage->items; item; item = item->next)
-            rw_logql_set_label(p, item->name,
-                               item->renames ? take_label(p, item->text)
-                                             : rw_logql_format(p, item->text),
-                               RW_SEARCH_ADDED);
+        format_labels(p, stage->items);
         break;
     case RW_LOGQL_DROP:
     case RW_LOGQL_KEEP:

@@ -27,6 +27,11 @@ struct rw_logql_pipeline {
     struct rw_arena arena; /* for the last record */
     int64_t work; /* of templates on the last record: about the bytes that they looked at */
     const char *failure;
+    bool template_failed;
+    /* Parsers are counted, and each label knows which has set it. */
+    uint64_t parser, set_by[RW_LOGQL_LABELS_MAX];
+    struct rw_zone zone; /* that a template asked for last */
+    char zone_name[RW_ZONE_NAME];
 };
 
 /* `stop`, if not NULL, makes it give up, also in the middle of a record. NULL: no memory. */
@@ -52,10 +57,13 @@ struct rw_str rw_logql_copy(struct rw_logql_pipeline *p, struct rw_str text);
 struct rw_regex *rw_logql_compile(struct rw_logql_pipeline *p, struct rw_str pattern,
                                   enum rw_regex_at at);
 bool rw_logql_matches(struct rw_logql_pipeline *p, size_t regex, struct rw_str text);
+/* The same, and afterwards p->regexes[regex] has the groups. */
+bool rw_logql_captures(struct rw_logql_pipeline *p, size_t regex, struct rw_str text);
 
 /* extract.c: json, logfmt, regexp and unpack. */
 void rw_logql_extract(struct rw_logql_pipeline *p, const struct rw_logql_stage *stage);
-/* Makes the name a legal one, and adds "_extracted" where the record has such a label already. */
+/* Makes the name a legal one, and adds "_extracted" where the record has such a label already. Of
+ * a name that one parser finds twice, the first value counts. */
 void rw_logql_add_label(struct rw_logql_pipeline *p, struct rw_str name, struct rw_str value,
                         enum rw_search_origin origin);
 /* What a string says, or another value as it is written. */
@@ -67,7 +75,7 @@ struct rw_str rw_logql_json_part(struct rw_logql_pipeline *p, struct rw_str json
 size_t rw_logql_json_path(struct rw_logql_pipeline *p, struct rw_str json, struct rw_str name,
                           struct rw_str ret_keys[RW_JSON_SCAN_DEPTH]);
 
-/* template/interpret.c. A template has a NUL behind it. */
+/* template/interpret.c. A template has a NUL behind it. Null: it has failed for this line. */
 struct rw_str rw_logql_format(struct rw_logql_pipeline *p, struct rw_str source);
 /* False, with p->failure: templates have done too much for this record, or it is stopped. */
 bool rw_logql_count_work(struct rw_logql_pipeline *p, int64_t bytes);

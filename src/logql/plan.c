@@ -240,6 +240,7 @@ static struct plan *new_plan(const struct rw_logql *query, size_t leaf)
             .names_original_time = memmem(query->text.p, (size_t)query->text.n, ORIGINAL_TIME,
                                           strlen(ORIGINAL_TIME)) != NULL,
             .leaf = copy.leaves[leaf]};
+        rw_logql_use_zones(&copy, query->leaves[leaf]->selection->zone_files);
         for (const struct rw_logql_condition *c = plan->leaf->selection->matchers; c; c = c->next)
             add_condition(plan, q->filter, c);
         for (const struct rw_logql_stage *s = plan->leaf->selection->stages; s; s = s->next)

@@ -51,14 +51,22 @@ static int compare_values(const void *left, const void *right)
     return (a->value > b->value) - (a->value < b->value);
 }
 
-static double quantile_of(double quantile, struct rw_logql_bucket *bins, size_t n)
+/* Of sorted bins; the rank counts from 0. */
+static double value_at(const struct rw_logql_bucket *bins, size_t n, double rank)
 {
-    double rank = quantile * rw_logql_reduce(RW_LOGQL_COUNT, bins, n);
     size_t i = 0;
-    qsort(bins, n, sizeof(*bins), compare_values);
-    while (i + 1 < n && (rank -= bins[i].count) > 0)
+    while (i + 1 < n && (rank -= bins[i].count) >= 0)
         i++;
     return bins[i].value;
+}
+
+/* Between the two nearest values, as a window of one bucket has it from its sketch. */
+static double quantile_of(double quantile, struct rw_logql_bucket *bins, size_t n)
+{
+    const double rank = quantile * (rw_logql_reduce(RW_LOGQL_COUNT, bins, n) - 1);
+    qsort(bins, n, sizeof(*bins), compare_values);
+    const double below = value_at(bins, n, floor(rank));
+    return below + (rank - floor(rank)) * (value_at(bins, n, floor(rank) + 1) - below);
 }
 
 /* Between the first and the last value. One that falls has started again at zero. */

@@ -3,11 +3,12 @@
 #include "search/batches.h"
 
 #include "base/varint.h"
+#include "batch/stream.h"
 
 /* Finding a range takes a dozen system calls, so it is long. It is read in parts that fit the
  * processor's cache. */
 enum { RANGE_BYTES = 16 << 20, READ_BYTES = 256 << 10, CACHE_LINE = 64 };
-enum { WORTH_CACHING_BYTES = 1024 };
+enum { WORTH_CACHING_BYTES = 1024, PART_BYTES = 4 << 20 };
 
 struct rw_slice rw_source_key(struct rw_source_key *room, const struct rw_search_source *source,
                               enum rw_cache_kind kind, int64_t from, int64_t to, uint64_t detail)
@@ -21,8 +22,15 @@ struct rw_slice rw_source_key(struct rw_source_key *room, const struct rw_search
     return rw_slice(room->bytes, sizeof(room->bytes));
 }
 
+static void end_parts(struct rw_batches *r)
+{
+    rw_unpacker_free(r->unpacker);
+    r->unpacker = NULL;
+}
+
 void rw_batches_release(struct rw_batches *r)
 {
+    end_parts(r);
     rw_log_range_release(&r->unread);
     r->unread = (struct rw_log_range){0};
     r->next = r->stored.n = r->aborted.n = 0;
@@ -48,6 +56,7 @@ void rw_batches_seek(struct rw_batches *r, const struct rw_search_source *source
 
 static void count_damage(struct rw_batches *r, int64_t offset)
 {
+    end_parts(r);
     r->damaged++;
     r->damaged_at = offset;
     r->records.left = 0;
@@ -126,6 +135,8 @@ static int skip_damage(struct rw_batches *r)
 
 int rw_batches_next(struct rw_batches *r)
 {
+    if (r->unpacker)
+        return 1;
     while (r->at < r->to) {
         int rc = r->next < r->stored.n || r->unread.n ? take_batch(r) : find_range(r);
         if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
@@ -138,6 +149,72 @@ int rw_batches_next(struct rw_batches *r)
     return 0;
 }
 
+/* With its length field. SIZE_MAX: that is not within the n bytes, or negative. */
+static inline size_t record_size(const uint8_t *p, size_t n)
+{
+    int32_t length = 0;
+    /* Each record's place depends on the one before, so lines of usual length take few steps. */
+    if (__builtin_expect(n >= 2 && (p[0] & 0x81) == 0x80 && p[1] < 0x80, 1))
+        return 2 + ((size_t)p[0] / 2 - 64) + (size_t)p[1] * 64;
+    const size_t field = rw_varint32_get(p, n, &length);
+    return field && length >= 0 ? field + (size_t)length : SIZE_MAX;
+}
+
+static void set_records(struct rw_batches *r, struct rw_slice bytes, int32_t count)
+{
+    r->records.batch = r->batch;
+    r->records.left = count;
+    r->records.at = bytes.p;
+    r->records.end = bytes.p + bytes.n;
+}
+
+/* The whole records among the next PART_BYTES, or one that is larger. */
+static int unpack_part(struct rw_batches *r)
+{
+    struct rw_buf *buf = &r->records.scratch;
+    size_t at = 0, size;
+    int32_t count = 0;
+    if (r->part_bytes)
+        memmove(buf->p, buf->p + r->part_bytes, buf->n -= r->part_bytes);
+    int rc = rw_unpacker_fill(r->unpacker, PART_BYTES, buf);
+    if (!rc && (size = record_size(buf->p, buf->n)) > buf->n)
+        rc = size <= RW_DECOMPRESSED_MAX ? rw_unpacker_fill(r->unpacker, size, buf) : RW_E_CORRUPT;
+    for (; !rc && count < r->records_to_come &&
+           (size = record_size(buf->p + at, buf->n - at)) <= buf->n - at;
+         count++)
+        at += size;
+    if (rc || count == 0)
+        return rc ? rc : RW_E_CORRUPT;
+    set_records(r, rw_slice(buf->p, at), count);
+    r->part_bytes = at;
+    if ((r->records_to_come -= count) == 0)
+        end_parts(r);
+    return RW_OK;
+}
+
+/* A few kilobytes may unpack to hundreds of megabytes, which no search may take. */
+static int open_records(struct rw_batches *r, const uint8_t *bytes, size_t size)
+{
+    const enum rw_codec codec = rw_batch_codec(&r->batch);
+    const struct rw_slice packed =
+        rw_slice(bytes + RW_BATCH_HEADER_SIZE, size - RW_BATCH_HEADER_SIZE);
+    struct rw_buf *buf = &r->records.scratch;
+    if (codec == RW_CODEC_NONE || codec == RW_CODEC_SNAPPY)
+        return rw_records_open(&r->records, bytes, size);
+    if (buf->cap > (size_t)4 * PART_BYTES)
+        rw_buf_deinit(buf);
+    rw_buf_clear(buf);
+    const int rc = rw_decompress_with(&r->records.codecs, codec, packed, PART_BYTES, buf);
+    if (!rc)
+        set_records(r, rw_slice(buf->p, buf->n), r->batch.records_count);
+    if (rc != RW_E_TOO_BIG)
+        return rc;
+    r->unpacker = rw_unpacker_new(codec, packed);
+    r->part_bytes = 0;
+    r->records_to_come = r->batch.records_count;
+    return r->unpacker ? unpack_part(r) : RW_E_NOMEM;
+}
+
 int rw_batches_unpack(struct rw_batches *r, bool use_cache)
 {
     const struct rw_batch *b = &r->batch;
@@ -147,23 +224,23 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
     struct rw_source_key room;
     struct rw_slice key =
         rw_source_key(&room, r->source, RW_CACHE_BATCH, b->base_offset, b->records_count, b->crc);
-    use_cache &= rw_batch_codec(b) != RW_CODEC_NONE && size >= WORTH_CACHING_BYTES;
+    const bool is_later_part = r->unpacker != NULL;
+    use_cache &=
+        rw_batch_codec(b) != RW_CODEC_NONE && size >= WORTH_CACHING_BYTES && !is_later_part;
     rw_cached_release(r->cached);
     r->cached = use_cache ? rw_cache_get(r->source->cache, key) : NULL;
     if (r->cached) {
-        records->batch = *b;
-        records->left = b->records_count;
-        records->at = r->cached->p;
-        records->end = r->cached->p + r->cached->n;
+        set_records(r, rw_slice(r->cached->p, r->cached->n), b->records_count);
         return RW_OK;
     }
-    int rc =
-        rw_batch_crc(bytes, size) == b->crc ? rw_records_open(records, bytes, size) : RW_E_CORRUPT;
+    const int rc = is_later_part                         ? unpack_part(r)
+                   : rw_batch_crc(bytes, size) == b->crc ? open_records(r, bytes, size)
+                                                         : RW_E_CORRUPT;
     if (rc == RW_E_NOMEM)
         return rc;
     if (rc)
         count_damage(r, b->base_offset);
-    else if (use_cache)
+    else if (use_cache && !r->unpacker)
         rw_cache_put(r->source->cache, key,
                      rw_slice(records->at, (size_t)(records->end - records->at)), 0);
     return RW_OK;
@@ -175,17 +252,6 @@ bool rw_batches_record(struct rw_batches *r, struct rw_record *ret_record)
     if (rc < 0)
         count_damage(r, r->batch.base_offset);
     return rc == 1;
-}
-
-/* With its length field. SIZE_MAX: that is not within the n bytes, or negative. */
-static inline size_t record_size(const uint8_t *p, size_t n)
-{
-    int32_t length = 0;
-    /* Each record's place depends on the one before, so lines of usual length take few steps. */
-    if (__builtin_expect(n >= 2 && (p[0] & 0x81) == 0x80 && p[1] < 0x80, 1))
-        return 2 + ((size_t)p[0] / 2 - 64) + (size_t)p[1] * 64;
-    const size_t field = rw_varint32_get(p, n, &length);
-    return field && length >= 0 ? field + (size_t)length : SIZE_MAX;
 }
 
 void rw_batches_skip_to(struct rw_batches *r, const uint8_t *p)

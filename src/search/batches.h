@@ -37,6 +37,9 @@ struct rw_batches {
     struct rw_buf stored;
     size_t next;
     struct rw_txn_index aborted;
+    struct rw_unpacker *unpacker; /* of a batch that has more parts */
+    size_t part_bytes;            /* of records.scratch, which the last part took */
+    int32_t records_to_come;
 };
 
 void rw_batches_deinit(struct rw_batches *r);
@@ -45,7 +48,8 @@ void rw_batches_seek(struct rw_batches *r, const struct rw_search_source *source
                      int64_t to);
 /* Lets go of the file, for a reader that stays unused until its next seek. */
 void rw_batches_release(struct rw_batches *r);
-/* 1: there is a batch; 0: the end; < 0: an error. */
+/* 1: there is a batch; 0: the end; < 0: an error. One that unpacks to many megabytes comes several
+ * times, with a part of its records each time. */
 int rw_batches_next(struct rw_batches *r);
 /* Checks and decompresses that batch. A damaged one is counted and has no records. */
 RW_MUST int rw_batches_unpack(struct rw_batches *r, bool use_cache);
@@ -58,4 +62,9 @@ void rw_batches_skip_to(struct rw_batches *r, const uint8_t *p);
 static inline int64_t rw_batches_latest_ms(const struct rw_batches *r)
 {
     return r->batch.max_timestamp < 0 ? INT64_MAX : r->batch.max_timestamp;
+}
+
+static inline bool rw_batches_has_more_parts(const struct rw_batches *r)
+{
+    return r->unpacker != NULL;
 }

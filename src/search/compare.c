@@ -1,4 +1,4 @@
-/* Every scale maps a text to a double, or to NaN. */
+/* Every scale but that of addresses maps a text to a double, or to NaN. */
 #include "search/compare.h"
 
 #include <math.h>
@@ -6,21 +6,17 @@
 #include "base/json_scan.h"
 #include "line/number.h"
 #include "line/text.h"
+#include "line/time.h"
 
-/* IPv4; a port may follow. */
-static double address_of(struct rw_str text)
+/* Any form that tells its instant. Without a zone it is UTC. */
+static double time_ms_of(struct rw_str text)
 {
-    double address = 0;
-    for (int32_t part = 0, at = 0; part < 4; part++, at++) {
-        const int32_t from = at;
-        int byte = 0;
-        while (at < text.n && at < from + 3 && rw_text_is_digit(text.p[at]))
-            byte = byte * 10 + text.p[at++] - '0';
-        if (at == from || byte > 255 || (at < text.n && text.p[at] != (part < 3 ? '.' : ':')))
-            return NAN;
-        address = address * 256 + byte;
-    }
-    return address;
+    struct rw_line_time t;
+    if (!rw_line_time_read(text, NULL, &t) || t.text.n < text.n || !t.year ||
+        t.zone == RW_LINE_UNCLEAR_ZONE || t.order == RW_LINE_UNCLEAR_ORDER)
+        return NAN;
+    const int64_t ms = (rw_line_clock_s(&t, 0) - t.offset_s) * 1000 + t.ns / 1000000;
+    return (double)ms;
 }
 
 static double value_on(enum rw_scale scale, struct rw_str text)
@@ -32,25 +28,35 @@ static double value_on(enum rw_scale scale, struct rw_str text)
         return rw_text_quantity((struct rw_str){text.p, text.n - is_percentage});
     if (scale == RW_SCALE_LEVEL)
         return rw_search_level_parse(text, &level) ? (double)level : NAN;
-    if (scale == RW_SCALE_TIME)
-        return rw_time_parse(text, &ms) ? (double)ms : NAN;
-    return address_of(text);
+    return rw_time_parse(text, &ms) ? (double)ms : time_ms_of(text);
+}
+
+static unsigned order_of_address(const struct rw_address *bound, struct rw_str value)
+{
+    struct rw_address own;
+    if (!rw_address_of_value(value, &own) || rw_address_is_ipv4(&own) != rw_address_is_ipv4(bound))
+        return 0;
+    const int order = memcmp(own.bytes, bound->bytes, RW_ADDRESS_BYTES);
+    return order < 0 ? RW_LESS : order ? RW_GREATER : RW_EQUAL;
 }
 
 bool rw_bound_parse(const struct rw_filter *f, struct rw_bound *ret_bound)
 {
-    for (enum rw_scale scale = RW_SCALE_LEVEL; scale <= RW_SCALE_ADDRESS; scale++) {
+    for (enum rw_scale scale = RW_SCALE_LEVEL; scale < RW_SCALE_ADDRESS; scale++) {
         const double value = value_on(scale, f->text);
         if (!isnan(value) && rw_search_field_is_level(f->field) == (scale == RW_SCALE_LEVEL)) {
-            *ret_bound = (struct rw_bound){scale, f->text, value};
+            *ret_bound = (struct rw_bound){scale, f->text, .value = value};
             return true;
         }
     }
-    return false;
+    *ret_bound = (struct rw_bound){RW_SCALE_ADDRESS, .text = f->text};
+    return !rw_search_field_is_level(f->field) && rw_address_of_value(f->text, &ret_bound->address);
 }
 
 unsigned rw_bound_order(const struct rw_bound *bound, struct rw_str value)
 {
+    if (bound->scale == RW_SCALE_ADDRESS)
+        return order_of_address(&bound->address, value);
     const double own = value_on(bound->scale, value);
     int order = (own > bound->value) - (own < bound->value);
     if (bound->scale == RW_SCALE_LEVEL && own == RW_SEARCH_UNKNOWN && order)

@@ -1,12 +1,14 @@
 /* Comparing a field's value with the bound of a filter, by what the bound looks like. Pure. */
 #pragma once
 
+#include "line/address.h"
 #include "search/query.h"
 
 struct rw_bound {
     enum rw_scale { RW_SCALE_LEVEL, RW_SCALE_NUMBER, RW_SCALE_TIME, RW_SCALE_ADDRESS } scale;
     struct rw_str text;
     double value;
+    struct rw_address address;
 };
 
 /* Of a COMPARE filter. False: nothing can be compared with its text. */

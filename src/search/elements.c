@@ -3,6 +3,7 @@
 
 #include "base/json_scan.h"
 #include "line/text.h"
+#include "base/list.h"
 
 static bool visit_scalar(struct rw_elements *e, const struct rw_json_value *v)
 {
@@ -61,4 +62,33 @@ void rw_elements_of_path(struct rw_elements *e, struct rw_str name)
         if (visit_array(e, rw_search_record_get(e->record, rw_text_between(name.p, dot)),
                         rw_text_between(dot, end)))
             return;
+}
+
+struct joined {
+    struct rw_elements elements;
+    struct rw_buf text;
+};
+
+static bool join_element(struct rw_elements *e, struct rw_str value)
+{
+    struct rw_buf *text = &RW_CONTAINER(e, struct joined, elements)->text;
+    rw_buf_add_str(text, e->visited > 1 ? "," : "");
+    rw_buf_add(text, value.p, (size_t)value.n);
+    return false;
+}
+
+struct rw_str rw_elements_get(struct rw_search_record *r, struct rw_str name)
+{
+    struct rw_str value = rw_search_record_get(r, name);
+    struct joined all = {.elements = {r, .visit = join_element}};
+    if (value.p || name.n <= 0)
+        return value;
+    rw_elements_of_path(&all.elements, name);
+    if (all.text.n) {
+        value = rw_str(rw_arena_cstr(&r->arena, rw_text_of(rw_slice(all.text.p, all.text.n))));
+        r->failed |= !value.p;
+    }
+    r->failed |= all.text.failed;
+    rw_buf_deinit(&all.text);
+    return value;
 }

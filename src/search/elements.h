@@ -14,3 +14,5 @@ struct rw_elements {
 void rw_elements_of_value(struct rw_elements *e, struct rw_str value);
 /* Of a dotted name that the record has no field for. */
 void rw_elements_of_path(struct rw_elements *e, struct rw_str name);
+/* As rw_search_record_get(); such a name has its values with commas between them. */
+struct rw_str rw_elements_get(struct rw_search_record *r, struct rw_str name);

@@ -44,8 +44,8 @@ static int compile_leaf(struct rw_matcher *m, struct rw_err *err)
                               f->left == RW_EDGE_VALUE ? RW_REGEX_WHOLE : RW_REGEX_ANYWHERE,
                               &m->regex, why);
         if (rc)
-            return rw_err_set(err, rc, "bad regular expression: %s of \"%.*s\"", why, text.n,
-                              text.p);
+            return rw_err_set(err, rc, "bad regular expression: %s of \"%.*s\"", why,
+                              text.n < 200 ? text.n : 200, text.p);
     } else if (f->kind == RW_FILTER_COMPARE && !rw_bound_parse(f, &m->bound)) {
         return rw_err_set(err, RW_E_INVAL, "not a %s: \"%.*s\"",
                           rw_search_field_is_level(f->field) ? "level" : "number", text.n, text.p);
@@ -149,8 +149,7 @@ static bool contains(const struct rw_matcher *m, struct rw_str value)
 
 static enum rw_verdict test_value(const struct rw_matcher *m, struct rw_str value)
 {
-    size_t end;
-    const int found = m->regex ? rw_regex_match(m->regex, value.p, (size_t)value.n, &end)
+    const int found = m->regex ? rw_regex_test(m->regex, value.p, (size_t)value.n)
                       : m->filter->kind == RW_FILTER_TEXT
                           ? contains(m, value)
                           : (rw_bound_order(&m->bound, value) & m->filter->order) != 0;

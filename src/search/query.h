@@ -22,7 +22,7 @@ enum rw_filter_kind {
     RW_FILTER_NOT,
     RW_FILTER_TEXT,    /* the field contains `text`, as `left` and `right` say */
     RW_FILTER_REGEX,   /* PCRE2; left == RW_EDGE_VALUE: it must match the whole value */
-    RW_FILTER_COMPARE, /* with `text`: a level, number (5, 250ms, 4KiB), date or IPv4 address */
+    RW_FILTER_COMPARE, /* with `text`: a level, number (5, 250ms, 4KiB), date or IP address */
 };
 
 /* Where a text has to begin or end. */
@@ -107,6 +107,7 @@ struct rw_query {
     struct rw_filter *filter; /* an AND; never NULL */
     int64_t from_ms, to_ms;   /* [from, to); INT64_MIN and INT64_MAX: open */
     const struct rw_query_stage *stage;
+    struct rw_extraction *extractions; /* what `stage` does, if it comes from search/extract.h */
 
     /* Rows are in order of time, newest first. Groups are by time, then the largest count first. */
     int64_t limit;      /* -1: none */
@@ -115,6 +116,7 @@ struct rw_query {
 
     /* Rows. */
     int32_t before, after; /* neighbours in the partition that come with each row */
+    bool entry_only;       /* ... as far as they belong to its entry (line/entry.h) */
     struct rw_str fields[RW_QUERY_NAMES_MAX]; /* for whoever prints them; none: all */
     size_t n_fields;
 
@@ -125,6 +127,7 @@ struct rw_query {
     bool by_labels; /* `by` is looked up by rw_search_record_label(); FIELD_NAMES: labels only */
     struct rw_query_stat stats[RW_QUERY_NAMES_MAX];
     size_t n_stats;
+    struct rw_filter *having; /* on the columns of finished groups; NULL: none */
 };
 
 /* All rows of all times. NULL: no memory. */

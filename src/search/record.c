@@ -19,10 +19,19 @@
 #include "search/short_text.h"
 #include "line/text.h"
 #include <limits.h>
+#include "line/head.h"
 
 enum { FIELDS_MAX = 2048, NAME_BYTES_MAX = 512, NESTING_MAX = 8 };
 enum { TOPIC_AT, SERVICE_AT }; /* in `fields` */
-enum step { HEADERS = 1, LINE = 2, MESSAGE = 4, LEVEL = 8, UNESCAPED = 16, PARSED = 32, HIDDEN = 64 };
+enum step {
+    HEADERS = 1,
+    LINE = 2,
+    MESSAGE = 4,
+    LEVEL = 8,
+    UNESCAPED = 16,
+    PARSED = 32,
+    HIDDEN = 64
+};
 /* Lines without the shape, less those with it, after which it is no longer tried, and replaced. */
 enum { SHAPE_MISSES_MAX = 8, NEW_SHAPE_MISSES = 64 };
 
@@ -41,22 +50,38 @@ static const struct rw_str service_names[] = {NAME("service_name"),
                                               NAME("app"),
                                               NAME("application"),
                                               NAME("app_name"),
-                                              NAME("app_kubernetes_io_name"), NAME("container"),
+                                              NAME("app_kubernetes_io_name"),
+                                              NAME("container"),
                                               NAME("container_name"),
                                               NAME("kubernetes.container_name"),
-                                              NAME("k8s_container_name"), NAME("SYSLOG_IDENTIFIER"),
+                                              NAME("k8s_container_name"),
+                                              NAME("SYSLOG_IDENTIFIER"),
                                               NAME("job"),
                                               {0}};
 
 /* Loki's list. In a line, "name" and "component" seldom mean the service. */
-static const struct rw_str service_labels[] = {
-    NAME("service.name"), NAME("service"), NAME("app"), NAME("application"), NAME("app_name"), NAME("name"),
-    NAME("app_kubernetes_io_name"), NAME("container"), NAME("container_name"), NAME("kubernetes.container_name"),
-    NAME("k8s_container_name"), NAME("component"), NAME("workload"), NAME("SYSLOG_IDENTIFIER"), NAME("job"), NAME("k8s_job_name"), {0}};
+static const struct rw_str service_labels[] = {NAME("service.name"),
+                                               NAME("service"),
+                                               NAME("app"),
+                                               NAME("application"),
+                                               NAME("app_name"),
+                                               NAME("name"),
+                                               NAME("app_kubernetes_io_name"),
+                                               NAME("container"),
+                                               NAME("container_name"),
+                                               NAME("kubernetes.container_name"),
+                                               NAME("k8s_container_name"),
+                                               NAME("component"),
+                                               NAME("workload"),
+                                               NAME("SYSLOG_IDENTIFIER"),
+                                               NAME("job"),
+                                               NAME("k8s_job_name"),
+                                               {0}};
 
 const char *rw_search_origin_name(enum rw_search_origin origin)
 {
-    static const char *const names[] = {"label", "metadata", "json", "logfmt", "syslog", "access", "added"};
+    static const char *const names[] = {"label",  "metadata", "json", "logfmt",
+                                        "syslog", "access",   "added"};
     return names[origin];
 }
 
@@ -309,6 +334,15 @@ struct rw_str rw_search_record_uncoloured(struct rw_search_record *r)
     return r->uncoloured;
 }
 
+bool rw_search_record_begins_entry(struct rw_search_record *r, struct rw_line_entry *entry)
+{
+    struct rw_line_time time;
+    parse_line(r);
+    return r->failed ||
+           rw_line_entry_next(entry, &r->parsed, rw_line_head_time(r->uncoloured, NULL, &time)) !=
+               RW_LINE_GOES_ON;
+}
+
 /* Where several fields may hold the level, their values decide, and each line has to be parsed. */
 static size_t position_of_level(struct rw_search_record *r)
 {
@@ -320,8 +354,7 @@ static size_t position_of_level(struct rw_search_record *r)
             at = i;
             candidates++;
         }
-    const bool is_certain = candidates == 1 &&
-                            rw_line_record_find_level(&r->parsed, &found) &&
+    const bool is_certain = candidates == 1 && rw_line_record_find_level(&r->parsed, &found) &&
                             found.value.text.p == fields[at].value.p;
     return is_certain ? at : r->shape->n;
 }
@@ -523,6 +556,8 @@ static struct rw_str computed(struct rw_search_record *r, struct rw_str name)
         return rw_text_of(r->raw.key);
     if (IS(name, "_time"))
         return decimal(r, r->raw.timestamp);
+    if (IS(name, "_time_ns"))
+        return decimal(r, rw_search_record_time_ns(r));
     if (IS(name, "_partition"))
         return decimal(r, r->partition);
     if (IS(name, "_offset"))
@@ -645,9 +680,9 @@ bool rw_search_field_is_level(struct rw_str name)
 
 bool rw_search_field_is_literal(struct rw_str name)
 {
-    static const char *const derived[] = {"topic",  "service_name", "facility",
-                                          "_time",  "_partition",   "_offset",
-                                          "_bytes", "_stream",      NULL};
+    static const char *const derived[] = {
+        "topic",   "service_name", "facility", "_time",    "_partition",
+        "_offset", "_bytes",       "_stream",  "_time_ns", NULL};
     return !rw_search_field_is_level(name) && !rw_text_is_one_of(name, derived);
 }
 
@@ -666,7 +701,9 @@ struct rw_str rw_search_record_label(struct rw_search_record *r, struct rw_str n
     read_headers(r);
     struct rw_str value =
         IS(name, "detected_level") ? RW_STR_NULL : find_field(r, r->n_labels, name);
-    if (!value.p && rw_search_field_is_level(name))
+    /* "level" may stand for the detected level, but a line without any has none. */
+    if (!value.p &&
+        (IS(name, "detected_level") || (IS(name, "level") && rw_search_record_level(r))))
         return rw_str(rw_search_level_name(rw_search_record_level(r)));
     return value;
 }
@@ -704,6 +741,11 @@ const struct rw_search_fields *rw_search_record_fields(struct rw_search_record *
 {
     add_hidden(r);
     return &r->fields;
+}
+
+struct rw_search_fields rw_search_record_added(const struct rw_search_record *r)
+{
+    return r->added;
 }
 
 void rw_search_record_put(struct rw_search_record *r, struct rw_str name, struct rw_str value)

@@ -13,15 +13,15 @@
  * as its text, or a header that has _ for its dots; these are not listed among the fields.
  *
  * Computed fields: level and detected_level (a name of rw_search_level_name()), _line, _msg (the
- * message, else the line), _key, _time (Unix ms), _partition, _offset, _bytes (of the line), and
- * _stream (the labels as a JSON object, sorted by name).
+ * message, else the line), _key, _time (Unix ms), _time_ns, _partition, _offset, _bytes (of the
+ * line), and _stream (the labels as a JSON object, sorted by name).
  *
  * The line is parsed when a field of it is first asked for. Not thread-safe.
  */
 #pragma once
 
 #include "batch/batch.h"
-#include "line/record.h"
+#include "line/entry.h"
 
 #define RW_SEARCH_HEADER_LEVEL "rollway.level"
 #define RW_SEARCH_HEADER_NS    "rollway.ns"
@@ -108,6 +108,8 @@ struct rw_str rw_search_record_label(struct rw_search_record *r, struct rw_str n
 const struct rw_search_fields *rw_search_record_fields(struct rw_search_record *r);
 /* Adds a field that hides any other of its name from rw_search_record_get(). Keeps the views. */
 void rw_search_record_put(struct rw_search_record *r, struct rw_str name, struct rw_str value);
+/* Those that were put, the latest last. */
+struct rw_search_fields rw_search_record_added(const struct rw_search_record *r);
 /* The labels alone; valid until the record is asked for something else. */
 struct rw_search_fields rw_search_record_labels(struct rw_search_record *r);
 /* The line after rw_text_unescape(), then again for each line that is wrapped in it, as far as
@@ -115,6 +117,9 @@ struct rw_search_fields rw_search_record_labels(struct rw_search_record *r);
 const struct rw_str *rw_search_record_unescaped(struct rw_search_record *r);
 /* The line that fields are read from: itself, or a copy without colour codes. */
 struct rw_str rw_search_record_uncoloured(struct rw_search_record *r);
+
+/* Takes it as the next line of a partition. False: it goes on with the entry before. */
+bool rw_search_record_begins_entry(struct rw_search_record *r, struct rw_line_entry *entry);
 
 /* A record may stand for many that have this much in common; each includes those before it. */
 enum rw_search_extent { RW_SAME_PARTITION, RW_SAME_LEVEL, RW_SAME_LABELS, RW_SAME_RECORD };

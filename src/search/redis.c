@@ -99,11 +99,9 @@ static int exchange(struct rw_redis *r, const struct rw_str *words, size_t n, st
     return value->failed ? RW_E_NOMEM : rc;
 }
 
-static int connect_once(struct rw_redis *r, struct rw_buf *buf, struct rw_err *err)
+static int connect_and_log_in(struct rw_redis *r, struct rw_buf *buf, struct rw_err *err)
 {
     const struct rw_str auth[] = {RW_STR_LIT("AUTH"), rw_str(r->args.password)};
-    if (r->stream)
-        return RW_OK;
     int rc = rw_hiredis_load(&r->hiredis, err);
     if (!rc)
         rc = rw_dial(r->args.dialer, r->args.host, r->args.port, BUDGET_US, &r->stream, err);
@@ -120,6 +118,19 @@ static void pause_after_failure(struct rw_redis *r, const char *why)
     r->paused_until_us = rw_mono_us(r->args.env->clock) + PAUSE_US;
 }
 
+/* Redis and proxies close idle connections, which shows only when one is used. */
+static int exchange_anew_if_closed(struct rw_redis *r, const struct rw_str *words, size_t n,
+                                   struct rw_buf *reply, struct rw_err *err)
+{
+    int rc = r->stream ? exchange(r, words, n, reply, err) : RW_E_CLOSED;
+    if (rc != RW_E_CLOSED)
+        return rc;
+    rw_stream_close(r->stream);
+    r->stream = NULL;
+    rc = connect_and_log_in(r, reply, err);
+    return rc ? rc : exchange(r, words, n, reply, err);
+}
+
 static bool command(struct rw_redis *r, const struct rw_str *words, size_t n, struct rw_buf *reply)
 {
     const struct rw_env *env = r->args.env;
@@ -127,7 +138,7 @@ static bool command(struct rw_redis *r, const struct rw_str *words, size_t n, st
     int rc = RW_E_AGAIN;
     env->sync->lock(env->sync, r->mutex);
     if (!r->is_failing || rw_mono_us(env->clock) >= r->paused_until_us) {
-        if ((rc = connect_once(r, reply, &err)) || (rc = exchange(r, words, n, reply, &err)))
+        if ((rc = exchange_anew_if_closed(r, words, n, reply, &err)) != RW_OK)
             pause_after_failure(r, err.code ? err.text : rw_code_text(rc));
         r->is_failing = rc != RW_OK;
     }

@@ -18,18 +18,23 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/regex_syntax.h"
+#include "search/choices.h"
+#include "search/one_pass.h"
 
 enum { STEPS_MAX = 1000000, STACK_FIRST = 32 * 1024, STACK_MAX = 1024 * 1024 };
 /* What a long text gets on top: (.|\n)* needs some of both for each character. */
 enum { STEPS_PER_BYTE = 16, STACK_PER_BYTE = 64, LONG_TEXT_MAX = 1024 * 1024 };
 enum { SLOW_STEPS_PER_BYTE = 1024 }; /* callouts turn off some of PCRE2's shortcuts */
+enum { LONG_LIST_BYTES = 8192 };
 enum { STOPPABLE_FROM_BYTES = 65536, PLACES_PER_CALL = 4096 };
 
 struct rw_regex {
-    struct rw_buf pattern; /* these three are shared with copies */
+    struct rw_buf pattern; /* these five are shared with copies */
     uint32_t options;
     pcre2_code *code;
-    pcre2_code *with_callouts; /* compiled when it is first needed */
+    enum rw_regex_at at;
+    struct rw_choices *choices; /* of a long list; then there is no code */
+    pcre2_code *with_callouts;  /* compiled when it is first needed */
     bool is_copy;
     bool may_repeat_lookahead;
     bool can_resume; /* a search in parts finds the same, and takes no longer */
@@ -93,7 +98,11 @@ static int compile(struct rw_regex *r, const char *pattern, size_t n, enum rw_re
     if (at != RW_REGEX_ANYWHERE)
         r->options |= PCRE2_ANCHORED;
     if (at == RW_REGEX_WHOLE)
-        r->options |= PCRE2_ENDANCHORED;
+        r->options |= PCRE2_ENDANCHORED | PCRE2_DOTALL;
+    r->at = at;
+    if (at == RW_REGEX_WHOLE && n > LONG_LIST_BYTES &&
+        (r->choices = rw_choices_new((struct rw_str){pattern, (int32_t)n})))
+        return RW_OK;
     rw_buf_add(&r->pattern, pattern, n);
     r->code = compile_pattern(r, 0, &error, &where);
     if (error == PCRE2_ERROR_CLASS_INVALID_RANGE) {
@@ -148,11 +157,13 @@ struct rw_regex *rw_regex_copy(const struct rw_regex *r, const atomic_bool *stop
     *copy = (struct rw_regex){r->pattern,
                               r->options,
                               r->code,
+                              r->at,
+                              r->choices,
                               .is_copy = true,
                               .may_repeat_lookahead = r->may_repeat_lookahead,
                               .can_resume = r->can_resume,
                               .stop = stop};
-    if (prepare_matching(copy))
+    if (r->choices || prepare_matching(copy))
         return copy;
     rw_regex_free(copy);
     return NULL;
@@ -161,6 +172,8 @@ struct rw_regex *rw_regex_copy(const struct rw_regex *r, const atomic_bool *stop
 size_t rw_regex_bytes(const struct rw_regex *r)
 {
     size_t code = 0, machine_code = 0;
+    if (r->choices)
+        return r->choices->bytes;
     pcre2_pattern_info(r->code, PCRE2_INFO_SIZE, &code);
     pcre2_pattern_info(r->code, PCRE2_INFO_JITSIZE, &machine_code);
     return r->pattern.cap + code + machine_code + STACK_FIRST;
@@ -176,6 +189,7 @@ void rw_regex_free(struct rw_regex *r)
     pcre2_code_free(r->with_callouts);
     if (!r->is_copy) {
         pcre2_code_free(r->code);
+        rw_free(r->choices);
         rw_buf_deinit(&r->pattern);
     }
     rw_free(r);
@@ -250,9 +264,21 @@ static int match_unless_stopped(struct rw_regex *r, const uint8_t *text, size_t 
 int rw_regex_find(struct rw_regex *r, const void *text, size_t n, size_t from)
 {
     text = n ? text : "";
+    if (r->choices) /* it has no groups to give */
+        return RW_E_TOO_BIG;
     const int rc = r->stop ? match_unless_stopped(r, text, n, from)
                            : match_between(r, r->code, text, n, from, n);
     return rc >= 0 ? 1 : rc == PCRE2_ERROR_NOMATCH ? 0 : RW_E_TOO_BIG;
+}
+
+int rw_regex_test(struct rw_regex *r, const void *text, size_t n)
+{
+    if (r->choices)
+        return rw_choices_have(r->choices, (struct rw_str){text, (int32_t)n});
+    const int rc = rw_regex_find(r, text, n, 0);
+    if (rc >= 0 || (r->stop && check_stop(NULL, r)))
+        return rc;
+    return rw_regex_test_in_one_pass((const char *)r->pattern.p, r->pattern.n, r->at, text, n);
 }
 
 int rw_regex_match(struct rw_regex *r, const void *text, size_t n, size_t *ret_n)

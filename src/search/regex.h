@@ -16,7 +16,7 @@ enum { RW_REGEX_WHY = 120 };
 enum rw_regex_at {
     RW_REGEX_ANYWHERE,
     RW_REGEX_AT_START, /* of the text */
-    RW_REGEX_WHOLE     /* from its start to its end */
+    RW_REGEX_WHOLE     /* from its start to its end; a dot takes line ends too */
 };
 
 /* n bytes of pattern. RW_E_INVAL: the words say why; RW_E_NOMEM. */
@@ -32,7 +32,9 @@ void rw_regex_free(struct rw_regex *r); /* NULL is fine */
 /* 1: matches, and *ret_n says how far the match goes; 0: does not; RW_E_TOO_BIG: it was given
  * up. */
 RW_MUST int rw_regex_match(struct rw_regex *r, const void *text, size_t n, size_t *ret_n);
-/* The same for the first match that starts at `from` or later. */
+/* Only whether it matches, which can be told of more patterns and longer texts. */
+RW_MUST int rw_regex_test(struct rw_regex *r, const void *text, size_t n);
+/* As rw_regex_match(), for the first match that starts at `from` or later. */
 RW_MUST int rw_regex_find(struct rw_regex *r, const void *text, size_t n, size_t from);
 /* After a match: what a group took; 0 is the whole match. Empty when there is no such group. */
 void rw_regex_span(const struct rw_regex *r, size_t number, size_t *ret_from, size_t *ret_to);

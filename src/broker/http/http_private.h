@@ -111,7 +111,8 @@ struct rw_http {
     size_t body_bytes;             /* of all requests */
     bool serving;                  /* guarded routes are open */
     bool closing;
-    int64_t arrival_ms, arrival_us; /* the wall and the monotonic clock when that one last changed */
+    int64_t arrival_ms,
+        arrival_us;          /* the wall and the monotonic clock when that one last changed */
     int64_t quiet_until_us;  /* no refusal is logged before */
     void (*idle)(void *arg); /* who waits for the end of a drain or of the close */
     void *idle_arg;

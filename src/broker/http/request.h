@@ -4,8 +4,8 @@
 #include <stdbool.h>
 
 enum {
-    RW_HTTP_HEADER_BYTES = 16384, /* request line and headers together */
-    RW_HTTP_TARGET_BYTES = 8192,  /* path and query, as far as they lie in the request */
+    RW_HTTP_HEADER_BYTES = 16384,         /* request line and headers together */
+    RW_HTTP_TARGET_BYTES = 8192,          /* path and query, as far as they lie in the request */
     RW_HTTP_LONG_QUERY_BYTES = 384 << 10, /* beyond that: 128 KiB of LogQL with its %XX */
     RW_HTTP_PATH_BYTES = 512
 };
@@ -37,7 +37,8 @@ struct rw_http_request {
     char websocket_version[8];
     char topic[256];     /* X-Rollway-Topic */
     char loki_flags[64]; /* X-Loki-Response-Encoding-Flags */
-    /* From here on, a value that does not fit is refused: cut off, it would ask for something else. */
+    /* From here on, a value that does not fit is refused: cut off, it would ask for something else.
+     */
     char tenant[256]; /* X-Scope-OrgID */
     /* VL-Ignore-Fields and the other headers that stand for parameters of VictoriaLogs. */
     char vl_ignore_fields[1024], vl_stream_fields[512], vl_extra_fields[512], vl_time_field[128];

@@ -60,9 +60,10 @@ static void answer_nodes(struct rw_http_call *call)
 {
     const char *host = call->req->host, *colon = strrchr(host, ':');
     struct rw_buf out = {0};
-    rw_buf_add_str(&out, "{\"cluster_name\":\"rollway\",\"nodes\":{\"rollway\":{\"name\":\"rollway\","
-                         "\"version\":\"8.9.0\",\"roles\":[\"data\",\"ingest\"],\"attributes\":{},"
-                         "\"http\":{\"publish_address\":\"");
+    rw_buf_add_str(&out,
+                   "{\"cluster_name\":\"rollway\",\"nodes\":{\"rollway\":{\"name\":\"rollway\","
+                   "\"version\":\"8.9.0\",\"roles\":[\"data\",\"ingest\"],\"attributes\":{},"
+                   "\"http\":{\"publish_address\":\"");
     rw_json_escape(&out, host, strlen(host));
     rw_buf_printf(&out, "%s\"}}}}", colon && !strchr(colon, ']') ? "" : ":80");
     rw_buf_add_str(&call->headers, RW_ELASTIC_HEADER);
@@ -70,7 +71,7 @@ static void answer_nodes(struct rw_http_call *call)
 }
 
 #define ROOT  "/insert/elasticsearch"
-#define ANY RW_HTTP_GET | RW_HTTP_PUT | RW_HTTP_POST, RW_HTTP_INGEST
+#define ANY   RW_HTTP_GET | RW_HTTP_PUT | RW_HTTP_POST, RW_HTTP_INGEST
 #define SETUP ANY, answer_setup
 #define READS RW_HTTP_GET, RW_HTTP_INGEST
 /* With and without the prefix: not every shipper can be given one. */

@@ -72,9 +72,12 @@ static void decode_body(struct rw_ingest_write *w)
 static void report_untimed(struct rw_http_call *call, const struct rw_ingest *in)
 {
     rw_metric_add(call->shard->metrics, RW_METRIC_INGEST_UNTIMED, (int64_t)in->untimed);
-    rw_buf_printf(&call->headers, "X-Rollway-Untimed: %" PRIu64 " of %" PRIu64 " lines got the time of arrival; %s\r\n",
+    rw_buf_printf(&call->headers,
+                  "X-Rollway-Untimed: %" PRIu64 " of %" PRIu64
+                  " lines got the time of arrival; %s\r\n",
                   in->untimed, in->accepted,
-                  in->why_untimed ? in->why_untimed : "no time was found in them: set _time_field or _time_format");
+                  in->why_untimed ? in->why_untimed
+                                  : "no time was found in them: set _time_field or _time_format");
 }
 
 static void answer_push(struct rw_ingest_write *w)
@@ -129,13 +132,12 @@ static void start_push(struct rw_http_call *call, struct format format)
                        .encoding = encoding,
                        .index = rw_http_wildcard(call),
                        .bytes_max = (size_t)config->ingest_bytes_max};
-    p->write =
-        (struct rw_ingest_write){.shard = call->shard,
-                                 .topic = topic,
-                                 .sender = rw_hash_str(rw_str(call->peer.text)),
-                                 .options = options,
-.decode = decode_body,
-                                 .done = answer_push};
+    p->write = (struct rw_ingest_write){.shard = call->shard,
+                                        .topic = topic,
+                                        .sender = rw_hash_str(rw_str(call->peer.text)),
+                                        .options = options,
+                                        .decode = decode_body,
+                                        .done = answer_push};
     rw_ingest_write_start(&p->write);
 }
 

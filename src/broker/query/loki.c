@@ -8,6 +8,7 @@
 #include "broker/query/rows.h"
 #include "broker/search/search.h"
 #include "logql/labels.h"
+#include "search/zones.h"
 
 #define MEMORY_MAX (128u << 20)
 #define NS_PER_MS  1000000
@@ -47,10 +48,17 @@ struct rw_loki *rw_loki_begin_since(struct rw_http_call *call, int64_t since_ms)
     return l;
 }
 
+bool rw_loki_parse(struct rw_loki *l, struct rw_str text)
+{
+    if (l->v.err.code || rw_logql_parse(text, l->now_ms, l->v.arena, &l->logql, &l->v.err))
+        return false;
+    rw_logql_use_zones(&l->logql, rw_search_zone_files(l->call->shard->env));
+    return true;
+}
+
 bool rw_loki_parse_lines(struct rw_loki *l, struct rw_str text)
 {
-    if (l->v.err.code || rw_logql_parse(text.n > 0 ? text : RW_STR_LIT("{}"), l->now_ms, l->v.arena,
-                                        &l->logql, &l->v.err))
+    if (!rw_loki_parse(l, text.n > 0 ? text : RW_STR_LIT("{}")))
         return false;
     if (l->logql.root->kind != RW_LOGQL_LINES)
         rw_err_set(&l->v.err, RW_E_INVAL, "this route takes a log query, not a metric query");
@@ -63,6 +71,8 @@ struct rw_query *rw_loki_add(struct rw_loki *l, struct rw_query *take_query)
         rw_err_set(&l->v.err, RW_E_NOMEM, "out of memory");
     else if (l->n_queries == RW_LOGQL_SELECTIONS_MAX)
         rw_err_set(&l->v.err, RW_E_INVAL, "more than %d stream selectors", RW_LOGQL_SELECTIONS_MAX);
+    else
+        rw_param_tenants(l->call, take_query, &l->v.err);
     if (!l->v.err.code)
         return l->queries[l->n_queries++] = take_query;
     rw_query_free(take_query);

@@ -44,6 +44,8 @@ struct rw_loki {
 struct rw_loki *rw_loki_begin(struct rw_http_call *call);
 /* The same with a default period other than an hour. */
 struct rw_loki *rw_loki_begin_since(struct rw_http_call *call, int64_t since_ms);
+/* Into l->logql. False after an error. */
+bool rw_loki_parse(struct rw_loki *l, struct rw_str text);
 /* Parses a log query into l->logql; an empty one selects everything. False after an error. */
 bool rw_loki_parse_lines(struct rw_loki *l, struct rw_str text);
 /* NULL counts as lack of memory, and is returned after any error. */

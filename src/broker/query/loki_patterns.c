@@ -7,11 +7,13 @@
 #include "line/text.h"
 
 enum { SLICES = 10, WARNING_SLICES = 4, SLICE_LINES = 1500, POINTS_MAX = 250 };
+enum { KINDS_MAX = RW_PATTERNS_MAX * RW_SEARCH_LEVELS }; /* a pattern is listed for each level */
 
 #define NS_PER_MS 1000000
 
 struct rw_loki_pattern {
     struct rw_str text;
+    enum rw_search_level level;
     struct rw_logql_buckets samples;
     double total;
 };
@@ -69,11 +71,14 @@ void rw_loki_patterns(struct rw_http_call *call)
 /* The patterns themselves end with their search. */
 static void keep_texts(struct rw_loki *l, const struct rw_patterns *all)
 {
-    l->patterns = rw_logql_array(&l->v, RW_PATTERNS_MAX, sizeof(*l->patterns));
+    l->patterns = rw_logql_array(&l->v, KINDS_MAX, sizeof(*l->patterns));
     for (size_t i = 0; l->patterns && i < all->n; i++) {
         struct rw_buf text = {0};
         rw_patterns_put_text(all, i, &text);
-        l->patterns[i].text = rw_logql_keep(&l->v, &text);
+        const struct rw_str kept = rw_logql_keep(&l->v, &text);
+        for (enum rw_search_level level = 0; level < RW_SEARCH_LEVELS; level++)
+            l->patterns[i * RW_SEARCH_LEVELS + level] =
+                (struct rw_loki_pattern){kept, .level = level};
     }
 }
 
@@ -112,12 +117,13 @@ static void render_patterns(struct rw_loki *l)
         p->samples = (struct rw_logql_buckets){&counts.at[i], p->samples.n + 1};
         p->total += counts.at[i].count;
     }
-    qsort(l->patterns, RW_PATTERNS_MAX, sizeof(*l->patterns), compare_totals);
+    qsort(l->patterns, KINDS_MAX, sizeof(*l->patterns), compare_totals);
     rw_buf_add_str(&l->out, "{\"status\":\"success\",\"data\":[");
-    for (size_t i = 0; i < RW_PATTERNS_MAX && l->patterns[i].samples.n; i++) {
+    for (size_t i = 0; i < KINDS_MAX && l->patterns[i].samples.n; i++) {
         const struct rw_loki_pattern *p = &l->patterns[i];
         rw_buf_printf(&l->out, "%s{\"pattern\":", i ? "," : "");
         rw_json_quote(&l->out, p->text.p, (size_t)p->text.n);
+        rw_buf_printf(&l->out, ",\"level\":\"%s\"", rw_search_level_name(p->level));
         for (size_t k = 0; k < p->samples.n; k++)
             rw_buf_printf(&l->out, "%s[%" PRId64 ",%.0f]", k ? "," : ",\"samples\":[",
                           p->samples.at[k].time_ms / 1000, p->samples.at[k].count);

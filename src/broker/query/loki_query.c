@@ -6,6 +6,8 @@
 
 enum { POINTS_MAX = 11001, POINTS_DEFAULT = 250, LIMIT_DEFAULT = 100, SAMPLES_MAX = 1000000 };
 
+enum { PAGE_LINES_MIN = 100, TIES_MAX = 100000 };
+
 /* ---- answers ---- */
 
 static void begin_result(struct rw_loki *l, const char *type, bool categorized)
@@ -38,6 +40,49 @@ static void render_lines(struct rw_loki *l)
     begin_result(l, "streams", l->categorize);
     rw_loki_put_streams(l, l->rows, l->n_rows);
     end_result(l);
+}
+
+static int64_t time_of_row(const struct rw_loki *l, size_t i)
+{
+    return rw_search_record_time_ns(&(struct rw_search_record){.raw = l->rows[i].raw});
+}
+
+static void render_ties_and_page(struct rw_loki *l)
+{
+    if (l->n_rows > TIES_MAX && time_of_row(l, TIES_MAX) == time_of_row(l, 0))
+        rw_err_set(&l->v.err, RW_E_TOO_BIG,
+                   "more than %d lines have one time, so no page can pass it: narrow the query, or "
+                   "use /api/v1/search",
+                   TIES_MAX);
+    else
+        render_lines(l);
+}
+
+static void add_lines_between(struct rw_loki *l, int64_t from_ns, int64_t to_ns, int64_t limit)
+{
+    struct rw_query *q = rw_loki_add(l, rw_logql_plan_lines(&l->logql, from_ns, to_ns));
+    if (!q)
+        return;
+    q->limit = limit;
+    q->ascending = l->forward;
+    l->limit += limit;
+}
+
+/* Clients begin a page at the time where the last one ended. If that time fills the page, they
+ * would get it again and again. So then it has all lines of that time, and a page after them. */
+static void render_page(struct rw_loki *l)
+{
+    const int64_t page = l->limit, ns = l->forward ? l->start_ns : l->end_ns - 1;
+    if (page < PAGE_LINES_MIN || l->n_rows < (size_t)page || time_of_row(l, l->n_rows - 1) != ns) {
+        render_lines(l);
+        return;
+    }
+    l->n_rows = 0;
+    l->limit = 0;
+    add_lines_between(l, ns, ns + 1, TIES_MAX + 1);
+    add_lines_between(l, l->forward ? ns + 1 : l->start_ns, l->forward ? l->end_ns : ns, page);
+    l->rows = rw_logql_array(&l->v, (size_t)l->limit, sizeof(*l->rows));
+    l->render = render_ties_and_page;
 }
 
 static void put_sample(struct rw_loki *l, size_t k, double value)
@@ -151,8 +196,10 @@ static void read_grid(struct rw_loki *l)
         return;
     }
     rw_param_duration_ms(l->call, "step", &step_ms, &l->v.err);
-    l->v.grid = (struct rw_logql_grid){start_ms, step_ms, (size_t)(span_ms / step_ms + 1)};
-    if (l->v.grid.n > POINTS_MAX && !l->v.err.code)
+    /* A step that has begun gets its point, or a chart would lack the newest lines. */
+    l->v.grid =
+        (struct rw_logql_grid){start_ms, step_ms, (size_t)((span_ms + step_ms - 1) / step_ms + 1)};
+    if (span_ms / step_ms >= POINTS_MAX && !l->v.err.code)
         rw_err_set(&l->v.err, RW_E_INVAL, "more than 11000 points in a series: use a larger step");
 }
 
@@ -162,12 +209,11 @@ static void answer_query(struct rw_http_call *call, bool instant)
     if (!l)
         return;
     struct rw_str text = rw_http_param(call, "query");
-    if (l->v.err.code || rw_logql_parse(text.p ? text : RW_STR_LIT(""), l->now_ms, l->v.arena,
-                                        &l->logql, &l->v.err)) {
+    if (!rw_loki_parse(l, text.p ? text : RW_STR_LIT(""))) {
         rw_loki_answer(l, NULL);
     } else if (l->logql.root->kind == RW_LOGQL_LINES) {
         rw_loki_add_lines(l);
-        rw_loki_answer(l, render_lines);
+        rw_loki_answer(l, render_page);
     } else {
         read_grid(l);
         for (size_t i = 0; i < l->logql.n_leaves && !l->v.err.code; i++)
@@ -211,6 +257,8 @@ static void render_volume(struct rw_loki *l)
 {
     struct rw_logql_expr bytes = {
         .kind = RW_LOGQL_RANGE, .function = RW_LOGQL_BYTES, .range_ms = l->v.grid.step_ms};
+    if (!l->instant) /* a bucket has the time of its start, and is shown at its end */
+        bytes.offset_ms = l->v.grid.step_ms;
     struct rw_logql_buckets *b = &l->v.buckets[0];
     if (l->by_label_names) {
         struct rw_logql_bucket *to =

@@ -11,6 +11,7 @@
 
 #define HEARTBEAT_US 20000000 /* proxies close silent streams */
 #define TOPICS_MAX   256
+#define NS_PER_MS    1000000
 /* Less than this is rendered in less time than the way to a worker takes. */
 #define SMALL_BYTES  4096
 #define SMALL_GROUPS 32
@@ -22,6 +23,7 @@ struct stream {
     struct rw_result_output out;
     struct rw_timer heartbeat;
     bool follow, explain, begun, canceled;
+    int64_t skip; /* so many of the next lines are left out */
     /* The part that is being rendered. With `on_worker`, it and `out` belong to a worker. */
     bool on_worker;
     struct rw_arena copies;
@@ -66,6 +68,34 @@ static void add_topics(struct rw_http_call *call, struct rw_query *q, struct rw_
     }
 }
 
+/* Lines are cut at the nanosecond, counts at the millisecond that their index knows. */
+static void narrow_times(struct rw_query *q, int64_t start_ns, int64_t end_ns, struct rw_err *err)
+{
+    const bool cuts_start = q->kind == RW_QUERY_ROWS && start_ns % NS_PER_MS > 0;
+    const bool cuts_end = q->kind == RW_QUERY_ROWS && end_ns % NS_PER_MS > 0;
+    if (start_ns >= 0 && start_ns / NS_PER_MS > q->from_ms)
+        q->from_ms = start_ns / NS_PER_MS;
+    if (end_ns >= 0 && end_ns / NS_PER_MS + cuts_end < q->to_ms)
+        q->to_ms = end_ns / NS_PER_MS + cuts_end;
+    if ((cuts_start &&
+         !rw_query_compare(q, q->filter, "_time_ns", RW_GREATER | RW_EQUAL, start_ns)) ||
+        (cuts_end && !rw_query_compare(q, q->filter, "_time_ns", RW_LESS, end_ns)))
+        rw_err_set(err, RW_E_NOMEM, "out of memory");
+}
+
+/* The search finds the skipped lines too. */
+static int64_t read_skip(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
+{
+    int64_t skip = 0;
+    rw_param_count(call, "skip", INT32_MAX, &skip, err);
+    if (skip && !err->code &&
+        (q->kind != RW_QUERY_ROWS || q->before || q->after || rw_http_flag(call, "follow")))
+        rw_err_set(err, RW_E_INVAL, "skip is for lines, without context or follow");
+    if (q->limit > 0 && q->limit < INT64_MAX - skip)
+        q->limit += skip;
+    return skip;
+}
+
 /* Parameters narrow what the query says. */
 static void apply_params(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
 {
@@ -75,10 +105,7 @@ static void apply_params(struct rw_http_call *call, struct rw_query *q, struct r
     rw_param_plausible_time_ns(call, "end", &end_ns, err);
     rw_param_count(call, "limit", INT64_MAX, &limit, err);
     rw_param_choice(call, "order", "newest|oldest", &oldest_first, err);
-    if (start_ns >= 0 && start_ns / 1000000 > q->from_ms)
-        q->from_ms = start_ns / 1000000;
-    if (end_ns >= 0 && end_ns / 1000000 < q->to_ms)
-        q->to_ms = end_ns / 1000000;
+    narrow_times(q, start_ns, end_ns, err);
     if (limit >= 0 && (q->limit < 0 || limit < q->limit))
         q->limit = limit;
     if (q->kind == RW_QUERY_ROWS && q->sort.n <= 0)
@@ -86,6 +113,7 @@ static void apply_params(struct rw_http_call *call, struct rw_query *q, struct r
     if (end_ns >= 0 && end_ns < start_ns && !err->code)
         rw_err_set(err, RW_E_INVAL, "end is before start");
     add_topics(call, q, err);
+    rw_param_tenants(call, q, err);
 }
 
 /* ---- the answer ---- */
@@ -136,8 +164,7 @@ static void end_stream(void *arg, const struct rw_err *err)
     }
     bool cut_off = s->out.buf.failed || (err && s->out.format != RW_OUTPUT_NDJSON);
     rw_timer_stop(s->call->shard->loop, &s->heartbeat);
-    rw_search_record_deinit(&s->out.record);
-    rw_buf_deinit(&s->out.buf);
+    rw_result_output_deinit(&s->out);
     rw_buf_deinit(&s->position);
     rw_arena_deinit(&s->copies);
     if (err && !s->begun)
@@ -198,6 +225,8 @@ static bool send_rows(void *arg, const struct rw_search_row *rows, size_t n)
 {
     struct stream *s = arg;
     const bool wants_more = !rw_http_stream_is_full(s->call);
+    for (; s->skip > 0 && n > 0; s->skip--, n--)
+        rows++;
     s->rows = rw_rows_copy(&s->copies, rows, n);
     s->n_rows = s->rows ? n : 0;
     if (s->follow)
@@ -225,10 +254,11 @@ static void send_progress(void *arg, const struct rw_search_progress *progress)
 }
 
 static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_query *take_query,
-                         enum rw_output_format format)
+                         enum rw_output_format format, int64_t skip)
 {
     *s = (struct stream){
         .call = call,
+        .skip = skip,
         .out = {.format = format, .query = take_query, .all_fields = rw_http_flag(call, "fields")},
         .heartbeat.fire = send_heartbeat,
         .follow = rw_http_flag(call, "follow") && !call->req->head,
@@ -266,8 +296,9 @@ static void answer_query(struct rw_http_call *call, bool field_names)
         rw_err_set(&err, RW_E_INVAL, "the parameter query is missing; * finds everything");
     else if (rw_query_parse(text, rw_shard_wall_ms(call->shard), &q, &err) == RW_OK)
         apply_params(call, q, &err);
+    const int64_t skip = q ? read_skip(call, q, &err) : 0;
     rw_param_choice(call, "format", "ndjson|csv|text", &format, &err);
-    if (!err.code && field_names && (q->kind != RW_QUERY_ROWS || q->sort.n > 0))
+    if (!err.code && field_names && (q->kind != RW_QUERY_ROWS || q->sort.n > 0 || q->stage))
         rw_err_set(&err, RW_E_INVAL, "this route takes a query without pipes");
     if (err.code) {
         rw_query_free(q);
@@ -276,7 +307,7 @@ static void answer_query(struct rw_http_call *call, bool field_names)
     }
     if (field_names)
         q->kind = RW_QUERY_FIELD_NAMES;
-    start_stream(call, s, q, (enum rw_output_format)format);
+    start_stream(call, s, q, (enum rw_output_format)format, skip);
 }
 
 static void answer_search(struct rw_http_call *call)

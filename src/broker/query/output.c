@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "line/text.h"
+#include "search/elements.h"
 
 enum { TIME_SIZE = RW_TIME_SIZE + 8 };
 
@@ -38,7 +39,7 @@ static struct rw_str column_value(struct rw_result_output *o, size_t i, char tim
 {
     struct rw_str name = column_name(o->query, i);
     return rw_str_is(name, "_time") ? rw_str(time_of(&o->record, time))
-                                    : rw_search_record_get(&o->record, name);
+                                    : rw_elements_get(&o->record, name);
 }
 
 static size_t count_keys(const struct rw_query *q)
@@ -164,17 +165,25 @@ static const char *json_key(struct rw_result_output *o, struct rw_str name)
     return key ? key : "";
 }
 
+static bool has_name(const struct rw_search_field *fields, size_t n, struct rw_str name)
+{
+    while (n > 0 && !rw_str_eq(fields[n - 1].name, name))
+        n--;
+    return n > 0;
+}
+
+/* Each name once: of those that were added the last counts, of the others the first. */
 static void put_fields(struct rw_result_output *o, struct rw_json *j, const char *key,
-                       struct rw_search_fields fields)
+                       struct rw_search_fields fields, struct rw_search_fields added)
 {
     rw_json_object(j, key);
-    for (size_t i = 0; i < fields.n; i++) {
-        size_t first = 0;
-        while (!rw_str_eq(fields.at[first].name, fields.at[i].name))
-            first++;
-        if (first == i)
+    for (size_t i = 0; i < fields.n; i++)
+        if (!has_name(fields.at, i, fields.at[i].name) &&
+            !has_name(added.at, added.n, fields.at[i].name))
             rw_json_str(j, json_key(o, fields.at[i].name), fields.at[i].value);
-    }
+    for (size_t i = 0; i < added.n; i++)
+        if (!has_name(added.at + i + 1, added.n - i - 1, added.at[i].name))
+            rw_json_str(j, json_key(o, added.at[i].name), added.at[i].value);
     rw_json_end(j);
 }
 
@@ -200,9 +209,9 @@ static void put_row_json(struct rw_result_output *o, const struct rw_search_row 
         rw_json_str(&j, "line", r->line);
         if (row->raw.key.p)
             rw_json_str(&j, "key", rw_text_of(row->raw.key));
-        put_fields(o, &j, "labels", rw_search_record_labels(r));
+        put_fields(o, &j, "labels", rw_search_record_labels(r), (struct rw_search_fields){0});
         if (o->all_fields)
-            put_fields(o, &j, "fields", *rw_search_record_fields(r));
+            put_fields(o, &j, "fields", *rw_search_record_fields(r), rw_search_record_added(r));
     }
     end_line(&j);
 }
@@ -256,9 +265,29 @@ void rw_result_put_status(struct rw_result_output *o, const char *type,
 
 /* ---- any format ---- */
 
+void rw_result_output_deinit(struct rw_result_output *o)
+{
+    if (o->stage)
+        o->close_stage(o->stage);
+    rw_search_record_deinit(&o->record);
+    rw_buf_deinit(&o->buf);
+}
+
+/* Rows come as they are stored, so what the query extracts from them is made again. */
+static void apply_stage(struct rw_result_output *o)
+{
+    const struct rw_query_stage *stage = o->query->stage;
+    if (!o->stage)
+        o->stage = stage->open(stage, NULL);
+    o->close_stage = stage->close;
+    o->buf.failed |= !o->stage || stage->apply(o->stage, &o->record, NULL) < 0;
+}
+
 void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row)
 {
     rw_search_record_set(&o->record, row->topic, row->partition, &row->raw);
+    if (o->query->stage)
+        apply_stage(o);
     if (o->format == RW_OUTPUT_NDJSON)
         put_row_json(o, row);
     else

@@ -12,8 +12,11 @@ struct rw_result_output {
     const struct rw_query *query;
     bool all_fields;
     struct rw_search_record record;
+    void *stage; /* the state of the query's, which may end before this */
+    void (*close_stage)(void *state);
 };
 
+void rw_result_output_deinit(struct rw_result_output *o);
 /* The names of the columns, in formats that have them. */
 void rw_result_put_heading(struct rw_result_output *o);
 void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row);

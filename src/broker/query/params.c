@@ -116,3 +116,25 @@ void rw_param_choice(struct rw_http_call *call, const char *name, const char *ch
     }
     complain(err, name, text, choices);
 }
+
+static bool add_tenant(struct rw_query *q, struct rw_filter *any, struct rw_str name)
+{
+    return rw_query_add(q, any,
+                        (struct rw_filter){RW_FILTER_TEXT,
+                                           .field = RW_STR_LIT(RW_SEARCH_LABEL_TENANT),
+                                           .text = name, .left = RW_EDGE_VALUE,
+                                           .right = RW_EDGE_VALUE, .label = true});
+}
+
+void rw_param_tenants(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
+{
+    const char *list = call->req->tenant;
+    if (!*list || err->code)
+        return;
+    struct rw_filter *any = rw_query_add(q, q->filter, (struct rw_filter){.kind = RW_FILTER_OR});
+    bool has_memory = any && add_tenant(q, any, RW_STR_LIT(""));
+    for (size_t n; has_memory && (n = strcspn(list += strspn(list, "|"), "|")) > 0; list += n)
+        has_memory = add_tenant(q, any, (struct rw_str){list, (int32_t)n});
+    if (!has_memory)
+        rw_err_set(err, RW_E_NOMEM, "out of memory");
+}

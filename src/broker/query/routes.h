@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/http/handler.h"
+#include "search/query.h"
 
 extern const struct rw_http_route rw_native_routes[];
 extern const struct rw_http_route rw_loki_routes[];
@@ -26,3 +27,5 @@ void rw_param_count(struct rw_http_call *call, const char *name, int64_t max, in
 /* The index of the parameter in "a|b|c", in any letter case. */
 void rw_param_choice(struct rw_http_call *call, const char *name, const char *choices, int *value,
                      struct rw_err *err);
+/* With X-Scope-OrgID, narrows the query to the lines of those tenants and the lines of none. */
+void rw_param_tenants(struct rw_http_call *call, struct rw_query *q, struct rw_err *err);

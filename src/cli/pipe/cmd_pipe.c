@@ -60,7 +60,8 @@ static int take_parser(struct rw_pipe *p)
         return RW_EXIT_OK;
     if (strncmp(parser, "pattern:", 8) != 0)
         return rw_cli_usage(
-            p->cli, "--parse is one of auto, text, json, logfmt, syslog, access, pattern:..., not \"%s\"",
+            p->cli,
+            "--parse is one of auto, text, json, logfmt, syslog, access, pattern:..., not \"%s\"",
             parser);
     p->parser = RW_LINE_PATTERN;
     return rw_line_pattern_new(rw_str(parser + 8), &p->pattern, &err) == RW_OK

@@ -35,8 +35,10 @@ extern const char rw_template_zero[];
 static inline void rw_template_fail(struct rw_template_call *c, const char *details)
 {
     rw_logql_set_error(c->pipeline, "TemplateFormatErr", details);
+    c->pipeline->template_failed = true;
 }
 
+void rw_template_printf(struct rw_template_call *c);
 bool rw_template_is_true(struct rw_str value);
 /* 0 when it is none. */
 double rw_template_number(struct rw_str text);

@@ -451,7 +451,9 @@ static struct rw_str interpret(struct rw_logql_pipeline *p, struct rw_str source
 
 struct rw_str rw_logql_format(struct rw_logql_pipeline *p, struct rw_str source)
 {
-    return interpret(p, source, false);
+    p->template_failed = false;
+    const struct rw_str text = interpret(p, source, false);
+    return p->template_failed ? RW_STR_NULL : text;
 }
 
 const char *rw_logql_template_problem(struct rw_str source)

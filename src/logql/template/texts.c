@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/base64.h"
-#include "base/json.h"
 #include "base/utf8.h"
 #include "logql/template/functions.h"
 #include "search/unicode.h"
@@ -291,39 +290,6 @@ static void print_line(struct rw_template_call *c)
     }
 }
 
-/* `spec` is behind the "%". Returns where its verb is. Unknown verbs are %s; + and # are ignored.
- */
-static const char *put_by_verb(struct rw_buf *out, const char *spec, struct rw_str text)
-{
-    char *verb;
-    spec += strspn(spec, "+#");
-    const long width = strtol(spec, &verb, 10);
-    verb += *verb == '-'; /* without a width */
-    const long precision = *verb == '.' ? strtol(verb + 1, &verb, 10) : -1;
-    const int blanks = (int)fmax(-WIDTH_MAX, fmin((double)width, WIDTH_MAX));
-    const int places = *verb == 'd' ? 0 : precision < 0 || precision > 20 ? 6 : (int)precision;
-    if (*verb == 'q')
-        rw_json_quote(out, text.p, (size_t)text.n);
-    else if (*verb == 'f' || (*verb == 'd' && *spec == '0'))
-        rw_buf_printf(out, *spec == '0' ? "%0*.*f" : "%*.*f", blanks, places,
-                      rw_template_number(text));
-    else
-        put_padded(out, precision < 0 ? text : cut_to(text, (double)precision), blanks);
-    return verb;
-}
-
-static void print_formatted(struct rw_template_call *c)
-{
-    const char *p = rw_arena_cstr(&c->pipeline->arena, c->args[0]);
-    c->out.failed = !p;
-    for (int used = 1; p && *p && c->out.n <= RW_LOGQL_TEXT_MAX; p += *p != 0) {
-        if (*p != '%' || *++p == '%')
-            rw_buf_add(&c->out, p, 1);
-        else
-            p = put_by_verb(&c->out, p, used < c->n ? c->args[used++] : RW_STR_LIT(""));
-    }
-}
-
 const struct rw_template_function rw_template_texts[] = {
     {"trunc", 2, truncate_text, 0},
     {"alignLeft", 2, align_text, START},
@@ -366,5 +332,5 @@ const struct rw_template_function rw_template_texts[] = {
     {"len", 1, measure_length, 0},
     {"print", -1, print_all, 0},
     {"println", -1, print_line, 0},
-    {"printf", -1, print_formatted, 0},
+    {"printf", -1, rw_template_printf, 0},
     {0}};

@@ -94,7 +94,8 @@ static int fill_granule(struct builder *b, struct rw_granule *g)
     size_t stored = 0;
     int rc = RW_OK;
     /* A batch of a little less than the size is not joined with the next one. */
-    while (g->bytes < b->args->granule_bytes / 4 * 3 && (rc = rw_batches_next(reader)) == 1) {
+    while ((g->bytes < b->args->granule_bytes / 4 * 3 || rw_batches_has_more_parts(reader)) &&
+           (rc = rw_batches_next(reader)) == 1) {
         if ((rc = rw_batches_unpack(reader, false)) != RW_OK)
             return rc;
         stored += rw_batch_size(&reader->batch);

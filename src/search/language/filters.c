@@ -12,6 +12,8 @@
 #include "base/units.h"
 #include "search/compare.h"
 #include "search/language/parser.h"
+#include "base/buf.h"
+#include "base/utf8.h"
 
 enum { NESTING_MAX = 20 };
 
@@ -19,12 +21,27 @@ enum { NESTING_MAX = 20 };
 
 static void parse_any(struct rw_parser *p, struct rw_filter *parent, struct rw_str field);
 
-static struct rw_filter *add_filter(struct rw_parser *p, struct rw_filter *parent,
-                                    struct rw_filter f)
+static struct rw_filter *add_as_it_is(struct rw_parser *p, struct rw_filter *parent,
+                                      struct rw_filter f)
 {
     f.in_arrays = true;
     struct rw_filter *added = rw_query_add(p->query, parent, f);
     return rw_parser_got(p, added) ? added : parent;
+}
+
+static struct rw_filter *add_filter(struct rw_parser *p, struct rw_filter *parent,
+                                    struct rw_filter f)
+{
+    struct rw_str texts[RW_PARSER_SPELLINGS_MAX];
+    const size_t n = f.kind == RW_FILTER_TEXT ? rw_parser_spellings(p, f.text, texts) : 1;
+    if (n == 1)
+        return add_as_it_is(p, parent, f);
+    struct rw_filter *any = add_as_it_is(p, parent, (struct rw_filter){.kind = RW_FILTER_OR});
+    for (size_t i = 0; i < n; i++, f.otherwise.n = 0) {
+        f.text = texts[i];
+        add_as_it_is(p, any, f);
+    }
+    return any;
 }
 
 static struct rw_filter *add_operator(struct rw_parser *p, struct rw_filter *parent,
@@ -71,39 +88,45 @@ static void add_comparison(struct rw_parser *p, struct rw_filter *parent, const 
             p, where,
             rw_search_field_is_level(f.field)
                 ? "expected a level: trace, debug, info, warn, error, critical, fatal, unknown"
-                : "expected a number, such as 500, 1.5s or 4KiB, a date or an IPv4 address");
+                : "expected a number, such as 500, 1.5s or 4KiB, a date or an IP address");
     f.kind = RW_FILTER_COMPARE;
     add_filter(p, parent, f);
 }
 
 static void add_address(struct rw_parser *p, struct rw_filter *all, struct rw_str field,
-                        unsigned order, uint32_t a)
+                        unsigned order, struct rw_address a)
 {
-    char text[16];
-    snprintf(text, sizeof(text), "%u.%u.%u.%u", a >> 24, a >> 16 & 255, a >> 8 & 255, a & 255);
+    char text[5 * RW_ADDRESS_BYTES / 2 + 1];
+    for (size_t i = 0; i < RW_ADDRESS_BYTES / 2; i++)
+        snprintf(text + 5 * i, 6, "%02x%02x:", a.bytes[2 * i], a.bytes[2 * i + 1]);
     add_filter(p, all,
-               (struct rw_filter){RW_FILTER_COMPARE, .field = field, .text = rw_str(text),
-                                  .order = order});
+               (struct rw_filter){RW_FILTER_COMPARE, .field = field,
+                                  .text = {text, sizeof(text) - 2}, .order = order});
 }
 
-/* ip:10.0.0.0/8 is this text or an address in the network. False: it is only a text. */
-static bool add_network(struct rw_parser *p, struct rw_filter *parent, struct rw_filter f)
+/* ip:10.0.0.0/8 is this text or an address in the network. An address of IPv6 has many spellings,
+ * so it counts as a network of one. False: it is only a text. */
+static bool add_network(struct rw_parser *p, struct rw_filter *parent, const char *where,
+                        struct rw_filter f)
 {
-    const char *slash = memchr(f.text.p, '/', (size_t)f.text.n);
-    struct rw_bound first;
-    int64_t bits;
-    if (!slash || !rw_units_parse_int(rw_text_between(slash + 1, f.text.p + f.text.n), &bits) ||
-        bits < 0 || bits > 32 ||
-        !rw_bound_parse(
-            &(struct rw_filter){.field = f.field, .text = rw_text_between(f.text.p, slash)},
-            &first) ||
-        first.scale != RW_SCALE_ADDRESS)
+    const char *end = f.text.p + f.text.n, *slash = memchr(f.text.p, '/', (size_t)f.text.n);
+    struct rw_address first, last;
+    const int bits = rw_address_parse(rw_text_between(f.text.p, slash ? slash : end), &first);
+    int64_t fixed = bits;
+    if (!bits ||
+        (slash ? !rw_units_parse_int(rw_text_between(slash + 1, end), &fixed) : bits == 32))
         return false;
-    const uint32_t hosts = (uint32_t)(UINT64_C(0xffffffff) >> bits);
+    if (fixed < 0 || fixed > bits) {
+        rw_parser_fail(
+            p, where,
+            "a network has at most 32 bits in IPv4, and 128 in IPv6; write field:=text for a text");
+        return true;
+    }
+    rw_address_network(first, bits - (int)fixed, &first, &last);
     struct rw_filter *any = add_operator(p, parent, RW_FILTER_OR);
     struct rw_filter *all = add_operator(p, any, RW_FILTER_AND);
-    add_address(p, all, f.field, RW_GREATER | RW_EQUAL, (uint32_t)first.value & ~hosts);
-    add_address(p, all, f.field, RW_LESS | RW_EQUAL, (uint32_t)first.value | hosts);
+    add_address(p, all, f.field, RW_GREATER | RW_EQUAL, first);
+    add_address(p, all, f.field, RW_LESS | RW_EQUAL, last);
     add_filter(p, any, f);
     return true;
 }
@@ -134,7 +157,7 @@ static void parse_text(struct rw_parser *p, struct rw_filter *parent, struct rw_
         /* localhost:9092 and Main.java:12 are pasted from lines that have no such field. */
         if (field.n > 0 && f.text.p == where && field.p + field.n == where - 1)
             f.otherwise = rw_text_between(field.p, f.text.p + f.text.n);
-        if (field.n == 0 || exact || has_star || !add_network(p, parent, f))
+        if (field.n == 0 || exact || has_star || !add_network(p, parent, where, f))
             add_filter(p, parent, f);
     } else if (field.n > 0) { /* f:"" is missing or empty, f:* is not */
         f.left = f.right = RW_EDGE_VALUE;
@@ -153,7 +176,7 @@ static void add_equal(struct rw_parser *p, struct rw_filter *parent, const char 
     f.order = RW_EQUAL;
     if (is_ordered(f.field))
         add_comparison(p, parent, where, f);
-    else
+    else if (!add_network(p, parent, where, f))
         add_filter(p, parent, f);
 }
 
@@ -347,13 +370,23 @@ static bool parse_condition(struct rw_parser *p, struct rw_filter *parent)
 
 /* ---- filters and their operators ---- */
 
+static bool is_value_next(const struct rw_parser *p)
+{
+    struct rw_parser ahead = *p;
+    if (rw_parser_take(&ahead, "::")) /* ip:::1 */
+        return true;
+    if (rw_parser_take(&ahead, "\\")) /* path:\/api */
+        return ahead.at < ahead.end && memchr("/-+([{", *ahead.at, 6);
+    return !strchr(":)|", *p->at) && !rw_parser_take(&ahead, "//");
+}
+
 /* No fields: 12:30:01, http://host, std::vector, C:\temp, and "Error:" before a blank. */
 static struct rw_str take_field(struct rw_parser *p, struct rw_str otherwise)
 {
     const char *from = p->at;
     struct rw_str name = rw_parser_text(p, STOPS ":*~=<>[{\"");
     if (name.n > 0 && !rw_text_is_digit(*from) && rw_parser_take(p, ":") && p->at < p->end &&
-        (uint8_t)*p->at > ' ' && !strchr(":\\)|", *p->at) && !rw_parser_take(p, "//"))
+        (uint8_t)*p->at > ' ' && is_value_next(p))
         return name;
     if (!p->err.code)
         p->at = from;
@@ -419,6 +452,40 @@ static struct rw_str take_spaced_name(struct rw_parser *p)
     return is_filter ? none : name;
 }
 
+/* The words of `status: 404` are next to each other, with any blanks and quotes between. */
+static void add_adjacency(struct rw_parser *p, struct rw_filter *all, struct rw_str label,
+                          struct rw_filter value)
+{
+    struct rw_buf regex = {0};
+    if (value.kind != RW_FILTER_TEXT || value.left != RW_EDGE_WORD || value.text.n <= 0)
+        return;
+    rw_buf_add_str(&regex, "(?i)");
+    for (int i = 0; i < 2; i++) {
+        const struct rw_str text = i ? value.text : label;
+        for (int32_t k = 0; k < text.n; k++)
+            rw_buf_printf(&regex, "%s%c", strchr("\\^$.|?*+()[]{}", text.p[k]) ? "\\" : "",
+                          text.p[k]);
+        rw_buf_add_str(&regex, !i ? "[\\s\"']*"
+                               : value.right == RW_EDGE_WORD && rw_text_is_word(text.p[text.n - 1])
+                                   ? "\\b"
+                                   : "");
+    }
+    if (rw_parser_got(p, regex.failed ? NULL : regex.p) && rw_utf8_valid(regex.p, regex.n))
+        add_filter(
+            p, all,
+            (struct rw_filter){RW_FILTER_REGEX, .text = rw_text_of(rw_slice(regex.p, regex.n))});
+    rw_buf_deinit(&regex);
+}
+
+static void add_text_behind_label(struct rw_parser *p, struct rw_filter *any, struct rw_str label,
+                                  struct rw_filter text)
+{
+    struct rw_filter *all = add_filter(p, any, text);
+    add_filter(p, all, phrase(RW_STR_LIT(""), label));
+    if (text.child)
+        add_adjacency(p, all, label, *text.child);
+}
+
 /* `status: 404` and `not status: 404` are Kibana's, but `Error: full` and `not found: x` are pasted
  * text, so both readings count. False, with nothing taken: it can only be text. */
 static bool parse_spaced_field(struct rw_parser *p, struct rw_filter *parent)
@@ -450,7 +517,7 @@ static bool parse_spaced_field(struct rw_parser *p, struct rw_filter *parent)
     else if (as_text.err.code || as_text.at != p->at)
         add_filter(p, any, phrase(none, rw_text_between(label.p, p->at)));
     else
-        add_filter(p, add_filter(p, any, text), phrase(none, label));
+        add_text_behind_label(p, any, label, text);
     return true;
 }
 
@@ -482,7 +549,7 @@ static void parse_one(struct rw_parser *p, struct rw_filter *parent, struct rw_s
 {
     rw_parser_peek(p);
     const char *where = p->at;
-    if (++p->depth > NESTING_MAX)
+    if (p->depth++ > NESTING_MAX)
         rw_parser_fail(p, where, "brackets and NOT nest at most 20 deep");
     else if (take_and(p, false) || take_or(p, false))
         rw_parser_fail(p, where, "expected a filter before this operator");
@@ -533,8 +600,8 @@ static void parse_any(struct rw_parser *p, struct rw_filter *parent, struct rw_s
     collapse(p, any);
 }
 
-void rw_parse_filters(struct rw_parser *p)
+void rw_parse_filters(struct rw_parser *p, struct rw_filter *parent)
 {
     if (!at_end_of_filters(p))
-        parse_any(p, p->query->filter, RW_STR_LIT(""));
+        parse_any(p, parent, RW_STR_LIT(""));
 }

@@ -85,10 +85,37 @@ struct rw_str rw_parser_pattern(struct rw_parser *p, const char *stops)
     return RW_STR_LIT("");
 }
 
+static bool is_escape(const char *at, const char *end)
+{
+    return end - at > 1 && *at == '\\' && at[1] && strchr("+-=&|><!(){}[]^\"~*?:/ ", at[1]);
+}
+
+/* A word as Kibana's users write it: a\/b\-c. Null, with nothing taken: it has no backslash, or
+ * one of its own, as C:\temp\* has. */
+static struct rw_str take_escaped_word(struct rw_parser *p, const char *stops)
+{
+    const char *end = p->at;
+    bool has_escapes = false;
+    for (; end < p->end && !is_blank(*end) && !strchr(stops, *end); end++) {
+        if (*end == '\\' && !is_escape(end++, p->end))
+            return RW_STR_NULL;
+        has_escapes |= end > p->at && end[-1] == '\\';
+    }
+    char *word = has_escapes ? rw_arena_alloc(&p->query->arena, (size_t)(end - p->at)) : NULL;
+    if (!has_escapes || !rw_parser_got(p, word))
+        return RW_STR_NULL;
+    int32_t n = 0;
+    for (; p->at < end; p->at++)
+        word[n++] = *(p->at += *p->at == '\\');
+    return (struct rw_str){word, n};
+}
+
 struct rw_str rw_parser_text(struct rw_parser *p, const char *stops)
 {
     const bool has_escapes = p->at < p->end && *p->at == '"';
-    struct rw_str text = rw_parser_pattern(p, stops);
+    struct rw_str text = rw_parser_at_quote(p) ? RW_STR_NULL : take_escaped_word(p, stops);
+    if (!text.p)
+        text = rw_parser_pattern(p, stops);
     if (!has_escapes)
         return text;
     char *room = rw_arena_alloc(&p->query->arena, (size_t)text.n + 1);
@@ -101,14 +128,14 @@ int rw_query_parse(struct rw_str text, int64_t now_ms, struct rw_query **ret_que
     if (text.n > RW_QUERY_TEXT_MAX)
         return rw_err_set(ret_err, RW_E_INVAL, "a query has at most %d bytes", RW_QUERY_TEXT_MAX);
     struct rw_query *q = rw_query_new();
-    text = q ? rw_query_copy(q, text) : RW_STR_NULL;
-    if (!text.p) {
+    char *room = q ? rw_arena_alloc(&q->arena, text.n > 0 ? (size_t)text.n + 1 : 1) : NULL;
+    if (!room) {
         rw_query_free(q);
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     }
+    text = rw_parser_plain_blanks(text, false, room);
     struct rw_parser p = {text.p, text.p, text.p + text.n, .query = q, .now_ms = now_ms};
-    rw_parser_take(&p, "\xef\xbb\xbf");
-    rw_parse_filters(&p);
+    rw_parse_filters(&p, q->filter);
     while (rw_parser_sign(&p, "|"))
         rw_parse_pipe(&p);
     if (rw_parser_peek(&p))

@@ -32,8 +32,15 @@ struct rw_str rw_parser_text(struct rw_parser *p, const char *stops);
 /* The same, but backslashes are kept for a regular expression. */
 struct rw_str rw_parser_pattern(struct rw_parser *p, const char *stops);
 
+/* spelling.c. With a blank for each of Unicode's others, and without what is invisible. `out` has
+ * room for the text and a NUL. */
+struct rw_str rw_parser_plain_blanks(struct rw_str text, bool in_quotes_too, char *out);
+enum { RW_PARSER_SPELLINGS_MAX = 3 };
+/* The text, and the others that look the same. Returns how many. */
+size_t rw_parser_spellings(struct rw_parser *p, struct rw_str text,
+                           struct rw_str ret_texts[RW_PARSER_SPELLINGS_MAX]);
 /* filters.c: up to the first pipe. */
-void rw_parse_filters(struct rw_parser *p);
+void rw_parse_filters(struct rw_parser *p, struct rw_filter *parent);
 /* time.c: what follows "_time:". */
 void rw_parse_time_range(struct rw_parser *p, struct rw_filter *parent, unsigned order);
 /* rw_parser_text() where a duration may stand. It refuses what Grafana's users mean as months. */

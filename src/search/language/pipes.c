@@ -1,10 +1,14 @@
-/* What is done with the matches: at most one grouping, then sort, then limit. */
+/* What is done with the matches: extractions, at most one grouping, then sort, then limit. A filter
+ * may stand anywhere before the limit. */
 #include "base/units.h"
 #include "search/language/parser.h"
+#include "line/parse.h"
+#include "search/extract.h"
+#include "search/match.h"
 
 #define STOPS "()|,:"
 
-enum { TOP_DEFAULT = 10 };
+enum { TOP_DEFAULT = 10, ENTRY_LINES_MAX = 300 };
 
 static struct rw_str parse_name(struct rw_parser *p)
 {
@@ -206,7 +210,8 @@ static void parse_fields(struct rw_parser *p)
 static void parse_context(struct rw_parser *p)
 {
     const char *where = p->at;
-    int64_t before = parse_integer(p);
+    p->query->entry_only = rw_parser_keyword(p, "entry");
+    int64_t before = p->query->entry_only ? ENTRY_LINES_MAX : parse_integer(p);
     int64_t after = rw_text_is_digit(rw_parser_peek(p)) ? parse_integer(p) : before;
     if (before > RW_QUERY_CONTEXT_MAX || after > RW_QUERY_CONTEXT_MAX)
         rw_parser_fail(p, where, "context is at most 1000 lines each way");
@@ -214,16 +219,69 @@ static void parse_context(struct rw_parser *p)
     p->query->after = (int32_t)after;
 }
 
+static void parse_extract(struct rw_parser *p)
+{
+    enum { EXTRACTIONS_MAX = 16 };
+    struct rw_line_pattern *compiled = NULL;
+    struct rw_err err = {.text = "out of memory"};
+    rw_parser_peek(p);
+    const char *where = p->at;
+    int n = 0;
+    for (const struct rw_extraction *e = p->query->extractions; e; e = e->next)
+        n++;
+    if (n == EXTRACTIONS_MAX || p->query->sort.p)
+        rw_parser_fail(p, where, "extract comes before sort, and at most 16 times");
+    if (!rw_parser_at_quote(p))
+        rw_parser_fail(p, where, "expected a pattern in quotes, such as \"took <ms> ms\"");
+    const struct rw_str pattern = rw_parser_text(p, STOPS);
+    if (!p->err.code && rw_line_pattern_new(pattern, &compiled, &err) != RW_OK)
+        rw_parser_fail(p, where, err.text);
+    rw_line_pattern_free(compiled);
+    const struct rw_str from = rw_parser_keyword(p, "from") ? parse_name(p) : RW_STR_LIT("");
+    rw_parser_got(p, rw_query_extract(p->query, pattern, from));
+}
+
+static void parse_filter(struct rw_parser *p)
+{
+    struct rw_query *q = p->query;
+    struct rw_filter *all = q->filter;
+    struct rw_matcher *compiled = NULL;
+    struct rw_err err;
+    const char *where = p->at;
+    if (q->limit >= 0)
+        rw_parser_fail(p, where, "filter comes before limit, and not after top");
+    if (strchr("|", rw_parser_peek(p)))
+        rw_parser_fail(p, where, "expected a filter, such as count:>10");
+    for (const struct rw_extraction *e = q->extractions; e; e = e->next)
+        all = e->filter;
+    if (q->kind != RW_QUERY_ROWS && !q->having)
+        q->having = rw_query_add(q, NULL, (struct rw_filter){.kind = RW_FILTER_AND});
+    if (q->kind != RW_QUERY_ROWS && !rw_parser_got(p, all = q->having))
+        return;
+    rw_parse_filters(p, all);
+    if (!p->err.code && all != q->filter && rw_matcher_new(all, &compiled, &err) != RW_OK)
+        rw_parser_fail(p, where, err.text);
+    rw_matcher_free(compiled);
+}
+
 static const struct pipe {
     const char *name;
     void (*parse)(struct rw_parser *p);
     enum { ANYWHERE, ON_ROWS, MAKES_GROUPS } place;
 } pipes[] = {
-    {"stats", parse_stats, MAKES_GROUPS}, {"count", parse_count, MAKES_GROUPS},
-    {"top", parse_top, MAKES_GROUPS},     {"uniq", parse_uniq, MAKES_GROUPS},
-    {"sort", parse_sort, ANYWHERE},       {"limit", parse_limit, ANYWHERE},
-    {"head", parse_limit, ANYWHERE},      {"fields", parse_fields, ON_ROWS},
-    {"context", parse_context, ON_ROWS},  {0},
+    {"stats", parse_stats, MAKES_GROUPS},
+    {"count", parse_count, MAKES_GROUPS},
+    {"top", parse_top, MAKES_GROUPS},
+    {"uniq", parse_uniq, MAKES_GROUPS},
+    {"sort", parse_sort, ANYWHERE},
+    {"limit", parse_limit, ANYWHERE},
+    {"head", parse_limit, ANYWHERE},
+    {"fields", parse_fields, ON_ROWS},
+    {"context", parse_context, ON_ROWS},
+    {"extract", parse_extract, ON_ROWS},
+    {"filter", parse_filter, ANYWHERE},
+    {"where", parse_filter, ANYWHERE},
+    {0},
 };
 
 void rw_parse_pipe(struct rw_parser *p)
@@ -238,10 +296,12 @@ void rw_parse_pipe(struct rw_parser *p)
         rw_parser_fail(p, where, "this is LogQL; write *\"text\"* or ~\"regex\" without the bar");
     } else if (!pipe->name) {
         rw_parser_fail(p, where,
-                       "expected stats, count, top, uniq, sort, limit, fields or context; quote "
+                       "expected stats, count, top, uniq, sort, limit, fields, context, extract or "
+                       "filter; quote "
                        "text that has a |");
     } else if (pipe->place != ANYWHERE && q->kind != RW_QUERY_ROWS) {
-        rw_parser_fail(p, where, "only sort and limit can follow stats, count, top or uniq");
+        rw_parser_fail(p, where,
+                       "only filter, sort and limit can follow stats, count, top or uniq");
     } else if (pipe->place == MAKES_GROUPS &&
                (q->limit >= 0 || q->sort.p || q->before || q->after)) {
         rw_parser_fail(p, where, "counting can not follow sort, limit or context");

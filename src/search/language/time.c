@@ -4,6 +4,9 @@
 #include "base/datetime.h"
 #include "base/units.h"
 #include "search/language/parser.h"
+#include <stdlib.h>
+#include "line/date.h"
+#include "line/time.h"
 
 #define STOPS       "()|,]"
 #define DAY_MS      INT64_C(86400000)
@@ -23,6 +26,58 @@ struct rw_str rw_parser_time_text(struct rw_parser *p, const char *stops)
     if (rw_units_may_mean_months(text))
         rw_parser_fail(p, where, "months are not a unit: write days (30d), or m for minutes");
     return text;
+}
+
+static bool is_clock(struct rw_str text)
+{
+    return rw_line_has_form_at(text, 0, "99:99") || rw_line_has_form_at(text, 0, "9:99");
+}
+
+static bool is_zone(struct rw_str text)
+{
+    int32_t offset_s;
+    return rw_line_zone_offset(text, &offset_s);
+}
+
+/* The next word, if it is of that kind. */
+static struct rw_str take_if(struct rw_parser *p, bool (*is)(struct rw_str text))
+{
+    struct rw_parser ahead = *p;
+    rw_parser_peek(&ahead);
+    const struct rw_str word = rw_parser_pattern(&ahead, STOPS);
+    if (ahead.err.code || word.p + word.n != ahead.at || !is(word))
+        return RW_STR_LIT("");
+    p->at = ahead.at;
+    return word;
+}
+
+/* Clock and zone may follow a day behind blanks, as the console and logs show them. */
+static struct rw_str take_time(struct rw_parser *p)
+{
+    enum { DAY = 10 };
+    const struct rw_str day = rw_parser_time_text(p, STOPS);
+    if (!rw_line_has_form_at(day, 0, "9999-99-99"))
+        return day;
+    const struct rw_str clock = day.n == DAY ? take_if(p, is_clock) : RW_STR_LIT("");
+    struct rw_str fraction = RW_STR_LIT("");
+    if (clock.n == 8 && rw_line_has_form_at(rw_text_between(p->at, p->end), 0, ",999") &&
+        !rw_line_has_form_at(rw_text_between(p->at, p->end), 0, ",9999")) {
+        fraction = (struct rw_str){p->at + 1, 3};
+        p->at += 4;
+    }
+    const struct rw_str zone = day.n + clock.n > DAY ? take_if(p, is_zone) : RW_STR_LIT("");
+    int32_t offset_s = 0;
+    char offset[16] = "";
+    if (rw_line_zone_offset(zone, &offset_s))
+        snprintf(offset, sizeof(offset), "%c%02d:%02d", offset_s < 0 ? '-' : '+',
+                 abs(offset_s) / 3600, abs(offset_s) / 60 % 60);
+    const char *whole =
+        rw_arena_printf(&p->query->arena, "%.*s%s%.*s%s%.*s%s", day.n, day.p,
+                        clock.n == 0        ? ""
+                        : clock.p[1] == ':' ? "T0"
+                                            : "T",
+                        clock.n, clock.p, fraction.n ? "." : "", fraction.n, fraction.p, offset);
+    return rw_parser_got(p, whole) ? rw_str(whole) : day;
 }
 
 static bool parse_ago(struct rw_str text, int64_t *ret_ms)
@@ -99,7 +154,7 @@ static struct period parse_point(struct rw_parser *p)
     rw_parser_peek(p);
     const char *where = p->at;
     const bool relative = rw_parser_take(p, "now-") || rw_parser_take(p, "-");
-    struct rw_str text = rw_parser_time_text(p, STOPS);
+    struct rw_str text = take_time(p);
     struct period date;
     int64_t v, ms = 0;
     if (parse_ago(text, &v))
@@ -148,7 +203,7 @@ static void parse_interval(struct rw_parser *p, struct rw_filter *all, bool clos
 static void parse_period(struct rw_parser *p, struct rw_filter *all)
 {
     const char *where = p->at;
-    struct rw_str text = rw_parser_time_text(p, STOPS);
+    struct rw_str text = take_time(p);
     struct period date;
     int64_t ms;
     if (parse_ago(text, &ms)) {

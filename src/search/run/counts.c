@@ -26,6 +26,12 @@ static struct rw_search_record *stand_in(struct rw_sieve *s, const struct rw_kin
     return &t->record;
 }
 
+/* The index counts a.b as missing where "a" is an array of objects. */
+static bool may_be_in_array(struct rw_search_record *r, struct rw_str name)
+{
+    return memchr(name.p, '.', (size_t)name.n) && rw_search_record_get(r, name).n <= 0;
+}
+
 static enum rw_need need_of(struct rw_sieve *s, const struct rw_kinds *kinds, uint32_t id)
 {
     const struct rw_query *q = s->plan->query;
@@ -34,7 +40,8 @@ static enum rw_need need_of(struct rw_sieve *s, const struct rw_kinds *kinds, ui
     if (verdict != RW_VERDICT_YES)
         return verdict == RW_VERDICT_NO ? RW_SKIP : RW_READ;
     for (size_t i = 0; i < q->n_by; i++)
-        if (!rw_search_record_tells(r, kinds->extent, q->by[i], q->by_labels))
+        if (!rw_search_record_tells(r, kinds->extent, q->by[i], q->by_labels) ||
+            (!q->by_labels && may_be_in_array(r, q->by[i])))
             return RW_READ;
     return q->kind == RW_QUERY_FIELD_NAMES && kinds->extent != RW_SAME_LABELS ? RW_READ
                                                                               : RW_COUNT_ONLY;

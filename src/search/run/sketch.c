@@ -3,6 +3,8 @@
 
 #include <math.h>
 #include "line/text.h"
+#include "base/list.h"
+#include "search/elements.h"
 
 enum { CUT_BITS = 52 - 6 };
 
@@ -65,11 +67,9 @@ static void add_summary(struct rw_sketch *s, int64_t priority, uint64_t n, doubl
     s->n += n;
 }
 
-bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
-                   struct rw_search_record *r, struct rw_arena *arena)
+static bool add_value(struct rw_sketch *s, enum rw_stat_kind kind, struct rw_str value,
+                      const struct rw_search_record *r, struct rw_arena *arena)
 {
-    const enum rw_stat_kind kind = stat->kind;
-    const struct rw_str value = rw_search_record_get(r, stat->field);
     const double v = kind < RW_STAT_VALUES ? rw_text_quantity(value) : 0;
     if (value.n <= 0 || isnan(v))
         return true;
@@ -81,6 +81,34 @@ bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
         return rw_distinct_add(&s->distinct, value, arena);
     return (kind != RW_STAT_QUANTILE && kind != RW_STAT_HISTOGRAM) ||
            add_to_bin(s, bin_of(v), 1, arena);
+}
+
+struct addition {
+    struct rw_elements elements;
+    struct rw_sketch *sketch;
+    enum rw_stat_kind kind;
+    struct rw_arena *arena;
+    bool is_full;
+};
+
+static bool add_element(struct rw_elements *e, struct rw_str value)
+{
+    struct addition *a = RW_CONTAINER(e, struct addition, elements);
+    a->is_full = !add_value(a->sketch, a->kind, value, e->record, a->arena);
+    return a->is_full || a->kind == RW_STAT_VALUES; /* that counts records */
+}
+
+/* Each element of an array counts, as in a filter. */
+bool rw_sketch_add(struct rw_sketch *s, const struct rw_query_stat *stat,
+                   struct rw_search_record *r, struct rw_arena *arena)
+{
+    const struct rw_str value = rw_search_record_get(r, stat->field);
+    struct addition a = {{r, .visit = add_element}, s, stat->kind, arena, false};
+    if (!value.p)
+        rw_elements_of_path(&a.elements, stat->field);
+    else if (stat->kind < RW_STAT_VALUES)
+        rw_elements_of_value(&a.elements, value);
+    return a.elements.visited ? !a.is_full : add_value(s, stat->kind, value, r, arena);
 }
 
 void rw_sketch_pack(const struct rw_sketch *s, struct rw_buf *out)

@@ -5,6 +5,8 @@
 #include "base/hash.h"
 #include "search/plan.h"
 #include "search/run/sketch.h"
+#include "search/elements.h"
+#include "search/run/having.h"
 
 struct rw_total {
     struct rw_total *next;
@@ -108,7 +110,7 @@ void rw_totals_add(struct rw_totals *t, struct rw_search_record *r, uint64_t rec
     begin_key(t, r->raw.timestamp);
     for (size_t i = 0; i < q->n_by; i++)
         rw_pack_text(&t->key, q->by_labels ? rw_search_record_label(r, q->by[i])
-                                           : rw_search_record_get(r, q->by[i]));
+                                           : rw_elements_get(r, q->by[i]));
     struct rw_total *total = count_in(t, rw_packed(&t->key), records, bytes);
     for (size_t i = 0, n = 0; total && n < t->n_sketches; i++) {
         const struct rw_query_stat *stat = &q->stats[i];
@@ -188,7 +190,7 @@ int rw_totals_check(const struct rw_query *q, struct rw_err *ret_err)
     static const double stats[RW_QUERY_NAMES_MAX];
     struct sortable s = {{.values = values, .stats = stats}, .query = q};
     if (q->kind == RW_QUERY_ROWS || q->sort.n <= 0 || find_sort_value(&s))
-        return RW_OK;
+        return rw_having_check(q, ret_err);
     return rw_err_set(ret_err, RW_E_INVAL,
                       "there is no column \"%.*s\" to sort by; name one with \"as\"", q->sort.n,
                       q->sort.p);
@@ -236,6 +238,23 @@ static bool unpack_group(struct rw_totals *t, const struct rw_total *total, doub
     return q->sort.n <= 0 || find_sort_value(s);
 }
 
+/* Moves the groups that pass to the front, and sets *n to their number. */
+static int keep_passing(const struct rw_query *q, struct sortable *all, size_t *n)
+{
+    struct rw_matcher *having = NULL;
+    struct rw_search_record scratch;
+    size_t kept = 0;
+    int rc = rw_matcher_new(q->having, &having, NULL);
+    rw_search_record_init(&scratch);
+    for (size_t i = 0; rc >= 0 && i < *n; i++)
+        if ((rc = rw_having_test(q, having, &all[i].group, &scratch)) == 1)
+            all[kept++] = all[i];
+    rw_search_record_deinit(&scratch);
+    rw_matcher_free(having);
+    *n = kept;
+    return rc < 0 ? rc : RW_OK;
+}
+
 int rw_totals_finish(struct rw_totals *t, int64_t now_ms, struct rw_search_group **ret_groups,
                      size_t *ret_n)
 {
@@ -250,7 +269,7 @@ int rw_totals_finish(struct rw_totals *t, int64_t now_ms, struct rw_search_group
     if (t->code)
         return t->code;
     t->arena.limit = 0; /* what follows is in proportion to what the limit let in */
-    const size_t n = (uint64_t)q->limit < t->map.n ? (size_t)q->limit : t->map.n;
+    size_t n_all = t->map.n, n = (uint64_t)q->limit < t->map.n ? (size_t)q->limit : t->map.n;
     struct sortable *all = rw_arena_array(&t->arena, t->map.n + 1, sizeof(*all)), *s = all;
     struct rw_search_group *groups = rw_arena_array(&t->arena, n + 1, sizeof(*groups));
     if (!all || !groups)
@@ -258,7 +277,11 @@ int rw_totals_finish(struct rw_totals *t, int64_t now_ms, struct rw_search_group
     for (const struct rw_total *total = t->first; total; total = total->next)
         if (!unpack_group(t, total, seconds, s++))
             return RW_E_NOMEM;
-    qsort(all, t->map.n, sizeof(*all), in_result_order);
+    const int rc = q->having ? keep_passing(q, all, &n_all) : RW_OK;
+    if (rc)
+        return rc;
+    n = n < n_all ? n : n_all;
+    qsort(all, n_all, sizeof(*all), in_result_order);
     for (size_t i = 0; i < n; i++)
         groups[i] = all[i].group;
     *ret_groups = groups;
