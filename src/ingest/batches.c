@@ -13,6 +13,7 @@
 #define BATCH_BYTES     65536
 #define RECORD_OVERHEAD 32
 #define NS_PER_MS       1000000
+#define TIME_HEADERS    2 /* come on top of the sender's */
 
 struct rw_str rw_ingest_take_item(struct rw_str *rest, char separator)
 {
@@ -119,8 +120,8 @@ static void put_text(struct rw_buf *out, const char *prefix, struct rw_str text)
 static void push_header(struct rw_ingest *in, const char *prefix, struct rw_str name,
                         struct rw_str value)
 {
-    if (name.n <= 0 || in->n_headers > RW_INGEST_HEADERS_MAX)
-        return; /* one too many is enough to reject the entry */
+    if (name.n <= 0 || in->n_headers >= RW_INGEST_HEADERS_MAX + TIME_HEADERS)
+        return; /* the entry will be rejected */
     put_text(&in->headers, prefix, name);
     put_text(&in->headers, "", value);
     in->n_headers++;
@@ -271,8 +272,6 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
     if (in->n_copies) /* last, because the first header of a name counts */
         rw_buf_add(&in->headers, in->copies.p, in->copies.n);
     size_t size = RECORD_OVERHEAD + in->headers.n + (size_t)line.n;
-    if (in->n_headers > RW_INGEST_HEADERS_MAX)
-        return rw_ingest_reject(in, "an entry has more than 512 labels and attributes");
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
     count_bytes(in, size);
@@ -294,6 +293,8 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     struct rw_buf clean = {0};
     const uint64_t untimed = in->untimed;
     bool added = !in->err.code;
+    if (added && in->n_headers > RW_INGEST_HEADERS_MAX)
+        added = rw_ingest_reject(in, "an entry has more than 512 labels and attributes");
     if (added && in->options.ignored_fields.n > 0 &&
         !(line = rw_ingest_clean_line(in, line, &clean)).p)
         added = rw_ingest_reject(

@@ -45,7 +45,8 @@ static bool parse_ipv6(struct rw_str text, uint8_t ret[RW_ADDRESS_BYTES])
     if (!gap)
         return parse_groups(text.p, end, ret) == RW_ADDRESS_BYTES;
     const int before = parse_groups(text.p, gap, ret), after = parse_groups(gap + 2, end, tail);
-    if (before < 0 || after < 0 || before + after >= RW_ADDRESS_BYTES)
+    if (before < 0 || after < 0 || before + after >= RW_ADDRESS_BYTES ||
+        memchr(text.p, '.', (size_t)(gap - text.p)))
         return false;
     memset(ret + before, 0, (size_t)(RW_ADDRESS_BYTES - before));
     memcpy(ret + RW_ADDRESS_BYTES - after, tail, (size_t)after);

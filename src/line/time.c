@@ -229,18 +229,18 @@ static bool take_gap(struct cursor *c)
 }
 
 /* Three pairs of digits say little by themselves. */
-static bool is_before_level_and_name(struct cursor c)
+static bool take_level_and_name(struct cursor *c)
 {
     int thread;
-    take_blanks(&c);
-    if (take_number(&c, 1, 9, &thread))
-        take_blanks(&c);
-    const struct rw_str level = take_letters(&c);
-    if (level.n < 4 || rw_line_level(level) < 0 || !take_blanks(&c))
+    take_blanks(c);
+    if (take_number(c, 1, 9, &thread))
+        take_blanks(c);
+    const struct rw_str level = take_letters(c);
+    if (level.n < 4 || rw_line_level(level) < 0 || !take_blanks(c))
         return false;
-    while (c.at < c.end && *c.at != ' ')
-        c.at++;
-    return c.at[-1] == ':';
+    while (c->at < c->end && *c->at != ' ')
+        c->at++;
+    return c->at[-1] == ':';
 }
 
 static bool take_unix_time(struct cursor *c)
@@ -312,7 +312,7 @@ static bool take_conversion(struct cursor *c, char letter, const char *rest)
     case '_':
         return take_gap(c);
     case 'L':
-        return is_before_level_and_name(*c);
+        return take_level_and_name(c);
     default:
         return take_one_of(c, letter == '-' ? "-/." : "%");
     }

@@ -93,7 +93,7 @@ def _():
         for hours in (-12, -1, 0.5, 14)
     ]
     zoned = time.strftime("%FT%T.000Z", time.gmtime(time.time() - 3600))
-    b.send("text", "\n".join(trace + ["no time"] + local + [zoned + " boom"]))
+    b.send("text", "\n".join(["no time"] + trace + local + [zoned + " boom"]))
     same(set(trace), {r["line"] for r in b.search("_time:2015-10-18", topic="text")})
     same({"no time", *local}, {r["line"] for r in b.search("_time:15m", topic="text")})
     same([zoned], [r["time"] for r in b.search("boom", topic="text")])

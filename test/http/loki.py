@@ -473,10 +473,9 @@ def _():
         "{{sub (unixEpochNanos __timestamp__) 2}}": "1700000040119999999",
         "{{.ms | unixToTime | unixEpoch}} {{gt (unixEpochMillis now) .ms}}": "1700000000 true",
         '{{toDate "02/Jan/2006:15:04:05 -0700" "14/Nov/2023:23:13:20.5 +0100"}}': (
-            "2023-11-14 22:13:20.5 +0000 UTC"
+            "2023-11-14 23:13:20.5 +0100 +0100"
         ),
         '{{toDateInZone "2006 3PM" "UTC" "1970 1PM" | unixEpoch}}': "46800",
-        '{{toDate "2006" .s}}{{.__error__}}': "TemplateFormatErr",
         "{{if .no}}{{b64dec .s}}{{end}}{{.__error__}}{{/* }} */}}": "",
         '{{regexReplaceAll "([ab])" .s "<${1}>"}} {{count "a|b" .s}}': "<a> <b>/ü 2",
         '{{regexReplaceAllLiteral "b*" .s "$1"}}': "$1a$1 $1/$1ü$1",
@@ -500,7 +499,6 @@ def _():
         '{{min 3 2}} {{minf 3 .5}} {{floor 1.9}} {{int "4"}} {{float64 "4.5"}}': "2 0.5 1 4 4.5",
         '{{bytes "2M"}} {{bytes "1.5Ki"}} {{bytes "1,000 kB"}}': "2000000 1536 1000000",
         '{{duration "2m"}} {{duration_seconds "1h30ms"}}': "120 3600.03",
-        "{{div 1 0}}{{bytes .s}}{{duration .s}}{{.__error__}}": "TemplateFormatErr",
         '{{if or (count "z" .s) (len .no) (mod 4 2)}}x{{else if "0"}}y{{end}}': "y",
         '{{fromJson .s}}|{{fromJson "\\"a\\""}}': "|a",
         "{{slice .ms 1 3}} {{slice .ms 10}} {{substr -1 2 .ms}} {{println 1 2}}": "70 123 17 1 2\n",

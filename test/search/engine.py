@@ -124,7 +124,7 @@ def _():
         write(b, "slow", ["a" * 17 + "!"] * 100000 + ["b" * 60 + "!"])
         assert "fewer values" in refusal(b, "| count by id")
         assert "limit 100" in refusal(b, "| sort by took")
-        assert "too many steps" in refusal(b, "topic:slow ~`(b+)+$`")
+        assert "too many steps" in refusal(b, "topic:slow ~`(b+)+(?!x)$`")
         assert "1024 filters" in refusal(b, "a " * 2000)
         assert "position" in refusal(b, "*", follow=1, position="1~x")
         same(lines(5000)[::-1], [r["line"] for r in search(b, "*")[0]], "in many pages")

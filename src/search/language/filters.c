@@ -14,6 +14,7 @@
 #include "search/language/parser.h"
 #include "base/buf.h"
 #include "base/utf8.h"
+#include "line/level.h"
 
 enum { NESTING_MAX = 20 };
 
@@ -482,7 +483,8 @@ static void add_text_behind_label(struct rw_parser *p, struct rw_filter *any, st
 {
     struct rw_filter *all = add_filter(p, any, text);
     add_filter(p, all, phrase(RW_STR_LIT(""), label));
-    if (text.child)
+    /* `Error: full` is meant to find "Error: the disk is full". */
+    if (text.child && rw_line_level((struct rw_str){label.p, label.n - 1}) < 0)
         add_adjacency(p, all, label, *text.child);
 }
 

@@ -1,4 +1,5 @@
-foreach name : ['frame', 'record', 'level', 'nested', 'find', 'number', 'date', 'json', 'logfmt', 'syslog', 'pattern', 'parse']
+foreach name : ['frame', 'record', 'level', 'nested', 'find', 'number', 'date', 'json', 'logfmt', 'syslog', 'pattern', 'parse',
+    'head', 'zone', 'mend', 'access', 'address', 'entry']
   test('line/' + name, executable('test_line_' + name, 'test_' + name + '.c',
     dependencies: [line, dep_cmocka]))
 endforeach

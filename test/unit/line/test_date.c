@@ -10,10 +10,10 @@ static void test_forms(void **state)
         {"2026-11", "2026-11"},
         {"2026-11-23T06:32:30.123456+02:00", "2026-11-23T06:32:30.123456+02:00"},
         {"2026-11-23 06:32:30,123", "2026-11-23T06:32:30.123"},
-        {"2026-11-23 06:32:30 +0100 CET", "2026-11-23T06:32:30+0100"},
+        {"2026-11-23 06:32:30 +0100 CET", "2026-11-23T06:32:30+01:00"},
         {"2026-11-23 06:32:30 UTC", "2026-11-23T06:32:30Z"},
         {"2026/11/23 06:32:30", "2026-11-23T06:32:30"},
-        {"23/Nov/2026:06:32:30 +0000", "2026-11-23T06:32:30+0000"},
+        {"23/Nov/2026:06:32:30 +0000", "2026-11-23T06:32:30Z"},
         {"23/Nov/2026:06:32:30", "2026-11-23T06:32:30"},
         {"Nov  3 06:32:30", "0000-11-03T06:32:30"},
         {"Nov 23 2026 06:32:30", "2026-11-23T06:32:30"},
@@ -32,28 +32,6 @@ static void test_forms(void **state)
         "now", "23/Nov/2026"};
     for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++)
         assert_false(rw_line_date(rw_str(none[i]), date));
-}
-
-static void test_lines(void **state)
-{
-    (void)state;
-    static const char *const lines[][2] = {
-        {"2026-11-23T06:32:30Z ERROR boom", "2026-11-23T06:32:30Z"},
-        {"[2026-11-23 06:32:30,437] INFO", "2026-11-23T06:32:30.437"},
-        {"2026/11/23 06:32:30 Zone is up", "2026-11-23T06:32:30"},
-        {"2026-11-23 06:32:30 UTC+8 x", "2026-11-23T06:32:30"},
-        {"2026-11-23 06:32:30.1234567891234 -05:00 x", "2026-11-23T06:32:30.123456789-05:00"},
-        {"[Sun Dec  4 04:47:44.123456 2005] [notice]", "2005-12-04T04:47:44.123456"},
-        {"Mon, 23 Nov 2026 05:32:30 GMT app", "2026-11-23T05:32:30Z"},
-        {"::1 - - [17/May/2015:10:05:03 +0200] \"GET", "2015-05-17T10:05:03+0200"},
-        {"msg=\"::1 - - [17/May/2015:10:05:03 +0200]\"", ""},
-        {"expires 2026-11-23T06:32:30Z", ""},
-        {"2026-11-23 06:32:30 PM x", ""},
-        {"Sun Dec 04 04:47:44", ""}};
-    char date[RW_LINE_DATE];
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
-        assert_string_equal(rw_line_date_of_line(rw_str(lines[i][0]), date) ? date : "",
-                            lines[i][1]);
 }
 
 static void test_complete(void **state)
@@ -75,7 +53,7 @@ static void test_complete(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_forms), cmocka_unit_test(test_lines),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_forms),
                                        cmocka_unit_test(test_complete)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,9 +22,9 @@ static void test_containers(void **state)
         unit_finds("2026-11-23T06:32:30.1+01:00 stderr P level=warn msg=\"cut o", "level", "warn"));
     assert_true(
         unit_finds("2026-11-23T06:32:30.123456789Z {\"level\":\"error\"}", "level", "error"));
-    assert_true(unit_finds("2026-11-23T06:32:30Z level=error time=5ms", "time", "5ms"));
-    assert_false(
-        unit_finds("2026-11-23T06:32:30.123456789Z stdout X level=error", "level", "error"));
+    assert_true(
+        unit_finds("2026-11-23T06:32:30Z level=error time=5ms", "time", "2026-11-23T06:32:30Z"));
+    assert_false(unit_finds("2026-11-23T06:32:30.123456789Z stdout X n=1", "stream", "stdout"));
 }
 
 static void test_daemons(void **state)
@@ -56,6 +56,23 @@ static void test_sentences(void **state)
     assert_true(unit_finds("{\"level\":\"error\",\"ratio\":NaN}", "level", "error"));
 }
 
+static void test_text(void **state)
+{
+    (void)state;
+    static const char prefixed[] =
+        "2026-11-23 06:32:30 INFO [main] got {\"level\":\"error\",\"a\":{\"b\":1}} n=2";
+    assert_true(unit_finds(prefixed, "level", "INFO"));
+    assert_true(unit_finds(prefixed, "time", "2026-11-23 06:32:30"));
+    assert_true(unit_finds(prefixed, "a.b", "1"));
+    assert_true(unit_finds(prefixed, "n", "2"));
+    assert_true(
+        unit_finds("web | {\"msg\":\"ERROR is a word\",\"level\":\"info\"}", "level", "info"));
+    assert_true(unit_finds("\x1b[31mERROR\x1b[0m \x1b[3muser\x1b[0m=bob", "user", "bob"));
+    assert_true(unit_finds("{\"a\":{\"b\":1,\"c\":\"cut o", "a.b", "1"));
+    assert_false(unit_finds("GET /find?q=1 took=2", "/find?q", "1"));
+    assert_false(unit_finds("a=1 http://host/b=2", "http://host/b", "2"));
+}
+
 static void test_text_that_was_asked_for(void **state)
 {
     (void)state;
@@ -72,6 +89,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_containers), cmocka_unit_test(test_daemons),
-        cmocka_unit_test(test_sentences), cmocka_unit_test(test_text_that_was_asked_for)};
+        cmocka_unit_test(test_sentences), cmocka_unit_test(test_text),
+        cmocka_unit_test(test_text_that_was_asked_for)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -75,8 +75,8 @@ static void pasted_text(void **state)
     finds("user:=bob OR user:\"bob\" OR host:9092", "");
     finds("file or directory", "1 ");
     finds("“such file” i(DIRECTORY)", "1 ");
-    finds("not there: -] env.init()", "2 ");
-    finds("not there: env", "2 ");
+    finds("not there: [- -] env.init()", "2 ");
+    finds("there: env", "");
     finds("Error: <nil> OR Error: level:error _msg:(is not there)", "2 ");
     finds("Error: there", "2 ");
     finds("is not level:error", "2 ");

@@ -269,7 +269,7 @@ static void frequent_pairs_of_words_are_counted_without_reading(void **state)
         answer(text);
         assert_int_equal(rig.progress.matches, search_rig_count_plainly(&rig, rw_str(text)));
     }
-    answer("\"Job ÜBER\" | count");
+    answer("\"Job job\" | count");
     assert_true(rig.progress.matches > 0 && rig.progress.records_scanned == 0);
 }
 

@@ -1,0 +1,139 @@
+"""Where Loki, OTLP and Elasticsearch have ways of their own that their clients count on."""
+
+import json
+import os
+from urllib.parse import quote
+
+from web import Web, main, refused, same, test
+
+T0, NS = 1700000400, 10**9
+
+
+def push(labels, *lines):
+    """A line is a text, or (seconds after T0, text)."""
+    timed = (one if isinstance(one, tuple) else (i + 1, one) for i, one in enumerate(lines))
+    values = [[str((T0 + at) * NS), line] for at, line in timed]
+    same(204, b.call("/loki/api/v1/push", {"streams": [{"stream": labels, "values": values}]})[0])
+
+
+def ask(route, query, seconds=600, **params):
+    period = {"start": T0 * NS, "end": (T0 + seconds) * NS}
+    return b.json("/loki/api/v1/" + route, query=query, **period, **params)["data"]
+
+
+def entries(query):
+    streams = ask("query_range", query)["result"]
+    found = sorted(((v, s["stream"]) for s in streams for v in s["values"]), key=lambda e: e[0])
+    return [{**labels, "line": line} for (_, line), labels in found]
+
+
+def points(route, query, **params):
+    result = ask(route, query, **params)["result"]
+    return [(round(t - T0), float(v)) for s in result for t, v in s["values"]]
+
+
+@test("stages: what a label is after them")
+def _():
+    for i, (line, stages, label, wanted) in enumerate(
+        (
+            ("a=502 said a=200", "logfmt", "a", "502"),
+            ('{"a":1,"a":2}', "json", "a", "1"),
+            ('{"a":{"b":7,"c":"cut', "json", "a_b", "7"),
+            ('{"a":"cut', "json", "__error__", "JSONParserErr"),
+            ('{"a":NaN,"b":1}', 'json | __error__=""', "b", "1"),
+            ('{"log":"a=1 b=2\\n"}', 'json | line_format "{{.log}}" | logfmt', "b", "2"),
+            ("a=1 cached b=2,", 'logfmt --strict | __error__=""', "b", "2,"),
+            ('a=1 b="x', "logfmt --strict", "__error__", "LogfmtParserErr"),
+            ('{"a":1}', 'json | level=""', "a", "1"),
+            ('{"a":"x\\nTimeout\\ny"}', 'json | a=~".*Timeout.*"', "a", "x\nTimeout\ny"),
+            ("a=1", "logfmt | label_format a=b", "a", "1"),
+            ("a=1", 'logfmt | label_format a="{{duration .b}}"', "a", "1"),
+            ("a=1", 'line_format "{{duration .b}}"', "line", "a=1"),
+            ("a=x", 'line_format `{{toDate "2006" __line__}}`', "__error__", "TemplateFormatErr"),
+            ("a=x", "line_format `{{div 1 0}}{{bytes __line__}}`", "__error__", "TemplateFormatErr"),
+            ("a=3MB", "logfmt | a > 1M and a < 1Gi and a > 2k", "a", "3MB"),
+            ("a=90s", "logfmt | a > 1m", "a", "90s"),
+        )
+    ):
+        push({"case": str(i)}, line)
+        same([wanted], [e.get(label) for e in entries('{case="%d"} | %s' % (i, stages))], stages)
+
+
+@test("templates: printf and zones")
+def _():
+    push({"job": "t"}, "x")
+    templates = {
+        'printf "%x %X %#x %o %b %c" 42 255 -42 8 5 228': "2a FF -0x2a 10 101 ä",
+        'printf "%+d|%05d|%-4d|%4s|%.2s|%x" 42 -42 7 "ä" "äöü" "hi"': "+42|-0042|7   |   ä|äö|6869",
+        'printf "%.1e %g %g %6.2f %.3g" 3.75 0.1 1e21 3.14159 1234': "3.8e+00 0.1 1e+21   3.14 1.23e+03",
+        'toDateInZone "2006-01-02" "+01:00" "2021-11-02" | unixEpoch': "1635807600",
+    }
+    if os.path.exists("/usr/share/zoneinfo/Europe/Berlin"):
+        summer = '(toDateInZone "2006-01-02" "Europe/Berlin" "2021-07-02")'
+        templates[summer + '.Format "15:04 Z07:00"'] = "00:00 +02:00"
+        templates[summer + ' | date "15:04"'] = "22:00"
+    for template, wanted in templates.items():
+        same(wanted, entries('{job="t"} | line_format `{{%s}}`' % template)[0]["line"])
+
+
+@test("charts: the step that has begun, volumes, and quantiles at any step")
+def _():
+    push({"job": "c"}, (10, "v=10"), (20, "v=20"), (30, "v=30"), (40, "v=1000"), (280, "v=1"))
+    count = 'sum(count_over_time({job="c"}[1m]))'
+    same([(60, 4), (300, 1)], points("query_range", count, seconds=290, step=60))
+    same([(120, 18), (360, 3)], points("index/volume_range", '{job="c"}', step=120))
+    slow = 'quantile_over_time(0.95, {job="c"} | logfmt | unwrap v [2m]) by (job)'
+    for step in (120, 60):
+        same(854.5, round(dict(points("query_range", slow, step=step))[120], 1))
+
+
+@test("a variable with thousands of values in a URL")
+def _():
+    pods = ["checkout-5d8f7c9b6d.%05d" % i for i in range(4000)]
+    for pod in (pods[1234], pods[1234] + "0"):
+        push({"pod": pod}, "x")
+    selector = "{pod=~`(%s)`}" % "|".join(pods).replace(".", "\\.")
+    same([pods[1234]], [e["pod"] for e in entries(selector)])
+    same(414, b.call("/loki/api/v1/query_range", query="x" * 400000)[0])
+
+
+@test("services by Kubernetes' labels, and patterns by level")
+def _():
+    for name in ("app_kubernetes_io_name", "k8s_container_name", "component", "workload"):
+        push({name: "shop", "job": "pods"}, "ERROR payment 1 failed", "INFO order 2 is placed")
+    same(8, len(entries('{service_name="shop"}')))
+    patterns = ask("patterns", '{service_name="shop"}')
+    same({("ERROR", "error"), ("INFO", "info")}, {(p["pattern"].split()[0], p["level"]) for p in patterns})
+
+
+@test("OTLP: the instance is a label, the severity a number, and later members do no harm")
+def _():
+    resource = {"attributes": [{"key": "service.instance.id", "value": {"stringValue": "i-1"}}]}
+    logs = [
+        {"timeUnixNano": str((T0 + i) * NS), "severityNumber": n}
+        for i, n in enumerate((9, 17, "SEVERITY_NUMBER_FATAL2"))
+    ]
+    groups = [{"resource": resource, "scopeLogs": [{"logRecords": logs}, {"later": 1}]}]
+    b.json("/v1/logs", {"resourceLogs": groups + [{"later": 1}]})
+    found = entries('{service_instance_id="i-1"} | severity_number >= 17')
+    same(["17", "22"], [e["severity_number"] for e in found])
+
+
+@test("Elasticsearch: documents with ids, nodes, aliases")
+def _():
+    for root in ("/insert/elasticsearch", ""):
+        for path in ("/shop/_doc/7", "/shop/_create/7"):
+            same(201, b.call(root + path, json.dumps({"a": 1}), method="PUT", topic="es")[0])
+        node = b.json(root + "/_nodes/http")["nodes"]["rollway"]
+        same("127.0.0.1:%d" % b.http, node["http"]["publish_address"])
+        b.json(root + "/" + quote("<shop-{now/d}-000001>", safe=""), {}, method="PUT")
+    same(["shop"] * 4, [r["labels"]["index"] for r in b.records("es")])
+    same(200, b.call("/insert/elasticsearch/shop", method="HEAD")[0])
+    refused(404, "shippers", b.call("/insert/elasticsearch/_search"))
+
+
+b = Web("log.retention.ms=-1")
+try:
+    main()
+finally:
+    b.close()

@@ -1,0 +1,246 @@
+"""Files go in and queries come out right: options, times, entries, pipes, paging."""
+
+import json
+import os
+import subprocess
+import time
+
+from web import Web, main, refused, same, test
+
+T = "2024-06-25T12:54:28.000Z"
+ACCESS = '192.0.2.%d - - [25/Jun/2024:12:54:28 +0000] "GET /%s?q=1 HTTP/1.1" %d 12 "-" "curl/8"'
+
+
+def send(topic, *lines, **params):
+    """-> what the answer says of lines that got the time of arrival"""
+    body = "\n".join(one if isinstance(one, str) else json.dumps(one) for one in lines)
+    with b.open("/api/v1/ingest", body, topic=topic, **params) as answer:
+        same(204, answer.status, answer.read().decode())
+        return answer.getheader("X-Rollway-Untimed")
+
+
+def times(topic):
+    return [r["time"] for r in b.records(topic)]
+
+
+def found(topic, query, **params):
+    return [r["offset"] for r in b.search(query, topic=topic, order="oldest", **params)]
+
+
+def groups(topic, query):
+    return [(*g["by"].values(), *g["stats"].values()) for g in b.search(query, topic=topic)]
+
+
+@test("ignore_fields: nothing of them is stored, and other lines stay as they are")
+def _():
+    lines = {
+        '{"a": 1, "password": "S", "u": {"pin": "S", "n": 2}}': '{"a":1,"u":{"n":2}}',
+        '{"u":[{"pin":"S"}],"u.pin":"S","tmp_1":"S"}': '{"u":[{}]}',
+        '{"pass\\u0077ord":"S","n":NaN,"password":{"x":"S"}}': '{"n":"NaN"}',
+        '{"log":"{\\"password\\":\\"S\\",\\"a\\":1}\\n"}': '{"log":"{\\"a\\":1}\\n"}',
+        '{"a":1,"password":"S': '{"a":1}',
+        'a=1 password="S \\" S" b=2 password=S,x=S': "a=1 b=2",
+        'INFO got {"password":"S"} password=S': "INFO got {}",
+        '{"passwords": 1,  "pin": 2}': '{"passwords": 1,  "pin": 2}',
+    }
+    send("ignored", *lines, ignore_fields=["password, u.pin", "tmp_*"])
+    same(list(lines.values()), b.lines("ignored"))
+    answer = b.call("/insert/jsonline", ACCESS % (1, "", 200), topic="no", ignore_fields="ip")
+    refused(400, "ignore_fields", answer)
+    same([], b.lines("no"))
+
+
+@test("ignore_fields holds on every door, also as a header")
+def _():
+    def text(key, value):
+        return {"key": key, "value": {"stringValue": value}}
+
+    line, header = '{"password":"SECRET"}', {"VL-Ignore-Fields": "password,u.pin"}
+    stream = {"stream": {"password": "SECRET"}, "values": [["0", line, {"u_pin": "SECRET"}]]}
+    user = {"kvlistValue": {"values": [text("pin", "SECRET"), text("id", "7")]}}
+    attributes = [text("password", "SECRET"), {"key": "u", "value": user}]
+    log = {"body": {"stringValue": line}, "attributes": attributes}
+    for path, body in (
+        ("/loki/api/v1/push", {"streams": [stream]}),
+        ("/v1/logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [log]}]}]}),
+        ("/_bulk", '{"create":{}}\n%s\n' % line),
+        ("/web/_doc/7", line),
+    ):
+        assert b.call(path, body, header, topic="doors")[0] < 300
+    same(["{}"] * 4, b.lines("doors"))
+    assert "SECRET" not in str(b.records("doors"))
+    same([1], found("doors", "u_id:7"))
+
+
+@test("options that can not be obeyed are refused")
+def _():
+    for words, headers, params in (
+        ("debug", {}, {"debug": 1}),
+        ("debug", {"VL-Debug": "true"}, {}),
+        ("decolorize_fields", {}, {"decolorize_fields": "_msg"}),
+        ("pipelines", {}, {"pipeline": "redact"}),
+        ("Mars/Base", {}, {"_time_zone": "Mars/Base"}),
+        ("unknown time zone", {}, {"_time_zone": "../../../etc/localtime"}),
+        ("_time_format", {}, {"_time_format": "dd/MM/yyyy"}),
+    ):
+        refused(400, words, b.call("/api/v1/ingest", "x", headers, topic="refused", **params))
+    same(431, b.call("/api/v1/ingest", "x", {"VL-Ignore-Fields": "a," * 600}, topic="refused")[0])
+    refused(400, "pipelines", b.call("/_ingest/pipeline/redact", {}, method="PUT"))
+    answer = b.json("/_bulk", '{"create":{"pipeline":"redact"}}\n{}\n', topic="refused")
+    same((400, []), (answer["items"][0]["create"]["status"], b.lines("refused")))
+
+
+@test("a tenant does not see the lines of another")
+def _():
+    for tenant in ("a", "b", None):
+        headers = {"X-Scope-OrgID": tenant} if tenant else {}
+        b.send("tenants", "of %s" % tenant, headers, extra_fields="who=%s" % tenant)
+    for tenants, wanted in (("a", ["None", "a"]), ("a|b", ["None", "a", "b"]), ("c", ["None"])):
+        header = {"X-Scope-OrgID": tenants}
+        same(wanted, b.json("/loki/api/v1/label/who/values", headers=header)["data"])
+        same(len(wanted), b.search("* | count", headers=header, topic="tenants")[0]["count"])
+
+
+@test("times: zones by name and by parameter; what is unclear is reported, not guessed")
+def _():
+    clocks = ("14:54:28 CEST", "05:54:28 PDT", "09:54:28 -03", "20:54:28 UTC+8", "12:54:28")
+    same(None, send("zones", *("2024-06-25 %s x" % c for c in clocks)))
+    send("zones", "2024-06-25 20:54:28 CST x", {"ts": "2024-06-25 20:54:28"}, _time_zone="+08:00")
+    send("zones", "at 25|06|24 12.54.28", _time_format="%d|%m|%y %H.%M.%S")
+    if os.path.exists("/usr/share/zoneinfo/Europe/Berlin"):
+        send("zones", "2024-06-25 14:54:28 x", _time_zone="Europe/Berlin")
+    same({T}, set(times("zones")))
+    assert "_time_zone" in send("unclear", "2024-06-25 20:54:28 CST x")
+    assert send("unclear", "x", "03/04/2024 12:00:00 x", T + " x").startswith("2 of 3 lines")
+    same([0, 1, 2], found("unclear", "_time:10m"))
+    assert b"rollway_ingest_untimed_records_total" in b.call("/metrics")[1]
+
+
+@test("times that only the other lines of a file can tell")
+def _():
+    send("order", "03/04/2024 12:00:00 x", "25/04/2024 12:00:00 x")
+    send("order", "04/03/2024 12:00:00 x", "04/25/2024 12:00:00 x")
+    same(["2024-04-03", "2024-04-25"] * 2, [t[:10] for t in times("order")])
+    seconds = range(1719320068, 1719420068, 4000)
+    same(None, send("column", *("node%d %d up" % (s % 7, s) for s in seconds)))
+    same(T, times("column")[0])
+    assert send("ids", *("order %d placed" % s for s in seconds)).startswith("25 of 25")
+
+
+@test("a syslog file has its days, and a number its nanoseconds")
+def _():
+    day = time.gmtime(time.time() - 3 * 86400)
+    send("days", time.strftime("%b %e %T web1 sshd[1]: x", day), {"ts": 1719320068123900001})
+    same([time.strftime("%FT%T.000Z", day), "2024-06-25T12:54:28.123900001Z"], times("days"))
+
+
+@test("the lines of an entry have its time and level, and are shown together")
+def _():
+    entry = ["2024-06-25 12:54:28 ERROR failed", "Traceback (most recent call last):", "  File x"]
+    entry += ["KeyError: 'id'", "During handling of the above exception:", "SELECT 1"]
+    send("entries", "2024-06-25 12:54:27 INFO before", *entry, "2024-06-25 12:54:29 INFO after")
+    same([1, 2, 3, 4, 5, 6], found("entries", "level:error _time:2024-06-25 12:54:28"))
+    same([1, 2, 3, 4, 5, 6], found("entries", "KeyError | context entry"))
+    same([0], found("entries", "before | context entry"))
+
+
+@test("an access log has fields, and any text can be given some")
+def _():
+    send("web", *(ACCESS % one for one in ((1, "a", 200), (2, "b", 503), (2, "b", 500))))
+    same([("/b", 2)], groups("web", "status:>=500 | top 5 path"))
+    same([("192.0.2.2", 2)], groups("web", "* | count by ip | filter count:>1"))
+    send("text", "job a took 5 ms", "job b took 70 ms", "job b took 30 ms", "other")
+    extract = '* | extract "job <job> took <ms> ms"'
+    same([("b", 100)], groups("text", extract + " | stats by job sum(ms) as s | filter s>10"))
+    same([2, 1], found("text", extract + " | filter ms:>10 | sort by ms"))
+    same({"ms": "5"}, b.search("a" + extract[1:] + " | fields ms", topic="text")[0]["fields"])
+    for query, words in (("* | count | filter n:>1", "no column"), ("* | extract 'x'", "<name>")):
+        refused(400, words, b.call("/api/v1/search", query=query))
+
+
+@test("fields: hidden ones, those in arrays, long ids, networks")
+def _():
+    send(
+        "fields",
+        {"topic": "orders", "id": 1763556497161513793, "e": [{"n": 3}, {"n": 9}], "ip": "::1"},
+        {"topic": "mail", "id": 1763556497161513792, "e": [{"n": 9}], "ip": "[2001:DB8:1::7]:80"},
+    )
+    same([0], found("fields", "topic_extracted:orders"))
+    same([1, 0], found("fields", "* | sort by id"))
+    same([("3,9", 1), ("9", 1)], groups("fields", "* | uniq e.n"))
+    same([(21,)], groups("fields", "* | stats sum(e.n)"))
+    for query in ("ip:2001:db8::/32", "ip:2001:db8:1:0::7", "-ip:::1", "ip:in(2001::/16, a)"):
+        same([1], found("fields", query), query)
+    refused(400, "32 bits", b.call("/api/v1/search", query="ip:10.0.0.0/33"))
+
+
+@test("queries mean what was typed")
+def _():
+    wanted = '2024-06-25 12:54:28 status:  404 user: bob Mu\u0308ller {"a/b-c":"/x:y"}'
+    send("typed", wanted, "2024-06-25 12:55:28.404 status: 200 user: eve told bob 12:54")
+    for query in (
+        "status: 404",
+        "user: bob",
+        "M\u00fcller",
+        "bob\u00a0404\u200b status: 404",
+        '"user:\u00a0bob"',
+        r"a\/b\-c:\/x\:y",
+        "_time:2024-06-25 12:54",
+        "_time:2024-06-25 14:54:28,000 CEST",
+        "_time:[2024-06-25 9:00, 2024-06-25 12:55)",
+        "(" * 20 + "status: 404" + ")" * 20,
+    ):
+        same([0], found("typed", query), query)
+
+
+@test("a regular expression gets through a long line")
+def _():
+    long = "retry " + "user error data " * 6400 + "timeout"
+    b.send("long", ("user error timeout retry\n%s\n%s retry" % (long, long)).encode() + b"\xff")
+    same([0], found("long", '~".*user.*error.*timeout.*retry$"'))
+    same([0, 2], found("long", '~"^.*user.+error.+timeout\\s+retry"'))
+
+
+@test("paging reaches every line, whether they had no time or all the same")
+def _():
+    send("untimed", *("line %d" % i for i in range(350)))
+    send("tied", *("%s line %d" % (T, i) for i in range(349)), "2024-06-25T12:54:29Z last")
+    for topic in ("untimed", "tied"):
+        for direction in ("forward", "backward"):
+            seen, period = set(), {"start": 10**18, "end": 2 * 10**18}
+            for _ in range(6):
+                streams = b.json(
+                    "/loki/api/v1/query_range",
+                    query='{topic="%s"}' % topic,
+                    limit=100,
+                    direction=direction,
+                    **period,
+                )["data"]["result"]
+                page = sorted((int(ns), line) for s in streams for ns, line in s["values"])
+                seen.update(line for _, line in page)
+                forward = direction == "forward"
+                period.update({"start": page[-1][0]} if forward else {"end": page[0][0] + 1})
+            same(350, len(seen), topic + direction)
+    same(list(range(100, 150)), found("tied", "*", skip=100, limit=50))
+    same([100, 101], found("untimed", "*", start=times("untimed")[100], end=times("untimed")[102]))
+
+
+@test("a batch that unpacks to much is read in parts")
+def _():
+    lines = "".join("%s n%d\n" % ("a " * size, i) for i, size in enumerate([400000] * 9 + [3000000]))
+    for codec in ("zstd", "gzip", "lz4"):
+        subprocess.run(
+            ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", codec, "-z", codec]
+            + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=30000000", "-Xbatch.size=30000000"],
+            input=(lines + "end\n").encode(),
+            check=True,
+        )
+        same([(11,)], groups(codec, "a OR end | count"))
+        same([0, 5, 9, 10], found(codec, "n0 OR n5 OR n9 OR end | fields _offset"))
+
+
+b = Web("log.retention.ms=-1")
+try:
+    main()
+finally:
+    b.close()
