@@ -57,7 +57,7 @@ static bool may_have_listed(struct rw_str list, struct rw_str text)
     return false;
 }
 
-static void put(struct rw_buf *out, struct rw_str text)
+static void put_text(struct rw_buf *out, struct rw_str text)
 {
     rw_buf_add(out, text.p, (size_t)text.n);
 }
@@ -89,14 +89,14 @@ static void copy_members(struct cleaner *c, struct rw_json_scan scan, struct rw_
     for (const char *comma = ""; rw_json_next_member(&scan, &key, &v) == RW_OK;) {
         const struct rw_str name = rw_ingest_json_text(&key, &decoded);
         rw_buf_add_str(&c->path, outer_n > c->path_from ? "." : "");
-        put(&c->path, name);
+        put_text(&c->path, name);
         const struct rw_str path = rw_ingest_text(&c->path);
         if (is_listed(c->in->options.ignored_fields,
                       rw_text_between(path.p + c->path_from, path.p + path.n), c->is_header)) {
             c->has_cut = true;
         } else {
             rw_buf_add_str(out, comma);
-            put(out, (struct rw_str){key.text.p - 1, key.text.n + 2});
+            put_text(out, (struct rw_str){key.text.p - 1, key.text.n + 2});
             rw_buf_add_u8(out, ':');
             if (v.kind == RW_JSON_STRING && rw_line_message_rank(name) >= 0)
                 copy_message(c, &v, out);
@@ -116,7 +116,7 @@ static void copy_value(struct cleaner *c, const struct rw_json_scan *outer,
 {
     const bool is_string = v->kind == RW_JSON_STRING, is_object = v->kind == RW_JSON_OBJECT;
     if (!is_object && v->kind != RW_JSON_ARRAY) {
-        put(out, (struct rw_str){v->text.p - is_string, v->text.n + 2 * is_string});
+        put_text(out, (struct rw_str){v->text.p - is_string, v->text.n + 2 * is_string});
         return;
     }
     struct rw_json_scan scan = rw_json_inside(outer, v);
@@ -147,7 +147,7 @@ static struct rw_str copy_object(struct cleaner *c, struct rw_str text, struct r
     scan = rw_json_scan(mended.json, NULL);
     const struct rw_str own = {text.p, mended.used};
     if (!may_have_listed(c->in->options.ignored_fields, own)) {
-        put(out, own);
+        put_text(out, own);
     } else if (rw_json_next(&scan, &v) == RW_OK) {
         c->has_cut |= mended.is_cut; /* the unfinished member may be one of them */
         copy_value(c, &scan, &v, out);
@@ -185,7 +185,7 @@ static void copy_pairs(struct cleaner *c, struct rw_str text, struct rw_buf *out
         const struct rw_line_field *f = &c->pairs.fields[i];
         if (f->name.p < at || !is_listed(list, f->name, false))
             continue;
-        put(out, rw_text_between(at, f->name.p));
+        put_text(out, rw_text_between(at, f->name.p));
         at = end_of_pair(f, end);
         if (at < end && *at == ' ')
             at++;
@@ -193,7 +193,7 @@ static void copy_pairs(struct cleaner *c, struct rw_str text, struct rw_buf *out
             out->n--;
         c->has_cut = true;
     }
-    put(out, rw_text_between(at, end));
+    put_text(out, rw_text_between(at, end));
 }
 
 static void copy_line(struct cleaner *c, struct rw_str line, struct rw_buf *out)
@@ -219,7 +219,7 @@ static bool still_has_listed(struct cleaner *c, struct rw_str line)
     return false;
 }
 
-static struct rw_str finish(struct cleaner *c, struct rw_str text, struct rw_buf *out)
+static struct rw_str finish_cleaning(struct cleaner *c, struct rw_str text, struct rw_buf *out)
 {
     c->in->batches.failed |= out->failed || c->path.failed;
     text = c->has_cut ? rw_ingest_text(out) : text;
@@ -238,7 +238,7 @@ struct rw_str rw_ingest_clean_line(struct rw_ingest *in, struct rw_str line, str
     rw_arena_init(&arena, 0);
     copy_line(&c, rw_line_without_colours(line, &arena), out);
     rw_arena_deinit(&arena);
-    return finish(&c, line, out);
+    return finish_cleaning(&c, line, out);
 }
 
 struct rw_str rw_ingest_clean_header(struct rw_ingest *in, struct rw_str name, struct rw_str value,
@@ -248,7 +248,7 @@ struct rw_str rw_ingest_clean_header(struct rw_ingest *in, struct rw_str name, s
     if (value.n <= 0 || (value.p[0] != '{' && value.p[0] != '['))
         return value;
     rw_line_record_init(&c.pairs);
-    put(&c.path, name);
+    put_text(&c.path, name);
     copy_line(&c, value, out);
-    return finish(&c, value, out);
+    return finish_cleaning(&c, value, out);
 }
