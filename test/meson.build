@@ -1,3 +1,4 @@
+# Suites: 'plain' can not run with sanitizers; 'long' is left to script/test --long.
 # Tests mirror the sources: test/unit/<folder>/test_<file>.c. Each folder lists its own.
 test_support = declare_dependency(include_directories: include_directories('support'))
 wire_messages_c = files('support/wire_messages.c')
@@ -22,6 +23,6 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
   test('install/files, libraries, service', find_program('install.sh'), suite: 'plain', timeout: 240,
     args: [meson.project_build_root(), meson.project_source_root()])
   # Scripts that start servers, ended by signals: the plain build, since its programs are what they start.
-  test('scripts/signals', python, args: [files('signals.py'), meson.project_build_root()], protocol: 'tap', suite: 'plain', timeout: 300)
-  test('install/subproject', find_program('subproject.sh'), args: meson.project_source_root(), suite: 'plain', timeout: 400)
+  test('scripts/signals', python, args: [files('signals.py'), meson.project_build_root()], protocol: 'tap', suite: ['plain', 'long'], timeout: 300)
+  test('install/subproject', find_program('subproject.sh'), args: meson.project_source_root(), suite: ['plain', 'long'], timeout: 400)
 endif

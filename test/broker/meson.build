@@ -2,7 +2,7 @@
 test('broker/traps', python, args: [files('traps.py'), rollway_exe], protocol: 'tap', timeout: 180)
 
 # What hostile peers do. ATTACK_SECONDS makes its race longer.
-test('broker/attack', python, args: [files('attack.py'), rollway_exe], protocol: 'tap', timeout: 300, priority: 1)
+test('broker/attack', python, args: [files('attack.py'), rollway_exe], protocol: 'tap', suite: 'long', timeout: 300, priority: 1)
 
 # What clients are told about where the broker is, seen from network namespaces.
 test('broker/address', python, args: [files('address.py'), rollway_exe], protocol: 'tap', timeout: 120)

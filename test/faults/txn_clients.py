@@ -1,4 +1,4 @@
-"""The clients of txn_kill.py, one process each: txn_clients.py ROLE NAME PORT HISTORY
+"""Clients for crashes, one process each: txn_clients.py ROLE NAME BROKERS HISTORY
 
 Each runs until it is killed or fenced, and appends what it does to the history (txn_history.py).
 """
@@ -16,11 +16,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import txn_requests  # noqa: E402
 from kwire import Client  # noqa: E402
 
-ROLE, NAME, PORT = sys.argv[1], sys.argv[2], int(sys.argv[3])
+ROLE, NAME, BROKERS = sys.argv[1:4]
 HISTORY = os.open(sys.argv[4], os.O_WRONLY | os.O_APPEND)
 PARTITIONS = range(4)
 COMMON = {
-    "bootstrap.servers": "127.0.0.1:%d" % PORT,
+    "bootstrap.servers": BROKERS,
     "reconnect.backoff.ms": 10,
     "reconnect.backoff.max.ms": 50,
     "topic.metadata.refresh.fast.interval.ms": 20,
@@ -93,13 +93,14 @@ def writer():
 
 
 def writer_v2():
-    """librdkafka has no transaction version 2. Any error but a passing one ends this client."""
+    """librdkafka has no transaction version 2. Any error but a passing one ends this client.
+    For a single broker."""
 
     def insist(call, *args):
         passing = ("COORDINATOR", "NOT_", "CONCURRENT", "KAFKA_STORAGE", "REQUEST_TIMED_OUT")
         while True:
             try:
-                p.c = p.c or Client(("127.0.0.1", PORT), 60)
+                p.c = p.c or Client(tuple(BROKERS.split(":")), 60)
                 error = call(*args)
                 if error == "NONE":
                     return

@@ -41,15 +41,16 @@ SETTINGS = (
 class Clients:
     """One process for each role, and the history that they write."""
 
-    def __init__(self, directory, port):
-        self.path, self.port = os.path.join(directory, "history.jsonl"), port
+    def __init__(self, directory, brokers):
+        self.path, self.brokers = os.path.join(directory, "history.jsonl"), brokers
         self.history, self.partial_line = open(self.path, "w+b"), b""
         self.events, self.running, self.frozen = [], {}, []
         self.numbers = itertools.count()
 
     def start(self, role):
         name = "%s.%d" % (role, next(self.numbers))
-        command = [sys.executable, CLIENTS, role, name, str(self.port), self.path]
+        command = ["setpriv", "--pdeathsig", "KILL", sys.executable, CLIENTS]
+        command += [role, name, self.brokers, self.path]
         self.running[role] = name, subprocess.Popen(command)
 
     def kill(self, *roles):
@@ -175,7 +176,7 @@ def txn_kill(binary, directory, rounds, crash=Broker.kill):
 
     data = os.path.join(directory, "data")
     broker = Broker(binary, directory, data, *SETTINGS)
-    clients = Clients(directory, broker.port)
+    clients = Clients(directory, broker.bootstrap)
     try:
         broker.start()
         rollway("topic", "create", "in", "out", "-p", str(len(PARTITIONS)))

@@ -2,4 +2,4 @@
 test('broker/histories', python, args: [files('play.py'), rollway_exe], protocol: 'tap', timeout: 300)
 # Hundreds of starts: too slow with sanitizers.
 test('broker/histories with kills', python, args: [files('play.py'), rollway_exe, '--kill'],
-  protocol: 'tap', suite: 'plain', timeout: 600)
+  protocol: 'tap', suite: ['plain', 'long'], timeout: 600)

@@ -127,6 +127,7 @@ archive() {
 # objects FILE...: below src/, built where circles.py and tidy.py look for them.
 objects() {
     local file
+    mkdir -p "$TREE/build"
     for file; do
         mkdir -p "$TREE/build/src/${file%/*}"
         gcc -c -o "$TREE/build/src/$file.o" "$TREE/src/$file"

@@ -23,7 +23,7 @@ def circles(uses: Graph) -> Iterator[list[str]]:
     """The shortest circle through each node that has one, each told once."""
     told = set()
     for start in sorted(uses):
-        paths, seen = collections.deque([[start]]), set()
+        paths, seen = collections.deque([[start]]), set[str]()
         while paths:
             path = paths.popleft()
             if start in uses.get(path[-1], {}):

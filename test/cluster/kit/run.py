@@ -79,6 +79,10 @@ def spawn(command, output):
     command = ["setpriv", "--pdeathsig", "KILL", *map(str, command)]
     with open(output, "ab") as f:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=f, stderr=f, env=env)
+    return adopt(process)
+
+
+def adopt(process):
     _processes.append(process)
     return process
 
@@ -168,6 +172,12 @@ def arguments():
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("--controller", choices=("rollway", "kafka"), default="rollway")
+    parser.add_argument(
+        "--brokers",
+        choices=("rollway", "kafka"),
+        default="rollway",
+        help="kafka: to see whether a scenario asks for what Apache Kafka does",
+    )
     parser.add_argument("--keep", action="store_true", help="keep settings, logs and data")
     parser.add_argument("-v", "--verbose", action="store_true", help="show steps as they begin")
     return parser
@@ -176,6 +186,8 @@ def arguments():
 def play(scenarios):
     """[(name, function)], one after the other. Does not return."""
     options.program = os.path.abspath(shutil.which(options.program) or options.program)
+    if options.brokers == "kafka":
+        options.controller = "kafka"
     clean_up_at_signals()
     print("1..%d" % len(scenarios), flush=True)
     passed = [_apart(number, *one) for number, one in enumerate(scenarios, 1)]
@@ -188,15 +200,7 @@ def main():
     parser.add_argument("pattern", nargs="?", default="", help="only scenarios whose names match")
     parser.add_argument("--quick", action="store_true", help="without the long scenarios")
     parser.add_argument("--long", action="store_true", help="only those")
-    parser.add_argument(
-        "--brokers",
-        choices=("rollway", "kafka"),
-        default="rollway",
-        help="kafka: to see whether a scenario asks for what Apache Kafka does",
-    )
     parser.parse_intermixed_args(namespace=options)
-    if options.brokers == "kafka":
-        options.controller = "kafka"
     chosen = [s for s in _scenarios if re.search(options.pattern, s[0])]
     if not chosen:
         parser.error("no scenario matches %r" % options.pattern)

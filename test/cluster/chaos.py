@@ -1,0 +1,225 @@
+#!/usr/bin/python3
+"""Random kills, stops, pauses and cuts of a real cluster, under librdkafka's idempotent producer,
+a transactional one, a consumer that commits, and an exactly-once copy. Nothing may be lost, doubled
+or taken back, and all replicas have to be equal in the end.
+
+A round brings one to three faults, lets them last, heals them, and waits until writes go on. The
+seed chooses the faults; what they meet is up to the machine."""
+
+import collections
+import os
+import random
+import sys
+import time
+
+from kit.cluster import SPREAD, Cluster
+from kit.namespaces import Namespaces
+from kit.run import PATIENCE, arguments, note, options, play, step, until
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "faults"))
+import txn_history  # noqa: E402
+import txn_kill  # noqa: E402
+import txn_requests  # noqa: E402
+
+ROLES = ("idempotent", "writer", "reader", "copier")
+SESSION = 0.8  # seconds; faults are shorter and longer than this
+# A client is replaced when it is silent for so long in a healthy cluster: librdkafka 2.0.2 can hang
+# in a commit whose broker was killed.
+HUNG = PATIENCE / 4
+KEYS = {
+    **dict(setting.split("=") for setting in txn_kill.SETTINGS),
+    "rollway.shards": 2,
+    "broker.session.timeout.ms": int(SESSION * 1000),
+    "broker.heartbeat.interval.ms": 100,
+    "replica.lag.time.max.ms": 1000,
+    "replica.fetch.backoff.ms": 50,
+    "replica.fetch.wait.max.ms": 200,
+    "auto.leader.rebalance.enable": "true",
+    "leader.imbalance.check.interval.seconds": 2,
+}
+
+
+class Chaos:
+    def __init__(self):
+        self.luck, self.counts = random.Random(options.seed), collections.Counter()
+        keys = dict(KEYS)
+        if options.controller == "kafka":  # it takes no smaller segments
+            keys |= {key: 1 << 20 for key in keys if key.endswith("segment.bytes")}
+        self.cluster = Cluster(network=Namespaces(), **keys)
+        for topic in ("in", "out"):
+            self.cluster.create(topic, SPREAD + ((1, 3, 2),))
+        self.clients = txn_kill.Clients(".", self.cluster.bootstrap)
+        self.hung = 0
+
+    # ---- faults ----
+
+    def others(self, node):
+        return [n for n in self.cluster.nodes if n is not node]
+
+    def kill(self, node):
+        node.kill()
+
+    def stop(self, node):
+        """By SIGTERM, whether its partitions can be handed over or not."""
+        node.state = "down"
+        node.process.terminate()
+
+    def pause(self, node):
+        node.pause()
+
+    def cut_off(self, node):
+        self.cluster.network.cut(node, self.others(node))
+
+    def cut_from_one(self, node):
+        self.cluster.network.cut(node, [self.luck.choice(self.others(node))])
+
+    def deafen(self, node):
+        for other in self.others(node):
+            self.cluster.network.drop(other, node)
+
+    def kill_all(self, _):
+        for node in self.cluster.nodes:
+            node.kill()
+
+    def one_fault(self):
+        c = self.cluster
+        # A JVM takes seconds to come back, so Kafka's controller is hit less often.
+        rarely = 0.3 if c.controller.program == "rollway" else 0.05
+        weights = {self.kill: 8, self.pause: 4, self.cut_off: 3, self.cut_from_one: 2}
+        weights |= {self.deafen: 1, self.stop: 1, self.kill_all: rarely}
+        up = [n for n in c.nodes if n.state == "up"]
+        if up:
+            node = self.luck.choices(up, [rarely if n is c.controller else 1 for n in up])[0]
+            fault = self.luck.choices(list(weights), list(weights.values()))[0]
+            self.counts[fault.__name__] += 1
+            step(f"fault {self.counts.total()}: {fault.__name__}, {node}")
+            fault(node)
+
+    def heal(self):
+        c = self.cluster
+        c.mend()
+        for node in c.nodes:
+            if node.state == "paused":
+                node.resume()
+        for node in sorted(c.nodes, key=lambda n: n.process.poll() is None):
+            if node.state == "down":
+                until(lambda: node.process.poll() is not None, f"{node} does not stop", every=0.01)
+                assert node.process.returncode in (0, 143, -9), f"{node} has ended badly"
+                node.start()
+
+    # ---- clients ----
+
+    def wait_for(self, roles, reached, what):
+        """Keeps these roles running until reached(new events)."""
+        since = time.monotonic()
+
+        def look():
+            nonlocal since
+            if time.monotonic() > since + HUNG:
+                since, self.hung = time.monotonic(), self.hung + 1
+                step(f"{sorted(roles)} hang, and are replaced")
+                self.clients.kill(*roles)
+            for role in roles:
+                running = self.clients.running.get(role)
+                if not running or running[1].poll() is not None:
+                    self.clients.start(role)
+            return reached(self.clients.new_events())
+
+        until(look, what, 2 * PATIENCE, every=0.02)
+
+    def progress_of(self, *roles):
+        def all_have_acted(events):
+            done = [e for e in events if e["type"] == "ok" and e["op"] != "poll"]
+            idle.difference_update(e["proc"].split(".")[0] for e in done)
+            return not idle
+
+        idle = set(roles)
+        self.clients.new_events()
+        self.wait_for(idle, all_have_acted, lambda: f"{idle} do not go on after healing")
+
+    def fence(self, *roles):
+        """Ends the transactions of dead clients, as a successor would."""
+
+        def succeeded(role):
+            node = self.cluster.coordinator(role, transactions=True)
+            return txn_requests.Producer(node, role).init() == "NONE"
+
+        for role in roles:
+            until(lambda: succeeded(role), f"{role} is not fenced")
+
+    # ---- the run ----
+
+    def round(self, number):
+        for _ in range(min(self.luck.choice((1, 2, 2, 3)), options.faults - self.counts.total())):
+            self.one_fault()
+            time.sleep(self.luck.random() / 10)
+        if self.luck.random() < 0.1:
+            self.clients.kill(self.luck.choice(list(self.clients.running)))
+        time.sleep(self.luck.choice((0, 0.2, 0.5, 1.4)) * SESSION)
+        self.heal()
+        # Most rounds begin while some replicas still catch up and some clients still search.
+        if number % 5:
+            self.progress_of("idempotent")
+        else:
+            self.cluster.settled("in")
+            self.progress_of(*ROLES)
+
+    def final_events(self):
+        def copied_all(_):
+            at = {e["log"]: e["offset"] for e in self.clients.events if e.get("group") == "copier"}
+            return all(at.get(f["log"], 0) > f["records"][-1][0] for f in finals)
+
+        step("the clients end, and the copy catches up")
+        c = self.cluster
+        self.clients.kill(*self.clients.running)
+        self.fence("writer", "copier")
+        for node in c.brokers:  # what the dead had sent is in the logs then, or never will be
+            node.stop()
+            node.start()
+            c.settled("in")
+        finals = txn_kill.final_reads(c)
+        self.wait_for(["copier"], copied_all, "the copy does not become complete")
+        self.clients.kill("copier")
+        self.fence("copier")
+        copies = txn_kill.read_all(c, "out").items()
+        return finals + [
+            {"op": "copied", "log": f"in-{p}", "values": [v for _, v in r]} for p, r in copies
+        ]
+
+    def compare_replicas(self):
+        """With leaders that stay where they are put."""
+        c = self.cluster
+        c.controller.stop()
+        c.controller.keys["auto.leader.rebalance.enable"] = "false"
+        c.controller.keys["broker.session.timeout.ms"] = 9000
+        c.controller.start()
+        for topic in ("in", "out"):
+            c.equal_replicas(topic)
+
+    def run(self):
+        self.progress_of(*ROLES)
+        began = time.monotonic()
+        for number in range(1, options.faults + 1):
+            if self.counts.total() < options.faults:
+                self.round(number)
+        self.progress_of(*ROLES)
+        note("faults for %.0f s: %s" % (time.monotonic() - began, dict(self.counts)))
+        finals = self.final_events()
+        events = self.clients.events
+        found = txn_history.check(events + finals)
+        assert not found, f"{len(found)} anomalies: {found[:5]}"
+        self.compare_replicas()
+        self.cluster.rollway("txn", "find-hanging")
+        done = collections.Counter(e["op"] for e in events if e["type"] == "ok")
+        note(f"{done['send']} records, {done['txn']} transactions, {done['offset']} offsets")
+        ends = sum(e["op"] == "exit" for e in events)
+        note(f"clients have ended with an error {ends} times, and hung {self.hung} times")
+
+
+parser = arguments()
+parser.add_argument("--program", required=True, help="the rollway to test")
+parser.add_argument("--faults", type=int, default=1000, help="how many (1000)")
+parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
+parser.parse_args(namespace=options)
+title = f"{options.faults} faults, controller {options.controller}, seed {options.seed}"
+play([(title, lambda: Chaos().run())])

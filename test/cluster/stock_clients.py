@@ -1,0 +1,136 @@
+#!/usr/bin/python3
+"""The clients of ../interop/matrix and Kafka Streams, while each broker in turn is stopped and
+started. script/interop rolling-restart fetches them and runs this."""
+
+import collections
+import functools
+import os
+import random
+import sys
+
+from kit.cluster import SPREAD, Cluster
+from kit.run import PATIENCE, arguments, note, options, play, same, step, until
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "interop", "matrix"))
+from clients import JAVA, all_clients  # noqa: E402
+from programs import Programs  # noqa: E402
+
+KEYS = {"default.replication.factor": 3, "min.insync.replicas": 2}
+
+
+def rolling_restart(c, begins, goes_on):
+    """begins(broker that stays) comes right before each stop; goes_on() waits for progress."""
+    goes_on()
+    for node in c.brokers:
+        step(f"{node} is stopped")
+        begins(c[node.id % 3 + 1])
+        node.stop()
+        goes_on()
+        step(f"{node} is started")
+        node.start()
+        for topic in c[node.id % 3 + 1].view().topics:
+            c.settled(topic)
+    goes_on()
+
+
+def write(c, topic, lines):
+    text = "".join(f"{i % 3} {line}\n" for i, line in enumerate(lines))
+    c.rollway("produce", topic, "-f", r"%p %v\n", stdin=text)
+
+
+def committed(c, topic, *words):
+    return c.rollway("consume", topic, "-e", "--read-committed", *words).splitlines()
+
+
+def client_rides_through(client):
+    """As a producer, as a member of a group, and as an exactly-once relay if it can be one."""
+
+    def adapter(verb, broker, name, argument="-"):
+        return programs.start(*client.command, verb, broker.address, name, argument)
+
+    def begins(broker):
+        name = f"written{len(producers)}"
+        c.create(name + "-none", SPREAD)
+        producers[name + "-none"] = adapter("produce", broker, name, "none")
+        more()
+
+    def more():
+        lines = [str(n) for n in range(len(written), len(written) + 12)]
+        written.extend(lines)
+        for topic in ("read", "relayed"):
+            write(c, topic, lines)
+
+    def all_is_relayed():
+        if relays[-1].process.poll() is not None:  # it may give up; its successor goes on
+            relays[-1].ended = True
+            relays.append(adapter("relay", c.running()[0], "relayed"))
+        return set(committed(c, "relayed-out")) == set(written)
+
+    def all_is_read():
+        assert member.process.poll() is None, member.lines(errors=True)[-5:]
+        return set(member.lines()) == set(written)
+
+    def goes_on():
+        more()
+        until(all_is_read, "the member does not read on", 2 * PATIENCE)
+        if relays:
+            until(all_is_relayed, "the relay does not go on", 2 * PATIENCE, every=0.3)
+        for producer in producers.values():
+            producer.finish()
+
+    c, written, producers = Cluster(**KEYS), [], {}
+    for topic in ("read", "relayed", "relayed-out"):
+        c.create(topic, SPREAD)
+    with Programs(options.program, c.bootstrap) as programs:
+        member = adapter("member", c[3], "read", "eager")
+        relays = [adapter("relay", c[3], "relayed")] if client.has("transactions") else []
+        rolling_restart(c, begins, goes_on)
+    for topic in producers:
+        stored = sorted(map(int, committed(c, topic)))
+        same(list(range(100)), stored if client.has("idempotence") else sorted(set(stored)), topic)
+    if relays:
+        same(written, sorted(committed(c, "relayed-out"), key=int), "the relay's output")
+        note(f"the relay gave up {len(relays) - 1} times")
+    note(f"the member read {len(member.lines()) - len(written)} records twice")
+
+
+def streams_counts_each_word_once():
+    def more(_=None):
+        lines = [[f"w{luck.randrange(50)}" for _ in range(5)] for _ in range(40)]
+        written.update(word for line in lines for word in line)
+        write(c, "lines", map(" ".join, lines))
+
+    def counts():
+        assert application.process.poll() is None, application.lines(errors=True)[-5:]
+        return committed(c, "counts", "-f", r"%k %v\n")
+
+    def goes_on():
+        more()
+        until(lambda: len(counts()) >= written.total(), "it does not count", 3 * PATIENCE, 0.3)
+
+    c, written, luck = Cluster(**KEYS), collections.Counter(), random.Random(1)
+    for topic in ("lines", "counts"):
+        c.create(topic, SPREAD)
+    with Programs(options.program, c.bootstrap) as programs:
+        classes = f"{options.cache}/java/libs/*:{options.cache}/java/classes"
+        java = [*JAVA, "-Djava.io.tmpdir=" + os.getcwd(), "-cp", classes]
+        application = programs.start(*java, "WordCount", c.bootstrap, os.path.abspath("state"))
+        rolling_restart(c, more, goes_on)
+        seen = collections.Counter()
+        for word, count in map(str.split, counts()):
+            seen[word] += 1
+            same(seen[word], int(count), word)
+        same(written, seen, "the counts")
+
+
+parser = arguments()
+parser.add_argument("program")
+parser.add_argument("cache", type=os.path.abspath, help="where script/interop has put the clients")
+parser.add_argument("clients", nargs="+", help="names of the matrix, or streams")
+parser.parse_args(namespace=options)
+known = {
+    n: functools.partial(client_rides_through, c) for n, c in all_clients(options.cache).items()
+}
+known["streams"] = streams_counts_each_word_once
+play([(name, known[name]) for name in options.clients])
