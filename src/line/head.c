@@ -169,8 +169,8 @@ static bool is_logrus(struct rw_str text)
 
 struct rw_str rw_line_head_level(struct rw_str text)
 {
-    if (is_logrus(text) || is_glog(text))
-        return (struct rw_str){text.p, is_glog(text) ? 1 : 4};
+    if (is_logrus(text))
+        return (struct rw_str){text.p, 4};
     for (int32_t at = 0, numbers = 0, words = 0; at < text.n && at < LOOK_BYTES; at++) {
         struct rw_str word = {text.p + at, 0};
         for (; at < text.n && rw_text_is_word(text.p[at]); at++)
@@ -181,8 +181,9 @@ struct rw_str rw_line_head_level(struct rw_str text)
         }
         const bool leads = words++ == 0, follows_time = leads && numbers >= TIME_NUMBERS_MIN;
         const bool is_closed = at < text.n && memchr("]:>|\t", text.p[at], 5);
-        if (follows_time && word.n == 1 && memchr("VDIWEF", word.p[0], 6)) /* Android */
-            return word;
+        const bool is_android = follows_time && word.n == 1 && memchr("VDIWEF", word.p[0], 6);
+        if (is_android || is_glog(rw_text_between(word.p, text.p + text.n)))
+            return (struct rw_str){word.p, 1};
         if (word.n >= 3 && word.n <= LEVEL_BYTES_MAX &&
             is_level(word, follows_time, leads, is_closed))
             return word;
