@@ -260,6 +260,17 @@ static void warn_of_windows_text(struct produce *p, const char *name, struct rw_
     if (memcmp(line.p + line.n - 2, "\r\n", 2) == 0 && !rw_cli_has(p->cli, "delimiter"))
         rw_cli_note(p->cli, "%s: values keep the \\r of their line ends; -D '\\r\\n' drops it",
                     name);
+    else if (memchr(line.p, '\r', line.n - 1) && !memchr(line.p, '\n', line.n) &&
+             !rw_cli_has(p->cli, "delimiter"))
+        rw_cli_note(p->cli,
+                    "%s: its lines end with \\r alone and are one record; -D '\\r' splits them",
+                    name);
+    if (line.p[0] == '[' &&
+        (memchr("\r\n", line.p[1], 2) || (line.n > 2 && !memcmp(line.p, "[{\"", 3))))
+        rw_cli_note(p->cli,
+                    "%s looks like a JSON array; rollway pipe - --parse auto --to-topic TOPIC "
+                    "makes a record of each object",
+                    name);
 }
 
 /* Sends one record out of the buffer. *ret_got 1: sent; 0: nothing is left; RW_E_SHORT: more is

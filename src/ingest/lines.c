@@ -136,6 +136,24 @@ static void add_documents(struct rw_ingest *in, struct rw_str body)
     }
 }
 
+/* As on old Macs. Where there is an LF, a CR is part of its line, as in a progress bar. */
+static bool ends_lines_with_cr(struct rw_str body)
+{
+    return body.n > 0 && !memchr(body.p, '\n', (size_t)body.n) &&
+           memchr(body.p, '\r', (size_t)body.n);
+}
+
+/* In `copy`, which is empty or holds the body. */
+static struct rw_str with_lf_for_cr(struct rw_ingest *in, struct rw_str body, struct rw_buf *copy)
+{
+    if (!copy->n)
+        rw_buf_add(copy, body.p, (size_t)body.n);
+    in->batches.failed |= copy->failed;
+    for (size_t i = 0; i < copy->n; i++)
+        copy->p[i] = copy->p[i] == '\r' ? '\n' : copy->p[i];
+    return rw_ingest_text(copy);
+}
+
 void rw_ingest_lines(struct rw_ingest *in, struct rw_str body)
 {
     struct rw_slice bytes = rw_slice(body.p, (size_t)body.n);
@@ -150,6 +168,8 @@ void rw_ingest_lines(struct rw_ingest *in, struct rw_str body)
         in->batches.failed |= utf8.failed;
         body = rw_ingest_text(&utf8);
     }
+    if (!in->err.code && ends_lines_with_cr(body))
+        body = with_lf_for_cr(in, body, &utf8);
     add_documents(in, in->body = rw_ingest_without_bom(body));
     rw_buf_deinit(&utf8);
 }

@@ -85,3 +85,17 @@ enum rw_line_place rw_line_entry_next(struct rw_line_entry *e, struct rw_line_re
         return RW_LINE_GOES_ON;
     return begin_entry(e, rank_of(r), false);
 }
+
+int rw_line_entry_lend(const struct rw_line_entry *e, struct rw_str time, struct rw_line_record *r)
+{
+    const size_t outer = r->n;
+    int rc = rw_line_record_look(r);
+    r->n += r->inner;
+    if (!rc && e->level.p)
+        rc = rw_line_record_add(r, RW_STR_LIT("level"), RW_LINE_STRING, e->level);
+    if (!rc && time.n > 0)
+        rc = rw_line_record_add(r, RW_STR_LIT("time"), RW_LINE_STRING, time);
+    r->inner = r->n - outer;
+    r->n = outer;
+    return rc == RW_E_NOMEM ? rc : RW_OK;
+}

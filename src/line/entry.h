@@ -19,3 +19,6 @@ enum rw_line_place {
 /* Takes the next line, which is parsed into r. */
 enum rw_line_place rw_line_entry_next(struct rw_line_entry *e, struct rw_line_record *r,
                                       bool has_time);
+/* Gives a line that goes on with the entry its level and this time, as inner fields. */
+RW_MUST int rw_line_entry_lend(const struct rw_line_entry *e, struct rw_str time,
+                               struct rw_line_record *r);

@@ -114,6 +114,16 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
+/* In a sentence, NUL and either byte of a no-break space count as well. */
+static bool is_blank_at(const struct reader *in, int32_t at)
+{
+    const char *p = in->line.p + at;
+    if (is_blank(*p) || in->how != RW_LINE_LOGFMT_SENTENCE)
+        return is_blank(*p);
+    return *p == 0 || (*p == '\xa0' && at > 0 && p[-1] == '\xc2') ||
+           (*p == '\xc2' && at + 1 < in->line.n && p[1] == '\xa0');
+}
+
 /* 'op=login res=failed' from its first quote on. False: it has no blank or no end, and is a word
  * like others. */
 static bool single_quoted(struct reader *in, struct rw_str *ret)
@@ -172,7 +182,7 @@ static int value_in_sentence(struct reader *in, struct rw_str name)
     bool has_pairs = false;
     if (at < n && p[at] == '=')
         return wrong(in, at, "a comparison, not a pair");
-    for (int depth = 0; at < n && !is_blank(p[at]); at++) {
+    for (int depth = 0; at < n && !is_blank_at(in, at); at++) {
         depth += nesting(p[at]);
         has_pairs |= depth == 0 && p[at] == '=';
         if (depth < 0 || (depth == 0 && !has_pairs && is_separator(p[at]) &&
@@ -192,7 +202,7 @@ static int bare(struct reader *in, struct rw_str name)
         return rw_line_record_add(in->r, name, RW_LINE_STRING, text);
     if (in->how == RW_LINE_LOGFMT_SENTENCE)
         return value_in_sentence(in, name);
-    while (in->at < in->line.n && !is_blank(p[in->at]))
+    while (in->at < in->line.n && !is_blank_at(in, in->at))
         in->at++;
     text.n = (int32_t)(p + in->at - text.p);
     /* "size=10, free=3" and "a == b" are prose, or code. */
@@ -229,14 +239,14 @@ static int pair(struct reader *in)
 {
     int32_t from = in->at;
     const char *p = in->line.p;
-    while (in->at < in->line.n && !is_blank(p[in->at]) && p[in->at] != '=' && p[in->at] != '"')
+    while (in->at < in->line.n && !is_blank_at(in, in->at) && p[in->at] != '=' && p[in->at] != '"')
         in->at++;
     struct rw_str name = {p + from, in->at - from}, text;
     if (in->how == RW_LINE_LOGFMT_SENTENCE && in->at < in->line.n && p[in->at] == '=')
         name = name_in_sentence(name);
     if (name.n == 0)
         return wrong(in, from, "a name was expected");
-    if (in->at == in->line.n || is_blank(p[in->at]))
+    if (in->at == in->line.n || is_blank_at(in, in->at))
         return word_alone(in, name);
     if ((in->how == RW_LINE_LOGFMT_SENTENCE || in->how == RW_LINE_LOGFMT_STRICT) &&
         is_address(name))
@@ -248,7 +258,7 @@ static int pair(struct reader *in)
         return bare(in, name);
     in->at++;
     int rc = quoted(in, &text);
-    if (!rc && in->at < in->line.n && !is_blank(p[in->at]) && !skips_words(in))
+    if (!rc && in->at < in->line.n && !is_blank_at(in, in->at) && !skips_words(in))
         rc = wrong(in, in->at, "a blank was expected behind the quote");
     return rc ? rc : rw_line_record_add(in->r, name, RW_LINE_STRING, text);
 }
@@ -259,7 +269,7 @@ int rw_line_parse_logfmt(struct rw_str line, enum rw_line_logfmt how, struct rw_
     struct reader in = {line, 0, r, err, how, false};
     bool values = false;
     for (;;) {
-        while (in.at < line.n && is_blank(line.p[in.at]))
+        while (in.at < line.n && is_blank_at(&in, in.at))
             in.at++;
         if (in.at == line.n)
             break;
@@ -268,7 +278,7 @@ int rw_line_parse_logfmt(struct rw_str line, enum rw_line_logfmt how, struct rw_
             return rw_err_set(err, rc, "more than %d fields, or too much of them",
                               RW_LINE_FIELDS_MAX);
         if (rc == RW_E_INVAL && skips_words(&in)) {
-            while (in.at < line.n && !is_blank(line.p[in.at]))
+            while (in.at < line.n && !is_blank_at(&in, in.at))
                 in.at++;
             continue;
         }

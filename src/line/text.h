@@ -46,6 +46,16 @@ static inline struct rw_str rw_text_without_line_end(struct rw_str text)
     return text;
 }
 
+/* Of a blank, a tab, or a no-break space at p; Java writes the narrow one before AM. 0: none. */
+static inline int rw_text_blank_length(const char *p, const char *end)
+{
+    if (p < end && (*p == ' ' || *p == '\t'))
+        return 1;
+    if (end - p >= 2 && p[0] == '\xc2' && p[1] == '\xa0')
+        return 2;
+    return end - p >= 3 && !memcmp(p, "\xe2\x80\xaf", 3) ? 3 : 0;
+}
+
 /* By bytes: < 0, 0, > 0. */
 int rw_text_compare(struct rw_str a, struct rw_str b);
 /* `names` ends with NULL. */

@@ -91,8 +91,8 @@ static bool take_one_of(struct cursor *c, const char *set)
 static bool take_blanks(struct cursor *c)
 {
     const char *from = c->at;
-    while (take_one_of(c, " \t"))
-        continue;
+    for (int n; (n = rw_text_blank_length(c->at, c->end)) > 0;)
+        c->at += n;
     return c->at > from;
 }
 

@@ -111,14 +111,27 @@ END
 @test "level, time and pairs of klog and glog" {
     cat >klog <<'END'
 I1123 06:32:30.123456       7 pod.go:12] "Pod is up" pod="db"
+E1123 is the code of the error
 E1123 06:32:30.123456       7 pod.go:13] "Pod has failed" pod="web"
 W20011123 06:32:30.123456 4411 main.cc:9] slow
 2026-11-23T06:32:30.123456789Z stderr F F1123 06:32:30.123456 1 main.go:1] no config
-E1123 is the code of the error
 END
-    [ "$("$R" pipe - --where 'level >= warn' <klog)" = "$(sed -n 2,4p klog)" ]
-    [ "$("$R" pipe - --where 'pod = web' <klog)" = "$(sed -n 2p klog)" ]
-    [ "$("$R" pipe - --where 'time < 2002' <klog)" = "$(sed -n 3p klog)" ]
+    [ "$("$R" pipe - --where 'level >= warn' <klog)" = "$(sed -n 3,5p klog)" ]
+    [ "$("$R" pipe - --where 'pod = web' <klog)" = "$(sed -n 3p klog)" ]
+    [ "$("$R" pipe - --where 'time < 2002' <klog)" = "$(sed -n 4p klog)" ]
+}
+
+@test "text is read as search reads it: levels, times, traces and access logs" {
+    cat >text <<'END'
+2026-11-23 06:32:30 INFO ready
+2026-11-24 06:32:30 ERROR failed
+java.io.IOException: full
+  at a.B.c(B.java:1)
+::1 - - [23/Nov/2026:06:32:30 +0000] "GET /a HTTP/1.1" 503 12
+END
+    [ "$("$R" pipe - --where 'level >= error' <text)" = "$(sed -n 2,4p text)" ]
+    [ "$("$R" pipe - --where 'time >= 2026-11-24' <text)" = "$(sed -n 2,4p text)" ]
+    [[ $("$R" pipe - --where 'status >= 500' -f json <text) == '{"message":"::1 '*'"status":503,"bytes":12}' ]]
 }
 
 @test "expressions choose lines: levels by their names, numbers, nested fields, regular expressions" {

@@ -50,7 +50,7 @@ def _():
             ("a=1", 'logfmt | label_format a="{{duration .b}}"', "a", "1"),
             ("a=1", 'line_format "{{duration .b}}"', "line", "a=1"),
             ("a=x", 'line_format `{{toDate "2006" __line__}}`', "__error__", "TemplateFormatErr"),
-            ("a=x", "line_format `{{div 1 0}}{{bytes __line__}}`", "__error__", "TemplateFormatErr"),
+            ("a=x", "line_format `{{bytes __line__}}`", "__error__", "TemplateFormatErr"),
             ("a=3MB", "logfmt | a > 1M and a < 1Gi and a > 2k", "a", "3MB"),
             ("a=90s", "logfmt | a > 1m", "a", "90s"),
         )
@@ -64,8 +64,9 @@ def _():
     push({"job": "t"}, "x")
     templates = {
         'printf "%x %X %#x %o %b %c" 42 255 -42 8 5 228': "2a FF -0x2a 10 101 ä",
-        'printf "%+d|%05d|%-4d|%4s|%.2s|%x" 42 -42 7 "ä" "äöü" "hi"': "+42|-0042|7   |   ä|äö|6869",
-        'printf "%.1e %g %g %6.2f %.3g" 3.75 0.1 1e21 3.14159 1234': "3.8e+00 0.1 1e+21   3.14 1.23e+03",
+        'printf "%+d|%05d|%-4d|%4s|%.2s" 42 -42 7 "ä" "äöü"': "+42|-0042|7   |   ä|äö",
+        'printf "%x %6.2f %.3g" "hi" 3.14159 1234': "6869   3.14 1.23e+03",
+        'printf "%.1e %g %g" 3.75 0.1 1e21': "3.8e+00 0.1 1e+21",
         'toDateInZone "2006-01-02" "+01:00" "2021-11-02" | unixEpoch': "1635807600",
     }
     if os.path.exists("/usr/share/zoneinfo/Europe/Berlin"):
@@ -87,6 +88,13 @@ def _():
         same(854.5, round(dict(points("query_range", slow, step=step))[120], 1))
 
 
+@test("interval thins out the lines")
+def _():
+    push({"job": "i"}, *"abcdef")
+    streams = ask("query_range", '{job="i"}', interval="2s", limit=2)["result"]
+    same(["f", "d"], [line for s in streams for _, line in s["values"]])
+
+
 @test("a variable with thousands of values in a URL")
 def _():
     pods = ["checkout-5d8f7c9b6d.%05d" % i for i in range(4000)]
@@ -103,7 +111,8 @@ def _():
         push({name: "shop", "job": "pods"}, "ERROR payment 1 failed", "INFO order 2 is placed")
     same(8, len(entries('{service_name="shop"}')))
     patterns = ask("patterns", '{service_name="shop"}')
-    same({("ERROR", "error"), ("INFO", "info")}, {(p["pattern"].split()[0], p["level"]) for p in patterns})
+    levels = {(p["pattern"].split()[0], p["level"]) for p in patterns}
+    same({("ERROR", "error"), ("INFO", "info")}, levels)
 
 
 @test("OTLP: the instance is a label, the severity a number, and later members do no harm")

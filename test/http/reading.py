@@ -134,6 +134,13 @@ def _():
     same([time.strftime("%FT%T.000Z", day), "2024-06-25T12:54:28.123900001Z"], times("days"))
 
 
+@test("line ends of old Macs, and no-break spaces")
+def _():
+    lines = ("2024-06-25\u00a012:54:28 a\u00a0n=1\u00a0b", "Jun 25, 2024 12:54:28\u202fPM n=1\0")
+    b.send("saved", "\r".join(lines))
+    same(([T, T], [0, 1]), (times("saved"), found("saved", "n:=1")))
+
+
 @test("the lines of an entry have its time and level, and are shown together")
 def _():
     entry = ["2024-06-25 12:54:28 ERROR failed", "Traceback (most recent call last):", "  File x"]
@@ -227,7 +234,8 @@ def _():
 
 @test("a batch that unpacks to much is read in parts")
 def _():
-    lines = "".join("%s n%d\n" % ("a " * size, i) for i, size in enumerate([400000] * 9 + [3000000]))
+    sizes = [400000] * 9 + [3000000]
+    lines = "".join("%s n%d\n" % ("a " * size, i) for i, size in enumerate(sizes))
     for codec in ("zstd", "gzip", "lz4"):
         subprocess.run(
             ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", codec, "-z", codec]

@@ -85,7 +85,7 @@ void rw_loki_add_lines(struct rw_loki *l)
     struct rw_query *q = rw_loki_add(l, rw_logql_plan_lines(&l->logql, l->start_ns, l->end_ns));
     if (!q)
         return;
-    q->limit = l->limit;
+    q->limit = l->interval_ms ? -1 : l->limit;
     q->ascending = l->forward;
 }
 
@@ -122,11 +122,26 @@ void *rw_loki_copy(struct rw_loki *l, const void *p, size_t n)
     return copy ? memcpy(copy, p, n) : NULL;
 }
 
+int64_t rw_loki_time_of(const struct rw_search_row *row)
+{
+    return rw_search_record_time_ns(&(struct rw_search_record){.raw = row->raw});
+}
+
+static bool is_within_interval(const struct rw_loki *l, const struct rw_search_row *row)
+{
+    if (!l->interval_ms || l->n_rows == 0)
+        return false;
+    const int64_t apart_ns = rw_loki_time_of(row) - rw_loki_time_of(&l->rows[l->n_rows - 1]);
+    return (apart_ns < 0 ? -apart_ns : apart_ns) / NS_PER_MS < l->interval_ms;
+}
+
 static bool collect_rows(void *arg, const struct rw_search_row *rows, size_t n)
 {
     struct rw_loki *l = arg;
     for (size_t i = 0; i < n && l->n_rows < (size_t)l->limit && !l->v.err.code; i++) {
         struct rw_search_row row = rows[i];
+        if (is_within_interval(l, &row))
+            continue;
         row.raw.key.n = 0;
         if (l->head_bytes) {
             row.raw.headers.n = 0;

@@ -26,7 +26,8 @@ struct rw_loki {
     bool names_only;
     struct rw_search_row *rows;
     size_t n_rows;
-    size_t head_bytes; /* if set, only so much of each line is kept, and no headers */
+    int64_t interval_ms; /* if set, rows that follow one sooner than this are left out */
+    size_t head_bytes;   /* if set, only so much of each line is kept, and no headers */
     struct rw_loki_pattern *patterns;
     struct rw_search_progress cost;
 
@@ -55,6 +56,7 @@ void rw_loki_add_lines(struct rw_loki *l);
 /* Adds a search that groups the lines of `text` by a label, or by nothing yet if that is null. */
 struct rw_query *rw_loki_add_groups(struct rw_loki *l, struct rw_str text, struct rw_str label);
 void rw_loki_group_by(struct rw_loki *l, struct rw_query *q, struct rw_str label);
+int64_t rw_loki_time_of(const struct rw_search_row *row);
 /* Into the arena. NULL for NULL, and after an error. */
 void *rw_loki_copy(struct rw_loki *l, const void *p, size_t n);
 /* Runs the searches, renders, and ends the call. For another round, render() adds searches and

@@ -42,14 +42,9 @@ static void render_lines(struct rw_loki *l)
     end_result(l);
 }
 
-static int64_t time_of_row(const struct rw_loki *l, size_t i)
-{
-    return rw_search_record_time_ns(&(struct rw_search_record){.raw = l->rows[i].raw});
-}
-
 static void render_ties_and_page(struct rw_loki *l)
 {
-    if (l->n_rows > TIES_MAX && time_of_row(l, TIES_MAX) == time_of_row(l, 0))
+    if (l->n_rows > TIES_MAX && rw_loki_time_of(&l->rows[TIES_MAX]) == rw_loki_time_of(l->rows))
         rw_err_set(&l->v.err, RW_E_TOO_BIG,
                    "more than %d lines have one time, so no page can pass it: narrow the query, or "
                    "use /api/v1/search",
@@ -73,7 +68,8 @@ static void add_lines_between(struct rw_loki *l, int64_t from_ns, int64_t to_ns,
 static void render_page(struct rw_loki *l)
 {
     const int64_t page = l->limit, ns = l->forward ? l->start_ns : l->end_ns - 1;
-    if (page < PAGE_LINES_MIN || l->n_rows < (size_t)page || time_of_row(l, l->n_rows - 1) != ns) {
+    if (page < PAGE_LINES_MIN || l->n_rows < (size_t)page ||
+        rw_loki_time_of(&l->rows[l->n_rows - 1]) != ns) {
         render_lines(l);
         return;
     }
@@ -212,6 +208,8 @@ static void answer_query(struct rw_http_call *call, bool instant)
     if (!rw_loki_parse(l, text.p ? text : RW_STR_LIT(""))) {
         rw_loki_answer(l, NULL);
     } else if (l->logql.root->kind == RW_LOGQL_LINES) {
+        if (!rw_str_is(rw_http_param(call, "interval"), "0"))
+            rw_param_duration_ms(call, "interval", &l->interval_ms, &l->v.err);
         rw_loki_add_lines(l);
         rw_loki_answer(l, render_page);
     } else {

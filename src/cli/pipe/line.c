@@ -5,6 +5,7 @@
 #include "base/human.h"
 #include "cli/pipe/pipe.h"
 #include "os/os.h"
+#include "line/head.h"
 
 /* Standard input is not read again: what lies before the line is written first. */
 static int bad_line(struct rw_pipe *p, const char *hint, const char *reason)
@@ -78,6 +79,23 @@ static int parse(struct rw_pipe *p, struct rw_str text, struct rw_err *err)
     return blank && rc == RW_E_INVAL ? RW_E_NOT_FOUND : rc;
 }
 
+/* To the filter, a stack trace has the level and the time of the line that it follows. */
+static int match_in_entry(struct rw_pipe *p, int32_t partition, struct rw_str text)
+{
+    struct rw_line_time time = {.text = RW_STR_LIT("")};
+    if (partition != p->entry_partition || !p->fields.text)
+        p->entry = (struct rw_line_entry){0};
+    p->entry_partition = partition;
+    if (p->parser != RW_LINE_AUTO || !p->fields.text)
+        return rw_pipe_filter_match(p->filter, &p->fields);
+    const bool has_time = rw_line_head_time(text, NULL, &time);
+    if (rw_line_entry_next(&p->entry, &p->fields, has_time) == RW_LINE_BEGINS)
+        snprintf(p->entry_time, sizeof(p->entry_time), "%.*s", time.text.n, time.text.p);
+    else if (rw_line_entry_lend(&p->entry, rw_str(p->entry_time), &p->fields))
+        return RW_E_NOMEM;
+    return rw_pipe_filter_match(p->filter, &p->fields);
+}
+
 int rw_pipe_take(struct rw_pipe *p, const struct rw_pipe_item *r)
 {
     struct rw_slice value = r->record->value;
@@ -102,7 +120,9 @@ int rw_pipe_take(struct rw_pipe *p, const struct rw_pipe_item *r)
         int rc = parse(p, text, &err);
         if (rc && rc != RW_E_NOT_FOUND)
             return refused(p, r, "parse_error", err.text);
-        int wanted = rc ? 0 : p->filter ? rw_pipe_filter_match(p->filter, &p->fields) : 1;
+        int wanted = rc ? 0 : p->filter ? match_in_entry(p, r->partition, text) : 1;
+        if (wanted == RW_E_NOMEM)
+            return rw_cli_fail(p->cli, RW_EXIT_FAILED, NULL, "out of memory");
         if (wanted < 0)
             return refused(p, r, "too_large",
                            "a regular expression of --where takes too long on it");

@@ -10,6 +10,7 @@
 #include "logger/sink/sink.h"
 #include "pipe/filter.h"
 #include "pipe/format.h"
+#include "line/entry.h"
 #include "line/parse.h"
 
 enum rw_pipe_to { RW_PIPE_TO_STDOUT, RW_PIPE_TO_FILE, RW_PIPE_TO_TOPIC };
@@ -50,9 +51,12 @@ struct rw_pipe {
     struct rw_line_record fields;    /* of the line */
     struct rw_buf rendered, pending; /* one line; lines for the file */
     size_t pending_lines, pending_max;
-    bool in_text;  /* a blank line belongs to the lines of text around it */
-    bool beyond;   /* the rest of a line that is too long is passed over */
-    int64_t *ends; /* with exit_at_end: per partition */
+    struct rw_line_entry entry; /* that the line before belongs to ... */
+    char entry_time[64];
+    int32_t entry_partition; /* ... in this partition */
+    bool in_text;            /* a blank line belongs to the lines of text around it */
+    bool beyond;             /* the rest of a line that is too long is passed over */
+    int64_t *ends;           /* with exit_at_end: per partition */
     int n_open;
     int32_t target_partitions;
     bool dirty; /* something was read since the last commit */
