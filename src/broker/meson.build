@@ -91,10 +91,18 @@ broker_lib = static_library('rw_broker',
 
   # quorum
   'quorum/metalog.c',
+  'quorum/serve.c',
+  'quorum/state_file.c',
   'quorum/kafka_takeover.c',
   'quorum/stored_topics.c',
 
   # controller
+  'controller/controller.c',
+  'controller/members.c',
+  'controller/polls.c',
+  'controller/policy.c',
+  'controller/upkeep.c',
+  'controller/open.c',
   'controller/tour.c',
 
   # link
@@ -164,6 +172,7 @@ broker_lib = static_library('rw_broker',
   'api/describe_cluster.c',
   'api/describe_topic_partitions.c',
   'api/describe_quorum.c',
+  'api/controller_listener.c',
   'api/list_config_resources.c',
   'api/logger_levels.c',
   'api/placement.c',

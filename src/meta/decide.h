@@ -23,6 +23,11 @@ struct rw_meta_policy {
     int32_t request_partitions_max; /* that one request may create */
     size_t partitions_max;          /* in the cluster */
     bool delete_enabled;
+    bool unclean_by_default; /* unclean.leader.election.enable */
+    int32_t node_id;         /* the controller's */
+    bool is_broker;          /* its process is a broker too */
+    const char *cluster_id;
+    int64_t session_us; /* broker.session.timeout.ms */
     void *arg;
     struct rw_uuid (*new_id)(void *arg);
     /* Canonical form of a setting, in the arena; RW_E_INVAL with words, RW_E_NOMEM. Of a broker's
@@ -40,6 +45,7 @@ struct rw_meta_policy {
 };
 
 #define RW_TOPIC_NAME_MAX 249
+#define RW_REPLICAS_MAX   32 /* of a partition, also while it is reassigned */
 
 /* NULL when the name is legal, else words that say why not. */
 const char *rw_topic_name_problem(struct rw_str name);
@@ -76,6 +82,50 @@ RW_MUST int rw_alter_configs_begin(const struct rw_alter_configs_request *in,
 RW_MUST int rw_incremental_alter_configs_begin(
     const struct rw_incremental_alter_configs_request *in, struct rw_arena *arena,
     struct rw_incremental_alter_configs_response *out);
+
+/* ---- leaders and replicas ---- */
+
+RW_MUST int rw_decide_alter_partition(const struct rw_meta *meta,
+                                      const struct rw_meta_policy *policy,
+                                      const struct rw_alter_partition_request *in,
+                                      struct rw_alter_partition_response *out,
+                                      struct rw_meta_records *list);
+RW_MUST int rw_decide_assign_directories(const struct rw_meta *meta,
+                                         const struct rw_meta_policy *policy,
+                                         const struct rw_assign_replicas_to_dirs_request *in,
+                                         struct rw_assign_replicas_to_dirs_response *out,
+                                         struct rw_meta_records *list);
+RW_MUST int rw_decide_elect_leaders(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                    const struct rw_elect_leaders_request *in,
+                                    struct rw_elect_leaders_response *out,
+                                    struct rw_meta_records *list);
+RW_MUST int rw_decide_reassign(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                               const struct rw_alter_partition_reassignments_request *in,
+                               struct rw_alter_partition_reassignments_response *out,
+                               struct rw_meta_records *list);
+RW_MUST int rw_decide_list_reassignments(const struct rw_meta *meta,
+                                         const struct rw_meta_policy *policy,
+                                         const struct rw_list_partition_reassignments_request *in,
+                                         struct rw_list_partition_reassignments_response *out,
+                                         struct rw_meta_records *list);
+/* What nobody asks for: leaders for partitions without one, where a setting allows that now, and
+ * with `preferred` the first replica in place of another leader. At most `limit` records. */
+RW_MUST int rw_decide_elections(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                bool preferred, size_t limit, struct rw_meta_records *list);
+
+/* ---- the rest; brokers are in brokers.h ---- */
+
+/* Each id is given once, for ever. */
+RW_MUST int rw_decide_allocate_producer_ids(const struct rw_meta *meta,
+                                            const struct rw_meta_policy *policy,
+                                            const struct rw_allocate_producer_ids_request *in,
+                                            struct rw_allocate_producer_ids_response *out,
+                                            struct rw_meta_records *list);
+RW_MUST int rw_decide_update_features(const struct rw_meta *meta,
+                                      const struct rw_meta_policy *policy,
+                                      const struct rw_update_features_request *in,
+                                      struct rw_update_features_response *out,
+                                      struct rw_meta_records *list);
 
 /* Takes the next n producer ids, starting at *ret_first: unique in the cluster for ever. */
 RW_MUST int rw_decide_producer_ids(const struct rw_meta *meta, int32_t broker_id, int32_t n,

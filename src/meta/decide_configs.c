@@ -6,6 +6,7 @@
 #include "meta/decide_private.h"
 
 #include "base/same.h"
+#include "meta/own_keys.h"
 #include "wire/error.h"
 
 enum { OP_SET = 0, OP_DELETE = 1, OP_APPEND = 2, OP_SUBTRACT = 3 };
@@ -344,16 +345,51 @@ static int names_twice(const struct rw_incremental_alter_configs_request_resourc
     return RW_OK;
 }
 
-static int change_all(struct row *row, const struct rw_meta_policy *policy,
+/* One of our own keys by its stored name, from a broker that cannot tell whose controller this is.
+ */
+static int change_own_key(const struct rw_meta *meta, const struct row *asked,
+                          const struct rw_meta_policy *policy, const struct rw_own_key *own,
+                          struct rw_incremental_alter_configs_request_config c, bool validate_only,
+                          struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, own->topic_id);
+    struct row row = {.error = asked->error, .message = asked->message};
+    struct settings s;
+    struct rw_str why = RW_STR_NULL;
+    if (own->group.n < 0 && !t) /* it went with its topic */
+        return RW_OK;
+    row.type = t ? RW_RESOURCE_TOPIC : RW_RESOURCE_GROUP;
+    row.name = t ? rw_str(t->name) : own->group;
+    (t ? find_topic : find_group)(meta, &row);
+    c.name = own->key;
+    int rc = begin_settings(&row, true, 1, list->arena, &s);
+    if (rc == RW_OK)
+        rc = change(&s, &row, policy, &c, list->arena, &why);
+    return commit_settings(&row, rc, why, &s, policy, validate_only, list);
+}
+
+static int change_all(const struct rw_meta *meta, struct row *row,
+                      const struct rw_meta_policy *policy,
                       const struct rw_incremental_alter_configs_request_resource *in,
                       bool validate_only, struct rw_meta_records *list)
 {
     struct settings s;
     struct rw_str why = RW_STR_NULL;
     int rc = begin_settings(row, true, (size_t)in->n_configs, list->arena, &s);
-    for (int32_t i = 0; i < in->n_configs && rc == RW_OK; i++)
-        rc = change(&s, row, policy, &in->configs[i], list->arena, &why);
-    return commit_settings(row, rc, why, &s, policy, validate_only, list);
+    const size_t mark = list->n;
+    for (int32_t i = 0; i < in->n_configs && rc == RW_OK && !*row->error; i++) {
+        struct rw_own_key own;
+        if (row->kind == RW_META_BROKER_SETTING && row->name.n == 0 &&
+            rw_own_key_parse(in->configs[i].name, &own))
+            rc = change_own_key(meta, row, policy, &own, in->configs[i], validate_only, list);
+        else
+            rc = change(&s, row, policy, &in->configs[i], list->arena, &why);
+    }
+    if (rc || !*row->error)
+        rc = commit_settings(row, rc, why, &s, policy, validate_only, list);
+    if (*row->error)
+        list->n = mark;
+    return rc;
 }
 
 int rw_incremental_alter_configs_begin(const struct rw_incremental_alter_configs_request *in,
@@ -403,6 +439,6 @@ int rw_decide_incremental_alter_configs(const struct rw_meta *meta,
     int rc = find_all(meta, rows, n, list->arena);
     for (int32_t i = 0; i < n && rc == RW_OK; i++)
         if (!*rows[i].error)
-            rc = change_all(&rows[i], policy, &in->resources[i], in->validate_only, list);
+            rc = change_all(meta, &rows[i], policy, &in->resources[i], in->validate_only, list);
     return rc;
 }

@@ -8,6 +8,8 @@
 #include "base/same.h"
 #include "wire/error.h"
 
+#define INTERNAL_PARTITIONS_MAX 10000
+
 typedef struct rw_create_topics_request_topic topic_in;
 typedef struct rw_create_topics_response_topic topic_out;
 
@@ -69,24 +71,25 @@ static bool check_name(const struct rw_meta *meta, struct rw_str name, bool twic
 
 /* Fills in out->num_partitions and out->replication_factor. */
 static bool check_numbers(const struct rw_meta *meta, const struct rw_meta_policy *policy,
-                          const topic_in *in, topic_out *out)
+                          const struct rw_placer *placer, const topic_in *in, topic_out *out)
 {
     out->num_partitions =
         in->num_partitions == -1 ? policy->default_partitions : in->num_partitions;
     out->replication_factor = in->replication_factor;
     if (in->replication_factor == -1) /* the default never asks for more brokers than there are */
-        out->replication_factor = policy->default_replication > (int16_t)meta->n_brokers
-                                      ? (int16_t)meta->n_brokers
-                                      : policy->default_replication;
+        out->replication_factor =
+            meta->n_brokers > 0 && policy->default_replication > (int16_t)meta->n_brokers
+                ? (int16_t)meta->n_brokers
+                : policy->default_replication;
     if (out->num_partitions <= 0)
         refuse(out, RW_KERR_INVALID_PARTITIONS,
                "Number of partitions must be larger than 0, or -1 for the default");
     else if (out->replication_factor <= 0)
         refuse(out, RW_KERR_INVALID_REPLICATION_FACTOR,
                "Replication factor must be larger than 0, or -1 for the default");
-    else if ((size_t)out->replication_factor > meta->n_brokers)
+    else if (rw_placer_problem(placer, out->replication_factor))
         refuse(out, RW_KERR_INVALID_REPLICATION_FACTOR,
-               "Replication factor is larger than the number of brokers");
+               rw_placer_problem(placer, out->replication_factor));
     return out->error_code == 0;
 }
 
@@ -103,8 +106,8 @@ static int32_t **index_assignment(const topic_in *in, struct rw_arena *arena)
     return by_index;
 }
 
-static bool check_assignment(const struct rw_meta *meta, const topic_in *in,
-                             int32_t *const *by_index, topic_out *out)
+static bool check_assignment(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                             const topic_in *in, int32_t *const *by_index, topic_out *out)
 {
     if (in->num_partitions != -1 || in->replication_factor != -1) {
         refuse(out, RW_KERR_INVALID_REQUEST,
@@ -114,7 +117,7 @@ static bool check_assignment(const struct rw_meta *meta, const topic_in *in,
     int32_t n = in->n_assignments, expected = in->assignments[0].n_broker_ids;
     for (int32_t i = 0; i < n; i++) {
         const char *problem =
-            by_index[i] ? rw_meta_assignment_problem(meta, in->assignments[i].broker_ids,
+            by_index[i] ? rw_meta_assignment_problem(meta, policy, in->assignments[i].broker_ids,
                                                      in->assignments[i].n_broker_ids, expected)
                         : "the partitions of the assignment are not numbered 0, 1, 2 ...";
         if (problem) {
@@ -176,15 +179,14 @@ static int take_configs(const struct rw_meta_policy *policy, const topic_in *in,
     return rc ? rc : tell_configs(own, in->n_configs, list->arena, out);
 }
 
-static int add_partitions(const struct rw_meta *meta, int32_t *const *by_index,
-                          const topic_out *out, struct rw_meta_records *list)
+static int add_partitions(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                          struct rw_placer *placer, int32_t *const *by_index, const topic_out *out,
+                          struct rw_meta_records *list)
 {
-    size_t start = out->topic_id.b[0];
+    const int32_t n = out->replication_factor;
     for (int32_t i = 0; i < out->num_partitions; i++) {
-        int32_t *ids = by_index ? by_index[i] : NULL;
-        if (!ids && rw_meta_place(meta, list->arena, start, i, out->replication_factor, &ids))
-            return RW_E_NOMEM;
-        if (rw_meta_add_partition(list, out->topic_id, i, ids, out->replication_factor))
+        int32_t *ids = by_index ? by_index[i] : rw_placer_next(placer, n, list->arena);
+        if (!ids || rw_meta_add_partition(meta, policy, out->topic_id, i, ids, n, list))
             return RW_E_NOMEM;
     }
     return RW_OK;
@@ -202,7 +204,8 @@ static int64_t partition_budget(const struct rw_meta *meta, const struct rw_meta
 
 static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                         const struct rw_create_topics_request *in, int32_t i, bool twice,
-                        topic_out *out, int64_t *budget, struct rw_meta_records *list)
+                        topic_out *out, int64_t *budget, struct rw_placer *placer,
+                        struct rw_meta_records *list)
 {
     const topic_in *t = &in->topics[i];
     out->name = t->name;
@@ -215,10 +218,13 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
         if (!by_index)
             return RW_E_NOMEM;
     }
-    if (!too_many && (by_index ? !check_assignment(meta, t, by_index, out)
-                               : !check_numbers(meta, policy, t, out)))
+    if (!too_many && (by_index ? !check_assignment(meta, policy, t, by_index, out)
+                               : !check_numbers(meta, policy, placer, t, out)))
         return RW_OK;
-    if (too_many || out->num_partitions > *budget) {
+    /* Groups and transactions must work on a broker that is full of partitions. */
+    const bool is_exempt =
+        rw_topic_is_internal(t->name) && out->num_partitions <= INTERNAL_PARTITIONS_MAX;
+    if (too_many || (out->num_partitions > *budget && !is_exempt)) {
         refuse(out, RW_KERR_POLICY_VIOLATION, too_many_words);
         return RW_OK;
     }
@@ -231,7 +237,7 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
     r->topic_id = out->topic_id;
     int rc = take_configs(policy, t, out, list);
     if (rc == RW_OK && out->error_code == 0)
-        rc = add_partitions(meta, by_index, out, list);
+        rc = add_partitions(meta, policy, placer, by_index, out, list);
     if (out->error_code || in->validate_only)
         list->n = mark;
     if (!out->error_code) /* also when it is only asked: the answer is what creating would get */
@@ -255,12 +261,15 @@ int rw_decide_create_topics(const struct rw_meta *meta, const struct rw_meta_pol
     if (!names || rw_find_same(names, in->n_topics, list->arena, &same))
         return RW_E_NOMEM;
     int64_t budget = partition_budget(meta, policy);
+    struct rw_placer placer;
+    if (rw_placer_init(&placer, meta, policy, list->arena))
+        return RW_E_NOMEM;
     for (out->n_topics = 0; out->n_topics < in->n_topics; out->n_topics++) {
         topic_out *t = &out->topics[out->n_topics];
         rw_create_topics_response_topic_init(t);
         t->error_message = RW_STR_NULL;
         int rc = create_topic(meta, policy, in, out->n_topics, same[out->n_topics] >= 0, t, &budget,
-                              list);
+                              &placer, list);
         if (rc)
             return rc;
         if (t->error_code) {
@@ -282,8 +291,15 @@ static void refuse_grow(grow_out *out, int16_t error, const char *why)
     out->error_message = rw_str(why);
 }
 
-static bool check_grow(const struct rw_meta *meta, const struct rw_meta_topic *t, const grow_in *in,
-                       grow_out *out, int64_t budget, struct rw_arena *arena)
+/* Of the first partition, as it is meant to be when a reassignment has ended. */
+static int32_t replication_of(const struct rw_meta_topic *t)
+{
+    return t->n_partitions ? t->partitions[0].n_replicas - t->partitions[0].n_removing : 1;
+}
+
+static bool check_grow(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                       const struct rw_placer *placer, const struct rw_meta_topic *t,
+                       const grow_in *in, grow_out *out, int64_t budget, struct rw_arena *arena)
 {
     int32_t added = t ? in->count - t->n_partitions : 0;
     if (!t)
@@ -304,27 +320,28 @@ static bool check_grow(const struct rw_meta *meta, const struct rw_meta_topic *t
     else if (in->n_assignments >= 0 && in->n_assignments != added)
         refuse_grow(out, RW_KERR_INVALID_REPLICA_ASSIGNMENT,
                     "The assignment must have as many entries as there are new partitions");
-    for (int32_t i = 0; out->error_code == 0 && i < in->n_assignments; i++) {
-        const char *problem = rw_meta_assignment_problem(
-            meta, in->assignments[i].broker_ids, in->assignments[i].n_broker_ids,
-            t->n_partitions ? t->partitions[0].n_replicas : 0);
+    else if (in->n_assignments < 0 && rw_placer_problem(placer, replication_of(t)))
+        refuse_grow(out, RW_KERR_INVALID_REPLICATION_FACTOR,
+                    rw_placer_problem(placer, replication_of(t)));
+    for (int32_t i = 0; t && out->error_code == 0 && i < in->n_assignments; i++) {
+        const char *problem =
+            rw_meta_assignment_problem(meta, policy, in->assignments[i].broker_ids,
+                                       in->assignments[i].n_broker_ids, replication_of(t));
         if (problem)
             refuse_grow(out, RW_KERR_INVALID_REPLICA_ASSIGNMENT, problem);
     }
     return out->error_code == 0;
 }
 
-static int grow_topic(const struct rw_meta *meta, const struct rw_meta_topic *t, const grow_in *in,
+static int grow_topic(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                      struct rw_placer *placer, const struct rw_meta_topic *t, const grow_in *in,
                       struct rw_meta_records *list)
 {
-    int32_t replication = t->n_partitions ? t->partitions[0].n_replicas : 1;
+    const int32_t n = replication_of(t);
     for (int32_t i = t->n_partitions; i < in->count; i++) {
-        int32_t *ids = NULL;
-        if (in->n_assignments > 0)
-            ids = in->assignments[i - t->n_partitions].broker_ids;
-        else if (rw_meta_place(meta, list->arena, t->id.b[0], i, (int16_t)replication, &ids))
-            return RW_E_NOMEM;
-        if (rw_meta_add_partition(list, t->id, i, ids, replication))
+        int32_t *ids = in->n_assignments > 0 ? in->assignments[i - t->n_partitions].broker_ids
+                                             : rw_placer_next(placer, n, list->arena);
+        if (!ids || rw_meta_add_partition(meta, policy, t->id, i, ids, n, list))
             return RW_E_NOMEM;
     }
     return RW_OK;
@@ -345,6 +362,9 @@ int rw_decide_create_partitions(const struct rw_meta *meta, const struct rw_meta
     if (!names || rw_find_same(names, in->n_topics, list->arena, &same))
         return RW_E_NOMEM;
     int64_t budget = partition_budget(meta, policy);
+    struct rw_placer placer;
+    if (rw_placer_init(&placer, meta, policy, list->arena))
+        return RW_E_NOMEM;
     for (int32_t i = 0; i < in->n_topics; i++) {
         grow_out *r = &out->results[out->n_results++];
         const struct rw_meta_topic *t = rw_meta_topic(meta, in->topics[i].name);
@@ -353,12 +373,13 @@ int rw_decide_create_partitions(const struct rw_meta *meta, const struct rw_meta
         r->name = in->topics[i].name;
         if (same[i] >= 0)
             refuse_grow(r, RW_KERR_INVALID_REQUEST, "the request names this topic twice");
-        if (r->error_code || !check_grow(meta, t, &in->topics[i], r, budget, list->arena))
+        if (r->error_code ||
+            !check_grow(meta, policy, &placer, t, &in->topics[i], r, budget, list->arena))
             continue;
         budget -= in->topics[i].count - t->n_partitions;
         if (in->validate_only)
             continue;
-        int rc = grow_topic(meta, t, &in->topics[i], list);
+        int rc = grow_topic(meta, policy, &placer, t, &in->topics[i], list);
         if (rc)
             return rc;
     }

@@ -108,6 +108,28 @@ int rw_decide_delete_topics(const struct rw_meta *meta, const struct rw_meta_pol
     return rc;
 }
 
+int rw_decide_allocate_producer_ids(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                    const struct rw_allocate_producer_ids_request *in,
+                                    struct rw_allocate_producer_ids_response *out,
+                                    struct rw_meta_records *list)
+{
+    enum { BLOCK = 1000 };
+    (void)policy;
+    if (!rw_meta_is_current(meta, in->broker_id, in->broker_epoch)) {
+        out->error_code = RW_KERR_STALE_BROKER_EPOCH;
+        return RW_OK;
+    }
+    struct rw_producer_ids_record *r = rw_meta_add(list, RW_PRODUCER_IDS_RECORD);
+    if (!r)
+        return RW_E_NOMEM;
+    r->broker_id = in->broker_id;
+    r->broker_epoch = in->broker_epoch;
+    r->next_producer_id = meta->next_producer_id + BLOCK;
+    out->producer_id_start = meta->next_producer_id;
+    out->producer_id_len = BLOCK;
+    return RW_OK;
+}
+
 int rw_decide_producer_ids(const struct rw_meta *meta, int32_t broker_id, int32_t n,
                            int64_t *ret_first, struct rw_meta_records *list)
 {

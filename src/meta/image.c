@@ -154,6 +154,14 @@ void rw_meta_forget_removed(struct rw_meta *m, size_t keep)
     m->cap_removed = 0;
 }
 
+void rw_meta_age_removed(struct rw_meta *m, size_t keep)
+{
+    if (m->n_removed <= keep)
+        return;
+    memmove(m->removed, m->removed + (m->n_removed - keep), keep * sizeof(*m->removed));
+    m->n_removed = keep;
+}
+
 const struct rw_meta_broker *rw_meta_broker(const struct rw_meta *m, int32_t id)
 {
     for (size_t i = 0; i < m->n_brokers; i++)

@@ -130,6 +130,8 @@ struct rw_meta_topic *rw_meta_topic_by_id(const struct rw_meta *m, struct rw_uui
 bool rw_meta_was_removed(const struct rw_meta *m, struct rw_uuid id);
 /* The directories of all but the first `keep` removed topics are gone. */
 void rw_meta_forget_removed(struct rw_meta *m, size_t keep);
+/* Forgets all removed topics but the latest `keep`. */
+void rw_meta_age_removed(struct rw_meta *m, size_t keep);
 const struct rw_meta_broker *rw_meta_broker(const struct rw_meta *m, int32_t id);
 /* NULL: there is no such topic or partition. */
 const struct rw_meta_partition *rw_meta_partition(const struct rw_meta *m, struct rw_uuid topic_id,

@@ -77,9 +77,3 @@ const struct rw_handler_row rw_handlers[] = {
 const struct rw_handler_row rw_broker_handlers[] = {
     {0},
 };
-
-/* All that the controller's listener serves, in the order of the keys. */
-const struct rw_handler_row rw_controller_handlers[] = {
-    {RW_API_API_VERSIONS, rw_handle_api_versions, false},
-    {0},
-};

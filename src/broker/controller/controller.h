@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "broker/config/config.h"
 #include "broker/controller/tour.h"
 #include "broker/shard.h"
 
@@ -16,6 +17,7 @@ struct rw_controller_ask {
     const void *request;
     void *response;         /* initialised by the controller; what it points to lies in the arena */
     struct rw_arena *arena; /* or in the request */
+    bool is_remote;         /* it came over the network */
     /* RW_OK: there is a response. RW_E_UNSUPPORTED: not a request for a controller. RW_E_CLOSED: it
      * has stopped. RW_E_NOMEM, RW_E_FULL: nothing was changed. Else the metadata log has failed. */
     int code;
@@ -33,6 +35,8 @@ void rw_controller_ask(struct rw_shard *s, struct rw_controller_ask *a);
 /* On the starting thread, when the store is open: reads the metadata log, converts it if an earlier
  * version or Apache Kafka wrote it, begins a new epoch. Sets b->controller. */
 RW_MUST int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err);
+/* Where it listens; from any thread. */
+const struct rw_endpoint *rw_controller_endpoint(const struct rw_broker *b);
 /* The next four on shard 0. */
 void rw_controller_start(struct rw_shard *zero);
 /* RW_OK, or why the metadata log takes no more changes. */

@@ -302,6 +302,8 @@ static void init_policy(struct rw_tour *c)
         .request_partitions_max = (int32_t)b->topic_partitions_max,
         .partitions_max = (size_t)b->partitions_max,
         .delete_enabled = b->delete_topics,
+        .node_id = b->node_id,
+        .is_broker = true,
         .arg = c,
         .new_id = new_id,
         .check_value = check_value,

@@ -1,25 +1,22 @@
 /*
- * Checks whether a data directory last used by Apache Kafka (it has a quorum-state file) can be
+ * Checks whether a data directory last used by Apache Kafka (it wrote quorum-state) can be
  * served, by reading its metadata log. Obstacles are errors; unsupported features are warnings.
  */
 #include "broker/quorum/kafka_takeover.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include "base/json_scan.h"
 #include "base/mem.h"
 #include "broker/config/config.h"
-#include "broker/metadata/view.h"
 #include "broker/quorum/metalog.h"
-#include "log/checkpoint.h"
+#include "broker/quorum/state_file.h"
 #include "log/path.h"
 #include "meta/kafka_only_records.h"
+#include "meta/replay.h"
 #include "meta/takeover.h"
-#include "wire/codec.h"
+#include "wire/messages.h"
 #include "wire/record.h"
 
 #define METADATA_NAME "__cluster_metadata-0"
-#define QUORUM_NAME   "quorum-state"
 #define NAMED_MAX     3 /* partitions and topics in a message */
 
 struct look {
@@ -29,7 +26,7 @@ struct look {
     int32_t node_id;
     struct rw_err *err;
     struct rw_metalog store;
-    struct rw_view view;
+    struct rw_meta meta;
 };
 
 /* ---- the quorum ---- */
@@ -44,51 +41,6 @@ static int refuse_controllers(const struct look *l, int64_t other)
         l->dir, (long long)other);
 }
 
-/* Every id that the file names as leader or voter; *ret_other: one that is not this node. */
-static int read_ids(struct rw_json_scan *s, int32_t node_id, int64_t *ret_other)
-{
-    struct rw_json_value name, v;
-    int rc;
-    while ((rc = rw_json_next_member(s, &name, &v)) == RW_OK) {
-        bool is_id = rw_str_is(name.text, "leaderId") || rw_str_is(name.text, "voterId");
-        if (is_id && v.kind == RW_JSON_NUMBER) {
-            int64_t id = strtoll(v.text.p, NULL, 10);
-            *ret_other = id >= 0 && id != node_id ? id : *ret_other;
-        } else if (rw_str_is(name.text, "currentVoters") && v.kind == RW_JSON_ARRAY) {
-            struct rw_json_scan voters = rw_json_inside(s, &v);
-            struct rw_json_value voter;
-            while ((rc = rw_json_next_element(&voters, &voter)) == RW_OK) {
-                struct rw_json_scan inside = rw_json_inside(&voters, &voter);
-                if (voter.kind == RW_JSON_OBJECT && (rc = read_ids(&inside, node_id, ret_other)))
-                    return rc;
-            }
-            if (rc != RW_E_NOT_FOUND)
-                return rc;
-        }
-    }
-    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
-}
-
-static int check_quorum_state(const struct look *l, const char *path)
-{
-    struct rw_buf text;
-    struct rw_json_value all;
-    int64_t other = -1;
-    rw_buf_init(&text);
-    int rc = rw_file_load(l->env, path, &text);
-    struct rw_json_scan s = rw_json_scan(rw_str(rw_buf_cstr(&text)), NULL);
-    if (rc == RW_OK)
-        rc = rw_json_next(&s, &all);
-    if (rc == RW_OK && all.kind == RW_JSON_OBJECT) {
-        struct rw_json_scan inside = rw_json_inside(&s, &all);
-        rc = read_ids(&inside, l->node_id, &other);
-    }
-    rw_buf_deinit(&text);
-    if (rc)
-        return rw_err_set(l->err, rc, "cannot read %s: %s", path, rw_code_text(rc));
-    return other < 0 ? RW_OK : refuse_controllers(l, other);
-}
-
 /* Where voters can change, a control record has them: KRaftVotersRecord, of which the ids are
  * read. */
 static int check_voters(const struct look *l)
@@ -98,24 +50,15 @@ static int check_voters(const struct look *l)
     int64_t other = -1;
     if (voters->n == 0)
         return RW_OK;
-    rw_reader_init(&r, voters->p, voters->n, NULL);
-    (void)rw_read_i16(&r); /* version */
-    int32_t n = rw_read_count(&r, true, false, 20);
-    for (int32_t i = 0; i < n && r.code == RW_OK; i++) {
-        int32_t id = rw_read_i32(&r);
-        other = id == l->node_id ? other : id;
-        (void)rw_read_uuid(&r);
-        int32_t endpoints = rw_read_count(&r, true, false, 5);
-        for (int32_t k = 0; k < endpoints && r.code == RW_OK; k++) {
-            (void)rw_read_string(&r, true, false);
-            (void)rw_read_string(&r, true, false);
-            (void)rw_read_u16(&r);
-            rw_read_skip_tags(&r);
-        }
-        (void)rw_read_u32(&r); /* the range of versions */
-        rw_read_skip_tags(&r);
-        rw_read_skip_tags(&r);
-    }
+    struct rw_voters_record record;
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    rw_reader_init(&r, voters->p, voters->n, &arena);
+    const bool is_read = rw_voters_record_read(&r, 0, &record) == RW_OK;
+    for (int32_t i = 0; is_read && i < record.n_voters; i++)
+        if (record.voters[i].voter_id != l->node_id)
+            other = record.voters[i].voter_id;
+    rw_arena_deinit(&arena);
     if (r.code)
         return rw_err_set(l->err, r.code, "cannot read the voters in %s/" METADATA_NAME ": %s",
                           l->dir, rw_code_text(r.code));
@@ -152,7 +95,7 @@ static int check_directories(const struct look *l)
     size_t at = 0, n = 0;
     int rc = RW_OK;
     rw_buf_init(&names);
-    while (rc == RW_OK && (t = rw_map_next(&l->view.meta.by_id, &at)))
+    while (rc == RW_OK && (t = rw_map_next(&l->meta.by_id, &at)))
         for (int32_t i = 0; i < t->n_partitions && rc == RW_OK; i++) {
             rc = stat_partition(l, t->name, i);
             if (rc == RW_E_NOT_FOUND) {
@@ -191,12 +134,12 @@ static size_t name_tiered(const struct rw_meta *meta, struct rw_buf *names)
 static int check_unserved(const struct look *l)
 {
     const struct rw_broker_config *config = rw_config_broker(l->broker->config);
-    struct rw_meta_unserved u = rw_meta_unserved(&l->view.meta);
+    struct rw_meta_unserved u = rw_meta_unserved(&l->meta);
     struct rw_buf what, tiered;
     int rc = RW_OK;
     rw_buf_init(&what);
     rw_buf_init(&tiered);
-    size_t topics = name_tiered(&l->view.meta, &tiered);
+    size_t topics = name_tiered(&l->meta, &tiered);
     if (u.acls)
         rw_buf_printf(&what, "%zu ACLs are not enforced; ", u.acls);
     if (u.users + u.tokens)
@@ -232,10 +175,10 @@ static int read_metadata(struct look *l)
     rw_buf_init(&batches);
     int rc = rw_metalog_inspect(&l->store, l->env, l->dir, &batches);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&l->view, rw_slice(batches.p, batches.n), NULL);
+        rc = rw_meta_replay_batches(&l->meta, rw_slice(batches.p, batches.n), NULL);
     rw_buf_deinit(&batches);
     if (rc == RW_E_UNSUPPORTED) {
-        const struct rw_meta_foreign *f = &l->view.meta.foreign;
+        const struct rw_meta_foreign *f = &l->meta.foreign;
         const struct rw_record_type *type = rw_record_type_find(f->type);
         return rw_err_set(l->err, rc,
                           "%s was written by a later version of Apache Kafka than this one knows "
@@ -249,7 +192,7 @@ static int read_metadata(struct look *l)
 
 static int check_kafkas(struct look *l)
 {
-    const struct rw_meta *meta = &l->view.meta;
+    const struct rw_meta *meta = &l->meta;
     struct rw_err why;
     int rc = check_voters(l);
     if (rc == RW_OK && rw_takeover_check(meta, l->node_id, &why))
@@ -290,7 +233,8 @@ static int check_empty(const struct look *l)
 
 int rw_takeover_inspect(struct rw_broker *b, const struct rw_log_dir *d, struct rw_err *ret_err)
 {
-    struct rw_path metadata, quorum;
+    struct rw_path metadata;
+    struct rw_quorum_state quorum;
     struct rw_stat st;
     struct rw_vfs *vfs = b->env->vfs;
     struct look l = {.broker = b,
@@ -299,24 +243,21 @@ int rw_takeover_inspect(struct rw_broker *b, const struct rw_log_dir *d, struct 
                      .node_id = rw_config_broker(b->config)->node_id,
                      .err = ret_err};
     int rc = rw_path_join(&metadata, l.dir, METADATA_NAME, NULL);
-    if (rc == RW_OK)
-        rc = rw_path_join(&quorum, metadata.s, QUORUM_NAME, NULL);
     if (rc == RW_OK && vfs->ops->stat(vfs, metadata.s, &st) == RW_E_NOT_FOUND)
         return check_empty(&l);
     if (rc == RW_OK)
-        rc = vfs->ops->stat(vfs, quorum.s, &st);
+        rc = rw_quorum_state_read(b->env, metadata.s, l.node_id, &quorum);
     if (rc)
-        return rc == RW_E_NOT_FOUND
-                   ? RW_OK
-                   : rw_err_set(ret_err, rc, "cannot read %s: %s", l.dir, rw_code_text(rc));
-    rw_view_init(&l.view);
+        return rw_err_set(ret_err, rc, "cannot read %s/" METADATA_NAME "/quorum-state: %s", l.dir,
+                          rw_code_text(rc));
+    if (quorum.writer != RW_STATE_KAFKAS)
+        return RW_OK;
+    rw_meta_init(&l.meta);
     rc = read_metadata(&l);
-    if (rc == RW_OK && rw_meta_is_kafkas(&l.view.meta, l.node_id)) {
-        rc = check_quorum_state(&l, quorum.s);
-        if (rc == RW_OK)
-            rc = check_kafkas(&l);
-    }
+    if (rc == RW_OK && rw_meta_is_kafkas(&l.meta, l.node_id))
+        rc =
+            quorum.other_voter >= 0 ? refuse_controllers(&l, quorum.other_voter) : check_kafkas(&l);
     int closed = rw_metalog_close(&l.store);
-    rw_view_deinit(&l.view);
+    rw_meta_deinit(&l.meta);
     return rc ? rc : closed;
 }

@@ -19,6 +19,7 @@
 #define SUFFIX      ".checkpoint"
 
 enum {
+    CONTROL_LEADER_CHANGE = 2,
     CONTROL_SNAPSHOT_HEADER = 3,
     CONTROL_SNAPSHOT_FOOTER = 4,
     CONTROL_KRAFT_VERSION = 5,
@@ -112,23 +113,15 @@ static int encode(const struct rw_metalog *m, int32_t epoch, const struct rw_met
     return rc;
 }
 
-static int write_snapshot(const struct rw_metalog *m, const struct rw_meta *meta, int64_t offset,
-                          int32_t epoch, int64_t now_ms)
+static int encode_image(const struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms,
+                        struct rw_snapshot *s)
 {
     struct rw_arena arena;
-    struct rw_buf bytes;
-    struct rw_path path;
     rw_arena_init(&arena, 0);
-    rw_buf_init(&bytes);
     struct rw_meta_records list = {.arena = &arena};
     int rc = rw_meta_snapshot(meta, &list);
     if (rc == RW_OK)
-        rc = encode(m, epoch, &list, now_ms, &bytes);
-    if (rc == RW_OK)
-        rc = snapshot_path(m, offset, epoch, &path);
-    if (rc == RW_OK)
-        rc = rw_file_replace(m->env, path.s, bytes.p, bytes.n, true);
-    rw_buf_deinit(&bytes);
+        rc = encode(m, s->epoch, &list, now_ms, &s->bytes);
     rw_arena_deinit(&arena);
     return rc;
 }
@@ -446,30 +439,24 @@ int rw_metalog_close(struct rw_metalog *m)
     return rc;
 }
 
-/* Apache Kafka's controller counts up with every start; we go on in the epoch that it was in. */
 static int32_t latest_epoch(const struct rw_metalog *m)
 {
     int32_t epoch = rw_log_latest_epoch(m->log);
     return epoch > m->epoch ? epoch : m->epoch;
 }
 
-int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, int64_t now_ms)
+/* What is in the builder becomes m->batch, and the log's next. */
+static int append_built(struct rw_metalog *m, int64_t now_ms)
 {
     struct rw_append_info info;
-    const struct rw_append_args args = {.leader_epoch = latest_epoch(m),
+    if (m->leader_epoch < latest_epoch(m))
+        m->leader_epoch = latest_epoch(m);
+    const struct rw_append_args args = {.leader_epoch = m->leader_epoch,
                                         .as_leader = true,
                                         .allow_zstd = true,
                                         .internal = true,
                                         .now_ms = now_ms};
-    struct rw_buf scratch;
-    int rc = RW_OK;
-    rw_buf_init(&scratch);
-    rw_builder_reset(&m->builder, 0);
-    for (size_t i = 0; i < list->n && rc == RW_OK; i++)
-        rc = add_record(&m->builder, &list->items[i], now_ms, &scratch);
-    rw_buf_deinit(&scratch);
-    if (rc == RW_OK)
-        rc = rw_builder_finish(&m->builder, &m->batch);
+    int rc = rw_builder_finish(&m->builder, &m->batch);
     if (rc == RW_OK)
         rc = rw_log_append(m->log, (uint8_t *)(uintptr_t)m->batch.p, m->batch.n, &args, &info);
     if (rc == RW_OK)
@@ -477,25 +464,111 @@ int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, 
     return rc;
 }
 
-int rw_metalog_snapshot(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms)
+int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, int64_t now_ms)
 {
-    int64_t offset = rw_log_end(m->log);
-    if (offset == m->snapshot)
-        return RW_OK;
-    int32_t epoch = latest_epoch(m);
-    int rc = write_snapshot(m, meta, offset, epoch, now_ms);
-    if (rc)
-        return rc;
-    m->snapshot = offset;
-    m->epoch = epoch;
-    m->since = 0;
-    rc = rw_log_roll(m->log);
+    struct rw_buf scratch;
+    int rc = RW_OK;
+    rw_buf_init(&scratch);
+    m->builder.attributes = 0;
+    rw_builder_reset(&m->builder, 0);
+    for (size_t i = 0; i < list->n && rc == RW_OK; i++)
+        rc = add_record(&m->builder, &list->items[i], now_ms, &scratch);
+    rw_buf_deinit(&scratch);
+    return rc ? rc : append_built(m, now_ms);
+}
+
+int rw_metalog_begin_epoch(struct rw_metalog *m, int32_t node_id, int32_t after, int64_t now_ms)
+{
+    struct rw_leader_change_message_voter self = {node_id};
+    const struct rw_leader_change_message change = {.leader_id = node_id,
+                                                    .n_voters = 1,
+                                                    .voters = &self,
+                                                    .n_granting_voters = 1,
+                                                    .granting_voters = &self};
+    struct rw_writer w;
+    if (after < latest_epoch(m))
+        after = latest_epoch(m);
+    if (after == INT32_MAX)
+        return RW_E_RANGE;
+    m->leader_epoch = after + 1;
+    rw_writer_init(&w);
+    rw_leader_change_message_write(&w, 0, &change);
+    rw_builder_reset(&m->builder, 0);
+    int rc = rw_writer_code(&w);
     if (rc == RW_OK)
-        rc = rw_log_trim(m->log, offset);
+        rc = add_control(&m->builder, CONTROL_LEADER_CHANGE, now_ms, rw_slice(w.buf.p, w.buf.n));
+    rw_writer_deinit(&w);
+    return rc ? rc : append_built(m, now_ms);
+}
+
+/* ---- a snapshot, step by step ---- */
+
+int rw_metalog_capture(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms,
+                       struct rw_snapshot *ret_snapshot)
+{
+    struct rw_snapshot s = {.offset = rw_log_end(m->log), .epoch = latest_epoch(m)};
+    int rc = encode_image(m, meta, now_ms, &s);
     if (rc)
-        return rc;
+        rw_buf_deinit(&s.bytes);
+    else
+        *ret_snapshot = s;
+    return rc;
+}
+
+int rw_metalog_store(const struct rw_metalog *m, struct rw_snapshot *s)
+{
+    struct rw_path path;
+    int rc = snapshot_path(m, s->offset, s->epoch, &path);
+    if (rc == RW_OK)
+        rc = rw_file_replace(m->env, path.s, s->bytes.p, s->bytes.n, true);
+    rw_buf_deinit(&s->bytes);
+    return rc;
+}
+
+void rw_metalog_adopt(struct rw_metalog *m, const struct rw_snapshot *s)
+{
+    m->snapshot = s->offset;
+    m->epoch = s->epoch;
+}
+
+/* A segment that reaches beyond the snapshot goes with the next one. */
+int rw_metalog_trim(struct rw_metalog *m)
+{
+    int rc = rw_log_roll(m->log);
+    if (rc == RW_OK)
+        rc = rw_log_trim(m->log, m->snapshot);
+    if (rc == RW_OK)
+        reserve(m);
+    return rc;
+}
+
+void rw_metalog_sweep(const struct rw_metalog *m)
+{
     rw_log_unlink_deleted(m->log, INT64_MAX);
     remove_older(m);
-    reserve(m);
-    return RW_OK;
+}
+
+int rw_metalog_snapshot(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms)
+{
+    struct rw_snapshot s;
+    if (rw_log_end(m->log) == m->snapshot)
+        return RW_OK;
+    int rc = rw_metalog_capture(m, meta, now_ms, &s);
+    if (rc == RW_OK)
+        rc = rw_metalog_store(m, &s);
+    if (rc)
+        return rc;
+    rw_metalog_adopt(m, &s);
+    m->since = 0;
+    rc = rw_metalog_trim(m);
+    if (rc == RW_OK)
+        rw_metalog_sweep(m);
+    return rc;
+}
+
+int rw_metalog_open_snapshot(const struct rw_metalog *m, struct rw_file **ret_file)
+{
+    struct rw_path path;
+    int rc = snapshot_path(m, m->snapshot, m->epoch, &path);
+    return rc ? rc : rw_vfs_open(m->env->vfs, path.s, RW_OPEN_READ, ret_file);
 }

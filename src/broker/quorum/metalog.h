@@ -6,7 +6,7 @@
  * offset in the log is deleted. Name and form are those of Apache Kafka:
  * <offset>-<epoch>.checkpoint beside the segments, record batches between a header and a footer.
  *
- * Blocking; one caller at a time. No shards, no threads: metadata.c runs it.
+ * Blocking; one caller at a time, but for the two steps that say so. No shards, no threads.
  */
 #pragma once
 
@@ -25,7 +25,8 @@ struct rw_metalog {
     /* Of an Apache Kafka whose voters can change: the values of the control records KRaftVersion
      * and KRaftVoters. Without them it could not go on from our snapshots. */
     struct rw_buf quorum[2];
-    uint64_t since; /* bytes of records that are not in it */
+    int32_t leader_epoch; /* of what is appended */
+    uint64_t since;       /* bytes of records that are not in it */
 };
 
 /* Opens or creates <root>/__cluster_metadata-0. ret_batches: all batches to be applied in order,
@@ -45,7 +46,31 @@ int rw_metalog_close(struct rw_metalog *m);
  * rest. */
 RW_MUST int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list,
                               int64_t now_ms);
+/* Appends the LeaderChange with which this node's epoch begins: one above `after` and the log's. */
+RW_MUST int rw_metalog_begin_epoch(struct rw_metalog *m, int32_t node_id, int32_t after,
+                                   int64_t now_ms);
+
+/* A snapshot on its way to the disk. */
+struct rw_snapshot {
+    int64_t offset;
+    int32_t epoch;
+    struct rw_buf bytes;
+};
+
 /* Everything in the log is durable and in the image: writes it down, and deletes the records that
  * it stands for. After a failure everything is as it was before, or there is a snapshot and the
  * records go with the next one. */
 RW_MUST int rw_metalog_snapshot(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms);
+/* The same in steps, between which the log goes on. The image is that of the log's end. */
+RW_MUST int rw_metalog_capture(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms,
+                               struct rw_snapshot *ret_snapshot);
+/* When the log is durable up to it; may run in a job. Frees its bytes. */
+RW_MUST int rw_metalog_store(const struct rw_metalog *m, struct rw_snapshot *s);
+/* It is the newest from now on. */
+void rw_metalog_adopt(struct rw_metalog *m, const struct rw_snapshot *s);
+/* The log starts at the newest snapshot. */
+RW_MUST int rw_metalog_trim(struct rw_metalog *m);
+/* Deletes the files of what was trimmed, and older snapshots; may run in a job. */
+void rw_metalog_sweep(const struct rw_metalog *m);
+/* The newest snapshot's file. */
+RW_MUST int rw_metalog_open_snapshot(const struct rw_metalog *m, struct rw_file **ret_file);

@@ -3,14 +3,14 @@
 
 #include <string.h>
 #include "base/mem.h"
-#include "broker/metadata/view.h"
 #include "broker/quorum/metalog.h"
 #include "log/path.h"
+#include "meta/replay.h"
 
 #define TRIES_MAX 10 /* a running broker may replace the snapshot while it is read */
 
 struct rw_stored_topics {
-    struct rw_view view;
+    struct rw_meta meta;
 };
 
 static int read_batches(const struct rw_env *env, const char *data_dir, struct rw_buf *batches)
@@ -31,12 +31,12 @@ int rw_stored_topics_read(const struct rw_env *env, const char *data_dir,
     struct rw_stored_topics *topics = rw_alloc(sizeof(*topics));
     if (!topics)
         return RW_E_NOMEM;
-    rw_view_init(&topics->view);
+    rw_meta_init(&topics->meta);
     int rc = RW_E_AGAIN;
     for (int i = 0; i < TRIES_MAX && rc; i++)
         rc = read_batches(env, data_dir, &batches);
     if (!rc)
-        rc = rw_view_apply_batches(&topics->view, rw_slice(batches.p, batches.n), NULL);
+        rc = rw_meta_replay_batches(&topics->meta, rw_slice(batches.p, batches.n), NULL);
     rw_buf_deinit(&batches);
     if (rc)
         rw_stored_topics_free(topics);
@@ -52,13 +52,13 @@ bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *na
     int32_t partition;
     if (strlen(name) >= sizeof(topic) || !rw_name_partition(name, topic, &partition))
         return false;
-    const struct rw_meta_topic *t = rw_meta_topic(&topics->view.meta, rw_str(topic));
+    const struct rw_meta_topic *t = rw_meta_topic(&topics->meta, rw_str(topic));
     return t && partition < t->n_partitions && (rw_uuid_is_zero(id) || rw_uuid_eq(id, t->id));
 }
 
 void rw_stored_topics_free(struct rw_stored_topics *topics)
 {
     if (topics)
-        rw_view_deinit(&topics->view);
+        rw_meta_deinit(&topics->meta);
     rw_free(topics);
 }

@@ -123,9 +123,12 @@ static inline int rig_commit(struct rig *r)
 
 static inline int rig_add_broker(struct rig *r, int32_t id)
 {
-    int rc = rw_decide_register_broker(&r->meta, id, RW_STR_LIT("host"), 9092, RW_STR_NULL, false,
-                                       &r->list);
-    return rc ? rc : rig_commit(r);
+    struct rw_register_broker_record *b = rw_meta_add(&r->list, RW_REGISTER_BROKER_RECORD);
+    if (!b)
+        return RW_E_NOMEM;
+    b->broker_id = id;
+    b->fenced = false;
+    return rig_commit(r);
 }
 
 /* Creates one topic with the defaults of the request given; the error. */

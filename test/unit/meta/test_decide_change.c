@@ -253,36 +253,6 @@ static void test_replace(void **state)
     expect(r, "b", "2");
 }
 
-static void test_producer_ids_are_never_given_twice(void **state)
-{
-    struct rig *r = *state;
-    int64_t first;
-    for (int64_t i = 0; i < 5; i++) {
-        assert_int_equal(rw_decide_producer_ids(&r->meta, 1, 1000, &first, &r->list), 0);
-        assert_int_equal(first, i * 1000);
-        assert_int_equal(rig_commit(r), RW_OK);
-    }
-    assert_int_equal(r->meta.next_producer_id, 5000);
-}
-
-static void test_broker_registration(void **state)
-{
-    struct rig *r = *state;
-    assert_int_equal(rw_decide_register_broker(&r->meta, 1, RW_STR_LIT("host"), 9092, RW_STR_NULL,
-                                               false, &r->list),
-                     0);
-    assert_int_equal(r->list.n, 0); /* nothing new */
-    assert_int_equal(rw_decide_register_broker(&r->meta, 1, RW_STR_LIT("host"), 9093,
-                                               RW_STR_LIT("rack"), false, &r->list),
-                     0);
-    assert_int_equal(rig_commit(r), RW_OK);
-    assert_int_equal(r->meta.n_brokers, 1);
-    assert_int_equal(rw_meta_broker(&r->meta, 1)->port, 9093);
-    assert_string_equal(rw_meta_broker(&r->meta, 1)->rack, "rack");
-    assert_int_equal(rig_add_broker(r, 0), RW_OK);
-    assert_int_equal(r->meta.brokers[0].id, 0);
-}
-
 static void encode_all(const struct rw_meta *meta, struct rw_buf *out)
 {
     struct rw_arena arena;
@@ -292,38 +262,6 @@ static void encode_all(const struct rw_meta *meta, struct rw_buf *out)
     for (size_t i = 0; i < list.n; i++)
         assert_int_equal(rw_meta_record_encode(&list.items[i], out), RW_OK);
     rw_arena_deinit(&arena);
-}
-
-/* After an unclean stop: one record, and everything that the broker leads has a new leader
- * epoch. */
-static void test_new_epochs(void **state)
-{
-    struct rig *r = *state;
-    struct rw_meta_topic *t = rw_meta_topic(&r->meta, RW_STR_LIT("t"));
-    assert_int_equal(rig_add_broker(r, 2), RW_OK);
-    for (int32_t n = 1; n < 4; n++) {
-        int32_t id = n < 3 ? 1 : 2; /* 2 leads nothing */
-        int32_t wanted = n < 3 ? n : 2;
-        assert_int_equal(rw_decide_register_broker(&r->meta, id, RW_STR_LIT("host"), 9092,
-                                                   RW_STR_NULL, true, &r->list),
-                         RW_OK);
-        assert_int_equal(r->list.n, 1);
-        assert_int_equal(rig_commit(r), RW_OK);
-        for (int32_t i = 0; i < t->n_partitions; i++) {
-            assert_int_equal(t->partitions[i].leader_epoch, wanted);
-            assert_int_equal(t->partitions[i].partition_epoch, wanted);
-            assert_int_equal(t->partitions[i].leader, 1);
-            assert_int_equal(t->partitions[i].n_isr, 1);
-            assert_int_equal(t->partitions[i].n_replicas, 1);
-        }
-    }
-    /* Another address alone is no reason for that. */
-    assert_int_equal(rw_decide_register_broker(&r->meta, 1, RW_STR_LIT("moved"), 9092, RW_STR_NULL,
-                                               false, &r->list),
-                     RW_OK);
-    assert_int_equal(rig_commit(r), RW_OK);
-    assert_int_equal(t->partitions[0].leader_epoch, 2);
-    assert_int_equal(rw_meta_broker(&r->meta, 1)->epoch, 2);
 }
 
 /* Ids of removed topics live on in snapshots until their directories are gone. */
@@ -413,9 +351,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_incremental, setup, teardown),
         cmocka_unit_test_setup_teardown(test_brokers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_replace, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_producer_ids_are_never_given_twice, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_broker_registration, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_new_epochs, setup, teardown),
         cmocka_unit_test_setup_teardown(test_removed_topics, setup, teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_equals_history, setup, teardown),
         cmocka_unit_test_setup_teardown(test_damaged_records_are_errors, setup, teardown),

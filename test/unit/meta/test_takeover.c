@@ -100,9 +100,10 @@ static void leads_what_has_no_leader(void **state)
     assert_int_equal(rw_takeover_check(&r->meta, ME, NULL), RW_OK);
     assert_int_equal(rw_decide_take_over(&r->meta, ME, &r->list), RW_OK);
     assert_int_equal(r->list.n, 1);
-    assert_int_equal(
-        rw_decide_register_broker(&r->meta, ME, RW_STR_LIT("h"), 9092, RW_STR_NULL, true, &r->list),
-        RW_OK);
+    /* As a version without clusters registered after a crash. */
+    struct rw_register_broker_record *old = rw_meta_add(&r->list, RW_REGISTER_BROKER_RECORD);
+    old->broker_id = ME;
+    old->broker_epoch = 8;
     assert_int_equal(replay(r), RW_OK);
     assert_int_equal(partition(r, "stopped")->leader, ME);
     assert_int_equal(partition(r, "stopped")->isr[0], ME);

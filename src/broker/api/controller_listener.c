@@ -1,0 +1,169 @@
+/*
+ * What the controller's listener serves. Requests go to the controller as they are, or out of an
+ * Envelope (KIP-590). When it cannot answer, the connection is closed, and the asker tries again.
+ */
+#include "broker/api/api.h"
+#include "broker/controller/controller.h"
+#include "broker/partition/store.h"
+#include "wire/error.h"
+
+struct call {
+    struct rw_controller_ask ask;
+    struct rw_request *req;
+    int32_t correlation_id; /* of the request in an envelope */
+};
+
+static void hang_up(struct rw_request *req)
+{
+    req->close_after = true;
+    rw_request_done(req);
+}
+
+static void ask_controller(struct rw_request *req, const struct rw_request_header *header,
+                           const void *in, void *out, void (*done)(struct rw_controller_ask *))
+{
+    struct call *c = rw_arena_alloc(&req->arena, sizeof(*c));
+    if (!c) {
+        hang_up(req);
+        return;
+    }
+    *c = (struct call){.ask = {.api_key = header->api_key,
+                               .version = header->api_version,
+                               .request = in,
+                               .response = out,
+                               .arena = &req->arena,
+                               .is_remote = true,
+                               .done = done},
+                       .req = req,
+                       .correlation_id = header->correlation_id};
+    rw_request_parks(req);
+    rw_controller_ask(req->shard, &c->ask);
+}
+
+static void answered(struct rw_controller_ask *a)
+{
+    struct rw_request *req = RW_CONTAINER(a, struct call, ask)->req;
+    req->close_after = a->code != RW_OK;
+    rw_request_done(req);
+}
+
+static void handle_directly(struct rw_request *req)
+{
+    ask_controller(req, &req->header, req->in, req->out, answered);
+}
+
+/* ---- Envelope ---- */
+
+static bool is_for_administrators(const struct rw_api *api)
+{
+    for (const struct rw_handler_row *row = rw_controller_handlers; row->handle; row++)
+        if (row->api_key == api->key)
+            return row->handle == handle_directly && api->advertised_max >= 0 &&
+                   api->key != RW_API_FETCH;
+    return false;
+}
+
+static void envelope_answered(struct rw_controller_ask *a)
+{
+    const struct call *c = RW_CONTAINER(a, struct call, ask);
+    const struct rw_api *api = rw_api_find(a->api_key);
+    struct rw_envelope_response *out = c->req->out;
+    struct rw_writer w;
+    if (a->code) {
+        hang_up(c->req);
+        return;
+    }
+    rw_writer_init(&w);
+    rw_response_header_write(&w, api, a->version, c->correlation_id);
+    api->response_write(&w, a->version, a->response);
+    uint8_t *p = rw_writer_failed(&w) ? NULL : rw_arena_alloc(a->arena, w.buf.n);
+    if (p)
+        out->response_data = rw_slice(memcpy(p, w.buf.p, w.buf.n), w.buf.n);
+    rw_writer_deinit(&w);
+    c->req->close_after = !p;
+    rw_request_done(c->req);
+}
+
+static void handle_envelope(struct rw_request *req)
+{
+    const struct rw_envelope_request *in = req->in;
+    struct rw_envelope_response *out = req->out;
+    struct rw_request_header header;
+    struct rw_reader r;
+    rw_reader_init(&r, in->request_data.p, in->request_data.n, &req->arena);
+    const struct rw_api *api =
+        rw_request_header_read(&r, &header) ? NULL : rw_api_find(header.api_key);
+    out->error_code = RW_KERR_INVALID_REQUEST;
+    if (!api || !is_for_administrators(api)) {
+        rw_request_done(req);
+        return;
+    }
+    void *request = rw_arena_alloc(&req->arena, api->request_size);
+    void *response = rw_arena_alloc(&req->arena, api->response_size);
+    int rc =
+        request && response ? api->request_read(&r, header.api_version, request) : (int)RW_E_NOMEM;
+    if (rc == RW_OK) {
+        out->error_code = 0;
+        ask_controller(req, &header, request, response, envelope_answered);
+        return;
+    }
+    if (rc == RW_E_UNSUPPORTED)
+        out->error_code = RW_KERR_UNSUPPORTED_VERSION;
+    req->close_after = rc == RW_E_NOMEM;
+    rw_request_done(req);
+}
+
+/* ---- DescribeCluster: how tools with --bootstrap-controller begin (KIP-919) ---- */
+
+static void handle_describe_cluster(struct rw_request *req)
+{
+    enum { CONTROLLERS = 2 };
+    const struct rw_describe_cluster_request *in = req->in;
+    struct rw_describe_cluster_response *out = req->out;
+    const struct rw_log_dir_identity *self = &req->shard->broker->store->identity;
+    const struct rw_endpoint *e = rw_controller_endpoint(req->shard->broker);
+    out->endpoint_type = CONTROLLERS;
+    out->cluster_id = rw_str(self->cluster_id);
+    out->controller_id = self->node_id;
+    if (in->endpoint_type != CONTROLLERS) {
+        out->error_code = RW_KERR_MISMATCHED_ENDPOINT_TYPE;
+        out->error_message = RW_STR_LIT("This is the controller's listener: ask a broker's");
+        rw_request_done(req);
+        return;
+    }
+    out->brokers = rw_arena_alloc(&req->arena, sizeof(*out->brokers));
+    if (out->brokers)
+        out->brokers[out->n_brokers++] =
+            (struct rw_describe_cluster_response_broker){.broker_id = self->node_id,
+                                                         .host = rw_str(e->host),
+                                                         .port = e->port,
+                                                         .rack = RW_STR_NULL};
+    req->close_after = !out->brokers;
+    rw_request_done(req);
+}
+
+/* In the order of their keys. */
+const struct rw_handler_row rw_controller_handlers[] = {
+    {RW_API_FETCH, handle_directly, false},
+    {RW_API_API_VERSIONS, rw_handle_api_versions, false},
+    {RW_API_CREATE_TOPICS, handle_directly, false},
+    {RW_API_DELETE_TOPICS, handle_directly, false},
+    {RW_API_ALTER_CONFIGS, handle_directly, false},
+    {RW_API_CREATE_PARTITIONS, handle_directly, false},
+    {RW_API_ELECT_LEADERS, handle_directly, false},
+    {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false},
+    {RW_API_ALTER_PARTITION_REASSIGNMENTS, handle_directly, false},
+    {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false},
+    {RW_API_DESCRIBE_QUORUM, handle_directly, false},
+    {RW_API_ALTER_PARTITION, handle_directly, false},
+    {RW_API_UPDATE_FEATURES, handle_directly, false},
+    {RW_API_ENVELOPE, handle_envelope, false},
+    {RW_API_FETCH_SNAPSHOT, handle_directly, false},
+    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false},
+    {RW_API_BROKER_REGISTRATION, handle_directly, false},
+    {RW_API_BROKER_HEARTBEAT, handle_directly, false},
+    {RW_API_UNREGISTER_BROKER, handle_directly, false},
+    {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false},
+    {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false},
+    {0},
+};

@@ -1,0 +1,223 @@
+/*
+ * Brokers' registrations and heartbeats, and what time brings: the end of a session, and leaders
+ * that go back to their preferred replicas. A heartbeat counts when it arrives, and its answer
+ * waits only for records about its own broker. A node alone runs no timer.
+ */
+#include "broker/controller/controller_private.h"
+
+#define LOOKS_PER_SESSION 8
+#define ELECTIONS_MAX     1000 /* of preferred leaders at once */
+#define AGAIN_US          100000
+
+static struct rw_roster roster_of(struct rw_controller *c)
+{
+    return (struct rw_roster){&c->image, &c->policy, &c->sessions, rw_shard_now_us(c->shard),
+                              rw_controller_log_end(c)};
+}
+
+static void tell_of_broker(const struct rw_controller *c, bool is_bad, const char *what, int32_t id,
+                           const struct rw_meta_records *list)
+{
+    if (c->image.n_brokers > 1 || id != c->policy.node_id)
+        rw_diag(c->broker->env->diag, is_bad ? RW_WARN : RW_INFO, "controller", what,
+                rw_kv_int("broker", id), rw_kv_uint("changed_partitions", list->n - 1));
+}
+
+/* Writes what was decided about one broker. */
+static int write_about(struct rw_controller *c, int32_t id, const struct rw_meta_records *list)
+{
+    int rc = rw_controller_write(c, list);
+    struct rw_session *s = rw_session_of(&c->sessions, id);
+    if (rc == RW_OK && s && list->n > 0)
+        s->changed_at = rw_controller_log_end(c);
+    return rc;
+}
+
+/* ---- sessions ---- */
+
+static void watch_sessions(struct rw_controller *c, int64_t least_us)
+{
+    const struct rw_roster r = roster_of(c);
+    const struct rw_session *first = c->failure ? NULL : rw_next_to_expire(&r);
+    if (!first || c->session_timer.armed)
+        return;
+    int64_t in_us = first->ends_us - r.now_us;
+    if (in_us > c->policy.session_us / LOOKS_PER_SESSION)
+        in_us = c->policy.session_us / LOOKS_PER_SESSION;
+    c->session_timer_us = r.now_us + (in_us > least_us ? in_us : least_us);
+    rw_timer_start_at(c->shard->loop, &c->session_timer, c->session_timer_us);
+}
+
+static int fence(struct rw_controller *c, int32_t id, const char *why)
+{
+    const struct rw_roster r = roster_of(c);
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    rw_arena_init(&arena, 0);
+    int rc = rw_decide_fence(&r, id, &list);
+    if (rc == RW_OK)
+        rc = write_about(c, id, &list);
+    if (rc == RW_OK)
+        tell_of_broker(c, true, why, id, &list);
+    rw_arena_deinit(&arena);
+    return rc;
+}
+
+static void sessions_due(struct rw_timer *t)
+{
+    struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, session_timer);
+    const struct rw_roster r = roster_of(c);
+    const int64_t late_us = r.now_us - c->session_timer_us,
+                  look_us = c->policy.session_us / LOOKS_PER_SESSION;
+    int rc = RW_OK;
+    /* This process stood still: the heartbeats of that time have not been read yet. */
+    if (late_us > look_us)
+        rw_sessions_extend(&c->sessions, late_us + look_us);
+    for (const struct rw_session *s;
+         rc == RW_OK && (s = rw_next_to_expire(&r)) && s->ends_us <= r.now_us;)
+        rc = fence(c, s->id, "a broker is fenced: no heartbeat within broker.session.timeout.ms");
+    watch_sessions(c, rc ? 10 * AGAIN_US : 0);
+}
+
+/* ---- elections ---- */
+
+/* How many there were. */
+static size_t elect(struct rw_controller *c, bool preferred, size_t limit)
+{
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    rw_arena_init(&arena, 0);
+    int rc = rw_decide_elections(&c->image, &c->policy, preferred, limit, &list);
+    if (rc == RW_OK)
+        rc = rw_controller_write(c, &list);
+    if (rc || list.n > 0)
+        rw_diag(c->broker->env->diag, rc ? RW_WARN : RW_INFO, "controller",
+                rc ? "leaders could not be elected" : "leaders were elected",
+                rw_kv_uint("partitions", list.n), rw_kv_code("result", rc));
+    rw_arena_deinit(&arena);
+    return rc ? 0 : list.n;
+}
+
+void rw_members_elect_missing(struct rw_controller *c)
+{
+    if (c->image.n_brokers > 1 || !c->policy.is_broker)
+        (void)elect(c, false, SIZE_MAX);
+}
+
+static void watch_balance(struct rw_controller *c)
+{
+    const struct rw_broker_config *b = rw_config_broker(c->broker->config);
+    if (b->auto_leader_rebalance && c->image.n_brokers > 1 && !c->balance_timer.armed &&
+        !c->failure)
+        rw_timer_start_in(c->shard->loop, &c->balance_timer, b->leader_imbalance_check_s * 1000000);
+}
+
+static void balance_due(struct rw_timer *t)
+{
+    struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, balance_timer);
+    if (elect(c, true, ELECTIONS_MAX) == ELECTIONS_MAX)
+        rw_timer_start_in(c->shard->loop, t, AGAIN_US);
+    watch_balance(c);
+}
+
+/* ---- requests ---- */
+
+static void note_company(struct rw_controller *c)
+{
+    for (size_t i = 0; i < c->image.n_brokers && c->state.other_broker < 0; i++)
+        if (c->image.brokers[i].id != c->policy.node_id) {
+            c->state.other_broker = c->image.brokers[i].id;
+            c->upkeep.is_state_due = true;
+        }
+    watch_balance(c);
+}
+
+static void wait_for_own_records(const struct rw_controller *c, int32_t id,
+                                 struct rw_controller_ask *a)
+{
+    const struct rw_session *s = rw_session_of(&c->sessions, id);
+    a->until = s ? s->changed_at : 0;
+}
+
+int rw_members_register(struct rw_controller *c, struct rw_controller_ask *a)
+{
+    const struct rw_broker_registration_request *in = a->request;
+    const struct rw_roster r = roster_of(c);
+    const bool is_own = !a->is_remote && in->broker_id == c->policy.node_id;
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    rw_arena_init(&arena, 0);
+    int rc = c->failure ? c->failure : rw_decide_registration(&r, is_own, in, a->response, &list);
+    if (rc == RW_OK)
+        rc = write_about(c, in->broker_id, &list);
+    if (rc == RW_OK && list.n > 0) {
+        tell_of_broker(c, false, "a broker has registered", in->broker_id, &list);
+        note_company(c);
+    }
+    rw_arena_deinit(&arena);
+    a->until = rw_controller_log_end(c);
+    return rc;
+}
+
+int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_ask *a)
+{
+    const struct rw_broker_heartbeat_request *in = a->request;
+    const struct rw_broker_heartbeat_response *out = a->response;
+    const struct rw_roster r = roster_of(c);
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    rw_arena_init(&arena, 0);
+    int rc = rw_decide_heartbeat(&r, in, a->response, &list);
+    if (rc == RW_OK)
+        rc = write_about(c, in->broker_id, &list);
+    if (rc == RW_OK && list.n > 0)
+        tell_of_broker(c, false,
+                       out->should_shut_down ? "a broker may stop"
+                       : in->want_shut_down  ? "a broker hands its leaders over"
+                       : out->is_fenced      ? "a broker is fenced, as it asked"
+                                             : "a broker serves",
+                       in->broker_id, &list);
+    rw_arena_deinit(&arena);
+    if (out->error_code)
+        a->until = rw_controller_log_end(c);
+    else
+        wait_for_own_records(c, in->broker_id, a);
+    watch_sessions(c, 0);
+    return rc;
+}
+
+/* ---- start and stop ---- */
+
+int rw_members_open(struct rw_controller *c)
+{
+    for (size_t i = 0; i < c->image.n_brokers; i++) {
+        if (c->image.brokers[i].fenced)
+            continue;
+        struct rw_session *s =
+            rw_session_renew(&c->sessions, c->image.brokers[i].id, c->policy.session_us);
+        if (!s)
+            return RW_E_NOMEM;
+        s->changed_at = c->quorum.committed;
+    }
+    return RW_OK;
+}
+
+void rw_members_start(struct rw_controller *c)
+{
+    c->session_timer.fire = sessions_due;
+    c->balance_timer.fire = balance_due;
+    rw_sessions_extend(&c->sessions, rw_shard_now_us(c->shard)); /* they count from now */
+    watch_sessions(c, 0);
+    note_company(c);
+    rw_members_elect_missing(c);
+}
+
+void rw_members_stop(struct rw_controller *c)
+{
+    const struct rw_meta_broker *own = rw_meta_broker(&c->image, c->policy.node_id);
+    rw_timer_stop(c->shard->loop, &c->session_timer);
+    rw_timer_stop(c->shard->loop, &c->balance_timer);
+    /* Or Apache Kafka, if it gets the directory back, first waits for the end of a session. */
+    if (c->state.was_kafkas && c->image.n_brokers == 1 && own && !own->fenced)
+        (void)fence(c, own->id, "the broker has stopped");
+}

@@ -1,0 +1,124 @@
+/*
+ * Snapshots and quorum-state. Only the encoding of the image happens between two decisions; files
+ * are written by jobs while the log goes on. Records stay until the brokers that follow have them.
+ */
+#include "broker/controller/controller_private.h"
+
+/* So many deleted topics stay in snapshots, for a broker that has not removed their files yet. */
+#define REMOVED_KEPT 1000
+
+static struct rw_controller *controller_of(struct rw_job *job)
+{
+    return RW_CONTAINER(job, struct rw_controller, upkeep.job);
+}
+
+static void job_done(struct rw_job *job)
+{
+    struct rw_controller *c = controller_of(job);
+    c->upkeep.is_running = false;
+    rw_upkeep_go_on(c);
+    rw_controller_settle(c);
+}
+
+static void submit(struct rw_controller *c, void (*work)(struct rw_job *),
+                   void (*done)(struct rw_job *))
+{
+    c->upkeep.is_running = true;
+    c->upkeep.job = (struct rw_job){.work = work, .done = done};
+    rw_shard_submit(c->shard, RW_JOB_BACKGROUND, &c->upkeep.job);
+}
+
+/* With one voter nothing rests on this file: the epoch is in the log as well. */
+static void write_state(struct rw_job *job)
+{
+    const struct rw_controller *c = controller_of(job);
+    int rc = rw_quorum_state_write(c->broker->env, c->quorum.store.dir, &c->upkeep.state);
+    if (rc)
+        rw_diag(c->broker->env->diag, RW_WARN, "metadata", "could not write quorum-state",
+                rw_kv_code("error", rc));
+}
+
+bool rw_upkeep_is_snapshot_due(const struct rw_controller *c)
+{
+    const struct rw_broker_config *b = rw_config_broker(c->broker->config);
+    return c->quorum.store.since >= (uint64_t)b->metadata_snapshot_bytes;
+}
+
+void rw_upkeep_tell_snapshot(const struct rw_controller *c, int code)
+{
+    rw_diag(c->broker->env->diag, code ? RW_WARN : RW_INFO, "metadata",
+            code ? "could not make a snapshot of the metadata" : "made a snapshot of the metadata",
+            rw_kv_int("offset", c->quorum.store.snapshot), rw_kv_code("result", code));
+}
+
+static void capture(struct rw_controller *c)
+{
+    struct rw_metalog *m = &c->quorum.store;
+    int rc = rw_metalog_capture(m, &c->image, rw_shard_wall_ms(c->shard), &c->upkeep.snapshot);
+    c->upkeep.has_snapshot = rc == RW_OK;
+    m->since = 0; /* also after a failure: not again with the next change, but with as many more */
+    if (rc)
+        rw_upkeep_tell_snapshot(c, rc);
+    else
+        rw_meta_age_removed(&c->image, REMOVED_KEPT);
+}
+
+static void store_snapshot(struct rw_job *job)
+{
+    struct rw_controller *c = controller_of(job);
+    c->upkeep.code = rw_metalog_store(&c->quorum.store, &c->upkeep.snapshot);
+}
+
+static void snapshot_stored(struct rw_job *job)
+{
+    struct rw_controller *c = controller_of(job);
+    c->upkeep.has_snapshot = false;
+    if (c->upkeep.code == RW_OK) {
+        rw_metalog_adopt(&c->quorum.store, &c->upkeep.snapshot);
+        c->upkeep.is_trim_due = true;
+    }
+    rw_upkeep_tell_snapshot(c, c->upkeep.code);
+    job_done(job);
+}
+
+static void sweep(struct rw_job *job)
+{
+    rw_metalog_sweep(&controller_of(job)->quorum.store);
+}
+
+static bool may_trim(const struct rw_controller *c)
+{
+    const int64_t since_ms = rw_shard_wall_ms(c->shard) - c->policy.session_us / 1000;
+    return c->is_stopping || !rw_quorum_is_needed(&c->quorum, c->quorum.store.snapshot, since_ms);
+}
+
+static void trim(struct rw_controller *c)
+{
+    int rc = rw_metalog_trim(&c->quorum.store);
+    c->upkeep.is_trim_due = false;
+    if (rc)
+        rw_diag(c->broker->env->diag, RW_WARN, "metadata",
+                "records that are in a snapshot could not be deleted", rw_kv_code("error", rc));
+    else
+        submit(c, sweep, job_done);
+}
+
+void rw_upkeep_go_on(struct rw_controller *c)
+{
+    struct rw_upkeep *u = &c->upkeep;
+    if (u->is_running || c->failure)
+        return;
+    if (u->is_trim_due && may_trim(c))
+        trim(c);
+    if (!u->has_snapshot && !c->is_stopping && rw_upkeep_is_snapshot_due(c))
+        capture(c);
+    if (u->is_running)
+        return;
+    if (u->is_state_due) {
+        u->is_state_due = false;
+        u->state = c->state;
+        submit(c, write_state, job_done);
+    } else if (u->has_snapshot && u->snapshot.offset <= c->quorum.committed) {
+        submit(c, store_snapshot, snapshot_stored);
+    }
+}

@@ -1,0 +1,26 @@
+/*
+ * __cluster_metadata-0/quorum-state: one line of JSON, as Apache Kafka has it, with a member of our
+ * own that Kafka drops when it writes the file. So the file tells who had the directory last.
+ */
+#pragma once
+
+#include "base/code.h"
+#include "env/env.h"
+
+struct rw_quorum_state {
+    enum { RW_STATE_NONE, RW_STATE_KAFKAS, RW_STATE_OURS } writer;
+    int32_t leader_id, leader_epoch;
+    int32_t other_voter; /* read: a leader or voter that is not this node; -1: none */
+    bool was_kafkas;     /* ever: it may get the directory back */
+    bool has_voters_record;
+    /* A second broker that has joined; -1: none ever has. Written as "voterId", which Kafka passes
+     * over and for which versions of Rollway that know no clusters refuse the directory. */
+    int32_t other_broker;
+};
+
+/* dir: the metadata log's. A missing file is no error. RW_E_CORRUPT. */
+RW_MUST int rw_quorum_state_read(const struct rw_env *env, const char *dir, int32_t node_id,
+                                 struct rw_quorum_state *ret_state);
+/* Durably. */
+RW_MUST int rw_quorum_state_write(const struct rw_env *env, const char *dir,
+                                  const struct rw_quorum_state *state);

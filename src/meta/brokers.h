@@ -1,0 +1,44 @@
+/*
+ * A broker's life as the controller decides it (KIP-631):
+ *
+ *   registered, fenced --caught up--> active --wants to stop--> handing over --all know--> fenced
+ *                    ^-- no heartbeat for a session, or it wants to be --'
+ *
+ * As in decide.h the image is not changed; sessions are.
+ */
+#pragma once
+
+#include "meta/decide.h"
+#include "meta/sessions.h"
+
+/* What these decisions go by. */
+struct rw_roster {
+    const struct rw_meta *meta;
+    const struct rw_meta_policy *policy;
+    struct rw_sessions *sessions;
+    int64_t now_us;
+    int64_t log_end; /* the offset that the first record will get */
+};
+
+/* is_own: it comes from the controller's own process. */
+RW_MUST int rw_decide_registration(const struct rw_roster *r, bool is_own,
+                                   const struct rw_broker_registration_request *in,
+                                   struct rw_broker_registration_response *out,
+                                   struct rw_meta_records *list);
+RW_MUST int rw_decide_heartbeat(const struct rw_roster *r,
+                                const struct rw_broker_heartbeat_request *in,
+                                struct rw_broker_heartbeat_response *out,
+                                struct rw_meta_records *list);
+/* The unfenced broker whose session ends first; NULL: no session can end. */
+const struct rw_session *rw_next_to_expire(const struct rw_roster *r);
+/* Its leaders move, and it leaves the in-sync sets. */
+RW_MUST int rw_decide_fence(const struct rw_roster *r, int32_t id, struct rw_meta_records *list);
+RW_MUST int rw_decide_unregister_broker(const struct rw_meta *meta,
+                                        const struct rw_meta_policy *policy,
+                                        const struct rw_unregister_broker_request *in,
+                                        struct rw_unregister_broker_response *out,
+                                        struct rw_meta_records *list);
+
+/* Of those: a broker gives up what it leads, and leaves the in-sync sets. */
+RW_MUST int rw_meta_add_leaving(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                                int32_t id, struct rw_meta_records *list);

@@ -1,0 +1,137 @@
+/* Heartbeats, fencing and controlled shutdown: see brokers.h. */
+#include "meta/brokers.h"
+#include "meta/decide_private.h"
+#include "meta/plan.h"
+#include "wire/error.h"
+
+enum { UNFENCE = -1, FENCE = 1 };
+
+int rw_meta_add_leaving(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id,
+                        struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t;
+    if (rw_meta_is_alone(meta, policy, id))
+        return RW_OK;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            struct rw_plan p;
+            if (!rw_meta_has_id(t->partitions[i].isr, t->partitions[i].n_isr, id))
+                continue;
+            rw_plan_begin(&p, meta, policy, t, i);
+            p.going = id;
+            rw_plan_leave_isr(&p, id);
+            rw_plan_elect(&p, RW_ELECT_IF_NEEDED);
+            if (rw_plan_finish(&p, list))
+                return RW_E_NOMEM;
+        }
+    return RW_OK;
+}
+
+/* It leads what has waited for it. Into in-sync sets only their leaders take it. */
+static int add_coming(const struct rw_roster *r, int32_t id, struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&r->meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            struct rw_plan p;
+            if (t->partitions[i].leader >= 0)
+                continue;
+            rw_plan_begin(&p, r->meta, r->policy, t, i);
+            p.coming = id;
+            rw_plan_elect(&p, RW_ELECT_IF_NEEDED);
+            if (rw_plan_finish(&p, list))
+                return RW_E_NOMEM;
+        }
+    return RW_OK;
+}
+
+/* fenced 0: it begins to hand over. */
+static int add_change(const struct rw_roster *r, int32_t id, int8_t fenced,
+                      struct rw_meta_records *list)
+{
+    struct rw_broker_registration_change_record *c =
+        rw_meta_add(list, RW_BROKER_REGISTRATION_CHANGE_RECORD);
+    if (!c)
+        return RW_E_NOMEM;
+    c->broker_id = id;
+    c->broker_epoch = rw_meta_broker(r->meta, id)->epoch;
+    c->fenced = fenced;
+    c->in_controlled_shutdown = (int8_t)(fenced == 0);
+    return RW_OK;
+}
+
+int rw_decide_fence(const struct rw_roster *r, int32_t id, struct rw_meta_records *list)
+{
+    int rc = rw_meta_add_leaving(r->meta, r->policy, id, list);
+    return rc ? rc : add_change(r, id, FENCE, list);
+}
+
+static bool leads_any(const struct rw_meta *meta, int32_t id)
+{
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++)
+            if (t->partitions[i].leader == id)
+                return true;
+    return false;
+}
+
+/* A leader stays until the other brokers know its successors, so that none sends clients to it. */
+static int shut_down(const struct rw_roster *r, const struct rw_meta_broker *b,
+                     struct rw_session *session, struct rw_broker_heartbeat_response *out,
+                     struct rw_meta_records *list)
+{
+    if (!b->fenced && !b->in_controlled_shutdown && !rw_meta_is_alone(r->meta, r->policy, b->id) &&
+        rw_meta_feature(r->meta, RW_METADATA_VERSION) >= RW_METADATA_SHUTDOWN_STATE &&
+        leads_any(r->meta, b->id)) {
+        int rc = add_change(r, b->id, 0, list);
+        return rc ? rc : rw_meta_add_leaving(r->meta, r->policy, b->id, list);
+    }
+    if (!b->fenced && b->in_controlled_shutdown &&
+        !rw_sessions_all_know(r->sessions, r->meta, session->changed_at))
+        return RW_OK;
+    out->is_fenced = out->should_shut_down = session->has_ended = true;
+    return b->fenced ? RW_OK : rw_decide_fence(r, b->id, list);
+}
+
+int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartbeat_request *in,
+                        struct rw_broker_heartbeat_response *out, struct rw_meta_records *list)
+{
+    const struct rw_meta_broker *b = rw_meta_broker(r->meta, in->broker_id);
+    if (!b || b->epoch != in->broker_epoch) {
+        out->error_code = RW_KERR_STALE_BROKER_EPOCH;
+        return RW_OK;
+    }
+    struct rw_session *s = rw_session_renew(r->sessions, b->id, r->now_us + r->policy->session_us);
+    if (!s)
+        return RW_E_NOMEM;
+    if (in->current_metadata_offset > s->has_offset)
+        s->has_offset = in->current_metadata_offset;
+    /* With its own registration it knows all that was decided while it was away. */
+    out->is_caught_up = in->current_metadata_offset >= b->epoch;
+    out->is_fenced = b->fenced;
+    if (in->want_shut_down || b->in_controlled_shutdown)
+        return shut_down(r, b, s, out, list);
+    out->is_fenced =
+        in->want_fence || in->n_offline_log_dirs > 0 || (b->fenced && !out->is_caught_up);
+    if (out->is_fenced == b->fenced)
+        return RW_OK;
+    if (out->is_fenced)
+        return rw_decide_fence(r, b->id, list);
+    int rc = add_change(r, b->id, UNFENCE, list);
+    return rc ? rc : add_coming(r, b->id, list);
+}
+
+const struct rw_session *rw_next_to_expire(const struct rw_roster *r)
+{
+    const struct rw_session *first = NULL;
+    for (size_t i = 0; i < r->sessions->n; i++) {
+        const struct rw_session *s = &r->sessions->items[i];
+        const struct rw_meta_broker *b = rw_meta_broker(r->meta, s->id);
+        /* The broker in this process lives as long as the controller does. */
+        const bool is_own = r->policy->is_broker && s->id == r->policy->node_id;
+        if (b && !b->fenced && !is_own && (!first || s->ends_us < first->ends_us))
+            first = s;
+    }
+    return first;
+}

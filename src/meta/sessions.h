@@ -1,0 +1,32 @@
+/*
+ * What the controller has heard of each broker (KIP-631). None of it is stored: a controller that
+ * starts gives every broker a whole session. Safety does not rest on these times, since to fence a
+ * broker that lives is always safe.
+ */
+#pragma once
+
+#include "meta/image.h"
+
+struct rw_session {
+    int32_t id;
+    int64_t ends_us;
+    bool has_ended;     /* it was told that it may stop */
+    int64_t has_offset; /* it has the metadata log up to and with this record */
+    int64_t changed_at; /* the end of the log after the last decision about it */
+};
+
+/* All zero is none. */
+struct rw_sessions {
+    struct rw_session *items;
+    size_t n, cap;
+};
+
+void rw_sessions_deinit(struct rw_sessions *s);
+/* NULL: there is none. */
+struct rw_session *rw_session_of(const struct rw_sessions *s, int32_t id);
+/* Makes it if there is none; it lasts until ends_us. NULL: no memory. */
+struct rw_session *rw_session_renew(struct rw_sessions *s, int32_t id, int64_t ends_us);
+/* The controller did not run for so long, and so could hear nobody. */
+void rw_sessions_extend(struct rw_sessions *s, int64_t by_us);
+/* Every broker that serves has the metadata log below this offset. */
+bool rw_sessions_all_know(const struct rw_sessions *s, const struct rw_meta *meta, int64_t end);
