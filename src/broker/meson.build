@@ -135,6 +135,9 @@ broker_lib = static_library('rw_broker',
   'search/indexer.c',
   'search/search.c',
   'search/errands.c',
+  'search/spread.c',
+  'search/leaders.c',
+  'search/share.c',
 
   # gauges
   'gauges/replicas.c',
@@ -183,6 +186,7 @@ broker_lib = static_library('rw_broker',
   'api/sasl.c',
   'api/absent.c',
   'api/internal_topics.c',
+  'api/search_share.c',
 
   # ingest
   'ingest/options.c',

@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "line/text.h"
+#include "search/pack.h"
 
 #define PATTERN_FIELD RW_STR_LIT("__pattern__")
 
@@ -226,8 +227,64 @@ static int assign_pattern(void *state, struct rw_search_record *r, struct rw_err
     return index < all->n;
 }
 
+/* What rw_patterns_find() needs of them. Null: no memory. */
+static struct rw_str pack_patterns(const struct rw_patterns *all, struct rw_query *q)
+{
+    struct rw_buf out = {0};
+    for (size_t k = 0; k < all->n; k++) {
+        const struct rw_pattern *p = all->at[k];
+        rw_pack_number(&out, all->shapes[k]);
+        rw_pack_number(&out, p->n);
+        for (size_t i = 0; i < p->n; i++)
+            rw_pack_text(&out, p->words[i].varies ? RW_STR_NULL : word_at(p, i));
+    }
+    const struct rw_str copy =
+        out.failed ? RW_STR_NULL : rw_query_copy(q, rw_text_of(rw_packed(&out)));
+    rw_buf_deinit(&out);
+    return copy;
+}
+
+static bool unpack_pattern(struct rw_unpack *in, struct rw_patterns *all)
+{
+    struct rw_pattern *p = rw_arena_zalloc(all->arena, sizeof(*p));
+    if (!p || all->n == RW_PATTERNS_MAX)
+        return false;
+    all->shapes[all->n] = rw_unpack_number(in);
+    all->at[all->n++] = p;
+    p->n = rw_unpack_number(in);
+    p->text.p = (const char *)in->p;
+    for (size_t i = 0; i < p->n && i < WORDS_MAX; i++) {
+        const struct rw_str word = rw_unpack_text(in);
+        if (word.p + word.n - p->text.p > INT16_MAX)
+            return false;
+        p->words[i] =
+            (struct word){(int16_t)(word.p - p->text.p), (int16_t)word.n, .varies = !word.n};
+    }
+    return !in->failed && p->n <= WORDS_MAX;
+}
+
+struct rw_query *rw_patterns_query_again(struct rw_str packed)
+{
+    struct rw_query *q = rw_query_new();
+    struct rw_patterns *all = q ? rw_arena_zalloc(&q->arena, sizeof(*all)) : NULL;
+    packed = all ? rw_query_copy(q, packed) : RW_STR_NULL;
+    struct rw_unpack in = rw_unpack(rw_slice(packed.p, packed.p ? (size_t)packed.n : 0));
+    bool is_whole = all && packed.p;
+    if (all)
+        all->arena = &q->arena;
+    while (is_whole && in.n > 0)
+        is_whole = unpack_pattern(&in, all);
+    if (!is_whole) {
+        rw_query_free(q);
+        return NULL;
+    }
+    rw_patterns_group_by(all, q);
+    return q;
+}
+
 void rw_patterns_group_by(struct rw_patterns *all, struct rw_query *q)
 {
+    q->origin = (struct rw_query_origin){RW_ORIGIN_PATTERNS, .text = pack_patterns(all, q)};
     all->stage = (struct rw_query_stage){
         .open = share_patterns, .apply = assign_pattern, .close = leave_patterns};
     q->stage = &all->stage;

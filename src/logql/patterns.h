@@ -29,3 +29,5 @@ void rw_patterns_put_text(const struct rw_patterns *all, size_t index, struct rw
 /* Makes `q` group its lines by that index times RW_SEARCH_LEVELS plus their level, in decimal.
  * `all` must lie in its arena. */
 void rw_patterns_group_by(struct rw_patterns *all, struct rw_query *q);
+/* Such a query from the text of its origin. NULL: no memory, or it is no such text. */
+struct rw_query *rw_patterns_query_again(struct rw_str packed);

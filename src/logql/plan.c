@@ -257,6 +257,10 @@ struct rw_query *rw_logql_plan_lines(const struct rw_logql *query, int64_t from_
     struct plan *plan = new_plan(query, 0);
     if (!plan)
         return NULL;
+    plan->query->origin = (struct rw_query_origin){RW_ORIGIN_LOGQL_LINES,
+                                                   rw_query_copy(plan->query, query->text),
+                                                   query->now_ms,
+                                                   {from_ns, to_ns}};
     plan->from_ns = from_ns;
     plan->to_ns = to_ns;
     plan->query->from_ms = from_ns / NS_PER_MS;
@@ -327,6 +331,11 @@ struct rw_query *rw_logql_plan_range(const struct rw_logql *query, size_t leaf,
         return NULL;
     const struct rw_logql_expr *e = plan->leaf;
     struct rw_query *q = plan->query;
+    q->origin =
+        (struct rw_query_origin){RW_ORIGIN_LOGQL_RANGE,
+                                 rw_query_copy(q, query->text),
+                                 query->now_ms,
+                                 {(int64_t)leaf, grid->start_ms, grid->step_ms, (int64_t)grid->n}};
     /* The window of time t is (t - range, t]. */
     q->kind = RW_QUERY_GROUPS;
     q->from_ms = q->origin_ms = grid->start_ms - e->offset_ms - e->range_ms + 1;

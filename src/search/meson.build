@@ -2,7 +2,7 @@
 search_deps = [base, batch, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
   dependency('dl'), dependency('hiredis').partial_dependency(includes: true)]
 search_lib = static_library('rw_search',
-  'unicode.c', 'needle.c', 'choices.c', 'one_pass.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c',
+  'unicode.c', 'needle.c', 'choices.c', 'one_pass.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c', 'query_pack.c',
   'language/parser.c', 'language/spelling.c', 'language/filters.c', 'language/time.c', 'language/pipes.c',
   'literals.c', 'prefilter.c', 'compare.c', 'elements.c', 'match.c', 'extract.c', 'compiled.c', 'plan.c',
   'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'batches.c', 'detect.c', 'zones.c',
@@ -11,6 +11,6 @@ search_lib = static_library('rw_search',
   'index/stripe.c', 'index/build.c', 'index/catalog.c', 'index/dictionary_read.c', 'index/candidates.c',
   'run/run.c', 'run/targets.c', 'run/task.c', 'run/survey.c', 'run/spans.c', 'run/counts.c', 'run/scan.c',
   'run/read_rows.c', 'run/page.c', 'run/output.c', 'run/read_groups.c', 'run/totals.c', 'run/sketch.c',
-  'run/distinct.c', 'run/having.c', 'run/read_ahead.c', 'run/explain.c',
+  'run/distinct.c', 'run/having.c', 'run/read_ahead.c', 'run/explain.c', 'run/share.c',
   include_directories: inc, dependencies: search_deps)
 search = declare_dependency(link_with: search_lib, include_directories: inc, dependencies: search_deps)

@@ -99,8 +99,22 @@ struct rw_query_stage {
     void (*close)(void *state);
 };
 
+/* How a query was made, so that another broker can make its stage again (query_pack.h). */
+struct rw_query_origin {
+    enum rw_origin_kind {
+        RW_ORIGIN_NONE,
+        RW_ORIGIN_OWN,         /* rw_query_parse() */
+        RW_ORIGIN_LOGQL_LINES, /* numbers: from_ns, to_ns */
+        RW_ORIGIN_LOGQL_RANGE, /* numbers: the leaf; start_ms, step_ms and n of the grid */
+        RW_ORIGIN_PATTERNS     /* text: the patterns, packed */
+    } kind;
+    struct rw_str text;
+    int64_t now_ms, numbers[4];
+};
+
 struct rw_query {
     struct rw_arena arena;
+    struct rw_query_origin origin;
     enum rw_query_kind kind;
 
     /* Which records. Topics are chosen by filters on the field "topic". */

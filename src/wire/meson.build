@@ -66,6 +66,7 @@ wire_schema = files(
   '../../schema/renew_delegation_token.txt',
   '../../schema/sasl_authenticate.txt',
   '../../schema/sasl_handshake.txt',
+  '../../schema/search_share.txt',
   '../../schema/share_acknowledge.txt',
   '../../schema/share_fetch.txt',
   '../../schema/share_group_describe.txt',

@@ -20,7 +20,7 @@ rw_handler rw_handle_produce, rw_handle_fetch, rw_handle_list_offsets, rw_handle
     rw_handle_describe_configs, rw_handle_alter_configs, rw_handle_create_partitions,
     rw_handle_incremental_alter_configs, rw_handle_describe_cluster, rw_handle_find_coordinator,
     rw_handle_sasl_handshake, rw_handle_sasl_authenticate, rw_handle_describe_log_dirs,
-    rw_handle_describe_acls, rw_handle_describe_client_quotas,
+    rw_handle_search_share, rw_handle_describe_acls, rw_handle_describe_client_quotas,
     rw_handle_describe_user_scram_credentials, rw_handle_list_nothing;
 
 /* share_groups.c, share_fetch.c */
@@ -142,8 +142,8 @@ void rw_api_create_internal(struct rw_request *req, struct rw_str name,
 bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
                            struct rw_create_topics_request_topic *t);
 
-/* How clients reach a broker; this one through the listener that the request came in by. Port -1: it
- * has no such listener. False: no memory. (addresses.c) */
+/* How clients reach a broker; this one through the listener that the request came in by. Port -1:
+ * it has no such listener. False: no memory. (addresses.c) */
 bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str *ret_host,
                        int32_t *ret_port);
 
@@ -152,7 +152,7 @@ struct rw_api_nodes {
     struct rw_api_node {
         int32_t id, port;
         struct rw_str host, rack;
-    } *items;
+    } * items;
     int32_t n, cap;
 };
 /* KIP-951: the CurrentLeader that goes with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH, whose

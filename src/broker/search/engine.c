@@ -31,6 +31,7 @@ struct rw_search_engine *rw_search_engine_new(struct rw_broker *b)
     e->broker = b;
     e->idle_timer.fire = empty_cache;
     rw_list_init(&e->searches);
+    rw_list_init(&e->sessions);
     for (int i = 0; i < b->n_shards; i++)
         e->indexers[i].shard = b->shards[i];
     e->cache = rw_cache_new(b->env, (size_t)rw_config_broker(b->config)->search_cache_bytes);
@@ -84,6 +85,7 @@ void rw_search_engine_stop(struct rw_shard *s)
     if (s->index != 0)
         return;
     rw_timer_stop(s->loop, &e->idle_timer);
+    rw_search_end_sessions(e);
     RW_LIST_EACH (it, &e->searches)
         rw_search_wake(RW_CONTAINER(it, struct rw_search, link));
 }

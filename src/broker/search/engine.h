@@ -12,6 +12,8 @@
 
 enum rw_holds_logs { RW_LOGS_NO, RW_LOGS_UNKNOWN, RW_LOGS_YES };
 
+/* False: its records need not be looked at to tell that. `named`: by the query. */
+bool rw_topic_may_be_searched(const char *topic, const struct rw_topic_config *config, bool named);
 /* At least when a query names it. */
 bool rw_partition_is_searchable(const struct rw_partition *p);
 enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p);
@@ -64,6 +66,7 @@ struct rw_search_engine {
     /* Shard 0's: */
     struct rw_link searches; /* oldest first */
     size_t n_searches;
+    struct rw_link sessions; /* share.c */
     struct rw_timer idle_timer;
     void (*drained)(struct rw_shard *s);
     struct rw_indexer indexers[];
@@ -79,11 +82,26 @@ void rw_search_engine_left(struct rw_search_engine *e);
 
 /* ---- search.c ---- */
 
+enum rw_search_scope {
+    RW_SEARCH_NODE,   /* all partitions here: the node is all there is */
+    RW_SEARCH_SPREAD, /* those of a cluster, by asking their leaders */
+    RW_SEARCH_SHARE   /* those in `listed`, for such a search */
+};
+
+struct rw_listed_partition {
+    struct rw_uuid topic_id;
+    int32_t index;
+};
+
 struct rw_search {
     struct rw_link link;
     struct rw_shard *shard;
     struct rw_search_args args;
     struct rw_run *run;
+    bool has_rows;            /* not groups */
+    struct rw_spread *spread; /* NULL: it reads logs itself */
+    struct rw_listed_partition *listed;
+    size_t n_listed;
     bool is_admitted, has_begun, is_paused, is_following;
     bool is_silent; /* done() was called, or it was cancelled */
     size_t away;    /* messages and jobs that will come back */
@@ -101,6 +119,9 @@ struct rw_search {
     uint64_t changes_seen;
 };
 
+RW_MUST int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope,
+                               struct rw_query *take_query, const struct rw_search_args *args,
+                               struct rw_search **ret_search, struct rw_err *ret_err);
 /* A message or job is back on shard 0. */
 void rw_search_returned(struct rw_search *search);
 /* Has it look at its state soon. */
@@ -112,3 +133,20 @@ void rw_search_wake(struct rw_search *search);
 void rw_search_gather(struct rw_search *search);
 /* Has the task executed by a job of the shard that owns its partition. */
 void rw_search_send_task(struct rw_search *search, struct rw_task *task);
+
+/* ---- spread.c ---- */
+
+/* Before the query is planned. NULL: no memory. */
+struct rw_spread *rw_spread_new(const struct rw_query *q, const struct rw_search_args *args);
+void rw_spread_free(struct rw_spread *x); /* NULL is fine */
+/* As rw_run_take_rows(). The rows are valid until rw_spread_proceed(). */
+bool rw_spread_take_rows(struct rw_search *search, const struct rw_search_row **ret_rows,
+                         size_t *ret_n);
+/* Asks the leaders for what is missing, and lets the run begin when they are done. */
+void rw_spread_proceed(struct rw_search *search);
+/* The run is over. */
+void rw_spread_end(struct rw_search *search);
+
+/* ---- share.c ---- */
+
+void rw_search_end_sessions(struct rw_search_engine *e);

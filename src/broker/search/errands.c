@@ -32,6 +32,28 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
         rw_run_add_partition(search->run, &offered);
 }
 
+/* A new leader may at first show less than the old one did. */
+static bool is_led_here(const struct rw_partition *p)
+{
+    return p && p->part.role == RW_PART_LEADER;
+}
+
+static void offer_listed(struct rw_shard *s, struct rw_search *search, struct rw_err *err)
+{
+    for (size_t i = 0; !err->code && i < search->n_listed; i++) {
+        const struct rw_listed_partition *l = &search->listed[i];
+        if (rw_partition_shard(s->broker, l->topic_id, l->index) != s->index)
+            continue;
+        const struct rw_partition *p = rw_partition_find(s, l->topic_id, l->index);
+        if (is_led_here(p))
+            offer_partition(search, p);
+        else if (p)
+            rw_err_set(err, RW_E_AGAIN, "it is not ready to lead %s-%" PRId32, p->topic, p->index);
+        else
+            rw_err_set(err, RW_E_AGAIN, "it has no replica of one of them");
+    }
+}
+
 static void partitions_gathered(struct rw_search *search)
 {
     search->is_gathering = false;
@@ -48,10 +70,12 @@ static void gather_on_shard(struct rw_shard *s, struct rw_msg *m)
     struct rw_search *search = RW_CONTAINER(m, struct rw_search, gather);
     const struct rw_partition *p;
     struct rw_err err = {0};
-    if (!is_serving(s, &err))
-        rw_run_fail(search->run, &err);
-    for (size_t at = 0; !err.code && (p = rw_partitions_each(s, &at));)
+    if (is_serving(s, &err) && search->listed)
+        offer_listed(s, search, &err);
+    for (size_t at = 0; !err.code && !search->listed && (p = rw_partitions_each(s, &at));)
         offer_partition(search, p);
+    if (err.code)
+        rw_run_fail(search->run, &err);
     if (s->index > 0)
         rw_shard_send(s->broker->shards[s->index - 1], m);
     else

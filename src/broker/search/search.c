@@ -32,8 +32,8 @@ static void admit_waiting(struct rw_search_engine *e)
     size_t reading = 0;
     RW_LIST_EACH (it, &e->searches) {
         struct rw_search *search = RW_CONTAINER(it, struct rw_search, link);
-        reading += is_reading(search);
-        if (reading <= READING_MAX && !search->is_admitted) {
+        reading += is_reading(search) && !search->spread; /* which waits for its shares */
+        if ((reading <= READING_MAX || search->spread) && !search->is_admitted) {
             search->is_admitted = true;
             rw_search_wake(search);
         }
@@ -65,12 +65,14 @@ static void hand_out_rows(struct rw_search *search)
 {
     const struct rw_search_row *rows;
     size_t n;
-    if (search->is_paused || !rw_run_take_rows(search->run, &rows, &n))
+    if (search->is_paused || !(search->spread ? rw_spread_take_rows(search, &rows, &n)
+                                              : rw_run_take_rows(search->run, &rows, &n)))
         return;
     search->is_paused = !search->args.rows(search->args.arg, rows, n);
-    rw_run_release_rows(search->run);
+    if (!search->spread)
+        rw_run_release_rows(search->run);
     search->active_us = 0;
-    search->is_following = rw_run_is_following(search->run);
+    search->is_following = search->args.follow;
     rw_search_wake(search);
     admit_waiting(rw_search_engine_of(search->shard));
 }
@@ -92,12 +94,15 @@ static void report_end(struct rw_search *search)
 static void free_search(struct rw_search *search)
 {
     struct rw_shard *s = search->shard;
-    rw_metric_add(s->metrics, RW_METRIC_SEARCHES_TOTAL, 1);
-    rw_metric_add(s->metrics, RW_METRIC_SEARCH_SCANNED,
-                  (int64_t)rw_run_progress(search->run)->bytes_scanned);
+    rw_metric_add(s->metrics, RW_METRIC_SEARCHES_TOTAL, !search->listed);
+    if (!search->spread)
+        rw_metric_add(s->metrics, RW_METRIC_SEARCH_SCANNED,
+                      (int64_t)rw_run_progress(search->run)->bytes_scanned);
     rw_timer_stop(s->loop, &search->tick);
     rw_list_remove(&search->link);
     rw_run_free(search->run);
+    rw_spread_free(search->spread);
+    rw_free(search->listed);
     rw_free(search);
     admit_waiting(rw_search_engine_of(s));
     rw_search_engine_left(rw_search_engine_of(s));
@@ -108,7 +113,7 @@ static void gather_if_due(struct rw_search *search)
 {
     const struct rw_search_engine *e = rw_search_engine_of(search->shard);
     uint64_t changes = 0;
-    if (!search->may_gather || !search->is_admitted ||
+    if (search->spread || !search->may_gather || !search->is_admitted ||
         (search->has_begun && !rw_run_is_waiting(search->run)))
         return;
     for (int i = 0; i < e->broker->n_shards; i++)
@@ -127,6 +132,8 @@ static void proceed(struct rw_search *search)
         return;
     end_if_due(search);
     hand_out_rows(search);
+    if (search->spread)
+        rw_spread_proceed(search);
     while (!search->is_paused && (task = rw_run_next_task(search->run)))
         rw_search_send_task(search, task);
     if (!rw_run_is_over(search->run)) {
@@ -134,6 +141,8 @@ static void proceed(struct rw_search *search)
         return;
     }
     report_end(search);
+    if (search->spread)
+        rw_spread_end(search);
     if (search->away == 0)
         free_search(search);
 }
@@ -184,13 +193,16 @@ static int check_room(struct rw_shard *s, struct rw_err *err)
     return RW_OK;
 }
 
-int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
-                    const struct rw_search_args *args, struct rw_search **ret_search,
-                    struct rw_err *ret_err)
+int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw_query *take_query,
+                       const struct rw_search_args *args, struct rw_search **ret_search,
+                       struct rw_err *ret_err)
 {
     int rc = check_room(s, ret_err);
     struct rw_search *search = rc ? NULL : rw_alloc(sizeof(*search));
-    if (!search) {
+    struct rw_spread *spread =
+        search && scope == RW_SEARCH_SPREAD ? rw_spread_new(take_query, args) : NULL;
+    if (!search || (scope == RW_SEARCH_SPREAD && !spread)) {
+        rw_free(search);
         rw_query_free(take_query);
         return rc ? rc : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     }
@@ -206,10 +218,16 @@ int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
                                          .follow = args->follow,
                                          .no_cache = args->no_cache,
                                          .no_index = args->no_index,
+                                         .is_share = scope == RW_SEARCH_SHARE,
                                          .position = args->position};
-    *search = (struct rw_search){
-        .shard = s, .args = *args, .tick.fire = search_ticked, .may_gather = true};
+    *search = (struct rw_search){.shard = s,
+                                 .args = *args,
+                                 .has_rows = take_query->kind == RW_QUERY_ROWS,
+                                 .spread = spread,
+                                 .tick.fire = search_ticked,
+                                 .may_gather = true};
     if ((rc = rw_run_new(take_query, &run_args, &search->run, ret_err)) != RW_OK) {
+        rw_spread_free(spread);
         rw_free(search);
         return rc;
     }
@@ -219,6 +237,14 @@ int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
     admit_waiting(e);
     *ret_search = search;
     return RW_OK;
+}
+
+int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
+                    const struct rw_search_args *args, struct rw_search **ret_search,
+                    struct rw_err *ret_err)
+{
+    return rw_search_start_as(s, settings(s)->is_clustered ? RW_SEARCH_SPREAD : RW_SEARCH_NODE,
+                              take_query, args, ret_search, ret_err);
 }
 
 static void do_offloaded_work(struct rw_job *job)

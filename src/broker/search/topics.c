@@ -2,20 +2,24 @@
 #include "broker/search/engine.h"
 #include "search/detect.h"
 
+bool rw_topic_may_be_searched(const char *topic, const struct rw_topic_config *config, bool named)
+{
+    return config->search != RW_SEARCH_OFF && strncmp(topic, "__", 2) != 0 &&
+           (named || config->search == RW_SEARCH_ON || !config->log.cleanup_compact);
+}
+
 bool rw_partition_is_searchable(const struct rw_partition *p)
 {
-    return p->config.search != RW_SEARCH_OFF && strncmp(p->topic, "__", 2) != 0;
+    return rw_topic_may_be_searched(p->topic, &p->config, true);
 }
 
 enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p)
 {
     const struct rw_partition_search *known = &p->search;
-    if (!rw_partition_is_searchable(p))
+    if (!rw_topic_may_be_searched(p->topic, &p->config, false))
         return RW_LOGS_NO;
     if (p->config.search == RW_SEARCH_ON)
         return RW_LOGS_YES;
-    if (p->config.log.cleanup_compact)
-        return RW_LOGS_NO;
     if (known->is_logs || rw_detect_by_name(rw_str(p->topic)))
         return RW_LOGS_YES;
     const bool has_more_to_judge = known->judged_end - p->part.start < RW_DETECT_RECORDS &&

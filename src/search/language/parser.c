@@ -146,6 +146,7 @@ int rw_query_parse(struct rw_str text, int64_t now_ms, struct rw_query **ret_que
         return rw_err_set(ret_err, p.err.code, "%s", p.err.text);
     }
     rw_filter_take_range(q->filter, "_time", &q->from_ms, &q->to_ms);
+    q->origin = (struct rw_query_origin){RW_ORIGIN_OWN, text, .now_ms = now_ms};
     *ret_query = q;
     return RW_OK;
 }

@@ -33,7 +33,7 @@ static size_t hits_that_are_ready(struct rw_run *run)
     return n;
 }
 
-static void add_row(struct rw_run *run, const struct rw_search_row *row)
+void rw_run_add_row(struct rw_run *run, const struct rw_search_row *row)
 {
     struct rw_search_row *rows =
         rw_array_grow(run->rows, run->n_rows, &run->rows_cap, sizeof(*rows));
@@ -55,14 +55,14 @@ static void add_with_context(struct rw_run *run, const struct rw_hit *hit)
     for (const struct rw_hit *n = hit->neighbours; n; n = n->neighbours) {
         const int64_t offset = n->row.raw.offset;
         if (offset < own && from == own)
-            add_row(run, &hit->row);
+            rw_run_add_row(run, &hit->row);
         if (offset < target->shown_from || offset >= target->shown_to)
-            add_row(run, &n->row);
+            rw_run_add_row(run, &n->row);
         from = rw_min(from, offset);
         to = rw_max(to, offset + 1);
     }
     if (from == own)
-        add_row(run, &hit->row);
+        rw_run_add_row(run, &hit->row);
     target->shown_from = from;
     target->shown_to = to;
 }
@@ -83,6 +83,7 @@ bool rw_run_take_rows(struct rw_run *run, const struct rw_search_row **ret_rows,
     for (size_t i = 0; i < run->hits_taken; i++) {
         const size_t first = run->n_rows;
         add_with_context(run, run->page.hits[i]);
+        run->page.hits[i]->n_rows = run->n_rows - first;
         if (run->query->ascending || run->args.follow || run->page.by_field)
             reverse_rows(run->rows, first, run->n_rows);
     }

@@ -44,6 +44,7 @@ struct rw_hit {
     double sort_number;
     struct rw_hit *neighbours; /* a list through the same member, by descending offset */
     size_t bytes;              /* with them */
+    size_t n_rows;             /* that it was handed out as */
 };
 
 /* NULL: no memory. */

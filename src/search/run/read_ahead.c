@@ -10,7 +10,7 @@ static void pack_nullable(struct rw_buf *out, struct rw_slice bytes)
     rw_pack_text(out, rw_text_of(bytes));
 }
 
-static void pack_record(struct rw_buf *out, const struct rw_record *raw)
+void rw_read_ahead_pack(struct rw_buf *out, const struct rw_record *raw)
 {
     rw_pack_number(out, (uint64_t)raw->offset);
     rw_pack_number(out, (uint64_t)raw->timestamp);
@@ -25,7 +25,7 @@ struct rw_read_ahead *rw_read_ahead_new(const struct rw_page *page, size_t bytes
     struct rw_buf packed = {0};
     size_t n = 0, bytes = 0;
     for (; n < page->n; n++) {
-        pack_record(&packed, &page->hits[n]->row.raw);
+        rw_read_ahead_pack(&packed, &page->hits[n]->row.raw);
         if (packed.failed || sizeof(struct rw_read_ahead) + packed.n > bytes_max)
             break;
         bytes = packed.n;

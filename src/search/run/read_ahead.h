@@ -15,3 +15,5 @@ struct rw_read_ahead {
 struct rw_read_ahead *rw_read_ahead_new(const struct rw_page *page, size_t bytes_max);
 /* Takes a record off `rows`. */
 struct rw_record rw_read_ahead_next(struct rw_unpack *rows);
+/* One record, as that reads it. */
+void rw_read_ahead_pack(struct rw_buf *out, const struct rw_record *raw);

@@ -104,5 +104,13 @@ int rw_task_sum(struct rw_task *t)
             return RW_E_NOMEM;
         rw_totals_merge(&t->totals, rw_packed(&t->packed));
     }
+    for (size_t i = 0; i < t->run->n_shared; i++)
+        rw_totals_merge(&t->totals, rw_packed(&t->run->shared[i]));
+    if (t->run->args.is_share) {
+        rw_buf_clear(&t->packed);
+        if (!t->totals.code)
+            rw_totals_pack(&t->totals, &t->packed);
+        return t->packed.failed ? RW_E_NOMEM : t->totals.code;
+    }
     return rw_totals_finish(&t->totals, t->run->started_ms, &t->groups, &t->n_groups);
 }

@@ -79,6 +79,9 @@ void rw_run_free(struct rw_run *run)
         rw_task_deinit(&run->tasks[i]);
     for (size_t i = 0; i < run->pieces.n; i++)
         rw_piece_free_spans(&run->pieces.at[i]);
+    for (size_t i = 0; i < run->n_shared; i++)
+        rw_buf_deinit(&run->shared[i]);
+    rw_free(run->shared);
     rw_free(run->tasks);
     rw_free(run->pieces.at);
     rw_free(run->targets);
@@ -287,7 +290,7 @@ struct rw_task *rw_run_next_task(struct rw_run *run)
 
 /* ---- taking them back ---- */
 
-static void add_progress(struct rw_search_progress *sum, const struct rw_search_progress *more)
+void rw_search_progress_add(struct rw_search_progress *sum, const struct rw_search_progress *more)
 {
     uint64_t a[sizeof(*sum) / sizeof(uint64_t)], b[sizeof(*sum) / sizeof(uint64_t)];
     memcpy(a, sum, sizeof(a));
@@ -331,7 +334,7 @@ void rw_run_task_done(struct rw_run *run, struct rw_task *t)
 {
     t->is_out = false;
     run->tasks_out--;
-    add_progress(&run->progress, &t->progress);
+    rw_search_progress_add(&run->progress, &t->progress);
     if (t->batches.damaged)
         rw_err_set(&run->damage, RW_E_CORRUPT,
                    "the result is incomplete: %s-%" PRId32 " is damaged at offset %" PRId64
@@ -350,6 +353,8 @@ void rw_run_task_done(struct rw_run *run, struct rw_task *t)
         run->position_moved = true;
         take_back_page(run, t);
     } else if (run->phase == RW_RUN_SUM) {
+        if (run->args.is_share)
+            run->packed_totals = rw_slice(t->packed.p, t->packed.n);
         run->groups = t->groups;
         run->n_groups = t->n_groups;
         end_run(run);

@@ -24,6 +24,7 @@ struct rw_run_args {
     size_t page_rows;              /* rows that are put in order at a time */
     size_t memory_bytes;           /* for one table of groups; a quarter of it for one page */
     bool follow, no_cache, no_index;
+    bool is_share;          /* see share.h */
     struct rw_str position; /* see broker/search/search.h */
 };
 
@@ -74,4 +75,5 @@ const struct rw_err *rw_run_error(const struct rw_run *run);
 const struct rw_search_group *rw_run_groups(const struct rw_run *run, size_t *ret_n);
 
 const struct rw_search_progress *rw_run_progress(struct rw_run *run);
+void rw_search_progress_add(struct rw_search_progress *sum, const struct rw_search_progress *more);
 void rw_run_explain(struct rw_run *run, struct rw_buf *out);

@@ -119,6 +119,10 @@ struct rw_run {
     size_t n_rows, rows_cap;
     struct rw_search_group *groups;
     size_t n_groups;
+
+    struct rw_slice packed_totals; /* of a share, in place of its groups */
+    struct rw_buf *shared;         /* those that shares have sent */
+    size_t n_shared;
 };
 
 /* run.c */
@@ -132,6 +136,7 @@ bool rw_run_page_is_complete(struct rw_run *run);
 
 /* output.c */
 void rw_run_begin_following(struct rw_run *run);
+void rw_run_add_row(struct rw_run *run, const struct rw_search_row *row);
 
 /* targets.c */
 RW_MUST int rw_run_read_position(struct rw_run *run, struct rw_str text, struct rw_err *ret_err);

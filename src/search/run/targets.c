@@ -88,7 +88,7 @@ void rw_run_position(const struct rw_run *run, struct rw_buf *out)
     for (size_t i = 0; i < run->n_targets; i++) {
         const struct rw_target *t = run->targets[i];
         rw_uuid_format(t->partition.topic_id, id);
-        if (t->followed > 0)
+        if (run->args.is_share ? t->partition.topic.p != NULL : t->followed > 0)
             rw_buf_printf(out, "~%s.%" PRId32 ".%" PRId64, id, t->partition.index, t->followed);
     }
 }

@@ -1,0 +1,42 @@
+/* Serving another broker's search, or this one's own, over partitions that are led here. */
+#pragma once
+
+#include "broker/shard.h"
+#include "wire/messages.h"
+
+/* `step` of a request. */
+enum rw_share_step {
+    RW_SHARE_BEGIN,
+    RW_SHARE_MORE,
+    RW_SHARE_KEEP, /* the asker has not used up what it has, and will come back */
+    RW_SHARE_END
+};
+
+/* `outcome` of an answer. From RW_SHARE_DONE on, the session has ended. */
+enum rw_share_outcome {
+    RW_SHARE_GOES_ON,
+    RW_SHARE_DONE,
+    RW_SHARE_DAMAGED,   /* done, but records could not be read */
+    RW_SHARE_ELSEWHERE, /* not now or not here: worth another try */
+    RW_SHARE_REFUSED,
+    RW_SHARE_TOO_BIG,
+    RW_SHARE_TIMED_OUT,
+    RW_SHARE_FAILED
+};
+
+/* A session that hears nothing for so long is forgotten. */
+#define RW_SHARE_SILENCE_US INT64_C(20000000)
+
+struct rw_share_call {
+    const struct rw_search_share_request *request;
+    struct rw_search_share_response *response; /* initialised */
+    struct rw_arena *arena;                    /* shard 0 works in it meanwhile */
+    void (*done)(struct rw_share_call *c);     /* on the calling shard, later, within a second */
+
+    /* share.c's. */
+    struct rw_shard *origin;
+    struct rw_msg msg;
+};
+
+/* From any shard. */
+void rw_search_serve_share(struct rw_shard *s, struct rw_share_call *c);

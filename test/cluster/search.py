@@ -1,0 +1,163 @@
+#!/usr/bin/python3
+"""Every node answers for the logs of the whole cluster, or says which partition it has missed."""
+
+import json
+import time
+import urllib.parse
+import urllib.request
+
+from kit.cluster import SPREAD, Cluster
+from kit.run import PATIENCE, main, same, scenario, step, until
+
+SEARCHABLE = {"rollway_http_search": "local", "rollway_search_default": "on"}
+ALONE = ((1,), (2,), (3,))
+
+
+def line(n, padding=""):
+    level = "error" if n % 10 == 0 else "info"
+    return f"level={level} n={n} user=u{n % 7} msg=paid{padding}"
+
+
+def fill(c, lines, padding=""):
+    """Line n goes to partition n % 3, in several batches."""
+    for first in range(0, lines, 900):
+        for p in range(3):
+            numbers = range(first + p, min(first + 900, lines), 3)
+            c.write("logs", [line(n, padding) for n in numbers], p)
+
+
+def get(node, path, **params):
+    return node.get(path + "?" + urllib.parse.urlencode(params))
+
+
+def search(node, query, **params):
+    status, text = get(node, "/api/v1/search", query=query, **params)
+    assert status == 200, f"{query} at {node}: {status} {text}"
+    *rows, end = map(json.loads, text.splitlines())
+    same("end", end.get("type"), f"the last line of {query}: {end}")
+    return rows
+
+
+def loki(node, route, **params):
+    params.setdefault("start", "1000000000")
+    status, text = get(node, "/loki/api/v1/" + route, **params)
+    assert status == 200, f"{route} {params} at {node}: {status} {text}"
+    return json.loads(text)["data"]
+
+
+def numbers(rows):
+    return [int(r["line"].split()[1][2:]) for r in rows]
+
+
+def places(rows):
+    return [(r["time"], r["partition"], r["offset"]) for r in rows]
+
+
+class Follower:
+    def __init__(self, node, **params):
+        url = node.url + "/api/v1/search?" + urllib.parse.urlencode({"follow": 1, **params})
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        self.stream, self.position = opener.open(url, timeout=PATIENCE), None
+
+    def rows(self, count):
+        """The next ones, up to the position behind them."""
+        rows = []
+        for one in map(json.loads, self.stream):
+            assert one.get("type") != "error", one
+            if "line" in one:
+                rows.append(one)
+            elif "position" in one and len(rows) >= count:
+                self.position = one["position"]
+                return numbers(rows)
+        raise AssertionError(f"the stream ends after {rows}")
+
+
+@scenario("any node searches all partitions")
+def _():
+    c = Cluster(**SEARCHABLE)
+    c.create("logs", ALONE)
+    fill(c, 9000, "x" * 300)
+    for node in c.brokers:
+        step(f"rows at {node}")
+        everything = search(node, "*")
+        same(list(range(9000)), sorted(numbers(everything)), "all lines")
+        same(sorted(places(everything), reverse=True), places(everything), "their order")
+        same(everything[:7], search(node, "* | limit 7"), "the newest")
+        same(everything[::-1][:7], search(node, "* | limit 7", order="oldest"), "the oldest")
+        same([8990, 8980, 8970], numbers(search(node, "level:error | sort by n desc | limit 3")))
+        same([47, 50, 53], sorted(numbers(search(node, "n:50 | context 1"))), "with context")
+        step(f"groups at {node}")
+        same([900], [g["count"] for g in search(node, "level:error | count")], "a count")
+        (g,) = search(node, "* | stats sum(n) as s, count_uniq(user) as users, max(n) as m")
+        same((sum(range(9000)), 7, 8999), (g["s"], g["users"], g["m"]), "statistics")
+        same(9000, len(search(node, "* | count by n")), "many groups")
+        top = search(node, "* | count by user | filter count:>1285")
+        same(5, len(top), "a filter on the sums, not on their parts")
+        step(f"Loki's API at {node}")
+        same(["logs"], loki(node, "label/topic/values"), "a label's values")
+        streams = loki(node, "query_range", query='{topic="logs"} | logfmt | n < 6')["result"]
+        same(6, sum(len(s["values"]) for s in streams), "lines behind a parser")
+        query = 'sum(sum_over_time({topic="logs"} | logfmt | unwrap n [36500d]))'
+        (total,) = loki(node, "query", query=query, time=int(time.time()) + 60)["result"]
+        same(sum(range(9000)), float(total["value"][1]), "a sum over time")
+        patterns = loki(node, "patterns", query='{topic="logs"}')
+        same(9000, sum(n for p in patterns for _, n in p["samples"]), "lines in patterns")
+
+
+@scenario("a search names the partition that it misses")
+def _():
+    c = Cluster(**SEARCHABLE)
+    c.create("logs", ALONE)
+    c.create("other", [(1,)])
+    fill(c, 30)
+    c.write("other", [line(99)])
+    c[3].kill()
+    for path, query in (
+        ("/api/v1/search", "* | count"),
+        ("/api/v1/search", "paid | limit 1"),
+        ("/loki/api/v1/query_range", '{topic="logs"}'),
+        ("/loki/api/v1/labels", ""),
+    ):
+        status, text = get(c[1], path, query=query)
+        assert status == 503 and "logs-2" in text, f"{path} {query}: {status} {text}"
+    same([99], numbers(search(c[2], "-topic:logs")), "what the message suggests")
+    c[3].start()
+    c.settled("logs")
+    same([31], [g["count"] for g in search(c[2], "* | count")], "with the broker back")
+
+
+@scenario("searches ride through the loss of a leader")
+def _():
+    c = Cluster(**SEARCHABLE)
+    c.create("logs", SPREAD)
+    fill(c, 30)
+    follower = Follower(c[1], query="paid | limit 4")
+    same(numbers(search(c[1], "paid | limit 4"))[::-1], follower.rows(4), "the backlog")
+    for p in range(3):
+        c.write("logs", [line(100 + p)], p)
+    same([100, 101, 102], sorted(follower.rows(3)), "new lines")
+    position = follower.position
+    c[2].kill()
+    same([33], [g["count"] for g in search(c[3], "* | count")], "a count during the election")
+    c.settled("logs")
+    for p in range(3):
+        c.write("logs", [line(200 + p)], p)
+    same([200, 201, 202], sorted(follower.rows(3)), "lines behind a new leader")
+    c.create("later", [(3, 1)])
+    c.write("later", [line(300)])
+    same([300], follower.rows(1), "a line of a new topic")
+    again = Follower(c[3], query="paid", position=position)
+    same([200, 201, 202, 300], sorted(again.rows(4)), "from a position, at another node")
+    c[1].stop()
+
+
+@scenario("followers index their replicas")
+def _():
+    c = Cluster(**SEARCHABLE)
+    c.create("logs", ((1, 2, 3),) * 3)
+    fill(c, 9000, "x" * 100)
+    for node in c.brokers:
+        until(lambda: node.metrics()["rollway_search_index_bytes"] > 0, f"{node} has no index")
+
+
+main()
