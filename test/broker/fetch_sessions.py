@@ -18,20 +18,22 @@ ids = {}
 class Session:
     """Partitions are (topic, index)."""
 
-    def __init__(self, client, version=12):
+    def __init__(self, client, version=12, room=1):
         self.client, self.version, self.id, self.epoch = client, version, 0, 0
+        self.room = room  # bytes for each partition
 
     def topic(self, name, partition):
         key = {"topic_id": ids[name]} if self.version >= 13 else {"topic": name}
         return {**key, "partitions": [partition]}
 
     def send(self, offsets=(), forget=(), **fields):
-        topics = [self.topic(t, {"partition": p, "fetch_offset": at, "partition_max_bytes": 1})
+        topics = [self.topic(t, {"partition": p, "fetch_offset": at,
+                                 "partition_max_bytes": self.room})
                   for (t, p), at in dict(offsets).items()]
         self.client.correlation = 0  # the same for all, so that several may be in flight
         self.client.send("Fetch", self.version, session_id=self.id, session_epoch=self.epoch,
                          topics=topics, forgotten_topics_data=[self.topic(*p) for p in forget],
-                         min_bytes=1, **fields)
+                         **{"min_bytes": 1, **fields})
         self.epoch += 1
 
     def receive(self, error=0):
@@ -51,9 +53,9 @@ def starts(name, count=8):
     return {(name, i): 0 for i in range(count)}
 
 
-def opened(client, name, version=12):
+def opened(client, name, version=12, room=1):
     ids[name] = create(broker, name, 8)
-    s = Session(client, version)
+    s = Session(client, version, room)
     same(set(starts(name)), set(s.fetch(starts(name))))
     assert s.id
     return s
@@ -159,9 +161,48 @@ def _():
                 "queued.max.request.bytes=4MiB") as b, b.client() as second:
         with b.client() as first:
             same([False, False, True, True],
-                 [gets_session(first, n) for n in (7, 9000, 5000, 5000)])
+                 [gets_session(first, n) for n in (7, 9000, 1500, 1500)])
             assert not gets_session(second, 8)
         b.until(lambda: gets_session(second, 8), "a free slot")
+
+
+@test("min_bytes is gathered from both shards, and what was too little comes when the time is up")
+def _():
+    with broker.client() as c:
+        s = opened(c, "gather", room=9999)
+        size = len(batch())
+        s.send(max_wait_ms=50000, min_bytes=8 * size)
+        for p in starts("gather"):
+            produce(broker, *p, batch())
+        same(8, sum(bool(row["records"]) for row in s.receive().values()))
+        ends = {p: row["high_watermark"] for p, row in s.fetch().items()}
+        produce(broker, "gather", 2, batch())
+        same([("gather", 2)], list(s.fetch(ends, max_wait_ms=50, min_bytes=8 * size)))
+
+
+@test("a deletion ends a long poll, and a session by ids does not take a namesake for its topic")
+def _():
+    with broker.client() as c:
+        s = opened(c, "namesake", 17)
+        s.send(max_wait_ms=50000)
+        delete(broker, "namesake")
+        assert all(row["error_code"] for row in s.receive().values())
+        create(broker, "namesake", 8)
+        produce(broker, "namesake", 0, batch())
+        same([ERRORS["UNKNOWN_TOPIC_ID"]] * 8, [row["error_code"] for row in s.fetch().values()])
+
+
+@test("an offset out of range is repeated until it is corrected, and the others go on")
+def _():
+    with broker.client() as c:
+        s = opened(c, "range")
+        produce(broker, "range", 1, batch())
+        for asked in {("range", 0): 99}, {}:
+            rows = s.fetch(asked)
+            same(ERRORS["OFFSET_OUT_OF_RANGE"], rows["range", 0]["error_code"])
+        assert rows["range", 1]["records"]
+        rows = s.fetch({("range", 0): 0}, [("range", 1)])
+        same({("range", 0): 0}, {p: row["error_code"] for p, row in rows.items()})
 
 
 @test("the broker stops cleanly")

@@ -1,23 +1,25 @@
 /*
- * Fetch sessions (KIP-227): the broker remembers a consumer's partitions, so that requests and
- * answers only name those that changed.
+ * Fetch sessions (KIP-227): the broker remembers a client's partitions, so that requests and
+ * answers only name those that changed. The items stay with their partitions' shards between
+ * requests (fetch_watch.c); this file finds them by name, and knows what the client was told.
  *
- * A session belongs to its connection and ends with it, so it needs neither sharing between shards
- * nor eviction. Losing a session is always safe: the client falls back to a full request.
+ * A session belongs to its connection and ends with it, so none is ever evicted, and it serves one
+ * request at a time. Losing a session is always safe: the client falls back to a full request.
  *
- * Invariant: while a ticket matches the session, the rows of its answer are the entries of `order`,
- * one to one.
+ * A partition with an error is a "stray": it belongs to no shard, and every request looks it up
+ * anew. That is how a session follows a topic that was deleted and made again.
  */
-#include "broker/api/fetch_session.h"
-
+#include <string.h>
 #include "base/hash.h"
 #include "base/mem.h"
-#include "broker/api/api.h"
+#include "broker/api/fetch.h"
 
-#define PARTITIONS_MIN 8 /* fewer are not worth a slot */
-#define MEMORY_SHARE   4 /* all sessions: a quarter of queued.max.request.bytes, on top of it */
-#define EPOCH_OPEN     0
-#define EPOCH_CLOSE    (-1)
+#define PARTITIONS_MIN 8 /* fewer are not worth a consumer's slot */
+/* Consumers' sessions get a quarter of queued.max.request.bytes on top of it, and followers' too.
+ */
+#define MEMORY_SHARE 4
+#define EPOCH_OPEN   0
+#define EPOCH_CLOSE  (-1)
 
 struct key {
     struct rw_str topic; /* its name, or the bytes of its id */
@@ -25,22 +27,29 @@ struct key {
 };
 
 struct entry {
-    struct rw_link link;
+    struct rw_fetch_item item; /* first: its shard frees it */
+    struct rw_link stray;
     struct key key;
-    struct rw_fetch_request_partition asked;
-    bool reported; /* the client has the three positions below */
-    int64_t high_watermark, last_stable, log_start;
     char topic[];
 };
 
 struct rw_fetch_session {
-    struct rw_api_shared *shared;
     int32_t id, epoch; /* the epoch that the next request must have */
-    bool by_id;
-    uint64_t seed;
+    int32_t follower;
+    bool by_id, committed;
+    bool is_busy;
+    struct rw_link queue; /* requests that came meanwhile */
+    atomic_size_t *bytes; /* of all sessions of its kind */
+    uint64_t seed, next_turn;
     struct rw_map entries;
-    struct rw_link order; /* partitions that gave records move to the end, so none starves */
+    struct rw_link strays;
+    struct rw_fetch_watch *watches[]; /* by shard */
 };
+
+static struct entry *entry_of(struct rw_fetch_item *item)
+{
+    return RW_CONTAINER(item, struct entry, item);
+}
 
 /* ---- entries ---- */
 
@@ -66,24 +75,49 @@ static size_t entry_bytes(struct rw_str topic)
     return sizeof(struct entry) + (size_t)topic.n + 2 * sizeof(struct rw_map_slot);
 }
 
+/* It begins as a stray. NULL: no memory. */
+static struct entry *entry_new(struct rw_fetch_session *s, struct key k, uint64_t hash)
+{
+    struct entry *e = rw_zalloc(sizeof(*e) + (size_t)k.topic.n);
+    if (!e || rw_map_put(&s->entries, hash, e)) {
+        rw_free(e);
+        return NULL;
+    }
+    e->key = k;
+    e->key.topic.p = memcpy(e->topic, k.topic.p, (size_t)k.topic.n);
+    e->item.turn = s->next_turn++;
+    e->item.told.log_start = -1;
+    rw_list_push(&s->strays, &e->stray);
+    *s->bytes += entry_bytes(k.topic);
+    return e;
+}
+
+static void entry_release(struct rw_fetch_session *s, struct entry *e)
+{
+    *s->bytes -= entry_bytes(e->key.topic);
+    rw_list_remove(&e->stray);
+    if (!e->item.watch) {
+        rw_free(e);
+        return;
+    }
+    e->item.watch->n_items--;
+    e->item.is_forgotten = true;
+    rw_fetch_watch_change(&e->item);
+}
+
 static bool remember_partition(struct rw_fetch_session *s, struct rw_str topic,
                                const struct rw_fetch_request_partition *asked)
 {
     struct key k = {topic, asked->partition};
     uint64_t hash = hash_key(s, k);
     struct entry *e = rw_map_get(&s->entries, hash, has_key, &k);
-    if (!e) {
-        e = rw_zalloc(sizeof(*e) + (size_t)topic.n);
-        if (!e || rw_map_put(&s->entries, hash, e)) {
-            rw_free(e);
-            return false;
-        }
-        e->key = k;
-        e->key.topic.p = memcpy(e->topic, topic.p, (size_t)topic.n);
-        rw_list_push(&s->order, &e->link);
-        s->shared->fetch_session_bytes += entry_bytes(topic);
-    }
-    e->asked = *asked;
+    if (!e && !(e = entry_new(s, k, hash)))
+        return false;
+    rw_fetch_item_ask(&e->item, asked);
+    /* A follower that names a partition may have forgotten all about it. */
+    e->item.is_told &= s->follower < 0;
+    if (e->item.watch)
+        rw_fetch_watch_change(&e->item);
     return true;
 }
 
@@ -93,59 +127,87 @@ static void forget_partition(struct rw_fetch_session *s, struct key k)
     struct entry *e = rw_map_get(&s->entries, hash, has_key, &k);
     if (!e)
         return;
-    s->shared->fetch_session_bytes -= entry_bytes(k.topic);
     rw_map_remove(&s->entries, hash, e);
-    rw_list_remove(&e->link);
-    rw_free(e);
+    entry_release(s, e);
 }
 
-/* ---- the request ---- */
+/* ---- opening and closing ---- */
 
 static void session_close(struct rw_conn *c)
 {
     struct rw_fetch_session *s = c->fetch_session;
     if (!s)
         return;
-    while (!rw_list_empty(&s->order))
-        forget_partition(s, RW_CONTAINER(s->order.next, struct entry, link)->key);
-    s->shared->fetch_sessions--;
+    size_t at = 0;
+    for (struct entry *e; (e = rw_map_next(&s->entries, &at));)
+        entry_release(s, e);
+    for (int i = 0; i < c->shard->broker->n_shards; i++)
+        if (s->watches[i])
+            rw_fetch_watch_close(s->watches[i]);
+    c->shard->broker->api->fetch_sessions -= s->follower < 0;
     rw_map_deinit(&s->entries);
     rw_free(s);
     c->fetch_session = NULL;
 }
 
-/* Does nothing when the request is small or all slots are taken. */
-static void session_open(struct rw_request *req)
+/* Followers need none. */
+static bool take_slot(const struct rw_request *req)
 {
     const struct rw_fetch_request *in = req->in;
-    struct rw_api_shared *shared = req->shard->broker->api;
+    atomic_int *taken = &req->shard->broker->api->fetch_sessions;
     int64_t n = 0;
     for (int32_t i = 0; i < in->n_topics; i++)
         n += in->topics[i].n_partitions;
     if (n < PARTITIONS_MIN)
+        return false;
+    if ((*taken)++ < rw_api_config(req)->fetch_sessions_max)
+        return true;
+    (*taken)--;
+    return false;
+}
+
+/* May do nothing. */
+static void session_open(const struct rw_fetch *f)
+{
+    struct rw_request *req = f->fan.req;
+    struct rw_broker *b = req->shard->broker;
+    if (f->follower < 0 && !take_slot(req))
         return;
-    bool has_slot = shared->fetch_sessions++ < rw_api_config(req)->fetch_sessions_max;
-    struct rw_fetch_session *s = has_slot ? rw_zalloc(sizeof(*s)) : NULL;
+    struct rw_fetch_session *s =
+        rw_zalloc(sizeof(*s) + (size_t)b->n_shards * sizeof(struct rw_fetch_watch *));
     if (!s) {
-        shared->fetch_sessions--;
+        b->api->fetch_sessions -= f->follower < 0;
         return;
     }
-    struct rw_rand *rand = req->shard->env->rand;
-    rand->fill(rand, &s->seed, sizeof(s->seed));
-    s->shared = shared;
+    b->env->rand->fill(b->env->rand, &s->seed, sizeof(s->seed));
     s->id = (int32_t)(rw_hash_seeded(s->seed, "id", 2) % INT32_MAX) + 1;
-    s->by_id = req->header.api_version >= 13;
-    rw_list_init(&s->order);
+    s->follower = f->follower;
+    s->by_id = f->version >= 13;
+    s->committed = f->committed;
+    s->bytes = f->follower < 0 ? &b->api->fetch_session_bytes : &b->api->follower_session_bytes;
+    rw_list_init(&s->queue);
+    rw_list_init(&s->strays);
     req->conn->fetch_session = s;
     req->conn->close_fetch_session = session_close;
 }
 
-/* Assumes that every partition named is a new one. A name that no topic can have does not fit
- * either: it would be hashed once for each of its partitions. */
+/* ---- a request enters ---- */
+
+bool rw_fetch_session_is_free(struct rw_fetch *f)
+{
+    struct rw_fetch_session *s = f->fan.req->conn->fetch_session;
+    if (!s || !s->is_busy)
+        return true;
+    rw_list_push(&s->queue, &f->queue);
+    return false;
+}
+
+/* Assumes that every partition named is a new one. A name that no topic can
+ * have does not fit either: it would be hashed once for each of its partitions. */
 static bool request_fits(const struct rw_fetch_session *s, const struct rw_request *req)
 {
     const struct rw_fetch_request *in = req->in;
-    size_t bytes = s->shared->fetch_session_bytes;
+    size_t bytes = *s->bytes;
     for (int32_t i = 0; !s->by_id && i < in->n_forgotten_topics_data; i++)
         if (rw_topic_name_problem(in->forgotten_topics_data[i].topic))
             return false;
@@ -176,117 +238,172 @@ static bool session_update(struct rw_fetch_session *s, const struct rw_fetch_req
     return true;
 }
 
-static bool starts_topic(const struct rw_fetch_session *s, struct rw_link *it)
+/* Gives each stray to its partition's shard, if its topic exists. False: no memory. */
+static bool place_strays(struct rw_fetch_session *s, struct rw_fetch *f)
 {
-    return it->prev == &s->order ||
-           !rw_str_eq(RW_CONTAINER(it, struct entry, link)->key.topic,
-                      RW_CONTAINER(it->prev, struct entry, link)->key.topic);
-}
-
-/* Copies everything, because a later request may close the session while this one waits. */
-static bool write_full_request(struct rw_fetch_session *s, struct rw_request *req)
-{
-    int32_t n = 0;
-    RW_LIST_EACH (it, &s->order)
-        n += starts_topic(s, it);
-    struct rw_fetch_request_topic *topics = rw_api_array(req, n, sizeof(*topics));
-    struct rw_fetch_request_partition *next =
-        rw_api_array(req, (int32_t)s->entries.n, sizeof(*next));
-    if (!topics || !next)
-        return false;
-    n = 0;
-    RW_LIST_EACH (it, &s->order) {
-        const struct entry *e = RW_CONTAINER(it, struct entry, link);
-        if (starts_topic(s, it)) {
-            struct rw_fetch_request_topic *t = &topics[n++];
-            t->partitions = next;
-            if (s->by_id)
-                memcpy(t->topic_id.b, e->topic, sizeof(t->topic_id.b));
-            else
-                t->topic = rw_str(rw_arena_cstr(&req->arena, e->key.topic));
-            if (t->topic.n < 0)
+    struct rw_broker *b = f->fan.req->shard->broker;
+    RW_LIST_EACH_SAFE (it, next, &s->strays) {
+        struct entry *e = RW_CONTAINER(it, struct entry, stray);
+        struct rw_fan_item *base = &e->item.base;
+        if (s->by_id)
+            memcpy(base->topic_id.b, e->topic, sizeof(base->topic_id.b));
+        struct rw_api_topic t =
+            rw_api_find_topic(f->fan.req, e->key.topic, s->by_id ? &base->topic_id : NULL);
+        base->error = t.error;
+        f->has_errors |= t.error != 0;
+        if (t.error)
+            continue;
+        base->topic_id = t.meta->id;
+        int shard = rw_partition_shard(b, base->topic_id, base->index);
+        if (!s->watches[shard]) {
+            if (!(s->watches[shard] = rw_alloc(sizeof(struct rw_fetch_watch))))
                 return false;
+            rw_fetch_watch_init(s->watches[shard], b->shards[shard]);
         }
-        *next++ = e->asked;
-        topics[n - 1].n_partitions++;
+        rw_list_remove(&e->stray);
+        rw_fetch_watch_add(s->watches[shard], &e->item);
     }
-    struct rw_fetch_request *in = req->in;
-    in->topics = topics;
-    in->n_topics = n;
     return true;
 }
 
-int16_t rw_fetch_session_expand(struct rw_request *req, struct rw_fetch_ticket *ret_ticket)
+/* Resting items wait for what the session's first request wanted: a client that changes its mind
+ * needs another session. */
+static int16_t check_continues(const struct rw_fetch_session *s, const struct rw_fetch *f)
 {
+    const struct rw_fetch_request *in = f->fan.req->in;
+    if (!s || s->id != in->session_id || s->follower != f->follower || s->committed != f->committed)
+        return RW_KERR_FETCH_SESSION_ID_NOT_FOUND;
+    if (in->session_epoch != s->epoch)
+        return RW_KERR_INVALID_FETCH_SESSION_EPOCH;
+    return s->by_id == (f->version >= 13) ? RW_KERR_NONE : RW_KERR_FETCH_SESSION_TOPIC_ID_ERROR;
+}
+
+int16_t rw_fetch_session_enter(struct rw_fetch *f)
+{
+    struct rw_request *req = f->fan.req;
     const struct rw_fetch_request *in = req->in;
     struct rw_conn *c = req->conn;
-    bool is_ours = c->fetch_session && c->fetch_session->id == in->session_id;
-    *ret_ticket = (struct rw_fetch_ticket){0};
     if (in->session_epoch == EPOCH_CLOSE) {
-        if (is_ours)
+        if (c->fetch_session && c->fetch_session->id == in->session_id)
             session_close(c);
         return RW_KERR_NONE;
     }
     if (in->session_epoch == EPOCH_OPEN) {
         session_close(c);
-        session_open(req);
-    } else if (!is_ours) {
-        return RW_KERR_FETCH_SESSION_ID_NOT_FOUND;
-    } else if (in->session_epoch != c->fetch_session->epoch) {
-        return RW_KERR_INVALID_FETCH_SESSION_EPOCH;
-    } else if (c->fetch_session->by_id != (req->header.api_version >= 13)) {
-        return RW_KERR_FETCH_SESSION_TOPIC_ID_ERROR;
+        session_open(f);
+    } else if (check_continues(c->fetch_session, f)) {
+        return check_continues(c->fetch_session, f);
     }
     struct rw_fetch_session *s = c->fetch_session;
-    bool kept = s && request_fits(s, req) && session_update(s, in) && write_full_request(s, req);
-    if (kept && s->entries.n > 0)
-        *ret_ticket = (struct rw_fetch_ticket){s->id, s->epoch};
-    else
-        session_close(c);
-    return kept || in->session_epoch == EPOCH_OPEN ? RW_KERR_NONE
-                                                   : RW_KERR_FETCH_SESSION_ID_NOT_FOUND;
-}
-
-/* ---- the answer ---- */
-
-/* Remembers what the row says. True when the client does not know it yet. */
-static bool record_news(struct entry *e, const struct rw_fetch_response_partition *row)
-{
-    bool news = !e->reported || row->error_code || row->records.n > 0 ||
-                row->diverging_epoch.epoch >= 0 || row->high_watermark != e->high_watermark ||
-                row->last_stable_offset != e->last_stable || row->log_start_offset != e->log_start;
-    e->reported = row->error_code == 0; /* the end of an error is news too */
-    e->high_watermark = row->high_watermark;
-    e->last_stable = row->last_stable_offset;
-    e->log_start = row->log_start_offset;
-    return news;
-}
-
-void rw_fetch_session_reduce(struct rw_request *req, struct rw_fetch_ticket ticket)
-{
-    struct rw_fetch_response *out = req->out;
-    struct rw_fetch_session *s = req->conn->fetch_session;
-    out->session_id = ticket.id;
-    if (!s || s->id != ticket.id || s->epoch != ticket.epoch)
-        return; /* no session, or a pipelined request has changed it: answer in full */
-    struct rw_link *it = s->order.next;
-    int32_t n_topics = 0;
-    for (int32_t i = 0; i < out->n_responses; i++) {
-        struct rw_fetch_response_topic t = out->responses[i];
-        int32_t n = 0;
-        for (int32_t k = 0; k < t.n_partitions; k++) {
-            struct entry *e = RW_CONTAINER(it, struct entry, link);
-            it = it->next;
-            if (t.partitions[k].records.n > 0) {
-                rw_list_remove(&e->link);
-                rw_list_push(&s->order, &e->link);
-            }
-            if (record_news(e, &t.partitions[k]))
-                t.partitions[n++] = t.partitions[k];
-        }
-        t.n_partitions = n;
-        if (n > 0)
-            out->responses[n_topics++] = t;
+    bool kept = s && request_fits(s, req) && session_update(s, in) && place_strays(s, f);
+    if (kept && s->entries.n > 0) {
+        s->is_busy = true;
+        f->session = s;
+        f->watches = s->watches;
+        return RW_KERR_NONE;
     }
-    out->n_responses = n_topics;
+    session_close(c);
+    if (in->session_epoch == EPOCH_OPEN)
+        return RW_KERR_NONE;
+    ((struct rw_fetch_request *)req->in)->n_topics = 0; /* all that it names, it has forgotten */
+    return kept ? RW_KERR_NONE : RW_KERR_FETCH_SESSION_ID_NOT_FOUND;
+}
+
+/* ---- and leaves ---- */
+
+struct rows {
+    struct rw_fetch *fetch;
+    struct rw_fetch_response_partition *next;
+    const struct entry *last;
+};
+
+/* Neighbours of one topic share its name. That is copied: the session may end before the answer is
+ * encoded. */
+static bool add_row(struct rows *rows, struct entry *e, int16_t error)
+{
+    struct rw_request *req = rows->fetch->fan.req;
+    struct rw_fetch_response *out = req->out;
+    if (!rows->last || !rw_str_eq(rows->last->key.topic, e->key.topic)) {
+        struct rw_fetch_response_topic *t = &out->responses[out->n_responses++];
+        rw_fetch_response_topic_init(t);
+        t->partitions = rows->next;
+        t->topic_id = e->item.base.topic_id;
+        if (!rows->fetch->session->by_id)
+            t->topic = rw_str(rw_arena_cstr(&req->arena, e->key.topic));
+        if (!rows->fetch->session->by_id && t->topic.n < 0)
+            return false;
+    }
+    rows->last = e;
+    out->responses[out->n_responses - 1].n_partitions++;
+    e->item.row = rows->next++;
+    rw_fetch_row_init(rows->fetch, e->item.row, e->key.partition, error);
+    return true;
+}
+
+static bool deserves_row(const struct rw_fetch *f, const struct rw_fetch_item *item)
+{
+    if (item->is_unchecked && f->follower >= 0)
+        return false; /* it stays due */
+    return item->range.n > 0 || rw_fetch_item_has_news(item);
+}
+
+bool rw_fetch_session_rows(struct rw_fetch *f, struct rw_fetch_item **items, size_t n)
+{
+    struct rw_fetch_session *s = f->session;
+    struct rw_fetch_response *out = f->fan.req->out;
+    int32_t n_rows = 0;
+    for (size_t i = 0; i < n; i++)
+        n_rows += deserves_row(f, items[i]);
+    RW_LIST_EACH (it, &s->strays)
+        n_rows++;
+    struct rows rows = {.fetch = f, .next = rw_api_array(f->fan.req, n_rows, sizeof(*rows.next))};
+    out->responses = rw_api_array(f->fan.req, n_rows, sizeof(*out->responses));
+    out->session_id = s->id;
+    bool fine = rows.next && out->responses;
+    for (size_t i = 0; fine && i < n; i++) {
+        items[i]->row = NULL;
+        fine = !deserves_row(f, items[i]) || add_row(&rows, entry_of(items[i]), 0);
+    }
+    RW_LIST_EACH (it, &s->strays) {
+        struct entry *e = RW_CONTAINER(it, struct entry, stray);
+        fine = fine && add_row(&rows, e, e->item.base.error);
+    }
+    return fine;
+}
+
+void rw_fetch_session_told(struct rw_fetch *f, struct rw_fetch_item **items, size_t n)
+{
+    struct rw_fetch_session *s = f->session;
+    for (size_t i = 0; i < n; i++) {
+        struct rw_fetch_item *item = items[i];
+        item->measured_to = item->measured_bytes = 0;
+        if (!item->row)
+            continue;
+        item->is_told = !item->row->error_code && !item->diverges; /* their end is news too */
+        item->told = item->at;
+        item->was_served = item->row->records.n > 0;
+        if (item->was_served)
+            item->turn = s->next_turn++;
+        if (item->base.error) {
+            item->watch->n_items--;
+            item->watch = NULL;
+            rw_list_push(&s->strays, &entry_of(item)->stray);
+        }
+    }
+}
+
+void rw_fetch_session_leave(struct rw_fetch *f, bool complete)
+{
+    struct rw_conn *c = f->fan.req->conn;
+    struct rw_link queue;
+    rw_list_init(&queue);
+    rw_list_push_all(&queue, &f->session->queue);
+    f->session->is_busy = false;
+    if (!complete)
+        session_close(c);
+    for (struct rw_link *it; (it = rw_list_pop(&queue));) {
+        struct rw_fetch *next = RW_CONTAINER(it, struct rw_fetch, queue);
+        if (rw_fetch_session_is_free(next))
+            rw_fetch_begin(next);
+    }
 }

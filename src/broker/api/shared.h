@@ -10,7 +10,7 @@ enum { RW_API_VERSIONS_LAST = 4 };
 struct rw_api_shared {
     /* Sums over all shards; fetch_session.c. */
     atomic_int fetch_sessions;
-    atomic_size_t fetch_session_bytes;
+    atomic_size_t fetch_session_bytes, follower_session_bytes;
     /* What ApiVersions answers, as bytes, by version; constant after open. */
     struct rw_buf api_versions[RW_API_VERSIONS_LAST + 1];
     struct rw_buf controller_api_versions[RW_API_VERSIONS_LAST + 1];

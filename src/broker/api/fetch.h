@@ -1,0 +1,186 @@
+/* What the files of Fetch share; fetch.c tells the story. */
+#pragma once
+
+#include <stdatomic.h>
+#include "broker/api/api.h"
+#include "broker/partition/fan_out.h"
+#include "log/txn.h"
+
+/* Partitions have no followers yet. */
+#define rw_partition_wait_copyable                             rw_partition_wait_readable
+#define rw_partition_follower_fetched(p, id, epoch, at, start) RW_KERR_NOT_LEADER_OR_FOLLOWER
+#define RW_FETCH_EVERYWHERE(part)                              -1
+
+struct rw_fetch_positions {
+    int64_t high_watermark, last_stable, log_start;
+    int64_t everywhere; /* for followers only */
+};
+
+/*
+ * One partition that somebody fetches: for the length of a request, or of a session. `link` and
+ * `waiter` are always the business of the partition's shard. The rest belongs to that shard while a
+ * leg is there, and else to the request's.
+ */
+struct rw_fetch_item {
+    struct rw_fan_item base;
+    struct rw_fetch_watch *watch; /* NULL: it has an error, and no shard knows it */
+    struct rw_link link;          /* in the watch's `due` or `held`; in neither: it rests */
+    struct rw_waiter waiter;
+    struct rw_fetch_item *next_change;
+    struct rw_fetch_response_partition *row; /* without a session; with one, rows are made last */
+    uint64_t turn;                           /* the lowest gets its share of max_bytes first */
+
+    /* Asked: */
+    int64_t offset, follower_start;
+    int32_t max_bytes, last_epoch;
+    bool is_named;     /* by a request, since its shard has last checked it */
+    bool is_changed;   /* it is among the watch's changes */
+    bool is_forgotten; /* its shard frees it */
+    /* Told: */
+    bool is_told; /* the client has `told` */
+    bool was_served;
+    struct rw_fetch_positions told;
+
+    /* Found: */
+    bool more;         /* there is more to read than the limits let through */
+    bool diverges;     /* the client's log is no prefix of ours */
+    bool is_unchecked; /* whether it is could not be said without the log's files */
+    int32_t leader_epoch, diverging_epoch;
+    int code; /* of reading */
+    int64_t diverging_end;
+    struct rw_fetch_positions at;
+    int64_t readable;            /* the first offset that this client may not have */
+    struct rw_log_range range;   /* file NULL: nothing */
+    struct rw_txn_index aborted; /* read_committed: the transactions to skip in it */
+    size_t warm;                 /* so many bytes of it are in the page cache */
+    /* While the request waits for min_bytes: so many lay below this offset. 0: not measured. */
+    int64_t measured_to, measured_bytes;
+};
+
+/* The items that lie on one shard; fetch_watch.c. */
+struct rw_fetch_watch {
+    struct rw_shard *owner;
+    struct rw_fan_item anchor; /* a leg's first item: behind it, those that the leg has read */
+    /* From the request's shard: */
+    struct rw_fetch_item *changes, **changes_end; /* named or forgotten */
+    size_t n_items;
+    struct rw_msg close;
+    /* The owner's: */
+    struct rw_link due;     /* to be looked at */
+    struct rw_link held;    /* they have something for the answer, but too little to end the wait */
+    struct rw_fan_leg *leg; /* that waits here; NULL: none */
+    struct rw_msg look;
+    bool is_look_sent;
+    bool is_halted; /* the wait ends when `look` arrives */
+};
+
+/* One request. */
+struct rw_fetch {
+    struct rw_fan fan;
+    struct rw_fetch_session *session; /* NULL: none */
+    struct rw_fetch_watch **watches;  /* by shard; NULL where it has no partitions */
+    struct rw_link queue;             /* behind an earlier request of the session */
+    int32_t follower;                 /* -1: a consumer */
+    int64_t follower_epoch;           /* of its registration */
+    bool committed;                   /* read_committed */
+    bool wait;                        /* this round waits for news */
+    bool has_errors;                  /* that were known before any shard was asked */
+    bool is_hurried;
+    int16_t version;
+    int32_t max_bytes, min_bytes;
+    int64_t deadline_us;
+    /* In all partitions. Owners add to it; the one who makes it enough ends the wait. */
+    _Atomic int64_t found;
+};
+
+static inline struct rw_fetch *rw_fetch_of(const struct rw_fan_leg *leg)
+{
+    return RW_CONTAINER(leg->fan, struct rw_fetch, fan);
+}
+
+static inline struct rw_fetch_item *rw_fetch_item_after(const struct rw_fan_item *i)
+{
+    return i && i->next ? RW_CONTAINER(i->next, struct rw_fetch_item, base) : NULL;
+}
+
+/* The items that a leg reads, or has read. */
+#define RW_FETCH_EACH(item, leg)                                                                   \
+    for (struct rw_fetch_item *item = rw_fetch_item_after((leg)->first); (item);                   \
+         (item) = rw_fetch_item_after(&(item)->base))
+
+/* ---- on the request's shard ---- */
+
+/* fetch.c. Begins a request whose turn in its session has come. */
+void rw_fetch_begin(struct rw_fetch *f);
+
+/* fetch_list.c. Makes items and rows for all that a request without a session names. False: no
+ * memory. */
+bool rw_fetch_list(struct rw_fetch *f);
+
+/* fetch_session.c. False: an earlier request has the connection's session; rw_fetch_begin() follows
+ * when that is answered. */
+bool rw_fetch_session_is_free(struct rw_fetch *f);
+/* Opens, updates or closes the session, and sets f->session if there is one. Returns Kafka's error
+ * for the whole request. */
+int16_t rw_fetch_session_enter(struct rw_fetch *f);
+/* Makes the answer's rows for those of `items` that have news, and for the partitions that no shard
+ * knows. Items get their `row`, or NULL. False: no memory. */
+bool rw_fetch_session_rows(struct rw_fetch *f, struct rw_fetch_item **items, size_t n);
+/* The answer is complete: remembers what it tells. */
+void rw_fetch_session_told(struct rw_fetch *f, struct rw_fetch_item **items, size_t n);
+/* Begins the next request that waits for the session. An answer that is not complete ends it. */
+void rw_fetch_session_leave(struct rw_fetch *f, bool complete);
+
+/* fetch_answer.c */
+void rw_fetch_row_init(struct rw_fetch *f, struct rw_fetch_response_partition *row, int32_t index,
+                       int16_t error);
+/* False: no memory. */
+bool rw_fetch_answer(struct rw_fetch *f);
+
+/* fetch_watch.c */
+void rw_fetch_watch_init(struct rw_fetch_watch *w, struct rw_shard *owner);
+void rw_fetch_item_ask(struct rw_fetch_item *item, const struct rw_fetch_request_partition *asked);
+/* Gives an item without a watch to that of its partition's shard. */
+void rw_fetch_watch_add(struct rw_fetch_watch *w, struct rw_fetch_item *item);
+/* The next leg tells the item's shard that it was named or forgotten. */
+void rw_fetch_watch_change(struct rw_fetch_item *item);
+/* For a watch on the heap whose items are all forgotten: its shard frees them, and it. */
+void rw_fetch_watch_close(struct rw_fetch_watch *w);
+
+/* ---- on the partition's shard ---- */
+
+/* fetch_watch.c: the fan's run() and halt(). */
+void rw_fetch_leg_arrives(struct rw_shard *owner, struct rw_fan_leg *leg);
+void rw_fetch_leg_halts(struct rw_shard *owner, struct rw_fan_leg *leg);
+
+/* fetch_read.c. Finds what can be said without the log's files. True: there is something to read.
+ */
+bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item);
+/* After that: how many bytes, if that can be said at once and is all there is. -1: it can not. */
+int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,
+                         const struct rw_fetch_item *item);
+/* Checks and reads the leg's items, and sends it back. */
+void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg);
+
+/* ---- on either ---- */
+
+void rw_fetch_item_drop_range(struct rw_fetch_item *item);
+
+/* Records aside: the client lacks something that the last check has found. */
+static inline bool rw_fetch_item_has_news(const struct rw_fetch_item *item)
+{
+    return !item->is_told || item->base.error || item->diverges ||
+           item->at.high_watermark != item->told.high_watermark ||
+           item->at.last_stable != item->told.last_stable ||
+           item->at.log_start != item->told.log_start ||
+           item->at.everywhere != item->told.everywhere;
+}
+
+/* It ends a wait, records or not. DeleteRecords waits until followers have moved their start. */
+static inline bool rw_fetch_item_is_urgent(const struct rw_fetch *f,
+                                           const struct rw_fetch_item *item)
+{
+    return item->base.error || item->diverges ||
+           (f->follower >= 0 && item->at.log_start > item->follower_start &&
+            item->follower_start >= 0 && item->at.log_start != item->told.log_start);
+}

@@ -1,0 +1,240 @@
+/*
+ * Step 4 of fetch.c, on the partitions' shard: where each partition stands for this client, and
+ * which range of its log the client gets. Logs at rest are opened only if there is something to
+ * read.
+ */
+#include "broker/api/fetch.h"
+#include "broker/metrics/metrics.h"
+
+void rw_fetch_item_drop_range(struct rw_fetch_item *item)
+{
+    if (item->range.file)
+        rw_log_range_release(&item->range);
+    if (item->aborted.at)
+        rw_txn_index_deinit(&item->aborted);
+    item->range = (struct rw_log_range){0};
+}
+
+/* ---- positions ---- */
+
+static void note_positions(const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    const struct rw_part *part = &item->base.partition->part;
+    const bool is_follower = f->follower >= 0;
+    item->at =
+        (struct rw_fetch_positions){.high_watermark = part->high_watermark,
+                                    .last_stable = rw_part_last_stable(part),
+                                    .log_start = part->start,
+                                    .everywhere = is_follower ? RW_FETCH_EVERYWHERE(part) : -1};
+    item->leader_epoch = part->leader_epoch;
+    /* Followers copy while the leader's own sync still runs. */
+    item->readable = is_follower ? part->end : rw_part_readable(part, f->committed);
+}
+
+/* KIP-595 style: the client's last epoch ended elsewhere in our log. True: there is nothing to
+ * read. */
+static bool check_divergence(struct rw_fetch_item *item, const struct rw_partition *p)
+{
+    if (item->last_epoch < 0)
+        return false;
+    rw_partition_epoch_end(p, item->last_epoch, &item->diverging_epoch, &item->diverging_end);
+    if (item->diverging_epoch < 0) { /* never heard of it: nothing to compare with */
+        item->base.error = RW_KERR_OFFSET_OUT_OF_RANGE;
+        return true;
+    }
+    item->diverges = item->diverging_end < item->offset || item->diverging_epoch < item->last_epoch;
+    return item->diverges;
+}
+
+/* Its log is a prefix of ours, and durable up to the offset that it asks for. */
+static void count_follower(const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    item->base.error = rw_partition_follower_fetched(
+        item->base.partition, f->follower, f->follower_epoch, item->offset, item->follower_start);
+    note_positions(f, item); /* that may have moved the high watermark */
+}
+
+bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    item->at = (struct rw_fetch_positions){-1, -1, -1, -1};
+    item->diverges = item->more = item->is_unchecked = false;
+    item->warm = 0;
+    item->code = RW_OK;
+    if (!rw_fan_resolve(owner, &item->base))
+        return false;
+    struct rw_partition *p = item->base.partition;
+    note_positions(f, item);
+    if (p->config.compression == RW_COMPRESSION_ZSTD && f->version < 10) {
+        item->base.error = RW_KERR_UNSUPPORTED_COMPRESSION_TYPE;
+        return false;
+    }
+    item->is_unchecked =
+        !p->log && item->last_epoch >= 0 && !rw_partition_is_late_epoch(p, item->last_epoch);
+    if (item->is_unchecked)
+        return true; /* its epochs have to be read first */
+    /* First of all: an offset beyond the end may be one that was cut off, which the epoch tells. */
+    if (check_divergence(item, p))
+        return false;
+    if (item->offset < p->part.start || item->offset > p->part.end) {
+        item->base.error = RW_KERR_OFFSET_OUT_OF_RANGE;
+        return false;
+    }
+    if (item->is_named && f->follower >= 0)
+        count_follower(f, item);
+    item->is_named &= item->base.error != 0;
+    return !item->base.error && item->offset < item->readable;
+}
+
+/* ---- ranges ---- */
+
+static size_t byte_limit(const struct rw_fetch_item *item, size_t budget)
+{
+    size_t max = item->max_bytes > 0 ? (size_t)item->max_bytes : 0;
+    return max < budget ? max : budget;
+}
+
+/* A follower needs the batches that compaction has emptied, too. */
+static int find_range(const struct rw_fetch *f, const struct rw_fetch_item *item, size_t max,
+                      bool min_one, struct rw_log_range *ret_range)
+{
+    struct rw_log *log = item->base.partition->log;
+    return f->follower >= 0
+               ? rw_log_read(log, item->offset, item->readable, max, min_one, ret_range)
+               : rw_log_read_records(log, item->offset, item->readable, max, min_one, ret_range);
+}
+
+int64_t rw_fetch_measure(struct rw_shard *owner, const struct rw_fetch *f,
+                         const struct rw_fetch_item *item)
+{
+    struct rw_log *log = item->base.partition->log;
+    struct rw_log_range range;
+    size_t max = byte_limit(item, (size_t)f->max_bytes);
+    if (!log || !rw_log_is_warm(log, item->offset, max) || find_range(f, item, max, true, &range))
+        return -1; /* a job's work, or a failure that reading will report */
+    rw_metric_add(owner->metrics, RW_METRIC_FETCH_READS, 1);
+    int64_t bytes = range.more ? -1 : (int64_t)range.n;
+    rw_log_range_release(&range);
+    return bytes;
+}
+
+/* A limit that is smaller than the batch gives the beginning of it: of no use to anybody. */
+static int drop_partial(struct rw_log_range *range, size_t max)
+{
+    uint8_t head[RW_BATCH_PREFIX_SIZE];
+    size_t got = 0;
+    if (range->n < max || !range->file)
+        return RW_OK; /* whole batches end below the limit */
+    int rc = rw_file_read_at(range->file, range->at, head, sizeof(head), &got);
+    bool whole = rc == RW_OK && got == sizeof(head) && range->n >= sizeof(head) &&
+                 (size_t)rw_load_be32(head + 8) + sizeof(head) <= range->n;
+    if (whole)
+        return RW_OK;
+    rw_log_range_release(range);
+    *range = (struct rw_log_range){0};
+    return rc;
+}
+
+/* On the owner's shard, or in a job when that may wait for the disk. */
+static void read_items(struct rw_fan_leg *leg)
+{
+    const struct rw_fetch *f = rw_fetch_of(leg);
+    size_t budget = (size_t)f->max_bytes;
+    bool first = true;
+    RW_FETCH_EACH (item, leg) {
+        size_t max = byte_limit(item, budget);
+        if (!item->base.reads)
+            continue;
+        item->more = max == 0 && !first;
+        if (item->more)
+            continue;
+        item->code = find_range(f, item, max, first, &item->range);
+        item->more = item->code == RW_OK && item->range.more;
+        if (item->range.first_offset > item->offset)
+            item->warm = 0; /* behind a gap: it may be another file */
+        if (item->code == RW_OK && !first)
+            item->code = drop_partial(&item->range, max);
+        if (item->code == RW_OK && item->range.n && f->committed)
+            item->code = rw_log_aborted_in(item->base.partition->log, &item->range, item->readable,
+                                           &item->aborted);
+        if (item->code)
+            rw_fetch_item_drop_range(item);
+        budget -= item->range.n < budget ? item->range.n : budget;
+        first &= item->range.n == 0;
+    }
+}
+
+static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item)
+{
+    int rc = item->code;
+    item->base.error = rc == RW_E_CORRUPT ? (int16_t)RW_KERR_CORRUPT_MESSAGE
+                       : rc == RW_E_RANGE ? (int16_t)RW_KERR_OFFSET_OUT_OF_RANGE
+                                          : (int16_t)RW_KERR_KAFKA_STORAGE_ERROR;
+    const struct rw_partition *p = item->base.partition;
+    if (rc == RW_E_RANGE || !p)
+        return; /* trimmed or deleted meanwhile */
+    rw_diag(owner->env->diag, RW_ERROR, "fetch", "cannot read", rw_kv_str("topic", p->topic),
+            rw_kv_int("partition", p->index), rw_kv_int("offset", item->offset),
+            rw_kv_code("error", rc));
+}
+
+static void read_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    const struct rw_fetch *f = rw_fetch_of(leg);
+    RW_FETCH_EACH (item, leg) {
+        const struct rw_partition *p = item->base.partition;
+        item->base.reads = false;
+        if (item->code)
+            report_read_error(owner, item);
+        else if (item->range.n && p && p->metrics && f->follower < 0)
+            p->metrics->fetch_bytes += item->range.n;
+        if (item->base.error)
+            rw_list_remove(&item->link); /* it goes back to the request's shard for good */
+    }
+    rw_fan_leg_done(owner, leg);
+}
+
+/* A replica that has lost the lead while the job read may be about to cut those records off. */
+static void job_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    RW_FETCH_EACH (item, leg) {
+        if (item->range.n == 0)
+            continue;
+        if (rw_fan_resolve(owner, &item->base) &&
+            item->base.partition->part.leader_epoch != item->leader_epoch)
+            item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+        if (item->base.error)
+            rw_fetch_item_drop_range(item);
+    }
+    read_finished(owner, leg);
+}
+
+void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    const struct rw_fetch *f = rw_fetch_of(leg);
+    size_t budget = (size_t)f->max_bytes;
+    bool warm = true;
+    RW_FETCH_EACH (item, leg)
+        item->base.reads = rw_fetch_check(owner, f, item);
+    if (rw_fan_leg_open(leg, rw_fetch_read))
+        return;
+    RW_FETCH_EACH (item, leg) {
+        const struct rw_fan_item *i = &item->base;
+        if (i->reads)
+            rw_metric_add(owner->metrics, RW_METRIC_FETCH_READS, 1);
+        else if (i->error == 0 && !i->partition->log) /* too many logs to open at once */
+            item->more = item->offset < item->readable || item->is_unchecked;
+        if (!i->reads || !warm)
+            continue;
+        size_t max = byte_limit(item, budget);
+        warm = rw_log_is_warm(i->partition->log, item->offset, max);
+        item->warm = warm ? max : 0;
+        /* As if it took all that it may: what others give is seldom looked at twice. */
+        budget -= max;
+    }
+    if (!warm) {
+        rw_fan_leg_read(owner, leg, read_items, job_finished);
+        return;
+    }
+    read_items(leg);
+    read_finished(owner, leg);
+}
