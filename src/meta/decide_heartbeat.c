@@ -105,6 +105,7 @@ int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartb
     struct rw_session *s = rw_session_renew(r->sessions, b->id, r->now_us + r->policy->session_us);
     if (!s)
         return RW_E_NOMEM;
+    s->is_heard = true;
     if (in->current_metadata_offset > s->has_offset)
         s->has_offset = in->current_metadata_offset;
     /* With its own registration it knows all that was decided while it was away. */

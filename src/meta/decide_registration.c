@@ -59,12 +59,13 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     for (size_t i = 0; i < r->meta->n_features; i++)
         if (!supports(in, &r->meta->features[i]))
             return RW_KERR_UNSUPPORTED_VERSION;
-    /* Also one that is still starting keeps its id, or two would take it from each other for ever;
-     * but not against its own disk, which only one process can have locked. */
     if (!known || !s || s->ends_us <= r->now_us || stopped_cleanly(known, in))
         return 0;
+    /* One that is still starting keeps its id too, or two would take it from each other for ever;
+     * but not against its own disk, which only one process can have locked. Nor does one that this
+     * controller has never heard: after a power cut of all nodes nobody waits for a session. */
     const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
-    const bool is_over = known->fenced && (same_disk || s->has_ended);
+    const bool is_over = s->has_ended || (same_disk && (known->fenced || !s->is_heard));
     return is_over ? 0 : RW_KERR_DUPLICATE_BROKER_REGISTRATION;
 }
 
@@ -163,6 +164,7 @@ int rw_decide_registration(const struct rw_roster *r, bool is_own, const request
         rw_session_renew(r->sessions, in->broker_id, r->now_us + r->policy->session_us);
     if (!s)
         return RW_E_NOMEM;
+    s->is_heard = true;
     if (is_retry) {
         out->broker_epoch = known->epoch;
         return RW_OK;
