@@ -2,9 +2,12 @@
  * Start and stop, as a sequence of steps with a barrier after each: a message goes to every shard,
  * each answers to shard 0 when it has done its part, and the last answer begins the next step.
  *
- *   start: service started on every shard -> listeners open
- *   stop:  listeners closed, connections of every shard gone -> service stopped on every shard
- *          -> HTTP closed -> loops end
+ *   start: service started on every shard -> the controller's listener open -> cluster joined
+ *          -> the other listeners open
+ *   stop:  leaders handed over -> clients gone -> other brokers gone -> link to the controller
+ * ended
+ *          -> the controller's connections gone -> service stopped on every shard -> HTTP closed
+ *          -> loops end
  *
  * Connections end everywhere before any partition does, because a request on one shard may wait for
  * a partition on another. Everything here runs on shard 0 but what its comment says.
@@ -17,7 +20,7 @@
 #include "broker/http/http.h"
 #include "broker/connection/listener.h"
 
-enum phase { CLOSED, OPENING, SERVING, FAILED, STOPPING };
+enum phase { CLOSED, OPENING, JOINING, SERVING, FAILED, STOPPING };
 
 struct rw_server {
     struct rw_broker broker;
@@ -36,9 +39,11 @@ struct rw_server {
     int code;    /* of the start */
     struct rw_job open_job;
     struct rw_err open_err;
-    bool stop_due;     /* asked to stop while it was starting */
-    bool service_open; /* open() succeeded, so that close() is due */
-    bool ended;        /* every step of the stop was taken */
+    bool stop_due;         /* asked to stop while it was starting */
+    bool service_open;     /* open() succeeded, so that close() is due */
+    bool has_joined;       /* join() was called, so that leave() is due */
+    enum rw_party closing; /* whose connections end now */
+    bool ended;            /* every step of the stop was taken */
 };
 
 static struct rw_server *server_of(struct rw_shard *s)
@@ -123,6 +128,18 @@ static int open_listeners(struct rw_server *srv, struct rw_err *ret_err)
     return code;
 }
 
+static void joined(struct rw_shard *zero, int code, const struct rw_err *err)
+{
+    struct rw_server *srv = server_of(zero);
+    struct rw_err own = {0};
+    if (srv->phase != JOINING && srv->phase != SERVING)
+        return;
+    if (code == RW_OK)
+        server_opened(srv, open_listeners(srv, &own), &own);
+    else
+        server_opened(srv, code, err);
+}
+
 static void started(struct rw_shard *zero, struct rw_msg *m)
 {
     (void)m;
@@ -134,8 +151,17 @@ static void started(struct rw_shard *zero, struct rw_msg *m)
     if (code)
         rw_err_set(&err, code, "a shard could not start: %s", rw_code_text(code));
     else if (!srv->stop_due)
-        code = open_listeners(srv, &err);
-    server_opened(srv, code, &err);
+        code = rw_acceptor_open_kind(srv->acceptor, RW_LISTENER_CONTROLLER, &err);
+    if (code || srv->stop_due) {
+        server_opened(srv, code, &err);
+        return;
+    }
+    srv->phase = JOINING;
+    srv->has_joined = srv->broker.service->join != NULL;
+    if (srv->has_joined)
+        srv->broker.service->join(zero, joined);
+    else
+        joined(zero, RW_OK, NULL);
 }
 
 static void start_failed(struct rw_shard *zero, struct rw_msg *m)
@@ -238,13 +264,33 @@ static void stop_service(struct rw_shard *s, struct rw_msg *m)
     s->broker->service->stop(s, tell_service_stopped);
 }
 
+static void stop_conns(struct rw_shard *s, struct rw_msg *m);
+
+static void close_party(struct rw_server *srv, enum rw_party party, enum rw_listener_kind kind)
+{
+    srv->closing = party;
+    rw_acceptor_close_kind(srv->acceptor, kind);
+    run_on_all_shards(srv, stop_conns);
+}
+
+static void disconnected(struct rw_shard *zero)
+{
+    close_party(server_of(zero), RW_PARTY_CONTROLLERS, RW_LISTENER_CONTROLLER);
+}
+
 static void conns_stopped(struct rw_shard *zero, struct rw_msg *m)
 {
     (void)m;
     struct rw_server *srv = server_of(zero);
     if (!last_answer(srv))
         return;
-    if (srv->service_open)
+    if (srv->closing == RW_PARTY_CLIENTS)
+        close_party(srv, RW_PARTY_BROKERS, RW_LISTENER_BROKERS);
+    else if (srv->closing == RW_PARTY_BROKERS && srv->has_joined)
+        srv->broker.service->disconnect(zero, disconnected);
+    else if (srv->closing == RW_PARTY_BROKERS)
+        disconnected(zero);
+    else if (srv->service_open)
         run_on_all_shards(srv, stop_service);
     else
         close_http(srv);
@@ -259,7 +305,8 @@ static void tell_conns_stopped(struct rw_shard *s)
 static void stop_conns(struct rw_shard *s, struct rw_msg *m)
 {
     (void)m;
-    rw_conns_stop(s, server_of(s)->args.stop_grace_us, tell_conns_stopped);
+    rw_conns_stop_party(s, server_of(s)->closing, server_of(s)->args.stop_grace_us,
+                        tell_conns_stopped);
 }
 
 static void other_input_stopped(void *arg)
@@ -268,11 +315,10 @@ static void other_input_stopped(void *arg)
     conns_stopped(srv->broker.shards[0], NULL);
 }
 
-static void begin_stop(struct rw_server *srv)
+static void close_clients(struct rw_shard *zero)
 {
-    srv->phase = STOPPING;
-    rw_acceptor_close(srv->acceptor);
-    run_on_all_shards(srv, stop_conns);
+    struct rw_server *srv = server_of(zero);
+    close_party(srv, RW_PARTY_CLIENTS, RW_LISTENER_CLIENTS);
     if (srv->http) {
         srv->waiting++;
         rw_http_drain(srv->http, other_input_stopped, srv);
@@ -281,6 +327,15 @@ static void begin_stop(struct rw_server *srv)
         srv->waiting++;
         srv->broker.service->unlisten(srv->broker.shards[0], other_input_stopped, srv);
     }
+}
+
+static void begin_stop(struct rw_server *srv)
+{
+    srv->phase = STOPPING;
+    if (srv->has_joined)
+        srv->broker.service->leave(srv->broker.shards[0], close_clients);
+    else
+        close_clients(srv->broker.shards[0]);
 }
 
 static void server_stop_requested(struct rw_shard *zero, struct rw_msg *m)
@@ -332,6 +387,7 @@ static void unready(void *arg, struct rw_buf *reasons)
     case STOPPING:
         rw_buf_add_str(reasons, "stopping\n");
         break;
+    case JOINING:
     case SERVING:
         if (srv->broker.service->unready)
             srv->broker.service->unready(srv->broker.shards[0], reasons);

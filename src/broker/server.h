@@ -40,7 +40,8 @@ struct rw_server_args {
     int64_t stop_grace_us; /* how long requests in flight may take when the broker stops */
 
     /* On shard 0: the listeners are open, or `code` says why not (then call rw_server_stop). Not
-     * called when the server was stopped meanwhile. */
+     * called when the server was stopped meanwhile. Called once more, with a code, when a broker
+     * that serves has lost its place in the cluster. */
     void (*opened)(void *arg, int code, const struct rw_err *err);
     /* On shard 0, every pulse_us at most, when every shard has taken a message since the last time:
      * all event loops run. 0 or NULL: never. */

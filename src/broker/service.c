@@ -2,10 +2,10 @@
  * The broker's content as the runtime sees it: open, start, stop, close. See service.h for who
  * calls what on which thread.
  *
- * Order at start: data directory (lock, identity), metadata log, then on every shard its image and
- * its partitions, whose logs are opened by jobs while the listeners are already there. Order at the
- * end: cells, checkpointer, partitions, images, metadata log, final checkpoints, clean-shutdown
- * mark.
+ * Order at start: data directory (lock, identity), the controller if this node is one, an empty
+ * image on every shard; then the link joins the cluster and starts replicas and cells. Order at the
+ * end: the link, cells, controller, checkpointer, partitions, images, final checkpoints,
+ * clean-shutdown mark.
  */
 #include "broker/service.h"
 
@@ -19,7 +19,9 @@
 #include "broker/advertised_address.h"
 #include "broker/api/shared.h"
 #include "broker/controller/controller.h"
+#include "broker/link/link.h"
 #include "broker/partition/store.h"
+#include "broker/partition/summaries.h"
 #include "broker/replica/replicas.h"
 #include "broker/route/route.h"
 #include "broker/search/hooks.h"
@@ -43,17 +45,56 @@ static void free_rooms(struct rw_broker *b)
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
-    rw_free(b->tour);
+    rw_link_free(b);
 }
 
-/* On each shard, when its image has changed. */
-static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta,
-                            struct rw_batch_gone *gone)
+/* ---- what the link sets going ---- */
+
+static int survey(struct rw_broker *b, const struct rw_meta *meta)
 {
-    int rc = rw_partitions_apply(s, &s->view->meta, delta, gone);
+    bool kept;
+    return rw_replicas_survey(b, meta, &kept);
+}
+
+static int start_replicas(struct rw_shard *s)
+{
+    int rc = rw_replicas_start(s);
+    if (rc == RW_OK)
+        rc = rw_routes_start(s);
+    if (rc == RW_OK)
+        rc = rw_cells_start(s, cell_kinds);
+    if (rc == RW_OK)
+        rw_journal_recovery_release(s->broker->store->journal_recovery);
+    rw_summaries_release(s->broker->store->summaries);
+    if (rc == RW_OK && s->index == 0)
+        rc = rw_checkpointer_start(s);
+    return rc;
+}
+
+static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta)
+{
+    int rc = rw_replicas_apply(s, delta);
     rw_routes_metadata_changed(s);
     rw_cells_metadata_changed(s, delta);
     return rc;
+}
+
+static const struct rw_link_hooks link_hooks = {survey, start_replicas, metadata_changed};
+
+/* ---- open and start ---- */
+
+/* A broker that made up a cluster id could never join. */
+static int check_cluster_is_named(const struct rw_broker *broker, struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = rw_config_broker(broker->config);
+    struct rw_log_dir_identity identity;
+    if (b->is_controller || b->cluster_id ||
+        rw_identity_read(broker->env, b->log_dirs, &identity, ret_err) != RW_E_NOT_FOUND)
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "%s is new, so this broker must be told its cluster: set cluster.id to the "
+                      "one in the controller's " RW_IDENTITY_FILE,
+                      b->log_dirs);
 }
 
 /* Before anything in it is changed. */
@@ -66,21 +107,26 @@ static int look_at_dir(void *arg, const struct rw_log_dir *d, struct rw_err *ret
     if (b->cluster_id && strcmp(b->cluster_id, identity.cluster_id) != 0)
         return rw_err_set(ret_err, RW_E_INVAL, "%s belongs to cluster %s, but cluster.id says %s",
                           b->log_dirs, identity.cluster_id, b->cluster_id);
-    return rw_takeover_inspect(broker, d, ret_err);
+    return b->is_controller ? rw_takeover_inspect(broker, d, ret_err) : RW_OK;
 }
 
 static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 {
+    const struct rw_broker_config *config = rw_config_broker(b->config);
+    int rc = check_cluster_is_named(b, ret_err);
+    if (rc)
+        return rc;
     b->api = rw_api_shared_new();
     b->addresses = rw_addresses_new(b);
     b->search = rw_search_engine_new(b);
     b->gauges = rw_gauges_new(b);
-    b->tour = rw_zalloc(sizeof(*b->tour));
-    int rc = b->api && b->addresses && b->search && b->gauges && b->tour
-                 ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
-                 : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    if (rc == RW_OK) {
-        rc = rw_tour_open(b->tour, b, metadata_changed, rw_replicas_survey, ret_err);
+    if (config->is_broker)
+        rc = rw_link_new(b, &link_hooks);
+    rc = b->api && b->addresses && b->search && b->gauges && rc == RW_OK
+             ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
+             : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    if (rc == RW_OK && config->is_controller) {
+        rc = rw_controller_open(b, ret_err);
         if (rc)
             rw_store_abandon(b);
     }
@@ -97,23 +143,43 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 
 static int service_start(struct rw_shard *s)
 {
-    int rc = rw_tour_start_shard(s, s->broker->tour);
+    int rc = rw_view_start(s);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
-    if (rc == RW_OK)
-        rc = rw_partitions_start(s, &s->view->meta);
-    if (rc == RW_OK)
-        rc = rw_routes_start(s);
-    if (rc == RW_OK)
-        rc = rw_cells_start(s, cell_kinds);
-    if (rc == RW_OK)
-        rw_journal_recovery_release(s->broker->store->journal_recovery);
-    rw_summaries_release(s->broker->store->summaries);
-    if (rc == RW_OK && s->index == 0)
-        rc = rw_checkpointer_start(s);
     if (rc == RW_OK && s->index == 0)
         rw_addresses_start(s->broker->addresses);
+    if (rc == RW_OK && s->index == 0 && s->broker->controller)
+        rw_controller_start(s);
     return rc;
+}
+
+static void service_join(struct rw_shard *zero,
+                         void (*joined)(struct rw_shard *zero, int code, const struct rw_err *err))
+{
+    if (zero->broker->uplink)
+        rw_link_join(zero, joined);
+    else
+        joined(zero, RW_OK, NULL);
+}
+
+/* ---- stop and close ---- */
+
+static void service_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero))
+{
+    if (zero->broker->uplink)
+        rw_link_leave(zero, left);
+    else
+        left(zero);
+}
+
+static void service_disconnect(struct rw_shard *zero, void (*done)(struct rw_shard *zero))
+{
+    if (zero->broker->controller)
+        rw_controller_end_waits(zero);
+    if (zero->broker->uplink)
+        rw_link_stop(zero, done);
+    else
+        done(zero);
 }
 
 static void partitions_stopped(struct rw_shard *s)
@@ -139,8 +205,10 @@ static void cells_stopped(struct rw_shard *s)
 {
     if (s->index == 0)
         rw_addresses_stop(s->broker->addresses);
-    if (s->index == 0)
-        rw_tour_stop(s->broker->tour, controller_stopped);
+    if (s->index == 0 && s->broker->controller)
+        rw_controller_stop(s, controller_stopped);
+    else if (s->index == 0)
+        controller_stopped(s);
     else
         checkpointer_stopped(s);
 }
@@ -155,18 +223,25 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
 
 static void service_close(struct rw_broker *b, bool clean)
 {
-    if (rw_tour_close(b->tour))
+    if (b->controller && rw_controller_close(b))
         rw_store_unclean(b->store);
-    rw_store_close(b, clean);
+    if (rw_link_has_started(b))
+        rw_store_close(b, clean);
+    else
+        rw_store_abandon(b); /* logs that a crash left have not been looked at */
     free_rooms(b);
 }
+
+/* ---- how it is ---- */
 
 static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
 {
     size_t opening = s->partitions ? rw_partitions_opening(s) : 0;
     if (opening > 0)
         rw_buf_printf(reasons, "%zu logs are being recovered\n", opening);
-    if (s->broker->tour->code)
+    if (s->broker->uplink)
+        rw_link_unready(s, reasons);
+    if (s->broker->controller && rw_controller_failure(s))
         rw_buf_add_str(reasons, "the metadata log has failed\n");
 }
 
@@ -214,6 +289,9 @@ const struct rw_service rw_service = {
     .controller_handlers = rw_controller_handlers,
     .open = service_open,
     .start = service_start,
+    .join = service_join,
+    .leave = service_leave,
+    .disconnect = service_disconnect,
     .stop = service_stop,
     .close = service_close,
     .unready = service_unready,

@@ -14,7 +14,8 @@ struct rw_http_route;
 
 struct rw_service {
     const struct rw_handler_row *handlers;
-    /* What the brokers' listener serves besides, and all that the controller's serves. May be NULL. */
+    /* What the brokers' listener serves besides, and all that the controller's serves. May be NULL.
+     */
     const struct rw_handler_row *broker_handlers, *controller_handlers;
     /* Tables of HTTP routes, up to NULL. May be NULL. */
     const struct rw_http_route *const *routes;
@@ -29,6 +30,15 @@ struct rw_service {
     /* On each shard's thread, once, after open and before its first connection: sets the shard's
      * pieces. RW_E_NOMEM ends the start. */
     int (*start)(struct rw_shard *s);
+    /* On shard 0, when all shards have started and the controller's listener is open. joined():
+     * with RW_OK when clients may come; with an error, before or after that, when the broker must
+     * stop. May be NULL, together with the next two. */
+    void (*join)(struct rw_shard *zero,
+                 void (*joined)(struct rw_shard *zero, int code, const struct rw_err *err));
+    /* After join(), on shard 0: the first step of a stop, while everything still serves. */
+    void (*leave)(struct rw_shard *zero, void (*left)(struct rw_shard *zero));
+    /* After leave(), when only the controller's connections are left. */
+    void (*disconnect)(struct rw_shard *zero, void (*done)(struct rw_shard *zero));
     /* Listeners of the service's own, on shard 0: opened when all shards have started, closed
      * before any stops. closed(arg) may come at once. Both may be NULL. */
     int (*listen)(struct rw_shard *zero, struct rw_err *ret_err);

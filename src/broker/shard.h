@@ -77,7 +77,7 @@ struct rw_broker {
     /* Set by the service's open(). Each is known only to its own room and those above it. */
     struct rw_store *store;           /* partition/store.h */
     struct rw_controller *controller; /* controller/; NULL: this node is none */
-    struct rw_tour *tour;             /* controller/tour.h */
+    struct rw_uplink *uplink;         /* link/; NULL: this node is no broker */
     struct rw_addresses *addresses;   /* advertised_address.h */
     struct rw_search_engine *search;  /* search/ */
     struct rw_gauges *gauges;         /* gauges/ */

@@ -550,6 +550,11 @@ void rw_log_dir_set_broker_epoch(struct rw_log_dir *d, int64_t epoch)
     d->broker_epoch = epoch;
 }
 
+int64_t rw_log_dir_broker_epoch(const struct rw_log_dir *d)
+{
+    return d->broker_epoch;
+}
+
 void rw_log_dir_close(struct rw_log_dir *d, bool clean)
 {
     if (!d)

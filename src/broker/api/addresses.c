@@ -21,6 +21,34 @@ bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str 
     return ret_host->n >= 0;
 }
 
+bool rw_api_is_listed(const struct rw_request *req, int32_t broker_id)
+{
+    const struct rw_broker_config *b = rw_api_config(req);
+    const char *host;
+    uint16_t port;
+    return broker_id == b->node_id ||
+           (rw_view_address(req->shard, broker_id, b->listeners[rw_conn_listener(req->conn)].name,
+                            &host, &port) &&
+            !rw_meta_broker(rw_api_meta(req), broker_id)->fenced);
+}
+
+bool rw_api_offline_replicas(struct rw_request *req, const struct rw_meta_partition *p,
+                             int32_t **ret_ids, int32_t *ret_n)
+{
+    *ret_ids = NULL;
+    *ret_n = 0;
+    for (int32_t i = 0; i < p->n_replicas; i++) {
+        if (rw_api_is_listed(req, p->replicas[i]))
+            continue;
+        if (!*ret_ids)
+            *ret_ids = rw_api_array(req, p->n_replicas, sizeof(**ret_ids));
+        if (!*ret_ids)
+            return false;
+        (*ret_ids)[(*ret_n)++] = p->replicas[i];
+    }
+    return true;
+}
+
 static bool add_node(struct rw_request *req, struct rw_api_nodes *nodes, int32_t id)
 {
     const struct rw_meta *meta = rw_api_meta(req);

@@ -1,79 +1,304 @@
 /*
- * AlterConfigs and IncrementalAlterConfigs: sent to shard 0, where meta/decide_configs.c decides.
+ * AlterConfigs and IncrementalAlterConfigs. The controller decides; the levels of this broker's log
+ * are changed here.
+ *
+ * For a controller elsewhere our own keys are taken out, and stored when the rest of their resource
+ * was accepted. A key of ours with a wrong value stays in, so that the controller refuses all of
+ * its resource. AlterConfigs becomes the incremental request that does the same: as it is, it would
+ * remove all of our keys when it replaces the settings of all brokers.
  */
+#include <stdlib.h>
 #include "broker/api/logger_levels.h"
+#include "broker/link/own_keys.h"
+#include "meta/decide.h"
+#include "meta/group_configs.h"
 
-static int decide_alter(struct rw_change *c, const struct rw_meta *meta,
-                        const struct rw_meta_policy *policy)
+enum { SET = 0, DELETE = 1 };
+
+typedef struct rw_incremental_alter_configs_request_resource resource_in;
+typedef struct rw_incremental_alter_configs_request_config config_in;
+typedef struct rw_incremental_alter_configs_response_resource resource_out;
+
+struct altering {
+    struct rw_request *req;
+    struct rw_incremental_alter_configs_request asked, sent;
+    struct rw_incremental_alter_configs_response out; /* in the order of `asked` */
+    struct rw_link_ask ask;
+    struct rw_own_edits edits;
+};
+
+static enum rw_config_scope scope_of(const resource_in *r)
 {
-    struct rw_request *req = rw_api_change_request(c);
-    return rw_decide_alter_configs(meta, policy, req->in, req->out, &c->list);
+    if (r->resource_type == RW_API_RESOURCE_TOPIC)
+        return RW_SCOPE_TOPIC;
+    return r->resource_type == RW_API_RESOURCE_GROUP ? RW_SCOPE_GROUP : RW_SCOPE_BROKER;
 }
 
-/* Nothing could be stored: each resource says so that has no error of its own. */
-static void fail_resource(int16_t *error, struct rw_str *message, struct rw_api_failure f)
+static bool is_own(const resource_in *r, const config_in *c)
 {
-    if (*error)
+    return scope_of(r) != RW_SCOPE_BROKER && rw_key_is_own(c->name);
+}
+
+static void set_error(resource_out *row, struct rw_api_failure f)
+{
+    row->error_code = f.error;
+    row->error_message = f.why;
+}
+
+/* ---- the answer ---- */
+
+static void answer_in_old_form(struct altering *a)
+{
+    struct rw_alter_configs_response *out = a->req->out;
+    out->responses = rw_api_array(a->req, a->out.n_responses, sizeof(*out->responses));
+    for (int32_t i = 0; out->responses && i < a->out.n_responses; i++) {
+        const resource_out *row = &a->out.responses[i];
+        out->responses[out->n_responses++] =
+            (struct rw_alter_configs_response_resource){.error_code = row->error_code,
+                                                        .error_message = row->error_message,
+                                                        .resource_type = row->resource_type,
+                                                        .resource_name = row->resource_name};
+    }
+    rw_api_answer(a->req, out->responses != NULL);
+}
+
+static void altering_answer(struct altering *a)
+{
+    if (a->req->api->key == RW_API_ALTER_CONFIGS) {
+        answer_in_old_form(a);
         return;
-    *error = f.error;
-    *message = f.why;
+    }
+    for (int32_t i = 0; i < a->asked.n_resources; i++)
+        if (a->asked.resources[i].resource_type == RW_API_RESOURCE_LOGGERS)
+            set_error(&a->out.responses[i],
+                      rw_logger_levels_alter(a->req->shard->broker, &a->asked.resources[i],
+                                             a->asked.validate_only));
+    *(struct rw_incremental_alter_configs_response *)a->req->out = a->out;
+    rw_request_done(a->req);
+}
+
+/* ---- our own keys ---- */
+
+static void own_keys_stored(struct rw_link_ask *ask)
+{
+    struct altering *a = RW_CONTAINER(ask, struct altering, edits.ask);
+    const struct rw_api_failure f = {rw_own_edits_error(&a->edits),
+                                     RW_STR_LIT("The rollway.* keys may not be stored: try again")};
+    for (int32_t i = 0; f.error && i < a->asked.n_resources; i++)
+        if (!a->out.responses[i].error_code &&
+            a->sent.resources[i].n_configs < a->asked.resources[i].n_configs)
+            set_error(&a->out.responses[i], f);
+    altering_answer(a);
+}
+
+/* Of a resource that the controller has accepted. False: no memory. */
+static bool add_own_keys(struct altering *a, const resource_in *r, resource_out *row)
+{
+    struct rw_own_key own = {.group = r->resource_name};
+    if (scope_of(r) == RW_SCOPE_TOPIC) {
+        const struct rw_meta_topic *t = rw_meta_topic(rw_api_meta(a->req), r->resource_name);
+        if (!t) {
+            row->error_code = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+            return true;
+        }
+        own = (struct rw_own_key){.group = RW_STR_NULL, .topic_id = t->id};
+    }
+    for (int32_t i = 0; i < r->n_configs && !a->asked.validate_only; i++) {
+        const config_in *c = &r->configs[i];
+        own.key = c->name;
+        if (is_own(r, c) &&
+            !rw_own_edits_add(&a->edits, &own, c->config_operation == SET ? c->value : RW_STR_NULL,
+                              &a->req->arena))
+            return false;
+    }
+    return true;
+}
+
+/* The row gets words for a wrong key of ours, of which Kafka would say that it is unknown. */
+static bool take_own_keys_out(struct altering *a, resource_in *asked, resource_in *sent,
+                              resource_out *row)
+{
+    sent->configs = rw_api_array(a->req, asked->n_configs, sizeof(*sent->configs));
+    sent->n_configs = 0;
+    for (int32_t i = 0; sent->configs && i < asked->n_configs; i++) {
+        config_in *c = &asked->configs[i];
+        struct rw_str why = RW_STR_LIT("This key can be set to a value, or deleted");
+        if (c->config_operation == DELETE)
+            c->value = RW_STR_NULL;
+        if (c->config_operation == DELETE || (c->config_operation == SET && c->value.n >= 0))
+            why = rw_setting_check(scope_of(asked), c->name, &c->value, &a->req->arena);
+        if (is_own(asked, c) && why.n >= 0)
+            row->error_message = why;
+        if (!is_own(asked, c) || why.n >= 0)
+            sent->configs[sent->n_configs++] = *c;
+    }
+    return sent->configs != NULL;
+}
+
+/* ---- to the controller and back ---- */
+
+/* Kafka answers in an order of its own. */
+static const resource_out *find_row(const struct rw_incremental_alter_configs_response *told,
+                                    const resource_out *row, int32_t likely)
+{
+    for (int32_t i = 0; i < told->n_responses; i++) {
+        const resource_out *r = &told->responses[(likely + i) % told->n_responses];
+        if (r->resource_type == row->resource_type &&
+            rw_str_eq(r->resource_name, row->resource_name))
+            return r;
+    }
+    return NULL;
+}
+
+static void altered(struct rw_link_ask *ask)
+{
+    struct altering *a = RW_CONTAINER(ask, struct altering, ask);
+    bool fine = ask->code != RW_E_NOMEM;
+    for (int32_t i = 0; fine && i < a->out.n_responses; i++) {
+        resource_out *row = &a->out.responses[i];
+        const resource_out *told = ask->code ? NULL : find_row(ask->response, row, i);
+        if (!told)
+            set_error(row, rw_api_failure(ask->code ? ask->code : RW_E_CLOSED));
+        else if (told->error_code == RW_KERR_INVALID_CONFIG && row->error_message.n > 0)
+            row->error_code = told->error_code;
+        else
+            set_error(row, (struct rw_api_failure){told->error_code, told->error_message});
+        if (!row->error_code && a->sent.resources[i].n_configs < a->asked.resources[i].n_configs)
+            fine = add_own_keys(a, &a->asked.resources[i], row);
+    }
+    if (!fine)
+        rw_api_no_memory(a->req);
+    else if (rw_own_edits_are_due(&a->edits))
+        rw_own_edits_send(a->req->shard, &a->edits, &a->req->arena, own_keys_stored);
+    else
+        altering_answer(a);
+}
+
+static void alter(struct rw_request *req, const struct rw_incremental_alter_configs_request *in)
+{
+    struct altering *a = rw_arena_zalloc(&req->arena, sizeof(*a));
+    resource_in *sent = rw_api_array(req, in->n_resources, sizeof(*sent));
+    bool fine = a && sent && rw_incremental_alter_configs_begin(in, &req->arena, &a->out) == RW_OK;
+    bool needs_controller = false;
+    if (fine) {
+        a->req = req;
+        a->asked = a->sent = *in;
+        a->sent.resources = sent;
+    }
+    for (int32_t i = 0; fine && i < in->n_resources; i++) {
+        sent[i] = in->resources[i];
+        needs_controller |= sent[i].resource_type != RW_API_RESOURCE_LOGGERS;
+        if (sent[i].resource_type == RW_API_RESOURCE_LOGGERS)
+            sent[i].n_configs = 0; /* not for the controller's own log */
+        else if (rw_own_keys_travel_apart(req->shard))
+            fine = take_own_keys_out(a, &in->resources[i], &sent[i], &a->out.responses[i]);
+    }
+    if (!fine) {
+        rw_api_no_memory(req);
+    } else if (!needs_controller && req->api->key != RW_API_ALTER_CONFIGS) {
+        altering_answer(a);
+    } else {
+        a->ask = (struct rw_link_ask){.api_key = RW_API_INCREMENTAL_ALTER_CONFIGS,
+                                      .version = 1,
+                                      .request = &a->sent,
+                                      .arena = &req->arena,
+                                      .timeout_us = rw_link_patience_us(RW_API_NO_TIMEOUT_MS),
+                                      .catches_up = true,
+                                      .done = altered};
+        rw_request_parks(req);
+        rw_link_ask(req->shard, &a->ask);
+    }
+}
+
+void rw_handle_incremental_alter_configs(struct rw_request *req)
+{
+    alter(req, req->in);
+}
+
+/* ---- AlterConfigs ---- */
+
+static const struct rw_pair *present_settings(struct rw_request *req, const resource_in *r,
+                                              size_t *ret_n)
+{
+    const struct rw_meta *meta = rw_api_meta(req);
+    if (scope_of(r) == RW_SCOPE_TOPIC) {
+        const struct rw_meta_topic *t = rw_meta_topic(meta, r->resource_name);
+        *ret_n = t ? t->n_configs : 0;
+        return t ? t->configs : NULL;
+    }
+    if (scope_of(r) == RW_SCOPE_GROUP) {
+        const struct rw_meta_group_configs *g = rw_meta_group_configs(meta, r->resource_name);
+        *ret_n = g ? g->n_configs : 0;
+        return g ? g->configs : NULL;
+    }
+    const char *name = rw_arena_cstr(&req->arena, r->resource_name);
+    const struct rw_meta_broker_configs *b = rw_meta_broker_configs(
+        meta, name && *name ? (int32_t)strtol(name, NULL, 10) : RW_META_ALL_BROKERS);
+    *ret_n = b ? b->n_configs : 0;
+    return b ? b->configs : NULL;
+}
+
+/* Sets what is named, and deletes the rest. */
+static bool make_incremental(struct rw_request *req,
+                             const struct rw_alter_configs_request_resource *in, resource_in *r)
+{
+    size_t n_present;
+    *r = (resource_in){.resource_type = in->resource_type, .resource_name = in->resource_name};
+    const struct rw_pair *present = present_settings(req, r, &n_present);
+    r->configs = rw_api_array(req, in->n_configs + (int32_t)n_present, sizeof(*r->configs));
+    if (!r->configs)
+        return false;
+    for (int32_t i = 0; i < in->n_configs; i++)
+        r->configs[r->n_configs++] = (config_in){
+            .name = in->configs[i].name, .config_operation = SET, .value = in->configs[i].value};
+    for (size_t p = 0; p < n_present; p++) {
+        int32_t i = 0;
+        while (i < in->n_configs && !rw_str_eq(in->configs[i].name, present[p].name))
+            i++;
+        if (i < in->n_configs)
+            continue;
+        const char *name = rw_arena_cstr(&req->arena, present[p].name);
+        if (!name)
+            return false;
+        r->configs[r->n_configs++] =
+            (config_in){.name = rw_str(name), .config_operation = DELETE, .value = RW_STR_NULL};
+    }
+    return true;
 }
 
 static bool fail_alter(struct rw_request *req, struct rw_api_failure f)
 {
     struct rw_alter_configs_response *out = req->out;
-    if (!out->responses && rw_alter_configs_begin(req->in, &req->arena, out))
+    if (rw_alter_configs_begin(req->in, &req->arena, out))
         return false;
-    for (int32_t i = 0; i < out->n_responses; i++)
-        fail_resource(&out->responses[i].error_code, &out->responses[i].error_message, f);
+    for (int32_t i = 0; i < out->n_responses; i++) {
+        out->responses[i].error_code = f.error;
+        out->responses[i].error_message = f.why;
+    }
     return true;
 }
 
-static void alter_configs_answer(struct rw_request *req, int code)
+static void replaced(struct rw_request *req, int code)
 {
     rw_api_end(req, code, fail_alter);
 }
 
 void rw_handle_alter_configs(struct rw_request *req)
 {
-    rw_api_submit(req, decide_alter, alter_configs_answer);
-}
-
-static int decide_incremental(struct rw_change *c, const struct rw_meta *meta,
-                              const struct rw_meta_policy *policy)
-{
-    struct rw_request *req = rw_api_change_request(c);
-    const struct rw_incremental_alter_configs_request *in = req->in;
-    struct rw_incremental_alter_configs_response *out = req->out;
-    int rc = rw_decide_incremental_alter_configs(meta, policy, in, out, &c->list);
-    /* Log levels are not metadata, so their rows were refused above. */
-    for (int32_t i = 0; rc == RW_OK && i < in->n_resources; i++) {
-        if (in->resources[i].resource_type != RW_API_RESOURCE_LOGGERS)
-            continue;
-        struct rw_api_failure f =
-            rw_logger_levels_alter(req->shard->broker, &in->resources[i], in->validate_only);
-        out->responses[i].error_code = f.error;
-        out->responses[i].error_message = f.why;
+    const struct rw_alter_configs_request *in = req->in;
+    if (!rw_own_keys_travel_apart(req->shard)) {
+        rw_api_forward(req, RW_API_NO_TIMEOUT_MS, replaced);
+        return;
     }
-    return rc;
-}
-
-static bool fail_incremental(struct rw_request *req, struct rw_api_failure f)
-{
-    struct rw_incremental_alter_configs_response *out = req->out;
-    if (!out->responses && rw_incremental_alter_configs_begin(req->in, &req->arena, out))
-        return false;
-    for (int32_t i = 0; i < out->n_responses; i++)
-        fail_resource(&out->responses[i].error_code, &out->responses[i].error_message, f);
-    return true;
-}
-
-static void altered_incrementally(struct rw_request *req, int code)
-{
-    rw_api_end(req, code, fail_incremental);
-}
-
-void rw_handle_incremental_alter_configs(struct rw_request *req)
-{
-    rw_api_submit(req, decide_incremental, altered_incrementally);
+    struct rw_incremental_alter_configs_request same = {
+        .n_resources = in->n_resources,
+        .resources = rw_api_array(req, in->n_resources, sizeof(*same.resources)),
+        .validate_only = in->validate_only};
+    bool fine = same.resources != NULL;
+    for (int32_t i = 0; fine && i < in->n_resources; i++)
+        fine = make_incremental(req, &in->resources[i], &same.resources[i]);
+    if (fine)
+        alter(req, &same);
+    else
+        rw_api_no_memory(req);
 }

@@ -1,12 +1,6 @@
 /* What handlers share; see api.h. */
 #include "broker/api/api.h"
 
-static void change_done(struct rw_change *c)
-{
-    struct rw_api_change *a = RW_CONTAINER(c, struct rw_api_change, change);
-    a->then(a->req, c->code);
-}
-
 void rw_api_no_memory(struct rw_request *req)
 {
     rw_diag(req->shard->env->diag, RW_WARN, "api", "closed: out of memory for an answer",
@@ -39,6 +33,10 @@ struct rw_api_failure rw_api_failure(int code)
 {
     const char *why = "The metadata log has failed: nothing changes until the broker is restarted, "
                       "see its log";
+    if (code == RW_E_TIMEOUT || code == RW_E_CLOSED)
+        return (struct rw_api_failure){
+            RW_KERR_REQUEST_TIMED_OUT,
+            RW_STR_LIT("No controller has answered: this may or may not have been done")};
     if (code == RW_E_FULL)
         why = "No space left on the disk with the data: nothing was changed, try again when there "
               "is some";
@@ -52,23 +50,4 @@ void rw_api_end(struct rw_request *req, int code,
         rw_api_no_memory(req);
     else
         rw_request_done(req);
-}
-
-void rw_api_submit(struct rw_request *req,
-                   int (*decide)(struct rw_change *c, const struct rw_meta *meta,
-                                 const struct rw_meta_policy *policy),
-                   void (*then)(struct rw_request *req, int code))
-{
-    struct rw_api_change *a = rw_arena_zalloc(&req->arena, sizeof(*a));
-    if (!a) {
-        then(req, RW_E_NOMEM);
-        return;
-    }
-    a->req = req;
-    a->then = then;
-    a->change.decide = decide;
-    a->change.list.arena = &req->arena;
-    a->change.done = change_done;
-    rw_request_parks(req);
-    rw_metadata_submit(req->shard, &a->change);
 }

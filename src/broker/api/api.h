@@ -8,7 +8,9 @@
 #include "broker/connection/conn.h"
 #include "broker/advertised_address.h"
 #include "broker/api/shared.h"
-#include "broker/controller/controller.h"
+#include "broker/link/link.h"
+#include "broker/partition/partitions.h"
+#include "meta/decide.h"
 #include "broker/partition/store.h"
 #include "broker/connection/request.h"
 #include "wire/error.h"
@@ -37,11 +39,12 @@ rw_handler rw_handle_join_group, rw_handle_sync_group, rw_handle_heartbeat, rw_h
 /* Administration. */
 rw_handler rw_handle_describe_topic_partitions, rw_handle_describe_quorum,
     rw_handle_list_config_resources, rw_handle_elect_leaders,
-    rw_handle_alter_partition_reassignments, rw_handle_alter_replica_log_dirs,
-    rw_handle_unregister_broker, rw_handle_update_features, rw_handle_create_acls,
-    rw_handle_delete_acls, rw_handle_alter_user_scram_credentials, rw_handle_alter_client_quotas,
-    rw_handle_create_delegation_token, rw_handle_renew_delegation_token,
-    rw_handle_expire_delegation_token, rw_handle_describe_delegation_token;
+    rw_handle_alter_partition_reassignments, rw_handle_list_partition_reassignments,
+    rw_handle_alter_replica_log_dirs, rw_handle_unregister_broker, rw_handle_update_features,
+    rw_handle_create_acls, rw_handle_delete_acls, rw_handle_alter_user_scram_credentials,
+    rw_handle_alter_client_quotas, rw_handle_create_delegation_token,
+    rw_handle_renew_delegation_token, rw_handle_expire_delegation_token,
+    rw_handle_describe_delegation_token;
 
 /* What has a configuration. */
 enum {
@@ -108,22 +111,15 @@ struct rw_api_failure rw_api_failure(int code);
 void rw_api_end(struct rw_request *req, int code,
                 bool (*fail)(struct rw_request *req, struct rw_api_failure f));
 
-/* A request that changes metadata; see broker/controller/controller.h. */
-struct rw_api_change {
-    struct rw_change change;
-    struct rw_request *req;
-    void (*then)(struct rw_request *req, int code); /* on the request's shard */
-};
-
-/* Parks the request; then() is told how it went, for want of memory too. decide gets the change;
- * its request is RW_CONTAINER(change, ...)->req. */
-void rw_api_submit(struct rw_request *req,
-                   int (*decide)(struct rw_change *c, const struct rw_meta *meta,
-                                 const struct rw_meta_policy *policy),
-                   void (*then)(struct rw_request *req, int code));
-static inline struct rw_request *rw_api_change_request(struct rw_change *c)
+enum { RW_API_NO_TIMEOUT_MS = 30000 /* for a request that names none */ };
+/* Parks the request and sends it to the controller, in this version. then() gets the code of struct
+ * rw_link_ask; with RW_OK the answer is in req->out. (forward.c) */
+void rw_api_forward_as(struct rw_request *req, int16_t version, int32_t timeout_ms,
+                       void (*then)(struct rw_request *req, int code));
+static inline void rw_api_forward(struct rw_request *req, int32_t timeout_ms,
+                                  void (*then)(struct rw_request *req, int code))
 {
-    return RW_CONTAINER(c, struct rw_api_change, change)->req;
+    rw_api_forward_as(req, req->header.api_version, timeout_ms, then);
 }
 
 /* Creates what a CreateTopics request asks for and fills its response. (topic_creation.c) */
@@ -146,6 +142,13 @@ bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
  * it has no such listener. False: no memory. (addresses.c) */
 bool rw_api_advertised(struct rw_request *req, int32_t broker_id, struct rw_str *ret_host,
                        int32_t *ret_port);
+
+/* Whether clients of this listener are told of the broker: it is not fenced, and has the listener.
+ * This broker always is, so that no answer is without one. */
+bool rw_api_is_listed(const struct rw_request *req, int32_t broker_id);
+/* The replicas that are not. False: no memory. */
+bool rw_api_offline_replicas(struct rw_request *req, const struct rw_meta_partition *p,
+                             int32_t **ret_ids, int32_t *ret_n);
 
 /* The NodeEndpoints of one answer; zeroed at first, in the request's arena. */
 struct rw_api_nodes {

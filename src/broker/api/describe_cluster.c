@@ -1,4 +1,5 @@
-/* DescribeCluster (KIP-700): cluster id, controller, brokers. Every broker is a controller here. */
+/* DescribeCluster (KIP-700): cluster id, controller, brokers. Each broker names itself as the
+ * controller, since it forwards. */
 #include "broker/api/api.h"
 
 enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2 };
@@ -29,11 +30,15 @@ void rw_handle_describe_cluster(struct rw_request *req)
     }
     bool fine = true;
     for (size_t i = 0; i < meta->n_brokers; i++) {
+        const struct rw_meta_broker *from = &meta->brokers[i];
+        if (!rw_api_is_listed(req, from->id) && !(from->fenced && in->include_fenced_brokers))
+            continue;
         struct rw_describe_cluster_response_broker *b = &out->brokers[out->n_brokers++];
         rw_describe_cluster_response_broker_init(b);
-        b->broker_id = meta->brokers[i].id;
+        b->broker_id = from->id;
+        b->is_fenced = from->fenced;
         fine &= rw_api_advertised(req, b->broker_id, &b->host, &b->port);
-        b->rack = rw_str(meta->brokers[i].rack);
+        b->rack = rw_arena_str(&req->arena, from->rack);
     }
     if (fine)
         rw_request_done(req);

@@ -82,11 +82,16 @@ static bool describe_topic(struct rw_request *req, int32_t first, int32_t room, 
         struct rw_describe_topic_partitions_response_partition *p =
             &out->partitions[out->n_partitions++];
         p->partition_index = i;
-        p->leader_id = from->leader;
+        p->leader_id = rw_api_is_listed(req, from->leader) ? from->leader : RW_META_NO_LEADER;
         p->leader_epoch = from->leader_epoch;
         if (!rw_api_copy_ids(req, from->replicas, from->n_replicas, &p->replica_nodes,
                              &p->n_replica_nodes) ||
-            !rw_api_copy_ids(req, from->isr, from->n_isr, &p->isr_nodes, &p->n_isr_nodes))
+            !rw_api_copy_ids(req, from->isr, from->n_isr, &p->isr_nodes, &p->n_isr_nodes) ||
+            !rw_api_copy_ids(req, from->eligible, from->n_eligible, &p->eligible_leader_replicas,
+                             &p->n_eligible_leader_replicas) ||
+            !rw_api_copy_ids(req, from->last_known, from->n_last_known, &p->last_known_elr,
+                             &p->n_last_known_elr) ||
+            !rw_api_offline_replicas(req, from, &p->offline_replicas, &p->n_offline_replicas))
             return false;
     }
     return n == left || continue_at(req, out->name, first + n);

@@ -5,13 +5,11 @@
  */
 #include "broker/api/transactions.h"
 
-enum { BLOCK = 1000 };
-
 struct block {
-    struct rw_change change;
+    struct rw_link_ask ask;
+    struct rw_allocate_producer_ids_request request;
     struct rw_request *req;
     void (*then)(struct rw_request *req, int64_t id);
-    int64_t first;
 };
 
 static bool has_ids_left(const struct rw_view *v)
@@ -19,22 +17,14 @@ static bool has_ids_left(const struct rw_view *v)
     return v->next_producer_id < v->producer_ids_end;
 }
 
-static int decide_block(struct rw_change *c, const struct rw_meta *meta,
-                        const struct rw_meta_policy *policy)
+static void block_stored(struct rw_link_ask *a)
 {
-    struct block *b = RW_CONTAINER(c, struct block, change);
-    const int32_t node_id = rw_config_broker(c->origin->broker->config)->node_id;
-    (void)policy;
-    return rw_decide_producer_ids(meta, node_id, BLOCK, &b->first, &c->list);
-}
-
-static void block_stored(struct rw_change *c)
-{
-    struct block *b = RW_CONTAINER(c, struct block, change);
+    struct block *b = RW_CONTAINER(a, struct block, ask);
     struct rw_view *v = b->req->shard->view;
-    if (!c->code && !has_ids_left(v)) { /* another request may have brought a block meanwhile */
-        v->next_producer_id = b->first;
-        v->producer_ids_end = b->first + BLOCK;
+    const struct rw_allocate_producer_ids_response *out = a->response;
+    if (!a->code && !out->error_code && !has_ids_left(v)) { /* another may have brought a block */
+        v->next_producer_id = out->producer_id_start;
+        v->producer_ids_end = out->producer_id_start + out->producer_id_len;
     }
     b->then(b->req, has_ids_left(v) ? v->next_producer_id++ : RW_NO_PRODUCER_ID);
 }
@@ -51,11 +41,16 @@ void rw_api_new_producer_id(struct rw_request *req,
         rw_api_no_memory(req);
         return;
     }
-    *b = (struct block){
-        .change = {.list.arena = &req->arena, .decide = decide_block, .done = block_stored},
-        .req = req,
-        .then = then};
-    rw_metadata_submit(req->shard, &b->change);
+    *b = (struct block){.ask = {.api_key = RW_API_ALLOCATE_PRODUCER_IDS,
+                                .request = &b->request,
+                                .arena = &req->arena,
+                                .timeout_us = 5000000,
+                                .done = block_stored},
+                        .request = {.broker_id = rw_api_config(req)->node_id,
+                                    .broker_epoch = req->shard->view->broker_epoch},
+                        .req = req,
+                        .then = then};
+    rw_link_ask(req->shard, &b->ask);
 }
 
 static void refuse_init(struct rw_ask *a, int16_t error)

@@ -13,10 +13,10 @@ enum { OP_SET = 0, OP_DELETE = 1, SOURCE_LOGGER = 6, ROOT = 0 };
 
 /* The names in rw_diag() calls; "root" stands for all without a level of their own. */
 static const char *const loggers[] = {
-    "root",     "address",     "api",      "broker",    "checkpoint", "cleaner", "config",
-    "conn",     "coordinator", "disk",     "fetch",     "flush",      "group",   "http",
-    "listener", "log",         "metadata", "partition", "retention",  "search",  "server",
-    "share",    "syslog",      "takeover", "txn"};
+    "root",   "address",     "api",    "broker",   "checkpoint", "cleaner",   "config",
+    "conn",   "coordinator", "disk",   "fetch",    "flush",      "group",     "http",
+    "link",   "listener",    "log",    "metadata", "partition",  "retention", "search",
+    "server", "share",       "syslog", "takeover", "txn"};
 static const char *const level_names[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
 
 bool rw_logger_levels_describe(struct rw_request *req,

@@ -6,7 +6,7 @@
 /* Lists every logger. False: no memory. */
 bool rw_logger_levels_describe(struct rw_request *req,
                                struct rw_describe_configs_response_resource *out);
-/* On shard 0, which serialises changes. Applies all of the resource's changes or none. */
+/* Applies all of the resource's changes or none. */
 struct rw_api_failure rw_logger_levels_alter(
     const struct rw_broker *b, const struct rw_incremental_alter_configs_request_resource *in,
     bool validate_only);

@@ -18,12 +18,14 @@ static bool add_brokers(struct rw_request *req, struct rw_metadata_response *out
     if (!out->brokers)
         return false;
     for (size_t i = 0; i < meta->n_brokers; i++) {
+        if (!rw_api_is_listed(req, meta->brokers[i].id))
+            continue;
         struct rw_metadata_response_broker *b = &out->brokers[out->n_brokers++];
         rw_metadata_response_broker_init(b);
         b->node_id = meta->brokers[i].id;
         if (!rw_api_advertised(req, b->node_id, &b->host, &b->port))
             return false;
-        b->rack = rw_str(meta->brokers[i].rack);
+        b->rack = rw_arena_str(&req->arena, meta->brokers[i].rack);
     }
     return true;
 }
@@ -39,13 +41,14 @@ static bool add_partitions(struct rw_request *req, const struct rw_meta_topic *t
         struct rw_metadata_response_partition *p = &out->partitions[out->n_partitions++];
         rw_metadata_response_partition_init(p);
         p->partition_index = i;
-        p->leader_id = from->leader;
+        p->leader_id = rw_api_is_listed(req, from->leader) ? from->leader : RW_META_NO_LEADER;
         p->leader_epoch = from->leader_epoch;
-        p->error_code =
-            from->leader < 0 ? (int16_t)RW_KERR_LEADER_NOT_AVAILABLE : (int16_t)RW_KERR_NONE;
+        if (p->leader_id == RW_META_NO_LEADER)
+            p->error_code = RW_KERR_LEADER_NOT_AVAILABLE;
         if (!rw_api_copy_ids(req, from->replicas, from->n_replicas, &p->replica_nodes,
                              &p->n_replica_nodes) ||
-            !rw_api_copy_ids(req, from->isr, from->n_isr, &p->isr_nodes, &p->n_isr_nodes))
+            !rw_api_copy_ids(req, from->isr, from->n_isr, &p->isr_nodes, &p->n_isr_nodes) ||
+            !rw_api_offline_replicas(req, from, &p->offline_replicas, &p->n_offline_replicas))
             return false;
     }
     return true;
@@ -118,7 +121,7 @@ static void metadata_answer(struct rw_request *req)
     struct rw_metadata_response *out = req->out;
     bool all = in->n_topics < 0 || (in->n_topics == 0 && req->header.api_version == 0);
     out->cluster_id = rw_str(req->shard->broker->store->identity.cluster_id);
-    out->controller_id = rw_api_config(req)->node_id;
+    out->controller_id = rw_api_config(req)->node_id; /* every broker forwards */
     if (in->include_cluster_authorized_operations)
         out->cluster_authorized_operations = RW_API_CLUSTER_OPERATIONS;
     if (!add_brokers(req, out) || !(all ? add_all(req, out) : add_asked(req, out)))

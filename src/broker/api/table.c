@@ -46,7 +46,7 @@ const struct rw_handler_row rw_handlers[] = {
     {RW_API_ELECT_LEADERS, rw_handle_elect_leaders, false},
     {RW_API_INCREMENTAL_ALTER_CONFIGS, rw_handle_incremental_alter_configs, false},
     {RW_API_ALTER_PARTITION_REASSIGNMENTS, rw_handle_alter_partition_reassignments, false},
-    {RW_API_LIST_PARTITION_REASSIGNMENTS, rw_handle_list_nothing, false},
+    {RW_API_LIST_PARTITION_REASSIGNMENTS, rw_handle_list_partition_reassignments, false},
     {RW_API_OFFSET_DELETE, rw_handle_offset_delete, false},
     {RW_API_DESCRIBE_CLIENT_QUOTAS, rw_handle_describe_client_quotas, false},
     {RW_API_ALTER_CLIENT_QUOTAS, rw_handle_alter_client_quotas, false},

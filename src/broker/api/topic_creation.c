@@ -11,13 +11,13 @@ struct creation {
     void (*then)(struct rw_request *req);
 };
 
-static void creation_finished(struct rw_change *change)
+static void creation_finished(struct rw_creation *topics)
 {
-    struct creation *c = RW_CONTAINER(change, struct creation, topics.change);
+    struct creation *c = RW_CONTAINER(topics, struct creation, topics);
     if (c->then)
         c->then(c->req);
     else
-        c->answer(c->req, change->code);
+        c->answer(c->req, topics->code);
 }
 
 static void creation_submit(struct rw_request *req, struct creation what)
@@ -25,12 +25,13 @@ static void creation_submit(struct rw_request *req, struct creation what)
     what.req = req;
     struct creation *c = rw_arena_alloc(&req->arena, sizeof(*c));
     if (!c) {
-        what.topics.change.code = RW_E_NOMEM;
-        creation_finished(&what.topics.change);
+        what.topics.code = RW_E_NOMEM;
+        creation_finished(&what.topics);
         return;
     }
     *c = what;
-    c->topics.change = (struct rw_change){.list.arena = &req->arena, .done = creation_finished};
+    c->topics.arena = &req->arena;
+    c->topics.done = creation_finished;
     c->topics.automatic = c->then != NULL;
     c->topics.client_id = req->header.client_id;
     rw_request_parks(req);

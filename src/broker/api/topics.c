@@ -1,12 +1,12 @@
 /*
- * CreateTopics, DeleteTopics and CreatePartitions: sent to shard 0, where meta/decide.h decides.
- * This file completes the answers.
+ * CreateTopics, DeleteTopics and CreatePartitions: the controller decides, and this file completes
+ * the answers.
  */
 #include "broker/api/api.h"
+#include "broker/link/own_keys.h"
 
-/* Nothing could be stored. These APIs have no error for the whole: each item gets it that has no
- * other. Items that were decided are in the answer already, all of them or none. False: no
- * memory. */
+/* The controller has given no answer. These APIs have no error for the whole: each item gets it.
+ * False: no memory. */
 static bool fail_create(struct rw_request *req, struct rw_api_failure f)
 {
     const struct rw_create_topics_request *in = req->in;
@@ -89,11 +89,12 @@ static bool is_shown(const struct rw_config_key *key)
  * here it has the topic's own. */
 static bool add_configs(struct rw_request *req, struct rw_create_topics_response_topic *out)
 {
-    size_t n_keys, n_own = (size_t)out->n_configs, n_shown = 0;
+    size_t n_keys, n_told = out->n_configs > 0 ? (size_t)out->n_configs : 0, n_own = 0, n_shown = 0;
     const struct rw_config_key *keys = rw_config_table(&n_keys);
-    struct rw_pair *own = rw_arena_array(&req->arena, n_own + 1, sizeof(*own));
-    for (size_t i = 0; own && i < n_own; i++)
-        own[i] = (struct rw_pair){out->configs[i].name, out->configs[i].value};
+    struct rw_pair *own = rw_arena_array(&req->arena, n_told + 1, sizeof(*own));
+    for (size_t i = 0; own && i < n_told; i++) /* Kafka's controller adds its own defaults */
+        if (out->configs[i].config_source <= RW_SOURCE_TOPIC && out->configs[i].value.n >= 0)
+            own[n_own++] = (struct rw_pair){out->configs[i].name, out->configs[i].value};
     for (size_t i = 0; i < n_keys; i++)
         n_shown += is_shown(&keys[i]);
     out->configs = rw_arena_array(&req->arena, n_shown, sizeof(*out->configs));
@@ -142,29 +143,99 @@ void rw_handle_create_topics(struct rw_request *req)
     rw_api_create_topics(req, create_topics_answer);
 }
 
-static int decide_delete(struct rw_change *c, const struct rw_meta *meta,
-                         const struct rw_meta_policy *policy)
+/* ---- DeleteTopics ---- */
+
+struct deletion {
+    struct rw_request *req;
+    struct rw_own_edits own_keys; /* of the topics that were asked for */
+    struct rw_msg tidy;
+    int shard; /* whose directories are waited for */
+};
+
+/* The answer waits until the directories here are gone, shard by shard. */
+static void shard_is_tidy(struct rw_shard *s, struct rw_msg *m);
+
+static void wait_until_tidy(struct rw_shard *s, struct rw_msg *m)
 {
-    struct rw_request *req = rw_api_change_request(c);
-    return rw_decide_delete_topics(meta, policy, req->in, req->out, &c->list);
+    m->run = shard_is_tidy;
+    rw_partitions_when_tidy(s, m);
 }
 
-static void delete_topics_answer(struct rw_request *req, int code)
+static void all_are_tidy(struct rw_shard *s, struct rw_msg *m)
 {
-    rw_api_end(req, code, fail_delete);
+    (void)s;
+    rw_request_done(RW_CONTAINER(m, struct deletion, tidy)->req);
+}
+
+static void shard_is_tidy(struct rw_shard *s, struct rw_msg *m)
+{
+    struct deletion *d = RW_CONTAINER(m, struct deletion, tidy);
+    const bool is_last = d->shard == s->broker->n_shards;
+    m->run = is_last ? all_are_tidy : wait_until_tidy;
+    rw_shard_send(is_last ? d->req->shard : s->broker->shards[d->shard++], m);
+}
+
+/* A key that stays behind does no harm: no topic gets that id again. */
+static void own_keys_removed(struct rw_link_ask *a)
+{
+    struct deletion *d = RW_CONTAINER(a, struct deletion, own_keys.ask);
+    shard_is_tidy(d->req->shard, &d->tidy);
+}
+
+static void topics_deleted(struct rw_request *req, int code)
+{
+    struct deletion *d = req->state;
+    struct rw_incremental_alter_configs_request_resource *keys = &d->own_keys.brokers;
+    if (code) {
+        rw_api_end(req, code, fail_delete);
+        return;
+    }
+    int32_t n = 0;
+    for (int32_t i = 0; i < keys->n_configs; i++) {
+        struct rw_own_key own;
+        if (rw_own_key_parse(keys->configs[i].name, &own) &&
+            !rw_meta_topic_by_id(rw_api_meta(req), own.topic_id))
+            keys->configs[n++] = keys->configs[i];
+    }
+    keys->n_configs = n;
+    if (rw_own_edits_are_due(&d->own_keys))
+        rw_own_edits_send(req->shard, &d->own_keys, &req->arena, own_keys_removed);
+    else
+        shard_is_tidy(req->shard, &d->tidy);
+}
+
+static bool note_own_keys(struct deletion *d, const struct rw_meta_topic *t)
+{
+    for (size_t i = 0; t && rw_own_keys_travel_apart(d->req->shard) && i < t->n_configs; i++) {
+        const struct rw_own_key own = {t->configs[i].name, RW_STR_NULL, t->id};
+        if (rw_key_is_own(own.key) &&
+            !rw_own_edits_add(&d->own_keys, &own, RW_STR_NULL, &d->req->arena))
+            return false;
+    }
+    return true;
 }
 
 void rw_handle_delete_topics(struct rw_request *req)
 {
-    rw_api_submit(req, decide_delete, delete_topics_answer);
+    const struct rw_delete_topics_request *in = req->in;
+    const struct rw_meta *meta = rw_api_meta(req);
+    struct deletion *d = req->state = rw_arena_zalloc(&req->arena, sizeof(*d));
+    bool fine = d != NULL;
+    if (fine)
+        d->req = req;
+    for (int32_t i = 0; fine && i < in->n_topic_names; i++)
+        fine = note_own_keys(d, rw_meta_topic(meta, in->topic_names[i]));
+    for (int32_t i = 0; fine && i < in->n_topics; i++)
+        fine = note_own_keys(d, in->topics[i].name.n >= 0
+                                    ? rw_meta_topic(meta, in->topics[i].name)
+                                    : rw_meta_topic_by_id(meta, in->topics[i].topic_id));
+    if (fine)
+        rw_api_forward(req, in->timeout_ms, topics_deleted);
+    else
+        rw_api_no_memory(req);
 }
 
-static int decide_grow(struct rw_change *c, const struct rw_meta *meta,
-                       const struct rw_meta_policy *policy)
-{
-    struct rw_request *req = rw_api_change_request(c);
-    return rw_decide_create_partitions(meta, policy, req->in, req->out, &c->list);
-}
+/* ---- CreatePartitions ---- */
 
 static void create_partitions_answer(struct rw_request *req, int code)
 {
@@ -174,8 +245,9 @@ static void create_partitions_answer(struct rw_request *req, int code)
 void rw_handle_create_partitions(struct rw_request *req)
 {
     const struct rw_create_partitions_request *in = req->in;
-    if (!in->validate_only && rw_partitions_disk_full(req->shard))
+    if (!in->validate_only && !rw_api_config(req)->is_clustered &&
+        rw_partitions_disk_full(req->shard))
         create_partitions_answer(req, RW_E_FULL);
     else
-        rw_api_submit(req, decide_grow, create_partitions_answer);
+        rw_api_forward(req, in->timeout_ms, create_partitions_answer);
 }

@@ -180,6 +180,12 @@ static void ask_arrives(struct rw_shard *zero, struct rw_msg *m)
         rw_controller_answer(a, api ? RW_E_CLOSED : RW_E_UNSUPPORTED);
         return;
     }
+    if (!a->response)
+        a->response = rw_arena_alloc(a->arena, api->response_size);
+    if (!a->response) {
+        rw_controller_answer(a, RW_E_NOMEM);
+        return;
+    }
     api->response_init(a->response);
     a->until = 0;
     if (a->api_key == RW_API_FETCH) {

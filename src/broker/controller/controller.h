@@ -7,7 +7,7 @@
 #pragma once
 
 #include "broker/config/config.h"
-#include "broker/controller/tour.h"
+#include "base/arena.h"
 #include "broker/shard.h"
 
 /* A request on its way to the controller and back. The caller's memory; request, response and arena
@@ -15,7 +15,7 @@
 struct rw_controller_ask {
     int16_t api_key, version;
     const void *request;
-    void *response;         /* initialised by the controller; what it points to lies in the arena */
+    void *response; /* initialised by the controller, NULL: also made; it points into the arena */
     struct rw_arena *arena; /* or in the request */
     bool is_remote;         /* it came over the network */
     /* RW_OK: there is a response. RW_E_UNSUPPORTED: not a request for a controller. RW_E_CLOSED: it

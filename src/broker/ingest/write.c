@@ -16,7 +16,7 @@ struct rw_ingest_batch {
 };
 
 static void create_topic(struct rw_ingest_write *w);
-static void topic_created(struct rw_change *c);
+static void topic_created(struct rw_creation *c);
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic);
 static void decode_and_check(struct rw_job *job);
 static void send_to_owner(struct rw_job *job);
@@ -87,7 +87,8 @@ static void create_topic(struct rw_ingest_write *w)
         return;
     }
     *t = (struct new_topic){
-        .creation = {.change = {.list.arena = &w->arena, .done = topic_created},
+        .creation = {.arena = &w->arena,
+                     .done = topic_created,
                      .in = &t->request,
                      .out = &t->response,
                      .automatic = true,
@@ -104,9 +105,9 @@ static void create_topic(struct rw_ingest_write *w)
     rw_creation_submit(w->shard, &t->creation);
 }
 
-static void topic_created(struct rw_change *c)
+static void topic_created(struct rw_creation *c)
 {
-    struct new_topic *t = RW_CONTAINER(c, struct new_topic, creation.change);
+    struct new_topic *t = RW_CONTAINER(c, struct new_topic, creation);
     struct rw_ingest_write *w = t->write;
     const struct rw_meta_topic *topic = rw_meta_topic(&w->shard->view->meta, w->topic);
     if (topic)

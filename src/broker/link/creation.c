@@ -1,10 +1,11 @@
-/* A nearly full disk refuses here; meta/decide_create.c decides the rest on shard 0. */
+/* Sends creations to the controller, with this broker's defaults. See creation.h. */
 #include "broker/link/creation.h"
 
 #include <stdio.h>
 #include "wire/error.h"
 
 #define REFUSALS_EVERY_US 10000000
+#define AUTOMATIC_MS      2000
 
 static const char *shortened(char *buf, size_t size, struct rw_str s)
 {
@@ -42,41 +43,156 @@ const char *rw_creation_refusal(struct rw_shard *s, struct rw_str client_id, str
     return why;
 }
 
-static int creation_decide(struct rw_change *change, const struct rw_meta *meta,
-                           const struct rw_meta_policy *policy)
+typedef struct rw_create_topics_request_topic topic_in;
+typedef struct rw_create_topics_response_topic topic_out;
+
+static void creation_finish(struct rw_creation *c, int code)
 {
-    struct rw_creation *c = RW_CONTAINER(change, struct rw_creation, change);
-    struct rw_meta_policy rules = *policy;
-    if (c->unlimited) {
-        rules.partitions_max = INT32_MAX;
-        rules.request_partitions_max = INT32_MAX;
-    }
-    int rc = rw_decide_create_topics(meta, &rules, c->in, c->out, &change->list);
-    for (int32_t i = 0; c->automatic && rc == RW_OK && i < c->out->n_topics; i++) {
-        const struct rw_create_topics_response_topic *t = &c->out->topics[i];
+    const char *why =
+        code == RW_E_FULL ? "the disk with the data is nearly full" : "no controller has decided";
+    for (int32_t i = 0; c->automatic && code && i < c->in->n_topics; i++)
+        log_refusal(c->shard, c->client_id, c->in->topics[i].name, rw_str(why));
+    for (int32_t i = 0; c->automatic && !code && i < c->out->n_topics; i++) {
+        const topic_out *t = &c->out->topics[i];
         if (t->error_code && t->error_code != RW_KERR_TOPIC_ALREADY_EXISTS)
-            log_refusal(change->origin->broker->shards[0], c->client_id, t->name, t->error_message);
+            log_refusal(c->shard, c->client_id, t->name, t->error_message);
     }
-    return rc;
+    c->code = code;
+    c->done(c);
 }
 
-static void refuse_for_full_disk(struct rw_shard *s, struct rw_msg *m)
+/* ---- our own keys, for a controller elsewhere ---- */
+
+/* Kafka answers in an order of its own. */
+static topic_out *find_row(const struct rw_creation *c, int32_t asked)
 {
-    struct rw_creation *c = RW_CONTAINER(m, struct rw_creation, change.msg);
-    for (int32_t i = 0; c->automatic && i < c->in->n_topics; i++)
-        log_refusal(s, c->client_id, c->in->topics[i].name,
-                    RW_STR_LIT("the disk with the data is nearly full"));
-    c->change.code = RW_E_FULL;
-    c->change.done(&c->change);
+    for (int32_t i = 0; i < c->out->n_topics; i++) {
+        topic_out *row = &c->out->topics[(asked + i) % c->out->n_topics];
+        if (rw_str_eq(row->name, c->in->topics[asked].name))
+            return row;
+    }
+    return NULL;
+}
+
+static void own_keys_stored(struct rw_link_ask *a)
+{
+    struct rw_creation *c = RW_CONTAINER(a, struct rw_creation, edits.ask);
+    for (int32_t i = 0; rw_own_edits_error(&c->edits) && i < c->in->n_topics; i++) {
+        bool had_some = c->sent.topics[i].n_configs < c->in->topics[i].n_configs;
+        topic_out *row = had_some ? find_row(c, i) : NULL;
+        if (!row || row->error_code)
+            continue;
+        row->error_code = RW_KERR_UNKNOWN_SERVER_ERROR;
+        row->error_message =
+            RW_STR_LIT("The topic was created, but its rollway.* keys may not be stored: set them");
+    }
+    creation_finish(c, RW_OK);
+}
+
+static bool add_own_keys(struct rw_creation *c, int32_t asked)
+{
+    const topic_in *t = &c->in->topics[asked];
+    for (int32_t i = 0; i < t->n_configs; i++) {
+        topic_out *row = rw_key_is_own(t->configs[i].name) ? find_row(c, asked) : NULL;
+        if (!row)
+            continue;
+        const struct rw_own_key own = {t->configs[i].name, RW_STR_NULL, row->topic_id};
+        struct rw_str value = t->configs[i].value;
+        struct rw_str why = rw_setting_check(RW_SCOPE_TOPIC, own.key, &value, c->arena);
+        if (why.n >= 0 && row->error_code == RW_KERR_INVALID_CONFIG)
+            row->error_message = why; /* Kafka says that it does not know the key */
+        if (!row->error_code && !c->in->validate_only &&
+            !rw_own_edits_add(&c->edits, &own, value, c->arena))
+            return false;
+    }
+    return true;
+}
+
+/* One with a wrong value stays in, so that the controller refuses the topic. */
+static bool take_own_keys_out(struct rw_creation *c, const topic_in *asked, topic_in *sent)
+{
+    sent->configs = rw_arena_array(c->arena, (size_t)asked->n_configs + 1, sizeof(*sent->configs));
+    sent->n_configs = 0;
+    for (int32_t i = 0; sent->configs && i < asked->n_configs; i++) {
+        struct rw_create_topics_request_config one = asked->configs[i];
+        bool is_wrong = rw_setting_check(RW_SCOPE_TOPIC, one.name, &one.value, c->arena).n >= 0;
+        if (is_wrong || one.value.n < 0 || !rw_key_is_own(one.name))
+            sent->configs[sent->n_configs++] = one;
+    }
+    return sent->configs != NULL;
+}
+
+/* ---- to the controller and back ---- */
+
+static void decided(struct rw_link_ask *a)
+{
+    struct rw_creation *c = RW_CONTAINER(a, struct rw_creation, ask);
+    int rc = a->code;
+    if (rc == RW_OK)
+        *c->out = *(struct rw_create_topics_response *)a->response;
+    for (int32_t i = 0; !rc && rw_own_keys_travel_apart(c->shard) && i < c->in->n_topics; i++)
+        rc = add_own_keys(c, i) ? RW_OK : RW_E_NOMEM;
+    if (rc == RW_OK && rw_own_edits_are_due(&c->edits))
+        rw_own_edits_send(c->shard, &c->edits, c->arena, own_keys_stored);
+    else
+        creation_finish(c, rc);
+}
+
+static bool is_set(const struct rw_shard *s, const char *name)
+{
+    enum rw_config_source source;
+    (void)rw_config_value(s->config, rw_config_find(RW_SCOPE_BROKER, rw_str(name)), &source);
+    return source != RW_SOURCE_DEFAULT;
+}
+
+/* Defaults that this broker was given win over the controller's. */
+static int prepare_for_elsewhere(struct rw_creation *c)
+{
+    const struct rw_broker_config *b = rw_config_broker(c->shard->config);
+    c->sent.topics = rw_arena_array(c->arena, (size_t)c->in->n_topics + 1, sizeof(topic_in));
+    for (int32_t i = 0; c->sent.topics && i < c->in->n_topics; i++) {
+        topic_in *t = &c->sent.topics[i];
+        *t = c->in->topics[i];
+        if (t->n_assignments == 0 && t->num_partitions == -1 && is_set(c->shard, "num.partitions"))
+            t->num_partitions = b->num_partitions;
+        if (t->n_assignments == 0 && t->replication_factor == -1 &&
+            is_set(c->shard, "default.replication.factor"))
+            t->replication_factor = (int16_t)b->default_replication_factor;
+        if (!take_own_keys_out(c, &c->in->topics[i], t))
+            return RW_E_NOMEM;
+    }
+    return c->sent.topics ? RW_OK : RW_E_NOMEM;
+}
+
+static void refused_here(struct rw_shard *s, struct rw_msg *m)
+{
+    (void)s;
+    struct rw_creation *c = RW_CONTAINER(m, struct rw_creation, ask.msg);
+    creation_finish(c, c->code);
 }
 
 void rw_creation_submit(struct rw_shard *s, struct rw_creation *c)
 {
-    if (!c->unlimited && !c->in->validate_only && rw_partitions_disk_full(s)) {
-        c->change.msg.run = refuse_for_full_disk;
-        rw_shard_send(s, &c->change.msg);
-    } else {
-        c->change.decide = creation_decide;
-        rw_metadata_submit(s, &c->change);
-    }
+    const int32_t timeout_ms = c->automatic ? AUTOMATIC_MS : c->in->timeout_ms;
+    c->shard = s;
+    c->sent = *c->in;
+    c->sent.timeout_ms = (int32_t)(rw_link_patience_us(timeout_ms) / 1000);
+    c->edits = (struct rw_own_edits){0};
+    c->code = rw_own_keys_travel_apart(s) ? prepare_for_elsewhere(c) : RW_OK;
+    /* One full disk does not speak for a cluster. */
+    if (!c->unlimited && !c->in->validate_only && !rw_config_broker(s->config)->is_clustered &&
+        rw_partitions_disk_full(s))
+        c->code = RW_E_FULL;
+    c->ask = (struct rw_link_ask){.api_key = RW_API_CREATE_TOPICS,
+                                  .version = 7,
+                                  .request = &c->sent,
+                                  .arena = c->arena,
+                                  .timeout_us = rw_link_patience_us(timeout_ms),
+                                  .catches_up = true,
+                                  .done = decided,
+                                  .msg.run = refused_here};
+    if (c->code)
+        rw_shard_send(s, &c->ask.msg);
+    else
+        rw_link_ask(s, &c->ask);
 }

@@ -1,56 +1,35 @@
 /* A shard's image: see view.h. */
 #include "broker/metadata/view.h"
 
+#include <strings.h>
 #include "base/mem.h"
-#include "batch/batch.h"
 #include "broker/connection/listener.h"
 #include "meta/replay.h"
 
-#define SCRATCH_MAX (256u << 20)
-
-void rw_view_init(struct rw_view *v)
+int rw_view_start(struct rw_shard *s)
 {
-    *v = (struct rw_view){.broker_epoch = -1};
-    rw_meta_init(&v->meta);
-    rw_arena_init(&v->scratch, SCRATCH_MAX);
-}
-
-void rw_view_deinit(struct rw_view *v)
-{
-    rw_meta_deinit(&v->meta);
-    rw_config_free(v->config);
-    rw_arena_deinit(&v->scratch);
-}
-
-/* Applies one batch of metadata records. */
-static int apply_batch(struct rw_view *v, struct rw_slice batch, struct rw_meta_delta *delta)
-{
-    struct rw_records records = {0};
-    struct rw_record record;
-    int rc = rw_records_open(&records, batch.p, batch.n), more;
-    while (rc == RW_OK && (more = rw_records_next(&records, &record)) != 0) {
-        rc = more < 0 ? more : rw_meta_replay(&v->meta, record.value, &v->scratch, delta);
-    }
-    rw_records_deinit(&records);
-    rw_arena_reset(&v->scratch);
-    return rc;
-}
-
-int rw_view_apply_batches(struct rw_view *v, struct rw_slice bytes, struct rw_meta_delta *delta)
-{
-    while (bytes.n > 0) {
-        struct rw_batch b;
-        int rc = rw_batch_decode(bytes.p, bytes.n, &b);
-        if (rc == RW_OK && !rw_batch_is_control(&b)) /* a snapshot's header and footer */
-            rc = apply_batch(v, rw_slice(bytes.p, rw_batch_size(&b)), delta);
-        if (rc)
-            return rc;
-        bytes = rw_slice(bytes.p + rw_batch_size(&b), bytes.n - rw_batch_size(&b));
-    }
+    s->view = rw_zalloc(sizeof(*s->view));
+    if (!s->view)
+        return RW_E_NOMEM;
+    s->view->broker_epoch = -1;
+    rw_meta_init(&s->view->meta);
+    s->view->meta.is_shared = rw_config_broker(s->config)->is_clustered;
     return RW_OK;
 }
 
-int rw_view_configure(struct rw_shard *s)
+void rw_view_stop(struct rw_shard *s)
+{
+    if (!s->view)
+        return;
+    s->config = s->broker->config;
+    rw_meta_deinit(&s->view->meta);
+    rw_config_free(s->view->config);
+    rw_free(s->view);
+    s->view = NULL;
+}
+
+/* What the image says of this broker's configuration becomes the shard's. */
+static int configure(struct rw_shard *s)
 {
     static const struct rw_meta_broker_configs none;
     struct rw_view *v = s->view;
@@ -60,6 +39,8 @@ int rw_view_configure(struct rw_shard *s)
     const struct rw_meta_broker_configs *own =
         rw_meta_broker_configs(&v->meta, rw_config_broker(base)->node_id);
     struct rw_config *made;
+    if (!all && !own && !v->config)
+        return RW_OK;
     all = all ? all : &none;
     own = own ? own : &none;
     int rc =
@@ -74,26 +55,77 @@ int rw_view_configure(struct rw_shard *s)
     return RW_OK;
 }
 
-void rw_view_stop(struct rw_shard *s)
+static bool changes_configuration(const struct rw_meta_delta *delta)
 {
-    if (!s->view)
-        return;
-    s->config = s->broker->config;
-    rw_view_deinit(s->view);
-    rw_free(s->view);
-    s->view = NULL;
+    for (size_t i = 0; i < delta->n; i++)
+        if (delta->changes[i].kind == RW_META_BROKERS_CONFIGURED ||
+            delta->changes[i].kind == RW_META_IMAGE_REPLACED)
+            return true;
+    return false;
+}
+
+static int list_removed(const struct rw_meta *old, const struct rw_meta *new,
+                        struct rw_meta_delta *delta)
+{
+    struct rw_arena arena;
+    size_t n;
+    rw_arena_init(&arena, 0);
+    struct rw_meta_topic **topics = rw_meta_topics(old, &arena, &n);
+    int rc = n > 0 && !topics ? RW_E_NOMEM : RW_OK;
+    for (size_t i = 0; i < n && rc == RW_OK; i++)
+        if (!rw_meta_topic_by_id(new, topics[i]->id))
+            rc = rw_meta_delta_add(delta, RW_META_TOPIC_REMOVED, topics[i]->id,
+                                   topics[i]->n_partitions);
+    rw_arena_deinit(&arena);
+    return rc;
+}
+
+/* Nothing of the old image is kept: a topic that was made again has none of the old settings. */
+static int replace_image(struct rw_view *v, struct rw_slice snapshot, struct rw_meta_delta *delta,
+                         struct rw_err *ret_err)
+{
+    struct rw_meta new;
+    rw_meta_init(&new);
+    new.is_shared = v->meta.is_shared;
+    int rc = rw_meta_replay_batches(&new, snapshot, NULL);
+    if (rc == RW_OK)
+        rc = list_removed(&v->meta, &new, delta);
+    if (rc == RW_OK)
+        rc = rw_meta_delta_add(delta, RW_META_IMAGE_REPLACED, (struct rw_uuid){0}, 0);
+    if (rc) {
+        (void)rw_meta_replay_explain(&new, rc, ret_err);
+        rw_meta_deinit(&new);
+        return rc;
+    }
+    rw_meta_deinit(&v->meta);
+    v->meta = new;
+    return RW_OK;
+}
+
+int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_snapshot,
+                  struct rw_meta_delta *delta, struct rw_err *ret_err)
+{
+    struct rw_meta *meta = &s->view->meta;
+    int rc = is_snapshot ? replace_image(s->view, batches, delta, ret_err)
+                         : rw_meta_replay_batches(meta, batches, delta);
+    if (rc)
+        return is_snapshot ? rc : rw_meta_replay_explain(meta, rc, ret_err);
+    if (changes_configuration(delta) && configure(s) != RW_OK)
+        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory for the broker's settings");
+    return RW_OK;
 }
 
 bool rw_view_address(const struct rw_shard *s, int32_t broker_id, const char *listener,
                      const char **ret_host, uint16_t *ret_port)
 {
     const struct rw_meta_broker *broker = rw_meta_broker(&s->view->meta, broker_id);
-    (void)listener;
-    if (!broker || !broker->host)
-        return false;
-    *ret_host = broker->host;
-    *ret_port = (uint16_t)broker->port;
-    return true;
+    for (int32_t i = 0; broker && i < broker->n_endpoints; i++)
+        if (strcasecmp(broker->endpoints[i].name, listener) == 0) {
+            *ret_host = broker->endpoints[i].host;
+            *ret_port = broker->endpoints[i].port;
+            return true;
+        }
+    return false;
 }
 
 bool rw_view_peer_address(const struct rw_shard *s, int32_t broker_id, const char **ret_host,

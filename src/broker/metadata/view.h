@@ -7,9 +7,8 @@
 
 struct rw_view {
     struct rw_meta meta;
-    int64_t broker_epoch;     /* of this run's registration; -1 before it */
+    int64_t broker_epoch;     /* of this run's registration; -1 until the shard has started */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
-    struct rw_arena scratch;  /* decoding */
     /* The block of producer ids that this shard hands out. */
     int64_t next_producer_id, producer_ids_end;
     /* Auto-creations that were refused: when one was told last, and how many were not since. */
@@ -17,13 +16,12 @@ struct rw_view {
     uint64_t refusals_untold;
 };
 
-void rw_view_init(struct rw_view *v);
-void rw_view_deinit(struct rw_view *v);
-/* Applies whole batches of metadata records. delta may be NULL. */
-RW_MUST int rw_view_apply_batches(struct rw_view *v, struct rw_slice bytes,
-                                  struct rw_meta_delta *delta);
-/* What the image says of this broker's configuration becomes the shard's. */
-RW_MUST int rw_view_configure(struct rw_shard *s);
+/* Gives the shard an empty image. RW_E_NOMEM. */
+RW_MUST int rw_view_start(struct rw_shard *s);
+/* Applies whole batches of the metadata log, or replaces the image by a snapshot, and sets
+ * s->config to match. After a failure the broker must stop. */
+RW_MUST int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_snapshot,
+                          struct rw_meta_delta *delta, struct rw_err *ret_err);
 void rw_view_stop(struct rw_shard *s);
 
 /* Where a registered broker, fenced or not, has the listener of this name. The host lies in the

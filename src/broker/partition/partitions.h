@@ -210,3 +210,4 @@ void rw_partition_wait_acked(struct rw_partition *p, struct rw_waiter *w);
 void rw_partition_wait_readable(struct rw_partition *p, struct rw_waiter *w);
 /* The log reported a failure: the partition goes offline and everybody who waits is told. */
 void rw_partition_failed(struct rw_partition *p, int code);
+void rw_partitions_when_tidy(struct rw_shard *s, struct rw_msg *m);
