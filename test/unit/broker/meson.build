@@ -19,6 +19,9 @@ endforeach
 test('broker/metalog', executable('test_broker_metalog', 'test_metalog.c',
   dependencies: [broker, sim, dep_cmocka]))
 
+test('broker/quorum', executable('test_broker_quorum', 'test_quorum.c',
+  dependencies: [broker, sim, dep_cmocka]))
+
 test('broker/journal files', executable('test_broker_journal_file', 'test_journal_file.c',
   dependencies: [broker, sim, dep_cmocka]))
 

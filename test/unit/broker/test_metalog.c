@@ -9,10 +9,8 @@
 #include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
-#include "broker/metadata/view.h"
 #include "broker/quorum/metalog.h"
-#include "wire/messages.h"
-#include "broker/quorum/metalog.h"
+#include "meta/replay.h"
 #include "wire/messages.h"
 #include "sim/env.h"
 
@@ -23,7 +21,7 @@
 struct world {
     struct rw_sim_env sim;
     struct rw_metalog store;
-    struct rw_view view;
+    struct rw_meta image;
     int64_t applied;   /* changes in the image */
     int64_t committed; /* changes that are durable for sure */
     int64_t tried;
@@ -35,12 +33,12 @@ static void world_init(struct world *w)
     rw_sim_env_init(&w->sim, 11, NULL);
     assert_int_equal(w->sim.env.vfs->ops->mkdir(w->sim.env.vfs, ROOT), RW_OK);
     assert_int_equal(w->sim.env.vfs->ops->sync_dir(w->sim.env.vfs, "/"), RW_OK);
-    rw_view_init(&w->view);
+    rw_meta_init(&w->image);
 }
 
 static void world_deinit(struct world *w)
 {
-    rw_view_deinit(&w->view);
+    rw_meta_deinit(&w->image);
     rw_sim_env_deinit(&w->sim);
 }
 
@@ -48,13 +46,13 @@ static int open_store(struct world *w, bool clean)
 {
     struct rw_buf found;
     rw_buf_init(&found);
-    rw_view_deinit(&w->view);
-    rw_view_init(&w->view);
+    rw_meta_deinit(&w->image);
+    rw_meta_init(&w->image);
     int rc = rw_metalog_open(&w->store, &w->sim.env, ROOT, clean, &found);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&w->view, rw_slice(found.p, found.n), NULL);
+        rc = rw_meta_replay_batches(&w->image, rw_slice(found.p, found.n), NULL);
     rw_buf_deinit(&found);
-    w->applied = w->view.meta.next_producer_id / 1000;
+    w->applied = w->image.next_producer_id / 1000;
     if (rc)
         (void)rw_metalog_close(&w->store);
     return rc;
@@ -63,7 +61,9 @@ static int open_store(struct world *w, bool clean)
 /* One topic, and with every change a setting more or less. */
 static int change(struct world *w)
 {
-    struct rw_meta_records list = {.arena = &w->view.scratch};
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    struct rw_meta_records list = {.arena = &arena};
     char name[32];
     w->tried = w->applied + 1;
     if (w->tried == 1) {
@@ -83,9 +83,9 @@ static int change(struct world *w)
     int rc = rw_metalog_append(&w->store, &list, 1000);
     if (rc == RW_OK)
         rc = rw_log_flush(w->store.log, NULL);
-    rw_arena_reset(&w->view.scratch);
+    rw_arena_deinit(&arena);
     if (rc == RW_OK)
-        rc = rw_view_apply_batches(&w->view, w->store.batch, NULL);
+        rc = rw_meta_replay_batches(&w->image, w->store.batch, NULL);
     if (rc == RW_OK)
         w->applied = w->committed = w->tried;
     return rc;
@@ -94,8 +94,8 @@ static int change(struct world *w)
 /* Every setting is that of the last change that touched it. */
 static void check_image(const struct world *w)
 {
-    const struct rw_meta_topic *t = rw_meta_topic(&w->view.meta, RW_STR_LIT("t"));
-    assert_int_equal(w->view.meta.next_producer_id, w->applied * 1000);
+    const struct rw_meta_topic *t = rw_meta_topic(&w->image, RW_STR_LIT("t"));
+    assert_int_equal(w->image.next_producer_id, w->applied * 1000);
     assert_int_equal(t ? t->n_configs : 0, w->applied < 5 ? w->applied : 5);
     for (size_t i = 0; t && i < t->n_configs; i++) {
         char text[32];
@@ -108,7 +108,7 @@ static void check_image(const struct world *w)
 
 static int snapshot(struct world *w)
 {
-    return rw_metalog_snapshot(&w->store, &w->view.meta, 1000);
+    return rw_metalog_snapshot(&w->store, &w->image, 1000);
 }
 
 /* Changes, with a snapshot after every seventh. */
