@@ -1,4 +1,4 @@
-// One record: its line with the rest of its entry, its key and fields, and its neighbours in the partition.
+// One record: the lines of its entry, its key and fields, and its neighbours in the partition.
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Row } from "./api";
 import { marked, printable } from "./line";

@@ -48,7 +48,7 @@ static bool may_have_listed(struct rw_str list, struct rw_str text)
 {
     while (list.n > 0) {
         struct rw_str item = rw_ingest_take_item(&list, ',');
-        while (item.n > 0 && memchr("*.", item.p[item.n - 1], 2))
+        while (item.n > 0 && rw_text_is_among(item.p[item.n - 1], "*."))
             item.n--;
         const char *dot = memrchr(item.p, '.', (size_t)item.n), *leaf = dot ? dot + 1 : item.p;
         if (item.n > 0 && memmem(text.p, (size_t)text.n, leaf, (size_t)(item.p + item.n - leaf)))

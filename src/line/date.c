@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/datetime.h"
+#include "line/text.h"
 #include "line/time.h"
 
 bool rw_line_has_form_at(struct rw_str text, int32_t at, const char *form)
@@ -34,7 +35,7 @@ static void write_date(const struct rw_line_time *t, char ret[RW_LINE_DATE])
 /* 2026, 2026-11 or 2026/11/23. */
 static bool write_part(struct rw_str text, char ret[RW_LINE_DATE])
 {
-    if (!rw_line_has_form_at(text, 0, "9999") || (text.n > 4 && !memchr("-/", text.p[4], 2)))
+    if (!rw_line_has_form_at(text, 0, "9999") || (text.n > 4 && !rw_text_is_among(text.p[4], "-/")))
         return false;
     snprintf(ret, RW_LINE_DATE, "%.*s", text.n, text.p);
     for (int i = 0; i <= 10 && ret[i]; i++)

@@ -25,7 +25,7 @@ static const struct rw_str spelled_level_names[] = {
 static const struct rw_str time_names[] = {
     N("time"), N("ts"), N("timestamp"), N("@timestamp"), N("date"), N("@t"), N("datetime"),
     N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
-    N("time_local"), N("_time"), N("t.$date"), N("t"), {0}};
+    N("time_local"), N("_time"), N("timemillis"), N("t.$date"), N("t"), {0}};
 static const struct rw_str message_names[] = {
     N("_msg"), N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"), N("log"),
     N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"), {0}};

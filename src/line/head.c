@@ -4,6 +4,7 @@
 
 #include "line/level.h"
 #include "line/text.h"
+#include "line/date.h"
 
 enum { LOOK_BYTES = 160, WORDS_BEFORE_TIME_MAX = 5, LEVEL_BYTES_MAX = 9, TIME_NUMBERS_MIN = 5 };
 
@@ -11,7 +12,7 @@ enum { LOOK_BYTES = 160, WORDS_BEFORE_TIME_MAX = 5, LEVEL_BYTES_MAX = 9, TIME_NU
 static bool is_glog(struct rw_str text)
 {
     const int32_t blank = text.n > 12 && rw_text_is_digit(text.p[5]) ? 9 : 5;
-    return text.n > 8 && memchr("IWEF", text.p[0], 4) && rw_text_is_digit(text.p[1]) &&
+    return text.n > 8 && rw_text_is_among(text.p[0], "IWEF") && rw_text_is_digit(text.p[1]) &&
            rw_text_is_digit(text.p[4]) && text.p[blank] == ' ' && text.p[blank + 3] == ':';
 }
 
@@ -81,7 +82,7 @@ static bool read_unix_time(struct rw_str text, bool is_first, bool in_brackets,
     const bool is_set_off = in_brackets ? rest.n > 0 && rest.p[0] == ']'
                                         : text.p[DIGITS] == '.' ||
                                               rw_line_head_level(rest).p == skip_separators(rest).p;
-    if (!(is_first && is_set_off) && (into_day_s < -DAY_S || into_day_s > 2 * DAY_S))
+    if (!(is_first && is_set_off) && (into_day_s < -DAY_S || into_day_s > (int64_t)2 * DAY_S))
         return false;
     *ret_time = t;
     return true;
@@ -99,10 +100,21 @@ static bool read_audit_time(struct rw_str text, struct rw_line_time *ret_time)
 /* Web servers, proxies and load balancers have names of all kinds before it. */
 static bool read_web_time(struct rw_str text, struct rw_line_time *ret_time)
 {
-    for (int32_t i = 0; i + 8 < text.n && i < LOOK_BYTES && !memchr("\"=", text.p[i], 2); i++)
+    for (int32_t i = 0; i + 8 < text.n && i < LOOK_BYTES && !rw_text_is_among(text.p[i], "\"=");
+         i++)
         if (text.p[i] == '[' && text.p[i + 3] == '/' && text.p[i + 7] == '/')
             return rw_line_time_read(without(text, i + 1), NULL, ret_time);
     return false;
+}
+
+/* A logger's name may be a plain word. But only loggers write a comma before milliseconds, and
+ * Go's has slashes behind its prefix. */
+static bool read_time_behind_name(struct rw_str text, struct rw_line_time *ret_time)
+{
+    text = skip_separators(text);
+    return (rw_line_has_form_at(text, 0, "9999-99-99 99:99:99,999") ||
+            rw_line_has_form_at(text, 0, "9999/99/99 99:99:99 ")) &&
+           rw_line_time_read(text, NULL, ret_time);
 }
 
 static bool find_by_format(struct rw_str text, const char *format, struct rw_line_time *ret_time)
@@ -123,13 +135,16 @@ bool rw_line_head_time(struct rw_str text, const char *format, struct rw_line_ti
     struct rw_str rest = text;
     for (int words = 0; words <= WORDS_BEFORE_TIME_MAX && (rest = skip_separators(rest)).n > 0;
          words++) {
-        const bool opens = memchr("[(<\"'", rest.p[0], 5) != NULL;
+        const bool opens = rw_text_is_among(rest.p[0], "[(<\"'");
         const struct rw_str word = without(rest, opens);
         if (rw_line_time_read(word, NULL, ret_time) ||
             read_unix_time(word, words == 0, opens, ret_time))
             return true;
-        if (!take_head_word(&rest))
-            break;
+        if (take_head_word(&rest) || (words == 0 && rw_line_head_level(rest).p == rest.p))
+            continue;
+        if (read_time_behind_name(rest, ret_time))
+            return true;
+        break;
     }
     return read_web_time(text, ret_time) || read_audit_time(text, ret_time);
 }
@@ -180,8 +195,9 @@ struct rw_str rw_line_head_level(struct rw_str text)
             continue;
         }
         const bool leads = words++ == 0, follows_time = leads && numbers >= TIME_NUMBERS_MIN;
-        const bool is_closed = at < text.n && memchr("]:>|\t", text.p[at], 5);
-        const bool is_android = follows_time && word.n == 1 && memchr("VDIWEF", word.p[0], 6);
+        const bool is_closed = at < text.n && rw_text_is_among(text.p[at], "]:>|\t");
+        const bool is_android =
+            follows_time && word.n == 1 && rw_text_is_among(word.p[0], "VDIWEF");
         if (is_android || is_glog(rw_text_between(word.p, text.p + text.n)))
             return (struct rw_str){word.p, 1};
         if (word.n >= 3 && word.n <= LEVEL_BYTES_MAX &&

@@ -15,6 +15,11 @@ static inline char rw_text_lower(char c)
     return c >= 'A' && c <= 'Z' ? (char)(c | 32) : c;
 }
 
+static inline bool rw_text_is_among(char c, const char *set)
+{
+    return c && strchr(set, c);
+}
+
 /* -1: it is none. */
 static inline int rw_text_hex_digit(char c)
 {

@@ -46,23 +46,26 @@ static const char *const months[] = {"January",  "February", "March",  "April", 
 static const char *const weekdays[] = {"Sunday",   "Monday", "Tuesday",  "Wednesday",
                                        "Thursday", "Friday", "Saturday", NULL};
 
-enum { UNCLEAR = INT16_MAX };
-
 static const struct {
     char name[5];
     int16_t minutes;
 } zones[] = {
-    {"Z", 0},         {"UTC", 0},      {"GMT", 0},       {"WET", 0},       {"WEST", 60},
-    {"BST", 60},      {"CET", 60},     {"MEZ", 60},      {"WAT", 60},      {"CEST", 120},
-    {"MESZ", 120},    {"EET", 120},    {"SAST", 120},    {"CAT", 120},     {"EEST", 180},
-    {"MSK", 180},     {"EAT", 180},    {"IDT", 180},     {"PKT", 300},     {"WIB", 420},
-    {"ICT", 420},     {"HKT", 480},    {"SGT", 480},     {"AWST", 480},    {"JST", 540},
-    {"KST", 540},     {"ACST", 570},   {"AEST", 600},    {"ACDT", 630},    {"AEDT", 660},
-    {"NZST", 720},    {"NZDT", 780},   {"NDT", -150},    {"BRT", -180},    {"ART", -180},
-    {"ADT", -180},    {"NST", -210},   {"EDT", -240},    {"EST", -300},    {"CDT", -300},
-    {"MDT", -360},    {"MST", -420},   {"PDT", -420},    {"PST", -480},    {"AKDT", -480},
-    {"AKST", -540},   {"HST", -600},   {"CST", UNCLEAR}, {"IST", UNCLEAR}, {"AST", UNCLEAR},
-    {"GST", UNCLEAR}, {"SST", UNCLEAR}};
+    {"Z", 0},      {"UTC", 0},    {"GMT", 0},     {"WET", 0},     {"WEST", 60},  {"BST", 60},
+    {"CET", 60},   {"MEZ", 60},   {"WAT", 60},    {"CEST", 120},  {"MESZ", 120}, {"EET", 120},
+    {"SAST", 120}, {"CAT", 120},  {"EEST", 180},  {"MSK", 180},   {"EAT", 180},  {"IDT", 180},
+    {"PKT", 300},  {"WIB", 420},  {"ICT", 420},   {"HKT", 480},   {"SGT", 480},  {"AWST", 480},
+    {"JST", 540},  {"KST", 540},  {"ACST", 570},  {"AEST", 600},  {"ACDT", 630}, {"AEDT", 660},
+    {"NZST", 720}, {"NZDT", 780}, {"NDT", -150},  {"BRT", -180},  {"ART", -180}, {"ADT", -180},
+    {"NST", -210}, {"EDT", -240}, {"EST", -300},  {"CDT", -300},  {"MDT", -360}, {"MST", -420},
+    {"PDT", -420}, {"PST", -480}, {"AKDT", -480}, {"AKST", -540}, {"HST", -600}};
+
+/* These have several meanings, have changed, or are rare. They must not pass for UTC. */
+static const char *const unclear_zones[] = {
+    "CST",  "IST",  "AST",  "GST",  "SST", "MET",  "MEST", "MSD",  "HDT",  "WIT",  "WITA",
+    "CHST", "ChST", "CLT",  "CLST", "COT", "PET",  "VET",  "UYT",  "PYT",  "PYST", "BOT",
+    "ECT",  "BRST", "AMT",  "AMST", "TRT", "IRST", "IRDT", "AFT",  "NPT",  "BDT",  "MMT",
+    "MYT",  "PHT",  "PHST", "UZT",  "AZT", "ALMT", "YEKT", "OMST", "NOVT", "KRAT", "IRKT",
+    "YAKT", "VLAT", "SAMT", "FET",  "FJT", "PGT",  "MUT",  "AZOT", "LHST", NULL};
 
 struct cursor {
     const char *start, *at, *end;
@@ -73,7 +76,9 @@ struct cursor {
 
 static char next_of(const struct cursor *c, int ahead)
 {
-    return c->end - c->at > ahead ? c->at[ahead] : 0;
+    if (c->end - c->at <= ahead)
+        return 0;
+    return c->at[ahead];
 }
 
 static bool is_letter(char c)
@@ -83,7 +88,7 @@ static bool is_letter(char c)
 
 static bool take_one_of(struct cursor *c, const char *set)
 {
-    const bool found = next_of(c, 0) && strchr(set, *c->at);
+    const bool found = rw_text_is_among(next_of(c, 0), set);
     c->at += found;
     return found;
 }
@@ -182,15 +187,17 @@ static bool take_zone_name(struct cursor *c)
     static const char *const regions[] = {"Africa", "America", "Asia",      "Atlantic",
                                           "Europe", "Pacific", "Australia", NULL};
     const struct rw_str name = take_letters(c);
-    if (next_of(c, 0) == '/' && rw_text_is_one_of(name, regions)) {
+    if (next_of(c, 0) == '/'
+            ? rw_text_is_one_of(name, regions)
+            : !rw_text_is_word(next_of(c, 0)) && rw_text_is_one_of(name, unclear_zones)) {
         c->time.zone = RW_LINE_UNCLEAR_ZONE;
         return true;
     }
     for (size_t i = 0; name.n > 0 && name.n <= 4 && i < RW_COUNT(zones); i++) {
         if (name.p[0] != zones[i].name[0] || !rw_str_is(name, zones[i].name))
             continue;
-        c->time.zone = zones[i].minutes == UNCLEAR ? RW_LINE_UNCLEAR_ZONE : RW_LINE_OFFSET;
-        c->time.offset_s = zones[i].minutes == UNCLEAR ? 0 : zones[i].minutes * 60;
+        c->time.zone = RW_LINE_OFFSET;
+        c->time.offset_s = zones[i].minutes * 60;
         return (zones[i].minutes == 0 && take_offset(c, 1)) ||
                (!rw_text_is_word(next_of(c, 0)) && next_of(c, 0) != '=');
     }

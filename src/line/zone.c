@@ -139,7 +139,7 @@ static bool read_file(struct rw_zone *z)
 static bool is_name(struct rw_str name)
 {
     for (int32_t i = 0; i < name.n; i++)
-        if (!rw_text_is_word(name.p[i]) && !memchr("/+-", name.p[i], 3))
+        if (!rw_text_is_word(name.p[i]) && !rw_text_is_among(name.p[i], "/+-"))
             return false;
     return name.n > 0 && name.n < RW_ZONE_NAME && name.p[0] != '/';
 }

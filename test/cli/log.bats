@@ -410,3 +410,8 @@ print(json.dumps({"value": "h", "headers": [{"key": "k%d" % i, "value": None} fo
     [ "$(wc -c < second)" -gt $((3 << 20)) ]
     cmp first second
 }
+
+@test "import leaves the byte order mark out of the first line of text" {
+    printf '\xef\xbb\xbffirst\n' | "$R" log import -q "$BATS_TEST_TMPDIR/marked"
+    [ "$("$R" log export "$BATS_TEST_TMPDIR/marked")" = first ]
+}

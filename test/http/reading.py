@@ -188,6 +188,7 @@ def _():
     for query in (
         "status: 404",
         "user: bob",
+        "\u201euser: bob\u201c \u2013eve",
         "M\u00fcller",
         "bob\u00a0404\u200b status: 404",
         '"user:\u00a0bob"',

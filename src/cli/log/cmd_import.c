@@ -84,6 +84,11 @@ static int add_json(struct import *m, const char *line, size_t n)
 
 static int add_text(struct import *m, const char *line, size_t n)
 {
+    if (m->line == 1 && n >= 3 &&
+        memcmp(line, "\xef\xbb\xbf", 3) == 0) { /* Windows marks UTF-8 so */
+        line += 3;
+        n -= 3;
+    }
     const uint8_t *at = m->text.p + m->text.n;
     rw_buf_add(&m->text, line, n);
     m->records[m->n++] = (struct rollway_record){.value = at, .value_size = n};

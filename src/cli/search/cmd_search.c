@@ -133,6 +133,14 @@ static void show_progress(struct command *c)
     c->progress.drawn = true;
 }
 
+static bool names_topic(const struct rw_filter *f)
+{
+    for (; f; f = f->next)
+        if (rw_str_is(f->field, "topic") || (f->kind != RW_FILTER_NOT && names_topic(f->child)))
+            return true;
+    return false;
+}
+
 static int show_end(struct command *c, struct rw_err *err)
 {
     struct rw_search_printer *p = &c->printer;
@@ -155,7 +163,10 @@ static int show_end(struct command *c, struct rw_err *err)
     else if (c->is_capped && rw_search_number(p, "matches") == TERMINAL_LINES)
         rw_cli_note(c->cli, "stopped after %d lines; -n 0 prints all", TERMINAL_LINES);
     else if (c->progress.on && rw_search_number(p, "matches") == 0)
-        rw_cli_note(c->cli, "no line matches");
+        rw_cli_note(c->cli, "no line matches%s",
+                    names_topic(c->query->filter) || rw_cli_has(c->cli, "topic")
+                        ? ""
+                        : " in the topics that look like logs; name others with -t");
     return rc;
 }
 
@@ -342,8 +353,10 @@ const struct rw_command rw_cmd_search = {
         "    | count by _time:5m, host             also: top 5 host, uniq host\n"
         "    | stats by (path) avg(took), quantile(0.99, took) as slow\n"
         "    | sort by took desc | limit 10 | fields _time, path\n"
+        "    | extract \"took <ms> ms\" | filter ms:>100\n"
+        "    | context entry                       with the rest of a stack trace\n"
         "\n"
-        "Fields come from headers, JSON, logfmt and syslog. "
+        "Fields come from headers, JSON, logfmt, syslog and access logs. "
         "Write -- before a query that begins with a dash.\n"
         "\n"
         "The broker must allow searches (rollway.http.search), as rollway dev does. If it has a "

@@ -531,6 +531,9 @@ static bool take_negation(struct rw_parser *p, bool in_list)
                                  rw_parser_pattern(&ahead, STOPS).n > 0 && ahead.at[-1] == ':';
     if (!may_be_sentence && take_operator(p, "NOT", "not", in_list && !p->after_word))
         return true;
+    ahead = *p;
+    if (rw_parser_take(&ahead, "–") && ahead.at < ahead.end && rw_text_is_word(*ahead.at))
+        return rw_parser_take(p, "–"); /* what documents make of a dash */
     return p->end - p->at > 1 && !strchr(" ->]", p->at[1]) &&
            (rw_parser_take(p, "-") || rw_parser_take(p, "!"));
 }

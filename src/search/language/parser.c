@@ -65,12 +65,13 @@ struct rw_str rw_parser_pattern(struct rw_parser *p, const char *stops)
 {
     const char *from = p->at;
     /* Chat programs and documents turn quotes into these. */
-    const char *closing = rw_parser_take(p, "“") ? strstr(p->at, "”") : NULL;
-    if (closing) {
-        p->at = closing + strlen("”");
-        return rw_text_between(from + strlen("“"), closing);
+    static const char *const quotes[][2] = {{"“", "”"}, {"‘", "’"}, {"„", "“"}, {"«", "»"}};
+    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); i++) {
+        const char *closing = rw_parser_take(p, quotes[i][0]) ? strstr(p->at, quotes[i][1]) : NULL;
+        p->at = closing ? closing + strlen(quotes[i][1]) : from;
+        if (closing)
+            return rw_text_between(from + strlen(quotes[i][0]), closing);
     }
-    p->at = from;
     if (!rw_parser_at_quote(p)) {
         while (p->at < p->end && !is_blank(*p->at) && !strchr(stops, *p->at))
             p->at++;

@@ -35,7 +35,8 @@ struct rw_str rw_parser_plain_blanks(struct rw_str text, bool in_quotes_too, cha
             rw_unicode_at(text, i).n + (code == '\\' && i + 1 < text.n && text.p[i + 1] == '"');
         if (quote && code == quote)
             quote = 0;
-        else if (!quote && memchr("\"'`", text.p[i], 3) && (n == 0 || !rw_text_is_word(out[n - 1])))
+        else if (!quote && rw_text_is_among(text.p[i], "\"'`") &&
+                 (n == 0 || !rw_text_is_word(out[n - 1])))
             quote = text.p[i];
         if (!is_kept && is_other_blank(code)) {
             out[n++] = ' ';
