@@ -289,8 +289,8 @@ static void push_number(struct rw_ingest *in, const char *name, int64_t number)
 {
     char text[24];
     snprintf(text, sizeof(text), "%" PRId64, number);
-    if (number > 0)
-        rw_ingest_push_metadata(in, rw_str(name), rw_str(text));
+    if (number > 0) /* behind the attributes, and never a reason to reject the record */
+        rw_ingest_push_copy(in, rw_str(name), rw_str(text));
 }
 
 static void push_severity(const struct rw_proto *log, const struct rw_proto_field *f)

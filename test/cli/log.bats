@@ -412,6 +412,6 @@ print(json.dumps({"value": "h", "headers": [{"key": "k%d" % i, "value": None} fo
 }
 
 @test "import leaves the byte order mark out of the first line of text" {
-    printf '\xef\xbb\xbffirst\n' | "$R" log import -q "$BATS_TEST_TMPDIR/marked"
-    [ "$("$R" log export "$BATS_TEST_TMPDIR/marked")" = first ]
+    printf '\xef\xbb\xbffirst\n' | "$RW_BIN" -q log import marked
+    [ "$("$RW_BIN" log export marked)" = first ]
 }
