@@ -210,9 +210,9 @@ static void check_commit(const struct rw_sim_history *h)
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
-    RW_SIM_CHECK(!(part->role == RW_PART_OFFLINE) || n->was_starved, "%s-%d is offline", p->topic,
+    RW_SIM_CHECK(!(part->offline) || n->was_starved, "%s-%d is offline", p->topic,
                  p->index);
-    if (!(part->role != RW_PART_CLOSED) || (part->role == RW_PART_OFFLINE))
+    if (!(part->recovered) || (part->offline))
         return;
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];

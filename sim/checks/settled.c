@@ -25,9 +25,9 @@ static const char *why_replica_unsettled(const struct rw_sim_history *h,
     if (!p)
         return NULL;
     const struct rw_part *part = &p->part;
-    if ((part->role == RW_PART_OFFLINE) || part->leader_epoch != m->leader_epoch)
+    if ((part->offline) || part->leader_epoch != m->leader_epoch)
         return BECAUSE("%s on node %d is %s", h->name, node,
-                       (part->role == RW_PART_OFFLINE) ? "offline" : "in an old epoch");
+                       (part->offline) ? "offline" : "in an old epoch");
     if (part->end != part->high_watermark || part->end < h->end ||
         rw_part_last_stable(part) != part->end)
         return BECAUSE("%s on node %d ends at %" PRId64 ", with the high watermark at %" PRId64

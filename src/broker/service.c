@@ -31,8 +31,8 @@
 #include "broker/query/routes.h"
 #include "broker/quorum/kafka_takeover.h"
 
-static const struct rw_partition_listener *const partition_listeners[] = {&rw_indexer_listener,
-                                                                          NULL};
+static const struct rw_partition_listener *const partition_listeners[] = {
+    &rw_indexer_listener, &rw_replicas_listener, NULL};
 
 static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
@@ -50,12 +50,6 @@ static void free_rooms(struct rw_broker *b)
 
 /* ---- what the link sets going ---- */
 
-static int survey(struct rw_broker *b, const struct rw_meta *meta)
-{
-    bool kept;
-    return rw_replicas_survey(b, meta, &kept);
-}
-
 static int start_replicas(struct rw_shard *s)
 {
     int rc = rw_replicas_start(s);
@@ -63,9 +57,6 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_routes_start(s);
     if (rc == RW_OK)
         rc = rw_cells_start(s, cell_kinds);
-    if (rc == RW_OK)
-        rw_journal_recovery_release(s->broker->store->journal_recovery);
-    rw_summaries_release(s->broker->store->summaries);
     if (rc == RW_OK && s->index == 0)
         rc = rw_checkpointer_start(s);
     return rc;
@@ -79,7 +70,8 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     return rc;
 }
 
-static const struct rw_link_hooks link_hooks = {survey, start_replicas, metadata_changed};
+static const struct rw_link_hooks link_hooks = {rw_replicas_survey, start_replicas,
+                                                metadata_changed};
 
 /* ---- open and start ---- */
 
@@ -216,6 +208,7 @@ static void cells_stopped(struct rw_shard *s)
 static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
     s->service_stopped = stopped;
+    rw_replicas_stop(s);
     rw_routes_stop(s);
     rw_search_engine_stop(s);
     rw_cells_stop(s, cells_stopped);

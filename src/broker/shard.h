@@ -47,6 +47,7 @@ struct rw_shard {
     struct rw_conns *conns;
     /* Set by the service's start(), NULL before; see service.h. */
     struct rw_partitions *partitions;
+    struct rw_replicas *replicas;
     struct rw_cells *cells;
     struct rw_routes *routes;
     struct rw_view *view;

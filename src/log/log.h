@@ -80,6 +80,8 @@ RW_MUST int rw_log_destroy(struct rw_log *log);
 /* Removes the directory of a log that is not open (renamed to <dir>.<id>-delete first); fine when
  * there is none. After an error it may be there under either name. (remove.c) */
 RW_MUST int rw_log_remove(const struct rw_env *env, const char *dir);
+/* Renames it to <dir>.<id>-stray instead, which no broker takes for a log. */
+RW_MUST int rw_log_set_aside(const struct rw_env *env, const char *dir);
 
 /* ---- append ---- */
 

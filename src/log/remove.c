@@ -55,8 +55,9 @@ int rw_log_finish_remove(const struct rw_env *env, const char *dir)
     return remove_dir(env, dir, false);
 }
 
-/* TOPIC-PARTITION.ID-delete. A name that would be too long loses its start. */
-static int name_for_deletion(const struct rw_env *env, const char *dir, struct rw_path *ret_path)
+/* TOPIC-PARTITION.ID-SUFFIX. A name that would be too long loses its start. */
+static int name_aside(const struct rw_env *env, const char *dir, const char *suffix,
+                      struct rw_path *ret_path)
 {
     enum { KEPT_MAX = 255 - (RW_UUID_TEXT_SIZE - 1) - (sizeof(".-delete") - 1) };
     const char *slash = strrchr(dir, '/'), *name = slash ? slash + 1 : dir;
@@ -65,16 +66,27 @@ static int name_for_deletion(const struct rw_env *env, const char *dir, struct r
     char id[RW_UUID_TEXT_SIZE];
     env->rand->fill(env->rand, random, sizeof(random));
     rw_uuid_format(rw_uuid_v4(random), id);
-    int n = snprintf(ret_path->s, sizeof(ret_path->s), "%.*s%s.%s-delete", (int)(name - dir), dir,
-                     name + cut, id);
+    int n = snprintf(ret_path->s, sizeof(ret_path->s), "%.*s%s.%s-%s", (int)(name - dir), dir,
+                     name + cut, id, suffix);
     return n > 0 && (size_t)n < sizeof(ret_path->s) ? RW_OK : RW_E_TOO_BIG;
+}
+
+int rw_log_set_aside(const struct rw_env *env, const char *dir)
+{
+    struct rw_path stray, parent;
+    int rc = name_aside(env, dir, "stray", &stray);
+    if (!rc)
+        rc = rw_path_parent(&parent, dir);
+    if (!rc)
+        rc = env->vfs->ops->rename(env->vfs, dir, stray.s);
+    return rc ? rc : env->vfs->ops->sync_dir(env->vfs, parent.s);
 }
 
 int rw_log_remove(const struct rw_env *env, const char *dir)
 {
     struct rw_vfs *vfs = env->vfs;
     struct rw_path doomed, parent;
-    int rc = name_for_deletion(env, dir, &doomed);
+    int rc = name_aside(env, dir, "delete", &doomed);
     if (!rc)
         rc = rw_path_parent(&parent, dir);
     if (!rc)

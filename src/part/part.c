@@ -1,7 +1,6 @@
 /*
- * The step function of one replica. With one replica the in-sync set is the replica itself, so the
- * high watermark is bounded by this log alone; followers add one more bound here (FETCHED events),
- * nothing else changes. Does not append, sync or answer anybody: it only says when.
+ * The step function of one replica: apply the event, then move the high watermark as far as the
+ * rules allow. Does not append, sync or answer anybody: it only says when.
  */
 #include "part/part.h"
 
@@ -19,22 +18,46 @@ static int64_t max64(int64_t a, int64_t b)
 
 void rw_part_init(struct rw_part *p)
 {
-    *p = (struct rw_part){.role = RW_PART_CLOSED, .leader_epoch = -1, .first_unstable = INT64_MAX};
+    *p = (struct rw_part){
+        .leader = -1, .leader_epoch = -1, .in_sync_min = 1, .first_unstable = INT64_MAX};
 }
 
-int64_t rw_part_acked(const struct rw_part *p)
+/* ---- questions ---- */
+
+int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark)
 {
-    return p->durable_policy ? p->durable : p->end;
+    if (mark == RW_MARK_DURABLE)
+        return p->durable_policy ? p->durable : p->end;
+    return mark == RW_MARK_COMMITTED ? p->high_watermark
+                                     : min64(p->start, rw_isr_least_start(&p->isr));
 }
 
 int64_t rw_part_last_stable(const struct rw_part *p)
 {
-    return min64(p->high_watermark, max64(p->first_unstable, p->start));
+    const int64_t held = p->holds[0].until ? p->holds[0].floor : INT64_MAX;
+    return min64(p->high_watermark, max64(min64(p->first_unstable, held), p->start));
 }
 
 int64_t rw_part_readable(const struct rw_part *p, bool read_committed)
 {
     return read_committed ? rw_part_last_stable(p) : p->high_watermark;
+}
+
+/* Replicas on their way in do not count, so that adding some never stops the writers. */
+int32_t rw_part_in_sync_min(const struct rw_part *p)
+{
+    const int32_t replicas = 1 + p->isr.n_followers - p->isr.n_adding;
+    return p->in_sync_min < replicas ? p->in_sync_min : replicas;
+}
+
+bool rw_part_too_few_in_sync(const struct rw_part *p)
+{
+    return rw_isr_size(&p->isr) < rw_part_in_sync_min(p);
+}
+
+bool rw_part_knows_high_watermark(const struct rw_part *p)
+{
+    return p->high_watermark >= p->epoch_start;
 }
 
 enum rw_part_epoch rw_part_check_epoch(const struct rw_part *p, int32_t current_leader_epoch)
@@ -44,56 +67,155 @@ enum rw_part_epoch rw_part_check_epoch(const struct rw_part *p, int32_t current_
     return current_leader_epoch < p->leader_epoch ? RW_EPOCH_FENCED : RW_EPOCH_UNKNOWN;
 }
 
-static void open_replica(struct rw_part *p, const struct rw_part_event *e)
+/* ---- events ---- */
+
+static void take_role(struct rw_part *p, const struct rw_part_event *e)
 {
-    RW_ASSERT(p->role == RW_PART_CLOSED);
-    p->role = RW_PART_LEADER;
+    RW_ASSERT(e->leader_epoch >= p->leader_epoch);
+    const bool same_epoch = e->leader_epoch == p->leader_epoch && e->role == p->role;
+    if (!same_epoch)
+        p->epoch_start = p->end;
+    p->role = e->role;
+    p->leader = e->leader;
+    p->leader_epoch = e->leader_epoch;
+    rw_isr_assign(&p->isr, e->isr, same_epoch, e->now_ms);
+}
+
+/* Consumers were promised the high watermark, so it holds even when the policy became stricter
+ * since; but records may have been taken away. */
+static void take_positions(struct rw_part *p, const struct rw_part_event *e, int64_t high_watermark)
+{
+    p->recovered = true;
     p->start = e->start;
-    p->end = e->end;
+    p->end = p->epoch_start = e->end;
     p->durable = e->durable;
-    p->durable_policy = e->durable_policy;
-    /* Consumers were promised the checkpointed high watermark, so it holds even when the policy
-     * became stricter since; but recovery may have taken records away. */
-    p->high_watermark = max64(min64(e->checkpoint, p->end), p->start);
+    p->first_unstable = e->first_unstable;
+    p->high_watermark = max64(min64(high_watermark, p->end), p->start);
+    p->everywhere = min64(p->everywhere, p->end);
+    for (int i = 0; i < 2; i++)
+        p->holds[i].until = min64(p->holds[i].until, p->end);
+}
+
+/* A marker that only this replica has can be lost with it, and its transaction is open again. */
+static void hold_last_stable(struct rw_part *p, int64_t until)
+{
+    struct rw_part_hold *hold = &p->holds[p->holds[0].until ? 1 : 0];
+    if (!hold->until)
+        hold->floor = min64(p->first_unstable, p->end);
+    hold->until = until;
+}
+
+static void take_append(struct rw_part *p, const struct rw_part_event *e)
+{
+    RW_ASSERT(e->end >= p->end);
+    if (e->has_markers && (p->role != RW_PART_LEADER || p->isr.n_followers > 0))
+        hold_last_stable(p, e->end);
+    if (e->end > p->end)
+        rw_isr_appended(&p->isr, p->end, e->now_ms);
+    p->end = e->end;
+    p->first_unstable = e->first_unstable;
+}
+
+static void take_trim(struct rw_part *p, int64_t start)
+{
+    p->start = max64(p->start, start);
+    p->end = max64(p->end, p->start);
+    p->durable = max64(p->durable, p->start);
+    p->high_watermark = max64(p->high_watermark, p->start);
+}
+
+static void take_fetch(struct rw_part *p, const struct rw_part_event *e)
+{
+    struct rw_part_follower *f = rw_isr_follower(&p->isr, e->follower);
+    RW_ASSERT(f && e->end <= p->end);
+    if (e->broker_epoch != f->broker_epoch || e->end < f->end) { /* it has started anew */
+        f->keeps_up = false;
+        f->goal = INT64_MAX;
+    }
+    f->broker_epoch = e->broker_epoch;
+    f->start = e->start;
+    f->end = e->end;
+    rw_isr_fetched(f, p->end, e->now_ms);
+}
+
+static bool leads(const struct rw_part *p)
+{
+    return p->role == RW_PART_LEADER && p->recovered && !p->offline;
 }
 
 static void apply_event(struct rw_part *p, const struct rw_part_event *e)
 {
     switch (e->kind) {
-    case RW_PART_OPENED:
-        open_replica(p, e);
+    case RW_PART_ASSIGNED:
+        take_role(p, e);
         break;
-    case RW_PART_LEAD:
-        RW_ASSERT(e->leader_epoch >= p->leader_epoch);
-        p->leader_epoch = e->leader_epoch;
+    case RW_PART_POLICY:
+        p->durable_policy = e->durable_policy;
+        p->in_sync_min = e->in_sync_min;
+        break;
+    case RW_PART_RECOVERED:
+        take_positions(p, e, e->high_watermark);
         break;
     case RW_PART_APPENDED:
-        RW_ASSERT(e->end >= p->end);
-        p->end = e->end;
+        take_append(p, e);
         break;
     case RW_PART_FLUSHED:
         p->durable = max64(p->durable, min64(e->durable, p->end));
         break;
     case RW_PART_TRIMMED:
-        p->start = max64(p->start, e->start);
-        p->end = max64(p->end, p->start);
-        p->durable = max64(p->durable, p->start);
-        p->high_watermark = max64(p->high_watermark, p->start);
+        take_trim(p, e->start);
         break;
-    case RW_PART_TRUNCATED:
-        p->end = max64(min64(p->end, e->end), p->start);
-        p->durable = min64(p->durable, p->end);
-        p->high_watermark = min64(p->high_watermark, p->end);
+    case RW_PART_CUTTING:
+        p->recovered = false;
         break;
-    case RW_PART_POLICY:
-        p->durable_policy = e->durable_policy;
-        break;
-    case RW_PART_UNSTABLE:
-        p->first_unstable = e->first_unstable;
+    case RW_PART_CUT:
+        take_positions(p, e, p->high_watermark);
         break;
     case RW_PART_FAILED:
-        p->role = RW_PART_OFFLINE;
+        p->offline = true;
         break;
+    case RW_PART_TOLD:
+        RW_ASSERT(p->role == RW_PART_FOLLOWER);
+        p->high_watermark = max64(p->high_watermark, min64(e->high_watermark, p->end));
+        p->everywhere = max64(min64(e->everywhere, p->end), 0);
+        break;
+    case RW_PART_FETCHED:
+        take_fetch(p, e);
+        break;
+    case RW_PART_LAG_CHECKED:
+        if (leads(p))
+            rw_isr_consider_shrinking(&p->isr, p->end, e->now_ms - e->lag_max_ms);
+        break;
+    case RW_PART_PROPOSAL_SENT:
+        p->isr.proposal = RW_PROPOSAL_SENT;
+        break;
+    case RW_PART_PROPOSAL_LOST:
+        p->isr.proposal = RW_PROPOSAL_DUE;
+        break;
+    case RW_PART_PROPOSAL_REFUSED:
+        rw_isr_withdraw(&p->isr);
+        break;
+    }
+}
+
+/* ---- what follows from the state ---- */
+
+/* The high watermark stands while too few are in sync (KIP-966): so whatever lies below it is on
+ * min.insync.replicas disks. */
+static void lead(struct rw_part *p)
+{
+    const int64_t own = rw_part_mark(p, RW_MARK_DURABLE);
+    if (!rw_part_too_few_in_sync(p))
+        p->high_watermark = max64(p->high_watermark, min64(own, rw_isr_least_end(&p->isr)));
+    p->everywhere = max64(min64(p->high_watermark, rw_isr_least_end_of_all(&p->isr)), 0);
+    rw_isr_consider_growing(&p->isr, &(struct rw_isr_leader){p->high_watermark, p->epoch_start});
+}
+
+static void release_holds(struct rw_part *p)
+{
+    while (p->holds[0].until && p->holds[0].until <= p->high_watermark) {
+        p->holds[0] = p->holds[1];
+        p->holds[1].until = 0;
     }
 }
 
@@ -101,22 +223,32 @@ static void check_invariants(const struct rw_part *p)
 {
     RW_ASSERT(p->start <= p->high_watermark && p->high_watermark <= p->end);
     RW_ASSERT(p->durable <= p->end);
-    RW_ASSERT(rw_part_last_stable(p) <= p->high_watermark);
+    RW_ASSERT(p->role == RW_PART_LEADER || p->isr.n_followers == 0);
 }
 
 void rw_part_step(struct rw_part *p, const struct rw_part_event *event, struct rw_part_out *ret_out)
 {
-    struct rw_part before = *p;
+    const struct rw_part before = *p;
+    int64_t marks[RW_MARKS];
+    for (int m = 0; m < RW_MARKS; m++)
+        marks[m] = rw_part_mark(p, (enum rw_mark)m);
     apply_event(p, event);
-    if (p->role == RW_PART_LEADER)
-        p->high_watermark = max64(p->high_watermark, rw_part_acked(p));
+    if (leads(p))
+        lead(p);
+    release_holds(p);
     check_invariants(p);
-    *ret_out = (struct rw_part_out){
-        .acked_moved = rw_part_acked(p) != rw_part_acked(&before),
-        .readable_moved = p->high_watermark != before.high_watermark ||
-                          rw_part_last_stable(p) != rw_part_last_stable(&before),
-        .start_moved = p->start != before.start,
-        .failed = p->role == RW_PART_OFFLINE && before.role != RW_PART_OFFLINE,
-        .flush_wanted = p->role == RW_PART_LEADER && p->durable_policy && p->durable < p->end,
-    };
+
+    struct rw_part_out out = {.role_changed = p->role != before.role || p->leader != before.leader,
+                              .failed = p->offline && !before.offline,
+                              .flush_wanted =
+                                  !p->offline && p->durable_policy && p->durable < p->end};
+    for (int m = 0; m < RW_MARKS; m++)
+        out.mark_moved[m] = rw_part_mark(p, (enum rw_mark)m) != marks[m];
+    out.readable_moved = out.role_changed || p->recovered != before.recovered ||
+                         p->leader_epoch != before.leader_epoch ||
+                         p->high_watermark != before.high_watermark || p->start != before.start ||
+                         rw_part_last_stable(p) != rw_part_last_stable(&before);
+    out.copyable_moved =
+        out.readable_moved || p->end != before.end || p->everywhere != before.everywhere;
+    *ret_out = out;
 }

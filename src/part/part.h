@@ -2,64 +2,99 @@
  * One replica of one partition, as a step machine: an event comes in, the state moves, and what has
  * to be done in the world comes out. Pure: no clock, no I/O, no allocation.
  *
- * Words (Kafka's): start = log start offset, end = log end offset (offset of the next record),
- * durable = everything below is on stable storage, high watermark = what consumers may see, last
- * stable offset = what read_committed consumers may see.
+ * Words (Kafka's): start = log start offset, end = log end offset (offset of the next record), high
+ * watermark = what consumers may see, last stable offset = what read_committed consumers may see.
+ *
+ * Two marks say how safe a record is:
+ *
+ *   durable    this replica has it on stable storage. Under a lazy flush policy, having it at all
+ *              counts. Ends acks=1, and is what a follower reports to its leader.
+ *   committed  it is durable on every in-sync replica, and there were at least min.insync.replicas
+ *              of them. Ends acks=all. This is the high watermark.
  *
  * Invariants, asserted after every step: start <= high watermark <= end; last stable offset <= high
- * watermark; durable <= end; the high watermark and the leader epoch never go back, except by
- * RW_PART_OPENED and RW_PART_TRUNCATED.
- *
- * The rule of the durability policy: under a durable policy (flush.messages = 1) nothing is seen or
- * acknowledged that a crash could take back, so the high watermark is bounded by `durable`;
- * otherwise by the end.
+ * watermark; durable <= end. The leader epoch never goes back, the high watermark only by a cut.
  */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "part/isr.h"
 
 enum rw_part_role {
-    RW_PART_CLOSED, /* not opened yet */
-    RW_PART_LEADER, /* takes writes */
-    RW_PART_OFFLINE /* its log failed; nothing but a restart helps */
+    RW_PART_NONE, /* the partition has no leader */
+    RW_PART_LEADER,
+    RW_PART_FOLLOWER
+};
+
+enum rw_mark {
+    RW_MARK_DURABLE,
+    RW_MARK_COMMITTED,
+    RW_MARK_TRIMMED, /* the log start of every in-sync replica */
+    RW_MARKS
+};
+
+/* The last stable offset stays at `floor` until the markers below `until` are committed. */
+struct rw_part_hold {
+    int64_t floor, until; /* until 0: unused */
 };
 
 struct rw_part {
     enum rw_part_role role;
-    int32_t leader_epoch;
+    int32_t leader, leader_epoch;
+    bool recovered; /* the positions are those of the log */
+    bool offline;   /* its log failed; nothing but a restart helps */
+    bool durable_policy;
+    int32_t in_sync_min; /* min.insync.replicas */
     int64_t start, end, durable;
     int64_t high_watermark;
+    int64_t epoch_start;    /* leader: where the log ended when its epoch began */
+    int64_t everywhere;     /* every replica, in sync or not, has what lies below */
     int64_t first_unstable; /* first offset of the earliest open transaction; INT64_MAX: none */
-    bool durable_policy;
+    struct rw_part_hold holds[2]; /* the oldest, and all later ones as one */
+    struct rw_isr isr;            /* leader */
 };
 
 enum rw_part_event_kind {
-    RW_PART_OPENED,    /* start, end, durable, checkpoint, durable_policy */
-    RW_PART_LEAD,      /* leader_epoch: this replica leads from now on */
-    RW_PART_APPENDED,  /* end */
+    /* From the metadata. */
+    RW_PART_ASSIGNED, /* role, leader, leader_epoch; isr, whose followers it takes over */
+    RW_PART_POLICY,   /* durable_policy, in_sync_min */
+    /* From the log. */
+    RW_PART_RECOVERED, /* start, end, durable, first_unstable; high_watermark: the checkpoint's */
+    RW_PART_APPENDED,  /* end, first_unstable, has_markers */
     RW_PART_FLUSHED,   /* durable */
     RW_PART_TRIMMED,   /* start: retention or DeleteRecords moved it */
-    RW_PART_TRUNCATED, /* end: records were taken away */
-    RW_PART_POLICY,    /* durable_policy changed */
-    RW_PART_UNSTABLE,  /* first_unstable: the earliest open transaction is another one now */
-    RW_PART_FAILED     /* the log is offline */
+    RW_PART_CUTTING,   /* the positions do not hold until RW_PART_CUT */
+    RW_PART_CUT,       /* start, end, durable, first_unstable: records were taken away */
+    RW_PART_FAILED,
+    /* A follower's. */
+    RW_PART_TOLD, /* high_watermark, everywhere: by a leader whose log continues this one */
+    /* A leader's. */
+    RW_PART_FETCHED,     /* follower, broker_epoch, start, end */
+    RW_PART_LAG_CHECKED, /* lag_max_ms */
+    RW_PART_PROPOSAL_SENT,
+    RW_PART_PROPOSAL_LOST, /* nobody knows whether it arrived */
+    RW_PART_PROPOSAL_REFUSED
 };
 
 struct rw_part_event {
     enum rw_part_event_kind kind;
-    int64_t start, end, durable;
-    int64_t checkpoint; /* high watermark from the checkpoint file, -1: none */
-    int64_t first_unstable;
-    int32_t leader_epoch;
+    int64_t now_ms; /* monotonic */
+    int64_t start, end, durable, high_watermark, everywhere, first_unstable;
+    bool has_markers;
+    enum rw_part_role role;
+    int32_t leader, leader_epoch;
+    const struct rw_isr *isr;
     bool durable_policy;
+    int32_t in_sync_min;
+    int32_t follower;
+    int64_t broker_epoch, lag_max_ms;
 };
 
 /* What the step changed; the shell acts on it. */
 struct rw_part_out {
-    bool acked_moved;    /* parked produce requests may be ready */
-    bool readable_moved; /* parked fetches may be ready */
-    bool start_moved;    /* readers below the start must be told */
+    bool mark_moved[RW_MARKS];
+    bool readable_moved; /* parked consumers have news */
+    bool copyable_moved; /* parked followers have news */
+    bool role_changed;   /* waits for marks are in vain */
     bool failed;         /* answer everything that is parked with an error */
     bool flush_wanted;   /* acknowledgements or readers wait for a sync */
 };
@@ -68,11 +103,18 @@ void rw_part_init(struct rw_part *p);
 void rw_part_step(struct rw_part *p, const struct rw_part_event *event,
                   struct rw_part_out *ret_out);
 
-/* Produce requests are answered when their last offset lies below this. */
-int64_t rw_part_acked(const struct rw_part *p);
+/* Everything below has reached the mark. */
+int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark);
 int64_t rw_part_last_stable(const struct rw_part *p);
-/* First offset that a reader may not have. */
+/* First offset that a consumer may not have. */
 int64_t rw_part_readable(const struct rw_part *p, bool read_committed);
+
+/* min.insync.replicas as it counts: never more than there are replicas. */
+int32_t rw_part_in_sync_min(const struct rw_part *p);
+/* The leader can commit nothing now. */
+bool rw_part_too_few_in_sync(const struct rw_part *p);
+/* Until then a new leader's high watermark may be below what its predecessor showed (KIP-207). */
+bool rw_part_knows_high_watermark(const struct rw_part *p);
 
 enum rw_part_epoch {
     RW_EPOCH_FINE,

@@ -73,6 +73,7 @@ static bool log_dirs_add_items(struct question *q, const struct rw_meta_topic *t
         struct size_item *item = rw_fan_new_item(&q->fan, sizeof(*item), t->id, index, -1);
         if (!item)
             return false;
+        item->base.any_role = true;
         item->out = out;
     }
     return true;

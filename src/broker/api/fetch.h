@@ -6,11 +6,6 @@
 #include "broker/partition/fan_out.h"
 #include "log/txn.h"
 
-/* Partitions have no followers yet. */
-#define rw_partition_wait_copyable                             rw_partition_wait_readable
-#define rw_partition_follower_fetched(p, id, epoch, at, start) RW_KERR_NOT_LEADER_OR_FOLLOWER
-#define RW_FETCH_EVERYWHERE(part)                              -1
-
 struct rw_fetch_positions {
     int64_t high_watermark, last_stable, log_start;
     int64_t everywhere; /* for followers only */

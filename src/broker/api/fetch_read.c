@@ -21,11 +21,10 @@ static void note_positions(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
     const struct rw_part *part = &item->base.partition->part;
     const bool is_follower = f->follower >= 0;
-    item->at =
-        (struct rw_fetch_positions){.high_watermark = part->high_watermark,
-                                    .last_stable = rw_part_last_stable(part),
-                                    .log_start = part->start,
-                                    .everywhere = is_follower ? RW_FETCH_EVERYWHERE(part) : -1};
+    item->at = (struct rw_fetch_positions){.high_watermark = part->high_watermark,
+                                           .last_stable = rw_part_last_stable(part),
+                                           .log_start = part->start,
+                                           .everywhere = is_follower ? part->everywhere : -1};
     item->leader_epoch = part->leader_epoch;
     /* Followers copy while the leader's own sync still runs. */
     item->readable = is_follower ? part->end : rw_part_readable(part, f->committed);

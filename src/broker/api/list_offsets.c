@@ -90,6 +90,12 @@ static void offsets_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     struct offset_item *item = RW_CONTAINER(i, struct offset_item, base);
     item->readable =
         rw_part_readable(&i->partition->part, RW_CONTAINER(fan, struct offsets, fan)->committed);
+    const bool is_start = item->timestamp == EARLIEST || item->timestamp == EARLIEST_LOCAL;
+    if (!is_start && !rw_part_knows_high_watermark(&i->partition->part)) { /* KIP-207 */
+        i->error = fan->req->header.api_version >= 5 ? RW_KERR_OFFSET_NOT_AVAILABLE
+                                                     : RW_KERR_LEADER_NOT_AVAILABLE;
+        return;
+    }
     item->list[1] = i->partition->part.start;
     offsets_from_positions(item, i->partition);
 }

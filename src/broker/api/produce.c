@@ -6,12 +6,12 @@
  *   2 produce_recompress_*    a job              partition/recompress.c, only for compression.type
  *   3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard
  *   4 produce_append_finished partition's shard  partition/appends.c: written, or refused
- *   5 produce_acked           partition's shard  partition/partition.c, after flusher.c has synced
- *   6 produce_answer          request's shard    partition/fan_out.c, when all shards are done
+ *   5 produce_acked           partition's shard  partition/partition.c, when it has reached its
+ * mark 6 produce_answer          request's shard    partition/fan_out.c, when all shards are done
  *
  * A batch that would open a transaction goes from step 4 to txn_verify.c, and is appended again.
  *
- * acks=1 and acks=all are answered when the topic's durability policy is met. acks=0 gets no
+ * acks=1 is answered when the batch is durable here, acks=all when it is committed. acks=0 gets no
  * answer, and an error closes the connection, as in Kafka. After REQUEST_TIMED_OUT the records may
  * still become durable.
  *
@@ -297,10 +297,10 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
 {
     item->base_offset = item->log_start = item->append_time = -1;
     struct rw_partition *p = rw_partition_find(owner, item->base.topic_id, item->base.index);
-    if (p && p->state == RW_PARTITION_OPENING) {
+    if (p && rw_partition_is_recovering(p)) {
         item->base.partition = p;
         item->waiter.wake = produce_log_opened;
-        rw_partition_wait_open(p, &item->waiter);
+        rw_partition_wait_log(p, &item->waiter);
         return false;
     }
     if (!rw_fan_resolve(owner, &item->base))
@@ -405,23 +405,23 @@ static void produce_append_finished(struct rw_partition_append *a)
     count_appended(p, info, a->append.n);
     item->base_offset = info->first_offset;
     item->append_time = info->log_append_time;
-    if (produce_of(item->leg)->acks == 0 || rw_partition_is_acked(p, info->last_offset + 1)) {
+    const int16_t acks = produce_of(item->leg)->acks;
+    const enum rw_mark mark = acks == -1 ? RW_MARK_COMMITTED : RW_MARK_DURABLE;
+    if (acks == 0 || rw_partition_has_reached(p, mark, info->last_offset + 1)) {
         produce_item_finished(item->leg);
         return;
     }
     item->waiter.offset = info->last_offset + 1;
     item->waiter.wake = produce_acked;
-    rw_partition_wait_acked(p, &item->waiter);
+    rw_partition_wait(p, mark, &item->waiter);
 }
 
-/* ---- 5. The batch is durable, or the time is up ---- */
+/* ---- 5. The batch is durable or committed, or the time is up ---- */
 
 static void produce_acked(struct rw_waiter *w)
 {
     struct produce_item *item = RW_CONTAINER(w, struct produce_item, waiter);
-    const struct rw_partition *p = item->base.partition;
-    if (!rw_partition_is_acked(p, w->offset))
-        item->base.error = rw_partition_error(p);
+    item->base.error = w->error;
     produce_item_finished(item->leg);
 }
 
@@ -456,7 +456,8 @@ static void explain_refusal(struct rw_request *req, const struct produce_item *i
         rw_api_name_records(req, &item->in.append, item->base.topic_id, item->out);
 }
 
-static bool produce_fill_row(struct rw_request *req, struct produce_item *item)
+static bool produce_fill_row(struct rw_request *req, struct produce_item *item,
+                             struct rw_api_nodes *nodes)
 {
     struct rw_produce_response_partition *out = item->out;
     out->index = item->base.index;
@@ -467,17 +468,37 @@ static bool produce_fill_row(struct rw_request *req, struct produce_item *item)
     rw_metric_error(req->shard->metrics, RW_API_PRODUCE, item->base.error);
     if (item->base.error && req->header.api_version >= ERROR_MESSAGE_SINCE)
         explain_refusal(req, item);
+    if (item->base.error == RW_KERR_NOT_LEADER_OR_FOLLOWER)
+        rw_api_current_leader(req, item->base.topic_id, item->base.index, nodes,
+                              &out->current_leader.leader_id, &out->current_leader.leader_epoch);
     return item->base.error == 0;
+}
+
+/* KIP-951. Without memory the client asks for the metadata, as older ones do. */
+static void name_leaders(struct rw_request *req, const struct rw_api_nodes *nodes)
+{
+    struct rw_produce_response *out = req->out;
+    if (nodes->n == 0)
+        return;
+    out->node_endpoints = rw_api_array(req, nodes->n, sizeof(*out->node_endpoints));
+    for (int32_t i = 0; out->node_endpoints && i < nodes->n; i++)
+        out->node_endpoints[out->n_node_endpoints++] =
+            (struct rw_produce_response_node_endpoint){.node_id = nodes->items[i].id,
+                                                       .host = nodes->items[i].host,
+                                                       .port = nodes->items[i].port,
+                                                       .rack = nodes->items[i].rack};
 }
 
 static void produce_answer(struct rw_fan *fan)
 {
     struct produce *produce = RW_CONTAINER(fan, struct produce, fan);
     struct rw_request *req = fan->req;
+    struct rw_api_nodes nodes = {0};
     bool fine = true;
     for (int s = 0; s < req->shard->broker->n_shards; s++)
         for (struct rw_fan_item *i = fan->legs[s].first; i; i = i->next)
-            fine &= produce_fill_row(req, RW_CONTAINER(i, struct produce_item, base));
+            fine &= produce_fill_row(req, RW_CONTAINER(i, struct produce_item, base), &nodes);
+    name_leaders(req, &nodes);
     if (produce->acks == 0) {
         req->no_response = true;
         req->close_after |= !fine;

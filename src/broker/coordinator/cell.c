@@ -65,12 +65,12 @@ static void reload_later(struct rw_cell *c, int code)
 /* False: a turn follows when the log is open. */
 static bool open_log(struct rw_cell *c, struct rw_partition *p)
 {
-    if (p->state == RW_PARTITION_OPEN && p->log)
+    if (!rw_partition_is_recovering(p) && p->log)
         return p->used = true;
     if (!rw_list_empty(&c->on_log.link))
         return false;
-    if (p->state == RW_PARTITION_OPENING)
-        rw_partition_wait_open(p, &c->on_log);
+    if (rw_partition_is_recovering(p))
+        rw_partition_wait_log(p, &c->on_log);
     else
         rw_partition_wait_log(p, &c->on_log);
     return false;
@@ -138,7 +138,7 @@ static void load_finished(struct rw_job *job)
 static void begin_load(struct rw_cell *c, struct rw_partition *p)
 {
     struct rw_machine *m = &c->machine;
-    bool empty = p->state == RW_PARTITION_OPEN && p->part.start == p->part.end;
+    bool empty = !rw_partition_is_recovering(p) && p->part.start == p->part.end;
     if (c->wakeup.armed || (empty ? rw_list_empty(&c->queue) : !open_log(c, p)))
         return;
     rw_machine_fail(m, rw_machine_init(m, c->kind->machine, rw_rand_u64(c->shard->env->rand)));
@@ -245,7 +245,7 @@ static void decide_queue(struct rw_cell *c, struct rw_partition *p)
 static void release_committed(struct rw_cell *c, struct rw_partition *p)
 {
     struct rw_machine *m = &c->machine;
-    const int64_t committed = rw_part_acked(&p->part);
+    const int64_t committed = p->part.high_watermark;
     while (!rw_list_empty(&m->effects)) {
         struct rw_effect *e = RW_CONTAINER(m->effects.next, struct rw_effect, link);
         if (e->offset > committed)
@@ -257,7 +257,7 @@ static void release_committed(struct rw_cell *c, struct rw_partition *p)
         rw_cell_reply(ask_of(rw_list_pop(&m->answered)), RW_KERR_NONE);
     if (committed < p->part.end && rw_list_empty(&c->on_commit.link)) {
         c->on_commit.offset = committed + 1;
-        rw_partition_wait_acked(p, &c->on_commit);
+        rw_partition_wait(p, RW_MARK_COMMITTED, &c->on_commit);
     }
 }
 
@@ -305,7 +305,7 @@ static void take_turn(struct rw_shard *s, struct rw_msg *msg)
         rw_cells_release(s);
         return;
     }
-    if (c->state != RW_CELL_LOADING && (!p || p->part.role == RW_PART_OFFLINE)) {
+    if (c->state != RW_CELL_LOADING && (!p || p->part.offline)) {
         unload(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
         return;
     }

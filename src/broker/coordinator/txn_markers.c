@@ -40,8 +40,7 @@ static void send_back(struct rw_marker_write *w, int16_t error)
 /* A partition that closes because the broker stops still needs its marker. */
 static int16_t partition_error(const struct rw_partition *p)
 {
-    return p->state == RW_PARTITION_CLOSING && !p->destroy ? RW_KERR_NOT_LEADER_OR_FOLLOWER
-                                                           : rw_partition_error(p);
+    return p->files.fate == RW_FATE_CLOSE ? RW_KERR_NOT_LEADER_OR_FOLLOWER : rw_partition_error(p);
 }
 
 static void marker_acked(struct rw_waiter *waiter)
@@ -55,8 +54,8 @@ static void write_when_open(struct rw_waiter *waiter)
     struct rw_marker_write *w = RW_CONTAINER(waiter, struct rw_marker_write, waiter);
     struct rw_partition *p = w->partition;
     waiter->wake = write_when_open;
-    if (p->state == RW_PARTITION_OPENING) {
-        rw_partition_wait_open(p, waiter);
+    if (rw_partition_is_recovering(p)) {
+        rw_partition_wait_log(p, waiter);
         return;
     }
     if (rw_partition_is_resting(p)) {
@@ -69,13 +68,13 @@ static void write_when_open(struct rw_waiter *waiter)
         rw_partition_wrote_directly(p, rc);
         error = rc ? error_of(rc) : partition_error(p);
     }
-    if (error || rw_partition_is_acked(p, p->part.end)) {
+    if (error || rw_partition_has_reached(p, RW_MARK_COMMITTED, p->part.end)) {
         send_back(w, error);
         return;
     }
     waiter->offset = p->part.end;
     waiter->wake = marker_acked;
-    rw_partition_wait_acked(p, waiter);
+    rw_partition_wait(p, RW_MARK_COMMITTED, waiter);
 }
 
 static void marker_arrived(struct rw_shard *s, struct rw_msg *m)

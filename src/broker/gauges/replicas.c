@@ -21,13 +21,13 @@ int rw_gauges_measure_replicas(struct rw_shard *s, struct rw_metrics *sum)
             .preferred = m->n_replicas > 0 ? m->replicas[0] : RW_META_NO_LEADER,
             .replicas = m->n_replicas,
             .in_sync = m->n_isr,
-            .in_sync_min = rw_partition_in_sync_min(p, m),
+            .in_sync_min = rw_part_in_sync_min(&p->part),
             .start = p->part.start,
             .end = p->part.end,
             .high_watermark = p->part.high_watermark,
             .last_stable = rw_part_last_stable(&p->part),
             .bytes = rw_partition_bytes(p),
-            .offline = p->part.role != RW_PART_LEADER,
+            .offline = p->part.offline,
         };
         rc = rw_metrics_partition(sum, &row);
     }

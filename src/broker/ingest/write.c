@@ -187,9 +187,9 @@ static void append_batches(struct rw_shard *owner, struct rw_msg *m)
 {
     struct rw_ingest_write *w = RW_CONTAINER(m, struct rw_ingest_write, msg);
     struct rw_partition *p = w->partition = rw_partition_find(owner, w->topic_id, w->index);
-    if (p && p->state == RW_PARTITION_OPENING) {
+    if (p && rw_partition_is_recovering(p)) {
         w->waiter.wake = partition_opened;
-        rw_partition_wait_open(p, &w->waiter);
+        rw_partition_wait_log(p, &w->waiter);
     } else if (!p || rw_partition_error(p)) {
         give_up(w, RW_E_AGAIN, "the partition is offline or was deleted");
     } else if (rw_partition_too_few_in_sync(p)) {
@@ -219,17 +219,17 @@ static void batch_written(struct rw_partition_append *pending)
     w->waiter = (struct rw_waiter){.offset = a->info.last_offset + 1, .wake = flush_ended};
     if (w->in.err.code)
         send_back(w);
-    else if (rw_partition_is_acked(p, w->waiter.offset))
+    else if (rw_partition_has_reached(p, RW_MARK_COMMITTED, w->waiter.offset))
         flush_ended(&w->waiter);
     else
-        rw_partition_wait_acked(p, &w->waiter);
+        rw_partition_wait(p, RW_MARK_COMMITTED, &w->waiter);
 }
 
 static void flush_ended(struct rw_waiter *waiter)
 {
     struct rw_ingest_write *w = RW_CONTAINER(waiter, struct rw_ingest_write, waiter);
     struct rw_partition *p = w->partition;
-    if (!rw_partition_is_acked(p, waiter->offset)) {
+    if (!rw_partition_has_reached(p, RW_MARK_COMMITTED, waiter->offset)) {
         give_up(w, RW_E_AGAIN, "the partition went offline or was deleted");
         return;
     }

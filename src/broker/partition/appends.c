@@ -8,7 +8,7 @@
  */
 #include "broker/partition/partitions_private.h"
 
-#include "broker/metrics/metrics.h"
+#include "base/assert.h"
 
 #define TOGETHER 64
 
@@ -16,12 +16,8 @@ static size_t take_some(struct rw_partition *p, struct rw_append **ret_appends)
 {
     size_t n = 0;
     struct rw_link *it;
-    while (n < TOGETHER && (it = rw_list_pop(&p->appends))) {
-        struct rw_append *a = &RW_CONTAINER(it, struct rw_partition_append, link)->append;
-        a->args.leader_epoch = p->part.leader_epoch;
-        a->args.as_leader = true;
-        ret_appends[n++] = a;
-    }
+    while (n < TOGETHER && (it = rw_list_pop(&p->appends)))
+        ret_appends[n++] = &RW_CONTAINER(it, struct rw_partition_append, link)->append;
     return n;
 }
 
@@ -33,25 +29,33 @@ static void refuse_all(struct rw_append *const *appends, size_t n, int code)
     }
 }
 
-static void append_all(struct rw_partition *p, struct rw_append *const *appends, size_t n)
+/* What follows every write to the log. */
+static void note_written(struct rw_partition *p, bool found_full, bool has_markers)
 {
-    int64_t now_ms = rw_shard_wall_ms(p->shard);
-    bool full = false, rolled = false;
-    for (size_t i = 0; i < n; i++)
-        appends[i]->args.now_ms = now_ms;
-    rw_log_append_all(p->log, appends, n);
     p->used = true;
-    for (size_t i = 0; i < n; i++) {
-        full |= appends[i]->code == RW_E_FULL;
-        rolled |= appends[i]->info.rolled || appends[i]->code == RW_E_LIMIT;
-    }
     if (rw_log_state(p->log))
         rw_partition_failed(p, rw_log_state(p->log));
-    else if (full)
+    else if (found_full)
         rw_partitions_found_full(p->shard);
-    rw_partition_appended(p);
-    if (rolled)
-        rw_idle_rolled(p);
+    rw_partition_appended(p, has_markers);
+    if ((size_t)p->descriptors != rw_log_segments(p->log) * RW_LOG_FILES)
+        rw_idle_count(p);
+    rw_idle_shrink(p->shard->partitions);
+}
+
+static void append_all(struct rw_partition *p, struct rw_append *const *appends, size_t n)
+{
+    const int64_t now_ms = rw_shard_wall_ms(p->shard);
+    bool full = false;
+    for (size_t i = 0; i < n; i++) {
+        appends[i]->args.leader_epoch = p->part.leader_epoch;
+        appends[i]->args.as_leader = true;
+        appends[i]->args.now_ms = now_ms;
+    }
+    rw_log_append_all(p->log, appends, n);
+    for (size_t i = 0; i < n; i++)
+        full |= appends[i]->code == RW_E_FULL;
+    note_written(p, full, false);
 }
 
 static void write_some(struct rw_partition *p)
@@ -80,14 +84,14 @@ static void write_due_partitions(struct rw_shard *s, struct rw_msg *m)
         rw_list_push(&due, it);
     while ((it = rw_list_pop(&due))) {
         struct rw_partition *p = RW_CONTAINER(it, struct rw_partition, due);
-        if (rw_partition_is_resting(p) && !s->partitions->disk.refuse) {
-            rw_partition_wake(p); /* they stay until its log is open */
+        if (!p->log && !rw_partition_error(p) && !s->partitions->disk.refuse) {
+            rw_partition_files_step(p, RW_FILES_LOOK); /* they stay until its log is open */
             continue;
         }
         while (!rw_list_empty(&p->appends))
             write_some(p);
-        if (p->state == RW_PARTITION_CLOSING)
-            rw_partition_retire_next(p); /* the set itself may be gone now */
+        if (rw_partition_is_leaving(p) || p->files.to_cut)
+            rw_partition_files_step(p, RW_FILES_LOOK); /* the set itself may be gone now */
     }
 }
 
@@ -110,14 +114,43 @@ void rw_partition_write_soon(struct rw_partition *p)
     rw_shard_send(p->shard, &ps->append_turn);
 }
 
+/* ---- writes that do not queue ---- */
+
+static bool leads_in(const struct rw_partition *p, int32_t leader_epoch)
+{
+    return !rw_partition_error(p) && p->part.leader_epoch == leader_epoch;
+}
+
+void rw_partition_append_now(struct rw_partition *p, int32_t leader_epoch, struct rw_append *a)
+{
+    if (leads_in(p, leader_epoch))
+        append_all(p, &a, 1);
+    else
+        refuse_all(&a, 1, RW_E_OFFLINE);
+}
+
+int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
+                               const struct rw_txn_marker *marker)
+{
+    if (!leads_in(p, leader_epoch))
+        return RW_E_OFFLINE;
+    const int rc = rw_log_append_marker(p->log, marker, leader_epoch, rw_shard_wall_ms(p->shard));
+    note_written(p, rc == RW_E_FULL, false);
+    return rc;
+}
+
+int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, bool has_markers)
+{
+    const struct rw_append_args args = {.now_ms = rw_shard_wall_ms(p->shard)};
+    struct rw_append_info info;
+    RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
+    const int rc = rw_log_append(p->log, batches, n, &args, &info);
+    note_written(p, rc == RW_E_FULL, has_markers);
+    return rc;
+}
+
 void rw_partition_wrote_directly(struct rw_partition *p, int code)
 {
-    p->used = true;
-    if (rw_log_state(p->log))
-        rw_partition_failed(p, rw_log_state(p->log));
-    else if (code == RW_E_FULL)
-        rw_partitions_found_full(p->shard);
-    rw_partition_appended(p);
-    if ((size_t)p->files != rw_log_segments(p->log) * RW_LOG_FILES)
-        rw_idle_rolled(p);
+    RW_ASSERT(p->part.role == RW_PART_LEADER || p->part.end == rw_log_end(p->log));
+    note_written(p, code == RW_E_FULL, false);
 }

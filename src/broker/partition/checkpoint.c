@@ -72,15 +72,30 @@ static void add_summary(struct rw_checkpoint_set *set, const struct rw_summary_e
     grown[set->summaries_n++] = *entry;
 }
 
+static void offsets_of(const struct rw_partition *p, int64_t ret_offsets[RW_CHECKPOINTS])
+{
+    const bool is_open = p->log != NULL, is_known = p->part.recovered;
+    int64_t point = is_open ? rw_log_recovery_point(p->log) : p->found.recovery_point;
+    if (is_open && point > p->part.durable)
+        point = p->part.durable;
+    ret_offsets[RW_CHECKPOINT_RECOVERY_POINT] = point;
+    ret_offsets[RW_CHECKPOINT_LOG_START] = is_open ? p->part.start : p->found.start;
+    ret_offsets[RW_CHECKPOINT_HIGH_WATERMARK] =
+        is_open || is_known ? p->part.high_watermark : p->found.high_watermark;
+    for (int i = 0; i < RW_CHECKPOINTS; i++)
+        if (ret_offsets[i] < 0) /* there was none */
+            ret_offsets[i] = 0;
+}
+
 void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition *p)
 {
     int64_t offsets[RW_CHECKPOINTS];
-    if (!p->has_files)
+    if (!p->files.exist)
         return;
-    rw_partition_checkpoint(p, offsets);
+    offsets_of(p, offsets);
     add_offsets(set, p->topic, p->index, offsets);
     struct rw_summary_entry entry = {.topic_id = p->topic_id, .partition = p->index};
-    if (p->is_traced) { /* else a job may be writing the traces */
+    if (p->found.is_traced) { /* else a job may be writing the traces */
         entry.summary = p->summary;
     } else { /* says only that there are records, should the directory be missing */
         rw_log_summary_init(&entry.summary);

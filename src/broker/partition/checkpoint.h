@@ -39,8 +39,6 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
 /* All of `from`. */
 void rw_checkpoint_add_all(struct rw_checkpoint_set *set, const struct rw_checkpoint_set *from);
 void rw_checkpoint_set_deinit(struct rw_checkpoint_set *set);
-/* partition/partitions.c */
-void rw_partition_checkpoint(const struct rw_partition *p, int64_t ret_offsets[RW_CHECKPOINTS]);
 /* wanted: bits by enum rw_checkpoint. generation: of the directory, before the set was collected.
  * Blocks. The first failure, which was reported; RW_E_AGAIN: outdated, nothing written. */
 int rw_checkpoint_write(struct rw_broker *b, const struct rw_checkpoint_set *set, unsigned wanted,

@@ -22,8 +22,8 @@ struct rw_cleaner_candidate {
 bool rw_cleaner_covers(const struct rw_partition *p)
 {
     const struct rw_cleaner_config *settings = rw_cleaner_settings(p->shard);
-    return p->state == RW_PARTITION_OPEN && p->part.role == RW_PART_LEADER &&
-           p->config.log.cleanup_compact && settings->enable && settings->threads > 0;
+    return !rw_partition_log_error(p) && p->config.log.cleanup_compact && settings->enable &&
+           settings->threads > 0;
 }
 
 struct rw_compaction_backlog rw_cleaner_backlog(struct rw_partition *p)
@@ -46,7 +46,7 @@ void rw_cleaner_note_closing(struct rw_partition *p)
 static bool may_be_due_at_rest(const struct rw_partition *p)
 {
     /* In this order: until is_traced is set, the job that closes the log writes the traces. */
-    const bool has_sealed = !p->is_traced || p->summary.start < p->summary.traces.base;
+    const bool has_sealed = !p->found.is_traced || p->summary.start < p->summary.traces.base;
     return p->summary.bytes > 0 && p->compaction.next_ms <= rw_shard_wall_ms(p->shard) &&
            (has_sealed || p->config.log.max_compaction_lag_ms < INT64_MAX);
 }
@@ -74,7 +74,7 @@ static void look_at_partitions(struct rw_cleaner *c)
     int64_t backlog_bytes = 0, failing = 0;
     struct rw_partition *p;
     for (size_t at = 0; (p = rw_partitions_next(c->shard, &at));) {
-        if (!p->config.log.cleanup_compact || p->part.role != RW_PART_LEADER)
+        if (!p->config.log.cleanup_compact || p->part.offline)
             continue;
         const struct rw_compaction_backlog b =
             p->log ? rw_cleaner_backlog(p)

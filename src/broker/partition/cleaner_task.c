@@ -66,6 +66,7 @@ static int begin_if_due(struct task *t)
     const struct rw_compaction_backlog backlog = rw_cleaner_backlog(p);
     const struct rw_compaction_args args = {
         .below = backlog.below,
+        .unseen = p->part.end - p->part.everywhere,
         .map_bytes =
             settings->map_bytes > 0 ? (size_t)(settings->map_bytes / settings->threads) : 0,
         .map_load_factor = settings->map_load_factor,
@@ -209,6 +210,6 @@ static void end_task(struct task *t, int code)
     rw_idle_count(p);
     if (p->config.log.cleanup_delete)
         rw_retention_apply(p);
-    if (was_idle && p->part.role == RW_PART_LEADER)
+    if (was_idle)
         (void)rw_partition_rest(p); /* not when somebody uses it by now */
 }

@@ -61,7 +61,7 @@ static void disk_measured(struct rw_job *job)
     int64_t now = rw_shard_now_us(w->shard);
     w->measured_us = now;
     if (!step.refuse)
-        rw_partitions_retry_open(ps);
+        rw_partitions_retry_open(ps, SIZE_MAX);
     int64_t pause = step.throttle_ms > 0 ? RETAIN_EVERY_US / 10 : RETAIN_EVERY_US;
     if (step.retain_now && now - w->retained_us > pause) {
         w->retained_us = now;

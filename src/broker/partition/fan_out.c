@@ -324,10 +324,10 @@ static void each_run(struct rw_shard *owner, struct rw_fan_leg *leg)
     rw_list_init(&leg->opening.link);
     for (struct rw_fan_item *i = leg->first; i; i = i->next) {
         struct rw_partition *p = rw_partition_find(owner, i->topic_id, i->index);
-        if (!p || p->state != RW_PARTITION_OPENING)
+        if (!p || !rw_partition_is_recovering(p))
             continue;
         leg->opening.wake = each_opened;
-        rw_partition_wait_open(p, &leg->opening);
+        rw_partition_wait_log(p, &leg->opening);
         return;
     }
     each_work(owner, leg);
@@ -374,12 +374,15 @@ bool rw_fan_resolve(struct rw_shard *owner, struct rw_fan_item *item)
 {
     struct rw_partition *p = rw_partition_find(owner, item->topic_id, item->index);
     item->partition = p;
-    item->error = p ? rw_partition_error(p) : RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+    item->error = p ? rw_partition_log_error(p)
+                    : rw_partition_absent_error(owner, item->topic_id, item->index);
     if (item->error)
         return false;
     switch (rw_part_check_epoch(&p->part, item->leader_epoch)) {
     case RW_EPOCH_FINE:
-        return true;
+        if (!item->any_role)
+            item->error = rw_partition_error(p);
+        return !item->error;
     case RW_EPOCH_FENCED:
         item->error = RW_KERR_FENCED_LEADER_EPOCH;
         return false;

@@ -23,6 +23,7 @@ struct rw_fan_item {
     int32_t leader_epoch;           /* what the client believes; -1: it does not say */
     int16_t error;                  /* Kafka's */
     bool reads;                     /* the leg's job works on it: see rw_fan_leg_read() */
+    bool any_role;                  /* the partition need not be led here */
     bool worked;                    /* of rw_fan_each() */
     struct rw_partition *partition; /* set by rw_fan_resolve(), valid on the owner's shard */
     struct rw_fan_leg *leg;         /* of rw_fan_leg_open() */

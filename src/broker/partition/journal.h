@@ -7,7 +7,8 @@
  *
  * Invariants: everything below part.durable is durable in the log or in the file. The file is
  * rewound only when there is no member. A member's log stays open. A member that goes offline never
- * leaves, so the next start finds its entries.
+ * leaves, so the next start finds its entries. No log is cut while a file may have entries of it:
+ * after a power cut they would come back, below the records that replaced them.
  */
 #pragma once
 
@@ -21,6 +22,9 @@ struct rw_journal {
     struct rw_link waiting, in_round;  /* members, by `queue` */
     struct rw_partition *synced_alone; /* the last one that used its own flusher */
     bool draining;
+    bool to_empty, is_emptying; /* a job deletes the file, after a drain */
+    struct rw_job deletion;
+    struct rw_timer empty_timer;
     int64_t paused_until_us;
     struct rw_hook end_of_turn;
     struct rw_timer drain_timer;
@@ -40,6 +44,11 @@ void rw_partition_request_sync(struct rw_partition *p);
 void rw_journal_log_synced(struct rw_partition *p);
 /* The partition is being deleted, or the journal has stopped. */
 void rw_journal_forget(struct rw_partition *p);
+
+/* A file, of this run or an earlier one, may have entries of it. */
+bool rw_journal_may_have(const struct rw_partition *p);
+/* Drains and deletes the file. Partitions that wait to be cut are looked at afterwards. */
+void rw_journal_empty(struct rw_journal *j);
 
 static inline bool rw_journal_has_member(const struct rw_partition *p)
 {

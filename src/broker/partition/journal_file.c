@@ -103,6 +103,21 @@ void rw_journal_file_rewind(struct rw_journal_file *f)
     *f = (struct rw_journal_file){.env = f->env, .dir = f->dir, .id = f->id};
 }
 
+static int unlink_file(const struct rw_env *env, const char *dir, uint64_t id)
+{
+    struct rw_path path;
+    int rc = path_of(&path, dir, id);
+    if (rc == RW_OK)
+        rc = env->vfs->ops->unlink(env->vfs, path.s);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+int rw_journal_file_delete(const struct rw_journal_file *f)
+{
+    const int rc = unlink_file(f->env, f->dir, f->id);
+    return rc ? rc : f->env->vfs->ops->sync_dir(f->env->vfs, f->dir);
+}
+
 /* ---- the files of a directory ---- */
 
 struct found_file {
@@ -122,6 +137,7 @@ struct rw_journal_recovery {
     const struct rw_env *env;
     const char *dir;
     atomic_int holds;
+    atomic_bool is_finished;
     struct found_file *files;
     size_t n_files, files_cap;
     struct entry *entries; /* by partition and offset */
@@ -154,14 +170,19 @@ static void forget_files(struct rw_journal_recovery *r)
     r->entries = NULL;
 }
 
-/* A file that stays does no harm, and the next start tries again. */
+/* While a file stays its logs are not cut; the next start tries again. */
 static void remove_files(struct rw_journal_recovery *r)
 {
-    struct rw_path path;
-    for (size_t i = 0; i < r->n_files; i++)
-        if (path_of(&path, r->dir, r->files[i].id) == RW_OK)
-            (void)r->env->vfs->ops->unlink(r->env->vfs, path.s);
+    int rc = RW_OK;
+    for (size_t i = 0; i < r->n_files && rc == RW_OK; i++)
+        rc = unlink_file(r->env, r->dir, r->files[i].id);
+    if (rc == RW_OK && r->n_files > 0)
+        rc = r->env->vfs->ops->sync_dir(r->env->vfs, r->dir);
+    if (rc)
+        rw_diag(r->env->diag, RW_WARN, "flush", "cannot delete an old journal",
+                rw_kv_str("dir", r->dir), rw_kv_code("error", rc));
     forget_files(r);
+    atomic_store(&r->is_finished, rc == RW_OK);
 }
 
 void rw_journal_files_remove(const struct rw_env *env, const char *dir)
@@ -300,7 +321,7 @@ void rw_journal_recovery_release(struct rw_journal_recovery *r)
 
 bool rw_journal_recovery_is_finished(const struct rw_journal_recovery *r)
 {
-    return atomic_load(&r->holds) == 0;
+    return atomic_load(&r->is_finished);
 }
 
 void rw_journal_recovery_free(struct rw_journal_recovery *r)

@@ -2,8 +2,8 @@
  * The files of the journal (journal.h): writing entries, and putting them back into their logs
  * after a crash. Blocking code. The format is in docs/formats/directory.md.
  *
- * An entry is a copy of a batch that a log already had. So an old entry is harmless, and a file can
- * be overwritten from its start without being erased.
+ * An entry is a copy of a batch that a log already had. So an old entry is harmless as long as
+ * the log is not cut, and a file can be overwritten from its start without being erased.
  */
 #pragma once
 
@@ -29,6 +29,8 @@ RW_MUST int rw_journal_file_add(struct rw_journal_file *f, struct rw_log *log, i
 RW_MUST int rw_journal_file_sync(struct rw_journal_file *f);
 /* Closes the file and frees the buffers. The next entries overwrite the earlier ones. */
 void rw_journal_file_rewind(struct rw_journal_file *f);
+/* Durably, after a rewind; fine when there is none. */
+RW_MUST int rw_journal_file_delete(const struct rw_journal_file *f);
 /* Only when every log is durable by itself. */
 void rw_journal_files_remove(const struct rw_env *env, const char *dir);
 
@@ -52,6 +54,7 @@ RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, str
                                         int32_t partition);
 /* The last release deletes the files that were loaded. */
 void rw_journal_recovery_release(struct rw_journal_recovery *r);
+/* They are gone, durably. */
 bool rw_journal_recovery_is_finished(const struct rw_journal_recovery *r);
 /* r may be NULL. */
 void rw_journal_recovery_free(struct rw_journal_recovery *r);

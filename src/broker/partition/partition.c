@@ -9,7 +9,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/assert.h"
-#include "broker/metadata/view.h"
+#include "base/mem.h"
 #include "broker/metrics/metrics.h"
 #include "wire/error.h"
 
@@ -18,34 +18,53 @@ static bool is_durable_policy(const struct rw_topic_config *c)
     return c->log.flush_messages == 1 || c->log.flush_ms == 0;
 }
 
-int16_t rw_partition_error(const struct rw_partition *p)
+/* ---- what it can do now ---- */
+
+bool rw_partition_is_recovering(const struct rw_partition *p)
 {
-    if (p->state == RW_PARTITION_CLOSING)
-        return RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
-    if (p->state == RW_PARTITION_OPENING)
-        return RW_KERR_NOT_LEADER_OR_FOLLOWER; /* retriable: the client asks again soon */
-    return p->part.role == RW_PART_LEADER ? RW_KERR_NONE : RW_KERR_KAFKA_STORAGE_ERROR;
+    return !p->part.recovered && !p->part.offline && !rw_partition_is_leaving(p);
 }
 
-bool rw_partition_is_acked(const struct rw_partition *p, int64_t offset)
+bool rw_partition_is_resting(const struct rw_partition *p)
 {
-    return rw_part_acked(&p->part) >= offset;
+    return !p->log && !rw_partition_log_error(p);
+}
+
+int16_t rw_partition_log_error(const struct rw_partition *p)
+{
+    if (rw_partition_is_leaving(p))
+        return rw_partition_absent_error(p->shard, p->topic_id, p->index);
+    if (p->part.offline)
+        return RW_KERR_KAFKA_STORAGE_ERROR;
+    return p->part.recovered ? RW_KERR_NONE
+                             : RW_KERR_NOT_LEADER_OR_FOLLOWER; /* it asks again soon */
+}
+
+int16_t rw_partition_error(const struct rw_partition *p)
+{
+    return p->part.role == RW_PART_LEADER ? rw_partition_log_error(p)
+                                          : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
+}
+
+uint64_t rw_partition_bytes(const struct rw_partition *p)
+{
+    return p->log ? rw_log_bytes(p->log) : p->summary.bytes;
 }
 
 /* ---- waiting ---- */
 
-void rw_partition_wait_open(struct rw_partition *p, struct rw_waiter *w)
+void rw_partition_wait_log(struct rw_partition *p, struct rw_waiter *w)
 {
-    rw_list_push(&p->starters, &w->link);
+    rw_list_push(&p->for_log, &w->link);
+    rw_partition_files_step(p, RW_FILES_LOOK);
 }
 
-void rw_partition_wait_acked(struct rw_partition *p, struct rw_waiter *w)
+void rw_partition_wait(struct rw_partition *p, enum rw_mark mark, struct rw_waiter *w)
 {
     /* Nearly always the largest offset so far; a duplicate of an older batch goes further in
      * front. */
-    struct rw_link *at = &p->acks;
-    while (at->prev != &p->acks &&
-           RW_CONTAINER(at->prev, struct rw_waiter, link)->offset > w->offset)
+    struct rw_link *const list = &p->for_mark[mark], *at = list;
+    while (at->prev != list && RW_CONTAINER(at->prev, struct rw_waiter, link)->offset > w->offset)
         at = at->prev;
     rw_list_insert_before(at, &w->link);
 }
@@ -55,71 +74,128 @@ void rw_partition_wait_readable(struct rw_partition *p, struct rw_waiter *w)
     rw_list_push(&p->readers, &w->link);
 }
 
-/* Everybody on the list now, not who joins meanwhile. */
-static void wake_list(struct rw_link *list)
+void rw_partition_wait_copyable(struct rw_partition *p, struct rw_waiter *w)
 {
-    struct rw_link now;
+    rw_list_push(&p->copiers, &w->link);
+}
+
+/* Everybody on the list now, not who joins meanwhile. */
+static void wake_list(struct rw_link *list, int16_t error)
+{
+    struct rw_link now, *link;
+    if (rw_list_empty(list))
+        return;
     rw_list_init(&now);
-    while (!rw_list_empty(list))
-        rw_list_push(&now, rw_list_pop(list));
-    struct rw_link *link;
+    rw_list_push_all(&now, list);
     while ((link = rw_list_pop(&now))) {
         struct rw_waiter *w = RW_CONTAINER(link, struct rw_waiter, link);
+        w->error = error;
         w->wake(w);
     }
 }
 
-static void wake_acked(struct rw_partition *p)
+static void wake_reached(struct rw_partition *p, enum rw_mark mark)
 {
-    int64_t acked = rw_part_acked(&p->part);
-    while (!rw_list_empty(&p->acks)) {
-        struct rw_waiter *w = RW_CONTAINER(p->acks.next, struct rw_waiter, link);
-        if (w->offset > acked)
+    struct rw_link *list = &p->for_mark[mark];
+    while (!rw_list_empty(list)) {
+        struct rw_waiter *w = RW_CONTAINER(list->next, struct rw_waiter, link);
+        if (!rw_partition_has_reached(p, mark, w->offset))
             return;
         rw_list_remove(&w->link);
+        w->error = RW_KERR_NONE;
         w->wake(w);
     }
 }
 
-void rw_partition_wake_starters(struct rw_partition *p)
+static void end_waits_for_marks(struct rw_partition *p, int16_t error)
 {
-    wake_list(&p->starters);
+    for (int m = 0; m < RW_MARKS; m++)
+        wake_list(&p->for_mark[m], error);
+}
+
+void rw_partition_wake_for_log(struct rw_partition *p)
+{
+    wake_list(&p->for_log, rw_partition_log_error(p));
+    if (!rw_list_empty(&p->appends))
+        rw_partition_write_soon(p);
 }
 
 void rw_partition_wake_all(struct rw_partition *p)
 {
-    wake_list(&p->starters);
-    wake_list(&p->acks);
-    wake_list(&p->readers);
+    const int16_t error = rw_partition_log_error(p);
+    rw_partition_wake_for_log(p);
+    end_waits_for_marks(p, error);
+    wake_list(&p->readers, error);
+    wake_list(&p->copiers, error);
 }
 
-void rw_partition_step(struct rw_partition *p, const struct rw_part_event *event)
+/* ---- the state machine ---- */
+
+void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_out out;
-    rw_part_step(&p->part, event, &out);
+    event.now_ms = rw_shard_now_us(p->shard) / 1000;
+    rw_part_step(&p->part, &event, &out);
     RW_TELL_LISTENERS(p, moved);
-    rw_store_moved(p->shard->broker->store);
-    if (out.flush_wanted)
+    if (out.copyable_moved || out.mark_moved[RW_MARK_DURABLE] || event.kind == RW_PART_FLUSHED)
+        rw_store_moved(p->shard->broker->store);
+    if (out.flush_wanted && p->log && !rw_partition_is_leaving(p))
         rw_partition_request_sync(p);
     if (out.failed) {
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, 1);
         rw_partition_wake_all(p);
         return;
     }
-    if (out.acked_moved)
-        wake_acked(p);
-    if (out.readable_moved || out.start_moved)
-        wake_list(&p->readers);
+    if (out.role_changed) { /* first: a follower's marks say nothing of what a leader took */
+        end_waits_for_marks(p, RW_KERR_NOT_LEADER_OR_FOLLOWER);
+        if (!rw_list_empty(&p->appends))
+            rw_partition_write_soon(p); /* to be refused */
+    }
+    if (out.copyable_moved)
+        wake_list(&p->copiers, RW_KERR_NONE);
+    for (int m = 0; m < RW_MARKS; m++)
+        if (out.mark_moved[m])
+            wake_reached(p, (enum rw_mark)m);
+    if (rw_partition_too_few_in_sync(p))
+        wake_list(&p->for_mark[RW_MARK_COMMITTED], RW_KERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND);
+    if (out.readable_moved)
+        wake_list(&p->readers, RW_KERR_NONE);
+}
+
+void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
+{
+    struct rw_part_follower *old = p->part.isr.followers;
+    event.kind = RW_PART_ASSIGNED;
+    rw_partition_step(p, event);
+    rw_free(old);
+}
+
+int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,
+                                      int64_t offset, int64_t log_start)
+{
+    const struct rw_part_follower *f = rw_isr_follower(&p->part.isr, id);
+    if (!f) /* as Kafka says it: this image may be the older one */
+        return RW_KERR_UNKNOWN_LEADER_EPOCH;
+    if (broker_epoch < f->broker_epoch || broker_epoch < f->live_epoch)
+        return RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    if (offset > p->part.end)
+        return RW_KERR_OFFSET_OUT_OF_RANGE;
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FETCHED,
+                                                .follower = id,
+                                                .broker_epoch = broker_epoch,
+                                                .start = log_start,
+                                                .end = offset});
+    return RW_KERR_NONE;
 }
 
 void rw_partition_failed(struct rw_partition *p, int code)
 {
-    if (p->part.role == RW_PART_OFFLINE)
+    if (p->part.offline)
         return;
     rw_diag(p->shard->env->diag, RW_ERROR, "partition", "log failed, partition is offline",
             rw_kv_str("topic", p->topic), rw_kv_int("partition", p->index),
             rw_kv_code("error", code));
-    rw_partition_step(p, &(struct rw_part_event){.kind = RW_PART_FAILED});
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FAILED});
 }
 
 /* ---- sync ---- */
@@ -127,25 +203,27 @@ void rw_partition_failed(struct rw_partition *p, int code)
 static void flushed(struct rw_flusher *f, int code, int64_t durable)
 {
     struct rw_partition *p = RW_CONTAINER(f, struct rw_partition, flusher);
-    if (p->state == RW_PARTITION_CLOSING) {
-        rw_partition_retire_next(p);
+    if (rw_partition_is_leaving(p)) {
+        rw_partition_files_step(p, RW_FILES_LOOK);
         return;
     }
     if (code) {
         rw_partition_failed(p, code);
     } else {
         rw_journal_log_synced(p);
-        rw_partition_step(p, &(struct rw_part_event){.kind = RW_PART_FLUSHED, .durable = durable});
+        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FLUSHED, .durable = durable});
     }
+    if (p->files.to_cut)
+        rw_partition_files_step(p, RW_FILES_LOOK);
     /* Nobody may be at work on it now: the moment to make room for who waits. */
-    if (!rw_list_empty(&p->shard->partitions->parched))
+    if (!rw_list_empty(&p->shard->partitions->no_room))
         rw_idle_make_room(p->shard->partitions);
 }
 
 static void flush_due(struct rw_timer *t)
 {
     struct rw_partition *p = RW_CONTAINER(t, struct rw_partition, flush_timer);
-    if (p->part.role != RW_PART_LEADER)
+    if (p->part.offline)
         return;
     p->synced_to = p->part.end;
     rw_flusher_request(&p->flusher);
@@ -167,26 +245,10 @@ static void lazy_flush(struct rw_partition *p)
 
 /* ---- service ---- */
 
-void rw_partition_lead(struct rw_partition *p, int64_t start, int64_t end, int64_t durable)
-{
-    rw_partition_step(
-        p, &(struct rw_part_event){.kind = RW_PART_LEAD, .leader_epoch = p->leader_epoch});
-    rw_partition_step(p, &(struct rw_part_event){.kind = RW_PART_OPENED,
-                                                 .start = start,
-                                                 .end = end,
-                                                 .durable = durable,
-                                                 .checkpoint = p->hw_checkpoint,
-                                                 .durable_policy = is_durable_policy(&p->config)});
-}
-
-/* Comes before the event that moves the end, so that readers never pass an open transaction. */
-static void track_open_transactions(struct rw_partition *p)
+static int64_t first_unstable(const struct rw_partition *p)
 {
     const int64_t first = rw_log_first_txn(p->log);
-    const int64_t unstable = first < 0 ? INT64_MAX : first;
-    if (unstable != p->part.first_unstable)
-        rw_partition_step(
-            p, &(struct rw_part_event){.kind = RW_PART_UNSTABLE, .first_unstable = unstable});
+    return first < 0 ? INT64_MAX : first;
 }
 
 static void configure_log(struct rw_partition *p)
@@ -195,60 +257,57 @@ static void configure_log(struct rw_partition *p)
     rw_log_configure(p->log, &p->config.log);
 }
 
-void rw_partition_begin(struct rw_partition *p)
+void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
 {
-    struct rw_partitions *ps = p->shard->partitions;
-    configure_log(p); /* changed while it was being opened */
+    struct rw_part_event found = {.kind = kind,
+                                  .start = rw_log_start(p->log),
+                                  .end = rw_log_end(p->log),
+                                  .durable = rw_log_durable(p->log),
+                                  .first_unstable = first_unstable(p),
+                                  .high_watermark = p->found.high_watermark};
+    configure_log(p); /* changed while a job had it */
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
     p->flush_timer.fire = flush_due;
-    p->synced_to = rw_log_durable(p->log);
-    p->is_new = false;
+    p->synced_to = found.durable;
+    p->found.is_new = false;
     p->used = p->overdue == RW_OVERDUE_NO; /* who had it opened for himself is about to */
-    rw_idle_count(p);
-    rw_list_push(&ps->open_logs, &p->link);
-    track_open_transactions(p);
-}
-
-void rw_partition_opened(struct rw_partition *p, int code)
-{
-    if (code) {
-        p->part.role = RW_PART_LEADER; /* so that failing it is a step like any other */
-        rw_partition_failed(p, code);
+    rw_list_push(&p->shard->partitions->open_logs, &p->link);
+    rw_partition_step(p, found);
+    if (kind != RW_PART_APPENDED)
         return;
-    }
-    rw_partition_begin(p);
-    rw_partition_lead(p, rw_log_start(p->log), rw_log_end(p->log), rw_log_durable(p->log));
-    wake_list(&p->starters);
+    /* It was at rest: the files say what the partition says, or more. */
+    found.kind = RW_PART_FLUSHED;
+    rw_partition_step(p, found);
+    found.kind = RW_PART_TRIMMED;
+    rw_partition_step(p, found);
 }
 
 void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config *config)
 {
     p->search.is_surveyed &= p->config.search == config->search;
     p->config = *config;
-    RW_TELL_LISTENERS(p, moved);
     p->compaction.next_ms = p->compaction.retry_us = 0;
-    if (p->part.role != RW_PART_LEADER)
-        return;
-    if (p->log)
+    if (p->log && !p->part.offline)
         configure_log(p);
-    rw_partition_step(p, &(struct rw_part_event){.kind = RW_PART_POLICY,
-                                                 .durable_policy = is_durable_policy(config)});
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_POLICY,
+                                                .durable_policy = is_durable_policy(config),
+                                                .in_sync_min = config->min_insync_replicas});
 }
 
-static int32_t latest_epoch(const struct rw_partition *p)
+int32_t rw_partition_latest_epoch(const struct rw_partition *p)
 {
     return p->log ? rw_log_latest_epoch(p->log) : p->summary.latest_epoch;
 }
 
 bool rw_partition_is_late_epoch(const struct rw_partition *p, int32_t epoch)
 {
-    return epoch >= latest_epoch(p);
+    return epoch >= rw_partition_latest_epoch(p);
 }
 
 void rw_partition_epoch_end(const struct rw_partition *p, int32_t epoch, int32_t *ret_epoch,
                             int64_t *ret_end)
 {
-    int32_t latest = latest_epoch(p);
+    int32_t latest = rw_partition_latest_epoch(p);
     if (epoch > latest && epoch <= p->part.leader_epoch) {
         /* Between the last that wrote and the current one: leaders that wrote nothing. */
         *ret_epoch = epoch == p->part.leader_epoch || latest < 0 ? epoch : latest;
@@ -265,13 +324,16 @@ void rw_partition_epoch_end(const struct rw_partition *p, int32_t epoch, int32_t
     *ret_end = is_latest ? p->part.end : -1;
 }
 
-void rw_partition_appended(struct rw_partition *p)
+void rw_partition_appended(struct rw_partition *p, bool has_markers)
 {
-    if (p->part.role != RW_PART_LEADER || p->part.end == rw_log_end(p->log))
+    if (p->part.offline || p->part.end == rw_log_end(p->log))
         return;
-    track_open_transactions(p);
-    rw_partition_step(p,
-                      &(struct rw_part_event){.kind = RW_PART_APPENDED, .end = rw_log_end(p->log)});
+    const int64_t unstable = first_unstable(p);
+    rw_partition_step(
+        p, (struct rw_part_event){.kind = RW_PART_APPENDED,
+                                  .end = rw_log_end(p->log),
+                                  .first_unstable = unstable,
+                                  .has_markers = has_markers || unstable > p->part.first_unstable});
     lazy_flush(p);
     rw_retention_grown(p);
 }
@@ -284,17 +346,8 @@ int rw_partition_trim(struct rw_partition *p, int64_t offset)
         return rc;
     }
     rw_partition_step(
-        p, &(struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
-    rw_retention_trimmed(p);
+        p, (struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
+    p->files.to_prune = true;
+    rw_partition_files_step(p, RW_FILES_LOOK);
     return rc;
-}
-
-bool rw_partition_too_few_in_sync(const struct rw_partition *p)
-{
-    if (p->config.min_insync_replicas <= 1)
-        return false;
-    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
-    const struct rw_meta_partition *m =
-        t && p->index < t->n_partitions ? &t->partitions[p->index] : NULL;
-    return m && m->n_isr < rw_partition_in_sync_min(p, m);
 }

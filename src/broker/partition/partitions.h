@@ -12,17 +12,14 @@
 #include "broker/partition/search_state.h"
 #include "broker/shard.h"
 #include "log/summary.h"
+#include "log/txn.h"
 #include "meta/image.h"
+#include "part/files.h"
 #include "part/part.h"
 
 struct rw_topic_metrics;
 struct rw_recompressors;
-
-enum rw_partition_state {
-    RW_PARTITION_OPENING, /* a job opens or recovers the log */
-    RW_PARTITION_OPEN, /* in service, perhaps at rest (idle.c); or offline: part.role says which */
-    RW_PARTITION_CLOSING /* out of the table; a job closes or deletes the log */
-};
+struct rw_replica;
 
 /* What retention does to a log that was opened for it. */
 enum rw_overdue { RW_OVERDUE_NO, RW_OVERDUE_LOOKS, RW_OVERDUE_DELETES };
@@ -30,49 +27,72 @@ enum rw_overdue { RW_OVERDUE_NO, RW_OVERDUE_LOOKS, RW_OVERDUE_DELETES };
 /* Somebody who waits for a partition to move on. wake() may remove and free the waiter. */
 struct rw_waiter {
     struct rw_link link;
-    int64_t offset; /* producers: woken when everything below is acknowledged */
+    int64_t offset; /* rw_partition_wait(): woken when everything below has reached the mark */
+    int16_t error;  /* and then 0, or why it will not */
     void (*wake)(struct rw_waiter *w);
+};
+
+/* What a follower takes away so that its log continues the leader's. */
+struct rw_cut {
+    bool everything; /* the log begins anew at `offset` */
+    int32_t epoch;   /* else it keeps what it has of epochs up to this one, below `offset` */
+    int64_t offset;
 };
 
 struct rw_partition {
     struct rw_shard *shard;
     struct rw_uuid topic_id;
     int32_t index;
-    enum rw_partition_state state;
-    char *topic;
+    char *topic, *dir;
     bool is_internal;
     struct rw_topic_config config;
-    struct rw_part part;
-    struct rw_log *log;            /* NULL until opened, when opening failed, and at rest */
+    struct rw_part part;   /* role, positions, in-sync set */
+    struct rw_files files; /* which job has the files */
+
+    struct rw_log *log;            /* NULL unless the files are open or being pruned */
     struct rw_log_summary summary; /* what it said when it was closed */
     struct rw_flusher flusher;
+    struct rw_timer flush_timer; /* flush.ms */
+    int64_t synced_to;           /* end offset when the last sync was asked for */
+    unsigned held;               /* jobs that read the log */
+    bool used;                   /* the log was, since idle.c looked the last time */
+    int32_t descriptors;         /* that it has, as they were counted */
+
+    /* Who waits; all but `appends` are struct rw_waiter. */
+    struct rw_link for_log;
+    struct rw_link for_mark[RW_MARKS]; /* in order of their offsets */
+    struct rw_link readers, copiers;
+    struct rw_link appends; /* struct rw_partition_append, in order */
+    struct rw_link due;     /* in partitions.appends_due */
+    struct rw_link link;    /* in one list of the set, by the state of its files */
+
+    /* How the files are to be found when they are opened next. */
+    struct {
+        bool is_new;    /* it never had a log: stale checkpoints do not count */
+        bool clean;     /* they were closed cleanly */
+        bool is_traced; /* the summary's traces are theirs */
+        int64_t recovery_point, start, high_watermark;
+        uint64_t removals, deletion_round; /* which must be over before it gets files; tidy.c */
+    } found;
+    /* The one job that works on the files. */
+    struct {
+        struct rw_job job;
+        struct rw_log *log;          /* while the shard may not use it */
+        struct rw_log_config config; /* the settings may change meanwhile */
+        struct rw_cut cut;
+        bool hurry; /* pruning: all deleted segments now */
+        int code;
+    } work;
+
+    /* The business of one file or room each. */
     struct {
         bool needs_restore; /* it has a hold on store->journal_recovery */
+        bool was_restored;
         bool is_in_round;
         struct rw_link member, queue;
-        int64_t end; /* of what was copied */
+        int64_t end;      /* of what was copied */
+        uint64_t file_id; /* of the last file that got some of it */
     } journal;
-    struct rw_partition_search search;
-    struct rw_timer flush_timer;      /* flush.ms */
-    int64_t synced_to;                /* end offset when the last sync was asked for */
-    struct rw_link starters;          /* struct rw_waiter, until the log is open */
-    struct rw_link appends;           /* struct rw_partition_append, in order */
-    struct rw_link due;               /* in partitions.appends_due */
-    struct rw_link acks;              /* struct rw_waiter, in order of their offsets */
-    struct rw_link readers;           /* struct rw_waiter */
-    struct rw_topic_metrics *metrics; /* NULL: not counted */
-    /* One job at a time: open, delete old files, close, destroy. */
-    struct rw_job job;
-    bool busy;
-    unsigned held;  /* jobs of requests that read the log */
-    bool destroy;   /* closing: delete the directory */
-    bool hurry;     /* the job that deletes old files: all of them now */
-    bool trimmed;   /* it has to run (again) */
-    bool is_new;    /* it never had a log: stale checkpoints do not count */
-    bool has_files; /* or may have some */
-    bool is_traced; /* the summary's traces are those of the files, and the log is closed */
-    bool used;      /* the log was, since idle.c looked the last time */
-    int32_t files;  /* descriptors that it has, as they were counted */
     enum rw_overdue overdue;
     struct {
         bool running;
@@ -80,41 +100,48 @@ struct rw_partition {
         int64_t retry_us; /* after a failure */
         int64_t next_ms;  /* at rest: when to open the log for a look */
     } compaction;
-    bool clean; /* at start: the last shutdown was clean */
-    int64_t recovery_point, start_checkpoint, hw_checkpoint;
-    int32_t leader_epoch;         /* from the image */
-    int code;                     /* result of the job */
-    struct rw_log_config opening; /* for the job that opens: the settings may change meanwhile */
-    struct rw_log *opened;        /* what that job made; `log` is the shard's alone */
-    char *dir;
-    struct rw_link link;         /* of those to open; later idle.c's and retention.c's */
-    struct rw_batch_gone *batch; /* who waits for it to be deleted; NULL: nobody */
-};
-
-/* Who waits for a number of partitions to be deleted. */
-struct rw_batch_gone {
-    size_t left;
-    void (*done)(struct rw_batch_gone *b);
+    struct rw_partition_search search;
+    struct rw_replica *replica;       /* replica/; NULL: there is no other */
+    struct rw_topic_metrics *metrics; /* NULL: not counted */
 };
 
 /* Makes the shard's (empty) set. */
 RW_MUST int rw_partitions_new(struct rw_shard *s);
-/* Takes in the whole image at start; logs are opened by jobs, one after the other per slot. */
-RW_MUST int rw_partitions_start(struct rw_shard *s, const struct rw_meta *meta);
-/* Takes in a change that was applied to `meta`. New partitions are in service then, without files.
- * batch->done() is called, from here or later, when every removed one is off the disk. RW_E_NOMEM:
- * the shard misses partitions now. */
-RW_MUST int rw_partitions_apply(struct rw_shard *s, const struct rw_meta *meta,
-                                const struct rw_meta_delta *delta, struct rw_batch_gone *batch);
+/* Begins its periodic work, when the partitions that were found at the start have been added.
+ * exists(): whether the cluster has such a partition. */
+void rw_partitions_start(struct rw_shard *s,
+                         bool (*exists)(const struct rw_shard *s, struct rw_uuid topic_id,
+                                        int32_t index));
+
+enum rw_partition_origin {
+    RW_PARTITION_FOUND,    /* at the start: the summaries say whether it has files */
+    RW_PARTITION_REFILLED, /* the same, but others have its records: files may be missing */
+    RW_PARTITION_NEW
+};
+
+/* Without a role; its log is recovered by a job, if it has to be. NULL: no memory. */
+struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_topic *t,
+                                      int32_t index, enum rw_partition_origin origin,
+                                      const struct rw_topic_config *config);
+void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config *config);
+/* Deletes its files, soon. p may be gone when this returns. */
+void rw_partition_remove(struct rw_partition *p);
+/* A topic's settings have changed, or it is gone; id NULL: those of the broker. */
+void rw_partitions_settings_changed(struct rw_shard *s, const struct rw_uuid *id);
+/* Topics were deleted, and their partitions have been removed. Every shard is told equally often: a
+ * later topic of the same name needs the directories, which are deleted on other shards. */
+void rw_partitions_topics_removed(struct rw_shard *s);
+/* Sends m to s when the directories of all topics that s has seen removed are gone. */
+void rw_partitions_when_tidy(struct rw_shard *s, struct rw_msg *m);
 /* Closes all logs; stopped() when nothing is left and the set is freed. */
 void rw_partitions_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s));
-/* Partitions of this shard that are not open yet. */
+/* Partitions of this shard whose logs are still to be recovered after the start. */
 size_t rw_partitions_opening(const struct rw_shard *s);
 bool rw_partitions_stopping(const struct rw_shard *s);
-/* Walks the open ones: start with *at = 0, NULL ends. */
+/* Walks those that do not recover: start with *at = 0, NULL ends. */
 struct rw_partition *rw_partitions_next(const struct rw_shard *s, size_t *at);
 
-/* The same, also those that are not open yet. */
+/* The same, also those that recover. */
 struct rw_partition *rw_partitions_each(const struct rw_shard *s, size_t *at);
 
 /* ---- at rest: a partition that nobody used for a while has no open files. Its positions (`part`)
@@ -124,14 +151,26 @@ struct rw_partition *rw_partitions_each(const struct rw_shard *s, size_t *at);
 bool rw_partition_is_resting(const struct rw_partition *p);
 /* Size of the log, at rest too. */
 uint64_t rw_partition_bytes(const struct rw_partition *p);
-/* w is woken when the log is open, has failed, or is on its way out. Only while it is at rest. */
+/* Its positions are not known: the log is being recovered or cut. */
+bool rw_partition_is_recovering(const struct rw_partition *p);
+/* It is out of the set, and ends when nothing holds it. */
+static inline bool rw_partition_is_leaving(const struct rw_partition *p)
+{
+    return p->files.fate != RW_FATE_STAY;
+}
+/* While it rests or recovers: w is woken, in the order of arrival, when the log is open, has
+ * failed, or is on its way out. */
 void rw_partition_wait_log(struct rw_partition *p, struct rw_waiter *w);
 
 int rw_partition_shard(const struct rw_broker *b, struct rw_uuid topic_id, int32_t index);
 /* NULL: not on this shard. */
 struct rw_partition *rw_partition_find(const struct rw_shard *s, struct rw_uuid topic_id,
                                        int32_t index);
-/* Why it can not serve now, as a Kafka error: being opened, deleted, offline. 0: it can. */
+/* What to say of one that is not here: NOT_LEADER_OR_FOLLOWER if it is elsewhere. */
+int16_t rw_partition_absent_error(const struct rw_shard *s, struct rw_uuid topic_id, int32_t index);
+/* Why its log can not be used now, as a Kafka error: it recovers, leaves, is offline. 0: it can. */
+int16_t rw_partition_log_error(const struct rw_partition *p);
+/* The same for serving as the leader. */
 int16_t rw_partition_error(const struct rw_partition *p);
 
 /* A job that read the log (held++ before it) has ended. True: the partition was only kept for
@@ -150,6 +189,8 @@ int32_t rw_partitions_throttle_ms(const struct rw_shard *s);
 void rw_partition_epoch_end(const struct rw_partition *p, int32_t epoch, int32_t *ret_epoch,
                             int64_t *ret_end);
 
+/* Of the last batch; -1: there is none. */
+int32_t rw_partition_latest_epoch(const struct rw_partition *p);
 bool rw_partition_is_late_epoch(const struct rw_partition *p, int32_t epoch);
 
 /*
@@ -186,28 +227,51 @@ const struct rw_append_check *rw_partition_precheck(struct rw_shard *s,
                                                     struct rw_slice bytes, bool allow_zstd,
                                                     struct rw_arena *arena,
                                                     struct rw_recode *ret_recode);
-/* min.insync.replicas as it counts: Kafka never waits for more replicas than there are. */
-static inline int32_t rw_partition_in_sync_min(const struct rw_partition *p,
-                                               const struct rw_meta_partition *m)
+/* Appends at once, for writers within the broker; the log is open. a->code is RW_E_OFFLINE unless
+ * this replica leads in `leader_epoch`. */
+void rw_partition_append_now(struct rw_partition *p, int32_t leader_epoch, struct rw_append *a);
+/* The same for a marker, with the codes of rw_log_append_marker(). */
+RW_MUST int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
+                                       const struct rw_txn_marker *marker);
+/* A follower's append: whole batches of the leader, as they are. Codes of rw_log_append(). */
+RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, bool has_markers);
+/* A follower takes records away. It recovers until that is done. (cut.c) */
+void rw_partition_cut(struct rw_partition *p, struct rw_cut cut);
+/* Whether a write that must be committed has to be refused. */
+static inline bool rw_partition_too_few_in_sync(const struct rw_partition *p)
 {
-    int32_t min = p->config.min_insync_replicas;
-    return min < m->n_replicas ? min : m->n_replicas;
+    return rw_part_too_few_in_sync(&p->part);
 }
-/* Whether a write with acks=all has to be refused. */
-bool rw_partition_too_few_in_sync(const struct rw_partition *p);
 /* There too, when the batch was refused: which of its records, `max` of them; how many it gives. */
 int32_t rw_partition_bad_records(struct rw_shard *s, const struct rw_append *a,
                                  struct rw_bad_record *ret_bad, int32_t max);
 struct rw_recompressors *rw_partitions_recompressors(const struct rw_shard *s);
 /* DeleteRecords: moves the log start to `offset`. */
 RW_MUST int rw_partition_trim(struct rw_partition *p, int64_t offset);
-/* True when everything below offset is acknowledged as the policy demands. */
-bool rw_partition_is_acked(const struct rw_partition *p, int64_t offset);
-/* While it is OPENING. Woken in the order of arrival, when it is open, failed, or on its way
- * out. */
-void rw_partition_wait_open(struct rw_partition *p, struct rw_waiter *w);
-void rw_partition_wait_acked(struct rw_partition *p, struct rw_waiter *w);
+
+/* ---- the state machine, and who waits for it (partition.c) ---- */
+
+/* Steps the machine at this turn's time, and does what comes out. */
+void rw_partition_step(struct rw_partition *p, struct rw_part_event event);
+/* The step for RW_PART_ASSIGNED. Takes over event.isr->followers. */
+void rw_partition_assign(struct rw_partition *p, struct rw_part_event event);
+/* On the leader, after the checks of epoch and divergence: a follower has everything below
+ * `offset`. A Kafka error when it is no replica, or a process that was replaced. */
+int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,
+                                      int64_t offset, int64_t log_start);
+
+static inline bool rw_partition_has_reached(const struct rw_partition *p, enum rw_mark mark,
+                                            int64_t offset)
+{
+    return rw_part_mark(&p->part, mark) >= offset;
+}
+/* For an offset that has not reached the mark. w->error then is 0, NOT_LEADER_OR_FOLLOWER (the role
+ * has changed), NOT_ENOUGH_REPLICAS_AFTER_APPEND (too few are in sync now) or
+ * rw_partition_log_error(). To give up, take w->link out of its list. */
+void rw_partition_wait(struct rw_partition *p, enum rw_mark mark, struct rw_waiter *w);
+/* Consumers: woken once, when what they may read, the start, the role or the epoch has changed. */
 void rw_partition_wait_readable(struct rw_partition *p, struct rw_waiter *w);
+/* Followers: also when the end or `everywhere` has moved. */
+void rw_partition_wait_copyable(struct rw_partition *p, struct rw_waiter *w);
 /* The log reported a failure: the partition goes offline and everybody who waits is told. */
 void rw_partition_failed(struct rw_partition *p, int code);
-void rw_partitions_when_tidy(struct rw_shard *s, struct rw_msg *m);

@@ -1,4 +1,4 @@
-/* What partitions.c (life), partition.c (service) and retention.c share. */
+/* What the files of this room share. */
 #pragma once
 
 #include "base/map.h"
@@ -35,22 +35,24 @@ struct rw_precheck {
 struct rw_partitions {
     struct rw_shard *shard;
     struct rw_map map;
-    struct rw_link to_open; /* in order */
-    /* could not be opened for want of space, open files or memory: once more */
-    struct rw_link no_room;
-    size_t opening; /* queued and running */
-    int running;    /* open jobs under way */
-    size_t closing;
-    struct rw_link to_retire; /* of these, to be closed or deleted by jobs */
-    int retiring;             /* such jobs under way */
+    bool (*exists)(const struct rw_shard *s, struct rw_uuid topic_id, int32_t index);
+    /* files.c: partitions by the state of their files. */
+    struct rw_link to_recover, no_room, to_end;
+    int recovering_now, closing_now, ending_now; /* jobs */
+    struct rw_timer again;
+    int64_t told_us;    /* when it was told last that there is no room */
+    size_t unrecovered; /* since the start */
+    size_t leaving;
+    /* tidy.c */
+    uint64_t removals, deletion_rounds; /* a round ends when `deleting` is 0 */
+    size_t deleting;                    /* partitions */
+    struct rw_link tidy_waits;
+    struct rw_timer tidy_poll;
     struct rw_timer retention;
-    /* idle.c: logs that are open; of these, who may be closed; at rest, who found no room to be
-     * opened. */
-    struct rw_link open_logs, tired, parched;
-    struct rw_timer idle, again, make_room;
-    int64_t files;    /* descriptors that logs have */
-    int64_t told_us;  /* when it was told last that there is no room */
-    int closing_logs; /* by jobs, right now */
+    /* idle.c: logs that are open; of these, who may be closed. */
+    struct rw_link open_logs, tired;
+    struct rw_timer idle, make_room;
+    int64_t descriptors; /* that logs have */
     /* retention.c: at rest, with something to be deleted; and how many of them are open for it. */
     struct rw_link overdue;
     int overdue_now;
@@ -65,32 +67,59 @@ struct rw_partitions {
     void (*stopped)(struct rw_shard *s);
 };
 
-/* Steps the state machine and does what comes out. */
-void rw_partition_step(struct rw_partition *p, const struct rw_part_event *event);
-/* Makes it the leader of a log with these positions. */
-void rw_partition_lead(struct rw_partition *p, int64_t start, int64_t end, int64_t durable);
-/* The log is open: syncs may begin. */
-void rw_partition_begin(struct rw_partition *p);
-/* After the log was opened (or not: code). On the shard. */
-void rw_partition_opened(struct rw_partition *p, int code);
-/* The end of its log may have moved: starts what the durability policy asks for, wakes readers. */
-void rw_partition_appended(struct rw_partition *p);
-/* After an append to p->log that bypassed rw_partition_append() and ended with `code`. */
-void rw_partition_wrote_directly(struct rw_partition *p, int code);
-/* Applies changed settings. */
-void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config *config);
-void rw_partition_wake_starters(struct rw_partition *p);
-/* The batches in `appends` are written in the next round of messages. (appends.c) */
-void rw_partition_write_soon(struct rw_partition *p);
+/* ---- partition.c ---- */
+
+/* The log has been opened or cut: its positions become the replica's. */
+void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind);
+/* Its log has grown: starts what the durability policy asks for, wakes readers. */
+void rw_partition_appended(struct rw_partition *p, bool has_markers);
+void rw_partition_wake_for_log(struct rw_partition *p);
 /* Tells everybody who waits; they find the state changed. */
 void rw_partition_wake_all(struct rw_partition *p);
-/* Out of service: ends once no sync and no job refers to it. */
-void rw_partition_retire(struct rw_partition *p, bool destroy);
-/* Called whenever a job or a sync ended while it is CLOSING. */
-void rw_partition_retire_next(struct rw_partition *p);
 
-/* The job that opens p->opened, or sets p->code. */
+/* ---- appends.c ---- */
+
+/* After an append to p->log that bypassed this file and ended with `code`. */
+void rw_partition_wrote_directly(struct rw_partition *p, int code);
+/* The batches in `appends` are written in the next round of messages. */
+void rw_partition_write_soon(struct rw_partition *p);
+
+/* ---- files.c, and its jobs in open.c, cut.c and retention.c ---- */
+
+/* Steps the files' machine and does what comes out. A partition that leaves may be gone then, and
+ * the set with it. */
+void rw_partition_files_step(struct rw_partition *p, enum rw_files_event event);
+/* Runs work(), then done() on the shard. */
+void rw_partition_submit(struct rw_partition *p, enum rw_job_class class,
+                         void (*work)(struct rw_job *), void (*done)(struct rw_job *));
+static inline struct rw_partition *rw_partition_of_job(struct rw_job *job)
+{
+    return RW_CONTAINER(job, struct rw_partition, work.job);
+}
+/* It has not been opened since the start, and must be. */
+static inline bool rw_partition_is_unrecovered(const struct rw_partition *p)
+{
+    return rw_partition_is_recovering(p) && !p->files.to_cut && p->files.state != RW_FILES_CUTTING;
+}
+/* Takes the open log from the shard, for a job. */
+void rw_partition_hand_over(struct rw_partition *p);
+/* Up to `most` of those that found no room try again. */
+void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
+void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
+/* Opens p->work.log, or sets p->work.code. */
 void rw_partition_open_work(struct rw_job *job);
+void rw_partition_begin_cut(struct rw_partition *p);
+void rw_partition_begin_prune(struct rw_partition *p);
+/* Nothing refers to it any more. (partitions.c) */
+void rw_partition_forget(struct rw_partition *p);
+
+/* ---- tidy.c ---- */
+
+/* No earlier log of its name can be in the way. */
+bool rw_tidy_for(const struct rw_partition *p);
+/* ps->deleting has fallen, or the set stops. */
+void rw_tidy_update(struct rw_partitions *ps);
+
 /* Space, open files and memory come back without anybody touching this log. */
 static inline bool rw_is_shortage(int code)
 {
@@ -106,18 +135,18 @@ void rw_idle_start(struct rw_partitions *ps);
 void rw_idle_make_room(struct rw_partitions *ps);
 /* The logs have as many descriptors as they may. */
 bool rw_idle_is_crowded(const struct rw_partitions *ps);
-/* Takes note of how many the partition's log has. */
+/* Whether one more log may be opened. */
+bool rw_idle_has_room(struct rw_partitions *ps);
+/* Takes note of how many descriptors the partition's log has, or will have when it is open. */
 void rw_idle_count(struct rw_partition *p);
-/* The log has one more segment: another log may have to give way. */
-void rw_idle_rolled(struct rw_partition *p);
-/* In service without its log, from the start on. */
-void rw_partition_find_resting(struct rw_partition *p, const struct rw_log_summary *summary);
+void rw_idle_count_opening(struct rw_partition *p);
+/* Closes logs until they have no more descriptors than they may; not before this turn has ended. */
+void rw_idle_shrink(struct rw_partitions *ps);
+void rw_idle_make_room_soon(struct rw_partitions *ps);
+/* A log has been closed: the next one may be. */
+void rw_idle_closed(struct rw_partitions *ps);
 /* Closes the log, when nobody has used it lately and nothing is under way. */
 bool rw_partition_rest(struct rw_partition *p);
-/* Opens the log of a partition at rest; its starters and its batches follow. */
-void rw_partition_wake(struct rw_partition *p);
-/* Opens it when somebody waits for that. */
-void rw_partition_serve(struct rw_partition *p);
 
 /* ---- retention.c ---- */
 
@@ -137,12 +166,8 @@ void rw_retention_now(struct rw_partitions *ps);
 void rw_retention_apply(struct rw_partition *p);
 /* After an append: old segments go at once when the log is too large. */
 void rw_retention_grown(struct rw_partition *p);
-/* After DeleteRecords: the files of segments below the start go. */
-void rw_retention_trimmed(struct rw_partition *p);
 void rw_disk_pressure_start(struct rw_disk_pressure *w, struct rw_shard *s);
 /* The thresholds may have changed. */
 void rw_disk_pressure_configure(struct rw_disk_pressure *w);
-/* There is space again: opens what could not be opened without. */
-void rw_partitions_retry_open(struct rw_partitions *ps);
 /* Frees the set and goes on with the stop, when nothing refers to it any more. */
 void rw_partitions_stop_end(struct rw_partitions *ps);

@@ -9,31 +9,24 @@
 
 static void unlink_work(struct rw_job *job)
 {
-    struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
+    struct rw_partition *p = rw_partition_of_job(job);
     rw_log_check_times(p->log, rw_wall_ms(p->shard->env->clock));
-    rw_log_unlink_deleted(p->log, p->hurry ? INT64_MAX : rw_wall_ms(p->shard->env->clock));
+    rw_log_unlink_deleted(p->log, p->work.hurry ? INT64_MAX : rw_wall_ms(p->shard->env->clock));
     RW_TELL_LISTENERS(p, pruned);
 }
 
-static void submit(struct rw_partition *p);
 static bool retain(struct rw_partition *p);
 
 static void unlink_done(struct rw_job *job)
 {
-    struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, job);
-    p->busy = false;
-    if (p->state == RW_PARTITION_CLOSING) {
+    struct rw_partition *p = rw_partition_of_job(job);
+    const bool is_leaving = rw_partition_is_leaving(p);
+    if (is_leaving)
         rw_overdue_end(p);
-        rw_partition_retire_next(p);
-        return;
-    }
-    if (rw_log_state(p->log) && p->part.role == RW_PART_LEADER)
+    else if (rw_log_state(p->log))
         rw_partition_failed(p, rw_log_state(p->log));
-    if (p->trimmed) {
-        submit(p);
-        return;
-    }
-    if (!p->overdue)
+    rw_partition_files_step(p, RW_FILES_DONE);
+    if (is_leaving || !p->overdue || p->files.state == RW_FILES_PRUNING)
         return;
     /* The first job has read what an index had only said: now it can be deleted. */
     if (p->overdue == RW_OVERDUE_LOOKS && retain(p)) {
@@ -41,25 +34,32 @@ static void unlink_done(struct rw_job *job)
         return;
     }
     rw_overdue_end(p);
-    if (p->log)
-        (void)rw_partition_rest(p); /* not when somebody uses it by now */
+    (void)rw_partition_rest(p); /* not when somebody uses it by now */
 }
 
-static void submit(struct rw_partition *p)
+void rw_partition_begin_prune(struct rw_partition *p)
 {
-    p->busy = true;
-    p->trimmed = false;
     /* On a disk that is nearly full file.delete.delay.ms is a luxury. */
-    p->hurry = p->shard->partitions->disk.throttle_ms > 0;
-    p->job = (struct rw_job){.work = unlink_work, .done = unlink_done};
-    rw_shard_submit(p->shard, RW_JOB_BACKGROUND, &p->job);
+    p->work.hurry = p->shard->partitions->disk.throttle_ms > 0;
+    rw_partition_submit(p, RW_JOB_BACKGROUND, unlink_work, unlink_done);
+}
+
+static void prune(struct rw_partition *p)
+{
+    p->files.to_prune = true;
+    rw_partition_files_step(p, RW_FILES_LOOK);
+}
+
+static bool may_retain(const struct rw_partition *p)
+{
+    return p->files.state == RW_FILES_OPEN && !rw_partition_log_error(p);
 }
 
 /* True: a job is under way for it. */
 static bool retain(struct rw_partition *p)
 {
     int deleted = 0;
-    if (p->part.role != RW_PART_LEADER || p->busy)
+    if (!may_retain(p))
         return false;
     int rc = rw_log_retain(p->log, rw_shard_wall_ms(p->shard), p->part.high_watermark, &deleted);
     if (rc && rw_log_state(p->log)) {
@@ -70,12 +70,12 @@ static bool retain(struct rw_partition *p)
         rw_diag(p->shard->env->diag, RW_WARN, "retention", "could not delete old segments",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
     rw_partition_step(
-        p, &(struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
+        p, (struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
     if (deleted > 0)
         rw_diag(p->shard->env->diag, RW_INFO, "retention", "deleted old segments",
                 rw_kv_str("dir", p->dir), rw_kv_int("segments", deleted),
                 rw_kv_int("start", p->part.start));
-    submit(p);
+    prune(p);
     return true;
 }
 
@@ -86,15 +86,8 @@ void rw_retention_apply(struct rw_partition *p)
 
 void rw_retention_grown(struct rw_partition *p)
 {
-    if (!p->busy && rw_log_is_too_large(p->log, p->part.high_watermark))
+    if (may_retain(p) && rw_log_is_too_large(p->log, p->part.high_watermark))
         (void)retain(p);
-}
-
-void rw_retention_trimmed(struct rw_partition *p)
-{
-    p->trimmed = true;
-    if (!p->busy)
-        submit(p);
 }
 
 /* ---- logs at rest: opened when there is something to delete, some at a time ---- */
@@ -106,7 +99,7 @@ static void wake_overdue(struct rw_partitions *ps)
         struct rw_partition *p = RW_CONTAINER(it, struct rw_partition, link);
         ps->overdue_now++;
         p->overdue = RW_OVERDUE_LOOKS;
-        rw_partition_wake(p);
+        rw_partition_files_step(p, RW_FILES_LOOK);
     }
 }
 
@@ -123,8 +116,8 @@ void rw_overdue_end(struct rw_partition *p)
 
 void rw_retain_woken(struct rw_partition *p)
 {
-    if (p->part.role == RW_PART_LEADER)
-        submit(p);
+    if (!rw_partition_log_error(p))
+        prune(p);
     else
         rw_overdue_end(p);
 }
@@ -132,7 +125,7 @@ void rw_retain_woken(struct rw_partition *p)
 static void retain_resting(struct rw_partition *p)
 {
     struct rw_partitions *ps = p->shard->partitions;
-    if (!p->busy && rw_list_empty(&p->link) &&
+    if (p->files.state == RW_FILES_CLOSED && rw_list_empty(&p->link) &&
         rw_log_summary_is_due(&p->summary, &p->config.log, rw_shard_wall_ms(p->shard)))
         rw_list_push(&ps->overdue, &p->link);
 }
@@ -152,6 +145,8 @@ void rw_retention_now(struct rw_partitions *ps)
 static void retention_due(struct rw_timer *t)
 {
     struct rw_partitions *ps = RW_CONTAINER(t, struct rw_partitions, retention);
+    if (ps->stopped)
+        return;
     rw_retention_now(ps);
     rw_retention_start(ps);
 }

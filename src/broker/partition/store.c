@@ -10,23 +10,12 @@ void rw_store_unclean(struct rw_store *store)
     atomic_store(&store->unclean, true);
 }
 
-void rw_store_recovery_of(const struct rw_store *store, struct rw_partition *p)
-{
-    p->clean = store->was_clean && !p->journal.needs_restore;
-    p->hw_checkpoint =
-        rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
-    int64_t recovery =
-        rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic, p->index);
-    int64_t start = rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_LOG_START, p->topic, p->index);
-    p->recovery_point = recovery < 0 ? 0 : recovery;
-    p->start_checkpoint = start < 0 ? 0 : start;
-}
-
 static void store_free(struct rw_store *store)
 {
     for (int i = 0; store->finals && i < store->broker->n_shards; i++)
         rw_checkpoint_set_deinit(&store->finals[i]);
     rw_free(store->finals);
+    rw_free(store->tidy);
     rw_summaries_free(store->summaries);
     rw_journal_recovery_free(store->journal_recovery);
     store->broker->store = NULL;
@@ -86,8 +75,9 @@ int rw_store_open(struct rw_broker *b, const struct rw_partition_listener *const
         store->finals[i] = (struct rw_checkpoint_set){0};
         rw_arena_init(&store->finals[i].arena, 0);
     }
-    int rc = store->finals ? open_dir(store, check, ret_err)
-                           : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    store->tidy = rw_zalloc((size_t)b->n_shards * sizeof(*store->tidy));
+    int rc = store->finals && store->tidy ? open_dir(store, check, ret_err)
+                                          : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK)
         rc = load_dir(store, ret_err);
     if (rc)
@@ -119,6 +109,12 @@ static void write_finals(struct rw_store *store)
 void rw_store_close(struct rw_broker *b, bool clean)
 {
     struct rw_store *store = b->store;
+    /* Without the metadata nobody has looked at the logs: what is known of them must stay. */
+    if (atomic_load(&store->shards_started) < b->n_shards) {
+        rw_log_dir_close(store->dir, store->was_clean && !atomic_load(&store->unclean));
+        store_free(store);
+        return;
+    }
     write_finals(store);
     clean = clean && !atomic_load(&store->unclean);
     if (clean && rw_journal_recovery_is_finished(store->journal_recovery))

@@ -12,6 +12,10 @@ struct rw_partition_listener {
     void (*moved)(struct rw_partition *p);
     /* Its log is about to go to rest. */
     void (*resting)(struct rw_partition *p);
+    /* In the job that cuts its log at p->work.cut.offset, before anything is taken away. */
+    void (*cutting)(const struct rw_partition *p);
+    /* Its log has been cut: p->part.end is the first offset that may get another record. */
+    void (*cut)(struct rw_partition *p);
     /* In the job that deletes old segments, after them. */
     void (*pruned)(const struct rw_partition *p);
 };
@@ -29,8 +33,9 @@ struct rw_store {
     _Atomic int64_t log_files;    /* descriptors that logs have, on all shards */
     atomic_int compactions;       /* under way, on all shards */
     atomic_bool compaction_waits; /* a shard was refused one for log.cleaner.threads */
-    atomic_uint undeleted;        /* logs of removed topics that could not be deleted */
     atomic_bool unclean; /* something was not closed as it should: leave no clean-shutdown mark */
+    _Atomic uint64_t *tidy; /* per shard: the removals of topics that it has finished; tidy.c */
+    atomic_int shards_started;
     struct rw_checkpointer *checkpointer; /* shard 0's */
     struct rw_checkpoint_set *finals;     /* per shard: its logs as they were closed */
 };
@@ -52,9 +57,6 @@ void rw_store_close(struct rw_broker *b, bool clean);
 /* Instead of that when no shard has started: the directory stays as it was found. */
 void rw_store_abandon(struct rw_broker *b);
 
-/* Sets the partition's recovery point, log start and high watermark from the checkpoints. Only
- * while shards start: nobody writes checkpoints yet. */
-void rw_store_recovery_of(const struct rw_store *store, struct rw_partition *p);
 /* From any thread. */
 void rw_store_unclean(struct rw_store *store);
 /* Something that a checkpoint says of a partition may have changed. From any thread, and often:

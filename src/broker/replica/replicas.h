@@ -1,12 +1,21 @@
-/* The replicas that the metadata gives to this broker. */
+/*
+ * The replicas that the metadata gives to this broker: which there are, their roles, copying from
+ * leaders, and the in-sync sets of those that lead. Each shard has those of its partitions.
+ */
 #pragma once
 
-#include "broker/shard.h"
-#include "meta/image.h"
+#include "broker/partition/store.h"
 
-/* Once, before any shard starts its replicas: deletes what is left of removed topics, and finds out
- * which partitions have files. Blocks. *ret_kept: something could not be deleted. (survey.c) */
-RW_MUST int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta, bool *ret_kept);
-/* On each shard. */
+/* Once, before any shard starts its replicas: deletes the logs that are not this broker's any more,
+ * and finds out which partitions have files. Blocks.
+ * (survey.c) */
+RW_MUST int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta);
+/* On each shard, once its image has caught up. RW_E_NOMEM. */
 RW_MUST int rw_replicas_start(struct rw_shard *s);
+/* The shard's image has changed; nothing happens before the start or after the stop. RW_E_NOMEM:
+ * the shard does not follow its image now. */
 RW_MUST int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta);
+/* Nothing is copied or proposed any more. Also fine without a start. */
+void rw_replicas_stop(struct rw_shard *s);
+
+extern const struct rw_partition_listener rw_replicas_listener;

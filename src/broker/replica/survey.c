@@ -1,80 +1,85 @@
 /*
- * At start, removes the directories of topics whose deletion a crash interrupted. They are
- * recognised by topic id, so a later topic of the same name never sees old records. Directories
- * unknown to the metadata log, and those that cannot be removed, are logged and left alone.
+ * At the start, deletes the logs that are no longer this broker's: their topic was deleted, or
+ * their replica has moved. Logs are recognised by topic id, so a later topic of the same name never
+ * sees old records.
+ *
+ * A log of a topic that the metadata has never heard of may be somebody's only copy. A node alone
+ * leaves it where it is. In a cluster it was most likely deleted long ago, and is renamed to
+ * <name>.<id>-stray, as Apache Kafka does.
  *
  * The same pass finds which partitions have files and whether their summaries are still valid.
  */
 #include "broker/replica/replicas.h"
 
-#include "base/mem.h"
-#include "broker/partition/store.h"
-
-struct leftovers {
+struct survey {
     const struct rw_env *env;
+    const struct rw_broker_config *config;
     const struct rw_meta *meta;
     struct rw_summaries *summaries;
-    char **dirs; /* to delete */
-    size_t n;
 };
 
-static bool belongs(const struct rw_meta *meta, struct rw_uuid id, int32_t partition)
+static bool is_mine(const struct survey *s, struct rw_uuid id, int32_t partition)
 {
-    const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, id);
-    return t && partition < t->n_partitions;
+    const struct rw_meta_partition *m = rw_meta_partition(s->meta, id, partition);
+    return m && rw_meta_has_id(m->replicas, m->n_replicas, s->config->node_id);
+}
+
+static void delete_log(struct survey *s, const char *path)
+{
+    const int rc = rw_log_remove(s->env, path);
+    rw_diag(s->env->diag, rc ? RW_WARN : RW_INFO, "broker",
+            rc ? "could not delete what is left of a topic" : "deleted what was left of a topic",
+            rw_kv_str("dir", path), rw_kv_code("result", rc));
+}
+
+static void set_aside(struct survey *s, const char *path)
+{
+    const int rc = rw_log_set_aside(s->env, path);
+    rw_diag(s->env->diag, RW_WARN, "broker",
+            rc ? "could not rename the directory of an unknown topic"
+               : "directory of an unknown topic, renamed to *-stray: delete it unless you miss the "
+                 "topic",
+            rw_kv_str("dir", path), rw_kv_code("result", rc));
+}
+
+static void remove_if_foreign(struct survey *s, const char *path, int32_t partition)
+{
+    struct rw_uuid id;
+    const int rc = rw_log_dir_topic_id(s->env, path, &id);
+    const bool in_cluster = rc == RW_OK && s->config->is_clustered;
+    /* Without an id the directory was just made: opening it writes one. */
+    if (rc == RW_E_NOT_FOUND || (rc == RW_OK && is_mine(s, id, partition)))
+        return;
+    if ((rc == RW_OK && rw_meta_was_removed(s->meta, id)) ||
+        (in_cluster && rw_meta_partition(s->meta, id, partition)))
+        delete_log(s, path);
+    else if (in_cluster)
+        set_aside(s, path);
+    else
+        rw_diag(s->env->diag, RW_WARN, "broker", "directory of an unknown topic, left alone",
+                rw_kv_str("dir", path));
 }
 
 static int look_at(void *arg, const char *topic, int32_t partition, const char *path)
 {
-    struct leftovers *l = arg;
-    struct rw_uuid id;
+    struct survey *s = arg;
     bool untouched = false;
-    int rc = RW_OK;
     if (strcmp(topic, "__cluster_metadata") == 0)
         return RW_OK;
-    const struct rw_meta_topic *t = rw_meta_topic(l->meta, rw_str(topic));
-    if (t && partition < t->n_partitions)
-        rc = rw_summaries_see(l->summaries, t->id, partition, path, &untouched);
-    if (rc || untouched) /* as the topic's partition was left: nobody has to read whose it is */
-        return rc;
-    /* Without an id the directory was just made: opening it writes one. */
-    rc = rw_log_dir_topic_id(l->env, path, &id);
-    if (rc == RW_E_NOT_FOUND || (rc == RW_OK && belongs(l->meta, id, partition)))
-        return RW_OK;
-    if (rc || !rw_meta_was_removed(l->meta, id)) {
-        rw_diag(l->env->diag, RW_WARN, "broker", "directory of an unknown topic, left alone",
-                rw_kv_str("dir", path));
-        return RW_OK;
-    }
-    char **grown = rw_realloc_array(l->dirs, l->n + 1, sizeof(*grown));
-    if (grown)
-        l->dirs = grown;
-    char *copy = grown ? rw_strdup(path) : NULL;
-    if (!copy)
-        return RW_E_NOMEM;
-    l->dirs[l->n++] = copy;
-    return RW_OK;
-}
-
-static bool destroy(const struct rw_env *env, const char *path)
-{
-    int rc = rw_log_remove(env, path);
-    rw_diag(env->diag, rc ? RW_WARN : RW_INFO, "broker",
-            rc ? "could not delete what is left of a topic" : "deleted what was left of a topic",
-            rw_kv_str("dir", path), rw_kv_code("result", rc));
-    return rc == RW_OK;
-}
-
-int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta, bool *ret_kept)
-{
-    struct leftovers l = {.env = b->env, .meta = meta, .summaries = b->store->summaries};
-    int rc = rw_log_dir_partitions(b->store->dir, look_at, &l);
-    *ret_kept = false;
-    for (size_t i = 0; i < l.n; i++) {
-        if (rc == RW_OK && !destroy(l.env, l.dirs[i]))
-            *ret_kept = true;
-        rw_free(l.dirs[i]);
-    }
-    rw_free(l.dirs);
+    const struct rw_meta_topic *t = rw_meta_topic(s->meta, rw_str(topic));
+    const int rc = t && is_mine(s, t->id, partition)
+                       ? rw_summaries_see(s->summaries, t->id, partition, path, &untouched)
+                       : RW_OK;
+    if (rc == RW_OK && !untouched) /* else it is as it was left: nobody has to read whose it is */
+        remove_if_foreign(s, path, partition);
     return rc;
+}
+
+int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta)
+{
+    struct survey s = {.env = b->env,
+                       .config = rw_config_broker(b->config),
+                       .meta = meta,
+                       .summaries = b->store->summaries};
+    return rw_log_dir_partitions(b->store->dir, look_at, &s);
 }

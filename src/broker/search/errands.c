@@ -23,7 +23,7 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
                                        p->part.start,
                                        rw_part_last_stable(&p->part),
                                        false};
-    const bool is_opening = p->state == RW_PARTITION_OPENING;
+    const bool is_opening = rw_partition_is_recovering(p);
     const bool is_empty = !rw_partition_error(p) && offered.start == offered.end;
     if (!rw_partition_is_searchable(p) || is_empty || !rw_run_wants(search->run, &offered))
         return;

@@ -103,10 +103,10 @@ static void finish_letters(struct rw_share_runner *r)
 
 static void finish_when_stored(struct rw_share_runner *r, struct rw_partition *p)
 {
-    if (rw_partition_is_acked(p, r->waiter.offset))
+    if (rw_partition_has_reached(p, RW_MARK_COMMITTED, r->waiter.offset))
         finish_letters(r);
     else
-        rw_partition_wait_acked(p, &r->waiter);
+        rw_partition_wait(p, RW_MARK_COMMITTED, &r->waiter);
 }
 
 static void letters_appended(struct rw_partition_append *a)

@@ -31,8 +31,8 @@ static void run_step(struct rw_waiter *w)
             ? NULL
             : rw_partition_find(r->shard, r->visited.topic, r->visited.partition);
     rw_timer_stop(r->shard->loop, &r->timeout);
-    if (p && p->state == RW_PARTITION_OPENING)
-        rw_partition_wait_open(p, w);
+    if (p && rw_partition_is_recovering(p))
+        rw_partition_wait_log(p, w);
     else if (!p || rw_partition_error(p))
         rw_share_runner_finish(r, p ? RW_E_OFFLINE : RW_E_CANCELED);
     else

@@ -33,6 +33,9 @@ int64_t rw_log_clean_offset(const struct rw_log *log);
 
 struct rw_compaction_args {
     int64_t below; /* from the backlog */
+    /* So many offsets at the end of the log are missing on some replica. Tombstones and markers
+     * among them stay whatever their age: that replica may have what they delete or end. */
+    int64_t unseen;
     size_t map_bytes;
     double map_load_factor;
     size_t io_bytes; /* size of reads and of writes */

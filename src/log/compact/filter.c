@@ -117,7 +117,8 @@ static bool has_horizon(const struct rw_batch *b)
 
 static bool is_expired(const struct rw_filter *f, const struct rw_batch *b)
 {
-    return has_horizon(b) && b->base_timestamp <= f->now_ms;
+    return has_horizon(b) && b->base_timestamp <= f->now_ms &&
+           rw_batch_last_offset(b) < f->seen_below;
 }
 
 static bool record_stays(struct rw_filter *f, const struct rw_batch *b, const struct rw_record *r)

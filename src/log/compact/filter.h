@@ -11,6 +11,7 @@ struct rw_filter {
     struct rw_key_map map;
     struct rw_txn_index aborted;
     int64_t now_ms;
+    int64_t seen_below;      /* every replica has what lies below */
     int64_t new_horizon_ms;  /* for batches that get one in this pass */
     int64_t next_horizon_ms; /* the earliest that something kept waits for; begins as INT64_MAX */
 

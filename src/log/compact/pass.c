@@ -16,6 +16,7 @@ static int prepare_filter(struct rw_compaction *c)
     const int64_t base = log->segments[0]->base;
     const int64_t clean = rw_lesser(log->compacted.clean_offset, c->args.below);
     f->next_horizon_ms = INT64_MAX;
+    f->seen_below = rw_log_end(log) - c->args.unseen;
     f->now_ms = rw_wall_ms(log->env->clock);
     int rc = rw_key_map_init(&f->map, secret, clean > base ? clean : base, c->args.map_bytes,
                              c->args.map_load_factor);

@@ -157,15 +157,27 @@ struct rw_partition *rw_partition_find(const struct rw_shard *s, struct rw_uuid 
     return partitions[index].exists ? &partitions[index].p : NULL;
 }
 
-int16_t rw_partition_error(const struct rw_partition *p)
+int16_t rw_partition_log_error(const struct rw_partition *p)
 {
     return RW_CONTAINER((struct rw_partition *)(uintptr_t)p, struct partition, p)->error;
 }
 
-void rw_partition_wait_open(struct rw_partition *p, struct rw_waiter *w)
+int16_t rw_partition_error(const struct rw_partition *p)
 {
-    assert_int_equal(p->state, RW_PARTITION_OPENING);
-    rw_list_push(&p->starters, &w->link);
+    return rw_partition_log_error(p);
+}
+
+int16_t rw_partition_absent_error(const struct rw_shard *s, struct rw_uuid topic_id, int32_t index)
+{
+    (void)s;
+    (void)topic_id;
+    (void)index;
+    return RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+}
+
+bool rw_partition_is_recovering(const struct rw_partition *p)
+{
+    return !p->part.recovered;
 }
 
 /* Its log is open now. */
@@ -173,11 +185,11 @@ static void open_partition(int index)
 {
     struct rw_partition *p = &partitions[index].p;
     struct rw_waiter *w;
-    p->state = RW_PARTITION_OPEN;
+    p->part.recovered = true;
     partitions[index].error = 0;
     running = index % SHARDS;
-    while (!rw_list_empty(&p->starters)) {
-        w = RW_CONTAINER(rw_list_pop(&p->starters), struct rw_waiter, link);
+    while (!rw_list_empty(&p->for_log)) {
+        w = RW_CONTAINER(rw_list_pop(&p->for_log), struct rw_waiter, link);
         w->wake(w);
     }
     running = -1;
@@ -191,6 +203,10 @@ bool rw_partition_is_resting(const struct rw_partition *p)
 void rw_partition_wait_log(struct rw_partition *p, struct rw_waiter *w)
 {
     struct partition *t = RW_CONTAINER(p, struct partition, p);
+    if (rw_partition_is_recovering(p)) {
+        rw_list_push(&p->for_log, &w->link);
+        return;
+    }
     assert_true(t->rests);
     assert_null(t->waits);
     t->waits = w;
@@ -306,8 +322,8 @@ static int setup(void **state)
     }
     memset(partitions, 0, sizeof(partitions));
     for (int i = 0; i < ITEMS; i++) {
-        partitions[i].p.state = RW_PARTITION_OPEN;
-        rw_list_init(&partitions[i].p.starters);
+        partitions[i].p.part.recovered = true;
+        rw_list_init(&partitions[i].p.for_log);
     }
     n_jobs = released = requests_done = done_count = halts = runs = 0;
     armed = NULL;
@@ -596,10 +612,9 @@ static void logs_at_rest_are_opened_before_the_work(void **state)
     (void)state;
     worked = answered = 0;
     for (int i = 0; i < ITEMS; i++)
-        partitions[i] =
-            (struct partition){.p = {.state = RW_PARTITION_OPEN, .part.leader_epoch = -1},
-                               .exists = true,
-                               .rests = i != 1};
+        partitions[i] = (struct partition){.p = {.part.recovered = true, .part.leader_epoch = -1},
+                                           .exists = true,
+                                           .rests = i != 1};
     add(0, ITEMS);
     fan->rests = is_five;
     for (int i = 0; i < SHARDS; i++)
@@ -667,7 +682,7 @@ static void logs_that_are_being_opened_are_waited_for(void **state)
     for (int i = 0; i < ITEMS; i++)
         partitions[i].exists = true;
     for (int i = 0; i < 3; i++) {
-        partitions[closed[i]].p.state = RW_PARTITION_OPENING;
+        partitions[closed[i]].p.part.recovered = false;
         partitions[closed[i]].error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
     }
     worked = answered = 0;
@@ -692,7 +707,7 @@ static void but_not_for_ever(void **state)
     (void)state;
     for (int i = 0; i < ITEMS; i++)
         partitions[i].exists = true;
-    partitions[1].p.state = RW_PARTITION_OPENING;
+    partitions[1].p.part.recovered = false;
     partitions[1].error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
     worked = answered = 0;
     add(0, ITEMS);
@@ -703,7 +718,7 @@ static void but_not_for_ever(void **state)
     assert_int_equal(worked, ITEMS - 1);
     assert_int_equal(items[1].error, RW_KERR_NOT_LEADER_OR_FOLLOWER);
     assert_int_equal(requests_done, 1);
-    assert_true(rw_list_empty(&partitions[1].p.starters));
+    assert_true(rw_list_empty(&partitions[1].p.for_log));
 }
 
 static void no_memory(void **state)

@@ -1,0 +1,105 @@
+/*
+ * A follower takes away the end of its log, or all of it. The replica counts as recovering from the
+ * wish until the job has ended, so nothing is read, written or promised in between; part/files.c
+ * says what the job waits for.
+ */
+#include "broker/partition/partitions_private.h"
+
+#include "base/assert.h"
+#include "broker/metrics/metrics.h"
+
+void rw_partition_cut(struct rw_partition *p, struct rw_cut cut)
+{
+    RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
+    p->work.cut = cut;
+    p->files.to_cut = true;
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_CUTTING});
+    rw_partition_files_step(p, RW_FILES_LOOK);
+}
+
+/* KIP-101, KIP-279: up to where the epoch ends in both logs, they are equal or will be found to
+ * differ by the next fetch. */
+static int64_t common_end(struct rw_log *log, struct rw_cut cut)
+{
+    int32_t epoch;
+    int64_t own_end;
+    rw_log_epoch_end(log, cut.epoch, &epoch, &own_end);
+    if (own_end < 0)
+        own_end = rw_log_end(log);
+    return own_end < cut.offset ? own_end : cut.offset;
+}
+
+/* A number above the cut would vouch for the records that come to lie there. */
+static int lower_checkpoints(const struct rw_partition *p, int64_t offset)
+{
+    struct rw_log_dir *dir = p->shard->broker->store->dir;
+    int rc = RW_OK;
+    for (int i = 0; i < RW_CHECKPOINTS && rc == RW_OK; i++) {
+        const int64_t stored =
+            rw_log_dir_checkpoint(dir, (enum rw_checkpoint)i, p->topic, p->index);
+        /* Also when it stays: numbers that are being collected are outdated by this. */
+        rc = rw_log_dir_set_checkpoint(dir, (enum rw_checkpoint)i, p->topic, p->index,
+                                       stored < offset ? stored : offset);
+    }
+    return rc;
+}
+
+static void cut_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    const struct rw_cut cut = p->work.cut;
+    RW_TELL_LISTENERS(p, cutting);
+    p->work.code = lower_checkpoints(p, cut.offset);
+    if (p->work.code == RW_OK)
+        p->work.code = cut.everything ? rw_log_reset(p->work.log, cut.offset)
+                                      : rw_log_truncate(p->work.log, cut.offset);
+}
+
+static void cut_done(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    const int code = p->work.code;
+    p->log = p->work.log;
+    p->work.log = NULL;
+    rw_log_summarize(p->log, &p->summary);
+    rw_idle_count(p);
+    rw_diag(p->shard->env->diag, code ? RW_WARN : RW_INFO, "replica",
+            code                     ? "could not cut a log to follow its leader"
+            : p->work.cut.everything ? "began a log anew to follow its leader"
+                                     : "cut a log to follow its leader",
+            rw_kv_str("dir", p->dir), rw_kv_int("old_end", p->part.end),
+            rw_kv_int("end", p->summary.end), rw_kv_code("result", code));
+    rw_metric_add(p->shard->metrics, RW_METRIC_TRUNCATIONS, 1);
+    if (p->summary.end < p->part.end)
+        rw_metric_add(p->shard->metrics, RW_METRIC_TRUNCATED_RECORDS, p->part.end - p->summary.end);
+    if (rw_partition_is_leaving(p)) {
+        rw_partition_files_step(p, RW_FILES_DONE);
+        return;
+    }
+    if (rw_log_state(p->log))
+        rw_partition_failed(p, rw_log_state(p->log));
+    else
+        rw_partition_take_up(p, RW_PART_CUT);
+    RW_TELL_LISTENERS(p, cut);
+    rw_partition_files_step(p, RW_FILES_DONE);
+    rw_partition_wake_for_log(p);
+}
+
+static void lower(int64_t *number, int64_t to)
+{
+    *number = *number < to ? *number : to;
+}
+
+void rw_partition_begin_cut(struct rw_partition *p)
+{
+    struct rw_cut *cut = &p->work.cut;
+    if (!cut->everything)
+        cut->offset = common_end(p->log, *cut);
+    cut->everything |= cut->offset < rw_log_start(p->log);
+    rw_partition_hand_over(p);
+    lower(&p->found.recovery_point, cut->offset);
+    lower(&p->found.start, cut->offset);
+    lower(&p->found.high_watermark, cut->offset);
+    lower(&p->summary.end, cut->offset);
+    rw_partition_submit(p, RW_JOB_SYNC, cut_work, cut_done);
+}

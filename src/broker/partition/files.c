@@ -1,0 +1,347 @@
+/*
+ * Runs the machine of a partition's files (part/files.h): its queues, and the jobs that open, close
+ * and delete logs. The jobs that cut and prune are in cut.c and retention.c.
+ *
+ * A partition's `link` is in to_recover or no_room while QUEUED, in open_logs or tired while OPEN,
+ * in to_end while it waits for its last job, and in overdue while retention has it on its list.
+ */
+#include "broker/partition/partitions_private.h"
+
+#include "broker/metrics/metrics.h"
+
+#define END_TOGETHER 12 /* logs that are closed or deleted at the same time, on all shards */
+#define WIDE_TOPIC   32 /* partitions */
+#define TELL_US      (60 * 1000000ll)
+#define AGAIN_US     100000
+#define SOON_US      2000
+
+static struct rw_partition *partition_of(struct rw_link *link)
+{
+    return RW_CONTAINER(link, struct rw_partition, link);
+}
+
+void rw_partition_submit(struct rw_partition *p, enum rw_job_class class,
+                         void (*work)(struct rw_job *), void (*done)(struct rw_job *))
+{
+    p->work.job = (struct rw_job){.work = work, .done = done};
+    rw_shard_submit(p->shard, class, &p->work.job);
+}
+
+/* ---- waiting for a turn, or for room ---- */
+
+/* Only some at a time, so that a crash does not start thousands of scans at once. */
+static void recover_some(struct rw_partitions *ps)
+{
+    const int slots =
+        rw_config_broker(ps->shard->config)->recovery_threads / ps->shard->broker->n_shards;
+    while (ps->recovering_now < (slots > 1 ? slots : 1) && !rw_list_empty(&ps->to_recover))
+        rw_partition_files_step(partition_of(rw_list_pop(&ps->to_recover)), RW_FILES_TURN);
+}
+
+void rw_partitions_retry_open(struct rw_partitions *ps, size_t most)
+{
+    struct rw_link now, *it;
+    rw_list_init(&now);
+    rw_list_push_all(&now, &ps->no_room);
+    for (; most > 0 && (it = rw_list_pop(&now)); most--)
+        if (ps->disk.refuse && rw_partition_is_unrecovered(partition_of(it)))
+            rw_list_push(&ps->no_room, it);
+        else
+            rw_partition_files_step(partition_of(it), RW_FILES_DEQUEUE);
+    rw_list_push_all(&ps->no_room, &now);
+}
+
+static void retry_due(struct rw_timer *t)
+{
+    struct rw_partitions *ps = RW_CONTAINER(t, struct rw_partitions, again);
+    rw_partitions_retry_open(ps, SIZE_MAX);
+    rw_idle_shrink(ps);
+}
+
+void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us)
+{
+    ps->again.fire = retry_due;
+    if (!ps->again.armed || ps->again.at_us > rw_shard_now_us(ps->shard) + us)
+        rw_timer_start_in(ps->shard->loop, &ps->again, us);
+}
+
+/* No space, open files or memory: others may have them to spare. Who waits goes on waiting. */
+static void wait_for_room(struct rw_partition *p, int code)
+{
+    struct rw_partitions *ps = p->shard->partitions;
+    const int64_t now = rw_shard_now_us(p->shard);
+    if (!ps->told_us || now - ps->told_us > TELL_US) {
+        ps->told_us = now;
+        rw_diag(p->shard->env->diag, RW_WARN, "partition",
+                code == RW_E_FULL
+                    ? "no space to open a log: once more when there is some"
+                    : "no open files or memory left to open a log: once more in a while",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", code));
+    }
+    if (code == RW_E_FULL)
+        rw_partitions_found_full(p->shard);
+    else
+        rw_idle_make_room_soon(ps);
+    rw_list_push(&ps->no_room, &p->link);
+    rw_partitions_retry_in(ps, AGAIN_US);
+}
+
+static void queue_to_open(struct rw_partition *p)
+{
+    struct rw_partitions *ps = p->shard->partitions;
+    rw_list_remove(&p->link);
+    if (rw_partition_is_unrecovered(p)) {
+        rw_list_push(&ps->to_recover, &p->link);
+        recover_some(ps);
+    } else if (!p->files.exist && !rw_tidy_for(p)) {
+        rw_list_push(&ps->no_room, &p->link);
+        rw_partitions_retry_in(ps, SOON_US);
+    } else if (!rw_idle_has_room(ps)) {
+        wait_for_room(p, RW_E_LIMIT);
+    } else {
+        rw_partition_files_step(p, RW_FILES_TURN);
+    }
+}
+
+/* ---- open ---- */
+
+static void open_done(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    struct rw_partitions *ps = p->shard->partitions;
+    const int code = p->work.code;
+    const bool was_unrecovered = rw_partition_is_unrecovered(p);
+    const enum rw_files_event event = !code                  ? RW_FILES_DONE
+                                      : rw_is_shortage(code) ? RW_FILES_NO_ROOM
+                                                             : RW_FILES_FAILED;
+    p->log = p->work.log;
+    p->work.log = NULL;
+    rw_idle_count(p);
+    if (rw_partition_is_leaving(p)) {
+        rw_overdue_end(p);
+        rw_partition_files_step(p, event);
+        return;
+    }
+    if (event == RW_FILES_NO_ROOM) {
+        wait_for_room(p, code);
+        rw_partition_files_step(p, event);
+        return;
+    }
+    ps->unrecovered -= was_unrecovered;
+    if (code)
+        rw_partition_failed(p, code);
+    else
+        rw_partition_take_up(p, was_unrecovered ? RW_PART_RECOVERED : RW_PART_APPENDED);
+    rw_partition_files_step(p, event);
+    if (!rw_partition_is_recovering(p))
+        rw_partition_wake_for_log(p);
+    if (p->overdue)
+        rw_retain_woken(p);
+    if (was_unrecovered && p->log &&
+        rw_idle_is_crowded(ps)) { /* the next ones need the descriptors */
+        p->used = false;
+        (void)rw_partition_rest(p);
+    }
+}
+
+static void recovery_done(struct rw_job *job)
+{
+    struct rw_partitions *ps = rw_partition_of_job(job)->shard->partitions;
+    ps->recovering_now--;
+    recover_some(ps);
+    open_done(job);
+}
+
+static void begin_open(struct rw_partition *p)
+{
+    p->found.is_traced = false;
+    p->work.config = p->config.log;
+    if (rw_partition_is_unrecovered(p)) {
+        p->shard->partitions->recovering_now++;
+        rw_partition_submit(p, RW_JOB_BACKGROUND, rw_partition_open_work, recovery_done);
+        return;
+    }
+    rw_idle_count_opening(p);
+    rw_partition_submit(p, RW_JOB_SYNC, rw_partition_open_work, open_done);
+}
+
+/* ---- close, to rest ---- */
+
+void rw_partition_hand_over(struct rw_partition *p)
+{
+    rw_timer_stop(p->shard->loop, &p->flush_timer);
+    rw_list_remove(&p->link);
+    rw_log_summarize(p->log, &p->summary);
+    /* Until the job has ended, the next start has to look at what is behind this. */
+    p->found.recovery_point = rw_log_recovery_point(p->log);
+    p->found.start = p->summary.start;
+    if (p->part.recovered || p->part.end > 0)
+        p->found.high_watermark = p->part.high_watermark;
+    p->found.clean = false;
+    p->work.log = p->log;
+    p->log = NULL;
+}
+
+static void close_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    p->work.code = rw_log_close_traced(p->work.log, &p->summary.traces);
+}
+
+static void note_closed(struct rw_partition *p)
+{
+    p->work.log = NULL;
+    rw_idle_count(p);
+    p->found.clean = p->found.is_traced = p->work.code == RW_OK;
+    if (p->found.clean)
+        p->found.recovery_point = p->summary.end;
+}
+
+static void close_done(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    struct rw_partitions *ps = p->shard->partitions;
+    note_closed(p);
+    ps->closing_now--;
+    if (rw_is_shortage(p->work.code))
+        /* Nothing is lost, but not all of it could be written: it is opened as after a crash. */
+        rw_diag(p->shard->env->diag, RW_WARN, "partition", "a log was not closed cleanly",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", p->work.code));
+    else if (p->work.code)
+        rw_partition_failed(p, p->work.code);
+    else
+        rw_partition_step(p,
+                          (struct rw_part_event){.kind = RW_PART_FLUSHED, .durable = p->part.end});
+    rw_idle_closed(ps);
+    rw_partition_files_step(p, RW_FILES_DONE);
+}
+
+static void begin_close(struct rw_partition *p)
+{
+    rw_cleaner_note_closing(p);
+    RW_TELL_LISTENERS(p, resting);
+    rw_partition_hand_over(p);
+    p->shard->partitions->closing_now++;
+    rw_partition_submit(p, RW_JOB_BACKGROUND, close_work, close_done);
+}
+
+/* ---- close for good, or delete ---- */
+
+/* Deleted while it waited to be opened, or because it could not be. What lies there under its name
+ * may be somebody else's, which was the reason then. */
+static int destroy_unopened(const struct rw_partition *p)
+{
+    const struct rw_env *env = p->shard->env;
+    struct rw_uuid id;
+    int rc = rw_log_dir_topic_id(env, p->dir, &id);
+    if (rc == RW_OK && !rw_uuid_eq(id, p->topic_id)) {
+        rw_diag(env->diag, RW_WARN, "partition", "directory of an unknown topic, left alone",
+                rw_kv_str("dir", p->dir));
+        return RW_OK;
+    }
+    return rc && rc != RW_E_NOT_FOUND ? rc : rw_log_remove(env, p->dir);
+}
+
+/* A new topic of this name would rewrite the checkpoints once for each partition
+ * (forget_namesake). Narrow topics are left to that, so that deleting many of them rewrites
+ * nothing. */
+static void forget_wide_topic(const struct rw_partition *p)
+{
+    const struct rw_store *store = p->shard->broker->store;
+    int rc =
+        p->index < WIDE_TOPIC ? RW_OK : rw_log_dir_forget_topic(store->dir, p->topic, p->index);
+    if (rc)
+        rw_diag(p->shard->env->diag, RW_WARN, "checkpoint", "could not write a checkpoint",
+                rw_kv_code("error", rc));
+}
+
+static void end_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    if (p->files.fate == RW_FATE_CLOSE) {
+        close_work(job);
+        return;
+    }
+    p->work.code = p->work.log ? rw_log_destroy(p->work.log) : destroy_unopened(p);
+    forget_wide_topic(p);
+}
+
+static void end_done(struct rw_job *job);
+
+/* Most of such a job is waiting for the disk: several wait together, and leave workers to
+ * producers' syncs. */
+static void end_some(struct rw_partitions *ps)
+{
+    const int together = END_TOGETHER / ps->shard->broker->n_shards;
+    while (ps->ending_now < (together > 1 ? together : 1) && !rw_list_empty(&ps->to_end)) {
+        ps->ending_now++;
+        rw_partition_submit(partition_of(rw_list_pop(&ps->to_end)), RW_JOB_SYNC, end_work,
+                            end_done);
+    }
+}
+
+static void end_done(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    const bool deletes = p->files.fate == RW_FATE_DELETE;
+    p->shard->partitions->ending_now--;
+    end_some(p->shard->partitions);
+    note_closed(p);
+    if (p->work.code)
+        rw_diag(p->shard->env->diag, RW_ERROR, "partition",
+                deletes ? "could not delete a log" : "could not close a log cleanly",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", p->work.code));
+    rw_partition_files_step(p, RW_FILES_DONE);
+}
+
+static void begin_end(struct rw_partition *p)
+{
+    if (p->log)
+        rw_partition_hand_over(p);
+    rw_list_push(&p->shard->partitions->to_end, &p->link);
+    end_some(p->shard->partitions);
+}
+
+/* ---- the step ---- */
+
+static struct rw_files_use use_of(const struct rw_partition *p)
+{
+    const bool writes = !rw_list_empty(&p->appends) && !rw_partitions_disk_full(p->shard);
+    return (struct rw_files_use){
+        .wanted = !p->part.recovered || !rw_list_empty(&p->for_log) || writes || p->overdue,
+        .busy = p->held || !rw_list_empty(&p->due) || (p->log && !rw_flusher_idle(&p->flusher)),
+        .in_journal = rw_journal_may_have(p),
+        .offline = p->part.offline};
+}
+
+void rw_partition_files_step(struct rw_partition *p, enum rw_files_event event)
+{
+    switch (rw_files_step(&p->files, event, use_of(p))) {
+    case RW_FILES_WAIT:
+        break;
+    case RW_FILES_QUEUE:
+        queue_to_open(p);
+        break;
+    case RW_FILES_BEGIN_OPEN:
+        begin_open(p);
+        break;
+    case RW_FILES_BEGIN_PRUNE:
+        rw_partition_begin_prune(p);
+        break;
+    case RW_FILES_EMPTY_JOURNAL:
+        rw_journal_empty(&p->shard->partitions->journal);
+        break;
+    case RW_FILES_BEGIN_CUT:
+        rw_partition_begin_cut(p);
+        break;
+    case RW_FILES_BEGIN_CLOSE:
+        begin_close(p);
+        break;
+    case RW_FILES_BEGIN_END:
+        begin_end(p);
+        break;
+    case RW_FILES_FORGET:
+        rw_partition_forget(p);
+        break;
+    }
+}

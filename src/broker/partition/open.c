@@ -1,0 +1,119 @@
+/* The job that opens a partition's log, and recovers it after a crash. Blocking code. */
+#include "broker/partition/partitions_private.h"
+
+#include "broker/connection/conn.h"
+#include "log/path.h"
+#include "log/segment.h"
+
+/* What the checkpoints say of this name may be about an earlier topic: its log start would delete
+ * the records of this one, its recovery point would keep what a crash left torn. They must not only
+ * be ignored but go, or they are found after the next crash. */
+static int forget_namesake(struct rw_partition *p)
+{
+    const struct rw_store *store = p->shard->broker->store;
+    struct rw_uuid id;
+    if (!p->found.is_new && rw_log_dir_topic_id(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND) {
+        p->found.is_new =
+            true; /* made by a change, and the broker died before the directory was there */
+        p->found.high_watermark = -1;
+    }
+    int rc = RW_OK;
+    for (int i = 0; p->found.is_new && i < RW_CHECKPOINTS && rc == RW_OK; i++)
+        rc = rw_log_dir_set_checkpoint(store->dir, (enum rw_checkpoint)i, p->topic, p->index, -1);
+    return rc;
+}
+
+/* A log that was closed has what its summary says, or more. */
+static int check_end(const struct rw_partition *p, int64_t end)
+{
+    if (end >= p->summary.end)
+        return RW_OK;
+    rw_diag(p->shard->env->diag, RW_ERROR, "partition",
+            "records are missing from a log that was closed", rw_kv_str("dir", p->dir),
+            rw_kv_int("end", end), rw_kv_int("expected", p->summary.end));
+    return RW_E_CORRUPT;
+}
+
+/* Opening would make new files where somebody took them away, and then they could not be put
+ * back. */
+static int check_files(const struct rw_partition *p)
+{
+    const struct rw_log_traces *traces = &p->summary.traces;
+    const struct rw_env *env = p->shard->env;
+    struct rw_stat st;
+    if (p->summary.end == 0)
+        return RW_OK;
+    int rc = traces->log_id ? rw_segment_stat(env, p->dir, traces->base, &st)
+                            : env->vfs->ops->stat(env->vfs, p->dir, &st);
+    if (rc != RW_E_NOT_FOUND)
+        return RW_OK; /* opening it will tell more */
+    rw_diag(p->shard->env->diag, RW_ERROR, "partition",
+            "the directory of a partition is missing, or the newest of its files: put them back, "
+            "or make an empty directory to begin anew, and start the broker again",
+            rw_kv_str("dir", p->dir), rw_kv_int("end", p->summary.end));
+    return RW_E_NOT_FOUND;
+}
+
+static int count_segment(void *count, const char *name)
+{
+    *(int64_t *)count += rw_name_ends(name, RW_SUFFIX_LOG);
+    return RW_OK;
+}
+
+/* Trying such a log again would only take the descriptors from all others. */
+static bool exceeds_file_limit(const struct rw_partition *p)
+{
+    const struct rw_env *env = p->shard->env;
+    const int64_t limit = p->shard->conns->limits->files_max;
+    int64_t segments = 0;
+    if (!limit || env->vfs->ops->list(env->vfs, p->dir, count_segment, &segments) ||
+        segments * RW_LOG_FILES <= limit)
+        return false;
+    rw_diag(env->diag, RW_ERROR, "partition",
+            "a log has more files than may be open: raise ulimit -n or LimitNOFILE, and restart",
+            rw_kv_str("dir", p->dir), rw_kv_int("files", segments * RW_LOG_FILES),
+            rw_kv_int("limit", limit));
+    return true;
+}
+
+void rw_partition_open_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    const struct rw_store *store = p->shard->broker->store;
+    p->work.code = check_files(p);
+    if (p->work.code == RW_OK)
+        p->work.code = forget_namesake(p);
+    if (p->work.code)
+        return;
+    struct rw_log_open_args args = {
+        .clean = p->found.clean && !p->found.is_new,
+        .recovery_point = p->found.is_new ? 0 : p->found.recovery_point,
+        .start_offset = p->found.is_new ? 0 : p->found.start,
+        .topic_id = p->topic_id,
+        .topic_name = p->topic,
+    };
+    p->work.code = rw_log_open(p->shard->env, p->dir, &p->work.config, &args, &p->work.log);
+    if (p->work.code == RW_E_LIMIT && exceeds_file_limit(p))
+        p->work.code = RW_E_TOO_BIG;
+    if (p->work.code == RW_OK)
+        p->work.code = check_end(p, rw_log_end(p->work.log));
+    /* A recovery point above the end must go before the log grows past it with other records: after
+     * the next crash it would be taken for their proof. */
+    if (p->work.code == RW_OK && args.recovery_point > rw_log_end(p->work.log))
+        p->work.code = rw_log_dir_set_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic,
+                                                 p->index, rw_log_end(p->work.log));
+    if (p->work.code == RW_OK && p->journal.needs_restore)
+        p->work.code = rw_journal_recovery_restore(store->journal_recovery, p->work.log, p->index);
+    /* After a crash the end of the log may be in the page cache only. It was shown and acknowledged
+     * before; it must be durable before anybody is told where the log ends. */
+    if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))
+        p->work.code = rw_log_flush_now(p->work.log, NULL);
+    if (p->work.code == RW_OK && p->journal.needs_restore) {
+        p->journal.needs_restore = false;
+        rw_journal_recovery_release(store->journal_recovery);
+    }
+    if (p->work.code && p->work.log) {
+        (void)rw_log_close(p->work.log, false); /* the first failure is the one to report */
+        p->work.log = NULL;
+    }
+}

@@ -1,0 +1,192 @@
+/*
+ * One follower: when it may fetch, and what it does with the leader's answer.
+ *
+ *   the leader says                    the follower
+ *   your last epoch ended elsewhere    cuts its log, and asks again (KIP-595)
+ *   I have nothing at your offset      begins anew at the leader's log start
+ *   another error                      asks again after a pause: one of the two images is behind
+ *   batches, or none                   appends and syncs them; takes high watermark and log start
+ */
+#include "broker/replica/replicas_private.h"
+
+#include "broker/metrics/metrics.h"
+#include "wire/error.h"
+
+enum { FIRST_PAUSE_US = 2000, DOUBLINGS_MAX = 20, TELL_AFTER = 12 /* failures */ };
+
+/* ---- waiting ---- */
+
+static void wait_ended(struct rw_waiter *w)
+{
+    struct rw_replica *r = RW_CONTAINER(w, struct rw_replica, waiter);
+    if (r->is_syncing)
+        rw_fetcher_end_sync(r);
+    else
+        rw_fetcher_changed(r);
+}
+
+static void wait_for_log(struct rw_replica *r)
+{
+    r->waiter.wake = wait_ended;
+    rw_partition_wait_log(r->partition, &r->waiter);
+}
+
+static void wait_for_sync(struct rw_replica *r)
+{
+    r->waiter.wake = wait_ended;
+    r->waiter.offset = r->partition->part.end;
+    rw_partition_wait(r->partition, RW_MARK_DURABLE, &r->waiter);
+}
+
+static void pause_ended(struct rw_timer *t)
+{
+    rw_fetcher_changed(RW_CONTAINER(t, struct rw_replica, pause));
+}
+
+static void pause_after(struct rw_replica *r, int16_t error, int code)
+{
+    const struct rw_partition *p = r->partition;
+    const int64_t most_us = rw_config_broker(p->shard->config)->replica_fetch_backoff_ms * 1000;
+    const int64_t pause_us = (int64_t)FIRST_PAUSE_US << r->failures;
+    r->failures += r->failures < DOUBLINGS_MAX;
+    if (r->failures == TELL_AFTER)
+        rw_diag(p->shard->env->diag, RW_WARN, "replica", "cannot copy a partition; trying on",
+                rw_kv_str("dir", p->dir), rw_kv_int("leader", p->part.leader),
+                rw_kv_int("offset", p->part.end), rw_kv_int("answer", error),
+                rw_kv_code("error", code));
+    r->pause.fire = pause_ended;
+    rw_timer_start_in(p->shard->loop, &r->pause, pause_us < most_us ? pause_us : most_us);
+}
+
+void rw_copy_reset(struct rw_replica *r)
+{
+    rw_list_remove(&r->waiter.link);
+    rw_timer_stop(r->partition->shard->loop, &r->pause);
+    r->failures = 0;
+    if (r->is_syncing)
+        rw_fetcher_end_sync(r);
+}
+
+bool rw_copy_is_ready(struct rw_replica *r)
+{
+    const struct rw_partition *p = r->partition;
+    if (p->part.offline || r->pause.armed || !rw_list_empty(&r->waiter.link))
+        return false;
+    if (rw_partition_is_recovering(p))
+        wait_for_log(r);
+    else if (!rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end))
+        wait_for_sync(r);
+    return rw_list_empty(&r->waiter.link);
+}
+
+/* ---- the leader's answer ---- */
+
+static void cut_log(struct rw_replica *r, struct rw_cut cut)
+{
+    rw_partition_cut(r->partition, cut);
+    pause_after(r, RW_KERR_NONE, RW_OK); /* a cut may fail, for want of space */
+}
+
+struct whole_batches {
+    size_t bytes;
+    int64_t first_offset;
+    bool has_markers;
+};
+
+/* The leader's limit may end its answer inside of a batch. */
+static struct whole_batches find_whole_batches(struct rw_wire_records records)
+{
+    struct whole_batches found = {0};
+    struct rw_batch b;
+    while (found.bytes < records.n &&
+           rw_batch_decode(records.p + found.bytes, records.n - found.bytes, &b) == RW_OK &&
+           rw_batch_size(&b) <= records.n - found.bytes) {
+        if (found.bytes == 0)
+            found.first_offset = b.base_offset;
+        found.has_markers |= rw_batch_is_control(&b);
+        found.bytes += rw_batch_size(&b);
+    }
+    return found;
+}
+
+/* False: the replica has something else to do first. */
+static bool append_batches(struct rw_replica *r, struct rw_wire_records records)
+{
+    struct rw_partition *p = r->partition;
+    const struct whole_batches found = find_whole_batches(records);
+    /* The leader's log starts inside of this batch. */
+    if (found.bytes > 0 && found.first_offset < p->part.end && p->part.start == p->part.end) {
+        cut_log(r, (struct rw_cut){.everything = true, .offset = found.first_offset});
+        return false;
+    }
+    const int rc = found.bytes ? rw_partition_copy(p, (uint8_t *)(uintptr_t)records.p, found.bytes,
+                                                   found.has_markers)
+                               : RW_E_CORRUPT;
+    if (rc)
+        pause_after(r, RW_KERR_NONE, rc);
+    else
+        rw_metric_add(p->shard->metrics, RW_METRIC_REPLICATED_BYTES, (int64_t)found.bytes);
+    return rc == RW_OK;
+}
+
+static int64_t start_to_take(const struct rw_partition *p,
+                             const struct rw_fetch_response_partition *row)
+{
+    return row->log_start_offset < p->part.high_watermark ? row->log_start_offset
+                                                          : p->part.high_watermark;
+}
+
+static void take_positions(struct rw_partition *p, const struct rw_fetch_response_partition *row)
+{
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TOLD,
+                                                .high_watermark = row->high_watermark,
+                                                .everywhere = row->replicated_offset});
+}
+
+static void take_records(struct rw_replica *r, const struct rw_fetch_response_partition *row)
+{
+    struct rw_partition *p = r->partition;
+    const bool has_records = row->records.n > 0;
+    take_positions(p, row);
+    if (!has_records && start_to_take(p, row) <= p->part.start) {
+        r->failures = 0;
+        return;
+    }
+    rw_fetcher_changed(r);
+    if (has_records && rw_partitions_disk_full(p->shard) && !p->is_internal) {
+        pause_after(r, RW_KERR_NONE, RW_E_FULL);
+        return;
+    }
+    if (!p->log) { /* it asks again when the log is open */
+        wait_for_log(r);
+        return;
+    }
+    if ((has_records && !append_batches(r, row->records)) || p->part.offline)
+        return;
+    r->failures = 0;
+    take_positions(p, row);
+    const int rc =
+        start_to_take(p, row) > p->part.start ? rw_partition_trim(p, start_to_take(p, row)) : RW_OK;
+    if (rc) {
+        pause_after(r, RW_KERR_NONE, rc);
+    } else if (!p->part.offline && !rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end)) {
+        rw_fetcher_begin_sync(r);
+        wait_for_sync(r);
+    }
+}
+
+void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row)
+{
+    if (!row->error_code && row->diverging_epoch.end_offset < 0) {
+        take_records(r, row);
+        return;
+    }
+    rw_fetcher_changed(r);
+    if (!row->error_code)
+        cut_log(r, (struct rw_cut){.epoch = row->diverging_epoch.epoch,
+                                   .offset = row->diverging_epoch.end_offset});
+    else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && row->log_start_offset >= 0)
+        cut_log(r, (struct rw_cut){.everything = true, .offset = row->log_start_offset});
+    else
+        pause_after(r, row->error_code, RW_OK);
+}

@@ -1,0 +1,91 @@
+/*
+ * The controller makes a replica the leader only if the directory that it has on record is one of
+ * its broker's (KIP-858). That is how a single replica steps back while its broker goes on:
+ *
+ *   the replica                                          tells the controller
+ *   is in sync, but its log has failed                   "lost": it leaves the set and the lead
+ *   leads on a full disk, and the set can do without it  the same
+ *   works and is outside of the set                      this broker's directory
+ *
+ * One that is in sync with another directory on record has a new disk and says nothing: it must not
+ * lead with a log that it no longer has.
+ */
+#include "broker/replica/replicas_private.h"
+
+#define TOGETHER 1000
+
+static const struct rw_uuid lost = {.b[15] = 1};
+
+/* False: the record is right. */
+static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_id)
+{
+    const struct rw_shard *s = p->shard;
+    const struct rw_meta_partition *m = rw_meta_partition(&s->view->meta, p->topic_id, p->index);
+    const int32_t self = s->replicas->self,
+                  at = m ? rw_meta_index_of(m->replicas, m->n_replicas, self) : -1;
+    if (at < 0 || !m->directories)
+        return false;
+    const struct rw_uuid recorded = m->directories[at];
+    if (!rw_meta_has_id(m->isr, m->n_isr, self)) {
+        *ret_id = s->broker->store->identity.directory_id;
+        return !p->part.offline && !rw_uuid_is_zero(recorded) && !rw_uuid_eq(recorded, *ret_id);
+    }
+    const bool is_full = m->leader == self && !p->is_internal && rw_partitions_disk_full(s) &&
+                         m->n_isr > rw_part_in_sync_min(&p->part);
+    *ret_id = lost;
+    return m->n_isr > 1 && (p->part.offline || is_full) && !rw_uuid_eq(recorded, lost);
+}
+
+void rw_directories_check(struct rw_replica *r)
+{
+    struct rw_uuid id;
+    if (directory_to_tell(r->partition, &id))
+        rw_errand_add(r->partition->shard->replicas->directories, &r->misplaced);
+}
+
+/* Replicas stay on the list until the image shows what they asked for. */
+static bool prepare_request(struct rw_errand *e)
+{
+    struct rw_assign_replicas_to_dirs_request *q = rw_arena_zalloc(&e->arena, sizeof(*q));
+    struct rw_assign_replicas_to_dirs_request_directory *dirs =
+        rw_arena_array(&e->arena, TOGETHER, sizeof(*dirs));
+    struct rw_assign_replicas_to_dirs_request_topic *topics =
+        rw_arena_array(&e->arena, TOGETHER, sizeof(*topics));
+    struct rw_assign_replicas_to_dirs_request_partition *rows =
+        rw_arena_array(&e->arena, TOGETHER, sizeof(*rows));
+    int32_t n = 0;
+    if (!q || !dirs || !topics || !rows)
+        return false;
+    RW_LIST_EACH_SAFE (it, next, &e->due) {
+        const struct rw_partition *p = RW_CONTAINER(it, struct rw_replica, misplaced)->partition;
+        if (n == TOGETHER)
+            break;
+        if (!directory_to_tell(p, &dirs[n].id)) {
+            rw_list_remove(it);
+            continue;
+        }
+        rows[n].partition_index = p->index;
+        topics[n] = (struct rw_assign_replicas_to_dirs_request_topic){
+            .topic_id = p->topic_id, .n_partitions = 1, .partitions = &rows[n]};
+        dirs[n].topics = &topics[n];
+        dirs[n++].n_topics = 1;
+    }
+    *q = (struct rw_assign_replicas_to_dirs_request){.broker_id = e->shard->replicas->self,
+                                                     .broker_epoch = e->shard->view->broker_epoch,
+                                                     .n_directories = n,
+                                                     .directories = dirs};
+    e->ask.api_key = RW_API_ASSIGN_REPLICAS_TO_DIRS;
+    e->ask.request = q;
+    return n > 0;
+}
+
+static bool wait_for_image(struct rw_errand *e)
+{
+    (void)e;
+    return false;
+}
+
+struct rw_errand *rw_directories_new(struct rw_shard *s)
+{
+    return rw_errand_new(s, prepare_request, wait_for_image);
+}

@@ -1,0 +1,364 @@
+/*
+ * A shard's followers of one leader: one connection, one fetch session (KIP-227), one request at a
+ * time. A round is: fetch, append, sync, and the next fetch says how far the syncs have come.
+ *
+ * A request names only the replicas that have changed, so idle ones cost nothing. One that is not
+ * ready leaves the session until it is, and holds up nobody.
+ */
+#include "broker/replica/replicas_private.h"
+
+#include "base/mem.h"
+#include "broker/peer/peer.h"
+#include "wire/error.h"
+
+enum { FETCH_VERSION = 17, FIRST_PAUSE_US = 5000, FRAME_KEPT_BYTES = 64 << 10 };
+
+struct departed {
+    struct rw_uuid topic_id;
+    int32_t index;
+};
+
+struct rw_fetcher {
+    struct rw_shard *shard;
+    struct rw_link link;
+    int32_t leader;
+    struct rw_link members, changed;
+    struct departed *departed; /* still in the session */
+    size_t n_departed, departed_cap;
+    int32_t session_id, session_epoch; /* epoch 0: the next request begins a session */
+    size_t syncing;                    /* members */
+    struct rw_timer timer;             /* the next request, or a nudge */
+    int64_t pause_us;                  /* after a failure; else 0 */
+    bool is_fetching, is_nudging, is_taking;
+    struct rw_peer *peer;
+    struct rw_peer_call fetch, nudge;
+    struct rw_arena arena, nudge_arena;
+    struct rw_buf frame;
+};
+
+static void fetch_next(struct rw_fetcher *f);
+
+/* ---- members ---- */
+
+static void timer_fired(struct rw_timer *t);
+
+static struct rw_fetcher *find_or_make_fetcher(struct rw_shard *s, int32_t leader)
+{
+    RW_LIST_EACH (it, &s->replicas->fetchers)
+        if (RW_CONTAINER(it, struct rw_fetcher, link)->leader == leader)
+            return RW_CONTAINER(it, struct rw_fetcher, link);
+    struct rw_fetcher *f = rw_alloc(sizeof(*f));
+    struct rw_peer *peer = f ? rw_peer_new(s, "follower") : NULL;
+    if (!peer) {
+        rw_free(f);
+        return NULL;
+    }
+    *f = (struct rw_fetcher){.shard = s, .leader = leader, .peer = peer, .timer.fire = timer_fired};
+    rw_list_init(&f->members);
+    rw_list_init(&f->changed);
+    rw_arena_init(&f->arena, 0);
+    rw_arena_init(&f->nudge_arena, 0);
+    rw_list_push(&s->replicas->fetchers, &f->link);
+    return f;
+}
+
+static void free_fetcher(struct rw_fetcher *f)
+{
+    rw_list_remove(&f->link);
+    rw_timer_stop(f->shard->loop, &f->timer);
+    rw_peer_free(f->peer);
+    rw_arena_deinit(&f->arena);
+    rw_arena_deinit(&f->nudge_arena);
+    rw_buf_deinit(&f->frame);
+    rw_free(f->departed);
+    rw_free(f);
+}
+
+void rw_fetchers_free(struct rw_replicas *rs)
+{
+    RW_LIST_EACH_SAFE (it, next, &rs->fetchers)
+        free_fetcher(RW_CONTAINER(it, struct rw_fetcher, link));
+}
+
+static void look_soon(struct rw_fetcher *f)
+{
+    if (!f->timer.armed && !f->is_taking && !f->syncing)
+        rw_timer_start_in(f->shard->loop, &f->timer, 0);
+}
+
+void rw_fetcher_changed(struct rw_replica *r)
+{
+    if (rw_list_empty(&r->changed))
+        rw_list_push(&r->fetcher->changed, &r->changed);
+    look_soon(r->fetcher);
+}
+
+static void leave_session(struct rw_fetcher *f, struct rw_replica *r)
+{
+    if (!r->in_session)
+        return;
+    r->in_session = false;
+    struct departed *grown =
+        rw_array_grow(f->departed, f->n_departed, &f->departed_cap, sizeof(*grown));
+    if (!grown) {
+        rw_peer_reset(f->peer); /* the session ends with its connection */
+        return;
+    }
+    f->departed = grown;
+    f->departed[f->n_departed++] = (struct departed){r->partition->topic_id, r->partition->index};
+}
+
+void rw_fetcher_leave(struct rw_replica *r)
+{
+    struct rw_fetcher *f = r->fetcher;
+    if (!f)
+        return;
+    rw_copy_reset(r);
+    leave_session(f, r);
+    rw_list_remove(&r->member);
+    rw_list_remove(&r->changed);
+    r->fetcher = NULL;
+    look_soon(f);
+}
+
+int rw_fetcher_follow(struct rw_replica *r, int32_t leader)
+{
+    if (!r->fetcher || r->fetcher->leader != leader) {
+        rw_fetcher_leave(r);
+        r->fetcher = find_or_make_fetcher(r->partition->shard, leader);
+        if (!r->fetcher)
+            return RW_E_NOMEM;
+        rw_list_push(&r->fetcher->members, &r->member);
+    }
+    if (r->fetcher->pause_us) { /* the controller has just chosen it, so it may be back */
+        r->fetcher->pause_us = 0;
+        rw_timer_stop(r->partition->shard->loop, &r->fetcher->timer);
+    }
+    rw_fetcher_changed(r);
+    return RW_OK;
+}
+
+void rw_fetcher_begin_sync(struct rw_replica *r)
+{
+    r->is_syncing = true;
+    r->fetcher->syncing++;
+}
+
+void rw_fetcher_end_sync(struct rw_replica *r)
+{
+    struct rw_fetcher *f = r->fetcher;
+    r->is_syncing = false;
+    f->syncing--;
+    rw_fetcher_changed(r);
+}
+
+/* ---- the request ---- */
+
+static struct rw_fetch_request blank_request(const struct rw_fetcher *f)
+{
+    struct rw_fetch_request q;
+    rw_fetch_request_init(&q);
+    q.replica_state.replica_id = f->shard->replicas->self;
+    q.replica_state.replica_epoch = f->shard->view->broker_epoch;
+    return q;
+}
+
+static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
+                          struct rw_fetch_request_partition *row)
+{
+    const struct rw_partition *p = r->partition;
+    rw_fetch_request_partition_init(row);
+    row->partition = p->index;
+    row->current_leader_epoch = r->told_epoch = p->part.leader_epoch;
+    row->fetch_offset = r->told_end = p->part.end;
+    row->last_fetched_epoch = p->part.start < p->part.end ? rw_partition_latest_epoch(p) : -1;
+    row->log_start_offset = p->part.start;
+    row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;
+    r->in_session = true;
+    if (q->n_topics == 0 || !rw_uuid_eq(q->topics[q->n_topics - 1].topic_id, p->topic_id)) {
+        rw_fetch_request_topic_init(&q->topics[q->n_topics]);
+        q->topics[q->n_topics].topic_id = p->topic_id;
+        q->topics[q->n_topics++].partitions = row;
+    }
+    q->topics[q->n_topics - 1].n_partitions++;
+}
+
+static bool name_changed(struct rw_fetcher *f, struct rw_fetch_request *q)
+{
+    size_t n = 1;
+    RW_LIST_EACH (it, &f->changed)
+        n++;
+    struct rw_fetch_request_partition *row = rw_arena_array(&f->arena, n, sizeof(*row));
+    q->topics = rw_arena_array(&f->arena, n, sizeof(*q->topics));
+    if (!row || !q->topics)
+        return false;
+    for (struct rw_link *it; --n > 0 && (it = rw_list_pop(&f->changed));) {
+        struct rw_replica *r = RW_CONTAINER(it, struct rw_replica, changed);
+        if (rw_copy_is_ready(r))
+            name_position(r, q, row++);
+        else
+            leave_session(f, r);
+    }
+    return true;
+}
+
+static bool name_departed(struct rw_fetcher *f, struct rw_fetch_request *q)
+{
+    q->forgotten_topics_data =
+        rw_arena_array(&f->arena, f->n_departed + 1, sizeof(*q->forgotten_topics_data));
+    for (size_t i = 0; q->forgotten_topics_data && i < f->n_departed; i++) {
+        struct departed *d = &f->departed[i];
+        const struct rw_partition *p = rw_partition_find(f->shard, d->topic_id, d->index);
+        if (p && p->replica && p->replica->fetcher == f && p->replica->in_session)
+            continue; /* it has come back */
+        struct rw_fetch_request_forgotten_topic *t =
+            &q->forgotten_topics_data[q->n_forgotten_topics_data++];
+        rw_fetch_request_forgotten_topic_init(t);
+        t->topic_id = d->topic_id;
+        t->partitions = &d->index;
+        t->n_partitions = 1;
+    }
+    f->n_departed = 0;
+    return q->forgotten_topics_data != NULL;
+}
+
+static void begin_session(struct rw_fetcher *f)
+{
+    f->n_departed = 0;
+    RW_LIST_EACH (it, &f->members) {
+        struct rw_replica *r = RW_CONTAINER(it, struct rw_replica, member);
+        r->in_session = false;
+        if (rw_list_empty(&r->changed))
+            rw_list_push(&f->changed, &r->changed);
+    }
+}
+
+static void fetch_failed(struct rw_fetcher *f, int code, int16_t error)
+{
+    const int64_t most_us = rw_config_broker(f->shard->config)->replica_fetch_backoff_ms * 1000;
+    const int64_t pause_us = f->pause_us ? f->pause_us * 2 : FIRST_PAUSE_US;
+    if (pause_us >= most_us && f->pause_us < most_us)
+        rw_diag(f->shard->env->diag, RW_WARN, "replica", "cannot fetch from a leader; trying on",
+                rw_kv_int("leader", f->leader), rw_kv_code("error", code),
+                rw_kv_int("answer", error));
+    f->pause_us = pause_us < most_us ? pause_us : most_us;
+    f->session_epoch = 0;
+    rw_timer_start_in(f->shard->loop, &f->timer, f->pause_us);
+}
+
+static void fetch_answered(struct rw_peer_call *c);
+
+static void fetch_next(struct rw_fetcher *f)
+{
+    const struct rw_broker_config *config = rw_config_broker(f->shard->config);
+    struct rw_fetch_request q = blank_request(f);
+    const char *host;
+    uint16_t port;
+    if (!rw_view_peer_address(f->shard, f->leader, &host, &port)) {
+        fetch_failed(f, RW_E_NOT_FOUND, RW_KERR_NONE);
+        return;
+    }
+    rw_peer_aim(f->peer, host, port);
+    rw_arena_reset(&f->arena);
+    if (f->session_epoch == 0)
+        begin_session(f);
+    if (!name_changed(f, &q) || !name_departed(f, &q)) {
+        fetch_failed(f, RW_E_NOMEM, RW_KERR_NONE);
+        return;
+    }
+    if (f->session_epoch == 0 && q.n_topics == 0)
+        return; /* nobody is ready */
+    q.max_wait_ms = (int32_t)config->replica_fetch_wait_ms;
+    q.min_bytes = 1;
+    q.max_bytes = (int32_t)config->replica_fetch_response_bytes;
+    q.session_id = f->session_epoch ? f->session_id : 0;
+    q.session_epoch = f->session_epoch;
+    f->fetch = (struct rw_peer_call){.api_key = RW_API_FETCH,
+                                     .version = FETCH_VERSION,
+                                     .request = &q,
+                                     .arena = &f->arena,
+                                     .frame = &f->frame,
+                                     .answer_bytes = INT32_MAX,
+                                     .timeout_us =
+                                         (config->replica_socket_timeout_ms + q.max_wait_ms) * 1000,
+                                     .done = fetch_answered};
+    f->is_fetching = true;
+    rw_peer_call(f->peer, &f->fetch);
+}
+
+/* ---- news while the leader holds a request ---- */
+
+static void nudge_answered(struct rw_peer_call *c)
+{
+    struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, nudge);
+    f->is_nudging = false;
+    rw_arena_reset(&f->nudge_arena);
+    if (!c->code && !rw_list_empty(&f->changed))
+        look_soon(f);
+}
+
+/* An empty fetch behind it ends its wait; a new follower would otherwise hold up writers for
+ * replica.fetch.wait.max.ms. */
+static void nudge_leader(struct rw_fetcher *f)
+{
+    const struct rw_fetch_request q = blank_request(f);
+    f->nudge = (struct rw_peer_call){.api_key = RW_API_FETCH,
+                                     .version = FETCH_VERSION,
+                                     .request = &q,
+                                     .arena = &f->nudge_arena,
+                                     .timeout_us = f->fetch.timeout_us,
+                                     .done = nudge_answered};
+    f->is_nudging = true;
+    rw_peer_call(f->peer, &f->nudge);
+}
+
+static void timer_fired(struct rw_timer *t)
+{
+    struct rw_fetcher *f = RW_CONTAINER(t, struct rw_fetcher, timer);
+    if (rw_list_empty(&f->members))
+        free_fetcher(f);
+    else if (!f->is_fetching && !f->syncing)
+        fetch_next(f);
+    else if (f->is_fetching && !f->is_nudging && !rw_list_empty(&f->changed))
+        nudge_leader(f);
+}
+
+/* ---- the answer ---- */
+
+/* A row answers what the session had of the replica: it counts only if that still holds. */
+static void take_row(struct rw_fetcher *f, struct rw_uuid topic_id,
+                     const struct rw_fetch_response_partition *row)
+{
+    const struct rw_partition *p = rw_partition_find(f->shard, topic_id, row->partition_index);
+    struct rw_replica *r = p ? p->replica : NULL;
+    if (!r || r->fetcher != f || !r->in_session)
+        return;
+    if (r->told_epoch == p->part.leader_epoch && r->told_end == p->part.end && rw_copy_is_ready(r))
+        rw_copy_take(r, row);
+    else
+        rw_fetcher_changed(r);
+}
+
+static void fetch_answered(struct rw_peer_call *c)
+{
+    struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch);
+    const struct rw_fetch_response *answer = c->response;
+    f->is_fetching = false;
+    if (c->code || answer->error_code) {
+        fetch_failed(f, c->code, c->code ? (int16_t)RW_KERR_NONE : answer->error_code);
+        return;
+    }
+    f->pause_us = 0;
+    f->session_id = answer->session_id;
+    f->session_epoch = !f->session_id                  ? 0
+                       : f->session_epoch == INT32_MAX ? 1
+                                                       : f->session_epoch + 1;
+    f->is_taking = true;
+    for (int32_t t = 0; t < answer->n_responses; t++)
+        for (int32_t i = 0; i < answer->responses[t].n_partitions; i++)
+            take_row(f, answer->responses[t].topic_id, &answer->responses[t].partitions[i]);
+    f->is_taking = false;
+    if (answer->n_responses == 0 && f->frame.cap > FRAME_KEPT_BYTES)
+        rw_buf_deinit(&f->frame);
+    look_soon(f);
+}

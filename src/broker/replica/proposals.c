@@ -1,0 +1,153 @@
+/*
+ * Carries leaders' proposals for their in-sync sets to the controller (AlterPartition, KIP-497).
+ * part/isr.c makes them. An accepted one takes effect when the image shows it.
+ */
+#include "broker/replica/replicas_private.h"
+
+#include "wire/error.h"
+
+#define TOGETHER 1000
+
+/* ---- the request ---- */
+
+static bool describe_proposal(struct rw_errand *e, const struct rw_partition *p,
+                              struct rw_alter_partition_request_partition *row)
+{
+    const struct rw_isr *isr = &p->part.isr;
+    struct rw_alter_partition_request_new_isr_with_epoch *members =
+        rw_arena_array(&e->arena, (size_t)isr->n_followers + 1, sizeof(*members));
+    int32_t n = 0;
+    if (!members)
+        return false;
+    members[n].broker_id = p->part.leader;
+    members[n++].broker_epoch = e->shard->view->broker_epoch;
+    for (int32_t i = 0; i < isr->n_followers; i++)
+        if (isr->followers[i].proposed) {
+            members[n].broker_id = isr->followers[i].id;
+            members[n++].broker_epoch = isr->followers[i].proposed_epoch;
+        }
+    *row = (struct rw_alter_partition_request_partition){.partition_index = p->index,
+                                                         .leader_epoch = p->part.leader_epoch,
+                                                         .partition_epoch = isr->partition_epoch,
+                                                         .leader_recovery_state = RW_META_RECOVERED,
+                                                         .new_isr_with_epochs = members,
+                                                         .n_new_isr_with_epochs = n};
+    return true;
+}
+
+static bool prepare_request(struct rw_errand *e)
+{
+    struct rw_alter_partition_request *q = rw_arena_zalloc(&e->arena, sizeof(*q));
+    struct rw_alter_partition_request_topic *topics =
+        rw_arena_array(&e->arena, TOGETHER, sizeof(*topics));
+    struct rw_alter_partition_request_partition *rows =
+        rw_arena_array(&e->arena, TOGETHER, sizeof(*rows));
+    if (!q || !topics || !rows)
+        return false;
+    *q = (struct rw_alter_partition_request){.broker_id = e->shard->replicas->self,
+                                             .broker_epoch = e->shard->view->broker_epoch,
+                                             .topics = topics};
+    for (int n = 0; n < TOGETHER && !rw_list_empty(&e->due);) {
+        struct rw_partition *p = RW_CONTAINER(e->due.next, struct rw_replica, proposing)->partition;
+        const bool is_due = p->part.isr.proposal == RW_PROPOSAL_DUE;
+        if (is_due && !describe_proposal(e, p, &rows[n]))
+            break;
+        rw_list_remove(&p->replica->proposing);
+        if (!is_due)
+            continue;
+        if (q->n_topics == 0 || !rw_uuid_eq(topics[q->n_topics - 1].topic_id, p->topic_id))
+            topics[q->n_topics++] = (struct rw_alter_partition_request_topic){
+                .topic_id = p->topic_id, .partitions = &rows[n]};
+        topics[q->n_topics - 1].n_partitions++;
+        n++;
+        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_PROPOSAL_SENT});
+    }
+    e->ask.api_key = RW_API_ALTER_PARTITION;
+    e->ask.version = 3;
+    e->ask.request = q;
+    return q->n_topics > 0;
+}
+
+/* ---- the answer ---- */
+
+/* REQUEST_TIMED_OUT: it has no word on this partition. */
+static int16_t outcome_of(const struct rw_link_ask *a, struct rw_uuid topic_id, int32_t index)
+{
+    const struct rw_alter_partition_response *answer = a->response;
+    for (int32_t t = 0; !a->code && !answer->error_code && t < answer->n_topics; t++)
+        for (int32_t i = 0;
+             rw_uuid_eq(answer->topics[t].topic_id, topic_id) && i < answer->topics[t].n_partitions;
+             i++)
+            if (answer->topics[t].partitions[i].partition_index == index)
+                return answer->topics[t].partitions[i].error_code;
+    return RW_KERR_REQUEST_TIMED_OUT;
+}
+
+/*
+ *   outcome                                   the proposal
+ *   none, or "your state is outdated"         stands until the image shows a newer state
+ *   a member may not join, nothing was tried  is withdrawn
+ *   anything else                             may have been taken: it stands and is sent again
+ */
+static bool take_outcome(struct rw_partition *p, int16_t error)
+{
+    if (!error || error == RW_KERR_INVALID_UPDATE_VERSION || error == RW_KERR_FENCED_LEADER_EPOCH ||
+        error == RW_KERR_NEW_LEADER_ELECTED)
+        return true;
+    const bool refused =
+        error == RW_KERR_INELIGIBLE_REPLICA || error == RW_KERR_OPERATION_NOT_ATTEMPTED;
+    rw_partition_step(p, (struct rw_part_event){.kind = refused ? RW_PART_PROPOSAL_REFUSED
+                                                                : RW_PART_PROPOSAL_LOST});
+    return false;
+}
+
+static bool take_answer(struct rw_errand *e)
+{
+    const struct rw_alter_partition_request *q = e->ask.request;
+    bool went_well = true;
+    for (int32_t t = 0; t < q->n_topics; t++)
+        for (int32_t i = 0; i < q->topics[t].n_partitions; i++) {
+            const struct rw_alter_partition_request_partition *row = &q->topics[t].partitions[i];
+            struct rw_partition *p =
+                rw_partition_find(e->shard, q->topics[t].topic_id, row->partition_index);
+            if (p && p->part.isr.proposal == RW_PROPOSAL_SENT &&
+                p->part.isr.partition_epoch == row->partition_epoch)
+                went_well &= take_outcome(p, outcome_of(&e->ask, p->topic_id, p->index));
+        }
+    return went_well;
+}
+
+struct rw_errand *rw_proposals_new(struct rw_shard *s)
+{
+    return rw_errand_new(s, prepare_request, take_answer);
+}
+
+/* ---- looking for followers that lag ---- */
+
+static void check_lag(struct rw_timer *t)
+{
+    struct rw_replicas *rs = RW_CONTAINER(t, struct rw_replicas, lag_check);
+    const int64_t lag_max_ms = rw_config_broker(rs->shard->config)->replica_lag_ms;
+    struct rw_partition *p;
+    for (size_t at = 0; (p = rw_partitions_next(rs->shard, &at));) {
+        if (!p->replica || p->part.role != RW_PART_LEADER)
+            continue;
+        if (rw_isr_least_end(&p->part.isr) < p->part.end)
+            rw_partition_step(
+                p, (struct rw_part_event){.kind = RW_PART_LAG_CHECKED, .lag_max_ms = lag_max_ms});
+        if (rw_partitions_disk_full(rs->shard))
+            rw_directories_check(p->replica);
+    }
+    rw_proposals_watch_lag(rs);
+}
+
+void rw_proposals_watch_lag(struct rw_replicas *rs)
+{
+    const int64_t quarter_ms = rw_config_broker(rs->shard->config)->replica_lag_ms / 4;
+    rs->lag_check.fire = check_lag;
+    rw_timer_start_in(rs->shard->loop, &rs->lag_check,
+                      (quarter_ms < 10     ? 10
+                       : quarter_ms > 2500 ? 2500
+                                           : quarter_ms) *
+                          1000);
+}

@@ -1,0 +1,288 @@
+/*
+ * Makes a shard's partitions match its image. A delta only says where to look: what happens follows
+ * from comparing the image with what is there, so changes that were skipped do no harm.
+ */
+#include "broker/replica/replicas_private.h"
+
+#include "base/mem.h"
+#include "broker/metrics/metrics.h"
+
+/* A topic and its settings, worked out once for all of its partitions. */
+struct settings {
+    const struct rw_meta_topic *topic;
+    struct rw_topic_config config;
+};
+
+static int resolve(const struct rw_shard *s, const struct rw_meta_topic *t, struct settings *of)
+{
+    if (of->topic == t)
+        return RW_OK;
+    int rc = rw_topic_config_resolve(s->config, t->configs, t->n_configs, &of->config);
+    of->topic = rc ? NULL : t;
+    return rc;
+}
+
+/* ---- one partition ---- */
+
+static int add_replica_state(struct rw_partition *p)
+{
+    struct rw_replica *r = rw_zalloc(sizeof(*r));
+    if (!r)
+        return RW_E_NOMEM;
+    r->partition = p;
+    rw_list_init(&r->member);
+    rw_list_init(&r->changed);
+    rw_list_init(&r->waiter.link);
+    rw_list_init(&r->proposing);
+    rw_list_init(&r->misplaced);
+    p->replica = r;
+    return RW_OK;
+}
+
+static void drop_replica_state(struct rw_partition *p)
+{
+    struct rw_replica *r = p->replica;
+    if (!r)
+        return;
+    rw_fetcher_leave(r);
+    rw_list_remove(&r->proposing);
+    rw_list_remove(&r->misplaced);
+    rw_free(r);
+    p->replica = NULL;
+}
+
+static int list_followers(const struct rw_replicas *rs, const struct rw_meta_partition *m,
+                          struct rw_isr *isr)
+{
+    *isr = (struct rw_isr){.n_adding = m->n_adding,
+                           .partition_epoch = m->partition_epoch,
+                           .recovering = m->recovery_state == RW_META_RECOVERING};
+    if (m->n_replicas == 1)
+        return RW_OK;
+    isr->followers = rw_alloc_array((size_t)m->n_replicas, sizeof(*isr->followers));
+    if (!isr->followers)
+        return RW_E_NOMEM;
+    for (int32_t i = 0; i < m->n_replicas; i++) {
+        const int32_t id = m->replicas[i];
+        const struct rw_meta_broker *b = rw_meta_broker(&rs->shard->view->meta, id);
+        if (id != rs->self)
+            isr->followers[isr->n_followers++] =
+                (struct rw_part_follower){.id = id,
+                                          .in_sync = rw_meta_has_id(m->isr, m->n_isr, id),
+                                          .live_epoch = rw_meta_is_active(b) ? b->epoch : -1};
+    }
+    return RW_OK;
+}
+
+static void count_changes(const struct rw_partition *p, const struct rw_part_event *next)
+{
+    struct rw_metrics *metrics = p->shard->metrics;
+    if (next->role != RW_PART_LEADER)
+        return;
+    const int32_t growth = rw_isr_size(next->isr) - rw_isr_size(&p->part.isr);
+    if (p->part.role != RW_PART_LEADER)
+        rw_metric_add(metrics, RW_METRIC_LEADER_CHANGES, p->part.leader_epoch >= 0);
+    else if (growth != 0)
+        rw_metric_add(metrics, growth > 0 ? RW_METRIC_ISR_EXPANDS : RW_METRIC_ISR_SHRINKS, 1);
+}
+
+static int take_role(struct rw_replicas *rs, struct rw_partition *p,
+                     const struct rw_meta_partition *m)
+{
+    struct rw_isr isr = {0};
+    const enum rw_part_role role = m->leader == rs->self ? RW_PART_LEADER
+                                   : m->leader < 0       ? RW_PART_NONE
+                                                         : RW_PART_FOLLOWER;
+    const struct rw_part_event event = {
+        .role = role, .leader = m->leader, .leader_epoch = m->leader_epoch, .isr = &isr};
+    const bool is_new_epoch = m->leader_epoch != p->part.leader_epoch;
+    if (!p->replica && (m->n_replicas > 1 || m->recovery_state == RW_META_RECOVERING) &&
+        add_replica_state(p))
+        return RW_E_NOMEM;
+    if (role == RW_PART_LEADER && list_followers(rs, m, &isr))
+        return RW_E_NOMEM;
+    if (p->replica && is_new_epoch)
+        rw_copy_reset(p->replica);
+    count_changes(p, &event);
+    rw_partition_assign(p, event);
+    if (!p->replica)
+        return RW_OK;
+    rw_directories_check(p->replica);
+    if (role != RW_PART_FOLLOWER)
+        rw_fetcher_leave(p->replica);
+    return role == RW_PART_FOLLOWER && is_new_epoch ? rw_fetcher_follow(p->replica, m->leader)
+                                                    : RW_OK;
+}
+
+static void remove_partition(struct rw_partition *p)
+{
+    drop_replica_state(p);
+    rw_partition_remove(p);
+}
+
+static int match_partition(struct rw_replicas *rs, const struct rw_meta_topic *t, int32_t index,
+                           bool is_start, struct settings *of)
+{
+    struct rw_shard *s = rs->shard;
+    if (rw_partition_shard(s->broker, t->id, index) != s->index)
+        return RW_OK;
+    const struct rw_meta_partition *m = &t->partitions[index];
+    struct rw_partition *p = rw_partition_find(s, t->id, index);
+    if (!rw_meta_has_id(m->replicas, m->n_replicas, rs->self)) {
+        if (p)
+            remove_partition(p);
+        return RW_OK;
+    }
+    if (!p) {
+        const enum rw_partition_origin origin = !is_start ? RW_PARTITION_NEW
+                                                : rw_meta_has_id(m->isr, m->n_isr, rs->self)
+                                                    ? RW_PARTITION_FOUND
+                                                    : RW_PARTITION_REFILLED;
+        p = resolve(s, t, of) ? NULL : rw_partition_add(s, t, index, origin, &of->config);
+    }
+    return p ? take_role(rs, p, m) : RW_E_NOMEM;
+}
+
+/* ---- topics ---- */
+
+static int match_all(struct rw_replicas *rs, bool is_start)
+{
+    const struct rw_meta_topic *t;
+    struct settings of = {0};
+    int rc = RW_OK;
+    for (size_t at = 0; rc == RW_OK && (t = rw_map_next(&rs->shard->view->meta.by_id, &at));)
+        for (int32_t i = 0; rc == RW_OK && i < t->n_partitions; i++)
+            rc = match_partition(rs, t, i, is_start, &of);
+    return rc;
+}
+
+static void remove_topic(struct rw_shard *s, struct rw_uuid id, int32_t n)
+{
+    struct rw_partition *p;
+    const char *topic = NULL;
+    /* First of all nobody counts any more: waking readers below may read their neighbours. */
+    for (int32_t i = 0; i < n; i++)
+        if ((p = rw_partition_find(s, id, i))) {
+            p->metrics = NULL;
+            topic = p->topic;
+        }
+    if (topic)
+        rw_metrics_topic_forget(s->metrics, topic);
+    for (int32_t i = 0; i < n; i++)
+        if ((p = rw_partition_find(s, id, i)))
+            remove_partition(p);
+    rw_partitions_settings_changed(s, &id);
+    rw_partitions_topics_removed(s);
+}
+
+static int configure_topic(struct rw_shard *s, const struct rw_meta_topic *t)
+{
+    struct settings of = {0};
+    int rc = resolve(s, t, &of);
+    for (int32_t i = 0; i < t->n_partitions && rc == RW_OK; i++) {
+        struct rw_partition *p = rw_partition_find(s, t->id, i);
+        if (p)
+            rw_partition_configure(p, &of.config);
+    }
+    rw_partitions_settings_changed(s, &t->id);
+    return rc;
+}
+
+/* Topics inherit what they do not set themselves. */
+static int configure_all(struct rw_shard *s)
+{
+    const struct rw_meta_topic *t;
+    int rc = RW_OK;
+    rw_partitions_settings_changed(s, NULL);
+    for (size_t at = 0; rc == RW_OK && (t = rw_map_next(&s->view->meta.by_id, &at));)
+        rc = configure_topic(s, t);
+    return rc;
+}
+
+int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
+{
+    struct settings of = {0};
+    bool all_settings = false, all_roles = false;
+    int rc = RW_OK;
+    if (!s->replicas)
+        return RW_OK;
+    for (size_t i = 0; i < delta->n && rc == RW_OK; i++) {
+        const struct rw_meta_change *c = &delta->changes[i];
+        const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, c->topic_id);
+        all_settings |= c->kind == RW_META_BROKERS_CONFIGURED || c->kind == RW_META_IMAGE_REPLACED;
+        all_roles |= c->kind == RW_META_BROKER_CHANGED || c->kind == RW_META_IMAGE_REPLACED;
+        if (c->kind == RW_META_TOPIC_REMOVED)
+            remove_topic(s, c->topic_id, c->partition);
+        else if (t &&
+                 (c->kind == RW_META_PARTITION_CREATED || c->kind == RW_META_PARTITION_CHANGED))
+            rc = match_partition(s->replicas, t, c->partition, false, &of);
+        else if (t && c->kind == RW_META_TOPIC_CONFIGURED)
+            rc = configure_topic(s, t);
+    }
+    if (rc == RW_OK && all_settings)
+        rc = configure_all(s);
+    return rc == RW_OK && all_roles ? match_all(s->replicas, false) : rc;
+}
+
+/* ---- news of partitions ---- */
+
+static void partition_moved(struct rw_partition *p)
+{
+    if (!p->replica)
+        return;
+    if (p->part.isr.proposal == RW_PROPOSAL_DUE)
+        rw_errand_add(p->shard->replicas->proposals, &p->replica->proposing);
+    if (p->part.offline)
+        rw_directories_check(p->replica);
+}
+
+const struct rw_partition_listener rw_replicas_listener = {.moved = partition_moved};
+
+/* ---- start and stop ---- */
+
+static bool is_in_image(const struct rw_shard *s, struct rw_uuid topic_id, int32_t index)
+{
+    return rw_meta_partition(&s->view->meta, topic_id, index) != NULL;
+}
+
+int rw_replicas_start(struct rw_shard *s)
+{
+    struct rw_replicas *rs = s->replicas = rw_zalloc(sizeof(*rs));
+    if (!rs)
+        return RW_E_NOMEM;
+    rs->shard = s;
+    rs->self = rw_config_broker(s->config)->node_id;
+    rw_list_init(&rs->fetchers);
+    rs->proposals = rw_proposals_new(s);
+    rs->directories = rw_directories_new(s);
+    const int rc = rs->proposals && rs->directories ? match_all(rs, true) : RW_E_NOMEM;
+    if (rc)
+        return rc;
+    rw_partitions_start(s, is_in_image);
+    if (rw_config_broker(s->config)->is_clustered)
+        rw_proposals_watch_lag(rs);
+    return RW_OK;
+}
+
+void rw_replicas_stop(struct rw_shard *s)
+{
+    struct rw_replicas *rs = s->replicas;
+    struct rw_partition *p;
+    if (!rs)
+        return;
+    for (size_t at = 0; (p = rw_partitions_each(s, &at));) {
+        if (!p->replica)
+            continue;
+        drop_replica_state(p);
+        /* Nobody fetches any more: who waits for a commit would wait in vain. */
+        rw_partition_assign(p, (struct rw_part_event){.leader = -1,
+                                                      .leader_epoch = p->part.leader_epoch,
+                                                      .isr = &(struct rw_isr){0}});
+    }
+    rw_fetchers_free(rs);
+    rw_errand_free(rs->proposals);
+    rw_errand_free(rs->directories);
+    rw_timer_stop(s->loop, &rs->lag_check);
+    rw_free(rs);
+    s->replicas = NULL;
+}

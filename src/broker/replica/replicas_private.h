@@ -1,0 +1,88 @@
+/* What the files of this room share. */
+#pragma once
+
+#include "broker/link/link.h"
+#include "broker/replica/replicas.h"
+#include "wire/messages.h"
+
+struct rw_fetcher;
+
+/* Of a partition that has other replicas too. */
+struct rw_replica {
+    struct rw_partition *partition;
+    /* A follower's. */
+    struct rw_fetcher *fetcher; /* NULL: it follows nobody */
+    struct rw_link member;      /* of that fetcher */
+    struct rw_link changed;     /* its place in the session is to be told to the leader */
+    bool in_session;
+    int32_t told_epoch;      /* the leader epoch and ... */
+    int64_t told_end;        /* ... the offset that the session has of it */
+    struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
+    bool is_syncing;
+    struct rw_timer pause;
+    int failures; /* in a row */
+    /* A leader's. */
+    struct rw_link proposing;
+    struct rw_link misplaced; /* the controller has another directory on record than it should */
+};
+
+/* One request to the controller at a time, for all replicas on a list. It outlives the shard's
+ * replicas when they stop while it is under way. */
+struct rw_errand {
+    struct rw_shard *shard; /* NULL: stopped */
+    struct rw_link due;
+    struct rw_timer timer;
+    struct rw_link_ask ask;
+    struct rw_arena arena;
+    bool is_asking;
+    /* Fills `ask` and takes its replicas off the list. False: no memory, or nothing to ask. */
+    bool (*prepare)(struct rw_errand *e);
+    /* False: the next request is to wait a moment. */
+    bool (*answered)(struct rw_errand *e);
+};
+
+struct rw_replicas {
+    struct rw_shard *shard;
+    int32_t self;
+    struct rw_link fetchers;
+    struct rw_errand *proposals, *directories;
+    struct rw_timer lag_check;
+};
+
+/* ---- errand.c ---- */
+
+/* NULL: no memory. */
+struct rw_errand *rw_errand_new(struct rw_shard *s, bool (*prepare)(struct rw_errand *),
+                                bool (*answered)(struct rw_errand *));
+void rw_errand_add(struct rw_errand *e, struct rw_link *replica);
+/* e may be NULL. */
+void rw_errand_free(struct rw_errand *e);
+
+/* ---- proposals.c, directories.c ---- */
+
+struct rw_errand *rw_proposals_new(struct rw_shard *s);
+/* Has the leaders look for followers that lag, from now on. */
+void rw_proposals_watch_lag(struct rw_replicas *rs);
+struct rw_errand *rw_directories_new(struct rw_shard *s);
+/* Tells the controller if it should count on this replica and does not, or the other way round. */
+void rw_directories_check(struct rw_replica *r);
+
+/* ---- fetcher.c: the session with one leader ---- */
+
+/* RW_E_NOMEM. */
+RW_MUST int rw_fetcher_follow(struct rw_replica *r, int32_t leader);
+void rw_fetcher_leave(struct rw_replica *r);
+/* It may have become ready, or stopped being so. */
+void rw_fetcher_changed(struct rw_replica *r);
+void rw_fetcher_begin_sync(struct rw_replica *r);
+void rw_fetcher_end_sync(struct rw_replica *r);
+void rw_fetchers_free(struct rw_replicas *rs);
+
+/* ---- copy.c: one follower ---- */
+
+/* Whether it may name its end to the leader now, which vouches for everything below. If not,
+ * rw_fetcher_changed() follows when that may be different. */
+bool rw_copy_is_ready(struct rw_replica *r);
+void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row);
+/* Ends its waits. */
+void rw_copy_reset(struct rw_replica *r);
