@@ -107,6 +107,13 @@ static void change_ids(int32_t **ids, int32_t *n, int32_t *changed, int32_t n_ch
     *n = n_changed;
 }
 
+static bool changes_lists(const struct rw_partition_change_record *r)
+{
+    return r->n_replicas >= 0 || r->n_isr >= 0 || r->n_adding_replicas >= 0 ||
+           r->n_removing_replicas >= 0 || r->n_eligible_leader_replicas >= 0 ||
+           r->n_last_known_elr >= 0 || r->n_directories >= 0;
+}
+
 int rw_meta_apply_partition_change(struct rw_meta *meta, const struct rw_partition_change_record *r,
                                    struct rw_meta_delta *delta)
 {
@@ -130,7 +137,9 @@ int rw_meta_apply_partition_change(struct rw_meta *meta, const struct rw_partiti
     change_ids(&next.last_known, &next.n_last_known, r->last_known_elr, r->n_last_known_elr);
     if (r->n_directories >= 0)
         next.directories = r->directories;
-    if (replace(p, next, r->n_directories >= 0 ? r->n_directories : p->n_replicas))
+    if (!changes_lists(r))
+        *p = next;
+    else if (replace(p, next, r->n_directories >= 0 ? r->n_directories : p->n_replicas))
         return RW_E_NOMEM;
     return rw_meta_delta_add(delta, RW_META_PARTITION_CHANGED, t->id, r->partition_id);
 }

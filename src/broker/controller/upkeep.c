@@ -7,6 +7,9 @@
 /* So many deleted topics stay in snapshots, for a broker that has not removed their files yet. */
 #define REMOVED_KEPT 1000
 
+#define CHANGE_BYTES       32 /* about one PartitionChangeRecord */
+#define MANY_CHANGES_BYTES (512u << 10)
+
 static struct rw_controller *controller_of(struct rw_job *job)
 {
     return RW_CONTAINER(job, struct rw_controller, upkeep.job);
@@ -38,10 +41,14 @@ static void write_state(struct rw_job *job)
                 rw_kv_code("error", rc));
 }
 
+/* Also when every partition may have changed: a start shall read little more than the image. */
 bool rw_upkeep_is_snapshot_due(const struct rw_controller *c)
 {
+    const uint64_t since = c->quorum.store.since;
+    if (since >= MANY_CHANGES_BYTES && since >= CHANGE_BYTES * c->image.n_partitions)
+        return true;
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
-    return c->quorum.store.since >= (uint64_t)b->metadata_snapshot_bytes;
+    return since >= (uint64_t)b->metadata_snapshot_bytes;
 }
 
 void rw_upkeep_tell_snapshot(const struct rw_controller *c, int code)
