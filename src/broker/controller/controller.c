@@ -214,7 +214,8 @@ void rw_controller_start(struct rw_shard *zero)
     c->shard = zero;
     c->poll_timer.fire = rw_polls_timer;
     rw_flusher_init(&c->flusher, zero, c->quorum.store.log, log_flushed);
-    rw_flusher_request(&c->flusher); /* for the epoch's first records */
+    if (c->quorum.committed < rw_controller_log_end(c)) /* the epoch's first records */
+        rw_flusher_request(&c->flusher);
     rw_members_start(c);
 }
 

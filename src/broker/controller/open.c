@@ -57,6 +57,14 @@ static bool is_from_before_clusters(const struct rw_controller *c)
     return false;
 }
 
+/* Nobody outside the process has seen this log, and a new epoch would cost each start four syncs.
+ */
+static bool keeps_epoch(const struct rw_controller *c)
+{
+    return !rw_config_broker(c->broker->config)->is_clustered && c->state.writer == RW_STATE_OURS &&
+           c->state.leader_epoch == rw_log_latest_epoch(c->quorum.store.log);
+}
+
 static int write_first_records(struct rw_controller *c, int64_t now_ms)
 {
     struct rw_metalog *m = &c->quorum.store;
@@ -64,7 +72,11 @@ static int write_first_records(struct rw_controller *c, int64_t now_ms)
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
-    int rc = rw_metalog_begin_epoch(m, node_id, c->state.leader_epoch, now_ms);
+    int rc = RW_OK;
+    if (keeps_epoch(c))
+        m->leader_epoch = c->state.leader_epoch;
+    else
+        rc = rw_metalog_begin_epoch(m, node_id, c->state.leader_epoch, now_ms);
     if (rc == RW_OK && c->state.writer == RW_STATE_KAFKAS)
         rc = rw_decide_take_over(&c->image, node_id, &list);
     if (rc == RW_OK)
@@ -91,9 +103,9 @@ static int begin_epoch(struct rw_controller *c)
     if (rc == RW_OK && needs_snapshot)
         rw_upkeep_tell_snapshot(c, rw_metalog_snapshot(m, &c->image, now_ms));
     c->quorum.committed = rw_log_durable(m->log);
+    c->upkeep.is_state_due = !takes_over && c->state.leader_epoch != m->leader_epoch;
     c->state.leader_epoch = m->leader_epoch;
     c->state.has_voters_record = m->quorum[1].n > 0;
-    c->upkeep.is_state_due = !takes_over;
     c->upkeep.is_trim_due = rw_log_start(m->log) < m->snapshot;
     /* Before this broker changes anything that the next start would judge as Kafka's. */
     return rc == RW_OK && takes_over ? rw_quorum_state_write(env, m->dir, &c->state) : rc;
