@@ -80,7 +80,7 @@ static int check_cluster_is_named(const struct rw_broker *broker, struct rw_err 
 {
     const struct rw_broker_config *b = rw_config_broker(broker->config);
     struct rw_log_dir_identity identity;
-    if (b->is_controller || b->cluster_id ||
+    if (b->is_controller || (b->cluster_id && *b->cluster_id) ||
         rw_identity_read(broker->env, b->log_dirs, &identity, ret_err) != RW_E_NOT_FOUND)
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,

@@ -106,7 +106,7 @@ zookeeper.connect=localhost:2181/kafka
 zookeeper.ssl.keystore.password=secret
 port=9092
 group.coordinator.threads=4
-controller.quorum.voters=1@localhost:9093
+controller.quorum.fetch.timeout.ms=2000
 share.coordinator.threads=1
 ssl.endpoint.identification.algorithm=
 remote.log.storage.system.enable=false
@@ -220,6 +220,50 @@ def _():
     assert "did you mean 'log.dirs'" in said and "HEAP" not in said, said
     status, _, said = check("", ROLLWAY_LOG_DIRZ="/x")
     same(2, status)
+
+
+@test("settings that ask for a protection that is lacking are refused, unless that is accepted")
+def _():
+    for line in (
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "authorizer.class.name=${env:AUTHORIZER}",
+        "security.inter.broker.protocol=SASL_SSL",
+        "create.topic.policy.class.name=org.example.Policy",
+        "alter.config.policy.class.name=org.example.Policy",
+    ):
+        status, _, said = check(line)
+        same(2, status, line)
+        assert "server.properties:1" in said and line.split("=")[0] in said, said
+    same(0, check("authorizer.class.name=\nsecurity.inter.broker.protocol=plaintext")[0])
+    same(0, check("authorizer.class.name=a.B\nrollway.takeover.anyway=true")[0])
+
+
+@test("a place in a cluster that can not work is refused, with what to do")
+def _():
+    both = (
+        "process.roles=broker,controller\ncontroller.listener.names=C\n"
+        "listeners=PLAINTEXT://:1,C://:2\n"
+    )
+    broker = "process.roles=broker\ncontroller.quorum.bootstrap.servers=a:1\n"
+    for text, words in (
+        ("process.roles=broker", "needs controllers"),
+        ("process.roles=broker\ncontroller.quorum.voters=a:1", "is not id@host:port"),
+        ("process.roles=broker\ncontroller.quorum.voters=1@a:1", "each node needs its own"),
+        ("process.roles=controller", "serves no clients"),
+        (both + "controller.quorum.voters=1@a:2,2@b:2", "works alone"),
+        (both + "controller.quorum.voters=2@b:2", "needs process.roles=broker"),
+        (broker + "inter.broker.listener.name=INNER", "none of this broker's"),
+        (
+            broker + "controller.listener.names=C\n"
+            "listener.security.protocol.map=C:SSL,PLAINTEXT:PLAINTEXT",
+            "PLAINTEXT only",
+        ),
+    ):
+        status, _, said = check(text)
+        same(2, status, text)
+        assert words in said, said
+    same(0, check(both + "controller.quorum.voters=1@a:2")[0])
+    same(0, check(broker)[0])
 
 
 @test(

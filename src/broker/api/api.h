@@ -95,8 +95,6 @@ void rw_api_answer(struct rw_request *req, bool complete);
 /* Copies broker ids out of the image, which may change before the answer is encoded. */
 bool rw_api_copy_ids(struct rw_request *req, const int32_t *ids, int32_t n, int32_t **ret,
                      int32_t *ret_n);
-/* 0: there is no such feature. (api_versions.c) */
-int rw_api_feature_level(struct rw_str name);
 
 /* What clients are told when the metadata could not be changed: a Kafka error and words. */
 struct rw_api_failure {

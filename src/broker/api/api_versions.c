@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/api/api.h"
+#include "broker/link/features.h"
 
 static bool is_word(struct rw_str s)
 {
@@ -20,7 +21,8 @@ static bool is_word(struct rw_str s)
 }
 
 /* Both tables are in the order of their keys. */
-static void list_served_apis(const struct rw_handler_row *handlers, struct rw_api_versions_response *out,
+static void list_served_apis(const struct rw_handler_row *handlers,
+                             struct rw_api_versions_response *out,
                              struct rw_api_versions_response_api_key keys[RW_API_KEYS_MAX])
 {
     size_t n_apis;
@@ -41,8 +43,8 @@ static void list_served_apis(const struct rw_handler_row *handlers, struct rw_ap
     }
 }
 
-/* Each has one level, which can not be changed. Clients look at the levels again only when the
- * epoch has grown: raise it with every change of this table. */
+/* Of a node alone. Each has one level, which can not be changed. Clients look at the levels again
+ * only when the epoch has grown: raise it with every change of this table. */
 enum { FEATURES_EPOCH = 1 };
 static const struct {
     const char *name;
@@ -52,14 +54,6 @@ static const struct {
     {"share.version", 1},
     {"transaction.version", 2},
 };
-
-int rw_api_feature_level(struct rw_str name)
-{
-    for (size_t i = 0; i < RW_COUNT(features); i++)
-        if (rw_str_is(name, features[i].name))
-            return features[i].level;
-    return 0;
-}
 
 /* `out` has room for all. */
 static void list_features(struct rw_api_versions_response *out)
@@ -106,7 +100,7 @@ struct rw_api_shared *rw_api_shared_new(void)
 {
     struct rw_api_shared *shared = rw_zalloc(sizeof(*shared));
     if (shared && encode_api_versions(rw_handlers, shared->api_versions) == RW_OK &&
- encode_api_versions(rw_controller_handlers, shared->controller_api_versions) == RW_OK)
+        encode_api_versions(rw_controller_handlers, shared->controller_api_versions) == RW_OK)
         return shared;
     rw_api_shared_free(shared);
     return NULL;
@@ -121,6 +115,33 @@ void rw_api_shared_free(struct rw_api_shared *shared)
     rw_free(shared);
 }
 
+/* In a cluster the controller has finalized the levels, and may change them. */
+static bool describe_member(struct rw_request *req, struct rw_api_versions_response *out)
+{
+    const struct rw_meta *meta = rw_api_meta(req);
+    struct rw_api_versions_response_api_key *keys =
+        rw_api_array(req, RW_API_KEYS_MAX, sizeof(*keys));
+    out->supported_features = rw_api_array(req, RW_FEATURES, sizeof(*out->supported_features));
+    out->finalized_features = rw_api_array(req, RW_FEATURES, sizeof(*out->finalized_features));
+    if (!keys || !out->supported_features || !out->finalized_features)
+        return false;
+    list_served_apis(rw_handlers, out, keys);
+    out->finalized_features_epoch = req->shard->view->offset;
+    for (size_t i = 0; i < RW_FEATURES; i++) {
+        const struct rw_feature *f = &rw_features[i];
+        const int16_t level = rw_meta_feature(meta, f->name);
+        /* Clients of version 3 take a lowest level of 0 for an error. */
+        if (f->min > 0 || req->header.api_version >= 4)
+            out->supported_features[out->n_supported_features++] =
+                (struct rw_api_versions_response_supported_feature){rw_str(f->name), f->min,
+                                                                    f->max};
+        if (level > 0)
+            out->finalized_features[out->n_finalized_features++] =
+                (struct rw_api_versions_response_finalized_feature){rw_str(f->name), level, level};
+    }
+    return true;
+}
+
 void rw_handle_api_versions(struct rw_request *req)
 {
     const struct rw_api_versions_request *in = req->in;
@@ -129,10 +150,14 @@ void rw_handle_api_versions(struct rw_request *req)
     if (version >= 3 &&
         (!is_word(in->client_software_name) || !is_word(in->client_software_version))) {
         out->error_code = RW_KERR_INVALID_REQUEST;
+    } else if (rw_api_config(req)->is_clustered &&
+               rw_conn_kind(req->conn) != RW_LISTENER_CONTROLLER) {
+        req->close_after = !describe_member(req, out);
     } else {
         const struct rw_api_shared *shared = req->shard->broker->api;
         const struct rw_buf *body = rw_conn_kind(req->conn) == RW_LISTENER_CONTROLLER
-            ? &shared->controller_api_versions[version] : &shared->api_versions[version];
+                                        ? &shared->controller_api_versions[version]
+                                        : &shared->api_versions[version];
         req->encoded = rw_slice(body->p, body->n);
     }
     rw_request_done(req);

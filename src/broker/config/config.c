@@ -158,7 +158,7 @@ int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str valu
     if (key->flags & RW_CONFIG_COMPAT && note_idle(c, name, key->instead, at))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     bool template = has_placeholder(value);
-    if (template && key->flags & RW_CONFIG_COMPAT)
+    if (template && key->flags & RW_CONFIG_COMPAT && !rw_config_is_protection(key->name))
         return RW_OK;
     struct rw_buf text;
     struct rw_err why;
@@ -388,6 +388,8 @@ int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
         rc = rw_config_listeners(c, ret_err);
     if (rc == RW_OK)
         rc = rw_config_cluster(c, ret_err);
+    if (rc == RW_OK)
+        rc = rw_config_check_protections(c, ret_err);
     if (rc == RW_OK && rw_config_warn(c))
         rc = rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK && c->mistakes.n)

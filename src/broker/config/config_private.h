@@ -58,6 +58,9 @@ bool rw_config_parse_address(const char *host, const char *end, struct rw_endpoi
 bool rw_config_has_roles(const struct rw_config *c);
 void rw_config_roles(struct rw_config *c);
 RW_MUST int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err);
+/* protection.c */
+bool rw_config_is_protection(const char *key);
+RW_MUST int rw_config_check_protections(struct rw_config *c, struct rw_err *ret_err);
 /* One "key = value" from any source. */
 RW_MUST int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str value,
                              const char *origin, struct rw_err *ret_err);

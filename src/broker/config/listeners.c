@@ -229,7 +229,9 @@ static int check_protocol(const char *map, struct rw_endpoint *l, struct rw_err 
                           "listener %s has no entry in listener.security.protocol.map", l->name);
     if (l->security != RW_SECURITY_PLAINTEXT)
         return rw_err_set(ret_err, RW_E_UNSUPPORTED,
-                          "listener %s: this version speaks PLAINTEXT only", l->name);
+                          "listener %s asks for SSL or SASL, but this version speaks PLAINTEXT "
+                          "only: remove it, and protect the port by other means",
+                          l->name);
     return RW_OK;
 }
 

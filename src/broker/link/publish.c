@@ -20,6 +20,7 @@ static int apply_news(struct rw_shard *s, struct rw_err *ret_err)
     const bool has_started = s->view->broker_epoch >= 0;
     struct rw_meta_delta delta = {0};
     int rc = rw_view_apply(s, u->news.batches, u->news.replaces, &delta, ret_err);
+    s->view->offset = u->news.offset;
     /* The roles in such an image are meant for the other process. */
     if (rc == RW_OK && has_started && is_replaced(s))
         rc = rw_err_set(ret_err, RW_E_FENCED,

@@ -62,7 +62,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     return r;
 }
 
-/* The image has the cluster's levels long before a person reads this. */
+/* Does nothing while the image lacks the cluster's levels: the next refusal comes soon. */
 static void fail_for_features(struct rw_uplink *u)
 {
     const struct rw_meta *meta = &u->zero->view->meta;
@@ -94,6 +94,11 @@ void rw_registration_refused(struct rw_uplink *u, int16_t error)
     }
     if (error == RW_KERR_INCONSISTENT_CLUSTER_ID)
         rw_uplink_fail_as_stranger(u);
+    if (error == RW_KERR_INVALID_REGISTRATION)
+        rw_uplink_fail(u, RW_E_INVAL,
+                       "the controller calls this registration invalid: is %s a copy of another "
+                       "broker's directory? Each needs its own",
+                       u->config->log_dirs);
     if (error == RW_KERR_UNSUPPORTED_VERSION)
         fail_for_features(u);
     if (error == RW_KERR_NOT_CONTROLLER || now - m->refused_since_us < patience_us(u))

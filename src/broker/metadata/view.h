@@ -7,6 +7,7 @@
 
 struct rw_view {
     struct rw_meta meta;
+    int64_t offset;           /* the image has the metadata log below it */
     int64_t broker_epoch;     /* of this run's registration; -1 until the shard has started */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
     /* The block of producer ids that this shard hands out. */
