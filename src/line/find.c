@@ -27,7 +27,8 @@ static const struct rw_str time_names[] = {
     N("asctime"), N("__REALTIME_TIMESTAMP"), N("time_iso8601"), N("timeunixnano"), N("eventtime"),
     N("time_local"), N("_time"), N("timemillis"), N("t.$date"), N("t"), {0}};
 static const struct rw_str message_names[] = {
-    N("_msg"), N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"), N("log"),
+    N("_msg"), N("message"), N("msg"), N("@message"), N("@m"), N("@mt"), N("short_message"),
+    N("log"),
     N("renderedmessage"), N("textpayload"), N("fields.message"), N("body"), {0}};
 /* clang-format on */
 
