@@ -37,6 +37,7 @@ void rw_sim_plan_choose(int n_brokers)
     p->think_us = rw_sim_between(150 * RW_SIM_MS, 600 * RW_SIM_MS);
     p->has_txn_v2 = rw_sim_chance(50);
     p->has_consumer_protocol = rw_sim_chance(40);
+    p->copies_alone = rw_sim_chance(35);
     rw_sim_tell("%d brokers, the controller is node %d; %d replicas, %d in sync; transactions v%d",
                 p->n_brokers, p->controller, p->replicas, p->in_sync_min, 1 + p->has_txn_v2);
 }

@@ -14,6 +14,7 @@ static struct {
     bool is_finishing;
     int64_t beat_us; /* steps begin at multiples of it, so that requests meet */
     struct rw_sim_client *running;
+    void (*calling)(struct rw_sim_client *c, int node);
 } all;
 
 /* ---- between the work and the loop ---- */
@@ -105,6 +106,9 @@ void rw_sim_call_all(struct rw_sim_client *c, int node, struct rw_peer_call *cal
         calls[i].done = call_ended;
         rw_peer_call(peer_of(c, node), &calls[i]);
     }
+    if (all.calling)
+        all.calling(c, node);
+    all.calling = NULL;
     c->n_calls = n;
     suspend_work(c);
     for (int i = 0; i < n; i++) {
@@ -204,6 +208,11 @@ void rw_sim_clients_begin(void)
     all.n = 0;
     all.is_finishing = false;
     all.beat_us = rw_sim_chance(50) ? 1 : rw_sim_between(10 * RW_SIM_MS, 100 * RW_SIM_MS);
+}
+
+void rw_sim_clients_watch(void (*calling)(struct rw_sim_client *c, int node))
+{
+    all.calling = calling;
 }
 
 void rw_sim_clients_finish(void)

@@ -52,6 +52,8 @@ void rw_sim_clients_begin(void);
 void rw_sim_client_add(struct rw_sim_role role);
 struct rw_sim_client *rw_sim_any_client(void);
 void rw_sim_client_kill(struct rw_sim_client *c);
+/* calling() is told once, of the next call that anybody makes. NULL: nobody is. */
+void rw_sim_clients_watch(void (*calling)(struct rw_sim_client *c, int node));
 /* Each is to succeed with one more step, and end. */
 void rw_sim_clients_finish(void);
 /* One that has not ended, and has this work unless that is NULL. NULL: none. */

@@ -1,5 +1,5 @@
 /*
- * An exactly-once copy (KIP-447): members of one group, each with a transactional id of its own,
+ * An exactly-once copy: members of one group, each with a transactional id of its own (KIP-447), or one copier alone,
  * read RW_SIM_SOURCE and write a record for each of its records to the same partition of
  * RW_SIM_COPY, together with their offsets. The history checks the copy.
  */
@@ -52,7 +52,7 @@ static bool is_all_copied(void)
 static bool copy_step(struct rw_sim_client *c, void *state)
 {
     struct copier *k = state;
-    if (!rw_sim_stay_member(c, &k->member))
+    if (!rw_sim_plan.copies_alone && !rw_sim_stay_member(c, &k->member))
         return rw_sim_back_off(c) || is_all_copied();
     for (int32_t i = 0; i < RW_SIM_PARTITIONS && k->n_changes != k->member.n_changes; i++)
         k->positions[i] = -1;
@@ -65,7 +65,11 @@ static bool copy_step(struct rw_sim_client *c, void *state)
 
 void rw_sim_copy(struct rw_sim_client *c)
 {
-    rw_sim_take_steps(c, copy_step,
-                      &(struct copier){.member = {.group = "copy", .id = RW_STR_LIT("")},
-                                       .txn.who = {.id = -1, .txn_id = c->process.name}});
+    struct copier k = {.member = {.group = "copy", .id = RW_STR_LIT("")}, .txn.who = {.id = -1, .txn_id = c->process.name}};
+    if (rw_sim_plan.copies_alone) {
+        k.member.generation = -1;
+        k.member.owned = (1 << RW_SIM_PARTITIONS) - 1;
+        k.member.n_changes = 1;
+    }
+    rw_sim_take_steps(c, copy_step, &k);
 }

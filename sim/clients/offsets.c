@@ -42,7 +42,7 @@ bool rw_sim_fetch_offset(struct rw_sim_client *c, const char *group, int32_t par
             struct rw_offset_fetch_request_topic){.name = rw_str(rw_sim_topics[RW_SIM_SOURCE].name),
                                                   .n_partition_indexes = 1,
                                                   .partition_indexes = &partition},
-        .require_stable = true};
+        .require_stable = !rw_sim_plan.copies_alone};
     const struct rw_offset_fetch_response *r =
         rw_sim_call(c, node, RW_API_OFFSET_FETCH, 7, &request);
     if (RW_SIM_ERROR("OffsetFetch", r, error_code) ||

@@ -35,7 +35,7 @@ void rw_sim_work_choose(void)
     add_stream(has_copy ? RW_SIM_SOURCE : RW_SIM_MIXED, 0);
     if (rw_sim_chance(50))
         add_client("prod", rw_sim_produce, has_copy ? RW_SIM_SOURCE : RW_SIM_MIXED, has_copy);
-    for (int i = 0; has_copy && i < 2; i++)
+    for (int i = 0; has_copy && i < 2 - rw_sim_plan.copies_alone; i++)
         add_client("copy", rw_sim_copy, RW_SIM_COPY, 0);
     if (has_transactions) {
         add_client("txn", rw_sim_transact, RW_SIM_MIXED, 0);

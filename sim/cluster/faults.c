@@ -15,6 +15,8 @@ static struct {
     struct rw_sim_event next;
     uint64_t kinds; /* a bit for each row of faults[] */
     struct rw_link cures;
+    int node;  /* whom the next fault is for */
+    struct rw_sim_client *client;
 } storm;
 
 /* Around the times after which a node is fenced or leaves an in-sync set. */
@@ -87,13 +89,13 @@ static void set_wall_clock(struct rw_sim_node *n)
 static void kill_client(struct rw_sim_node *n)
 {
     (void)n;
-    rw_sim_client_kill(rw_sim_any_client());
+    rw_sim_client_kill(storm.client);
 }
 
 static void pause_client(struct rw_sim_node *n)
 {
     (void)n;
-    pause_process(&rw_sim_any_client()->process);
+    pause_process(&storm.client->process);
 }
 
 /* ---- the network ---- */
@@ -114,7 +116,7 @@ static struct cure *cut_way(int from, int to)
 static int other_node(const struct rw_sim_node *n)
 {
     return rw_sim_plan.n_nodes == 1
-               ? rw_sim_any_client()->process.host
+               ? storm.client->process.host
                : 1 + (n->id + rw_sim_below(rw_sim_plan.n_nodes - 1)) % rw_sim_plan.n_nodes;
 }
 
@@ -125,7 +127,7 @@ static void cut_one_way(struct rw_sim_node *n)
 
 static void cut_client(struct rw_sim_node *n)
 {
-    int client = rw_sim_any_client()->process.host;
+    int client = storm.client->process.host;
     if (rw_sim_chance(50))
         cut_way(n->id, client);
     else
@@ -206,16 +208,38 @@ static void (*const faults[])(struct rw_sim_node *n) = {kill_node,
                                                         slow_disk_down,
                                                         fill_disk};
 
+static void choose_victims(struct rw_sim_event *e);
+
 static void strike(struct rw_sim_event *e)
 {
     int kind;
     do
         kind = rw_sim_below(RW_COUNT(faults));
     while (!(storm.kinds >> kind & 1));
-    faults[kind](rw_sim_node(1 + rw_sim_below(rw_sim_plan.n_nodes)));
+    faults[kind](rw_sim_node(storm.node));
     /* Many mistakes need a second fault while the first is being dealt with. */
-    rw_sim_event_in(e, rw_sim_chance(35) ? rw_sim_spread(100, 100 * RW_SIM_MS)
-                                         : rw_sim_between(0, rw_sim_plan.fault_every_us));
+    e->run = choose_victims;
+    rw_sim_event_in(e, rw_sim_chance(35) ? rw_sim_spread(100, 100 * RW_SIM_MS) : rw_sim_between(0, rw_sim_plan.fault_every_us));
+}
+
+static void strike_during_call(struct rw_sim_client *c, int node)
+{
+    storm.client = c;
+    if (rw_sim_chance(60))
+        storm.node = node;
+    rw_sim_event_in(&storm.next, rw_sim_spread(20, 20 * RW_SIM_MS));
+}
+
+/* Most of the time nothing goes on, so most faults wait for a request. */
+static void choose_victims(struct rw_sim_event *e)
+{
+    storm.node = 1 + rw_sim_below(rw_sim_plan.n_nodes);
+    storm.client = rw_sim_any_client();
+    e->run = strike;
+    if (rw_sim_chance(60))
+        rw_sim_clients_watch(strike_during_call);
+    else
+        strike(e);
 }
 
 static int some_ppm(int64_t max)
@@ -232,7 +256,7 @@ void rw_sim_storm_begin(void)
     w->reset_ppm = some_ppm(20000);
     w->lost_ppm = some_ppm(3000);
     storm.kinds = rw_sim_random() | UINT64_C(1) << rw_sim_below(RW_COUNT(faults));
-    storm.next = (struct rw_sim_event){.run = strike};
+    storm.next = (struct rw_sim_event){.run = choose_victims};
     rw_list_init(&storm.cures);
     rw_sim_event_in(&storm.next, rw_sim_spread(RW_SIM_MS, RW_SIM_SECOND));
 }
@@ -242,6 +266,7 @@ void rw_sim_storm_end(void)
     rw_sim_tell("the storm is over");
     struct rw_sim_weather *w = rw_sim_weather();
     w->late_ppm = w->reset_ppm = w->lost_ppm = 0;
+    rw_sim_clients_watch(NULL);
     rw_sim_event_cancel(&storm.next);
     RW_LIST_EACH (link, &storm.cures) {
         struct rw_sim_event *cure = &RW_CONTAINER(link, struct cure, link)->event;
