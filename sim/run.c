@@ -1,6 +1,7 @@
 /* Start, storm, healing; then every client must get on and the cluster must settle. */
 #include "sim/run.h"
 
+#include "sim/checks/metadata.h"
 #include "sim/checks/replicas.h"
 #include "sim/checks/settled.h"
 #include "sim/clients/work.h"
@@ -12,6 +13,7 @@
 
 static void shard_turned(struct rw_sim_node *n, struct rw_shard *s)
 {
+    rw_sim_check_image(n, s);
     rw_sim_check_replicas(n, s);
 }
 

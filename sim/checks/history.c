@@ -26,18 +26,36 @@ void rw_sim_histories_begin(void)
     all.serial = all.n_txns = all.n_producer_ids = 0;
 }
 
+static struct rw_sim_history *known_history(struct rw_uuid id, int32_t index)
+{
+    struct rw_sim_history *h = all.histories;
+    while (h && (memcmp(&h->topic_id, &id, sizeof(id)) != 0 || h->index != index))
+        h = h->next;
+    return h;
+}
+
 struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id, int32_t index)
 {
-    struct rw_sim_history *h;
-    for (h = all.histories; h; h = h->next)
-        if (h->topic == topic && h->index == index && rw_uuid_eq(h->topic_id, id))
-            return h;
+    struct rw_sim_history *h = known_history(id, index);
+    if (h)
+        return h;
+    RW_SIM_CHECK(topic == RW_SIM_SCRATCH || !rw_sim_history_find(topic, index), "lost: %s was made twice", rw_sim_topics[topic].name);
     h = rw_sim_new(sizeof(*h));
     *h = (struct rw_sim_history){
         .next = all.histories, .topic_id = id, .topic = topic, .index = index};
     h->entries = rw_sim_new(sizeof(*h->entries));
     snprintf(h->name, sizeof(h->name), "%s-%d", rw_sim_topics[topic].name, index);
     return all.histories = h;
+}
+
+struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id, int32_t index)
+{
+    struct rw_sim_history *h = known_history(id, index);
+    if (h)
+        return h;
+    enum rw_sim_topic known = rw_sim_topic_named(rw_str(topic));
+    RW_SIM_CHECK(known < RW_SIM_TOPICS, "nobody has made the topic %s", topic);
+    return rw_sim_history(known, id, index);
 }
 
 struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t index)

@@ -32,7 +32,15 @@ struct rw_sim_replica {
     int incarnation;
     int32_t led_epoch;
     int64_t compared; /* its log is as the history's below this */
-    int64_t start, durable, high_watermark;
+    int64_t durable;
+    int64_t proposed_epoch; /* the highest broker epoch with which a leader wanted it in sync */
+    int32_t states_seen[RW_SIM_SHARDS]; /* by its node's shards: partition epoch + 1 */
+};
+
+/* What the controller has decided. Sets have a bit for each broker id. */
+struct rw_sim_state {
+    int32_t partition_epoch, leader, leader_epoch;
+    unsigned replicas, isr;
 };
 
 enum { RW_SIM_EPOCHS = 256 };
@@ -51,6 +59,8 @@ struct rw_sim_history {
     int64_t n_copied;      /* RW_SIM_COPY: committed records below `decided` */
     int64_t start;         /* the highest log start of any replica */
     int64_t deleted_below; /* by a DeleteRecords that was answered */
+    struct rw_sim_state state; /* the latest that a broker has seen */
+    uint64_t states[RW_SIM_EPOCHS]; /* hashes, by partition epoch */
     int8_t leaders[RW_SIM_EPOCHS];
     struct rw_sim_replica replicas[RW_SIM_NODES + 1];
 };
@@ -58,6 +68,7 @@ struct rw_sim_history {
 void rw_sim_histories_begin(void);
 /* Made when first asked for. */
 struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id, int32_t index);
+struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id, int32_t index);
 /* Of a topic that is made once. NULL: nobody has it yet. */
 struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t index);
 

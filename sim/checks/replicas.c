@@ -16,9 +16,7 @@ static int64_t least(int64_t a, int64_t b)
 
 static struct rw_sim_history *history_of(const struct rw_partition *p)
 {
-    enum rw_sim_topic topic = rw_sim_topic_named(rw_str(p->topic));
-    RW_SIM_CHECK(topic < RW_SIM_TOPICS, "nobody has made the topic %s", p->topic);
-    return rw_sim_history(topic, p->topic_id, p->index);
+    return rw_sim_history_named(p->topic, p->topic_id, p->index);
 }
 
 struct rw_partition *rw_sim_replica_at(int node, const struct rw_sim_history *h)
@@ -197,6 +195,13 @@ static void check_leader(const struct rw_sim_history *h, const struct rw_part *p
                  h->name, p->leader_epoch, p->end, h->end);
 }
 
+void rw_sim_check_in_sync(const struct rw_sim_history *h)
+{
+    for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
+        RW_SIM_CHECK(!(h->state.isr >> node & 1) || h->replicas[node].durable >= h->end,
+                     "not in sync: %d is in the in-sync set of %s with %" PRId64 " of %" PRId64 " records", node, h->name, h->replicas[node].durable, h->end);
+}
+
 static void check_commit(const struct rw_sim_history *h)
 {
     int copies = 0;
@@ -216,8 +221,11 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         return;
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
-    if (seen->incarnation != n->incarnation)
-        *seen = (struct rw_sim_replica){.incarnation = n->incarnation, .led_epoch = -1};
+    if (seen->incarnation != n->incarnation) {
+ seen->incarnation = n->incarnation;
+ seen->led_epoch = -1;
+ seen->compared = 0;
+}
     seen->durable = part->durable;
     seen->compared = least(seen->compared, part->high_watermark);
     RW_SIM_CHECK(part->start == 0 || h->topic == RW_SIM_TRIMMED ||
@@ -239,6 +247,7 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     if (h->end == end)
         return;
     check_commit(h);
+    rw_sim_check_in_sync(h);
     if (part->leader_epoch > h->epoch)
         h->epoch = part->leader_epoch;
 }

@@ -7,6 +7,8 @@
 
 /* After each turn of the shard. */
 void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s);
+/* All members of the in-sync set, also those that are down, have what was committed. */
+void rw_sim_check_in_sync(const struct rw_sim_history *h);
 /* Reads the whole log again. */
 void rw_sim_audit_replica(struct rw_sim_node *n, struct rw_partition *p);
 /* NULL: the node is down, or has no such replica. */

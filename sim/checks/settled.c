@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "broker/metadata/view.h"
+#include "sim/checks/metadata.h"
 #include "sim/checks/replicas.h"
 
 static char words[200];
@@ -63,7 +64,7 @@ const char *rw_sim_why_unsettled(void)
     for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS; topic++)
         if (why_topic_unsettled(topic, rw_meta_topic(meta, rw_str(rw_sim_topics[topic].name))))
             return words;
-    return NULL;
+    return rw_sim_why_images_differ();
 }
 
 static void audit_node(void *arg)

@@ -6,8 +6,6 @@
 #include "sim/world/jobs.h"
 #include "sim/world/net.h"
 
-enum { RW_SIM_SHARDS = 2 };
-
 struct rw_sim_node {
     int id;
     struct rw_sim_process process;

@@ -1,0 +1,130 @@
+"""Plants each mistake of mistakes.txt in a copy of the simulator, which must then find it.
+
+A changed copy of a source file is compiled as the build compiles the original, and linked before
+the libraries, so that the linker leaves the original in its archive.
+"""
+import argparse
+import dataclasses
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOP = HERE.parent.parent
+
+
+class Missed(Exception):
+    """The mistake could not be planted, or was not found."""
+
+
+@dataclasses.dataclass
+class Change:
+    path: str
+    old: str = ""
+    new: str = ""
+
+
+@dataclasses.dataclass
+class Mistake:
+    name: str
+    changes: list[Change] = dataclasses.field(default_factory=list)
+
+
+def read_mistakes() -> list[Mistake]:
+    mistakes: list[Mistake] = []
+    for number, line in enumerate((HERE / "mistakes.txt").read_text().splitlines(), 1):
+        word, _, rest = line.partition(" ")
+        if word == "mistake":
+            mistakes.append(Mistake(rest))
+        elif word == "in":
+            mistakes[-1].changes.append(Change(rest))
+        elif word == "-":
+            mistakes[-1].changes[-1].old += rest + "\n"
+        elif word == "+":
+            mistakes[-1].changes[-1].new += rest + "\n"
+        elif word not in ("", "#"):
+            sys.exit(f"mistakes.txt:{number}: a line begins with mistake, in, -, + or #")
+    return mistakes
+
+
+def changed_sources(mistake: Mistake) -> dict[str, str]:
+    sources: dict[str, str] = {}
+    for change in mistake.changes:
+        if not (TOP / change.path).exists():
+            raise Missed(f"there is no {change.path}")
+        text = sources.get(change.path) or (TOP / change.path).read_text()
+        places = list(re.finditer(r"\s+".join(map(re.escape, change.old.split())), text))
+        if len(places) != 1:
+            raise Missed(f"{change.path} has this {len(places)} times: {change.old.strip()}")
+        sources[change.path] = text[:places[0].start()] + change.new + text[places[0].end():]
+    return sources
+
+
+def run_tool(command: list[str], build: pathlib.Path) -> str:
+    done = subprocess.run(command, cwd=build, capture_output=True, text=True)
+    if done.returncode:
+        raise Missed(f"it does not build: {done.stderr}")
+    return done.stdout
+
+
+def compile_copy(path: str, text: str, build: pathlib.Path, folder: pathlib.Path) -> str:
+    entries = json.loads((build / "compile_commands.json").read_text())
+    entry = next(e for e in entries if (build / e["file"]).resolve() == TOP / path)
+    command = shlex.split(entry["command"])
+    copy = folder / path.replace("/", "_")
+    copy.write_text(text)
+    run_tool(command[:command.index("-MD")] + ["-w", "-c", str(copy), "-o", f"{copy}.o"], build)
+    return f"{copy}.o"
+
+
+def build_planted(mistake: Mistake, build: pathlib.Path, folder: pathlib.Path) -> str:
+    objects = [compile_copy(path, text, build, folder)
+               for path, text in changed_sources(mistake).items()]
+    link = shlex.split(run_tool(["ninja", "-t", "commands", "-s", "sim/simulate"], build))
+    at = link.index("-o")
+    link[at + 1:at + 2] = [str(folder / "simulate"), *objects]
+    run_tool(link, build)
+    return link[at + 1]
+
+
+def find_mistake(mistake: Mistake, args: argparse.Namespace) -> str:
+    """The failure that it causes, in a seed that passes without it."""
+    with tempfile.TemporaryDirectory() as folder:
+        program = build_planted(mistake, args.build, pathlib.Path(folder))
+        run = subprocess.run([program, "--jobs", args.jobs, "--failures", "1", f"1-{args.seeds}"],
+                             capture_output=True, text=True)
+    failure = re.search(r"^seed (\d+) failed.*", run.stdout, re.M)
+    if not failure:
+        raise Missed(f"not found: {run.stdout}{run.stderr}")
+    if subprocess.run([args.build / "sim/simulate", failure[1]], capture_output=True).returncode:
+        raise Missed(f"seed {failure[1]} fails without it too")
+    return " ".join(failure[0].split())
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="script/simulate --planted")
+    parser.add_argument("--build", type=lambda p: pathlib.Path(p).resolve(), required=True)
+    parser.add_argument("--jobs", default="1")
+    parser.add_argument("--seeds", type=int, default=30000, help="at most, for each mistake")
+    parser.add_argument("names", nargs="*", help="of mistakes; none: all")
+    args = parser.parse_args()
+    mistakes = [m for m in read_mistakes() if m.name in args.names or not args.names]
+    for name in set(args.names) - {m.name for m in mistakes}:
+        parser.error(f"sim/planted/mistakes.txt has no mistake {name}")
+    missed = 0
+    for mistake in mistakes:
+        try:
+            print(f"ok - {mistake.name}: {find_mistake(mistake, args)}", flush=True)
+        except Missed as why:
+            print(f"not ok - {mistake.name}: {str(why).strip()}", flush=True)
+            missed += 1
+    print(f"{len(mistakes) - missed} found, {missed} missed")
+    return missed != 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
