@@ -25,7 +25,7 @@ enum rw_sim_topic rw_sim_topic_named(struct rw_str name)
 void rw_sim_plan_choose(int n_brokers)
 {
     struct rw_sim_plan *p = &rw_sim_plan;
-    int chosen = 1;
+    int chosen = rw_sim_chance(10) ? 1 : 3 + rw_sim_chance(35);
     p->n_brokers = n_brokers ? n_brokers : chosen;
     p->n_nodes = p->n_brokers + (rw_sim_chance(60) && p->n_brokers > 1);
     p->controller = p->n_nodes;

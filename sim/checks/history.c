@@ -239,7 +239,7 @@ void rw_sim_history_miss(const struct rw_sim_history *h, int64_t from, int64_t t
     for (int64_t at = from; at < to; at++) {
         const struct rw_sim_entry *e = at < h->end ? &h->entries[at] : NULL;
         RW_SIM_CHECK(e && rw_sim_topics[h->topic].is_compacted &&
-                         (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED ||
+                         (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED || (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1) ||
                           is_superseded(h, at)),
                      "lost: the record of %s at %" PRId64 " is missing", h->name, at);
     }

@@ -185,8 +185,13 @@ static void check_new_leader(struct rw_sim_history *h, int node, const struct rw
                 h->name, p->leader_epoch, p->start, p->end, p->high_watermark);
 }
 
-static void check_leader(const struct rw_sim_history *h, const struct rw_part *p)
+static void check_leader(struct rw_sim_history *h, const struct rw_part *p)
 {
+    for (int32_t i = 0; i < p->isr.n_followers; i++) {
+        const struct rw_part_follower *f = &p->isr.followers[i];
+        if (f->proposed && f->proposed_epoch > h->replicas[f->id].proposed_epoch)
+            h->replicas[f->id].proposed_epoch = f->proposed_epoch;
+    }
     if (p->leader_epoch < h->epoch)
         return;
     RW_SIM_CHECK(p->end >= h->end,

@@ -41,8 +41,7 @@ static void read_batch(struct rw_sim_reader *reader, struct rw_sim_history *h,
         rw_sim_history_miss(h, reader->position, r.offset);
         rw_sim_history_meet(h, b, &r);
         const struct rw_sim_entry *e = &h->entries[r.offset];
-        RW_SIM_CHECK(!reader->is_read_committed || e->is_marker || e->fate == seems ||
-                         e->fate == RW_SIM_OPEN,
+        RW_SIM_CHECK(!reader->is_read_committed || e->is_marker || e->fate == seems || (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1),
                      "read_committed: the record of %s at %" PRId64 " is %s, its transaction %s",
                      h->name, r.offset, seems == RW_SIM_ABORTED ? "dropped" : "delivered",
                      e->fate == RW_SIM_OPEN      ? "open"
