@@ -37,8 +37,9 @@ BANNED = {
 # Allocation goes through base/mem, so that a test can let any one of them fail.
 ALLOCATION = {"malloc", "calloc", "realloc", "reallocarray", "strdup", "strndup", "asprintf",
               "vasprintf", "free"}
-# (folder, function): the command line hands long help to the user's pager.
-EXCEPTIONS = {("src/cli", "popen")}
+# (folder, function): the command line hands long help to the user's pager; a simulated process
+# dies in the middle of a disk operation.
+EXCEPTIONS = {("src/cli", "popen"), ("sim/world", "setjmp"), ("sim/world", "longjmp")}
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 1000
 FUNCTION_LINES_MAX = 70
