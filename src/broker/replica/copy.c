@@ -63,6 +63,7 @@ void rw_copy_reset(struct rw_replica *r)
     rw_list_remove(&r->waiter.link);
     rw_timer_stop(r->partition->shard->loop, &r->pause);
     r->failures = 0;
+    r->fetch_from = 0;
     if (r->is_syncing)
         rw_fetcher_end_sync(r);
 }
@@ -83,6 +84,7 @@ bool rw_copy_is_ready(struct rw_replica *r)
 
 static void cut_log(struct rw_replica *r, struct rw_cut cut)
 {
+    r->fetch_from = 0;
     rw_partition_cut(r->partition, cut);
     pause_after(r, RW_KERR_NONE, RW_OK); /* a cut may fail, for want of space */
 }
@@ -114,9 +116,11 @@ static bool append_batches(struct rw_replica *r, struct rw_wire_records records)
 {
     struct rw_partition *p = r->partition;
     const struct whole_batches found = find_whole_batches(records);
-    /* The leader's log starts inside of this batch. */
+    /* The leader's log starts inside of this batch, so it has to be asked for by that start. */
     if (found.bytes > 0 && found.first_offset < p->part.end && p->part.start == p->part.end) {
+        const int64_t leaders_start = p->part.end;
         cut_log(r, (struct rw_cut){.everything = true, .offset = found.first_offset});
+        r->fetch_from = leaders_start;
         return false;
     }
     const int rc = found.bytes ? rw_partition_copy(p, (uint8_t *)(uintptr_t)records.p, found.bytes,

@@ -170,7 +170,8 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     rw_fetch_request_partition_init(row);
     row->partition = p->index;
     row->current_leader_epoch = r->told_epoch = p->part.leader_epoch;
-    row->fetch_offset = r->told_end = p->part.end;
+    r->told_end = p->part.end;
+    row->fetch_offset = r->fetch_from > p->part.end ? r->fetch_from : p->part.end;
     row->last_fetched_epoch = p->part.start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->log_start_offset = p->part.start;
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;

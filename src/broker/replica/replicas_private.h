@@ -19,6 +19,7 @@ struct rw_replica {
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
     bool is_syncing;
+    int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
     struct rw_timer pause;
     int failures; /* in a row */
     /* A leader's. */
