@@ -39,7 +39,8 @@ struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id
     struct rw_sim_history *h = known_history(id, index);
     if (h)
         return h;
-    RW_SIM_CHECK(topic == RW_SIM_SCRATCH || !rw_sim_history_find(topic, index), "lost: %s was made twice", rw_sim_topics[topic].name);
+    RW_SIM_CHECK(topic == RW_SIM_SCRATCH || !rw_sim_history_find(topic, index),
+                 "lost: %s was made twice", rw_sim_topics[topic].name);
     h = rw_sim_new(sizeof(*h));
     *h = (struct rw_sim_history){
         .next = all.histories, .topic_id = id, .topic = topic, .index = index};
@@ -239,7 +240,8 @@ void rw_sim_history_miss(const struct rw_sim_history *h, int64_t from, int64_t t
     for (int64_t at = from; at < to; at++) {
         const struct rw_sim_entry *e = at < h->end ? &h->entries[at] : NULL;
         RW_SIM_CHECK(e && rw_sim_topics[h->topic].is_compacted &&
-                         (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED || (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1) ||
+                         (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED ||
+                          (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1) ||
                           is_superseded(h, at)),
                      "lost: the record of %s at %" PRId64 " is missing", h->name, at);
     }

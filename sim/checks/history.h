@@ -54,12 +54,13 @@ struct rw_sim_history {
     struct rw_sim_entry *entries; /* by offset */
     int64_t end;
     size_t cap;
-    int32_t epoch;         /* the latest in which something was committed */
-    int64_t decided;       /* no transaction is open below this */
-    int64_t n_copied;      /* RW_SIM_COPY: committed records below `decided` */
-    int64_t start;         /* the highest log start of any replica */
-    int64_t deleted_below; /* by a DeleteRecords that was answered */
-    struct rw_sim_state state; /* the latest that a broker has seen */
+    int32_t epoch;                  /* the latest in which something was committed */
+    int64_t decided;                /* no transaction is open below this */
+    int64_t n_copied;               /* RW_SIM_COPY: committed records below `decided` */
+    int64_t start;                  /* the highest log start of any replica */
+    int64_t deleted_below;          /* by a DeleteRecords that was answered */
+    int deleted_starts;             /* rw_sim_starts() before it */
+    struct rw_sim_state state;      /* the latest that a broker has seen */
     uint64_t states[RW_SIM_EPOCHS]; /* hashes, by partition epoch */
     int8_t leaders[RW_SIM_EPOCHS];
     struct rw_sim_replica replicas[RW_SIM_NODES + 1];

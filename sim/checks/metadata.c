@@ -15,8 +15,11 @@ static unsigned set_of(const int32_t *ids, int32_t n)
 
 static struct rw_sim_state state_of(const struct rw_meta_partition *m)
 {
-    return (struct rw_sim_state){.partition_epoch = m->partition_epoch, .leader = m->leader, .leader_epoch = m->leader_epoch,
-                                 .replicas = set_of(m->replicas, m->n_replicas), .isr = set_of(m->isr, m->n_isr)};
+    return (struct rw_sim_state){.partition_epoch = m->partition_epoch,
+                                 .leader = m->leader,
+                                 .leader_epoch = m->leader_epoch,
+                                 .replicas = set_of(m->replicas, m->n_replicas),
+                                 .isr = set_of(m->isr, m->n_isr)};
 }
 
 static uint64_t hash_state(const struct rw_meta_partition *m)
@@ -25,41 +28,54 @@ static uint64_t hash_state(const struct rw_meta_partition *m)
     return rw_hash(&state, sizeof(state)) | 1;
 }
 
-static void check_state(const struct rw_sim_history *h, const struct rw_meta *meta, const struct rw_sim_state *s)
+static void check_state(const struct rw_sim_history *h, const struct rw_meta *meta,
+                        const struct rw_sim_state *s)
 {
     RW_SIM_CHECK(s->isr && !(s->isr & ~s->replicas) && (s->leader < 0 || s->isr >> s->leader & 1),
-                 "bad decision: %s has the leader %d, the in-sync set %#x and the replicas %#x", h->name, s->leader, s->isr, s->replicas);
-    for (int node = 1; node <= rw_sim_plan.n_brokers && s->leader >= 0 && rw_sim_plan.n_nodes > 1; node++) {
+                 "bad decision: %s has the leader %d, the in-sync set %#x and the replicas %#x",
+                 h->name, s->leader, s->isr, s->replicas);
+    for (int node = 1; node <= rw_sim_plan.n_brokers && s->leader >= 0 && rw_sim_plan.n_nodes > 1;
+         node++) {
         const struct rw_meta_broker *b = rw_meta_broker(meta, node);
-        RW_SIM_CHECK(!(s->isr >> node & 1) || (b && !b->fenced), "bad decision: %d is fenced and in sync with the leader of %s", node, h->name);
+        RW_SIM_CHECK(!(s->isr >> node & 1) || (b && !b->fenced),
+                     "bad decision: %d is fenced and in sync with the leader of %s", node, h->name);
     }
 }
 
 /* From the state before it. */
-static void check_step(const struct rw_sim_history *h, const struct rw_meta *meta, const struct rw_sim_state *next)
+static void check_step(const struct rw_sim_history *h, const struct rw_meta *meta,
+                       const struct rw_sim_state *next)
 {
     const struct rw_sim_state *last = &h->state;
     bool needs_epoch = next->leader != last->leader || (last->replicas & ~next->replicas);
-    RW_SIM_CHECK(next->leader_epoch >= last->leader_epoch + needs_epoch, "bad decision: the leader epoch of %s goes from %d to %d", h->name, last->leader_epoch, next->leader_epoch);
+    RW_SIM_CHECK(next->leader_epoch >= last->leader_epoch + needs_epoch,
+                 "bad decision: the leader epoch of %s goes from %d to %d", h->name,
+                 last->leader_epoch, next->leader_epoch);
     for (int node = 1; node <= rw_sim_plan.n_brokers; node++) {
         const struct rw_meta_broker *b = rw_meta_broker(meta, node);
-        bool joins = (next->isr & ~last->isr) >> node & 1 && next->partition_epoch == last->partition_epoch + 1;
+        bool joins = (next->isr & ~last->isr) >> node & 1 &&
+                     next->partition_epoch == last->partition_epoch + 1;
         RW_SIM_CHECK(!joins || !b || b->fenced || b->epoch <= h->replicas[node].proposed_epoch,
-                     "bad decision: %d joins the in-sync set of %s with the broker epoch %" PRId64 ", which no leader has proposed", node, h->name, b->epoch);
+                     "bad decision: %d joins the in-sync set of %s with the broker epoch %" PRId64
+                     ", which no leader has proposed",
+                     node, h->name, b->epoch);
     }
 }
 
-static void check_partition(struct rw_sim_history *h, const struct rw_meta *meta, const struct rw_meta_partition *m)
+static void check_partition(struct rw_sim_history *h, const struct rw_meta *meta,
+                            const struct rw_meta_partition *m)
 {
     struct rw_sim_state state = state_of(m);
     if (m->partition_epoch < RW_SIM_EPOCHS) {
         uint64_t *hash = &h->states[m->partition_epoch];
-        RW_SIM_CHECK(!*hash || *hash == hash_state(m), "changed: %s had another state in its epoch %d", h->name, m->partition_epoch);
+        RW_SIM_CHECK(!*hash || *hash == hash_state(m),
+                     "changed: %s had another state in its epoch %d", h->name, m->partition_epoch);
         *hash = hash_state(m);
     }
     if (h->state.replicas && m->partition_epoch <= h->state.partition_epoch)
         return;
-    rw_sim_tell("%s in state %d: leader %d in epoch %d, in sync %#x of %#x", h->name, state.partition_epoch, state.leader, state.leader_epoch, state.isr, state.replicas);
+    rw_sim_tell("%s in state %d: leader %d in epoch %d, in sync %#x of %#x", h->name,
+                state.partition_epoch, state.leader, state.leader_epoch, state.isr, state.replicas);
     check_state(h, meta, &state);
     if (h->state.replicas)
         check_step(h, meta, &state);
@@ -106,7 +122,8 @@ static bool has_its_settings(const struct rw_shard *s)
         const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, p->topic_id);
         struct rw_topic_config due;
         if (!t || (rw_str_is(rw_str(t->name), rw_sim_topics[RW_SIM_SCRATCH].name) &&
-                   (rw_topic_config_resolve(s->config, t->configs, t->n_configs, &due) || due.log.segment_bytes != p->config.log.segment_bytes)))
+                   (rw_topic_config_resolve(s->config, t->configs, t->n_configs, &due) ||
+                    due.log.segment_bytes != p->config.log.segment_bytes)))
             return false;
     }
     return true;

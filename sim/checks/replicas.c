@@ -204,7 +204,9 @@ void rw_sim_check_in_sync(const struct rw_sim_history *h)
 {
     for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
         RW_SIM_CHECK(!(h->state.isr >> node & 1) || h->replicas[node].durable >= h->end,
-                     "not in sync: %d is in the in-sync set of %s with %" PRId64 " of %" PRId64 " records", node, h->name, h->replicas[node].durable, h->end);
+                     "not in sync: %d is in the in-sync set of %s with %" PRId64 " of %" PRId64
+                     " records",
+                     node, h->name, h->replicas[node].durable, h->end);
 }
 
 static void check_commit(const struct rw_sim_history *h)
@@ -220,17 +222,16 @@ static void check_commit(const struct rw_sim_history *h)
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
-    RW_SIM_CHECK(!(part->offline) || n->was_starved, "%s-%d is offline", p->topic,
-                 p->index);
+    RW_SIM_CHECK(!(part->offline) || n->was_starved, "%s-%d is offline", p->topic, p->index);
     if (!(part->recovered) || (part->offline))
         return;
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
     if (seen->incarnation != n->incarnation) {
- seen->incarnation = n->incarnation;
- seen->led_epoch = -1;
- seen->compared = 0;
-}
+        seen->incarnation = n->incarnation;
+        seen->led_epoch = -1;
+        seen->compared = 0;
+    }
     seen->durable = part->durable;
     seen->compared = least(seen->compared, part->high_watermark);
     RW_SIM_CHECK(part->start == 0 || h->topic == RW_SIM_TRIMMED ||

@@ -74,6 +74,7 @@ static void delete_records(struct rw_sim_client *c)
     struct rw_sim_history *h = rw_sim_history_find(RW_SIM_TRIMMED, 0);
     if (!h || h->end == 0)
         return;
+    int starts = rw_sim_starts();
     struct rw_delete_records_request_partition below = {.offset =
                                                             rw_sim_between(h->end / 2, h->end)};
     struct rw_delete_records_request request = {
@@ -90,8 +91,8 @@ static void delete_records(struct rw_sim_client *c)
         return;
     }
     rw_sim_tell("has deleted the records below %lld", (long long)below.offset);
-    if (below.offset > h->deleted_below)
-        h->deleted_below = below.offset;
+    h->deleted_below = below.offset;
+    h->deleted_starts = starts;
 }
 
 static void elect_preferred(struct rw_sim_client *c)

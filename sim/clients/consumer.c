@@ -41,7 +41,8 @@ static void read_batch(struct rw_sim_reader *reader, struct rw_sim_history *h,
         rw_sim_history_miss(h, reader->position, r.offset);
         rw_sim_history_meet(h, b, &r);
         const struct rw_sim_entry *e = &h->entries[r.offset];
-        RW_SIM_CHECK(!reader->is_read_committed || e->is_marker || e->fate == seems || (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1),
+        RW_SIM_CHECK(!reader->is_read_committed || e->is_marker || e->fate == seems ||
+                         (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1),
                      "read_committed: the record of %s at %" PRId64 " is %s, its transaction %s",
                      h->name, r.offset, seems == RW_SIM_ABORTED ? "dropped" : "delivered",
                      e->fate == RW_SIM_OPEN      ? "open"
@@ -123,7 +124,9 @@ static void check_listed_offset(struct rw_sim_client *c, const struct rw_sim_rea
     int leader = route->leader[reader->partition];
     if (reader->topic == RW_SIM_SCRATCH || !rw_sim_is_true_leader(leader, h))
         return;
-    int64_t least = latest ? h->end : h->deleted_below;
+    /* As in Kafka, followers take a new log start before it is on their disks. */
+    bool stays_deleted = rw_sim_plan.n_nodes == 1 || h->deleted_starts == rw_sim_starts();
+    int64_t least = latest ? h->end : stays_deleted ? h->deleted_below : 0;
     struct rw_list_offsets_request_partition wanted = {.partition_index = reader->partition,
                                                        .current_leader_epoch =
                                                            route->epoch[reader->partition],

@@ -1,7 +1,7 @@
 /*
- * An exactly-once copy: members of one group, each with a transactional id of its own (KIP-447), or one copier alone,
- * read RW_SIM_SOURCE and write a record for each of its records to the same partition of
- * RW_SIM_COPY, together with their offsets. The history checks the copy.
+ * An exactly-once copy: members of one group, each with a transactional id of its own (KIP-447), or
+ * one copier alone, read RW_SIM_SOURCE and write a record for each of its records to the same
+ * partition of RW_SIM_COPY, together with their offsets. The history checks the copy.
  */
 #include "sim/clients/work.h"
 
@@ -65,7 +65,8 @@ static bool copy_step(struct rw_sim_client *c, void *state)
 
 void rw_sim_copy(struct rw_sim_client *c)
 {
-    struct copier k = {.member = {.group = "copy", .id = RW_STR_LIT("")}, .txn.who = {.id = -1, .txn_id = c->process.name}};
+    struct copier k = {.member = {.group = "copy", .id = RW_STR_LIT("")},
+                       .txn.who = {.id = -1, .txn_id = c->process.name}};
     if (rw_sim_plan.copies_alone) {
         k.member.generation = -1;
         k.member.owned = (1 << RW_SIM_PARTITIONS) - 1;

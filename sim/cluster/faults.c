@@ -15,7 +15,7 @@ static struct {
     struct rw_sim_event next;
     uint64_t kinds; /* a bit for each row of faults[] */
     struct rw_link cures;
-    int node;  /* whom the next fault is for */
+    int node; /* whom the next fault is for */
     struct rw_sim_client *client;
 } storm;
 
@@ -219,7 +219,8 @@ static void strike(struct rw_sim_event *e)
     faults[kind](rw_sim_node(storm.node));
     /* Many mistakes need a second fault while the first is being dealt with. */
     e->run = choose_victims;
-    rw_sim_event_in(e, rw_sim_chance(35) ? rw_sim_spread(100, 100 * RW_SIM_MS) : rw_sim_between(0, rw_sim_plan.fault_every_us));
+    rw_sim_event_in(e, rw_sim_chance(35) ? rw_sim_spread(100, 100 * RW_SIM_MS)
+                                         : rw_sim_between(0, rw_sim_plan.fault_every_us));
 }
 
 static void strike_during_call(struct rw_sim_client *c, int node)

@@ -179,6 +179,14 @@ static void start_process(struct rw_sim_event *e)
     rw_sim_event_in(&n->step, 0);
 }
 
+int rw_sim_starts(void)
+{
+    int n = 0;
+    for (int id = 1; id <= rw_sim_plan.n_nodes; id++)
+        n += nodes[id]->incarnation;
+    return n;
+}
+
 void rw_sim_nodes_stay_down(void)
 {
     stay_down = true;

@@ -28,6 +28,8 @@ struct rw_sim_node {
 /* Makes and starts the plan's nodes. turned() is called after each turn of a shard that serves. */
 void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s));
 void rw_sim_nodes_stay_down(void);
+/* Of all nodes together. */
+int rw_sim_starts(void);
 struct rw_sim_node *rw_sim_node(int id);
 /* These do nothing to a node that is down. */
 void rw_sim_node_kill(struct rw_sim_node *n, bool lost_power);

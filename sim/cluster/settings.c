@@ -4,7 +4,7 @@
 #include "sim/plan.h"
 
 static const char constant[] = "log.dirs=/data\n"
- "cluster.id=c2ltdWxhdGVkLWNsdXN0ZQ\n"
+                               "cluster.id=c2ltdWxhdGVkLWNsdXN0ZQ\n"
                                "rollway.http.listen=off\n"
                                "rollway.search.default=off\n"
                                "auto.create.topics.enable=false\n"
