@@ -121,6 +121,8 @@ void rw_batch_set_leader_epoch(void *p, int32_t leader_epoch);
 void rw_batch_set_log_append_time(void *p, size_t size, int64_t now_ms);
 /* Sets max_timestamp (CreateTime) and recomputes the CRC. */
 void rw_batch_set_max_timestamp(void *p, size_t size, int64_t max_timestamp);
+/* Computes the CRC anew, too. */
+void rw_batch_set_producer(void *p, size_t size, int64_t id, int16_t epoch, int32_t sequence);
 
 /* ---- records (batch/records.c) ---- */
 

@@ -103,6 +103,15 @@ void rw_batch_set_log_append_time(void *p, size_t size, int64_t now_ms)
     rw_batch_set_max_timestamp(p, size, now_ms);
 }
 
+void rw_batch_set_producer(void *p, size_t size, int64_t id, int16_t epoch, int32_t sequence)
+{
+    uint8_t *h = p;
+    rw_store_be64(h + AT_PRODUCER_ID, (uint64_t)id);
+    rw_store_be16(h + AT_PRODUCER_EPOCH, (uint16_t)epoch);
+    rw_store_be32(h + AT_BASE_SEQUENCE, (uint32_t)sequence);
+    rw_store_be32(h + AT_CRC, rw_batch_crc(p, size));
+}
+
 void rw_batch_set_max_timestamp(void *p, size_t size, int64_t max_timestamp)
 {
     uint8_t *h = p;

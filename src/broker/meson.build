@@ -131,12 +131,17 @@ broker_lib = static_library('rw_broker',
 
   # route
   'route/route.c',
+  'route/visit.c',
+  'route/append.c',
+  'route/markers.c',
+  'route/producer_ids.c',
 
   # coordinator
   'coordinator/cell.c',
   'coordinator/cells.c',
   'coordinator/groups.c',
   'coordinator/transactions.c',
+  'coordinator/txn_add.c',
   'coordinator/txn_verify.c',
   'coordinator/txn_markers.c',
 

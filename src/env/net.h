@@ -153,7 +153,7 @@ static inline void rw_listener_close(struct rw_listener *l)
 
 /* Begins to connect to an address that rw_net_look_up() gave; never waits. Attach the socket and
  * want RW_NET_WRITE: after the first event rw_sock_connect_result() knows the outcome.
- * RW_E_REFUSED, RW_E_NOMEM, RW_E_LIMIT. */
+ * Closing it discards what has not left yet. RW_E_REFUSED, RW_E_NOMEM, RW_E_LIMIT. */
 RW_MUST static inline int rw_net_connect(struct rw_net *n, const uint8_t ip[16], uint16_t port,
                                          struct rw_sock **ret_sock)
 {

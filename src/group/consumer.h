@@ -49,6 +49,7 @@ struct rw_consumer_group {
     struct rw_map members;
     struct rw_map held;        /* struct rw_claim of all members, assigned or being revoked */
     uint64_t metadata_version; /* for which topics_hash was last checked */
+    int64_t next_target_ms;    /* a large group gets no new target before */
 };
 
 static inline bool rw_member_is_classic(const struct rw_member *member)
@@ -95,7 +96,8 @@ enum rw_assignor rw_consumer_assignor(const struct rw_machine *m,
                                       const struct rw_consumer_group *c);
 /* Raises the epoch for a change of members. */
 void rw_consumer_raise_epoch(struct rw_machine *m, struct rw_consumer_group *c);
-/* Raises it if subscribed topics have changed, and brings the target up to it. */
+/* Raises it if subscribed topics have changed, and brings the target up to it. In a large group
+ * that may be put off for a moment, so that members who come together are assigned together. */
 void rw_consumer_update_target(struct rw_machine *m, struct rw_consumer_group *c);
 
 /* ---- consumer_members.c ---- */
@@ -151,6 +153,8 @@ bool rw_group_try_downgrade(struct rw_machine *m, struct rw_group *g, bool rebal
 
 /* NULL, or what is wrong with it, in scratch memory. */
 const char *rw_pattern_problem(struct rw_machine *m, struct rw_str pattern);
+/* False only if it is sure that the pattern does not match. */
+bool rw_pattern_may_match(struct rw_machine *m, struct rw_str pattern, const char *name);
 /* Returns the number of matching topics. Internal ones never match. */
 int32_t rw_pattern_topics(struct rw_machine *m, const struct rw_group *g, struct rw_str pattern,
                           struct rw_str **ret_names);

@@ -1,10 +1,13 @@
 /* ConsumerGroupHeartbeat, the one request of KIP-848. A null field means "as before". */
 #include "group/consumer.h"
 
-/* A member that waits for others' partitions asks again this soon, so they lie idle only briefly.
- */
+/* A member that waits for others' partitions or a new target asks again this soon, so that they
+ * lie idle only briefly. */
 enum { WAITING_INTERVAL_MS = 250 };
 enum { OWN_ID_SINCE = 1 };
+/* For a member that joins without one, as librdkafka does after unsubscribe(): the default of
+ * max.poll.interval.ms. */
+enum { REBALANCE_TIMEOUT_MS = 300000 };
 
 typedef struct rw_consumer_group_heartbeat_request request;
 typedef struct rw_consumer_group_heartbeat_response response;
@@ -29,8 +32,6 @@ static const char *find_violation(const request *in, int16_t version)
         return "The member epoch must be -2 or more";
     if (in->member_epoch == RW_EPOCH_PAUSE && in->instance_id.n < 0)
         return "Member epoch -2 needs an instance id";
-    if (joins && in->rebalance_timeout_ms < 0)
-        return "A member that joins must give its rebalance timeout";
     if (joins && in->n_topic_partitions != 0)
         return "A member that joins must give an empty list of owned partitions";
     if (joins && in->n_subscribed_topic_names < 0 && in->subscribed_topic_regex.n < 0)
@@ -104,6 +105,8 @@ static struct rw_member *join_member(struct rw_machine *m, struct rw_ask *a)
                       "The group has reached group.consumer.max.size");
     const rw_profile blank = {.instance_id = in->instance_id,
                               .rack_id = RW_STR_NULL,
+                              .rebalance_timeout_ms =
+                                  old ? old->profile.rebalance_timeout_ms : REBALANCE_TIMEOUT_MS,
                               .subscribed_topic_regex = RW_STR_LIT(""),
                               .server_assignor = RW_STR_NULL};
     const rw_profile profile = update_profile(blank, a);
@@ -216,7 +219,8 @@ void rw_group_consumer_heartbeat(struct rw_machine *m, struct rw_ask *a)
     out->heartbeat_interval_ms = (int32_t)rw_meta_group_number(
         m->meta, member->group->group->id, "consumer.heartbeat.interval.ms",
         rw_group_config_of(m)->consumer_heartbeat_ms);
-    if (member->current.state == RW_MEMBER_UNRELEASED &&
-        out->heartbeat_interval_ms > WAITING_INTERVAL_MS)
+    const bool waits = member->current.state == RW_MEMBER_UNRELEASED ||
+                       member->group->epoch != member->group->target_epoch;
+    if (waits && out->heartbeat_interval_ms > WAITING_INTERVAL_MS)
         out->heartbeat_interval_ms = WAITING_INTERVAL_MS;
 }

@@ -75,11 +75,13 @@ struct rw_member *rw_consumer_admit(struct rw_machine *m, struct rw_group *g, st
     rw_profile sorted = *profile;
     sort_names(m, &sorted);
     const bool is_new = !old, changed = is_new || !subscribes_alike(m, old->profile, &sorted);
-    const enum rw_assignor assignor = changed ? 0 : rw_consumer_assignor(m, g->consumer);
+    const bool votes_anew =
+        !changed && !rw_str_eq(old->profile.server_assignor, sorted.server_assignor);
+    const enum rw_assignor assignor = votes_anew ? rw_consumer_assignor(m, g->consumer) : 0;
     struct rw_member *member = old && !rw_str_eq(old->id, id)
                                    ? replace_member(m, old, id, &sorted)
                                    : rw_member_write_profile(m, g, id, &sorted);
-    if (member && (changed || assignor != rw_consumer_assignor(m, g->consumer))) {
+    if (member && (changed || (votes_anew && assignor != rw_consumer_assignor(m, g->consumer)))) {
         rw_consumer_raise_epoch(m, g->consumer);
         rw_group_log(m, g, is_new ? "member joined" : "subscription changed", id, RW_STR_NULL);
     }

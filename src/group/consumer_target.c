@@ -5,6 +5,10 @@
 #include "base/hash.h"
 #include "base/mem.h"
 
+/* A new target takes work for every member. Beyond this size joins and leaves share one, as with
+ * Kafka's assignment interval (KIP-1263). */
+enum { LARGE_GROUP = 64, TARGET_EVERY_MS = 250 };
+
 /* Members mostly share a pattern, which is then resolved once. */
 struct pattern {
     struct rw_str text;
@@ -98,18 +102,20 @@ int64_t rw_subscriptions_hash(const struct rw_subscriptions *s)
 }
 
 static void write_next_epoch(struct rw_machine *m, const struct rw_consumer_group *c,
-                             const struct rw_subscriptions *s)
+                             int64_t topics_hash)
 {
     /* As in Kafka, epoch 1 stands for a group before its first assignment. */
     int32_t epoch = c->epoch < 1 || c->epoch == INT32_MAX ? 2 : c->epoch + 1;
-    rw_consumer_write_epoch(m, c->group, epoch, rw_subscriptions_hash(s));
+    rw_consumer_write_epoch(m, c->group, epoch, topics_hash);
 }
 
 void rw_consumer_raise_epoch(struct rw_machine *m, struct rw_consumer_group *c)
 {
     struct rw_subscriptions s;
-    if (rw_subscriptions_resolve(m, c, &s))
-        write_next_epoch(m, c, &s);
+    if (c->members.n > LARGE_GROUP) /* the hash is brought up to date with the target */
+        write_next_epoch(m, c, c->topics_hash);
+    else if (rw_subscriptions_resolve(m, c, &s))
+        write_next_epoch(m, c, rw_subscriptions_hash(&s));
     if (c->members.n == 0) /* no heartbeat will come and do it */
         rw_consumer_write_target_epoch(m, c->group, c->epoch);
 }
@@ -186,16 +192,67 @@ static void compute_target(struct rw_machine *m, const struct rw_consumer_group 
     rw_consumer_write_target_epoch(m, c->group, c->epoch);
 }
 
+/* ---- topics that have changed ---- */
+
+static bool has_in_target(const struct rw_member *member, struct rw_uuid topic)
+{
+    for (size_t i = 0; i < member->target.n; i++)
+        if (rw_uuid_eq(member->target.items[i].topic, topic))
+            return true;
+    return false;
+}
+
+static bool names_topic(const rw_profile *profile, const char *name)
+{
+    for (int32_t i = 0; i < profile->n_subscribed_topic_names; i++)
+        if (rw_str_is(profile->subscribed_topic_names[i], name))
+            return true;
+    return false;
+}
+
+/* For a group whose target is up to its epoch. */
+static bool is_concerned(struct rw_machine *m, const struct rw_consumer_group *c, struct rw_uuid id)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(m->meta, id);
+    const struct rw_member *member;
+    struct rw_str tried = RW_STR_LIT("");
+    for (size_t at = 0; (member = rw_map_next(&c->members, &at));) {
+        const struct rw_str pattern = member->profile.subscribed_topic_regex;
+        if (t ? names_topic(&member->profile, t->name) : has_in_target(member, id))
+            return true;
+        if (!t || pattern.n <= 0 || rw_str_eq(pattern, tried))
+            continue;
+        if (rw_pattern_may_match(m, pattern, t->name))
+            return true;
+        tried = pattern;
+    }
+    return false;
+}
+
+/* Looks only at the topics that have changed, as long as they are remembered. */
+static bool may_have_new_topics(struct rw_machine *m, struct rw_consumer_group *c)
+{
+    const struct rw_groups *all = rw_groups_of(m);
+    if (c->metadata_version == 0 || all->metadata_version - c->metadata_version > RW_CHANGES_KEPT)
+        return true;
+    for (; c->metadata_version < all->metadata_version; c->metadata_version++)
+        if (is_concerned(m, c, all->changed_topics[(c->metadata_version + 1) % RW_CHANGES_KEPT]))
+            return true;
+    return false;
+}
+
 void rw_consumer_update_target(struct rw_machine *m, struct rw_consumer_group *c)
 {
     struct rw_subscriptions s;
-    const uint64_t version = rw_groups_of(m)->metadata_version;
-    if ((c->epoch == c->target_epoch && c->metadata_version == version) ||
+    if (c->members.n > LARGE_GROUP && m->now_ms < c->next_target_ms)
+        return;
+    if ((c->epoch == c->target_epoch && !may_have_new_topics(m, c)) ||
         !rw_subscriptions_resolve(m, c, &s))
         return;
-    c->metadata_version = version;
+    c->metadata_version = rw_groups_of(m)->metadata_version;
+    c->next_target_ms = m->now_ms + TARGET_EVERY_MS;
     if (rw_subscriptions_hash(&s) != c->topics_hash)
-        write_next_epoch(m, c, &s);
+        write_next_epoch(m, c, rw_subscriptions_hash(&s));
     if (c->epoch != c->target_epoch)
         compute_target(m, c, &s);
 }

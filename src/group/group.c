@@ -133,12 +133,18 @@ static void resume_groups(struct rw_machine *m)
 
 static void follow_topics(struct rw_machine *m, const struct rw_meta_delta *delta)
 {
-    bool removed = false, added = false;
+    struct rw_groups *all = rw_groups_of(m);
+    const struct rw_meta_change *last = NULL;
+    bool removed = false;
     for (size_t i = 0; i < delta->n; i++) {
-        removed |= delta->changes[i].kind == RW_META_TOPIC_REMOVED;
-        added |= delta->changes[i].kind == RW_META_PARTITION_CREATED;
+        const struct rw_meta_change *c = &delta->changes[i];
+        if (c->kind != RW_META_TOPIC_REMOVED && c->kind != RW_META_PARTITION_CREATED)
+            continue;
+        removed |= c->kind == RW_META_TOPIC_REMOVED;
+        if (!last || !rw_uuid_eq(last->topic_id, c->topic_id))
+            all->changed_topics[++all->metadata_version % RW_CHANGES_KEPT] = c->topic_id;
+        last = c;
     }
-    rw_groups_of(m)->metadata_version += removed || added;
     if (removed)
         rw_expire_deleted_topics(m);
 }

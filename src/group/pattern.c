@@ -88,30 +88,57 @@ static int match_name(const pcre2_code *code, const char *name, pcre2_match_data
     return rc;
 }
 
+struct matcher {
+    pcre2_code *code;
+    pcre2_match_data *data;
+    pcre2_match_context *limits;
+};
+
+/* False: it matches nothing, and must be closed all the same. */
+static bool open_matcher(struct rw_machine *m, struct rw_str pattern, struct matcher *x)
+{
+    int error;
+    *x = (struct matcher){compile(m, pattern, &error), pcre2_match_data_create(1, NULL),
+                          pcre2_match_context_create(NULL)};
+    if (x->data && x->limits)
+        pcre2_set_match_limit(x->limits, BACKTRACK_STEPS_MAX);
+    else
+        rw_machine_fail(m, RW_E_NOMEM);
+    return x->code && m->code == RW_OK;
+}
+
+static void close_matcher(const struct matcher *x)
+{
+    pcre2_match_context_free(x->limits);
+    pcre2_match_data_free(x->data);
+    pcre2_code_free(x->code);
+}
+
+bool rw_pattern_may_match(struct rw_machine *m, struct rw_str pattern, const char *name)
+{
+    struct matcher x;
+    const bool may = open_matcher(m, pattern, &x) &&
+                     match_name(x.code, name, x.data, x.limits) != PCRE2_ERROR_NOMATCH;
+    close_matcher(&x);
+    return may;
+}
+
 int32_t rw_pattern_topics(struct rw_machine *m, const struct rw_group *g, struct rw_str pattern,
                           struct rw_str **ret_names)
 {
     const struct rw_meta_topic *t;
-    int error;
+    struct matcher x;
     int32_t n = 0;
-    pcre2_code *code = compile(m, pattern, &error);
-    pcre2_match_data *data = pcre2_match_data_create(1, NULL);
-    pcre2_match_context *limits = pcre2_match_context_create(NULL);
     *ret_names = rw_group_scratch(m, m->meta->by_name.n, sizeof(**ret_names));
-    if (data && limits)
-        pcre2_set_match_limit(limits, BACKTRACK_STEPS_MAX);
-    else
-        rw_machine_fail(m, RW_E_NOMEM);
-    for (size_t at = 0; code && m->code == RW_OK && (t = rw_map_next(&m->meta->by_name, &at));) {
-        int rc = match_name(code, t->name, data, limits);
+    const bool is_open = open_matcher(m, pattern, &x);
+    for (size_t at = 0; is_open && m->code == RW_OK && (t = rw_map_next(&m->meta->by_name, &at));) {
+        int rc = match_name(x.code, t->name, x.data, x.limits);
         if (rc >= 0 && !rw_topic_is_internal(rw_str(t->name)))
             (*ret_names)[n++] = rw_str(t->name);
         else if (rc < PCRE2_ERROR_NOMATCH)
             rw_group_log(m, g, "topic left out: the subscribed pattern is too complex for its name",
                          RW_STR_NULL, rw_str(t->name));
     }
-    pcre2_match_context_free(limits);
-    pcre2_match_data_free(data);
-    pcre2_code_free(code);
+    close_matcher(&x);
     return n;
 }

@@ -17,12 +17,15 @@ enum rw_group_record {
     RW_RECORD_ASSIGNMENT = 8
 };
 
+enum { RW_CHANGES_KEPT = 64 };
+
 struct rw_groups {
     struct rw_group_config config;
     struct rw_map groups;       /* struct rw_group */
     struct rw_map transactions; /* offsets.c's, by producer id */
     struct rw_deadline expiry;
-    uint64_t metadata_version; /* grows when topics change; 0 during replay */
+    uint64_t metadata_version; /* grows with each topic that changes; 0 during replay */
+    struct rw_uuid changed_topics[RW_CHANGES_KEPT]; /* the latest, each at its version */
 };
 
 /* It has members of at most one kind. With neither it is a simple group: offsets only. */

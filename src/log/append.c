@@ -148,7 +148,15 @@ static int admit_producer(const struct rw_gather *g, struct rw_append *a,
         if (rc || a->info.duplicate)
             return rc;
     }
-    return rw_producers_reserve(&g->log->producers, batch->producer_id);
+    const size_t known = g->log->producers.n;
+    int rc = rw_producers_reserve(&g->log->producers, batch->producer_id);
+    if (g->log->producers.n < known)
+        rw_diag(
+            g->log->env->diag, RW_WARN, "log",
+            "too many producers: those that wrote longest ago are forgotten, and a batch that one "
+            "of them repeats is stored twice; let clients keep their producers",
+            rw_kv_str("dir", g->log->dir), rw_kv_int("limit", RW_PRODUCERS_MAX));
+    return rc;
 }
 
 /* Can the batch be judged and written together with what is gathered? */

@@ -34,6 +34,7 @@ struct rw_producer {
     int32_t coordinator_epoch;
     int64_t txn_first_offset; /* -1: no transaction is open */
     int64_t marker_end; /* offset behind its last marker; 0: none, or from before the snapshot */
+    int64_t marker_sent_at; /* of the last marker that this open log has written as the leader */
     struct rw_producer *older_txn, *newer_txn; /* neighbours among the open transactions */
     struct rw_producer *next;                  /* used while the table is rebuilt */
 };

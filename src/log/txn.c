@@ -30,6 +30,10 @@ static int check_marker(const struct rw_producer *p, const struct rw_txn_marker 
     /* A repeated marker must not end the next transaction, which runs in its epoch (KIP-1228). */
     if (marker->raises_epoch && marker->producer_epoch == p->epoch && p->txn_first_offset >= 0)
         return RW_E_FENCED;
+    /* Without a new epoch, only its age tells that an attempt was overtaken by a later one. */
+    if (marker->sent_at && marker->sent_at <= p->marker_sent_at && p->txn_first_offset >= 0 &&
+        marker->coordinator_epoch == p->coordinator_epoch)
+        return RW_E_FENCED;
     return marker->coordinator_epoch < p->coordinator_epoch ? RW_E_REFUSED : RW_OK;
 }
 
@@ -56,6 +60,9 @@ int rw_log_append_marker(struct rw_log *log, const struct rw_txn_marker *marker,
     if (!rc)
         rc = rw_log_append(log, (uint8_t *)(uintptr_t)batch.p, batch.n, &args, &info);
     rw_builder_deinit(&b);
+    struct rw_producer *p = rc ? NULL : rw_producers_find(&log->producers, marker->producer_id);
+    if (p && marker->sent_at > p->marker_sent_at)
+        p->marker_sent_at = marker->sent_at;
     return rc;
 }
 

@@ -22,6 +22,8 @@ struct rw_txn_marker {
     bool commit;
     /* Transaction version 2: the epoch is above that of the transaction that the marker ends. */
     bool raises_epoch;
+    /* Where the coordinator's log ended when it sent the marker; 0: not told. It is not stored. */
+    int64_t sent_at;
 };
 
 /*

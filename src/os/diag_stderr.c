@@ -19,8 +19,9 @@
 #include "os/os.h"
 #include "os/parts.h"
 
-/* Messages are told apart by a hash; two that collide share an allowance, which does no harm. */
-#define REPEAT_SLOTS 128
+/* Messages are told apart by a hash; two that collide share an allowance, which does no harm.
+ * Those about a subject have the upper half, so that many subjects never silence anything else. */
+#define REPEAT_SLOTS 256
 
 struct repeat {
     const char *logger, *msg; /* static words: rw_diag() is called with literals */
@@ -75,14 +76,30 @@ static void tell_held(struct stderr_diag *s, struct repeat *r, int64_t now_ms)
     memset(r, 0, sizeof(*r));
 }
 
+static uint64_t hash_on(uint64_t h, const char *text)
+{
+    for (const char *c = text; *c; c++)
+        h = (h ^ (uint8_t)*c) * 1099511628211u;
+    return h;
+}
+
+/* Each group and transactional id has an owner who looks for its lines. NULL: it is about none. */
+static const char *subject_of(const struct rw_diag_line *line)
+{
+    const struct rw_kv *first = line->n_fields > 0 ? &line->fields[0] : NULL;
+    const bool has =
+        first && first->kind == RW_KV_STR &&
+        (strcmp(first->key, "group") == 0 || strcmp(first->key, "transactional_id") == 0);
+    return has ? first->v.s : NULL;
+}
+
 static struct repeat *slot_of(struct stderr_diag *s, const struct rw_diag_line *line)
 {
-    uint64_t h = 14695981039346656037u;
-    for (const char *c = line->msg; *c; c++)
-        h = (h ^ (uint8_t)*c) * 1099511628211u;
-    for (const char *c = line->logger; *c; c++)
-        h = (h ^ (uint8_t)*c) * 1099511628211u;
-    return &s->repeats[(h ^ (h >> 32)) % REPEAT_SLOTS];
+    const size_t half = REPEAT_SLOTS / 2;
+    const char *subject = subject_of(line);
+    uint64_t h = hash_on(hash_on(14695981039346656037u, line->msg), line->logger);
+    h = subject ? hash_on(h, subject) : h;
+    return &s->repeats[(h ^ (h >> 32)) % half + (subject ? half : 0)];
 }
 
 /* Ends the windows that are over, at most once a second. */

@@ -259,6 +259,8 @@ static int net_connect(struct rw_net *net, const uint8_t ip[16], uint16_t port,
     int fd = socket(a.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return connect_code(errno);
+    /* What was given up must not arrive minutes later, when the network heals. */
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
     const bool begun = connect(fd, (struct sockaddr *)&a, n) == 0 || errno == EINPROGRESS;
     const int code = begun ? RW_E_NOMEM : connect_code(errno);
     struct rw_sock *sock = begun ? rw_os_sock_new(fd, &a) : NULL;

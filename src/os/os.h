@@ -74,9 +74,9 @@ void rw_os_diag_options_init(struct rw_os_diag_options *o);
 
 /*
  * A thread-safe sink. Each line is one write(2) of a whole line. A message that repeats (same
- * level, logger and words) is written at most RW_OS_DIAG_BURST times in RW_OS_DIAG_WINDOW_MS;
- * what was held back is counted and told once the window is over. FATAL is never held back.
- * RW_E_NOMEM.
+ * level, logger and words, and the same group or transactional id) is written at most
+ * RW_OS_DIAG_BURST times in RW_OS_DIAG_WINDOW_MS; what was held back is counted and told once the
+ * window is over. FATAL is never held back. RW_E_NOMEM.
  */
 RW_MUST int rw_os_diag_new(const struct rw_os_diag_options *options, struct rw_diag **ret_diag);
 /* Changes which lines are wanted. From any thread. */

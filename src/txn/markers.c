@@ -4,17 +4,24 @@
  * The producer's next request usually arrives meanwhile. Kafka refuses it, and the client backs
  * off. Here it waits, and its record shares one sync with the Complete record.
  *
- * Only the report of the latest attempt counts. Attempts reach a partition in order, so no marker
- * is still on its way when the next transaction begins.
+ * Only the report of the latest attempt counts. A marker of an earlier one may still be on its way
+ * when the next transaction begins; the partition knows it by the effect's offset (log/txn.c).
  */
 #include "txn/state.h"
 
 #include "base/mem.h"
 
-enum { WAITING_MAX = 64, WAIT_MS = 2000, RETRY_MS = 500, NO_REPORT_MS = 30000 };
+enum {
+    WAITING_MAX = 64,
+    WAIT_MS = 2000,
+    FIRST_RETRY_MS = 20,
+    RETRY_MS = 500,
+    NO_REPORT_MS = 30000
+};
 
 struct rw_txn_ending {
     uint64_t attempt;
+    int64_t retry_ms;
     bool is_slow; /* requests no longer wait */
     size_t n_waiting;
     struct rw_ask *waiting[WAITING_MAX];
@@ -134,5 +141,8 @@ void rw_txn_markers_attempted(struct rw_machine *m, struct rw_ask *a)
         return;
     }
     decide_waiting(m, t->ending);
-    rw_deadline_start(m, &t->deadline, RETRY_MS, retry_markers);
+    /* Soon at first: as a rule a partition has only changed its leader. */
+    const int64_t pause_ms = t->ending->retry_ms ? 2 * t->ending->retry_ms : FIRST_RETRY_MS;
+    t->ending->retry_ms = pause_ms < RETRY_MS ? pause_ms : RETRY_MS;
+    rw_deadline_start(m, &t->deadline, t->ending->retry_ms, retry_markers);
 }

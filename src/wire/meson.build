@@ -45,6 +45,7 @@ wire_schema = files(
   '../../schema/fetch.txt',
   '../../schema/fetch_snapshot.txt',
   '../../schema/find_coordinator.txt',
+  '../../schema/find_group.txt',
   '../../schema/get_telemetry_subscriptions.txt',
   '../../schema/heartbeat.txt',
   '../../schema/incremental_alter_configs.txt',

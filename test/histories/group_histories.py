@@ -147,7 +147,7 @@ def static_members(p):
 @history
 def consumer_reconciliation(p):
     g, (t, t_id) = p.unique("g"), p.topic("t", 4)
-    for wrong in ({"rebalance_timeout_ms": -1}, {"topic_partitions": None}, {"member_id": ""},
+    for wrong in ({"topic_partitions": None}, {"member_id": ""},
                   {"subscribed_topic_names": None}, {"server_assignor": "x"}, {"rack_id": ""},
                   {"member_epoch": -2}, {"member_epoch": -3}, {"subscribed_topic_regex": "("},
                   {"subscribed_topic_regex": "(?!a).*"}):

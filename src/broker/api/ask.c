@@ -4,6 +4,7 @@
  */
 #include "broker/api/ask.h"
 
+#include "broker/route/route.h"
 #include "share/state.h"
 
 struct asking;
@@ -20,8 +21,9 @@ struct item {
 struct asking {
     struct rw_request *req;
     const struct rw_api_ask *how;
-    const struct rw_str *keys; /* NULL: every cell */
+    const struct rw_str *keys; /* NULL: every cell of this broker */
     struct rw_str only_key;
+    struct rw_api_left_out left_out; /* without keys */
     int32_t n, away;
     int next_shard;
     bool canceled;
@@ -53,20 +55,121 @@ static enum rw_coordinator other_kind(enum rw_coordinator kind)
     return kind == RW_COORDINATOR_GROUP ? RW_COORDINATOR_SHARE : RW_COORDINATOR_GROUP;
 }
 
+static bool has_group(struct rw_machine *m, struct rw_str id)
+{
+    return m->type == &rw_share_machine ? rw_share_find_group(m, id) != NULL
+                                        : rw_group_find(m, id) != NULL;
+}
+
 static void look_up_group(struct rw_machine *m, struct rw_ask *a)
 {
     struct asking *all = RW_CONTAINER(a, struct item, cell.ask)->all;
-    all->decided = m->type == &rw_share_machine ? rw_share_find_group(m, all->only_key) != NULL
-                                                : rw_group_find(m, all->only_key) != NULL;
+    all->decided = has_group(m, all->only_key);
     if (all->decided && all->step == FIND_GROUP)
         all->how->decide(m, a);
     else if (all->decided)
         a->error = all->how->id_taken;
 }
 
+struct remote_check {
+    struct rw_route_ask ask;
+    struct asking *all;
+};
+
+static void finish_asking(struct asking *all);
+
+static void remote_check_ended(struct rw_route_ask *ask)
+{
+    struct asking *all = RW_CONTAINER(ask, struct remote_check, ask)->all;
+    const struct rw_find_group_response *out = ask->response;
+    if (ask->code || out->error_code)
+        all->items[0].cell.ask.error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+    else if (out->exists)
+        all->items[0].cell.ask.error = all->how->id_taken;
+    finish_asking(all);
+}
+
+/* False: the cell is to be asked here. */
+static bool check_id_elsewhere(struct asking *all)
+{
+    const struct rw_cell_ask *cell = &all->items[0].cell;
+    const struct rw_leader leader = rw_cell_leader(all->req->shard, cell->kind, cell->index);
+    const struct rw_find_group_request request = {(int8_t)cell->kind, all->only_key};
+    struct remote_check *check =
+        leader.is_here ? NULL : rw_arena_alloc(&all->req->arena, sizeof(*check));
+    if (!check)
+        return false;
+    *check = (struct remote_check){.ask = {.broker = leader.broker,
+                                           .lane = RW_LANE_COORDINATORS,
+                                           .api_key = RW_API_FIND_GROUP,
+                                           .request = &request,
+                                           .arena = &all->req->arena,
+                                           .timeout_us = RW_ROUTE_WRITE_TIMEOUT_US,
+                                           .done = remote_check_ended},
+                                   .all = all};
+    rw_route_ask(all->req->shard, &check->ask);
+    check->ask.request = NULL;
+    return true;
+}
+
+static void tell_of_group(struct rw_machine *m, struct rw_ask *a)
+{
+    const struct rw_find_group_request *in = a->in;
+    struct rw_find_group_response *out = a->out;
+    out->exists = has_group(m, in->group_id);
+}
+
+static void refuse_find_group(struct rw_ask *a, int16_t error)
+{
+    struct rw_find_group_response *out = a->out;
+    out->error_code = error;
+}
+
+void rw_handle_find_group(struct rw_request *req)
+{
+    static const struct rw_api_ask consumers = {RW_COORDINATOR_GROUP, tell_of_group,
+                                                .refuse = refuse_find_group};
+    static const struct rw_api_ask queues = {RW_COORDINATOR_SHARE, tell_of_group,
+                                             .refuse = refuse_find_group};
+    const struct rw_find_group_request *in = req->in;
+    rw_api_ask(req, in->key_type == RW_COORDINATOR_SHARE ? &queues : &consumers, in->group_id);
+}
+
 /* ---- asks ---- */
 
 static void address_asks(struct rw_request *req);
+
+/* False: no memory. */
+static bool leave_out(struct asking *all, int32_t index, const char *why)
+{
+    struct rw_arena *arena = &all->req->arena;
+    const size_t n = (size_t)*all->left_out.n;
+    struct rw_str *sentences = *all->left_out.sentences;
+    const char *sentence =
+        rw_arena_printf(arena, "%s-%d %s", rw_coordinator_topic(all->how->kind), index, why);
+    if ((n & (n - 1)) == 0) { /* the array is full at each power of two */
+        sentences = rw_arena_array(arena, n ? 2 * n : 1, sizeof(*sentences));
+        if (sentences && n)
+            memcpy(sentences, *all->left_out.sentences, n * sizeof(*sentences));
+    }
+    if (!sentence || !sentences)
+        return false;
+    sentences[(*all->left_out.n)++] = rw_str(sentence);
+    *all->left_out.sentences = sentences;
+    return true;
+}
+
+/* The error that remains of a cell's part in a list. */
+static int16_t error_in_list(struct asking *all, const struct rw_cell_ask *cell)
+{
+    if (cell->found_broken &&
+        leave_out(all, cell->index,
+                  "is damaged or offline: see its broker's log, and rollway log repair"))
+        return RW_KERR_NONE;
+    if (cell->ask.error == RW_KERR_NOT_COORDINATOR) /* it has just moved: clients ask again */
+        return RW_KERR_COORDINATOR_LOAD_IN_PROGRESS;
+    return cell->ask.error;
+}
 
 static void finish_asking(struct asking *all)
 {
@@ -78,7 +181,9 @@ static void finish_asking(struct asking *all)
     }
     for (int32_t i = 0; i < all->n; i++) {
         struct rw_ask *a = &all->items[i].cell.ask;
-        const int16_t error = a->error;
+        int16_t error = a->error;
+        if (!all->keys)
+            error = error_in_list(all, &all->items[i].cell);
         a->error = RW_KERR_NONE;
         if (error)
             all->how->refuse(a, error);
@@ -154,13 +259,15 @@ static void address_asks(struct rw_request *req)
         item->cell.ask = ask;
         item->cell.ask.item = i;
         item->cell.kind = kind;
-        item->cell.index = all->keys ? rw_cell_index(req->shard, kind, all->keys[i]) : i;
+        item->cell.index =
+            all->keys ? rw_cell_index(req->shard, kind, all->keys[i]) : item->cell.index;
         item->cell.needs_space = how->needs_space && all->step != CHECK_ID;
         item->cell.done = item_returned;
         item->shard = t ? rw_partition_shard(req->shard->broker, t->id, item->cell.index) : 0;
     }
     rw_request_parks(req);
-    ask_next_shard(all);
+    if (all->step != CHECK_ID || !check_id_elsewhere(all))
+        ask_next_shard(all);
 }
 
 /* NULL: the request has ended for lack of memory. */
@@ -204,9 +311,25 @@ void rw_api_ask_each(struct rw_request *req, const struct rw_api_ask *how,
     rw_api_need_coordinator(req, how->kind, address_asks);
 }
 
-void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how)
+void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how,
+                    struct rw_api_left_out left_out)
 {
     const struct rw_meta_topic *t = topic_of(req, how->kind);
-    if (begin_asking(req, how, t ? t->n_partitions : 0))
-        address_asks(req);
+    const int32_t n = t ? t->n_partitions : 0;
+    struct asking *all = begin_asking(req, how, n);
+    if (!all)
+        return;
+    all->left_out = left_out;
+    all->n = 0;
+    for (int32_t i = 0; i < n; i++) {
+        const struct rw_leader leader = rw_leader_of(req->shard, t, i);
+        if (leader.is_here) {
+            all->items[all->n++].cell.index = i;
+        } else if (leader.broker == RW_META_NO_LEADER &&
+                   !leave_out(all, i, "has no leader: start a broker that was in sync")) {
+            rw_api_no_memory(req);
+            return;
+        }
+    }
+    address_asks(req);
 }

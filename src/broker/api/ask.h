@@ -26,10 +26,21 @@ void rw_api_ask(struct rw_request *req, const struct rw_api_ask *how, struct rw_
 /* One ask for each key, with a->item counting them; never on two threads at a time. */
 void rw_api_ask_each(struct rw_request *req, const struct rw_api_ask *how,
                      const struct rw_str *keys, int32_t n);
-/* The same with one ask for each cell; none while the topic does not exist. */
-void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how);
+/* Where a list's answer names the coordinators whose part it lacks. */
+struct rw_api_left_out {
+    int32_t *n;
+    struct rw_str **sentences;
+};
+
+/* The same with one ask for each cell that runs on this broker. Those that are broken or have no
+ * leader are named, and are no error. */
+void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how,
+                    struct rw_api_left_out left_out);
 
 /* Creates the coordinator's topic if it is missing, as rw_api_ask() and rw_api_ask_each() do.
  * then() comes at once or later; rw_cell_index() tells whether it worked. */
 void rw_api_need_coordinator(struct rw_request *req, enum rw_coordinator kind,
                              void (*then)(struct rw_request *req));
+
+/* For other brokers: the check of rw_api_ask.id_taken. */
+rw_handler rw_handle_find_group;

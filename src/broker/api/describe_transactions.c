@@ -87,7 +87,6 @@ static void refuse_list(struct rw_ask *a, int16_t error)
 {
     struct rw_list_transactions_response *out = a->out;
     out->error_code = error;
-    out->n_transaction_states = 0;
 }
 
 void rw_handle_list_transactions(struct rw_request *req)
@@ -96,10 +95,11 @@ void rw_handle_list_transactions(struct rw_request *req)
                                           .decide = rw_txn_list,
                                           .refuse = refuse_list,
                                           .then = apply_pattern};
+    struct rw_list_transactions_response *out = req->out;
     struct rw_ask filters = {.in = req->in, .out = req->out, .arena = &req->arena};
     rw_txn_prepare_list(&filters);
     if (filters.error)
         rw_api_no_memory(req);
     else
-        rw_api_ask_all(req, &how);
+        rw_api_ask_all(req, &how, (struct rw_api_left_out){&out->n_left_out, &out->left_out});
 }

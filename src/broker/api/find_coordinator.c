@@ -33,9 +33,13 @@ static bool locate(struct rw_request *req, struct rw_str key,
         out->error_message = RW_STR_LIT("Its internal topic was not created: see the broker's log");
         return true;
     }
-    const struct rw_meta_topic *t =
-        rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(kind)));
-    out->node_id = t->partitions[index].leader;
+    const int32_t leader = rw_cell_leader(req->shard, kind, index).broker;
+    if (!rw_meta_broker(rw_api_meta(req), leader)) {
+        out->error_code = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+        out->error_message = RW_STR_LIT("Its partition of the internal topic has no leader");
+        return true;
+    }
+    out->node_id = leader;
     return rw_api_advertised(req, out->node_id, &out->host, &out->port);
 }
 

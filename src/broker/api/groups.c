@@ -148,21 +148,26 @@ void rw_handle_offset_delete(struct rw_request *req)
 static void refuse_list(struct rw_ask *a, int16_t error)
 {
     struct rw_list_groups_response *out = a->out;
-    *out = (struct rw_list_groups_response){.error_code = error};
+    out->error_code = error;
+}
+
+static struct rw_api_left_out left_out_of(struct rw_list_groups_response *out)
+{
+    return (struct rw_api_left_out){&out->n_left_out, &out->left_out};
 }
 
 static void list_share_groups(struct rw_request *req)
 {
     static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_list,
                                           .refuse = refuse_list};
-    rw_api_ask_all(req, &how);
+    rw_api_ask_all(req, &how, left_out_of(req->out));
 }
 
 void rw_handle_list_groups(struct rw_request *req)
 {
     static const struct rw_api_ask how = {RW_COORDINATOR_GROUP, rw_group_list, refuse_list,
                                           .then = list_share_groups};
-    rw_api_ask_all(req, &how);
+    rw_api_ask_all(req, &how, left_out_of(req->out));
 }
 
 static void refuse_describe(struct rw_ask *a, int16_t error)

@@ -1,56 +1,33 @@
 /*
  * InitProducerId. An idempotent producer gets a fresh producer id with epoch 0, whatever it had
- * before; for a transactional id the coordinator decides. Ids come from blocks of 1,000 that are
- * durable in the metadata log before the first of them is handed out, so none is given twice.
+ * before; for a transactional id the coordinator decides.
  */
 #include "broker/api/transactions.h"
+#include "broker/route/producer_ids.h"
 
-struct block {
-    struct rw_link_ask ask;
-    struct rw_allocate_producer_ids_request request;
+struct waiting {
+    struct rw_id_waiter waiter;
     struct rw_request *req;
     void (*then)(struct rw_request *req, int64_t id);
 };
 
-static bool has_ids_left(const struct rw_view *v)
+static void id_arrived(struct rw_id_waiter *waiter, int64_t id)
 {
-    return v->next_producer_id < v->producer_ids_end;
-}
-
-static void block_stored(struct rw_link_ask *a)
-{
-    struct block *b = RW_CONTAINER(a, struct block, ask);
-    struct rw_view *v = b->req->shard->view;
-    const struct rw_allocate_producer_ids_response *out = a->response;
-    if (!a->code && !out->error_code && !has_ids_left(v)) { /* another may have brought a block */
-        v->next_producer_id = out->producer_id_start;
-        v->producer_ids_end = out->producer_id_start + out->producer_id_len;
-    }
-    b->then(b->req, has_ids_left(v) ? v->next_producer_id++ : RW_NO_PRODUCER_ID);
+    const struct waiting *w = RW_CONTAINER(waiter, struct waiting, waiter);
+    w->then(w->req, id);
 }
 
 void rw_api_new_producer_id(struct rw_request *req,
                             void (*then)(struct rw_request *req, int64_t id))
 {
-    if (has_ids_left(req->shard->view)) {
-        then(req, req->shard->view->next_producer_id++);
+    const int64_t id = rw_producer_id_take(req->shard);
+    struct waiting *w = id < 0 ? rw_arena_alloc(&req->arena, sizeof(*w)) : NULL;
+    if (!w) {
+        then(req, id);
         return;
     }
-    struct block *b = rw_arena_alloc(&req->arena, sizeof(*b));
-    if (!b) {
-        rw_api_no_memory(req);
-        return;
-    }
-    *b = (struct block){.ask = {.api_key = RW_API_ALLOCATE_PRODUCER_IDS,
-                                .request = &b->request,
-                                .arena = &req->arena,
-                                .timeout_us = 5000000,
-                                .done = block_stored},
-                        .request = {.broker_id = rw_api_config(req)->node_id,
-                                    .broker_epoch = req->shard->view->broker_epoch},
-                        .req = req,
-                        .then = then};
-    rw_link_ask(req->shard, &b->ask);
+    *w = (struct waiting){.waiter.done = id_arrived, .req = req, .then = then};
+    rw_producer_id_wait(req->shard, &w->waiter);
 }
 
 static void refuse_init(struct rw_ask *a, int16_t error)

@@ -1,6 +1,8 @@
 /*
  * How Kafka makes its internal topics when somebody asks for them first. Their partitions can not
  * be counted anew later, since groups and transactions find theirs by that number.
+ *
+ * A cluster with fewer brokers than the replication factor refuses the topic, and is asked again.
  */
 #include <stdlib.h>
 #include "base/assert.h"
@@ -12,16 +14,18 @@ struct setting {
 };
 
 static const struct internal {
-    const char *name, *partitions;
+    const char *name, *partitions, *replicas;
     struct setting settings[5];
 } internals[] = {
     {"__consumer_offsets",
      "offsets.topic.num.partitions",
+     "offsets.topic.replication.factor",
      {{"cleanup.policy", "compact", NULL},
       {"compression.type", "producer", NULL},
       {"segment.bytes", NULL, "offsets.topic.segment.bytes"}}},
     {"__transaction_state",
      "transaction.state.log.num.partitions",
+     "transaction.state.log.replication.factor",
      {{"cleanup.policy", "compact", NULL},
       {"compression.type", "uncompressed", NULL},
       {"segment.bytes", NULL, "transaction.state.log.segment.bytes"},
@@ -29,9 +33,11 @@ static const struct internal {
       {"unclean.leader.election.enable", "false", NULL}}},
     {"__share_group_state",
      "share.coordinator.state.topic.num.partitions",
+     "share.coordinator.state.topic.replication.factor",
      {{"cleanup.policy", "compact", NULL},
       {"compression.type", "producer", NULL},
-      {"segment.bytes", NULL, "share.coordinator.state.topic.segment.bytes"}}},
+      {"segment.bytes", NULL, "share.coordinator.state.topic.segment.bytes"},
+      {"min.insync.replicas", NULL, "share.coordinator.state.topic.min.isr"}}},
 };
 
 static const char *broker_value(const struct rw_config *c, const char *name)
@@ -66,6 +72,10 @@ bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
     t->configs = configs;
     if (t->num_partitions == -1 && t->n_assignments == 0)
         t->num_partitions = (int32_t)strtol(broker_value(c, in->partitions), NULL, 10);
+    if (t->replication_factor == -1 && t->n_assignments == 0)
+        t->replication_factor = (int16_t)(rw_config_broker(c)->is_clustered
+                                              ? strtol(broker_value(c, in->replicas), NULL, 10)
+                                              : 1);
     for (size_t i = 0; i < RW_COUNT(in->settings) && in->settings[i].name; i++) {
         const struct setting *s = &in->settings[i];
         if (is_given(t, s->name))

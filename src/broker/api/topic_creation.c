@@ -59,7 +59,7 @@ static bool request_with_defaults(struct rw_request *req, const struct rw_str *n
         rw_create_topics_request_topic_init(t);
         t->name = names[i];
         t->num_partitions = -1;
-        t->replication_factor = rw_topic_is_internal(t->name) ? 1 : -1;
+        t->replication_factor = -1;
         if (!rw_api_internal_topic(req->shard->config, &req->arena, t))
             return false;
     }

@@ -9,7 +9,7 @@ rw_handler rw_handle_add_partitions_to_txn, rw_handle_add_offsets_to_txn,
     rw_handle_list_transactions, rw_handle_describe_transactions, rw_handle_describe_producers;
 
 /* then() gets a producer id that was never used, at once or later; RW_NO_PRODUCER_ID when the
- * metadata log can not be written. (init_producer_id.c) */
+ * controller gives none. (init_producer_id.c) */
 void rw_api_new_producer_id(struct rw_request *req,
                             void (*then)(struct rw_request *req, int64_t id));
 

@@ -13,7 +13,8 @@ struct txn_commit {
     struct rw_request *req;
     struct rw_cell_ask staging;
     bool must_verify;
-    int64_t token; /* see rw_log_check_txn() */
+    int64_t token;        /* see rw_log_check_txn() */
+    int32_t leader_epoch; /* within which the token counts */
     struct rw_txn_add_ask verification;
     struct rw_txn_partition partition;
     int16_t verdict;
@@ -54,6 +55,9 @@ static int16_t check_transaction(struct rw_cell_ask *a, struct rw_partition *p)
     const struct rw_txn_producer *producer = &c->verification.add.producer;
     if (producer->id < 0 || producer->epoch < 0)
         return RW_KERR_INVALID_PRODUCER_ID_MAPPING;
+    if (c->leader_epoch != p->part.leader_epoch)
+        c->token = RW_TXN_NO_TOKEN;
+    c->leader_epoch = p->part.leader_epoch;
     int rc = rw_log_check_txn(p->log, producer->id, producer->epoch, c->token);
     c->token = rw_log_end(p->log);
     if (rc == RW_E_AGAIN)
@@ -65,7 +69,7 @@ static void staging_answered(struct rw_cell_ask *a)
 {
     struct txn_commit *c = RW_CONTAINER(a, struct txn_commit, staging);
     if (a->ask.error == NEEDS_VERIFICATION)
-        rw_txn_ask_add(c->req->shard, &c->verification);
+        rw_txn_ask_add_anywhere(c->req->shard, &c->verification);
     else
         finish_commit(c, a->ask.error);
 }
@@ -73,7 +77,9 @@ static void staging_answered(struct rw_cell_ask *a)
 static void verification_answered(struct rw_txn_add_ask *a)
 {
     struct txn_commit *c = RW_CONTAINER(a, struct txn_commit, verification);
-    if (c->verdict)
+    if (c->verdict == RW_KERR_NOT_COORDINATOR) /* the client would look for the group's */
+        finish_commit(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    else if (c->verdict)
         finish_commit(c, c->verdict);
     else
         rw_cell_ask(c->req->shard, &c->staging);

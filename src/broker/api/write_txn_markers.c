@@ -1,4 +1,5 @@
-/* WriteTxnMarkers: how admin tools end a hanging transaction (KIP-664). */
+/* WriteTxnMarkers: from the coordinators on other brokers, and from admin tools that end a hanging
+ * transaction (KIP-664). */
 #include "broker/api/transactions.h"
 
 struct marker_item {
@@ -25,7 +26,7 @@ static void marker_finished(struct rw_marker_write *w)
 }
 
 static bool send_to_topic(struct marking *all, const struct rw_txn_marker *marker,
-                          const struct rw_write_txn_markers_request_topic *in,
+                          int32_t leader_epoch, const struct rw_write_txn_markers_request_topic *in,
                           struct rw_write_txn_markers_response_topic *out)
 {
     struct marker_item *items = rw_api_array(all->req, in->n_partition_indexes, sizeof(*items));
@@ -43,8 +44,9 @@ static bool send_to_topic(struct marking *all, const struct rw_txn_marker *marke
         items[i] = (struct marker_item){{.marker = *marker, .done = marker_finished, .arg = all},
                                         &row->error_code};
         all->pending++;
-        rw_marker_send(all->req->shard, (struct rw_txn_partition){in->name, row->partition_index},
-                       &items[i].write);
+        rw_marker_receive(all->req->shard,
+                          (struct rw_txn_partition){in->name, row->partition_index}, leader_epoch,
+                          &items[i].write);
     }
     return true;
 }
@@ -52,13 +54,15 @@ static bool send_to_topic(struct marking *all, const struct rw_txn_marker *marke
 static bool send_marker(struct marking *all, const struct rw_write_txn_markers_request_marker *in,
                         struct rw_write_txn_markers_response_marker *out)
 {
-    const struct rw_txn_marker marker = {in->producer_id, in->producer_epoch, in->coordinator_epoch,
-                                         in->transaction_result, in->transaction_version >= 2};
+    const struct rw_txn_marker marker = {
+        in->producer_id,        in->producer_epoch,           in->coordinator_epoch,
+        in->transaction_result, in->transaction_version >= 2, in->sent_at};
     out->producer_id = in->producer_id;
     out->topics = rw_api_array(all->req, in->n_topics, sizeof(*out->topics));
     bool fine = out->topics != NULL;
     for (int32_t i = 0; fine && i < in->n_topics; i++)
-        fine = send_to_topic(all, &marker, &in->topics[i], &out->topics[out->n_topics++]);
+        fine = send_to_topic(all, &marker, in->leader_epoch, &in->topics[i],
+                             &out->topics[out->n_topics++]);
     return fine;
 }
 

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
+#include "broker/route/visit.h"
 #include "wire/error.h"
 
 enum { READ_BYTES = 256 << 10, KEPT_BYTES = 16 << 10, RESERVE_BYTES = 64 << 10 };
@@ -36,6 +37,13 @@ static void refuse_all(struct rw_link *asks, int16_t error)
         rw_cell_reply(ask_of(it), error);
 }
 
+static void refuse_as_broken(struct rw_cell *c)
+{
+    RW_LIST_EACH (it, &c->queue)
+        ask_of(it)->found_broken = true;
+    refuse_all(&c->queue, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+}
+
 /* Forgets the state, and with it everything that is not in the log. */
 static void unload(struct rw_cell *c, int16_t error)
 {
@@ -47,6 +55,7 @@ static void unload(struct rw_cell *c, int16_t error)
     rw_list_remove(&c->on_commit.link);
     rw_timer_stop(c->shard->loop, &c->wakeup);
     rw_timer_stop(c->shard->loop, &c->patience);
+    rw_timer_stop(c->shard->loop, &c->stall);
 }
 
 static void reload_later(struct rw_cell *c, int code)
@@ -57,6 +66,9 @@ static void reload_later(struct rw_cell *c, int code)
                 rw_kv_str("topic", c->topic), rw_kv_int("partition", c->index),
                 rw_kv_int("offset", c->machine.end), rw_kv_code("error", code));
     c->full = code == RW_E_FULL;
+    c->damaged = code == RW_E_CORRUPT;
+    if (c->damaged)
+        refuse_as_broken(c);
     unload(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
     rw_timer_start_in(c->shard->loop, &c->wakeup,
                       code == RW_E_CORRUPT ? RELOAD_DAMAGED_US : RELOAD_US);
@@ -65,15 +77,20 @@ static void reload_later(struct rw_cell *c, int code)
 /* False: a turn follows when the log is open. */
 static bool open_log(struct rw_cell *c, struct rw_partition *p)
 {
-    if (!rw_partition_is_recovering(p) && p->log)
+    if (p->log && !rw_partition_is_recovering(p))
         return p->used = true;
-    if (!rw_list_empty(&c->on_log.link))
-        return false;
-    if (rw_partition_is_recovering(p))
-        rw_partition_wait_log(p, &c->on_log);
-    else
+    if (rw_list_empty(&c->on_log.link))
         rw_partition_wait_log(p, &c->on_log);
     return false;
+}
+
+/* False: a turn follows when more is. */
+static bool is_all_committed(struct rw_cell *c, struct rw_partition *p)
+{
+    const bool all = rw_partition_has_reached(p, RW_MARK_COMMITTED, p->part.end);
+    if (!all && rw_list_empty(&c->on_commit.link))
+        rw_partition_wait_readable(p, &c->on_commit);
+    return all;
 }
 
 static void set_clocks(struct rw_cell *c)
@@ -135,15 +152,18 @@ static void load_finished(struct rw_job *job)
     schedule_turn(c);
 }
 
+/* An earlier leader may have acknowledged anything that the log has, also above the high watermark
+ * that this replica has heard of. */
 static void begin_load(struct rw_cell *c, struct rw_partition *p)
 {
     struct rw_machine *m = &c->machine;
-    bool empty = !rw_partition_is_recovering(p) && p->part.start == p->part.end;
-    if (c->wakeup.armed || (empty ? rw_list_empty(&c->queue) : !open_log(c, p)))
+    const bool empty = !rw_partition_is_recovering(p) && p->part.start == p->part.end;
+    if (c->wakeup.armed || (empty ? rw_list_empty(&c->queue) : !open_log(c, p)) ||
+        !is_all_committed(c, p))
         return;
     rw_machine_fail(m, rw_machine_init(m, c->kind->machine, rw_rand_u64(c->shard->env->rand)));
     m->end = p->part.start;
-    m->epoch = p->part.leader_epoch;
+    m->epoch = c->epoch;
     m->index = c->index;
     if (empty) {
         activate(c);
@@ -176,22 +196,18 @@ static void append_batches(struct rw_cell *c, struct rw_partition *p)
 {
     struct rw_machine *m = &c->machine;
     struct rw_batch b;
-    struct rw_append_info info;
-    const struct rw_append_args args = {.leader_epoch = p->part.leader_epoch,
-                                        .as_leader = true,
-                                        .built = &b,
-                                        .internal = true,
-                                        .now_ms = m->wall_ms};
     rw_machine_seal(m);
     if (m->code || m->batches.n == 0 || !open_log(c, p))
         return;
-    for (size_t at = 0; m->code == RW_OK && at < m->batches.n;) {
-        int rc = rw_batch_decode(m->batches.p + at, m->batches.n - at, &b);
-        if (rc == RW_OK) {
-            rc = rw_log_append(p->log, m->batches.p + at, rw_batch_size(&b), &args, &info);
-            at += rw_batch_size(&b);
-        }
-        rw_machine_fail(m, rc);
+    for (size_t at = 0; at < m->batches.n; at += rw_batch_size(&b)) {
+        rw_machine_fail(m, rw_batch_decode(m->batches.p + at, m->batches.n - at, &b));
+        if (m->code)
+            break;
+        struct rw_append append = {.bytes = m->batches.p + at,
+                                   .n = rw_batch_size(&b),
+                                   .args = {.built = &b, .internal = true, .now_ms = m->wall_ms}};
+        rw_partition_append_now(p, c->epoch, &append);
+        rw_machine_fail(m, append.code);
     }
     if (rw_log_end(p->log) != m->end) /* the machine has counted on other offsets */
         rw_machine_fail(m, RW_E_RANGE);
@@ -200,11 +216,12 @@ static void append_batches(struct rw_cell *c, struct rw_partition *p)
     if (m->batches.cap > KEPT_BYTES)
         rw_buf_deinit(&m->batches);
     rw_buf_clear(&m->batches);
-    rw_partition_wrote_directly(p, m->code);
 }
 
 static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_cell_ask *a)
 {
+    if ((a->needs_space || a->with_log) && rw_partition_too_few_in_sync(p))
+        return RW_KERR_COORDINATOR_NOT_AVAILABLE;
     if (c->full && a->needs_space)
         renew_reserve(c, p->log);
     if (c->full && a->needs_space)
@@ -216,7 +233,6 @@ static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_ce
         return RW_KERR_COORDINATOR_NOT_AVAILABLE;
     int16_t error = a->with_log(a, p);
     replay_log(c, p->log);
-    rw_partition_wrote_directly(p, RW_OK);
     return error;
 }
 
@@ -245,7 +261,7 @@ static void decide_queue(struct rw_cell *c, struct rw_partition *p)
 static void release_committed(struct rw_cell *c, struct rw_partition *p)
 {
     struct rw_machine *m = &c->machine;
-    const int64_t committed = p->part.high_watermark;
+    const int64_t committed = rw_part_mark(&p->part, RW_MARK_COMMITTED);
     while (!rw_list_empty(&m->effects)) {
         struct rw_effect *e = RW_CONTAINER(m->effects.next, struct rw_effect, link);
         if (e->offset > committed)
@@ -253,12 +269,17 @@ static void release_committed(struct rw_cell *c, struct rw_partition *p)
         rw_list_remove(&e->link);
         c->kind->effect(c->shard, e);
     }
-    while (!rw_list_empty(&m->answered) && ask_of(m->answered.next)->ask.offset <= committed)
+    while (!rw_list_empty(&m->answered) && ask_of(m->answered.next)->ask.offset <= committed) {
         rw_cell_reply(ask_of(rw_list_pop(&m->answered)), RW_KERR_NONE);
-    if (committed < p->part.end && rw_list_empty(&c->on_commit.link)) {
-        c->on_commit.offset = committed + 1;
-        rw_partition_wait(p, RW_MARK_COMMITTED, &c->on_commit);
+        rw_timer_stop(c->shard->loop, &c->stall);
     }
+    /* The state stays: its records are in the log, and will be committed or end with the epoch. */
+    if (!is_all_committed(c, p) && rw_partition_too_few_in_sync(p))
+        refuse_all(&m->answered, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    if (rw_list_empty(&m->answered))
+        rw_timer_stop(c->shard->loop, &c->stall);
+    else if (!c->stall.armed)
+        rw_timer_start_in(c->shard->loop, &c->stall, RW_COMMIT_PATIENCE_MS * 1000L);
 }
 
 /* ---- a turn ---- */
@@ -294,6 +315,18 @@ static void serve(struct rw_cell *c, struct rw_partition *p)
         rw_timer_start_at(c->shard->loop, &c->wakeup, next_ms * 1000);
 }
 
+/* The replica can lose its role before the image says so: when the broker stops. */
+static int16_t why_unfit(const struct rw_cell *c, const struct rw_partition *p)
+{
+    if (!p || p->part.offline)
+        return RW_KERR_COORDINATOR_NOT_AVAILABLE;
+    if (c->state == RW_CELL_UNLOADED && rw_partition_is_recovering(p))
+        return RW_KERR_NONE;
+    if (p->part.role != RW_PART_LEADER || p->part.leader_epoch != c->epoch)
+        return RW_KERR_NOT_COORDINATOR;
+    return RW_KERR_NONE;
+}
+
 static void take_turn(struct rw_shard *s, struct rw_msg *msg)
 {
     struct rw_cell *c = RW_CONTAINER(msg, struct rw_cell, turn);
@@ -305,8 +338,10 @@ static void take_turn(struct rw_shard *s, struct rw_msg *msg)
         rw_cells_release(s);
         return;
     }
-    if (c->state != RW_CELL_LOADING && (!p || p->part.offline)) {
-        unload(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    if ((p && p->part.offline) || (c->damaged && c->state == RW_CELL_UNLOADED && c->wakeup.armed))
+        refuse_as_broken(c);
+    if (c->state != RW_CELL_LOADING && why_unfit(c, p)) {
+        unload(c, why_unfit(c, p));
         return;
     }
     if (c->state == RW_CELL_UNLOADED)
@@ -344,8 +379,21 @@ static void patience_ended(struct rw_timer *t)
         reload_later(c, RW_E_TIMEOUT);
 }
 
+/* Only followers are given up on: a slow disk of its own is no reason to look for another broker.
+ */
+static void commit_stalled(struct rw_timer *t)
+{
+    struct rw_cell *c = RW_CONTAINER(t, struct rw_cell, stall);
+    const struct rw_partition *p = rw_partition_find(c->shard, c->topic_id, c->index);
+    struct rw_link *answered = &c->machine.answered;
+    if (p && !rw_list_empty(answered) &&
+        rw_partition_has_reached(p, RW_MARK_DURABLE, ask_of(answered->next)->ask.offset))
+        refuse_all(answered, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    schedule_turn(c);
+}
+
 struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind, const char *topic,
-                            struct rw_uuid topic_id, int32_t index)
+                            struct rw_uuid topic_id, int32_t index, int32_t epoch)
 {
     struct rw_cell *c = rw_alloc(sizeof(*c));
     if (!c)
@@ -355,11 +403,13 @@ struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind,
                           .topic = topic,
                           .topic_id = topic_id,
                           .index = index,
+                          .epoch = epoch,
                           .turn.run = take_turn,
                           .on_log.wake = log_opened,
                           .on_commit.wake = commit_moved,
                           .wakeup.fire = wakeup_fired,
-                          .patience.fire = patience_ended};
+                          .patience.fire = patience_ended,
+                          .stall.fire = commit_stalled};
     rw_list_init(&c->queue);
     rw_list_init(&c->on_log.link);
     rw_list_init(&c->on_commit.link);

@@ -1,19 +1,23 @@
 /*
  * The coordinator runtime. A cell is one partition of an internal topic with its state machine
- * (machine/machine.h), on the shard that owns the partition. It is the only writer of that log.
+ * (machine/machine.h), on the shard that owns the partition, for one leader epoch in which this
+ * broker leads it. It is the only writer of that log.
  *
  * Asks are decided in the order of their arrival, and what one turn of the loop decided is appended
- * together. While a cell replays its log, asks wait for it. The errors in rw_ask.error:
+ * together. They wait until all that earlier leaders wrote is committed and replayed. The errors in
+ * rw_ask.error:
  *
  *   COORDINATOR_LOAD_IN_PROGRESS  the cell was not ready within 5 seconds
- *   COORDINATOR_NOT_AVAILABLE     no topic yet, no space or memory, the log failed; canceled
- *   NOT_COORDINATOR               the broker stops, or the topic was deleted
+ *   COORDINATOR_NOT_AVAILABLE     no topic yet, no space or memory, the log failed; too few
+ * replicas are in sync, or they took more than 5 seconds; canceled NOT_COORDINATOR this broker does
+ * not lead the partition (any more), or stops
  *
  * After the last two the ask's records may still have been stored. Handlers use api/ask.h.
  */
 #pragma once
 
 #include "broker/partition/partitions.h"
+#include "broker/route/leader.h"
 #include "machine/machine.h"
 
 /* The numbers are the key types of FindCoordinator. */
@@ -34,6 +38,8 @@ struct rw_cell_kind {
 
 /* The partition for a group or transactional id, by Kafka's formula. -1: there is no topic yet. */
 int32_t rw_cell_index(const struct rw_shard *s, enum rw_coordinator kind, struct rw_str key);
+/* The broker on which that cell runs. */
+struct rw_leader rw_cell_leader(const struct rw_shard *s, enum rw_coordinator kind, int32_t index);
 
 /* An ask on its way to a cell and back. It belongs to the cell's shard meanwhile, with its arena.
  * Zero it before the first use; it may be sent again from done(). */
@@ -43,13 +49,14 @@ struct rw_cell_ask {
     int32_t index;
     /*
      * For transactions; may be NULL. Runs right before decide(), with p->log open and all earlier
-     * decisions appended. It may check the log's producer state, or append a marker with
-     * rw_log_append(): the cell then reads it back, which calls the machine's end_txn(), and sees
-     * to rw_partition_appended(). A Kafka error ends the ask, in ask.error.
+     * decisions appended. It may check the log's producer state, or append a marker: the cell
+     * then reads it back, which calls the machine's end_txn(). A Kafka error ends the ask, in
+     * ask.error.
      */
     int16_t (*with_log)(struct rw_cell_ask *a, struct rw_partition *p);
-    bool needs_space; /* it always writes: refuse it while the disk has no space at all */
-    bool uncommitted; /* the answer does not wait for the disk */
+    bool needs_space;  /* it always writes: refuse it without space or enough replicas */
+    bool uncommitted;  /* the answer does not wait for the commit */
+    bool found_broken; /* with an error: the log is damaged or offline, and waiting does not help */
     void (*done)(struct rw_cell_ask *a); /* on the asking shard; always later */
 
     /* The runtime's. */

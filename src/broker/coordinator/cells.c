@@ -9,7 +9,7 @@
 struct topic_cells {
     struct rw_uuid id;
     int32_t n;
-    struct rw_cell **cells; /* by partition; NULL: another shard's */
+    struct rw_cell **cells; /* by partition; NULL: another shard's or broker's */
 };
 
 struct rw_cells {
@@ -43,6 +43,11 @@ int32_t rw_cell_index(const struct rw_shard *s, enum rw_coordinator kind, struct
     return t ? (hash == INT32_MIN ? 0 : hash < 0 ? -hash : hash) % t->n_partitions : -1;
 }
 
+struct rw_leader rw_cell_leader(const struct rw_shard *s, enum rw_coordinator kind, int32_t index)
+{
+    return rw_leader_of(s, topic_of(s, kind), index);
+}
+
 /* ---- the set follows the image ---- */
 
 static void retire_cells(struct topic_cells *set)
@@ -54,28 +59,41 @@ static void retire_cells(struct topic_cells *set)
     *set = (struct topic_cells){0};
 }
 
+static int follow_leader(struct rw_shard *s, enum rw_coordinator kind,
+                         const struct rw_meta_topic *t, int32_t index)
+{
+    struct rw_cell **cell = &s->cells->topics[kind].cells[index];
+    const struct rw_leader leader = rw_leader_of(s, t, index);
+    const bool is_mine = leader.is_here && rw_partition_shard(s->broker, t->id, index) == s->index;
+    if (*cell && (!is_mine || (*cell)->epoch != leader.epoch)) {
+        rw_cell_retire(*cell);
+        *cell = NULL;
+    }
+    if (is_mine && !*cell)
+        *cell = rw_cell_new(s, &s->cells->kinds[kind], rw_coordinator_topic(kind), t->id, index,
+                            leader.epoch);
+    return is_mine && !*cell ? RW_E_NOMEM : RW_OK;
+}
+
 /* After RW_E_NOMEM the next call makes the cells that are missing. */
 static int follow_topic(struct rw_shard *s, enum rw_coordinator kind)
 {
     const struct rw_meta_topic *t = topic_of(s, kind);
     struct topic_cells *set = &s->cells->topics[kind];
-    if (!t || !rw_uuid_eq(t->id, set->id))
+    if (!t || !rw_uuid_eq(t->id, set->id) || set->n != t->n_partitions)
         retire_cells(set);
-    if (!t || set->n == t->n_partitions)
+    if (!t)
         return RW_OK;
-    struct rw_cell **cells = rw_realloc_array(set->cells, (size_t)t->n_partitions, sizeof(*cells));
-    if (!cells)
+    if (!set->cells &&
+        !(set->cells = rw_zalloc((size_t)t->n_partitions * sizeof(struct rw_cell *))))
         return RW_E_NOMEM;
-    set->cells = cells;
-    for (set->id = t->id; set->n < t->n_partitions; set->n++) {
-        bool mine = rw_partition_find(s, t->id, set->n) != NULL;
-        cells[set->n] =
-            mine ? rw_cell_new(s, &s->cells->kinds[kind], rw_coordinator_topic(kind), t->id, set->n)
-                 : NULL;
-        if (mine && !cells[set->n])
-            return RW_E_NOMEM;
-    }
-    return RW_OK;
+    set->id = t->id;
+    set->n = t->n_partitions;
+    int rc = RW_OK;
+    for (int32_t i = 0; i < set->n; i++)
+        if (follow_leader(s, kind, t, i))
+            rc = RW_E_NOMEM;
+    return rc;
 }
 
 int rw_cells_start(struct rw_shard *s, const struct rw_cell_kind kinds[RW_COORDINATORS])
@@ -90,10 +108,21 @@ int rw_cells_start(struct rw_shard *s, const struct rw_cell_kind kinds[RW_COORDI
     return rc;
 }
 
+static bool is_replaced(const struct rw_meta_delta *delta)
+{
+    for (size_t i = 0; i < delta->n; i++)
+        if (delta->changes[i].kind == RW_META_IMAGE_REPLACED)
+            return true;
+    return false;
+}
+
 void rw_cells_metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delta)
 {
+    const bool replaced = is_replaced(delta);
     for (int kind = 0; kind < RW_COORDINATORS && !rw_cells_stopping(s); kind++) {
-        const struct topic_cells *set = &s->cells->topics[kind];
+        struct topic_cells *set = &s->cells->topics[kind];
+        if (replaced) /* nobody knows what has changed; a machine that loads compares everything */
+            retire_cells(set);
         (void)follow_topic(s, (enum rw_coordinator)kind); /* an ask tries again */
         for (int32_t i = 0; i < set->n; i++)
             if (set->cells[i])
@@ -122,9 +151,12 @@ static void ask_arrived(struct rw_shard *s, struct rw_msg *m)
         return;
     }
     const struct topic_cells *set = &s->cells->topics[a->kind];
-    if (a->index >= set->n)
+    const struct rw_leader leader = rw_cell_leader(s, a->kind, a->index);
+    if (leader.is_here && (a->index >= set->n || !set->cells[a->index]))
         (void)follow_topic(s, a->kind); /* if it fails, the ask does */
-    if (a->index >= 0 && a->index < set->n && set->cells[a->index])
+    if (leader.exists && !leader.is_here)
+        rw_cell_reply(a, RW_KERR_NOT_COORDINATOR);
+    else if (leader.exists && a->index < set->n && set->cells[a->index])
         rw_cell_enqueue(set->cells[a->index], a);
     else
         rw_cell_reply(a, RW_KERR_COORDINATOR_NOT_AVAILABLE);
@@ -136,7 +168,7 @@ void rw_cell_ask(struct rw_shard *s, struct rw_cell_ask *a)
     a->origin = s;
     a->owner = t ? s->broker->shards[rw_partition_shard(s->broker, t->id, a->index)] : s;
     a->ask.error = RW_KERR_NONE;
-    a->canceled = a->unwanted = false;
+    a->canceled = a->unwanted = a->found_broken = false;
     a->travelling = 1;
     a->msg.run = ask_arrived;
     rw_cells_hold(s);

@@ -1,4 +1,4 @@
-/* What the transaction machine needs from the broker: settings, asks, its markers sent, metrics. */
+/* What the transaction machine needs from the broker: settings, its markers sent, metrics. */
 #include "broker/coordinator/transactions.h"
 
 #include <stdio.h>
@@ -16,29 +16,6 @@ void rw_txn_cell_configure(struct rw_machine *m, const struct rw_config *config)
                                                   .timeout_check_ms = c->txn_timeout_check_ms,
                                                   .id_expiry_ms = c->txn_id_expiry_ms,
                                                   .expiry_check_ms = c->txn_expiry_check_ms});
-}
-
-/* ---- adding and verifying partitions ---- */
-
-static void add_answered(struct rw_cell_ask *cell)
-{
-    struct rw_txn_add_ask *a = RW_CONTAINER(cell, struct rw_txn_add_ask, cell);
-    /* Without the coordinator's topic no transactional id can be known. */
-    const int16_t error = cell->index < 0 ? RW_KERR_INVALID_PRODUCER_ID_MAPPING : cell->ask.error;
-    for (size_t i = 0; error && i < a->add.n; i++)
-        a->add.errors[i] = error;
-    a->done(a);
-}
-
-void rw_txn_ask_add(struct rw_shard *s, struct rw_txn_add_ask *a)
-{
-    a->cell = (struct rw_cell_ask){
-        .ask = {.decide = rw_txn_add_partitions, .out = &a->add},
-        .kind = RW_COORDINATOR_TXN,
-        .index = rw_cell_index(s, RW_COORDINATOR_TXN, a->add.producer.transactional_id),
-        .needs_space = a->add.mode != RW_TXN_VERIFY,
-        .done = add_answered};
-    rw_cell_ask(s, &a->cell);
 }
 
 /* ---- one attempt to write a transaction's markers ---- */
@@ -84,6 +61,8 @@ static void marker_finished(struct rw_marker_write *w)
     struct rw_txn_target *target = &attempt->markers->targets[w - attempt->writes];
     const bool fenced = w->error == RW_KERR_INVALID_PRODUCER_EPOCH ||
                         w->error == RW_KERR_TRANSACTION_COORDINATOR_FENCED;
+    /* A coordinator's image has all partitions that were ever added to its transactions: it is no
+     * older than the record that made this broker the leader. */
     target->settled = !w->error || fenced || w->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
     if (!target->settled)
         rw_metric_add(attempt->shard->metrics, RW_METRIC_TXN_MARKER_RETRIES, 1);
@@ -110,7 +89,7 @@ void rw_txn_cell_effect(struct rw_shard *s, struct rw_effect *take_effect)
     for (size_t i = 0; i < k->n; i++) {
         struct rw_marker_write *w = &attempt->writes[i];
         w->marker = (struct rw_txn_marker){k->producer.id, k->producer.epoch, k->coordinator_epoch,
-                                           k->commit, k->raises_epoch};
+                                           k->commit,      k->raises_epoch,   k->effect.offset};
         w->done = marker_finished;
         w->arg = attempt;
         rw_marker_send(s, k->targets[i].partition, w);

@@ -1,8 +1,9 @@
-/* Transactions between shards: the coordinator's shell, verification, markers. */
+/* Transactions between shards and brokers: the coordinator's shell, verification, markers. */
 #pragma once
 
 #include "broker/coordinator/cell.h"
-#include "log/txn.h"
+#include "broker/route/markers.h"
+#include "broker/route/route.h"
 #include "txn/txn.h"
 
 /* ---- transactions.c ---- */
@@ -13,14 +14,22 @@ void rw_txn_cell_effect(struct rw_shard *s, struct rw_effect *take_effect);
 /* Adds this shard's transactions to a scrape. */
 void rw_txn_measure(struct rw_shard *s, struct rw_metrics *sum);
 
+/* ---- txn_add.c ---- */
+
 struct rw_txn_add_ask {
     struct rw_txn_add add;
     /* On the asking shard, always later. Errors of the runtime are in add.errors too. */
     void (*done)(struct rw_txn_add_ask *a);
+    /* txn_add.c's */
     struct rw_cell_ask cell;
+    struct rw_route_ask remote;
+    struct rw_arena arena;
 };
 
+/* NOT_COORDINATOR unless the coordinator runs on this broker. */
 void rw_txn_ask_add(struct rw_shard *s, struct rw_txn_add_ask *a);
+/* Before a write, not with RW_TXN_ADD. NOT_COORDINATOR when it cannot be reached. */
+void rw_txn_ask_add_anywhere(struct rw_shard *s, struct rw_txn_add_ask *a);
 
 /* ---- txn_verify.c ---- */
 
@@ -34,6 +43,7 @@ struct rw_txn_held {
     int32_t index;
     int32_t asked_as; /* its place in the question; -1: it came too late for that */
     int64_t token;
+    int32_t leader_epoch; /* the token is an offset, and counts only within it */
 };
 
 /* Asks the coordinator, then appends the batch again or calls refused(). */
@@ -49,13 +59,13 @@ struct rw_marker_write {
     int16_t error;
     /* txn_markers.c's */
     struct rw_shard *origin;
-    struct rw_uuid topic_id;
-    int32_t index;
-    struct rw_msg msg;
-    struct rw_partition *partition;
-    struct rw_waiter waiter;
+    struct rw_route_marker route;
     struct rw_cell_ask cell;
 };
 
-/* UNKNOWN_TOPIC_OR_PARTITION is given only when the partition does not exist (any more). */
+/* To the leader, wherever it is. UNKNOWN_TOPIC_OR_PARTITION is given only when this shard's image
+ * lacks the partition. to.topic must live until done(). */
 void rw_marker_send(struct rw_shard *s, struct rw_txn_partition to, struct rw_marker_write *w);
+/* The same for one that came by request: this broker must lead, in that epoch unless it is -1. */
+void rw_marker_receive(struct rw_shard *s, struct rw_txn_partition to, int32_t leader_epoch,
+                       struct rw_marker_write *w);

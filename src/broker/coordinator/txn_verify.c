@@ -4,6 +4,9 @@
  *
  * A shard has one question under way for each producer, about all partitions that one round of
  * appends needed. Later batches of that producer queue behind it, so their order is kept.
+ *
+ * While the coordinator moves, batches are held and asked about again. If one were refused and the
+ * next let in, a log that does not know the producer yet would not notice the gap.
  */
 #include "broker/coordinator/transactions.h"
 
@@ -12,12 +15,15 @@
 #include "broker/partition/partitions_private.h"
 #include "wire/error.h"
 
+enum { ASK_AGAIN_US = 50000 };
+
 struct question {
     struct rw_shard *shard;
     struct rw_txn_add_ask ask;
     struct rw_link held; /* struct rw_txn_held, in order of arrival */
     size_t n_held;       /* at most; some may have given up */
     struct rw_msg turn;
+    struct rw_timer pause;
     struct rw_arena arena; /* the question outlives requests that give up */
 };
 
@@ -37,15 +43,28 @@ static bool is_about(const void *question, const void *key)
 
 /* ---- the answer ---- */
 
+/* A single broker has nothing to wait for but its own disk. */
+static bool will_pass(const struct rw_shard *s, int16_t error)
+{
+    return rw_config_broker(s->config)->is_clustered &&
+           (error == RW_KERR_NOT_COORDINATOR || error == RW_KERR_CONCURRENT_TRANSACTIONS ||
+            error == RW_KERR_COORDINATOR_NOT_AVAILABLE ||
+            error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION);
+}
+
 static void release_batch(const struct question *q, struct rw_txn_held *h)
 {
     struct rw_partition *p = rw_partition_find(q->shard, h->topic_id, h->index);
-    const int16_t error = !p                ? RW_KERR_UNKNOWN_TOPIC_OR_PARTITION
-                          : h->asked_as < 0 ? RW_KERR_OPERATION_NOT_ATTEMPTED
-                                            : q->ask.add.errors[h->asked_as];
+    if (!p) {
+        h->refused(h, RW_KERR_UNKNOWN_TOPIC_OR_PARTITION);
+        return;
+    }
+    int16_t error = RW_KERR_OPERATION_NOT_ATTEMPTED;
+    if (h->asked_as >= 0 && h->leader_epoch == p->part.leader_epoch)
+        error = q->ask.add.errors[h->asked_as];
     /* A batch without an answer goes back unverified, and returns here if it still has to. */
     if (error && error != RW_KERR_OPERATION_NOT_ATTEMPTED &&
-        error != RW_KERR_COORDINATOR_LOAD_IN_PROGRESS) {
+        error != RW_KERR_COORDINATOR_LOAD_IN_PROGRESS && !will_pass(q->shard, error)) {
         h->refused(h, error);
         return;
     }
@@ -73,9 +92,22 @@ static void end_question(struct question *q, int16_t error)
     rw_free(q);
 }
 
+static void pause_ended(struct rw_timer *t)
+{
+    end_question(RW_CONTAINER(t, struct question, pause), RW_KERR_NONE);
+}
+
 static void question_answered(struct rw_txn_add_ask *a)
 {
-    end_question(RW_CONTAINER(a, struct question, ask), RW_KERR_NONE);
+    struct question *q = RW_CONTAINER(a, struct question, ask);
+    bool again = false;
+    for (size_t i = 0; i < a->add.n; i++)
+        again |= will_pass(q->shard, a->add.errors[i]);
+    q->pause.fire = pause_ended;
+    if (again)
+        rw_timer_start_in(q->shard->loop, &q->pause, ASK_AGAIN_US);
+    else
+        end_question(q, RW_KERR_NONE);
 }
 
 /* ---- the question ---- */
@@ -96,6 +128,7 @@ static bool list_partitions(struct question *q)
         if (!topic.p)
             return false;
         h->token = p->part.end;
+        h->leader_epoch = p->part.leader_epoch;
         h->asked_as = (int32_t)add->n;
         add->partitions[add->n++] = (struct rw_txn_partition){topic, h->index};
     }
@@ -106,7 +139,7 @@ static void send_question(struct rw_shard *s, struct rw_msg *m)
 {
     struct question *q = RW_CONTAINER(m, struct question, turn);
     if (list_partitions(q))
-        rw_txn_ask_add(s, &q->ask);
+        rw_txn_ask_add_anywhere(s, &q->ask);
     else
         end_question(q, RW_KERR_COORDINATOR_NOT_AVAILABLE);
 }

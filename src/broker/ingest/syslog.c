@@ -252,9 +252,12 @@ static void write_gathered(struct rw_timer *t)
                                         .topic = topic_name(q->syslog),
                                         .sender = (uint64_t)(q - q->syslog->queues),
                                         .options.bytes_max = SIZE_MAX,
+                                        .patient = true,
                                         .decode = decode_messages,
                                         .done = write_ended};
     rw_ingest_write_start(&q->write);
+    if (q->syslog->closed)
+        rw_ingest_write_hurry(&q->write);
 }
 
 /* ---- start and stop ---- */
@@ -308,8 +311,10 @@ void rw_syslog_close(struct rw_shard *zero, void (*closed)(void *arg), void *arg
     rw_listener_close(s->udp);
     while (!rw_list_empty(&s->senders))
         read_rest_and_close(RW_CONTAINER(s->senders.next, struct sender, link));
-    for (size_t i = 0; i < QUEUES; i++)
+    for (size_t i = 0; i < QUEUES; i++) {
+        rw_ingest_write_hurry(&s->queues[i].write);
         if (s->queues[i].timer.armed)
             rw_timer_start_in(zero->loop, &s->queues[i].timer, 0);
+    }
     free_if_closed(s);
 }

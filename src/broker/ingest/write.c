@@ -1,7 +1,7 @@
 /*
- * The steps of a write, in order: create the topic if it is missing, decode on a worker, append on
- * the partition's shard, wait there until the records are durable, return. A write is never
- * canceled: a sender that has left may still count on it.
+ * The steps of a write, in order: create the topic if it is missing, decode on a worker, append at
+ * the partition's leader until the records are committed, return. A write is never canceled: a
+ * sender that has left may still count on it.
  */
 #include "broker/ingest/write.h"
 
@@ -9,21 +9,14 @@
 #include "broker/link/creation.h"
 #include "broker/metrics/metrics.h"
 
-struct rw_ingest_batch {
-    struct rw_partition_append pending;
-    struct rw_append_check check;
-    struct rw_ingest_write *write;
-};
+enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
 static void create_topic(struct rw_ingest_write *w);
 static void topic_created(struct rw_creation *c);
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic);
 static void decode_and_check(struct rw_job *job);
-static void send_to_owner(struct rw_job *job);
-static void append_batches(struct rw_shard *owner, struct rw_msg *m);
-static void partition_opened(struct rw_waiter *waiter);
-static void batch_written(struct rw_partition_append *pending);
-static void flush_ended(struct rw_waiter *waiter);
+static void send_to_leader(struct rw_job *job);
+static void report(struct rw_shard *s, struct rw_msg *m);
 static void send_back(struct rw_ingest_write *w);
 
 static void set_error(struct rw_ingest_write *w, int code, const char *why)
@@ -48,9 +41,10 @@ void rw_ingest_write_start(struct rw_ingest_write *w)
 {
     const char *problem = rw_ingest_topic_problem(w->topic);
     const struct rw_meta_topic *topic = rw_meta_topic(&w->shard->view->meta, w->topic);
+    w->append.timeout_us = w->patient ? INT64_MAX : TIMEOUT_US;
     if (problem)
         give_up(w, RW_E_INVAL, problem);
-    else if (rw_partitions_disk_full(w->shard))
+    else if (rw_partitions_disk_full(w->shard) && !rw_config_broker(w->shard->config)->is_clustered)
         give_up(w, RW_E_AGAIN, "the disk with the data is nearly full");
     else if (topic)
         submit_decoding(w, topic);
@@ -135,9 +129,9 @@ static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topi
     w->options.retention_ms = config.log.retention_ms;
     w->options.codec = stored.codec;
     w->options.level = config.compression == RW_COMPRESSION_PRODUCER ? 1 : stored.level;
-    w->topic_id = topic->id;
-    w->index = (int32_t)(w->sender % (uint64_t)topic->n_partitions);
-    w->job = (struct rw_job){.work = decode_and_check, .done = send_to_owner};
+    w->append.topic_id = topic->id;
+    w->append.index = (int32_t)(w->sender % (uint64_t)topic->n_partitions);
+    w->job = (struct rw_job){.work = decode_and_check, .done = send_to_leader};
     rw_shard_submit(w->shard, RW_JOB_COMPUTE, &w->job);
 }
 
@@ -149,95 +143,52 @@ static void decode_and_check(struct rw_job *job)
     w->decode(w);
     if (rw_ingest_finish(&w->in) != RW_OK)
         return;
-    w->batches = rw_arena_array(&w->arena, w->in.n_batches + 1, sizeof(*w->batches));
-    if (!w->batches)
+    const size_t n_batches = w->in.n_batches;
+    struct rw_route_batch *batches = rw_arena_array(&w->arena, n_batches + 1, sizeof(*batches));
+    struct rw_append_check *checks = rw_arena_array(&w->arena, n_batches + 1, sizeof(*checks));
+    if (!batches || !checks) {
         set_error(w, RW_E_NOMEM, "out of memory");
-    uint8_t *bytes = w->in.batches.p;
-    for (size_t i = 0; i < w->in.n_batches && !w->in.err.code; i++) {
-        struct rw_ingest_batch *b = &w->batches[i];
-        size_t n = RW_BATCH_PREFIX_SIZE + rw_load_be32(bytes + RW_BATCH_PREFIX_SIZE - 4);
-        b->write = w;
-        b->pending.done = batch_written;
-        b->pending.append = (struct rw_append){
-            .bytes = bytes, .n = n, .args = {.allow_zstd = true, .check = &b->check}};
-        b->check.rules = w->options.rules;
-        b->check.result = w->in.checks[i].result;
-        const int rc = w->in.checks[i].code;
-        if (rc)
-            set_error(w, rc, b->check.result.why ? b->check.result.why : rw_code_text(rc));
-        bytes += n;
+        return;
     }
+    uint8_t *bytes = w->in.batches.p;
+    for (size_t i = 0; i < n_batches; i++) {
+        const struct rw_ingest_check *found = &w->in.checks[i];
+        checks[i] = (struct rw_append_check){.rules = w->options.rules, .result = found->result};
+        batches[i].bytes = bytes;
+        batches[i].n = RW_BATCH_PREFIX_SIZE + rw_load_be32(bytes + RW_BATCH_PREFIX_SIZE - 4);
+        batches[i].check = &checks[i];
+        if (found->code)
+            set_error(w, found->code,
+                      found->result.why ? found->result.why : rw_code_text(found->code));
+        bytes += batches[i].n;
+    }
+    w->append.batches = batches;
+    w->append.n = n_batches;
 }
 
-static void send_to_owner(struct rw_job *job)
+/* ---- appending ---- */
+
+static void append_ended(struct rw_route_append *a)
+{
+    struct rw_ingest_write *w = RW_CONTAINER(a, struct rw_ingest_write, append);
+    if (a->error)
+        set_error(w, RW_E_AGAIN, a->why);
+    report(w->shard, &w->msg);
+}
+
+static void send_to_leader(struct rw_job *job)
 {
     struct rw_ingest_write *w = RW_CONTAINER(job, struct rw_ingest_write, job);
-    struct rw_broker *b = w->shard->broker;
-    if (w->in.err.code || w->in.n_batches == 0) {
+    w->append.done = append_ended;
+    if (w->in.err.code || w->in.n_batches == 0)
         send_back(w);
-        return;
-    }
-    w->msg.run = append_batches;
-    rw_shard_send(b->shards[rw_partition_shard(b, w->topic_id, w->index)], &w->msg);
-}
-
-/* ---- on the partition's shard ---- */
-
-static void append_batches(struct rw_shard *owner, struct rw_msg *m)
-{
-    struct rw_ingest_write *w = RW_CONTAINER(m, struct rw_ingest_write, msg);
-    struct rw_partition *p = w->partition = rw_partition_find(owner, w->topic_id, w->index);
-    if (p && rw_partition_is_recovering(p)) {
-        w->waiter.wake = partition_opened;
-        rw_partition_wait_log(p, &w->waiter);
-    } else if (!p || rw_partition_error(p)) {
-        give_up(w, RW_E_AGAIN, "the partition is offline or was deleted");
-    } else if (rw_partition_too_few_in_sync(p)) {
-        give_up(w, RW_E_AGAIN, "fewer replicas are in sync than min.insync.replicas");
-    } else {
-        w->unwritten = w->in.n_batches;
-        for (size_t i = 0, n = w->unwritten; i < n; i++)
-            rw_partition_append(p, &w->batches[i].pending);
-    }
-}
-
-static void partition_opened(struct rw_waiter *waiter)
-{
-    struct rw_ingest_write *w = RW_CONTAINER(waiter, struct rw_ingest_write, waiter);
-    append_batches(w->partition->shard, &w->msg);
-}
-
-static void batch_written(struct rw_partition_append *pending)
-{
-    struct rw_ingest_write *w = RW_CONTAINER(pending, struct rw_ingest_batch, pending)->write;
-    struct rw_partition *p = w->partition;
-    const struct rw_append *a = &pending->append;
-    if (a->code || rw_partition_error(p))
-        set_error(w, RW_E_AGAIN, rw_code_text(a->code ? a->code : RW_E_OFFLINE));
-    if (--w->unwritten > 0)
-        return;
-    w->waiter = (struct rw_waiter){.offset = a->info.last_offset + 1, .wake = flush_ended};
-    if (w->in.err.code)
-        send_back(w);
-    else if (rw_partition_has_reached(p, RW_MARK_COMMITTED, w->waiter.offset))
-        flush_ended(&w->waiter);
     else
-        rw_partition_wait(p, RW_MARK_COMMITTED, &w->waiter);
+        rw_route_append(w->shard, &w->append);
 }
 
-static void flush_ended(struct rw_waiter *waiter)
+void rw_ingest_write_hurry(struct rw_ingest_write *w)
 {
-    struct rw_ingest_write *w = RW_CONTAINER(waiter, struct rw_ingest_write, waiter);
-    struct rw_partition *p = w->partition;
-    if (!rw_partition_has_reached(p, RW_MARK_COMMITTED, waiter->offset)) {
-        give_up(w, RW_E_AGAIN, "the partition went offline or was deleted");
-        return;
-    }
-    if (p->metrics) {
-        p->metrics->produce_bytes += w->in.batches.n;
-        p->metrics->records += w->in.accepted;
-    }
-    send_back(w);
+    w->append.timeout_us = HURRIED_US;
 }
 
 /* ---- back at the start ---- */

@@ -2,10 +2,8 @@
 #pragma once
 
 #include "broker/metadata/view.h"
-#include "broker/partition/partitions.h"
+#include "broker/route/append.h"
 #include "ingest/batches.h"
-
-struct rw_ingest_batch;
 
 /* Zero-initialise and set the first group. */
 struct rw_ingest_write {
@@ -13,6 +11,7 @@ struct rw_ingest_write {
     struct rw_str topic;
     uint64_t sender;                  /* writes with the same number go to the same partition */
     struct rw_ingest_options options; /* the topic sets rules, retention, codec and level */
+    bool patient; /* it waits for a leader without end: a new write could store lines twice */
     /* On a worker: adds the entries to `in`. */
     void (*decode)(struct rw_ingest_write *w);
     /* On `shard`, never from inside start. in.err has the result: RW_E_AGAIN and RW_E_NOMEM are
@@ -23,15 +22,12 @@ struct rw_ingest_write {
     struct rw_arena arena;
     struct rw_job job;
     struct rw_msg msg;
-    struct rw_waiter waiter;
-    struct rw_uuid topic_id;
-    int32_t index;
-    struct rw_partition *partition; /* on its shard only */
-    struct rw_ingest_batch *batches;
-    size_t unwritten;
+    struct rw_route_append append;
 };
 
 /* Words that say why nothing can be written to a topic of this name; NULL: it can. */
 const char *rw_ingest_topic_problem(struct rw_str topic);
 void rw_ingest_write_start(struct rw_ingest_write *w);
+/* The broker stops: it is tried for a few seconds at most. */
+void rw_ingest_write_hurry(struct rw_ingest_write *w);
 void rw_ingest_write_deinit(struct rw_ingest_write *w);

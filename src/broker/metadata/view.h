@@ -10,8 +10,6 @@ struct rw_view {
     int64_t offset;           /* the image has the metadata log below it */
     int64_t broker_epoch;     /* of this run's registration; -1 until the shard has started */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
-    /* The block of producer ids that this shard hands out. */
-    int64_t next_producer_id, producer_ids_end;
     /* Auto-creations that were refused: when one was told last, and how many were not since. */
     int64_t refusals_from_us;
     uint64_t refusals_untold;

@@ -1,10 +1,19 @@
 /* See route.h. A line is one pooled connection with the asks that are on it. */
-#include "broker/route/route.h"
+#include "broker/route/routes_private.h"
 
 #include "base/mem.h"
 #include "broker/metadata/view.h"
 
-enum { IDLE_US = 60000000, ALONE_MAX = 1024 /* for each broker and shard */ };
+enum { IDLE_US = 60000000 };
+
+static const struct lane {
+    const char *purpose;
+    size_t lines_max; /* for each broker and shard */
+} lanes[] = {[RW_LANE_ALONE] = {"ask", 1024},
+             [RW_LANE_QUICK] = {"quick", 1},
+             [RW_LANE_APPENDS] = {"append", 16},
+             [RW_LANE_MARKERS] = {"markers", 8},
+             [RW_LANE_COORDINATORS] = {"coordinators", 16}};
 
 struct rw_route_line {
     struct rw_link link;
@@ -13,11 +22,8 @@ struct rw_route_line {
     int32_t broker;
     enum rw_lane lane;
     struct rw_link asks;
+    int64_t asked_us; /* when it became busy: the later, the less likely that it is stuck */
     struct rw_timer idle;
-};
-
-struct rw_routes {
-    struct rw_link lines;
 };
 
 static struct rw_route_line *line_of(struct rw_link *link)
@@ -58,24 +64,26 @@ static void idle_too_long(struct rw_timer *t)
 static int find_line(struct rw_shard *s, const struct rw_route_ask *a,
                      struct rw_route_line **ret_line)
 {
-    static const char *const purposes[] = {[RW_LANE_ALONE] = "ask",
-                                           [RW_LANE_QUICK] = "quick",
-                                           [RW_LANE_APPENDS] = "append",
-                                           [RW_LANE_VERIFY] = "verify"};
-    size_t taken = 0;
+    struct rw_route_line *last = NULL;
+    size_t busy = 0;
     RW_LIST_EACH (it, &s->routes->lines) {
         struct rw_route_line *line = line_of(it);
         if (line->broker != a->broker || line->lane != a->lane)
             continue;
-        if (a->lane != RW_LANE_ALONE || rw_list_empty(&line->asks)) {
+        if (rw_list_empty(&line->asks)) {
             *ret_line = line;
             return RW_OK;
         }
-        if (++taken == ALONE_MAX)
-            return RW_E_LIMIT;
+        if (!last || line->asked_us > last->asked_us)
+            last = line;
+        busy++;
+    }
+    if (last && busy >= lanes[a->lane].lines_max) {
+        *ret_line = last;
+        return a->lane == RW_LANE_ALONE ? RW_E_LIMIT : RW_OK;
     }
     struct rw_route_line *line = rw_alloc(sizeof(*line));
-    struct rw_peer *peer = line ? rw_peer_new(s, purposes[a->lane]) : NULL;
+    struct rw_peer *peer = line ? rw_peer_new(s, lanes[a->lane].purpose) : NULL;
     if (!peer) {
         rw_free(line);
         return RW_E_NOMEM;
@@ -102,8 +110,11 @@ static void call_ended(struct rw_peer_call *c)
 
 void rw_route_ask(struct rw_shard *s, struct rw_route_ask *a)
 {
-    const struct rw_meta_broker *to = s->routes ? rw_meta_broker(&s->view->meta, a->broker) : NULL;
-    const int code = !s->routes ? RW_E_CANCELED : to ? find_line(s, a, &a->line) : RW_E_NOT_FOUND;
+    const char *host = NULL;
+    uint16_t port = 0;
+    int code = s->routes ? RW_E_NOT_FOUND : RW_E_CANCELED;
+    if (s->routes && rw_view_peer_address(s, a->broker, &host, &port))
+        code = find_line(s, a, &a->line);
     a->response = NULL;
     if (code) {
         end_later(s, a, code);
@@ -116,8 +127,10 @@ void rw_route_ask(struct rw_shard *s, struct rw_route_ask *a)
                                     .timeout_us = a->timeout_us,
                                     .done = call_ended};
     rw_timer_stop(s->loop, &a->line->idle);
+    if (rw_list_empty(&a->line->asks))
+        a->line->asked_us = rw_shard_now_us(s);
     rw_list_push(&a->line->asks, &a->link);
-    rw_peer_aim(a->line->peer, to->host, (uint16_t)to->port);
+    rw_peer_aim(a->line->peer, host, port);
     rw_peer_call(a->line->peer, &a->call);
 }
 
@@ -129,7 +142,7 @@ void rw_route_cancel(struct rw_route_ask *a)
 
 int rw_routes_start(struct rw_shard *s)
 {
-    s->routes = rw_alloc(sizeof(*s->routes));
+    s->routes = rw_zalloc(sizeof(*s->routes));
     if (!s->routes)
         return RW_E_NOMEM;
     rw_list_init(&s->routes->lines);
@@ -154,6 +167,7 @@ void rw_routes_stop(struct rw_shard *s)
         return;
     RW_LIST_EACH_SAFE (it, next, &s->routes->lines)
         close_line(line_of(it), RW_E_CANCELED);
+    rw_buf_deinit(&s->routes->spare_producers);
     rw_free(s->routes);
     s->routes = NULL;
 }

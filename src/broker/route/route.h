@@ -6,14 +6,18 @@
 
 #include "broker/peer/peer.h"
 
-/* A connection answers in order, so an ask shares one only with asks that wait for the same kind
- * of thing, and never with what it waits for itself. A time-out fails all that share it. */
+/* A connection answers in order, so an ask shares one only when its lane has no more, and never
+ * with what it waits for itself. A time-out fails all that share it. */
 enum rw_lane {
     RW_LANE_ALONE,   /* a connection to itself: for whatever may wait long, or for other asks */
     RW_LANE_QUICK,   /* what is answered from memory */
     RW_LANE_APPENDS, /* records, until they are committed */
-    RW_LANE_VERIFY   /* to transaction coordinators */
+    RW_LANE_MARKERS,
+    RW_LANE_COORDINATORS /* questions whose answers wait for a commit */
 };
+
+/* For asks that wait for a commit: well above the time after which the other side gives up. */
+enum { RW_ROUTE_WRITE_TIMEOUT_US = 15000000 };
 
 struct rw_route_ask {
     int32_t broker;

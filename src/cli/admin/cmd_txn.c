@@ -145,7 +145,7 @@ static void print_producers(const struct rw_txn_survey *s)
 static int list_txns(struct rw_cli *cli, struct rw_txn_survey *s)
 {
     int status = rw_survey_txns(s, rw_cli_has(cli, "open") ? RW_TXNS_OPEN : RW_TXNS_ALL);
-    if (!status)
+    if (!status || status == RW_EXIT_PARTLY)
         print_txns(s, false);
     return status;
 }
@@ -162,7 +162,7 @@ static int describe_txns(struct rw_cli *cli, struct rw_txn_survey *s)
             status = rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "rollway txn list shows the ids",
                                  "no transactional id %s", rw_cli_operand(cli, i));
     }
-    if (!status)
+    if (!status || status == RW_EXIT_PARTLY)
         print_txns(s, true);
     return status;
 }

@@ -9,6 +9,7 @@ enum { IDS_PER_REQUEST = 1000 };
 
 void rw_txn_survey_deinit(struct rw_txn_survey *s)
 {
+    rw_buf_deinit(&s->told);
     rw_free(s->txns);
     rw_free(s->producers);
 }
@@ -88,6 +89,20 @@ static bool is_chosen(const struct rw_cli *cli, enum rw_txn_choice choice,
     return false;
 }
 
+/* Every broker names the coordinators without a leader. */
+static void tell_left_out(struct rw_txn_survey *s, const struct rw_list_transactions_response *m)
+{
+    for (int32_t i = 0; i < m->n_left_out; i++) {
+        const char *sentence = rw_arena_cstr(s->arena, m->left_out[i]);
+        s->is_partial = true;
+        if (sentence && strstr(rw_buf_cstr(&s->told), sentence))
+            continue;
+        rw_buf_printf(&s->told, "%s\n", sentence ? sentence : "");
+        (void)rw_cli_fail(s->client->cli, RW_EXIT_PARTLY, NULL, "transactions are missing: %.*s",
+                          m->left_out[i].n, m->left_out[i].p);
+    }
+}
+
 static int survey_coordinator(struct rw_txn_survey *s, int32_t node, enum rw_txn_choice choice)
 {
     struct rw_list_transactions_request request;
@@ -99,6 +114,7 @@ static int survey_coordinator(struct rw_txn_survey *s, int32_t node, enum rw_txn
     const struct rw_list_transactions_response *m = response;
     if (m->error_code)
         return rw_cli_client_fail_kafka(s->client, m->error_code, RW_STR_NULL, "list transactions");
+    tell_left_out(s, m);
     struct rw_str *ids =
         rw_arena_array(s->arena, (size_t)m->n_transaction_states + 1, sizeof(*ids));
     int32_t n = 0;
@@ -127,11 +143,15 @@ int rw_survey_txns(struct rw_txn_survey *s, enum rw_txn_choice choice)
     struct rw_cluster *cluster = s->client->cluster;
     int rc = rw_cluster_refresh(cluster, NULL, 0, false, &s->client->err);
     int status = rc ? rw_cli_client_fail(s->client, rc) : RW_EXIT_OK;
-    for (int i = 0; !status && i < cluster->n_nodes; i++)
-        status = survey_coordinator(s, cluster->nodes[i].id, choice);
-    if (!status && s->n_txns)
+    int answered = 0;
+    for (int i = 0; !rc && i < cluster->n_nodes; i++) {
+        const int own = survey_coordinator(s, cluster->nodes[i].id, choice);
+        answered += !own;
+        status = own ? own : status;
+    }
+    if (s->n_txns)
         qsort(s->txns, s->n_txns, sizeof(*s->txns), compare_txns);
-    return status;
+    return answered && (status || s->is_partial) ? RW_EXIT_PARTLY : status;
 }
 
 /* ---- partitions ---- */

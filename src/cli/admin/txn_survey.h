@@ -23,11 +23,14 @@ struct rw_txn_survey {
     size_t n_txns, cap_txns;
     struct rw_listed_producer *producers; /* by topic, partition and producer id */
     size_t n_producers, cap_producers;
+    bool is_partial;    /* a coordinator is broken or has no leader */
+    struct rw_buf told; /* the sentences about those */
 };
 
 enum rw_txn_choice { RW_TXNS_ALL, RW_TXNS_OPEN, RW_TXNS_OPERANDS };
 
 void rw_txn_survey_deinit(struct rw_txn_survey *s);
+/* RW_EXIT_PARTLY: some coordinators have not answered, which was told; `txns` has the rest. */
 int rw_survey_txns(struct rw_txn_survey *s, enum rw_txn_choice choice);
 /* Of the topics that the command's operands name; of all without operands. */
 int rw_survey_producers(struct rw_txn_survey *s, bool only_open);

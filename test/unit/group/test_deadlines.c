@@ -1,5 +1,6 @@
 /* Everything in a group that depends on time: sessions, rebalance phases, expiry of offsets. */
 #include "../base/unit.h"
+#include "group/consumer.h"
 #include "rig.h"
 
 #define NEW RW_STR_LIT("")
@@ -177,6 +178,62 @@ static void a_pending_commit_stops_expiry_and_its_marker_ignores_a_rebalance(voi
     assert_int_equal(rw_offset_find(&r->m, group(), RW_STR_LIT("a"), 0)->committed->offset, 2);
 }
 
+static void members_of_a_large_group_share_a_target(void **state)
+{
+    enum { MEMBERS = 200 };
+    (void)state;
+    r->config.consumer_size_max = MEMBERS;
+    rw_group_configure(&r->m, &r->config);
+    rig_set_topic(r, 'a', MEMBERS);
+    const struct rw_consumer_group_heartbeat_response *last = NULL;
+    char *id = NULL;
+    for (int i = 0; i < MEMBERS; i++) {
+        id = rw_arena_printf(&r->arena, "m%d", i);
+        last = rig_consumer_heartbeat(r, rig_heartbeat_of(id, 0));
+    }
+    const struct rw_consumer_group *c = group()->consumer;
+    assert_int_equal(last->error_code, 0);
+    assert_in_range(c->target_epoch, 2, MEMBERS / 2);
+    assert_int_equal(last->member_epoch, c->target_epoch);
+    assert_in_range(last->heartbeat_interval_ms, 1, 250);
+    rig_pass(r, last->heartbeat_interval_ms);
+    rig_consumer_heartbeat(r, rig_heartbeat_of(id, last->member_epoch));
+    assert_int_equal(c->target_epoch, c->epoch);
+    const struct rw_member *member;
+    for (size_t at = 0; (member = rw_map_next(&c->members, &at));)
+        assert_int_equal(member->target.n, 1);
+}
+
+/* Returns how many partitions the only member is meant to have after a heartbeat. */
+static size_t target_of_only_member(void)
+{
+    size_t at = 0;
+    const struct rw_member *member = rw_map_next(&group()->consumer->members, &at);
+    rig_consumer_heartbeat(r, rig_heartbeat_of("m", member->current.epoch));
+    return member->target.n;
+}
+
+static void a_pattern_follows_topics_also_among_many_changes(void **state)
+{
+    (void)state;
+    struct rw_consumer_group_heartbeat_request join = rig_heartbeat_of("m", 0);
+    join.subscribed_topic_regex = RW_STR_LIT("[ac]");
+    join.rebalance_timeout_ms = -1;
+    assert_int_equal(rig_consumer_heartbeat(r, join)->error_code, 0);
+    const int32_t epoch = group()->consumer->epoch;
+    rig_set_topic(r, 'd', 1);
+    assert_int_equal(target_of_only_member(), RIG_PARTITIONS);
+    assert_int_equal(group()->consumer->epoch, epoch);
+    rig_set_topic(r, 'c', 1);
+    assert_int_equal(target_of_only_member(), RIG_PARTITIONS + 1);
+    rig_set_topic(r, 'c', 2);
+    for (int32_t i = 0; i < RW_CHANGES_KEPT; i++)
+        rig_set_topic(r, 'd', 2 + i);
+    assert_int_equal(target_of_only_member(), RIG_PARTITIONS + 2);
+    rig_set_topic(r, 'a', 0);
+    assert_int_equal(target_of_only_member(), 2);
+}
+
 #define WITH_RIG(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -192,6 +249,8 @@ int main(void)
         WITH_RIG(subscribed_offsets_stay_until_the_group_was_empty_for_the_retention),
         WITH_RIG(a_member_that_never_revokes_is_removed_and_retention_starts_then),
         WITH_RIG(a_pending_commit_stops_expiry_and_its_marker_ignores_a_rebalance),
+        WITH_RIG(members_of_a_large_group_share_a_target),
+        WITH_RIG(a_pattern_follows_topics_also_among_many_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,6 +60,20 @@ static void json_off_a_terminal(void **state)
     fclose(f);
 }
 
+static void lines_about_other_groups_are_no_repeats(void **state)
+{
+    (void)state;
+    FILE *f = tmpfile();
+    struct rw_diag *d = open_sink(f);
+    for (int i = 0; i < 1000; i++)
+        rw_diag(d, RW_ERROR, "group", "member removed", rw_kv_str("group", "noisy"));
+    rw_diag(d, RW_ERROR, "group", "member removed", rw_kv_str("group", "quiet"));
+    slurp(f);
+    assert_int_equal(lines(), RW_OS_DIAG_BURST + 1);
+    rw_os_diag_free(d);
+    fclose(f);
+}
+
 static void repeats_are_counted(void **state)
 {
     (void)state;
@@ -135,6 +149,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(json_off_a_terminal), cmocka_unit_test(repeats_are_counted),
+        cmocka_unit_test(lines_about_other_groups_are_no_repeats),
         cmocka_unit_test(threads_do_not_mix), cmocka_unit_test(assertions_speak)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,16 @@
+/* What the files of this room keep for each shard, until rw_routes_stop(). */
+#pragma once
+
+#include "base/buf.h"
+#include "broker/route/route.h"
+
+struct rw_routes {
+    struct rw_link lines; /* route.c */
+
+    /* producer_ids.c: what is left of the shard's block, and the request for the next */
+    int64_t next_id, ids_end;
+    struct rw_id_request *id_request;
+
+    struct rw_buf spare_producers; /* append.c */
+    struct rw_marker_round *round; /* markers.c: those that leave at the end of this turn */
+};

@@ -1,0 +1,132 @@
+#!/usr/bin/python3
+"""Shippers send to any node; what it acknowledges is stored once, through a change of leader."""
+
+import json
+import socket
+
+import kit  # noqa: F401
+from kit.clients import Client
+from kit.cluster import Cluster, numbered
+from kit.relays import Relays
+from kit.run import main, same, scenario, step, until
+from ports import free_port
+
+
+def push(node, lines):
+    body = "".join(json.dumps({"_msg": line}) + "\n" for line in lines)
+    return node.get("/insert/jsonline?topic=logs", body.encode())
+
+
+def create_logs(c):
+    """Led by node 2. Plain batches, which the kit can read."""
+    c.create("logs", [(2, 3, 1)], compression_type="uncompressed")
+
+
+def stored(c):
+    return [r.value for r in c.read("logs")]
+
+
+class Shipper(Client):
+    """Numbered lines, one request after the other. No request may fail."""
+
+    def __init__(self, node):
+        super().__init__()
+        self.node, self.sent = node, []
+        self.start()
+
+    def work(self):
+        while not self.ending:
+            lines = numbered("line", 5, len(self.sent))
+            status, text = push(self.node, lines)
+            assert status < 300, f"{status}: {text}"
+            self.sent += lines
+
+    def goes_on(self):
+        wanted = len(self.sent) + 50
+        until(lambda: self.sound() and len(self.sent) >= wanted, "no lines are acknowledged")
+
+
+def messages(c):
+    return [json.loads(v)["_msg"] if v.startswith("{") else v for v in stored(c)]
+
+
+@scenario("lines for a follower ride through the death of the leader")
+def _():
+    c = Cluster()
+    create_logs(c)
+    shipper = Shipper(c[1])
+    shipper.goes_on()
+    for end in ("kill", "stop"):
+        node = c[c.settled("logs")[0].leader]
+        step(f"{end} {node}")
+        getattr(node, end)()
+        shipper.goes_on()
+        node.start()
+        c.formed()
+    step("the shipper's node becomes the leader, and hands over again")
+    for leader in (1, 3):
+        c.lead("logs", {0: leader})
+        shipper.goes_on()
+    shipper.finish()
+    same(shipper.sent, messages(c), "the lines")
+
+
+@scenario("lines that were stored but not confirmed are not stored again")
+def _():
+    c = Cluster(broker_session_timeout_ms=8000)
+    create_logs(c)
+    shipper = Shipper(c[1])
+    shipper.goes_on()
+    step("a follower hangs: the leader has the lines, and its answer times out")
+    c[3].pause()
+    c.settled("logs")
+    shipper.goes_on()
+    shipper.finish()
+    same(shipper.sent, messages(c), "the lines")
+
+
+@scenario("a large request passes another node in order")
+def _():
+    c = Cluster()
+    create_logs(c)
+    lines = numbered("x" * 1000, 5000)
+    assert push(c[3], lines)[0] < 300
+    same(lines, messages(c), "the lines")
+
+
+@scenario("too few replicas refuse lines in words")
+def _():
+    c = Cluster()
+    c.create("logs", [(2, 3)])
+    c[3].stop()
+    c.settled("logs")
+    for node in (c[1], c[2]):
+        status, text = push(node, ["line"])
+        assert status == 503 and "min.insync.replicas" in text, f"{node}: {status} {text}"
+    same(0, c.end("logs"), "the end of the log")
+
+
+@scenario("syslog at a leader that is cut off loses and doubles nothing")
+def _():
+    c, port = Cluster(start=False, network=Relays()), free_port()
+    c[2].keys.update({"rollway.syslog.listen": f"127.0.0.1:{port}", "rollway.syslog.topic": "logs"})
+    c.start()
+    create_logs(c)
+    lines = numbered("line", 30)
+    with socket.create_connection(("127.0.0.1", port)) as sender:
+
+        def send(some):
+            sender.sendall("".join(f"<14>1 - host app - - - {one}\n" for one in some).encode())
+
+        send(lines[:10])
+        until(lambda: c.end("logs") == 10, "the first lines are not stored")
+        c.cut_off(c[2])
+        send(lines[10:20])
+        c.settled("logs")
+        c.mend()
+        send(lines[20:])
+        until(lambda: c.end("logs") >= 30, "not all lines are stored")
+    same(lines, [v.split()[-1] for v in stored(c)], "the lines")
+
+
+main()

@@ -1,0 +1,227 @@
+#!/usr/bin/python3
+"""Transactions span brokers, and end once whatever happens to coordinators and leaders."""
+
+import itertools
+import time
+
+import confluent_kafka as ck
+import kit  # noqa: F401
+from kit.clients import EAGER, Client
+from kit.cluster import SPREAD, Cluster, numbered
+from kit.relays import Relays
+from kit.run import PATIENCE, main, same, scenario, step, until
+from txn_requests import Producer, read_committed, stable_offset
+
+STATE, OFFSETS = "__transaction_state", "__consumer_offsets"
+PASSING = ("NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", "CONCURRENT_TRANSACTIONS")
+
+
+class Anywhere:
+    """Sends each request to the broker that is in charge of it now."""
+
+    def __init__(self, cluster):
+        self.c = cluster
+
+    def ask(self, api, version, **fields):
+        if api in ("Produce", "Fetch"):
+            topic = fields.get("topic_data") or fields["topics"]
+            name = topic[0].get("name") or topic[0]["topic"]
+            row = (topic[0].get("partition_data") or topic[0]["partitions"])[0]
+            node = self.c[self.c.partitions(name)[row.get("index", row.get("partition"))].leader]
+        elif api in ("TxnOffsetCommit", "OffsetFetch"):
+            node = self.c.coordinator(fields["group_id"])
+        else:
+            node = self.c.coordinator("id", transactions=True)
+        return node.ask(api, version, **fields)
+
+
+def surely(attempt):
+    def once():
+        error = attempt()
+        assert error in ("NONE", *PASSING), error
+        return error == "NONE"
+
+    until(once, "the coordinator does not answer")
+
+
+def begin(c, v2):
+    """A producer whose coordinator is node 1; that of groups is node 2."""
+    c.create("t", SPREAD)
+    c.coordinator("id", transactions=True)
+    c.coordinator("g")
+    c.lead(STATE, dict.fromkeys(range(3), 1))
+    c.lead(OFFSETS, dict.fromkeys(range(3), 2))
+    p = Producer(Anywhere(c), "id", v2)
+    surely(p.init)
+    return p
+
+
+def write_everywhere(p, value, offset):
+    for partition in range(3):
+        p.write("t", partition, value)
+    if not p.v2:
+        surely(lambda: p.add_offsets("g"))
+    surely(lambda: p.commit_offset("g", "t", offset))
+
+
+def shows(c, values, offset):
+    for i in range(3):
+        c.end("t", i)
+        until(
+            lambda: read_committed(Anywhere(c), "t", i) == values,
+            lambda: f"t-{i} shows {read_committed(Anywhere(c), 't', i)}, not {values}",
+        )
+    until(lambda: stable_offset(Anywhere(c), "g", "t") == offset, f"the offset is not {offset}")
+
+
+for version in (1, 2):
+
+    @scenario(f"version {version}: a transaction spans three brokers")
+    def _(v2=version == 2):
+        c = Cluster()
+        p = begin(c, v2)
+        for value, offset, commit in ((b"a", 1, True), (b"b", 2, False), (b"c", 3, True)):
+            write_everywhere(p, value, offset)
+            surely(lambda: p.end(commit))
+        shows(c, [b"a", b"c"], 3)
+        if not v2:
+            same("TRANSACTION_ABORTABLE", p.produce("t", 1, b"d"), "a write that was not added")
+        same("NOT_COORDINATOR", Producer(c[3], "id").init(), "InitProducerId at another broker")
+        same("NOT_LEADER_OR_FOLLOWER", at(p, c[2]).marker("t"), "a marker at a follower")
+
+    @scenario(f"version {version}: the coordinator dies between its decision and the markers")
+    def _(v2=version == 2):
+        c = Cluster(network=Relays(), replica_lag_time_max_ms=2000)
+        p = begin(c, v2)
+        write_everywhere(p, b"a", 1)
+        step("node 3 does not hear of the commit before the coordinator is killed")
+        c.network.cut(c[1], [c[3]], ["INNER"])
+        surely(lambda: p.end(True))
+        c[1].kill()
+        c.mend(late=True)
+        c.settled("t")
+        shows(c, [b"a"], 1)
+        write_everywhere(p, b"b", 2)
+        surely(lambda: p.end(False))
+        shows(c, [b"a"], 1)
+
+
+def at(producer, node):
+    twin = Producer(node, producer.name)
+    twin.id, twin.epoch = producer.id, producer.epoch
+    return twin
+
+
+@scenario("a marker that was long on its way does not end the next transaction")
+def _():
+    c = Cluster()
+    p = begin(c, False)
+    p.write("t", 0, b"a")
+    surely(lambda: p.end(True))
+    p.write("t", 0, b"b")
+    rows = [{"name": "t", "partition_indexes": [0]}]
+    told = c[1].ask("DescribeProducers", 0, topics=rows)["topics"][0]["partitions"][0]
+    epoch = told["active_producers"][0]["coordinator_epoch"]
+    late = {"transaction_result": True, "coordinator_epoch": epoch, "sent_at": 1}
+    same("INVALID_PRODUCER_EPOCH", at(p, c[1]).marker("t", **late), "the late marker")
+    late = {**late, "sent_at": 1 << 40, "leader_epoch": c.partitions("t")[0].epoch + 1}
+    same("NOT_LEADER_OR_FOLLOWER", at(p, c[1]).marker("t", **late), "one for another leader")
+    surely(lambda: p.end(False))
+    until(lambda: p.state() == "CompleteAbort", "the transaction does not end")
+    same([b"a"], read_committed(Anywhere(c), "t"), "the committed records")
+
+
+class Copier(Client):
+    """Copies `source` to `copy` exactly once, as librdkafka's manual describes it."""
+
+    def __init__(self, cluster):
+        super().__init__()
+        self.keys, self.commits = {"bootstrap.servers": cluster.bootstrap, **EAGER}, 0
+        self.start()
+
+    def work(self):
+        producer = ck.Producer({**self.keys, "transactional.id": "id"})
+        reading = {"group.id": "g", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
+        consumer = ck.Consumer({**self.keys, **reading})
+        self.again(producer.init_transactions)
+        while not self.ending:
+            consumer.assign([ck.TopicPartition("source", i) for i in range(3)])
+            try:
+                while not self.ending:
+                    self.copy_some(consumer, producer)
+            except ck.KafkaException as e:
+                if not e.args[0].txn_requires_abort():
+                    raise
+                self.again(producer.abort_transaction)
+
+    def again(self, call, *arguments):
+        while True:
+            try:
+                return call(*arguments, PATIENCE)
+            except ck.KafkaException as e:
+                if not e.args[0].retriable():
+                    raise
+
+    def copy_some(self, consumer, producer):
+        got = [m for m in consumer.consume(10, 0.1) if not m.error()]
+        if not got:
+            return
+        producer.begin_transaction()
+        for m in got:
+            producer.produce("copy", m.value(), partition=(m.partition() + 1) % 3)
+        ends = {m.partition(): m.offset() + 1 for m in got}
+        ends = [ck.TopicPartition("source", *pair) for pair in ends.items()]
+        self.again(producer.send_offsets_to_transaction, ends, consumer.consumer_group_metadata())
+        self.again(producer.commit_transaction)
+        self.commits += 1
+
+
+def all_committed(c, topic):
+    """{partition: values}, up to the last stable offsets."""
+    keys = {"bootstrap.servers": c.bootstrap, "group.id": "-", "enable.partition.eof": True}
+    consumer = ck.Consumer({**keys, "enable.auto.commit": False})
+    consumer.assign([ck.TopicPartition(topic, i, ck.OFFSET_BEGINNING) for i in range(3)])
+    found, ended, end = {i: [] for i in range(3)}, set(), time.monotonic() + PATIENCE
+    while len(ended) < 3:
+        assert time.monotonic() < end, f"{topic} is not read to its end"
+        for m in consumer.consume(1000, 0.1):
+            if not m.error():
+                found[m.partition()].append(m.value().decode())
+            elif m.error().code() == ck.KafkaError._PARTITION_EOF:
+                ended.add(m.partition())
+    consumer.close()
+    return found
+
+
+@scenario("a copy is made exactly once while each broker is killed in turn", long=True)
+def _():
+    c = Cluster(min_insync_replicas=2)
+    c.create("source", SPREAD)
+    c.create("copy", SPREAD)
+    copier, sent, turns = Copier(c), {i: [] for i in range(3)}, itertools.count()
+
+    def feed_and_see_progress():
+        before, turn = copier.commits, next(turns)
+        for i in range(3):
+            more = numbered(f"{turn}-{i}", 100)
+            c.write("source", more, i)
+            sent[(i + 1) % 3] += more
+        until(lambda: copier.sound() and copier.commits > before + 2, "nothing is committed")
+
+    for node in c.brokers:
+        feed_and_see_progress()
+        step(f"{node} is killed")
+        node.kill()
+        c.settled("source")
+        feed_and_see_progress()
+        node.start()
+        c.formed()
+        for topic in ("source", "copy", STATE, OFFSETS):
+            c.settled(topic)
+    ends = {i: c.end("source", i) for i in range(3)}
+    until(lambda: copier.sound() and c.committed("g", "source", ends) == ends, "the copy stalls")
+    copier.finish()
+    until(lambda: all_committed(c, "copy") == sent, "the copy differs from its source")
+
+
+main()
