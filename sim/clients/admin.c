@@ -1,5 +1,6 @@
 /* Makes the topics, and does what operators do meanwhile. */
 #include "sim/clients/work.h"
+#include "sim/cluster/node.h"
 
 #define SETTING(name, value)                                                                       \
     ((struct rw_create_topics_request_config){RW_STR_LIT(name), RW_STR_LIT(value)})
