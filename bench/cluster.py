@@ -291,7 +291,7 @@ def main() -> None:
     parser.add_argument("--only", nargs="+", choices=rows, default=rows)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
-    parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for Kafka's JVMs")
+    parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
     parser.set_defaults(set=[])  # of one_node()
     parser.parse_args(namespace=args)
     run.options.program = f"{args.bin}/rollway"
