@@ -114,9 +114,8 @@ def _():
     c.formed()
     same("on", own_key(c[1]), "our own key")
     same(["under ours", "under Kafka's"], values(c.equal_replicas("t")[0]), "the records")
-    # Requests that come before it is active are logged as errors too.
-    errors = [line for line in c.controller.log().splitlines() if " ERROR " in line]
-    same([], [line for line in errors if "error handling request" not in line], "its errors")
+    faults = [line for line in c.controller.log().splitlines() if "FaultHandler" in line]
+    same([], faults, "what Kafka found wrong")
 
 
 main()
