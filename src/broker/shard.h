@@ -55,6 +55,9 @@ struct rw_shard {
     /* Flushers that wait for the end of the turn; partition/flusher.c. */
     struct rw_link flushes_due;
     struct rw_hook flush_hook;
+    struct {
+        int waiting_scans; /* at other brokers; share/remote_task.c */
+    } share;
     /* Start and stop; server.c. */
     struct rw_msg life;
 };

@@ -24,7 +24,8 @@ static size_t choose_records(struct rw_machine *m, struct rw_share_queue *q, siz
             /* A last delivery goes alone: a record that crashes its consumer must not use up the
              * deliveries of those that happened to travel with it. */
             const bool is_last = e->failures + 1 >= budget->deliveries_max;
-            if (is_last && !budget->is_empty) {
+            /* Only the first record may pass the limit of bytes (KIP-74). */
+            if ((is_last || e->bytes > budget->bytes) && !budget->is_empty) {
                 budget->records = 0;
                 return n;
             }
@@ -158,7 +159,7 @@ void rw_share_take_back(struct rw_machine *m, struct rw_share_queue *q,
     size_t n = 0, at = 0;
     for (size_t i = 0; outcomes && i < part->n_acquired; i++) {
         struct rw_share_lock *lock = find_lock(q, s, part->acquired[i].offset, &at);
-        if (lock && part->error)
+        if (lock && (part->error || part->acquired[i].missing == RW_SHARE_UNDECIDED))
             *lock = (struct rw_share_lock){lock->offset, m->now_ms + READ_ERROR_PAUSE_MS, NULL};
         else if (lock && part->acquired[i].missing)
             outcomes[n++] = (struct rw_share_outcome){lock->offset, RW_SHARE_GAP};

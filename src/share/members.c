@@ -28,9 +28,15 @@ void rw_share_free_member(struct rw_machine *m, struct rw_share_member *member)
     rw_named_free(m, &member->group->members, member);
 }
 
+static void member_leaves(struct rw_machine *m, struct rw_share_member *member)
+{
+    member->group->epoch++;
+    rw_share_free_member(m, member);
+}
+
 static void member_timed_out(struct rw_machine *m, struct rw_deadline *d)
 {
-    rw_share_free_member(m, RW_CONTAINER(d, struct rw_share_member, timeout));
+    member_leaves(m, RW_CONTAINER(d, struct rw_share_member, timeout));
 }
 
 static bool refuse_heartbeat(struct rw_ask *a, int16_t error, const char *why)
@@ -137,7 +143,7 @@ void rw_share_heartbeat(struct rw_machine *m, struct rw_ask *a)
     out->member_epoch = LEAVE_EPOCH;
     if (in->member_epoch == LEAVE_EPOCH) {
         if (member)
-            rw_share_free_member(m, member);
+            member_leaves(m, member);
         return;
     }
     if (!(member = update_member(m, a)))

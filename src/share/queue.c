@@ -24,20 +24,27 @@ static bool may_start(const struct rw_machine *m, const struct rw_share_task_sta
     return may;
 }
 
-struct rw_share_task *rw_share_emit_task(struct rw_machine *m, struct rw_str group, size_t n,
-                                         struct rw_str target)
+struct rw_share_task *rw_share_task_new(struct rw_str group, size_t n, struct rw_str target)
 {
     struct rw_share_task *t =
         rw_zalloc(sizeof(*t) + n * sizeof(*t->entries) + (size_t)(group.n + target.n) + 2);
-    if (!t) {
-        rw_machine_fail(m, RW_E_NOMEM);
+    if (!t)
         return NULL;
-    }
     t->entries = (void *)(t + 1);
     char *names = (char *)(t->entries + n);
     t->group = (struct rw_str){memcpy(names, group.p, (size_t)group.n), group.n};
     t->target = (struct rw_str){memcpy(names + group.n + 1, target.p, (size_t)target.n), target.n};
-    rw_machine_emit(m, &t->effect);
+    return t;
+}
+
+struct rw_share_task *rw_share_emit_task(struct rw_machine *m, struct rw_str group, size_t n,
+                                         struct rw_str target)
+{
+    struct rw_share_task *t = rw_share_task_new(group, n, target);
+    if (t)
+        rw_machine_emit(m, &t->effect);
+    else
+        rw_machine_fail(m, RW_E_NOMEM);
     return t;
 }
 
@@ -72,9 +79,7 @@ struct rw_str rw_share_dead_letter_topic(const struct rw_machine *m, const struc
 {
     const struct rw_str name =
         rw_meta_group_config(m->meta, q->group->id, "errors.deadletterqueue.topic.name");
-    const struct rw_meta_topic *source = rw_meta_topic_by_id(m->meta, q->id.topic);
-    /* A group that consumes its own dead letters would produce them without end. */
-    return name.n <= 0 || (source && rw_str_is(name, source->name)) ? RW_STR_LIT("") : name;
+    return name.n <= 0 ? RW_STR_LIT("") : name;
 }
 
 static void start_letters(struct rw_machine *m, struct rw_share_queue *q)
@@ -127,12 +132,23 @@ static void queue_woke(struct rw_machine *m, struct rw_deadline *d)
     rw_share_advance(m, q);
 }
 
+/* It never reports, so it is repeated as a lost task is. */
+static void tell_full(struct rw_machine *m, struct rw_share_queue *q)
+{
+    struct rw_share_task *t = emit_task(m, q, &q->warning, 0, RW_STR_LIT(""));
+    if (t)
+        t->kind = RW_SHARE_TELL_FULL;
+}
+
 void rw_share_plan(struct rw_machine *m, struct rw_share_queue *q)
 {
     int64_t wait_ms = INT64_MAX;
-    if (q->n_sessions && count_ready(m, q, &wait_ms) < RW_SHARE_SCAN_MAX &&
-        q->n_entries < RW_SHARE_ENTRIES_MAX && may_start(m, &q->scan, &wait_ms))
+    const bool wants_more = q->n_sessions && count_ready(m, q, &wait_ms) < RW_SHARE_SCAN_MAX;
+    const bool is_full = q->n_entries >= RW_SHARE_ENTRIES_MAX;
+    if (wants_more && !is_full && may_start(m, &q->scan, &wait_ms))
         start_scan(m, q);
+    if (wants_more && is_full && may_start(m, &q->warning, &wait_ms))
+        tell_full(m, q);
     if (q->n_dead && may_start(m, &q->letters, &wait_ms))
         start_letters(m, q);
     for (size_t i = 0; i < q->n_locks; i++)

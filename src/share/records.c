@@ -343,7 +343,12 @@ static void resume_after_load(struct rw_machine *m)
 
 static void follow_metadata(struct rw_machine *m, const struct rw_meta_delta *delta)
 {
+    struct rw_share_group *g;
     (void)delta;
+    for (size_t at = 0; (g = rw_map_next(&rw_share_of(m)->groups, &at));) {
+        rw_share_close_orphans(m, g);
+        rw_machine_may_split(m);
+    }
     review_queues(m);
 }
 

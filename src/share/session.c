@@ -180,6 +180,24 @@ void rw_share_close_sessions(struct rw_machine *m, struct rw_share_group *g)
         close_session(m, *s);
 }
 
+static bool is_orphan(const struct rw_machine *m, const struct rw_share_session *s)
+{
+    const struct rw_meta_broker *b = rw_meta_broker(m->meta, s->via.broker);
+    return s->via.is_set &&
+           (!b || b->epoch > s->via.epoch || (b->epoch == s->via.epoch && b->fenced));
+}
+
+void rw_share_close_orphans(struct rw_machine *m, struct rw_share_group *g)
+{
+    void *const *all = rw_group_items(m, &g->sessions, NULL);
+    for (void *const *s = all; *s; s++) /* first, so that none is given what another lets go */
+        if (is_orphan(m, *s))
+            end_wait(m, *s);
+    for (void *const *s = all; *s; s++)
+        if (is_orphan(m, *s))
+            close_session(m, *s);
+}
+
 /* A member that opens its session again keeps its locks. */
 static struct rw_share_session *open_session(struct rw_machine *m,
                                              const struct rw_share_exchange *x)
@@ -192,6 +210,7 @@ static struct rw_share_session *open_session(struct rw_machine *m,
         rw_list_init(&s->waiting);
     s->group = g;
     s->connection = x->connection;
+    s->via = x->via;
     forget_all(s);
     return s;
 }
@@ -246,6 +265,7 @@ void rw_share_exchange(struct rw_machine *m, struct rw_ask *a)
     end_wait(m, s);
     s->epoch = x->epoch == INT32_MAX ? 1 : x->epoch + 1;
     x->lock_ms = (int32_t)rw_share_settings(m, s->group).lock_ms;
+    x->read_committed = rw_share_setting_is(m, s->group, "share.isolation.level", "read_committed");
     for (size_t i = 0; i < x->n_parts; i++)
         acknowledge_part(m, s, &x->parts[i]);
     if (x->epoch == RW_SHARE_CLOSE_EPOCH)

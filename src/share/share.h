@@ -27,6 +27,13 @@ struct rw_share_id {
 
 enum rw_share_death { RW_SHARE_ALIVE, RW_SHARE_REJECTED, RW_SHARE_EXHAUSTED };
 
+/* Why the shell does not deliver a record that was acquired. */
+enum rw_share_absence {
+    RW_SHARE_PRESENT,
+    RW_SHARE_GONE,     /* deleted or aborted: it is finished */
+    RW_SHARE_UNDECIDED /* its transaction is open: it comes again */
+};
+
 /* An unfinished record. */
 struct rw_share_entry {
     int64_t offset;
@@ -34,7 +41,7 @@ struct rw_share_entry {
     int32_t bytes;    /* the average of its batch, uncompressed */
     int16_t failures; /* deliveries that ended without success */
     int8_t dead;      /* enum rw_share_death: it waits to become a dead letter */
-    bool missing;     /* only in copies: the shell did not find it in the log */
+    int8_t missing;   /* only in copies: enum rw_share_absence */
 };
 
 /* ---- ShareFetch and ShareAcknowledge ---- */
@@ -61,16 +68,25 @@ struct rw_share_part {
     size_t n_acquired;
 };
 
+/* The broker that a consumer fetches from, when that is not the one with the group. */
+struct rw_share_via {
+    bool is_set;
+    int32_t broker;
+    int64_t epoch; /* of its registration */
+};
+
 /* Either request with its answer: the `out` of the three decisions below. */
 struct rw_share_exchange {
     struct rw_str group, member;
     int32_t epoch;
     uint64_t connection;
+    struct rw_share_via via;
     const struct rw_share_fetch_request *fetch; /* its limits; NULL for ShareAcknowledge */
     struct rw_share_part *parts;                /* with room for RW_SHARE_FETCH_PARTITIONS more */
     size_t n_parts;
     int16_t error;
     int32_t lock_ms;
+    bool read_committed; /* now: entries may have been scanned before it was set */
 };
 
 /* May park. */
@@ -86,7 +102,7 @@ enum { RW_SHARE_LATEST = -1, RW_SHARE_EARLIEST = -2 };
 
 struct rw_share_task {
     struct rw_effect effect;
-    enum { RW_SHARE_SCAN, RW_SHARE_DEAD_LETTERS, RW_SHARE_TAKEOVER } kind;
+    enum { RW_SHARE_SCAN, RW_SHARE_DEAD_LETTERS, RW_SHARE_TAKEOVER, RW_SHARE_TELL_FULL } kind;
     uint64_t ticket;
     struct rw_str group; /* ends with a NUL, as does `target` */
     struct rw_share_id id;
@@ -106,6 +122,9 @@ struct rw_share_task {
     size_t n;
     bool is_retry, failed;
 };
+
+/* One block, for rw_free(): the task, room for n entries, and its two names. NULL: no memory. */
+struct rw_share_task *rw_share_task_new(struct rw_str group, size_t n, struct rw_str target);
 
 /* `in` is the task. */
 rw_group_decision rw_share_task_finished;

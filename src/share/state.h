@@ -46,7 +46,7 @@ struct rw_share_queue {
     struct rw_share_lock *locks; /* ascending */
     size_t n_locks;
     size_t n_sessions;
-    struct rw_share_task_state scan, letters;
+    struct rw_share_task_state scan, letters, warning;
     struct rw_deadline wakeup;
 };
 
@@ -55,6 +55,7 @@ struct rw_share_session {
     struct rw_share_group *group;
     int32_t epoch; /* of the next request */
     uint64_t connection;
+    struct rw_share_via via;
     struct rw_map queues;
     size_t turn;            /* in `queues`: where the next fetch begins */
     struct rw_ask *fetch;   /* parked */
@@ -141,6 +142,8 @@ int32_t *rw_share_all_partitions(struct rw_ask *a, const struct rw_meta_topic *t
 bool rw_share_serve_waiting(struct rw_machine *m, struct rw_share_queue *q, size_t ready);
 void rw_share_session_forget(struct rw_share_session *s, struct rw_share_queue *q);
 void rw_share_close_sessions(struct rw_machine *m, struct rw_share_group *g);
+/* Those whose broker has died, and so will never say that their connections have ended. */
+void rw_share_close_orphans(struct rw_machine *m, struct rw_share_group *g);
 void rw_share_free_session(struct rw_machine *m, struct rw_share_session *s);
 
 /* ---- locks.c ---- */
@@ -186,7 +189,7 @@ void rw_share_settle(struct rw_machine *m, struct rw_share_queue *q,
 
 /* ---- queue.c ---- */
 
-/* One block: the task, room for n entries, and its two names. NULL: the machine has failed. */
+/* rw_share_task_new(), as an effect. NULL: the machine has failed. */
 struct rw_share_task *rw_share_emit_task(struct rw_machine *m, struct rw_str group, size_t n,
                                          struct rw_str target);
 /* Empty: records that are given up are dropped. */

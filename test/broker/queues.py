@@ -376,6 +376,62 @@ def _():
         same([(2, 2, 1)], one.fetch())
 
 
+@test("read_committed also holds for records that were scanned before it was set")
+def _():
+    with Queue(records=1) as b:
+        p, one = Producer(b, "p", v2=True), Member(b)
+        p.init()
+        p.write("t", 0, b"aborted")
+        p.end(False)
+        b.until(lambda: p.produce("t", 0, b"open") == "NONE", "written")
+        same([(0, 0, 1)], one.fetch(1))
+        b.run("group", "config", "g", "share.isolation.level=read_committed")
+        same([], one.fetch(wait=100) + one.fetch(wait=100))
+        p.end(True)
+        b.until(lambda: one.fetch(wait=100) == [(3, 3, 1)], "the committed record")
+
+
+@test("only the first record may pass a fetch's limit of bytes; a leave raises the group's epoch")
+def _():
+    def epoch():
+        return b.ask("ShareGroupDescribe", 1, group_ids=["g"])["groups"][0]["group_epoch"]
+
+    with Queue() as b:
+        for _ in range(3):
+            produce(b, "t", 0, batch([b"v" * 1000]))
+        one = Member(b)
+        for offset, limit in enumerate((10, 1500)):
+            one.send("ShareFetch", max_records=9, max_wait_ms=50000, max_bytes=limit)
+            same([(offset, offset, 1)], one.fetched())
+        before = epoch()
+        one.heartbeat(-1)
+        same(before + 1, epoch())
+
+
+@test("a queue is reset before its first member, and its offsets are deleted by topic")
+def _():
+    with Queue(records=10) as b:
+        b.run("group", "reset", "g", "-t", "t", "--to", "7")
+        one = Member(b)
+        same([(7, 9, 1)], one.fetch())
+        b.run("group", "delete", "g", "-t", "t", "--dry", fails=True)
+        one.heartbeat(-1)
+        b.run("group", "delete", "g", "-t", "t", "-y")
+        same(-1, b.position()[0])
+
+
+@test("the log tells of letters for their own topic, and of a queue that is full of delays")
+def _():
+    with Queue("errors.deadletterqueue.topic.name=t", records=1) as b:
+        one = Member(b)
+        one.fetch()
+        one.ack((0, 0, REJECT))
+        b.until(lambda: b.position() == (1, 0), "given up")
+        assert "would go to their own topic" in b.log()
+        b.run("produce", "t", "-H", "rollway.delay=1h", text="v\n" * 253000)
+        b.until(lambda: "a queue is full" in b.log(), "a warning")
+
+
 @test("records that were deleted or compacted away are passed over; a deleted topic is forgotten")
 def _():
     with Queue(records=10) as b:

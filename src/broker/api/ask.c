@@ -9,13 +9,15 @@
 
 struct asking;
 
+enum { PASSED_ON_MAX = 16 };
+
 /* A new group takes all three in turn; an existing one is decided in the first. */
 enum step { FIND_GROUP, CHECK_ID, DECIDE };
 
 struct item {
     struct rw_cell_ask cell;
     struct asking *all;
-    int shard;
+    int shard; /* n_shards: another broker has the cell */
 };
 
 struct asking {
@@ -26,6 +28,7 @@ struct asking {
     struct rw_api_left_out left_out; /* without keys */
     int32_t n, away;
     int next_shard;
+    int32_t next_passed;
     bool canceled;
     enum step step;
     bool decided;
@@ -175,7 +178,7 @@ static void finish_asking(struct asking *all)
 {
     if (all->step != DECIDE && !all->decided && !all->items[0].cell.ask.error) {
         all->step++;
-        all->next_shard = 0;
+        all->next_shard = all->next_passed = 0;
         address_asks(all->req);
         return;
     }
@@ -203,6 +206,55 @@ static void cancel_asks(struct rw_request *req)
         rw_cell_cancel(&all->items[i].cell);
 }
 
+static void item_returned(struct rw_cell_ask *a);
+
+static bool goes_elsewhere(const struct asking *all, int32_t index)
+{
+    const struct rw_leader leader = rw_cell_leader(all->req->shard, all->how->kind, index);
+    return all->how->narrow && !rw_api_is_passed_on(all->req) && leader.exists && !leader.is_here;
+}
+
+struct passed_on {
+    struct rw_route_ask ask;
+    struct item *item;
+};
+
+static void passed_on_returned(struct rw_route_ask *ask)
+{
+    struct item *item = RW_CONTAINER(ask, struct passed_on, ask)->item;
+    if (ask->code)
+        item->cell.ask.error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+    else
+        item->all->how->merge(&item->cell.ask, ask->response);
+    item_returned(&item->cell);
+}
+
+/* False: nothing is under way. */
+static bool pass_on(struct item *item)
+{
+    struct rw_request *req = item->all->req;
+    struct passed_on *p = rw_arena_alloc(&req->arena, sizeof(*p));
+    void *copy = rw_arena_alloc(&req->arena, req->api->request_size);
+    if (!p || !copy) {
+        item->cell.ask.error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+        return false;
+    }
+    if (!item->all->how->narrow(&item->cell.ask, memcpy(copy, req->in, req->api->request_size)))
+        return false;
+    *p = (struct passed_on){
+        .ask = {.broker = rw_cell_leader(req->shard, item->cell.kind, item->cell.index).broker,
+                .lane = RW_LANE_ALONE,
+                .api_key = req->api->key,
+                .version = req->header.api_version,
+                .request = copy,
+                .arena = &req->arena,
+                .timeout_us = RW_ROUTE_WRITE_TIMEOUT_US,
+                .done = passed_on_returned},
+        .item = item};
+    rw_route_ask(req->shard, &p->ask);
+    return true;
+}
+
 static void ask_next_shard(struct asking *all)
 {
     struct rw_shard *s = all->req->shard;
@@ -212,6 +264,12 @@ static void ask_next_shard(struct asking *all)
                 all->away++;
                 rw_cell_ask(s, &all->items[i].cell);
             }
+    /* Then those for other brokers, a few at a time: each takes a connection. */
+    const bool shards_are_done = all->away == 0;
+    for (; shards_are_done && all->next_passed < all->n && all->away < PASSED_ON_MAX;
+         all->next_passed++)
+        if (all->items[all->next_passed].shard == s->broker->n_shards)
+            all->away += pass_on(&all->items[all->next_passed]);
     if (all->away == 0)
         finish_asking(all);
     else if (all->canceled)
@@ -264,6 +322,10 @@ static void address_asks(struct rw_request *req)
         item->cell.needs_space = how->needs_space && all->step != CHECK_ID;
         item->cell.done = item_returned;
         item->shard = t ? rw_partition_shard(req->shard->broker, t->id, item->cell.index) : 0;
+        if (all->step != CHECK_ID && goes_elsewhere(all, item->cell.index)) {
+            item->shard = req->shard->broker->n_shards;
+            all->step = DECIDE; /* the other broker takes all steps */
+        }
     }
     rw_request_parks(req);
     if (all->step != CHECK_ID || !check_id_elsewhere(all))
@@ -332,4 +394,10 @@ void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how,
         }
     }
     address_asks(req);
+}
+
+bool rw_api_was_answered_elsewhere(const struct rw_request *req, int32_t item)
+{
+    const struct asking *all = req->state;
+    return all->items[item].shard == req->shard->broker->n_shards;
 }

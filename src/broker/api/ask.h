@@ -19,7 +19,21 @@ struct rw_api_ask {
     /* For rw_api_ask(), when decide() may create a group: the error if a group of the other kind,
      * share or consumer, has that id. Not for commits: a later request can overtake the check. */
     int16_t id_taken;
+    /*
+     * Clients send a share group's requests to its consumer-group coordinator, which passes them on
+     * when another broker has the cell. narrow() cuts a copy of the request down to a->item; false:
+     * there is nothing to ask. merge() puts that broker's answer into a->out. NULL: never passed
+     * on.
+     */
+    bool (*narrow)(const struct rw_ask *a, void *copy);
+    void (*merge)(struct rw_ask *a, const void *answer);
 };
+
+/* It was passed on by another broker, and goes no further. */
+static inline bool rw_api_is_passed_on(const struct rw_request *req)
+{
+    return req->conn->party == RW_PARTY_BROKERS;
+}
 
 /* Asks the cell of `key`. These calls use req->state. */
 void rw_api_ask(struct rw_request *req, const struct rw_api_ask *how, struct rw_str key);
@@ -36,6 +50,9 @@ struct rw_api_left_out {
  * leader are named, and are no error. */
 void rw_api_ask_all(struct rw_request *req, const struct rw_api_ask *how,
                     struct rw_api_left_out left_out);
+
+/* For then(): another broker has answered this item, its then() included. */
+bool rw_api_was_answered_elsewhere(const struct rw_request *req, int32_t item);
 
 /* Creates the coordinator's topic if it is missing, as rw_api_ask() and rw_api_ask_each() do.
  * then() comes at once or later; rw_cell_index() tells whether it worked. */

@@ -19,6 +19,8 @@
 
 #include "broker/metrics/metrics.h"
 
+#define DEBUGGING_CONSUMER (-2) /* as a replica id */
+
 static void fetch_round_finished(struct rw_fan *fan);
 
 /* ---- 1. Who asks for what ---- */
@@ -30,6 +32,7 @@ static void identify_follower(struct rw_fetch *f, const struct rw_request *req)
     const struct rw_fetch_request *in = req->in;
     int32_t id = f->version >= 15 ? in->replica_state.replica_id : in->replica_id;
     f->follower = id >= 0 && rw_conn_kind(req->conn) == RW_LISTENER_BROKERS ? id : -1;
+    f->any_replica = id == DEBUGGING_CONSUMER;
     f->follower_epoch = f->version >= 15 ? in->replica_state.replica_epoch : -1;
 }
 

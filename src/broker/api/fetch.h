@@ -77,6 +77,7 @@ struct rw_fetch {
     struct rw_link queue;             /* behind an earlier request of the session */
     int32_t follower;                 /* -1: a consumer */
     int64_t follower_epoch;           /* of its registration */
+    bool any_replica;                 /* a tool that compares replicas: followers answer it too */
     bool committed;                   /* read_committed */
     bool wait;                        /* this round waits for news */
     bool has_errors;                  /* that were known before any shard was asked */

@@ -59,6 +59,7 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     item->diverges = item->more = item->is_unchecked = false;
     item->warm = 0;
     item->code = RW_OK;
+    item->base.any_role = f->any_replica;
     if (!rw_fan_resolve(owner, &item->base))
         return false;
     struct rw_partition *p = item->base.partition;

@@ -218,10 +218,30 @@ static void refuse_delete(struct rw_ask *a, int16_t error)
     out->results[a->item].error_code = error;
 }
 
+/* Only an id that is no consumer group's may be a share group's. */
+static bool narrow_delete(const struct rw_ask *a, void *copy)
+{
+    const struct rw_delete_groups_response *out = a->out;
+    struct rw_delete_groups_request *in = copy;
+    in->groups_names += a->item;
+    in->n_groups_names = 1;
+    return out->results[a->item].error_code == RW_KERR_GROUP_ID_NOT_FOUND;
+}
+
+static void merge_delete(struct rw_ask *a, const void *answer)
+{
+    const struct rw_delete_groups_response *from = answer, *out = a->out;
+    if (from->n_results == 1)
+        out->results[a->item] = from->results[0];
+    else
+        a->error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+}
+
 static void delete_share_groups(struct rw_request *req)
 {
     static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_delete,
-                                          .refuse = refuse_delete};
+                                          .refuse = refuse_delete, .narrow = narrow_delete,
+                                          .merge = merge_delete};
     const struct rw_delete_groups_request *in = req->in;
     if (rw_meta_topic(rw_api_meta(req), rw_str(rw_coordinator_topic(how.kind))))
         rw_api_ask_each(req, &how, in->groups_names, in->n_groups_names);
@@ -236,6 +256,14 @@ void rw_handle_delete_groups(struct rw_request *req)
     const struct rw_delete_groups_request *in = req->in;
     struct rw_delete_groups_response *out = req->out;
     out->n_results = in->n_groups_names;
-    if ((out->results = make_rows(req, in->n_groups_names, sizeof(*out->results))))
+    if (!(out->results = make_rows(req, in->n_groups_names, sizeof(*out->results))))
+        return;
+    if (!rw_api_is_passed_on(req)) {
         rw_api_ask_each(req, &how, in->groups_names, in->n_groups_names);
+        return;
+    }
+    for (int32_t i = 0; i < out->n_results; i++) /* as the broker that asks has found */
+        refuse_delete(&(struct rw_ask){.in = in, .out = out, .item = i},
+                      RW_KERR_GROUP_ID_NOT_FOUND);
+    delete_share_groups(req);
 }

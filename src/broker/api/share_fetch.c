@@ -9,6 +9,7 @@
 #include "broker/api/ask.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/fan_out.h"
+#include "broker/share/exchange.h"
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"
 
@@ -16,8 +17,7 @@ enum { SESSIONS_PER_CONNECTION = 64 };
 
 struct share_call {
     struct rw_request *req;
-    struct rw_share_exchange exchange;
-    struct rw_cell_ask cell;
+    struct rw_share_trip trip;
     struct rw_fan fan;
     struct rw_wire_records *records; /* of each part */
     bool has_undelivered;
@@ -27,46 +27,38 @@ struct read_item {
     struct rw_fan_item base;
     struct rw_share_part *part;
     struct rw_buf bytes;
-    int64_t expired; /* missing records below the start of the log */
+    int64_t expired;     /* missing records below the start of the log */
+    int64_t last_stable; /* -1: transactions do not matter */
     bool was_read;
 };
 
 /* Closes a session when its connection ends, so that a dead consumer's records are free at once. */
 struct session_watch {
     struct rw_conn_watch base;
-    struct rw_share_exchange exchange;
-    struct rw_cell_ask cell;
+    struct rw_share_trip trip;
+    struct rw_arena arena;
     char names[];
 };
 
-static void exchange_decided(struct rw_cell_ask *a);
-static void send_answer(struct rw_cell_ask *a);
-
-static void ask_group(struct rw_shard *s, struct rw_cell_ask *a, rw_group_decision *decide,
-                      void (*done)(struct rw_cell_ask *a))
-{
-    const struct rw_share_exchange *x = a->ask.out;
-    a->ask.decide = decide;
-    a->kind = RW_COORDINATOR_SHARE;
-    a->index = rw_cell_index(s, RW_COORDINATOR_SHARE, x->group);
-    a->done = done;
-    rw_cell_ask(s, a);
-}
+static void exchange_decided(struct rw_share_trip *trip);
+static void send_answer(struct rw_share_trip *trip);
 
 /* ---- the connection ---- */
 
-static void free_watch(struct rw_cell_ask *a)
+static void free_watch(struct rw_share_trip *trip)
 {
-    rw_free(RW_CONTAINER(a, struct session_watch, cell));
+    struct session_watch *w = RW_CONTAINER(trip, struct session_watch, trip);
+    rw_arena_deinit(&w->arena);
+    rw_free(w);
 }
 
 static void connection_closed(struct rw_shard *s, struct rw_conn_watch *base)
 {
     struct session_watch *w = RW_CONTAINER(base, struct session_watch, base);
-    if (s->conns->stopped) /* the broker's stop is no failure of a delivery */
+    if (s->conns->stopping) /* the broker's stop is no failure of a delivery */
         rw_free(w);
     else
-        ask_group(s, &w->cell, rw_share_disconnected, free_watch);
+        rw_share_trip_begin(s, &w->trip, RW_SHARE_STEP_DISCONNECTED);
 }
 
 static bool watch_connection(struct rw_conn *conn, struct rw_share_exchange *x)
@@ -74,7 +66,7 @@ static bool watch_connection(struct rw_conn *conn, struct rw_share_exchange *x)
     int n = 0;
     for (struct rw_conn_watch *it = conn->watches; it; it = it->next, n++) {
         const struct rw_share_exchange *known =
-            &RW_CONTAINER(it, struct session_watch, base)->exchange;
+            &RW_CONTAINER(it, struct session_watch, base)->trip.exchange;
         x->connection = known->connection;
         if (rw_str_eq(known->group, x->group) && rw_str_eq(known->member, x->member))
             return true;
@@ -85,11 +77,12 @@ static bool watch_connection(struct rw_conn *conn, struct rw_share_exchange *x)
     if (!w)
         return false;
     x->connection = rw_rand_u64(conn->shard->env->rand);
-    w->exchange = (struct rw_share_exchange){
+    w->trip.exchange = (struct rw_share_exchange){
         .group = {memcpy(w->names, x->group.p, (size_t)x->group.n), x->group.n},
         .member = {memcpy(w->names + x->group.n, x->member.p, (size_t)x->member.n), x->member.n},
         .connection = x->connection};
-    w->cell.ask.out = &w->exchange;
+    w->trip.arena = &w->arena;
+    w->trip.done = free_watch;
     w->base = (struct rw_conn_watch){conn->watches, connection_closed};
     conn->watches = &w->base;
     return true;
@@ -100,7 +93,7 @@ static bool watch_connection(struct rw_conn *conn, struct rw_share_exchange *x)
 static void cancel_wait(struct rw_request *req)
 {
     struct share_call *call = RW_CONTAINER(req->state, struct share_call, fan);
-    rw_cell_cancel(&call->cell);
+    rw_share_trip_cancel(&call->trip);
 }
 
 static void begin_exchange(struct rw_request *req, const struct rw_share_exchange *x)
@@ -111,19 +104,20 @@ static void begin_exchange(struct rw_request *req, const struct rw_share_exchang
         return;
     }
     *call = (struct share_call){
-        .req = req, .exchange = *x, .cell.ask = {.out = &call->exchange, .arena = &req->arena}};
+        .req = req, .trip = {.exchange = *x, .arena = &req->arena, .done = exchange_decided}};
     if (x->group.n <= 0 || x->member.n <= 0 || x->group.n > INT16_MAX || x->member.n > INT16_MAX)
-        call->exchange.error = RW_KERR_INVALID_REQUEST;
-    else if (x->epoch == RW_SHARE_OPEN_EPOCH && !watch_connection(req->conn, &call->exchange))
-        call->exchange.error = RW_KERR_SHARE_SESSION_LIMIT_REACHED;
-    if (call->exchange.error) {
-        send_answer(&call->cell);
+        call->trip.exchange.error = RW_KERR_INVALID_REQUEST;
+    else if (x->epoch == RW_SHARE_OPEN_EPOCH && !watch_connection(req->conn, &call->trip.exchange))
+        call->trip.exchange.error = RW_KERR_SHARE_SESSION_LIMIT_REACHED;
+    if (call->trip.exchange.error) {
+        send_answer(&call->trip);
         return;
     }
     req->state = &call->fan;
     req->cancel = req->hurry = cancel_wait;
     rw_request_parks(req);
-    ask_group(req->shard, &call->cell, rw_share_exchange, exchange_decided);
+    rw_share_trip_begin(req->shard, &call->trip,
+                        x->fetch ? RW_SHARE_STEP_FETCH : RW_SHARE_STEP_ACKNOWLEDGE);
 }
 
 void rw_handle_share_fetch(struct rw_request *req)
@@ -183,7 +177,10 @@ void rw_handle_share_acknowledge(struct rw_request *req)
 
 static void request_read(struct rw_fan *fan, struct rw_fan_item *item)
 {
-    (void)fan;
+    const bool read_committed =
+        RW_CONTAINER(fan, struct share_call, fan)->trip.exchange.read_committed;
+    RW_CONTAINER(item, struct read_item, base)->last_stable =
+        read_committed ? rw_part_last_stable(&item->partition->part) : -1;
     item->reads = true;
 }
 
@@ -192,8 +189,8 @@ static void read_records(struct rw_fan *fan, struct rw_fan_item *base)
     struct read_item *item = RW_CONTAINER(base, struct read_item, base);
     const struct rw_partition *p = base->partition;
     (void)fan;
-    int rc =
-        rw_share_read_acquired(p->log, item->part->acquired, item->part->n_acquired, &item->bytes);
+    int rc = rw_share_read_acquired(p->log, item->last_stable, item->part->acquired,
+                                    item->part->n_acquired, &item->bytes);
     item->was_read = rc == RW_OK;
     const int64_t start = rw_log_start(p->log);
     for (size_t i = 0; !rc && i < item->part->n_acquired; i++)
@@ -215,14 +212,18 @@ static void collect_records(struct rw_fan *fan, struct rw_fan_item *base)
         arena->limit += n;
     void *copy = n ? rw_arena_alloc(arena, n) : NULL;
     if (copy)
-        call->records[part - call->exchange.parts] =
+        call->records[part - call->trip.exchange.parts] =
             (struct rw_wire_records){.p = memcpy(copy, item->bytes.p, n), .n = n};
     rw_buf_deinit(&item->bytes);
-    /* One code for every cause: consumers retry after it. */
-    if (!item->was_read || (n && !copy))
+    /* Consumers look for the leader after the first code, and retry after the other. */
+    if (base->error == RW_KERR_NOT_LEADER_OR_FOLLOWER ||
+        base->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)
+        part->error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    else if (!item->was_read || (n && !copy))
         part->error = RW_KERR_KAFKA_STORAGE_ERROR;
-    rw_metric_add(call->req->shard->metrics, RW_METRIC_SHARE_ERRORS, part->error != 0);
-    rw_share_report_expired(call->req->shard, call->exchange.group, part->id, item->expired);
+    rw_metric_add(call->req->shard->metrics, RW_METRIC_SHARE_ERRORS,
+                  part->error == RW_KERR_KAFKA_STORAGE_ERROR);
+    rw_share_report_expired(call->req->shard, call->trip.exchange.group, part->id, item->expired);
     for (size_t i = 0; i < part->n_acquired; i++)
         call->has_undelivered |= part->error || part->acquired[i].missing;
 }
@@ -231,10 +232,11 @@ static void return_undelivered(struct rw_fan *fan)
 {
     struct share_call *call = RW_CONTAINER(fan, struct share_call, fan);
     call->req->cancel = call->req->hurry = cancel_wait;
+    call->trip.done = send_answer;
     if (call->has_undelivered)
-        ask_group(call->req->shard, &call->cell, rw_share_undelivered, send_answer);
+        rw_share_trip_begin(call->req->shard, &call->trip, RW_SHARE_STEP_UNDELIVERED);
     else
-        send_answer(&call->cell);
+        send_answer(&call->trip);
 }
 
 static int compare_topics(const void *a, const void *b)
@@ -243,14 +245,14 @@ static int compare_topics(const void *a, const void *b)
     return memcmp(&x->id.topic, &y->id.topic, sizeof(x->id.topic));
 }
 
-static void exchange_decided(struct rw_cell_ask *a)
+static void exchange_decided(struct rw_share_trip *trip)
 {
-    struct share_call *call = RW_CONTAINER(a, struct share_call, cell);
-    struct rw_share_exchange *x = &call->exchange;
-    if (a->ask.error) /* clients know no coordinator here; this makes them start over */
+    struct share_call *call = RW_CONTAINER(trip, struct share_call, trip);
+    struct rw_share_exchange *x = &call->trip.exchange;
+    if (trip->is_lost) /* clients know no coordinator here; this makes them start over */
         x->error = RW_KERR_SHARE_SESSION_NOT_FOUND;
     if (x->error) {
-        send_answer(a);
+        send_answer(trip);
         return;
     }
     qsort(x->parts, x->n_parts, sizeof(*x->parts), compare_topics);
@@ -284,7 +286,7 @@ static int32_t topic_parts(const struct rw_share_exchange *x, size_t first)
 
 static void *array_per_part(const struct share_call *call, size_t size)
 {
-    return rw_api_array(call->req, (int32_t)call->exchange.n_parts, size);
+    return rw_api_array(call->req, (int32_t)call->trip.exchange.n_parts, size);
 }
 
 static bool list_acquired(struct rw_request *req, const struct rw_share_part *part,
@@ -310,8 +312,8 @@ static bool list_acquired(struct rw_request *req, const struct rw_share_part *pa
 static struct rw_share_fetch_response_partition *fetched_partitions(const struct share_call *call)
 {
     struct rw_share_fetch_response_partition *to = array_per_part(call, sizeof(*to));
-    for (size_t i = 0; to && i < call->exchange.n_parts; i++) {
-        const struct rw_share_part *part = &call->exchange.parts[i];
+    for (size_t i = 0; to && i < call->trip.exchange.n_parts; i++) {
+        const struct rw_share_part *part = &call->trip.exchange.parts[i];
         rw_share_fetch_response_partition_init(&to[i]);
         to[i].partition_index = part->id.partition;
         to[i].error_code = part->error;
@@ -328,9 +330,9 @@ static struct rw_share_fetch_response_partition *fetched_partitions(const struct
 static struct rw_share_acknowledge_response_partition *acknowledged_partitions(
     const struct share_call *call)
 {
-    const struct rw_share_part *parts = call->exchange.parts;
+    const struct rw_share_part *parts = call->trip.exchange.parts;
     struct rw_share_acknowledge_response_partition *to = array_per_part(call, sizeof(*to));
-    for (size_t i = 0; to && i < call->exchange.n_parts; i++)
+    for (size_t i = 0; to && i < call->trip.exchange.n_parts; i++)
         to[i] = (struct rw_share_acknowledge_response_partition){
             parts[i].id.partition, parts[i].ack_error, RW_STR_NULL, {-1, -1}};
     return to;
@@ -340,7 +342,7 @@ static struct rw_share_acknowledge_response_partition *acknowledged_partitions(
 #define DEFINE_FILL_RESPONSE(name, type, make_partitions)                                          \
     static bool name(const struct share_call *call)                                                \
     {                                                                                              \
-        const struct rw_share_exchange *x = &call->exchange;                                       \
+        const struct rw_share_exchange *x = &call->trip.exchange;                                  \
         struct type *out = call->req->out;                                                         \
         struct type##_partition *rows = make_partitions(call);                                     \
         out->error_code = x->error;                                                                \
@@ -359,12 +361,12 @@ DEFINE_FILL_RESPONSE(fill_fetch_response, rw_share_fetch_response, fetched_parti
 DEFINE_FILL_RESPONSE(fill_acknowledge_response, rw_share_acknowledge_response,
                      acknowledged_partitions)
 
-static void send_answer(struct rw_cell_ask *a)
+static void send_answer(struct rw_share_trip *trip)
 {
-    struct share_call *call = RW_CONTAINER(a, struct share_call, cell);
-    if (call->exchange.error)
-        call->exchange.n_parts = 0;
-    if (call->exchange.fetch ? fill_fetch_response(call) : fill_acknowledge_response(call))
+    struct share_call *call = RW_CONTAINER(trip, struct share_call, trip);
+    if (call->trip.exchange.error)
+        call->trip.exchange.n_parts = 0;
+    if (call->trip.exchange.fetch ? fill_fetch_response(call) : fill_acknowledge_response(call))
         rw_request_done(call->req);
     else
         rw_api_no_memory(call->req);

@@ -1,6 +1,5 @@
 /* Membership and administration of share groups. src/share decides; compare groups.c. */
 #include "broker/api/ask.h"
-#include "broker/partition/fan_out.h"
 #include "share/share.h"
 
 /* ---- ShareGroupHeartbeat ---- */
@@ -14,13 +13,38 @@ static void refuse_heartbeat(struct rw_ask *a, int16_t error)
         out->error_message = RW_STR_LIT("This id belongs to a consumer group.");
 }
 
+static bool name_client(const struct rw_ask *a, void *copy)
+{
+    struct rw_share_group_heartbeat_request *in = copy;
+    in->client_id = a->client_id;
+    in->client_host = a->client_host;
+    return true;
+}
+
+static void decide_passed_on_heartbeat(struct rw_machine *m, struct rw_ask *a)
+{
+    const struct rw_share_group_heartbeat_request *in = a->in;
+    a->client_id = in->client_id;
+    a->client_host = in->client_host;
+    rw_share_heartbeat(m, a);
+}
+
+static void merge_heartbeat(struct rw_ask *a, const void *answer)
+{
+    memcpy(a->out, answer, sizeof(struct rw_share_group_heartbeat_response));
+}
+
 void rw_handle_share_group_heartbeat(struct rw_request *req)
 {
-    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_heartbeat,
-                                          .refuse = refuse_heartbeat,
-                                          .id_taken = RW_KERR_GROUP_ID_NOT_FOUND};
+    static const struct rw_api_ask how = {
+        RW_COORDINATOR_SHARE,       rw_share_heartbeat,
+        .refuse = refuse_heartbeat, .id_taken = RW_KERR_GROUP_ID_NOT_FOUND,
+        .narrow = name_client,      .merge = merge_heartbeat};
+    static const struct rw_api_ask passed_on = {RW_COORDINATOR_SHARE, decide_passed_on_heartbeat,
+                                                .refuse = refuse_heartbeat,
+                                                .id_taken = RW_KERR_GROUP_ID_NOT_FOUND};
     const struct rw_share_group_heartbeat_request *in = req->in;
-    rw_api_ask(req, &how, in->group_id);
+    rw_api_ask(req, rw_api_is_passed_on(req) ? &passed_on : &how, in->group_id);
 }
 
 /* ---- ShareGroupDescribe ---- */
@@ -34,10 +58,28 @@ static void refuse_describe(struct rw_ask *a, int16_t error)
     out->groups[a->item].error_code = error;
 }
 
+static bool narrow_describe(const struct rw_ask *a, void *copy)
+{
+    struct rw_share_group_describe_request *in = copy;
+    in->group_ids += a->item;
+    in->n_group_ids = 1;
+    return true;
+}
+
+static void merge_describe(struct rw_ask *a, const void *answer)
+{
+    const struct rw_share_group_describe_response *from = answer, *out = a->out;
+    if (from->n_groups == 1)
+        out->groups[a->item] = from->groups[0];
+    else
+        a->error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
+}
+
 void rw_handle_share_group_describe(struct rw_request *req)
 {
     static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_describe,
-                                          .refuse = refuse_describe};
+                                          .refuse = refuse_describe, .narrow = narrow_describe,
+                                          .merge = merge_describe};
     const struct rw_share_group_describe_request *in = req->in;
     struct rw_share_group_describe_response *out = req->out;
     out->n_groups = in->n_group_ids;
@@ -55,67 +97,21 @@ void rw_handle_share_group_describe(struct rw_request *req)
 
 /* ---- DescribeShareGroupOffsets: the cells, then the partitions for the lag ---- */
 
-struct lag_item {
-    struct rw_fan_item base;
-    struct rw_describe_share_group_offsets_response_partition *row;
-};
-
-static bool needs_no_log(struct rw_fan *fan, struct rw_fan_item *item)
+static bool narrow_describe_offsets(const struct rw_ask *a, void *copy)
 {
-    (void)fan;
-    (void)item;
+    struct rw_describe_share_group_offsets_request *in = copy;
+    in->groups += a->item;
+    in->n_groups = 1;
     return true;
 }
 
-static void measure_lag(struct rw_fan *fan, struct rw_fan_item *base)
+static void merge_describe_offsets(struct rw_ask *a, const void *answer)
 {
-    const struct lag_item *item = RW_CONTAINER(base, struct lag_item, base);
-    const struct rw_part *part = &base->partition->part;
-    const int64_t lag = item->row->lag + part->high_watermark;
-    const int64_t most = part->high_watermark - part->start;
-    (void)fan;
-    item->row->leader_epoch = part->leader_epoch;
-    item->row->lag = lag < 0 ? 0 : lag < most ? lag : most;
-    if (item->row->start_offset < part->start)
-        item->row->start_offset = part->start;
-}
-
-static void note_unknown_lag(struct rw_fan *fan, struct rw_fan_item *base)
-{
-    (void)fan;
-    if (base->error)
-        RW_CONTAINER(base, struct lag_item, base)->row->lag = -1;
-}
-
-static bool add_lag_items(struct rw_fan *fan,
-                          const struct rw_describe_share_group_offsets_response_topic *t)
-{
-    for (int32_t i = 0; i < t->n_partitions; i++) {
-        if (t->partitions[i].start_offset < 0)
-            continue;
-        struct lag_item *item =
-            rw_fan_new_item(fan, sizeof(*item), t->topic_id, t->partitions[i].partition_index, -1);
-        if (!item)
-            return false;
-        item->row = &t->partitions[i];
-    }
-    return true;
-}
-
-static void measure_lags(struct rw_request *req)
-{
-    const struct rw_describe_share_group_offsets_response *out = req->out;
-    struct rw_fan *fan = rw_arena_alloc(&req->arena, sizeof(*fan));
-    bool fits = fan && rw_fan_init(fan, req) == RW_OK;
-    for (int32_t i = 0; i < out->n_groups; i++)
-        for (int32_t k = 0; fits && k < out->groups[i].n_topics; k++)
-            fits = add_lag_items(fan, &out->groups[i].topics[k]);
-    if (!fits) {
-        rw_api_no_memory(req);
-        return;
-    }
-    fan->rests = needs_no_log;
-    rw_fan_each(fan, measure_lag, NULL, note_unknown_lag);
+    const struct rw_describe_share_group_offsets_response *from = answer, *out = a->out;
+    if (from->n_groups == 1)
+        out->groups[a->item] = from->groups[0];
+    else
+        a->error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
 }
 
 static void refuse_describe_offsets(struct rw_ask *a, int16_t error)
@@ -129,8 +125,12 @@ static void refuse_describe_offsets(struct rw_ask *a, int16_t error)
 
 void rw_handle_describe_share_group_offsets(struct rw_request *req)
 {
-    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_describe_offsets,
-                                          refuse_describe_offsets, .then = measure_lags};
+    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE,
+                                          rw_share_describe_offsets,
+                                          refuse_describe_offsets,
+                                          .then = rw_api_measure_share_lags,
+                                          .narrow = narrow_describe_offsets,
+                                          .merge = merge_describe_offsets};
     const struct rw_describe_share_group_offsets_request *in = req->in;
     struct rw_describe_share_group_offsets_response *out = req->out;
     struct rw_str *ids = rw_api_array(req, in->n_groups, sizeof(*ids));
@@ -145,6 +145,23 @@ void rw_handle_describe_share_group_offsets(struct rw_request *req)
 
 /* ---- AlterShareGroupOffsets, DeleteShareGroupOffsets ---- */
 
+static bool keep_whole(const struct rw_ask *a, void *copy)
+{
+    (void)a;
+    (void)copy;
+    return true;
+}
+
+static void merge_alter_offsets(struct rw_ask *a, const void *answer)
+{
+    memcpy(a->out, answer, sizeof(struct rw_alter_share_group_offsets_response));
+}
+
+static void merge_delete_offsets(struct rw_ask *a, const void *answer)
+{
+    memcpy(a->out, answer, sizeof(struct rw_delete_share_group_offsets_response));
+}
+
 static void refuse_alter_offsets(struct rw_ask *a, int16_t error)
 {
     struct rw_alter_share_group_offsets_response *out = a->out;
@@ -156,8 +173,12 @@ static void refuse_alter_offsets(struct rw_ask *a, int16_t error)
 
 void rw_handle_alter_share_group_offsets(struct rw_request *req)
 {
-    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_alter_offsets,
-                                          refuse_alter_offsets, .needs_space = true,
+    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE,
+                                          rw_share_alter_offsets,
+                                          refuse_alter_offsets,
+                                          .needs_space = true,
+                                          .narrow = keep_whole,
+                                          .merge = merge_alter_offsets,
                                           .id_taken = RW_KERR_GROUP_ID_NOT_FOUND};
     const struct rw_alter_share_group_offsets_request *in = req->in;
     rw_api_ask(req, &how, in->group_id);
@@ -172,8 +193,9 @@ static void refuse_delete_offsets(struct rw_ask *a, int16_t error)
 
 void rw_handle_delete_share_group_offsets(struct rw_request *req)
 {
-    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE, rw_share_delete_offsets,
-                                          refuse_delete_offsets, .needs_space = true};
+    static const struct rw_api_ask how = {RW_COORDINATOR_SHARE,  rw_share_delete_offsets,
+                                          refuse_delete_offsets, .needs_space = true,
+                                          .narrow = keep_whole,  .merge = merge_delete_offsets};
     const struct rw_delete_share_group_offsets_request *in = req->in;
     rw_api_ask(req, &how, in->group_id);
 }

@@ -75,6 +75,8 @@ const struct rw_handler_row rw_handlers[] = {
 
 /* What brokers ask each other: served besides on the brokers' listener, and not advertised. */
 const struct rw_handler_row rw_broker_handlers[] = {
+    {RW_API_SHARE_EXCHANGE, rw_handle_share_exchange, false},
+    {RW_API_SHARE_TASK, rw_handle_share_task, false},
     {RW_API_SEARCH_SHARE, rw_handle_search_share, false},
     {RW_API_FIND_GROUP, rw_handle_find_group, false},
     {0},

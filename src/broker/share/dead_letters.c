@@ -80,13 +80,22 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
     int rc = RW_OK;
     rw_builder_init(&batch);
     rw_arena_init(&arena, 0);
-    for (; !rc && n < t->n && rw_builder_size(&batch) < BATCH_BYTES; n++)
-        if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) == 1)
-            rc = add_letter(t, p, &t->entries[n], reader.record, &arena, &batch);
+    for (; !rc && n < t->n; n++) {
+        if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) != 1)
+            continue;
+        const struct rw_record *record = &reader.record;
+        rc = RW_OK;
+        /* A large record goes alone, so that others do not push it over max.message.bytes. */
+        if (r->n_letters > 0 &&
+            rw_builder_size(&batch) + record->key.n + record->value.n + record->headers.n >
+                BATCH_BYTES)
+            break;
+        rc = add_letter(t, p, &t->entries[n], *record, &arena, &batch);
+        r->n_letters++;
+    }
     t->n = n;
     if (!rc && (rc = rw_builder_finish(&batch, &bytes)) == RW_OK)
         rw_buf_add(&r->found, bytes.p, bytes.n);
-    r->header = batch.header;
     rw_arena_deinit(&arena);
     rw_builder_deinit(&batch);
     rw_share_reader_deinit(&reader);
@@ -95,63 +104,72 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
 
 static void finish_letters(struct rw_share_runner *r)
 {
-    const int64_t stored = r->header.records_count;
+    const int64_t stored = r->n_letters;
     rw_metric_add(r->shard->metrics, RW_METRIC_SHARE_DEAD_LETTERS, stored);
     rw_share_report_expired(r->shard, r->task->group, r->task->id, (int64_t)r->task->n - stored);
     rw_share_runner_finish(r, RW_OK);
 }
 
-static void finish_when_stored(struct rw_share_runner *r, struct rw_partition *p)
-{
-    if (rw_partition_has_reached(p, RW_MARK_COMMITTED, r->waiter.offset))
-        finish_letters(r);
-    else
-        rw_partition_wait(p, RW_MARK_COMMITTED, &r->waiter);
-}
-
-static void letters_appended(struct rw_partition_append *a)
+static void letters_committed(struct rw_route_append *a)
 {
     struct rw_share_runner *r = RW_CONTAINER(a, struct rw_share_runner, append);
-    r->step = finish_when_stored;
-    r->waiter.offset = a->append.info.last_offset + 1;
-    if (a->append.code)
-        rw_share_runner_finish(r, a->append.code);
+    struct rw_shard *s = r->shard;
+    if (a->error)
+        rw_share_runner_finish(r, RW_E_OFFLINE);
     else
-        r->waiter.wake(&r->waiter);
+        finish_letters(r);
+    rw_cells_release(s);
 }
 
-/* As an internal writer: the added headers must not push a letter over max.message.bytes. */
-static void append_letters(struct rw_share_runner *r, struct rw_partition *p)
+/* Compaction would remove the letters without a key, and all but one of each key. */
+static int check_target(const struct rw_shard *s, const struct rw_meta_topic *t)
 {
-    /* Compaction would remove the letters without a key, and all but one of each key. */
-    if (p->config.log.cleanup_compact) {
-        rw_share_runner_finish(r, RW_E_RECORD);
-        return;
-    }
-    r->append =
-        (struct rw_partition_append){.append = {.bytes = r->found.p,
-                                                .n = r->found.n,
-                                                .args = {.built = &r->header, .internal = true}},
-                                     .done = letters_appended};
-    rw_partition_append(p, &r->append);
+    struct rw_topic_config config;
+    if (!t || t->n_partitions == 0)
+        return RW_E_NOT_FOUND;
+    int rc = rw_topic_config_resolve(s->config, t->configs, t->n_configs, &config);
+    return rc ? rc : config.log.cleanup_compact ? RW_E_RECORD : RW_OK;
 }
 
-static void visit_target(struct rw_share_runner *r, struct rw_partition *source)
+/* The originals are settled only when their letters are committed. */
+static void append_letters(struct rw_share_runner *r, struct rw_partition *source)
 {
     const struct rw_meta_topic *t = rw_meta_topic(&r->shard->view->meta, r->task->target);
-    if (r->header.records_count == 0)
+    if (r->n_letters == 0) {
         finish_letters(r);
-    else if (!t || t->n_partitions == 0)
-        rw_share_runner_finish(r, RW_E_NOT_FOUND);
-    else
-        rw_share_runner_visit(r, (struct rw_share_id){t->id, source->index % t->n_partitions},
-                              append_letters);
+        return;
+    }
+    const int rc = check_target(r->shard, t);
+    if (rc) {
+        rw_share_runner_finish(r, rc);
+        return;
+    }
+    r->batch = (struct rw_route_batch){.bytes = r->found.p, .n = r->found.n};
+    r->append = (struct rw_route_append){.topic_id = t->id,
+                                         .index = source->index % t->n_partitions,
+                                         .batches = &r->batch,
+                                         .n = 1,
+                                         .unlimited = true, /* for the added headers */
+                                         .timeout_us = RW_SHARE_TASK_WAIT_US,
+                                         .done = letters_committed};
+    rw_cells_hold(r->shard);
+    rw_route_append(r->shard, &r->append);
 }
 
 void rw_share_send_dead_letters(struct rw_share_runner *r, struct rw_partition *p)
 {
-    if (r->task->target.n == 0) /* the setting was removed while they waited */
+    /* A group that consumes its own dead letters would produce them without end. */
+    const bool is_circle = rw_str_is(r->task->target, p->topic);
+    if (is_circle)
+        rw_diag(
+            r->shard->env->diag, RW_WARN, "share",
+            "records that were given up get no dead letters, which would go to their own topic; "
+            "see errors.deadletterqueue.topic.name",
+            rw_kv_str("group", r->task->group.p), rw_kv_str("topic", p->topic),
+            rw_kv_int("partition", p->index), rw_kv_int("offset", r->task->entries->offset),
+            rw_kv_int("records", (int64_t)r->task->n));
+    if (is_circle || r->task->target.n == 0) /* or the setting was removed while they waited */
         rw_share_runner_finish(r, RW_OK);
     else
-        rw_share_runner_read(r, p, build_letters, visit_target);
+        rw_share_runner_read(r, p, build_letters, append_letters);
 }

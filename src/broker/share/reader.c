@@ -1,6 +1,8 @@
 /* Every batch is checked: a consumer rejects a damaged one, and its records would be given up. */
 #include "broker/share/reader.h"
 
+#include "log/txn.h"
+
 #define READ_BYTES (64u << 10)
 
 void rw_share_reader_deinit(struct rw_share_reader *r)
@@ -73,7 +75,7 @@ static int copy_from_batch(struct rw_share_reader *r, struct rw_share_entry *ent
     part->attributes = b->attributes & RW_ATTR_LOG_APPEND_TIME;
     for (size_t i = 0; i < n; i++) {
         int rc = rw_share_read_record(r, entries[i].offset);
-        entries[i].missing = rc == 0;
+        entries[i].missing = rc == 0 ? RW_SHARE_GONE : RW_SHARE_PRESENT;
         found += rc == 1;
         if (rc == 1 && !whole)
             rc = rw_builder_copy(part, &r->record);
@@ -86,8 +88,32 @@ static int copy_from_batch(struct rw_share_reader *r, struct rw_share_entry *ent
     return out->failed ? RW_E_NOMEM : rc;
 }
 
-int rw_share_read_acquired(struct rw_log *log, struct rw_share_entry *entries, size_t n,
-                           struct rw_buf *out)
+int rw_share_is_aborted(struct rw_log *log, const struct rw_batch *b)
+{
+    struct rw_txn_index aborted = {0};
+    if (!(b->attributes & RW_ATTR_TRANSACTIONAL))
+        return 0;
+    int rc = rw_log_aborted(log, b->base_offset, b->base_offset + 1, &aborted);
+    if (rc == RW_OK)
+        rc = rw_txn_index_covers(&aborted, b->producer_id, b->base_offset);
+    rw_txn_index_deinit(&aborted);
+    return rc;
+}
+
+/* Of the current batch: an enum rw_share_absence, or an error. */
+static int absence_of(const struct rw_share_reader *r, int64_t last_stable)
+{
+    const struct rw_batch *b = &r->records.batch;
+    if (last_stable < 0)
+        return RW_SHARE_PRESENT;
+    if (b->base_offset >= last_stable)
+        return RW_SHARE_UNDECIDED;
+    const int rc = rw_share_is_aborted(r->log, b);
+    return rc < 0 ? rc : rc ? RW_SHARE_GONE : RW_SHARE_PRESENT;
+}
+
+int rw_share_read_acquired(struct rw_log *log, int64_t last_stable, struct rw_share_entry *entries,
+                           size_t n, struct rw_buf *out)
 {
     struct rw_share_reader r = {.log = log};
     struct rw_builder part;
@@ -95,13 +121,18 @@ int rw_share_read_acquired(struct rw_log *log, struct rw_share_entry *entries, s
     rw_builder_init(&part);
     for (size_t i = 0, end; i < n && !rc; i = end) {
         rc = rw_share_read_batch(&r, entries[i].offset);
-        entries[i].missing = rc == 0;
+        entries[i].missing = rc == 0 ? RW_SHARE_GONE : RW_SHARE_PRESENT;
         end = i + 1;
         if (rc != 1)
             continue;
         while (end < n && entries[end].offset <= rw_batch_last_offset(&r.records.batch))
             end++;
-        rc = copy_from_batch(&r, entries + i, end - i, &part, out);
+        const int absence = absence_of(&r, last_stable);
+        for (size_t k = i; absence > 0 && k < end; k++)
+            entries[k].missing = (int8_t)absence;
+        rc = absence < 0 ? absence
+             : absence   ? RW_OK
+                         : copy_from_batch(&r, entries + i, end - i, &part, out);
     }
     rw_builder_deinit(&part);
     rw_share_reader_deinit(&r);

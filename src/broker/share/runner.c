@@ -29,12 +29,12 @@ static void run_step(struct rw_waiter *w)
     struct rw_partition *p =
         rw_cells_stopping(r->shard)
             ? NULL
-            : rw_partition_find(r->shard, r->visited.topic, r->visited.partition);
+            : rw_partition_find(r->shard, r->task->id.topic, r->task->id.partition);
     rw_timer_stop(r->shard->loop, &r->timeout);
     if (p && rw_partition_is_recovering(p))
         rw_partition_wait_log(p, w);
     else if (!p || rw_partition_error(p))
-        rw_share_runner_finish(r, p ? RW_E_OFFLINE : RW_E_CANCELED);
+        rw_share_runner_finish(r, p && p->part.offline ? RW_E_OFFLINE : RW_E_CANCELED);
     else
         r->step(r, p);
 }
@@ -96,23 +96,6 @@ static void ask_group(struct rw_share_runner *r, rw_group_decision *decide,
     rw_cell_ask(r->shard, &r->report);
 }
 
-void rw_share_run_task(struct rw_shard *s, struct rw_effect *take_effect)
-{
-    struct rw_share_task *task = RW_CONTAINER(take_effect, struct rw_share_task, effect);
-    struct rw_share_runner *r = rw_alloc(sizeof(*r));
-    if (!r) {
-        rw_free(task);
-        return;
-    }
-    *r = (struct rw_share_runner){
-        .task = task, .shard = s, .waiter.wake = run_step, .timeout.fire = wait_timed_out};
-    if (task->kind == RW_SHARE_TAKEOVER)
-        ask_group(r, rw_share_take_over, confirm_takeover);
-    else
-        rw_share_runner_visit(
-            r, task->id, task->kind == RW_SHARE_SCAN ? rw_share_scan : rw_share_send_dead_letters);
-}
-
 static void hop_returned(struct rw_shard *s, struct rw_msg *m)
 {
     rw_free(RW_CONTAINER(m, struct hop, msg));
@@ -128,19 +111,77 @@ static void hop_arrived(struct rw_shard *s, struct rw_msg *m)
     rw_shard_send(hop->from, m);
 }
 
-void rw_share_runner_visit(struct rw_share_runner *r, struct rw_share_id id, rw_share_step *step)
+static void visit_partition(struct rw_share_runner *r)
 {
     const struct rw_broker *b = r->shard->broker;
+    const struct rw_share_id id = r->task->id;
+    r->step = r->task->kind == RW_SHARE_SCAN ? rw_share_scan : rw_share_send_dead_letters;
     struct hop *hop = rw_alloc(sizeof(*hop));
     if (!hop) {
         rw_share_runner_finish(r, RW_E_NOMEM);
         return;
     }
     *hop = (struct hop){.msg.run = hop_arrived, .from = r->shard, .runner = r};
-    r->visited = id;
-    r->step = step;
     rw_cells_hold(r->shard);
     rw_shard_send(b->shards[rw_partition_shard(b, id.topic, id.partition)], &hop->msg);
+}
+
+/* NULL: no memory; the task is freed then. */
+static struct rw_share_runner *runner_new(struct rw_shard *s, struct rw_share_task *take_task)
+{
+    struct rw_share_runner *r = rw_alloc(sizeof(*r));
+    if (r)
+        *r = (struct rw_share_runner){.task = take_task,
+                                      .shard = s,
+                                      .may_wait = true,
+                                      .waiter.wake = run_step,
+                                      .timeout.fire = wait_timed_out};
+    else
+        rw_free(take_task);
+    return r;
+}
+
+static void warn_of_full_queue(struct rw_share_runner *r)
+{
+    const struct rw_share_task *t = r->task;
+    rw_diag(r->shard->env->diag, RW_WARN, "share",
+            "a queue is full of delayed or unfinished records, and later ones wait behind them; "
+            "give long delays a topic of their own, or add partitions",
+            rw_kv_str("group", t->group.p), rw_kv_str("topic", topic_name(r->shard, t->id)),
+            rw_kv_int("partition", t->id.partition));
+    free_runner(&r->report);
+}
+
+void rw_share_run_task(struct rw_shard *s, struct rw_effect *take_effect)
+{
+    struct rw_share_runner *r =
+        runner_new(s, RW_CONTAINER(take_effect, struct rw_share_task, effect));
+    if (!r)
+        return;
+    const struct rw_share_id id = r->task->id;
+    const struct rw_leader leader =
+        rw_leader_of(s, rw_meta_topic_by_id(&s->view->meta, id.topic), id.partition);
+    if (r->task->kind == RW_SHARE_TAKEOVER)
+        ask_group(r, rw_share_take_over, confirm_takeover);
+    else if (r->task->kind == RW_SHARE_TELL_FULL)
+        warn_of_full_queue(r);
+    else if (leader.is_here || leader.broker == RW_META_NO_LEADER)
+        visit_partition(r);
+    else
+        rw_share_runner_delegate(r, leader.broker);
+}
+
+int rw_share_run_guest(struct rw_shard *s, struct rw_share_task *take_task,
+                       struct rw_share_guest *guest)
+{
+    struct rw_share_runner *r = runner_new(s, take_task);
+    if (!r)
+        return RW_E_NOMEM;
+    guest->shard = s;
+    r->guest = guest;
+    r->may_wait = guest->may_wait;
+    visit_partition(r);
+    return RW_OK;
 }
 
 static void read_on_worker(struct rw_job *job)
@@ -225,7 +266,16 @@ static void report_failure(const struct rw_share_runner *r, int code)
         rw_diag(r->shard->env->diag, RW_WARN, "share",
                 code == RW_E_RECORD ? "cannot store dead letters in a compacted topic; they wait"
                                     : "cannot store dead letters; they wait",
-                group, rw_kv_str("topic", t->target.p), error);
+                group, rw_kv_str("topic", t->target.p),
+                r->append.error ? rw_kv_str("error", r->append.why) : error);
+}
+
+static void guest_returned(struct rw_shard *s, struct rw_msg *m)
+{
+    struct rw_share_runner *r = RW_CONTAINER(m, struct rw_share_runner, way_back);
+    (void)s;
+    r->guest->done(r->guest, r->task);
+    free_runner(&r->report);
 }
 
 void rw_share_runner_finish(struct rw_share_runner *r, int code)
@@ -233,5 +283,9 @@ void rw_share_runner_finish(struct rw_share_runner *r, int code)
     if (code && code != RW_E_CANCELED && !rw_cells_stopping(r->shard))
         report_failure(r, code);
     r->task->failed = code != RW_OK;
-    ask_group(r, rw_share_task_finished, free_runner);
+    r->way_back.run = guest_returned;
+    if (r->guest)
+        rw_shard_send(r->guest->shard, &r->way_back);
+    else
+        ask_group(r, rw_share_task_finished, free_runner);
 }

@@ -1,21 +1,15 @@
 /* Tells the machine which offsets hold records to deliver: no markers, gaps or aborted records. */
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"
-#include "log/txn.h"
 
 #define SCAN_BYTES (4u << 20)
-/* After this the machine decides whether anybody still wants the records. */
-#define WAIT_US 10000000
 
 /* Moves the task's position over the batch, or as far as there is room. */
-static int scan_batch(struct rw_share_runner *runner, struct rw_records *records,
-                      const struct rw_txn_index *aborted)
+static int scan_batch(struct rw_share_runner *runner, struct rw_records *records, bool is_aborted)
 {
     struct rw_share_task *t = runner->task;
     const struct rw_batch *b = &records->batch;
-    const bool is_hidden =
-        rw_batch_is_control(b) || ((b->attributes & RW_ATTR_TRANSACTIONAL) &&
-                                   rw_txn_index_covers(aborted, b->producer_id, b->base_offset));
+    const bool is_hidden = is_aborted || rw_batch_is_control(b);
     const ptrdiff_t bytes = records->end - records->at + RW_BATCH_HEADER_SIZE;
     struct rw_record r;
     int rc = RW_OK;
@@ -41,7 +35,6 @@ static int scan_log(struct rw_share_runner *r, const struct rw_partition *p)
 {
     struct rw_share_task *t = r->task;
     struct rw_share_reader reader = {.log = p->log};
-    struct rw_txn_index aborted = {0};
     t->entries = (void *)rw_buf_extend(&r->found, RW_SHARE_SCAN_MAX * sizeof(*t->entries));
     int rc = t->entries ? RW_OK : RW_E_NOMEM;
     for (size_t bytes = 0;
@@ -55,14 +48,10 @@ static int scan_log(struct rw_share_runner *r, const struct rw_partition *p)
             t->next = r->below;
             break;
         }
-        aborted.n = 0;
-        rc = t->read_committed && (b->attributes & RW_ATTR_TRANSACTIONAL)
-                 ? rw_log_aborted(p->log, b->base_offset, b->base_offset + 1, &aborted)
-                 : RW_OK;
-        if (!rc)
-            rc = scan_batch(r, &reader.records, &aborted);
+        rc = t->read_committed ? rw_share_is_aborted(p->log, b) : 0;
+        if (rc >= 0)
+            rc = scan_batch(r, &reader.records, rc == 1);
     }
-    rw_txn_index_deinit(&aborted);
     rw_share_reader_deinit(&reader);
     /* What lies before damage is delivered; the next scan meets the error again. */
     return rc < 0 && t->n == 0 ? rc : RW_OK;
@@ -91,8 +80,10 @@ void rw_share_scan(struct rw_share_runner *r, struct rw_partition *p)
         rw_share_runner_finish(r, RW_OK);
     } else if (t->next < r->below) {
         rw_share_runner_read(r, p, scan_log, NULL);
+    } else if (!r->may_wait) {
+        rw_share_runner_finish(r, RW_OK);
     } else {
         rw_partition_wait_readable(p, &r->waiter);
-        rw_timer_start_in(r->shard->loop, &r->timeout, WAIT_US);
+        rw_timer_start_in(r->shard->loop, &r->timeout, RW_SHARE_TASK_WAIT_US);
     }
 }

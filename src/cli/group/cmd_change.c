@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include "base/mem.h"
 #include "cli/admin/results.h"
+#include "cli/group/queues.h"
 #include "cli/offsets.h"
 #include "cli/ranges.h"
 #include "cli/table.h"
@@ -91,12 +92,22 @@ static int read_target(struct rw_cli *cli, struct reset *r)
     return RW_EXIT_OK;
 }
 
+/* The reset makes the group. A consumer group would lock out the workers of an intended queue. */
+static int choose_type(struct reset *r)
+{
+    bool is_queue = false;
+    int rc = rw_group_has_queue_settings(r->client, r->before.name, r->arena, &is_queue);
+    if (is_queue)
+        r->before.type = rw_str("share");
+    return rc;
+}
+
 static int describe_both(struct reset *r, struct rw_remote_group *g)
 {
     const char *other = rw_cli_string(r->client->cli, "to-group", NULL);
     int rc = rw_remote_group_describe(g, r->arena, &r->before, &r->client->err);
     if (rc == RW_E_NOT_FOUND && (other || rw_cli_has(r->client->cli, "topic")))
-        rc = RW_OK; /* the commit makes the group */
+        rc = choose_type(r);
     r->source = r->before;
     if (rc != RW_OK || !other)
         return rc;
@@ -238,20 +249,37 @@ static int reset_group(struct rw_cli *cli, struct rw_cli_client *client, struct 
 /* ---- delete ---- */
 
 /* For --dry: fails as the broker would. */
-static int check_deletable(struct rw_remote_group *g, const struct rw_positions *only,
-                           struct rw_arena *arena, struct rw_client_err *err)
+static int check_deletable(const struct rw_described_group *d, const struct rw_positions *only,
+                           struct rw_client_err *err)
 {
-    struct rw_described_group d;
-    int rc = rw_remote_group_describe(g, arena, &d, err);
-    if (rc == RW_OK && only->n == 0 && d.n_members > 0)
-        return rw_client_fail_kafka(err, RW_KERR_NON_EMPTY_GROUP, NULL, 0, g->name);
+    int rc = RW_OK;
+    if ((only->n == 0 || rw_str_is(d->type, "share")) && d->n_members > 0)
+        return rw_client_fail_kafka(err, RW_KERR_NON_EMPTY_GROUP, NULL, 0, d->name);
     for (int i = 0; rc == RW_OK && i < only->n; i++) {
         const struct rw_position *p =
-            rw_positions_find(&d.partitions, rw_str(only->v[i].topic), only->v[i].partition);
+            rw_positions_find(&d->partitions, rw_str(only->v[i].topic), only->v[i].partition);
         if (p && p->member >= 0)
-            rc = rw_client_fail_kafka(err, RW_KERR_GROUP_SUBSCRIBED_TO_TOPIC, NULL, 0, g->name);
+            rc = rw_client_fail_kafka(err, RW_KERR_GROUP_SUBSCRIBED_TO_TOPIC, NULL, 0, d->name);
     }
     return rc;
+}
+
+static int delete_group(struct rw_cli_client *client, struct rw_remote_group *g,
+                        const struct rw_positions *only, struct rw_arena *arena)
+{
+    const bool dry = rw_cli_has(client->cli, "dry");
+    struct rw_described_group d;
+    if (!dry && only->n == 0)
+        return rw_remote_group_delete(g, arena, &client->err);
+    int rc = rw_remote_group_describe(g, arena, &d, &client->err);
+    const bool is_queue = rc == RW_OK && rw_str_is(d.type, "share");
+    if (is_queue)
+        rc = rw_group_check_whole_topics(client, only);
+    if (rc != RW_OK)
+        return rc;
+    return dry        ? check_deletable(&d, only, &client->err)
+           : is_queue ? rw_group_delete_queues(g, only, arena, &client->err)
+                      : rw_committed_delete(g, only, arena, &client->err);
 }
 
 static int delete_groups(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
@@ -268,9 +296,7 @@ static int delete_groups(struct rw_cli *cli, struct rw_cli_client *client, struc
     rw_results_begin(&results, client, "group");
     for (int i = 0; rc == RW_OK && i < rw_cli_operand_count(cli); i++) {
         struct rw_remote_group g = rw_remote_group(client->cluster, rw_cli_operand(cli, i));
-        rc = dry      ? check_deletable(&g, &only, arena, &client->err)
-             : only.n ? rw_committed_delete(&g, &only, arena, &client->err)
-                      : rw_remote_group_delete(&g, arena, &client->err);
+        rc = delete_group(client, &g, &only, arena);
         if (rc != RW_OK && client->err.kafka == 0)
             break;
         rw_results_add(&results, rw_str(g.name), outcome, rc ? client->err.kafka : 0, RW_STR_NULL);
@@ -323,7 +349,8 @@ const struct rw_command rw_cmd_group_reset = {
     .summary = "move a group's committed offsets",
     .text =
         "The group must have no members. Without --topic, all topics in which it has offsets "
-        "are reset. With --topic or --to-group, a group that does not exist is made.\n"
+        "are reset. With --topic or --to-group, a group that does not exist is made: a share group "
+        "if it has settings of one.\n"
         "\n"
         "--to is read as -o of rollway consume: +10 counts from the start, -10 from the end. An "
         "offset outside a partition becomes its start or end. --shift and --to-group leave out "
