@@ -59,7 +59,7 @@ def run(line):
 @scenario("three machines as the manual has them; each in turn is lost with its controller", True)
 def _():
     def healthy():
-        return "3 brokers" in (told := run(health)).stdout and told.returncode == 0
+        return "brokers 3 " in (told := run(health)).stdout and told.returncode == 0
 
     options.controller = "kafka"
     Namespaces()
