@@ -134,8 +134,7 @@ static void make_server(struct rw_sim_event *e)
     const struct rw_broker_config *c = rw_config_broker(n->config);
     struct rw_server_address listeners[RW_LISTENERS_MAX];
     for (size_t i = 0; i < c->n_listeners; i++)
-        listeners[i] =
-            (struct rw_server_address){c->listeners[i].host, (uint16_t)c->listeners[i].port};
+        listeners[i] = rw_server_address_of(c, i);
     n->n_shards = 1 + rw_sim_below(RW_SIM_SHARDS);
     for (int i = 0; i < n->n_shards; i++) {
         rw_sim_loop_init(&n->loops[i], &n->process);

@@ -401,7 +401,7 @@ static int bind_all(struct rw_server *s, struct rw_err *ret_err)
 {
     for (int i = 0; i < s->args.n_listeners; i++) {
         const struct rw_server_address *a = &s->args.listeners[i];
-        int code = rw_acceptor_bind(s->acceptor, a->host, a->port, ret_err);
+        int code = rw_acceptor_bind(s->acceptor, a->host, a->port, a->kind, ret_err);
         if (code)
             return code;
         s->ports[i] = rw_acceptor_port(s->acceptor, i);

@@ -19,7 +19,17 @@ struct rw_server;
 struct rw_server_address {
     const char *host;
     uint16_t port;
+    enum rw_listener_kind kind; /* of Kafka's listeners */
 };
+
+/* A configured listener. A node without a cluster has no peers: all its listeners are for clients.
+ */
+static inline struct rw_server_address rw_server_address_of(const struct rw_broker_config *c,
+                                                            size_t i)
+{
+    return (struct rw_server_address){c->listeners[i].host, (uint16_t)c->listeners[i].port,
+                                      c->is_clustered ? c->listeners[i].kind : RW_LISTENER_CLIENTS};
+}
 
 struct rw_server_args {
     const struct rw_env *env;

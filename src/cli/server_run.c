@@ -345,8 +345,7 @@ static int make_server(struct running *r, struct rw_err *err)
 {
     struct rw_server_address listeners[RW_LISTENERS_MAX];
     for (size_t i = 0; i < r->broker->n_listeners; i++)
-        listeners[i] = (struct rw_server_address){r->broker->listeners[i].host,
-                                                  (uint16_t)r->broker->listeners[i].port};
+        listeners[i] = rw_server_address_of(r->broker, i);
     struct rw_server_args args = {.env = &r->env,
                                   .net = rw_os_net(),
                                   .jobs = r->jobs,
@@ -368,7 +367,7 @@ static int make_server(struct running *r, struct rw_err *err)
     set_limits(r->broker, &args.limits);
     const struct rw_endpoint *http = &r->broker->http;
     if (r->broker->has_http)
-        args.http = (struct rw_server_address){http->host, (uint16_t)http->port};
+        args.http = (struct rw_server_address){.host = http->host, .port = (uint16_t)http->port};
     args.http_policy =
         (struct rw_http_policy){.search = {r->broker->http_search, r->broker->http_search_token},
                                 .ingest = {r->broker->http_ingest, r->broker->http_ingest_token},

@@ -4,7 +4,8 @@
  *
  * At max.connections accepting pauses and new connections wait in the kernel, as in Kafka; above
  * max.connections.per.ip they are closed at once. The cluster must not fall apart over that: the
- * listeners that peers use go on a little longer, and party.c closes the clients among those guests.
+ * listeners that peers use go on a little longer, and party.c closes the clients among those
+ * guests.
  */
 #include "broker/connection/listener.h"
 
@@ -12,7 +13,7 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
 
-#define IP_CHAINS 256
+#define IP_CHAINS  256
 #define PEERS_ROOM 64 /* connections beyond max.connections */
 
 struct ip_count {
@@ -178,14 +179,8 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     pause_full_doors(a);
 }
 
-/* A node without a cluster has no peers. */
-static enum rw_listener_kind kind_of(const struct rw_acceptor *a, int index)
-{
-    const struct rw_broker_config *b = a->broker->config ? rw_config_broker(a->broker->config) : NULL;
-    return b && b->is_clustered ? b->listeners[index].kind : RW_LISTENER_CLIENTS;
-}
-
-int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port, struct rw_err *ret_err)
+int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port,
+                     enum rw_listener_kind kind, struct rw_err *ret_err)
 {
     if (a->n_doors == RW_DOORS_MAX)
         return rw_err_set(ret_err, RW_E_TOO_BIG, "more than %d listeners", RW_DOORS_MAX);
@@ -196,7 +191,7 @@ int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port, str
     rw_listener_buffers(d->listener, a->limits->socket_send_bytes, a->limits->socket_receive_bytes);
     d->acceptor = a;
     d->index = a->n_doors++;
-    d->kind = kind_of(a, d->index);
+    d->kind = kind;
     return RW_OK;
 }
 

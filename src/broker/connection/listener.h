@@ -13,7 +13,7 @@ enum { RW_DOORS_MAX = 16 };
 struct rw_acceptor *rw_acceptor_new(struct rw_broker *b, const struct rw_limits *limits);
 /* Claims an address; its index is the number of earlier calls. RW_E_TOO_BIG: too many listeners. */
 RW_MUST int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port,
-                             struct rw_err *ret_err);
+                             enum rw_listener_kind kind, struct rw_err *ret_err);
 /* The port of a listener: the one chosen when 0 was asked for. */
 uint16_t rw_acceptor_port(const struct rw_acceptor *a, int index);
 /* Starts to accept on the listeners of one kind. */

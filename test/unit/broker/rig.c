@@ -199,7 +199,7 @@ static void stopped(void *arg)
 void rig_start(struct rig *r, int shards, const struct rw_limits *limits)
 {
     static const int threads[RW_JOB_CLASSES] = {1, 1, 1, 1};
-    static const struct rw_server_address listener = {"127.0.0.1", 0};
+    const struct rw_server_address listener = {"127.0.0.1", 0, rig_service.kind};
     signal(SIGPIPE, SIG_IGN);
     *r = (struct rig){.n = shards, .env = *rw_os_env()};
     if (rig_service.clock_held)
@@ -215,7 +215,7 @@ void rig_start(struct rig *r, int shards, const struct rw_limits *limits)
                                   .service = &service,
                                   .listeners = &listener,
                                   .n_listeners = 1,
-                                  .http = {"127.0.0.1", 0},
+                                  .http = {.host = "127.0.0.1"},
                                   .http_check_host = true,
                                   .data_dir = "/tmp",
                                   .stop_grace_us = rig_service.patient_stop ? 60000000 : 200000,

@@ -34,6 +34,7 @@ struct rig_service {
     int32_t throttle_ms; /* of ApiVersions */
     atomic_int park;     /* Metadata requests wait while it is not 0 */
     atomic_int parked, canceled, stopped, closed_clean, ranges_out, produced;
+    enum rw_listener_kind kind;
     int start_code;    /* what start() answers */
     bool patient_stop; /* a stop waits a minute for what is in flight */
     bool clock_held;

@@ -479,6 +479,72 @@ static void waiting_for_memory_is_not_held_against_a_peer(void **state)
         close(peers[i].fd);
 }
 
+/* ApiVersions v0 with a broker's client id, in two pieces that cut the id. */
+static void ask_as_peer(int fd)
+{
+    static const char frame[] = "\0\0\0\x16\0\x12\0\0\0\0\0\x07\0\x0c" RW_PEER_CLIENT_ID;
+    rig_send(fd, frame, 16);
+    usleep(10000);
+    rig_send(fd, frame + 16, sizeof(frame) - 1 - 16);
+    expect(fd, 7);
+}
+
+static void a_peer_passes_the_limits_of_connections(void **state)
+{
+    (void)state;
+    struct rig r;
+    struct rw_buf one;
+    struct rw_limits limits;
+    rw_limits_init(&limits);
+    limits.connections_max = limits.connections_per_ip_max = 1;
+    rig_service.kind = RW_LISTENER_BROKERS;
+    rig_start(&r, 2, &limits);
+    rw_buf_init(&one);
+    rig_frame(&one, RW_API_API_VERSIONS, 3, 1);
+    int first = rig_connect(r.port), second = rig_connect(r.port), peer = rig_connect(r.port);
+    rig_send(first, one.p, one.n);
+    expect(first, 1);
+    rig_send(second, one.p, one.n);
+    assert_true(rig_closed(second));
+    ask_as_peer(peer);
+    close(first);
+    close(second);
+    close(peer);
+    rw_buf_deinit(&one);
+    rig_stop(&r);
+}
+
+static void a_peer_is_heard_while_clients_hold_all_memory(void **state)
+{
+    (void)state;
+    struct rig r;
+    struct rw_buf one;
+    struct rw_limits limits;
+    int clients[16];
+    rw_limits_init(&limits);
+    limits.memory_bytes = (size_t)4 * RW_CHUNK_MIN;
+    rig_service.kind = RW_LISTENER_BROKERS;
+    rig_service.park = 1;
+    rig_start(&r, 1, &limits);
+    rw_buf_init(&one);
+    rig_frame(&one, RW_API_METADATA, 12, 1);
+    for (int i = 0; i < 16; i++) {
+        clients[i] = rig_connect(r.port);
+        rig_send(clients[i], one.p, one.n);
+    }
+    int peer = rig_connect(r.port);
+    ask_as_peer(peer);
+    assert_true(rig_service.parked < 16);
+    rig_service.park = 0;
+    for (int i = 0; i < 16; i++) {
+        expect(clients[i], 1);
+        close(clients[i]);
+    }
+    close(peer);
+    rw_buf_deinit(&one);
+    rig_stop(&r);
+}
+
 static void connections_per_ip(void **state)
 {
     (void)state;
@@ -622,6 +688,8 @@ int main(void)
         T(hogs_give_way),
         T(waiting_for_memory_is_not_held_against_a_peer),
         cmocka_unit_test_setup(connections_per_ip, reset),
+        cmocka_unit_test_setup(a_peer_passes_the_limits_of_connections, reset),
+        cmocka_unit_test_setup(a_peer_is_heard_while_clients_hold_all_memory, reset),
         cmocka_unit_test_setup(idle_and_stalled_peers_are_closed, reset),
         cmocka_unit_test_setup(stop_finishes_what_is_in_flight, reset),
         cmocka_unit_test_setup(stop_does_not_wait_for_ever, reset),
