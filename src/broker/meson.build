@@ -128,6 +128,8 @@ broker_lib = static_library('rw_broker',
   'replica/proposals.c',
   'replica/directories.c',
   'replica/errand.c',
+  'replica/scrubber.c',
+  'replica/repair.c',
 
   # route
   'route/route.c',

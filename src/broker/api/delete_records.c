@@ -1,7 +1,7 @@
 /*
  * DeleteRecords (KIP-107): moves the log start offset; -1 stands for the high watermark. Nothing
  * above the high watermark can be deleted, and topics that are only compacted refuse. The
- * answer waits until the new log starts are on disk.
+ * answer waits until the followers have the new log starts, and they are on disk here.
  */
 #include "broker/api/api.h"
 #include "broker/partition/fan_out.h"
@@ -10,6 +10,7 @@ struct delete_item {
     struct rw_fan_item base;
     struct rw_delete_records_response_partition *out;
     int64_t offset, low_watermark;
+    struct rw_waiter for_followers;
 };
 
 struct deletion {
@@ -40,12 +41,59 @@ static void deletion_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
         item->low_watermark = i->partition->part.start;
 }
 
+/* ---- a second round: the followers ---- */
+
+static void item_finished(struct rw_fan_leg *leg)
+{
+    if (--leg->pending == 0)
+        rw_fan_leg_done(leg->owner, leg);
+}
+
+static void followers_trimmed(struct rw_waiter *w)
+{
+    struct delete_item *item = RW_CONTAINER(w, struct delete_item, for_followers);
+    item->base.error = w->error;
+    item_finished(item->base.leg);
+}
+
+static void wait_for_followers(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    leg->pending = 1; /* ours, until every item is in */
+    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
+        struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+        item->for_followers =
+            (struct rw_waiter){.offset = item->low_watermark, .wake = followers_trimmed};
+        rw_list_init(&item->for_followers.link);
+        if (i->error || !rw_fan_resolve(owner, i) ||
+            rw_partition_has_reached(i->partition, RW_MARK_TRIMMED, item->low_watermark) ||
+            item->low_watermark == 0)
+            continue;
+        i->leg = leg;
+        leg->pending++;
+        rw_partition_wait(i->partition, RW_MARK_TRIMMED, &item->for_followers);
+    }
+    item_finished(leg);
+}
+
+static void followers_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
+        struct rw_link *waiting = &RW_CONTAINER(i, struct delete_item, base)->for_followers.link;
+        if (!rw_list_empty(waiting))
+            i->error = RW_KERR_REQUEST_TIMED_OUT;
+        rw_list_remove(waiting);
+    }
+    rw_fan_leg_done(owner, leg);
+}
+
+/* ---- the answer ---- */
+
 static void deletion_fill_row(struct rw_fan *fan, struct rw_fan_item *i)
 {
     (void)fan;
     const struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
     item->out->error_code = i->error;
-    item->out->low_watermark = item->low_watermark;
+    item->out->low_watermark = i->error ? -1 : item->low_watermark;
 }
 
 static void deletion_answer(struct rw_checkpoint_wait *w)
@@ -66,8 +114,20 @@ static void deletion_answer(struct rw_checkpoint_wait *w)
 static void deletion_checkpoint(struct rw_fan *fan)
 {
     struct deletion *d = RW_CONTAINER(fan, struct deletion, fan);
+    for (int s = 0; s < fan->req->shard->broker->n_shards; s++)
+        for (struct rw_fan_item *i = fan->legs[s].first; i; i = i->next)
+            deletion_fill_row(fan, i);
     d->wait.done = deletion_answer;
     rw_checkpoint_starts(fan->req->shard, &d->wait);
+}
+
+static void deletion_done_here(struct rw_fan *fan)
+{
+    const struct rw_delete_records_request *in = fan->req->in;
+    fan->run = wait_for_followers;
+    fan->halt = followers_timed_out;
+    fan->done = deletion_checkpoint;
+    rw_fan_again(fan, in->timeout_ms > 0 && !fan->given_up ? in->timeout_ms * INT64_C(1000) : 0);
 }
 
 static bool deletion_add_items(struct rw_request *req, struct rw_fan *fan,
@@ -112,6 +172,6 @@ void rw_handle_delete_records(struct rw_request *req)
         rw_api_no_memory(req);
         return;
     }
-    d->fan.finish = deletion_checkpoint;
+    d->fan.finish = deletion_done_here;
     rw_fan_each(&d->fan, deletion_on_shard, NULL, deletion_fill_row);
 }

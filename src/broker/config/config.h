@@ -21,7 +21,7 @@
 #include "log/log.h"
 
 #define RW_LISTENERS_MAX 8
-#define RW_VOTERS_MAX 16
+#define RW_VOTERS_MAX    16
 #define RW_HOST_MAX      256
 #define RW_SYNONYMS_MAX  3
 #define RW_LOG_DIRS_MAX  1 /* one data directory per broker, for now */
@@ -163,6 +163,7 @@ struct rw_broker_config {
     int64_t heartbeat_ms, session_ms; /* broker.heartbeat.interval.ms, .session.timeout.ms */
     bool controlled_shutdown, auto_leader_rebalance;
     int64_t leader_imbalance_check_s;
+    int64_t scrub_bytes_per_second;
     int64_t replica_lag_ms, replica_fetch_wait_ms, replica_fetch_backoff_ms;
     int64_t replica_fetch_bytes, replica_fetch_response_bytes, replica_socket_timeout_ms;
 

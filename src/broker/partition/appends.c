@@ -10,7 +10,9 @@
 
 #include "base/assert.h"
 
-#define TOGETHER 64
+#define TOGETHER    64
+#define SMALL_BYTES (32 << 10) /* of one write: copying more costs more than a shared sync saves   \
+                                */
 
 static size_t take_some(struct rw_partition *p, struct rw_append **ret_appends)
 {
@@ -27,6 +29,11 @@ static void refuse_all(struct rw_append *const *appends, size_t n, int code)
         appends[i]->code = code;
         appends[i]->info = (struct rw_append_info){.bad_record = -1};
     }
+}
+
+static void keep_out_of_journal(struct rw_partition *p)
+{
+    p->journal.alone_until = rw_log_end(p->log);
 }
 
 /* What follows every write to the log. */
@@ -53,8 +60,13 @@ static void append_all(struct rw_partition *p, struct rw_append *const *appends,
         appends[i]->args.now_ms = now_ms;
     }
     rw_log_append_all(p->log, appends, n);
-    for (size_t i = 0; i < n; i++)
+    size_t bytes = 0;
+    for (size_t i = 0; i < n; i++) {
         full |= appends[i]->code == RW_E_FULL;
+        bytes += appends[i]->n;
+    }
+    if (bytes > SMALL_BYTES && !p->is_internal)
+        keep_out_of_journal(p);
     note_written(p, full, false);
 }
 
@@ -139,18 +151,14 @@ int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
     return rc;
 }
 
-int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, bool has_markers)
+int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, struct rw_copied kinds)
 {
     const struct rw_append_args args = {.now_ms = rw_shard_wall_ms(p->shard)};
     struct rw_append_info info;
     RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
     const int rc = rw_log_append(p->log, batches, n, &args, &info);
-    note_written(p, rc == RW_E_FULL, has_markers);
+    if (n > SMALL_BYTES || kinds.has_gaps) /* the journal can only continue a log */
+        keep_out_of_journal(p);
+    note_written(p, rc == RW_E_FULL, kinds.has_markers);
     return rc;
-}
-
-void rw_partition_wrote_directly(struct rw_partition *p, int code)
-{
-    RW_ASSERT(p->part.role == RW_PART_LEADER || p->part.end == rw_log_end(p->log));
-    note_written(p, code == RW_E_FULL, false);
 }

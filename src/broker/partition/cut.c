@@ -63,6 +63,7 @@ static void cut_done(struct rw_job *job)
     p->work.log = NULL;
     rw_log_summarize(p->log, &p->summary);
     rw_idle_count(p);
+    p->journal.alone_until = 0;
     rw_diag(p->shard->env->diag, code ? RW_WARN : RW_INFO, "replica",
             code                     ? "could not cut a log to follow its leader"
             : p->work.cut.everything ? "began a log anew to follow its leader"

@@ -43,8 +43,9 @@ static bool should_use_journal(const struct rw_journal *j, const struct rw_parti
 void rw_partition_request_sync(struct rw_partition *p)
 {
     struct rw_journal *j = journal_of(p);
-    if (!p->is_internal || !should_use_journal(j, p)) {
-        if (p->is_internal && !rw_partition_is_leaving(p))
+    const bool is_small = p->part.durable >= p->journal.alone_until;
+    if (!is_small || !should_use_journal(j, p)) {
+        if (is_small && !rw_partition_is_leaving(p))
             j->synced_alone = p;
         rw_flusher_request(&p->flusher);
         return;
@@ -185,7 +186,8 @@ static bool begin_round(struct rw_hook *h)
         return false;
     for (struct rw_link *it; (it = rw_list_pop(&j->waiting));) {
         struct rw_partition *p = queued_partition(it);
-        if (p->part.offline || p->part.durable == p->part.end)
+        if (p->part.offline || p->part.durable == p->part.end ||
+            p->part.durable < p->journal.alone_until)
             continue;
         p->journal.end = p->part.durable;
         p->journal.is_in_round = true;
@@ -214,7 +216,7 @@ static void copy_and_sync(struct rw_job *job)
 static void pause_after_failure(struct rw_journal *j)
 {
     rw_diag(j->shard->env->diag, RW_WARN, "flush",
-            "cannot write the journal; internal topics are synced one by one for a minute",
+            "cannot write the journal; logs are synced one by one for a minute",
             rw_kv_str("dir", j->file.dir), rw_kv_code("error", j->code));
     j->paused_until_us = rw_shard_now_us(j->shard) + PAUSE_AFTER_FAILURE_US;
 }

@@ -1,5 +1,5 @@
 /*
- * One sync for many partitions of internal topics (docs/decisions/0050-journal.md).
+ * One sync for the small appends of many partitions (docs/decisions/0050-journal.md).
  *
  * When several of them need a sync at the same time, they become members of their shard's journal.
  * A round copies their new batches into one file and syncs only that. After a second, or when the

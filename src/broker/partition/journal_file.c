@@ -62,6 +62,8 @@ int rw_journal_file_add(struct rw_journal_file *f, struct rw_log *log, int32_t p
     for (size_t at = 0; at < f->batches.n; at += rw_batch_size(&b)) {
         if (rw_batch_check(f->batches.p + at, f->batches.n - at, &b))
             return RW_E_CORRUPT;
+        if (b.base_offset > offset) /* a follower has copied a gap meanwhile, and syncs its log */
+            break;
         uint8_t *entry = rw_buf_extend(&f->entries, AT_BATCH + rw_batch_size(&b));
         if (!entry)
             return RW_E_NOMEM;
@@ -128,7 +130,7 @@ struct found_file {
 struct entry {
     struct rw_uuid topic_id;
     int32_t partition, leader_epoch;
-    int64_t offset;
+    int64_t offset, last_offset;
     uint8_t *batch;
     size_t n;
 };
@@ -206,6 +208,7 @@ static int parse_entries(struct rw_journal_recovery *r, const struct found_file 
         struct entry e = {.partition = (int32_t)rw_load_be32(bytes + AT_PARTITION),
                           .leader_epoch = b.leader_epoch,
                           .offset = b.base_offset,
+                          .last_offset = rw_batch_last_offset(&b),
                           .batch = bytes + AT_BATCH,
                           .n = rw_batch_size(&b)};
         memcpy(&e.topic_id, bytes + AT_TOPIC, sizeof(e.topic_id));
@@ -284,6 +287,27 @@ bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid top
     return true;
 }
 
+static size_t first_entry_of(const struct rw_journal_recovery *r, const struct entry *key)
+{
+    const struct entry *e =
+        r->entries ? bsearch(key, r->entries, r->n_entries, sizeof(*key), order_partitions) : NULL;
+    while (e && e > r->entries && order_partitions(e - 1, key) == 0)
+        e--;
+    return e ? (size_t)(e - r->entries) : r->n_entries;
+}
+
+/* DeleteRecords has moved the log start into this batch, and the log has lost it. */
+static int restore_across_start(struct rw_log *log, const struct entry *e,
+                                const struct rw_append_args *args)
+{
+    const int64_t start = rw_log_start(log);
+    struct rw_append_info info;
+    int rc = rw_log_reset(log, e->offset);
+    if (rc == RW_OK)
+        rc = rw_log_append(log, e->batch, e->n, args, &info);
+    return rc ? rc : rw_log_trim(log, start);
+}
+
 int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                 int32_t partition)
 {
@@ -292,10 +316,11 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
     const int64_t old_end = rw_log_end(log);
     struct rw_append_info info;
     int rc = RW_OK;
-    for (size_t i = 0; rc == RW_OK && i < r->n_entries; i++) {
+    for (size_t i = first_entry_of(r, &key);
+         rc == RW_OK && i < r->n_entries && order_partitions(&r->entries[i], &key) == 0; i++) {
         const struct entry *e = &r->entries[i];
         /* A later epoch in the log: it was continued without this entry. */
-        if (order_partitions(e, &key) != 0 || e->leader_epoch < rw_log_latest_epoch(log))
+        if (e->leader_epoch < rw_log_latest_epoch(log))
             continue;
         if (e->offset > rw_log_end(log)) {
             rw_diag(r->env->diag, RW_WARN, "partition",
@@ -306,6 +331,8 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
         }
         if (e->offset == rw_log_end(log))
             rc = rw_log_append(log, e->batch, e->n, &args, &info);
+        else if (e->last_offset >= rw_log_end(log) && rw_log_start(log) == rw_log_end(log))
+            rc = restore_across_start(log, e, &args);
     }
     if (rw_log_end(log) > old_end)
         rw_diag(r->env->diag, RW_INFO, "partition", "records restored from the journal",

@@ -90,8 +90,9 @@ struct rw_partition {
         bool was_restored;
         bool is_in_round;
         struct rw_link member, queue;
-        int64_t end;      /* of what was copied */
-        uint64_t file_id; /* of the last file that got some of it */
+        int64_t end;         /* of what was copied */
+        int64_t alone_until; /* below lies what the log must sync itself */
+        uint64_t file_id;    /* of the last file that got some of it */
     } journal;
     enum rw_overdue overdue;
     struct {
@@ -233,8 +234,13 @@ void rw_partition_append_now(struct rw_partition *p, int32_t leader_epoch, struc
 /* The same for a marker, with the codes of rw_log_append_marker(). */
 RW_MUST int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
                                        const struct rw_txn_marker *marker);
+struct rw_copied {
+    bool has_markers;
+    bool has_gaps; /* in its offsets, or before them */
+};
 /* A follower's append: whole batches of the leader, as they are. Codes of rw_log_append(). */
-RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, bool has_markers);
+RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n,
+                              struct rw_copied kinds);
 /* A follower takes records away. It recovers until that is done. (cut.c) */
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut);
 /* Whether a write that must be committed has to be refused. */

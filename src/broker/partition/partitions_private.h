@@ -79,8 +79,6 @@ void rw_partition_wake_all(struct rw_partition *p);
 
 /* ---- appends.c ---- */
 
-/* After an append to p->log that bypassed this file and ended with `code`. */
-void rw_partition_wrote_directly(struct rw_partition *p, int code);
 /* The batches in `appends` are written in the next round of messages. */
 void rw_partition_write_soon(struct rw_partition *p);
 

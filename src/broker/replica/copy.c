@@ -92,11 +92,11 @@ static void cut_log(struct rw_replica *r, struct rw_cut cut)
 struct whole_batches {
     size_t bytes;
     int64_t first_offset;
-    bool has_markers;
+    struct rw_copied kinds;
 };
 
 /* The leader's limit may end its answer inside of a batch. */
-static struct whole_batches find_whole_batches(struct rw_wire_records records)
+static struct whole_batches find_whole_batches(struct rw_wire_records records, int64_t next)
 {
     struct whole_batches found = {0};
     struct rw_batch b;
@@ -105,7 +105,9 @@ static struct whole_batches find_whole_batches(struct rw_wire_records records)
            rw_batch_size(&b) <= records.n - found.bytes) {
         if (found.bytes == 0)
             found.first_offset = b.base_offset;
-        found.has_markers |= rw_batch_is_control(&b);
+        found.kinds.has_markers |= rw_batch_is_control(&b);
+        found.kinds.has_gaps |= b.base_offset != next;
+        next = rw_batch_last_offset(&b) + 1;
         found.bytes += rw_batch_size(&b);
     }
     return found;
@@ -115,7 +117,7 @@ static struct whole_batches find_whole_batches(struct rw_wire_records records)
 static bool append_batches(struct rw_replica *r, struct rw_wire_records records)
 {
     struct rw_partition *p = r->partition;
-    const struct whole_batches found = find_whole_batches(records);
+    const struct whole_batches found = find_whole_batches(records, p->part.end);
     /* The leader's log starts inside of this batch, so it has to be asked for by that start. */
     if (found.bytes > 0 && found.first_offset < p->part.end && p->part.start == p->part.end) {
         const int64_t leaders_start = p->part.end;
@@ -124,7 +126,7 @@ static bool append_batches(struct rw_replica *r, struct rw_wire_records records)
         return false;
     }
     const int rc = found.bytes ? rw_partition_copy(p, (uint8_t *)(uintptr_t)records.p, found.bytes,
-                                                   found.has_markers)
+                                                   found.kinds)
                                : RW_E_CORRUPT;
     if (rc)
         pause_after(r, RW_KERR_NONE, rc);

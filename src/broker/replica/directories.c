@@ -16,6 +16,11 @@
 
 static const struct rw_uuid lost = {.b[15] = 1};
 
+bool rw_directory_is_lost(const struct rw_meta_partition *m, int32_t at)
+{
+    return m->directories && rw_uuid_eq(m->directories[at], lost);
+}
+
 /* False: the record is right. */
 static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_id)
 {
@@ -28,7 +33,8 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
     const struct rw_uuid recorded = m->directories[at];
     if (!rw_meta_has_id(m->isr, m->n_isr, self)) {
         *ret_id = s->broker->store->identity.directory_id;
-        return !p->part.offline && !rw_uuid_is_zero(recorded) && !rw_uuid_eq(recorded, *ret_id);
+        return !p->part.offline && !rw_partitions_disk_full(s) && !rw_uuid_is_zero(recorded) &&
+               !rw_uuid_eq(recorded, *ret_id);
     }
     const bool is_full = m->leader == self && !p->is_internal && rw_partitions_disk_full(s) &&
                          m->n_isr > rw_part_in_sync_min(&p->part);

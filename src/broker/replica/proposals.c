@@ -124,20 +124,37 @@ struct rw_errand *rw_proposals_new(struct rw_shard *s)
 
 /* ---- looking for followers that lag ---- */
 
+/* A follower refuses a damaged batch, and cannot say so: it only stays where it is. */
+static void look_for_stuck_follower(struct rw_replicas *rs, struct rw_partition *p)
+{
+    int64_t slowest = INT64_MAX;
+    for (int32_t i = 0; i < p->part.isr.n_followers; i++) {
+        const struct rw_part_follower *f = &p->part.isr.followers[i];
+        if (f->live_epoch >= 0 && f->end >= p->part.start && f->end < slowest)
+            slowest = f->end;
+    }
+    if (slowest < p->part.high_watermark && slowest == p->replica->slowest)
+        rw_scrubber_suspect(rs->scrubber, p->replica, slowest);
+    p->replica->slowest = slowest;
+}
+
 static void check_lag(struct rw_timer *t)
 {
     struct rw_replicas *rs = RW_CONTAINER(t, struct rw_replicas, lag_check);
     const int64_t lag_max_ms = rw_config_broker(rs->shard->config)->replica_lag_ms;
+    const bool is_full = rw_partitions_disk_full(rs->shard);
     struct rw_partition *p;
     for (size_t at = 0; (p = rw_partitions_next(rs->shard, &at));) {
+        if (p->replica && (is_full || rs->was_full))
+            rw_directories_check(p->replica);
         if (!p->replica || p->part.role != RW_PART_LEADER)
             continue;
         if (rw_isr_least_end(&p->part.isr) < p->part.end)
             rw_partition_step(
                 p, (struct rw_part_event){.kind = RW_PART_LAG_CHECKED, .lag_max_ms = lag_max_ms});
-        if (rw_partitions_disk_full(rs->shard))
-            rw_directories_check(p->replica);
+        look_for_stuck_follower(rs, p);
     }
+    rs->was_full = is_full;
     rw_proposals_watch_lag(rs);
 }
 

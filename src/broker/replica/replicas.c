@@ -45,6 +45,7 @@ static void drop_replica_state(struct rw_partition *p)
     if (!r)
         return;
     rw_fetcher_leave(r);
+    rw_scrubber_forget(p->shard->replicas->scrubber, r);
     rw_list_remove(&r->proposing);
     rw_list_remove(&r->misplaced);
     rw_free(r);
@@ -66,10 +67,10 @@ static int list_followers(const struct rw_replicas *rs, const struct rw_meta_par
         const int32_t id = m->replicas[i];
         const struct rw_meta_broker *b = rw_meta_broker(&rs->shard->view->meta, id);
         if (id != rs->self)
-            isr->followers[isr->n_followers++] =
-                (struct rw_part_follower){.id = id,
-                                          .in_sync = rw_meta_has_id(m->isr, m->n_isr, id),
-                                          .live_epoch = rw_meta_is_active(b) ? b->epoch : -1};
+            isr->followers[isr->n_followers++] = (struct rw_part_follower){
+                .id = id,
+                .in_sync = rw_meta_has_id(m->isr, m->n_isr, id),
+                .live_epoch = rw_meta_is_active(b) && !rw_directory_is_lost(m, i) ? b->epoch : -1};
     }
     return RW_OK;
 }
@@ -236,7 +237,14 @@ static void partition_moved(struct rw_partition *p)
         rw_directories_check(p->replica);
 }
 
-const struct rw_partition_listener rw_replicas_listener = {.moved = partition_moved};
+static void partition_cut(struct rw_partition *p)
+{
+    if (p->replica)
+        rw_scrubber_forget(p->shard->replicas->scrubber, p->replica);
+}
+
+const struct rw_partition_listener rw_replicas_listener = {.moved = partition_moved,
+                                                           .cut = partition_cut};
 
 /* ---- start and stop ---- */
 
@@ -259,9 +267,13 @@ int rw_replicas_start(struct rw_shard *s)
     if (rc)
         return rc;
     rw_partitions_start(s, is_in_image);
-    if (rw_config_broker(s->config)->is_clustered)
-        rw_proposals_watch_lag(rs);
-    return RW_OK;
+    if (!rw_config_broker(s->config)->is_clustered)
+        return RW_OK;
+    rw_proposals_watch_lag(rs);
+    if (rw_config_broker(s->config)->scrub_bytes_per_second == 0)
+        return RW_OK;
+    rs->scrubber = rw_scrubber_new(s);
+    return rs->scrubber ? RW_OK : RW_E_NOMEM;
 }
 
 void rw_replicas_stop(struct rw_shard *s)
@@ -280,6 +292,7 @@ void rw_replicas_stop(struct rw_shard *s)
                                                       .isr = &(struct rw_isr){0}});
     }
     rw_fetchers_free(rs);
+    rw_scrubber_free(rs->scrubber);
     rw_errand_free(rs->proposals);
     rw_errand_free(rs->directories);
     rw_timer_stop(s->loop, &rs->lag_check);

@@ -6,6 +6,7 @@
 #include "wire/messages.h"
 
 struct rw_fetcher;
+struct rw_scrubber;
 
 /* Of a partition that has other replicas too. */
 struct rw_replica {
@@ -24,6 +25,7 @@ struct rw_replica {
     int failures; /* in a row */
     /* A leader's. */
     struct rw_link proposing;
+    int64_t slowest;          /* the least end of a live follower at the last check of lag */
     struct rw_link misplaced; /* the controller has another directory on record than it should */
 };
 
@@ -48,6 +50,8 @@ struct rw_replicas {
     struct rw_link fetchers;
     struct rw_errand *proposals, *directories;
     struct rw_timer lag_check;
+    bool was_full;                /* the disk, at the last of them */
+    struct rw_scrubber *scrubber; /* NULL: it is turned off */
 };
 
 /* ---- errand.c ---- */
@@ -65,8 +69,20 @@ struct rw_errand *rw_proposals_new(struct rw_shard *s);
 /* Has the leaders look for followers that lag, from now on. */
 void rw_proposals_watch_lag(struct rw_replicas *rs);
 struct rw_errand *rw_directories_new(struct rw_shard *s);
+/* The replica at this place of the list has said that it cannot serve. */
+bool rw_directory_is_lost(const struct rw_meta_partition *m, int32_t at);
 /* Tells the controller if it should count on this replica and does not, or the other way round. */
 void rw_directories_check(struct rw_replica *r);
+
+/* ---- scrubber.c; s may be NULL ---- */
+
+/* NULL: no memory. */
+struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard);
+/* The replica is about to go, or its log was cut. */
+void rw_scrubber_forget(struct rw_scrubber *s, const struct rw_replica *r);
+/* Has it read this place next, unless it is at work. */
+void rw_scrubber_suspect(struct rw_scrubber *s, struct rw_replica *r, int64_t offset);
+void rw_scrubber_free(struct rw_scrubber *s);
 
 /* ---- fetcher.c: the session with one leader ---- */
 

@@ -1,1 +1,3 @@
-test('part/part', executable('test_part_part', 'test_part.c', dependencies: [part, dep_cmocka]))
+foreach name : ['part', 'isr', 'files']
+  test('part/' + name, executable('test_part_' + name, 'test_' + name + '.c', dependencies: [part, dep_cmocka]))
+endforeach

@@ -13,14 +13,22 @@ static struct rw_part_out step(struct rw_part *p, struct rw_part_event e)
     return out;
 }
 
+static void lead_alone(struct rw_part *p, int32_t epoch)
+{
+    step(p, (struct rw_part_event){RW_PART_ASSIGNED, .role = RW_PART_LEADER, .leader = 1,
+                                   .leader_epoch = epoch, .isr = &(struct rw_isr){0}});
+}
+
 static struct rw_part opened(bool durable_policy, int64_t start, int64_t durable, int64_t end,
                              int64_t checkpoint)
 {
     struct rw_part p;
     rw_part_init(&p);
-    step(&p, (struct rw_part_event){RW_PART_OPENED, .start = start, .end = end, .durable = durable,
-                                    .checkpoint = checkpoint, .durable_policy = durable_policy});
-    step(&p, (struct rw_part_event){RW_PART_LEAD, .leader_epoch = 3});
+    step(&p, (struct rw_part_event){RW_PART_POLICY, .durable_policy = durable_policy});
+    step(&p,
+         (struct rw_part_event){RW_PART_RECOVERED, .start = start, .end = end, .durable = durable,
+                                .high_watermark = checkpoint, .first_unstable = INT64_MAX});
+    lead_alone(&p, 3);
     return p;
 }
 
@@ -30,11 +38,11 @@ static void test_durable_policy_waits_for_the_disk(void **state)
     struct rw_part p = opened(true, 0, 0, 0, -1);
     struct rw_part_out out = step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
     assert_true(out.flush_wanted);
-    assert_false(out.acked_moved || out.readable_moved);
+    assert_false(out.mark_moved[RW_MARK_DURABLE] || out.readable_moved);
     assert_int_equal(rw_part_readable(&p, false), 0);
     out = step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 7});
-    assert_true(out.acked_moved && out.readable_moved && out.flush_wanted);
-    assert_int_equal(rw_part_acked(&p), 7);
+    assert_true(out.mark_moved[RW_MARK_DURABLE] && out.readable_moved && out.flush_wanted);
+    assert_int_equal(rw_part_mark(&p, RW_MARK_DURABLE), 7);
     assert_int_equal(rw_part_readable(&p, false), 7);
     out = step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 10});
     assert_false(out.flush_wanted);
@@ -46,10 +54,10 @@ static void test_lazy_policy_shows_at_once(void **state)
     (void)state;
     struct rw_part p = opened(false, 0, 0, 0, -1);
     struct rw_part_out out = step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
-    assert_true(out.acked_moved && out.readable_moved);
+    assert_true(out.mark_moved[RW_MARK_DURABLE] && out.readable_moved);
     assert_false(out.flush_wanted);
     out = step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 10});
-    assert_false(out.acked_moved || out.readable_moved);
+    assert_false(out.mark_moved[RW_MARK_DURABLE] || out.readable_moved);
 }
 
 static void test_policy_change(void **state)
@@ -62,10 +70,10 @@ static void test_policy_change(void **state)
     /* What was shown stays shown; what comes next waits. */
     assert_true(out.flush_wanted);
     assert_int_equal(p.high_watermark, 10);
-    assert_int_equal(rw_part_acked(&p), 0);
+    assert_int_equal(rw_part_mark(&p, RW_MARK_DURABLE), 0);
     out = step(&p, (struct rw_part_event){RW_PART_POLICY, .durable_policy = false});
-    assert_true(out.acked_moved);
-    assert_int_equal(rw_part_acked(&p), 10);
+    assert_true(out.mark_moved[RW_MARK_DURABLE]);
+    assert_int_equal(rw_part_mark(&p, RW_MARK_DURABLE), 10);
 }
 
 static void test_open_after_crash(void **state)
@@ -89,11 +97,11 @@ static void test_trim_and_truncate(void **state)
     (void)state;
     struct rw_part p = opened(true, 0, 100, 100, 100);
     struct rw_part_out out = step(&p, (struct rw_part_event){RW_PART_TRIMMED, .start = 40});
-    assert_true(out.start_moved);
+    assert_true(out.mark_moved[RW_MARK_TRIMMED]);
     assert_int_equal(p.start, 40);
     out = step(&p, (struct rw_part_event){RW_PART_TRIMMED, .start = 30});
-    assert_false(out.start_moved);
-    step(&p, (struct rw_part_event){RW_PART_TRUNCATED, .end = 60});
+    assert_false(out.mark_moved[RW_MARK_TRIMMED]);
+    step(&p, (struct rw_part_event){RW_PART_CUT, .start = 40, .end = 60, .durable = 60});
     assert_int_equal(p.end, 60);
     assert_int_equal(p.high_watermark, 60);
     step(&p, (struct rw_part_event){RW_PART_TRIMMED, .start = 80});
@@ -107,7 +115,7 @@ static void test_failure(void **state)
     step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
     struct rw_part_out out = step(&p, (struct rw_part_event){.kind = RW_PART_FAILED});
     assert_true(out.failed);
-    assert_false(out.flush_wanted || out.acked_moved);
+    assert_false(out.flush_wanted || out.mark_moved[RW_MARK_DURABLE]);
     out = step(&p, (struct rw_part_event){.kind = RW_PART_FAILED});
     assert_false(out.failed);
     /* A late report of success does not make anything readable. */
@@ -129,8 +137,7 @@ static void test_open_transaction_bounds_committed_readers(void **state)
 {
     (void)state;
     struct rw_part p = opened(false, 0, 0, 0, -1);
-    p.first_unstable = 4;
-    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10, .first_unstable = 4});
     assert_int_equal(rw_part_readable(&p, true), 4);
     assert_int_equal(rw_part_readable(&p, false), 10);
 }
@@ -158,15 +165,16 @@ static void test_random_walk(void **state)
                 e = (struct rw_part_event){RW_PART_POLICY, .durable_policy = r & 1};
                 break;
             case 4:
-                if (r == 0)
-                    e = (struct rw_part_event){RW_PART_TRUNCATED, .end = p.end - 3};
+                if (r == 0 && p.end - 3 >= p.start)
+                    e = (struct rw_part_event){RW_PART_CUT, .start = p.start, .end = p.end - 3,
+                                               .durable = p.end - 3};
                 break;
             default:
                 break;
             }
             struct rw_part_out out = step(&p, e);
-            assert_true(p.high_watermark >= before || e.kind == RW_PART_TRUNCATED);
-            assert_true(out.readable_moved == (p.high_watermark != before));
+            assert_true(p.high_watermark >= before || e.kind == RW_PART_CUT);
+            assert_true(out.readable_moved || p.high_watermark == before);
         }
     }
 }

@@ -1,0 +1,133 @@
+/*
+ * Fetches the batches that damage has taken from the other replicas, one after the other, and
+ * writes them over it. A replica shows only committed records, so whichever answers has the right
+ * ones, and no role changes.
+ */
+#include "broker/replica/scrubber.h"
+
+#include "broker/metrics/metrics.h"
+
+enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BYTES_MAX = 16 << 20 };
+
+static void ask_next_replica(struct rw_scrubber *s);
+
+static void report(const struct rw_scrubber *s, enum rw_level level, const char *words)
+{
+    rw_diag(s->shard->env->diag, level, "scrubber", words,
+            rw_kv_str("dir", s->current->partition->dir), rw_kv_int("offset", s->scrub.offset),
+            rw_kv_int("below", s->scrub.damage_below), rw_kv_uint("bytes", s->scrub.damage_bytes));
+}
+
+void rw_repair_end(struct rw_scrubber *s)
+{
+    rw_peer_free(s->peer);
+    s->peer = NULL;
+    rw_arena_deinit(&s->arena);
+    rw_arena_init(&s->arena, 0);
+}
+
+static void give_up(struct rw_scrubber *s)
+{
+    report(
+        s, RW_ERROR,
+        "no other replica has given these batches; trying again in the next round. If it stays so, "
+        "stop this broker and delete the directory: it is copied anew from the leader");
+    rw_repair_end(s);
+    rw_scrub_skip_damage(&s->scrub);
+    rw_scrubber_go_on(s, s->scrub.damage_bytes);
+}
+
+static void patch(struct rw_job *job)
+{
+    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
+    s->code = rw_scrub_patch(s->held->log, &s->scrub, s->batches);
+}
+
+static void patch_done(struct rw_job *job)
+{
+    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
+    if (!rw_scrubber_job_ended(s))
+        return;
+    if (s->code) {
+        ask_next_replica(s);
+        return;
+    }
+    rw_metric_add(s->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
+    report(s, RW_WARN, "repaired damage with the batches of another replica");
+    rw_repair_end(s);
+    rw_scrubber_go_on(s, s->scrub.damage_bytes); /* it reads them again */
+}
+
+static void replica_answered(struct rw_peer_call *c)
+{
+    struct rw_scrubber *s = RW_CONTAINER(c, struct rw_scrubber, call);
+    const struct rw_fetch_response *answer = c->response;
+    const struct rw_fetch_response_partition *row =
+        !c->code && answer->n_responses == 1 && answer->responses[0].n_partitions == 1
+            ? answer->responses[0].partitions
+            : NULL;
+    const struct rw_partition *p = s->current->partition;
+    if (!row || row->error_code || row->records.n == 0 || !p->log || rw_partition_log_error(p)) {
+        ask_next_replica(s);
+        return;
+    }
+    s->batches = rw_slice(row->records.p, row->records.n);
+    rw_scrubber_submit(s, patch, patch_done);
+}
+
+static void fetch_batches(struct rw_scrubber *s)
+{
+    const struct rw_partition *p = s->current->partition;
+    struct rw_fetch_request q;
+    struct rw_fetch_request_topic topic;
+    struct rw_fetch_request_partition row;
+    rw_fetch_request_init(&q);
+    rw_fetch_request_topic_init(&topic);
+    rw_fetch_request_partition_init(&row);
+    row.partition = p->index;
+    row.current_leader_epoch = p->part.leader_epoch;
+    row.fetch_offset = s->scrub.offset;
+    row.partition_max_bytes =
+        s->scrub.damage_bytes < BYTES_MAX ? (int32_t)s->scrub.damage_bytes : BYTES_MAX;
+    topic.topic_id = p->topic_id;
+    topic.n_partitions = q.n_topics = 1;
+    topic.partitions = &row;
+    q.topics = &topic;
+    q.replica_state.replica_id = ANY_REPLICA;
+    s->call = (struct rw_peer_call){.api_key = RW_API_FETCH,
+                                    .version = FETCH_VERSION,
+                                    .request = &q,
+                                    .arena = &s->arena,
+                                    .timeout_us = TIMEOUT_US,
+                                    .done = replica_answered};
+    rw_peer_call(s->peer, &s->call);
+}
+
+/* Those in sync only: after an unclean election another one may still have what was replaced. */
+static void ask_next_replica(struct rw_scrubber *s)
+{
+    const struct rw_partition *p = s->current->partition;
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&s->shard->view->meta, p->topic_id, p->index);
+    const char *host;
+    uint16_t port;
+    while (s->peer && m && s->asked < m->n_isr) {
+        const int32_t id = m->isr[s->asked++];
+        if (id == s->shard->replicas->self || !rw_view_peer_address(s->shard, id, &host, &port))
+            continue;
+        rw_peer_aim(s->peer, host, port);
+        fetch_batches(s);
+        return;
+    }
+    give_up(s);
+}
+
+void rw_repair_begin(struct rw_scrubber *s)
+{
+    rw_metric_add(s->shard->metrics, RW_METRIC_DAMAGED_BATCHES, 1);
+    report(s, RW_ERROR, "found damage in a log");
+    rw_repair_end(s);
+    s->peer = rw_peer_new(s->shard, "repair");
+    s->asked = 0;
+    ask_next_replica(s);
+}

@@ -1,0 +1,204 @@
+/*
+ * Reads a shard's replicas one after the other, within rollway.scrub.bytes.per.second, and has
+ * repair.c mend the damage that it finds. Only committed records are looked at: those are the same
+ * on every replica.
+ *
+ * After a round it rests 50 times as long as the round's budget lasted, and a day at most. Small
+ * logs are so checked every few seconds and large ones daily.
+ */
+#include "broker/replica/scrubber.h"
+
+#include "base/mem.h"
+#include "broker/metrics/metrics.h"
+
+#define FIRST_ROUND_US 2000000
+#define REST_MIN_US    10000000
+#define REST_MAX_US    (24 * 3600 * INT64_C(1000000))
+#define REST_FACTOR    50
+#define STEP_BYTES     (1 << 20)
+#define OPEN_BYTES     (256 << 10) /* what opening a log counts as */
+
+static int64_t cost_us(const struct rw_scrubber *s, uint64_t bytes)
+{
+    const int64_t rate = rw_config_broker(s->shard->config)->scrub_bytes_per_second;
+    return (int64_t)((double)bytes * 1e6 * s->shard->broker->n_shards / (double)rate);
+}
+
+void rw_scrubber_go_on(struct rw_scrubber *s, uint64_t spent_bytes)
+{
+    s->round_bytes += spent_bytes;
+    rw_timer_start_in(s->shard->loop, &s->timer, cost_us(s, spent_bytes));
+}
+
+static void leave_replica(struct rw_scrubber *s)
+{
+    rw_list_remove(&s->for_log.link);
+    rw_scrub_deinit(&s->scrub);
+    s->current = NULL;
+}
+
+/* ---- a job on the current replica ---- */
+
+void rw_scrubber_submit(struct rw_scrubber *s, void (*work)(struct rw_job *),
+                        void (*done)(struct rw_job *))
+{
+    s->held = s->current->partition;
+    s->held->held++;
+    s->job = (struct rw_job){.work = work, .done = done};
+    rw_shard_submit(s->shard, RW_JOB_COMPACT, &s->job);
+}
+
+bool rw_scrubber_job_ended(struct rw_scrubber *s)
+{
+    struct rw_partition *p = s->held;
+    const bool is_wanted = s->current != NULL;
+    s->held = NULL;
+    if (!is_wanted)
+        leave_replica(s);
+    if (s->is_stopped)
+        rw_scrubber_free(s);
+    else if (!is_wanted)
+        rw_scrubber_go_on(s, 0);
+    else if (rw_log_state(p->log))
+        rw_partition_failed(p, rw_log_state(p->log));
+    (void)rw_partition_release(p);
+    return is_wanted;
+}
+
+static void read_some(struct rw_job *job)
+{
+    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
+    s->scrub.bytes_read = 0;
+    s->code = rw_scrub_step(s->held->log, &s->scrub, s->below, STEP_BYTES);
+}
+
+static void read_done(struct rw_job *job)
+{
+    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
+    if (!rw_scrubber_job_ended(s))
+        return;
+    rw_metric_add(s->shard->metrics, RW_METRIC_SCRUBBED_BYTES, (int64_t)s->scrub.bytes_read);
+    s->round_bytes += s->code == RW_E_CORRUPT ? s->scrub.bytes_read : 0;
+    if (s->code == RW_E_CORRUPT) {
+        rw_repair_begin(s);
+        return;
+    }
+    if (s->code < 0)
+        rw_diag(s->shard->env->diag, RW_ERROR, "scrubber", "cannot read a log",
+                rw_kv_str("dir", s->current->partition->dir), rw_kv_int("offset", s->scrub.offset),
+                rw_kv_code("error", s->code));
+    if (s->code != 1)
+        leave_replica(s);
+    rw_scrubber_go_on(s, s->scrub.bytes_read);
+}
+
+/* ---- rounds ---- */
+
+static void log_opened(struct rw_waiter *w)
+{
+    rw_scrubber_go_on(RW_CONTAINER(w, struct rw_scrubber, for_log), OPEN_BYTES);
+}
+
+static void enter_replica(struct rw_scrubber *s, struct rw_replica *r, int64_t offset)
+{
+    s->current = r;
+    s->scrub = (struct rw_scrub){.offset = offset};
+}
+
+/* False: the round is over. Partitions that come or go meanwhile may wait for the next one. */
+static bool enter_next_replica(struct rw_scrubber *s)
+{
+    struct rw_partition *p;
+    while ((p = rw_partitions_next(s->shard, &s->at)))
+        if (p->replica && !p->part.offline && p->part.start < p->part.high_watermark) {
+            enter_replica(s, p->replica, p->part.start);
+            return true;
+        }
+    return false;
+}
+
+static void rest(struct rw_scrubber *s)
+{
+    const int64_t us = cost_us(s, s->round_bytes) * REST_FACTOR;
+    s->at = 0;
+    s->round_bytes = 0;
+    rw_timer_start_in(s->shard->loop, &s->timer,
+                      us < REST_MIN_US   ? REST_MIN_US
+                      : us < REST_MAX_US ? us
+                                         : REST_MAX_US);
+}
+
+static void take_step(struct rw_timer *t)
+{
+    struct rw_scrubber *s = RW_CONTAINER(t, struct rw_scrubber, timer);
+    if (s->current && rw_partition_log_error(s->current->partition))
+        leave_replica(s);
+    if (!s->current && s->is_suspecting) {
+        s->is_suspecting = false;
+        rw_timer_start_at(s->shard->loop, &s->timer, s->resume_us);
+        return;
+    }
+    if (!s->current && !enter_next_replica(s)) {
+        rest(s);
+        return;
+    }
+    struct rw_partition *p = s->current->partition;
+    s->below = s->is_suspecting && s->suspect < p->part.high_watermark ? s->suspect + 1
+                                                                       : p->part.high_watermark;
+    if (p->log)
+        rw_scrubber_submit(s, read_some, read_done);
+    else
+        rw_partition_wait_log(p, &s->for_log);
+}
+
+/* ---- for the room ---- */
+
+struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard)
+{
+    struct rw_scrubber *s = rw_alloc(sizeof(*s));
+    if (!s)
+        return NULL;
+    *s = (struct rw_scrubber){.shard = shard, .timer.fire = take_step, .for_log.wake = log_opened};
+    rw_list_init(&s->for_log.link);
+    rw_arena_init(&s->arena, 0);
+    rw_timer_start_in(shard->loop, &s->timer, FIRST_ROUND_US);
+    return s;
+}
+
+void rw_scrubber_forget(struct rw_scrubber *s, const struct rw_replica *r)
+{
+    if (!s || s->current != r)
+        return;
+    s->current = NULL;
+    if (s->held)
+        return;
+    rw_repair_end(s);
+    leave_replica(s);
+    rw_scrubber_go_on(s, 0);
+}
+
+void rw_scrubber_suspect(struct rw_scrubber *s, struct rw_replica *r, int64_t offset)
+{
+    if (!s || s->current || s->held || s->is_suspecting)
+        return;
+    enter_replica(s, r, offset);
+    s->is_suspecting = true;
+    s->suspect = offset;
+    s->resume_us = s->timer.at_us;
+    rw_scrubber_go_on(s, 0);
+}
+
+void rw_scrubber_free(struct rw_scrubber *s)
+{
+    if (!s)
+        return;
+    s->is_stopped = true;
+    s->current = NULL;
+    rw_timer_stop(s->shard->loop, &s->timer);
+    if (s->held)
+        return;
+    rw_repair_end(s);
+    leave_replica(s);
+    rw_arena_deinit(&s->arena);
+    rw_free(s);
+}

@@ -1,0 +1,30 @@
+/*
+ * Reads a log piece by piece to find damage before a reader does, and overwrites damage with the
+ * same batches from another replica. [R] as in log.h; not beside a truncation.
+ */
+#pragma once
+
+#include "log/log.h"
+
+struct rw_segment;
+
+/* Set `offset` to where it is to begin; the rest starts as zeros. */
+struct rw_scrub {
+    int64_t offset;             /* everything below has been read */
+    struct rw_segment *segment; /* held; NULL: the one with `offset` is next */
+    uint64_t at;                /* behind the last intact batch */
+    uint64_t bytes_read;
+    /* After RW_E_CORRUPT: these bytes from `at` on should hold the offsets up to damage_below. */
+    uint64_t damage_bytes;
+    int64_t damage_below;
+};
+
+/* [R] Reads about `bytes`. 1: there is more below `below`. 0: done. RW_E_CORRUPT: it stands before
+ * damage, and finds it again unless that is patched or skipped. */
+RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes);
+/* [R] Durably overwrites the damage, or its beginning, with batches that start at s->offset.
+ * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written. */
+RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches);
+void rw_scrub_skip_damage(struct rw_scrub *s);
+/* Lets go of the segment; also after the log was closed. */
+void rw_scrub_deinit(struct rw_scrub *s);

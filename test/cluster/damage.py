@@ -1,0 +1,73 @@
+#!/usr/bin/python3
+"""Replicas whose files are damaged, trimmed or missing."""
+
+import os
+import shutil
+
+from kit.cluster import Cluster, numbered, values
+from kit.run import main, same, scenario, step, until
+
+
+def content(node):
+    with open(node.segments("t")[0], "rb") as f:
+        return f.read().rstrip(b"\0")
+
+
+def overwrite(node, near, shift, length):
+    at = content(node).index(near.encode()) + shift
+    with open(node.segments("t")[0], "r+b") as f:
+        f.seek(at)
+        f.write(b"\xa5" * length)
+
+
+def write_batches(c):
+    for i in range(10):
+        c.write("t", numbered(f"batch{i}", 5))
+    return [v for i in range(10) for v in numbered(f"batch{i}", 5)]
+
+
+@scenario("damage in a leader and in a follower is found and repaired before anybody reads")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    written = write_batches(c)
+    whole = content(c[3])
+    step("a bit of a record on the leader; several batches with their headers on a follower")
+    overwrite(c[1], "batch2-3", 0, 1)
+    overwrite(c[2], "batch5-0", 0, 400)
+    until(lambda: content(c[1]) == whole == content(c[2]), "the replicas are not repaired")
+    same(written, values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("a replica whose directory was deleted is copied anew")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    written = write_batches(c)
+    c[2].stop()
+    shutil.rmtree(os.path.join(c[2].data, "t-0"))
+    c[2].start()
+    same(written, values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("deleted records are gone from every replica, also from one that was away")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["first"])
+    c[3].stop()
+    written = write_batches(c)
+    step("the log start moves into a batch, and the leader is killed at once")
+    answer = c[1].ask("DeleteRecords", 1, topics=[{"name": "t", "partitions": [{"partition_index": 0, "offset": 13}]}],
+                      timeout_ms=30000)
+    same(0, answer["topics"][0]["partitions"][0]["error_code"], "the answer")
+    c[1].kill()
+    c[3].start()
+    c[1].start()
+    for leader in (2, 3, 1):
+        c.lead("t", {0: leader})
+        until(lambda: c[leader].offset("t", 0, -2)[1] == 13, f"the log of node {leader} does not start at 13")
+        same(written[12:], values(c.read("t")), f"the records of node {leader}")
+
+
+main()
