@@ -11,6 +11,8 @@ from kit.relays import Relays
 from kit.run import main, same, scenario, step, until
 from ports import free_port
 
+KEYS = {"rollway_http_ingest": "local"}
+
 
 def push(node, lines):
     body = "".join(json.dumps({"_msg": line}) + "\n" for line in lines)
@@ -52,7 +54,7 @@ def messages(c):
 
 @scenario("lines for a follower ride through the death of the leader")
 def _():
-    c = Cluster()
+    c = Cluster(**KEYS)
     create_logs(c)
     shipper = Shipper(c[1])
     shipper.goes_on()
@@ -73,7 +75,7 @@ def _():
 
 @scenario("lines that were stored but not confirmed are not stored again")
 def _():
-    c = Cluster(broker_session_timeout_ms=8000)
+    c = Cluster(broker_session_timeout_ms=8000, **KEYS)
     create_logs(c)
     shipper = Shipper(c[1])
     shipper.goes_on()
@@ -87,7 +89,7 @@ def _():
 
 @scenario("a large request passes another node in order")
 def _():
-    c = Cluster()
+    c = Cluster(**KEYS)
     create_logs(c)
     lines = numbered("x" * 1000, 5000)
     assert push(c[3], lines)[0] < 300
@@ -96,7 +98,7 @@ def _():
 
 @scenario("too few replicas refuse lines in words")
 def _():
-    c = Cluster()
+    c = Cluster(**KEYS)
     c.create("logs", [(2, 3)])
     c[3].stop()
     c.settled("logs")

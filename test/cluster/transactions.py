@@ -99,7 +99,8 @@ for version in (1, 2):
         surely(lambda: p.end(True))
         c[1].kill()
         c.mend(late=True)
-        c.settled("t")
+        for topic in ("t", STATE, OFFSETS):
+            c.settled(topic)
         shows(c, [b"a"], 1)
         write_everywhere(p, b"b", 2)
         surely(lambda: p.end(False))

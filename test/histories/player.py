@@ -21,6 +21,7 @@ ERROR_NAMES = {number: name for name, number in ERRORS.items()}
 NOT_READY = ("COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR",
              "CONCURRENT_TRANSACTIONS", "NOT_LEADER_OR_FOLLOWER")
 IGNORED = {"error_message", "throttle_time_ms", "client_id", "heartbeat_interval_ms"}
+IGNORED |= {"replicated_offset", "left_out"}  # Rollway's own tagged fields
 
 
 def history(function):

@@ -320,6 +320,7 @@ static void address_asks(struct rw_request *req)
         item->cell.index =
             all->keys ? rw_cell_index(req->shard, kind, all->keys[i]) : item->cell.index;
         item->cell.needs_space = how->needs_space && all->step != CHECK_ID;
+        item->cell.skips_broken = !all->keys;
         item->cell.done = item_returned;
         item->shard = t ? rw_partition_shard(req->shard->broker, t->id, item->cell.index) : 0;
         if (all->step != CHECK_ID && goes_elsewhere(all, item->cell.index)) {

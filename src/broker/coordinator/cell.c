@@ -37,11 +37,16 @@ static void refuse_all(struct rw_link *asks, int16_t error)
         rw_cell_reply(ask_of(it), error);
 }
 
-static void refuse_as_broken(struct rw_cell *c)
+static void skip_as_broken(struct rw_cell *c)
 {
-    RW_LIST_EACH (it, &c->queue)
-        ask_of(it)->found_broken = true;
-    refuse_all(&c->queue, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    RW_LIST_EACH_SAFE (it, next, &c->queue) {
+        struct rw_cell_ask *a = ask_of(it);
+        if (!a->skips_broken)
+            continue;
+        a->found_broken = true;
+        rw_list_remove(it);
+        rw_cell_reply(a, RW_KERR_COORDINATOR_NOT_AVAILABLE);
+    }
 }
 
 /* Forgets the state, and with it everything that is not in the log. */
@@ -68,7 +73,7 @@ static void reload_later(struct rw_cell *c, int code)
     c->full = code == RW_E_FULL;
     c->damaged = code == RW_E_CORRUPT;
     if (c->damaged)
-        refuse_as_broken(c);
+        skip_as_broken(c);
     unload(c, RW_KERR_COORDINATOR_NOT_AVAILABLE);
     rw_timer_start_in(c->shard->loop, &c->wakeup,
                       code == RW_E_CORRUPT ? RELOAD_DAMAGED_US : RELOAD_US);
@@ -339,7 +344,7 @@ static void take_turn(struct rw_shard *s, struct rw_msg *msg)
         return;
     }
     if ((p && p->part.offline) || (c->damaged && c->state == RW_CELL_UNLOADED && c->wakeup.armed))
-        refuse_as_broken(c);
+        skip_as_broken(c);
     if (c->state != RW_CELL_LOADING && why_unfit(c, p)) {
         unload(c, why_unfit(c, p));
         return;

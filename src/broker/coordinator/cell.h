@@ -56,6 +56,7 @@ struct rw_cell_ask {
     int16_t (*with_log)(struct rw_cell_ask *a, struct rw_partition *p);
     bool needs_space;  /* it always writes: refuse it without space or enough replicas */
     bool uncommitted;  /* the answer does not wait for the commit */
+    bool skips_broken; /* it does not wait for a cell whose log is damaged */
     bool found_broken; /* with an error: the log is damaged or offline, and waiting does not help */
     void (*done)(struct rw_cell_ask *a); /* on the asking shard; always later */
 

@@ -53,6 +53,25 @@ static void a_marker_outdates_the_token(void **state)
     log_test_deinit(&t);
 }
 
+static void a_marker_that_was_overtaken_leaves_the_next_transaction_open(void **state)
+{
+    struct rw_txn_marker marker = {.producer_id = 7, .commit = true, .sent_at = 20};
+    struct log_test t;
+    (void)state;
+    log_test_init_sim(&t, 1, false);
+    assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+    append_entry(&t, (struct entry){7, DATA});
+    assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
+    assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
+    append_entry(&t, (struct entry){7, DATA});
+    for (marker.sent_at = 19; marker.sent_at <= 20; marker.sent_at++)
+        assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_E_FENCED);
+    assert_int_equal(rw_log_first_txn(t.log), 3);
+    assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
+    assert_int_equal(rw_log_first_txn(t.log), -1);
+    log_test_deinit(&t);
+}
+
 /* DATA: its transaction is still open. */
 static enum kind outcome_of(const struct entry *model, int64_t offset, int64_t end)
 {
@@ -142,6 +161,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_marker_outdates_the_token),
+        cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
         property_test(aborts_survive_power_cuts_truncation_and_retention),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
