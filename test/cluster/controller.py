@@ -54,6 +54,7 @@ def _():
     c[3].start()
     c.formed()
     stays(lambda: c.partitions("t")[0].leader == -1, "a replica without the record leads", 1)
+    assert "new data directory" in c.controller.log(), "the controller does not say why"
     step("the old disk is back")
     c[2].stop()
     c[2].wipe()
@@ -116,6 +117,20 @@ def _():
     same(["under ours", "under Kafka's"], values(c.equal_replicas("t")[0]), "the records")
     faults = [line for line in c.controller.log().splitlines() if "FaultHandler" in line]
     same([], faults, "what Kafka found wrong")
+
+
+@scenario("Apache Kafka's broker works under our controller", long=True)
+def _():
+    c = ours(start=False, broker_session_timeout_ms=30000)
+    c[1].program = "kafka"
+    c.controller.start()
+    c[1].start()
+    c.formed()
+    c.create("t", [(1,)], min_insync_replicas=1)  # it comes in an Envelope
+    c.configure("t", retention_ms=3600000)
+    c.write("t", ["a"])
+    same(["a"], values(c.read("t")), "the records")
+    c[1].stop()
 
 
 main()

@@ -73,9 +73,15 @@ static void sessions_due(struct rw_timer *t)
     /* This process stood still: the heartbeats of that time have not been read yet. */
     if (late_us > look_us)
         rw_sessions_extend(&c->sessions, late_us + look_us);
-    for (const struct rw_session *s;
-         rc == RW_OK && (s = rw_next_to_expire(&r)) && s->ends_us <= r.now_us;)
+    /* Nor is a broker silent whose answer waits for our disk. */
+    for (size_t i = 0; i < c->sessions.n; i++)
+        if (c->sessions.items[i].changed_at > c->quorum.committed)
+            c->sessions.items[i].ends_us = r.now_us + c->policy.session_us;
+    for (const struct rw_session *s; rc == RW_OK && (s = rw_next_to_expire(&r));) {
+        if (s->ends_us > r.now_us)
+            break;
         rc = fence(c, s->id, "a broker is fenced: no heartbeat within broker.session.timeout.ms");
+    }
     watch_sessions(c, rc ? 10 * AGAIN_US : 0);
 }
 
@@ -139,6 +145,13 @@ static void wait_for_own_records(const struct rw_controller *c, int32_t id,
     a->until = s ? s->changed_at : 0;
 }
 
+static bool has_another_disk(const struct rw_meta_broker *known,
+                             const struct rw_broker_registration_request *in)
+{
+    return known && known->n_directories > 0 && in->n_log_dirs > 0 &&
+           !rw_uuid_eq(known->directories[0], in->log_dirs[0]);
+}
+
 int rw_members_register(struct rw_controller *c, struct rw_controller_ask *a)
 {
     const struct rw_broker_registration_request *in = a->request;
@@ -147,11 +160,17 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_ask *a)
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
+    const bool is_wiped = !is_own && has_another_disk(rw_meta_broker(&c->image, in->broker_id), in);
     int rc = c->failure ? c->failure : rw_decide_registration(&r, is_own, in, a->response, &list);
     if (rc == RW_OK)
         rc = write_about(c, in->broker_id, &list);
     if (rc == RW_OK && list.n > 0) {
-        tell_of_broker(c, false, "a broker has registered", in->broker_id, &list);
+        tell_of_broker(
+            c, is_wiped,
+            is_wiped ? "a broker has registered with a new data directory: where it was the last "
+                       "replica in sync, bring the old one back or ask for an unclean election"
+                     : "a broker has registered",
+            in->broker_id, &list);
         note_company(c);
     }
     rw_arena_deinit(&arena);
