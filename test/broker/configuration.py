@@ -284,6 +284,9 @@ def _():
             [("localhost", port)],
             [(n["host"], n["port"]) for n in b.ask("Metadata", 9, topics=[])["brokers"]],
         )
+        # Nobody has joined, so groups do not wait for three brokers.
+        found = b.ask("FindCoordinator", 3, key="g", key_type=0)
+        same((0, 1), (found["error_code"], found["node_id"]))
         try:
             Client(("127.0.0.1", other)).ask("Metadata", 9, topics=[])
         except (OSError, EOFError):

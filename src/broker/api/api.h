@@ -137,7 +137,7 @@ void rw_api_create_internal(struct rw_request *req, struct rw_str name,
 
 /* Gives a topic that shall be made, if it is internal, the number of partitions and the settings
  * that it has in Kafka, unless others are asked for. False: no memory. */
-bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
+bool rw_api_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
                            struct rw_create_topics_request_topic *t);
 
 /* How clients reach a broker; this one through the listener that the request came in by. Port -1:

@@ -54,9 +54,24 @@ static bool is_given(const struct rw_create_topics_request_topic *t, const char 
     return false;
 }
 
-bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
+/* A node that is its own controller, that nobody has joined and that was told no number, is a
+ * single node with a port for others: it must not wait for them. */
+static int16_t replicas_of(const struct rw_shard *shard, const struct internal *in)
+{
+    const struct rw_broker_config *b = rw_config_broker(shard->config);
+    enum rw_config_source source;
+    const char *text = rw_config_value(
+        shard->config, rw_config_find(RW_SCOPE_BROKER, rw_str(in->replicas)), &source);
+    if (!b->is_clustered ||
+        (b->is_controller && shard->view->meta.n_brokers == 1 && source == RW_SOURCE_DEFAULT))
+        return 1;
+    return (int16_t)strtol(text, NULL, 10);
+}
+
+bool rw_api_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
                            struct rw_create_topics_request_topic *t)
 {
+    const struct rw_config *c = shard->config;
     const struct internal *in = NULL;
     for (size_t i = 0; i < RW_COUNT(internals); i++)
         if (rw_str_is(t->name, internals[i].name))
@@ -73,9 +88,7 @@ bool rw_api_internal_topic(const struct rw_config *c, struct rw_arena *arena,
     if (t->num_partitions == -1 && t->n_assignments == 0)
         t->num_partitions = (int32_t)strtol(broker_value(c, in->partitions), NULL, 10);
     if (t->replication_factor == -1 && t->n_assignments == 0)
-        t->replication_factor = (int16_t)(rw_config_broker(c)->is_clustered
-                                              ? strtol(broker_value(c, in->replicas), NULL, 10)
-                                              : 1);
+        t->replication_factor = replicas_of(shard, in);
     for (size_t i = 0; i < RW_COUNT(in->settings) && in->settings[i].name; i++) {
         const struct setting *s = &in->settings[i];
         if (is_given(t, s->name))

@@ -136,7 +136,7 @@ void rw_handle_create_topics(struct rw_request *req)
 {
     struct rw_create_topics_request *in = req->in;
     for (int32_t i = 0; i < in->n_topics; i++)
-        if (!rw_api_internal_topic(req->shard->config, &req->arena, &in->topics[i])) {
+        if (!rw_api_internal_topic(req->shard, &req->arena, &in->topics[i])) {
             create_topics_answer(req, RW_E_NOMEM);
             return;
         }

@@ -63,6 +63,11 @@ static void try_next_voter(struct rw_uplink *u, int trouble)
     struct rw_follower *f = &u->follower;
     const int64_t now = rw_shard_now_us(u->zero);
     forget_snapshot(f);
+    if (rw_uplink_is_local(u) && u->member.stage < RW_STAGE_SERVING) {
+        rw_uplink_fail(u, trouble, "cannot read the metadata log in %s: %s", u->config->log_dirs,
+                       rw_code_text(trouble));
+        return;
+    }
     if (!rw_uplink_is_local(u)) {
         if (!f->told_us || now - f->told_us >= TELL_EVERY_US) {
             f->told_us = now;

@@ -70,7 +70,8 @@ void rw_link_join(struct rw_shard *zero,
                   void (*joined)(struct rw_shard *zero, int code, const struct rw_err *err));
 /* One line of words for each thing that is waited for. */
 void rw_link_unready(const struct rw_shard *zero, struct rw_buf *reasons);
-/* Has the controller move this broker's leaders away. left() comes at once or within seconds. */
+/* Has the controller move this broker's leaders away. left() comes at once, or within half a
+ * minute. */
 void rw_link_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero));
 /* stopped(), at once or later: no image changes any more, and every ask ends at once. */
 void rw_link_stop(struct rw_shard *zero, void (*stopped)(struct rw_shard *zero));

@@ -13,7 +13,8 @@
 enum {
     RETRY_US = 100000, /* after a failure, and while a change of stage is waited for */
     LEAVE_EVERY_US = 10000,
-    LEAVE_US = 5000000,
+    LEAVE_SILENT_US = 5000000, /* so long a stop waits for a controller that does not answer */
+    LEAVE_US = 30000000,       /* and for one that does */
     ANSWER_US = 4000000
 };
 
@@ -67,6 +68,14 @@ static void leaving_timed_out(struct rw_timer *t)
     finish_leaving(u);
 }
 
+static void renew_deadline(struct rw_uplink *u)
+{
+    struct rw_member *m = &u->member;
+    const int64_t at_us = rw_shard_now_us(u->zero) + LEAVE_SILENT_US;
+    rw_timer_start_at(u->zero->loop, &m->deadline,
+                      at_us < m->leaves_by_us ? at_us : m->leaves_by_us);
+}
+
 static bool has_successors(const struct rw_uplink *u)
 {
     const struct rw_meta *meta = &u->zero->view->meta;
@@ -88,7 +97,8 @@ void rw_link_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero))
     }
     m->stage = RW_STAGE_LEAVING;
     m->deadline.fire = leaving_timed_out;
-    rw_timer_start_in(zero->loop, &m->deadline, LEAVE_US);
+    m->leaves_by_us = rw_shard_now_us(zero) + LEAVE_US;
+    renew_deadline(u);
     rw_member_hurry(u);
 }
 
@@ -116,6 +126,8 @@ static void heartbeat_answered(struct rw_link_call *c)
         ask_again_in(u, is_heard && !out->is_fenced ? INT64_MAX : RETRY_US);
     if (m->stage == RW_STAGE_LEAVING && (may_stop || m->has_failed))
         finish_leaving(u);
+    else if (m->stage == RW_STAGE_LEAVING && is_heard)
+        renew_deadline(u);
 }
 
 /* On each shard. */

@@ -73,7 +73,7 @@ static void fail_for_features(struct rw_uplink *u)
             continue;
         rw_uplink_fail(u, RW_E_UNSUPPORTED,
                        "the cluster has %s %d, and Rollway knows %d to %d: format its controllers "
-                       "with --release-version 4.0 --feature streams.version=0",
+                       "with --release-version 4.0",
                        f->name, f->level, ours ? ours->min : 0, ours ? ours->max : 0);
         return;
     }

@@ -82,7 +82,7 @@ struct rw_uplink {
         struct rw_uuid incarnation;
         int64_t epoch;
         int16_t refusal; /* the controller's last answer to the registration */
-        int64_t refused_since_us;
+        int64_t refused_since_us, leaves_by_us;
         bool has_started, has_failed;
         bool is_asking, is_hurried;
         struct rw_timer timer, deadline;
