@@ -260,7 +260,7 @@ class Message:
                 if f.nullable is None:
                     line.fail('these versions do not exist for this field')
         elif word == 'tag' and words:
-            f.tag = line.integer(words.pop(0), 0, 10000)
+            f.tag = line.integer(words.pop(0), 0, 10999)
             if f.versions[0] < self.flexible:
                 line.fail('a tagged field before the first flexible version')
         elif word == '=' and words:

@@ -479,7 +479,7 @@ int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, 
 
 int rw_metalog_begin_epoch(struct rw_metalog *m, int32_t node_id, int32_t after, int64_t now_ms)
 {
-    struct rw_leader_change_message_voter self = {node_id};
+    struct rw_leader_change_message_voter self = {.voter_id = node_id};
     const struct rw_leader_change_message change = {.leader_id = node_id,
                                                     .n_voters = 1,
                                                     .voters = &self,

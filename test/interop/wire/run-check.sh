@@ -36,8 +36,8 @@ mkdir "$tmp/classes"
 javac -d "$tmp/classes" -cp "$classpath" "$here/WireCheck.java"
 java=(java -cp "$classpath" WireCheck)
 
-own='^share_state_' # Kafka has no classes for these
-"$c" list | grep -v "$own" >"$tmp/list"
+own='^(share_state|find_group|search_share|share_exchange|share_task)_' # Kafka has no classes for these
+"$c" list | grep -Ev "$own" >"$tmp/list"
 if [ "$golden" ]; then
     "${java[@]}" generate 1 3 2 <"$tmp/list" >"$tmp/golden"
     "$c" check <"$tmp/golden"
@@ -56,5 +56,5 @@ fi
 echo "seed $seed, $rounds rounds"
 "${java[@]}" generate "$seed" "$rounds" 3 <"$tmp/list" >"$tmp/java"
 "$c" check <"$tmp/java"
-"$c" generate "$seed" "$rounds" 3 | grep -v "$own" >"$tmp/c"
+"$c" generate "$seed" "$rounds" 3 | grep -Ev "$own" >"$tmp/c"
 "${java[@]}" check <"$tmp/c"
