@@ -6,7 +6,7 @@ from group_requests import commit, enter, pulse
 from kit.clients import Reader, Writer, check
 from kit.cluster import SPREAD, Cluster, errors
 from kit.relays import Relays
-from kit.run import main, same, scenario, stays, step, until
+from kit.run import main, note, same, scenario, stays, step, until
 
 OFFSETS = "__consumer_offsets"
 
@@ -81,6 +81,20 @@ def _():
     c.mend(late=True)
     c.lead(OFFSETS, dict.fromkeys(range(3), old.id))
     same({0: 2}, c.committed("g", "t", [0]), "the offset when the old coordinator leads again")
+
+
+@scenario("an idle coordinator that is cut off does not tell an old offset")
+def _():
+    c = Cluster(network=Relays())
+    c.create("t")
+    commit_surely(c, "g", 1)
+    c.settled(OFFSETS)
+    old = c.coordinator("g")
+    c.cut_off(old)
+    commit_surely(c, "g", 2)
+    got = old.ask("OffsetFetch", 7, group_id="g", topics=[{"name": "t", "partition_indexes": [0]}])
+    assert errors(got), f"the answer behind the cut is {got}"
+    note(errors(got)[0])
 
 
 @scenario("too few replicas refuse commits, and offsets are still told")

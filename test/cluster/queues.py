@@ -102,6 +102,18 @@ def _():
         assert not members[0]["client_id"].startswith("rollway-peer"), members
 
 
+@scenario("a dead letter may be larger than its topic allows, also at another broker")
+def _():
+    c = queues()
+    c.configure("dead", max_message_bytes=200)
+    join(c[1])
+    session = Session(c[1], 0)
+    c.write("t", ["x" * 1000])
+    same([(0, 1)], session.fetch(), "what is delivered")
+    session.acknowledge((0, REJECT))
+    same(["x" * 1000], until(lambda: values(c.read("dead")), "no dead letter"), "the letters")
+
+
 @scenario("share groups are deleted at their coordinator, wherever their state is")
 def _():
     groups = numbered("g", 4)

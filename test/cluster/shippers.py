@@ -96,6 +96,18 @@ def _():
     same(lines, messages(c), "the lines")
 
 
+@scenario("the first lines make their topic, at whichever node")
+def _():
+    c = Cluster(auto_create_topics_enable="true", default_replication_factor=3, **KEYS)
+    for node in c.brokers:
+        until(lambda: push(node, ["line"])[0] < 300, f"{node} takes no line")
+    same([3], [len(p.replicas) for p in c.settled("logs")], "the replicas")
+    same(3, c.end("logs"), "the end of the log")
+    asked = {"resource_type": 2, "resource_name": "logs", "configuration_keys": ["rollway.search"]}
+    told = c[3].ask("DescribeConfigs", 1, resources=[asked])["results"][0]["configs"]
+    same(["on"], [row["value"] for row in told], "rollway.search")
+
+
 @scenario("too few replicas refuse lines in words")
 def _():
     c = Cluster(**KEYS)

@@ -34,6 +34,9 @@ static void identify_follower(struct rw_fetch *f, const struct rw_request *req)
     f->follower = id >= 0 && rw_conn_kind(req->conn) == RW_LISTENER_BROKERS ? id : -1;
     f->any_replica = id == DEBUGGING_CONSUMER;
     f->follower_epoch = f->version >= 15 ? in->replica_state.replica_epoch : -1;
+    if (f->follower >= 0)
+        atomic_store_explicit(&req->shard->broker->store->followed_us, rw_shard_now_us(req->shard),
+                              memory_order_relaxed);
 }
 
 static void set_limits(struct rw_fetch *f, const struct rw_request *req)

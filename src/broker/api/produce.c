@@ -106,6 +106,21 @@ static int16_t request_error(const struct rw_produce_request *in)
     return RW_KERR_NONE;
 }
 
+/* Another broker's dead letters count as if they had been built here. False: these are none. */
+static bool take_as_own(struct rw_request *req, struct rw_append *a)
+{
+    const struct rw_produce_request *in = req->in;
+    if (!in->unlimited || rw_conn_kind(req->conn) != RW_LISTENER_BROKERS)
+        return false;
+    struct rw_batch *header = rw_arena_alloc(&req->arena, sizeof(*header));
+    if (!header || rw_batch_check(a->bytes, a->n, header) || rw_batch_size(header) != a->n ||
+        (header->attributes & (RW_ATTR_CONTROL | RW_ATTR_TRANSACTIONAL)))
+        return false;
+    a->args.built = header;
+    a->args.internal = true;
+    return true;
+}
+
 /* On the request's shard: what can be done before the partition is asked. False: no memory. */
 static bool produce_check(struct rw_request *req, struct produce *produce,
                           const struct rw_meta_topic *topic, struct produce_item *item)
@@ -113,6 +128,8 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     struct rw_append *a = &item->in.append;
     struct rw_slice bytes = rw_slice(a->bytes, a->n);
     struct rw_recode recode;
+    if (take_as_own(req, a))
+        return true;
     a->args.check =
         rw_partition_precheck(req->shard, topic, bytes, a->args.allow_zstd, &req->arena, &recode);
     if (!recode.needed)

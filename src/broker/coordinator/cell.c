@@ -223,9 +223,25 @@ static void append_batches(struct rw_cell *c, struct rw_partition *p)
     rw_buf_clear(&m->batches);
 }
 
+/* Followers ask all the time. When none does, this broker may be cut off, and it falls silent
+ * before the controller would name another coordinator: its clients then go and look for that one.
+ */
+static bool may_be_deposed(const struct rw_cell *c, const struct rw_partition *p)
+{
+    if (rw_isr_size(&p->part.isr) == 1)
+        return false;
+    const struct rw_broker_config *config = rw_config_broker(c->shard->config);
+    const int64_t heard_us =
+        atomic_load_explicit(&c->shard->broker->store->followed_us, memory_order_relaxed);
+    const int64_t silent_ms =
+        (rw_shard_now_us(c->shard) - (heard_us > c->began_us ? heard_us : c->began_us)) / 1000;
+    return silent_ms > config->session_ms * 2 / 3 && silent_ms > 3 * config->replica_fetch_wait_ms;
+}
+
 static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_cell_ask *a)
 {
-    if ((a->needs_space || a->with_log) && rw_partition_too_few_in_sync(p))
+    if (may_be_deposed(c, p) ||
+        ((a->needs_space || a->with_log) && rw_partition_too_few_in_sync(p)))
         return RW_KERR_COORDINATOR_NOT_AVAILABLE;
     if (c->full && a->needs_space)
         renew_reserve(c, p->log);
@@ -409,6 +425,7 @@ struct rw_cell *rw_cell_new(struct rw_shard *s, const struct rw_cell_kind *kind,
                           .topic_id = topic_id,
                           .index = index,
                           .epoch = epoch,
+                          .began_us = rw_shard_now_us(s),
                           .turn.run = take_turn,
                           .on_log.wake = log_opened,
                           .on_commit.wake = commit_moved,

@@ -8,9 +8,9 @@
  * rw_ask.error:
  *
  *   COORDINATOR_LOAD_IN_PROGRESS  the cell was not ready within 5 seconds
- *   COORDINATOR_NOT_AVAILABLE     no topic yet, no space or memory, the log failed; too few
- * replicas are in sync, or they took more than 5 seconds; canceled NOT_COORDINATOR this broker does
- * not lead the partition (any more), or stops
+ *   COORDINATOR_NOT_AVAILABLE     no topic yet, no space or memory, the log failed; canceled; too
+ *                                 few replicas are in sync, or they are slow or silent
+ *   NOT_COORDINATOR               this broker does not lead the partition (any more), or stops
  *
  * After the last two the ask's records may still have been stored. Handlers use api/ask.h.
  */

@@ -21,9 +21,10 @@ struct rw_cell {
     struct rw_link queue; /* struct rw_ask, not decided yet */
     struct rw_msg turn;
     bool turn_due;
-    bool full;              /* there is no space, or none but the reserve */
-    bool damaged;           /* the last load met damage */
-    atomic_bool retired;    /* it frees itself at its next turn */
+    bool full;           /* there is no space, or none but the reserve */
+    bool damaged;        /* the last load met damage */
+    atomic_bool retired; /* it frees itself at its next turn */
+    int64_t began_us;
     int64_t quiet_until_ms; /* about refused ids */
     struct rw_waiter on_log, on_commit;
     struct rw_timer wakeup;   /* the next deadline; unloaded: the next attempt */

@@ -236,7 +236,8 @@ static void produce_window(struct rw_route_append *a, int32_t leader)
                                                .acks = -1,
                                                .timeout_ms = RW_COMMIT_PATIENCE_MS,
                                                .n_topic_data = 1,
-                                               .topic_data = &topic};
+                                               .topic_data = &topic,
+                                               .unlimited = a->unlimited};
     for (size_t i = a->first; i < a->end; i++)
         rows[topic.n_partition_data++] = (struct rw_produce_request_partition){
             .index = a->index, .records = {.p = a->batches[i].bytes, .n = a->batches[i].n}};

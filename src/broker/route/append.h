@@ -33,7 +33,7 @@ struct rw_route_append {
     int32_t index;
     struct rw_route_batch *batches;
     size_t n;
-    bool unlimited;     /* max.message.bytes does not count, where the leader is this broker */
+    bool unlimited;     /* max.message.bytes does not count */
     int64_t timeout_us; /* no attempt begins later; may be lowered at any time */
     /* On the asking shard, which must not finish stopping before; always later. */
     void (*done)(struct rw_route_append *a);
