@@ -83,9 +83,9 @@ static int find_controllers(struct rw_config *c, struct rw_err *ret_err)
                           "out for a single node");
     if (b->is_controller && b->n_voters > 1)
         return rw_err_set(ret_err, RW_E_INVAL,
-                          "%s names %zu controllers, but Rollway's own controller works alone: name "
-                          "one and give the other nodes process.roles=broker, or run Apache Kafka's "
-                          "controllers",
+                          "%s names %zu controllers, but Rollway's own controller works alone: "
+                          "name one and give the other nodes process.roles=broker, or run "
+                          "Apache Kafka's controllers",
                           key, b->n_voters);
     if (with_id && b->is_controller && b->voters[0].id != b->node_id)
         return rw_err_set(ret_err, RW_E_INVAL,

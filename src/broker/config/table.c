@@ -224,7 +224,8 @@ static const struct rw_config_key table[] = {
     {"rollway.takeover.anyway", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .fallback = "false",
      BROKER(takeover_anyway),
      .doc = "Take over the data directory or the settings of an Apache Kafka although its ACLs, "
-            "policies and users' passwords are not enforced, and its tiered storage is not served."},
+            "policies and users' passwords are not enforced, and its tiered storage is not "
+            "served."},
     {"rollway.disk.warn.percent", RW_SCOPE_BROKER, RW_CONFIG_INT, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "80", RANGE(1, 100),
      BROKER(disk_warn_percent),

@@ -118,6 +118,7 @@ void rw_partitions_start(struct rw_shard *s, bool (*exists)(const struct rw_shar
     rw_journal_recovery_release(store->journal_recovery);
     rw_summaries_release(store->summaries);
     atomic_fetch_add(&store->shards_started, 1);
+    rw_disk_pressure_configure(&s->partitions->disk); /* the image may have other thresholds */
     rw_retention_start(s->partitions);
     rw_cleaner_start(&s->partitions->cleaner, s);
     rw_idle_start(s->partitions);
