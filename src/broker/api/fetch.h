@@ -101,7 +101,7 @@ static inline struct rw_fetch_item *rw_fetch_item_after(const struct rw_fan_item
 
 /* The items that a leg reads, or has read. */
 #define RW_FETCH_EACH(item, leg)                                                                   \
-    for (struct rw_fetch_item *item = rw_fetch_item_after((leg)->first); (item);                   \
+    for (struct rw_fetch_item * (item) = rw_fetch_item_after((leg)->first); (item);                \
          (item) = rw_fetch_item_after(&(item)->base))
 
 /* ---- on the request's shard ---- */

@@ -166,9 +166,9 @@ static void read_items(struct rw_fan_leg *leg)
 static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item)
 {
     int rc = item->code;
-    item->base.error = rc == RW_E_CORRUPT ? (int16_t)RW_KERR_CORRUPT_MESSAGE
-                       : rc == RW_E_RANGE ? (int16_t)RW_KERR_OFFSET_OUT_OF_RANGE
-                                          : (int16_t)RW_KERR_KAFKA_STORAGE_ERROR;
+    item->base.error = (int16_t)(rc == RW_E_CORRUPT ? RW_KERR_CORRUPT_MESSAGE
+                                 : rc == RW_E_RANGE ? RW_KERR_OFFSET_OUT_OF_RANGE
+                                                    : RW_KERR_KAFKA_STORAGE_ERROR);
     const struct rw_partition *p = item->base.partition;
     if (rc == RW_E_RANGE || !p)
         return; /* trimmed or deleted meanwhile */

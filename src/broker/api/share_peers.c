@@ -1,4 +1,4 @@
-/* What brokers ask each other about queues: the other ends of share/exchange.c and remote_task.c. */
+/* What brokers ask each other about queues; see share/exchange.c and share/remote_task.c. */
 #include "base/mem.h"
 #include "broker/api/api.h"
 #include "broker/share/exchange.h"
@@ -120,7 +120,8 @@ void rw_handle_share_task(struct rw_request *req)
                                  : in->kind == RW_SHARE_DEAD_LETTERS && in->n_dead > 0;
     struct task_call *call = makes_sense ? rw_alloc(sizeof(*call)) : NULL;
     if (call)
-        *call = (struct task_call){.guest = {.may_wait = in->may_wait, .done = task_ended}, .req = req};
+        *call =
+            (struct task_call){.guest = {.may_wait = in->may_wait, .done = task_ended}, .req = req};
     struct rw_share_task *t = call ? unpack_task(in) : NULL;
     if (!t || rw_share_run_guest(req->shard, t, &call->guest) != RW_OK) {
         rw_free(call);

@@ -13,7 +13,7 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
 
-#define SWEEP_US 1000000
+#define SWEEP_US    1000000
 #define PEERS_SHARE 4 /* their budget: a quarter of the clients', on top of it */
 
 void rw_limits_init(struct rw_limits *l)

@@ -170,24 +170,24 @@ struct rw_conns {
     struct rw_timer sweep;
     const struct rw_handler_row *handlers[RW_API_KEYS_MAX]; /* the service's, by API key */
     struct rw_refusals refusals;
-    struct rw_link patient; /* requests that could end early, the first parked first */
+    struct rw_link patient;       /* requests that could end early, the first parked first */
     struct rw_link patient_peers; /* the same, but that would free no memory for clients */
-    size_t hurried;         /* what those that were told to will give back */
+    size_t hurried;               /* what those that were told to will give back */
     struct rw_call *free_calls;
     uint32_t n_free_calls;
     struct rw_output spare[32];
     uint32_t n_spare;
     int parties_stopped; /* so many, from the first */
     bool stopping;       /* clients at least */
-    int64_t stop_at_us; /* stopping: when what is left is cut off */
+    int64_t stop_at_us;  /* stopping: when what is left is cut off */
     void (*stopped)(struct rw_shard *s);
 };
 
 RW_MUST int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits);
 /* All connections must be gone. */
 void rw_conns_free(struct rw_shard *s);
-/* Takes over a connection whose sock, listener, kind and gone are set. In any case gone(c) is called on
- * shard 0 in the end. */
+/* Takes over a connection whose sock, listener, kind and gone are set. In any case gone(c) is
+ * called on shard 0 in the end. */
 void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c);
 /* No new requests; what is in flight is answered within grace_us; then stopped(s). */
 void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s));

@@ -1,7 +1,8 @@
 /*
  * Who is at the other end of a connection. The listener tells it, except for the brokers' listener,
  * which serves clients too: there the client id of the first request does. Those few bytes are
- * received outside of any budget, so that a follower is recognised when clients have used up theirs.
+ * received outside of any budget, so that a follower is recognised when clients have used up
+ * theirs.
  */
 #include <string.h>
 #include "base/bytes.h"
@@ -54,9 +55,10 @@ static bool admit_client(struct rw_conn *c)
     join(c, RW_PARTY_CLIENTS);
     if (c->is_over_limit) {
         rw_metric_add(c->shard->metrics, RW_METRIC_CONNECTIONS_REJECTED, 1);
-        rw_conn_refused(c, &(struct rw_refusal){
-                               "closed: too many connections",
-                               "see max.connections, max.connections.per.ip and ulimit -n", -1, -1});
+        rw_conn_refused(
+            c, &(struct rw_refusal){"closed: too many connections",
+                                    "see max.connections, max.connections.per.ip and ulimit -n", -1,
+                                    -1});
     }
     if (c->is_over_limit || conns->stopping)
         rw_conn_abort(c, NULL);

@@ -64,8 +64,7 @@ static const char *advice(const struct rw_conn *c, const struct rw_request_heade
 static bool refuse_request(struct rw_conn *c, const char *why, const struct rw_request_header *h)
 {
     rw_metric_add(c->shard->metrics, RW_METRIC_BAD_FRAMES, 1);
-    rw_conn_refused(
-        c, &(struct rw_refusal){why, advice(c, h), h->api_key, h->api_version});
+    rw_conn_refused(c, &(struct rw_refusal){why, advice(c, h), h->api_key, h->api_version});
     rw_conn_abort(c, NULL);
     return false;
 }

@@ -147,7 +147,7 @@ bool rw_share_trip_pack_answer(const struct rw_share_trip *t,
                                struct rw_share_exchange_response *out)
 {
     const struct rw_share_exchange *x = &t->exchange;
-    out->error_code = t->is_lost ? (int16_t)RW_KERR_NOT_COORDINATOR : x->error;
+    out->error_code = (int16_t)(t->is_lost ? RW_KERR_NOT_COORDINATOR : x->error);
     out->lock_ms = x->lock_ms;
     out->read_committed = x->read_committed;
     out->parts = array_of(t->arena, x->n_parts, sizeof(*out->parts));

@@ -36,4 +36,5 @@ void rw_share_trip_cancel(struct rw_share_trip *t);
 
 /* At the other broker: the request as an exchange in t->arena, and back. False: no memory. */
 bool rw_share_trip_unpack(struct rw_share_trip *t, const struct rw_share_exchange_request *in);
-bool rw_share_trip_pack_answer(const struct rw_share_trip *t, struct rw_share_exchange_response *out);
+bool rw_share_trip_pack_answer(const struct rw_share_trip *t,
+                               struct rw_share_exchange_response *out);

@@ -53,7 +53,8 @@ void rw_share_runner_delegate(struct rw_share_runner *r, int32_t broker)
     const struct rw_share_task *t = r->task;
     struct rw_shard *s = r->shard;
     struct errand *e = rw_zalloc(sizeof(*e));
-    struct rw_share_task_request_entry *dead = e ? rw_arena_array(&e->arena, t->n + 1, sizeof(*dead)) : NULL;
+    struct rw_share_task_request_entry *dead =
+        e ? rw_arena_array(&e->arena, t->n + 1, sizeof(*dead)) : NULL;
     if (!dead) {
         rw_free(e);
         rw_share_runner_finish(r, RW_E_NOMEM);
@@ -80,14 +81,14 @@ void rw_share_runner_delegate(struct rw_share_runner *r, int32_t broker)
                                                   .n_dead = (int32_t)t->n,
                                                   .dead = dead};
     e->runner = r;
-    e->ask = (struct rw_route_ask){
-        .broker = broker,
-        .lane = is_scan && !r->may_wait ? RW_LANE_COORDINATORS : RW_LANE_ALONE,
-        .api_key = RW_API_SHARE_TASK,
-        .request = &request,
-        .arena = &e->arena,
-        .timeout_us = RW_SHARE_TASK_WAIT_US + RW_ROUTE_WRITE_TIMEOUT_US,
-        .done = leader_answered};
+    e->ask = (struct rw_route_ask){.broker = broker,
+                                   .lane = is_scan && !r->may_wait ? RW_LANE_COORDINATORS
+                                                                   : RW_LANE_ALONE,
+                                   .api_key = RW_API_SHARE_TASK,
+                                   .request = &request,
+                                   .arena = &e->arena,
+                                   .timeout_us = RW_SHARE_TASK_WAIT_US + RW_ROUTE_WRITE_TIMEOUT_US,
+                                   .done = leader_answered};
     rw_cells_hold(s);
     rw_route_ask(s, &e->ask);
     e->ask.request = NULL;
