@@ -155,6 +155,10 @@ def _():
             f.write(b"damage")
         b.start()
         b.says("cannot read or write a coordinator's log.*partition=0.*corrupt")
+        with b.client() as c:
+            listed = c.ask("ListGroups", 4)
+        same(0, listed["error_code"], "ListGroups")
+        same([OFFSETS + "-0"], [one.split()[0] for one in listed["left_out"]], "what is left out")
         cases = (("Heartbeat", beat("g", "m", 1), "NONE"),
                  ("SyncGroup", sync("g", "m", 1), "REBALANCE_IN_PROGRESS"),
                  ("OffsetFetch", {"group_id": "g"}, "COORDINATOR_LOAD_IN_PROGRESS"))

@@ -6,7 +6,7 @@ from group_requests import commit, enter, pulse
 from kit.clients import Reader, Writer, check
 from kit.cluster import SPREAD, Cluster, errors
 from kit.relays import Relays
-from kit.run import main, note, same, scenario, stays, step, until
+from kit.run import main, same, scenario, stays, step, until
 
 OFFSETS = "__consumer_offsets"
 
@@ -94,7 +94,22 @@ def _():
     commit_surely(c, "g", 2)
     got = old.ask("OffsetFetch", 7, group_id="g", topics=[{"name": "t", "partition_indexes": [0]}])
     assert errors(got), f"the answer behind the cut is {got}"
-    note(errors(got)[0])
+
+
+@scenario("a coordinator is silent while no follower fetches")
+def _():
+    c = Cluster(network=Relays(), replica_lag_time_max_ms=600000)
+    c.create("t")
+    commit_surely(c, "g", 1)
+    c.settled(OFFSETS)
+    node = c.coordinator("g")
+    c.network.cut(node, [n for n in c.brokers if n is not node], ["INNER"])
+    until(
+        lambda: errors(node.ask("OffsetFetch", 7, group_id="g")),
+        "it goes on answering",
+    )
+    c.mend(late=True)
+    same({0: 1}, c.committed("g", "t", [0]), "the offset when the followers are back")
 
 
 @scenario("too few replicas refuse commits, and offsets are still told")

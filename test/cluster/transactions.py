@@ -132,6 +132,22 @@ def _():
     same([b"a"], read_committed(Anywhere(c), "t"), "the committed records")
 
 
+@scenario("a list of transactions names the coordinators that it lacks")
+def _():
+    c = Cluster(transaction_state_log_replication_factor=1, transaction_state_log_min_isr=1)
+    names = numbered("id", 6)
+    homes = {name: c.coordinator(name, transactions=True) for name in names}
+    for name, node in homes.items():
+        surely(Producer(node, name).init)
+    gone = homes[names[0]]
+    gone.stop()
+    c.formed()
+    done = c.running()[0].rollway("txn", "list")
+    same(7, done.returncode, "the exit status")
+    same([n for n in names if homes[n] is not gone], [n for n in names if n in done.stdout], "ids")
+    same(1, done.stderr.count("has no leader"), "what is told: " + done.stderr)
+
+
 class Copier(Client):
     """Copies `source` to `copy` exactly once, as librdkafka's manual describes it."""
 
