@@ -80,10 +80,8 @@ void rw_sim_loop_notify(struct rw_loop *loop, struct rw_sim_source *s)
 
 static void poll_sources(struct rw_sim_loop *l)
 {
-    struct rw_link due;
-    rw_list_init(&due);
-    rw_list_push_all(&due, &l->ready);
-    for (struct rw_link *link; (link = rw_list_pop(&due));) {
+    rw_list_push_all(&l->polled, &l->ready);
+    for (struct rw_link *link; (link = rw_list_pop(&l->polled));) {
         struct rw_sim_source *s = RW_CONTAINER(link, struct rw_sim_source, link);
         s->poll(s);
     }
@@ -154,5 +152,6 @@ void rw_sim_loop_init(struct rw_sim_loop *l, struct rw_sim_process *p)
                               .turn = {.run = take_turn, .process = p}};
     rw_list_init(&l->hooks);
     rw_list_init(&l->ready);
+    rw_list_init(&l->polled);
     wake_loop(l);
 }

@@ -16,6 +16,7 @@ struct rw_sim_loop {
     struct rw_post *first_post, *last_post;
     struct rw_timers timers;
     struct rw_link hooks, ready;
+    struct rw_link polled; /* in this turn; not on a stack, which a death leaves behind */
     bool is_turning, is_stopped;
     int64_t stall_us_max; /* now and then its thread gets no core for so long; 0: never */
     void (*turned)(struct rw_sim_loop *l); /* after each turn; may be NULL */
