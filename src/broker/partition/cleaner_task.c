@@ -67,6 +67,7 @@ static int begin_if_due(struct task *t)
     const struct rw_compaction_args args = {
         .below = backlog.below,
         .unseen = p->part.end - p->part.everywhere,
+        .keeps_epochs = rw_config_broker(p->shard->config)->is_clustered,
         .map_bytes =
             settings->map_bytes > 0 ? (size_t)(settings->map_bytes / settings->threads) : 0,
         .map_load_factor = settings->map_load_factor,

@@ -36,6 +36,7 @@ struct rw_compaction_args {
     /* So many offsets at the end of the log are missing on some replica. Tombstones and markers
      * among them stay whatever their age: that replica may have what they delete or end. */
     int64_t unseen;
+    bool keeps_epochs; /* there are other replicas: each leader epoch still begins where it did */
     size_t map_bytes;
     double map_load_factor;
     size_t io_bytes; /* size of reads and of writes */

@@ -7,6 +7,8 @@
  *   tombstone                          gets a delete horizon; goes in a pass after that time
  *   marker                             the same, once no batch of its transaction is left
  *   last batch of a live producer      its header stays: it holds epoch and sequence
+ *   first batch of a leader epoch      its header stays, or all of a marker: replicas compare their
+ *                                      logs by where epochs begin, and learn that from the batches
  *   marker that fences a live producer stays
  *   last batch of a group              its header stays: readers must reach the segment's end
  *
@@ -50,20 +52,23 @@ static int compare_offsets(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-int rw_filter_set_producers(struct rw_filter *f, const struct rw_producers *live)
+int rw_filter_set_headers(struct rw_filter *f, const struct rw_producers *live,
+                          const struct rw_epochs *epochs)
 {
-    f->last_batches = rw_alloc_array(live->n + 1, sizeof(*f->last_batches));
-    if (!f->last_batches)
+    f->headers = rw_alloc_array(live->n + epochs->n + 1, sizeof(*f->headers));
+    if (!f->headers)
         return RW_E_NOMEM;
     for (size_t i = 0; i < live->cap; i++) {
         const struct rw_producer *p = live->slots[i];
         if (p && p->batches_n)
-            f->last_batches[f->last_batches_n++] = p->batches[p->batches_n - 1].last_offset;
+            f->headers[f->headers_n++] = p->batches[p->batches_n - 1].last_offset;
         else if (p && add_producer(f, (struct producer){p->id, p->epoch, false}))
             return RW_E_NOMEM;
     }
-    f->last_batches[f->last_batches_n++] = INT64_MAX;
-    qsort(f->last_batches, f->last_batches_n, sizeof(*f->last_batches), compare_offsets);
+    for (size_t i = 0; i < epochs->n; i++)
+        f->headers[f->headers_n++] = epochs->at[i].start;
+    f->headers[f->headers_n++] = INT64_MAX;
+    qsort(f->headers, f->headers_n, sizeof(*f->headers), compare_offsets);
     return RW_OK;
 }
 
@@ -73,7 +78,7 @@ void rw_filter_deinit(struct rw_filter *f)
     for (size_t at = 0; (p = rw_map_next(&f->producers, &at));)
         rw_free(p);
     rw_map_deinit(&f->producers);
-    rw_free(f->last_batches);
+    rw_free(f->headers);
     rw_key_map_deinit(&f->map);
     rw_txn_index_deinit(&f->aborted);
     rw_records_deinit(&f->records);
@@ -87,18 +92,18 @@ bool rw_filter_is_aborted(const struct rw_filter *f, const struct rw_batch *b)
            rw_txn_index_covers(&f->aborted, b->producer_id, b->base_offset);
 }
 
-static int64_t next_last_batch(struct rw_filter *f, int64_t offset)
+static int64_t next_header(struct rw_filter *f, int64_t offset)
 {
-    while (f->last_batches[f->last_batches_at] < offset)
-        f->last_batches_at++;
-    return f->last_batches[f->last_batches_at];
+    while (f->headers[f->headers_at] < offset)
+        f->headers_at++;
+    return f->headers[f->headers_at];
 }
 
 int64_t rw_filter_next_needed(struct rw_filter *f, int64_t offset)
 {
     if (offset < f->map.from || offset >= f->map.below)
         return offset;
-    const int64_t record = rw_key_map_next(&f->map, offset), header = next_last_batch(f, offset);
+    const int64_t record = rw_key_map_next(&f->map, offset), header = next_header(f, offset);
     return record < header ? record : header;
 }
 
@@ -146,7 +151,7 @@ static int judge_data(struct rw_filter *f, const struct rw_batch *b, struct verd
         /* The clock of a tombstone starts when the older values of its key are gone. */
         v->needs_horizon |= stays && !r.value.p && last < f->map.below;
     }
-    v->needs_header |= next_last_batch(f, b->base_offset) <= last;
+    v->needs_header |= next_header(f, b->base_offset) <= last;
     if (rc || !(b->attributes & RW_ATTR_TRANSACTIONAL) || !(v->records || v->needs_header))
         return rc;
     struct producer *p = find_producer(f, b->producer_id);
@@ -159,8 +164,8 @@ static int judge_data(struct rw_filter *f, const struct rw_batch *b, struct verd
 static void judge_marker(struct rw_filter *f, const struct rw_batch *b, struct verdict *v)
 {
     struct producer *p = find_producer(f, b->producer_id);
-    const bool is_needed =
-        b->producer_id < 0 || (p && (p->txn_has_batches || p->fencing_epoch == b->producer_epoch));
+    const bool is_needed = b->producer_id < 0 || next_header(f, b->base_offset) == b->base_offset ||
+                           (p && (p->txn_has_batches || p->fencing_epoch == b->producer_epoch));
     v->needs_horizon = !is_needed && b->records_count && !is_expired(f, b);
     v->needs_header |= is_needed || v->needs_horizon;
     v->records = v->needs_header ? b->records_count : 0;

@@ -3,6 +3,7 @@
 
 #include "base/map.h"
 #include "log/compact/key_map.h"
+#include "log/epochs.h"
 #include "log/producers.h"
 #include "log/txn_index.h"
 
@@ -16,14 +17,16 @@ struct rw_filter {
     int64_t next_horizon_ms; /* the earliest that something kept waits for; begins as INT64_MAX */
 
     struct rw_map producers;
-    int64_t *last_batches; /* the last offset that each live producer wrote, ascending */
-    size_t last_batches_n, last_batches_at;
+    /* Ascending: the last offset that each live producer wrote, and the first of each epoch. */
+    int64_t *headers;
+    size_t headers_n, headers_at;
     struct rw_records records;
     struct rw_buf stays; /* a byte for each record of the current batch */
     struct rw_builder builder;
 };
 
-RW_MUST int rw_filter_set_producers(struct rw_filter *f, const struct rw_producers *live);
+RW_MUST int rw_filter_set_headers(struct rw_filter *f, const struct rw_producers *live,
+                                  const struct rw_epochs *epochs);
 void rw_filter_deinit(struct rw_filter *f);
 
 bool rw_filter_is_aborted(const struct rw_filter *f, const struct rw_batch *b);

@@ -23,7 +23,10 @@ static int prepare_filter(struct rw_compaction *c)
     if (!rc)
         rc = rw_log_aborted(log, base, c->args.below, &f->aborted);
     rw_producers_expire(&log->producers, f->now_ms, log->config.producer_expiry_ms);
-    return rc ? rc : rw_filter_set_producers(f, &log->producers);
+    const struct rw_epochs none = {0};
+    return rc ? rc
+              : rw_filter_set_headers(f, &log->producers,
+                                      c->args.keeps_epochs ? &log->epochs : &none);
 }
 
 static int hold_sources(struct rw_compaction *c)

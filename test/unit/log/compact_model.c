@@ -76,7 +76,8 @@ void model_write(struct model *m, int producer, const char *keys)
         model_wait(m, 1);
     }
     assert_int_equal(rw_builder_finish(&b, &batch), RW_OK);
-    const struct rw_append_args args = {.as_leader = true, .now_ms = model_now(m)};
+    const struct rw_append_args args = {
+        .leader_epoch = m->leader_epoch, .as_leader = true, .now_ms = model_now(m)};
     assert_int_equal(rw_log_append(m->log, b.finished->p, batch.n, &args, &info), RW_OK);
     assert_false(info.duplicate);
     rw_builder_deinit(&b);

@@ -21,7 +21,7 @@ struct model {
         enum fate fate;
         int64_t timestamp;
     } written[OFFSETS_MAX];
-    int32_t sequence[PRODUCERS];
+    int32_t sequence[PRODUCERS], leader_epoch;
     void (*between_steps)(struct model *m);
 };
 

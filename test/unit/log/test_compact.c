@@ -126,6 +126,25 @@ static void a_full_disk_and_read_errors_leave_the_log_online(void **state)
 
 /* ---- single cases ---- */
 
+/* A replica that has another record at offset 1 finds that out only by where epoch 0 ends. */
+static void an_epoch_begins_where_it_did_when_it_is_read_from_the_batches(void **state)
+{
+    struct model *m = *state;
+    int32_t epoch;
+    int64_t end;
+    m->args.keeps_epochs = true;
+    model_write(m, PLAIN, "a");
+    m->leader_epoch = 1;
+    model_write(m, PLAIN, "b");
+    model_write(m, PLAIN, "b");
+    model_roll(m);
+    assert_int_equal(compact_and_check(m).records, 2);
+    reopen(m, false);
+    rw_log_epoch_end(m->log, 0, &epoch, &end);
+    assert_int_equal(end, 1);
+    assert_int_equal(model_check(m, m->log).empty_batches, 1);
+}
+
 static void a_tombstone_goes_after_its_horizon_without_new_records(void **state)
 {
     struct model *m = *state;
@@ -311,6 +330,7 @@ int main(void)
         cmocka_unit_test(random_histories_match_the_model),
         cmocka_unit_test(a_crash_at_every_step_loses_nothing),
         cmocka_unit_test(a_full_disk_and_read_errors_leave_the_log_online),
+        CASE(an_epoch_begins_where_it_did_when_it_is_read_from_the_batches),
         CASE(a_tombstone_goes_after_its_horizon_without_new_records),
         CASE(markers_outlive_their_data_and_then_go),
         CASE(a_producer_is_known_when_all_its_records_are_gone),
