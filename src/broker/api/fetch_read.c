@@ -45,6 +45,17 @@ static bool check_divergence(struct rw_fetch_item *item, const struct rw_partiti
     return item->diverges;
 }
 
+/* Of an epoch that ends at the log start, the log has forgotten where it really ended: a follower
+ * that was away may have records there that were never committed. It has to begin anew. */
+static bool is_beyond_comparing(const struct rw_fetch *f, const struct rw_fetch_item *item,
+                                const struct rw_partition *p)
+{
+    const struct rw_part_follower *follower = rw_isr_follower(&p->part.isr, f->follower);
+    return follower && !follower->in_sync && !follower->proposed && item->last_epoch >= 0 &&
+           item->last_epoch < p->part.leader_epoch && item->diverging_end <= p->part.start &&
+           p->part.start > 0;
+}
+
 /* Its log is a prefix of ours, and durable up to the offset that it asks for. */
 static void count_follower(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
@@ -75,7 +86,8 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     /* First of all: an offset beyond the end may be one that was cut off, which the epoch tells. */
     if (check_divergence(item, p))
         return false;
-    if (item->offset < p->part.start || item->offset > p->part.end) {
+    if (item->offset < p->part.start || item->offset > p->part.end ||
+        is_beyond_comparing(f, item, p)) {
         item->base.error = RW_KERR_OFFSET_OUT_OF_RANGE;
         return false;
     }
