@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "sim/clients/client.h"
 
 static int64_t least(int64_t a, int64_t b)
 {
@@ -223,7 +224,9 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
     RW_SIM_CHECK(!(part->offline) || n->was_starved, "%s-%d is offline", p->topic, p->index);
-    if (!(part->recovered) || (part->offline))
+    if (part->offline && rw_sim_is_finishing() && !n->is_starved)
+        rw_sim_node_stop(n); /* as its operator is told to */
+    if (!part->recovered || part->offline)
         return;
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];

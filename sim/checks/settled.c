@@ -38,14 +38,29 @@ static const char *why_replica_unsettled(const struct rw_sim_history *h,
     return NULL;
 }
 
+static const char *why_out_of_sync(const struct rw_sim_history *h,
+                                   const struct rw_meta_partition *m)
+{
+    const struct rw_partition *leader = m->leader < 0 ? NULL : rw_sim_replica_at(m->leader, h);
+    for (int32_t i = 0; leader && i < leader->part.isr.n_followers; i++) {
+        const struct rw_part_follower *f = &leader->part.isr.followers[i];
+        if (!f->in_sync)
+            return BECAUSE("%d is not in sync with %s; its leader has it at %" PRId64 " of %" PRId64
+                           ", with the broker epoch %" PRId64 " of %" PRId64 "%s, proposal %d",
+                           f->id, h->name, f->end, leader->part.end, f->broker_epoch, f->live_epoch,
+                           f->keeps_up ? ", keeping up" : "", leader->part.isr.proposal);
+    }
+    return BECAUSE("%s has the leader %d and %d of %d replicas in sync", h->name, m->leader,
+                   m->n_isr, m->n_replicas);
+}
+
 static const char *why_topic_unsettled(enum rw_sim_topic topic, const struct rw_meta_topic *t)
 {
     for (int32_t i = 0; t && i < t->n_partitions; i++) {
         const struct rw_meta_partition *m = &t->partitions[i];
         const struct rw_sim_history *h = rw_sim_history(topic, t->id, i);
         if (m->leader < 0 || m->n_isr != m->n_replicas || m->n_replicas > rw_sim_plan.replicas)
-            return BECAUSE("%s has the leader %d and %d of %d replicas in sync", h->name, m->leader,
-                           m->n_isr, m->n_replicas);
+            return why_out_of_sync(h, m);
         if (h->decided != h->end)
             return BECAUSE("%s has an open transaction at %" PRId64, h->name, h->decided);
         for (int node = 1; node <= rw_sim_plan.n_brokers; node++)
