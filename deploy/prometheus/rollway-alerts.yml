@@ -36,6 +36,69 @@ groups:
             Writing to their disk failed. The broker's log and dmesg name the cause. When the disk is sound, restart the
             broker: it reads what is really there. See Durability in docs/operations.md.
 
+      - alert: RollwayPartitionsLeaderless
+        expr: rollway_cluster_unavailable_partitions > rollway_kafka_partitions_offline
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} knows {{ $value }} partitions without a leader'
+          description: >-
+            Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` names them.
+
+      - alert: RollwayUnderMinInSync
+        expr: rollway_replica_under_min_isr_partitions > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} partitions on {{ $labels.instance }} refuse writes with acks=all'
+          description: >-
+            Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` names them.
+
+      - alert: RollwayUnderReplicated
+        expr: rollway_kafka_under_replicated_replicas > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} partitions on {{ $labels.instance }} lack replicas in sync'
+          description: >-
+            A broker is down or does not keep up; one more failure may stop writes. Do not restart another one now.
+
+      - alert: RollwayFollowerFallsBehind
+        expr: rollway_replica_follower_lag_max > 100000 and deriv(rollway_replica_follower_lag_max[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A follower of {{ $labels.instance }} falls further behind'
+          description: >-
+            It copies more slowly than producers write. Look at its disk and at the network between the brokers.
+
+      - alert: RollwayLeadersFlap
+        expr: sum by (job, instance) (changes(rollway_replica_elections_won_total[30m])) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} takes over partitions again and again'
+          description: >-
+            Another broker keeps losing its session. The controller's log says which; look at its load and its network.
+
+      - alert: RollwayControllerSilent
+        expr: rollway_cluster_metadata_age_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} does not hear from the controller'
+          description: >-
+            Without it no leader moves and no topic changes. Is the controller running, and can this broker reach it?
+
+      - alert: RollwayDamageFound
+        expr: increase(rollway_storage_damaged_batches_total[1h]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged batches'
+          description: >-
+            Its disk changes data. The broker's log names the partitions, and whether other replicas have repaired them.
+
       - alert: RollwayWritesRefused
         expr: rollway_storage_disk_free_space_alert == 2
         for: 1m
@@ -71,7 +134,7 @@ groups:
       - alert: RollwayRequestErrors
         expr: >-
           sum by (job, instance, rollway_request, rollway_error)
-          (rate(rollway_kafka_request_errors_total{rollway_request=~"produce|consume",rollway_error!~"OFFSET_OUT_OF_RANGE|UNKNOWN_TOPIC_OR_PARTITION"}[5m])) > 0.1
+          (rate(rollway_kafka_request_errors_total{rollway_request=~"produce|consume",rollway_error!~"OFFSET_OUT_OF_RANGE|UNKNOWN_TOPIC_OR_PARTITION|NOT_LEADER_OR_FOLLOWER|FENCED_LEADER_EPOCH"}[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:

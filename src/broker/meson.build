@@ -168,6 +168,7 @@ broker_lib = static_library('rw_broker',
   # gauges
   'gauges/replicas.c',
   'gauges/lag.c',
+  'gauges/remote_lag.c',
 
   # api
   'api/ask.c',

@@ -240,20 +240,11 @@ static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
 
 static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each)
 {
-    const struct rw_meta *meta = s->view ? &s->view->meta : NULL;
-    int rc = each && meta && s->partitions ? rw_gauges_measure_replicas(s, sum) : RW_OK;
+    int rc = rw_gauges_measure(s, sum, each);
     if (rc == RW_OK)
         rc = rw_groups_measure(s, sum);
     rw_txn_measure(s, sum);
     rw_search_engine_measure(s, sum);
-    if (!meta || s->index != 0)
-        return rc;
-    rw_metric_set(sum, RW_METRIC_CLUSTER_BROKERS, (int64_t)meta->n_brokers);
-    rw_metric_set(sum, RW_METRIC_CLUSTER_TOPICS, (int64_t)meta->by_name.n);
-    rw_metric_set(sum, RW_METRIC_CLUSTER_PARTITIONS, (int64_t)meta->n_partitions);
-    for (size_t i = 0; i < meta->n_brokers && rc == RW_OK; i++)
-        rc = rw_metrics_broker(sum, meta->brokers[i].id, meta->brokers[i].host,
-                               meta->brokers[i].port);
     return rc;
 }
 

@@ -84,12 +84,13 @@ def _():
         same(sorted(places(everything), reverse=True), places(everything), "their order")
         same(everything[:7], search(node, "* | limit 7"), "the newest")
         same(everything[::-1][:7], search(node, "* | limit 7", order="oldest"), "the oldest")
-        same([8990, 8980, 8970], numbers(search(node, "level:error | sort by n desc | limit 3")))
+        largest = search(node, "level:error | sort by n desc | limit 3")
+        same([8990, 8980, 8970], numbers(largest), "sorted by a field")
         same([47, 50, 53], sorted(numbers(search(node, "n:50 | context 1"))), "with context")
         step(f"groups at {node}")
         same([900], [g["count"] for g in search(node, "level:error | count")], "a count")
         (g,) = search(node, "* | stats sum(n) as s, count_uniq(user) as users, max(n) as m")
-        same((sum(range(9000)), 7, 8999), (g["s"], g["users"], g["m"]), "statistics")
+        same((sum(range(9000)), 7, 8999), tuple(g["stats"].values()), "statistics")
         same(9000, len(search(node, "* | count by n")), "many groups")
         top = search(node, "* | count by user | filter count:>1285")
         same(5, len(top), "a filter on the sums, not on their parts")
@@ -157,7 +158,7 @@ def _():
     c.create("logs", ((1, 2, 3),) * 3)
     fill(c, 9000, "x" * 100)
     for node in c.brokers:
-        until(lambda: node.metrics()["rollway_search_index_bytes"] > 0, f"{node} has no index")
+        until(lambda: node.metric("rollway_search_index_bytes") > 0, f"{node} has no index")
 
 
 main()

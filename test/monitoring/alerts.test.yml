@@ -116,3 +116,80 @@ tests:
           - {labels: 'ALERTS{alertname="RollwayLoggerLoses", alertstate="firing", application="orders", appender="file", severity="critical"}', value: 1}
       - expr: ALERTS{alertname="RollwayLoggerLoses", alertstate="firing"}
         eval_time: 30m
+
+  - name: a cluster in trouble, and one that had a short election
+    interval: 1m
+    input_series:
+      - {series: 'rollway_kafka_partitions_offline{job="r", instance="a"}', values: '0x60'}
+      - {series: 'rollway_kafka_partitions_offline{job="r", instance="b"}', values: '0x60'}
+      - {series: 'rollway_cluster_unavailable_partitions{job="r", instance="a"}', values: '2x60'}
+      - {series: 'rollway_cluster_unavailable_partitions{job="r", instance="b"}', values: '0x39 2 0x19'}
+      - {series: 'rollway_replica_under_min_isr_partitions{job="r", instance="a"}', values: '2x60'}
+      - {series: 'rollway_replica_under_min_isr_partitions{job="r", instance="b"}', values: '0x39 2 0x19'}
+      - {series: 'rollway_kafka_under_replicated_replicas{job="r", instance="a"}', values: '2x60'}
+      - {series: 'rollway_kafka_under_replicated_replicas{job="r", instance="b"}', values: '0x39 2 0x19'}
+      - {series: 'rollway_replica_follower_lag_max{job="r", instance="a"}', values: '200000+1000x60'}
+      - {series: 'rollway_replica_follower_lag_max{job="r", instance="b"}', values: '0x39 2 0x19'}
+      - {series: 'rollway_replica_elections_won_total{job="r", instance="a"}', values: '0+3x60'}
+      - {series: 'rollway_replica_elections_won_total{job="r", instance="b"}', values: '0x29 2x30'}
+      - {series: 'rollway_cluster_metadata_age_seconds{job="r", instance="a"}', values: '0+60x60'}
+      - {series: 'rollway_cluster_metadata_age_seconds{job="r", instance="b"}', values: '0x39 2 0x19'}
+      - {series: 'rollway_storage_damaged_batches_total{job="r", instance="a"}', values: '0+1x60'}
+      - {series: 'rollway_storage_damaged_batches_total{job="r", instance="b"}', values: '0x60'}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: RollwayPartitionsLeaderless
+        exp_alerts:
+          - exp_labels: {severity: critical, job: r, instance: a}
+            exp_annotations:
+              summary: a knows 2 partitions without a leader
+              description: >-
+                Nobody can read or write them. Start a broker that had them in sync; `rollway cluster health` names them.
+      - eval_time: 40m
+        alertname: RollwayUnderMinInSync
+        exp_alerts:
+          - exp_labels: {severity: critical, job: r, instance: a}
+            exp_annotations:
+              summary: 2 partitions on a refuse writes with acks=all
+              description: >-
+                Fewer replicas are in sync than min.insync.replicas. Bring the other brokers back; `rollway cluster health` names them.
+      - eval_time: 40m
+        alertname: RollwayUnderReplicated
+        exp_alerts:
+          - exp_labels: {severity: warning, job: r, instance: a}
+            exp_annotations:
+              summary: 2 partitions on a lack replicas in sync
+              description: >-
+                A broker is down or does not keep up; one more failure may stop writes. Do not restart another one now.
+      - eval_time: 40m
+        alertname: RollwayFollowerFallsBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: r, instance: a}
+            exp_annotations:
+              summary: A follower of a falls further behind
+              description: >-
+                It copies more slowly than producers write. Look at its disk and at the network between the brokers.
+      - eval_time: 40m
+        alertname: RollwayLeadersFlap
+        exp_alerts:
+          - exp_labels: {severity: warning, job: r, instance: a}
+            exp_annotations:
+              summary: a takes over partitions again and again
+              description: >-
+                Another broker keeps losing its session. The controller's log says which; look at its load and its network.
+      - eval_time: 40m
+        alertname: RollwayControllerSilent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: r, instance: a}
+            exp_annotations:
+              summary: a does not hear from the controller
+              description: >-
+                Without it no leader moves and no topic changes. Is the controller running, and can this broker reach it?
+      - eval_time: 40m
+        alertname: RollwayDamageFound
+        exp_alerts:
+          - exp_labels: {severity: warning, job: r, instance: a}
+            exp_annotations:
+              summary: a has found damaged batches
+              description: >-
+                Its disk changes data. The broker's log names the partitions, and whether other replicas have repaired them.

@@ -116,6 +116,7 @@ static void log_dirs_disk_measured(struct rw_job *job)
     out->results = dir;
     out->n_results = 1;
     const char *absolute = q->req->shard->broker->data_dir;
+    dir->is_cordoned = rw_partitions_disk_full(q->req->shard);
     dir->log_dir = rw_str(absolute ? absolute : log_dir(q->req));
     if (!add_topics(q, dir)) {
         rw_api_no_memory(q->req);

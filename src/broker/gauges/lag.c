@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
+#include "broker/metadata/view.h"
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions.h"
 
@@ -53,6 +54,7 @@ void rw_gauges_free(struct rw_gauges *g)
 struct survey {
     struct rw_shard *shard;
     struct rw_msg *then;
+    struct rw_metrics *sum;
     struct rw_job job;
     struct rw_backlog *backlogs;
     size_t n, cap;
@@ -79,10 +81,22 @@ static void reuse_last_result(const struct rw_shard *s, struct rw_backlog *b)
     }
 }
 
+/* A follower in sync knows the high watermark as well as a scrape needs it. */
+static bool is_in_sync(const struct rw_partition *p)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    const struct rw_meta_partition *m =
+        t && p->index < t->n_partitions ? &t->partitions[p->index] : NULL;
+    for (int32_t i = 0; m && i < m->n_isr; i++)
+        if (m->isr[i] == rw_config_broker(p->shard->config)->node_id)
+            return true;
+    return false;
+}
+
 static void measure_commit(struct survey *v, struct rw_position_row *c)
 {
     struct rw_partition *p = rw_partition_find(v->shard, c->topic_id, c->partition);
-    if (!p || rw_partition_error(p))
+    if (!p || rw_partition_log_error(p) || !is_in_sync(p))
         return;
     const int64_t from = c->offset > p->part.start ? c->offset : p->part.start;
     const int64_t end = p->part.high_watermark;
@@ -195,7 +209,10 @@ static void finish_survey(struct rw_job *job)
         v->backlogs[i].commit->lag_seconds = age_seconds(&v->backlogs[i], now_ms);
         rw_partition_release(v->backlogs[i].partition);
     }
-    rw_shard_send(v->shard, v->then);
+    if (v->shard->index == 0) /* the last one */
+        rw_gauges_ask_leaders(v->shard, v->sum, v->then);
+    else
+        rw_shard_send(v->shard, v->then);
     rw_free(v);
 }
 
@@ -206,7 +223,7 @@ void rw_gauges_measure_lag(struct rw_shard *s, struct rw_metrics *sum, struct rw
         rw_shard_send(s, then);
         return;
     }
-    *v = (struct survey){s, then, .job = {.work = read_timestamps, .done = finish_survey}};
+    *v = (struct survey){s, then, sum, .job = {.work = read_timestamps, .done = finish_survey}};
     for (size_t i = 0; i < sum->groups.commits.n; i++)
         measure_commit(v, &sum->groups.commits.rows[i]);
     if (v->n > 0)

@@ -134,6 +134,7 @@ static void fail_as_ahead(struct rw_uplink *u)
 /* Hands the whole batches below the high watermark to the shards. */
 static void take_records(struct rw_uplink *u, const struct rw_fetch_response_partition *p)
 {
+    u->follower.heard_us = rw_mono_us(u->zero->env->clock);
     struct rw_follower *f = &u->follower;
     struct rw_news *news = &u->news;
     struct rw_slice rest = rw_slice(p->records.p, p->records.n > 0 ? (size_t)p->records.n : 0);
@@ -341,4 +342,10 @@ void rw_follow_start(struct rw_uplink *u)
     f->next_voter = 1;
     f->trouble = RW_E_AGAIN;
     rw_follow_on(u);
+}
+
+int64_t rw_link_silence_us(const struct rw_shard *zero)
+{
+    const int64_t heard_us = zero->broker->uplink->follower.heard_us;
+    return rw_mono_us(zero->env->clock) - (heard_us ? heard_us : zero->broker->started_us);
 }

@@ -44,6 +44,9 @@ static inline int64_t rw_link_patience_us(int32_t timeout_ms)
     return 1000 * (int64_t)(timeout_ms < 1000 ? 1000 : timeout_ms > 60000 ? 60000 : timeout_ms);
 }
 
+/* On shard 0: how long ago the controller last sent metadata, or said that there is none. */
+int64_t rw_link_silence_us(const struct rw_shard *zero);
+
 /* ---- the life of a broker in its cluster; for service.c ---- */
 
 /* What the rooms above do at the steps of the start, and with news. */

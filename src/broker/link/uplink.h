@@ -56,7 +56,7 @@ struct rw_uplink {
         int32_t leader_epoch;
         int64_t offset; /* every shard has applied what lies below */
         int32_t epoch;  /* of the record before it */
-        int64_t pause_us, told_us;
+        int64_t pause_us, told_us, heard_us;
         struct rw_timer timer;
         struct rw_arena arena;
         struct rw_link_call call;

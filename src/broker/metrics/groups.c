@@ -50,16 +50,20 @@ static int order_positions(const void *a, const void *b)
 
 static void sum_up_group(const struct rw_group_rows *all, struct rw_group_row *g)
 {
-    struct rw_position_row *first = &all->commits.rows[g->first];
-    bool lacks_times = false;
-    qsort(first, g->n, sizeof(*first), order_positions);
-    for (struct rw_position_row *c = first; c < first + g->n; c++) {
+    struct rw_position_row *first = g->n ? &all->commits.rows[g->first] : NULL;
+    bool lacks_times = g->n == 0, lacks_records = g->n == 0;
+    if (g->n > 1)
+        qsort(first, g->n, sizeof(*first), order_positions);
+    for (struct rw_position_row *c = first; c && c < first + g->n; c++) {
         g->topics += c == first || !rw_uuid_eq(c->topic_id, c[-1].topic_id);
         g->lag_sum += c->lag > 0 ? c->lag : 0;
         g->lag_max = c->lag > g->lag_max ? c->lag : g->lag_max;
         g->lag_seconds = c->lag_seconds > g->lag_seconds ? c->lag_seconds : g->lag_seconds;
+        lacks_records |= c->lag < 0;
         lacks_times |= c->lag_seconds < 0;
     }
+    if (lacks_records) /* a part of it would pass for the whole */
+        g->lag_sum = g->lag_max = -1;
     if (lacks_times && g->lag_seconds == 0) /* it would look caught up */
         g->lag_seconds = -1;
 }
@@ -134,12 +138,13 @@ static void write_group(struct rw_buf *out, const struct gauge *gauge,
     for (size_t i = g->first; i < g->first + g->n; i++) {
         const struct rw_position_row *c = &all->commits.rows[i];
         const int64_t value = value_of(gauge, c);
-        sum += value > 0 ? (double)value : 0;
+        sum = value < 0 || sum < 0 ? -1 : sum + (double)value;
         if (gauge->scope == PARTITION && value >= 0 && i < RW_METRICS_PARTITIONS_MAX)
             write_sample(out, gauge, g->id, c, (double)value);
         if (gauge->scope == TOPIC &&
             (i + 1 == g->first + g->n || !rw_uuid_eq(c->topic_id, c[1].topic_id))) {
-            write_sample(out, gauge, g->id, c, sum);
+            if (sum >= 0)
+                write_sample(out, gauge, g->id, c, sum);
             sum = 0;
         }
     }
@@ -152,8 +157,7 @@ void rw_metrics_render_groups(struct rw_metrics_text *t, struct rw_metrics *sum,
     if (all->n == 0)
         return;
     for (size_t i = 0; i < all->n; i++)
-        if (all->rows[i].n > 0)
-            sum_up_group(all, &all->rows[i]);
+        sum_up_group(all, &all->rows[i]);
     if (form != RW_METRICS_OWN && all->commits.n > RW_METRICS_PARTITIONS_MAX)
         sum->rows_dropped += all->commits.n - RW_METRICS_PARTITIONS_MAX;
     for (const struct gauge *gauge = gauges; gauge < gauges + RW_COUNT(gauges); gauge++) {

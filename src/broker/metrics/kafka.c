@@ -68,11 +68,6 @@ static int64_t size(const struct rw_partition_row *r)
     return (int64_t)r->bytes;
 }
 
-static int64_t is_offline(const struct rw_partition_row *r)
-{
-    return r->offline;
-}
-
 static const struct gauge per_partition[] = {
     {"kafka_topic_partition_current_offset", "High watermark.", current_offset},
     {"kafka_topic_partition_oldest_offset", "Log start offset.", oldest_offset},
@@ -121,8 +116,7 @@ static void counter(struct rw_metrics_text *t, const char *name, const char *hel
 /* The rows are sorted: those of a topic stand together. */
 static void render_topic_sizes(struct rw_metrics_text *t, const struct rw_metrics *m)
 {
-    rw_metrics_head(t, "kafka_topic_partitions", "Partitions of the topic on this broker.",
-                    RW_GAUGE);
+    rw_metrics_head(t, "kafka_topic_partitions", "Partitions of the topic led here.", RW_GAUGE);
     for (size_t i = 0; i < m->n_rows;) {
         size_t n = 1;
         while (i + n < m->n_rows && strcmp(m->rows[i + n].topic, m->rows[i].topic) == 0)
@@ -186,15 +180,6 @@ static uint64_t errors_of(const struct rw_metrics *m, int16_t api_key)
     return n;
 }
 
-static int64_t sum_of(const struct rw_metrics *m,
-                      int64_t (*value)(const struct rw_partition_row *r))
-{
-    int64_t n = 0;
-    for (size_t i = 0; i < m->n_rows; i++)
-        n += value(&m->rows[i]);
-    return n;
-}
-
 static void render_beans(struct rw_metrics_text *t, const struct rw_metrics *m)
 {
 #define TOPICS "kafka_server_brokertopicmetrics_"
@@ -210,14 +195,19 @@ static void render_beans(struct rw_metrics_text *t, const struct rw_metrics *m)
     counter(t, TOPICS "failedfetchrequests", "Errors in answers to Fetch.",
             errors_of(m, RW_API_FETCH));
 #undef TOPICS
+    counter(t, "kafka_server_replicamanager_isrshrinks", "Times a replica left an in-sync set.",
+            (uint64_t)m->words[RW_METRIC_ISR_SHRINKS]);
+    counter(t, "kafka_server_replicamanager_isrexpands", "Times a replica joined an in-sync set.",
+            (uint64_t)m->words[RW_METRIC_ISR_EXPANDS]);
     gauge(t, "kafka_server_replicamanager_partitioncount", "Replicas on this broker.",
           m->words[RW_METRIC_PARTITIONS]);
     gauge(t, "kafka_server_replicamanager_leadercount", "Partitions led by this broker.",
-          (int64_t)m->n_rows);
+          m->words[RW_METRIC_LEADERS]);
     gauge(t, "kafka_server_replicamanager_underreplicatedpartitions",
-          "Partitions led here that have too few replicas in sync.", sum_of(m, under_replicated));
+          "Partitions led here that have too few replicas in sync.",
+          m->words[RW_METRIC_UNDER_REPLICATED]);
     gauge(t, "kafka_server_replicamanager_underminisrpartitioncount",
-          "Partitions led here below min.insync.replicas.", sum_of(m, under_min_in_sync));
+          "Partitions led here below min.insync.replicas.", m->words[RW_METRIC_UNDER_MIN_ISR]);
     int64_t offline = m->words[RW_METRIC_PARTITIONS_OFFLINE];
     gauge(t, "kafka_server_replicamanager_offlinereplicacount",
           "Replicas on this broker whose log is offline.", offline);
@@ -225,9 +215,9 @@ static void render_beans(struct rw_metrics_text *t, const struct rw_metrics *m)
           "1: the disk failed, and logs on it are offline.", offline > 0);
     gauge(t, "kafka_server_kafkaserver_brokerstate", "3: running.", 3);
     gauge(t, "kafka_controller_kafkacontroller_activecontrollercount",
-          "1: this broker is the controller.", m->n_brokers > 0);
+          "1: this broker is the controller.", m->words[RW_METRIC_IS_CONTROLLER]);
     gauge(t, "kafka_controller_kafkacontroller_offlinepartitionscount",
-          "Partitions that nobody can serve.", sum_of(m, is_offline));
+          "Partitions that nobody can serve.", m->words[RW_METRIC_CLUSTER_UNAVAILABLE]);
     gauge(t, "kafka_server_socket_server_metrics_connection_count", "Open connections.",
           m->words[RW_METRIC_CONNECTIONS]);
 }

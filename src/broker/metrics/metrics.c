@@ -150,8 +150,6 @@ int rw_metrics_merge(struct rw_metrics *sum, const struct rw_metrics *from)
 {
     for (int i = 0; i < RW_METRIC_COUNT; i++)
         sum->words[i] += from->words[i];
-    /* There is one replica of each: where it is offline, nobody has the partition. */
-    sum->words[RW_METRIC_CLUSTER_UNAVAILABLE] += from->words[RW_METRIC_PARTITIONS_OFFLINE];
     for (int i = 0; i < RW_METRICS_APIS; i++)
         hist_merge(&sum->latency[i], &from->latency[i]);
     hist_merge(&sum->flush, &from->flush);

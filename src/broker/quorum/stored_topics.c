@@ -56,6 +56,15 @@ bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *na
     return t && partition < t->n_partitions && (rw_uuid_is_zero(id) || rw_uuid_eq(id, t->id));
 }
 
+int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const char *name)
+{
+    char topic[256];
+    int32_t partition;
+    if (!rw_stored_topics_have(topics, name, (struct rw_uuid){0}) || !rw_name_partition(name, topic, &partition))
+        return 0;
+    return rw_meta_topic(&topics->meta, rw_str(topic))->partitions[partition].n_replicas;
+}
+
 void rw_stored_topics_free(struct rw_stored_topics *topics)
 {
     if (topics)

@@ -12,4 +12,6 @@ RW_MUST int rw_stored_topics_read(const struct rw_env *env, const char *data_dir
 /* Is there a partition with this directory name, such as "t-0"? A zero id matches any topic id. */
 bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *name,
                            struct rw_uuid id);
+/* How many replicas that partition has. 0: there is none. */
+int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const char *name);
 void rw_stored_topics_free(struct rw_stored_topics *topics);

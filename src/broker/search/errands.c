@@ -24,7 +24,7 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
                                        rw_part_last_stable(&p->part),
                                        false};
     const bool is_opening = rw_partition_is_recovering(p);
-    const bool is_empty = !rw_partition_error(p) && offered.start == offered.end;
+    const bool is_empty = !rw_partition_log_error(p) && offered.start == offered.end;
     if (!rw_partition_is_searchable(p) || is_empty || !rw_run_wants(search->run, &offered))
         return;
     search->met_recovery |= is_opening;
@@ -35,7 +35,8 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
 /* A new leader may at first show less than the old one did. */
 static bool is_led_here(const struct rw_partition *p)
 {
-    return p && p->part.role == RW_PART_LEADER;
+    return p && p->part.role == RW_PART_LEADER &&
+           (rw_partition_log_error(p) || rw_part_knows_high_watermark(&p->part));
 }
 
 static void offer_listed(struct rw_shard *s, struct rw_search *search, struct rw_err *err)
@@ -182,8 +183,12 @@ static void find_log(struct rw_waiter *w)
                                  ? rw_partition_find(e->owner, wanted->topic_id, wanted->index)
                                  : NULL;
     rw_list_remove(&w->link);
-    if (!p || rw_partition_error(p)) {
-        send_back(e, p ? RW_E_OFFLINE : RW_OK);
+    if (!p && (e->err.code || !rw_meta_topic_by_id(&e->owner->view->meta, wanted->topic_id))) {
+        send_back(e, RW_OK);
+    } else if (p && p->part.offline) {
+        send_back(e, RW_E_OFFLINE);
+    } else if (!p || rw_partition_log_error(p) || p->part.end < wanted->end) {
+        send_back(e, RW_E_AGAIN); /* it was moved away, or cut */
     } else if (is_too_old(e, p)) {
         send_back(e, RW_OK);
     } else if (rw_partition_is_resting(p)) {

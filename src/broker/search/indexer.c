@@ -168,7 +168,7 @@ static enum urgency urgency_of(const struct rw_indexer *x, struct rw_partition *
     struct rw_partition_search *known = &p->search;
     const int64_t now = rw_shard_now_us(x->shard);
     const enum urgency due = now >= known->retry_us ? NOW : LATER;
-    if (!p->log || rw_partition_error(p))
+    if (!p->log || rw_partition_log_error(p))
         return NO_WORK;
     if (known->seen_end != p->part.end) {
         known->built_us = known->grew_us ? known->built_us : now;
@@ -203,7 +203,7 @@ static void log_opened(struct rw_waiter *opener)
     x->is_busy = false;
     if (x->is_stopped)
         return;
-    if (p->log && !rw_partition_error(p))
+    if (p->log && !rw_partition_log_error(p))
         start_job(x, p, offsets_in(p, TAIL_BYTES_MIN));
     else
         rw_timer_start_in(x->shard->loop, &x->timer, 0);
@@ -293,8 +293,31 @@ static void prune_stripes(const struct rw_partition *p)
                 rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
 }
 
-const struct rw_partition_listener rw_indexer_listener = {
-    .moved = partition_moved, .resting = partition_resting, .pruned = prune_stripes};
+/* Stripes end at the last stable offset, so only an unclean election cuts into them. */
+static void drop_stripes(const struct rw_partition *p)
+{
+    const int rc = rw_catalog_drop_above(p->shard->env, p->dir,
+                                         p->work.cut.everything ? 0 : p->work.cut.offset);
+    if (rc && rc != RW_E_NOT_FOUND)
+        rw_diag(p->shard->env->diag, RW_WARN, "search", "could not delete outdated index files",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
+}
+
+/* The caches take it that an offset keeps its record. */
+static void partition_cut(struct rw_partition *p)
+{
+    struct rw_partition_search *known = &p->search;
+    rw_cache_clear(rw_search_engine_of(p->shard)->cache);
+    known->is_surveyed = false;
+    known->tail = known->holes = known->judged_end = known->searched_end = known->dated_end = 0;
+    partition_moved(p);
+}
+
+const struct rw_partition_listener rw_indexer_listener = {.cutting = drop_stripes,
+                                                          .cut = partition_cut,
+                                                          .moved = partition_moved,
+                                                          .resting = partition_resting,
+                                                          .pruned = prune_stripes};
 
 void rw_indexer_measure(struct rw_shard *s, struct rw_metrics *sum)
 {

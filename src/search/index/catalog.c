@@ -82,6 +82,19 @@ int rw_catalog_prune(const struct rw_env *env, const char *dir, int64_t start)
     return rc;
 }
 
+int rw_catalog_drop_above(const struct rw_env *env, const char *dir, int64_t end)
+{
+    struct rw_catalog c = {0};
+    struct rw_path path;
+    int rc = list_names(&c, env, dir);
+    for (size_t i = 0; !rc && i < c.n; i++)
+        if (c.at[i].to > end &&
+            (rc = rw_stripe_path(&path, dir, c.at[i].from, c.at[i].to)) == RW_OK)
+            rc = rw_file_remove(env, path.s);
+    rw_catalog_deinit(&c);
+    return rc;
+}
+
 struct range {
     int64_t from, to;
 };

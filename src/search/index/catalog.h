@@ -14,6 +14,8 @@ RW_MUST int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source 
 void rw_catalog_deinit(struct rw_catalog *c);
 /* Removes the stripes that end at or below `start`, and those inside another. */
 RW_MUST int rw_catalog_prune(const struct rw_env *env, const char *dir, int64_t start);
+/* Removes those that have offsets from `end` on. */
+RW_MUST int rw_catalog_drop_above(const struct rw_env *env, const char *dir, int64_t end);
 
 /* No record below `end` is later. INT64_MAX: that can not be told cheaply. */
 int64_t rw_catalog_latest_ms(const struct rw_search_source *source, int64_t end);
