@@ -29,7 +29,10 @@ struct consume {
     struct rw_int_list partitions;      /* of -p; empty: all */
     const struct rw_name_list *watched; /* for added partitions; NULL: none */
     int64_t watch_at_us;
+    struct rw_positions beginnings; /* with a group: where -o was when the command began */
+    struct rw_arena arena;
     bool committed, exit_at_end, meta_only;
+    bool is_held_back; /* by an open transaction */
     bool has_records; /* before -o and -n choose among them */
     unsigned indent;
     int64_t limit; /* of records; -1: none */
@@ -74,7 +77,9 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
         own[i].topic_id = t->id;
         int64_t stored = own[i].offset;
         bool usable = stored >= 0 && stored <= high_watermarks[i];
-        from[i] = rw_offset_within(usable ? stored : from[i], starts[i], high_watermarks[i]);
+        const struct rw_position *first = rw_positions_find(&c->beginnings, rw_str(t->name), p[i]);
+        const int64_t fresh = first && rw_uuid_eq(first->topic_id, t->id) ? first->offset : starts[i];
+        from[i] = rw_offset_within(usable ? stored : stored >= 0 ? from[i] : fresh, starts[i], high_watermarks[i]);
         if (stored >= 0 && stored != from[i])
             rw_cli_note(c->cli, "%s, partition %d has no offset %lld: going on at %lld", t->name,
                         p[i], (long long)stored, (long long)from[i]);
@@ -90,6 +95,10 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
     int rc = list(c, t, p, n, RW_OFFSET_EARLIEST, starts);
     if (rc == RW_OK)
         rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
+    if (rc == RW_OK && c->committed)
+        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, to, &c->client.err);
+    for (int i = 0; i < n && rc == RW_OK && c->committed; i++)
+        c->is_held_back |= to[i] > ends[i];
     if (rc == RW_OK)
         rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
     if (rc == RW_OK && c->member)
@@ -291,7 +300,9 @@ static int read_alone(struct consume *c, const struct rw_name_list *topics)
         rc = consume_next(c);
     rw_progress_end(&c->progress);
     rw_cli_flush(c->cli);
-    if (rc == RW_OK && c->records == 0 && c->has_records && c->limit != 0)
+    if (rc == RW_OK && c->records == 0 && c->is_held_back && c->limit != 0)
+        rw_cli_note(c->cli, "records wait behind an open transaction; rollway txn list shows it");
+    else if (rc == RW_OK && c->records == 0 && c->has_records && c->limit != 0)
         rw_cli_note(c->cli, "no records there");
     else if (rc == RW_OK && c->records == 0 && !c->has_records)
         rw_cli_note(c->cli, "no records there; echo hello | rollway produce %s writes one",
@@ -300,6 +311,33 @@ static int read_alone(struct consume *c, const struct rw_name_list *topics)
 }
 
 /* ---- in a group ---- */
+
+/* -o is meant for now, not for the time when a partition is assigned: one that is added later is
+ * read from its start. */
+static int note_beginnings(struct consume *c, struct rw_topic *t)
+{
+    const int n = t->n_partitions;
+    int32_t *p = rw_arena_array(&c->arena, (size_t)n + 1, sizeof(*p));
+    int64_t *starts = rw_arena_array(&c->arena, 3 * (size_t)n + 1, sizeof(*starts));
+    if (!p || !starts)
+        return rw_client_no_memory(&c->client.err);
+    int64_t *ends = starts + n, *from = ends + n;
+    for (int i = 0; i < n; i++)
+        p[i] = i;
+    int rc = list(c, t, p, n, RW_OFFSET_EARLIEST, starts);
+    if (rc == RW_OK)
+        rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
+    if (rc == RW_OK)
+        rc = resolve(c, c->range.from, t, p, n, starts, ends, from);
+    for (int i = 0; i < n && rc == RW_OK; i++) {
+        struct rw_position *first = rw_positions_add(&c->beginnings, &c->arena, rw_str(t->name), i);
+        if (!first)
+            return rw_client_no_memory(&c->client.err);
+        first->offset = from[i];
+        first->topic_id = t->id;
+    }
+    return rc;
+}
 
 static int join_group(struct consume *c)
 {
@@ -349,8 +387,12 @@ static int read_in_group(struct consume *c, const struct rw_name_list *topics)
         return exit_code;
     c->member = &member;
     /* A mistyped topic must not make the group rebalance. */
-    for (int i = 0; rc == RW_OK && i < topics->n; i++)
+    for (int i = 0; rc == RW_OK && i < topics->n; i++) {
         rc = rw_cluster_get_topic(c->client.cluster, topics->v[i], false, &t, &c->client.err);
+        if (rc == RW_OK && rw_cli_has(c->cli, "offset"))
+            rc = note_beginnings(c, t);
+    }
+    rw_positions_sort(&c->beginnings);
     if (rc == RW_OK)
         rc = follow_group(c);
     if (write_out(c) != RW_OK && rc == RW_OK)
@@ -434,6 +476,7 @@ static int take_options(struct consume *c)
 static int run_consume(struct rw_cli *cli)
 {
     struct consume c = {.cli = cli};
+    rw_arena_init(&c.arena, 0);
     int rc = take_options(&c);
     if (rc == RW_EXIT_OK)
         rc = rw_cli_client_init(&c.client, cli, 0);
@@ -444,6 +487,7 @@ static int run_consume(struct rw_cli *cli)
     rw_format_free(c.format);
     rw_free(c.partitions.v);
     rw_free(c.ends);
+    rw_arena_deinit(&c.arena);
     return rc;
 }
 

@@ -52,6 +52,22 @@ bool rw_code_is_connection(int code)
     return code == RW_E_CLOSED || code == RW_E_REFUSED || code == RW_E_TIMEOUT || code == RW_E_DNS;
 }
 
+bool rw_cluster_may_fail_over(const struct rw_cluster *c, int code)
+{
+    return rw_code_is_connection(code) && c->n_nodes > 1;
+}
+
+bool rw_cluster_note_leader(struct rw_cluster *c, struct rw_topic *t, int32_t partition,
+                            int32_t leader, int32_t leader_epoch)
+{
+    if (partition >= t->n_partitions || leader_epoch <= t->partitions[partition].leader_epoch ||
+        !rw_cluster_node(c, leader))
+        return false;
+    t->partitions[partition].leader = leader;
+    t->partitions[partition].leader_epoch = leader_epoch;
+    return true;
+}
+
 int rw_cluster_backoff(struct rw_cluster *c, int attempt)
 {
     size_t none;
@@ -238,8 +254,8 @@ static int advertised_wrong(struct rw_cluster *c, const struct rw_node *n, int r
     snprintf(why, sizeof(why), "%s", err->text);
     rw_client_fail(err, rc, "connected to %s, but broker %d advertises %s, which %s",
                    c->bootstrap->address, n->id, address, words);
-    rw_client_hint(
-        err, "set advertised.listeners of broker %d to an address that clients can reach", n->id);
+    rw_client_hint(err, "%sset advertised.listeners of broker %d to an address that clients can reach",
+                   c->n_nodes > 1 ? "unless it is down: " : "", n->id);
     return rc;
 }
 
@@ -269,13 +285,9 @@ static int any_conn(struct rw_cluster *c, struct rw_client_conn **ret_conn,
     return rc;
 }
 
-int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
+static int node_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
                     struct rw_client_err *err)
 {
-    if (node == RW_CONTROLLER)
-        node = rw_cluster_node(c, c->controller) ? c->controller : RW_ANY_NODE;
-    if (node == RW_ANY_NODE)
-        return any_conn(c, ret_conn, err);
     struct rw_node *n = rw_cluster_node(c, node);
     if (!n)
         return rw_client_fail(err, RW_E_NOT_FOUND, "broker %d is not known to the cluster", node);
@@ -296,6 +308,16 @@ int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **
     }
     *ret_conn = n->conn;
     return RW_OK;
+}
+
+int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
+                    struct rw_client_err *err)
+{
+    if (node == RW_ANY_NODE || (node == RW_CONTROLLER && !rw_cluster_node(c, c->controller)))
+        return any_conn(c, ret_conn, err);
+    const int rc = node_conn(c, node == RW_CONTROLLER ? c->controller : node, ret_conn, err);
+    /* Any broker passes a request on to the controller, or tells that it is not the one. */
+    return node == RW_CONTROLLER && rw_cluster_may_fail_over(c, rc) ? any_conn(c, ret_conn, err) : rc;
 }
 
 /* For a call to a broker whose connection has a fetch or batches under way. */
@@ -327,7 +349,8 @@ int rw_cluster_call(struct rw_cluster *c, int32_t node, int16_t api_key, int16_t
         else if (rc != RW_OK && rc != RW_E_UNSUPPORTED)
             rw_cluster_drop(c, conn);
         /* One that worked before and broke may come back: a broker that restarts. */
-        if (rc != RW_E_CLOSED || once || attempt + 1 >= CALL_TRIES)
+        const bool another_may = node == RW_ANY_NODE && rw_cluster_may_fail_over(c, rc);
+        if ((rc != RW_E_CLOSED && !another_may) || once || attempt + 1 >= CALL_TRIES)
             return rc;
         int waited = rw_cluster_backoff(c, attempt);
         if (waited != RW_OK)
@@ -414,7 +437,7 @@ static int take_partitions(struct rw_topic *t, const struct rw_metadata_response
     if (!t->partitions)
         return RW_E_NOMEM;
     for (int32_t i = 0; i < n; i++)
-        t->partitions[i].leader = -1;
+        t->partitions[i].leader = t->partitions[i].leader_epoch = -1;
     for (int32_t i = 0; i < m->n_partitions; i++) {
         const struct rw_metadata_response_partition *p = &m->partitions[i];
         if (p->partition_index < 0 || p->partition_index >= n)
@@ -498,10 +521,11 @@ int rw_cluster_refresh(struct rw_cluster *c, const char *const *names, int n, bo
     return rc;
 }
 
-static bool has_all_leaders(const struct rw_topic *t)
+/* A partition that has lost its leader may stay so for long: that must not hold up the others. */
+static bool has_first_leaders(const struct rw_topic *t)
 {
     for (int32_t i = 0; i < t->n_partitions; i++)
-        if (t->partitions[i].leader < 0)
+        if (t->partitions[i].leader < 0 && t->partitions[i].leader_epoch <= 0)
             return false;
     return t->n_partitions > 0;
 }
@@ -510,7 +534,7 @@ int rw_cluster_get_topic(struct rw_cluster *c, const char *name, bool auto_creat
                          struct rw_topic **ret_topic, struct rw_client_err *err)
 {
     struct rw_topic *t = rw_cluster_topic(c, name);
-    for (int attempt = 0; !t || t->error != 0 || !has_all_leaders(t); attempt++) {
+    for (int attempt = 0; !t || t->error != 0 || !has_first_leaders(t); attempt++) {
         if (attempt > 0) {
             int rc = rw_cluster_backoff(c, attempt - 1);
             if (rc != RW_OK)

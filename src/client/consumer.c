@@ -21,6 +21,7 @@
 #define FETCH_BY_ID   13
 #define ANSWER_MEMORY (64u << 20)
 #define TRIES_MAX     40 /* in a row; with the backoff about half a minute */
+#define LOOK_US       1000000 /* between two looks for another leader */
 #define SILENT_MAX    2  /* fetches in a row without an answer in time */
 
 struct part {
@@ -60,7 +61,7 @@ struct rw_consumer {
     bool stale;
     int failures;
     int silent; /* fetches without an answer, in a row */
-    int64_t retry_at_us;
+    int64_t retry_at_us, look_at_us;
     struct rw_arena scratch;
 };
 
@@ -217,6 +218,7 @@ static int fill_request(struct rw_consumer *c, int32_t node, struct rw_fetch_req
         topics[request->n_topics - 1].n_partitions++;
         rw_fetch_request_partition_init(parts);
         parts->partition = p->pub.partition;
+        parts->current_leader_epoch = p->topic->partitions[p->pub.partition].leader_epoch;
         parts->fetch_offset = p->fetch_at;
         parts->partition_max_bytes = c->options.partition_max_bytes;
         parts++;
@@ -227,7 +229,7 @@ static int fill_request(struct rw_consumer *c, int32_t node, struct rw_fetch_req
 static void trouble(struct rw_consumer *c)
 {
     int shift = c->failures < 4 ? c->failures : 4;
-    c->failures++;
+    c->failures += !c->stale; /* once for all partitions and brokers of a round */
     c->stale = true;
     c->retry_at_us = now_us(c) + (c->cluster->options.backoff_us << shift);
 }
@@ -270,6 +272,20 @@ static int send_fetch(struct rw_consumer *c, struct rw_node *node, struct rw_cli
     return rc;
 }
 
+/* No answer will tell that such a partition has got another leader. */
+static bool lacks_a_leader(const struct rw_consumer *c)
+{
+    const int64_t late_us = now_us(c) - (int64_t)c->options.max_wait_ms * 1000 - LOOK_US;
+    for (int i = 0; i < c->n_parts; i++) {
+        const struct rw_node *n = rw_cluster_node(c->cluster, leader_of(&c->parts[i]));
+        const bool is_silent = n && c->cluster->n_nodes > 1 && n->conn && n->conn->sent_n > 0 &&
+                               n->conn->sent[n->conn->sent_head].sent_us < late_us;
+        if (!c->parts[i].pub.paused && (!n || is_silent))
+            return true;
+    }
+    return false;
+}
+
 static int ask_all(struct rw_consumer *c, struct rw_client_err *err)
 {
     if (now_us(c) < c->retry_at_us)
@@ -280,6 +296,7 @@ static int ask_all(struct rw_consumer *c, struct rw_client_err *err)
             continue;
         int rc = rw_cluster_refresh(c->cluster, &name, 1, false, err);
         if (rw_code_is_connection(rc) && c->failures < TRIES_MAX) {
+            c->stale = false;
             trouble(c);
             return RW_OK;
         }
@@ -292,12 +309,10 @@ static int ask_all(struct rw_consumer *c, struct rw_client_err *err)
     c->stale = false;
     for (int i = 0; i < c->cluster->n_nodes; i++) {
         int rc = send_fetch(c, &c->cluster->nodes[i], err);
-        if (rc != RW_OK && rw_code_is_connection(rc) && c->failures > 0 &&
-            c->failures < TRIES_MAX) {
+        const bool may_pass = c->failures > 0 ? rw_code_is_connection(rc) : rw_cluster_may_fail_over(c->cluster, rc);
+        if (may_pass && c->failures < TRIES_MAX)
             trouble(c);
-            return RW_OK;
-        }
-        if (rc != RW_OK)
+        else if (rc != RW_OK)
             return rc;
     }
     return RW_OK;
@@ -342,6 +357,9 @@ static int partition_error(struct rw_consumer *c, struct part *p,
         rw_client_hint(err, "-o start begins with the oldest record");
         return RW_E_RANGE;
     }
+    if (rw_cluster_note_leader(c->cluster, p->topic, p->pub.partition, m->current_leader.leader_id,
+                               m->current_leader.leader_epoch))
+        return RW_OK;
     if (rw_kerr_retriable(m->error_code) && c->failures < TRIES_MAX) {
         trouble(c);
         return RW_OK;
@@ -389,6 +407,7 @@ static int note_answer(struct rw_consumer *c, struct answer *a, struct rw_client
             struct part *p = find_part(c, t, m->partition_index);
             if (!p || p->pub.paused)
                 continue;
+            p->pub.error = m->error_code;
             if (m->error_code != 0) {
                 int rc = partition_error(c, p, m, err);
                 if (rc != RW_OK)
@@ -632,6 +651,10 @@ int rw_consumer_next(struct rw_consumer *c, int64_t timeout_us, struct rw_consum
             return rc;
         int64_t now = now_us(c);
         deadline = deadline ? deadline : now + timeout_us;
+        if (now >= c->look_at_us) {
+            c->stale |= lacks_a_leader(c);
+            c->look_at_us = now + LOOK_US;
+        }
         rc = ask_all(c, err);
         if (rc != RW_OK)
             return rc;

@@ -28,6 +28,7 @@ struct rw_consumer_partition {
     int64_t high_watermark; /* of the last answer; -1: none yet */
     int64_t last_stable_offset, log_start_offset;
     bool paused;
+    int16_t error; /* of the last answer; it is asked for again */
 };
 
 struct rw_consumed {
@@ -69,5 +70,9 @@ bool rw_consumer_has_buffered(const struct rw_consumer *c);
  * [0, n) of one topic; ret_offsets[i] is -1 when no record is that young. partitions[i] may name
  * any partitions of the topic. */
 RW_MUST int rw_list_offsets(struct rw_cluster *c, struct rw_topic *topic, const int32_t *partitions,
+                            int n, int64_t timestamp, bool read_committed, int64_t *ret_offsets,
+                            struct rw_client_err *err);
+/* For showing: a partition that does not answer soon gets -1 too, and holds nothing up. */
+RW_MUST int rw_list_offsets_briefly(struct rw_cluster *c, struct rw_topic *topic, const int32_t *partitions,
                             int n, int64_t timestamp, bool read_committed, int64_t *ret_offsets,
                             struct rw_client_err *err);

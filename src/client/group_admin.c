@@ -1,76 +1,9 @@
-/* ListGroups, DescribeGroups, ConsumerGroupDescribe, DeleteGroups, and those of share groups. */
+/* DescribeGroups, ConsumerGroupDescribe, DeleteGroups, and those of share groups. */
 #include "client/group_admin.h"
 
-#include <stdlib.h>
 #include "client/balance.h"
 #include "client/group_offsets.h"
 #include "wire/error.h"
-
-#define LIST_TRIES 20
-
-/* ---- list ---- */
-
-static int list_on_node(struct rw_cluster *c, int32_t node, struct rw_arena *arena,
-                        const struct rw_list_groups_response **ret, struct rw_client_err *err)
-{
-    struct rw_list_groups_request request = {0};
-    for (int attempt = 0;; attempt++) {
-        void *response;
-        int rc =
-            rw_cluster_call(c, node, RW_API_LIST_GROUPS, 5, &request, false, arena, &response, err);
-        if (rc != RW_OK)
-            return rc;
-        *ret = response;
-        int16_t error = (*ret)->error_code;
-        if (error == 0)
-            return RW_OK;
-        if (!rw_kerr_retriable(error) || attempt == LIST_TRIES ||
-            rw_cluster_backoff(c, attempt) != RW_OK)
-            return rw_client_fail_kafka(err, error, NULL, 0, "listing groups");
-    }
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(((const struct rw_described_group *)a)->name,
-                  ((const struct rw_described_group *)b)->name);
-}
-
-int rw_remote_groups_list(struct rw_cluster *c, struct rw_arena *arena,
-                          struct rw_described_group **ret_groups, int *ret_n,
-                          struct rw_client_err *err)
-{
-    int n = 0, rc = rw_cluster_connect(c, err);
-    if (rc != RW_OK)
-        return rc;
-    const struct rw_list_groups_response **lists =
-        rw_arena_array(arena, (size_t)c->n_nodes + 1, sizeof(*lists));
-    for (int i = 0; lists && i < c->n_nodes; i++) {
-        rc = list_on_node(c, c->nodes[i].id, arena, &lists[i], err);
-        if (rc != RW_OK)
-            return rc;
-        n += lists[i]->n_groups;
-    }
-    struct rw_described_group *groups = rw_arena_array(arena, (size_t)n + 1, sizeof(*groups));
-    struct rw_described_group *to = groups;
-    if (!lists || !groups)
-        return rw_client_no_memory(err);
-    for (int i = 0; i < c->n_nodes; i++) {
-        for (int32_t k = 0; k < lists[i]->n_groups; k++, to++) {
-            const struct rw_list_groups_response_group *g = &lists[i]->groups[k];
-            to->name = rw_arena_cstr(arena, g->group_id);
-            to->type = g->group_type.n > 0 ? g->group_type : rw_str("classic");
-            to->protocol_type = g->protocol_type;
-            to->state = g->group_state;
-            if (!to->name)
-                return rw_client_no_memory(err);
-        }
-    }
-    qsort(groups, (size_t)n, sizeof(*groups), by_name);
-    *ret_groups = groups;
-    *ret_n = n;
-    return RW_OK;
-}
 
 /* ---- describe ---- */
 
@@ -84,18 +17,8 @@ static int16_t classic_error(const void *response)
     return m->groups->error_code;
 }
 
-static int describe_classic(struct rw_remote_group *g, struct rw_arena *arena,
-                            struct rw_described_group *d, struct rw_client_err *err)
+int rw_described_classic(const struct rw_describe_groups_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err)
 {
-    static const struct rw_remote_group_api api = {RW_API_DESCRIBE_GROUPS, 6, classic_error};
-    struct rw_str name = rw_str(g->name);
-    struct rw_describe_groups_request request = {.groups = &name, .n_groups = 1};
-    void *response;
-    int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
-    if (rc != RW_OK)
-        return rc;
-    const struct rw_describe_groups_response_group *from =
-        ((const struct rw_describe_groups_response *)response)->groups;
     d->type = rw_str("classic");
     d->protocol_type = from->protocol_type;
     d->state = from->group_state;
@@ -114,25 +37,28 @@ static int describe_classic(struct rw_remote_group *g, struct rw_arena *arena,
     return d->members ? RW_OK : rw_client_no_memory(err);
 }
 
+static int describe_classic(struct rw_remote_group *g, struct rw_arena *arena,
+                            struct rw_described_group *d, struct rw_client_err *err)
+{
+    static const struct rw_remote_group_api api = {RW_API_DESCRIBE_GROUPS, 6, classic_error};
+    struct rw_str name = rw_str(g->name);
+    struct rw_describe_groups_request request = {.groups = &name, .n_groups = 1};
+    void *response;
+    int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
+    if (rc != RW_OK)
+        return rc;
+    return rw_described_classic(((const struct rw_describe_groups_response *)response)->groups, arena, d, err);
+}
+
 static int16_t consumer_error(const void *response)
 {
     const struct rw_consumer_group_describe_response *m = response;
     return m->n_groups == 1 ? m->groups->error_code : RW_KERR_UNKNOWN_SERVER_ERROR;
 }
 
-static int describe_consumer(struct rw_remote_group *g, struct rw_arena *arena,
-                             struct rw_described_group *d, struct rw_client_err *err)
+int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err)
 {
-    static const struct rw_remote_group_api api = {RW_API_CONSUMER_GROUP_DESCRIBE, 1,
-                                                   consumer_error};
-    struct rw_str name = rw_str(g->name);
-    struct rw_consumer_group_describe_request request = {.group_ids = &name, .n_group_ids = 1};
-    void *response;
-    int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
-    if (rc != RW_OK)
-        return rc == RW_E_UNSUPPORTED ? RW_E_NOT_FOUND : rc;
-    const struct rw_consumer_group_describe_response_group *from =
-        ((const struct rw_consumer_group_describe_response *)response)->groups;
+    int rc = RW_OK;
     d->type = d->protocol_type = rw_str("consumer");
     d->state = from->group_state;
     d->assignor = from->assignor_name;
@@ -148,6 +74,20 @@ static int describe_consumer(struct rw_remote_group *g, struct rw_arena *arena,
                                         t[k].n_partitions, i);
     }
     return d->members && rc == RW_OK ? RW_OK : rw_client_no_memory(err);
+}
+
+static int describe_consumer(struct rw_remote_group *g, struct rw_arena *arena,
+                             struct rw_described_group *d, struct rw_client_err *err)
+{
+    static const struct rw_remote_group_api api = {RW_API_CONSUMER_GROUP_DESCRIBE, 1,
+                                                   consumer_error};
+    struct rw_str name = rw_str(g->name);
+    struct rw_consumer_group_describe_request request = {.group_ids = &name, .n_group_ids = 1};
+    void *response;
+    int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
+    if (rc != RW_OK)
+        return rc == RW_E_UNSUPPORTED ? RW_E_NOT_FOUND : rc;
+    return rw_described_consumer(((const struct rw_consumer_group_describe_response *)response)->groups, arena, d, err);
 }
 
 static int16_t share_error(const void *response)

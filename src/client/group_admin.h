@@ -1,4 +1,4 @@
-/* Listing, describing and deleting groups of every type. Results live in the arena. */
+/* Describing and deleting groups of every type. Results live in the arena. */
 #pragma once
 
 #include "client/positions.h"
@@ -10,6 +10,7 @@ struct rw_described_member {
 
 struct rw_described_group {
     const char *name;
+    int32_t coordinator;         /* in a list */
     struct rw_str type;          /* "classic", "consumer" (KIP-848), "share" */
     struct rw_str protocol_type; /* "consumer", "connect"; "" for a group of offsets only */
     struct rw_str state, assignor;
@@ -20,10 +21,6 @@ struct rw_described_group {
     struct rw_positions unfinished;
 };
 
-/* The groups of all brokers, sorted by name, with name, types and state only. */
-RW_MUST int rw_remote_groups_list(struct rw_cluster *c, struct rw_arena *arena,
-                                  struct rw_described_group **ret_groups, int *ret_n,
-                                  struct rw_client_err *err);
 /* RW_E_NOT_FOUND: there is no group of that name. */
 RW_MUST int rw_remote_group_describe(struct rw_remote_group *g, struct rw_arena *arena,
                                      struct rw_described_group *ret, struct rw_client_err *err);
@@ -32,3 +29,7 @@ RW_MUST int rw_remote_group_delete(struct rw_remote_group *g, struct rw_arena *a
 /* Sets the start offsets of a share group without members. The list is sorted. */
 RW_MUST int rw_remote_group_reset_share(struct rw_remote_group *g, const struct rw_positions *list,
                                         struct rw_arena *arena, struct rw_client_err *err);
+
+/* Fill in types, state, members and what is assigned to them, from an answer. */
+RW_MUST int rw_described_classic(const struct rw_describe_groups_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err);
+RW_MUST int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err);

@@ -1,11 +1,14 @@
 /* Lag in records from ListOffsets; in time from reading the first unread record. */
 #include "client/lag.h"
 
+#include <stdlib.h>
 #include "client/consumer.h"
+#include "wire/error.h"
 
 #define PEEK_PARTITIONS 64 /* in one fetch */
 #define PEEK_BYTES      (16 << 10)
 #define PEEK_WAIT_US    2000
+#define PEEKING_US 10000000 /* in all; then the rest stays unknown */
 
 static bool has_leader(const struct rw_topic *t, int32_t partition)
 {
@@ -14,7 +17,7 @@ static bool has_leader(const struct rw_topic *t, int32_t partition)
 }
 
 static int look_up_topic(struct rw_cluster *c, const struct rw_position *p, int n,
-                         int64_t timestamp, struct rw_arena *arena, int64_t *offsets,
+                         int64_t timestamp, bool briefly, struct rw_arena *arena, int64_t *offsets,
                          struct rw_client_err *err)
 {
     int32_t *asked = rw_arena_array(arena, (size_t)n, sizeof(*asked));
@@ -27,59 +30,70 @@ static int look_up_topic(struct rw_cluster *c, const struct rw_position *p, int 
         if (has_leader(t, p[i].partition))
             asked[n_asked++] = p[i].partition;
     if (n_asked > 0)
-        rc = rw_list_offsets(c, t, asked, n_asked, timestamp, false, found, err);
+        rc = (briefly ? rw_list_offsets_briefly : rw_list_offsets)(c, t, asked, n_asked, timestamp, false, found, err);
     for (int i = 0, k = 0; i < n; i++)
         offsets[i] = k < n_asked && asked[k] == p[i].partition ? found[k++] : -1;
     return rc;
 }
 
-int rw_positions_look_up(struct rw_cluster *c, const struct rw_positions *list, int64_t timestamp,
+static int look_up_all(struct rw_cluster *c, const struct rw_positions *list, int64_t timestamp, bool briefly,
                          struct rw_arena *arena, int64_t **ret_offsets, struct rw_client_err *err)
 {
     int64_t *offsets = rw_arena_array(arena, (size_t)list->n + 1, sizeof(*offsets));
     int rc = offsets ? RW_OK : rw_client_no_memory(err);
     for (int i = 0, n; rc == RW_OK && i < list->n; i += n) {
         n = rw_positions_of_topic(list, i);
-        rc = look_up_topic(c, list->v + i, n, timestamp, arena, offsets + i, err);
+        rc = look_up_topic(c, list->v + i, n, timestamp, briefly, arena, offsets + i, err);
     }
     if (rc == RW_OK)
         *ret_offsets = offsets;
     return rc;
 }
 
-/* Reads one record of each partition; lags[i] belongs to the consumer's partition i. */
-static int read_first_records(struct rw_cluster *c, struct rw_consumer *consumer,
-                              struct rw_offset_lag **lags, struct rw_client_err *err)
+int rw_positions_look_up(struct rw_cluster *c, const struct rw_positions *list, int64_t timestamp,
+                         struct rw_arena *arena, int64_t **ret_offsets, struct rw_client_err *err)
 {
-    for (int left = rw_consumer_count(consumer); left > 0;) {
+    return look_up_all(c, list, timestamp, false, arena, ret_offsets, err);
+}
+
+/* A first unread record that has to be looked at. */
+struct peek {
+    const struct rw_position *position;
+    struct rw_offset_lag *lag;
+    int round; /* a fetch takes one offset of each partition */
+};
+
+/* Reads one record of each partition; peeks[i] is the consumer's partition i. */
+static int read_first_records(struct rw_cluster *c, struct rw_consumer *consumer,
+                              const struct peek *peeks, int64_t until_us, struct rw_client_err *err)
+{
+    for (int left = rw_consumer_count(consumer); left > 0 && rw_cluster_now(c) < until_us;) {
         struct rw_consumed r;
         int rc = rw_consumer_next(consumer, PEEK_WAIT_US, &r, err);
         if (rc < 0)
             return rc;
-        if (rw_cluster_now(c) >= c->deadline_us)
-            return rw_client_fail(err, RW_E_TIMEOUT, "the time limit passed");
         if (rc > 0) {
             int64_t now = rw_wall_ms(c->env->clock), then = r.record.timestamp;
-            lags[r.i]->ms = then < 0 ? -1 : then < now ? now - then : 0;
+            peeks[r.i].lag->ms = then < 0 ? -1 : then < now ? now - then : 0;
             rw_consumer_pause(consumer, r.i);
             left--;
         }
         for (int i = 0; i < rw_consumer_count(consumer); i++) {
             const struct rw_consumer_partition *p = rw_consumer_partition(consumer, i);
-            if (!p->paused && p->position >= lags[i]->end) {
-                lags[i]->ms = 0; /* only transaction markers were left */
-                rw_consumer_pause(consumer, i);
-                left--;
-            }
+            if (p->paused || (!p->error && p->position < peeks[i].lag->end))
+                continue;
+            peeks[i].lag->ms = p->error ? -1 : 0; /* only transaction markers were left */
+            rw_consumer_pause(consumer, i);
+            left--;
         }
     }
     return RW_OK;
 }
 
-static int measure_time(struct rw_cluster *c, const struct rw_position *p,
-                        struct rw_offset_lag *lags, int n, struct rw_client_err *err)
+/* What cannot be read leaves the time unknown: retention came between, or a batch is damaged. */
+static int measure_time(struct rw_cluster *c, const struct peek *peeks, int n, int64_t until_us,
+                        struct rw_client_err *err)
 {
-    struct rw_offset_lag *behind[PEEK_PARTITIONS];
     struct rw_consumer_options options;
     struct rw_consumer *consumer;
     int rc = RW_OK;
@@ -88,36 +102,69 @@ static int measure_time(struct rw_cluster *c, const struct rw_position *p,
     options.partition_max_bytes = PEEK_BYTES;
     if (rw_consumer_new(c, &options, &consumer) != RW_OK)
         return rw_client_no_memory(err);
-    for (int i = 0; rc == RW_OK && i < n && i < PEEK_PARTITIONS; i++) {
-        if (lags[i].records <= 0)
-            continue;
-        behind[rw_consumer_count(consumer)] = &lags[i];
-        rc = rw_consumer_assign(consumer, p[i].topic, p[i].partition, lags[i].end - lags[i].records,
-                                err);
-    }
+    for (int i = 0; rc == RW_OK && i < n; i++)
+        rc = rw_consumer_assign(consumer, peeks[i].position->topic, peeks[i].position->partition,
+                                peeks[i].lag->end - peeks[i].lag->records, err);
     if (rc == RW_OK)
-        rc = read_first_records(c, consumer, behind, err);
+        rc = read_first_records(c, consumer, peeks, until_us, err);
     rw_consumer_free(consumer);
-    return rc == RW_E_RANGE ? RW_OK : rc; /* retention came between: the time stays unknown */
+    return rc == RW_E_NOMEM || rc == RW_E_CANCELED ? rc : RW_OK;
+}
+
+static bool is_same_partition(const struct rw_position *a, const struct rw_position *b)
+{
+    return a->partition == b->partition && strcmp(a->topic, b->topic) == 0;
+}
+
+static int by_round(const void *left, const void *right)
+{
+    const struct peek *a = left, *b = right;
+    return a->round != b->round ? a->round - b->round : (a->lag > b->lag) - (a->lag < b->lag);
+}
+
+static int measure_times(struct rw_cluster *c, const struct rw_positions *list,
+                         struct rw_offset_lag *lags, struct peek *peeks, struct rw_client_err *err)
+{
+    const int64_t half_us = rw_cluster_request_us(c) / 2;
+    const int64_t until_us = rw_cluster_now(c) + (half_us < PEEKING_US ? half_us : PEEKING_US);
+    int n = 0, rc = RW_OK;
+    for (int i = 0; i < list->n; i++) {
+        const bool repeats = n > 0 && is_same_partition(peeks[n - 1].position, &list->v[i]);
+        if (lags[i].records <= 0 || (repeats && peeks[n - 1].lag->records == lags[i].records))
+            continue;
+        peeks[n] = (struct peek){&list->v[i], &lags[i], repeats ? peeks[n - 1].round + 1 : 0};
+        n++;
+    }
+    qsort(peeks, (size_t)n, sizeof(*peeks), by_round);
+    for (int i = 0, k; rc == RW_OK && i < n && rw_cluster_now(c) < until_us; i += k) {
+        for (k = 1; i + k < n && k < PEEK_PARTITIONS && peeks[i + k].round == peeks[i].round;)
+            k++;
+        rc = measure_time(c, peeks + i, k, until_us, err);
+    }
+    for (int i = 1; i < list->n; i++)
+        if (is_same_partition(&list->v[i - 1], &list->v[i]) && lags[i - 1].records == lags[i].records)
+            lags[i].ms = lags[i - 1].ms;
+    return rc;
 }
 
 int rw_positions_lag(struct rw_cluster *c, const struct rw_positions *list, struct rw_arena *arena,
                      struct rw_offset_lag **ret_lags, struct rw_client_err *err)
 {
     struct rw_offset_lag *lags = rw_arena_array(arena, (size_t)list->n + 1, sizeof(*lags));
+    struct peek *peeks = rw_arena_array(arena, (size_t)list->n + 1, sizeof(*peeks));
     int64_t *starts = NULL, *ends = NULL;
-    if (!lags)
+    if (!lags || !peeks)
         return rw_client_no_memory(err);
-    int rc = rw_positions_look_up(c, list, RW_OFFSET_EARLIEST, arena, &starts, err);
+    int rc = look_up_all(c, list, RW_OFFSET_EARLIEST, true, arena, &starts, err);
     if (rc == RW_OK)
-        rc = rw_positions_look_up(c, list, RW_OFFSET_LATEST, arena, &ends, err);
+        rc = look_up_all(c, list, RW_OFFSET_LATEST, true, arena, &ends, err);
     for (int i = 0; rc == RW_OK && i < list->n; i++) {
         int64_t committed = list->v[i].offset, next = committed > starts[i] ? committed : starts[i];
         int64_t records = committed < 0 || ends[i] < 0 ? -1 : next < ends[i] ? ends[i] - next : 0;
         lags[i] = (struct rw_offset_lag){starts[i], ends[i], records, records == 0 ? 0 : -1};
     }
-    for (int i = 0; rc == RW_OK && i < list->n; i += PEEK_PARTITIONS)
-        rc = measure_time(c, list->v + i, lags + i, list->n - i, err);
+    if (rc == RW_OK)
+        rc = measure_times(c, list, lags, peeks, err);
     if (rc == RW_OK)
         *ret_lags = lags;
     return rc;

@@ -17,7 +17,7 @@ struct rw_offset_lag {
     int64_t ms;         /* age of the first unread record by its timestamp; 0: there is none */
 };
 
-/* One for each entry of a sorted list. */
+/* One for each entry of a sorted list, which may have a partition several times, by offset. */
 RW_MUST int rw_positions_lag(struct rw_cluster *c, const struct rw_positions *list,
                              struct rw_arena *arena, struct rw_offset_lag **ret_lags,
                              struct rw_client_err *err);

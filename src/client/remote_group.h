@@ -10,11 +10,12 @@ struct rw_remote_group {
     const char *name;
     int32_t coordinator; /* RW_ANY_NODE: to be looked up */
     bool patient;        /* wait for a broker that is down, instead of failing at once */
+    bool is_brief;       /* hardly wait for a coordinator that is not ready */
 };
 
 static inline struct rw_remote_group rw_remote_group(struct rw_cluster *c, const char *name)
 {
-    return (struct rw_remote_group){c, name, RW_ANY_NODE, false};
+    return (struct rw_remote_group){c, name, .coordinator = RW_ANY_NODE};
 }
 
 struct rw_remote_group_api {

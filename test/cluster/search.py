@@ -98,7 +98,7 @@ def _():
         same(["logs"], loki(node, "label/topic/values"), "a label's values")
         streams = loki(node, "query_range", query='{topic="logs"} | logfmt | n < 6')["result"]
         same(6, sum(len(s["values"]) for s in streams), "lines behind a parser")
-        query = 'sum(sum_over_time({topic="logs"} | logfmt | unwrap n [36500d]))'
+        query = 'sum(sum_over_time({topic="logs"} | logfmt | unwrap n [3650d]))'
         (total,) = loki(node, "query", query=query, time=int(time.time()) + 60)["result"]
         same(sum(range(9000)), float(total["value"][1]), "a sum over time")
         patterns = loki(node, "patterns", query='{topic="logs"}')

@@ -1,4 +1,4 @@
-/* rollway cluster info, health, config get, config set. */
+/* rollway cluster info, config get, config set. */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -117,107 +117,6 @@ static int run_info(struct rw_cli *cli)
     return rc;
 }
 
-/* ---- health ---- */
-
-struct health {
-    int brokers, unreachable, partitions, leaderless, under_replicated;
-    bool controller;
-};
-
-/* Every broker is really spoken to: one that is known but not reachable is not healthy. */
-static int probe_brokers(struct rw_cli_client *c, struct health *h)
-{
-    int code = rw_cluster_refresh(c->cluster, NULL, -1, false, &c->err);
-    *h = (struct health){.brokers = c->cluster->n_nodes};
-    if (code != RW_OK)
-        return code;
-    h->brokers = c->cluster->n_nodes;
-    h->controller = rw_cluster_node(c->cluster, c->cluster->controller) != NULL;
-    for (int i = 0; i < c->cluster->n_nodes; i++) {
-        struct rw_client_conn *conn;
-        int rc = rw_cluster_conn(c->cluster, c->cluster->nodes[i].id, &conn, &c->err);
-        if (rc == RW_E_CANCELED)
-            return rc;
-        if (rc != RW_OK) {
-            h->unreachable++;
-            rw_cli_note(c->cli, "%s%s%s", c->err.text, c->err.hint[0] ? "; " : "", c->err.hint);
-        }
-    }
-    for (int i = 0; i < c->cluster->n_topics; i++) {
-        const struct rw_topic *t = c->cluster->topics[i];
-        h->partitions += t->n_partitions;
-        for (int32_t k = 0; k < t->n_partitions; k++) {
-            h->leaderless += t->partitions[k].leader < 0;
-            h->under_replicated += t->partitions[k].n_isr < t->partitions[k].n_replicas;
-        }
-    }
-    return RW_OK;
-}
-
-static bool healthy(const struct health *h)
-{
-    return h->brokers > 0 && h->controller && !h->unreachable && !h->leaderless &&
-           !h->under_replicated;
-}
-
-static void show_health(struct rw_cli *cli, const struct health *h)
-{
-    struct rw_buf *out = rw_cli_out(cli);
-    if (!rw_cli_json(cli)) {
-        rw_buf_printf(
-            out,
-            "%s: brokers %d (%d unreachable), controller %s, partitions %d (%d without leader, %d "
-            "under-replicated)\n",
-            healthy(h) ? "healthy" : "unhealthy", h->brokers, h->unreachable,
-            h->controller ? "yes" : "no", h->partitions, h->leaderless, h->under_replicated);
-        return;
-    }
-    struct rw_json j;
-    rw_json_init(&j, out, 0);
-    rw_json_object(&j, NULL);
-    rw_json_bool(&j, "healthy", healthy(h));
-    rw_json_int(&j, "brokers", h->brokers);
-    rw_json_int(&j, "unreachable_brokers", h->unreachable);
-    rw_json_bool(&j, "controller", h->controller);
-    rw_json_int(&j, "partitions", h->partitions);
-    rw_json_int(&j, "leaderless_partitions", h->leaderless);
-    rw_json_int(&j, "under_replicated_partitions", h->under_replicated);
-    rw_json_end(&j);
-    rw_buf_add_u8(out, '\n');
-}
-
-static int run_health(struct rw_cli *cli)
-{
-    struct rw_cli_client c;
-    bool until_healthy = rw_cli_has(cli, "exit-when-healthy");
-    bool watch = rw_cli_has(cli, "watch") || until_healthy;
-    int rc = rw_cli_client_init(&c, cli, watch && !until_healthy ? 0 : 30000);
-    while (rc == RW_EXIT_OK) {
-        struct health h;
-        size_t none;
-        int code = probe_brokers(&c, &h);
-        bool late = c.cluster->deadline_us <= rw_cluster_now(c.cluster);
-        bool fine = code == RW_OK && healthy(&h);
-        if (code != RW_OK && (!until_healthy || late || code == RW_E_CANCELED)) {
-            rc = rw_cli_client_fail(&c, code);
-            break;
-        }
-        if (code == RW_OK && (!until_healthy || fine || late))
-            show_health(cli, &h);
-        if (!watch || (until_healthy && fine) || late) {
-            rc = fine ? RW_EXIT_OK : RW_EXIT_UNHEALTHY;
-            break;
-        }
-        if (rw_cli_flush(cli) != RW_OK)
-            rc = RW_EXIT_FAILED;
-        if (rw_dial_wait(&c.dialer, NULL, 0, until_healthy ? 200000 : 2000000, &none) ==
-            RW_E_CANCELED)
-            rc = RW_EXIT_INTERRUPTED;
-    }
-    rw_cli_client_deinit(&c);
-    return rc;
-}
-
 /* ---- config get ---- */
 
 static int run_config_get(struct rw_cli *cli)
@@ -285,22 +184,6 @@ const struct rw_command rw_cmd_cluster_info = {
     .summary = "show brokers, controller and counts",
     .options = info_options,
     .run = run_info,
-};
-
-static const struct rw_option health_options[] = {
-    {"watch", 'w', RW_OPT_FLAG, NULL, "look again every two seconds", NULL},
-    {"exit-when-healthy", 'e', RW_OPT_FLAG, NULL, "wait until all is well (at most --timeout)",
-     NULL},
-    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
-
-const struct rw_command rw_cmd_cluster_health = {
-    .name = "cluster health",
-    .summary = "tell whether all brokers and partitions are well",
-    .text = "Exit code 0: healthy, 8: not, 3: no broker can be reached. Every broker is connected "
-            "to under "
-            "the address that it advertises.",
-    .options = health_options,
-    .run = run_health,
 };
 
 static const struct rw_option config_options[] = {

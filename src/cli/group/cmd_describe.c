@@ -7,10 +7,11 @@
 #include "base/json.h"
 #include "cli/connect.h"
 #include "cli/table.h"
-#include "client/group_admin.h"
+#include "client/group_list.h"
 #include "client/lag.h"
 
 #define TIMEOUT_MS 30000
+#define LIST_MEMORY (1u << 30)
 
 /* Numbers that are not known are -1: "-" in tables, null in JSON. */
 struct report {
@@ -19,26 +20,37 @@ struct report {
     int64_t members, lag, lag_ms;
 };
 
-/* r->group has its name at least. */
-static int fill_report(struct rw_cli_client *client, struct rw_arena *arena, struct report *r)
+/* A sum that lacks a partition is not known either. */
+static void sum_up(struct report *r)
 {
-    struct rw_remote_group g = rw_remote_group(client->cluster, r->group.name);
-    r->members = r->lag = r->lag_ms = -1;
-    int rc = rw_remote_group_describe(&g, arena, &r->group, &client->err);
-    if (rc == RW_OK)
-        rc = rw_positions_lag(client->cluster, &r->group.partitions, arena, &r->lags, &client->err);
-    if (rc != RW_OK)
-        return rc;
-    r->members = r->group.n_members;
+    bool lacks_records = false, lacks_time = false;
+    r->members = r->group.members ? r->group.n_members : -1;
+    r->lag = r->lag_ms = -1;
     for (int i = 0; i < r->group.unfinished.n; i++)
         r->lags[i].records = r->group.unfinished.v[i].offset;
     for (int i = 0; i < r->group.partitions.n; i++) {
-        if (r->lags[i].records >= 0)
-            r->lag = (r->lag < 0 ? 0 : r->lag) + r->lags[i].records;
-        if (r->lags[i].ms > r->lag_ms)
-            r->lag_ms = r->lags[i].ms;
+        const struct rw_offset_lag *l = &r->lags[i];
+        if (l->records >= 0)
+            r->lag = (r->lag < 0 ? 0 : r->lag) + l->records;
+        if (l->ms > r->lag_ms)
+            r->lag_ms = l->ms;
+        lacks_records |= l->records < 0 && r->group.partitions.v[i].offset >= 0;
+        lacks_time |= l->records > 0 && l->ms < 0;
     }
-    return RW_OK;
+    r->lag = lacks_records ? -1 : r->lag;
+    r->lag_ms = lacks_records || (lacks_time && r->lag_ms == 0) ? -1 : r->lag_ms;
+}
+
+/* r->group has its name. */
+static int fill_report(struct rw_cli_client *client, struct rw_arena *arena, struct report *r)
+{
+    struct rw_remote_group g = rw_remote_group(client->cluster, r->group.name);
+    int rc = rw_remote_group_describe(&g, arena, &r->group, &client->err);
+    if (rc == RW_OK)
+        rc = rw_positions_lag(client->cluster, &r->group.partitions, arena, &r->lags, &client->err);
+    if (rc == RW_OK)
+        sum_up(r);
+    return rc;
 }
 
 /* ---- JSON ---- */
@@ -180,10 +192,25 @@ static void print_partitions(struct rw_cli *cli, const struct report *r)
 
 /* ---- list ---- */
 
-static bool has_state(const struct rw_described_group *g, const char *state)
+#define STATES "Stable|Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|NotReady|Dead"
+
+static bool is_a_state(const char *name)
 {
-    size_t n = strlen(state);
-    return (size_t)g->state.n == n && strncasecmp(g->state.p, state, n) == 0;
+    const size_t n = strlen(name);
+    for (const char *state = STATES; *state; state += strcspn(state, "|"), state += *state == '|')
+        if (strcspn(state, "|") == n && strncasecmp(state, name, n) == 0)
+            return true;
+    return false;
+}
+
+static void keep_in_state(struct rw_group_list *l, const char *state)
+{
+    const size_t n = strlen(state);
+    int kept = 0;
+    for (int i = 0; i < l->n; i++)
+        if ((size_t)l->groups[i].state.n == n && strncasecmp(l->groups[i].state.p, state, n) == 0)
+            l->groups[kept++] = l->groups[i];
+    l->n = kept;
 }
 
 static bool reads_topic(const struct rw_described_group *g, const char *topic)
@@ -194,54 +221,57 @@ static bool reads_topic(const struct rw_described_group *g, const char *topic)
     return false;
 }
 
-static int list_group(struct rw_cli_client *client, const struct rw_described_group *listed,
-                      struct rw_table *table, struct rw_json *json)
+static void print_list(struct rw_cli *cli, const struct rw_group_list *l)
 {
-    const char *topic = rw_cli_string(client->cli, "topic", NULL);
-    struct report r = {.group = *listed};
-    struct rw_arena arena;
-    rw_arena_init(&arena, RW_GROUP_CALL_MEMORY);
-    int rc = fill_report(client, &arena, &r);
-    if (rc == RW_E_NOT_FOUND || rc == RW_E_INVAL)
-        rc = RW_OK; /* no consumer group, or one without a name: shown as it was listed */
-    bool wanted = rc == RW_OK && (!topic || reads_topic(&r.group, topic));
-    if (wanted && rw_cli_json(client->cli)) {
-        rw_json_object(json, NULL);
-        json_summary(json, &r);
-        rw_json_end(json);
-    } else if (wanted) {
-        summary_row(client->cli, table, &r);
+    const char *topic = rw_cli_string(cli, "topic", NULL);
+    struct rw_table table;
+    struct rw_json json;
+    rw_table_init(&table, summary_columns);
+    rw_json_init(&json, rw_cli_out(cli), 2);
+    if (rw_cli_json(cli))
+        rw_json_array(&json, NULL);
+    for (int i = 0; i < l->n; i++) {
+        struct report r = {l->groups[i], .lags = l->lags[i]};
+        if (topic && !reads_topic(&r.group, topic))
+            continue;
+        sum_up(&r);
+        if (!rw_cli_json(cli)) {
+            summary_row(cli, &table, &r);
+            continue;
+        }
+        rw_json_object(&json, NULL);
+        json_summary(&json, &r);
+        rw_json_end(&json);
     }
-    rw_arena_deinit(&arena);
-    return rc;
+    if (rw_cli_json(cli)) {
+        rw_json_end(&json);
+        rw_buf_add_u8(rw_cli_out(cli), '\n');
+    } else if (table.n_cells == 0 && l->n_gaps == 0) {
+        rw_cli_note(cli, "%s", topic || rw_cli_has(cli, "state")
+                             ? "no group matches"
+                             : "no groups; rollway consume TOPIC -g GROUP makes one");
+    }
+    print_table(cli, &table);
 }
 
 static int list_groups(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     const char *state = rw_cli_string(cli, "state", NULL);
-    struct rw_described_group *groups;
-    struct rw_table table;
-    struct rw_json json;
-    int n, rc = rw_remote_groups_list(client->cluster, arena, &groups, &n, &client->err);
+    struct rw_group_list l;
+    if (state && !is_a_state(state))
+        return rw_cli_usage(cli, "--state is one of " STATES ", not '%s'", state);
+    arena->limit = LIST_MEMORY;
+    int rc = rw_group_list_ask(client->cluster, arena, &l, &client->err);
+    if (rc == RW_OK && state)
+        keep_in_state(&l, state);
+    if (rc == RW_OK)
+        rc = rw_group_list_describe(&l, &client->err);
     if (rc != RW_OK)
         return rw_cli_client_fail(client, rc);
-    rw_table_init(&table, summary_columns);
-    rw_json_init(&json, rw_cli_out(cli), 2);
-    if (rw_cli_json(cli))
-        rw_json_array(&json, NULL);
-    for (int i = 0; rc == RW_OK && i < n; i++)
-        if (!state || has_state(&groups[i], state))
-            rc = list_group(client, &groups[i], &table, &json);
-    if (rw_cli_json(cli)) {
-        rw_json_end(&json);
-        rw_buf_add_u8(rw_cli_out(cli), '\n');
-    } else if (n == 0) {
-        rw_cli_note(cli, "no groups; rollway consume TOPIC -g GROUP makes one");
-    } else if (rc == RW_OK && table.n_cells == 0) {
-        rw_cli_note(cli, "no group matches");
-    }
-    print_table(cli, &table);
-    return rc == RW_OK ? RW_EXIT_OK : rw_cli_client_fail(client, rc);
+    print_list(cli, &l);
+    for (int i = 0; i < l.n_gaps; i++)
+        rw_cli_fail(cli, RW_EXIT_PARTLY, NULL, "%s", l.gaps[i]);
+    return l.n_gaps ? RW_EXIT_PARTLY : RW_EXIT_OK;
 }
 
 /* ---- describe ---- */
@@ -288,7 +318,7 @@ static int run_describe(struct rw_cli *cli)
 static const struct rw_option list_options[] = {
     {"topic", 't', RW_OPT_STRING, "TOPIC", "only groups that read this topic", "topic"},
     {"state", 's', RW_OPT_STRING, "STATE", "only groups in this state, e.g. Stable, Empty",
-     "Stable|Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling"},
+     STATES},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example list_examples[] = {
@@ -300,7 +330,7 @@ const struct rw_command rw_cmd_group_list = {
     .name = "group list",
     .aliases = "groups list, group ls",
     .summary = "list consumer groups with their lag",
-    .text = "LAG is the sum over a group's partitions, TIME-LAG the largest among them.",
+    .text = "LAG is the sum over a group's partitions, TIME-LAG the largest among them. What cannot be found out is -, and is named on standard error; the exit status is 7 then.",
     .options = list_options,
     .examples = list_examples,
     .run = run_list,

@@ -9,7 +9,7 @@
 #include <string.h>
 #include "cli/cli.h"
 #include "cli/help/complete.h"
-#include "client/group_admin.h"
+#include "client/group_list.h"
 #include "os/dial.h"
 #include "os/os.h"
 
@@ -121,14 +121,15 @@ static void offer_groups(struct rw_cli *cli, struct rw_cluster *cluster, const c
 {
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/@+";
-    struct rw_described_group *g;
+    struct rw_group_list list;
+    struct rw_client_err err;
     struct rw_arena arena;
-    int n;
     rw_arena_init(&arena, RW_GROUP_CALL_MEMORY);
-    if (rw_remote_groups_list(cluster, &arena, &g, &n, NULL) == RW_OK)
-        for (int i = 0; i < n; i++)
-            if (strncmp(g[i].name, word, strlen(word)) == 0 && !g[i].name[strspn(g[i].name, plain)])
-                rw_buf_printf(rw_cli_out(cli), "%s%s\n", prefix, g[i].name);
+    if (rw_group_list_ask(cluster, &arena, &list, &err) == RW_OK)
+        for (int i = 0; i < list.n; i++)
+            if (strncmp(list.groups[i].name, word, strlen(word)) == 0 &&
+                !list.groups[i].name[strspn(list.groups[i].name, plain)])
+                rw_buf_printf(rw_cli_out(cli), "%s%s\n", prefix, list.groups[i].name);
     rw_arena_deinit(&arena);
 }
 

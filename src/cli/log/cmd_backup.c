@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "broker/quorum/stored_topics.h"
 #include "broker/partition/journal_file.h"
+#include "cli/log/backup_cluster.h"
 #include "cli/log/backup_files.h"
 #include "cli/log/backup_origin.h"
 #include "cli/log/backup_plan.h"
@@ -32,6 +33,7 @@
 #include "os/os.h"
 
 #define LOCK_NAME ".rollway-backup.lock"
+#define STAGE_NAME ".fetching"
 #define TRIES_MAX 10
 
 struct backup {
@@ -285,17 +287,6 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- which logs ---- */
 
-/* Committed offsets come before the records, so that none points beyond them. Transactions and
- * topics come after, so that no partition has a producer epoch or a topic that they do not know. */
-static int rank(const char *name)
-{
-    if (strcmp(name, RW_BACKUP_METADATA_LOG) == 0)
-        return 3;
-    if (strstr(name, "__transaction_state-") == name)
-        return 2;
-    return strncmp(name, "__", 2) == 0 ? 0 : 1;
-}
-
 static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
 {
     struct log_names names;
@@ -307,10 +298,10 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     int worst = RW_EXIT_OK;
     size_t found = 0, copied = 0;
-    for (int r = 0; r <= 3; r++)
+    for (int r = 0; r < RW_BACKUP_RANKS; r++)
         for (size_t i = 0; i < names.n && !*ret_fatal; i++) {
             struct rw_path path;
-            if (rank(names.at[i]) != r || rw_path_join(&path, dir, names.at[i], NULL) ||
+            if (rw_backup_rank(names.at[i]) != r || rw_path_join(&path, dir, names.at[i], NULL) ||
                 !rw_log_is_log_dir(path.s))
                 continue;
             found++;
@@ -517,6 +508,25 @@ static int backup_to(struct backup *b, const char *dir)
     return exit_code;
 }
 
+static int prepare_dest(struct backup *b)
+{
+    if (rw_log_is_log_dir(b->dest) || rw_log_is_data_dir(b->dest))
+        return rw_cli_fail(b->cli, RW_EXIT_EXISTS, "give a directory for backups alone",
+                           "%s holds a log", b->dest);
+    const int rc = rw_backup_make_dir(b->dest);
+    if (rc)
+        return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
+    return rw_backup_copy_init(&b->copy, b->cli) ? rw_cli_fail(b->cli, RW_EXIT_FAILED, NULL, "out of memory") : RW_EXIT_OK;
+}
+
+static void backup_deinit(struct backup *b)
+{
+    rw_journal_recovery_free(b->journal);
+    rw_backup_copy_deinit(&b->copy);
+    rw_backup_deinit(&b->before);
+    rw_backup_deinit(&b->now);
+}
+
 static int run_backup(struct rw_cli *cli)
 {
     const char *dir = rw_cli_operand(cli, 0);
@@ -526,22 +536,78 @@ static int run_backup(struct rw_cli *cli)
     int rc = vfs->ops->stat(vfs, dir, &st);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
-    if (rw_log_is_log_dir(b.dest) || rw_log_is_data_dir(b.dest))
-        return rw_cli_fail(cli, RW_EXIT_EXISTS, "give a directory for backups alone",
-                           "%s holds a log", b.dest);
     b.now.data = !rw_log_is_log_dir(dir);
-    rc = rw_backup_make_dir(b.dest);
-    if (rc)
-        return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
-    int exit_code = rw_backup_copy_init(&b.copy, cli)
-                        ? rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory")
-                        : backup_to(&b, dir);
-    rw_journal_recovery_free(b.journal);
-    rw_backup_copy_deinit(&b.copy);
-    rw_backup_deinit(&b.before);
-    rw_backup_deinit(&b.now);
+    int exit_code = prepare_dest(&b);
+    if (!exit_code)
+        exit_code = backup_to(&b, dir);
+    backup_deinit(&b);
     return exit_code;
 }
+
+/* ---- a running cluster ---- */
+
+static int take_fetched(void *arg, const char *dir)
+{
+    struct backup *b = arg;
+    struct rw_backup_plan p;
+    int rc = rw_backup_plan_make(dir, &p);
+    if (!rc)
+        rc = take_plan(b, p.beside.name, &p);
+    (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
+    return rc ? report(b, dir, rc) : RW_EXIT_OK;
+}
+
+static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    struct backup b = {.cli = cli, .dest = rw_cli_operand(cli, 0), .now.data = true};
+    const struct rw_cluster_copy copy = {client, rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest), take_fetched, &b};
+    struct rw_file *lock = NULL;
+    size_t copied = 0;
+    int rc, exit_code = copy.dir ? prepare_dest(&b) : report(&b, b.dest, RW_E_NOMEM);
+    if (!exit_code)
+        exit_code = lock_dest(&b, &lock);
+    const bool is_locked = !exit_code;
+    if (!exit_code)
+        exit_code = rw_cluster_copy_begin(&copy);
+    if (!exit_code)
+        exit_code = load_before(&b, copy.dir);
+    if (!exit_code)
+        exit_code = rw_cluster_copy_logs(&copy);
+    if (!exit_code && (rc = store(&b, copy.dir, b.dest, RW_IDENTITY_FILE, UINT64_MAX, &b.now.files, &copied)) != RW_OK)
+        exit_code = report(&b, b.dest, rc);
+    if (!exit_code)
+        exit_code = commit_backup(&b);
+    if (is_locked && rw_backup_remove_dir(copy.dir))
+        rw_cli_note(cli, "%s is left over, and may be deleted", copy.dir);
+    rw_file_close(lock);
+    backup_deinit(&b);
+    return exit_code;
+}
+
+static int run_cluster_backup(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, 0, backup_cluster);
+}
+
+static const struct rw_example cluster_examples[] = {
+    {"rollway cluster backup /backup/rollway", "all topics, groups and settings"}, {NULL, NULL}};
+
+const struct rw_command rw_cmd_cluster_backup = {
+    .name = "cluster backup",
+    .operands = "DEST",
+    .operands_complete = "dir",
+    .operands_min = 1,
+    .operands_max = 1,
+    .summary = "copy all that a running cluster has committed",
+    .text = "Fetches each partition from its leader, up to the high watermark. `rollway log restore` "
+            "makes of DEST the data directory of one broker, node 1, with the same cluster id, "
+            "topics, offsets, groups and settings.\n"
+            "\n"
+            "Everything is fetched each time, and DEST needs room for one more copy of the largest "
+            "partition. If a partition cannot be read, the previous backup stays as it was.",
+    .examples = cluster_examples,
+    .run = run_cluster_backup,
+};
 
 static const struct rw_example backup_examples[] = {
     {"rollway log backup /var/lib/rollway /backup/rollway", "all logs of a data directory"},

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "base/json.h"
 #include "cli/log/common.h"
+#include "cli/log/uncommitted.h"
 #include "cli/progress_bar.h"
 
 #define FLUSH_AT (256u << 10)
@@ -43,7 +44,7 @@ static int step_over(struct rw_cli *cli, struct rollway_log *log, struct rollway
 }
 
 static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway_cursor *cursor,
-                     bool json)
+                     bool json, struct rw_uncommitted *hidden)
 {
     struct rw_buf *out = rw_cli_out(cli);
     struct rollway_record r;
@@ -63,6 +64,8 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
         }
         if (rc < 0)
             break;
+        if (rw_uncommitted_has(hidden, r.offset))
+            continue;
         if (json) {
             print_json(out, &r);
         } else {
@@ -95,6 +98,8 @@ static int run_export(struct rw_cli *cli)
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
+    struct rw_uncommitted hidden = {.unstable = INT64_MAX};
+    struct rw_client_err err = {0};
     int64_t from = rw_cli_int(cli, "offset", rollway_log_start_offset(log));
     int rc = RW_OK;
     if (rw_cli_has(cli, "time"))
@@ -104,7 +109,13 @@ static int run_export(struct rw_cli *cli)
     if (rc) {
         exit_code = rw_log_cli_fail(cli, log, rc);
     } else {
-        exit_code = print_all(cli, log, cursor, json);
+        if (rw_cli_has(cli, "read-committed") &&
+            rw_uncommitted_find(&hidden, rw_cli_operand(cli, 0), &err))
+            exit_code = rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "rollway log repair removes damage",
+                                    "%s", err.text);
+        else
+            exit_code = print_all(cli, log, cursor, json, &hidden);
+        rw_uncommitted_deinit(&hidden);
         rollway_cursor_free(cursor);
     }
     rc = rollway_log_close(log);
@@ -116,6 +127,7 @@ static const struct rw_option options_table[] = {
      "text|json"},
     {"offset", 'o', RW_OPT_INT, "OFFSET", "begin here; default: the first record", NULL},
     {"time", 0, RW_OPT_INT, "MS", "begin at the first record of this Unix time in ms", NULL},
+    {"read-committed", 0, RW_OPT_FLAG, NULL, "no records of open or aborted transactions", NULL},
     {"limit", 'n', RW_OPT_INT, "N", "stop after N records", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };

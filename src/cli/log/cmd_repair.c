@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "broker/partition/journal_file.h"
+#include "broker/quorum/stored_topics.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "lib/lib.h"
@@ -104,14 +105,34 @@ static int repair_log(struct rw_cli *cli, const char *dir, struct rw_log *log, s
               : RW_EXIT_OK;
 }
 
+/* Other replicas would keep what is removed here, and nobody would notice. A broker that is no
+ * controller has no metadata log, so it cannot be told how many there are. */
+static int refuse_if_replicated(struct rw_cli *cli, const char *dir)
+{
+    struct rw_log_beside beside;
+    struct rw_stored_topics *topics = NULL;
+    if (rw_cli_has(cli, "only-replica") || rw_log_beside_read(dir, &beside) || !beside.partition)
+        return RW_EXIT_OK;
+    const int rc = rw_stored_topics_read(rw_os_env(), beside.parent.s, &topics);
+    const bool is_replicated = rc ? rc == RW_E_NOT_FOUND && beside.high_watermark >= 0
+                                  : rw_stored_topics_replicas(topics, beside.name) > 1;
+    rw_stored_topics_free(topics);
+    if (!is_replicated)
+        return RW_EXIT_OK;
+    return rw_cli_fail(
+        cli, RW_EXIT_FAILED,
+        "damage is repaired from the other replicas; if there are none, add --only-replica",
+        "%s is a replica in a cluster, and must not be changed alone", dir);
+}
+
 static int run_repair(struct rw_cli *cli)
 {
     const char *dir = rw_cli_operand(cli, 0);
     const struct rollway_log_options options = {
         .size = sizeof(options), .must_exist = 1, .durability = ROLLWAY_DURABLE_OS, .no_cut = 1};
     struct damage damage = {.cli = cli};
-    int exit_code;
-    struct rollway_log *log = rw_log_cli_open(cli, dir, &options, &exit_code);
+    int exit_code = refuse_if_replicated(cli, dir);
+    struct rollway_log *log = exit_code ? NULL : rw_log_cli_open(cli, dir, &options, &exit_code);
     if (!log)
         return exit_code;
     exit_code = repair_log(cli, dir, log->log, &damage);
@@ -157,7 +178,8 @@ static int run_truncate(struct rw_cli *cli)
     if (!rw_cli_has(cli, "to"))
         return rw_cli_usage(cli, "--to OFFSET says where to cut");
     int64_t to = rw_cli_int(cli, "to", 0);
-    struct rollway_log *log = rw_log_cli_open(cli, dir, &options, &exit_code);
+    exit_code = refuse_if_replicated(cli, dir);
+    struct rollway_log *log = exit_code ? NULL : rw_log_cli_open(cli, dir, &options, &exit_code);
     if (!log)
         return exit_code;
     int64_t end = rollway_log_end_offset(log);
@@ -207,6 +229,8 @@ const struct rw_command rw_cmd_log_reindex = {
 };
 
 static const struct rw_option repair_options[] = {
+    {"only-replica", 0, RW_OPT_FLAG, NULL, "in a cluster: the partition has no other replica",
+     NULL},
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
@@ -235,6 +259,8 @@ const struct rw_command rw_cmd_log_repair = {
 
 static const struct rw_option truncate_options[] = {
     {"to", 0, RW_OPT_INT, "OFFSET", "remove this offset and everything after it", NULL},
+    {"only-replica", 0, RW_OPT_FLAG, NULL, "in a cluster: the partition has no other replica",
+     NULL},
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };

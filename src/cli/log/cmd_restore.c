@@ -25,11 +25,13 @@
 #include "cli/log/backup_origin.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
+#include "cli/log/restore_ids.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
 #include "os/os.h"
 
-#define COPY_RECORDS "rollway log export -f json DIR | rollway produce -f json TOPIC"
+#define COPY_RECORDS                                                                               \
+    "rollway log export --read-committed -f json DIR | rollway produce -f json -p PARTITION TOPIC"
 #define UNFINISHED                                                                                 \
     "# An unfinished restore: rollway log restore does it again.\nversion=unfinished\n"
 
@@ -262,6 +264,39 @@ static int check_topic(struct restore *r, const struct rw_backup_log *log, const
                               : "there is no such topic or partition");
 }
 
+/* A metadata log that is damaged or incomplete has been reported, and no broker starts on it. */
+static int skip_producer_ids(struct restore *r, const struct rw_backup_log *log,
+                             const char *data_dir)
+{
+    if (!log || strcmp(log->name, RW_BACKUP_METADATA_LOG) != 0 || log->damaged ||
+        rw_backup_lacks_snapshot(log))
+        return RW_EXIT_OK;
+    const int rc = rw_restore_skip_producer_ids(data_dir);
+    return rc ? restore_failed(r, log->name, rc) : RW_EXIT_OK;
+}
+
+static void warn_of_age(struct restore *r)
+{
+    const int64_t hours = (rw_wall_ms(rw_os_env()->clock) - r->backup.made_ms) / 3600000;
+    if (hours > 0)
+        rw_cli_note(r->cli,
+                    "the backup is %" PRId64
+                    " hours old, and a broker deletes what is older than its retention: "
+                    "to keep it, start with --set log.retention.check.interval.ms=1d and raise "
+                    "retention.ms",
+                    hours);
+}
+
+static void warn_of_groups(struct restore *r, const struct rw_backup_log *log, const char *name)
+{
+    if (strncmp(name, "__", 2) != 0)
+        rw_cli_note(r->cli,
+                    "%s: groups and queues that have read beyond offset %" PRId64
+                    " would skip new records; "
+                    "move them back with rollway group reset before producers write",
+                    name, log->end);
+}
+
 static int restore_single(struct restore *r, const struct rw_backup_log *log)
 {
     struct rw_path parent;
@@ -287,6 +322,12 @@ static int restore_single(struct restore *r, const struct rw_backup_log *log)
     }
     if (!exit_code)
         exit_code = restore_log(r, log, parent.s, name);
+    if (!exit_code && r->broker)
+        exit_code = skip_producer_ids(r, log, parent.s);
+    if (!exit_code && r->broker) {
+        warn_of_groups(r, log, name);
+        warn_of_age(r);
+    }
     rw_file_close(lock);
     return exit_code;
 }
@@ -390,8 +431,13 @@ static int restore_all(struct restore *r)
             exit_code = RW_EXIT_OK;
         }
     }
+    if (!exit_code && r->broker)
+        exit_code =
+            skip_producer_ids(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG), r->place.s);
     if (!exit_code && (rc = end_data_dir(r)) != RW_OK)
         exit_code = restore_failed(r, r->place.s, rc);
+    if (!exit_code && r->broker)
+        warn_of_age(r);
     rw_file_close(lock);
     return exit_code ? exit_code : worst;
 }

@@ -1,0 +1,21 @@
+/* Makes of a running cluster, log by log, the data directory of a single broker. */
+#pragma once
+
+#include "cli/connect.h"
+
+struct rw_cluster_copy {
+    struct rw_cli_client *client;
+    const char *dir; /* where the logs are made */
+    /* Each log when it is complete; it is removed afterwards. Returns an exit code. */
+    int (*take)(void *arg, const char *log_dir);
+    void *arg;
+};
+
+/* Writes its meta.properties. The ids follow from the cluster's. Both return an exit code. */
+int rw_cluster_copy_begin(const struct rw_cluster_copy *c);
+/* Ends at the first failure. */
+int rw_cluster_copy_logs(const struct rw_cluster_copy *c);
+/* Where a log comes in a backup: from 0 to RW_BACKUP_RANKS - 1. */
+int rw_backup_rank(const char *name);
+
+enum { RW_BACKUP_RANKS = 4 };

@@ -1,0 +1,177 @@
+/* See replica.h. A follower answers a Fetch whose replica id is that of Kafka's debugging tools. */
+#include "cli/log/replica.h"
+
+#include <inttypes.h>
+#include "cli/log/checkpoints.h"
+#include "client/consumer.h"
+#include "os/os.h"
+#include "wire/error.h"
+
+enum { DEBUGGING_REPLICA = -2, FETCH_BY_NAME = 12, READ_BYTES = 4 << 20, LEADER_TRIES = 30 };
+
+static int fail_at(const struct rw_replica_reader *r, int code, const char *why,
+                   struct rw_client_err *err)
+{
+    return rw_client_fail(err, code, "cannot read offset %" PRId64 ": %s", r->at, why);
+}
+
+/* ---- from a broker ---- */
+
+static int fetch_from(struct rw_replica_reader *r, int32_t node, int32_t bytes,
+                      struct rw_fetch_response_partition *ret_row, struct rw_client_err *err)
+{
+    struct rw_fetch_request_partition asked;
+    struct rw_fetch_request_topic topic = {rw_str(r->topic->name), .partitions = &asked, .n_partitions = 1};
+    struct rw_fetch_request request;
+    void *response;
+    rw_fetch_request_partition_init(&asked);
+    rw_fetch_request_init(&request);
+    asked.partition = r->partition;
+    asked.fetch_offset = r->at;
+    asked.partition_max_bytes = bytes;
+    request.replica_id = r->node == RW_REPLICA_LEADER ? -1 : DEBUGGING_REPLICA;
+    request.topics = &topic;
+    request.n_topics = 1;
+    request.rack_id = RW_STR_LIT("");
+    rw_arena_reset(&r->arena);
+    if (!rw_cluster_node(r->cluster, node))
+        return rw_client_fail(err, RW_E_REFUSED, "%s", node < 0 ? "it has no leader" : "the broker is down");
+    const int rc = rw_cluster_call(r->cluster, node, RW_API_FETCH, FETCH_BY_NAME, &request, false,
+                                   &r->arena, &response, err);
+    const struct rw_fetch_response *m = response;
+    if (rc)
+        return rc;
+    if (m->error_code || m->n_responses != 1 || m->responses->n_partitions != 1)
+        return rw_client_fail_kafka(err, m->error_code ? m->error_code : RW_KERR_UNKNOWN_SERVER_ERROR, NULL, 0, "Fetch");
+    *ret_row = *m->responses->partitions;
+    return RW_OK;
+}
+
+static int fetch(struct rw_replica_reader *r, int32_t bytes,
+                 struct rw_fetch_response_partition *ret_row, struct rw_client_err *err)
+{
+    const char *name = r->topic->name;
+    const struct rw_uuid id = r->topic->id;
+    if (r->node != RW_REPLICA_LEADER)
+        return fetch_from(r, r->node, bytes, ret_row, err);
+    for (int attempt = 0;; attempt++) {
+        int rc = fetch_from(r, r->topic->partitions[r->partition].leader, bytes, ret_row, err);
+        const bool may_move = rc ? rw_code_is_connection(rc)
+                                 : ret_row->error_code ? rw_kerr_retriable(ret_row->error_code)
+                                                       : ret_row->high_watermark < r->end;
+        if (!may_move || attempt == LEADER_TRIES || rw_cluster_backoff(r->cluster, attempt))
+            return rc;
+        if ((rc = rw_cluster_refresh(r->cluster, &name, 1, false, err)) != RW_OK)
+            return rc;
+        if (r->topic->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION || !rw_uuid_eq(id, r->topic->id))
+            return rw_client_fail(err, RW_E_NOT_FOUND, "its topic was deleted meanwhile");
+    }
+}
+
+static int read_remote(struct rw_replica_reader *r, struct rw_client_err *err)
+{
+    struct rw_fetch_response_partition row = {0};
+    const int rc = fetch(r, READ_BYTES, &row, err);
+    if (rc)
+        return rc;
+    if (row.error_code == RW_KERR_OFFSET_OUT_OF_RANGE)
+        return fail_at(r, RW_E_RANGE, "it was deleted meanwhile", err);
+    if (row.error_code)
+        return fail_at(r, row.error_code == RW_KERR_CORRUPT_MESSAGE ? RW_E_CORRUPT : RW_E_BROKER,
+                       rw_kerr_name(row.error_code), err);
+    if (row.high_watermark < r->end)
+        return fail_at(r, RW_E_BROKER, "the partition has become shorter", err);
+    r->left = rw_slice(row.records.p, row.records.p ? row.records.n : 0);
+    return RW_OK;
+}
+
+int rw_replica_open_remote(struct rw_replica_reader *r, struct rw_cluster *c, struct rw_topic *t,
+                           int32_t partition, int32_t node, struct rw_client_err *err)
+{
+    struct rw_fetch_response_partition row = {0};
+    *r = (struct rw_replica_reader){.cluster = c, .topic = t, .partition = partition, .node = node};
+    rw_arena_init(&r->arena, 0);
+    int rc = node == RW_REPLICA_LEADER
+                 ? rw_list_offsets(c, t, &partition, 1, RW_OFFSET_EARLIEST, false, &r->start, err)
+                 : fetch(r, 1, &row, err);
+    if (!rc && node == RW_REPLICA_LEADER) {
+        rc = rw_list_offsets(c, t, &partition, 1, RW_OFFSET_LATEST, false, &r->end, err);
+    } else if (!rc && row.high_watermark >= 0 && row.log_start_offset >= 0) {
+        r->start = row.log_start_offset; /* told also when offset 0 is out of range */
+        r->end = row.high_watermark;
+    } else if (!rc) {
+        rc = fail_at(r, RW_E_BROKER, rw_kerr_name(row.error_code), err);
+    }
+    r->at = r->start;
+    return rc;
+}
+
+/* ---- from a folder ---- */
+
+static int read_folder(struct rw_replica_reader *r, struct rw_client_err *err)
+{
+    struct rw_log_range range;
+    size_t n = 0;
+    int rc = rw_log_read(r->log, r->at, INT64_MAX, READ_BYTES, true, &range);
+    if (rc)
+        return fail_at(r, rc, rw_code_text(rc), err);
+    rw_arena_reset(&r->arena);
+    uint8_t *p = rw_arena_alloc(&r->arena, range.n + 1);
+    rc = !p ? RW_E_NOMEM : range.n ? rw_file_read_at(range.file, range.at, p, range.n, &n) : RW_OK;
+    rw_log_range_release(&range);
+    r->left = rw_slice(p, n);
+    return rc ? fail_at(r, rc, rw_code_text(rc), err) : RW_OK;
+}
+
+int rw_replica_open_folder(struct rw_replica_reader *r, const char *dir, struct rw_client_err *err)
+{
+    struct rw_log_beside beside;
+    struct rw_log_config config;
+    *r = (struct rw_replica_reader){.name = dir};
+    rw_arena_init(&r->arena, 0);
+    rw_log_config_init(&config);
+    int rc = rw_log_beside_read(dir, &beside);
+    if (!rc)
+        rc = rw_log_open(rw_os_env(), dir, &config,
+                         &(struct rw_log_open_args){.read_only = true, .recovery_point = beside.recovery, .start_offset = beside.start},
+                         &r->log);
+    if (rc)
+        return rw_client_fail(err, rc, "cannot open it: %s", rw_code_text(rc));
+    r->at = r->start = rw_log_start(r->log);
+    r->end = rw_log_end(r->log);
+    if (beside.high_watermark >= r->start && beside.high_watermark < r->end)
+        r->end = beside.high_watermark;
+    r->is_compacted = !rw_log_is_contiguous(r->log);
+    return RW_OK;
+}
+
+void rw_replica_close(struct rw_replica_reader *r)
+{
+    (void)rw_log_close(r->log, false); /* read-only: nothing to lose */
+    rw_arena_deinit(&r->arena);
+}
+
+int rw_replica_next(struct rw_replica_reader *r, struct rw_client_err *err)
+{
+    for (bool is_fresh = false; r->at < r->end;) {
+        const int rc = r->left.n ? rw_batch_check(r->left.p, r->left.n, &r->batch) : RW_E_SHORT;
+        if (rc == RW_E_SHORT && is_fresh && r->left.n == 0)
+            return 0; /* compaction has left nothing here */
+        if (rc == RW_E_SHORT && !is_fresh) {
+            const int read = r->log ? read_folder(r, err) : read_remote(r, err);
+            if (read)
+                return read;
+            is_fresh = true;
+            continue;
+        }
+        if (rc)
+            return fail_at(r, RW_E_CORRUPT, "the batch is damaged", err);
+        r->bytes = rw_slice(r->left.p, rw_batch_size(&r->batch));
+        r->left = rw_slice(r->left.p + r->bytes.n, r->left.n - r->bytes.n);
+        if (rw_batch_last_offset(&r->batch) < r->at)
+            continue;
+        r->at = rw_batch_last_offset(&r->batch) + 1;
+        return r->batch.base_offset < r->end;
+    }
+    return 0;
+}
