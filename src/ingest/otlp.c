@@ -293,14 +293,17 @@ static void push_number(struct rw_ingest *in, const char *name, int64_t number)
         rw_ingest_push_copy(in, rw_str(name), rw_str(text));
 }
 
+/* The first of a level's four numbers says no more than the level, from which a search has it. */
 static void push_severity(const struct rw_proto *log, const struct rw_proto_field *f)
 {
     const int64_t number = !log->json || rw_json_is_number(f->value.text)
                                ? rw_proto_int(log, f)
                                : severity_of_name(f->value.text);
-    if (number > 0 && (size_t)(number - 1) / 4 < RW_COUNT(levels))
+    const bool has_level = number > 0 && (size_t)(number - 1) / 4 < RW_COUNT(levels);
+    if (has_level)
         rw_ingest_push_level(log->in, rw_str(levels[(number - 1) / 4]));
-    push_number(log->in, "severity_number", number);
+    if (!has_level || (number - 1) % 4 != 0)
+        push_number(log->in, "severity_number", number);
 }
 
 static void push_scope(struct rw_proto scope)

@@ -65,6 +65,8 @@ struct rw_search_field *rw_logql_find_label(struct rw_logql_pipeline *p, struct 
 struct rw_str rw_logql_label(struct rw_logql_pipeline *p, struct rw_str name)
 {
     const struct rw_search_field *f = rw_logql_find_label(p, name);
+    if (!f && p->severity_number.p && rw_str_is(name, "severity_number"))
+        return p->severity_number;
     if (f || !rw_str_is(name, "level"))
         return f ? f->value : RW_STR_LIT("");
     const struct rw_str detected = rw_logql_label(p, RW_STR_LIT("detected_level"));
@@ -271,6 +273,7 @@ static void load_record(struct rw_logql_pipeline *p, struct rw_search_record *r)
     rw_arena_reset(&p->arena);
     p->line = r->line;
     p->time_ns = rw_search_record_time_ns(r);
+    p->severity_number = rw_search_record_severity_number(r);
     p->n_labels = 0;
     p->work = 0;
     for (size_t i = 0; i < labels.n; i++)

@@ -14,7 +14,8 @@ struct rw_logql_pipeline {
     int64_t time_ns;
     struct rw_search_field labels[RW_LOGQL_LABELS_MAX];
     size_t n_labels;
-    double value; /* what `unwrap` found */
+    struct rw_str severity_number; /* stands in for a missing label of that name; may be null */
+    double value;                  /* what `unwrap` found */
 
     const struct rw_logql_selection *selection;
     const atomic_bool *stop;

@@ -67,11 +67,13 @@ static bool is_series_label(const struct plan *plan, const struct rw_search_fiel
 static void put_series(struct worker *w, struct rw_search_record *r)
 {
     const struct rw_logql_expr *e = w->plan->leaf;
-    const struct rw_str level = RW_STR_LIT("level");
+    const struct rw_str level = RW_STR_LIT("level"), number = RW_STR_LIT("severity_number");
     struct rw_logql_pipeline *p = w->pipeline;
     size_t n = 0;
     if (e->grouping.only)
         rw_logql_set_label(p, level, rw_logql_label(p, level), RW_SEARCH_ADDED);
+    if (e->grouping.only && p->severity_number.p)
+        rw_logql_set_label(p, number, rw_logql_label(p, number), RW_SEARCH_ADDED);
     for (const struct rw_logql_stage *s = e->selection->stages; s && !e->grouping.only; s = s->next)
         if (s->kind == RW_LOGQL_UNWRAP)
             rw_logql_set_label(p, s->text, RW_STR_LIT(""), RW_SEARCH_ADDED);

@@ -506,6 +506,19 @@ enum rw_search_level rw_search_record_level(struct rw_search_record *r)
     return r->level;
 }
 
+struct rw_str rw_search_record_severity_number(const struct rw_search_record *r)
+{
+    static const char *const numbers[RW_SEARCH_LEVELS] = {
+        [RW_SEARCH_TRACE] = "1", [RW_SEARCH_DEBUG] = "5",  [RW_SEARCH_INFO] = "9",
+        [RW_SEARCH_WARN] = "13", [RW_SEARCH_ERROR] = "17", [RW_SEARCH_CRITICAL] = "18",
+        [RW_SEARCH_FATAL] = "21"};
+    const struct rw_str stated = header_named(r, RW_STR_LIT(RW_SEARCH_HEADER_LEVEL));
+    enum rw_search_level level;
+    return stated.p && rw_search_level_parse(stated, &level) && numbers[level]
+               ? rw_str(numbers[level])
+               : RW_STR_NULL;
+}
+
 struct rw_search_fields rw_search_record_labels(struct rw_search_record *r)
 {
     derive_service(r);
@@ -668,6 +681,8 @@ static __attribute__((noinline)) struct rw_str find_unlisted(struct rw_search_re
     struct rw_str value = find_object(r, name);
     if (!value.p)
         value = find_attribute(r, name);
+    if (!value.p && IS(name, "severity_number"))
+        value = rw_search_record_severity_number(r);
     return value.p ? value : find_hidden(r, name);
 }
 
@@ -680,16 +695,17 @@ bool rw_search_field_is_level(struct rw_str name)
 
 bool rw_search_field_is_literal(struct rw_str name)
 {
-    static const char *const derived[] = {
-        "topic",   "service_name", "facility", "_time",    "_partition",
-        "_offset", "_bytes",       "_stream",  "_time_ns", NULL};
+    static const char *const derived[] = {"topic",      "service_name",    "facility", "_time",
+                                          "_partition", "_offset",         "_bytes",   "_stream",
+                                          "_time_ns",   "severity_number", NULL};
     return !rw_search_field_is_level(name) && !rw_text_is_one_of(name, derived);
 }
 
 bool rw_search_field_is_stored(struct rw_str name)
 {
-    return IS(name, "facility") || (rw_search_field_is_literal(name) && !IS(name, "_line") &&
-                                    !IS(name, "_msg") && !IS(name, "_key"));
+    return IS(name, "facility") || IS(name, "severity_number") ||
+           (rw_search_field_is_literal(name) && !IS(name, "_line") && !IS(name, "_msg") &&
+            !IS(name, "_key"));
 }
 
 struct rw_str rw_search_record_label(struct rw_search_record *r, struct rw_str name)

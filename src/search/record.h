@@ -98,6 +98,9 @@ void rw_search_record_set(struct rw_search_record *r, struct rw_str topic, int32
 
 int64_t rw_search_record_time_ns(const struct rw_search_record *r);
 enum rw_search_level rw_search_record_level(struct rw_search_record *r);
+/* OpenTelemetry's number for the level that the header states, which stands in for a missing field
+ * severity_number. RW_STR_NULL: none is stated. */
+struct rw_str rw_search_record_severity_number(const struct rw_search_record *r);
 /* A field, computed ones too. RW_STR_NULL: there is none. */
 struct rw_str rw_search_record_get(struct rw_search_record *r, struct rw_str name);
 /* The same, faster, for a name that rw_search_field_is_stored() and that was not put. */
