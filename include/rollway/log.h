@@ -149,7 +149,7 @@ struct rollway_header {
 /* A record to append, or one that was read. key/value NULL means null, which differs from empty. */
 struct rollway_record {
     int64_t offset;       /* read: its offset; append: ignored */
-    int64_t timestamp_ms; /* Unix ms; append: 0 means now, see also ROLLWAY_TIME_* */
+    int64_t timestamp_ms; /* Unix ms, also before 1970; append: 0 means now, see ROLLWAY_TIME_* */
     const void *key;
     size_t key_size;
     const void *value;

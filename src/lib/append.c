@@ -105,11 +105,6 @@ static int take_headers(struct rollway_log *log, const struct rollway_record *r)
     return RW_OK;
 }
 
-static bool timestamp_is_valid(int64_t t)
-{
-    return t >= 0 || t == ROLLWAY_TIME_NONE || t == ROLLWAY_TIME_1970;
-}
-
 /* Any record, with all that can be wrong with it. Kept out of the way of the usual ones. */
 static __attribute__((noinline)) int add_any_record(struct rollway_log *log,
                                                     const struct rollway_record *r, int64_t now_ms)
@@ -117,8 +112,6 @@ static __attribute__((noinline)) int add_any_record(struct rollway_log *log,
     if ((!r->key && r->key_size) || (!r->value && r->value_size) ||
         (!r->headers && r->headers_count))
         return rollway_fail(log, RW_E_INVAL, "a record with a size but without bytes");
-    if (!timestamp_is_valid(r->timestamp_ms))
-        return rollway_fail(log, RW_E_INVAL, "a timestamp before 1970");
     if ((r->key_size | r->value_size) > INT32_MAX)
         return rollway_fail(log, RW_E_TOO_BIG, "a record larger than 2 GiB");
     int rc = r->headers_count ? take_headers(log, r) : RW_OK;

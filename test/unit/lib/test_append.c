@@ -301,7 +301,7 @@ static void gathered_records_of_every_kind_come_back(void **state)
     struct rollway_log *log =
         open_with(*state, (struct rollway_log_options){.durability = ROLLWAY_DURABLE_OS,
                                                        .buffer_bytes = 65536});
-    const struct rollway_record bad[] = {{.value_size = 1}, {.key_size = 1}, {.timestamp_ms = -7}};
+    const struct rollway_record bad[] = {{.value_size = 1}, {.key_size = 1}, {.headers_count = 1}};
     for (int i = 0; i < N; i++) {
         int64_t offset = -1;
         const struct rollway_record r = of_any_kind(i, bytes);

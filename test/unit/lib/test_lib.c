@@ -44,19 +44,17 @@ static void keeps_timestamps(void **state)
 {
     struct rollway_log *log =
         open_with(*state, (struct rollway_log_options){.durability = ROLLWAY_DURABLE_OS});
-    static const int64_t in[] = {ROLLWAY_TIME_1970, ROLLWAY_TIME_NONE, 1, 0};
-    static const int64_t want[] = {0, -1, 1};
-    for (int i = 0; i < 4; i++)
+    static const int64_t in[] = {ROLLWAY_TIME_1970, ROLLWAY_TIME_NONE, 1,
+                                 -14182940000,      INT64_MAX,         0};
+    static const int64_t want[] = {0, -1, 1, -14182940000, INT64_MAX};
+    for (int i = 0; i < 6; i++)
         assert_int_equal(
             rollway_log_append(log, &(struct rollway_record){.timestamp_ms = in[i]}, 1, NULL),
             ROLLWAY_OK);
-    const struct rollway_record wrong = {.timestamp_ms = -2};
-    assert_int_equal(rollway_log_append(log, &wrong, 1, NULL), ROLLWAY_E_INVAL);
-    assert_non_null(strstr(rollway_log_error(log), "1970"));
     struct rollway_cursor *c;
     struct rollway_record r;
     assert_int_equal(rollway_cursor_new(log, 0, &c), ROLLWAY_OK);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 5; i++) {
         assert_int_equal(rollway_cursor_next(c, &r), 1);
         assert_int_equal(r.timestamp_ms, want[i]);
     }
