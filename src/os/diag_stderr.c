@@ -2,12 +2,13 @@
  * Where our own log lines go: a file descriptor, normally stderr.
  *
  * Invariants: a line is written by one write(2) under the mutex, so lines of threads never mix; a
- * message that repeats is held back and counted, and the count is told at the first line after its
- * window ended or when the sink is freed. Failing to write is not an error anybody could be told
+ * message that repeats is held back and counted, and the count is told when its window has ended
+ * or the sink is freed. Failing to write is not an error anybody could be told
  * of.
  */
 #include <errno.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,13 +19,18 @@
 #include "base/mem.h"
 #include "os/os.h"
 #include "os/parts.h"
+#include "os/ticks.h"
+#include "os/word.h"
 
-/* Messages are told apart by a hash; two that collide share an allowance, which does no harm.
- * Those about a subject have the upper half, so that many subjects never silence anything else. */
-#define REPEAT_SLOTS 256
+/* Messages about a subject have the upper half, so that many subjects never silence anything else.
+ * Those that find no slot share the last one. */
+enum { REPEAT_SLOTS = 256, PROBES = 16, SWEEP_MS = 1000 };
 
 struct repeat {
     const char *logger, *msg; /* static words: rw_diag() is called with literals */
+    const char *subject_key;  /* NULL: it is about none */
+    char subject[64];
+    uint64_t hash;
     enum rw_level level;
     int64_t since_ms;
     uint32_t written, held;
@@ -37,7 +43,11 @@ struct stderr_diag {
     pthread_mutex_t mutex;
     struct rw_buf line;
     int64_t next_sweep_ms;
-    struct repeat repeats[REPEAT_SLOTS];
+    struct repeat repeats[REPEAT_SLOTS + 1];
+    /* From the first line that is held back: tells the counts although no other line comes. */
+    pthread_t sweeper;
+    bool has_sweeper;
+    _Atomic uint32_t is_ending;
 };
 
 static void write_fully(int fd, const void *p, size_t n)
@@ -70,8 +80,10 @@ static void write_line(struct stderr_diag *s, int64_t now_ms, const struct rw_di
 static void tell_held(struct stderr_diag *s, struct repeat *r, int64_t now_ms)
 {
     if (r->held) {
-        const struct rw_kv fields[] = {rw_kv_uint("repeated", r->held)};
-        write_line(s, now_ms, &(struct rw_diag_line){r->level, r->logger, r->msg, fields, 1});
+        const struct rw_kv fields[] = {rw_kv_uint("repeated", r->held),
+                                       rw_kv_str(r->subject_key, r->subject)};
+        const size_t n = r->subject_key ? 2 : 1;
+        write_line(s, now_ms, &(struct rw_diag_line){r->level, r->logger, r->msg, fields, n});
     }
     memset(r, 0, sizeof(*r));
 }
@@ -93,13 +105,41 @@ static const char *subject_of(const struct rw_diag_line *line)
     return has ? first->v.s : NULL;
 }
 
-static struct repeat *slot_of(struct stderr_diag *s, const struct rw_diag_line *line)
+static struct repeat *shared_slot(struct stderr_diag *s, int64_t mono_ms, enum rw_level level)
+{
+    struct repeat *r = &s->repeats[REPEAT_SLOTS];
+    if (!r->msg)
+        *r = (struct repeat){
+            .logger = "diag", .msg = "lines of many kinds were left out", .since_ms = mono_ms};
+    r->level = level > r->level ? level : r->level;
+    return r;
+}
+
+static struct repeat *slot_of(struct stderr_diag *s, int64_t mono_ms,
+                              const struct rw_diag_line *line)
 {
     const size_t half = REPEAT_SLOTS / 2;
     const char *subject = subject_of(line);
-    uint64_t h = hash_on(hash_on(14695981039346656037u, line->msg), line->logger);
+    uint64_t h = hash_on(hash_on(14695981039346656037u + line->level, line->msg), line->logger);
     h = subject ? hash_on(h, subject) : h;
-    return &s->repeats[(h ^ (h >> 32)) % half + (subject ? half : 0)];
+    struct repeat *unused = NULL;
+    for (size_t i = 0; i < PROBES; i++) {
+        struct repeat *r = &s->repeats[((h ^ (h >> 32)) + i) % half + (subject ? half : 0)];
+        if (r->msg && r->hash == h)
+            return r;
+        if (!r->msg && !unused)
+            unused = r;
+    }
+    if (!unused)
+        return shared_slot(s, mono_ms, line->level);
+    *unused = (struct repeat){.logger = line->logger,
+                              .msg = line->msg,
+                              .subject_key = subject ? line->fields[0].key : NULL,
+                              .hash = h,
+                              .level = line->level,
+                              .since_ms = mono_ms};
+    snprintf(unused->subject, sizeof(unused->subject), "%s", subject ? subject : "");
+    return unused;
 }
 
 /* Ends the windows that are over, at most once a second. */
@@ -107,25 +147,46 @@ static void sweep(struct stderr_diag *s, int64_t mono_ms, int64_t now_ms)
 {
     if (mono_ms < s->next_sweep_ms)
         return;
-    s->next_sweep_ms = mono_ms + 1000;
-    for (size_t i = 0; i < REPEAT_SLOTS; i++)
+    s->next_sweep_ms = mono_ms + SWEEP_MS;
+    for (size_t i = 0; i < RW_COUNT(s->repeats); i++)
         if (s->repeats[i].msg && mono_ms - s->repeats[i].since_ms >= RW_OS_DIAG_WINDOW_MS)
             tell_held(s, &s->repeats[i], now_ms);
+}
+
+static void *sweep_until_the_end(void *arg)
+{
+    struct stderr_diag *s = arg;
+    while (!atomic_load(&s->is_ending)) {
+        pthread_mutex_lock(&s->mutex);
+        sweep(s, rw_mono_us(&rw_os_clock) / 1000, rw_wall_ms(&rw_os_clock));
+        pthread_mutex_unlock(&s->mutex);
+        rw_os_word_wait(&s->is_ending, 0, rw_os_mono_ns() + SWEEP_MS * 1000000ll);
+    }
+    return NULL;
+}
+
+/* Without the thread, the next line that is written tells the counts. */
+static void start_sweeper(struct stderr_diag *s)
+{
+    sigset_t all, before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    s->has_sweeper = pthread_create(&s->sweeper, NULL, sweep_until_the_end, s) == 0;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
 static bool allowed(struct stderr_diag *s, int64_t mono_ms, const struct rw_diag_line *line)
 {
     if (line->level == RW_FATAL)
         return true;
-    struct repeat *r = slot_of(s, line);
-    if (!r->msg)
-        *r = (struct repeat){line->logger, line->msg, line->level, mono_ms, 0, 0};
-    if (r->written >= RW_OS_DIAG_BURST) {
-        r->held++;
-        return false;
+    struct repeat *r = slot_of(s, mono_ms, line);
+    if (r->written < RW_OS_DIAG_BURST) {
+        r->written++;
+        return true;
     }
-    r->written++;
-    return true;
+    if (r->held++ == 0 && !s->has_sweeper)
+        start_sweeper(s);
+    return false;
 }
 
 static void diag_write(struct rw_diag *d, const struct rw_diag_line *line)
@@ -214,7 +275,10 @@ void rw_os_diag_free(struct rw_diag *d)
     struct stderr_diag *s = (struct stderr_diag *)d;
     if (!s)
         return;
-    for (size_t i = 0; i < REPEAT_SLOTS; i++)
+    rw_os_word_set(&s->is_ending, 1);
+    if (s->has_sweeper)
+        pthread_join(s->sweeper, NULL);
+    for (size_t i = 0; i < RW_COUNT(s->repeats); i++)
         if (s->repeats[i].msg)
             tell_held(s, &s->repeats[i], rw_wall_ms(&rw_os_clock));
     rw_buf_deinit(&s->line);

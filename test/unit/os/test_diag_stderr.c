@@ -93,6 +93,20 @@ static void repeats_are_counted(void **state)
     fclose(f);
 }
 
+static void counts_are_told_although_no_line_follows(void **state)
+{
+    (void)state;
+    FILE *f = tmpfile();
+    struct rw_diag *d = open_sink(f);
+    for (int i = 0; i < RW_OS_DIAG_BURST + 15; i++)
+        rw_diag(d, RW_ERROR, "group", "member removed", rw_kv_str("group", "noisy"));
+    for (int i = 0; i < 600 && (slurp(f), lines() == RW_OS_DIAG_BURST); i++)
+        usleep(100000);
+    assert_non_null(strstr(text, "\"repeated\":15,\"group\":\"noisy\"}"));
+    rw_os_diag_free(d);
+    fclose(f);
+}
+
 static void *shout(void *arg)
 {
     for (int i = 0; i < 500; i++)
@@ -147,9 +161,11 @@ static void assertions_speak(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(json_off_a_terminal), cmocka_unit_test(repeats_are_counted),
-        cmocka_unit_test(lines_about_other_groups_are_no_repeats),
-        cmocka_unit_test(threads_do_not_mix), cmocka_unit_test(assertions_speak)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(json_off_a_terminal),
+                                       cmocka_unit_test(repeats_are_counted),
+                                       cmocka_unit_test(counts_are_told_although_no_line_follows),
+                                       cmocka_unit_test(lines_about_other_groups_are_no_repeats),
+                                       cmocka_unit_test(threads_do_not_mix),
+                                       cmocka_unit_test(assertions_speak)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
