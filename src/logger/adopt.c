@@ -144,6 +144,7 @@ static void found(struct walk *w, struct rw_lg_rescue *r)
         rw_lg_rescue_close(r, false);
         return;
     }
+    a->has_found = true;
     rw_lg_rescue_stop_children(r);
     rw_lg_rescue_finish_handover(r);
     w->file(a, r);

@@ -32,6 +32,7 @@ struct rw_lg_adoption {
     /* A process that lives has it. True: it is known from now on. */
     bool (*living)(void *arg, const char *path);
     struct rw_lg_inherited *inherited;
+    bool has_found;       /* a file whose lines belong here */
     uint64_t records;     /* how many were taken over */
     uint64_t of_children; /* and of processes for which this one writes */
     /* somebody had a file: its process, or `rollway logger rescue`, for as long as it copies */

@@ -188,6 +188,12 @@ void rw_lg_await_write_through(struct rw_lg_ring *r)
         rw_lg_self.write_through_calls = 0;
 }
 
+void rw_lg_await_journal(int64_t until_ns)
+{
+    const struct rw_lg_map *m = &rw_lg_caller.map;
+    (void)await_ring(rw_lg_header(m), rw_lg_ring(m, 0), 0, INT64_MAX, until_ns);
+}
+
 void rw_lg_await_before_fork(void)
 {
     static _Atomic int64_t left_ns = FORKS_NS;

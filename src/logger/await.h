@@ -41,6 +41,8 @@ void rw_lg_write_through(uint32_t calls);
 void rw_lg_await_written(struct rw_lg_ring *r);
 /* The same for one of the calls of rw_lg_write_through(). */
 void rw_lg_await_write_through(struct rw_lg_ring *r);
+/* Until what is in the journal now is written. */
+void rw_lg_await_journal(int64_t until_ns);
 /* The parent may end right after fork(), as in daemon(3), and its child may never read its rings.
  * So the calling thread's lines are written first, within 100 ms for all forks together. That
  * time is for threads to get a processor: a slow destination is not waited for. */

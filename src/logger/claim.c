@@ -6,6 +6,7 @@
 #include <time.h>
 #include "env/env.h"
 #include "os/os.h"
+#include "os/word.h"
 
 enum { AT_WORK = 1, ADVANCED = 2, STOPPED = 4, FLAGS = 7 };
 enum { PATIENCE_MS = 200 };
@@ -76,7 +77,7 @@ void rw_lg_claim_stop(const struct rw_lg_map *dead)
     if (!c)
         return;
     for (int i = 0; atomic_fetch_or(&c->word, STOPPED) & AT_WORK && i < PATIENCE_MS; i++)
-        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        rw_os_pause(1000000);
     rw_lg_claim_finish(c); /* for a child that was killed */
     rw_lg_claim_free(c);
 }

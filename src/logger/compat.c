@@ -1,6 +1,7 @@
 /*
  * syslog(3) on the logger: see rollway/compat.h. A program that has not started a logger gets one
- * that writes to the system's log.
+ * that writes to the system's log. Where that can not start, or the program filters its system
+ * calls, lines are sent without it (direct.h).
  *
  * Like their models these functions start it by themselves, so the first call is not for signal
  * handlers; nor is the first one with each facility.
@@ -9,21 +10,25 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include "base/buf.h"
 #include "logger/await.h"
+#include "logger/direct.h"
 #include "logger/process.h"
 #include "logger/sink/syslog.h"
+#include "os/confined.h"
 #include "os/task.h"
 #include "os/word.h"
 
 enum { CLOSE_MS = 5000 };
 
-struct rollway_logger *rollway_category_ = &rollway_default_logger;
-
+/* How lines leave; it changes under the lock of direct.h. */
+enum { PROGRAMS_LOGGER /* or none yet */, OUR_LOGGER, DIRECT };
+static _Atomic int way;
 static _Atomic int mask = 0xff;
-static _Atomic bool ours;          /* the logger that runs was started here */
+static bool has_lost_sink;         /* of DIRECT, by a fork() */
 static char first_tag[RW_LG_NAME]; /* what it was started with */
-static int first_facility;
+static int first_facility, first_option;
 static _Atomic int current_facility = LOG_USER; /* as in glibc, closelog() leaves it */
 static struct rollway_logger *_Atomic current_logger = &rollway_default_logger;
 
@@ -42,6 +47,7 @@ static void forget_other_threads(void)
 {
     atomic_store(&callers, depth > 0);
     atomic_store(&is_closing, 0);
+    has_lost_sink = !rw_lg_direct_forget_other_threads() && atomic_load(&way) == DIRECT;
 }
 
 static void watch_forks(void)
@@ -81,20 +87,24 @@ static const char *facility_name(int facility)
     return rw_lg_facility_names[facility_index(facility)];
 }
 
-static void adopt_started_logger(const char *ident, int facility)
+static void begin_way(int new_way, const char *ident, int option, int facility)
 {
-    pthread_mutex_lock(&rw_lg_process.lock);
-    if (rw_lg_process.engine)
-        rw_lg_process.engine->skips_absent = true;
-    pthread_mutex_unlock(&rw_lg_process.lock);
     snprintf(first_tag, sizeof(first_tag), "%s", ident ? ident : "");
     first_facility = facility;
+    first_option = option;
     for (unsigned i = 0; i < RW_LG_FACILITIES; i++)
         atomic_store(&logger_of_facility[i], NULL);
     atomic_store(&current_facility, facility);
     atomic_store(&current_logger, &rollway_default_logger);
-    atomic_store(&ours, true);
-    rw_lg_write_through(RW_LG_FIRST_CALLS); /* su and login log, and then exec */
+    atomic_store(&way, new_way);
+}
+
+static void end_way(void)
+{
+    atomic_store(&way, PROGRAMS_LOGGER);
+    atomic_store(&current_logger, &rollway_default_logger);
+    has_lost_sink = false;
+    rw_lg_direct_close();
 }
 
 /* "tag[pid]: message", as glibc writes it. Nothing of the tag may be taken for a setting. */
@@ -107,21 +117,86 @@ static void add_stderr_appender(struct rw_buf *settings, const char *tag, int op
     rw_buf_add_str(settings, option & LOG_PID ? "[%i]: %m\n" : ": %m\n");
 }
 
-static void start_logger(const char *ident, int option, int facility)
+/* The caller frees `settings`. */
+static struct rollway_logger_options options_for(const char *ident, int option, int facility,
+                                                 struct rw_buf *settings)
 {
-    struct rw_buf settings;
-    rw_buf_init(&settings);
-    rw_buf_printf(&settings,
+    rw_buf_init(settings);
+    rw_buf_printf(settings,
                   "level = trace\nappender.syslog.type = syslog\nappender.syslog.facility = %s\n",
                   facility_name(facility));
     if (option & LOG_PERROR)
-        add_stderr_appender(&settings, ident ? ident : rw_os_program(), option);
-    struct rollway_logger_options options = {
-        .size = sizeof(options), .name = ident, .settings = rw_buf_cstr(&settings)};
-    /* When the program has one, that is where lines go. */
-    if (!settings.failed && rollway_logger_start(&options) == 0)
-        adopt_started_logger(ident, facility);
+        add_stderr_appender(settings, ident ? ident : rw_os_program(), option);
+    return (struct rollway_logger_options){.size = sizeof(struct rollway_logger_options),
+                                           .name = ident,
+                                           .settings = rw_buf_cstr(settings)};
+}
+
+/* Starting a logger takes system calls that the program's own filter would answer with a kill. */
+static bool must_go_direct(const struct rollway_logger_options *options)
+{
+    return rw_os_is_confined() && rw_lg_direct_suffices(options);
+}
+
+static bool start_logger(const struct rollway_logger_options *options)
+{
+    if (rollway_logger_start(options) != 0) {
+        if (!rw_lg_has_logger() && secure_getenv("ROLLWAY_LOG"))
+            rw_lg_report(rollway_logger_error(), "", RW_OK); /* somebody expects more than syslog */
+        return false;
+    }
+    pthread_mutex_lock(&rw_lg_process.lock);
+    if (rw_lg_process.engine)
+        rw_lg_process.engine->skips_absent = true;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    rw_lg_write_through(RW_LG_FIRST_CALLS); /* su and login log, and then exec */
+    return true;
+}
+
+static void open_way(const char *ident, int option, int facility)
+{
+    struct rw_buf settings;
+    const struct rollway_logger_options options = options_for(ident, option, facility, &settings);
+    if (!settings.failed && !must_go_direct(&options) && start_logger(&options)) {
+        begin_way(OUR_LOGGER, ident, option, facility);
+    } else if (!settings.failed && !rw_lg_has_logger()) {
+        rw_lg_direct_open(&options);
+        begin_way(DIRECT, ident, option, facility);
+    }
     rw_buf_deinit(&settings);
+}
+
+/* A child would start a logger of its own with its first line. */
+static void go_on_in_child(void)
+{
+    struct rw_buf settings;
+    const struct rollway_logger_options options =
+        options_for(first_tag[0] ? first_tag : NULL, first_option, first_facility, &settings);
+    if (!settings.failed && (has_lost_sink || must_go_direct(&options))) {
+        has_lost_sink = false;
+        rw_lg_direct_open(&options);
+        (void)rollway_logger_close(0);
+        atomic_store(&way, DIRECT);
+    }
+    rw_buf_deinit(&settings);
+}
+
+/* When the program has a logger, that is where lines go. */
+static void choose_way(const char *ident, int option, int facility)
+{
+    const bool runs = atomic_load(&rw_lg_now.generation);
+    if ((runs && atomic_load(&way) != DIRECT) || depth > 1)
+        return;
+    RW_OS_NOT_CANCELLED;
+    rw_lg_direct_lock();
+    const bool has_logger = rw_lg_has_logger();
+    if (!has_logger && atomic_load(&way) != DIRECT)
+        open_way(ident, option, facility);
+    else if (has_logger && atomic_load(&way) == DIRECT)
+        end_way();
+    else if (has_lost_sink || (atomic_load(&way) == OUR_LOGGER && !rw_lg_running()))
+        go_on_in_child();
+    rw_lg_direct_unlock();
 }
 
 /* "": that of the start. */
@@ -151,7 +226,8 @@ static struct rollway_logger *logger_for(const char *tag, int facility)
 static struct rollway_logger *logger_of_message(int priority)
 {
     int facility = priority & LOG_FACMASK;
-    if (!facility || facility == atomic_load(&current_facility) || !atomic_load(&ours))
+    if (!facility || facility == atomic_load(&current_facility) ||
+        atomic_load(&way) == PROGRAMS_LOGGER)
         return atomic_load(&current_logger);
     const char *tag = tag_of(atomic_load(&current_logger));
     struct rollway_logger *_Atomic *known = &logger_of_facility[facility_index(facility)];
@@ -165,8 +241,8 @@ void rollway_openlog(const char *ident, int option, int facility)
 {
     enter();
     facility = facility ? facility : atomic_load(&current_facility);
-    start_logger(ident, option, facility);
-    if (atomic_load(&ours)) {
+    choose_way(ident, option, facility);
+    if (atomic_load(&way) != PROGRAMS_LOGGER) {
         atomic_store(&current_facility, facility);
         atomic_store(&current_logger,
                      logger_for(ident ? ident : tag_of(atomic_load(&current_logger)), facility));
@@ -174,14 +250,26 @@ void rollway_openlog(const char *ident, int option, int facility)
     leave();
 }
 
+/* Under the program's filter a logger stays, since a flush takes only futex(2). */
+static void close_way(void)
+{
+    RW_OS_NOT_CANCELLED;
+    rw_lg_direct_lock();
+    if (atomic_load(&way) == DIRECT) {
+        end_way();
+    } else if (atomic_load(&way) == OUR_LOGGER && !(rw_lg_running() && rw_os_is_confined())) {
+        end_way();
+        (void)rollway_logger_close(CLOSE_MS);
+    }
+    rw_lg_direct_unlock();
+}
+
 static void close_unless_in_use(void)
 {
     if (atomic_exchange(&is_closing, 1))
         return;
-    if (atomic_load(&callers) == 1 && atomic_exchange(&ours, false)) {
-        atomic_store(&current_logger, &rollway_default_logger);
-        (void)rollway_logger_close(CLOSE_MS);
-    }
+    if (atomic_load(&callers) == 1)
+        close_way();
     rw_os_word_set(&is_closing, 0);
 }
 
@@ -190,7 +278,7 @@ void rollway_closelog(void)
     enter();
     if (depth == 1)
         close_unless_in_use();
-    if (depth == 1 && atomic_load(&ours))
+    if (depth == 1 && atomic_load(&way) == OUR_LOGGER)
         (void)rollway_logger_flush(CLOSE_MS);
     leave();
 }
@@ -200,18 +288,10 @@ int rollway_setlogmask(int new_mask)
     return new_mask ? atomic_exchange(&mask, new_mask) : atomic_load(&mask);
 }
 
-static ROLLWAY_PRINTF_(3, 4) void log_formatted(const struct rollway_logger *logger, int level,
-                                                const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    rollway_vlog(logger, level, format, args);
-    va_end(args);
-}
-
 /* Many messages end with a line end, in the format or in an argument, which is none of the
  * message. */
-static ROLLWAY_PRINTF_(3, 0) void log_without_line_end(const struct rollway_logger *logger,
+static ROLLWAY_PRINTF_(4, 0) void log_without_line_end(struct rollway_site *site,
+                                                       const struct rollway_logger *logger,
                                                        int level, const char *format, va_list args)
 {
     char text[1024];
@@ -221,28 +301,57 @@ static ROLLWAY_PRINTF_(3, 0) void log_without_line_end(const struct rollway_logg
     int n = rollway_wanted(logger, level) ? vsnprintf(text, sizeof(text), format, copy) : -1;
     va_end(copy);
     if (n > 0 && n < (int)sizeof(text)) {
-        log_formatted(logger, level, "%.*s", n - (text[n - 1] == '\n'), text);
+        rollway_putf_at_(site, logger, level, "%.*s", n - (text[n - 1] == '\n'), text);
     } else if (length > 0 && format[length - 1] == '\n' && length < sizeof(text)) {
         snprintf(text, length, "%s", format);
-        rollway_vlog(logger, level, text, args);
+        rw_lg_vcall(site, logger, level, text, args);
     } else {
-        rollway_vlog(logger, level, format, args);
+        rw_lg_vcall(site, logger, level, format, args);
     }
 }
+
+/* A signal handler that has interrupted a call would wait for its own thread. */
+static ROLLWAY_PRINTF_(4, 0) void send_direct(const struct rollway_site *site,
+                                              const struct rollway_logger *logger, int level,
+                                              const char *format, va_list args)
+{
+    char prefix[RW_LG_NAME + 32];
+    if (!rollway_wanted(logger, level))
+        return;
+    if (depth > 1) {
+        atomic_fetch_add(&rw_lg_counts.dropped[level], 1);
+        return;
+    }
+    rw_lg_direct_lock();
+    const char *tag = first_tag[0] ? first_tag : rw_os_program();
+    if (first_option & LOG_PID)
+        snprintf(prefix, sizeof(prefix), "%.63s[%u]: ", tag, rw_os_process_id());
+    else
+        snprintf(prefix, sizeof(prefix), "%.63s: ", tag);
+    rw_lg_direct_send(site, logger, level, first_option & LOG_PERROR ? prefix : NULL, format, args);
+    rw_lg_direct_unlock();
+}
+
+#define SITE_OF(severity) RW_LG_NOWHERE(RW_LG_SEVERITY_IS #severity)
 
 void rollway_vsyslog(int priority, const char *format, va_list args)
 {
     static const int levels[8] = {ROLLWAY_FATAL, ROLLWAY_FATAL, ROLLWAY_FATAL, ROLLWAY_ERROR,
                                   ROLLWAY_WARN,  ROLLWAY_INFO,  ROLLWAY_INFO,  ROLLWAY_DEBUG};
-    if (!(LOG_MASK(LOG_PRI(priority)) & atomic_load(&mask)))
+    static struct rollway_site sites[8] = {SITE_OF(0), SITE_OF(1), SITE_OF(2), SITE_OF(3),
+                                           SITE_OF(4), SITE_OF(5), SITE_OF(6), SITE_OF(7)};
+    const int severity = LOG_PRI(priority);
+    if (!(LOG_MASK(severity) & atomic_load(&mask)))
         return;
     int saved = errno;
     enter();
-    if (!atomic_load(&rw_lg_now.generation))
-        start_logger(NULL, 0, atomic_load(&current_facility));
+    choose_way(NULL, 0, atomic_load(&current_facility));
     const struct rollway_logger *logger = logger_of_message(priority);
     errno = saved;
-    log_without_line_end(logger, levels[LOG_PRI(priority)], format, args);
+    if (atomic_load(&way) == DIRECT)
+        send_direct(&sites[severity], logger, levels[severity], format, args);
+    else
+        log_without_line_end(&sites[severity], logger, levels[severity], format, args);
     leave();
     errno = saved;
 }

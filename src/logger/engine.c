@@ -16,8 +16,10 @@
 #include "logger/await.h"
 #include "logger/process.h"
 #include "logger/sink/memory.h"
+#include "os/confined.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum { LAST_WAIT_NS = 100000000, EXIT_MS = 2000 };
 #define RELOAD_WAIT_NS 5000000000ll
@@ -77,6 +79,14 @@ struct rw_lg_engine *rw_lg_running(void)
     return atomic_load(&orphan) ? NULL : rw_lg_process.engine;
 }
 
+bool rw_lg_has_logger(void)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    const bool has = rw_lg_process.engine;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    return has;
+}
+
 int rollway_logger_flush(int timeout_ms)
 {
     RW_OS_NOT_CANCELLED;
@@ -110,13 +120,13 @@ static void start_writer_for_children(void)
         return;
     int64_t until = rw_os_mono_ns() + REVIVE_NS;
     while (atomic_load(&rw_lg_await.takeover) && rw_os_mono_ns() < until)
-        nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL);
+        rw_os_pause(100000);
 }
 
 /* Not `admin`: its holder may be waiting for a full disk, and fork() must not. */
 static void before_fork(void)
 {
-    if (atomic_load(&orphan))
+    if (atomic_load(&orphan) && !rw_os_is_confined())
         start_writer_for_children();
     rw_lg_await_before_fork();
     pthread_mutex_lock(&rw_lg_process.lock);
@@ -412,7 +422,7 @@ bool rw_lg_start_in_child(void)
     int64_t until = rw_os_mono_ns() + REVIVE_NS;
     while (atomic_load(&orphan) && !at_it && rw_os_mono_ns() < until) {
         if (pthread_mutex_trylock(&rw_lg_process.admin) != 0) {
-            nanosleep(&(struct timespec){.tv_nsec = 100000}, NULL); /* another thread is at it */
+            rw_os_pause(100000); /* another thread is at it */
             continue;
         }
         at_it = true;

@@ -90,6 +90,14 @@ extern __thread struct rw_lg_self rw_lg_self __attribute__((tls_model("initial-e
 void rw_lg_call(struct rollway_site *site, const struct rollway_logger *logger,
                 const unsigned long long *values);
 
+/* The same with a format that is made at run time, for a site like RW_LG_NOWHERE. */
+void rw_lg_vcall(struct rollway_site *site, const struct rollway_logger *logger, int level,
+                 const char *format, va_list args) ROLLWAY_PRINTF_(4, 0);
+#define RW_LG_NOWHERE(message_)                                                                    \
+    {                                                                                              \
+        .level = ROLLWAY_FATAL, .gate = 127, .message = (message_), .file = "", .function = ""     \
+    }
+
 /* A ring for this thread; NULL: there is none left, or no memory. */
 struct rw_lg_ring *rw_lg_ring_acquire(uint32_t generation);
 /* Before the limits are set, which has each call site look at it. */

@@ -169,7 +169,7 @@ static void take_rings_back(struct rw_lg_engine *e)
     for (unsigned i = 0, tries = 0; i < atomic_load(&h->rings_used); i++) {
         struct rw_lg_ring *r = rw_lg_ring(e->collector.map, i);
         for (; atomic_load(&r->claimed) && tries < CLAIM_TRIES; tries++)
-            nanosleep(&(struct timespec){.tv_nsec = MS}, NULL);
+            rw_os_pause(MS);
         rw_lg_ring_unclaim(r);
     }
 }

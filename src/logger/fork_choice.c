@@ -5,6 +5,7 @@
 #include <string.h>
 #include "logger/await.h"
 #include "logger/process.h"
+#include "os/confined.h"
 #include "os/console.h"
 #include "os/task.h"
 
@@ -60,7 +61,9 @@ void rw_lg_fork_prepare(struct rw_lg_engine *e)
     e->forked_by = rw_os_process_id();
     for (int i = 0; i < 2; i++)
         e->streams[i] = rw_os_console_identity(1 + i);
-    if (!rw_lg_running() || e->config.sync || self->bell || !(self->bell = rw_os_shared_page()))
+    e->forks_confined = rw_os_is_confined();
+    if (!rw_lg_running() || e->config.sync || self->bell || e->forks_confined ||
+        !(self->bell = rw_os_shared_page()))
         return;
     self->number = e->number;
     self->pid = e->pid;
@@ -75,7 +78,8 @@ void rw_lg_fork_begin_child(struct rw_lg_engine *parents)
 {
     struct rw_lg_family *f = &parents->family;
     rw_lg_fork_set_no_writer();
-    if (rw_os_parent_id() == 0) /* the first process of a new pid namespace */
+    if (!parents->forks_confined &&
+        rw_os_parent_id() == 0) /* the first process of a new pid namespace */
         f->writer.pid = f->successor.pid = f->self.pid = 0;
 }
 

@@ -47,10 +47,9 @@ static void borrow_descriptors(const struct rw_lg_engine *e, const char *name, s
     pthread_mutex_unlock(&rw_lg_process.lock);
 }
 
-/* `e` may be NULL. */
-static int start_sink(const struct rw_lg_engine *e, const char *application,
-                      const struct rw_lg_config_appender *c, bool open,
-                      struct rw_lg_sink **ret_sink, struct rw_err *err)
+int rw_lg_start_sink(const struct rw_lg_engine *e, const char *application,
+                     const struct rw_lg_config_appender *c, bool open, struct rw_lg_sink **ret_sink,
+                     struct rw_err *err)
 {
     struct rw_lg_sink *s = sink_new(c->type);
     if (!s)
@@ -90,7 +89,7 @@ static int start_sink(const struct rw_lg_engine *e, const char *application,
 int rw_lg_try_sink(const struct rw_lg_config *c, unsigned i, bool open, struct rw_err *err)
 {
     struct rw_lg_sink *s;
-    int rc = start_sink(NULL, c->name, &c->appenders[i], open, &s, err);
+    int rc = rw_lg_start_sink(NULL, c->name, &c->appenders[i], open, &s, err);
     if (!rc)
         s->ops->free(s);
     return rc;
@@ -107,7 +106,7 @@ int rw_lg_start_sinks(const struct rw_lg_engine *e, const struct rw_lg_config *c
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     for (; n < c->n_appenders && !rc; n += !rc)
-        rc = start_sink(e, c->name, &c->appenders[n], true, &sinks[n], err);
+        rc = rw_lg_start_sink(e, c->name, &c->appenders[n], true, &sinks[n], err);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     while (rc && n > 0) {
         n--;
@@ -246,7 +245,7 @@ bool rw_lg_join_appenders(struct rw_lg_engine *e, int64_t deadline_ns)
         int rc = pthread_tryjoin_np(e->threads[i], NULL);
         for (; rc == EBUSY && rw_os_mono_ns() < deadline_ns;
              rc = pthread_tryjoin_np(e->threads[i], NULL))
-            nanosleep(&(struct timespec){.tv_nsec = 200000}, NULL);
+            rw_os_pause(200000);
         if (rc == EBUSY) {
             pthread_detach(e->threads[i]);
             all = false;
@@ -289,7 +288,7 @@ void rw_lg_reserve_rings(const struct rw_lg_engine *parents)
     /* That of a parent which had not logged either is its own. */
     rw_os_shared_forget(&reserved.mem, false);
     reserved = (struct rw_lg_map){.path = ""};
-    if (shape.dir && rw_os_user_id() == 0 &&
+    if (shape.dir && !parents->forks_confined && rw_os_user_id() == 0 &&
         rw_lg_map_reserve(&shape, rw_os_process_id(), &reserved) != RW_OK)
         reserved.path[0] = 0; /* it is tried again when it is needed */
 }
@@ -490,6 +489,7 @@ int rw_lg_launch(struct rw_lg_engine *e, struct rw_err *err)
         return rc;
     }
     open_to_calls(e);
+    rw_lg_write_leftovers(e);
     return RW_OK;
 }
 

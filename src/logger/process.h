@@ -29,6 +29,7 @@ struct rw_lg_engine {
      * its child: its pid, where its standard output and error led, and its clock. */
     const struct rw_lg_engine *parents;
     uint32_t forked_by;
+    bool forks_confined; /* os/confined.h: nothing is prepared for the child */
     uint64_t streams[2];
     struct rw_lg_clock clock;
     char name[RW_LG_NAME];
@@ -54,7 +55,8 @@ struct rw_lg_engine {
     uint64_t asked,
         answered; /* flushes: the journal's end, when the collector has been everywhere */
     _Atomic uint64_t want;
-    uint64_t rescued; /* records of earlier processes */
+    uint64_t rescued;   /* records of earlier processes */
+    bool has_leftovers; /* from the start until the collector has taken them over */
     struct rw_lg_sites sites;
     /* Of appenders that the settings have no longer: their counts stay in the sums. */
     uint64_t gone_written, gone_failed;
@@ -87,6 +89,8 @@ extern struct rw_lg_process rw_lg_process;
 void rw_lg_once(void);
 /* NULL too in a child that has not logged yet: what is there is its parent's. */
 struct rw_lg_engine *rw_lg_running(void);
+/* One that runs, is starting, or is the parent's. */
+bool rw_lg_has_logger(void);
 /* Reads the settings again, with `admin` held. On errors, with words, the old ones stay. */
 RW_MUST int rw_lg_reload(struct rw_lg_engine *e, struct rw_err *err);
 
@@ -117,6 +121,9 @@ uint64_t rw_lg_taken(const struct rw_lg_engine *e);
 bool rw_lg_all_flushed(const struct rw_lg_engine *e, uint64_t upto);
 /* Leftovers of earlier processes; `what` is one of adopt.h. With `lock` held. */
 void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption *a));
+/* Waits a moment until they are written. A wrapper that logs and execs ends before its threads get
+ * to that, each time. */
+void rw_lg_write_leftovers(struct rw_lg_engine *e);
 /* Waits until all that is there now is written by all appenders. RW_E_TIMEOUT. */
 int rw_lg_flush(struct rw_lg_engine *e, int64_t deadline_ns);
 /* Tells the appenders to stop, once none is in its sink. False: one still is, and all go on. */
@@ -146,6 +153,10 @@ void rw_lg_take_over(struct rw_lg_engine *e);
 /* Whether the settings of appender i are such as its sink takes; open: and whether it can be
  * opened. */
 RW_MUST int rw_lg_try_sink(const struct rw_lg_config *c, unsigned i, bool open, struct rw_err *err);
+/* One sink, with the descriptors of its predecessor in `e`, which may be NULL. */
+RW_MUST int rw_lg_start_sink(const struct rw_lg_engine *e, const char *application,
+                             const struct rw_lg_config_appender *c, bool open,
+                             struct rw_lg_sink **ret_sink, struct rw_err *err);
 /* Opens the sinks of `c`. No appender thread of `e` runs. */
 RW_MUST int rw_lg_start_sinks(const struct rw_lg_engine *e, const struct rw_lg_config *c,
                               struct rw_lg_sink *sinks[], struct rw_err *err);
@@ -170,6 +181,8 @@ void rw_lg_retire(struct rw_lg_map *m);
 
 /* A new string: `file` from the working directory of the start. NULL: no memory. */
 char *rw_lg_settings_path(const struct rw_lg_engine *e, const char *file);
+/* Adds what ROLLWAY_LOG says. */
+RW_MUST int rw_lg_read_environment(struct rw_lg_config *c, struct rw_err *err);
 /* Copies what the program gave. */
 RW_MUST int rw_lg_keep_options(struct rw_lg_engine *e, const struct rollway_logger_options *o,
                                struct rw_err *err);

@@ -313,7 +313,7 @@ static void put_common(struct call *c)
         atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1);
         return;
     }
-    for (unsigned tries = 0; atomic_exchange_explicit(&r->busy, 1, memory_order_acquire); tries++)
+    for (unsigned tries = 0; atomic_exchange(&r->busy, 1); tries++)
         if (tries == 10000) {
             atomic_fetch_add(&rw_lg_counts.dropped[c->level], 1);
             return;
@@ -640,20 +640,22 @@ void rollway_putf_at_(struct rollway_site *site, const struct rollway_logger *lo
     va_end(args);
 }
 
-/* The place in the program is that of somebody's log function, which says nothing. */
-void rollway_vlog(const struct rollway_logger *logger, int level, const char *format, va_list args)
+void rw_lg_vcall(struct rollway_site *site, const struct rollway_logger *logger, int level,
+                 const char *format, va_list args)
 {
-    static struct rollway_site site = {
-        .level = ROLLWAY_FATAL, .gate = 127, .message = ROLLWAY_MADE_, .file = "", .function = ""};
-    if (!rollway_gate_at_(&site, logger, level))
+    if (!rollway_gate_at_(site, logger, level))
         return;
-    struct call c = {.site = &site,
-                     .logger = logger,
-                     .level = level_of(level),
-                     .format = format,
-                     .error = errno};
+    struct call c = {
+        .site = site, .logger = logger, .level = level_of(level), .format = format, .error = errno};
     va_list own; /* an array, where it is one, can not be pointed to as a parameter */
     va_copy(own, args);
     put_format(&c, &own);
     va_end(own);
+}
+
+/* The place in the program is that of somebody's log function, which says nothing. */
+void rollway_vlog(const struct rollway_logger *logger, int level, const char *format, va_list args)
+{
+    static struct rollway_site site = RW_LG_NOWHERE(ROLLWAY_MADE_);
+    rw_lg_vcall(&site, logger, level, format, args);
 }

@@ -70,7 +70,7 @@ static void read_again(struct rw_lg_engine *e)
     while (pthread_mutex_trylock(&rw_lg_process.admin) != 0) {
         if (atomic_load(&e->stop_reload_thread))
             return;
-        nanosleep(&(struct timespec){.tv_nsec = TRY_NS}, NULL);
+        rw_os_pause(TRY_NS);
     }
     struct rw_err err = {.text = ""};
     int rc = rw_lg_reload(e, &err);

@@ -9,6 +9,7 @@
 #include "logger/record.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 /* Drops records that were not collected until there is room. While the collector copies them, that
  * is a matter of less than a millisecond; if it takes longer, the new record is dropped instead. */
@@ -17,7 +18,7 @@ static void *drop_oldest(struct rw_lg_ring *r, uint32_t size)
     for (unsigned tries = 0; !rw_lg_ring_claim(r); tries++) {
         if (tries == 40)
             return NULL;
-        nanosleep(&(struct timespec){.tv_nsec = 50000}, NULL);
+        rw_os_pause(50000);
     }
     void *p;
     while (!(p = rw_lg_ring_room(r, size))) {
@@ -48,7 +49,7 @@ static void *wait_for_room(struct rw_lg_ring *r, uint32_t size, int64_t wait_ns)
         if (atomic_load(&rw_lg_now.sync))
             rw_lg_write_now();
         else
-            nanosleep(&(struct timespec){.tv_nsec = 50000}, NULL);
+            rw_os_pause(50000);
         p = rw_lg_ring_room(r, size);
         now = rw_os_mono_ns();
     }

@@ -267,14 +267,24 @@ static bool is_in_use(const struct rw_lg_ring *r)
            (atomic_load(&r->used) && rw_os_word_equals(atomic_load(&r->owner_busy), 1));
 }
 
+static bool others_have_rings(const struct rw_lg_map *m)
+{
+    for (unsigned i = 1; i < rw_lg_header(m)->rings; i++)
+        if (rw_lg_ring(m, i) != rw_lg_self.ring && atomic_load(&rw_lg_ring(m, i)->used))
+            return true;
+    return false;
+}
+
 void rw_lg_rings_quiesce(struct rw_lg_map *m)
 {
     for (unsigned i = 0; i < rw_lg_header(m)->rings; i++)
         atomic_store(&rw_lg_ring(m, i)->generation, RW_LG_NOBODY);
     atomic_fetch_add(&rw_lg_now.closes, 1);
-    /* Every thread either sees that or has been seen inside. */
-    rw_os_barrier_all_threads();
+    /* Every thread either sees that or has been seen inside. Who takes a ring, or enters the common
+     * one, has a barrier of its own. */
+    if (others_have_rings(m))
+        rw_os_barrier_all_threads();
     for (unsigned i = 0, tries = 0; i < rw_lg_header(m)->rings; i++)
         for (; is_in_use(rw_lg_ring(m, i)) && tries < 20000; tries++)
-            nanosleep(&(struct timespec){.tv_nsec = 50000}, NULL);
+            rw_os_pause(50000);
 }

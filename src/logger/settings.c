@@ -33,7 +33,7 @@ static int read_file(const char *path, struct rw_lg_config *c, struct rw_err *er
 
 /* "a=b; c=d" is two lines. Not of a program that has more rights than who starts it: a file of any
  * name could be written. */
-static int read_environment(struct rw_lg_config *c, struct rw_err *err)
+int rw_lg_read_environment(struct rw_lg_config *c, struct rw_err *err)
 {
     const char *sync = secure_getenv("ROLLWAY_LOG_SYNC");
     if (sync && strcmp(sync, "1") == 0)
@@ -105,7 +105,7 @@ int rw_lg_read_settings(struct rw_lg_engine *e, struct rw_lg_config *c, struct r
     if (!rc && e->settings)
         rc = rw_lg_config_add(c, rw_slice(e->settings, strlen(e->settings)), "settings", err);
     if (!rc)
-        rc = read_environment(c, err);
+        rc = rw_lg_read_environment(c, err);
     if (!rc)
         rc = make_absolute(e, c, err);
     c->dir_by_default = !c->dir[0];

@@ -13,6 +13,7 @@
 enum { IDLE_FACTOR = 5 };
 #define TELL_EVERY_NS 10000000000ll
 #define LOOK_AGAIN_NS 1000000000ll
+#define LEFTOVERS_NS  250000000ll
 
 static __thread bool inside
     __attribute__((tls_model("initial-exec"))); /* this thread writes: a signal handler must not */
@@ -135,6 +136,8 @@ void rw_lg_leftovers(struct rw_lg_engine *e, void (*what)(struct rw_lg_adoption 
     }
     if (a.held && what == rw_lg_adopt)
         e->adopt_ns = rw_os_mono_ns() + LOOK_AGAIN_NS;
+    if (what == rw_lg_adopt_settle || what == rw_lg_adopt)
+        e->has_leftovers = a.has_found && what == rw_lg_adopt_settle;
     e->rescued += a.records;
     e->family.taken += a.of_children;
     pthread_cond_broadcast(&rw_lg_process.moved);
@@ -228,6 +231,7 @@ void *rw_lg_collector_run(void *arg)
     if (!e->stop_collector) {
         rw_lg_leftovers(e, rw_lg_inherited_adopt);
         rw_lg_leftovers(e, rw_lg_adopt);
+        pthread_cond_broadcast(&rw_lg_process.progress);
     }
     while (!e->stop_collector) {
         _Atomic uint32_t *wake_word = rw_lg_collector_wake_word();
@@ -359,6 +363,18 @@ static bool wait_progress(int64_t deadline)
     struct timespec t = rw_lg_until(deadline);
     return pthread_cond_timedwait(&rw_lg_process.progress, &rw_lg_process.lock, &t) == 0 ||
            rw_os_mono_ns() < deadline;
+}
+
+void rw_lg_write_leftovers(struct rw_lg_engine *e)
+{
+    const int64_t deadline = rw_os_mono_ns() + LEFTOVERS_NS;
+    pthread_mutex_lock(&rw_lg_process.lock);
+    while (e->has_leftovers && wait_progress(deadline))
+        ;
+    const bool has_records = e->rescued > 0 && !e->config.sync;
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    if (has_records)
+        rw_lg_await_journal(deadline);
 }
 
 uint64_t rw_lg_taken(const struct rw_lg_engine *e)

@@ -14,7 +14,9 @@
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+#include "os/confined.h"
 #include "os/os.h"
+#include "os/word.h"
 
 #if __has_include(<sys/single_threaded.h>) /* glibc 2.32 */
 #include <sys/single_threaded.h>
@@ -24,6 +26,11 @@ static const char __libc_single_threaded;
 
 uint32_t rw_os_task_id(void)
 {
+    /* Without a system call, which a program's filter may forbid: the kernel's name for a thread's
+     * clock is the complement of its id, above three bits. */
+    clockid_t clock;
+    if (pthread_getcpuclockid(pthread_self(), &clock) == 0)
+        return ~(uint32_t)clock >> 3;
     return (uint32_t)syscall(SYS_gettid);
 }
 
@@ -69,16 +76,17 @@ uint32_t rw_os_user_id(void)
 
 void rw_os_barrier_prepare(void)
 {
-    if (__libc_single_threaded)
+    if (__libc_single_threaded && !rw_os_is_confined())
         (void)syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0);
 }
 
 void rw_os_barrier_all_threads(void)
 {
-    if (syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0) == 0 &&
+    if (!rw_os_is_confined() &&
+        syscall(SYS_membarrier, MEMBARRIER_CMD_REGISTER_PRIVATE_EXPEDITED, 0, 0) == 0 &&
         syscall(SYS_membarrier, MEMBARRIER_CMD_PRIVATE_EXPEDITED, 0, 0) == 0)
         return;
-    nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+    rw_os_pause(10000000);
 }
 
 /* As the program was started: daemons write their titles over the memory that the system's name

@@ -7,6 +7,7 @@
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+#include "os/ticks.h"
 
 /* FUTEX_WAIT_BITSET takes the time as it is on the clock, FUTEX_WAIT how long from now. */
 void rw_os_word_wait(_Atomic uint32_t *word, uint32_t seen, int64_t until_ns)
@@ -15,6 +16,13 @@ void rw_os_word_wait(_Atomic uint32_t *word, uint32_t seen, int64_t until_ns)
     struct timespec until = {.tv_sec = until_ns / 1000000000, .tv_nsec = until_ns % 1000000000};
     (void)syscall(SYS_futex, word, FUTEX_WAIT_BITSET, seen, &until, NULL, FUTEX_BITSET_MATCH_ANY);
     errno = saved;
+}
+
+void rw_os_pause(int64_t ns)
+{
+    _Atomic uint32_t nobodys = 0;
+    for (int64_t until = rw_os_mono_ns() + ns; rw_os_mono_ns() < until;)
+        rw_os_word_wait(&nobodys, 0, until);
 }
 
 /* A wait of no time: EAGAIN if the word differs, EFAULT if it is not mapped. */

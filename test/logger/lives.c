@@ -84,16 +84,33 @@ static void child_closes(void)
     kill(getpid(), SIGKILL);
 }
 
+/* As sudo does. */
+static void wrapper(void)
+{
+    say("wrapper", 0, 1);
+    execl("/bin/true", "true", (char *)NULL);
+    exit(3);
+}
+
+/* Until its input ends. */
+static void quiet_after_a_rotation(void)
+{
+    say("busy", 0, 200);
+    rollway_logger_flush(60000);
+    fputs("quiet\n", stderr);
+    while (getchar() != EOF)
+        ;
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
         const char *how;
         void (*live)(void);
-    } lives[] = {{"close_all", close_all},
-                 {"change_folder", change_folder},
-                 {"daemon", become_daemon},
-                 {"killed_with_child", killed_with_child},
-                 {"child_closes", child_closes}};
+    } lives[] = {{"close_all", close_all},         {"change_folder", change_folder},
+                 {"daemon", become_daemon},        {"killed_with_child", killed_with_child},
+                 {"child_closes", child_closes},   {"wrapper", wrapper},
+                 {"quiet", quiet_after_a_rotation}};
     if (argc != 3)
         return 2;
     struct rollway_logger_options options = {.size = sizeof(options), .settings = argv[2]};

@@ -102,6 +102,28 @@ def _():
             same(5 if 1 in closed else 0, code, "closed %s" % (closed,))  # what the console did not get is told
 
 
+@test("a wrapper that logs and execs: each run writes what the runs before have left")
+def _():
+    with World() as w:
+        for _ in range(40):
+            same((0, ""), w.live("wrapper"))
+        assert len(w.numbers()) >= 30, w.numbers()  # on a busy machine the last starts may give up
+        same((0, ""), w.live("nothing"))
+        same([0] * 40, w.numbers())
+
+
+@test("a rotated file goes when it is too old, although nothing is logged")
+def _():
+    settings = "rings.dir = rings\nappender.f.type = file\nappender.f.path = lives.log\nappender.f.rotate.size = 4KiB\nappender.f.rotate.age = 1s"
+    with World() as w, subprocess.Popen([LIVES, "quiet", settings], cwd=w.dir, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as p:
+        same(b"quiet\n", p.stderr.readline())
+        assert len(w.numbers()) < 200, "it was not rotated"
+        until = time.time() + 30
+        while len(os.listdir(w.dir)) > 2:
+            assert time.time() < until, os.listdir(w.dir)
+            time.sleep(0.1)
+
+
 @test("a limit on the size of files is no reason to die")
 def _():
     if sanitized():

@@ -12,6 +12,8 @@ test('logger/lives', python, args: [files('lives.py'), lives], protocol: 'tap', 
 # What daemons do: fork, exec, another user, another root. Sanitizers keep locks of their own over a fork.
 daemons = executable('daemons', 'daemons.c', include_directories: inc, link_with: logger_so)
 test('logger/daemons', python, args: [files('daemons.py'), daemons], protocol: 'tap', suite: 'plain', timeout: 240)
+filtered = executable('filtered', 'filtered.c', include_directories: inc, link_with: logger_so, dependencies: dep_threads)
+test('logger/filtered', python, args: [files('filtered.py'), filtered], protocol: 'tap', suite: 'plain', timeout: 120)
 logger_plugins = []
 foreach name : ['one', 'two']
   logger_plugins += shared_module('plugin_' + name, 'plugin.c', include_directories: inc, link_with: logger_so,

@@ -20,6 +20,7 @@
 #include "logger/sink/find_rotated.h"
 #include "os/os.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum {
     TAIL = 4096,
@@ -432,7 +433,7 @@ static void before_end(struct rw_lg_sink *s, int64_t deadline_ns)
             rc = prepare_write(f, 0, &size);
             rw_lg_file_unlock(f);
         } else if (pending) {
-            nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+            rw_os_pause(5000000);
         } else {
             return;
         }
@@ -443,6 +444,13 @@ static void before_end(struct rw_lg_sink *s, int64_t deadline_ns)
 
 /* A log that was moved is given back at once, for its space, and made again when there is something
  * to write. */
+/* A rotated file outlives its age by a tenth at most, or by a tick. */
+static int64_t tidy_pause_ms(const struct rw_lg_file *f)
+{
+    const int64_t tenth = f->keep.age_ms / 10;
+    return f->keep.age_ms && tenth < TIDY_EVERY_MS ? tenth : TIDY_EVERY_MS;
+}
+
 static void tick(struct rw_lg_sink *s, int64_t ms)
 {
     struct rw_lg_file *f = file_of(s);
@@ -464,7 +472,7 @@ static void tick(struct rw_lg_sink *s, int64_t ms)
     }
     if (f->file.fd >= 0)
         forget_old_writes(f);
-    if (f->file.regular && (ms - f->tidied_ms >= TIDY_EVERY_MS || ms < f->tidied_ms))
+    if (f->file.regular && (ms - f->tidied_ms >= tidy_pause_ms(f) || ms < f->tidied_ms))
         tidy(f, ms);
 }
 

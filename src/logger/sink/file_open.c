@@ -7,6 +7,7 @@
 #include <time.h>
 #include "os/descriptor.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum { LOCK_MS = 5000, REOPENS = 16, NEXT_MS = 100, MODE = 0640 };
 
@@ -77,7 +78,7 @@ static int open_next(struct rw_lg_file *f)
 {
     int rc = open_log(f, NULL);
     for (int i = 0; i < NEXT_MS && (rc == RW_E_NOT_FOUND || rc == RW_E_PERM); i++) {
-        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        rw_os_pause(1000000);
         rc = open_log(f, NULL);
     }
     return rc;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include "logger/sink/settings.h"
 #include "logger/sink/socket.h"
+#include "logger/sink/syslog.h"
 #include "os/task.h"
 
 enum { KEY_MAX = 64 };
@@ -81,14 +82,12 @@ static size_t key_of(const struct rw_lg_field *f, char *ret)
 
 static bool build(struct journald *j, const struct rw_lg_view *v)
 {
-    static const char priorities[] = {'7', '7', '6', '4', '3', '2'};
     struct rw_buf *b = &j->socket.message;
     rw_buf_clear(b);
     if (!rw_lg_text_of(&j->socket.text, v, NULL))
         return false;
     append_entry_field(b, "MESSAGE", 7, j->socket.text.p, j->socket.text.n);
-    append_entry_field(b, "PRIORITY", 8, &priorities[v->level < sizeof(priorities) ? v->level : 2],
-                       1);
+    rw_buf_printf(b, "PRIORITY=%u\n", rw_lg_severity(v));
     add_text(b, "SYSLOG_IDENTIFIER", j->identifier[0] ? j->identifier : rw_os_program());
     add_text(b, "CODE_FILE", v->file);
     add_text(b, "CODE_FUNC", v->function);

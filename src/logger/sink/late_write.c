@@ -10,6 +10,7 @@
 
 #include <time.h>
 #include "logger/sink/find_rotated.h"
+#include "os/word.h"
 
 enum { PAUSE_NS = 5000000, PAUSES_MAX = 2000 };
 /* More than a compressor buffers. A copy that grows by this much had not reached the end of the
@@ -24,7 +25,7 @@ static bool wait_for_copy(const struct rw_lg_late_write *w, unsigned *pauses)
         return !rw_os_append_is_linked(w->file);
     while (++*pauses < PAUSES_MAX && rw_lg_find_growing_copy(w, &bytes) &&
            bytes < first + GROWTH_BYTES)
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+        rw_os_pause(PAUSE_NS);
     return true;
 }
 

@@ -225,6 +225,15 @@ static bool add_fields(struct syslog *l, const struct rw_lg_view *v)
     return true;
 }
 
+unsigned rw_lg_severity(const struct rw_lg_view *v)
+{
+    static const unsigned of_level[RW_LG_LEVELS] = {7, 7, 6, 4, 3, 2};
+    const size_t n = strlen(RW_LG_SEVERITY_IS);
+    if (v->n_parts && v->message_n == n + 1 && memcmp(v->message, RW_LG_SEVERITY_IS, n) == 0)
+        return (unsigned)v->message[n] & 7;
+    return of_level[v->level < RW_LG_LEVELS ? v->level : ROLLWAY_INFO];
+}
+
 struct header {
     unsigned priority;
     const char *app, *logger;
@@ -232,7 +241,6 @@ struct header {
 
 static struct header header_of(const struct syslog *l, const struct rw_lg_view *v)
 {
-    static const unsigned severities[] = {7, 7, 6, 4, 3, 2};
     struct header h = {.app = l->app[0] ? l->app : rw_os_program(),
                        .logger = v->logger ? v->logger : ""};
     unsigned facility = l->facility;
@@ -245,7 +253,7 @@ static struct header header_of(const struct syslog *l, const struct rw_lg_view *
             h.app = colon + 1;
         h.logger = "";
     }
-    h.priority = facility * 8 + severities[v->level < 6 ? v->level : 2];
+    h.priority = facility * 8 + rw_lg_severity(v);
     return h;
 }
 

@@ -27,7 +27,7 @@ static int make_socket(void **state)
 {
     (void)state;
     struct sockaddr_un to = {.sun_family = AF_UNIX};
-    char settings[128];
+    char settings[256];
     snprintf(dir, sizeof(dir), "/tmp/rw_compat_XXXXXX");
     if (!mkdtemp(dir))
         return 1;
@@ -64,7 +64,7 @@ static void as_before(void **state)
     (void)state;
     openlog("shop", LOG_PID | LOG_NDELAY, LOG_DAEMON);
     syslog(LOG_NOTICE, "order %d\n", 5);
-    arrives(LOG_DAEMON | LOG_INFO, "shop", getpid(), "order 5");
+    arrives(LOG_DAEMON | LOG_NOTICE, "shop", getpid(), "order 5");
     syslog(LOG_INFO, "%s", "through a wrapper\n");
     arrives(LOG_DAEMON | LOG_INFO, "shop", getpid(), "through a wrapper");
     syslog(LOG_AUTHPRIV | LOG_INFO, "secret");
@@ -262,6 +262,74 @@ static void zlog_reload_reads_the_file_that_it_is_given(void **state)
     zlog_fini();
 }
 
+static void all_priorities_arrive(void)
+{
+    openlog("web/1", 0, LOG_DAEMON);
+    for (int priority = LOG_EMERG; priority <= LOG_DEBUG; priority++) {
+        errno = ENOENT;
+        syslog(priority, "%d: %m\n", 5);
+        arrives(LOG_DAEMON | priority, "web/1", getpid(), "5: No such file or directory");
+    }
+    syslog(LOG_AUTH | LOG_ALERT, "its own facility");
+    arrives(LOG_AUTH | LOG_ALERT, "web/1", getpid(), "its own facility");
+}
+
+static void priorities_are_kept(void **state)
+{
+    (void)state;
+    all_priorities_arrive();
+    closelog();
+}
+
+static void without_a_place_for_rings(void **state)
+{
+    (void)state;
+    char settings[160], text[64] = "";
+    size_t n;
+    snprintf(settings, sizeof(settings), "appender.syslog.address=%s/log;rings.dir=/dev/null/no",
+             dir);
+    setenv("ROLLWAY_LOG", settings, 1);
+    all_priorities_arrive();
+    /* A logger that the program starts then takes the lines, and outlives closelog(). */
+    setenv("ROLLWAY_LOG", "rings.dir=none;appender.m.type=memory;appender.m.format=%m", 1);
+    assert_int_equal(rollway_logger_start(NULL), 0);
+    syslog(LOG_INFO, "mine");
+    closelog();
+    assert_int_equal(rollway_logger_flush(-1), 0);
+    rollway_logger_memory("m", text, sizeof(text) - 1, &n);
+    assert_string_equal(text, "mine\n");
+    assert_int_equal(rollway_logger_close(-1), 0);
+}
+
+static void zlog_functions_name_level_and_place(void **state)
+{
+    (void)state;
+    char text[256] = "";
+    size_t n;
+    zlog_category_t *c = NULL;
+    unsetenv("ROLLWAY_LOG");
+    zlog_info(c, "before the start");
+    assert_int_equal(zlog_init_from_string("rings.dir=none\nappender.m.type=memory\n"
+                                           "appender.m.format=%p %c %F:%L %M %m"),
+                     0);
+    zlog(c, "a.c", 3, "f", 1, 1, ZLOG_LEVEL_NOTICE, "none");
+    c = zlog_get_category("net");
+    zlog(c, "a.c", 3, "f", 1, 2, ZLOG_LEVEL_DEBUG, "hidden");
+    zlog(c, "a.c and more", 3, "f", 1, 3, ZLOG_LEVEL_ERROR + 5, "n=%d", 7);
+    assert_false(zlog_level_enabled(c, ZLOG_LEVEL_DEBUG));
+    assert_int_equal(zlog_level_switch(c, ZLOG_LEVEL_DEBUG), 0);
+    hzlog(c, "b.c", 3, "g", 1, 3, ZLOG_LEVEL_DEBUG, "hi", 2);
+    assert_int_equal(zlog_put_mdc("user", "7"), 0);
+    assert_string_equal(zlog_get_mdc("user"), "7");
+    zlog_clean_mdc();
+    assert_null(zlog_get_mdc("user"));
+    assert_int_equal(rollway_logger_flush(-1), 0);
+    rollway_logger_memory("m", text, sizeof(text) - 1, &n);
+    assert_string_equal(text, "info  a.c:1 f none\nerror net a.c:3 f n=7\n"
+                              "debug net b.c:3 g 2 bytes: 68 69\n");
+    zlog_fini();
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, make_socket, remove_socket)
 
 int main(void)
@@ -277,6 +345,9 @@ int main(void)
         TEST(a_facility_takes_no_lock_the_second_time),
         TEST(standard_error_has_tag_and_process),
         TEST(zlog_reload_reads_the_file_that_it_is_given),
+        TEST(priorities_are_kept),
+        TEST(without_a_place_for_rings),
+        TEST(zlog_functions_name_level_and_place),
         TEST(many_tags_leave_loggers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

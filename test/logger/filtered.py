@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""A daemon under its own seccomp filter logs and ends: filtered.py FILTERED. Speaks TAP."""
+
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop")]
+from tap import Skip, main, same, test  # noqa: E402
+
+FILTERED = os.path.abspath(sys.argv[1])
+
+
+def logs_and_ends(how):
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as log:
+        log.bind(folder + "/log")
+        log.settimeout(20)
+        settings = f"rings.dir={folder};appender.syslog.type=syslog;appender.syslog.address={folder}/log"
+        env = dict(os.environ, ROLLWAY_LOG=settings)
+        status = subprocess.run([FILTERED, how], env=env, timeout=60, check=False).returncode
+        if status == 77:
+            raise Skip("no seccomp here")
+        same(0, status)
+        lines = [log.recv(9000).decode() for _ in range(2)]
+        same([("<13>", "first"), ("<13>", "second")], sorted((t[:4], t.split()[-1]) for t in lines))
+
+
+for way in (
+    "after openlog",
+    "no closelog",
+    "closelog between",
+    "a thread",
+    "a child",
+    "all threads",
+    "before openlog",
+    "before openlog, closelog between",
+    "before openlog, a child",
+    "own logger",
+    "own logger, a thread",
+):
+    test("a filter: " + way)(lambda how=way: logs_and_ends(how))
+
+main()
