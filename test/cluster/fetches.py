@@ -11,8 +11,8 @@ def topic_id(c, name="t"):
     return c.running()[0].ask("Metadata", 12, topics=[{"name": name}])["topics"][0]["topic_id"]
 
 
-def request(c, partitions=(0,), offset=0, **more):
-    rows = [{"partition": p, "fetch_offset": offset, "partition_max_bytes": 9999} for p in partitions]
+def request(c, partitions=(0,), **more):
+    rows = [{"partition": p, "fetch_offset": 0, "partition_max_bytes": 9999} for p in partitions]
     return {"topics": [{"topic_id": topic_id(c), "partitions": rows}], "min_bytes": 1, **more}
 
 
@@ -39,7 +39,7 @@ def _():
     c[3].pause()
     c[1].produce("t", 0, ["a"], acks=1)
     as_follower = request(c, replica_state={"replica_id": 3, "replica_epoch": 1 << 40})
-    same(b"", rows_of(c[1].ask("Fetch", 17, **as_follower))[0]["records"], "on the clients' listener")
+    same(b"", rows_of(c[1].ask("Fetch", 17, **as_follower))[0]["records"], "as a client")
     with Client((c[1].host, c[1].listens["INNER"])) as inner:
         same(b"", rows_of(inner.ask("Fetch", 17, **request(c)))[0]["records"], "as a consumer")
         assert rows_of(inner.ask("Fetch", 17, **as_follower))[0]["records"]
