@@ -220,6 +220,8 @@ static void begin_close(struct rw_partition *p)
 {
     rw_cleaner_note_closing(p);
     RW_TELL_LISTENERS(p, resting);
+    if (rw_journal_may_have(p)) /* or the start after a crash would open it for those entries */
+        rw_journal_empty(&p->shard->partitions->journal);
     rw_partition_hand_over(p);
     p->shard->partitions->closing_now++;
     rw_partition_submit(p, RW_JOB_BACKGROUND, close_work, close_done);

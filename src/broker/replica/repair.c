@@ -28,10 +28,10 @@ void rw_repair_end(struct rw_scrubber *s)
 
 static void give_up(struct rw_scrubber *s)
 {
-    report(
-        s, RW_ERROR,
-        "no other replica has given these batches; trying again in the next round. If it stays so, "
-        "stop this broker and delete the directory: it is copied anew from the leader");
+    report(s, RW_ERROR,
+           "no other replica has given these batches; trying again in the next round. If it "
+           "stays so while others are in sync, stop this broker and move the directory away: "
+           "it is copied anew");
     rw_repair_end(s);
     rw_scrub_skip_damage(&s->scrub);
     rw_scrubber_go_on(s, s->scrub.damage_bytes);
