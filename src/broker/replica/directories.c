@@ -5,10 +5,10 @@
  *   the replica                                          tells the controller
  *   is in sync, but its log has failed                   "lost": it leaves the set and the lead
  *   leads on a full disk, and the set can do without it  the same
- *   works and is outside of the set                      this broker's directory
+ *   works, and follows or is outside of the set          this broker's directory
  *
- * One that is in sync with another directory on record has a new disk and says nothing: it must not
- * lead with a log that it no longer has.
+ * The last one in sync with another directory on record has a new disk and says nothing: it must
+ * not lead with a log that it no longer has.
  */
 #include "broker/replica/replicas_private.h"
 
@@ -31,7 +31,9 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
     if (at < 0 || !m->directories)
         return false;
     const struct rw_uuid recorded = m->directories[at];
-    if (!rw_meta_has_id(m->isr, m->n_isr, self)) {
+    const bool has_rejoined =
+        p->part.role == RW_PART_FOLLOWER && !p->part.offline && !rw_uuid_eq(recorded, lost);
+    if (has_rejoined || !rw_meta_has_id(m->isr, m->n_isr, self)) {
         *ret_id = s->broker->store->identity.directory_id;
         return !p->part.offline && !rw_partitions_disk_full(s) && !rw_uuid_is_zero(recorded) &&
                !rw_uuid_eq(recorded, *ret_id);
