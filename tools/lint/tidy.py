@@ -41,10 +41,12 @@ def main() -> None:
         }
         return rows or ({(source, 1, done.stderr[-300:])} if done.returncode else set())
 
-    found = common.Findings()
+    found, told = common.Findings(), set[tuple[str, int, str]]()
     with ThreadPoolExecutor(int(os.environ.get("ROLLWAY_JOBS", os.cpu_count() or 1))) as pool:
-        for row in sorted(set().union(*pool.map(findings, sources))):
-            found.add(*row)
+        for rows in pool.map(findings, sorted(sources)):
+            for row in sorted(rows - told):
+                found.add(*row)
+            told |= rows  # a header's come again with each file that includes it
     found.exit()
 
 
