@@ -39,7 +39,7 @@ static bool write_part(struct rw_str text, char ret[RW_LINE_DATE])
         return false;
     snprintf(ret, RW_LINE_DATE, "%.*s", text.n, text.p);
     for (int i = 0; i <= 10 && ret[i]; i++)
-        ret[i] = i == 10 ? 'T' : ret[i] == '/' ? '-' : ret[i];
+        ret[i] = (char)(i == 10 ? 'T' : ret[i] == '/' ? '-' : ret[i]);
     return true;
 }
 

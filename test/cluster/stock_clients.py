@@ -68,7 +68,7 @@ def client_rides_through(client):
         return set(committed(c, "relayed-out")) == set(written)
 
     def all_is_read():
-        assert member.process.poll() is None, member.lines(errors=True)[-5:]
+        assert member.process.poll() is None, " ".join(member.lines(errors=True))
         return set(member.lines()) == set(written)
 
     def goes_on():

@@ -346,7 +346,7 @@ static void fetch_answered(struct rw_peer_call *c)
     const struct rw_fetch_response *answer = c->response;
     f->is_fetching = false;
     if (c->code || answer->error_code) {
-        fetch_failed(f, c->code, c->code ? (int16_t)RW_KERR_NONE : answer->error_code);
+        fetch_failed(f, c->code, (int16_t)(c->code ? RW_KERR_NONE : answer->error_code));
         return;
     }
     f->pause_us = 0;

@@ -13,7 +13,7 @@
 
 #define FIRST_ROUND_US 2000000
 #define REST_MIN_US    10000000
-#define REST_MAX_US    (24 * 3600 * INT64_C(1000000))
+#define REST_MAX_US    (INT64_C(1000000) * 3600 * 24)
 #define REST_FACTOR    50
 #define STEP_BYTES     (1 << 20)
 #define OPEN_BYTES     (256 << 10) /* what opening a log counts as */
