@@ -153,6 +153,10 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
 {
     struct rw_partition *p = r->partition;
     const bool has_records = row->records.n > 0;
+    /* A fetch of a connection that was given up can arrive late, and put an older end in the place
+     * of this replica's. An idle replica would never name its own again. */
+    if (row->replicated_offset >= 0 && row->replicated_offset < p->part.everywhere)
+        rw_fetcher_changed(r);
     take_positions(p, row);
     if (!has_records && start_to_take(p, row) <= p->part.start) {
         r->failures = 0;
