@@ -33,7 +33,7 @@ struct consume {
     struct rw_arena arena;
     bool committed, exit_at_end, meta_only;
     bool is_held_back; /* by an open transaction */
-    bool has_records; /* before -o and -n choose among them */
+    bool has_records;  /* before -o and -n choose among them */
     unsigned indent;
     int64_t limit; /* of records; -1: none */
     int64_t *ends; /* per assigned partition; INT64_MAX: none */
@@ -78,8 +78,12 @@ static int resume_group(struct consume *c, struct rw_topic *t, const int32_t *p,
         int64_t stored = own[i].offset;
         bool usable = stored >= 0 && stored <= high_watermarks[i];
         const struct rw_position *first = rw_positions_find(&c->beginnings, rw_str(t->name), p[i]);
-        const int64_t fresh = first && rw_uuid_eq(first->topic_id, t->id) ? first->offset : starts[i];
-        from[i] = rw_offset_within(usable ? stored : stored >= 0 ? from[i] : fresh, starts[i], high_watermarks[i]);
+        const int64_t fresh =
+            first && rw_uuid_eq(first->topic_id, t->id) ? first->offset : starts[i];
+        from[i] = rw_offset_within(usable        ? stored
+                                   : stored >= 0 ? from[i]
+                                                 : fresh,
+                                   starts[i], high_watermarks[i]);
         if (stored >= 0 && stored != from[i])
             rw_cli_note(c->cli, "%s, partition %d has no offset %lld: going on at %lld", t->name,
                         p[i], (long long)stored, (long long)from[i]);
@@ -96,7 +100,8 @@ static int assign_partitions(struct consume *c, struct rw_topic *t, const int32_
     if (rc == RW_OK)
         rc = list(c, t, p, n, RW_OFFSET_LATEST, ends);
     if (rc == RW_OK && c->committed)
-        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, to, &c->client.err);
+        rc = rw_list_offsets(c->client.cluster, t, p, n, RW_OFFSET_LATEST, false, to,
+                             &c->client.err);
     for (int i = 0; i < n && rc == RW_OK && c->committed; i++)
         c->is_held_back |= to[i] > ends[i];
     if (rc == RW_OK)

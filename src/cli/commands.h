@@ -24,7 +24,7 @@ extern const struct rw_command rw_cmd_group_delete;         /* group/cmd_change.
 extern const struct rw_command rw_cmd_cluster_start;        /* cluster/cmd_start.c */
 extern const struct rw_command rw_cmd_cluster_info;         /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_cluster_health;       /* cluster/cmd_health.c */
-extern const struct rw_command rw_cmd_cluster_elect; /* cluster/cmd_elect.c */
+extern const struct rw_command rw_cmd_cluster_elect;        /* cluster/cmd_elect.c */
 extern const struct rw_command rw_cmd_cluster_config_get;   /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_cluster_config_set;   /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_txn_list;             /* admin/cmd_txn.c */
@@ -33,8 +33,8 @@ extern const struct rw_command rw_cmd_txn_producers;        /* admin/cmd_txn.c *
 extern const struct rw_command rw_cmd_txn_find_hanging;     /* admin/cmd_txn.c */
 extern const struct rw_command rw_cmd_txn_abort;            /* admin/cmd_txn.c */
 extern const struct rw_command rw_cmd_log_backup;           /* log/cmd_backup.c */
-extern const struct rw_command rw_cmd_cluster_backup; /* log/cmd_backup.c */
-extern const struct rw_command rw_cmd_log_compare; /* log/cmd_compare.c */
+extern const struct rw_command rw_cmd_cluster_backup;       /* log/cmd_backup.c */
+extern const struct rw_command rw_cmd_log_compare;          /* log/cmd_compare.c */
 extern const struct rw_command rw_cmd_log_dump;             /* log/cmd_dump.c */
 extern const struct rw_command rw_cmd_log_export;           /* log/cmd_export.c */
 extern const struct rw_command rw_cmd_log_import;           /* log/cmd_import.c */

@@ -254,7 +254,8 @@ static int advertised_wrong(struct rw_cluster *c, const struct rw_node *n, int r
     snprintf(why, sizeof(why), "%s", err->text);
     rw_client_fail(err, rc, "connected to %s, but broker %d advertises %s, which %s",
                    c->bootstrap->address, n->id, address, words);
-    rw_client_hint(err, "%sset advertised.listeners of broker %d to an address that clients can reach",
+    rw_client_hint(err,
+                   "%sset advertised.listeners of broker %d to an address that clients can reach",
                    c->n_nodes > 1 ? "unless it is down: " : "", n->id);
     return rc;
 }
@@ -286,7 +287,7 @@ static int any_conn(struct rw_cluster *c, struct rw_client_conn **ret_conn,
 }
 
 static int node_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **ret_conn,
-                    struct rw_client_err *err)
+                     struct rw_client_err *err)
 {
     struct rw_node *n = rw_cluster_node(c, node);
     if (!n)
@@ -317,7 +318,8 @@ int rw_cluster_conn(struct rw_cluster *c, int32_t node, struct rw_client_conn **
         return any_conn(c, ret_conn, err);
     const int rc = node_conn(c, node == RW_CONTROLLER ? c->controller : node, ret_conn, err);
     /* Any broker passes a request on to the controller, or tells that it is not the one. */
-    return node == RW_CONTROLLER && rw_cluster_may_fail_over(c, rc) ? any_conn(c, ret_conn, err) : rc;
+    return node == RW_CONTROLLER && rw_cluster_may_fail_over(c, rc) ? any_conn(c, ret_conn, err)
+                                                                    : rc;
 }
 
 /* For a call to a broker whose connection has a fetch or batches under way. */

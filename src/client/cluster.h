@@ -114,7 +114,7 @@ int64_t rw_cluster_request_us(const struct rw_cluster *c);
 bool rw_code_is_connection(int code); /* CLOSED, REFUSED, TIMEOUT, DNS: another try may help */
 /* The code is one of these, and other brokers may take over from the one that gave it. */
 bool rw_cluster_may_fail_over(const struct rw_cluster *c, int code);
-/* A broker has named a partition's leader in an error (KIP-951). False: that is no news, or metadata
- * has to be asked for all the same. */
+/* A broker has named a partition's leader in an error (KIP-951). False: that is no news, or
+ * metadata has to be asked for all the same. */
 bool rw_cluster_note_leader(struct rw_cluster *c, struct rw_topic *t, int32_t partition,
                             int32_t leader, int32_t leader_epoch);

@@ -20,9 +20,9 @@
 #define FETCH_BY_NAME 12
 #define FETCH_BY_ID   13
 #define ANSWER_MEMORY (64u << 20)
-#define TRIES_MAX     40 /* in a row; with the backoff about half a minute */
+#define TRIES_MAX     40      /* in a row; with the backoff about half a minute */
 #define LOOK_US       1000000 /* between two looks for another leader */
-#define SILENT_MAX    2  /* fetches in a row without an answer in time */
+#define SILENT_MAX    2       /* fetches in a row without an answer in time */
 
 struct part {
     struct rw_consumer_partition pub;
@@ -309,7 +309,8 @@ static int ask_all(struct rw_consumer *c, struct rw_client_err *err)
     c->stale = false;
     for (int i = 0; i < c->cluster->n_nodes; i++) {
         int rc = send_fetch(c, &c->cluster->nodes[i], err);
-        const bool may_pass = c->failures > 0 ? rw_code_is_connection(rc) : rw_cluster_may_fail_over(c->cluster, rc);
+        const bool may_pass =
+            c->failures > 0 ? rw_code_is_connection(rc) : rw_cluster_may_fail_over(c->cluster, rc);
         if (may_pass && c->failures < TRIES_MAX)
             trouble(c);
         else if (rc != RW_OK)

@@ -17,7 +17,9 @@ static int16_t classic_error(const void *response)
     return m->groups->error_code;
 }
 
-int rw_described_classic(const struct rw_describe_groups_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err)
+int rw_described_classic(const struct rw_describe_groups_response_group *from,
+                         struct rw_arena *arena, struct rw_described_group *d,
+                         struct rw_client_err *err)
 {
     d->type = rw_str("classic");
     d->protocol_type = from->protocol_type;
@@ -47,7 +49,8 @@ static int describe_classic(struct rw_remote_group *g, struct rw_arena *arena,
     int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
     if (rc != RW_OK)
         return rc;
-    return rw_described_classic(((const struct rw_describe_groups_response *)response)->groups, arena, d, err);
+    return rw_described_classic(((const struct rw_describe_groups_response *)response)->groups,
+                                arena, d, err);
 }
 
 static int16_t consumer_error(const void *response)
@@ -56,7 +59,9 @@ static int16_t consumer_error(const void *response)
     return m->n_groups == 1 ? m->groups->error_code : RW_KERR_UNKNOWN_SERVER_ERROR;
 }
 
-int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err)
+int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from,
+                          struct rw_arena *arena, struct rw_described_group *d,
+                          struct rw_client_err *err)
 {
     int rc = RW_OK;
     d->type = d->protocol_type = rw_str("consumer");
@@ -87,7 +92,8 @@ static int describe_consumer(struct rw_remote_group *g, struct rw_arena *arena,
     int rc = rw_remote_group_call(g, &api, &request, arena, &response, err);
     if (rc != RW_OK)
         return rc == RW_E_UNSUPPORTED ? RW_E_NOT_FOUND : rc;
-    return rw_described_consumer(((const struct rw_consumer_group_describe_response *)response)->groups, arena, d, err);
+    return rw_described_consumer(
+        ((const struct rw_consumer_group_describe_response *)response)->groups, arena, d, err);
 }
 
 static int16_t share_error(const void *response)

@@ -31,5 +31,9 @@ RW_MUST int rw_remote_group_reset_share(struct rw_remote_group *g, const struct 
                                         struct rw_arena *arena, struct rw_client_err *err);
 
 /* Fill in types, state, members and what is assigned to them, from an answer. */
-RW_MUST int rw_described_classic(const struct rw_describe_groups_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err);
-RW_MUST int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from, struct rw_arena *arena, struct rw_described_group *d, struct rw_client_err *err);
+RW_MUST int rw_described_classic(const struct rw_describe_groups_response_group *from,
+                                 struct rw_arena *arena, struct rw_described_group *d,
+                                 struct rw_client_err *err);
+RW_MUST int rw_described_consumer(const struct rw_consumer_group_describe_response_group *from,
+                                  struct rw_arena *arena, struct rw_described_group *d,
+                                  struct rw_client_err *err);

@@ -8,7 +8,7 @@
 #define PEEK_PARTITIONS 64 /* in one fetch */
 #define PEEK_BYTES      (16 << 10)
 #define PEEK_WAIT_US    2000
-#define PEEKING_US 10000000 /* in all; then the rest stays unknown */
+#define PEEKING_US      10000000 /* in all; then the rest stays unknown */
 
 static bool has_leader(const struct rw_topic *t, int32_t partition)
 {
@@ -30,14 +30,16 @@ static int look_up_topic(struct rw_cluster *c, const struct rw_position *p, int 
         if (has_leader(t, p[i].partition))
             asked[n_asked++] = p[i].partition;
     if (n_asked > 0)
-        rc = (briefly ? rw_list_offsets_briefly : rw_list_offsets)(c, t, asked, n_asked, timestamp, false, found, err);
+        rc = (briefly ? rw_list_offsets_briefly : rw_list_offsets)(c, t, asked, n_asked, timestamp,
+                                                                   false, found, err);
     for (int i = 0, k = 0; i < n; i++)
         offsets[i] = k < n_asked && asked[k] == p[i].partition ? found[k++] : -1;
     return rc;
 }
 
-static int look_up_all(struct rw_cluster *c, const struct rw_positions *list, int64_t timestamp, bool briefly,
-                         struct rw_arena *arena, int64_t **ret_offsets, struct rw_client_err *err)
+static int look_up_all(struct rw_cluster *c, const struct rw_positions *list, int64_t timestamp,
+                       bool briefly, struct rw_arena *arena, int64_t **ret_offsets,
+                       struct rw_client_err *err)
 {
     int64_t *offsets = rw_arena_array(arena, (size_t)list->n + 1, sizeof(*offsets));
     int rc = offsets ? RW_OK : rw_client_no_memory(err);
@@ -142,7 +144,8 @@ static int measure_times(struct rw_cluster *c, const struct rw_positions *list,
         rc = measure_time(c, peeks + i, k, until_us, err);
     }
     for (int i = 1; i < list->n; i++)
-        if (is_same_partition(&list->v[i - 1], &list->v[i]) && lags[i - 1].records == lags[i].records)
+        if (is_same_partition(&list->v[i - 1], &list->v[i]) &&
+            lags[i - 1].records == lags[i].records)
             lags[i].ms = lags[i - 1].ms;
     return rc;
 }

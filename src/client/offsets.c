@@ -6,10 +6,10 @@
 #include "base/mem.h"
 #include "wire/error.h"
 
-#define MEMORY (16u << 20)
-#define TRIES  30 /* with the backoff, longer than an election takes */
+#define MEMORY      (16u << 20)
+#define TRIES       30 /* with the backoff, longer than an election takes */
 #define BRIEF_TRIES 3
-#define PENDING INT64_MIN
+#define PENDING     INT64_MIN
 
 struct query {
     struct rw_topic *topic;
@@ -47,8 +47,8 @@ static int read_offsets_answer(struct query *q, const struct rw_list_offsets_res
 }
 
 /* The partitions that `node` leads. */
-static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node,
-                      struct rw_arena *arena, struct rw_client_err *err)
+static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node, struct rw_arena *arena,
+                      struct rw_client_err *err)
 {
     struct rw_list_offsets_request request;
     struct rw_list_offsets_request_topic topic;
@@ -79,7 +79,9 @@ static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node,
     request.n_topics = 1;
     int rc = rw_cluster_call(c, node, RW_API_LIST_OFFSETS, INT16_MAX, &request, false, arena,
                              &response, err);
-    return rc == RW_OK ? read_offsets_answer(q, response, err) : rw_cluster_may_fail_over(c, rc) ? RW_OK : rc;
+    return rc == RW_OK                       ? read_offsets_answer(q, response, err)
+           : rw_cluster_may_fail_over(c, rc) ? RW_OK
+                                             : rc;
 }
 
 /* -1: none is. */
@@ -104,8 +106,9 @@ static int ask_until_answered(struct rw_cluster *c, struct query *q, struct rw_a
             return rc;
         rc = attempt + 1 < TRIES ? rw_cluster_backoff(c, attempt) : RW_E_TIMEOUT;
         if (rc != RW_OK) {
-            rw_client_fail(err, rc, "topic %s: no leader answers for its offsets (partition %d: %s)",
-                           name, q->partitions[pending],
+            rw_client_fail(err, rc,
+                           "topic %s: no leader answers for its offsets (partition %d: %s)", name,
+                           q->partitions[pending],
                            q->last_error ? rw_kerr_name(q->last_error) : "none can be reached");
             rw_client_hint(err, "rollway cluster health tells more");
             return rc;
@@ -153,6 +156,7 @@ int rw_list_offsets_briefly(struct rw_cluster *c, struct rw_topic *topic, const 
                             int n, int64_t timestamp, bool read_committed, int64_t *ret_offsets,
                             struct rw_client_err *err)
 {
-    struct query q = {topic, partitions, n, timestamp, read_committed, ret_offsets, .is_brief = true};
+    struct query q = {topic,       partitions,      n, timestamp, read_committed,
+                      ret_offsets, .is_brief = true};
     return list_offsets(c, &q, err);
 }

@@ -598,11 +598,13 @@ static int send_ready_batches(struct rw_client_producer *p, struct rw_client_err
             const int code = send_to(p, p->cluster->nodes[i].id, &one, err);
             sent |= one;
             rc = code ? code : rc;
-            if (code && !rw_cluster_may_fail_over(p->cluster, code)) /* a dead one holds up no other */
+            if (code &&
+                !rw_cluster_may_fail_over(p->cluster, code)) /* a dead one holds up no other */
                 break;
         }
     }
-    if (rc == RW_E_CLOSED || rc == RW_E_TIMEOUT || (rw_code_is_connection(rc) && p->acked > 0) || rw_cluster_may_fail_over(p->cluster, rc)) {
+    if (rc == RW_E_CLOSED || rc == RW_E_TIMEOUT || (rw_code_is_connection(rc) && p->acked > 0) ||
+        rw_cluster_may_fail_over(p->cluster, rc)) {
         if (err)
             p->last_err = *err;
         rw_producer_delay_retry(p);

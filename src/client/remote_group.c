@@ -41,7 +41,8 @@ static int find_coordinator(struct rw_remote_group *g, bool refresh, struct rw_a
 static bool is_temporary(const struct rw_remote_group *g, const struct rw_client_err *err)
 {
     if (err->kafka == 0)
-        return g->patient ? rw_code_is_connection(err->code) : rw_cluster_may_fail_over(g->cluster, err->code);
+        return g->patient ? rw_code_is_connection(err->code)
+                          : rw_cluster_may_fail_over(g->cluster, err->code);
     return rw_kerr_retriable(err->kafka) && err->kafka != RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
@@ -60,7 +61,8 @@ int rw_remote_group_call(struct rw_remote_group *g, const struct rw_remote_group
                                  arena, ret_response, err);
         if (rc == RW_OK)
             rc = check_error(g, api->first_error(*ret_response), err);
-        if (rc == RW_OK || rc == RW_E_CANCELED || !is_temporary(g, err) || attempt == (g->is_brief ? 2 : TRIES))
+        if (rc == RW_OK || rc == RW_E_CANCELED || !is_temporary(g, err) ||
+            attempt == (g->is_brief ? 2 : TRIES))
             return rc;
         g->coordinator = RW_ANY_NODE;
         int waited = rw_cluster_backoff(g->cluster, attempt);

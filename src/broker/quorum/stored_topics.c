@@ -60,7 +60,8 @@ int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const c
 {
     char topic[256];
     int32_t partition;
-    if (!rw_stored_topics_have(topics, name, (struct rw_uuid){0}) || !rw_name_partition(name, topic, &partition))
+    if (!rw_stored_topics_have(topics, name, (struct rw_uuid){0}) ||
+        !rw_name_partition(name, topic, &partition))
         return 0;
     return rw_meta_topic(&topics->meta, rw_str(topic))->partitions[partition].n_replicas;
 }

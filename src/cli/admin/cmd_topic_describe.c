@@ -151,7 +151,8 @@ static int take_offsets(struct describe *d)
     int rc = compact ? RW_OK : RW_E_NOMEM;
     for (int k = 0; k < 3 && rc == RW_OK; k++) {
         rc = rw_list_offsets_briefly(d->client.cluster, d->topic, all, m,
-                             k == 0 ? RW_OFFSET_EARLIEST : RW_OFFSET_LATEST, k == 2, compact, err);
+                                     k == 0 ? RW_OFFSET_EARLIEST : RW_OFFSET_LATEST, k == 2,
+                                     compact, err);
         for (int i = 0; i < n; i++)
             into[k][i] = -1;
         for (int i = 0; i < m && rc == RW_OK; i++)
@@ -162,7 +163,8 @@ static int take_offsets(struct describe *d)
             continue;
         d->starts[i] = d->ends[i] = -1;
         rw_cli_note(d->client.cli, "the offsets of %s-%d are not known: %s", d->topic->name, i,
-                    d->topic->partitions[i].leader < 0 ? "it has no leader" : "its leader does not tell them");
+                    d->topic->partitions[i].leader < 0 ? "it has no leader"
+                                                       : "its leader does not tell them");
     }
     rw_free(compact);
     rw_free(all);

@@ -8,7 +8,8 @@
 
 static bool elect_moved(const void *response)
 {
-    return ((const struct rw_elect_leaders_response *)response)->error_code == RW_KERR_NOT_CONTROLLER;
+    return ((const struct rw_elect_leaders_response *)response)->error_code ==
+           RW_KERR_NOT_CONTROLLER;
 }
 
 /* Without topics it is about all partitions. */
@@ -17,13 +18,15 @@ static int name_partitions(struct rw_cli_client *c, struct rw_arena *arena,
 {
     const int n = rw_cli_operand_count(c->cli);
     request->n_topic_partitions = n ? n : -1;
-    request->topic_partitions = rw_arena_array(arena, (size_t)n + 1, sizeof(*request->topic_partitions));
+    request->topic_partitions =
+        rw_arena_array(arena, (size_t)n + 1, sizeof(*request->topic_partitions));
     if (!request->topic_partitions)
         return rw_client_no_memory(&c->err);
     for (int i = 0; i < n; i++) {
         struct rw_elect_leaders_request_topic_partition *to = &request->topic_partitions[i];
         struct rw_topic *t;
-        const int rc = rw_cluster_get_topic(c->cluster, rw_cli_operand(c->cli, i), false, &t, &c->err);
+        const int rc =
+            rw_cluster_get_topic(c->cluster, rw_cli_operand(c->cli, i), false, &t, &c->err);
         if (rc)
             return rc;
         to->topic = rw_str(t->name);

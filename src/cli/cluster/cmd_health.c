@@ -85,11 +85,12 @@ static const struct rw_option options[] = {
 const struct rw_command rw_cmd_cluster_health = {
     .name = "cluster health",
     .summary = "tell whether all brokers and partitions are well",
-    .text = "Exit code 0: healthy, 8: not, 3: no broker can be reached. Each problem gets a line: a "
-            "broker that is down or cannot be reached under the address that it advertises, a "
-            "controller that does not answer, a disk that refuses writes, a coordinator that "
-            "cannot load, and partitions that are offline, without a leader, below "
-            "min.insync.replicas or under-replicated.",
+    .text =
+        "Exit code 0: healthy, 8: not, 3: no broker can be reached. Each problem gets a line: a "
+        "broker that is down or cannot be reached under the address that it advertises, a "
+        "controller that does not answer, a disk that refuses writes, a coordinator that "
+        "cannot load, and partitions that are offline, without a leader, below "
+        "min.insync.replicas or under-replicated.",
     .options = options,
     .run = run_health,
 };

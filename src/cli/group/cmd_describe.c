@@ -10,7 +10,7 @@
 #include "client/group_list.h"
 #include "client/lag.h"
 
-#define TIMEOUT_MS 30000
+#define TIMEOUT_MS  30000
 #define LIST_MEMORY (1u << 30)
 
 /* Numbers that are not known are -1: "-" in tables, null in JSON. */
@@ -192,7 +192,8 @@ static void print_partitions(struct rw_cli *cli, const struct report *r)
 
 /* ---- list ---- */
 
-#define STATES "Stable|Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|NotReady|Dead"
+#define STATES                                                                                     \
+    "Stable|Empty|PreparingRebalance|CompletingRebalance|Assigning|Reconciling|NotReady|Dead"
 
 static bool is_a_state(const char *name)
 {
@@ -247,9 +248,10 @@ static void print_list(struct rw_cli *cli, const struct rw_group_list *l)
         rw_json_end(&json);
         rw_buf_add_u8(rw_cli_out(cli), '\n');
     } else if (table.n_cells == 0 && l->n_gaps == 0) {
-        rw_cli_note(cli, "%s", topic || rw_cli_has(cli, "state")
-                             ? "no group matches"
-                             : "no groups; rollway consume TOPIC -g GROUP makes one");
+        rw_cli_note(cli, "%s",
+                    topic || rw_cli_has(cli, "state")
+                        ? "no group matches"
+                        : "no groups; rollway consume TOPIC -g GROUP makes one");
     }
     print_table(cli, &table);
 }
@@ -317,8 +319,7 @@ static int run_describe(struct rw_cli *cli)
 
 static const struct rw_option list_options[] = {
     {"topic", 't', RW_OPT_STRING, "TOPIC", "only groups that read this topic", "topic"},
-    {"state", 's', RW_OPT_STRING, "STATE", "only groups in this state, e.g. Stable, Empty",
-     STATES},
+    {"state", 's', RW_OPT_STRING, "STATE", "only groups in this state, e.g. Stable, Empty", STATES},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example list_examples[] = {
@@ -330,7 +331,8 @@ const struct rw_command rw_cmd_group_list = {
     .name = "group list",
     .aliases = "groups list, group ls",
     .summary = "list consumer groups with their lag",
-    .text = "LAG is the sum over a group's partitions, TIME-LAG the largest among them. What cannot be found out is -, and is named on standard error; the exit status is 7 then.",
+    .text = "LAG is the sum over a group's partitions, TIME-LAG the largest among them. What "
+            "cannot be found out is -, and is named on standard error; the exit status is 7 then.",
     .options = list_options,
     .examples = list_examples,
     .run = run_list,

@@ -32,9 +32,9 @@
 #include "log/log.h"
 #include "os/os.h"
 
-#define LOCK_NAME ".rollway-backup.lock"
+#define LOCK_NAME  ".rollway-backup.lock"
 #define STAGE_NAME ".fetching"
-#define TRIES_MAX 10
+#define TRIES_MAX  10
 
 struct backup {
     struct rw_backup_copy copy;
@@ -516,7 +516,9 @@ static int prepare_dest(struct backup *b)
     const int rc = rw_backup_make_dir(b->dest);
     if (rc)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
-    return rw_backup_copy_init(&b->copy, b->cli) ? rw_cli_fail(b->cli, RW_EXIT_FAILED, NULL, "out of memory") : RW_EXIT_OK;
+    return rw_backup_copy_init(&b->copy, b->cli)
+               ? rw_cli_fail(b->cli, RW_EXIT_FAILED, NULL, "out of memory")
+               : RW_EXIT_OK;
 }
 
 static void backup_deinit(struct backup *b)
@@ -560,7 +562,8 @@ static int take_fetched(void *arg, const char *dir)
 static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     struct backup b = {.cli = cli, .dest = rw_cli_operand(cli, 0), .now.data = true};
-    const struct rw_cluster_copy copy = {client, rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest), take_fetched, &b};
+    const struct rw_cluster_copy copy = {client, rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest),
+                                         take_fetched, &b};
     struct rw_file *lock = NULL;
     size_t copied = 0;
     int rc, exit_code = copy.dir ? prepare_dest(&b) : report(&b, b.dest, RW_E_NOMEM);
@@ -573,7 +576,8 @@ static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, stru
         exit_code = load_before(&b, copy.dir);
     if (!exit_code)
         exit_code = rw_cluster_copy_logs(&copy);
-    if (!exit_code && (rc = store(&b, copy.dir, b.dest, RW_IDENTITY_FILE, UINT64_MAX, &b.now.files, &copied)) != RW_OK)
+    if (!exit_code && (rc = store(&b, copy.dir, b.dest, RW_IDENTITY_FILE, UINT64_MAX, &b.now.files,
+                                  &copied)) != RW_OK)
         exit_code = report(&b, b.dest, rc);
     if (!exit_code)
         exit_code = commit_backup(&b);
@@ -599,12 +603,13 @@ const struct rw_command rw_cmd_cluster_backup = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "copy all that a running cluster has committed",
-    .text = "Fetches each partition from its leader, up to the high watermark. `rollway log restore` "
-            "makes of DEST the data directory of one broker, node 1, with the same cluster id, "
-            "topics, offsets, groups and settings.\n"
-            "\n"
-            "Everything is fetched each time, and DEST needs room for one more copy of the largest "
-            "partition. If a partition cannot be read, the previous backup stays as it was.",
+    .text =
+        "Fetches each partition from its leader, up to the high watermark. `rollway log restore` "
+        "makes of DEST the data directory of one broker, node 1, with the same cluster id, "
+        "topics, offsets, groups and settings.\n"
+        "\n"
+        "Everything is fetched each time, and DEST needs room for one more copy of the largest "
+        "partition. If a partition cannot be read, the previous backup stays as it was.",
     .examples = cluster_examples,
     .run = run_cluster_backup,
 };

@@ -30,7 +30,8 @@ static int open_replica(const struct subject *s, int i, struct opened *o, struct
     if (s->topic) {
         const int32_t node = s->topic->partitions[s->partition].replicas[i];
         snprintf(o->name.s, sizeof(o->name.s), "broker %" PRId32, node);
-        rc = rw_replica_open_remote(&o->reader, s->client->cluster, s->topic, s->partition, node, err);
+        rc = rw_replica_open_remote(&o->reader, s->client->cluster, s->topic, s->partition, node,
+                                    err);
     } else {
         snprintf(o->name.s, sizeof(o->name.s), "%s%s%s", rw_cli_operand(s->client->cli, i),
                  s->is_in_data_dirs ? "/" : "", s->is_in_data_dirs ? s->name : "");
@@ -59,22 +60,25 @@ static void narrow(struct verdict *v, const struct rw_replica_reader *r)
 static bool is_replica(const struct subject *s, int i)
 {
     struct rw_path path;
-    return !s->is_in_data_dirs || (!rw_path_join(&path, rw_cli_operand(s->client->cli, i), s->name, NULL) &&
-                                   rw_log_is_log_dir(path.s));
+    return !s->is_in_data_dirs ||
+           (!rw_path_join(&path, rw_cli_operand(s->client->cli, i), s->name, NULL) &&
+            rw_log_is_log_dir(path.s));
 }
 
 static struct verdict judge(const struct subject *s)
 {
     struct verdict v = {.end = INT64_MAX};
-    for (int i = 0, first = -1; i < s->n && v.err.code != RW_E_CORRUPT && !rw_cli_interrupted(); i++) {
+    for (int i = 0, first = -1; i < s->n && v.err.code != RW_E_CORRUPT && !rw_cli_interrupted();
+         i++) {
         struct opened a = {0}, b = {0};
         struct rw_client_err err = {0};
         if (!is_replica(s, i))
             continue;
         int rc = open_replica(s, i, &b, &err);
         if (!rc && first >= 0 && !(rc = open_replica(s, first, &a, &err)))
-            rc = rw_replicas_compare(&a.reader, &b.reader,
-                                     s->is_compacted || a.reader.is_compacted || b.reader.is_compacted, &err);
+            rc = rw_replicas_compare(
+                &a.reader, &b.reader,
+                s->is_compacted || a.reader.is_compacted || b.reader.is_compacted, &err);
         if (!rc) {
             first = first < 0 ? i : first;
             v.compared++;
@@ -95,7 +99,10 @@ static void print_json(struct rw_buf *out, const char *name, const struct verdic
     rw_json_init(&j, out, 0);
     rw_json_object(&j, NULL);
     rw_json_cstr(&j, "log", name);
-    rw_json_cstr(&j, "result", v->err.code == RW_E_CORRUPT ? "different" : v->err.code ? "unknown" : "equal");
+    rw_json_cstr(&j, "result",
+                 v->err.code == RW_E_CORRUPT ? "different"
+                 : v->err.code               ? "unknown"
+                                             : "equal");
     rw_json_int(&j, "replicas", v->compared);
     rw_json_int(&j, "start_offset", v->compared ? v->start : -1);
     rw_json_int(&j, "end_offset", v->compared ? v->end : -1);
@@ -115,7 +122,8 @@ static int compare(const struct subject *s, int worst)
     if (rw_cli_json(cli))
         print_json(out, s->name, &v);
     else if (v.err.code)
-        rw_buf_printf(out, "%s: %s: %s", s->name, v.err.code == RW_E_CORRUPT ? "DIFFERENT" : "not all compared", v.err.text);
+        rw_buf_printf(out, "%s: %s: %s", s->name,
+                      v.err.code == RW_E_CORRUPT ? "DIFFERENT" : "not all compared", v.err.text);
     else if (v.compared < 2)
         rw_buf_printf(out, "%s: only one replica", s->name);
     else
@@ -136,16 +144,22 @@ static int compare(const struct subject *s, int worst)
 static int ask_compaction(struct subject *s, struct rw_arena *arena)
 {
     struct rw_str key = RW_STR_LIT("cleanup.policy");
-    struct rw_describe_configs_request_resource topic = {.resource_type = RW_RESOURCE_TOPIC, .resource_name = rw_str(s->topic->name), .configuration_keys = &key, .n_configuration_keys = 1};
+    struct rw_describe_configs_request_resource topic = {.resource_type = RW_RESOURCE_TOPIC,
+                                                         .resource_name = rw_str(s->topic->name),
+                                                         .configuration_keys = &key,
+                                                         .n_configuration_keys = 1};
     const struct rw_describe_configs_request request = {.resources = &topic, .n_resources = 1};
     void *response;
     rw_arena_reset(arena);
-    const int rc = rw_cli_client_call(s->client, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX, &request, arena, &response);
+    const int rc = rw_cli_client_call(s->client, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX,
+                                      &request, arena, &response);
     const struct rw_describe_configs_response *m = response;
     if (rc)
         return rc;
-    const struct rw_str policy = m->n_results == 1 && m->results->n_configs == 1 ? m->results->configs->value : RW_STR_NULL;
-    s->is_compacted = policy.n > 0 && memmem(policy.p, (size_t)policy.n, "compact", strlen("compact"));
+    const struct rw_str policy =
+        m->n_results == 1 && m->results->n_configs == 1 ? m->results->configs->value : RW_STR_NULL;
+    s->is_compacted =
+        policy.n > 0 && memmem(policy.p, (size_t)policy.n, "compact", strlen("compact"));
     return RW_OK;
 }
 
@@ -156,7 +170,8 @@ static int compare_topics(struct rw_cli_client *client, struct rw_arena *arena)
     int worst = RW_EXIT_OK, rc = rw_cli_topics(client, 0, false, true, &topics);
     for (int i = 0; !rc && i < topics.n && worst != RW_EXIT_INTERRUPTED; i++) {
         struct subject s = {.client = client, .name = name};
-        int code = rw_cluster_get_topic(client->cluster, topics.v[i], false, &s.topic, &client->err);
+        int code =
+            rw_cluster_get_topic(client->cluster, topics.v[i], false, &s.topic, &client->err);
         if (!code)
             code = ask_compaction(&s, arena);
         rc = code ? rw_cli_client_fail(client, code) : RW_EXIT_OK;
@@ -181,7 +196,8 @@ static int compare_data_dirs(struct subject *s)
         struct log_names names;
         const int rc = rw_log_names(rw_cli_operand(cli, i), rw_log_name_may_be_log, &names);
         if (rc)
-            return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "cannot list %s: %s", rw_cli_operand(cli, i), rw_code_text(rc));
+            return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "cannot list %s: %s",
+                               rw_cli_operand(cli, i), rw_code_text(rc));
         for (size_t k = 0; k < names.n; k++) {
             int first = 0;
             for (s->name = names.at[k]; first <= i && !is_replica(s, first);)
@@ -191,10 +207,12 @@ static int compare_data_dirs(struct subject *s)
         }
         rw_log_names_free(&names);
     }
-    return found ? worst : rw_cli_fail(cli, RW_EXIT_NOT_FOUND, NULL, "there is no log in these folders");
+    return found ? worst
+                 : rw_cli_fail(cli, RW_EXIT_NOT_FOUND, NULL, "there is no log in these folders");
 }
 
-static int compare_operands(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+static int compare_operands(struct rw_cli *cli, struct rw_cli_client *client,
+                            struct rw_arena *arena)
 {
     struct subject s = {.client = client, .n = rw_cli_operand_count(cli)};
     int paths = 0, logs = 0;

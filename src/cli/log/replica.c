@@ -21,7 +21,8 @@ static int fetch_from(struct rw_replica_reader *r, int32_t node, int32_t bytes,
                       struct rw_fetch_response_partition *ret_row, struct rw_client_err *err)
 {
     struct rw_fetch_request_partition asked;
-    struct rw_fetch_request_topic topic = {rw_str(r->topic->name), .partitions = &asked, .n_partitions = 1};
+    struct rw_fetch_request_topic topic = {rw_str(r->topic->name), .partitions = &asked,
+                                           .n_partitions = 1};
     struct rw_fetch_request request;
     void *response;
     rw_fetch_request_partition_init(&asked);
@@ -35,14 +36,16 @@ static int fetch_from(struct rw_replica_reader *r, int32_t node, int32_t bytes,
     request.rack_id = RW_STR_LIT("");
     rw_arena_reset(&r->arena);
     if (!rw_cluster_node(r->cluster, node))
-        return rw_client_fail(err, RW_E_REFUSED, "%s", node < 0 ? "it has no leader" : "the broker is down");
+        return rw_client_fail(err, RW_E_REFUSED, "%s",
+                              node < 0 ? "it has no leader" : "the broker is down");
     const int rc = rw_cluster_call(r->cluster, node, RW_API_FETCH, FETCH_BY_NAME, &request, false,
                                    &r->arena, &response, err);
     const struct rw_fetch_response *m = response;
     if (rc)
         return rc;
     if (m->error_code || m->n_responses != 1 || m->responses->n_partitions != 1)
-        return rw_client_fail_kafka(err, m->error_code ? m->error_code : RW_KERR_UNKNOWN_SERVER_ERROR, NULL, 0, "Fetch");
+        return rw_client_fail_kafka(
+            err, m->error_code ? m->error_code : RW_KERR_UNKNOWN_SERVER_ERROR, NULL, 0, "Fetch");
     *ret_row = *m->responses->partitions;
     return RW_OK;
 }
@@ -56,9 +59,9 @@ static int fetch(struct rw_replica_reader *r, int32_t bytes,
         return fetch_from(r, r->node, bytes, ret_row, err);
     for (int attempt = 0;; attempt++) {
         int rc = fetch_from(r, r->topic->partitions[r->partition].leader, bytes, ret_row, err);
-        const bool may_move = rc ? rw_code_is_connection(rc)
-                                 : ret_row->error_code ? rw_kerr_retriable(ret_row->error_code)
-                                                       : ret_row->high_watermark < r->end;
+        const bool may_move = rc                    ? rw_code_is_connection(rc)
+                              : ret_row->error_code ? rw_kerr_retriable(ret_row->error_code)
+                                                    : ret_row->high_watermark < r->end;
         if (!may_move || attempt == LEADER_TRIES || rw_cluster_backoff(r->cluster, attempt))
             return rc;
         if ((rc = rw_cluster_refresh(r->cluster, &name, 1, false, err)) != RW_OK)
@@ -133,7 +136,9 @@ int rw_replica_open_folder(struct rw_replica_reader *r, const char *dir, struct 
     int rc = rw_log_beside_read(dir, &beside);
     if (!rc)
         rc = rw_log_open(rw_os_env(), dir, &config,
-                         &(struct rw_log_open_args){.read_only = true, .recovery_point = beside.recovery, .start_offset = beside.start},
+                         &(struct rw_log_open_args){.read_only = true,
+                                                    .recovery_point = beside.recovery,
+                                                    .start_offset = beside.start},
                          &r->log);
     if (rc)
         return rw_client_fail(err, rc, "cannot open it: %s", rw_code_text(rc));

@@ -216,6 +216,7 @@ static void names_of_kafka(void **state)
     struct rw_buf b;
     rw_buf_init(&b);
     add_partitions(m);
+    rw_metric_set(m, RW_METRIC_UNDER_REPLICATED, 3);
     rw_metrics_render(&b, m, &host, RW_METRICS_KAFKA, true);
     has(&b, "\nkafka_brokers 1\n");
     has(&b, "\nkafka_broker_info{id=\"1\",address=\"host:9092\"} 1\n");
