@@ -10,7 +10,6 @@
 
 #include <time.h>
 #include "logger/sink/find_rotated.h"
-#include "os/word.h"
 
 enum { PAUSE_NS = 5000000, PAUSES_MAX = 2000 };
 /* More than a compressor buffers. A copy that grows by this much had not reached the end of the
@@ -25,7 +24,7 @@ static bool wait_for_copy(const struct rw_lg_late_write *w, unsigned *pauses)
         return !rw_os_append_is_linked(w->file);
     while (++*pauses < PAUSES_MAX && rw_lg_find_growing_copy(w, &bytes) &&
            bytes < first + GROWTH_BYTES)
-        rw_os_pause(PAUSE_NS);
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
     return true;
 }
 
