@@ -67,9 +67,14 @@ def client_rides_through(client):
             relays.append(adapter("relay", c.running()[0], "relayed"))
         return set(committed(c, "relayed-out")) == set(written)
 
+    def read():
+        return [line for member in members for line in member.lines()]
+
     def all_is_read():
-        assert member.process.poll() is None, " ".join(member.lines(errors=True))
-        return set(member.lines()) == set(written)
+        if members[-1].process.poll() is not None:
+            assert not client.has("new-epoch"), "the member has ended"
+            members.append(adapter("member", c.running()[0], "read", "eager"))
+        return set(read()) == set(written)
 
     def goes_on():
         more()
@@ -83,7 +88,7 @@ def client_rides_through(client):
     for topic in ("read", "relayed", "relayed-out"):
         c.create(topic, SPREAD)
     with Programs(options.program, c.bootstrap) as programs:
-        member = adapter("member", c[3], "read", "eager")
+        members = [adapter("member", c[3], "read", "eager")]
         relays = [adapter("relay", c[3], "relayed")] if client.has("transactions") else []
         rolling_restart(c, begins, goes_on)
     for topic in producers:
@@ -92,7 +97,8 @@ def client_rides_through(client):
     if relays:
         same(written, sorted(committed(c, "relayed-out"), key=int), "the relay's output")
         note(f"the relay gave up {len(relays) - 1} times")
-    note(f"the member read {len(member.lines()) - len(written)} records twice")
+    note(f"the member gave up {len(members) - 1} times")
+    note(f"{len(read()) - len(written)} records were read twice")
 
 
 def streams_counts_each_word_once():

@@ -42,7 +42,7 @@ def all_clients(cache):
                           "lz4 zstd cooperative static consumer"),
         "platformatic": Client("@platformatic/kafka",
                                ["node", f"{cache}/npm/adapter-platformatic.mjs"],
-                               "zstd cooperative revocation"),
+                               "zstd cooperative revocation new-epoch"),
         "kafka-python": Client("kafka-python", [python, kafka_python], "consumer"),
         "kafka-python-debian": Client("kafka-python", [DEBIAN_PYTHON, kafka_python],
                                       "idempotence cooperative static consumer transactions"),
