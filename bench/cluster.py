@@ -18,8 +18,10 @@ from functools import cache, partial
 from pathlib import Path
 from statistics import mean, median
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / "test/cluster")]
-from groups.run import KAFKA_JVM, Broker, synced_writes  # noqa: E402
+from groups.run import KAFKA_JVM, Broker, synced_writes
+
+# Only now: that folder has a groups.py of its own.
+sys.path.append(str(Path(__file__).resolve().parents[1] / "test/cluster"))
 from kit import run  # noqa: E402
 from kit.clients import Writer  # noqa: E402
 from kit.cluster import SPREAD, Cluster, new_topic  # noqa: E402
