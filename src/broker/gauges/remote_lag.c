@@ -135,7 +135,7 @@ void rw_gauges_ask_leaders(struct rw_shard *s, struct rw_metrics *sum, struct rw
     q->wanted = rw_arena_array(&q->arena, sum->groups.commits.n, sizeof(*q->wanted));
     if (q->wanted)
         list_wanted(q, &sum->groups.commits);
-    for (size_t i = 0, n; i < q->n; i += n) {
+    for (size_t i = 0, n; q->wanted && i < q->n; i += n) {
         for (n = 1; i + n < q->n && q->wanted[i + n].leader == q->wanted[i].leader;)
             n++;
         ask_leader(q, &q->wanted[i], n, EARLIEST);
