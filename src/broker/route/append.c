@@ -262,6 +262,9 @@ static void attempt_window(struct rw_route_append *a)
         rw_leader_of(s, rw_meta_topic_by_id(&s->view->meta, a->topic_id), a->index);
     a->attempts++;
     a->code = RW_OK;
+    /* An attempt at this broker has written its offsets into them, which no leader takes. */
+    for (size_t i = a->first; i < a->end && a->attempts > 1; i++)
+        rw_batch_set_base_offset(a->batches[i].bytes, 0);
     a->visit = (struct rw_visit){
         .topic_id = a->topic_id, .index = a->index, .write = write_window, .done = visit_ended};
     if (!leader.exists)
