@@ -87,6 +87,8 @@ static int run_workers(void)
 
 static bool parse_count(const char *text, int max, int *ret_count)
 {
+    if (!text)
+        return false;
     char *end;
     long n = strtol(text, &end, 10);
     *ret_count = (int)n;
