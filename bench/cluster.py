@@ -5,6 +5,7 @@ row is. Replication 3, min.insync.replicas=2, acks=all; each cluster has a contr
 import argparse
 import itertools
 import json
+import logging
 import os
 import re
 import subprocess
@@ -219,7 +220,7 @@ def gaps(how: str) -> Results:
 
     def gap(c: Cluster, topic: str) -> Figures:
         c.lead(topic, {0: 1})
-        writer = Writer(c, topic, linger_ms=0, log_level=0)
+        writer = Writer(c, topic, linger_ms=0, logger=logging.getLogger("quiet"))
         writer.goes_on(100)
         since = time.monotonic()
         getattr(c[1], how)()
@@ -298,6 +299,7 @@ def main() -> None:
     parser.parse_args(namespace=args)
     run.options.program = f"{args.bin}/rollway"
     clean_up_at_signals()
+    logging.disable()  # the client tells of every lost connection
     failed = False
     with tempfile.TemporaryDirectory(dir=args.dir) as folder:
         os.chdir(folder)
