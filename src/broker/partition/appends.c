@@ -10,9 +10,10 @@
 
 #include "base/assert.h"
 
-#define TOGETHER    64
-#define SMALL_BYTES (32 << 10) /* of one write: copying more costs more than a shared sync saves   \
-                                */
+#define TOGETHER 64
+#define SMALL_BYTES                                                                                \
+    (32 << 10) /* of one write: copying more costs more than a shared sync saves                   \
+                */
 
 static size_t take_some(struct rw_partition *p, struct rw_append **ret_appends)
 {
