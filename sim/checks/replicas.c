@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/partition/journal_file.h"
 #include "sim/clients/client.h"
 
 static int64_t least(int64_t a, int64_t b)
@@ -220,12 +221,26 @@ static void check_commit(const struct rw_sim_history *h)
                  h->end);
 }
 
+/* A power cut would put such an entry back. Few schedules go that far, so the files are asked. */
+static void check_journal_before_cut(const struct rw_partition *p)
+{
+    struct rw_journal_recovery *journal;
+    if (rw_journal_recovery_load(p->shard->env, "/data", 1, &journal))
+        return; /* the disk is being cut off */
+    const bool has_entries = rw_journal_recovery_claim(journal, p->topic_id, p->index);
+    rw_journal_recovery_free(journal);
+    RW_SIM_CHECK(!has_entries, "came back: %s-%d is cut while the journal has records of it",
+                 p->topic, p->index);
+}
+
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
     RW_SIM_CHECK(!(part->offline) || n->was_starved, "%s-%d is offline", p->topic, p->index);
     if (part->offline && rw_sim_is_finishing() && !n->is_starved)
         rw_sim_node_stop(n); /* as its operator is told to */
+    if (p->files.state == RW_FILES_CUTTING)
+        check_journal_before_cut(p);
     if (!part->recovered || part->offline)
         return;
     struct rw_sim_history *h = history_of(p);

@@ -58,15 +58,15 @@ def _():
     c[3].stop()
     written = write_batches(c)
     step("the log start moves into a batch, and the leader is killed at once")
-    answer = c[1].ask("DeleteRecords", 1, topics=[{"name": "t", "partitions": [{"partition_index": 0, "offset": 13}]}],
-                      timeout_ms=30000)
+    topic = {"name": "t", "partitions": [{"partition_index": 0, "offset": 13}]}
+    answer = c[1].ask("DeleteRecords", 1, topics=[topic], timeout_ms=30000)
     same(0, answer["topics"][0]["partitions"][0]["error_code"], "the answer")
     c[1].kill()
     c[3].start()
     c[1].start()
     for leader in (2, 3, 1):
         c.lead("t", {0: leader})
-        until(lambda: c[leader].offset("t", 0, -2)[1] == 13, f"the log of node {leader} does not start at 13")
+        until(lambda: c[leader].offset("t", 0, -2)[1] == 13, f"node {leader} has another start")
         same(written[12:], values(c.read("t")), f"the records of node {leader}")
 
 

@@ -125,7 +125,8 @@ def _():
     groups = [{"resource": resource, "scopeLogs": [{"logRecords": logs}, {"later": 1}]}]
     b.json("/v1/logs", {"resourceLogs": groups + [{"later": 1}]})
     found = entries('{service_instance_id="i-1"} | severity_number >= 17')
-    same([("error", None), ("fatal", "22")], [(e["detected_level"], e.get("severity_number")) for e in found])
+    levels = [(e["detected_level"], e.get("severity_number")) for e in found]
+    same([("error", None), ("fatal", "22")], levels)
     for number, count in (("9", 1), ("17", 1), ("21", 0), ("22", 1)):
         same(count, len(entries('{service_instance_id="i-1"} | severity_number="%s"' % number)))
     counts = 'sum by (severity_number) (count_over_time({service_instance_id="i-1"}[1m]))'

@@ -14,10 +14,12 @@ FILTERED = os.path.abspath(sys.argv[1])
 
 
 def logs_and_ends(how):
-    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as log:
+    log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    with tempfile.TemporaryDirectory() as folder, log:
         log.bind(folder + "/log")
         log.settimeout(20)
-        settings = f"rings.dir={folder};appender.syslog.type=syslog;appender.syslog.address={folder}/log"
+        settings = f"rings.dir={folder};appender.syslog.type=syslog;"
+        settings += f"appender.syslog.address={folder}/log"
         env = dict(os.environ, ROLLWAY_LOG=settings)
         status = subprocess.run([FILTERED, how], env=env, timeout=60, check=False).returncode
         if status == 77:

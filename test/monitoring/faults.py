@@ -147,7 +147,8 @@ def hang_a_transaction():
 
 def throttle_the_index():
     broker = Broker(scratch, ROLLWAY, "unindexed", "rollway.search.default=on",
-                    "rollway.search.index.bytes.per.second=64KiB", "rollway.search.stripe.bytes=256KiB")
+                    "rollway.search.index.bytes.per.second=64KiB",
+                    "rollway.search.stripe.bytes=256KiB")
     fault(broker.http, "an index that is too slow", "RollwayIndexFallsBehind")
     fill(broker, 20)
 
