@@ -58,6 +58,13 @@ static void pause_after(struct rw_replica *r, int16_t error, int code)
     rw_timer_start_in(p->shard->loop, &r->pause, pause_us < most_us ? pause_us : most_us);
 }
 
+static void cut_log(struct rw_replica *r, struct rw_cut cut)
+{
+    r->fetch_from = 0;
+    rw_partition_cut(r->partition, cut);
+    pause_after(r, RW_KERR_NONE, RW_OK); /* a cut may fail, for want of space */
+}
+
 void rw_copy_reset(struct rw_replica *r)
 {
     rw_list_remove(&r->waiter.link);
@@ -73,6 +80,11 @@ bool rw_copy_is_ready(struct rw_replica *r)
     const struct rw_partition *p = r->partition;
     if (p->part.offline || r->pause.armed || !rw_list_empty(&r->waiter.link))
         return false;
+    r->begins_anew &= p->part.end > 0 || rw_partition_is_recovering(p);
+    if (r->begins_anew && !rw_partition_is_recovering(p)) {
+        cut_log(r, (struct rw_cut){.everything = true});
+        return false;
+    }
     if (rw_partition_is_recovering(p))
         wait_for_log(r);
     else if (!rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end))
@@ -81,13 +93,6 @@ bool rw_copy_is_ready(struct rw_replica *r)
 }
 
 /* ---- the leader's answer ---- */
-
-static void cut_log(struct rw_replica *r, struct rw_cut cut)
-{
-    r->fetch_from = 0;
-    rw_partition_cut(r->partition, cut);
-    pause_after(r, RW_KERR_NONE, RW_OK); /* a cut may fail, for want of space */
-}
 
 struct whole_batches {
     size_t bytes;

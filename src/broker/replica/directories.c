@@ -47,6 +47,7 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
 void rw_directories_check(struct rw_replica *r)
 {
     struct rw_uuid id;
+    r->partition->shard->replicas->was_full |= rw_partitions_disk_full(r->partition->shard);
     if (directory_to_tell(r->partition, &id))
         rw_errand_add(r->partition->shard->replicas->directories, &r->misplaced);
 }

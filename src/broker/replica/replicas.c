@@ -87,6 +87,17 @@ static void count_changes(const struct rw_partition *p, const struct rw_part_eve
         rw_metric_add(metrics, growth > 0 ? RW_METRIC_ISR_EXPANDS : RW_METRIC_ISR_SHRINKS, 1);
 }
 
+/* A replica that is being added and has a log may have kept it from an earlier time, when it missed
+ * its own removal. Compaction has not waited for it since, so it may have keys whose tombstones are
+ * gone. */
+static void note_adding(struct rw_replica *r, const struct rw_meta_partition *m, int32_t self)
+{
+    const bool is_adding = rw_meta_has_id(m->adding, m->n_adding, self);
+    r->begins_anew |= is_adding && !r->is_adding && r->partition->config.log.cleanup_compact;
+    r->begins_anew &= !rw_meta_has_id(m->isr, m->n_isr, self);
+    r->is_adding = is_adding;
+}
+
 static int take_role(struct rw_replicas *rs, struct rw_partition *p,
                      const struct rw_meta_partition *m)
 {
@@ -108,6 +119,7 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
     rw_partition_assign(p, event);
     if (!p->replica)
         return RW_OK;
+    note_adding(p->replica, m, rs->self);
     rw_directories_check(p->replica);
     if (role != RW_PART_FOLLOWER)
         rw_fetcher_leave(p->replica);

@@ -20,6 +20,8 @@ struct rw_replica {
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
     bool is_syncing;
+    bool is_adding;     /* a reassignment is bringing it in */
+    bool begins_anew;   /* what its log has is to go before it fetches */
     int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
     struct rw_timer pause;
     int failures; /* in a row */
@@ -50,7 +52,7 @@ struct rw_replicas {
     struct rw_link fetchers;
     struct rw_errand *proposals, *directories;
     struct rw_timer lag_check;
-    bool was_full;                /* the disk, at the last of them */
+    bool was_full; /* the disk, since the last of them: replicas may have stepped back */
     struct rw_scrubber *scrubber; /* NULL: it is turned off */
 };
 
