@@ -47,7 +47,7 @@ static int advance(struct side *s, int64_t from, struct rw_client_err *err)
 
 static bool is_same_bytes(struct rw_slice a, struct rw_slice b)
 {
-    return !a.p == !b.p && a.n == b.n && (a.n == 0 || memcmp(a.p, b.p, a.n) == 0);
+    return !a.p == !b.p && a.n == b.n && (!a.p || !b.p || memcmp(a.p, b.p, a.n) == 0);
 }
 
 static bool is_same_record(const struct side *a, const struct side *b)

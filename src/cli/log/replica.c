@@ -45,7 +45,8 @@ static int fetch_from(struct rw_replica_reader *r, int32_t node, int32_t bytes,
         return rc;
     if (m->error_code || m->n_responses != 1 || m->responses->n_partitions != 1)
         return rw_client_fail_kafka(
-            err, m->error_code ? m->error_code : RW_KERR_UNKNOWN_SERVER_ERROR, NULL, 0, "Fetch");
+            err, (int16_t)(m->error_code ? m->error_code : RW_KERR_UNKNOWN_SERVER_ERROR), NULL, 0,
+            "Fetch");
     *ret_row = *m->responses->partitions;
     return RW_OK;
 }

@@ -144,9 +144,12 @@ class Reader(Client):
                     continue
                 where = m.partition(), m.offset()
                 self.seen.append(Seen(*where, m.value().decode(), time.monotonic(), self.losses))
-                ends[m.topic(), m.partition()] = m.offset() + 1
+                ends[m.topic(), m.partition(), self.losses] = m.offset() + 1
+            # What was read before a rebalance is read again, so it must not be committed after it.
             offsets = [
-                ck.TopicPartition(*at, end) for at, end in ends.items() if at[1] in self.owns
+                ck.TopicPartition(topic, partition, end)
+                for (topic, partition, losses), end in ends.items()
+                if losses == self.losses
             ]
             if self.commits and offsets:
                 # librdkafka 2.0.2 can hang in a synchronous commit whose broker is killed.
