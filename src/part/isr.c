@@ -7,8 +7,8 @@
 #define KEEPS_UP_MS 2000
 
 #define EACH_FOLLOWER(f, isr)                                                                      \
-    for (struct rw_part_follower *f = (isr)->followers;                                            \
-         f && f < (isr)->followers + (isr)->n_followers; f++)
+    for (struct rw_part_follower * (f) = (isr)->followers;                                         \
+         (f) && (f) < (isr)->followers + (isr)->n_followers; (f)++)
 
 struct rw_part_follower *rw_isr_follower(const struct rw_isr *isr, int32_t id)
 {
