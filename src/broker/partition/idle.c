@@ -8,6 +8,7 @@
 #include "broker/connection/conn.h"
 
 #define AGAIN_US    100000
+#define WATCH_US    1000000
 #define CLOSING_MAX 4 /* at a time: other jobs have their turn in between */
 
 /* ---- descriptors ---- */
@@ -34,12 +35,16 @@ void rw_idle_count(struct rw_partition *p)
 
 /* Half of the descriptors are for logs; connections need theirs. A shard may have its share of that
  * half, whatever the others have. */
+static bool exceeds_its_share(const struct rw_partitions *ps)
+{
+    const int64_t max = ps->shard->conns->limits->files_max / 2;
+    return max > 0 && ps->descriptors * ps->shard->broker->n_shards > max;
+}
+
 bool rw_idle_is_crowded(const struct rw_partitions *ps)
 {
-    const struct rw_broker *b = ps->shard->broker;
-    const struct rw_store *store = b->store;
-    const int64_t max = ps->shard->conns->limits->files_max / 2;
-    return max > 0 && atomic_load(&store->log_files) > max && ps->descriptors * b->n_shards > max;
+    return exceeds_its_share(ps) && atomic_load(&ps->shard->broker->store->log_files) >
+                                        ps->shard->conns->limits->files_max / 2;
 }
 
 /* A log that a job holds, for a compaction of hours perhaps, can not give way. However large it is,
@@ -151,10 +156,12 @@ void rw_idle_start(struct rw_partitions *ps)
 /* Those that are in use at one moment are not at another. */
 void rw_idle_shrink(struct rw_partitions *ps)
 {
-    if (!rw_idle_is_crowded(ps))
-        return;
-    rw_idle_make_room_soon(ps);
-    rw_partitions_retry_in(ps, AGAIN_US);
+    if (rw_idle_is_crowded(ps)) {
+        rw_idle_make_room_soon(ps);
+        rw_partitions_retry_in(ps, AGAIN_US);
+    } else if (exceeds_its_share(ps)) { /* it is crowded as soon as other shards take theirs */
+        rw_partitions_retry_in(ps, WATCH_US);
+    }
 }
 
 void rw_idle_closed(struct rw_partitions *ps)
