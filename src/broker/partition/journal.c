@@ -122,7 +122,8 @@ void rw_journal_forget(struct rw_partition *p)
 
 bool rw_journal_may_have(const struct rw_partition *p)
 {
-    return p->journal.file_id == journal_of(p)->file.id ||
+    /* A file that is about to go may have entries of a replica that was here before this one. */
+    return p->journal.file_id == journal_of(p)->file.id || journal_of(p)->to_empty ||
            (p->journal.was_restored &&
             !rw_journal_recovery_is_finished(p->shard->broker->store->journal_recovery));
 }
