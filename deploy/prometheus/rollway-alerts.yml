@@ -1,7 +1,7 @@
 # Alerts for Prometheus: brokers, and programs that log with librollway-logger. `rollway metrics alerts` prints this file.
 #
 # critical: somebody should look now; warning: today. What to do is in each description, the background in
-# docs/operations.md. Thresholds are meant to be changed; the names of jobs do not matter.
+# docs/operations/monitoring.md. Thresholds are meant to be changed; the names of jobs do not matter.
 groups:
   - name: rollway-broker
     rules:
@@ -34,7 +34,7 @@ groups:
           summary: '{{ $value }} partitions on {{ $labels.instance }} can not be written'
           description: >-
             Writing to their disk failed. The broker's log and dmesg name the cause. When the disk is sound, restart the
-            broker: it reads what is really there. See Durability in docs/operations.md.
+            broker: it reads what is really there. See docs/operations/durability.md.
 
       - alert: RollwayPartitionsLeaderless
         expr: rollway_cluster_unavailable_partitions > rollway_kafka_partitions_offline
@@ -107,7 +107,7 @@ groups:
           summary: The disk of {{ $labels.instance }} is full, producers are refused
           description: >-
             Make room: delete topics, shorten retention.ms or retention.bytes, enlarge the file system. Writing goes on by
-            itself then. See Disk pressure in docs/operations.md.
+            itself then. See docs/operations/disk.md.
 
       - alert: RollwayDiskFills
         expr: rollway_storage_disk_free_space_alert == 1
@@ -165,7 +165,7 @@ groups:
           summary: The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to make data durable
           description: >-
             Something else keeps it busy, its cache is full, or it is about to fail (iostat -x, smartctl). How much producers
-            wait for it is a setting: see Durability in docs/operations.md.
+            wait for it is a setting: see docs/operations/durability.md.
 
       - alert: RollwayGroupFallsBehind
         # Groups that had no member for a day are taken to be out of use.
@@ -188,7 +188,7 @@ groups:
           summary: '{{ $value }} partitions on {{ $labels.instance }} cannot be compacted'
           description: >-
             They grow until this is fixed. The broker's log names them and the cause: make room on the disk, or see Damaged
-            batches in docs/operations.md.
+            batches in docs/operations/recovery.md.
 
       - alert: RollwayTransactionHangs
         expr: rollway_txn_late_partitions > 0
@@ -208,7 +208,7 @@ groups:
           summary: A queue on {{ $labels.instance }} cannot read its records or store its dead letters
           description: >-
             The broker's log names the group and the cause. Create the dead letter topic, or see Damaged batches in
-            docs/operations.md.
+            docs/operations/recovery.md.
 
       - alert: RollwayQueueRecordsExpire
         expr: increase(rollway_share_expired_records_total[10m]) > 0

@@ -1,5 +1,5 @@
 """The logging library against its documents: every name of include/rollway/logger.h is in its man page, every setting that its
-sources know is there and in docs/logger.md, and the page names nothing that is not in the header.
+sources know is there and in docs/logger/settings.md, and the page names nothing that is not in the header.
 """
 import os
 import re
@@ -8,7 +8,7 @@ import common
 
 HEADER = "include/rollway/logger.h"
 PAGE = "man/librollway-logger.3.scd"
-GUIDE = "docs/logger.md"
+GUIDE = "docs/logger/settings.md"
 # What a struct or an event's type is called is in the header; who reads the page needs the calls.
 CALL = re.compile(r"\b(rollway_[a-z_]*[a-z]|ROLLWAY_(?:ERRNO|TEXT|BYTES|LOGGER|LEVEL_MIN))\b")
 SETTING = re.compile(r'rw_str_is\((?:key|s), "([a-z._]+)"\)')
