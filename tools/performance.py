@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""Renews the figures of docs/performance.md and README.md, and the charts, from bench/results.
+
+    performance.py           writes them; script/bench does that after a measurement
+    performance.py --check   names what is out of date, and fails; script/lint does that
+
+A page marks a place with <!-- figures: NAME --> and <!-- end -->. A table has every row of its
+measurement that has a peer, so that no row is left out for being lost.
+"""
+import json
+import math
+import re
+import sys
+from html import escape
+from pathlib import Path
+from typing import Any, Callable, Iterator, NamedTuple
+
+TOP = Path(__file__).resolve().parent.parent
+PAGES = ("docs/performance.md", "README.md")
+BLOCK = re.compile(r"(<!-- figures: ([\w-]+) -->\n).*?(<!-- end -->)", re.S)
+LEVEL = 1.05  # closer than this, neither is called ahead
+
+Result = dict[str, Any]
+
+
+class Row(NamedTuple):
+    case: str
+    unit: str
+    ours: float
+    peer: str
+    theirs: float
+
+    def lead(self) -> float:
+        """How many times better ours is: below 1 the peer is ahead."""
+        ratio = self.ours / self.theirs
+        return ratio if "/" in self.unit else 1 / ratio
+
+
+# For each name of a figure: its unit, and what it adds to the name of the case. More is better
+# exactly where the unit has a slash.
+FIGURES = {
+    "mb": ("MB", "memory"), "gb_per_s": ("GB/s", ""), "gb_per_cpu_s": ("GB/processor s", "cost"),
+    "p50_us": ("µs", "median latency"), "p99_ms": ("ms", "p99 latency"), "ms": ("ms", ""),
+    "requests_per_s": ("requests/s", ""), "messages_per_s": ("records/s", ""), "per_s": ("/s", ""),
+    "seconds": ("s", "pause"), "broker_cpu_us": ("µs", "processor time"),
+    "percent_of_core": ("% of a core", ""),
+}
+
+
+def row_of(case: str, figure: str, ours: float, peer: str, theirs: float) -> Row:
+    name, _, unit = figure.rpartition("_")
+    unit, detail = FIGURES.get(figure, (unit, name))
+    return Row(f"{case}: {detail}" if detail else case, unit, ours, peer, theirs)
+
+
+def cluster(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        if r["beside"].startswith("Kafka"):
+            yield row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
+
+
+def producer(results: list[Result]) -> Iterator[Row]:
+    ours = {r["name"]: r["value"] for r in results if r["subject"] == "rollway"}
+    for r in results:
+        if r["subject"] == "kafka" and "limit" not in r["name"]:
+            yield row_of(r["name"], r["figure"], ours[r["name"]], "Kafka", r["value"])
+
+
+def groups(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        if "Kafka" in r:
+            yield row_of(r["case"], r["figure"], r["rollway"], "Kafka", r["Kafka"])
+
+
+def compaction(results: list[Result]) -> Iterator[Row]:
+    ours, kafka = ([r for r in results if r["subject"] == name] for name in ("rollway", "kafka"))
+    figures: list[tuple[str, str, Callable[[Result], float]]] = [
+        ("compacting", "MB/s", lambda r: r["mb_per_s"]),
+        ("memory meanwhile", "MiB", lambda r: r["memory_before_mib"] + r["more_memory_mib"]),
+        ("a producer's p99 meanwhile", "µs",
+         lambda r: r["produce_p99_before_us"] * r["produce_p99_ratio"]),
+    ]
+    for a, b in zip(ours, kafka):
+        for case, unit, value in figures:
+            yield Row(case, unit, value(a), "Kafka", value(b))
+
+
+def search(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        if "VictoriaLogs" in r and not r["case"].startswith("bound"):
+            case, _, unit = r["case"].rpartition(", ")
+            yield Row(case, unit, r["rollway"], "VictoriaLogs", r["VictoriaLogs"])
+
+
+def scan(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        case, _, codec = r["case"].partition("; ")
+        if codec == "none" and "ripgrep" in r:
+            yield Row(case, "ms", r["rollway"], "ripgrep", r["ripgrep"])
+        elif codec == "both zstd":
+            yield Row(case + ", zstd", "ms", r["rollway"], "ripgrep -z", r["ripgrep -z"])
+
+
+def logger(results: list[Result]) -> Iterator[Row]:
+    """Each figure stands beside the library that is best at it."""
+    lines = {"numbers": "3 numbers", "order": "4 fields"}
+    cases: dict[tuple[str, str], dict[str, float]] = {}
+    for r in results:
+        if r["case"] == "latency" and r["mode"] == "warm" and r["library"] != "floor":
+            threads = "1 thread" if r["threads"] == 1 else f"{r['threads']} threads"
+            for figure in ("p50", "p99"):
+                case = f"a call with {lines[r['scenario']]}, {threads}: {figure}"
+                cases.setdefault((case, "ns"), {})[r["library"]] = r[figure]
+        elif r["case"] == "throughput":
+            case = f"lines of {lines[r['scenario']]} to a file"
+            cases.setdefault((case, "/s"), {})[r["library"]] = r["written_per_s"]
+    for (case, unit), values in cases.items():
+        ours = values.pop("rollway")
+        rows = [Row(case, unit, ours, peer, value) for peer, value in values.items() if value]
+        yield from sorted(rows, key=Row.lead)[:1]
+
+
+READERS = {
+    "cluster": cluster, "broker-librdkafka": producer, "groups": groups, "compaction": compaction,
+    "search": search, "indexing": search, "scan": scan, "logger-peers": logger,
+}
+HEADLINES = (
+    ("cluster", "three idle nodes, the largest: memory", "memory of an idle node"),
+    ("cluster", "large batches", "large batches, 3 replicas (only Rollway syncs)"),
+    ("cluster", "one small record outstanding: median latency",
+     "median latency, 3 replicas (only Rollway syncs)"),
+    ("broker-librdkafka", "librdkafka 1 KB, acks=all, durable",
+     "1 KB records to one broker (both sync)"),
+    ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
+)
+
+
+def measurement(name: str) -> tuple[Result, list[Row]]:
+    lines = (TOP / "bench/results" / f"{name}.json").read_text().splitlines()
+    machine, *results = map(json.loads, lines)
+    return machine, list(READERS[name](results))
+
+
+def amount(value: float, unit: str) -> str:
+    digits = 2 - math.floor(math.log10(value))
+    return f"{round(value, digits):,.{max(digits, 0)}f}{'' if unit == '/s' else ' '}{unit}"
+
+
+def verdict(row: Row) -> str:
+    lead = row.lead()
+    if 1 / LEVEL < lead < LEVEL:
+        return "level"
+    return f"Rollway, {lead:.1f}×" if lead > 1 else f"**{row.peer}, {1 / lead:.1f}×**"
+
+
+def table(rows: list[Row]) -> str:
+    peers = {row.peer for row in rows}
+    peer = next(iter(peers)) if len(peers) == 1 else ""
+    text = f"| | Rollway | {peer or 'peer'} | ahead |\n|---|--:|--:|---|\n"
+    for row in rows:
+        theirs = amount(row.theirs, row.unit) + ("" if peer else f" ({row.peer})")
+        text += f"| {row.case} | {amount(row.ours, row.unit)} | {theirs} | {verdict(row)} |\n"
+    return text
+
+
+def chart(rows: list[Row]) -> str:
+    """Bars from "level" on a logarithmic scale. The colours can be read on light and dark pages."""
+    logs = [math.log10(row.lead()) for row in rows]
+    low, high = min([-0.3, *logs]), max([0.3, *logs])
+    scale = 330 / (high - low)
+    zero, height = 410 - low * scale, 22 * len(rows) + 30
+    svg = (f'<svg xmlns="http://www.w3.org/2000/svg" width="800" height="{height}" fill="#768390" '
+           'font-family="sans-serif" font-size="13">\n'
+           f'<path d="M{zero:.0f} 4V{height}" stroke="#768390"/>\n'
+           f'<text x="{zero - 8:.0f}" y="16" text-anchor="end">peer ahead</text>\n'
+           f'<text x="{zero + 8:.0f}" y="16">Rollway ahead</text>\n')
+    for i, (row, log) in enumerate(zip(rows, logs)):
+        y, end = 28 + 22 * i, zero + log * scale
+        colour, gap, anchor = ("#4585db", 6, "start") if log >= 0 else ("#d9822b", -6, "end")
+        svg += (f'<text y="{y + 12}">{escape(row.case)}</text>'
+                f'<path d="M{zero:.0f} {y}H{end:.0f}v15H{zero:.0f}z" fill="{colour}"/>'
+                f'<text x="{end + gap:.0f}" y="{y + 12}" text-anchor="{anchor}">'
+                f'{10 ** abs(log):.1f}×</text>\n')
+    return svg + "</svg>\n"
+
+
+def section(name: str) -> str:
+    machine, rows = measurement(name)
+    command = "loggers" if name == "logger-peers" else name
+    gib = int(machine["memory"].split()[0]) / 2**20
+    return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
+            f"\n\n{table(rows)}\n"
+            f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
+            f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
+            f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
+            f"[All rows](../bench/results/{name}.txt).\n")
+
+
+def headlines() -> str:
+    return table([row._replace(case=title) for name, case, title in HEADLINES
+                  for row in measurement(name)[1] if row.case == case])
+
+
+def renewed(block: re.Match[str]) -> str:
+    return block[1] + (headlines() if block[2] == "headlines" else section(block[2])) + block[3]
+
+
+def main() -> int:
+    wanted = {page: BLOCK.sub(renewed, (TOP / page).read_text()) for page in PAGES}
+    wanted |= {f"docs/charts/{name}.svg": chart(measurement(name)[1]) for name in READERS}
+    stale = [name for name, text in wanted.items()
+             if not (TOP / name).exists() or (TOP / name).read_text() != text]
+    if sys.argv[1:] == ["--check"]:
+        for name in stale:
+            print(f"{name}:1: differs from bench/results (python3 tools/performance.py renews it)")
+        return bool(stale)
+    for name in stale:
+        (TOP / name).write_text(wanted[name])
+    return 0
+
+
+sys.exit(main())
