@@ -5,7 +5,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 
 from kit.cluster import SPREAD, Cluster, numbered, values
@@ -178,21 +177,9 @@ def _():
     rollway("logger", "--to-topic", "empty", "--brokers", address, "hello")
 
 
-def free_range():
-    """A port of which the next ones, and those 100 and 200 higher, are free too."""
-    while True:
-        port = free_port()
-        try:
-            for distance in (1, 2, 10, 11, 12, 100, 101, 102, 200):
-                socket.create_server(("127.0.0.1", port + distance)).close()
-            return port
-        except OSError:
-            continue
-
-
 @scenario("one command starts a cluster, brings a node back, and starts it again")
 def _():
-    port = free_range()
+    port = free_port(210)  # nodes also listen 100 and 200 higher
     start = ["cluster", "start", "--port", port, "--http-port", port + 10]
     brokers = ["-b", f"127.0.0.1:{port + 2},127.0.0.1:{port + 1}"]
     for run in ("first", "second"):
