@@ -162,7 +162,7 @@ static int show_end(struct command *c, struct rw_err *err)
                         : "no topic fits, or looks like logs; name one with -t");
     else if (c->is_capped && rw_search_number(p, "matches") == TERMINAL_LINES)
         rw_cli_note(c->cli, "stopped after %d lines; -n 0 prints all", TERMINAL_LINES);
-    else if (c->progress.on && rw_search_number(p, "matches") == 0)
+    else if (rw_cli_stdout_is_terminal(c->cli) && rw_search_number(p, "matches") == 0)
         rw_cli_note(c->cli, "no line matches%s",
                     names_topic(c->query->filter) || rw_cli_has(c->cli, "topic")
                         ? ""
