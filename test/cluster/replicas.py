@@ -107,8 +107,7 @@ def _():
     c[3].start()
     c.lead("t", {0: 3})
     wanted = {"kept": "old", "changed": "new"}
-    same(wanted, {k: v for k, v in table().items() if v}, "the table at node 3")
-    step("now that all replicas have it, the tombstone goes")
+    step("now that all replicas have it, the tombstone goes, and the old value with it")
     until(lambda: churn() == wanted, lambda: f"the table is {table()}")
 
 

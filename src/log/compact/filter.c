@@ -115,14 +115,16 @@ struct verdict {
     bool needs_header;
 };
 
-static bool has_horizon(const struct rw_batch *b)
+/* One that came with a copy from the leader does not count: what the batch deletes or ends is
+ * still here, and readers must have their time after that has gone. */
+static bool has_horizon(const struct rw_filter *f, const struct rw_batch *b)
 {
-    return (b->attributes & RW_ATTR_DELETE_HORIZON) != 0;
+    return (b->attributes & RW_ATTR_DELETE_HORIZON) && rw_batch_last_offset(b) < f->map.from;
 }
 
 static bool is_expired(const struct rw_filter *f, const struct rw_batch *b)
 {
-    return has_horizon(b) && b->base_timestamp <= f->now_ms &&
+    return has_horizon(f, b) && b->base_timestamp <= f->now_ms &&
            rw_batch_last_offset(b) < f->seen_below;
 }
 
@@ -226,12 +228,12 @@ int rw_filter_batch(struct rw_filter *f, const struct rw_batch *b, const uint8_t
         rc = judge_data(f, b, &v);
     if (rc)
         return rc;
-    const int64_t horizon_ms = has_horizon(b) ? b->base_timestamp : f->new_horizon_ms;
+    const int64_t horizon_ms = has_horizon(f, b) ? b->base_timestamp : f->new_horizon_ms;
     if (v.needs_horizon && horizon_ms < f->next_horizon_ms)
         f->next_horizon_ms = horizon_ms;
     if (!v.records && !v.needs_header)
         *ret_kept = rw_slice(NULL, 0);
-    else if (v.records < b->records_count || (v.needs_horizon && !has_horizon(b)))
+    else if (v.records < b->records_count || (v.needs_horizon && !has_horizon(f, b)))
         return rebuild_batch(f, b, &v, horizon_ms, ret_kept);
     return RW_OK;
 }

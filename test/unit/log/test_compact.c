@@ -167,6 +167,35 @@ static void a_tombstone_goes_after_its_horizon_without_new_records(void **state)
     assert_int_equal(newest.offset, 1);
 }
 
+static void a_horizon_that_was_copied_from_the_leader_begins_anew(void **state)
+{
+    struct model *leader = *state, *follower = model_new(1);
+    struct rw_log_range range;
+    struct rw_append_info info;
+    uint8_t copied[2048];
+    size_t n;
+    for (struct model *m = leader; m; m = m == leader ? follower : NULL) {
+        model_write(m, PLAIN, "ab");
+        model_roll(m);
+    }
+    model_write(leader, PLAIN, "A");
+    model_roll(leader);
+    assert_int_equal(compact_and_check(leader).tombstones, 1);
+    assert_int_equal(rw_log_read(leader->log, 2, INT64_MAX, sizeof(copied), true, &range), RW_OK);
+    assert_int_equal(rw_file_read_at(range.file, range.at, copied, range.n, &n), RW_OK);
+    rw_log_range_release(&range);
+    assert_int_equal(rw_log_append(follower->log, copied, n, &(struct rw_append_args){0}, &info),
+                     RW_OK);
+    follower->written[2] = leader->written[2];
+    model_roll(follower);
+    model_wait(follower, 5 * RETENTION_MS);
+    assert_int_equal(compact_and_check(follower).tombstones, 1);
+    assert_int_equal(model_backlog(follower).next_ms, model_now(follower) + RETENTION_MS);
+    model_wait(follower, RETENTION_MS);
+    assert_int_equal(compact_and_check(follower).tombstones, 0);
+    model_free(follower);
+}
+
 static void markers_outlive_their_data_and_then_go(void **state)
 {
     struct model *m = *state;
@@ -332,6 +361,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_and_read_errors_leave_the_log_online),
         CASE(an_epoch_begins_where_it_did_when_it_is_read_from_the_batches),
         CASE(a_tombstone_goes_after_its_horizon_without_new_records),
+        CASE(a_horizon_that_was_copied_from_the_leader_begins_anew),
         CASE(markers_outlive_their_data_and_then_go),
         CASE(a_producer_is_known_when_all_its_records_are_gone),
         CASE(ratio_and_lags_decide_when_a_pass_is_due),
