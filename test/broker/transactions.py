@@ -361,7 +361,8 @@ def _():
     p.write(t, 1, b"b")
     folder = "%s/%s-0" % (b.data, t)
     os.rename(folder, b.dir + "/away")
-    assert produce(b, t, 0, batch([None]))[0] != 0
+    # While the journal takes its writes, the log is not synced and its absence not seen.
+    b.until(lambda: produce(b, t, 0, batch([None]))[0] != 0, "offline")
     same("NONE", p.end(True))
     b.until(lambda: metric("rollway_txn_marker_retries_total") >= 2, "retries")
     same(("PrepareCommit", ["CONCURRENT_TRANSACTIONS"]), (p.state(), p.add(t, 1)))
