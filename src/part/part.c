@@ -24,6 +24,11 @@ void rw_part_init(struct rw_part *p)
 
 /* ---- questions ---- */
 
+static bool is_alone(const struct rw_part *p)
+{
+    return p->role == RW_PART_LEADER && p->isr.n_followers == 0;
+}
+
 int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark)
 {
     if (mark == RW_MARK_DURABLE)
@@ -41,6 +46,11 @@ int64_t rw_part_last_stable(const struct rw_part *p)
 int64_t rw_part_readable(const struct rw_part *p, bool read_committed)
 {
     return read_committed ? rw_part_last_stable(p) : p->high_watermark;
+}
+
+int64_t rw_part_checkpoint(const struct rw_part *p)
+{
+    return is_alone(p) ? p->high_watermark : rw_part_last_stable(p);
 }
 
 /* Replicas on their way in do not count, so that adding some never stops the writers. */
@@ -96,6 +106,15 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
         p->holds[i].until = min64(p->holds[i].until, p->end);
 }
 
+/* Markers above the checkpoint may be on this replica alone. Their transactions begin above it
+ * too: see rw_part_checkpoint(). */
+static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
+{
+    take_positions(p, e, e->high_watermark);
+    p->holds[0] = (struct rw_part_hold){.floor = p->high_watermark, .until = p->end};
+    p->holds[1].until = 0;
+}
+
 /* A marker that only this replica has can be lost with it, and its transaction is open again. */
 static void hold_last_stable(struct rw_part *p, int64_t until)
 {
@@ -108,7 +127,7 @@ static void hold_last_stable(struct rw_part *p, int64_t until)
 static void take_append(struct rw_part *p, const struct rw_part_event *e)
 {
     RW_ASSERT(e->end >= p->end);
-    if (e->has_markers && (p->role != RW_PART_LEADER || p->isr.n_followers > 0))
+    if (e->has_markers && !is_alone(p))
         hold_last_stable(p, e->end);
     if (e->end > p->end)
         rw_isr_appended(&p->isr, p->end, e->now_ms);
@@ -154,7 +173,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         p->in_sync_min = e->in_sync_min;
         break;
     case RW_PART_RECOVERED:
-        take_positions(p, e, e->high_watermark);
+        take_recovery(p, e);
         break;
     case RW_PART_APPENDED:
         take_append(p, e);

@@ -108,6 +108,8 @@ int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark);
 int64_t rw_part_last_stable(const struct rw_part *p);
 /* First offset that a consumer may not have. */
 int64_t rw_part_readable(const struct rw_part *p, bool read_committed);
+/* The high watermark to restart from. With other replicas, no transaction is open across it. */
+int64_t rw_part_checkpoint(const struct rw_part *p);
 
 /* min.insync.replicas as it counts: never more than there are replicas. */
 int32_t rw_part_in_sync_min(const struct rw_part *p);

@@ -81,7 +81,7 @@ static void offsets_of(const struct rw_partition *p, int64_t ret_offsets[RW_CHEC
     ret_offsets[RW_CHECKPOINT_RECOVERY_POINT] = point;
     ret_offsets[RW_CHECKPOINT_LOG_START] = is_open ? p->part.start : p->found.start;
     ret_offsets[RW_CHECKPOINT_HIGH_WATERMARK] =
-        is_open || is_known ? p->part.high_watermark : p->found.high_watermark;
+        is_open || is_known ? rw_part_checkpoint(&p->part) : p->found.high_watermark;
     for (int i = 0; i < RW_CHECKPOINTS; i++)
         if (ret_offsets[i] < 0) /* there was none */
             ret_offsets[i] = 0;

@@ -160,6 +160,25 @@ static void test_a_transaction_is_stable_when_its_marker_is_committed(void **sta
     assert_int_equal(rw_part_last_stable(&p), 11);
 }
 
+static void test_a_restart_does_not_make_a_marker_committed(void **state)
+{
+    (void)state;
+    begin(true, false);
+    step((struct rw_part_event){RW_PART_APPENDED, .end = 10, .first_unstable = 4});
+    step((struct rw_part_event){RW_PART_FLUSHED, .durable = 10});
+    fetch(2, 10);
+    const int64_t checkpoint = rw_part_checkpoint(&p);
+    rw_part_init(&p);
+    step((struct rw_part_event){RW_PART_RECOVERED, .end = 11, .durable = 11,
+                                .first_unstable = INT64_MAX, .high_watermark = checkpoint});
+    assign(1, 1, true, false);
+    fetch(2, 10);
+    assert_int_equal(p.high_watermark, 10);
+    assert_int_equal(rw_part_last_stable(&p), 4);
+    fetch(2, 11);
+    assert_int_equal(rw_part_last_stable(&p), 11);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +189,7 @@ int main(void)
         cmocka_unit_test(test_who_may_not_join),
         cmocka_unit_test(test_a_new_epoch_forgets_what_followers_had),
         cmocka_unit_test(test_a_transaction_is_stable_when_its_marker_is_committed),
+        cmocka_unit_test(test_a_restart_does_not_make_a_marker_committed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
