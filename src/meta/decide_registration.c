@@ -47,11 +47,19 @@ static bool stopped_cleanly(const struct rw_meta_broker *known, const request *i
     return known && in->previous_broker_epoch == known->epoch;
 }
 
+/* A request may be the late one of a process that is dead by now. Who asks again lives. */
+static bool asks_again(struct rw_session *s, const request *in)
+{
+    const bool is_known = rw_uuid_eq(s->rival, in->incarnation_id);
+    s->rival = in->incarnation_id;
+    return is_known;
+}
+
 /* For a process other than the controller's, whose own earlier one has ended for sure. */
 static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broker *known,
                            const request *in)
 {
-    const struct rw_session *s = rw_session_of(r->sessions, in->broker_id);
+    struct rw_session *s = rw_session_of(r->sessions, in->broker_id);
     if (in->broker_id == r->policy->node_id)
         return RW_KERR_DUPLICATE_BROKER_REGISTRATION;
     if (in->n_log_dirs != 1 || is_reserved(directory_in(in)) || has_anothers_directory(r->meta, in))
@@ -65,7 +73,8 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
      * but not against its own disk, which only one process can have locked. Nor does one that this
      * controller has never heard: after a power cut of all nodes nobody waits for a session. */
     const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
-    const bool is_over = s->has_ended || (same_disk && (known->fenced || !s->is_heard));
+    const bool is_over =
+        s->has_ended || (same_disk && (!s->is_heard || (known->fenced && asks_again(s, in))));
     return is_over ? 0 : RW_KERR_DUPLICATE_BROKER_REGISTRATION;
 }
 
@@ -171,6 +180,7 @@ int rw_decide_registration(const struct rw_roster *r, bool is_own, const request
     }
     s->has_offset = -1;
     s->has_ended = false;
+    s->rival = (struct rw_uuid){0};
     /* Last in the batch: who has seen the registration has seen what came with it. */
     int rc = add_restarts(r, in, is_own, list);
     out->broker_epoch = r->log_end + (int64_t)list->n;

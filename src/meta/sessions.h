@@ -10,10 +10,11 @@
 struct rw_session {
     int32_t id;
     int64_t ends_us;
-    bool is_heard;      /* since this controller started */
-    bool has_ended;     /* it was told that it may stop */
-    int64_t has_offset; /* it has the metadata log up to and with this record */
-    int64_t changed_at; /* the end of the log after the last decision about it */
+    bool is_heard;        /* since this controller started */
+    bool has_ended;       /* it was told that it may stop */
+    struct rw_uuid rival; /* the last process on its disk that has asked for its place */
+    int64_t has_offset;   /* it has the metadata log up to and with this record */
+    int64_t changed_at;   /* the end of the log after the last decision about it */
 };
 
 /* All zero is none. */

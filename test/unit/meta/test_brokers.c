@@ -109,6 +109,20 @@ static void a_new_process_is_taken_where_the_old_one_has_surely_ended(void **tes
     assert_string_equal(state(c), "leader 3 epoch 2 replicas 123 isr 3");
 }
 
+static void a_late_registration_does_not_displace_a_process_that_starts(void **test_state)
+{
+    struct cluster *c = *test_state;
+    const struct rw_broker_registration_request dead = registration(c, 1);
+    assert_int_equal(register_with(c, dead), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+    crash(c, 1);
+    assert_int_equal(register_with(c, registration(c, 1)), 0);
+    assert_int_equal(register_with(c, dead), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+    /* It is killed in its start, and the next one does not wait for the session's end. */
+    const struct rw_broker_registration_request next = registration(c, 1);
+    assert_int_equal(register_with(c, next), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+    assert_int_equal(register_with(c, next), 0);
+}
+
 static void a_leader_stops_when_all_know_its_successor(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -182,6 +196,7 @@ int main(void)
         WITH(three_brokers, an_empty_disk_does_not_lead_but_the_old_one_does),
         WITH(three_brokers, an_unclean_election_prefers_a_disk_with_records),
         WITH(three_brokers, a_new_process_is_taken_where_the_old_one_has_surely_ended),
+        WITH(three_brokers, a_late_registration_does_not_displace_a_process_that_starts),
         WITH(three_brokers, a_leader_stops_when_all_know_its_successor),
         WITH(no_brokers, a_node_alone_gets_a_new_epoch_only_after_a_crash),
         WITH(three_brokers, an_unregistered_broker_leads_nothing),
