@@ -7,10 +7,11 @@
 #include "base/map.h"
 #include "base/mem.h"
 
-enum { TXNS_MAX = 1 << 14, PRODUCER_IDS_MAX = 1 << 12 };
+enum { TXNS_MAX = 1 << 14, PRODUCER_IDS_MAX = 1 << 12, BUCKETS = 256 };
 
 static struct {
     struct rw_sim_history *histories;
+    struct rw_sim_history *buckets[BUCKETS]; /* the checks ask after each turn */
     int32_t serial, n_txns;
     struct {
         uint8_t fate;
@@ -23,14 +24,20 @@ static struct {
 void rw_sim_histories_begin(void)
 {
     all.histories = NULL;
+    memset(all.buckets, 0, sizeof(all.buckets));
     all.serial = all.n_txns = all.n_producer_ids = 0;
+}
+
+static struct rw_sim_history **bucket_of(struct rw_uuid id, int32_t index)
+{
+    return &all.buckets[(id.b[15] + index) % BUCKETS];
 }
 
 static struct rw_sim_history *known_history(struct rw_uuid id, int32_t index)
 {
-    struct rw_sim_history *h = all.histories;
+    struct rw_sim_history *h = *bucket_of(id, index);
     while (h && (memcmp(&h->topic_id, &id, sizeof(id)) != 0 || h->index != index))
-        h = h->next;
+        h = h->next_in_bucket;
     return h;
 }
 
@@ -42,11 +49,14 @@ struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id
     RW_SIM_CHECK(topic == RW_SIM_SCRATCH || !rw_sim_history_find(topic, index),
                  "lost: %s was made twice", rw_sim_topics[topic].name);
     h = rw_sim_new(sizeof(*h));
-    *h = (struct rw_sim_history){
-        .next = all.histories, .topic_id = id, .topic = topic, .index = index};
+    *h = (struct rw_sim_history){.next = all.histories,
+                                 .next_in_bucket = *bucket_of(id, index),
+                                 .topic_id = id,
+                                 .topic = topic,
+                                 .index = index};
     h->entries = rw_sim_new(sizeof(*h->entries));
     snprintf(h->name, sizeof(h->name), "%s-%d", rw_sim_topics[topic].name, index);
-    return all.histories = h;
+    return all.histories = *bucket_of(id, index) = h;
 }
 
 struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id, int32_t index)
@@ -204,6 +214,7 @@ void rw_sim_history_skip(struct rw_sim_history *h, int64_t end)
 {
     while (h->end < end)
         push_entry(h, (struct rw_sim_entry){.fate = RW_SIM_COMMITTED});
+    pass_decided(h);
 }
 
 /* ---- comparing ---- */

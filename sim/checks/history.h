@@ -46,7 +46,7 @@ struct rw_sim_state {
 enum { RW_SIM_EPOCHS = 256 };
 
 struct rw_sim_history {
-    struct rw_sim_history *next;
+    struct rw_sim_history *next, *next_in_bucket;
     struct rw_uuid topic_id;
     enum rw_sim_topic topic;
     int32_t index;
@@ -54,14 +54,15 @@ struct rw_sim_history {
     struct rw_sim_entry *entries; /* by offset */
     int64_t end;
     size_t cap;
-    int32_t epoch;                  /* the latest in which something was committed */
-    int64_t decided;                /* no transaction is open below this */
-    int64_t n_copied;               /* RW_SIM_COPY: committed records below `decided` */
-    int64_t start;                  /* the highest log start of any replica */
-    int64_t deleted_below;          /* by a DeleteRecords that was answered */
-    int deleted_starts;             /* rw_sim_starts() before it */
-    struct rw_sim_state state;      /* the latest that a broker has seen */
-    uint64_t states[RW_SIM_EPOCHS]; /* hashes, by partition epoch */
+    int32_t epoch;                   /* the latest in which something was committed */
+    int64_t decided;                 /* no transaction is open below this */
+    int64_t n_copied;                /* RW_SIM_COPY: committed records below `decided` */
+    int64_t start;                   /* the highest log start of any replica */
+    int64_t deleted_below;           /* by a DeleteRecords that was answered */
+    int deleted_starts;              /* rw_sim_starts() before it */
+    struct rw_sim_state state;       /* the latest that a broker has seen */
+    uint64_t states[RW_SIM_EPOCHS];  /* hashes, by partition epoch */
+    uint8_t proposed[RW_SIM_EPOCHS]; /* whom leaders wanted in sync, by partition epoch */
     int8_t leaders[RW_SIM_EPOCHS];
     struct rw_sim_replica replicas[RW_SIM_NODES + 1];
 };

@@ -55,6 +55,11 @@ static void check_step(const struct rw_sim_history *h, const struct rw_meta *met
         const struct rw_meta_broker *b = rw_meta_broker(meta, node);
         bool joins = (next->isr & ~last->isr) >> node & 1 &&
                      next->partition_epoch == last->partition_epoch + 1;
+        RW_SIM_CHECK(!joins || last->partition_epoch >= RW_SIM_EPOCHS ||
+                         h->proposed[last->partition_epoch] >> node & 1,
+                     "bad decision: %d joins the in-sync set of %s, which was not proposed in its "
+                     "state %d",
+                     node, h->name, last->partition_epoch);
         RW_SIM_CHECK(!joins || !b || b->fenced || b->epoch <= h->replicas[node].proposed_epoch,
                      "bad decision: %d joins the in-sync set of %s with the broker epoch %" PRId64
                      ", which no leader has proposed",
@@ -86,7 +91,10 @@ static void check_partition(struct rw_sim_history *h, const struct rw_meta *meta
 void rw_sim_check_image(struct rw_sim_node *n, struct rw_shard *s)
 {
     const struct rw_meta_topic *t;
-    for (size_t at = 0; s->view && (t = rw_map_next(&s->view->meta.by_id, &at));) {
+    if (!s->view || s->view->offset == n->images_seen[s->index])
+        return;
+    n->images_seen[s->index] = s->view->offset;
+    for (size_t at = 0; (t = rw_map_next(&s->view->meta.by_id, &at));) {
         for (int32_t i = 0; i < t->n_partitions; i++) {
             struct rw_sim_history *h = rw_sim_history_named(t->name, t->id, i);
             int32_t *seen = &h->replicas[n->id].states_seen[s->index];

@@ -187,13 +187,24 @@ static void check_new_leader(struct rw_sim_history *h, int node, const struct rw
                 h->name, p->leader_epoch, p->start, p->end, p->high_watermark);
 }
 
+static void check_follower(struct rw_sim_history *h, const struct rw_part *p,
+                           const struct rw_part_follower *f)
+{
+    if (f->proposed && f->proposed_epoch > h->replicas[f->id].proposed_epoch)
+        h->replicas[f->id].proposed_epoch = f->proposed_epoch;
+    if (f->proposed && p->isr.partition_epoch < RW_SIM_EPOCHS)
+        h->proposed[p->isr.partition_epoch] |= (uint8_t)(1u << f->id);
+    const bool is_outdated = h->state.leader_epoch == p->leader_epoch &&
+                             h->state.partition_epoch > p->isr.partition_epoch;
+    RW_SIM_CHECK(!is_outdated || !(h->state.isr >> f->id & 1) || f->in_sync || f->proposed,
+                 "not in sync: %d is in the in-sync set of %s, and its leader does not wait for it",
+                 f->id, h->name);
+}
+
 static void check_leader(struct rw_sim_history *h, const struct rw_part *p)
 {
-    for (int32_t i = 0; i < p->isr.n_followers; i++) {
-        const struct rw_part_follower *f = &p->isr.followers[i];
-        if (f->proposed && f->proposed_epoch > h->replicas[f->id].proposed_epoch)
-            h->replicas[f->id].proposed_epoch = f->proposed_epoch;
-    }
+    for (int32_t i = 0; i < p->isr.n_followers; i++)
+        check_follower(h, p, &p->isr.followers[i]);
     if (p->leader_epoch < h->epoch)
         return;
     RW_SIM_CHECK(p->end >= h->end,

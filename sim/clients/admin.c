@@ -47,6 +47,12 @@ void rw_sim_make_topics(struct rw_sim_client *c)
         rw_sim_sleep(c, 100 * RW_SIM_MS);
 }
 
+void rw_sim_make_scratch(struct rw_sim_client *c)
+{
+    while (!make_topics(c, RW_SIM_SCRATCH))
+        rw_sim_back_off(c);
+}
+
 /* By id: a request that arrives late must not take the last one away. */
 static void remake_topic(struct rw_sim_client *c)
 {
@@ -65,8 +71,7 @@ static void remake_topic(struct rw_sim_client *c)
             break;
         rw_sim_back_off(c);
     }
-    while (!make_topics(c, RW_SIM_SCRATCH))
-        rw_sim_back_off(c);
+    rw_sim_make_scratch(c);
 }
 
 static void delete_records(struct rw_sim_client *c)
@@ -105,7 +110,27 @@ static void elect_preferred(struct rw_sim_client *c)
     RW_SIM_ERROR("ElectLeaders", r, error_code);
 }
 
-/* To other brokers in another order, or back to where it was. */
+/* n -1: back to where it was. */
+static void move_partition(struct rw_sim_client *c, enum rw_sim_topic topic, int32_t partition,
+                           int32_t *brokers, int32_t n)
+{
+    struct rw_alter_partition_reassignments_request request = {
+        .timeout_ms = rw_sim_timeout_ms(),
+        .allow_replication_factor_change = true,
+        .n_topics = 1,
+        .topics = &(struct rw_alter_partition_reassignments_request_topic){
+            .name = rw_str(rw_sim_topics[topic].name),
+            .n_partitions = 1,
+            .partitions = &(struct rw_alter_partition_reassignments_request_partition){
+                .partition_index = partition, .replicas = brokers, .n_replicas = n}}};
+    rw_sim_tell("moves %s-%d to %d of %d %d %d", rw_sim_topics[topic].name, partition, n,
+                brokers[0], brokers[1], brokers[2]);
+    const struct rw_alter_partition_reassignments_response *r =
+        rw_sim_call(c, rw_sim_any_broker(), RW_API_ALTER_PARTITION_REASSIGNMENTS, 0, &request);
+    RW_SIM_ERROR("AlterPartitionReassignments", r, error_code);
+}
+
+/* To other brokers in another order. A replica that has to go is often brought back at once. */
 static void reassign_partition(struct rw_sim_client *c)
 {
     int32_t brokers[RW_SIM_NODES] = {0};
@@ -114,25 +139,16 @@ static void reassign_partition(struct rw_sim_client *c)
         brokers[i] = brokers[k];
         brokers[k] = i + 1;
     }
-    const struct rw_sim_topic_kind *topic = &rw_sim_topics[rw_sim_below(RW_SIM_TOPICS)];
-    struct rw_alter_partition_reassignments_request_partition move = {
-        .partition_index = rw_sim_chance(70) ? 0 : topic->n_partitions - 1, .replicas = brokers};
-    move.n_replicas =
-        rw_sim_chance(15)
-            ? -1
-            : (int32_t)rw_sim_between(rw_sim_plan.replicas - (rw_sim_plan.replicas > 2),
-                                      rw_sim_plan.replicas);
-    struct rw_alter_partition_reassignments_request request = {
-        .timeout_ms = rw_sim_timeout_ms(),
-        .allow_replication_factor_change = true,
-        .n_topics = 1,
-        .topics = &(struct rw_alter_partition_reassignments_request_topic){
-            .name = rw_str(topic->name), .n_partitions = 1, .partitions = &move}};
-    rw_sim_tell("moves %s-%d to %d of %d %d %d", topic->name, move.partition_index, move.n_replicas,
-                brokers[0], brokers[1], brokers[2]);
-    const struct rw_alter_partition_reassignments_response *r =
-        rw_sim_call(c, rw_sim_any_broker(), RW_API_ALTER_PARTITION_REASSIGNMENTS, 0, &request);
-    RW_SIM_ERROR("AlterPartitionReassignments", r, error_code);
+    const enum rw_sim_topic topic =
+        rw_sim_chance(30) ? RW_SIM_MIXED : (enum rw_sim_topic)rw_sim_below(RW_SIM_TOPICS);
+    const int32_t partition = rw_sim_chance(70) ? 0 : rw_sim_topics[topic].n_partitions - 1;
+    const int32_t most = rw_sim_plan.replicas;
+    const int32_t n = rw_sim_chance(15) ? -1 : most - (rw_sim_chance(50) && most > 2);
+    move_partition(c, topic, partition, brokers, n);
+    if (n < most && rw_sim_chance(50)) {
+        rw_sim_sleep(c, rw_sim_spread(RW_SIM_MS, 100 * RW_SIM_MS));
+        move_partition(c, topic, partition, brokers, most);
+    }
 }
 
 static bool administer_step(struct rw_sim_client *c, void *state)
@@ -148,8 +164,6 @@ static bool administer_step(struct rw_sim_client *c, void *state)
 
 void rw_sim_administer(struct rw_sim_client *c)
 {
-    /* Its predecessor may have been killed between a deletion and a creation. */
-    while (!make_topics(c, RW_SIM_SCRATCH))
-        rw_sim_back_off(c);
+    rw_sim_make_scratch(c); /* its predecessor may have been killed after a deletion */
     rw_sim_take_steps(c, administer_step, NULL);
 }

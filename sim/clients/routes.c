@@ -1,5 +1,5 @@
 /* Whom to ask. As in Kafka's clients, news of an older leader epoch is ignored (KIP-320). */
-#include "sim/clients/client.h"
+#include "sim/clients/work.h"
 
 int rw_sim_any_broker(void)
 {
@@ -30,6 +30,8 @@ int rw_sim_leader(struct rw_sim_client *c, enum rw_sim_topic topic, int32_t part
         rw_sim_call(c, rw_sim_any_broker(), RW_API_METADATA, 12, &request);
     if (r && r->n_topics == 1 && r->topics[0].error_code == 0)
         learn_topic(&c->routes[topic], &r->topics[0]);
+    else if (r && topic == RW_SIM_SCRATCH && rw_sim_is_finishing())
+        rw_sim_make_scratch(c); /* a deletion may arrive after its client was killed */
     return c->routes[topic].leader[partition];
 }
 

@@ -16,6 +16,9 @@ void rw_sim_commit_offsets(struct rw_sim_client *c); /* offsets.c */
 void rw_sim_transact(struct rw_sim_client *c);       /* transactions.c */
 void rw_sim_copy(struct rw_sim_client *c);           /* copy.c */
 
+/* admin.c. Does not return before the topic is there. */
+void rw_sim_make_scratch(struct rw_sim_client *c);
+
 /* An answer's error, told in the story. `answer` NULL: REQUEST_TIMED_OUT. */
 #define RW_SIM_ERROR(what, answer, field)                                                          \
     rw_sim_error(what, (int16_t)((answer) ? (answer)->field : RW_KERR_REQUEST_TIMED_OUT))

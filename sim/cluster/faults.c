@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "sim/clients/client.h"
+#include "sim/cluster/ambush.h"
 #include "sim/cluster/node.h"
 
 struct cure {
@@ -17,10 +18,10 @@ static struct {
     struct rw_link cures;
     int node; /* whom the next fault is for */
     struct rw_sim_client *client;
+    int64_t aims_from_us; /* no fault is aimed at a request that is held back before that */
 } storm;
 
-/* Around the times after which a node is fenced or leaves an in-sync set. */
-static int64_t some_while_us(void)
+int64_t rw_sim_some_while_us(void)
 {
     int64_t session_us = rw_sim_plan.session_ms * RW_SIM_MS;
     return rw_sim_chance(30) ? rw_sim_spread(RW_SIM_MS, session_us)
@@ -32,7 +33,7 @@ static struct cure *heal_later(void (*heal)(struct rw_sim_event *e), int from, i
     struct cure *c = rw_sim_new(sizeof(*c));
     *c = (struct cure){.event.run = heal, .from = from, .to = to};
     rw_list_push(&storm.cures, &c->link);
-    rw_sim_event_in(&c->event, some_while_us());
+    rw_sim_event_in(&c->event, rw_sim_some_while_us());
     return c;
 }
 
@@ -70,7 +71,7 @@ static void die_in_disk_operation(struct rw_sim_node *n)
 
 static void pause_process(struct rw_sim_process *p)
 {
-    p->paused_until_us = rw_sim_now_us() + some_while_us();
+    p->paused_until_us = rw_sim_now_us() + rw_sim_some_while_us();
     rw_sim_tell("%s is paused until %.3f", p->name, (double)p->paused_until_us / 1e6);
 }
 
@@ -145,7 +146,7 @@ static void cut_from_controller(struct rw_sim_node *n)
 /* Clients still reach it. */
 static void isolate_node(struct rw_sim_node *n)
 {
-    int64_t for_us = some_while_us();
+    int64_t for_us = rw_sim_some_while_us();
     for (int id = 1; id <= rw_sim_plan.n_nodes; id++) {
         if (id == n->id)
             continue;
@@ -243,6 +244,19 @@ static void choose_victims(struct rw_sim_event *e)
         strike(e);
 }
 
+/* The node that started last is the one that a request is most likely about. */
+static void strike_during_ambush(int from, int to, int64_t for_us)
+{
+    if (rw_sim_now_us() < storm.aims_from_us || rw_sim_chance(40))
+        return;
+    storm.aims_from_us = rw_sim_now_us() + rw_sim_plan.fault_every_us;
+    storm.node = rw_sim_chance(50) ? rw_sim_youngest_node() : rw_sim_chance(50) ? from : to;
+    storm.client = rw_sim_any_client();
+    storm.next.run = strike;
+    rw_sim_clients_watch(NULL);
+    rw_sim_event_in(&storm.next, rw_sim_spread(10, for_us));
+}
+
 static int some_ppm(int64_t max)
 {
     return rw_sim_chance(40) ? (int)rw_sim_spread(max / 16, max) : 0;
@@ -258,7 +272,9 @@ void rw_sim_storm_begin(void)
     w->lost_ppm = some_ppm(3000);
     storm.kinds = rw_sim_random() | UINT64_C(1) << rw_sim_below(RW_COUNT(faults));
     storm.next = (struct rw_sim_event){.run = choose_victims};
+    storm.aims_from_us = 0;
     rw_list_init(&storm.cures);
+    rw_sim_ambush_begin(strike_during_ambush);
     rw_sim_event_in(&storm.next, rw_sim_spread(RW_SIM_MS, RW_SIM_SECOND));
 }
 
@@ -267,6 +283,7 @@ void rw_sim_storm_end(void)
     rw_sim_tell("the storm is over");
     struct rw_sim_weather *w = rw_sim_weather();
     w->late_ppm = w->reset_ppm = w->lost_ppm = 0;
+    rw_sim_ambush_end();
     rw_sim_clients_watch(NULL);
     rw_sim_event_cancel(&storm.next);
     RW_LIST_EACH (link, &storm.cures) {

@@ -1,6 +1,10 @@
 /* The storm: faults at random times, of the kinds that the seed has chosen. */
 #pragma once
 
+#include <stdint.h>
+
 void rw_sim_storm_begin(void);
 /* No new faults; those that last are healed. */
 void rw_sim_storm_end(void);
+/* Around the times after which a node is fenced or leaves an in-sync set. */
+int64_t rw_sim_some_while_us(void);

@@ -6,6 +6,7 @@
 #include "sim/cluster/settings.h"
 
 static bool stay_down;
+static int youngest;
 static struct rw_sim_node *nodes[RW_SIM_NODES + 1];
 static void (*shard_turned)(struct rw_sim_node *n, struct rw_shard *s);
 /* rw_service, but it tells where the shards are. */
@@ -171,6 +172,8 @@ static void start_process(struct rw_sim_event *e)
     n->process.env.vfs = &n->volume.vfs;
     rw_sim_jobs_init(&n->jobs, &n->process, &n->volume);
     n->incarnation++;
+    youngest = n->id;
+    memset(n->images_seen, 0, sizeof(n->images_seen));
     n->server = NULL;
     n->is_stopping = false;
     n->was_starved = n->is_starved;
@@ -186,6 +189,11 @@ int rw_sim_starts(void)
     return n;
 }
 
+int rw_sim_youngest_node(void)
+{
+    return youngest;
+}
+
 void rw_sim_nodes_stay_down(void)
 {
     stay_down = true;
@@ -198,6 +206,7 @@ void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s
     watched_service.start = start_shard;
     watched_service.stop = stop_shard;
     stay_down = false;
+    youngest = 1;
     for (int id = 1; id <= rw_sim_plan.n_nodes; id++) {
         struct rw_sim_node *n = nodes[id] = rw_sim_new(sizeof(*n));
         *n = (struct rw_sim_node){.id = id,

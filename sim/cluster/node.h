@@ -20,6 +20,7 @@ struct rw_sim_node {
     struct rw_sim_event start, exit; /* the world's */
     struct rw_sim_event step;        /* of the main thread */
     int incarnation;
+    int64_t images_seen[RW_SIM_SHARDS]; /* by the checks: offsets in the metadata log */
     bool is_ready, is_stopping;
     bool dies_by_power;           /* when its disk cuts it off */
     bool is_starved, was_starved; /* its disk is full; it was since the process began */
@@ -30,6 +31,8 @@ void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s
 void rw_sim_nodes_stay_down(void);
 /* Of all nodes together. */
 int rw_sim_starts(void);
+/* The one that started last. */
+int rw_sim_youngest_node(void);
 struct rw_sim_node *rw_sim_node(int id);
 /* These do nothing to a node that is down. */
 void rw_sim_node_kill(struct rw_sim_node *n, bool lost_power);

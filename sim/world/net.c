@@ -27,8 +27,9 @@ struct end {
     struct rw_link link; /* in its host's sockets or its listener's backlog */
     struct rw_link outgoing, incoming;
     struct rw_sim_event delivery;
-    size_t unread; /* of what it sent */
-    bool is_connected, has_ended, is_reset, is_lost, is_closed;
+    size_t unread;        /* of what it sent */
+    int64_t next_late_us; /* of the next packet that it sends */
+    bool is_caller, is_connected, has_ended, is_reset, is_lost, is_closed;
     struct rw_loop *loop;
     struct rw_sim_source source;
     unsigned wanted;
@@ -134,6 +135,8 @@ static struct packet *send_packet(struct end *e, enum packet_kind kind, size_t n
     struct packet *p = rw_sim_new(sizeof(*p) + n);
     int64_t delay_us = is_struck(weather.late_ppm) ? rw_sim_spread(5 * RW_SIM_MS, 2 * RW_SIM_SECOND)
                                                    : rw_sim_spread(10, weather.latency_us);
+    delay_us += e->next_late_us;
+    e->next_late_us = 0;
     p->kind = kind;
     p->n = n;
     p->sent_us = rw_sim_now_us();
@@ -251,6 +254,7 @@ static int net_connect(struct rw_net *net, const uint8_t ip[16], uint16_t port,
 {
     struct end *near = new_end((struct rw_sim_host *)net, (uint16_t)rw_sim_between(32768, 60000));
     struct end *far = new_end(rw_sim_host(ip[15]), port);
+    near->is_caller = true;
     near->other = far;
     far->other = near;
     address_of(far->host->number, far->port, &near->sock.peer);
@@ -307,6 +311,18 @@ static int net_recv(struct rw_sock *s, void *into, size_t n, size_t *ret_n)
     return RW_OK;
 }
 
+static void waylay_packet(struct end *e, struct packet *p)
+{
+    const struct rw_sim_mishap m = weather.waylay(e->host->number, e->other->host->number,
+                                                  e->other->port, rw_slice(p->bytes, p->n));
+    p->due_us += m.late_us;
+    if (p == first_packet(&e->outgoing))
+        rw_sim_event_in(&e->delivery, p->due_us - rw_sim_now_us());
+    e->other->next_late_us += m.answer_late_us;
+    if (m.resets_sender)
+        reset_end(e);
+}
+
 static int net_send(struct rw_sock *s, const struct rw_iov *iov, size_t n_iov, bool more,
                     size_t *ret_n)
 {
@@ -326,6 +342,8 @@ static int net_send(struct rw_sock *s, const struct rw_iov *iov, size_t n_iov, b
     for (size_t i = 0, at = 0; i < n_iov && at < n; at += iov[i++].n)
         if (iov[i].n)
             memcpy(p->bytes + at, iov[i].p, iov[i].n < n - at ? iov[i].n : n - at);
+    if (p && e->is_caller && weather.waylay)
+        waylay_packet(e, p);
     e->unread += n;
     rw_sim_trace(n);
     *ret_n = n;

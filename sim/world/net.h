@@ -11,6 +11,12 @@
 
 enum { RW_SIM_HOSTS = 32 };
 
+/* What befalls a request. */
+struct rw_sim_mishap {
+    int64_t late_us, answer_late_us;
+    bool resets_sender; /* as a firewall does: what is on its way still arrives */
+};
+
 struct rw_sim_weather {
     int64_t latency_us; /* at most, of an ordinary packet */
     size_t window;      /* bytes that may be sent and not read yet */
@@ -18,6 +24,8 @@ struct rw_sim_weather {
      * lost without a word to either side. */
     int late_ppm, reset_ppm, lost_ppm;
     bool is_cut[RW_SIM_HOSTS][RW_SIM_HOSTS]; /* from, to */
+    /* Sees what is sent to a listener's port. May be NULL. */
+    struct rw_sim_mishap (*waylay)(int from, int to, uint16_t port, struct rw_slice bytes);
 };
 
 struct rw_sim_host {
