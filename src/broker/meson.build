@@ -104,6 +104,7 @@ broker_lib = static_library('rw_broker',
   # controller
   'controller/controller.c',
   'controller/members.c',
+  'controller/probes.c',
   'controller/polls.c',
   'controller/policy.c',
   'controller/upkeep.c',

@@ -20,6 +20,12 @@ struct rw_roster {
     int64_t log_end; /* the offset that the first record will get */
 };
 
+/* The levels of this feature, in a registration, end at the session that the broker asks for, in
+ * ms. Apache Kafka's controllers pass over it, and its brokers keep the long one that they need. */
+#define RW_SESSION_FEATURE "rollway.session.ms"
+
+int64_t rw_session_length_us(const struct rw_roster *r, int32_t id);
+
 /* is_own: it comes from the controller's own process. */
 RW_MUST int rw_decide_registration(const struct rw_roster *r, bool is_own,
                                    const struct rw_broker_registration_request *in,

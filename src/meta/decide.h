@@ -27,7 +27,8 @@ struct rw_meta_policy {
     int32_t node_id;         /* the controller's */
     bool is_broker;          /* its process is a broker too */
     const char *cluster_id;
-    int64_t session_us; /* broker.session.timeout.ms */
+    int64_t session_us;         /* broker.session.timeout.ms */
+    bool grants_short_sessions; /* that is not set: a broker may ask for less */
     void *arg;
     struct rw_uuid (*new_id)(void *arg);
     /* Canonical form of a setting, in the arena; RW_E_INVAL with words, RW_E_NOMEM. Of a broker's

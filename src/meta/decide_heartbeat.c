@@ -94,6 +94,15 @@ static int shut_down(const struct rw_roster *r, const struct rw_meta_broker *b,
     return b->fenced ? RW_OK : rw_decide_fence(r, b->id, list);
 }
 
+int64_t rw_session_length_us(const struct rw_roster *r, int32_t id)
+{
+    const struct rw_meta_broker *b = rw_meta_broker(r->meta, id);
+    for (int32_t i = 0; b && r->policy->grants_short_sessions && i < b->n_ranges; i++)
+        if (strcmp(b->ranges[i].name, RW_SESSION_FEATURE) == 0)
+            return b->ranges[i].max * INT64_C(1000);
+    return r->policy->session_us;
+}
+
 int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartbeat_request *in,
                         struct rw_broker_heartbeat_response *out, struct rw_meta_records *list)
 {
@@ -102,7 +111,8 @@ int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartb
         out->error_code = RW_KERR_STALE_BROKER_EPOCH;
         return RW_OK;
     }
-    struct rw_session *s = rw_session_renew(r->sessions, b->id, r->now_us + r->policy->session_us);
+    struct rw_session *s =
+        rw_session_renew(r->sessions, b->id, r->now_us + rw_session_length_us(r, b->id));
     if (!s)
         return RW_E_NOMEM;
     s->is_heard = true;

@@ -9,7 +9,8 @@ from kit import apache
 from kit.clients import Reader, Watcher, Writer, anomalies, check
 from kit.cluster import SPREAD, Cluster, errors, new_topic, numbered, values
 from kit.relays import Relays
-from kit.run import main, note, same, scenario, spawn, stays, step, text_of, until, write_file
+from kit.run import Skip, main, note, options, same, scenario, spawn, stays, step, text_of, until
+from kit.run import write_file
 
 
 def under_load(c):
@@ -36,6 +37,36 @@ def _():
     writer.goes_on()
     check(c, "t", [writer], [reader])
     watcher.finish()
+
+
+@scenario("a process that has ended is fenced without a time-out, and one that is paused is not")
+def _():
+    if options.controller == "kafka":
+        raise Skip("Kafka's controllers only have the time-out")
+    c = Cluster(broker_session_timeout_ms=3600000)
+    c.create("t", SPREAD)
+    c[3].pause()
+    c[2].kill()
+    until(lambda: c[1].view().topics["t"][1].isr == [1, 3], "node 2 stays in sync")
+    c[3].resume()
+    c[2].start()
+    c.settled("t")
+
+
+@scenario("without settings, a silent broker has a short session")
+def _():
+    if options.controller == "kafka":
+        raise Skip("Kafka's controllers have one session for all")
+    c = Cluster(start=False)
+    del c.keys["broker.session.timeout.ms"], c.keys["broker.heartbeat.interval.ms"]
+    c[3].keys["broker.session.timeout.ms"] = 30000  # its own wish: it outlasts node 2
+    c.start()
+    c.create("t", SPREAD)
+    c[3].pause()
+    stays(lambda: 3 in c[1].view().brokers, "node 3 is fenced before its time", 0.5)
+    c[2].pause()
+    until(lambda: 2 not in c[1].view().brokers, "node 2 is not fenced")
+    assert 3 in c[1].view().brokers, "node 3 is fenced before node 2"
 
 
 @scenario("all nodes are killed at once")

@@ -3,6 +3,8 @@
  * Envelope (KIP-590). When it cannot answer, the connection is closed, and the asker tries again.
  */
 #include "broker/api/api.h"
+#include "base/mem.h"
+#include "broker/connection/conn.h"
 #include "broker/controller/controller.h"
 #include "broker/partition/store.h"
 #include "wire/error.h"
@@ -50,6 +52,39 @@ static void answered(struct rw_controller_ask *a)
 static void handle_directly(struct rw_request *req)
 {
     ask_controller(req, &req->header, req->in, req->out, answered);
+}
+
+/* ---- heartbeats: the controller hears when their connection closes ---- */
+
+struct heartbeats {
+    struct rw_conn_watch watch;
+    struct rw_msg msg;
+    int32_t broker_id;
+};
+
+static void tell_controller(struct rw_shard *zero, struct rw_msg *m)
+{
+    struct heartbeats *h = RW_CONTAINER(m, struct heartbeats, msg);
+    rw_controller_suspect(zero, h->broker_id);
+    rw_free(h);
+}
+
+static void heartbeats_ended(struct rw_shard *s, struct rw_conn_watch *w)
+{
+    rw_shard_send(s->broker->shards[0], &RW_CONTAINER(w, struct heartbeats, watch)->msg);
+}
+
+static void handle_heartbeat(struct rw_request *req)
+{
+    const struct rw_broker_heartbeat_request *in = req->in;
+    struct heartbeats *h = req->conn->watches ? NULL : rw_alloc(sizeof(*h));
+    if (h) {
+        *h = (struct heartbeats){.watch.closed = heartbeats_ended,
+                                 .msg.run = tell_controller,
+                                 .broker_id = in->broker_id};
+        req->conn->watches = &h->watch;
+    }
+    handle_directly(req);
 }
 
 /* ---- Envelope ---- */
@@ -161,7 +196,7 @@ const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_FETCH_SNAPSHOT, handle_directly, false},
     {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false},
     {RW_API_BROKER_REGISTRATION, handle_directly, false},
-    {RW_API_BROKER_HEARTBEAT, handle_directly, false},
+    {RW_API_BROKER_HEARTBEAT, handle_heartbeat, false},
     {RW_API_UNREGISTER_BROKER, handle_directly, false},
     {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false},
     {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false},

@@ -121,9 +121,24 @@ static int choose_peer_listener(struct rw_config *c, struct rw_err *ret_err)
     return RW_OK;
 }
 
+static void choose_session(struct rw_config *c)
+{
+    enum { HEARTBEATS = 6, SESSION_MIN_MS = 1500 };
+    struct rw_broker_config *b = &c->broker;
+    enum rw_config_source source;
+    const int64_t ms = HEARTBEATS * b->heartbeat_ms;
+    (void)rw_config_value(
+        c, rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("broker.session.timeout.ms")), &source);
+    b->is_session_set = source != RW_SOURCE_DEFAULT;
+    b->short_session_ms = b->is_session_set || ms > b->session_ms ? b->session_ms
+                          : ms > SESSION_MIN_MS                   ? ms
+                                                                  : SESSION_MIN_MS;
+}
+
 int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
 {
     struct rw_broker_config *b = &c->broker;
+    choose_session(c);
     int rc = rw_config_mistaken(c, find_controllers(c, ret_err), ret_err);
     if (rc || b->n_listeners == 0)
         return rc;

@@ -161,6 +161,8 @@ struct rw_broker_config {
     struct rw_voter voters[RW_VOTERS_MAX]; /* where a broker without a controller looks for one */
     size_t n_voters;
     int64_t heartbeat_ms, session_ms; /* broker.heartbeat.interval.ms, .session.timeout.ms */
+    bool is_session_set;
+    int64_t short_session_ms; /* what this broker asks of a Rollway controller */
     bool controlled_shutdown, auto_leader_rebalance;
     int64_t leader_imbalance_check_s;
     int64_t scrub_bytes_per_second;

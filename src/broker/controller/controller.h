@@ -37,10 +37,12 @@ void rw_controller_ask(struct rw_shard *s, struct rw_controller_ask *a);
 RW_MUST int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err);
 /* Where it listens; from any thread. */
 const struct rw_endpoint *rw_controller_endpoint(const struct rw_broker *b);
-/* The next four on shard 0. */
+/* The next ones on shard 0. */
 void rw_controller_start(struct rw_shard *zero);
 /* RW_OK, or why the metadata log takes no more changes. */
 int rw_controller_failure(const struct rw_shard *zero);
+/* The connection of this broker's heartbeats has closed: its process may have ended. */
+void rw_controller_suspect(struct rw_shard *zero, int32_t broker_id);
 /* Fetches that wait for records are answered now, and later ones do not wait. */
 void rw_controller_end_waits(struct rw_shard *zero);
 /* Answers all that is open; stopped() comes at once or later. Also without a start. */

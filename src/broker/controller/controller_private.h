@@ -29,6 +29,8 @@ struct rw_controller {
     struct rw_meta_policy policy;
     struct rw_config *overlay; /* the settings with what was set for all brokers; may be NULL */
     struct rw_sessions sessions;
+    bool watches_members; /* between rw_members_start() and rw_members_stop() */
+    struct rw_link probes;
     struct rw_link waiting; /* asks whose answers wait for a commit */
     struct rw_link polls;   /* Fetches that wait for records */
     struct rw_timer poll_timer, session_timer, balance_timer;
@@ -68,7 +70,13 @@ RW_MUST int rw_members_register(struct rw_controller *c, struct rw_controller_as
 RW_MUST int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_ask *a);
 /* Elections that a changed setting may allow. */
 void rw_members_elect_missing(struct rw_controller *c);
+/* Nobody listens where the broker with this epoch did. */
+void rw_members_found_gone(struct rw_controller *c, int32_t id, int64_t epoch);
 void rw_members_stop(struct rw_controller *c);
+
+/* probes.c */
+void rw_probe_begin(struct rw_controller *c, const struct rw_meta_broker *b);
+void rw_probes_end(struct rw_controller *c);
 
 /* policy.c */
 /* Makes c->policy from the settings and the image. RW_E_NOMEM. */

@@ -6,6 +6,7 @@
 #include "broker/controller/controller_private.h"
 
 #define LOOKS_PER_SESSION 8
+#define LOOK_MAX_US       250000
 #define ELECTIONS_MAX     1000 /* of preferred leaders at once */
 #define AGAIN_US          100000
 
@@ -35,6 +36,12 @@ static int write_about(struct rw_controller *c, int32_t id, const struct rw_meta
 
 /* ---- sessions ---- */
 
+static int64_t look_every_us(const struct rw_controller *c)
+{
+    const int64_t us = c->policy.session_us / LOOKS_PER_SESSION;
+    return us < LOOK_MAX_US ? us : LOOK_MAX_US;
+}
+
 static void watch_sessions(struct rw_controller *c, int64_t least_us)
 {
     const struct rw_roster r = roster_of(c);
@@ -42,8 +49,8 @@ static void watch_sessions(struct rw_controller *c, int64_t least_us)
     if (!first || c->session_timer.armed)
         return;
     int64_t in_us = first->ends_us - r.now_us;
-    if (in_us > c->policy.session_us / LOOKS_PER_SESSION)
-        in_us = c->policy.session_us / LOOKS_PER_SESSION;
+    if (in_us > look_every_us(c))
+        in_us = look_every_us(c);
     c->session_timer_us = r.now_us + (in_us > least_us ? in_us : least_us);
     rw_timer_start_at(c->shard->loop, &c->session_timer, c->session_timer_us);
 }
@@ -67,8 +74,7 @@ static void sessions_due(struct rw_timer *t)
 {
     struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, session_timer);
     const struct rw_roster r = roster_of(c);
-    const int64_t late_us = r.now_us - c->session_timer_us,
-                  look_us = c->policy.session_us / LOOKS_PER_SESSION;
+    const int64_t late_us = r.now_us - c->session_timer_us, look_us = look_every_us(c);
     int rc = RW_OK;
     /* This process stood still: the heartbeats of that time have not been read yet. */
     if (late_us > look_us)
@@ -76,13 +82,36 @@ static void sessions_due(struct rw_timer *t)
     /* Nor is a broker silent whose answer waits for our disk. */
     for (size_t i = 0; i < c->sessions.n; i++)
         if (c->sessions.items[i].changed_at > c->quorum.committed)
-            c->sessions.items[i].ends_us = r.now_us + c->policy.session_us;
+            c->sessions.items[i].ends_us =
+                r.now_us + rw_session_length_us(&r, c->sessions.items[i].id);
     for (const struct rw_session *s; rc == RW_OK && (s = rw_next_to_expire(&r));) {
         if (s->ends_us > r.now_us)
             break;
         rc = fence(c, s->id, "a broker is fenced: no heartbeat within broker.session.timeout.ms");
     }
     watch_sessions(c, rc ? 10 * AGAIN_US : 0);
+}
+
+static bool serves_elsewhere(const struct rw_controller *c, const struct rw_meta_broker *b)
+{
+    return b && !b->fenced && b->id != c->policy.node_id;
+}
+
+void rw_controller_suspect(struct rw_shard *zero, int32_t broker_id)
+{
+    struct rw_controller *c = zero->broker->controller;
+    const struct rw_meta_broker *b =
+        c->watches_members ? rw_meta_broker(&c->image, broker_id) : NULL;
+    if (serves_elsewhere(c, b))
+        rw_probe_begin(c, b);
+}
+
+/* If it cannot be fenced now, it is when its session ends. */
+void rw_members_found_gone(struct rw_controller *c, int32_t id, int64_t epoch)
+{
+    const struct rw_meta_broker *b = rw_meta_broker(&c->image, id);
+    if (serves_elsewhere(c, b) && b->epoch == epoch)
+        (void)fence(c, id, "a broker is fenced: its process has ended");
 }
 
 /* ---- elections ---- */
@@ -209,11 +238,12 @@ int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_ask *a)
 
 int rw_members_open(struct rw_controller *c)
 {
+    const struct rw_roster r = {.meta = &c->image, .policy = &c->policy};
     for (size_t i = 0; i < c->image.n_brokers; i++) {
+        const int32_t id = c->image.brokers[i].id;
         if (c->image.brokers[i].fenced)
             continue;
-        struct rw_session *s =
-            rw_session_renew(&c->sessions, c->image.brokers[i].id, c->policy.session_us);
+        struct rw_session *s = rw_session_renew(&c->sessions, id, rw_session_length_us(&r, id));
         if (!s)
             return RW_E_NOMEM;
         s->changed_at = c->quorum.committed;
@@ -227,6 +257,11 @@ void rw_members_start(struct rw_controller *c)
     c->balance_timer.fire = balance_due;
     rw_sessions_extend(&c->sessions, rw_shard_now_us(c->shard)); /* they count from now */
     watch_sessions(c, 0);
+    c->watches_members = true;
+    rw_list_init(&c->probes);
+    /* The controller before this one may have been a broker too, and have ended with it. */
+    for (size_t i = 0; i < c->image.n_brokers && c->policy.is_broker; i++)
+        rw_controller_suspect(c->shard, c->image.brokers[i].id);
     note_company(c);
     rw_members_elect_missing(c);
 }
@@ -234,6 +269,9 @@ void rw_members_start(struct rw_controller *c)
 void rw_members_stop(struct rw_controller *c)
 {
     const struct rw_meta_broker *own = rw_meta_broker(&c->image, c->policy.node_id);
+    if (c->watches_members)
+        rw_probes_end(c);
+    c->watches_members = false;
     rw_timer_stop(c->shard->loop, &c->session_timer);
     rw_timer_stop(c->shard->loop, &c->balance_timer);
     /* Or Apache Kafka, if it gets the directory back, first waits for the end of a session. */

@@ -161,6 +161,7 @@ int rw_controller_configure(struct rw_controller *c)
         .is_broker = b->is_broker,
         .cluster_id = c->quorum.self->cluster_id,
         .session_us = b->session_ms * 1000,
+        .grants_short_sessions = !b->is_session_set,
         .arg = c,
         .new_id = new_id,
         .check_value = check_value,

@@ -235,7 +235,8 @@ static bool may_be_deposed(const struct rw_cell *c, const struct rw_partition *p
         atomic_load_explicit(&c->shard->broker->store->followed_us, memory_order_relaxed);
     const int64_t silent_ms =
         (rw_shard_now_us(c->shard) - (heard_us > c->began_us ? heard_us : c->began_us)) / 1000;
-    return silent_ms > config->session_ms * 2 / 3 && silent_ms > 3 * config->replica_fetch_wait_ms;
+    return silent_ms > config->short_session_ms * 2 / 3 &&
+           silent_ms > 3 * config->replica_fetch_wait_ms;
 }
 
 static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_cell_ask *a)

@@ -12,6 +12,7 @@
 
 enum {
     RETRY_US = 100000, /* after a failure, and while a change of stage is waited for */
+    ALONE_EVERY_US = 2000000,
     LEAVE_EVERY_US = 10000,
     LEAVE_SILENT_US = 5000000, /* so long a stop waits for a controller that does not answer */
     LEAVE_US = 30000000,       /* and for one that does */
@@ -39,7 +40,8 @@ static void send_request(struct rw_uplink *u, int16_t api_key, int16_t version, 
 static void ask_again_in(struct rw_uplink *u, int64_t delay_us)
 {
     struct rw_member *m = &u->member;
-    const int64_t interval_us = u->config->heartbeat_ms * 1000;
+    const int64_t interval_us =
+        u->config->is_clustered ? u->config->heartbeat_ms * 1000 : ALONE_EVERY_US;
     m->is_asking = false;
     rw_arena_reset(&m->arena);
     rw_uplink_timer(u, &m->timer, delay_us < interval_us ? delay_us : interval_us);

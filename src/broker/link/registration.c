@@ -5,6 +5,7 @@
 #include "broker/link/features.h"
 #include "broker/link/uplink.h"
 #include "broker/partition/store.h"
+#include "meta/brokers.h"
 
 /* The run before this one keeps its id until its session ends. How long that is, only the
  * controller knows; longer than this, and somebody is renewing it. */
@@ -30,13 +31,20 @@ static bool add_listener(struct rw_uplink *u, int index,
     return name && l->host.n >= 0;
 }
 
+static struct rw_broker_registration_request_feature session_wish(const struct rw_broker_config *c)
+{
+    const int64_t ms = c->short_session_ms < INT16_MAX ? c->short_session_ms : INT16_MAX;
+    return (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SESSION_FEATURE), 0,
+                                                           (int16_t)ms};
+}
+
 struct rw_broker_registration_request *rw_registration_request(struct rw_uplink *u)
 {
     struct rw_store *store = u->broker->store;
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 1];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -59,6 +67,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
         r->features[r->n_features] =
             (struct rw_broker_registration_request_feature){rw_str(f->name), f->min, f->max};
     }
+    if (u->config->is_clustered)
+        r->features[r->n_features++] = session_wish(u->config);
     return r;
 }
 

@@ -154,8 +154,7 @@ int rw_local_nodes_open(struct rw_local_nodes *l)
                       id, l->cluster_id);
         put_listeners(l, id, &text);
         put_replication(l, &text);
-        rw_buf_add_str(&text, "broker.heartbeat.interval.ms=500\nbroker.session.timeout.ms=3000\n"
-                              "leader.imbalance.check.interval.seconds=30\n");
+        rw_buf_add_str(&text, "leader.imbalance.check.interval.seconds=30\n");
         rc = write_text(l, rw_local_node_path(l, id, ".properties", &path), &text);
     }
     return rc;
