@@ -39,6 +39,8 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'connection/refusals.c',
   'connection/output.c',
   'connection/memory.c',
+  'access/access.c',
+  'access/quota.c',
   'partition/flusher.c',
   'metrics/metrics.c',
   'metrics/errors.c',
@@ -57,9 +59,9 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'http/websocket.c',
   'http/monitoring.c',
   'http/scrape.c',
-  include_directories: inc, dependencies: [base, wire, batch, log, llhttp, dependency('libmd')])
+  include_directories: inc, dependencies: [base, wire, batch, auth, log, llhttp, dependency('libmd')])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
-  dependencies: [base, wire, batch, log, llhttp])
+  dependencies: [base, wire, batch, auth, log, llhttp])
 
 # The content: partitions, metadata, one file per Kafka API. It comes as `rw_service` (service.h).
 broker_lib = static_library('rw_broker',
@@ -218,6 +220,7 @@ broker_lib = static_library('rw_broker',
   'api/find_coordinator.c',
   'api/sasl.c',
   'api/absent.c',
+  'api/rights.c',
   'api/internal_topics.c',
   'api/search_share.c',
 

@@ -10,6 +10,7 @@
 #include "broker/service.h"
 
 #include <stdio.h>
+#include "auth/budgets.h"
 #include "base/mem.h"
 #include "broker/coordinator/transactions.h"
 #include "broker/coordinator/cell.h"
@@ -42,6 +43,7 @@ static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
 static void free_rooms(struct rw_broker *b)
 {
     rw_api_shared_free(b->api);
+    rw_free(b->budgets);
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
@@ -109,12 +111,13 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     if (rc)
         return rc;
     b->api = rw_api_shared_new();
+    b->budgets = rw_zalloc(sizeof(*b->budgets));
     b->addresses = rw_addresses_new(b);
     b->search = rw_search_engine_new(b);
     b->gauges = rw_gauges_new(b);
     if (config->is_broker)
         rc = rw_link_new(b, &link_hooks);
-    rc = b->api && b->addresses && b->search && b->gauges && rc == RW_OK
+    rc = b->api && b->budgets && b->addresses && b->search && b->gauges && rc == RW_OK
              ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
              : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK && config->is_controller) {
@@ -271,6 +274,7 @@ const struct rw_service rw_service = {
     .handlers = rw_handlers,
     .broker_handlers = rw_broker_handlers,
     .controller_handlers = rw_controller_handlers,
+    .admit = rw_api_admit,
     .open = service_open,
     .start = service_start,
     .join = service_join,

@@ -17,6 +17,8 @@ struct rw_service {
     /* What the brokers' listener serves besides, and all that the controller's serves. May be NULL.
      */
     const struct rw_handler_row *broker_handlers, *controller_handlers;
+    /* Starts a row's handler, as far as rights and quotas allow. */
+    void (*admit)(struct rw_request *req, const struct rw_handler_row *row);
     /* Tables of HTTP routes, up to NULL. May be NULL. */
     const struct rw_http_route *const *routes;
     /* Answers "/" for clients that want more than its line of text, or returns false. May be NULL.

@@ -58,6 +58,11 @@ struct rw_shard {
     struct {
         int waiting_scans; /* at other brokers; share/remote_task.c */
     } share;
+    struct {
+        int64_t from_us; /* in the second since then so many were logged */
+        uint32_t told;
+        uint64_t untold;
+    } denials; /* access/access.c */
     /* Start and stop; server.c. */
     struct rw_msg life;
 };
@@ -86,6 +91,7 @@ struct rw_broker {
     struct rw_search_engine *search;  /* search/ */
     struct rw_gauges *gauges;         /* gauges/ */
     struct rw_syslog *syslog;         /* ingest/syslog.c, shard 0's; NULL: not listening */
+    struct rw_budgets *budgets;       /* access/quota.h; shared, changed by atomics */
     struct rw_api_shared *api;        /* api/shared.h */
 };
 

@@ -5,6 +5,7 @@
  */
 #include "base/assert.h"
 #include "meta/image_private.h"
+#include "meta/security.h"
 #include "wire/messages.h"
 
 void rw_meta_delta_deinit(struct rw_meta_delta *d)
@@ -155,6 +156,12 @@ int rw_meta_apply(struct rw_meta *meta, int16_t type, const void *m, struct rw_m
         return apply_fencing(meta, ((const struct rw_unfence_broker_record *)m)->id, -1, delta);
     case RW_FEATURE_LEVEL_RECORD:
         return apply_feature(meta, m);
+    case RW_ACCESS_CONTROL_ENTRY_RECORD:
+    case RW_REMOVE_ACCESS_CONTROL_ENTRY_RECORD:
+    case RW_USER_SCRAM_CREDENTIAL_RECORD:
+    case RW_REMOVE_USER_SCRAM_CREDENTIAL_RECORD:
+    case RW_CLIENT_QUOTA_RECORD:
+        return rw_meta_apply_security(meta, type, m);
     case RW_PRODUCER_IDS_RECORD:
         apply_producer_ids(meta, m);
         return RW_OK;

@@ -22,7 +22,7 @@ struct rw_meta_policy {
     int16_t default_replication;
     int32_t request_partitions_max; /* that one request may create */
     size_t partitions_max;          /* in the cluster */
-    bool delete_enabled;
+    bool delete_enabled, has_authorizer;
     bool unclean_by_default; /* unclean.leader.election.enable */
     int32_t node_id;         /* the controller's */
     bool is_broker;          /* its process is a broker too */

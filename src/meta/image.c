@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "meta/image_private.h"
 #include "meta/kafka_only_records.h"
+#include "meta/security.h"
 
 void rw_meta_init(struct rw_meta *m)
 {
@@ -77,6 +78,7 @@ void rw_meta_deinit(struct rw_meta *m)
         rw_free(m->features[i].name);
     rw_free(m->features);
     rw_free(m->removed);
+    rw_meta_security_deinit(m);
     rw_meta_forget_kept(m);
     rw_buf_deinit(&m->transaction);
     *m = (struct rw_meta){0};

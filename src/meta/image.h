@@ -6,6 +6,8 @@
  */
 #pragma once
 
+#include "auth/acls.h"
+#include "auth/quotas.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/map.h"
@@ -104,6 +106,10 @@ struct rw_meta {
     struct rw_map group_configs;                   /* group_configs.h */
     size_t n_features;
     struct rw_meta_feature *features; /* in order of their first setting */
+    struct rw_acls acls;
+    struct rw_map scrams; /* security.h */
+    struct rw_quotas quotas;
+    uint64_t security_changes; /* grows when ACLs or users change */
     int64_t next_producer_id;
     size_t n_partitions; /* over all topics */
     size_t n_removed;    /* ids of deleted topics: their directories may still have to go */

@@ -12,16 +12,12 @@
 /* Types that have no schema here, since nothing in them is looked at. */
 enum { DELEGATION_TOKEN_RECORD = 10, UNREGISTER_CONTROLLER_RECORD = 29 };
 
-/* key: s string, u uuid, 1 int8, 4 int32. */
+/* key: s string, 1 int8, 4 int32. */
 static const struct kind {
     int16_t type, removes; /* removes: the type that it takes out, with the same key; -1: none */
     const char *key;
 } kinds[] = {
     {RW_CONFIG_RECORD, -1, "1ss"}, /* of what is no topic, broker or group */
-    {RW_USER_SCRAM_CREDENTIAL_RECORD, -1, "s1"},
-    {RW_REMOVE_USER_SCRAM_CREDENTIAL_RECORD, RW_USER_SCRAM_CREDENTIAL_RECORD, "s1"},
-    {RW_ACCESS_CONTROL_ENTRY_RECORD, -1, "u"},
-    {RW_REMOVE_ACCESS_CONTROL_ENTRY_RECORD, RW_ACCESS_CONTROL_ENTRY_RECORD, "u"},
     {RW_REGISTER_CONTROLLER_RECORD, -1, "4"},
     {UNREGISTER_CONTROLLER_RECORD, RW_REGISTER_CONTROLLER_RECORD, "4"},
 };
@@ -46,7 +42,7 @@ static int read_key(struct rw_slice value, const char *key, struct rw_slice *ret
         if (*key == 's')
             (void)rw_read_string(&r, true, false);
         else
-            rw_read_skip(&r, *key == 'u' ? 16 : *key == '4' ? 4 : 1);
+            rw_read_skip(&r, *key == '4' ? 4 : 1);
     }
     if (r.code == RW_OK)
         *ret_key = rw_slice(from, (size_t)(r.at - from));
@@ -129,11 +125,9 @@ void rw_meta_forget_kept(struct rw_meta *meta)
 
 struct rw_meta_unserved rw_meta_unserved(const struct rw_meta *meta)
 {
-    struct rw_meta_unserved u = {0};
+    struct rw_meta_unserved u = {.acls = meta->acls.by_id.n, .users = meta->scrams.n};
     for (size_t i = 0; i < meta->n_kept; i++) {
         int16_t type = meta->kept[i].type;
-        u.acls += type == RW_ACCESS_CONTROL_ENTRY_RECORD;
-        u.users += type == RW_USER_SCRAM_CREDENTIAL_RECORD;
         u.tokens += type == DELEGATION_TOKEN_RECORD;
         u.quotas += type == RW_CLIENT_QUOTA_RECORD;
         u.unknown += type > RW_META_LAST_KNOWN_TYPE;

@@ -11,7 +11,8 @@
 
 #define RW_META_LAST_KNOWN_TYPE 29 /* of records, as of Kafka 4.4 */
 
-/* What operators relied on and this broker does not do. */
+/* What operators relied on. ACLs and users count only if this broker is set up for them; the quotas
+ * here are those of unknown kinds. */
 struct rw_meta_unserved {
     size_t acls, users, tokens, quotas; /* users: SCRAM credentials; tokens: delegation tokens */
     size_t unknown;                     /* of types from a later version of Kafka */

@@ -2,11 +2,11 @@
 # Pure: no system calls, no clock, no threads.
 meta_lib = static_library('rw_meta',
   'image.c', 'group_configs.c', 'own_keys.c',
-  'apply.c', 'apply_partitions.c', 'apply_brokers.c', 'apply_configs.c',
+  'apply.c', 'apply_partitions.c', 'apply_brokers.c', 'apply_configs.c', 'security.c',
   'records.c', 'snapshot.c', 'kafka_only_records.c', 'replay.c', 'takeover.c',
   'levels.c', 'placement.c', 'decide_create.c', 'decide_delete.c', 'decide_configs.c',
   'internal_topics.c', 'plan.c', 'sessions.c', 'decide_registration.c', 'decide_heartbeat.c',
   'decide_isr.c', 'decide_directories.c', 'decide_elections.c', 'decide_reassign.c',
-  include_directories: inc, pic: true, dependencies: [base, wire, batch])
+  include_directories: inc, pic: true, dependencies: [base, wire, batch, auth])
 meta = declare_dependency(link_with: meta_lib, include_directories: inc,
-  dependencies: [base, wire, batch])
+  dependencies: [base, wire, batch, auth])

@@ -7,6 +7,7 @@
 #include "batch/batch.h"
 #include "meta/image_private.h"
 #include "meta/kafka_only_records.h"
+#include "meta/security.h"
 #include "wire/messages.h"
 #include "wire/record.h"
 
@@ -42,6 +43,11 @@ static bool is_applied(int16_t type)
     case RW_PARTITION_CHANGE_RECORD:
     case RW_CONFIG_RECORD:
     case RW_REMOVE_TOPIC_RECORD:
+    case RW_ACCESS_CONTROL_ENTRY_RECORD:
+    case RW_REMOVE_ACCESS_CONTROL_ENTRY_RECORD:
+    case RW_USER_SCRAM_CREDENTIAL_RECORD:
+    case RW_REMOVE_USER_SCRAM_CREDENTIAL_RECORD:
+    case RW_CLIENT_QUOTA_RECORD:
     case RW_PRODUCER_IDS_RECORD:
         return true;
     default:
@@ -76,8 +82,9 @@ static int take_in(struct rw_meta *meta, int16_t type, struct rw_slice value,
     int rc = rw_meta_record_decode(value, arena, &r);
     if (rc)
         return rc;
-    return is_other_config(&r) ? rw_meta_keep(meta, type, value)
-                               : rw_meta_apply(meta, type, r.m, delta);
+    if (is_other_config(&r) || (type == RW_CLIENT_QUOTA_RECORD && !rw_meta_knows_quota(r.m)))
+        return rw_meta_keep(meta, type, value);
+    return rw_meta_apply(meta, type, r.m, delta);
 }
 
 static int hold_back(struct rw_meta *meta, struct rw_slice value)

@@ -1,6 +1,7 @@
 /* The image as the records that rebuild it, in an order that Apache Kafka reads too. */
 #include "meta/image_private.h"
 #include "meta/records.h"
+#include "meta/security.h"
 
 static bool knows_directories(const struct rw_meta_partition *p)
 {
@@ -149,7 +150,8 @@ int rw_meta_snapshot(const struct rw_meta *meta, struct rw_meta_records *list)
     struct rw_meta_topic **topics = rw_meta_topics(meta, list->arena, &n);
     if (n && !topics)
         return RW_E_NOMEM;
-    if (snapshot_features(meta, list) || snapshot_kept(meta, list))
+    if (snapshot_features(meta, list) || snapshot_kept(meta, list) ||
+        rw_meta_snapshot_security(meta, list))
         return RW_E_NOMEM;
     for (size_t i = 0; i < meta->n_brokers; i++)
         if (snapshot_broker(&meta->brokers[i], list))

@@ -3,6 +3,7 @@
  * Envelope (KIP-590). When it cannot answer, the connection is closed, and the asker tries again.
  */
 #include "broker/api/api.h"
+#include "broker/api/rights.h"
 #include "base/mem.h"
 #include "broker/connection/conn.h"
 #include "broker/controller/controller.h"
@@ -179,26 +180,26 @@ static void handle_describe_cluster(struct rw_request *req)
 
 /* In the order of their keys. */
 const struct rw_handler_row rw_controller_handlers[] = {
-    {RW_API_FETCH, handle_directly, false},
-    {RW_API_API_VERSIONS, rw_handle_api_versions, false},
-    {RW_API_CREATE_TOPICS, handle_directly, false},
-    {RW_API_DELETE_TOPICS, handle_directly, false},
-    {RW_API_ALTER_CONFIGS, handle_directly, false},
-    {RW_API_CREATE_PARTITIONS, handle_directly, false},
-    {RW_API_ELECT_LEADERS, handle_directly, false},
-    {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false},
-    {RW_API_ALTER_PARTITION_REASSIGNMENTS, handle_directly, false},
-    {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false},
-    {RW_API_DESCRIBE_QUORUM, handle_directly, false},
-    {RW_API_ALTER_PARTITION, handle_directly, false},
-    {RW_API_UPDATE_FEATURES, handle_directly, false},
-    {RW_API_ENVELOPE, handle_envelope, false},
-    {RW_API_FETCH_SNAPSHOT, handle_directly, false},
-    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false},
-    {RW_API_BROKER_REGISTRATION, handle_directly, false},
-    {RW_API_BROKER_HEARTBEAT, handle_heartbeat, false},
-    {RW_API_UNREGISTER_BROKER, handle_directly, false},
-    {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false},
-    {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false},
+    {RW_API_FETCH, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_API_VERSIONS, rw_handle_api_versions, false, rw_needs_nothing},
+    {RW_API_CREATE_TOPICS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_DELETE_TOPICS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_CREATE_PARTITIONS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ELECT_LEADERS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ALTER_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_DESCRIBE_QUORUM, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ALTER_PARTITION, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_UPDATE_FEATURES, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ENVELOPE, handle_envelope, false, rw_needs_cluster_action},
+    {RW_API_FETCH_SNAPSHOT, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false, rw_needs_cluster_action},
+    {RW_API_BROKER_REGISTRATION, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_BROKER_HEARTBEAT, handle_heartbeat, false, rw_needs_cluster_action},
+    {RW_API_UNREGISTER_BROKER, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false, rw_needs_cluster_action},
     {0},
 };

@@ -326,6 +326,8 @@ void rw_config_fill(struct rw_config *c)
             rw_config_store(&keys[i], rw_config_effective(c, &keys[i], &buf),
                             (char *)&c->broker + (keys[i].field - 1));
     rw_buf_deinit(&buf);
+    c->broker.access.has_authorizer =
+        rw_str_is(rw_str(c->broker.access.authorizer), RW_STANDARD_AUTHORIZER);
 }
 
 /* A value of its own is there, but it can not be: what it is compared with says nothing. */

@@ -144,6 +144,16 @@ struct rw_group_settings {
     const char *protocols, *assignors, *migration_policy;
 };
 
+#define RW_STANDARD_AUTHORIZER "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+/* access_keys.inc */
+struct rw_access_settings {
+    const char *authorizer, *super_users, *initial_users;
+    const char *search_user, *ingest_user, *syslog_user; /* NULL: the anonymous one */
+    bool has_authorizer, is_open_without_acl, are_metrics_open;
+    int32_t quota_windows, quota_window_s;
+};
+
 /* Strings live as long as the struct rw_config. -1 or INT64_MAX mean "none" as in Kafka. */
 struct rw_broker_config {
     int32_t node_id;
@@ -198,6 +208,7 @@ struct rw_broker_config {
     int64_t coordinator_ids_max;
     struct rw_group_settings groups;
     struct rw_share_settings share;
+    struct rw_access_settings access;
 
     int64_t request_bytes_max; /* socket.request.max.bytes */
     int64_t fetch_bytes_max;   /* fetch.max.bytes */

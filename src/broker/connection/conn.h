@@ -155,6 +155,10 @@ struct rw_conn {
 
     char client_id[48]; /* of the last request, cut; for diagnostics */
     struct rw_net_peer peer;
+    struct rw_principal principal;
+    struct {
+        uint64_t fetch, share_refusal; /* rw_access_changes() at those times; 0: never */
+    } rights_seen;
 };
 
 /* The connections of a shard (conn.c). */
@@ -210,6 +214,11 @@ static inline int rw_conn_listener(const struct rw_conn *c)
 static inline const struct rw_net_peer *rw_conn_peer(const struct rw_conn *c)
 {
     return &c->peer;
+}
+
+static inline const struct rw_principal *rw_conn_principal(const struct rw_conn *c)
+{
+    return &c->principal;
 }
 
 /* ---- between the files of a connection ---- */

@@ -169,8 +169,11 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     g->conn.is_over_limit =
         a->count > a->connections_max || from->count > a->connections_per_ip_max;
     g->conn.gone = gone;
+    memcpy(g->conn.principal.ip, take_sock->peer.ip, sizeof(g->conn.principal.ip));
     g->conn.msg.run = adopt;
-    rw_shard_send(a->broker->shards[a->next_shard], &g->conn.msg);
+    /* The controller works on shard 0, and only there are its ACLs and users known. */
+    const int shard = d->kind == RW_LISTENER_CONTROLLER ? 0 : a->next_shard;
+    rw_shard_send(a->broker->shards[shard], &g->conn.msg);
     a->next_shard = (a->next_shard + 1) % a->broker->n_shards;
     if (a->count == a->connections_max)
         rw_diag(a->broker->env->diag, RW_WARN, "listener",

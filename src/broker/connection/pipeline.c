@@ -140,6 +140,7 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     struct rw_request *req = &call->req;
     req->shard = c->shard;
     req->conn = c;
+    req->principal = rw_conn_principal(c);
     req->arrived_us = rw_shard_now_us(c->shard);
     call->chunk = rw_chunk_ref(c->in);
     call->frame_bytes = n;
@@ -162,7 +163,7 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
         call->done = true;
     } else {
         c->dispatching = true;
-        call->handler->handle(req);
+        c->shard->broker->service->admit(req, call->handler);
         c->dispatching = false;
         /* The call may be gone only through encode(), which does not run while dispatching. */
         call->parked = !call->done;

@@ -75,6 +75,8 @@ void rw_request_done(struct rw_request *req)
     struct rw_call *call = rw_call_of(req);
     struct rw_conn *c = req->conn;
     RW_ASSERT(!call->done);
+    if (req->review)
+        req->review(req);
     call->done = true;
     rw_list_remove(&call->patient);
     rw_memory_charge(c->memory, &call->charged, req->arena.used);

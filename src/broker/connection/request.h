@@ -12,6 +12,7 @@
  */
 #pragma once
 
+#include "auth/principal.h"
 #include "base/arena.h"
 #include "base/list.h"
 #include "log/log.h"
@@ -30,6 +31,7 @@ struct rw_request_range {
 struct rw_request {
     struct rw_shard *shard; /* the connection's shard: handler and rw_request_done() run there */
     struct rw_conn *conn;
+    const struct rw_principal *principal; /* whose rights count; outlives the request */
     const struct rw_api *api;
     struct rw_request_header header;
     struct rw_arena arena;
@@ -50,11 +52,16 @@ struct rw_request {
      * or later. Called at most once, when nobody should wait any more, while the peer still
      * listens. */
     void (*hurry)(struct rw_request *req);
+    /* api/rights.c's: rw_request_done() calls it first, for the last word on the answer. */
+    void (*review)(struct rw_request *req);
+    struct rw_admission *admission;
     struct rw_link link; /* the connection's queue, in request order */
     struct rw_request_range *ranges;
 };
 
 typedef void rw_handler(struct rw_request *req);
+/* Checks a request's rights before its handler sees it (api/rights.h). False: it is refused. */
+typedef bool rw_rights(struct rw_request *req);
 
 /* The answer is complete: `out` is encoded when its turn has come, and the request is freed then.
  * It may be gone when this returns. */
@@ -87,6 +94,9 @@ struct rw_handler_row {
     /* It counts the error codes of its answers itself, row by row as they come about
      * (rw_metric_error()); otherwise the pipeline looks for them in what is sent. */
     bool counts_errors;
+    rw_rights *needs; /* the last: a row without it does not compile */
 };
+/* Starts the handler, as far as rights and quotas allow. (api/rights.c) */
+void rw_api_admit(struct rw_request *req, const struct rw_handler_row *row);
 /* The tables are in api/table.c; broker/service.h hands them to the runtime. */
 extern const struct rw_handler_row rw_handlers[], rw_broker_handlers[], rw_controller_handlers[];

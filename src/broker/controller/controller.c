@@ -6,6 +6,7 @@
  * refused from then on; what was committed can still be fetched.
  */
 #include "broker/controller/controller_private.h"
+#include "broker/metadata/view.h"
 #include "broker/partition/partitions.h"
 #include "meta/replay.h"
 #include "wire/api.h"
@@ -212,6 +213,7 @@ void rw_controller_start(struct rw_shard *zero)
 {
     struct rw_controller *c = zero->broker->controller;
     c->shard = zero;
+    zero->view->controller_image = &c->image;
     c->poll_timer.fire = rw_polls_timer;
     rw_flusher_init(&c->flusher, zero, c->quorum.store.log, log_flushed);
     if (c->quorum.committed < rw_controller_log_end(c)) /* the epoch's first records */

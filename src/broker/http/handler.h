@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "auth/principal.h"
 #include "base/arena.h"
 #include "base/buf.h"
 #include "broker/http/request.h"
@@ -19,10 +20,11 @@ struct rw_http_call {
     struct rw_shard *shard;
     const struct rw_http_request *req;
     struct rw_net_peer peer;
-    struct rw_slice body;  /* as it was sent: Content-Encoding is the handler's business */
-    struct rw_arena arena; /* freed when the call ends */
-    struct rw_buf headers; /* further header lines of the answer, each with its CRLF */
-    void *state;           /* the handler's */
+    struct rw_principal principal; /* who has logged in; for broker/access/access.h */
+    struct rw_slice body;          /* as it was sent: Content-Encoding is the handler's business */
+    struct rw_arena arena;         /* freed when the call ends */
+    struct rw_buf headers;         /* further header lines of the answer, each with its CRLF */
+    void *state;                   /* the handler's */
     /* The peer has left or the broker stops: end the call soon. Called at most once. NULL: the
      * handler runs to its end. Set it before the handler returns. */
     void (*cancel)(struct rw_http_call *call);

@@ -97,6 +97,7 @@ static int replace_image(struct rw_view *v, struct rw_slice snapshot, struct rw_
         rw_meta_deinit(&new);
         return rc;
     }
+    new.security_changes += v->meta.security_changes + 1;
     rw_meta_deinit(&v->meta);
     v->meta = new;
     return RW_OK;

@@ -10,6 +10,8 @@ struct rw_view {
     int64_t offset;           /* the image has the metadata log below it */
     int64_t broker_epoch;     /* of this run's registration; -1 until the shard has started */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
+    /* On shard 0 of a controller: its own image, for rights while `meta` is not loaded. */
+    const struct rw_meta *controller_image;
     /* Auto-creations that were refused: when one was told last, and how many were not since. */
     int64_t refusals_from_us;
     uint64_t refusals_untold;

@@ -103,12 +103,17 @@ static void handle_produce(struct rw_request *req)
 }
 
 static const struct rw_handler_row handlers[] = {
-    {RW_API_API_VERSIONS, handle_api_versions, false},
-    {RW_API_METADATA, handle_metadata, false},
-    {RW_API_FETCH, handle_fetch, false},
-    {RW_API_PRODUCE, handle_produce, false},
+    {RW_API_API_VERSIONS, handle_api_versions, false, NULL},
+    {RW_API_METADATA, handle_metadata, false, NULL},
+    {RW_API_FETCH, handle_fetch, false, NULL},
+    {RW_API_PRODUCE, handle_produce, false, NULL},
     {0},
 };
+
+static void admit_all(struct rw_request *req, const struct rw_handler_row *row)
+{
+    row->handle(req);
+}
 
 static int service_open(struct rw_broker *b, struct rw_err *err)
 {
@@ -136,6 +141,7 @@ static void service_close(struct rw_broker *b, bool clean)
 }
 
 static const struct rw_service service = {.handlers = handlers,
+                                          .admit = admit_all,
                                           .open = service_open,
                                           .start = service_start,
                                           .stop = service_stop,

@@ -277,7 +277,7 @@ static void what_is_not_served_is_kept(void **state)
     assert_int_equal(replay_raw(r, 20, 0, "", 1), RW_OK); /* NoOp */
     for (int i = 0; i < 2; i++) {
         struct rw_meta_unserved s = rw_meta_unserved(&r->meta);
-        assert_int_equal(r->meta.n_kept, 4);
+        assert_int_equal(r->meta.n_kept, 2);
         assert_int_equal(s.acls, 1);
         assert_int_equal(s.users, 1);
         assert_int_equal(s.unknown, 1);

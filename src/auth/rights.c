@@ -1,0 +1,157 @@
+/* The decision: see rights.h. */
+#include "auth/rights.h"
+
+enum { PREFIX_BYTES = sizeof(RW_USER_PREFIX) - 1 };
+
+/* One question, and what the ACLs seen so far say to it. */
+struct inquiry {
+    struct rw_str user;
+    const uint8_t *ip;
+    enum rw_acl_operation operation;
+    bool has_acls;
+    const struct rw_acl *denies, *allows;
+};
+
+/* As rw_str_compare() with "User:" + user. */
+static int compare_with_user(struct rw_str principal, struct rw_str user)
+{
+    const int32_t n = principal.n < PREFIX_BYTES ? principal.n : PREFIX_BYTES;
+    const int order = rw_str_compare((struct rw_str){principal.p, n}, RW_STR_LIT(RW_USER_PREFIX));
+    return order ? order : rw_str_compare((struct rw_str){principal.p + n, principal.n - n}, user);
+}
+
+static bool is_super_user(const char *list, struct rw_str user)
+{
+    while (list && *list) {
+        list += strspn(list, "; \t");
+        struct rw_str one = {list, (int32_t)strcspn(list, ";")};
+        list += one.n;
+        while (one.n > 0 && (one.p[one.n - 1] == ' ' || one.p[one.n - 1] == '\t'))
+            one.n--;
+        if (compare_with_user(one, user) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Who may use a thing may see it. To deny the use does not hide it. */
+static bool covers(const struct rw_acl *acl, enum rw_acl_operation operation)
+{
+    if (acl->operation == RW_OP_ALL || acl->operation == (int)operation)
+        return true;
+    if (acl->permission != RW_ACL_ALLOW)
+        return false;
+    if (operation == RW_OP_DESCRIBE_CONFIGS)
+        return acl->operation == RW_OP_ALTER_CONFIGS;
+    return operation == RW_OP_DESCRIBE &&
+           (acl->operation == RW_OP_READ || acl->operation == RW_OP_WRITE ||
+            acl->operation == RW_OP_DELETE || acl->operation == RW_OP_ALTER);
+}
+
+static void hear_entries_of(struct inquiry *q, const struct rw_acl_list *list, struct rw_str user)
+{
+    size_t low = 0, high = list->n;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (compare_with_user(list->entries[middle]->acl.principal, user) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (; low < list->n && !compare_with_user(list->entries[low]->acl.principal, user); low++) {
+        const struct rw_acl_entry *e = list->entries[low];
+        if (!covers(&e->acl, q->operation) || memcmp(q->ip, e->hosts.first, 16) < 0 ||
+            memcmp(q->ip, e->hosts.last, 16) > 0)
+            continue;
+        if (e->acl.permission == RW_ACL_ALLOW)
+            q->allows = &e->acl;
+        else
+            q->denies = &e->acl;
+    }
+}
+
+static void hear_list(struct inquiry *q, const struct rw_acl_list *list)
+{
+    if (!list)
+        return;
+    q->has_acls = true;
+    hear_entries_of(q, list, RW_STR_LIT("*"));
+    hear_entries_of(q, list, q->user);
+}
+
+/* The ACLs that apply to this name and to all that begin with it. */
+static void hear_wider_lists(struct inquiry *q, const struct rw_acls *set, int resource,
+                             struct rw_str name)
+{
+    hear_list(q, rw_acls_of(set, resource, RW_ACL_LITERAL, RW_STR_LIT("*")));
+    for (size_t i = 0; i < set->n_lengths && set->lengths[i].length <= name.n; i++)
+        hear_list(q, rw_acls_of(set, resource, RW_ACL_PREFIXED,
+                                (struct rw_str){name.p, set->lengths[i].length}));
+}
+
+static struct inquiry inquire(const struct rw_principal *who, enum rw_acl_operation operation)
+{
+    return (struct inquiry){
+        .user = rw_str(rw_principal_name(who)), .ip = who->ip, .operation = operation};
+}
+
+struct rw_verdict rw_rights_decide(const struct rw_rules *rules, const struct rw_principal *who,
+                                   enum rw_acl_operation operation, enum rw_acl_resource resource,
+                                   struct rw_str name)
+{
+    struct inquiry q = inquire(who, operation);
+    if (who->is_broker || is_super_user(rules->super_users, q.user))
+        return (struct rw_verdict){true, RW_REASON_SUPER_USER, NULL};
+    if (!rules->acls)
+        return (struct rw_verdict){false, RW_REASON_NOT_LOADED, NULL};
+    hear_wider_lists(&q, rules->acls, resource, name);
+    hear_list(&q, rw_acls_of(rules->acls, resource, RW_ACL_LITERAL, name));
+    if (q.denies || q.allows)
+        return (struct rw_verdict){!q.denies, RW_REASON_ACL, q.denies ? q.denies : q.allows};
+    if (q.has_acls)
+        return (struct rw_verdict){false, RW_REASON_NOT_GIVEN, NULL};
+    return (struct rw_verdict){rules->is_open_without_acl, RW_REASON_NO_ACL, NULL};
+}
+
+bool rw_rights_on_any(const struct rw_rules *rules, const struct rw_principal *who,
+                      enum rw_acl_operation operation, enum rw_acl_resource resource)
+{
+    /* The empty name stands for those that only "*" applies to. */
+    if (rw_rights_decide(rules, who, operation, resource, RW_STR_LIT("")).is_allowed)
+        return true;
+    const struct rw_acl_list *list;
+    for (size_t at = 0; rules->acls && (list = rw_map_next(&rules->acls->lists, &at));) {
+        const struct rw_acl *first = &list->entries[0]->acl;
+        struct inquiry q = inquire(who, operation);
+        if (first->resource == (int)resource)
+            hear_list(&q, list);
+        if (q.allows)
+            hear_wider_lists(&q, rules->acls, resource, first->name);
+        if (q.allows && !q.denies)
+            return true;
+    }
+    return false;
+}
+
+void rw_verdict_print(const struct rw_verdict *v, struct rw_buf *out)
+{
+    switch (v->reason) {
+    case RW_REASON_SUPER_USER:
+        rw_buf_add_str(out, "super.users names this user");
+        break;
+    case RW_REASON_ACL:
+        rw_buf_add_str(out, "an ACL says: ");
+        rw_acl_print(v->acl, out);
+        break;
+    case RW_REASON_NO_ACL:
+        rw_buf_printf(out, "no ACL applies to it, and allow.everyone.if.no.acl.found is %s",
+                      v->is_allowed ? "true" : "false");
+        break;
+    case RW_REASON_NOT_GIVEN:
+        rw_buf_add_str(out, "it has ACLs, and none allows this to this user at this address");
+        break;
+    case RW_REASON_NOT_LOADED:
+        rw_buf_add_str(out, "the ACLs are not loaded yet, and super.users does not name this user");
+        break;
+    }
+}

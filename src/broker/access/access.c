@@ -1,0 +1,93 @@
+/* Asks auth/rights.h with this node's settings and ACLs, and tells the operator of refusals. */
+#include "broker/access/access.h"
+
+#include "broker/metrics/metrics.h"
+
+enum { TOLD_PER_SECOND = 10, NAME_BYTES_TOLD = 300 };
+
+static struct rw_rules rules_of(const struct rw_shard *s)
+{
+    const struct rw_access_settings *settings = &rw_config_broker(s->config)->access;
+    const struct rw_meta *image = rw_access_image(s);
+    return (struct rw_rules){image ? &image->acls : NULL, settings->super_users,
+                             settings->is_open_without_acl};
+}
+
+static bool may_tell_now(struct rw_shard *s)
+{
+    const int64_t now_us = rw_shard_now_us(s);
+    if (now_us - s->denials.from_us >= 1000000) {
+        s->denials.from_us = now_us;
+        s->denials.told = 0;
+    }
+    if (s->denials.told == TOLD_PER_SECOND) {
+        s->denials.untold++;
+        return false;
+    }
+    s->denials.told++;
+    return true;
+}
+
+static void tell_denial(struct rw_shard *s, const struct rw_principal *who,
+                        enum rw_acl_operation operation, enum rw_acl_resource resource,
+                        struct rw_str name, const struct rw_verdict *verdict)
+{
+    struct rw_buf address = {0}, what = {0}, why = {0};
+    rw_principal_print_address(who, &address);
+    rw_buf_add(&what, name.p, (size_t)(name.n < NAME_BYTES_TOLD ? name.n : NAME_BYTES_TOLD));
+    rw_verdict_print(verdict, &why);
+    rw_diag(s->env->diag, RW_INFO, "access", "denied", rw_kv_str("user", rw_principal_name(who)),
+            rw_kv_str("address", rw_buf_cstr(&address)),
+            rw_kv_str("operation", rw_acl_operation_name(operation)),
+            rw_kv_str("resource", rw_acl_resource_name(resource)),
+            rw_kv_str("name", rw_buf_cstr(&what)), rw_kv_str("why", rw_buf_cstr(&why)),
+            rw_kv_uint("not_logged_before", s->denials.untold));
+    s->denials.untold = 0;
+    rw_buf_deinit(&address);
+    rw_buf_deinit(&what);
+    rw_buf_deinit(&why);
+}
+
+bool rw_may(struct rw_shard *s, const struct rw_principal *who, enum rw_acl_operation operation,
+            enum rw_acl_resource resource, struct rw_str name)
+{
+    if (!rw_access_is_checked(s))
+        return true;
+    if (name.n < 0)
+        name = RW_STR_LIT("");
+    const struct rw_rules rules = rules_of(s);
+    const struct rw_verdict verdict = rw_rights_decide(&rules, who, operation, resource, name);
+    if (verdict.is_allowed)
+        return true;
+    rw_metric_add(s->metrics, RW_METRIC_ACCESS_DENIED, 1);
+    if (may_tell_now(s))
+        tell_denial(s, who, operation, resource, name, &verdict);
+    return false;
+}
+
+bool rw_may_quietly(const struct rw_shard *s, const struct rw_principal *who,
+                    enum rw_acl_operation operation, enum rw_acl_resource resource,
+                    struct rw_str name)
+{
+    if (!rw_access_is_checked(s))
+        return true;
+    const struct rw_rules rules = rules_of(s);
+    return rw_rights_decide(&rules, who, operation, resource, name).is_allowed;
+}
+
+bool rw_may_on_any(const struct rw_shard *s, const struct rw_principal *who,
+                   enum rw_acl_operation operation, enum rw_acl_resource resource)
+{
+    const struct rw_rules rules = rules_of(s);
+    return !rw_access_is_checked(s) || rw_rights_on_any(&rules, who, operation, resource);
+}
+
+int32_t rw_allowed_operations(const struct rw_shard *s, const struct rw_principal *who,
+                              enum rw_acl_resource resource, struct rw_str name)
+{
+    uint32_t bits = rw_acl_operations_of(resource);
+    for (enum rw_acl_operation op = RW_OP_READ; bits >> op; op++)
+        if (bits >> op & 1 && !rw_may_quietly(s, who, op, resource, name))
+            bits &= ~(1u << op);
+    return (int32_t)bits;
+}

@@ -1,0 +1,30 @@
+/* The keys of rights and quotas: rows of the table in table.c. */
+{"authorizer.class.name", RW_SCOPE_BROKER, RW_CONFIG_STRING, .fallback = "",
+ BROKER(access.authorizer),
+ .doc = "With " RW_STANDARD_AUTHORIZER ", everything needs a right that an ACL gives. Empty: "
+        "whoever gets in may do everything."},
+{"super.users", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.super_users),
+ .doc = "Users who need no ACL, as in User:admin;User:CN=node,O=shop. The nodes' own users belong "
+        "here."},
+{"allow.everyone.if.no.acl.found", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .fallback = "false",
+ BROKER(access.is_open_without_acl),
+ .doc = "Everybody may do everything with a resource that no ACL of anybody applies to."},
+{"rollway.initial.users", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD, BROKER(access.initial_users),
+ .doc = "SCRAM users that a new cluster begins with, as in "
+        "SCRAM-SHA-512=[name=admin,password=secret], separated by semicolons."},
+{"rollway.http.search.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.search_user),
+ .doc = "The user whose rights and quotas those have who send rollway.http.search.token. "
+        "Unset: ANONYMOUS."},
+{"rollway.http.ingest.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.ingest_user),
+ .doc = "The same for rollway.http.ingest.token."},
+{"rollway.syslog.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.syslog_user),
+ .doc = "The user as whom syslog messages are written. Unset: ANONYMOUS."},
+{"rollway.http.metrics.open", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .fallback = "false",
+ BROKER(access.are_metrics_open),
+ .doc = "With an authorizer, serve /metrics to everybody, not only to users who may describe the "
+        "cluster. They name all topics and groups."},
+{"quota.window.num", RW_SCOPE_BROKER, RW_CONFIG_INT, .fallback = "11", RANGE(1, INT32_MAX),
+ BROKER(access.quota_windows),
+ .doc = "An idle client may use its quota for this many windows, less one, at once."},
+{"quota.window.size.seconds", RW_SCOPE_BROKER, RW_CONFIG_INT, .fallback = "1", RANGE(1, INT32_MAX),
+ BROKER(access.quota_window_s), .doc = "Length of one of those windows."},
