@@ -1,28 +1,36 @@
 /*
- * Worker threads: one pool per class of job, each a queue, a mutex and a condition. A worker is
+ * Worker threads: one pool per class of job, each a queue and a mutex. A worker is
  * started when a job finds no idle one and the pool is not full; it stays until the end.
  *
- * A submission wakes a worker when there are at least as many waiting as jobs queued, so that two
- * quick ones do not count on the same worker.
+ * A submission wakes the worker that fell idle last. Its stack and its processor's caches are warm,
+ * and a series of single jobs stays with one thread.
  */
 #include "os/jobs.h"
 
 #include <pthread.h>
+#include <semaphore.h>
 #include "base/assert.h"
 #include "base/mem.h"
 #include "os/background.h"
 
 #define STACK_BYTES (1024u * 1024u)
 
+struct worker {
+    struct pool *pool;
+    pthread_t id;
+    sem_t woken;
+    struct worker *next_idle;
+};
+
 struct pool {
     pthread_mutex_t lock;
-    pthread_cond_t work;
     struct rw_link queue;
-    int idle, queued, running, max;
+    struct worker *idle;
+    int running, max;
     bool ending;
     int niceness;
     enum rw_os_restraint restraint;
-    pthread_t *ids;
+    struct worker *workers;
     const char *name;
 };
 
@@ -38,41 +46,49 @@ static void job_finished(struct rw_loop *loop, struct rw_post *p)
     job->done(job);
 }
 
+/* NULL: the pool ends. */
+static struct rw_job *wait_for_job(struct worker *w)
+{
+    struct pool *p = w->pool;
+    for (;;) {
+        pthread_mutex_lock(&p->lock);
+        struct rw_link *it = rw_list_pop(&p->queue);
+        const bool rests = !it && !p->ending;
+        if (rests) {
+            w->next_idle = p->idle;
+            p->idle = w;
+        }
+        pthread_mutex_unlock(&p->lock);
+        if (!rests)
+            return it ? RW_CONTAINER(it, struct rw_job, link) : NULL;
+        while (sem_wait(&w->woken) != 0)
+            continue; /* a signal */
+    }
+}
+
 static void *worker_thread(void *arg)
 {
-    struct pool *p = arg;
-    pthread_setname_np(pthread_self(), p->name);
-    rw_os_background_enter(p->restraint, p->niceness);
-    pthread_mutex_lock(&p->lock);
-    for (;;) {
-        struct rw_link *it = rw_list_pop(&p->queue);
-        if (it) {
-            struct rw_job *job = RW_CONTAINER(it, struct rw_job, link);
-            p->queued--;
-            pthread_mutex_unlock(&p->lock);
-            job->work(job);
-            rw_loop_post(job->loop, &job->post);
-            pthread_mutex_lock(&p->lock);
-        } else if (p->ending) {
-            break;
-        } else {
-            p->idle++;
-            pthread_cond_wait(&p->work, &p->lock);
-            p->idle--;
-        }
+    struct worker *w = arg;
+    pthread_setname_np(pthread_self(), w->pool->name);
+    rw_os_background_enter(w->pool->restraint, w->pool->niceness);
+    for (struct rw_job *job; (job = wait_for_job(w));) {
+        job->work(job);
+        rw_loop_post(job->loop, &job->post);
     }
-    pthread_mutex_unlock(&p->lock);
     return NULL;
 }
 
 /* With the lock held. False when the OS refuses a thread. */
 static bool start_worker(struct pool *p)
 {
+    struct worker *w = &p->workers[p->running];
     pthread_attr_t attr;
     if (pthread_attr_init(&attr))
         return false;
+    w->pool = p;
+    sem_init(&w->woken, 0, 0);
     pthread_attr_setstacksize(&attr, STACK_BYTES);
-    int rc = pthread_create(&p->ids[p->running], &attr, worker_thread, p);
+    int rc = pthread_create(&w->id, &attr, worker_thread, w);
     pthread_attr_destroy(&attr);
     if (rc == 0)
         p->running++;
@@ -87,14 +103,15 @@ static void submit(struct rw_jobs *j, enum rw_job_class class, struct rw_loop *l
     job->post.run = job_finished;
     pthread_mutex_lock(&p->lock);
     rw_list_push(&p->queue, &job->link);
-    p->queued++;
-    if (p->idle < p->queued && p->running < p->max)
+    struct worker *w = p->idle;
+    if (w)
+        p->idle = w->next_idle;
+    else if (p->running < p->max)
         start_worker(p); /* refused: the workers there are will come to it */
-    bool wake = p->idle > 0;
     pthread_mutex_unlock(&p->lock);
     /* Not under the lock: the first thing that the one who wakes up does is to take it. */
-    if (wake)
-        pthread_cond_signal(&p->work);
+    if (w)
+        sem_post(&w->woken);
 }
 
 static const struct rw_jobs_ops ops = {.submit = submit, .give_way = rw_os_background_yield};
@@ -103,14 +120,16 @@ static void pool_end(struct pool *p)
 {
     pthread_mutex_lock(&p->lock);
     p->ending = true;
-    pthread_cond_broadcast(&p->work);
+    for (; p->idle; p->idle = p->idle->next_idle)
+        sem_post(&p->idle->woken);
     pthread_mutex_unlock(&p->lock);
-    for (int i = 0; i < p->running; i++)
-        pthread_join(p->ids[i], NULL);
+    for (int i = 0; i < p->running; i++) {
+        pthread_join(p->workers[i].id, NULL);
+        sem_destroy(&p->workers[i].woken);
+    }
     RW_ASSERT(rw_list_empty(&p->queue));
-    pthread_cond_destroy(&p->work);
     pthread_mutex_destroy(&p->lock);
-    rw_free(p->ids);
+    rw_free(p->workers);
 }
 
 static int pool_begin(struct pool *p, const char *name, int max)
@@ -118,11 +137,10 @@ static int pool_begin(struct pool *p, const char *name, int max)
     p->name = name;
     p->max = max > 0 ? max : 1;
     rw_list_init(&p->queue);
-    p->ids = rw_alloc_array((size_t)p->max, sizeof(p->ids[0]));
-    if (!p->ids)
+    p->workers = rw_alloc_array((size_t)p->max, sizeof(p->workers[0]));
+    if (!p->workers)
         return RW_E_NOMEM;
     pthread_mutex_init(&p->lock, NULL);
-    pthread_cond_init(&p->work, NULL);
     /* The first worker exists from the start, so that submit() can not be left without one. */
     pthread_mutex_lock(&p->lock);
     bool started = start_worker(p);
