@@ -262,7 +262,9 @@ def idle() -> None:
 
     kafka = cluster_of("kafka")
     run.options.controller = run.options.brokers = "rollway"
-    ours = Cluster(combined=True, **KEYS)
+    ours = Cluster(start=False, combined=True)
+    ours.keys = {}  # the defaults
+    ours.start()
     time.sleep(2)
     results = {"Rollway": resident(ours), "Kafka": resident(kafka), "10 MB": [{"mb": 10.0}]}
     report("three idle nodes, the largest", "mb", results, "10 MB", "<=1")

@@ -135,12 +135,32 @@ static void fill_aborted(struct rw_fetch *f, struct rw_fetch_item *item)
     rw_txn_index_deinit(&item->aborted);
 }
 
+/* A few records cost less to copy than the two system calls that send them from their file: an
+ * answer for many partitions then leaves in one piece. Finding them has brought them into the
+ * page cache. False: they stay where they are. */
+static bool copy_records(struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    enum { RANGE_BYTES_MAX = 4 << 10, ARENA_BYTES_MAX = 64 << 10 };
+    struct rw_arena *arena = &f->fan.req->arena;
+    const size_t n = item->range.n;
+    size_t got = 0;
+    if (n > RANGE_BYTES_MAX || arena->used > ARENA_BYTES_MAX)
+        return false;
+    uint8_t *bytes = rw_arena_alloc(arena, n);
+    if (!bytes || rw_file_read_at(item->range.file, item->range.at, bytes, n, &got) || got < n)
+        return false;
+    item->row->records = (struct rw_wire_records){.p = bytes, .n = n};
+    rw_log_range_release(&item->range);
+    item->range = (struct rw_log_range){0};
+    return true;
+}
+
 static void fill_records(struct rw_fetch *f, struct rw_fetch_item *item)
 {
     if (f->committed)
         fill_aborted(f, item);
     size_t n = item->range.n;
-    if (n == 0)
+    if (n == 0 || copy_records(f, item))
         return;
     void *ext = rw_request_add_range(f->fan.req, &item->range, n <= item->warm);
     item->range = (struct rw_log_range){0};

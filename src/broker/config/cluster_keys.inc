@@ -30,8 +30,9 @@
  RANGE(0, INT32_MAX), BROKER(replica_fetch_wait_ms),
  .doc = "How long a follower's fetch waits for records."},
 {"replica.fetch.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_BYTES,
- .fallback = "1048576", RANGE(0, INT32_MAX), BROKER(replica_fetch_bytes),
- .doc = "Bytes that a follower asks for in each partition; a larger batch comes all the same."},
+ .fallback = "8388608", RANGE(0, INT32_MAX), BROKER(replica_fetch_bytes),
+ .doc = "Bytes that a follower asks for in each partition; a larger batch comes all the same. "
+        "Apache Kafka has 1048576; here all of one fetch share a sync."},
 {"replica.fetch.response.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_BYTES,
  .fallback = "10485760", RANGE(0, INT32_MAX), BROKER(replica_fetch_response_bytes),
  .doc = "Bytes that a follower asks for in one fetch."},

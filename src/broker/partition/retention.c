@@ -122,21 +122,22 @@ void rw_retain_woken(struct rw_partition *p)
         rw_overdue_end(p);
 }
 
-static void retain_resting(struct rw_partition *p)
+static void retain_resting(struct rw_partition *p, int64_t now_ms)
 {
     struct rw_partitions *ps = p->shard->partitions;
     if (p->files.state == RW_FILES_CLOSED && rw_list_empty(&p->link) &&
-        rw_log_summary_is_due(&p->summary, &p->config.log, rw_shard_wall_ms(p->shard)))
+        rw_log_summary_is_due(&p->summary, &p->config.log, now_ms))
         rw_list_push(&ps->overdue, &p->link);
 }
 
 void rw_retention_now(struct rw_partitions *ps)
 {
     struct rw_partition *p;
+    const int64_t now_ms = rw_shard_wall_ms(ps->shard);
     size_t at = 0;
     while ((p = rw_partitions_next(ps->shard, &at)))
         if (rw_partition_is_resting(p))
-            retain_resting(p);
+            retain_resting(p, now_ms);
         else
             (void)retain(p);
     wake_overdue(ps);
