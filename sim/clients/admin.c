@@ -140,13 +140,13 @@ static void reassign_partition(struct rw_sim_client *c)
         brokers[k] = i + 1;
     }
     const enum rw_sim_topic topic =
-        rw_sim_chance(30) ? RW_SIM_MIXED : (enum rw_sim_topic)rw_sim_below(RW_SIM_TOPICS);
+        rw_sim_chance(50) ? RW_SIM_MIXED : (enum rw_sim_topic)rw_sim_below(RW_SIM_TOPICS);
     const int32_t partition = rw_sim_chance(70) ? 0 : rw_sim_topics[topic].n_partitions - 1;
     const int32_t most = rw_sim_plan.replicas;
     const int32_t n = rw_sim_chance(15) ? -1 : most - (rw_sim_chance(50) && most > 2);
     move_partition(c, topic, partition, brokers, n);
     if (n < most && rw_sim_chance(50)) {
-        rw_sim_sleep(c, rw_sim_spread(RW_SIM_MS, 100 * RW_SIM_MS));
+        rw_sim_sleep(c, rw_sim_spread(5 * RW_SIM_MS, 100 * RW_SIM_MS));
         move_partition(c, topic, partition, brokers, most);
     }
 }

@@ -2,8 +2,8 @@
 #include "sim/cluster/ambush.h"
 
 #include "base/assert.h"
+#include "sim/checks/history.h"
 #include "sim/cluster/faults.h"
-#include "sim/plan.h"
 #include "sim/world/net.h"
 #include "wire/api.h"
 #include "wire/messages.h"
@@ -12,28 +12,33 @@ static const struct prey {
     int16_t api_key;
     uint16_t port;
     unsigned percent;
-    bool of_one_node;
+    bool of_one_leader;
 } preys[] = {
     {RW_API_ALTER_PARTITION, RW_SIM_CONTROLLER_PORT, 50, false},
     {RW_API_ALTER_PARTITION, RW_SIM_CONTROLLER_PORT, 80, false},
     {RW_API_BROKER_REGISTRATION, RW_SIM_CONTROLLER_PORT, 40, false},
     {RW_API_BROKER_HEARTBEAT, RW_SIM_CONTROLLER_PORT, 10, false},
-    {RW_API_FETCH, RW_SIM_CONTROLLER_PORT, 70, true}, /* it sees many changes at once */
+    {RW_API_FETCH, RW_SIM_CONTROLLER_PORT, 90, true}, /* it sees many changes at once */
     {RW_API_FETCH, RW_SIM_PORT, 3, false},
     {RW_API_WRITE_TXN_MARKERS, RW_SIM_PORT, 30, false},
 };
 
 static struct {
     const struct prey *prey;
-    int node;
     void (*held)(int from, int to, int64_t for_us);
 } ambush;
+
+static bool leads_busy_partition(int node)
+{
+    const struct rw_sim_history *h = rw_sim_history_find(RW_SIM_MIXED, 0);
+    return h && h->state.leader == node;
+}
 
 /* A frame has its size, and then its kind. */
 static bool is_prey(int from, uint16_t port, struct rw_slice bytes)
 {
     const struct prey *p = ambush.prey;
-    return from <= rw_sim_plan.n_nodes && (!p->of_one_node || from == ambush.node) &&
+    return from <= rw_sim_plan.n_nodes && (!p->of_one_leader || leads_busy_partition(from)) &&
            port == p->port && bytes.n >= 6 && (bytes.p[4] << 8 | bytes.p[5]) == p->api_key;
 }
 
@@ -60,7 +65,6 @@ static struct rw_sim_mishap waylay(int from, int to, uint16_t port, struct rw_sl
 void rw_sim_ambush_begin(void (*held)(int from, int to, int64_t for_us))
 {
     ambush.prey = &preys[rw_sim_below(RW_COUNT(preys))];
-    ambush.node = 1 + rw_sim_below(rw_sim_plan.n_brokers);
     ambush.held = held;
     rw_sim_weather()->waylay = rw_sim_chance(65) ? waylay : NULL;
 }

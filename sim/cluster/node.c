@@ -50,6 +50,7 @@ static void end_process(struct rw_sim_node *n, bool lost_power, bool must_be_tid
                  n->id, sockets, files, blocks);
     memset(n->shards, 0, sizeof(n->shards));
     n->is_ready = false;
+    n->has_ended_in_start |= !n->has_served;
     rw_sim_event_cancel(&n->exit);
     int64_t most_us = 3 * RW_SIM_MS * rw_sim_plan.session_ms;
     if (!stay_down)
@@ -121,9 +122,12 @@ void rw_sim_node_stop(struct rw_sim_node *n)
 static void server_opened(void *arg, int code, const struct rw_err *err)
 {
     struct rw_sim_node *n = arg;
-    RW_SIM_CHECK(code == RW_OK || n->was_starved, "the server cannot start: %s", err->text);
+    /* As in Kafka, a registration that is late by more than a session displaces a silent broker. */
+    const bool is_displaced = code == RW_E_FENCED && n->has_ended_in_start;
+    RW_SIM_CHECK(code == RW_OK || n->was_starved || is_displaced, "the server cannot start: %s", err->text);
     rw_sim_tell("%s", code ? err->text : "is ready");
     n->is_ready = !n->is_stopping;
+    n->has_served |= code == RW_OK;
     if (code)
         rw_sim_node_stop(n);
 }
@@ -175,7 +179,7 @@ static void start_process(struct rw_sim_event *e)
     youngest = n->id;
     memset(n->images_seen, 0, sizeof(n->images_seen));
     n->server = NULL;
-    n->is_stopping = false;
+    n->is_stopping = n->has_served = false;
     n->was_starved = n->is_starved;
     n->step.run = make_server;
     rw_sim_event_in(&n->step, 0);
