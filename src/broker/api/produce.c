@@ -402,7 +402,7 @@ static void produce_refused_by_coordinator(struct rw_txn_held *h, int16_t error)
 static void produce_append_finished(struct rw_partition_append *a)
 {
     struct produce_item *item = RW_CONTAINER(a, struct produce_item, in);
-    struct rw_partition *p = item->base.partition;
+    struct rw_partition *p = a->written_by;
     const struct rw_append_info *info = &a->append.info;
     if (a->append.code == RW_E_AGAIN && a->append.args.txn_verify) {
         item->held.append = a;

@@ -84,6 +84,7 @@ static void write_some(struct rw_partition *p)
     for (size_t i = 0; i < n; i++) {
         struct rw_partition_append *a =
             RW_CONTAINER(appends[i], struct rw_partition_append, append);
+        a->written_by = p;
         a->done(a);
     }
 }

@@ -203,6 +203,8 @@ bool rw_partition_is_late_epoch(const struct rw_partition *p, int32_t epoch);
 struct rw_partition_append {
     struct rw_link link;
     struct rw_append append;
+    /* For done(). A batch that was held may have gone to a later replica of its partition. */
+    struct rw_partition *written_by;
     void (*done)(struct rw_partition_append *a);
 };
 
