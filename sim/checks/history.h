@@ -30,8 +30,8 @@ struct rw_sim_entry {
 /* What was last seen of a replica. (replicas.c) */
 struct rw_sim_replica {
     int incarnation;
-    int32_t led_epoch;
-    int64_t compared; /* its log is as the history's below this */
+    int32_t led_epoch, leader_epoch; /* the latest that it has led in, and that it has known */
+    int64_t compared;                /* its log is as the history's below this */
     int64_t durable;
     int64_t proposed_epoch; /* the highest broker epoch with which a leader wanted it in sync */
     int32_t states_seen[RW_SIM_SHARDS]; /* by its node's shards: partition epoch + 1 */

@@ -194,6 +194,9 @@ static void check_follower(struct rw_sim_history *h, const struct rw_part *p,
         h->replicas[f->id].proposed_epoch = f->proposed_epoch;
     if (f->proposed && p->isr.partition_epoch < RW_SIM_EPOCHS)
         h->proposed[p->isr.partition_epoch] |= (uint8_t)(1u << f->id);
+    RW_SIM_CHECK(f->end < 0 || h->replicas[f->id].leader_epoch >= p->leader_epoch,
+                 "not in sync: the leader of %s counts on %d, which has not been in its epoch %d",
+                 h->name, f->id, p->leader_epoch);
     const bool is_outdated = h->state.leader_epoch == p->leader_epoch &&
                              h->state.partition_epoch > p->isr.partition_epoch;
     RW_SIM_CHECK(!is_outdated || !(h->state.isr >> f->id & 1) || f->in_sync || f->proposed,
@@ -262,6 +265,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         seen->compared = 0;
     }
     seen->durable = part->durable;
+    if (part->leader_epoch > seen->leader_epoch)
+        seen->leader_epoch = part->leader_epoch;
     seen->compared = least(seen->compared, part->high_watermark);
     RW_SIM_CHECK(part->start == 0 || h->topic == RW_SIM_TRIMMED ||
                      rw_sim_topics[h->topic].is_compacted,

@@ -124,7 +124,8 @@ static void server_opened(void *arg, int code, const struct rw_err *err)
     struct rw_sim_node *n = arg;
     /* As in Kafka, a registration that is late by more than a session displaces a silent broker. */
     const bool is_displaced = code == RW_E_FENCED && n->has_ended_in_start;
-    RW_SIM_CHECK(code == RW_OK || n->was_starved || is_displaced, "the server cannot start: %s", err->text);
+    RW_SIM_CHECK(code == RW_OK || n->was_starved || is_displaced, "the server cannot start: %s",
+                 err->text);
     rw_sim_tell("%s", code ? err->text : "is ready");
     n->is_ready = !n->is_stopping;
     n->has_served |= code == RW_OK;

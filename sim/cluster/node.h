@@ -22,7 +22,7 @@ struct rw_sim_node {
     int incarnation;
     int64_t images_seen[RW_SIM_SHARDS]; /* by the checks: offsets in the metadata log */
     bool is_ready, is_stopping, has_served;
-    bool has_ended_in_start; /* an earlier process did, whose registration may be on its way */
+    bool has_ended_in_start;      /* an earlier process did, whose registration may be on its way */
     bool dies_by_power;           /* when its disk cuts it off */
     bool is_starved, was_starved; /* its disk is full; it was since the process began */
 };

@@ -1,7 +1,11 @@
 /* Each block begins with its link. The linker's names for the two sides of --wrap are labels. */
 #include "sim/world/heap.h"
 
+#include <malloc.h>
 #include <string.h>
+
+/* Of a block that is freed: who still reads it must not find what was there. */
+#define SPOILED_BYTES_MAX 2048
 
 void *system_malloc(size_t size) __asm__("__real_malloc");
 void *system_realloc(void *p, size_t size) __asm__("__real_realloc");
@@ -80,5 +84,7 @@ void owned_free(void *p)
         return;
     struct rw_link *block = (struct rw_link *)p - 1;
     rw_list_remove(block);
+    const size_t size = malloc_usable_size(block);
+    memset(block, 0xa5, size < SPOILED_BYTES_MAX ? size : SPOILED_BYTES_MAX);
     system_free(block);
 }
