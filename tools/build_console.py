@@ -22,7 +22,7 @@ STEPS = (
 
 
 def sources_of(source: Path) -> list[Path]:
-    paths = [*source.iterdir(), *source.glob("src/*")]
+    paths = [*source.iterdir(), *source.glob("src/**/*")]
     return sorted(p for p in paths if p.is_file() and p.name not in IGNORED)
 
 

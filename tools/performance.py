@@ -74,7 +74,7 @@ def groups(results: list[Result]) -> Iterator[Row]:
 
 def compaction(results: list[Result]) -> Iterator[Row]:
     ours, kafka = ([r for r in results if r["subject"] == name] for name in ("rollway", "kafka"))
-    figures: list[tuple[str, str, Callable[[Result], float]]] = [
+    figures: list[tuple[str, str, Callable[[Result], Any]]] = [
         ("compacting", "MB/s", lambda r: r["mb_per_s"]),
         ("memory meanwhile", "MiB", lambda r: r["memory_before_mib"] + r["more_memory_mib"]),
         ("a producer's p99 meanwhile", "µs",

@@ -1,139 +1,16 @@
+// The frame: navigation, and the page that the address names.
 import { render } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { Detail } from "./detail";
-import { Facets, useFields } from "./facets";
-import { Groups } from "./groups";
-import { Help, NoRecords, showHelp } from "./help";
-import { Histogram } from "./histogram";
-import { type AddFilter, highlighter, split, withFilter } from "./query";
-import { stopSearches, useResults } from "./results";
-import { Rows } from "./rows";
-import { SearchBar, toggledLive } from "./search-bar";
-import { Failure, Status } from "./status";
 import "./style.css";
-import {
-  boundsOf,
-  hasOwnTime,
-  type Navigate,
-  type Period,
-  periodOf,
-  rangeOf,
-  useView,
-  type View,
-} from "./view";
-
-const LIVE_COUNTS_MS = 5000;
-
-const focus = (id: string) => document.getElementById(id)?.focus();
-
-function closeRecord(go: Navigate) {
-  go({ at: "" });
-  focus("rows");
-}
-
-function useShortcuts(view: View, { from, to }: Period, go: Navigate) {
-  const half = (to - from) / 2;
-  const move = (start: number, end: number) => () =>
-    from && go({ range: rangeOf(from + start, to + end), live: "" });
-  const actions: Record<string, () => unknown> = {
-    "/": () => focus("query"),
-    "?": showHelp,
-    "[": move(-half, -half),
-    "]": move(half, half),
-    z: move(-half, half),
-    t: () => go(toggledLive(view)),
-    j: () => focus("rows"),
-    k: () => focus("rows"),
-    Escape: () => {
-      if (!view.at) stopSearches();
-      closeRecord(go);
-    },
-  };
-  useLayoutEffect(() => {
-    document.onkeydown = (event) => {
-      const busy = (event.target as Element).closest(
-        event.key === "Escape" ? "dialog" : "dialog, input, select",
-      );
-      const action = actions[event.key];
-      if (!action || busy || event.ctrlKey || event.metaKey) return;
-      event.preventDefault();
-      action();
-    };
-  });
-}
-
-/** The time for the histogram and the facets, which moves on while the page follows. */
-function useNow(started: number, live: string) {
-  const [now, setNow] = useState(0);
-  useEffect(() => {
-    const timer = live
-      ? setInterval(() => document.hidden || setNow(Date.now()), LIVE_COUNTS_MS)
-      : undefined;
-    return () => clearInterval(timer);
-  }, [live]);
-  return Math.max(now, started);
-}
+import "./search/search.css";
+import { SearchPage } from "./search/page";
 
 function App() {
-  const [view, go] = useView();
-  const [submits, setSubmits] = useState(0);
-  const started = useMemo(Date.now, [view.q, view.range, view.live, submits]);
-  const now = useNow(started, view.live);
-  const period = periodOf(view, now);
-  const [filters, pipes] = split(view.q);
-  const params = { query: `${filters} ${pipes}`, ...boundsOf(view, periodOf(view, started)) };
-  const scope = { query: filters, ...boundsOf(view, period) };
-  const results = useResults(
-    { ...params, limit: view.limit, progress: "1", [view.live ? "follow" : "explain"]: "1" },
-    started,
-  );
-  const fields = useFields(scope, now);
-  const isEmpty = results.state === "done" && !results.rows.length && !results.groups.length;
-  const isRefused = results.state === "failed" && !results.rows.length;
-  useShortcuts(view, period, go);
-  useEffect(() => void (document.title = view.q ? `${view.q} - Rollway` : "Rollway"), [view.q]);
-
-  const filter: AddFilter = (...term) => go({ q: withFilter(view.q, ...term) });
-  const showRecords: AddFilter = (...term) => go({ q: withFilter(filters, ...term) });
-  const search: Navigate = (change) => {
-    go(change);
-    setSubmits(submits + 1);
-  };
   return (
     <>
-      <header class="top">
-        <h1>Rollway</h1>
-        <SearchBar view={view} period={period} fields={fields} search={search} />
-        <button class="wide" aria-label="Help" onClick={showHelp}>
-          ?
-        </button>
+      <header class="frame">
+        <span class="brand">Rollway</span>
       </header>
-      <main>
-        {results.state === "failed" && <Failure error={results.error} query={params.query} />}
-        {!isRefused && <Histogram scope={scope} period={period} view={view} go={go} />}
-        {!isRefused && (
-          <Status results={results} params={params} period={period} view={view} go={go} />
-        )}
-        {results.rows.length > 0 && <Rows key={started} results={results} view={view} go={go} />}
-        {results.groups.length > 0 && (
-          <Groups groups={results.groups} utc={view.utc} show={showRecords} />
-        )}
-        {isEmpty && (
-          <NoRecords
-            widen={period.from && !hasOwnTime(view) ? () => go({ range: "all" }) : undefined}
-          />
-        )}
-      </main>
-      {view.at && (
-        <Detail
-          id={view.at}
-          hits={highlighter(view.q)}
-          filter={filter}
-          close={() => closeRecord(go)}
-        />
-      )}
-      <Facets names={isRefused ? [] : [...fields.keys()]} scope={scope} run={now} filter={filter} />
-      <Help />
+      <SearchPage />
     </>
   );
 }

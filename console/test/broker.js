@@ -19,6 +19,7 @@ export class Broker {
     const settings = [
       `listeners=PLAINTEXT://127.0.0.1:${freePort()}`,
       `rollway.http.listen=${this.address}`,
+      "log.retention.ms=-1",
     ];
     const args = ["dev", "--data", this.data, ...settings.flatMap((setting) => ["--set", setting])];
     this.process = spawn(process.env.RW_BIN, args, { stdio: "ignore" });
@@ -35,7 +36,7 @@ export class Broker {
   }
 
   async remove() {
-    await this.stop("SIGKILL");
+    if (this.process) await this.stop("SIGKILL");
     rmSync(this.data, { recursive: true });
   }
 

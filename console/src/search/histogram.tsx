@@ -1,16 +1,15 @@
 // Matches over time, stacked by level. Dragging or a click zooms in.
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import "uplot/dist/uPlot.min.css";
+import { colourOf, DAY_MS, frameFor, keepFitted } from "../ui/chart";
+import { formatTime } from "../ui/format";
 import type { Group, Params } from "./api";
 import { useResults } from "./results";
-import { formatTime, type Navigate, type Period, rangeOf, type View } from "./view";
+import { type Navigate, type Period, rangeOf, type View } from "./view";
 
 const LEVELS = ["unknown", "trace", "debug", "info", "warn", "error", "critical", "fatal"];
 const STEPS_S = [0.001, 0.01, 0.1, 1, 5, 10, 30, 60, 300, 900, 3600, 10800, 21600, 86400];
 const BARS_MAX = 130;
-const HEIGHT = 130;
-const DAY_MS = 86400000;
 
 function stepOf({ from, to }: Period) {
   const least = (to - from) / BARS_MAX;
@@ -33,47 +32,17 @@ function stack(groups: Group[], { from, to }: Period, step: number): uPlot.Align
 }
 
 function optionsFor(box: HTMLElement, utc: string, step: number): uPlot.Options {
-  const colour = (name: string) => () => getComputedStyle(box).getPropertyValue(`--${name}`);
-  const axis = {
-    stroke: colour("dim"),
-    font: "11px system-ui, sans-serif",
-    ticks: { show: false },
-  };
-  const tick = (ms: number, gap: number) =>
-    formatTime(ms, utc).slice(
-      step >= 3600000 ? 5 : 11,
-      gap >= DAY_MS ? 10 : gap >= 60000 ? 16 : gap >= 1000 ? 19 : 23,
-    );
   return {
-    width: box.clientWidth,
-    height: HEIGHT,
-    ms: 1,
-    legend: { show: false },
-    tzDate: (ms) => (utc ? uPlot.tzDate(new Date(ms), "Etc/UTC") : new Date(ms)),
+    ...frameFor(box, utc),
     cursor: { y: false, points: { show: false }, drag: { setScale: false, dist: 4 } },
     scales: {
       x: { range: (_, min, max) => [min - step / 2, max + step / 2] },
       y: { range: (_, __, max) => [0, Math.max(max, 4)] },
     },
-    axes: [
-      {
-        ...axis,
-        size: 24,
-        space: 90,
-        grid: { show: false },
-        values: (_, at, __, ___, gap) => at.map((ms) => tick(ms, gap)),
-      },
-      {
-        ...axis,
-        size: 48,
-        grid: { stroke: colour("border"), width: 1 },
-        values: (_, at) => at.map((n) => n.toLocaleString(undefined, { notation: "compact" })),
-      },
-    ],
     series: [
       {},
       ...LEVELS.map((level) => ({
-        fill: colour(level),
+        fill: colourOf(box, level),
         width: 0,
         points: { show: false },
         paths: uPlot.paths.bars?.({ size: [0.8] }),
@@ -89,14 +58,17 @@ interface Props {
   go: Navigate;
 }
 
-/** "All time" begins with the oldest match. */
+/** "All time" reaches from the oldest match to the newest. */
 function useCounts({ scope, period: { from, to } }: Props) {
-  const oldest = useResults(from ? undefined : { ...scope, order: "oldest", limit: "1" }, to)
-    .rows[0];
-  const period = { from: from || Math.min(Date.parse(oldest?.time ?? "") || to, to - 60000), to };
+  const useEnd = (order: string) => {
+    const { rows } = useResults(from ? undefined : { ...scope, order, limit: "1" }, to);
+    return rows[0] ? Date.parse(rows[0].time) : to;
+  };
+  const [oldest, newest] = [useEnd("oldest"), useEnd("newest")];
+  const period = from ? { from, to } : { from: Math.min(oldest, newest - 60000), to: newest };
   const step = stepOf(period);
   const query = `${scope.query} | count by (_time:${step}ms, level)`;
-  const start = new Date(period.from).toISOString();
+  const start = new Date(Math.max(0, period.from)).toISOString();
   return { ...useResults({ ...scope, start, query }, to), period, step };
 }
 
@@ -131,14 +103,7 @@ export function Histogram(props: Props) {
       if (middle && !plot.select.width)
         go({ range: rangeOf(middle - step / 2, middle + step / 2), live: "" });
     };
-    const resize = new ResizeObserver(() =>
-      plot.setSize({ width: element.clientWidth, height: HEIGHT }),
-    );
-    resize.observe(element);
-    return () => {
-      resize.disconnect();
-      plot.destroy();
-    };
+    return keepFitted(plot, element);
   }, [groups, groups.length, view.utc]);
 
   return (

@@ -1,15 +1,12 @@
-// The page as the real binary serves it, in Chromium. script/console runs this.
-// SCREENSHOTS=FOLDER keeps a picture of each state that is checked for accessibility.
+// The Search page, on one broker.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { gzipSync } from "node:zlib";
-import axe from "axe-core";
-import { chromium } from "playwright-core";
 import { Broker } from "./broker.js";
+import { audit, button, MARKUP, Suite } from "./frame.js";
 
-const MARKUP = '<img src=x onerror="document.title=1"><b>bold</b>';
 const AWKWARD = 'a" OR * | count \\';
 const EVENTS = [
   ["error", "payments", "upstream timeout while charging card"],
@@ -20,14 +17,23 @@ const EVENTS = [
 ];
 
 const broker = new Broker();
-const tests = [];
-const test = (name, body) => tests.push({ name, body });
+export const suite = new Suite(
+  async () => {
+    await broker.start();
+    await broker.send(
+      "shop",
+      Array.from({ length: 3000 }, (_, i) => shopLine(i)),
+    );
+  },
+  () => broker.remove(),
+);
+const { test } = suite;
 const numbered = (from, to) => Array.from({ length: to - from }, (_, i) => `line ${from + i}`);
-const open = (page, view) => page.goto(`${broker.url}?${new URLSearchParams(view)}`);
+const open = (page, view) =>
+  page.goto(`${broker.url}?${new URLSearchParams({ page: "search", ...view })}`);
 const status = (page, text) => page.getByRole("status").filter({ hasText: text }).waitFor();
 const matches = (page, text) =>
   page.locator("figcaption").getByText(text, { exact: true }).waitFor();
-const button = (page, name) => page.getByRole("button", { name });
 
 function shopLine(i) {
   const [level, service, msg] = EVENTS[(i * 7) % 10];
@@ -43,24 +49,13 @@ function shopLine(i) {
   });
 }
 
-async function audit(page, name) {
-  await page.evaluate(axe.source);
-  const { violations } = await page.evaluate(() => window.axe.run());
-  if (process.env.SCREENSHOTS)
-    await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` });
-  assert.deepEqual(
-    violations.map((v) => `${name}: ${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`),
-    [],
-  );
-}
-
-test("the full page is embedded, below 120 KB gzipped", async () => {
+test("the full page is embedded, below 150 KB gzipped", async () => {
   const files = await Promise.all(
     ["app.js", "app.css"].map(async (name) => (await fetch(broker.url + name)).text()),
   );
   const size = gzipSync(files.join("")).length;
   console.log(`# ${size} bytes gzipped`);
-  assert.ok(files[0].length > 0 && size < 119000);
+  assert.ok(files[0].length > 0 && size < 150000);
 });
 
 test("search, with hits marked; a mistake is explained; back returns", async (page) => {
@@ -235,6 +230,58 @@ test("groups as a table, and as a download", async (page) => {
   await matches(page, "2,100 matches");
 });
 
+test("fields as columns, a record as JSON, statistics as lines", async (page) => {
+  await broker.send("shaped", ['{"msg":"paid","id":9007199254740993,"cart":{"n":[1]},"x":{}}']);
+  await open(page, { q: "topic:shaped" });
+  await page.locator(".row").click();
+  await button(page, "Show id as a column").click();
+  await button(page, "JSON").click();
+  await page.reload();
+  await page.locator(".cell", { hasText: "9007199254740993" }).waitFor();
+  assert.equal(
+    await page.locator(".detail pre").textContent(),
+    '{\n  "msg": "paid",\n  "id": 9007199254740993,\n  "cart": {\n    "n": [\n      1\n    ]\n  },' +
+      '\n  "x": {}\n}',
+  );
+  await audit(page, "columns");
+  await open(page, { q: "topic:shop | stats by (_time:1m, service) avg(took)", range: "all" });
+  await page.locator(".lines canvas").waitFor();
+  assert.equal(await page.locator(".lines .key").count(), 4);
+  await audit(page, "stats");
+});
+
+test(
+  "all time fits the data; a typed time is in the zone that is shown",
+  async (page) => {
+    const days = ["2024-01-15T03:00:00Z", "2024-07-15T02:00:00Z", "2024-07-15T22:00:00Z"];
+    await broker.send(
+      "old",
+      days.map((time) => JSON.stringify({ time, msg: time })),
+    );
+    await open(page, { q: "topic:old", range: "all" });
+    await page.getByText("2024-01-14 22:00:00 to 2024-07-15 18:00:00").waitFor();
+    await matches(page, "3 matches");
+    await page.locator(".row").last().click();
+    assert.match(await page.locator(".row").last().innerText(), /2024-01-14 22:00:00/);
+    await audit(page, "all-time");
+    for (const [typed, meant, found] of [
+      ["2024-01-14 22:00", "2024-01-14 22:00-05:00", [days[0]]],
+      ["2024-07-14 OR nothing", "2024-07-14-04:00 OR nothing", [days[1]]],
+      ["[2024-01-15, 2024-07-15T03:00Z)", "[2024-01-15-05:00, 2024-07-15T03:00Z)", [days[1]]],
+      ["2024-07-15 22:00 UTC", "2024-07-15 22:00 UTC", [days[2]]],
+      ["2024-01-14-05:00", "2024-01-14-05:00", [days[0]]],
+    ]) {
+      await open(page, { q: "nowhere" });
+      await page.getByLabel("Query").fill(`topic:old _time:${typed}`);
+      await page.keyboard.press("Enter");
+      await status(page, /^1 shown/);
+      assert.equal(await page.getByLabel("Query").inputValue(), `topic:old _time:${meant}`);
+      assert.deepEqual(await page.locator(".line").allTextContents(), found);
+    }
+  },
+  { timezoneId: "America/New_York" },
+);
+
 test("axe finds nothing: light, dark, help, no results", async (page) => {
   await open(page, { q: "topic:shop orders" });
   await matches(page, "3,000 matches");
@@ -309,41 +356,3 @@ test("Loki's tail works in a browser, but a foreign page can not read or write",
   await open(page, { q: "foreign" });
   await status(page, /^0 shown/);
 });
-
-async function runTest(browser, { name, body }) {
-  const context = await browser.newContext({
-    viewport: { width: 1440, height: 860 },
-    locale: "en-US",
-    permissions: ["clipboard-read", "clipboard-write"],
-  });
-  const page = await context.newPage();
-  const problems = [];
-  page.setDefaultTimeout(120000);
-  page.on("pageerror", (error) => problems.push(error));
-  page.on(
-    "request",
-    (request) => /^http:\/\/127\.0\.0\.1:/.test(request.url()) || problems.push(request.url()),
-  );
-  await body(page).catch((error) => problems.push(error));
-  console.log(`${problems.length ? "not ok" : "ok"} - ${name}`);
-  for (const problem of problems)
-    console.log(String(problem.stack ?? problem).replace(/^/gm, "# "));
-  await context.close();
-}
-
-const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM,
-  args: ["--disable-gpu", "--disable-quic", "--disable-background-networking"],
-});
-try {
-  await broker.start();
-  await broker.send(
-    "shop",
-    Array.from({ length: 3000 }, (_, i) => shopLine(i)),
-  );
-  for (const each of tests.filter(({ name }) => name.match(process.argv[2])))
-    await runTest(browser, each);
-} finally {
-  await broker.remove();
-  await browser.close();
-}

@@ -1,10 +1,19 @@
 // One record: the lines of its entry, its key and fields, and its neighbours in the partition.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { CopyButton } from "../ui/copy";
+import { formatTime, indented, printable } from "../ui/format";
 import type { Row } from "./api";
-import { marked, printable } from "./line";
-import { type AddFilter, queryOfRecord } from "./query";
+import { ColumnButton } from "./columns";
+import { marked } from "./line";
+import { type AddFilter, highlighter, queryOfRecord } from "./query";
 import { useResults } from "./results";
-import { CopyButton } from "./status";
+import type { Navigate, View } from "./view";
+
+interface Props {
+  view: View;
+  go: Navigate;
+  filter: AddFilter;
+}
 
 function Context({ id }: { id: string }) {
   const { rows, error } = useResults({ query: `${queryOfRecord(id)} | context 50` });
@@ -29,7 +38,7 @@ function Context({ id }: { id: string }) {
   );
 }
 
-function Fields({ row, filter }: { row: Row; filter: AddFilter }) {
+function Fields({ row, view, go, filter }: Props & { row: Row }) {
   const key = row.key === undefined ? {} : { _key: row.key };
   return (
     <table class="fields">
@@ -54,6 +63,7 @@ function Fields({ row, filter }: { row: Row; filter: AddFilter }) {
             >
               −
             </button>
+            <ColumnButton name={name} view={view} go={go} />
           </td>
         </tr>
       ))}
@@ -61,28 +71,26 @@ function Fields({ row, filter }: { row: Row; filter: AddFilter }) {
   );
 }
 
-export function Detail({
-  id,
-  hits,
-  filter,
-  close,
-}: {
-  id: string;
-  hits?: RegExp;
-  filter: AddFilter;
-  close: () => void;
-}) {
+/** A line that is not JSON is shown as its fields. */
+const asJson = (entry: string, row: Row) =>
+  indented(entry) ?? JSON.stringify({ _line: entry, ...row.fields }, null, 2);
+
+export function Detail({ view, go, filter, close }: Props & { close: () => void }) {
+  const id = view.at;
   const query = `${queryOfRecord(id)} | context entry`;
   const { rows, state, error } = useResults({ query, fields: "1", order: "oldest" });
   const [context, setContext] = useState(false);
   const row = rows.find((one) => !one.context);
   const entry = rows.map((one) => one.line ?? "").join("\n");
   return (
-    <aside class="detail" aria-label="Record">
+    <section class="detail" aria-label="Record">
       <div class="bar">
         <h2 title="topic/partition/offset">{id}</h2>
         <button aria-pressed={context} onClick={() => setContext(!context)}>
           Context
+        </button>
+        <button aria-pressed={!!view.json} onClick={() => go({ json: view.json ? "" : "1" })}>
+          JSON
         </button>
         <CopyButton label="Copy" text={() => entry} />
         <button class="icon" aria-label="Close" onClick={close}>
@@ -95,11 +103,16 @@ export function Detail({
       {row && context && <Context id={id} />}
       {row && !context && (
         <div class="body">
-          <time class="dim">{row.time}</time>
-          <pre class={row.level}>{marked(printable(entry), hits)}</pre>
-          <Fields row={row} filter={filter} />
+          <time class="dim">
+            {formatTime(row.time, view.utc)}
+            {view.utc && " UTC"}
+          </time>
+          <pre class={row.level}>
+            {marked(printable(view.json ? asJson(entry, row) : entry), highlighter(view.q))}
+          </pre>
+          <Fields row={row} view={view} go={go} filter={filter} />
         </div>
       )}
-    </aside>
+    </section>
   );
 }

@@ -1,3 +1,5 @@
+import { Link } from "../address";
+
 const SYNTAX = {
   'timeout "connection reset"': "all of these words and phrases",
   'conn* *part* ~"5\\d\\d"': "prefix, part of a word, regular expression",
@@ -17,7 +19,7 @@ const KEYS = {
   "[ ] z": "earlier, later, zoom out",
 };
 
-export const showHelp = () => document.querySelector("dialog")?.showModal();
+export const showHelp = () => document.querySelector<HTMLDialogElement>("#help")?.showModal();
 
 function Section({ title, entries }: { title: string; entries: Record<string, string> }) {
   return (
@@ -37,7 +39,7 @@ function Section({ title, entries }: { title: string; entries: Record<string, st
 
 export function Help() {
   return (
-    <dialog aria-label="Help">
+    <dialog id="help" aria-label="Help">
       <Section title="Queries" entries={SYNTAX} />
       <Section title="Keys" entries={KEYS} />
       <form method="dialog">
@@ -53,7 +55,8 @@ export function NoRecords({ widen }: { widen?: () => void }) {
       <h2>No records match</h2>
       {widen && <button onClick={widen}>Search all time</button>}
       <p>
-        Topics that do not look like logs are searched only by name: <code>topic:NAME</code>
+        Topics that do not look like logs are searched only by name: <code>topic:NAME</code>.{" "}
+        <Link to={{ page: "topics" }}>See all topics</Link>
       </p>
       <p>To send a line:</p>
       <code>curl -d 'hello, world' {new URL("api/v1/ingest", location.href).href}</code>

@@ -1,11 +1,13 @@
 // The list of records. Only the rows in sight are in the document.
 import type { RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { formatTime, printable } from "../ui/format";
 import { idOf, type Row } from "./api";
-import { Line, printable } from "./line";
+import { columnsOf, valueOf } from "./columns";
+import { Line } from "./line";
 import { highlighter } from "./query";
 import type { Results } from "./results";
-import { formatTime, type Navigate, type View } from "./view";
+import type { Navigate, View } from "./view";
 
 const HEIGHT = 24; // as in style.css
 const CHARACTER_WIDTH = 7.6;
@@ -48,47 +50,111 @@ function useAnchor(
 }
 
 /** How many characters of a line are in sight. */
-function useColumns(list: RefObject<HTMLElement | null>, serviceWidth: number) {
+function useColumns(list: RefObject<HTMLElement | null>, layout: string) {
   const [columns, setColumns] = useState(Infinity);
   useLayoutEffect(() => {
     const width = () => list.current?.querySelector(".line")?.clientWidth ?? Infinity;
     const resize = new ResizeObserver(() => setColumns(width() / CHARACTER_WIDTH));
     if (list.current) resize.observe(list.current);
     return () => resize.disconnect();
-  }, [serviceWidth]);
+  }, [layout]);
   return columns;
 }
 
 const serviceOf = (row: Row) => row.labels?.service_name ?? row.topic;
 
-function Cells({
-  row,
-  view,
-  hits,
-  columns,
-}: {
+/** How many characters each chosen column gets. */
+const widthsOf = (rows: Row[], view: View) =>
+  new Map(
+    columnsOf(view).map((name) => {
+      const lengths = rows.slice(0, 200).map((row) => valueOf(row, name).length);
+      return [name, `${Math.min(32, Math.max(name.length, ...lengths)) + 0.1}ch`];
+    }),
+  );
+
+interface CellsProps {
   row: Row;
   view: View;
   hits?: RegExp;
   columns: number;
-}) {
+  widths: Map<string, string>;
+}
+
+function Cells({ row, view, hits, columns, widths }: CellsProps) {
   const [day, clock] = formatTime(row.time, view.utc).split(" ");
   return (
     <>
       <span class="dim">
-        {!view.at && <span class="wide">{day} </span>}
+        <span class="day">{day} </span>
         {clock}
       </span>
       <span class="level">{row.level === "unknown" ? "" : row.level}</span>
       <span class="service wide" title={serviceOf(row)}>
         {printable(serviceOf(row))}
       </span>
+      {[...widths].map(([name, width]) => (
+        <span class="cell" style={{ width }}>
+          {printable(valueOf(row, name))}
+        </span>
+      ))}
       <Line row={row} hits={hits} columns={columns} />
     </>
   );
 }
 
-export function Rows({ results, view, go }: { results: Results; view: View; go: Navigate }) {
+function Heading({ widths }: { widths: Map<string, string> }) {
+  return (
+    <div class="row heading dim" aria-hidden>
+      <span>
+        <span class="day">{" ".repeat(11)}</span>
+        {"time".padEnd(12)}
+      </span>
+      <span class="level" />
+      <span class="service wide" />
+      {[...widths].map(([name, width]) => (
+        <span style={{ width }}>{printable(name)}</span>
+      ))}
+    </div>
+  );
+}
+
+/** Where room is short, rows of today do without their day. */
+function isOfToday(rows: Row[], utc: string) {
+  const dayOf = (time: string | number = "") => formatTime(time, utc).slice(0, 10);
+  return [rows[0], rows.at(-1)].every((row) => dayOf(row?.time) === dayOf(Date.now()));
+}
+
+interface Props {
+  results: Results;
+  view: View;
+  go: Navigate;
+}
+
+export function Rows(props: Props) {
+  const {
+    results: { rows },
+    view,
+  } = props;
+  const widths = useMemo(() => widthsOf(rows, view), [rows, view.columns]);
+  const serviceWidth = Math.max(...rows.slice(0, 1000).map((row) => serviceOf(row).length));
+  return (
+    <div
+      class={`results ${isOfToday(rows, view.utc) ? "today" : ""}`}
+      style={{ "--service": `${serviceWidth + 0.1}ch` }}
+    >
+      {widths.size > 0 && <Heading widths={widths} />}
+      <List {...props} widths={widths} layout={[serviceWidth, ...widths].join()} />
+    </div>
+  );
+}
+
+function List({
+  results,
+  view,
+  go,
+  widths,
+  layout,
+}: Props & Pick<CellsProps, "widths"> & { layout: string }) {
   const { rows } = results;
   const list = useRef<HTMLDivElement>(null);
   const [top, setTop] = useState(0);
@@ -97,8 +163,7 @@ export function Rows({ results, view, go }: { results: Results; view: View; go: 
   const first = Math.max(0, Math.floor(top / HEIGHT) - MARGIN);
   const room = Math.ceil(Math.max(innerHeight, screen.height) / HEIGHT) + MARGIN;
   const shown = rows.slice(first, first + room);
-  const serviceWidth = Math.max(...rows.slice(0, 1000).map((row) => serviceOf(row).length));
-  const columns = useColumns(list, serviceWidth);
+  const columns = useColumns(list, layout);
   useAnchor(list, results.prepended, (added) => {
     setCursor((at) => (at < 0 ? at : at + added));
     setTop(list.current?.scrollTop ?? 0);
@@ -134,7 +199,6 @@ export function Rows({ results, view, go }: { results: Results; view: View; go: 
     >
       <div
         style={{
-          "--service": `${serviceWidth + 0.1}ch`,
           height: `${rows.length * HEIGHT}px`,
           paddingTop: `${Math.min(first, rows.length) * HEIGHT}px`,
         }}
@@ -150,7 +214,7 @@ export function Rows({ results, view, go }: { results: Results; view: View; go: 
             aria-setsize={rows.length}
             onClick={() => choose(first + i, true)}
           >
-            <Cells row={row} view={view} hits={hits} columns={columns} />
+            <Cells row={row} view={view} hits={hits} columns={columns} widths={widths} />
           </div>
         ))}
       </div>

@@ -1,5 +1,5 @@
 // Everything that the page shows follows from a View, and the View is the URL.
-import { useEffect, useState } from "preact/hooks";
+import { type Address, hrefOf, readAddress, replace, useAddress, visit } from "../address";
 
 const DEFAULTS = {
   q: "",
@@ -7,6 +7,8 @@ const DEFAULTS = {
   live: "",
   limit: "1000",
   utc: "",
+  columns: "",
+  json: "",
   at: "", // the open record
 };
 
@@ -61,35 +63,27 @@ export function boundsOf(view: View, { from, to }: Period) {
   };
 }
 
-export function formatTime(time: string | number, utc: string) {
-  const date = new Date(time);
-  if (Number.isNaN(date.getTime())) return String(time);
-  const shifted = new Date(date.getTime() - (utc ? 0 : date.getTimezoneOffset() * 60000));
-  return shifted.toISOString().slice(0, -1).replace("T", " ");
-}
+/** The address of a view names only what differs from the defaults. */
+const addressOf = (view: View): Address => ({
+  page: "search",
+  ...Object.fromEntries(
+    Object.entries(view).filter(([key, value]) => value !== DEFAULTS[key as keyof View]),
+  ),
+});
 
-export function urlOf(view: View) {
-  const changed = Object.entries(view).filter(
-    ([key, value]) => value !== DEFAULTS[key as keyof View],
-  );
-  return new URL(`?${new URLSearchParams(changed)}`, location.href).href;
-}
+export const urlOf = (view: View) => hrefOf(addressOf(view));
 
-function readUrl(): View {
-  const view = { ...DEFAULTS, ...Object.fromEntries(new URLSearchParams(location.search)) };
+function viewOf(address: Address): View {
+  const view = { ...DEFAULTS, ...address };
   const valid = RANGES.has(view.range) || /^\d{1,13}-\d{1,13}$/.test(view.range);
   return valid ? view : { ...view, range: DEFAULTS.range };
 }
 
-export function useView(): [View, Navigate] {
-  const [view, setView] = useState(readUrl);
-  useEffect(() => addEventListener("popstate", () => setView(readUrl())), []);
-  const navigate: Navigate = (change) => {
-    const old = readUrl();
-    const next = { ...old, ...change };
-    const isNewSearch = next.q !== old.q || next.range !== old.range;
-    history[isNewSearch ? "pushState" : "replaceState"](null, "", urlOf(next));
-    setView(next);
-  };
-  return [view, navigate];
-}
+const navigate: Navigate = (change) => {
+  const old = viewOf(readAddress());
+  const next = { ...old, ...change };
+  const isNewSearch = next.q !== old.q || next.range !== old.range;
+  (isNewSearch ? visit : replace)(addressOf(next));
+};
+
+export const useView = (): [View, Navigate] => [viewOf(useAddress()), navigate];

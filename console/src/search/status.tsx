@@ -1,29 +1,10 @@
 // The line above the results: how the search goes, and what can be done with it.
 import { useState } from "preact/hooks";
+import { CopyButton } from "../ui/copy";
+import { size } from "../ui/format";
 import { type Params, SEARCH_URL } from "./api";
 import { type Results, ROWS_MAX, stopSearches } from "./results";
 import { hasOwnTime, type Navigate, type Period, rangeOf, urlOf, type View } from "./view";
-
-export function CopyButton({ label, text }: { label: string; text: () => string }) {
-  const [copied, setCopied] = useState(false);
-  const copy = async () => {
-    try {
-      await navigator.clipboard.writeText(text());
-      setCopied(true);
-      setTimeout(() => setCopied(false), 1500);
-    } catch {
-      prompt("Copy this:", text()); // pages on plain HTTP have no clipboard
-    }
-  };
-  return <button onClick={copy}>{copied ? "Copied" : label}</button>;
-}
-
-const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
-
-function size(bytes: number) {
-  const power = Math.floor(Math.log10(bytes || 1) / 3);
-  return `${(bytes / 1000 ** power).toFixed(power ? 1 : 0)} ${UNITS[power]}`;
-}
 
 function summary({ state, rows, groups, cost, error }: Results) {
   const shown = `${(rows.length + groups.length).toLocaleString()} shown`;

@@ -1,20 +1,10 @@
 // A log line for the eye. It only ever becomes text nodes.
+import { printable } from "../ui/format";
 import type { Row } from "./api";
 import { partsOf } from "./message";
 
 const SHOWN_MAX = 600;
 const AROUND_HIT = 12;
-
-/* eslint-disable no-control-regex */
-/** Without a terminal's colour codes; other control and direction characters become visible. */
-export const printable = (text: string) =>
-  text
-    .replace(/\x1b\[[0-?]*[ -/]*[@-~]/g, "")
-    .replace(
-      /[\0-\b\v\f\x0e-\x1f\u202a-\u202e\u2066-\u2069]/g,
-      (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
-    );
-/* eslint-enable no-control-regex */
 
 export const marked = (text: string, hits?: RegExp) =>
   hits ? text.split(hits).map((part, i) => (i % 2 ? <mark>{part}</mark> : part)) : text;

@@ -1,12 +1,11 @@
 // The most frequent values of each field, counted over all matches when its section is open.
 import { useMemo, useState } from "preact/hooks";
+import { printable, short } from "../ui/format";
 import type { Params } from "./api";
-import { printable } from "./line";
 import { type AddFilter, quoteName } from "./query";
 import { useResults } from "./results";
 
 const ALWAYS = ["level", "service_name", "topic"];
-const compact = new Intl.NumberFormat(undefined, { notation: "compact" });
 
 interface Props {
   scope: Params;
@@ -53,8 +52,7 @@ function Facet({ name, scope, run, filter }: Props & { name: string }) {
           style={{ "--share": `${(100 * count) / (groups[0]?.count ?? 1)}%` }}
         >
           <button title={value} onClick={() => filter(name, value)}>
-            <span>{printable(value) || "(none)"}</span>{" "}
-            <span class="dim">{compact.format(count)}</span>
+            <span>{printable(value) || "(none)"}</span> <span class="dim">{short(count)}</span>
           </button>
           <button
             class="icon"
@@ -72,10 +70,10 @@ function Facet({ name, scope, run, filter }: Props & { name: string }) {
 
 export function Facets({ names, ...props }: Props & { names: string[] }) {
   return (
-    <aside class="facets" aria-label="Fields">
+    <section class="facets" aria-label="Fields">
       {names.map((name) => (
         <Facet key={name} name={name} {...props} />
       ))}
-    </aside>
+    </section>
   );
 }

@@ -1,15 +1,9 @@
 import { useLayoutEffect, useState } from "preact/hooks";
+import { formatTime } from "../ui/format";
 import { completions, remember } from "./completions";
 import type { Fields } from "./facets";
-import {
-  formatTime,
-  hasOwnTime,
-  type Navigate,
-  type Period,
-  rangeOf,
-  RANGES,
-  type View,
-} from "./view";
+import { hasOwnTime, type Navigate, type Period, rangeOf, RANGES, type View } from "./view";
+import { withLocalZone } from "./zone";
 
 interface Props {
   view: View;
@@ -50,7 +44,8 @@ function TimeInput({
 }
 
 export function SearchBar({ view, period: { from, to }, fields, search }: Props) {
-  const [q, setText] = useState(view.q);
+  const [text, setText] = useState(view.q);
+  const q = view.utc ? text : withLocalZone(text);
   useLayoutEffect(() => setText(view.q), [view.q]);
   const isCustom = !RANGES.has(view.range);
   const setPeriod = (start: number, end: number) =>
@@ -58,6 +53,7 @@ export function SearchBar({ view, period: { from, to }, fields, search }: Props)
   const submit = (event: Event) => {
     event.preventDefault();
     remember(q);
+    setText(q);
     search({ q, at: "" });
   };
   return (
@@ -71,12 +67,12 @@ export function SearchBar({ view, period: { from, to }, fields, search }: Props)
         autocomplete="off"
         autocapitalize="off"
         spellcheck={false}
-        value={q}
+        value={text}
         onInput={(event) => setText(event.currentTarget.value)}
       />
       <datalist id="completions">
-        {completions(q, fields).map((text) => (
-          <option value={text} />
+        {completions(text, fields).map((offer) => (
+          <option value={offer} />
         ))}
       </datalist>
       <select

@@ -1,0 +1,65 @@
+// Numbers, times and foreign text for the eye. What is unknown is a dash, never a zero.
+
+export const UNKNOWN = "–";
+const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
+const WHOLE = new Intl.NumberFormat();
+const SHORT = new Intl.NumberFormat(undefined, { notation: "compact" });
+
+export const count = (n?: number | bigint) => (n === undefined ? UNKNOWN : WHOLE.format(n));
+
+export const short = (n?: number) => (n === undefined ? UNKNOWN : SHORT.format(n));
+
+export const counted = (n: number, noun: string) => `${count(n)} ${noun}${n === 1 ? "" : "s"}`;
+
+export function size(bytes?: number) {
+  if (bytes === undefined) return UNKNOWN;
+  const power = Math.min(UNITS.length - 1, Math.floor(Math.log10(Math.max(bytes, 1)) / 3));
+  return `${(bytes / 1000 ** power).toFixed(power ? 1 : 0)} ${UNITS[power]}`;
+}
+
+export function duration(ms?: number) {
+  if (ms === undefined) return UNKNOWN;
+  const units = { d: 86400000, h: 3600000, min: 60000 };
+  const [unit, length] = Object.entries(units).find(([, one]) => ms >= 2 * one) ?? ["s", 1000];
+  return `${count(Math.round(ms / length))} ${unit}`;
+}
+
+/** 2026-01-31 10:15:00.000, in UTC or in the browser's zone. */
+export function formatTime(time: string | number, utc?: string) {
+  const date = new Date(time);
+  const shifted = new Date(date.getTime() - (utc ? 0 : date.getTimezoneOffset() * 60000));
+  if (Number.isNaN(shifted.getTime())) return String(time);
+  return shifted.toISOString().slice(0, -1).replace("T", " ");
+}
+
+/* eslint-disable no-control-regex */
+/** Without a terminal's colour codes; other control and direction characters become visible. */
+export const printable = (text: string) =>
+  text
+    .replace(/\x1b\[[0-?]*[ -/]*[@-~]/g, "")
+    .replace(
+      /[\0-\b\v\f\x0e-\x1f\u202a-\u202e\u2066-\u2069]/g,
+      (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    );
+/* eslint-enable no-control-regex */
+
+const JSON_TOKEN = /"(?:\\.|[^"\\])*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
+const INDENT_MAX = 32;
+
+/** JSON with a member on each line, or undefined. Numbers keep their digits, keys their order. */
+export function indented(text: string) {
+  try {
+    JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  let depth = 0;
+  const newline = (step: number) => `\n${"  ".repeat(Math.min((depth += step), INDENT_MAX))}`;
+  return (text.match(JSON_TOKEN) ?? [])
+    .map((token) => {
+      if (token === "{" || token === "[") return token + newline(1);
+      if (token === "}" || token === "]") return newline(-1) + token;
+      return token === "," ? token + newline(0) : token === ":" ? ": " : token;
+    })
+    .join("");
+}
