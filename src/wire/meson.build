@@ -63,6 +63,7 @@ wire_schema = files(
   '../../schema/offset_fetch.txt',
   '../../schema/offset_for_leader_epoch.txt',
   '../../schema/produce.txt',
+  '../../schema/recent_traffic.txt',
   '../../schema/push_telemetry.txt',
   '../../schema/renew_delegation_token.txt',
   '../../schema/sasl_authenticate.txt',

@@ -29,6 +29,7 @@ rw_handler rw_handle_produce, rw_handle_fetch, rw_handle_list_offsets, rw_handle
 rw_handler rw_handle_share_group_heartbeat, rw_handle_share_group_describe, rw_handle_share_fetch,
     rw_handle_share_acknowledge, rw_handle_describe_share_group_offsets,
     rw_handle_alter_share_group_offsets, rw_handle_delete_share_group_offsets;
+rw_handler rw_handle_recent_traffic;
 /* share_peers.c */
 rw_handler rw_handle_share_exchange, rw_handle_share_task;
 /* Completes an answer to DescribeShareGroupOffsets, and ends the request. (share_lag.c) */

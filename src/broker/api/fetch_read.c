@@ -5,6 +5,7 @@
  */
 #include "broker/api/fetch.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 
 void rw_fetch_item_drop_range(struct rw_fetch_item *item)
 {
@@ -199,6 +200,9 @@ static void read_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
             report_read_error(owner, item);
         else if (item->range.n && p && p->metrics && f->follower < 0)
             p->metrics->fetch_bytes += item->range.n;
+        if (!item->code && f->follower < 0)
+            rw_traffic_now(owner->metrics, rw_shard_now_us(owner))->bytes_out +=
+                (int64_t)item->range.n;
         if (item->base.error)
             rw_list_remove(&item->link); /* it goes back to the request's shard for good */
     }

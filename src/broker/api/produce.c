@@ -21,6 +21,7 @@
 #include "broker/api/api.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
 
@@ -375,6 +376,7 @@ static void count_appended(struct rw_partition *p, const struct rw_append_info *
     if (info->duplicate)
         return;
     rw_metric_add(p->shard->metrics, RW_METRIC_RECORDS_IN, (int64_t)records);
+    rw_traffic_add_written(p->shard->metrics, rw_shard_now_us(p->shard), records, bytes);
     if (p->metrics) {
         p->metrics->produce_bytes += bytes;
         p->metrics->records += records;

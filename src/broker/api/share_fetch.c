@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "broker/api/ask.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 #include "broker/partition/fan_out.h"
 #include "broker/share/exchange.h"
 #include "broker/share/reader.h"
@@ -215,6 +216,8 @@ static void collect_records(struct rw_fan *fan, struct rw_fan_item *base)
         call->records[part - call->trip.exchange.parts] =
             (struct rw_wire_records){.p = memcpy(copy, item->bytes.p, n), .n = n};
     rw_buf_deinit(&item->bytes);
+    struct rw_shard *shard = call->req->shard;
+    rw_traffic_now(shard->metrics, rw_shard_now_us(shard))->bytes_out += (int64_t)n;
     /* Consumers look for the leader after the first code, and retry after the other. */
     if (base->error == RW_KERR_NOT_LEADER_OR_FOLLOWER ||
         base->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)

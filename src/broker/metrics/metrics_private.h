@@ -4,6 +4,7 @@
 #include "base/arena.h"
 #include "broker/metrics/groups.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 
 enum { RW_METRICS_TOPIC_CHAINS = 256, RW_METRICS_TOPICS_MAX = 10000, RW_METRICS_ERRORS_MAX = 256 };
 
@@ -26,6 +27,7 @@ struct rw_metrics {
     uint32_t n_topics;
     uint64_t errors_uncounted;
     struct rw_link topics[RW_METRICS_TOPIC_CHAINS];
+    struct rw_traffic traffic[RW_TRAFFIC_STEPS]; /* not in a sum */
     /* Only in a sum: */
     struct rw_arena names;
     struct rw_partition_row *rows;

@@ -5,6 +5,7 @@
  * nothing is shared.
  */
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 #include "broker/partition/partitions_private.h"
 
 #define RETAIN_EVERY_US  (10 * 1000000ll) /* and ten times as often when it becomes urgent */
@@ -60,6 +61,8 @@ static void disk_measured(struct rw_job *job)
         rw_metric_set(w->shard->metrics, RW_METRIC_DISK_ALERT, alert(step.level));
     int64_t now = rw_shard_now_us(w->shard);
     w->measured_us = now;
+    if (!w->code)
+        rw_traffic_now(w->shard->metrics, now)->free_bytes = (int64_t)w->space.available;
     if (!step.refuse)
         rw_partitions_retry_open(ps, SIZE_MAX);
     int64_t pause = step.throttle_ms > 0 ? RETAIN_EVERY_US / 10 : RETAIN_EVERY_US;

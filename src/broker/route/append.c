@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "broker/metrics/metrics.h"
+#include "broker/metrics/traffic.h"
 #include "broker/route/leader.h"
 #include "broker/route/routes_private.h"
 #include "wire/error.h"
@@ -150,10 +151,14 @@ static void id_arrived(struct rw_id_waiter *w, int64_t id)
 
 static void count_written(struct rw_partition *p, const struct rw_append *written)
 {
-    if (!p->metrics || written->info.duplicate)
+    const uint64_t records = (uint64_t)(written->info.last_offset - written->info.first_offset + 1);
+    if (written->info.duplicate)
+        return;
+    rw_traffic_add_written(p->shard->metrics, rw_shard_now_us(p->shard), records, written->n);
+    if (!p->metrics)
         return;
     p->metrics->produce_bytes += written->n;
-    p->metrics->records += (uint64_t)(written->info.last_offset - written->info.first_offset + 1);
+    p->metrics->records += records;
 }
 
 static void batch_written(struct rw_partition_append *pending)

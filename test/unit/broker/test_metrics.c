@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
+#include "broker/metrics/traffic.h"
 #include "broker/metrics/metrics.h"
 #include "wire/messages.h"
 
@@ -250,12 +251,34 @@ static void partitions_have_a_limit(void **state)
     rw_metrics_free(m);
 }
 
+static void test_traffic_is_forgotten_when_its_place_comes_round(void **state)
+{
+    (void)state;
+    const int64_t step_us = RW_TRAFFIC_STEP_US;
+    struct rw_metrics *m = rw_metrics_new();
+    rw_traffic_add_written(m, 7 * step_us, 1, 100);
+    rw_traffic_add_written(m, 8 * step_us - 1, 2, 200);
+    assert_int_equal(rw_traffic_of(m, 7).records_in, 3);
+    assert_int_equal(rw_traffic_of(m, 7).free_bytes, -1);
+    assert_int_equal(rw_traffic_of(m, 8).bytes_in, 0);
+    assert_int_equal(rw_traffic_of(m, 7 + RW_TRAFFIC_STEPS).bytes_in, 0);
+    rw_traffic_add_written(m, (7 + RW_TRAFFIC_STEPS) * step_us, 1, 50);
+    assert_int_equal(rw_traffic_of(m, 7 + RW_TRAFFIC_STEPS).bytes_in, 50);
+    assert_int_equal(rw_traffic_of(m, 7).bytes_in, 0);
+    rw_metrics_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(errors_of_answers),   cmocka_unit_test(text_format),
-        cmocka_unit_test(openmetrics),         cmocka_unit_test(shards_are_added_up),
-        cmocka_unit_test(topics_have_a_limit), cmocka_unit_test(partitions),
-        cmocka_unit_test(names_of_kafka),      cmocka_unit_test(partitions_have_a_limit)};
+        cmocka_unit_test(test_traffic_is_forgotten_when_its_place_comes_round),
+        cmocka_unit_test(errors_of_answers),
+        cmocka_unit_test(text_format),
+        cmocka_unit_test(openmetrics),
+        cmocka_unit_test(shards_are_added_up),
+        cmocka_unit_test(topics_have_a_limit),
+        cmocka_unit_test(partitions),
+        cmocka_unit_test(names_of_kafka),
+        cmocka_unit_test(partitions_have_a_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
