@@ -4,7 +4,7 @@
 import os
 import shutil
 
-from kit.cluster import Cluster, numbered, values
+from kit.cluster import Cluster, errors, numbered, values
 from kit.run import main, same, scenario, step, until
 
 
@@ -48,6 +48,43 @@ def _():
     shutil.rmtree(os.path.join(c[2].data, "t-0"))
     c[2].start()
     same(written, values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("replicas whose logs fail step back, as leaders and as followers, until a restart")
+def _():
+    def goes_on_without(node, partition):
+        c[c.partitions("t")[partition].leader].produce("t", partition, ["probe"], ms=200)
+        return node.id not in c.partitions("t")[partition].isr
+
+    c = Cluster(replica_lag_time_max_ms=3600000)
+    c.create("t", [(1, 2, 3), (2, 1, 3)])
+    for partition in (0, 1):
+        c.write("t", ["before"], partition)
+        shutil.rmtree(os.path.join(c[1].data, f"t-{partition}"))
+        until(lambda: goes_on_without(c[1], partition), f"node 1 stays in sync in {partition}")
+        c.write("t", ["after"], partition)
+    c[1].kill()
+    c[1].start()
+    for records in c.equal_replicas("t").values():
+        same(["before", "after"], [v for v in values(records) if v != "probe"], "the records")
+
+
+@scenario("a broker with a full disk steps back, and returns when there is room")
+def _():
+    def must_stay_free(size):
+        key = {"name": "rollway.disk.free.bytes.min", "value": str(size)}
+        broker = {"resource_type": 4, "resource_name": "1", "configs": [key]}
+        same([], errors(c[1].ask("IncrementalAlterConfigs", 0, resources=[broker])), "errors")
+
+    c = Cluster(replica_lag_time_max_ms=3600000)
+    c.create("t", [(1, 2, 3), (2, 1, 3)])
+    must_stay_free(1 << 60)
+    until(lambda: c.partitions("t")[0].isr == [2, 3], "the full leader stays")
+    for partition in (0, 1):
+        c.write("t", ["meanwhile"], partition)
+    must_stay_free(0)
+    for records in c.equal_replicas("t").values():
+        same(["meanwhile"], values(records), "the records")
 
 
 @scenario("deleted records are gone from every replica, also from one that was away")

@@ -118,6 +118,12 @@ void rw_journal_forget(struct rw_partition *p)
     rewind_if_unused(j);
 }
 
+void rw_partition_excuse(struct rw_partition *p)
+{
+    if (rw_journal_has_member(p))
+        rw_journal_forget(p);
+}
+
 /* ---- emptying, before a cut ---- */
 
 bool rw_journal_may_have(const struct rw_partition *p)

@@ -6,9 +6,9 @@
  * file is full or fails, the journal drains: each member syncs its own log and leaves.
  *
  * Invariants: everything below part.durable is durable in the log or in the file. The file is
- * rewound only when there is no member. A member's log stays open. A member that goes offline never
- * leaves, so the next start finds its entries. No log is cut while a file may have entries of it:
- * after a power cut they would come back, below the records that replaced them.
+ * rewound only when there is no member. A member's log stays open. A member that goes offline stays
+ * as long as it is in sync, so the next start finds its entries. No log is cut while a file may
+ * have entries of it: after a power cut they would come back, below the records that replaced them.
  */
 #pragma once
 

@@ -263,6 +263,9 @@ RW_MUST int rw_partition_trim(struct rw_partition *p, int64_t offset);
 void rw_partition_step(struct rw_partition *p, struct rw_part_event event);
 /* The step for RW_PART_ASSIGNED. Takes over event.isr->followers. */
 void rw_partition_assign(struct rw_partition *p, struct rw_part_event event);
+/* Its log has failed, and it is out of the in-sync set: nobody counts on what it has. (journal.c)
+ */
+void rw_partition_excuse(struct rw_partition *p);
 /* On the leader, after the checks of epoch and divergence: a follower has everything below
  * `offset`. A Kafka error when it is no replica, or a process that was replaced. */
 int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,

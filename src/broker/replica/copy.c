@@ -168,7 +168,9 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
         return;
     }
     rw_fetcher_changed(r);
-    if (has_records && rw_partitions_disk_full(p->shard) && !p->is_internal) {
+    r->lacks_room = has_records && rw_partitions_disk_full(p->shard) && !p->is_internal;
+    if (r->lacks_room) {
+        rw_directories_check(r);
         pause_after(r, RW_KERR_NONE, RW_E_FULL);
         return;
     }

@@ -5,6 +5,7 @@
  *   the replica                                          tells the controller
  *   is in sync, but its log has failed                   "lost": it leaves the set and the lead
  *   leads on a full disk, and the set can do without it  the same
+ *   follows, and has no room for what the leader sends   the same
  *   works, and follows or is outside of the set          this broker's directory
  *
  * The last one in sync with another directory on record has a new disk and says nothing: it must
@@ -31,15 +32,16 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
     if (at < 0 || !m->directories)
         return false;
     const struct rw_uuid recorded = m->directories[at];
-    const bool has_rejoined =
-        p->part.role == RW_PART_FOLLOWER && !p->part.offline && !rw_uuid_eq(recorded, lost);
+    const bool is_full = rw_partitions_disk_full(s) && !p->is_internal &&
+                         (m->leader == self || p->replica->lacks_room) &&
+                         m->n_isr > p->part.in_sync_min;
+    const bool has_rejoined = p->part.role == RW_PART_FOLLOWER && !p->part.offline && !is_full &&
+                              !rw_uuid_eq(recorded, lost);
     if (has_rejoined || !rw_meta_has_id(m->isr, m->n_isr, self)) {
         *ret_id = s->broker->store->identity.directory_id;
         return !p->part.offline && !rw_partitions_disk_full(s) && !rw_uuid_is_zero(recorded) &&
                !rw_uuid_eq(recorded, *ret_id);
     }
-    const bool is_full = m->leader == self && !p->is_internal && rw_partitions_disk_full(s) &&
-                         m->n_isr > rw_part_in_sync_min(&p->part);
     *ret_id = lost;
     return m->n_isr > 1 && (p->part.offline || is_full) && !rw_uuid_eq(recorded, lost);
 }

@@ -98,6 +98,14 @@ static void note_adding(struct rw_replica *r, const struct rw_meta_partition *m,
     r->is_adding = is_adding;
 }
 
+/* It would keep the journal of its shard from being emptied, and so all others from being cut. */
+static void excuse_if_failed(const struct rw_replicas *rs, struct rw_partition *p,
+                             const struct rw_meta_partition *m)
+{
+    if (m && p->part.offline && !rw_meta_has_id(m->isr, m->n_isr, rs->self))
+        rw_partition_excuse(p);
+}
+
 static int take_role(struct rw_replicas *rs, struct rw_partition *p,
                      const struct rw_meta_partition *m)
 {
@@ -120,6 +128,7 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
     if (!p->replica)
         return RW_OK;
     note_adding(p->replica, m, rs->self);
+    excuse_if_failed(rs, p, m);
     rw_directories_check(p->replica);
     if (role != RW_PART_FOLLOWER)
         rw_fetcher_leave(p->replica);
@@ -247,8 +256,11 @@ static void partition_moved(struct rw_partition *p)
         return;
     if (p->part.isr.proposal == RW_PROPOSAL_DUE)
         rw_errand_add(p->shard->replicas->proposals, &p->replica->proposing);
-    if (p->part.offline)
-        rw_directories_check(p->replica);
+    if (!p->part.offline)
+        return;
+    excuse_if_failed(p->shard->replicas, p,
+                     rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index));
+    rw_directories_check(p->replica);
 }
 
 static void partition_cut(struct rw_partition *p)

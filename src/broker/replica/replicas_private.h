@@ -20,6 +20,7 @@ struct rw_replica {
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
     bool is_syncing;
+    bool lacks_room;    /* it has refused the leader's last records */
     bool is_adding;     /* a reassignment is bringing it in */
     bool begins_anew;   /* what its log has is to go before it fetches */
     int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
