@@ -1,0 +1,35 @@
+/* See bearer.h. */
+#include "sasl/bearer.h"
+
+#include <strings.h>
+#include "sasl/mechanism.h"
+
+const char *rw_bearer_read(struct rw_str message, struct rw_str *ret_token,
+                           struct rw_str *ret_acts_as)
+{
+    static const char malformed[] = "not a message of OAUTHBEARER";
+    if (!rw_sasl_skip(&message, "n,"))
+        return malformed;
+    struct rw_str acts_as = rw_sasl_cut(&message, ',');
+    if ((acts_as.n > 0 && !rw_sasl_skip(&acts_as, "a=")) || !rw_sasl_skip(&message, "\1"))
+        return malformed;
+    while (message.n > 0) {
+        struct rw_str value = rw_sasl_cut(&message, '\1');
+        if (!rw_sasl_skip(&value, "auth="))
+            continue;
+        const struct rw_str scheme = rw_sasl_cut(&value, ' ');
+        while (rw_sasl_skip(&value, " "))
+            continue;
+        if (scheme.n != 6 || strncasecmp(scheme.p, "Bearer", 6) != 0 || value.n <= 0)
+            break;
+        *ret_token = value;
+        *ret_acts_as = acts_as;
+        return NULL;
+    }
+    return malformed;
+}
+
+void rw_bearer_write(const char *token, struct rw_buf *out)
+{
+    rw_buf_printf(out, "n,,\1auth=Bearer %s\1\1", token);
+}
