@@ -25,7 +25,7 @@ dep_zlib = dependency('zlib')
 dep_deflate = dependency('libdeflate')
 
 # Folders in the order in which one may include another; script/lint checks the includes themselves.
-foreach folder : ['base', 'env', 'sasl', 'wire', 'batch', 'log', 'os', 'lib', 'client', 'logger']
+foreach folder : ['base', 'env', 'sasl', 'tls', 'wire', 'batch', 'log', 'os', 'lib', 'client', 'logger']
   subdir('src' / folder)
 endforeach
 if not whole

@@ -8,13 +8,15 @@ broker_config_lib = static_library('rw_broker_config',
   'config/listeners.c',
   'config/cluster.c',
   'config/dynamic.c',
+  'config/per_listener.c',
+  'config/providers.c',
   'config/protection.c',
   'config/unlisted_keys.c',
   'config/group.c',
   'config/topic.c',
   include_directories: inc, pic: true)
 broker_config = declare_dependency(link_with: broker_config_lib, include_directories: inc,
-  dependencies: [base, log, share])
+  dependencies: [base, sasl, tls, log, share])
 
 # llhttp: Debian ships its C sources (package node-llhttp), not a library. Not our code: no warnings.
 llhttp_dir = get_option('llhttp_dir')
@@ -32,6 +34,12 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'shard.c',
   'mailbox.c',
   'connection/conn.c',
+  'gate/gates.c',
+  'gate/logins.c',
+  'gate/mapping.c',
+  'gate/renewal.c',
+  'connection/login.c',
+  'connection/credentials.c',
   'connection/input.c',
   'connection/party.c',
   'connection/pipeline.c',
@@ -60,9 +68,9 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'http/websocket.c',
   'http/monitoring.c',
   'http/scrape.c',
-  include_directories: inc, dependencies: [base, wire, batch, auth, log, llhttp, dependency('libmd')])
+  include_directories: inc, dependencies: [base, wire, batch, auth, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
-  dependencies: [base, wire, batch, auth, log, llhttp])
+  dependencies: [base, wire, batch, auth, log, tls, broker_config, dep_pcre2, llhttp])
 
 # The content: partitions, metadata, one file per Kafka API. It comes as `rw_service` (service.h).
 broker_lib = static_library('rw_broker',
@@ -71,6 +79,7 @@ broker_lib = static_library('rw_broker',
 
   # peer
   'peer/peer.c',
+  'peer/login.c',
 
   # partition
   'partition/summaries.c',

@@ -17,6 +17,7 @@
 #include <stdatomic.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/gate/gate.h"
 #include "broker/http/http.h"
 #include "broker/connection/listener.h"
 
@@ -150,6 +151,8 @@ static void started(struct rw_shard *zero, struct rw_msg *m)
     int code = srv->code;
     if (code)
         rw_err_set(&err, code, "a shard could not start: %s", rw_code_text(code));
+    else if (rw_gates_watch(zero))
+        code = rw_err_set(&err, RW_E_NOMEM, "out of memory");
     else if (!srv->stop_due)
         code = rw_acceptor_open_kind(srv->acceptor, RW_LISTENER_CONTROLLER, &err);
     if (code || srv->stop_due) {
@@ -223,6 +226,11 @@ static void end_loop(struct rw_shard *s, struct rw_msg *m)
 {
     (void)m;
     struct rw_server *srv = server_of(s);
+    if (s->index == 0)
+        rw_gates_unwatch(s);
+    s->would_end = true;
+    if (s->holds > 0)
+        return; /* the last release sends this message again */
     if (s->index == 0) {
         rw_timer_stop(s->loop, &srv->pulse_timer);
         srv->ended = true;
@@ -464,12 +472,16 @@ int rw_server_new(const struct rw_server_args *args, struct rw_server **ret_serv
     int code = make_shards(s);
     if (code)
         rw_err_set(ret_err, code, "out of memory");
-    else
+    else if (args->config)
+        code = rw_gates_new(args->env, args->config, &s->broker.gates, ret_err);
+    if (code == RW_OK)
         code = bind_all(s, ret_err);
     if (code) {
         rw_server_free(s);
         return code;
     }
+    if (args->config)
+        rw_gates_tell(s->broker.gates, args->config, args->env);
     *ret_server = s;
     return RW_OK;
 }
@@ -485,6 +497,7 @@ void rw_server_free(struct rw_server *s)
     for (int i = 0; s->broker.shards && i < s->broker.n_shards; i++)
         rw_shard_free(s->broker.shards[i]);
     rw_free(s->broker.shards);
+    rw_gates_free(s->broker.gates);
     rw_free(s);
 }
 

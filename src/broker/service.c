@@ -31,6 +31,9 @@
 #include "broker/gauges/gauges.h"
 #include "broker/query/routes.h"
 #include "broker/quorum/kafka_takeover.h"
+#include "broker/access/access.h"
+#include "meta/security.h"
+#include "sasl/scram.h"
 
 static const struct rw_partition_listener *const partition_listeners[] = {
     &rw_indexer_listener, &rw_replicas_listener, NULL};
@@ -251,6 +254,19 @@ static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each
     return rc;
 }
 
+static int find_scram_secret(struct rw_shard *s, struct rw_str user, int mechanism,
+                             struct rw_scram_secret *ret_secret)
+{
+    const struct rw_meta *image = rw_access_image(s);
+    const struct rw_meta_scram *known =
+        image ? rw_meta_scram(image, user, (int8_t)mechanism) : NULL;
+    if (!known)
+        return image ? RW_E_NOT_FOUND : RW_E_AGAIN;
+    *ret_secret = (struct rw_scram_secret){known->salt, known->stored_key, known->server_key,
+                                           known->iterations};
+    return RW_OK;
+}
+
 static bool answer_home_page(struct rw_http_call *call)
 {
     if (rw_http_quality(call->req->accept, "text/html") > 0)
@@ -275,6 +291,7 @@ const struct rw_service rw_service = {
     .broker_handlers = rw_broker_handlers,
     .controller_handlers = rw_controller_handlers,
     .admit = rw_api_admit,
+    .scram_secret = find_scram_secret,
     .open = service_open,
     .start = service_start,
     .join = service_join,

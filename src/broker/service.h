@@ -11,6 +11,7 @@
 
 struct rw_http_call;
 struct rw_http_route;
+struct rw_scram_secret;
 
 struct rw_service {
     const struct rw_handler_row *handlers;
@@ -24,6 +25,11 @@ struct rw_service {
     /* Answers "/" for clients that want more than its line of text, or returns false. May be NULL.
      */
     bool (*home_page)(struct rw_http_call *call);
+
+    /* A user's password of SCRAM, valid until the turn ends. RW_E_NOT_FOUND; RW_E_AGAIN: the
+     * users are not known yet. May be NULL. */
+    int (*scram_secret)(struct rw_shard *s, struct rw_str user, int mechanism,
+                        struct rw_scram_secret *ret_secret);
 
     /* Opens data directories, recovers logs, replays metadata. On the thread that starts the
      * broker, may block; shards run already, but have no connections. Sets its pieces of the

@@ -65,6 +65,8 @@ struct rw_shard {
     } denials; /* access/access.c */
     /* Start and stop; server.c. */
     struct rw_msg life;
+    int holds;      /* rw_shard_hold() */
+    bool would_end; /* but for them */
 };
 
 /* What all shards share. Constant from the start of the loops to their end, but for the pieces of
@@ -82,6 +84,7 @@ struct rw_broker {
     int64_t started_ms;           /* Unix time */
     const char *data_dir;         /* absolute; whose free space is shown; NULL: none */
     struct rw_acceptor *acceptor; /* shard 0's */
+    struct rw_gates *gates;       /* gate/gate.h; NULL without a configuration */
     uint16_t *ports;              /* of the listeners, as the system gave them */
     /* Set by the service's open(). Each is known only to its own room and those above it. */
     struct rw_store *store;           /* partition/store.h */
@@ -124,6 +127,18 @@ static inline int64_t rw_shard_wall_ms(const struct rw_shard *s)
 /* ---- timers: rw_timer_start_in(s->loop, &t, us) and friends of env/loop.h ---- */
 
 /* ---- jobs: job->work on a worker, job->done on this shard ---- */
+
+/* Around a job that nobody else waits for at a stop: the loop does not end in between. */
+static inline void rw_shard_hold(struct rw_shard *s)
+{
+    s->holds++;
+}
+
+static inline void rw_shard_release(struct rw_shard *s)
+{
+    if (--s->holds == 0 && s->would_end)
+        rw_shard_send(s, &s->life);
+}
 
 static inline void rw_shard_submit(struct rw_shard *s, enum rw_job_class class, struct rw_job *job)
 {

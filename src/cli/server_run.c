@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "broker/gate/gate.h"
 #include "broker/server.h"
 #include "log/path.h"
 #include "os/dial.h"
@@ -88,6 +89,7 @@ static int load(const struct running *r, struct rw_config **ret_config, struct r
         return rw_err_set(err, code, "out of memory");
     *ret_config = config;
     rw_config_collect(config);
+    rw_config_provide(config, r->env.vfs, environ);
     if (file)
         code = rw_config_load_file(config, r->env.vfs, file, err);
     if (!code)
@@ -145,6 +147,11 @@ static void reload(const struct running *r)
 
 static int check_config(struct running *r)
 {
+    struct rw_gates *gates;
+    struct rw_err err;
+    if (rw_gates_new(&r->env, r->config, &gates, &err))
+        return rw_cli_fail(r->cli, RW_EXIT_USAGE, NULL, "%s", err.text);
+    rw_gates_free(gates);
     rw_config_print(r->config, rw_cli_json(r->cli), rw_cli_out(r->cli));
     for (size_t i = 0; i < rw_config_notices(r->config); i++)
         rw_cli_note(r->cli, "%s", rw_config_notice(r->config, i));

@@ -15,6 +15,8 @@
 
 struct rw_dialer;
 struct rw_stream;
+struct rw_sasl_login;
+struct rw_tls;
 
 struct rw_dial_ops {
     /* Resolves and connects, trying each address in turn. RW_E_DNS, RW_E_REFUSED, RW_E_TIMEOUT,
@@ -40,11 +42,18 @@ struct rw_dialer {
      * with RW_E_CANCELED. May be NULL. */
     bool (*canceled)(void *arg);
     void *canceled_arg;
+    /* What client/ does on a new connection to a broker; either may be NULL. */
+    struct rw_tls *tls;
+    const struct rw_sasl_login *login;
 };
 
 struct rw_stream {
     const struct rw_dial_ops *ops;
     struct rw_dialer *dialer;
+    /* Of TLS, which wraps another stream; otherwise zero. */
+    struct rw_stream *under;
+    bool has_more;         /* recv has something although nothing has arrived underneath */
+    struct rw_err failure; /* RW_E_AUTH: the peer has refused our certificate */
 };
 
 RW_MUST static inline int rw_dial(struct rw_dialer *d, const char *host, uint16_t port,

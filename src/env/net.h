@@ -74,6 +74,7 @@ struct rw_net_ops {
                 size_t *ret_n);
     int (*send_file)(struct rw_sock *s, struct rw_file *f, uint64_t at, size_t n, size_t *ret_n);
     int (*local)(struct rw_sock *s, struct rw_net_peer *ret_local);
+    int (*fd)(struct rw_sock *s); /* for OpenSSL; NULL: it has none */
     void (*shutdown_write)(struct rw_sock *s);
     void (*close)(struct rw_sock *s);
 };
@@ -89,6 +90,7 @@ struct rw_listener {
 struct rw_sock {
     const struct rw_net_ops *ops;
     struct rw_net_peer peer;
+    const char *user; /* whom the peer's certificate names, once bytes have come; else NULL */
 };
 
 /*

@@ -266,7 +266,7 @@ static int tcp_connect(struct rw_dialer *d, const char *host, uint16_t port, int
 
 static struct tcp *tcp_of(struct rw_stream *s)
 {
-    return (struct tcp *)(void *)s;
+    return (struct tcp *)(void *)(s->under ? s->under : s);
 }
 
 static void tcp_close(struct rw_stream *s)
@@ -320,8 +320,13 @@ static int tcp_wait(struct rw_dialer *d, struct rw_stream *const *streams, size_
     struct pollfd fds[STREAMS_MAX];
     if (n > STREAMS_MAX)
         return RW_E_LIMIT;
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        if (streams[i]->has_more) {
+            *ret_i = i;
+            return RW_OK;
+        }
         fds[i] = (struct pollfd){.fd = tcp_of(streams[i])->fd, .events = POLLIN};
+    }
     int rc = wait_for(d, fds, (nfds_t)n, now_us() + timeout_us);
     for (size_t i = 0; rc == RW_OK && i < n; i++) {
         if (fds[i].revents) {

@@ -198,6 +198,11 @@ static int net_local(struct rw_sock *sock, struct rw_net_peer *ret_local)
     return RW_OK;
 }
 
+static int net_fd(struct rw_sock *sock)
+{
+    return sock_of(sock)->fd;
+}
+
 static void net_shutdown_write(struct rw_sock *sock)
 {
     shutdown(sock_of(sock)->fd, SHUT_WR);
@@ -307,6 +312,7 @@ static const struct rw_net_ops ops = {.host_name = rw_os_net_host_name,
                                       .send = net_send,
                                       .send_file = net_send_file,
                                       .local = net_local,
+                                      .fd = net_fd,
                                       .shutdown_write = net_shutdown_write,
                                       .close = net_close};
 

@@ -108,13 +108,10 @@ port=9092
 group.coordinator.threads=4
 controller.quorum.fetch.timeout.ms=2000
 share.coordinator.threads=1
-ssl.endpoint.identification.algorithm=
 remote.log.storage.system.enable=false
-listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=org.example.Module required;
 listener.name.plain-9092.num.network.threads=3
 client.quota.callback.static.produce=1000000
 confluent.license.topic.replication.factor=1
-config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
 rsm.config.bucket=b
 """
 
@@ -255,8 +252,8 @@ def _():
         (broker + "inter.broker.listener.name=INNER", "none of this broker's"),
         (
             broker + "controller.listener.names=C\n"
-            "listener.security.protocol.map=C:SSL,PLAINTEXT:PLAINTEXT",
-            "PLAINTEXT only",
+            "listener.security.protocol.map=C:SASL_SSL,PLAINTEXT:PLAINTEXT",
+            "sasl.mechanism.controller.protocol is GSSAPI",
         ),
     ):
         status, _, said = check(text)

@@ -181,10 +181,12 @@ static void handle_describe_cluster(struct rw_request *req)
 /* In the order of their keys. */
 const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_FETCH, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_SASL_HANDSHAKE, rw_handle_sasl_handshake, false, rw_needs_nothing},
     {RW_API_API_VERSIONS, rw_handle_api_versions, false, rw_needs_nothing},
     {RW_API_CREATE_TOPICS, handle_directly, false, rw_needs_cluster_action},
     {RW_API_DELETE_TOPICS, handle_directly, false, rw_needs_cluster_action},
     {RW_API_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_SASL_AUTHENTICATE, rw_handle_sasl_authenticate, false, rw_needs_nothing},
     {RW_API_CREATE_PARTITIONS, handle_directly, false, rw_needs_cluster_action},
     {RW_API_ELECT_LEADERS, handle_directly, false, rw_needs_cluster_action},
     {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},

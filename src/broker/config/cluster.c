@@ -100,15 +100,35 @@ static int find_controllers(struct rw_config *c, struct rw_err *ret_err)
     return RW_OK;
 }
 
+/* Else brokers would talk in another way than the operator believes. */
+static int check_peer_protocol(const struct rw_config *c, struct rw_err *ret_err)
+{
+    static const char key[] = "security.inter.broker.protocol";
+    const char *protocol = rw_config_text(c, key);
+    const char *name = rw_config_text(c, "inter.broker.listener.name");
+    bool is_there = false;
+    for (size_t i = 0; i < c->broker.n_listeners; i++)
+        is_there |= strcasecmp(c->broker.listeners[i].name, protocol) == 0;
+    if (strcmp(protocol, "PLAINTEXT") == 0 || !c->broker.is_broker ||
+        (is_there && (!name || !*name || strcasecmp(name, protocol) == 0)))
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "%s: %s=%s needs a listener of that name, and no other in "
+                      "inter.broker.listener.name",
+                      rw_config_origin(c, rw_config_find(RW_SCOPE_BROKER, rw_str(key))), key,
+                      protocol);
+}
+
 static int choose_peer_listener(struct rw_config *c, struct rw_err *ret_err)
 {
     struct rw_broker_config *b = &c->broker;
     const char *name = rw_config_text(c, "inter.broker.listener.name");
+    const char *protocol = rw_config_text(c, "security.inter.broker.protocol");
     const bool named = name && *name;
     bool found = false;
     for (size_t i = 0; i < b->n_listeners; i++)
         if (b->listeners[i].kind != RW_LISTENER_CONTROLLER &&
-            strcasecmp(b->listeners[i].name, named ? name : "PLAINTEXT") == 0) {
+            strcasecmp(b->listeners[i].name, named ? name : protocol) == 0) {
             b->peer_listener = i;
             found = true;
         }
@@ -144,7 +164,8 @@ int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
         return rc;
     b->is_clustered =
         !b->is_controller || b->listeners[b->n_listeners - 1].kind == RW_LISTENER_CONTROLLER;
-    if (b->is_clustered && b->is_broker)
+    rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
+    if (rc == RW_OK && b->is_clustered && b->is_broker)
         rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);
     for (size_t i = 0; i < b->n_listeners; i++)
         b->advertised[i].kind = b->listeners[i].kind;

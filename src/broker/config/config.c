@@ -40,6 +40,7 @@ void rw_config_free(struct rw_config *c)
     rw_arena_deinit(&c->arena);
     rw_free(c->notices.items);
     rw_free(c->unknown.items);
+    rw_free(c->unreplaced.items);
     rw_free(c->mistakes.items);
     rw_free(c->slots);
     rw_free(c);
@@ -135,52 +136,89 @@ int rw_config_note_unknown(struct rw_config *c, struct rw_str name, const char *
     return rc || !is_mistake ? rc : add_text(&c->unknown, text);
 }
 
-/* "${env:X}" of Kafka's config providers, "{{ x }}" and "$(x)" of templates. */
-static bool has_placeholder(struct rw_str v)
+/* "${env:X}" of Kafka's config providers, "{{ x }}" and "$(x)" of templates. Within a password
+ * these characters may be meant, so there only a whole placeholder counts. */
+static bool has_placeholder(const struct rw_config_key *key, struct rw_str v)
 {
-    static const char *const marks[] = {"${", "{{", "$("};
-    for (size_t i = 0; i < RW_COUNT(marks); i++)
-        if (v.n > 1 && memmem(v.p, (size_t)v.n, marks[i], 2))
+    static const char *const marks[][2] = {{"${", "}"}, {"{{", "}}"}, {"$(", ")"}};
+    for (size_t i = 0; i < RW_COUNT(marks) && v.n > 1; i++) {
+        const char *open = memmem(v.p, (size_t)v.n, marks[i][0], 2);
+        if (open && key->type != RW_CONFIG_PASSWORD)
             return true;
+        if (open && (open == v.p || open[-1] == '"' || open[-1] == '\'') &&
+            memmem(open, (size_t)(v.p + v.n - open), marks[i][1], strlen(marks[i][1])))
+            return true;
+    }
     return false;
 }
 
-int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str value,
-                     const char *origin, struct rw_err *ret_err)
+static int refuse_placeholder(const struct rw_config_key *key, struct rw_str value,
+                              struct rw_err *ret_err)
+{
+    const bool is_secret = key->type == RW_CONFIG_PASSWORD;
+    const struct rw_str shown = is_secret ? RW_STR_LIT("(hidden)") : value;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "nobody has replaced the placeholder in '%.*s' for %s: write the value "
+                      "itself, or name its provider in config.providers",
+                      shown.n > 100 ? 100 : (int)shown.n, shown.p, key->name);
+}
+
+const struct rw_config_key *rw_config_key_of(struct rw_str name)
+{
+    const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, name);
+    if (key)
+        return key;
+    key = rw_config_of_listener(name);
+    return key && key->flags & RW_CONFIG_PER_LISTENER ? key : NULL;
+}
+
+int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value, const char *origin,
+                   bool is_resolved, struct rw_err *ret_err)
 {
     size_t n_keys;
-    const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, name);
-    const char *at = rw_arena_printf(&c->arena, "%s", origin);
-    if (!at)
+    const struct rw_config_key *key = rw_config_key_of(name);
+    struct rw_config_slot *slot = &c->slots[key - rw_config_table(&n_keys)];
+    if (key->flags & RW_CONFIG_COMPAT && note_idle(c, name, key->instead, origin))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    if (!key)
-        return rw_config_note_unknown(c, name, at, true);
-    if (key->flags & RW_CONFIG_COMPAT && note_idle(c, name, key->instead, at))
-        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    bool template = has_placeholder(value);
+    bool template = !is_resolved && has_placeholder(key, value);
     if (template && key->flags & RW_CONFIG_COMPAT && !rw_config_is_protection(key->name))
         return RW_OK;
     struct rw_buf text;
     struct rw_err why;
     rw_buf_init(&text);
-    int rc = template
-                 ? rw_err_set(&why, RW_E_INVAL,
-                              "nobody has replaced the placeholder in '%.*s' for %s: write the "
-                              "value itself",
-                              value.n > 100 ? 100 : (int)value.n, value.p, key->name)
-                 : rw_config_canonical(key, value, &text, &why);
+    int rc = template ? refuse_placeholder(key, value, &why)
+                      : rw_config_canonical(key, value, &text, &why);
+    if (template && key->flags & RW_CONFIG_PER_LISTENER)
+        return add_text(&c->unreplaced, rw_arena_printf(&c->arena, "%s: %s", origin, why.text));
     if (rc) {
         rw_buf_deinit(&text);
-        c->slots[key - rw_config_table(&n_keys)].wrong = true;
+        slot->wrong = true;
         return rw_config_mistaken(c, rw_err_set(ret_err, rc, "%s: %s", origin, why.text), ret_err);
     }
     const char *kept = rw_arena_printf(&c->arena, "%s", rw_buf_cstr(&text));
     rw_buf_deinit(&text);
-    if (!kept)
+    if (kept && rw_str_is(name, key->name))
+        *slot = (struct rw_config_slot){.text = kept, .origin = origin, .wrong = false};
+    else if (!kept || rw_config_keep_for_listener(c, name, key, kept, origin))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    c->slots[key - rw_config_table(&n_keys)] =
-        (struct rw_config_slot){.text = kept, .origin = at, .wrong = false};
     return RW_OK;
+}
+
+int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str value,
+                     const char *origin, struct rw_err *ret_err)
+{
+    const bool is_providers = rw_config_is_providers(name);
+    const char *at = rw_arena_printf(&c->arena, "%s", origin);
+    if (!at)
+        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    if (!is_providers && !rw_config_key_of(name))
+        return rw_config_note_unknown(c, name, at, true);
+    rw_config_drop_raw(c, name);
+    if (is_providers || (c->vfs && value.n > 1 && memmem(value.p, (size_t)value.n, "${", 2)))
+        return rw_config_keep_raw(c, name, value, at)
+                   ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory")
+                   : RW_OK;
+    return rw_config_take(c, name, value, at, false, ret_err);
 }
 
 static const struct rw_config_slot *slot_of(const struct rw_config *c,
@@ -375,9 +413,21 @@ int rw_config_cross_check(struct rw_config *c, struct rw_err *ret_err)
     return rc;
 }
 
+static int check_unreplaced(struct rw_config *c, struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = &c->broker;
+    const bool matter = rw_config_has_secured_listener(b) || b->http_ssl || b->syslog_ssl ||
+                        b->to_controllers.security != RW_SECURITY_PLAINTEXT;
+    int rc = RW_OK;
+    for (size_t i = 0; matter && i < c->unreplaced.n && rc == RW_OK; i++)
+        rc = rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL, "%s", c->unreplaced.items[i]),
+                                ret_err);
+    return rc;
+}
+
 int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
 {
-    int rc = RW_OK;
+    int rc = rw_config_resolve(c, ret_err);
     for (size_t i = 0; strict && i < c->unknown.n && rc == RW_OK; i++)
         rc = rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL, "%s", c->unknown.items[i]),
                                 ret_err);
@@ -388,6 +438,8 @@ int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
     rc = rw_config_cross_check(c, ret_err);
     if (rc == RW_OK)
         rc = rw_config_listeners(c, ret_err);
+    if (rc == RW_OK)
+        rc = check_unreplaced(c, ret_err);
     if (rc == RW_OK)
         rc = rw_config_cluster(c, ret_err);
     if (rc == RW_OK)
@@ -405,8 +457,16 @@ static int by_name(const void *a, const void *b)
     return strcmp((*x)->name, (*y)->name);
 }
 
-static void print_json(struct rw_json *j, const char *name, const char *value, const char *origin)
+/* j NULL: as a line. */
+static void print_setting(struct rw_json *j, const char *name, const struct rw_config_key *key,
+                          const char *value, const char *origin, struct rw_buf *out)
 {
+    if (key->type == RW_CONFIG_PASSWORD)
+        value = "(hidden)";
+    if (!j) {
+        rw_buf_printf(out, "%s=%s  # %s\n", name, value, origin);
+        return;
+    }
     rw_json_object(j, name);
     rw_json_cstr(j, "value", value);
     rw_json_cstr(j, "source", origin);
@@ -435,14 +495,11 @@ void rw_config_print(const struct rw_config *c, bool json, struct rw_buf *out)
         const char *value = rw_config_value(c, sorted[i], &source);
         if (!value || (sorted[i]->flags & RW_CONFIG_COMPAT && source == RW_SOURCE_DEFAULT))
             continue;
-        if (sorted[i]->type == RW_CONFIG_PASSWORD)
-            value = "(hidden)";
-        const char *origin = rw_config_origin(c, sorted[i]);
-        if (json)
-            print_json(&j, sorted[i]->name, value, origin);
-        else
-            rw_buf_printf(out, "%s=%s  # %s\n", sorted[i]->name, value, origin);
+        print_setting(json ? &j : NULL, sorted[i]->name, sorted[i], value,
+                      rw_config_origin(c, sorted[i]), out);
     }
+    for (const struct rw_listener_setting *s = NULL; (s = rw_config_next_of_listeners(c, s));)
+        print_setting(json ? &j : NULL, s->name, s->key, s->text, s->origin, out);
     if (json) {
         rw_json_end(&j);
         rw_buf_add_u8(out, '\n');

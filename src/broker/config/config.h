@@ -52,9 +52,10 @@ enum rw_config_scope { RW_SCOPE_BROKER, RW_SCOPE_TOPIC, RW_SCOPE_GROUP };
 enum rw_config_unit { RW_UNIT_NONE, RW_UNIT_MS, RW_UNIT_BYTES };
 
 enum rw_config_flag {
-    RW_CONFIG_DYNAMIC = 1, /* may change while the broker runs */
-    RW_CONFIG_COMPAT = 2,  /* accepted for compatibility, no effect */
-    RW_CONFIG_UNLISTED = 4 /* Kafka 4 does not know it: taken, but not listed by DescribeConfigs */
+    RW_CONFIG_DYNAMIC = 1,     /* may change while the broker runs */
+    RW_CONFIG_COMPAT = 2,      /* accepted for compatibility, no effect */
+    RW_CONFIG_UNLISTED = 4,    /* Kafka 4 does not know it: taken, but not in DescribeConfigs */
+    RW_CONFIG_PER_LISTENER = 8 /* has an effect as listener.name.NAME.KEY, too */
 };
 
 /* Where else a value may come from when the key itself is not set: that key's value times
@@ -100,12 +101,23 @@ RW_MUST int rw_config_canonical(const struct rw_config_key *key, struct rw_str v
 
 /* ---- typed values ---- */
 
+/* The numbers are those of a broker's registration. */
 enum rw_security {
     RW_SECURITY_PLAINTEXT,
     RW_SECURITY_SSL,
     RW_SECURITY_SASL_PLAINTEXT,
     RW_SECURITY_SASL_SSL
 };
+
+static inline bool rw_security_has_tls(enum rw_security s)
+{
+    return s == RW_SECURITY_SSL || s == RW_SECURITY_SASL_SSL;
+}
+
+static inline bool rw_security_has_sasl(enum rw_security s)
+{
+    return s == RW_SECURITY_SASL_PLAINTEXT || s == RW_SECURITY_SASL_SSL;
+}
 
 enum rw_listener_kind {
     RW_LISTENER_CLIENTS,
@@ -123,6 +135,9 @@ struct rw_endpoint {
 
 /* It listens on every address of the machine: that is none to tell a client. */
 bool rw_endpoint_is_any(const struct rw_endpoint *e);
+
+/* As far as its text tells. */
+bool rw_host_is_loopback(const char *host);
 
 /* Where a controller listens. */
 struct rw_voter {
@@ -170,7 +185,8 @@ struct rw_broker_config {
     size_t peer_listener;          /* of a broker: the index of the one that other brokers use */
     struct rw_voter voters[RW_VOTERS_MAX]; /* where a broker without a controller looks for one */
     size_t n_voters;
-    int64_t heartbeat_ms, session_ms; /* broker.heartbeat.interval.ms, .session.timeout.ms */
+    struct rw_endpoint to_controllers; /* name and security of the first of their listeners */
+    int64_t heartbeat_ms, session_ms;  /* broker.heartbeat.interval.ms, .session.timeout.ms */
     bool is_session_set;
     int64_t short_session_ms; /* what this broker asks of a Rollway controller */
     bool controlled_shutdown, auto_leader_rebalance;
@@ -189,6 +205,8 @@ struct rw_broker_config {
     const char *syslog_listen, *syslog_topic;
     struct rw_endpoint syslog;
     bool has_syslog;
+    bool http_ssl, syslog_ssl;
+    int64_t login_timeout_ms;
     const char *log_level, *log_format; /* rollway.diag.level, rollway.diag.format */
 
     int32_t search_threads, search_index_threads, search_index_percent;
@@ -274,6 +292,9 @@ enum rw_config_profile { RW_PROFILE_SERVER, RW_PROFILE_DEV };
 RW_MUST int rw_config_new(enum rw_config_profile profile, struct rw_config **ret_config);
 void rw_config_free(struct rw_config *c); /* c may be NULL */
 
+/* Before the sources: what config providers read. Without this, placeholders are mistakes. */
+void rw_config_provide(struct rw_config *c, struct rw_vfs *vfs, char *const *environment);
+
 /* The sources, in this order. Unknown keys and keys without effect become notices; a bad value or
  * syntax error is RW_E_INVAL with words that name file and line, variable or option. */
 RW_MUST int rw_config_load_file(struct rw_config *c, struct rw_vfs *vfs, const char *path,
@@ -325,6 +346,26 @@ const char *rw_config_origin(const struct rw_config *c, const struct rw_config_k
 /* Every broker key that has an effect, or was set: "key=value  # source", sorted by name, or an
  * object with "value" and "source" of each. For --check-config. */
 void rw_config_print(const struct rw_config *c, bool json, struct rw_buf *out);
+
+/* ---- single listeners ---- */
+
+struct rw_listener_setting {
+    const struct rw_listener_setting *next;
+    const char *name; /* listener.name.NAME.KEY */
+    const struct rw_config_key *key;
+    const char *text;
+    const char *origin; /* NULL: it was set while the broker ran */
+};
+
+/* Those that count, one after the other; begin with NULL. */
+const struct rw_listener_setting *rw_config_next_of_listeners(const struct rw_config *c,
+                                                              const struct rw_listener_setting *s);
+/* listener.name.LISTENER.MECHANISM.KEY, or without a mechanism (NULL). NULL: not set. */
+const char *rw_config_prefixed(const struct rw_config *c, const char *listener,
+                               const char *mechanism, const char *key);
+/* That, else without the mechanism, else the key's own value or default. */
+const char *rw_config_for_listener(const struct rw_config *c, const char *listener,
+                                   const char *mechanism, const char *key);
 
 /* ---- topics ---- */
 

@@ -21,9 +21,15 @@ struct rw_config {
     enum rw_config_profile profile;
     struct rw_arena arena;        /* all strings below */
     struct rw_config_slot *slots; /* one per row of the table */
+    const struct rw_listener_setting *of_listeners;
+    struct rw_config_raw *raw; /* providers.c */
+    struct rw_vfs *vfs;
+    char *const *environment;
     struct rw_texts notices;
     struct rw_texts unknown; /* those of misspelt keys: fatal when strict */
-    bool collects;           /* mistakes, instead of ending with the first */
+    struct rw_texts
+        unreplaced; /* placeholders in keys of TLS and SASL: fatal where those are used */
+    bool collects;  /* mistakes, instead of ending with the first */
     struct rw_texts mistakes;
     struct rw_broker_config broker;
 };
@@ -52,6 +58,7 @@ const char *rw_config_effective(const struct rw_config *c, const struct rw_confi
 void rw_config_store(const struct rw_config_key *key, const char *text, void *field);
 /* Parses listeners and advertised.listeners into c->broker. */
 RW_MUST int rw_config_listeners(struct rw_config *c, struct rw_err *ret_err);
+bool rw_config_has_secured_listener(const struct rw_broker_config *b);
 /* "host:port", "[::1]:port", ":port". */
 bool rw_config_parse_address(const char *host, const char *end, struct rw_endpoint *ret);
 /* cluster.c: the roles before the listeners are parsed, the rest after. */
@@ -61,9 +68,27 @@ RW_MUST int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err);
 /* protection.c */
 bool rw_config_is_protection(const char *key);
 RW_MUST int rw_config_check_protections(struct rw_config *c, struct rw_err *ret_err);
+/* The row of a key, or of one that a listener has for itself; NULL. */
+const struct rw_config_key *rw_config_key_of(struct rw_str name);
 /* One "key = value" from any source. */
 RW_MUST int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str value,
                              const char *origin, struct rw_err *ret_err);
+/* The same for a value that waits for nothing. is_resolved: providers have made it. */
+RW_MUST int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value,
+                           const char *origin, bool is_resolved, struct rw_err *ret_err);
+/* At most 1 MiB. */
+RW_MUST int rw_config_read_file(struct rw_vfs *vfs, const char *path, struct rw_buf *out,
+                                struct rw_err *ret_err);
+/* per_listener.c; text and origin live as long as c. RW_E_NOMEM. */
+RW_MUST int rw_config_keep_for_listener(struct rw_config *c, struct rw_str name,
+                                        const struct rw_config_key *key, const char *text,
+                                        const char *origin);
+/* providers.c */
+bool rw_config_is_providers(struct rw_str name);
+RW_MUST int rw_config_keep_raw(struct rw_config *c, struct rw_str name, struct rw_str value,
+                               const char *origin);
+void rw_config_drop_raw(struct rw_config *c, struct rw_str name);
+RW_MUST int rw_config_resolve(struct rw_config *c, struct rw_err *ret_err);
 /* The value of a broker key that the table has; NULL when it has none. */
 const char *rw_config_text(const struct rw_config *c, const char *name);
 /* Adds the notices of warnings.c. RW_E_NOMEM. */

@@ -8,12 +8,15 @@
 static int overlay_setting(struct rw_config *c, const struct rw_pair *pair, bool own)
 {
     size_t n_keys;
-    const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, pair->name);
-    if (!key || !(key->flags & RW_CONFIG_DYNAMIC))
+    const struct rw_config_key *key = rw_config_key_of(pair->name);
+    const bool is_listeners = key && !rw_str_is(pair->name, key->name);
+    if (!key || !(is_listeners || key->flags & RW_CONFIG_DYNAMIC))
         return RW_OK; /* of a later version */
     const char *text = rw_arena_cstr(&c->arena, pair->value);
     if (!text)
         return RW_E_NOMEM;
+    if (is_listeners)
+        return rw_config_keep_for_listener(c, pair->name, key, text, NULL);
     struct rw_config_slot *slot = &c->slots[key - rw_config_table(&n_keys)];
     *(own ? &slot->own : &slot->all) = text;
     return RW_OK;
@@ -29,6 +32,7 @@ int rw_config_overlay(const struct rw_config *base, const struct rw_pair *all, s
     if (rc)
         return rc;
     memcpy(c->slots, base->slots, n_keys * sizeof(*c->slots));
+    c->of_listeners = base->of_listeners;
     c->broker = base->broker; /* what is not in the table: listeners */
     for (size_t i = 0; i < n_all && rc == RW_OK; i++)
         rc = overlay_setting(c, &all[i], false);

@@ -170,6 +170,13 @@ bool rw_endpoint_is_any(const struct rw_endpoint *e)
     return !e->host[0] || strcmp(e->host, "0.0.0.0") == 0 || strcmp(e->host, "::") == 0;
 }
 
+bool rw_host_is_loopback(const char *host)
+{
+    const bool is_address = !host[strspn(host, "0123456789.")];
+    return strcasecmp(host, "localhost") == 0 || strcmp(host, "::1") == 0 ||
+           (is_address && strncmp(host, "127.", 4) == 0);
+}
+
 /* What another broker listens on, or clients can not connect to, is not to be told to them. */
 static int check_advertised(const struct rw_config *c, const struct rw_endpoint *given,
                             size_t listener, bool listeners_are_right, struct rw_err *ret_err)
@@ -221,30 +228,39 @@ static int advertise(struct rw_config *c, bool listeners_are_right, struct rw_er
     return RW_OK;
 }
 
-static int check_protocol(const char *map, struct rw_endpoint *l, struct rw_err *ret_err)
+bool rw_config_has_secured_listener(const struct rw_broker_config *b)
 {
-    /* A controller's listener that the map leaves out is PLAINTEXT, as in Kafka. */
-    if (!protocol_of(map, l->name, &l->security) && l->kind != RW_LISTENER_CONTROLLER)
-        return rw_err_set(ret_err, RW_E_INVAL,
-                          "listener %s has no entry in listener.security.protocol.map", l->name);
-    if (l->security != RW_SECURITY_PLAINTEXT)
-        return rw_err_set(ret_err, RW_E_UNSUPPORTED,
-                          "listener %s asks for SSL or SASL, but this version speaks PLAINTEXT "
-                          "only: remove it, and protect the port by other means",
-                          l->name);
-    return RW_OK;
+    bool has = false;
+    for (size_t i = 0; i < b->n_listeners; i++)
+        has |= b->listeners[i].security != RW_SECURITY_PLAINTEXT;
+    return has;
 }
 
-/* A broker speaks to its controllers as the first of their listeners' names says. */
-static int check_protocol_of_controllers(const struct rw_config *c, const char *map,
+/* As in Kafka, a controller's listener that the map leaves out is PLAINTEXT where all others are.
+ * Those come before it. */
+static int check_protocol(const struct rw_broker_config *b, const char *map, struct rw_endpoint *l,
+                          struct rw_err *ret_err)
+{
+    if (protocol_of(map, l->name, &l->security) ||
+        (l->kind == RW_LISTENER_CONTROLLER && !rw_config_has_secured_listener(b)))
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "listener %s has no entry in listener.security.protocol.map", l->name);
+}
+
+/* A node speaks to controllers as the first of their listeners' names says. */
+static int check_protocol_of_controllers(struct rw_config *c, const char *map,
                                          struct rw_err *ret_err)
 {
     const char *names = rw_config_text(c, "controller.listener.names");
-    struct rw_endpoint first = {.kind = RW_LISTENER_CONTROLLER};
-    if (c->broker.is_controller || !names ||
-        !copy_text(first.name, sizeof(first.name), names, strcspn(names, ",")))
+    struct rw_endpoint *first = &c->broker.to_controllers;
+    *first = (struct rw_endpoint){.kind = RW_LISTENER_CONTROLLER};
+    if (!rw_config_has_roles(c) || !names || !*names ||
+        !copy_text(first->name, sizeof(first->name), names, strcspn(names, ",")))
         return RW_OK;
-    return check_protocol(map, &first, ret_err);
+    /* A controller has been told about its own listener. */
+    const int rc = check_protocol(&c->broker, map, first, ret_err);
+    return c->broker.is_controller ? RW_OK : rc;
 }
 
 /* host:port, or "off". */
@@ -269,7 +285,7 @@ int rw_config_listeners(struct rw_config *c, struct rw_err *ret_err)
     bool right = c->mistakes.n == mistakes;
     const char *map = rw_config_text(c, "listener.security.protocol.map");
     for (size_t i = 0; rc == RW_OK && i < b->n_listeners; i++)
-        rc = rw_config_mistaken(c, check_protocol(map, &b->listeners[i], ret_err), ret_err);
+        rc = rw_config_mistaken(c, check_protocol(b, map, &b->listeners[i], ret_err), ret_err);
     if (rc == RW_OK)
         rc = rw_config_mistaken(c, check_protocol_of_controllers(c, map, ret_err), ret_err);
     if (rc == RW_OK)

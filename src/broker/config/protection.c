@@ -1,7 +1,6 @@
 /*
  * Keys of Kafka with which an operator asks for a protection that Rollway lacks. To pass over them
- * would leave a broker open that is believed to be closed, so they are refused. Listeners with SSL
- * or SASL are refused in listeners.c.
+ * would leave a broker open that is believed to be closed, so they are refused.
  */
 #include <strings.h>
 #include "base/assert.h"
@@ -13,7 +12,6 @@ static const struct protection {
     const char *without;
 } protections[] = {
     {"authorizer.class.name", "", "ACLs are not enforced, so every client could do everything"},
-    {"security.inter.broker.protocol", "PLAINTEXT", "brokers would talk in plain text"},
     {"create.topic.policy.class.name", "", "every topic could be created"},
     {"alter.config.policy.class.name", "", "every setting could be changed"},
 };

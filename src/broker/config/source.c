@@ -83,7 +83,7 @@ static int read_whole(struct rw_file *f, const char *path, struct rw_buf *out,
     return RW_OK;
 }
 
-int rw_config_load_file(struct rw_config *c, struct rw_vfs *vfs, const char *path,
+int rw_config_read_file(struct rw_vfs *vfs, const char *path, struct rw_buf *out,
                         struct rw_err *ret_err)
 {
     struct rw_file *f;
@@ -93,10 +93,17 @@ int rw_config_load_file(struct rw_config *c, struct rw_vfs *vfs, const char *pat
     int rc = rw_vfs_open(vfs, path, RW_OPEN_READ, &f);
     if (rc)
         return rw_err_set(ret_err, rc, "cannot open %s: %s", path, rw_code_text(rc));
+    rc = read_whole(f, path, out, ret_err);
+    rw_file_close(f);
+    return rc;
+}
+
+int rw_config_load_file(struct rw_config *c, struct rw_vfs *vfs, const char *path,
+                        struct rw_err *ret_err)
+{
     struct rw_buf text;
     rw_buf_init(&text);
-    rc = read_whole(f, path, &text, ret_err);
-    rw_file_close(f);
+    int rc = rw_config_read_file(vfs, path, &text, ret_err);
     if (rc == RW_OK)
         rc = rw_config_load_text(c, path, (struct rw_str){(const char *)text.p, (int32_t)text.n},
                                  ret_err);
@@ -142,7 +149,7 @@ static int assign_variable(struct rw_config *c, const char *variable, const char
     bool is_ours = starts_with(prefix, "ROLLWAY_");
     bool is_own = is_ours && rw_config_find(RW_SCOPE_BROKER, rw_str(own)) != NULL;
     const char *name = is_own ? own : plain;
-    bool is_known = rw_config_find(RW_SCOPE_BROKER, rw_str(name)) != NULL;
+    bool is_known = rw_config_key_of(rw_str(name)) || rw_config_is_providers(rw_str(name));
     /* KAFKA_HEAP_OPTS and others configure programs, not the broker: only what looks like a
      * misspelt key is worth a notice. */
     if (!is_known && !rw_config_nearest(RW_SCOPE_BROKER, rw_str(name)))
@@ -156,6 +163,20 @@ static int assign_variable(struct rw_config *c, const char *variable, const char
                     : RW_OK;
 }
 
+/* Where Kafka's scripts are told of a JAAS file. */
+static int assign_jaas_file(struct rw_config *c, const char *variable, struct rw_err *ret_err)
+{
+    static const char option[] = "-Djava.security.auth.login.config=";
+    const char *at = starts_with(variable, "KAFKA_OPTS=") ? strstr(variable, option) : NULL;
+    if (!at)
+        return RW_OK;
+    at += strlen(option);
+    at += strspn(at, "=\"'");
+    return rw_config_assign(c, RW_STR_LIT("java.security.auth.login.config"),
+                            (struct rw_str){at, (int32_t)strcspn(at, " \t\n\"'")},
+                            "environment KAFKA_OPTS", ret_err);
+}
+
 int rw_config_load_env(struct rw_config *c, char *const *environment, struct rw_err *ret_err)
 {
     /* Container images have the first two, the second for keys alone. The last one wins. */
@@ -163,6 +184,8 @@ int rw_config_load_env(struct rw_config *c, char *const *environment, struct rw_
     struct rw_buf key;
     rw_buf_init(&key);
     int rc = RW_OK;
+    for (size_t i = 0; environment && environment[i] && rc == RW_OK; i++)
+        rc = assign_jaas_file(c, environment[i], ret_err);
     for (size_t p = 0; p < RW_COUNT(prefixes) && rc == RW_OK; p++)
         for (size_t i = 0; environment && environment[i] && rc == RW_OK; i++)
             if (starts_with(environment[i], prefixes[p]) &&

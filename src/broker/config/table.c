@@ -114,6 +114,7 @@ static const struct rw_config_key table[] = {
      .doc = "Rack or availability zone of this broker."},
 
 #include "broker/config/cluster_keys.inc"
+#include "broker/config/security_keys.inc"
 
     /* listeners */
     {"listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST, .flags = RW_CONFIG_DYNAMIC,

@@ -1,7 +1,7 @@
 /*
  * Keys that Kafka reads from a broker's file although no list has them: settings of single
- * listeners, and those of plugins, which look for their own among the broker's. They mean nothing
- * here, but they are no typing mistakes.
+ * listeners, and those of plugins, which look for their own among the broker's. Most mean
+ * nothing here, but they are no typing mistakes.
  */
 #include "base/assert.h"
 #include "broker/config/config.h"

@@ -11,6 +11,7 @@
 #include <string.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/connection/login.h"
 #include "broker/metrics/metrics.h"
 
 #define SWEEP_US    1000000
@@ -114,6 +115,7 @@ static void conn_dispose(struct rw_conns *conns)
     struct rw_link *it;
     while ((it = rw_list_pop(&conns->dead))) {
         struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, dirty);
+        rw_login_free(c);
         c->msg.run = tell_gone;
         conns->count[c->party]--;
         rw_shard_send(s->broker->shards[0], &c->msg);
@@ -372,7 +374,8 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
     rw_party_presume(c);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS, 1);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS_TOTAL, 1);
-    if (is_stopped(c) || rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
+    if (is_stopped(c) || !rw_login_begin(c) ||
+        rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
         rw_conn_abort(c, is_stopped(c) ? NULL : "no memory or descriptors to watch it");
     else
         rw_conn_dirty(c);

@@ -2,6 +2,7 @@
  * A Kafka connection. It belongs to one shard; everything here is called on that shard's thread.
  *
  *   party.c     first bytes -> is it a client, or a node of the cluster?
+ *   login.c     TLS, and no request before a login
  *   input.c     socket -> chunks -> frames
  *   pipeline.c  frame -> request -> handler -> answer in request order
  *   output.c    answers -> socket, with file ranges by sendfile
@@ -65,7 +66,8 @@ enum rw_mute {
     RW_MUTE_OUTPUT = 4,    /* the peer does not read its answers */
     RW_MUTE_THROTTLE = 8,  /* KIP-219 */
     RW_MUTE_END = 16,      /* the peer has finished, or we will close */
-    RW_MUTE_ORDER = 32     /* a request is not where it takes its place yet */
+    RW_MUTE_ORDER = 32,    /* a request is not where it takes its place yet */
+    RW_MUTE_LOGIN = 64     /* a step of the login is being checked, or has failed */
 };
 
 /* One request and what the runtime knows about it. */
@@ -82,6 +84,8 @@ struct rw_call {
     bool parked;   /* the handler returned without being done */
     bool done;
     bool canceled;
+    bool is_bare; /* a message of SASL without a header, and so is its answer */
+    bool is_last; /* the connection ends behind its answer */
     struct rw_call *next_free;
 };
 
@@ -155,6 +159,7 @@ struct rw_conn {
 
     char client_id[48]; /* of the last request, cut; for diagnostics */
     struct rw_net_peer peer;
+    struct rw_login *login; /* NULL: its listener has neither TLS nor SASL */
     struct rw_principal principal;
     struct {
         uint64_t fetch, share_refusal; /* rw_access_changes() at those times; 0: never */

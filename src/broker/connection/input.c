@@ -14,6 +14,7 @@
 #include <string.h>
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "broker/connection/login.h"
 #include "broker/metrics/metrics.h"
 
 /* Where the hint stops to grow: by guessing, and by frames seen. Larger frames get a chunk of their
@@ -157,6 +158,8 @@ static bool next_frame(struct rw_conn *c)
     int32_t size = (int32_t)rw_load_be32(p);
     if (size < 0 || (size_t)size > c->shard->conns->limits->request_bytes_max)
         return bad_size(c, p);
+    if (c->login && !rw_login_admits_size(c, (size_t)size))
+        return false;
     size_t whole = 4 + (size_t)size;
     if (left < whole)
         return false;
@@ -164,6 +167,8 @@ static bool next_frame(struct rw_conn *c)
         wait_for_memory(c);
         return false;
     }
+    if (c->login && !rw_login_admits(c, p + 4, (size_t)size))
+        return false;
     c->at += whole;
     c->frame_from_us = 0;
     if (whole > RW_CHUNK_MIN || c->read_hint > RW_CHUNK_MIN)

@@ -11,8 +11,10 @@
 #include <string.h>
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "broker/connection/login.h"
 #include "broker/metrics/metrics.h"
 #include "wire/error.h"
+#include "wire/messages.h"
 
 #define API_VERSIONS 18
 
@@ -122,6 +124,24 @@ static const char *decode_request(struct rw_call *call, const uint8_t *frame, si
     return NULL;
 }
 
+/* After SaslHandshake v0 a frame is a message of the mechanism and nothing else. */
+static const char *decode_bare(struct rw_call *call, const uint8_t *frame, size_t n)
+{
+    struct rw_request *req = &call->req;
+    struct rw_sasl_authenticate_request *in = rw_arena_alloc(&req->arena, sizeof(*in));
+    req->header = (struct rw_request_header){.api_key = RW_API_SASL_AUTHENTICATE};
+    req->api = rw_api_find(RW_API_SASL_AUTHENTICATE);
+    req->in = in;
+    req->out = rw_arena_alloc(&req->arena, req->api->response_size);
+    call->handler = handler_of(req->conn, RW_API_SASL_AUTHENTICATE);
+    call->is_bare = true;
+    if (!in || !req->out)
+        return "closed: out of memory for a request";
+    in->auth_bytes = rw_slice(frame, n);
+    req->api->response_init(req->out);
+    return NULL;
+}
+
 void rw_pipeline_check_in_flight(struct rw_conn *c)
 {
     const struct rw_limits *l = c->shard->conns->limits;
@@ -149,7 +169,8 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     c->in_flight_bytes += n;
     rw_metric_add(c->shard->metrics, RW_METRIC_REQUESTS_IN_FLIGHT, 1);
 
-    const char *why = decode_request(call, frame, n);
+    const char *why = c->login && c->login->is_bare ? decode_bare(call, frame, n)
+                                                    : decode_request(call, frame, n);
     remember_client(c, req->header.client_id);
     if (why) {
         struct rw_request_header h = req->header;
@@ -233,10 +254,13 @@ bool rw_calls_hurry(struct rw_conns *conns, size_t enough)
 static void write_body(struct rw_writer *w, const struct rw_call *call)
 {
     const struct rw_request *req = &call->req;
-    if (req->encoded.p) {
-        uint8_t *p = rw_writer_put(w, req->encoded.n);
+    const struct rw_slice encoded =
+        call->is_bare ? ((const struct rw_sasl_authenticate_response *)req->out)->auth_bytes
+                      : req->encoded;
+    if (encoded.p) {
+        uint8_t *p = rw_writer_put(w, encoded.n);
         if (p)
-            memcpy(p, req->encoded.p, req->encoded.n);
+            memcpy(p, encoded.p, encoded.n);
         return;
     }
     if (!call->error) {
@@ -257,8 +281,9 @@ static bool encode_one(struct rw_output *o, const struct rw_call *call)
     struct rw_writer *w = &o->w;
     size_t start = w->buf.n, inserts = w->n_inserts, inserted = w->inserted;
     rw_write_i32(w, 0);
-    rw_response_header_write(w, call->req.api, call->req.header.api_version,
-                             call->req.header.correlation_id);
+    if (!call->is_bare)
+        rw_response_header_write(w, call->req.api, call->req.header.api_version,
+                                 call->req.header.correlation_id);
     write_body(w, call);
     size_t size = w->buf.n - start - 4 + (w->inserted - inserted);
     if (!rw_writer_failed(w) && size <= INT32_MAX && rw_output_keep_ranges(o, inserts)) {
@@ -326,6 +351,8 @@ void rw_pipeline_encode(struct rw_conn *c)
             count_errors(c, call);
         }
         count_latency(c, &call->req);
+        if (call->is_last)
+            rw_conn_finish(c);
         if (call->req.throttle_ms > 0)
             throttle_connection(c, call->req.throttle_ms);
         rw_call_free(c, call);

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/connection/login.h"
 #include "broker/http/http_private.h"
 
 enum { BACKLOG = 512, FILES_SHARE = 16, CONNECTIONS_LEAST = 128, CONNECTIONS_MOST = 1024 };
@@ -311,7 +312,8 @@ static void accepted(void *arg, struct rw_sock *take_sock)
         .shard = h->args.broker->shards[0], .req = &c->parse.req, .peer = take_sock->peer};
     rw_list_push(&h->conns, &c->link);
     h->count++;
-    if (rw_sock_attach(c->sock, loop_of(h), on_ready, c) != RW_OK) {
+    if (!rw_gate_accept(c->call.shard, rw_gate_of(h->args.broker, RW_GATE_HTTP), &c->sock) ||
+        rw_sock_attach(c->sock, loop_of(h), on_ready, c) != RW_OK) {
         drop(c);
         return;
     }

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "broker/connection/conn.h"
 #include "broker/ingest/ingest.h"
+#include "broker/connection/login.h"
 #include "broker/ingest/write.h"
 #include "ingest/formats.h"
 
@@ -64,7 +65,8 @@ static void apply_back_pressure(struct rw_syslog *s)
     if (full == s->paused || s->closed)
         return;
     s->paused = full;
-    rw_listener_pause(s->udp, full);
+    if (s->udp)
+        rw_listener_pause(s->udp, full);
     RW_LIST_EACH (it, &s->senders)
         rw_sock_want(RW_CONTAINER(it, struct sender, link)->sock, full ? 0 : RW_NET_READ);
 }
@@ -175,7 +177,8 @@ static void accept_sender(void *arg, struct rw_sock *take_sock)
     struct rw_syslog *s = arg;
     int64_t room = s->shard->conns->limits->files_max / FILES_SHARE;
     struct sender *c = s->n_senders < room ? rw_zalloc(sizeof(*c)) : NULL;
-    if (!c || rw_sock_attach(take_sock, s->shard->loop, sender_ready, c) != RW_OK) {
+    if (!c || !rw_gate_accept(s->shard, rw_gate_of(s->shard->broker, RW_GATE_SYSLOG), &take_sock) ||
+        rw_sock_attach(take_sock, s->shard->loop, sender_ready, c) != RW_OK) {
         warn(s, "refused a connection: raise the limit of open files", "peer",
              take_sock->peer.text);
         rw_sock_close(take_sock);
@@ -281,18 +284,20 @@ int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err)
     struct rw_err why = {0};
     struct rw_net *net = zero->broker->net;
     int rc = rw_net_bind(net, config->syslog.host, (uint16_t)config->syslog.port, &s->tcp, &why);
-    if (rc == RW_OK)
+    if (rc == RW_OK && !config->syslog_ssl)
         rc = rw_net_bind_datagrams(net, config->syslog.host, rw_listener_port(s->tcp), &s->udp,
                                    &why);
-    if (rc == RW_OK)
+    if (rc == RW_OK && s->udp)
         rc = rw_listener_receive(s->udp, zero->loop, gather, s);
     if (rc == RW_OK)
         rc = rw_listener_open(s->tcp, zero->loop, BACKLOG, accept_sender, s);
     if (rc)
         return rw_err_set(ret_err, RW_E_INVAL, "rollway.syslog.listen: %s",
                           why.code ? why.text : rw_code_text(rc));
-    rw_listener_buffers(s->udp, -1, UDP_BUFFER);
-    rw_diag(zero->env->diag, RW_INFO, "syslog", "listening on TCP and UDP",
+    if (s->udp)
+        rw_listener_buffers(s->udp, -1, UDP_BUFFER);
+    rw_diag(zero->env->diag, RW_INFO, "syslog",
+            s->udp ? "listening on TCP and UDP" : "listening with TLS",
             rw_kv_int("port", rw_listener_port(s->tcp)));
     return RW_OK;
 }

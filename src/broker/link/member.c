@@ -280,7 +280,7 @@ void rw_link_join(struct rw_shard *zero,
     u->member.joined = joined;
     u->member.timer.fire = next_request_due;
     for (int i = 0; i < RW_WIRES && !rw_uplink_is_local(u); i++) {
-        u->wires[i] = rw_peer_new(zero, purposes[i]);
+        u->wires[i] = rw_peer_new_to_controller(zero, purposes[i]);
         if (!u->wires[i]) {
             rw_uplink_fail(u, RW_E_NOMEM, "out of memory");
             return;

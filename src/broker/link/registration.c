@@ -27,7 +27,7 @@ static bool add_listener(struct rw_uplink *u, int index,
     l->name = rw_str(name);
     l->host = rw_arena_str(arena, at.host);
     l->port = (uint16_t)at.port;
-    l->security_protocol = RW_SECURITY_PLAINTEXT;
+    l->security_protocol = (int16_t)u->config->listeners[index].security;
     return name && l->host.n >= 0;
 }
 

@@ -4,6 +4,7 @@
 #include <strings.h>
 #include "base/mem.h"
 #include "broker/connection/listener.h"
+#include "broker/gate/gate.h"
 #include "meta/replay.h"
 
 int rw_view_start(struct rw_shard *s)
@@ -50,8 +51,10 @@ static int configure(struct rw_shard *s)
     rw_config_free(v->config);
     s->config = v->config = made;
     const struct rw_broker_config *b = rw_config_broker(made);
-    if (s->index == 0)
+    if (s->index == 0) {
         rw_acceptor_limit(s->broker->acceptor, b->connections_max, b->connections_max_per_ip);
+        rw_gates_look_now(s);
+    }
     return RW_OK;
 }
 

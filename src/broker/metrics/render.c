@@ -38,6 +38,9 @@ static const struct row rows[RW_METRIC_COUNT] = {
                                         RW_COUNTER},
     [RW_METRIC_BAD_FRAMES] = {"rollway_rpc_bad_requests", KAFKA,
                               "Connections closed because of a request that is none.", RW_COUNTER},
+    [RW_METRIC_LOGINS_FAILED] =
+        {"rollway_logins_failed", KAFKA,
+         "TLS handshakes and logins that failed, and requests without a login.", RW_COUNTER},
     [RW_METRIC_ACCESS_DENIED] = {"rollway_access_denied", KAFKA,
                                  "Times that a user lacked a right.", RW_COUNTER},
     [RW_METRIC_THROTTLED] = {"rollway_quota_pauses", KAFKA,

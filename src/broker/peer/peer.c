@@ -2,6 +2,9 @@
  * See peer.h. A connection goes from looking the name up over connecting, to one address after the
  * other, to open. The name is looked up anew for each connection: a broker may come back elsewhere.
  *
+ * Requests are held back while a login is due: on a new connection, and when a session is near its
+ * end. The login begins when those that were not held back have been answered.
+ *
  * The start of an answer is read into a small buffer, which is all that most answers need; the
  * rest of a large one goes straight to where it stays.
  */
@@ -11,10 +14,13 @@
 #include <string.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/peer/login.h"
 #include "wire/api.h"
 #include "wire/frame.h"
+#include "wire/messages.h"
 
 enum { STAGE_BYTES = 4096, KEPT_BYTES = 1 << 20, LOOKUP_POLL_US = 2000 };
+#define COMPLAIN_EVERY_US 60000000
 enum { HEAD_BYTES = RW_FRAME_PREFIX + 4 }; /* with the correlation id */
 
 struct rw_peer {
@@ -27,6 +33,13 @@ struct rw_peer {
     struct rw_timer lookup_poll;
     size_t next_address;
     struct rw_sock *sock;
+
+    const struct rw_way_out *way;
+    struct rw_peer_login *login;     /* under way */
+    int64_t login_due_us;            /* INT64_MAX: never */
+    struct rw_peer_call *first_held; /* NULL: none is held back */
+    size_t held_bytes;               /* at the end of `out` */
+    int64_t complained_us;
 
     struct rw_link calls;  /* waiting for their answers, oldest first */
     struct rw_link failed; /* waiting for done() */
@@ -99,6 +112,11 @@ static void end_lookup(struct rw_peer *p)
 static void drop_connection(struct rw_peer *p, int code)
 {
     end_lookup(p);
+    rw_peer_login_free(p->login);
+    p->login = NULL;
+    p->login_due_us = p->way->logs_in ? 0 : INT64_MAX;
+    p->first_held = NULL;
+    p->held_bytes = 0;
     rw_sock_close(p->sock);
     p->sock = NULL;
     rw_writer_deinit(&p->out);
@@ -112,6 +130,17 @@ static void drop_connection(struct rw_peer *p, int code)
 static void deadline_passed(struct rw_timer *t)
 {
     drop_connection(RW_CONTAINER(t, struct rw_peer_call, deadline)->peer, RW_E_TIMEOUT);
+}
+
+static void complain(struct rw_peer *p, const char *what, const char *why)
+{
+    const int64_t now_us = rw_shard_now_us(p->shard);
+    if (p->complained_us && now_us - p->complained_us < COMPLAIN_EVERY_US)
+        return;
+    p->complained_us = now_us;
+    rw_diag(p->shard->env->diag, RW_ERROR, "peer", what, rw_kv_str("reason", why),
+            rw_kv_str("host", p->host), rw_kv_int("port", p->port),
+            rw_kv_str("listener", p->way->name));
 }
 
 /* ---- out ---- */
@@ -142,7 +171,7 @@ static int encode_request(struct rw_peer *p, const struct rw_peer_call *c)
 static void send_requests(struct rw_peer *p)
 {
     struct rw_buf *out = &p->out.buf;
-    const struct rw_iov rest = {out->p + p->sent, out->n - p->sent};
+    const struct rw_iov rest = {out->p + p->sent, out->n - p->held_bytes - p->sent};
     size_t n = 0;
     const int code = rest.n ? rw_sock_send(p->sock, &rest, 1, false, &n) : RW_OK;
     if (code && code != RW_E_AGAIN) {
@@ -156,7 +185,38 @@ static void send_requests(struct rw_peer *p)
     }
     if (out->n == 0 && out->cap > KEPT_BYTES)
         rw_buf_deinit(out);
-    rw_sock_want(p->sock, out->n ? RW_NET_READ | RW_NET_WRITE : RW_NET_READ);
+    rw_sock_want(p->sock, n < rest.n ? RW_NET_READ | RW_NET_WRITE : RW_NET_READ);
+}
+
+/* ---- logging in ---- */
+
+static void logged_in(void *arg, const char *failure, int64_t renewal_us)
+{
+    struct rw_peer *p = arg;
+    if (failure) {
+        complain(p, "the login at another node has failed", failure);
+        drop_connection(p, RW_E_CLOSED);
+        return;
+    }
+    rw_peer_login_free(p->login);
+    p->login = NULL;
+    p->login_due_us = renewal_us;
+    p->first_held = NULL;
+    p->held_bytes = 0;
+    send_requests(p);
+}
+
+static void log_in_if_due(struct rw_peer *p)
+{
+    if (!p->first_held || p->login || !is_open(p) || p->calls.next != &p->first_held->link)
+        return;
+    /* The other side tells peers from clients by the first request, and a node that produces must
+     * count as a client. */
+    const bool produces = p->first_held->api_key == RW_API_PRODUCE;
+    p->login = rw_peer_login_begin(&(struct rw_peer_login_args){
+        p->shard, &p->way->login, p->sock, produces ? "rollway" : p->client_id, logged_in, p});
+    if (!p->login)
+        drop_connection(p, RW_E_NOMEM);
 }
 
 /* ---- in ---- */
@@ -170,7 +230,7 @@ static void unstage(struct rw_peer *p, size_t n)
 /* The stage has the head of an answer: finds the place for all of it. */
 static int begin_answer(struct rw_peer *p)
 {
-    if (rw_list_empty(&p->calls))
+    if (rw_list_empty(&p->calls) || call_of(p->calls.next) == p->first_held)
         return RW_E_CORRUPT;
     struct rw_peer_call *c = call_of(p->calls.next);
     const size_t size = rw_load_be32(p->stage);
@@ -224,7 +284,7 @@ static int receive(struct rw_peer *p, bool *ret_more)
 static void read_answers(struct rw_peer *p)
 {
     int code = RW_OK;
-    for (bool more = true; code == RW_OK && is_open(p);) {
+    for (bool more = true; code == RW_OK && is_open(p) && !p->login;) {
         if (p->body && p->body_got == p->body_size) {
             struct rw_peer_call *c = call_of(p->calls.next);
             c->code = decode_answer(c, p->body, p->body_size);
@@ -239,11 +299,26 @@ static void read_answers(struct rw_peer *p)
     }
     if (code && code != RW_E_AGAIN)
         drop_connection(p, code);
+    else
+        log_in_if_due(p);
 }
 
 /* ---- connecting ---- */
 
 static void socket_ready(void *arg, unsigned events);
+
+static void handshake_failed(void *arg, const struct rw_net_peer *other, const char *why)
+{
+    (void)other;
+    complain(arg, "TLS with another node has failed", why);
+}
+
+static int begin_tls(struct rw_peer *p)
+{
+    const struct rw_tls_hooks hooks = {
+        .failed = handshake_failed, .arg = p, .timeout_us = p->shard->broker->gates->timeout_us};
+    return rw_tls_wrap(p->way->tls, &p->sock, p->host, &hooks);
+}
 
 /* code: why the address before did not do. */
 static void try_next_address(struct rw_peer *p, int code)
@@ -259,6 +334,8 @@ static void try_next_address(struct rw_peer *p, int code)
         rw_sock_close(p->sock);
         p->sock = NULL;
         code = rw_net_connect(net, found->ip[p->next_address++], p->port, &p->sock);
+        if (code == RW_OK && p->way->tls)
+            code = begin_tls(p);
         if (code == RW_OK)
             code = rw_sock_attach(p->sock, p->shard->loop, socket_ready, p);
         if (code == RW_OK) {
@@ -276,6 +353,11 @@ static void poll_lookup(struct rw_timer *t)
 
 static void begin_connecting(struct rw_peer *p)
 {
+    if (p->way->problem) {
+        complain(p, "this node's settings do not let it call controllers", p->way->problem);
+        drop_connection(p, RW_E_CLOSED);
+        return;
+    }
     const int code =
         p->host[0] ? rw_net_look_up(p->shard->broker->net, p->host, &p->lookup) : RW_E_DNS;
     p->next_address = 0;
@@ -294,7 +376,12 @@ static void socket_ready(void *arg, unsigned events)
         return;
     }
     end_lookup(p);
-    if (events & RW_NET_WRITE)
+    log_in_if_due(p);
+    if (p->login) {
+        rw_peer_login_ready(p->login, events);
+        return;
+    }
+    if (events & RW_NET_WRITE && p->sock)
         send_requests(p);
     if (events & (RW_NET_READ | RW_NET_HANGUP))
         read_answers(p);
@@ -302,12 +389,15 @@ static void socket_ready(void *arg, unsigned events)
 
 /* ---- for callers ---- */
 
-struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose)
+static struct rw_peer *new_peer(struct rw_shard *s, enum rw_way way, const char *purpose)
 {
+    static const struct rw_way_out open;
     struct rw_peer *p = rw_zalloc(sizeof(*p));
     if (!p)
         return NULL;
     p->shard = s;
+    p->way = s->broker->gates ? &s->broker->gates->ways[way] : &open;
+    p->login_due_us = p->way->logs_in ? 0 : INT64_MAX;
     snprintf(p->client_id, sizeof(p->client_id), "rollway-peer-%s", purpose);
     p->lookup_poll.fire = poll_lookup;
     p->report.fire = report_failed;
@@ -315,6 +405,16 @@ struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose)
     rw_list_init(&p->failed);
     rw_writer_init(&p->out);
     return p;
+}
+
+struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose)
+{
+    return new_peer(s, RW_TO_BROKERS, purpose);
+}
+
+struct rw_peer *rw_peer_new_to_controller(struct rw_shard *s, const char *purpose)
+{
+    return new_peer(s, RW_TO_CONTROLLERS, purpose);
 }
 
 void rw_peer_free(struct rw_peer *p)
@@ -339,7 +439,7 @@ void rw_peer_aim(struct rw_peer *p, const char *host, uint16_t port)
 
 void rw_peer_call(struct rw_peer *p, struct rw_peer_call *c)
 {
-    const bool backed_up = p->out.buf.n > 0;
+    const size_t queued = p->out.buf.n;
     c->peer = p;
     c->response = NULL;
     c->correlation_id = (int32_t)(p->calls_made++ & INT32_MAX);
@@ -351,9 +451,15 @@ void rw_peer_call(struct rw_peer *p, struct rw_peer_call *c)
     }
     rw_list_push(&p->calls, &c->link);
     rw_timer_start_in(p->shard->loop, &c->deadline, c->timeout_us);
+    if (rw_shard_now_us(p->shard) >= p->login_due_us) {
+        p->first_held = p->first_held ? p->first_held : c;
+        p->held_bytes += p->out.buf.n - queued;
+    }
     if (!p->sock && !p->lookup)
         begin_connecting(p);
-    else if (is_open(p) && !backed_up)
+    else if (p->first_held)
+        log_in_if_due(p);
+    else if (is_open(p) && queued == 0)
         send_requests(p);
 }
 

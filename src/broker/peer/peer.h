@@ -26,8 +26,9 @@ struct rw_peer_call {
     struct rw_buf *frame; /* not NULL: the frame goes here instead, and the memory is used again */
     size_t answer_bytes;  /* a larger answer is RW_E_TOO_BIG; 0: RW_PEER_ANSWER_BYTES */
     int64_t timeout_us;
-    /* RW_E_REFUSED: nobody listens; RW_E_DNS; RW_E_CLOSED; RW_E_TIMEOUT; RW_E_CORRUPT: no answer to
-     * this request; RW_E_NOMEM, RW_E_LIMIT; RW_E_INVAL, RW_E_UNSUPPORTED: it cannot be encoded. */
+    /* RW_E_REFUSED: nobody listens; RW_E_DNS; RW_E_CLOSED (also when TLS or the login has failed,
+     * which is logged); RW_E_TIMEOUT; RW_E_CORRUPT: no answer to this request; RW_E_NOMEM,
+     * RW_E_LIMIT; RW_E_INVAL, RW_E_UNSUPPORTED: it cannot be encoded. */
     int code;
     void (*done)(struct rw_peer_call *c); /* always later */
 
@@ -40,6 +41,8 @@ struct rw_peer_call {
 
 /* purpose becomes part of the client id, which the other side logs. NULL: no memory. */
 struct rw_peer *rw_peer_new(struct rw_shard *s, const char *purpose);
+/* The same with the TLS and the login of a controller's listener, in place of the brokers'. */
+struct rw_peer *rw_peer_new_to_controller(struct rw_shard *s, const char *purpose);
 /* done() of open calls is not called. Allowed inside done(). p may be NULL. */
 void rw_peer_free(struct rw_peer *p);
 

@@ -203,7 +203,7 @@ static void test_foreign_keys(void **state)
     struct rw_config *c = make(RW_PROFILE_SERVER);
     struct rw_err err = {0};
     static const char text[] = "listener.name.external.max.connections=5\n"
-                               "listener.name.external.scram-sha-256.sasl.jaas.config=x\n"
+                               "listener.name.external.gssapi.sasl.login.class=x\n"
                                "client.quota.callback.static.produce=5\nport=tcp://10.0.0.1:9092\n";
     assert_int_equal(load(c, text, &err), RW_OK);
     assert_int_equal(rw_config_notices(c), 4);
@@ -291,7 +291,6 @@ static void test_listeners(void **state)
     expect_listener_error("listeners=PLAINTEXT://h:99999", "NAME://host:port");
     expect_listener_error("listeners=X://h:1", "listener.security.protocol.map");
     expect_listener_error("listeners=PLAINTEXT://a:1,PLAINTEXT://b:2", "two listeners");
-    expect_listener_error("listeners=SSL://a:1", "PLAINTEXT only");
     expect_listener_error("advertised.listeners=PLAINTEXT://0.0.0.0:9092", "can not connect");
     expect_listener_error("advertised.listeners=OTHER://h:9092", "not in listeners");
 }

@@ -1,0 +1,508 @@
+/*
+ * Settings and stores become an SSL_CTX. A renewal makes a new one and swaps it in under the lock;
+ * sessions hold on to the one that they were made of.
+ *
+ * Sessions are never resumed: each connection shows its certificate to the authorities of today.
+ */
+#include <pthread.h>
+#include <stdio.h>
+#include <strings.h>
+#include "base/assert.h"
+#include "base/mem.h"
+#include "sasl/scram_keys.h"
+#include "tls/private.h"
+#include "tls/web.h"
+
+enum { CHAIN_MAX = 10, FINGERPRINT = 32, READ_AHEAD = 65536 };
+enum { KEYSTORE_PASSWORD, KEY_PASSWORD, TRUSTSTORE_PASSWORD, PASSWORDS };
+
+static const char *const password_keys[PASSWORDS] = {"ssl.keystore.password", "ssl.key.password",
+                                                     "ssl.truststore.password"};
+
+/* Where keys and certificates may come from; the last three are librdkafka's names. */
+static const struct source {
+    const char *key;
+    bool is_file, is_trust;
+} sources[] = {
+    {"ssl.keystore.location", true, false},           {"ssl.keystore.key", false, false},
+    {"ssl.keystore.certificate.chain", false, false}, {"ssl.truststore.location", true, true},
+    {"ssl.truststore.certificates", false, true},     {"ssl.key.location", true, false},
+    {"ssl.certificate.location", true, false},        {"ssl.ca.location", true, true}};
+
+struct rw_tls_stores {
+    const char *sources[RW_COUNT(sources)], *passwords[PASSWORDS];
+};
+
+/* What the sources hold at one moment. */
+struct contents {
+    struct rw_buf of[RW_COUNT(sources)];
+    uint8_t fingerprint[RW_SCRAM_KEY_MAX];
+};
+
+struct rw_tls {
+    enum rw_tls_role role;
+    struct rw_vfs *vfs;
+    int version_min, version_max;
+    struct rw_buf suites[2]; /* of TLS 1.2 and 1.3, as OpenSSL names them; empty: its own */
+    bool checks_host, uses_kernel, subject_may_change, names_may_change;
+    pthread_mutex_t lock; /* for the two below */
+    SSL_CTX *context;
+    uint8_t fingerprint[FINGERPRINT];
+};
+
+/* ---- settings ---- */
+
+static bool is_set_to(const struct rw_settings *s, const char *key, const char *value)
+{
+    const char *given = s->get(s, key);
+    return given && strcasecmp(given, value) == 0;
+}
+
+/* Java has the standard's names. Those that OpenSSL lacks are left out. */
+static void read_suites(struct rw_tls *t, const char *list)
+{
+    for (const char *p = list; *(p += strspn(p, ", "));) {
+        char name[80];
+        const size_t n = strcspn(p, ", ");
+        snprintf(name, sizeof(name), "%.*s", (int)n, p);
+        p += n;
+        const char *own = rw_ossl.OPENSSL_cipher_name(name);
+        struct rw_buf *suites = &t->suites[strstr(name, "_WITH_") == NULL];
+        if (own && *own != '(' && !strstr(name, "_SCSV"))
+            rw_buf_printf(suites, "%s%s", suites->n ? ":" : "", own);
+    }
+}
+
+static int read_settings(struct rw_tls *t, const struct rw_settings *s, struct rw_err *ret_err)
+{
+    static const char host_key[] = "ssl.endpoint.identification.algorithm";
+    const char *versions = rw_setting(s, "ssl.enabled.protocols");
+    const char *suites = rw_setting(s, "ssl.cipher.suites");
+    if (suites)
+        read_suites(t, suites);
+    const bool has_old = (!versions || strstr(versions, "TLSv1.2")) && (!suites || t->suites[0].n);
+    const bool has_new = (!versions || strstr(versions, "TLSv1.3")) && (!suites || t->suites[1].n);
+    if (!has_old && !has_new)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "ssl.enabled.protocols and ssl.cipher.suites leave nothing of TLSv1.2 "
+                          "and TLSv1.3, which are the versions that Rollway speaks");
+    t->version_min = has_old ? TLS1_2_VERSION : TLS1_3_VERSION;
+    t->version_max = has_new ? TLS1_3_VERSION : TLS1_2_VERSION;
+    t->checks_host = !is_set_to(s, host_key, "") && !is_set_to(s, host_key, "none");
+    t->uses_kernel = is_set_to(s, "ssl.kernel", "true");
+    t->subject_may_change = is_set_to(s, "ssl.allow.dn.changes", "true");
+    t->names_may_change = is_set_to(s, "ssl.allow.san.changes", "true");
+    (void)rw_buf_cstr(&t->suites[0]);
+    (void)rw_buf_cstr(&t->suites[1]);
+    return t->suites[0].failed || t->suites[1].failed
+               ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory")
+               : RW_OK;
+}
+
+bool rw_tls_is_store_setting(const char *key)
+{
+    bool is = strcmp(key, "ssl.keystore.type") == 0 || strcmp(key, "ssl.truststore.type") == 0;
+    for (size_t i = 0; i < RW_COUNT(sources); i++)
+        is |= strcmp(key, sources[i].key) == 0;
+    for (size_t i = 0; i < PASSWORDS; i++)
+        is |= strcmp(key, password_keys[i]) == 0;
+    return is;
+}
+
+static bool copy_setting(const struct rw_settings *s, const char *key, struct rw_arena *arena,
+                         const char **ret_copy)
+{
+    const char *value = rw_setting(s, key);
+    *ret_copy = rw_arena_cstr(arena, rw_str(value));
+    return *ret_copy || !value;
+}
+
+const struct rw_tls_stores *rw_tls_stores_of(const struct rw_settings *settings,
+                                             struct rw_arena *arena)
+{
+    struct rw_tls_stores *stores = rw_arena_zalloc(arena, sizeof(*stores));
+    bool is_whole = stores != NULL;
+    for (size_t i = 0; is_whole && i < RW_COUNT(sources); i++)
+        is_whole = copy_setting(settings, sources[i].key, arena, &stores->sources[i]);
+    for (size_t i = 0; is_whole && i < PASSWORDS; i++)
+        is_whole = copy_setting(settings, password_keys[i], arena, &stores->passwords[i]);
+    return is_whole ? stores : NULL;
+}
+
+/* ---- stores ---- */
+
+static void mix(struct contents *c, const void *p, size_t n)
+{
+    rw_scram_hmac(RW_SASL_SCRAM_256, rw_slice(c->fingerprint, FINGERPRINT), rw_slice(p, n),
+                  c->fingerprint);
+}
+
+/* By content, not by times: Kubernetes swaps a symbolic link. A failure has a fingerprint too. */
+static int read_contents(const struct rw_tls *t, const struct rw_tls_stores *stores,
+                         struct contents *c, struct rw_err *ret_err)
+{
+    for (size_t i = 0; i < RW_COUNT(sources); i++) {
+        const char *value = stores->sources[i];
+        struct rw_err why;
+        if (!value || (sources[i].is_trust && t->role == RW_TLS_SERVER))
+            continue;
+        if (!sources[i].is_file) {
+            rw_buf_add_str(&c->of[i], value);
+        } else if (rw_small_file_read(t->vfs, value, &c->of[i], &why)) {
+            mix(c, why.text, strlen(why.text));
+            return rw_err_set(ret_err, RW_E_INVAL, "%s: %s", sources[i].key, why.text);
+        }
+        mix(c, c->of[i].p, c->of[i].n);
+    }
+    for (size_t i = 0; i < PASSWORDS; i++)
+        if (stores->passwords[i])
+            mix(c, stores->passwords[i], strlen(stores->passwords[i]));
+    return RW_OK;
+}
+
+static void free_contents(struct contents *c)
+{
+    for (size_t i = 0; i < RW_COUNT(sources); i++)
+        rw_buf_deinit(&c->of[i]);
+}
+
+static int fill_store(const struct rw_tls_stores *stores, const struct contents *c,
+                      struct rw_tls_store *store, struct rw_err *ret_err)
+{
+    for (size_t i = 0; i < RW_COUNT(sources); i++) {
+        const struct source *s = &sources[i];
+        struct rw_err why;
+        if (!stores->sources[i] || s->is_trust == store->wants_key)
+            continue;
+        int rc = rw_tls_store_add(store, rw_slice(c->of[i].p, c->of[i].n), &why);
+        if (rc == RW_OK && s->is_trust && store->n == 0)
+            rc = rw_err_set(&why, RW_E_INVAL, "it has no certificate");
+        if (rc)
+            return rw_err_set(ret_err, rc, "%s%s%s: %s", s->key, s->is_file ? " " : "",
+                              s->is_file ? stores->sources[i] : "", why.text);
+    }
+    return RW_OK;
+}
+
+static X509 *issuer_of(const struct rw_tls_store *store, X509 *certificate)
+{
+    if (rw_ossl.X509_check_issued(certificate, certificate) == X509_V_OK)
+        return NULL;
+    for (size_t i = 0; i < store->n; i++)
+        if (rw_ossl.X509_check_issued(store->certificates[i], certificate) == X509_V_OK)
+            return store->certificates[i];
+    return NULL;
+}
+
+/* The key's certificate and its issuers, in whatever order the store has them. */
+static int use_identity(const struct rw_tls *t, SSL_CTX *context, const struct rw_tls_store *store,
+                        struct rw_err *ret_err)
+{
+    X509 *own = NULL;
+    if (!store->key && store->n == 0 && t->role == RW_TLS_CLIENT)
+        return RW_OK;
+    if (!store->key)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "there is no private key: name a store with key and certificate in "
+                          "ssl.keystore.location");
+    for (size_t i = 0; i < store->n && !own; i++)
+        if (rw_ossl.X509_check_private_key(store->certificates[i], store->key))
+            own = store->certificates[i];
+    rw_ossl.ERR_clear_error();
+    if (!own)
+        return rw_err_set(ret_err, RW_E_INVAL, "the key store has no certificate for its key");
+    bool is_used = rw_ossl.SSL_CTX_use_certificate(context, own) &&
+                   rw_ossl.SSL_CTX_use_PrivateKey(context, store->key);
+    for (int i = 0; is_used && i < CHAIN_MAX && (own = issuer_of(store, own)); i++)
+        is_used = rw_ossl.SSL_CTX_ctrl(context, SSL_CTRL_CHAIN_CERT, 1, own) != 0;
+    return is_used ? RW_OK
+                   : rw_err_set(ret_err, RW_E_INVAL, "the certificate can not be used: %s",
+                                rw_openssl_reason());
+}
+
+static int use_trust(const struct rw_tls *t, SSL_CTX *context, const struct rw_tls_store *store,
+                     struct rw_err *ret_err)
+{
+    X509_STORE *trusted = rw_ossl.SSL_CTX_get_cert_store(context);
+    /* Java would let in whoever has bought a certificate anywhere. */
+    if (store->n == 0 && t->role != RW_TLS_CLIENT)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "ssl.client.auth needs the authorities that sign the clients' "
+                          "certificates: set ssl.truststore.location");
+    bool is_used = store->n > 0 || rw_ossl.SSL_CTX_set_default_verify_paths(context);
+    for (size_t i = 0; is_used && i < store->n; i++)
+        is_used = rw_ossl.X509_STORE_add_cert(trusted, store->certificates[i]) &&
+                  (t->role == RW_TLS_CLIENT ||
+                   rw_ossl.SSL_CTX_add_client_CA(context, store->certificates[i]));
+    /* As in Java, whatever the store holds is trusted, be it a root or not. */
+    rw_ossl.X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
+    rw_ossl.SSL_CTX_set_verify(
+        context,
+        SSL_VERIFY_PEER |
+            (t->role == RW_TLS_SERVER_DEMANDING ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+        NULL);
+    return is_used ? RW_OK
+                   : rw_err_set(ret_err, RW_E_INVAL, "the trust store can not be used: %s",
+                                rw_openssl_reason());
+}
+
+/* ---- contexts ---- */
+
+/* Browsers offer both and get HTTP/1.1; gRPC offers h2 alone. Kafka's clients offer nothing. */
+static int choose_protocol(SSL *ssl, const uint8_t **ret_name, uint8_t *ret_n,
+                           const uint8_t *offered, unsigned offered_n, void *arg)
+{
+    static const uint8_t ours[] = "\x08http/1.1\x02h2";
+    uint8_t *name;
+    (void)ssl;
+    (void)arg;
+    if (offered_n == 0 ||
+        rw_ossl.SSL_select_next_proto(&name, ret_n, ours, sizeof(ours) - 1, offered, offered_n) !=
+            OPENSSL_NPN_NEGOTIATED)
+        return SSL_TLSEXT_ERR_NOACK;
+    *ret_name = name;
+    return SSL_TLSEXT_ERR_OK;
+}
+
+static bool configure(const struct rw_tls *t, SSL_CTX *c)
+{
+    /* AES-128 first: it costs a tenth less than OpenSSL's first choice. */
+    static const char *const usual[] = {
+        "ECDHE+AES128+AESGCM:ECDHE+AESGCM:ECDHE+CHACHA20",
+        "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"};
+    rw_ossl.SSL_CTX_set_options(
+        c, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF |
+               SSL_OP_CIPHER_SERVER_PREFERENCE | (t->uses_kernel ? SSL_OP_ENABLE_KTLS : 0));
+    rw_ossl.SSL_CTX_ctrl(c, SSL_CTRL_MODE,
+                         SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                             SSL_MODE_RELEASE_BUFFERS,
+                         NULL);
+    rw_ossl.SSL_CTX_ctrl(c, SSL_CTRL_SET_SESS_CACHE_MODE, SSL_SESS_CACHE_OFF, NULL);
+    rw_ossl.SSL_CTX_ctrl(c, SSL_CTRL_SET_DH_AUTO, 1, NULL);
+    rw_ossl.SSL_CTX_set_num_tickets(c, 0);
+    rw_ossl.SSL_CTX_set_alpn_select_cb(c, choose_protocol, NULL);
+    return rw_ossl.SSL_CTX_ctrl(c, SSL_CTRL_SET_MIN_PROTO_VERSION, t->version_min, NULL) &&
+           rw_ossl.SSL_CTX_ctrl(c, SSL_CTRL_SET_MAX_PROTO_VERSION, t->version_max, NULL) &&
+           rw_ossl.SSL_CTX_set_cipher_list(c, t->suites[0].n ? (char *)t->suites[0].p : usual[0]) &&
+           rw_ossl.SSL_CTX_set_ciphersuites(c, t->suites[1].n ? (char *)t->suites[1].p : usual[1]);
+}
+
+static int make_context(const struct rw_tls *t, const struct rw_tls_stores *stores,
+                        const struct contents *c, SSL_CTX **ret_context, struct rw_err *ret_err)
+{
+    struct rw_tls_store own = {.wants_key = true,
+                               .password = stores->passwords[KEYSTORE_PASSWORD],
+                               .key_password = stores->passwords[KEY_PASSWORD]};
+    struct rw_tls_store trusted = {.password = stores->passwords[TRUSTSTORE_PASSWORD]};
+    SSL_CTX *context = rw_ossl.SSL_CTX_new(rw_ossl.TLS_method());
+    int rc = context && configure(t, context)
+                 ? fill_store(stores, c, &own, ret_err)
+                 : rw_err_set(ret_err, RW_E_INVAL, "OpenSSL refuses the ssl.* settings: %s",
+                              rw_openssl_reason());
+    if (rc == RW_OK)
+        rc = use_identity(t, context, &own, ret_err);
+    if (rc == RW_OK && t->role != RW_TLS_SERVER)
+        rc = fill_store(stores, c, &trusted, ret_err);
+    if (rc == RW_OK && t->role != RW_TLS_SERVER)
+        rc = use_trust(t, context, &trusted, ret_err);
+    rw_tls_store_deinit(&own);
+    rw_tls_store_deinit(&trusted);
+    rw_ossl.ERR_clear_error();
+    if (rc)
+        rw_ossl.SSL_CTX_free(context);
+    else
+        *ret_context = context;
+    return rc;
+}
+
+/* With the lock. Other nodes know this one by its subject, and clients by its other names. */
+static int check_names(const struct rw_tls *t, const SSL_CTX *next, struct rw_err *ret_err)
+{
+    const X509 *was = t->context ? rw_ossl.SSL_CTX_get0_certificate(t->context) : NULL;
+    const X509 *is = rw_ossl.SSL_CTX_get0_certificate(next);
+    if (!was)
+        return RW_OK;
+    if (!is)
+        return rw_err_set(ret_err, RW_E_INVAL, "there is no certificate any more");
+    if (!t->subject_may_change && rw_ossl.X509_subject_name_cmp(was, is) != 0)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "the new certificate has another subject; that needs "
+                          "ssl.allow.dn.changes=true, or a restart");
+    if (!t->names_may_change && !rw_tls_keeps_names(was, is))
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "the new certificate lacks an alternative name of the old one; that "
+                          "needs ssl.allow.san.changes=true, or a restart");
+    return RW_OK;
+}
+
+/* Remembers it, too. */
+static bool is_news(struct rw_tls *t, const struct contents *c)
+{
+    pthread_mutex_lock(&t->lock);
+    const bool is = !t->context || memcmp(t->fingerprint, c->fingerprint, FINGERPRINT) != 0;
+    memcpy(t->fingerprint, c->fingerprint, FINGERPRINT);
+    pthread_mutex_unlock(&t->lock);
+    return is;
+}
+
+static int renew(struct rw_tls *t, const struct rw_tls_stores *stores, bool is_trial,
+                 struct rw_err *ret_err)
+{
+    struct contents c = {0};
+    SSL_CTX *spare = NULL;
+    int rc = read_contents(t, stores, &c, ret_err);
+    if (!is_trial && !is_news(t, &c))
+        rc = RW_E_EXISTS;
+    if (rc == RW_OK)
+        rc = make_context(t, stores, &c, &spare, ret_err);
+    free_contents(&c);
+    if (rc)
+        return rc;
+    pthread_mutex_lock(&t->lock);
+    rc = check_names(t, spare, ret_err);
+    if (rc == RW_OK && !is_trial) {
+        SSL_CTX *old = t->context;
+        t->context = spare;
+        spare = old;
+    }
+    pthread_mutex_unlock(&t->lock);
+    rw_ossl.SSL_CTX_free(spare);
+    return rc;
+}
+
+int rw_tls_renew(struct rw_tls *t, const struct rw_tls_stores *stores, struct rw_err *ret_err)
+{
+    return renew(t, stores, false, ret_err);
+}
+
+int rw_tls_check_renewal(struct rw_tls *t, const struct rw_tls_stores *stores,
+                         struct rw_err *ret_err)
+{
+    return renew(t, stores, true, ret_err);
+}
+
+int rw_tls_new(const struct rw_settings *settings, enum rw_tls_role role, struct rw_vfs *vfs,
+               struct rw_tls **ret_tls, struct rw_err *ret_err)
+{
+    struct rw_arena arena;
+    int rc = rw_openssl_load(ret_err);
+    if (rc)
+        return rc;
+    struct rw_tls *t = rw_alloc(sizeof(*t));
+    if (!t)
+        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    *t = (struct rw_tls){.role = role, .vfs = vfs, .lock = PTHREAD_MUTEX_INITIALIZER};
+    rw_arena_init(&arena, 0);
+    const struct rw_tls_stores *stores = rw_tls_stores_of(settings, &arena);
+    rc = stores ? read_settings(t, settings, ret_err)
+                : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    if (stores && rc == RW_OK)
+        rc = renew(t, stores, false, ret_err);
+    rw_arena_deinit(&arena);
+    if (rc)
+        rw_tls_free(t);
+    else
+        *ret_tls = t;
+    return rc;
+}
+
+void rw_tls_free(struct rw_tls *t)
+{
+    if (!t)
+        return;
+    rw_ossl.SSL_CTX_free(t->context);
+    rw_buf_deinit(&t->suites[0]);
+    rw_buf_deinit(&t->suites[1]);
+    pthread_mutex_destroy(&t->lock);
+    rw_free(t);
+}
+
+int64_t rw_tls_certificate(struct rw_tls *t, struct rw_buf *subject)
+{
+    int days = 0, seconds = 0;
+    ASN1_TIME *epoch = rw_ossl.ASN1_TIME_set(NULL, 0);
+    pthread_mutex_lock(&t->lock);
+    const X509 *own = rw_ossl.SSL_CTX_get0_certificate(t->context);
+    if (own && epoch) {
+        rw_ossl.ASN1_TIME_diff(&days, &seconds, epoch, rw_ossl.X509_get0_notAfter(own));
+        rw_tls_subject(own, subject);
+    }
+    pthread_mutex_unlock(&t->lock);
+    rw_ossl.ASN1_TIME_free(epoch);
+    return ((int64_t)days * 86400 + seconds) * 1000;
+}
+
+/* ---- sessions ---- */
+
+static bool expect_host(const struct rw_tls *t, SSL *ssl, const char *host)
+{
+    ASN1_OCTET_STRING *address = rw_ossl.a2i_IPADDRESS(host);
+    const bool is_name = address == NULL;
+    rw_ossl.ASN1_OCTET_STRING_free(address);
+    if (is_name && !rw_ossl.SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
+                                     (void *)(uintptr_t)host))
+        return false;
+    return !t->checks_host || rw_ossl.SSL_set1_host(ssl, host);
+}
+
+SSL *rw_tls_session(struct rw_tls *t, const char *host)
+{
+    pthread_mutex_lock(&t->lock);
+    SSL *ssl = rw_ossl.SSL_new(t->context);
+    pthread_mutex_unlock(&t->lock);
+    if (ssl && t->role == RW_TLS_CLIENT && !expect_host(t, ssl, host)) {
+        rw_ossl.SSL_free(ssl);
+        ssl = NULL;
+    }
+    rw_ossl.ERR_clear_error();
+    if (!ssl)
+        return NULL;
+    (t->role == RW_TLS_CLIENT ? rw_ossl.SSL_set_connect_state : rw_ossl.SSL_set_accept_state)(ssl);
+    /* Several records with one system call; an idle session has no buffer. */
+    rw_ossl.SSL_set_read_ahead(ssl, 1);
+    rw_ossl.SSL_set_default_read_buffer_len(ssl, READ_AHEAD);
+    return ssl;
+}
+
+static const char *advice_on(int reason)
+{
+    switch (reason) {
+    case SSL_R_WRONG_VERSION_NUMBER:
+    case SSL_R_HTTP_REQUEST:
+    case SSL_R_PACKET_LENGTH_TOO_LONG:
+    case SSL_R_UNKNOWN_PROTOCOL:
+        return "the peer does not speak TLS";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+        return "the client has shown no certificate, and ssl.client.auth is required";
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+        return "the peer demands a certificate: set ssl.keystore.location";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+        return "the peer does not trust our certificate, or expects another name in it";
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+    case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
+        return "no version of TLS in common: see ssl.enabled.protocols";
+    case SSL_R_NO_SHARED_CIPHER:
+        return "no cipher in common: see ssl.cipher.suites";
+    default:
+        return "TLS has failed";
+    }
+}
+
+void rw_tls_explain(const SSL *ssl, struct rw_err *ret_err)
+{
+    const long verdict = rw_ossl.SSL_get_verify_result(ssl);
+    const unsigned long error = rw_ossl.ERR_peek_error();
+    const char *reason = rw_openssl_reason();
+    if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH)
+        rw_err_set(ret_err, RW_E_AUTH,
+                   "the peer's certificate is not made out to the name or address dialled");
+    else if (verdict != X509_V_OK)
+        rw_err_set(ret_err, RW_E_AUTH, "the peer's certificate is not trusted (%s)",
+                   rw_ossl.X509_verify_cert_error_string(verdict));
+    else if (error && ERR_GET_LIB(error) != ERR_LIB_SYS)
+        rw_err_set(ret_err, RW_E_AUTH, "%s (%s)", advice_on(ERR_GET_REASON(error)), reason);
+    else
+        rw_err_set(ret_err, RW_E_CLOSED, "the peer has closed the connection during the handshake");
+}
