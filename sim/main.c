@@ -1,5 +1,5 @@
 /*
- * The simulator's program; script/simulate builds it and says how to use it. Seeds run in worker
+ * Both simulators' program; script/simulate builds them and says how to use them. Seeds run in worker
  * processes. A failure ends its worker, and the next one goes on behind that seed.
  */
 #include <getopt.h>
@@ -20,10 +20,10 @@ enum { WORKERS_MAX = 256, SEED_SECONDS_MAX = 120 };
 
 static struct options {
     uint64_t first, last;
-    int n_workers, n_brokers, failures_max;
+    int n_workers, failures_max;
     bool twice;
-    enum rw_level level;
-} options = {.n_workers = 1, .failures_max = 10, .level = RW_FATAL};
+    struct rw_sim_wishes wishes;
+} options = {.n_workers = 1, .failures_max = 10, .wishes.level = RW_FATAL};
 
 /* Shared with the workers. */
 static struct progress {
@@ -34,9 +34,9 @@ static struct progress {
 static void run_seed(uint64_t seed)
 {
     alarm(SEED_SECONDS_MAX); /* a loop without an end inside of one event */
-    uint64_t trace = rw_sim_run(seed, options.n_brokers, options.level);
+    uint64_t trace = rw_sim_run(seed, &options.wishes);
     if (options.twice)
-        RW_SIM_CHECK(rw_sim_run(seed, options.n_brokers, options.level) == trace,
+        RW_SIM_CHECK(rw_sim_run(seed, &options.wishes) == trace,
                      "the second run went another way");
 }
 
@@ -109,13 +109,14 @@ static bool parse_options(int argc, char **argv)
     static const struct option known[] = {
         {"jobs", required_argument, NULL, 'j'},     {"brokers", required_argument, NULL, 'b'},
         {"failures", required_argument, NULL, 'f'}, {"twice", no_argument, NULL, 't'},
-        {"tell", optional_argument, NULL, 'l'},     {0}};
+        {"tell", optional_argument, NULL, 'l'},     {"voters", required_argument, NULL, 'v'}, {0}};
     for (int c; (c = getopt_long(argc, argv, "j:", known, NULL)) != -1;) {
         options.twice |= c == 't';
         if (c == '?' || (c == 'j' && !parse_count(optarg, WORKERS_MAX, &options.n_workers)) ||
-            (c == 'b' && !parse_count(optarg, RW_SIM_NODES - 1, &options.n_brokers)) ||
+            (c == 'b' && !parse_count(optarg, RW_SIM_BROKERS, &options.wishes.n_brokers)) ||
+ (c == 'v' && !parse_count(optarg, RW_SIM_VOTERS, &options.wishes.n_voters)) ||
             (c == 'f' && !parse_count(optarg, INT32_MAX, &options.failures_max)) ||
-            (c == 'l' && !rw_level_parse(optarg ? optarg : "info", &options.level)))
+            (c == 'l' && !rw_level_parse(optarg ? optarg : "info", &options.wishes.level)))
             return false;
     }
     return optind == argc - 1 && parse_seeds(argv[optind]);
@@ -124,7 +125,7 @@ static bool parse_options(int argc, char **argv)
 int main(int argc, char **argv)
 {
     if (!parse_options(argc, argv)) {
-        fputs("usage: simulate [--jobs N] [--brokers 1..4] [--failures N] [--twice] "
+        fputs("usage: simulate [--jobs N] [--brokers 1..4] [--voters 1..5] [--failures N] [--twice] "
               "[--tell[=LEVEL]] SEED | FIRST-LAST\n",
               stderr);
         return 2;

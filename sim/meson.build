@@ -5,9 +5,15 @@ sim_lib = static_library('rw_sim',
 sim = declare_dependency(link_with: sim_lib,
   include_directories: [inc, include_directories('..')], dependencies: [base])
 
-# The simulator: whole clusters of the real broker. world/heap.h says why malloc is wrapped.
-simulator_lib = static_library('rw_simulator',
+# world/heap.h says why malloc is wrapped.
+world_lib = static_library('rw_world',
   'world/heap.c', 'world/world.c', 'world/loop.c', 'world/volume.c', 'world/jobs.c', 'world/net.c',
+  dependencies: sim)
+world = declare_dependency(link_with: world_lib, dependencies: sim,
+  link_args: ['-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free'])
+
+# The simulator: whole clusters of the real broker.
+simulator_lib = static_library('rw_simulator',
   'plan.c',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
   'checks/history.c', 'checks/metadata.c', 'checks/replicas.c', 'checks/settled.c',
@@ -15,5 +21,9 @@ simulator_lib = static_library('rw_simulator',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/admin.c',
   'run.c',
   dependencies: [sim, broker])
-simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [sim, broker],
-  link_args: ['-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free'])
+simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker])
+
+# The machines of the quorum alone.
+simulate_quorum_exe = executable('simulate-quorum', 'main.c',
+  'quorum/batch.c', 'quorum/wire.c', 'quorum/node.c', 'quorum/checks.c', 'quorum/storm.c', 'quorum/figure8.c', 'quorum/run.c',
+  dependencies: [world, quorum])

@@ -8,6 +8,7 @@
 #include "sim/world/world.h"
 
 /* Nodes have the ids and hosts 1 to n_nodes; the brokers come first. */
+enum { RW_SIM_BROKERS = 4, RW_SIM_VOTERS = 5 };
 enum { RW_SIM_NODES = 5, RW_SIM_SHARDS = 2, RW_SIM_PARTITIONS = 2 };
 enum { RW_SIM_PORT = 9092, RW_SIM_CONTROLLER_PORT = 9093 };
 

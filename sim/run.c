@@ -58,10 +58,10 @@ static void end_nodes(bool in_order)
     await(why_nodes_up);
 }
 
-uint64_t rw_sim_run(uint64_t seed, int n_brokers, enum rw_level level)
+uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
 {
-    rw_sim_world_begin(seed, level);
-    rw_sim_plan_choose(n_brokers);
+    rw_sim_world_begin(seed, wishes->level);
+    rw_sim_plan_choose(wishes->n_brokers);
     rw_sim_net_init();
     rw_sim_histories_begin();
     rw_sim_nodes_begin(shard_turned);

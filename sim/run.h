@@ -1,8 +1,13 @@
-/* One seed from beginning to end. */
+/* One seed: of whole clusters in run.c, of the quorum alone in quorum/run.c. */
 #pragma once
 
 #include "base/diag.h"
 
-/* Returns a hash of all that happened; a failure ends the program. n_brokers 0: as the seed says.
- * level: as for rw_sim_world_begin(). */
-uint64_t rw_sim_run(uint64_t seed, int n_brokers, enum rw_level level);
+/* 0: as the seed says. */
+struct rw_sim_wishes {
+    int n_brokers, n_voters;
+    enum rw_level level; /* as for rw_sim_world_begin() */
+};
+
+/* Returns a hash of all that happened. A failure ends the program. */
+uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes);

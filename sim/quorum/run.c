@@ -1,0 +1,131 @@
+/* One seed of the quorum alone: a storm, healing, and progress; then a trial of its steadiness. */
+#include "sim/run.h"
+
+#include "sim/quorum/checks.h"
+#include "sim/quorum/figure8.h"
+#include "sim/quorum/storm.h"
+
+/* In time-outs. A node that has lost elections waits for up to sixteen at a time. */
+enum { PATIENCE = 100 };
+
+static void choose_plan(int n_voters)
+{
+    static const int sizes[] = {1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5};
+    struct rw_qsim_plan *p = &rw_qsim_plan;
+    const int chosen = sizes[rw_sim_below(sizeof(sizes) / sizeof(sizes[0]))];
+    *p = (struct rw_qsim_plan){.n_voters = n_voters ? n_voters : chosen};
+    p->n_nodes = p->n_voters + rw_sim_below(3);
+    p->is_formatted = rw_sim_chance(50);
+    p->timeout_us = 100 * RW_SIM_MS;
+    p->election_us = rw_sim_between(p->timeout_us / 4, p->timeout_us);
+    p->down_us = rw_sim_spread(p->timeout_us, 8 * p->timeout_us);
+    rw_qsim_weather = (struct rw_qsim_weather){.latency_us = rw_sim_spread(80, p->timeout_us / 20)};
+    rw_qsim_weather.batches_max = (int)rw_sim_spread(1, 32);
+    rw_sim_tell("%d nodes, of which %d vote by %s", p->n_nodes, p->n_voters,
+                p->is_formatted ? "a snapshot" : "their settings");
+}
+
+/* A node that has not got the batch as committed, or 0. */
+static int who_lacks(const struct rw_qsim_batch *b, int except)
+{
+    for (int id = 1; id <= rw_qsim_plan.n_nodes; id++) {
+        const struct rw_qsim_node *n = rw_qsim_node(id);
+        if (id != except && (!n->process.is_alive || n->raft.committed < b->mark.end))
+            return id;
+    }
+    return 0;
+}
+
+/* A new record is committed on all nodes, but for one if `except` names it. */
+static void demand_progress(int except)
+{
+    const struct rw_qsim_batch *b = NULL;
+    const int64_t until_us = rw_sim_now_us() + PATIENCE * rw_qsim_plan.timeout_us;
+    while (!b || !rw_qsim_log_has(rw_qsim_committed(), b) || who_lacks(b, except)) {
+        struct rw_qsim_node *leader = rw_qsim_leader();
+        RW_SIM_CHECK(rw_sim_now_us() < until_us, "no progress: the leader is %d, and %d is behind",
+                     leader ? leader->id : -1, b ? who_lacks(b, except) : -1);
+        if (leader && (!b || !rw_qsim_log_has(leader->disk.last, b))) {
+            rw_qsim_node_append(leader);
+            b = leader->disk.last;
+        }
+        rw_sim_world_run(rw_qsim_plan.timeout_us / 4);
+    }
+}
+
+/* Voters that can be reached at their disks and addresses, without one node. */
+static size_t voters_without(const struct rw_raft_voters *voters, int except)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < voters->n; i++) {
+        const struct rw_raft_voter *v = &voters->items[i];
+        const struct rw_qsim_node *node = rw_qsim_node(v->key.id);
+        n += node->id != except && rw_raft_key_names(v->key, node->disk.key) &&
+             v->at.port == node->port;
+    }
+    return n;
+}
+
+/* Thesis 9.6, KIP-996: a follower that is cut off and comes back unseats nobody. Thesis 6.2: a
+ * leader that is cut off in some ways is replaced or goes on, but does not hold up the others. */
+static void cut_one_node(void)
+{
+    const int64_t timeout_us = rw_qsim_plan.timeout_us;
+    rw_sim_world_run(5 * timeout_us); /* for the last late messages and changes */
+    demand_progress(0);
+    const struct rw_qsim_node *leader = rw_qsim_leader();
+    if (!leader)
+        return;
+    const int victim = rw_sim_chance(50) ? leader->id : 1 + rw_sim_below(rw_qsim_plan.n_nodes);
+    const int32_t epoch = leader->raft.ballot.epoch;
+    const struct rw_raft_voters *voters = &leader->raft.log.voters;
+    if (voters_without(voters, victim) < rw_raft_majority(voters))
+        return;
+    const bool inward = rw_sim_chance(70), outward = !inward || rw_sim_chance(50);
+    const int64_t until_us =
+        rw_sim_now_us() + (victim == leader->id ? 2 * PATIENCE : 4) * timeout_us;
+    rw_sim_tell("node %d is cut off%s%s", victim, inward ? ", inward" : "",
+                outward ? ", outward" : "");
+    for (int id = 1; id <= rw_qsim_plan.n_nodes; id++) {
+        rw_qsim_weather.cut_until_us[id][victim] = inward ? until_us : 0;
+        rw_qsim_weather.cut_until_us[victim][id] = outward ? until_us : 0;
+    }
+    if (victim == leader->id) {
+        rw_sim_world_run(3 * timeout_us);
+        RW_SIM_CHECK(!rw_qsim_leads(leader), "no progress: %d leads without followers", victim);
+        demand_progress(victim);
+        return;
+    }
+    rw_sim_world_run(4 * timeout_us);
+    demand_progress(0);
+    RW_SIM_CHECK(rw_qsim_leads(leader) && leader->raft.ballot.epoch == epoch,
+                 "unseated: %d has lost the lead because %d was cut off", leader->id, victim);
+}
+
+static uint64_t run_figure8(enum rw_level level)
+{
+    uint64_t trace = 0;
+    for (int is_e = 0; is_e < 2; is_e++) {
+        rw_sim_world_begin(0, level);
+        rw_qsim_figure8(is_e);
+        trace += rw_sim_world_end();
+    }
+    return trace;
+}
+
+uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
+{
+    if (seed == 0)
+        return run_figure8(wishes->level);
+    rw_sim_world_begin(seed, wishes->level);
+    choose_plan(wishes->n_voters);
+    rw_qsim_nodes_begin();
+    rw_qsim_storm_begin();
+    rw_sim_world_run(rw_sim_between(5, 25) * rw_qsim_plan.timeout_us);
+    rw_qsim_storm_end();
+    demand_progress(0);
+    if (rw_sim_chance(15))
+        cut_one_node();
+    rw_qsim_nodes_end();
+    return rw_sim_world_end();
+}
