@@ -5,10 +5,7 @@ static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwx
 
 bool rw_uuid_is_zero(struct rw_uuid u)
 {
-    uint8_t any = 0;
-    for (int i = 0; i < 16; i++)
-        any |= u.b[i];
-    return any == 0;
+    return rw_uuid_eq(u, (struct rw_uuid){0});
 }
 
 bool rw_uuid_eq(struct rw_uuid a, struct rw_uuid b)

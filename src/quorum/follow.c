@@ -83,8 +83,10 @@ void rw_raft_follow_poll(struct rw_raft *r, struct rw_raft_out *out)
 /* Paper 5.3, KIP-595: what is left may still differ, so a cut commits nothing. */
 static void cut(struct rw_raft *r, struct rw_raft_mark diverging, struct rw_raft_out *out)
 {
+    const struct rw_raft_mark own = rw_raft_outline_end_of(&r->log, diverging.epoch);
+    /* The end of an epoch that this log lacks may lie inside of a batch. The next fetch tells. */
     const int64_t end =
-        rw_raft_min(diverging.end, rw_raft_outline_end_of(&r->log, diverging.epoch).end);
+        own.epoch == diverging.epoch ? rw_raft_min(diverging.end, own.end) : own.end;
     if (end < r->committed) {
         r->has_retired = true;
         rw_raft_act(out, RW_RAFT_LOST);
