@@ -1,6 +1,6 @@
 /*
- * Both simulators' program; script/simulate builds them and says how to use them. Seeds run in worker
- * processes. A failure ends its worker, and the next one goes on behind that seed.
+ * Both simulators' program; script/simulate builds them and says how to use them. Seeds run in
+ * worker processes. A failure ends its worker, and the next one goes on behind that seed.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -36,8 +36,7 @@ static void run_seed(uint64_t seed)
     alarm(SEED_SECONDS_MAX); /* a loop without an end inside of one event */
     uint64_t trace = rw_sim_run(seed, &options.wishes);
     if (options.twice)
-        RW_SIM_CHECK(rw_sim_run(seed, &options.wishes) == trace,
-                     "the second run went another way");
+        RW_SIM_CHECK(rw_sim_run(seed, &options.wishes) == trace, "the second run went another way");
 }
 
 static pid_t start_worker(int i)
@@ -106,15 +105,18 @@ static bool parse_seeds(const char *text)
 
 static bool parse_options(int argc, char **argv)
 {
-    static const struct option known[] = {
-        {"jobs", required_argument, NULL, 'j'},     {"brokers", required_argument, NULL, 'b'},
-        {"failures", required_argument, NULL, 'f'}, {"twice", no_argument, NULL, 't'},
-        {"tell", optional_argument, NULL, 'l'},     {"voters", required_argument, NULL, 'v'}, {0}};
+    static const struct option known[] = {{"jobs", required_argument, NULL, 'j'},
+                                          {"brokers", required_argument, NULL, 'b'},
+                                          {"failures", required_argument, NULL, 'f'},
+                                          {"twice", no_argument, NULL, 't'},
+                                          {"tell", optional_argument, NULL, 'l'},
+                                          {"voters", required_argument, NULL, 'v'},
+                                          {0}};
     for (int c; (c = getopt_long(argc, argv, "j:", known, NULL)) != -1;) {
         options.twice |= c == 't';
         if (c == '?' || (c == 'j' && !parse_count(optarg, WORKERS_MAX, &options.n_workers)) ||
             (c == 'b' && !parse_count(optarg, RW_SIM_BROKERS, &options.wishes.n_brokers)) ||
- (c == 'v' && !parse_count(optarg, RW_SIM_VOTERS, &options.wishes.n_voters)) ||
+            (c == 'v' && !parse_count(optarg, RW_SIM_VOTERS, &options.wishes.n_voters)) ||
             (c == 'f' && !parse_count(optarg, INT32_MAX, &options.failures_max)) ||
             (c == 'l' && !rw_level_parse(optarg ? optarg : "info", &options.wishes.level)))
             return false;
@@ -125,9 +127,10 @@ static bool parse_options(int argc, char **argv)
 int main(int argc, char **argv)
 {
     if (!parse_options(argc, argv)) {
-        fputs("usage: simulate [--jobs N] [--brokers 1..4] [--voters 1..5] [--failures N] [--twice] "
-              "[--tell[=LEVEL]] SEED | FIRST-LAST\n",
-              stderr);
+        fputs(
+            "usage: simulate [--jobs N] [--brokers 1..4] [--voters 1..5] [--failures N] [--twice] "
+            "[--tell[=LEVEL]] SEED | FIRST-LAST\n",
+            stderr);
         return 2;
     }
     /* Each seed uses the memory of the last one again. */

@@ -33,6 +33,12 @@ class Mistake:
     name: str
     changes: list[Change] = dataclasses.field(default_factory=list)
 
+    @property
+    def simulator(self) -> str:
+        """The cheaper one that runs the changed code."""
+        is_quorums = all(c.path.startswith("src/quorum/") for c in self.changes)
+        return "sim/simulate-quorum" if is_quorums else "sim/simulate"
+
 
 def read_mistakes() -> list[Mistake]:
     mistakes: list[Mistake] = []
@@ -84,7 +90,7 @@ def compile_copy(path: str, text: str, build: pathlib.Path, folder: pathlib.Path
 def build_planted(mistake: Mistake, build: pathlib.Path, folder: pathlib.Path) -> str:
     objects = [compile_copy(path, text, build, folder)
                for path, text in changed_sources(mistake).items()]
-    link = shlex.split(run_tool(["ninja", "-t", "commands", "-s", "sim/simulate"], build))
+    link = shlex.split(run_tool(["ninja", "-t", "commands", "-s", mistake.simulator], build))
     at = link.index("-o")
     link[at + 1:at + 2] = [str(folder / "simulate"), *objects]
     run_tool(link, build)
@@ -95,12 +101,13 @@ def find_mistake(mistake: Mistake, args: argparse.Namespace) -> str:
     """The failure that it causes, in a seed that passes without it."""
     with tempfile.TemporaryDirectory() as folder:
         program = build_planted(mistake, args.build, pathlib.Path(folder))
-        run = subprocess.run([program, "--jobs", args.jobs, "--failures", "1", f"1-{args.seeds}"],
+        run = subprocess.run([program, "--jobs", args.jobs, "--failures", "1", f"0-{args.seeds}"],
                              capture_output=True, text=True)
     failure = re.search(r"^seed (\d+) failed.*", run.stdout, re.M)
     if not failure:
         raise Missed(f"not found: {run.stdout}{run.stderr}")
-    if subprocess.run([args.build / "sim/simulate", failure[1]], capture_output=True).returncode:
+    plain = subprocess.run([args.build / mistake.simulator, failure[1]], capture_output=True)
+    if plain.returncode:
         raise Missed(f"seed {failure[1]} fails without it too")
     return " ".join(failure[0].split())
 
@@ -110,9 +117,12 @@ def main() -> int:
     parser.add_argument("--build", type=lambda p: pathlib.Path(p).resolve(), required=True)
     parser.add_argument("--jobs", default="1")
     parser.add_argument("--seeds", type=int, default=30000, help="at most, for each mistake")
+    parser.add_argument("--quorum", action="store_true", help="only those in src/quorum")
     parser.add_argument("names", nargs="*", help="of mistakes; none: all")
     args = parser.parse_args()
     mistakes = [m for m in read_mistakes() if m.name in args.names or not args.names]
+    if args.quorum:
+        mistakes = [m for m in mistakes if m.simulator == "sim/simulate-quorum"]
     for name in set(args.names) - {m.name for m in mistakes}:
         parser.error(f"sim/planted/mistakes.txt has no mistake {name}")
     missed = 0

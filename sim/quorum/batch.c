@@ -12,8 +12,8 @@ const struct rw_qsim_batch *rw_qsim_batch_new(const struct rw_qsim_batch *before
     *b = (struct rw_qsim_batch){
         .before = before,
         .mark = {before->mark.end + 1 + rw_sim_below(3), epoch},
-        .voters = voters ? memcpy(rw_sim_new(sizeof(*voters)), voters, sizeof(*voters))
-                         : before->voters};
+        .voters =
+            voters ? memcpy(rw_sim_new(sizeof(*voters)), voters, sizeof(*voters)) : before->voters};
     return b;
 }
 

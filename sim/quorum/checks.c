@@ -47,6 +47,9 @@ static void check_epoch(const struct rw_qsim_node *n, int32_t epoch)
 
 static void check_vote(const struct rw_qsim_node *n, int32_t epoch, int candidate)
 {
+    RW_SIM_CHECK(n->disk.ballot.epoch > epoch ||
+                     (n->disk.ballot.epoch == epoch && n->disk.ballot.vote.id == candidate),
+                 "acknowledged early: its vote in epoch %d is not on its disk", epoch);
     int8_t *vote = &seen.nodes[n->id].votes[epoch];
     RW_SIM_CHECK(!*vote || *vote == candidate, "two votes: for %d and for %d in epoch %d", *vote,
                  candidate, epoch);
@@ -95,9 +98,8 @@ static void check_commit(const struct rw_qsim_node *n, const struct rw_qsim_batc
         copies_before += counts_for(&rw_qsim_node(id)->disk, before, b);
     }
     /* The step that has committed it may have written new voters too. */
-    RW_SIM_CHECK(copies >= rw_raft_majority(voters) ||
-                     (b->mark.end < n->raft.log.voters_end &&
-                      copies_before >= rw_raft_majority(before)),
+    RW_SIM_CHECK(copies >= rw_raft_majority(voters) || (b->mark.end < n->raft.log.voters_end &&
+                                                        copies_before >= rw_raft_majority(before)),
                  "committed early: %zu of %zu voters have synced up to %" PRId64, copies, voters->n,
                  b->mark.end);
     rw_sim_tell("commits up to %" PRId64, b->mark.end);

@@ -9,9 +9,9 @@
 #define S(id) (1u << (id))
 
 static struct {
-    int star;       /* only it stands, and only its messages and those to it pass */
-    unsigned cast;  /* the others that take part */
-    int32_t epoch;  /* records of later epochs do not pass */
+    int star;      /* only it stands, and only its messages and those to it pass */
+    unsigned cast; /* the others that take part */
+    int32_t epoch; /* records of later epochs do not pass */
     const struct rw_qsim_batch *wanted;
 } scene;
 

@@ -203,8 +203,8 @@ static int64_t news_of(const struct rw_raft *r)
 }
 
 /* `out` is that of the event itself; reports follow in steps of their own. */
-static void step(struct rw_qsim_node *n, struct rw_raft_event e, const struct rw_qsim_message *m,
-                 struct rw_raft_out *out)
+static void step_and_report(struct rw_qsim_node *n, struct rw_raft_event e,
+                            const struct rw_qsim_message *m, struct rw_raft_out *out)
 {
     static struct rw_raft_out later;
     static struct report report;
@@ -225,7 +225,7 @@ static void tell_machine(struct rw_qsim_node *n, struct rw_raft_event e,
                          const struct rw_qsim_message *m)
 {
     static struct rw_raft_out out;
-    step(n, e, m, &out);
+    step_and_report(n, e, m, &out);
 }
 
 static void tick(struct rw_sim_event *e)
@@ -286,10 +286,11 @@ void rw_qsim_node_serve(struct rw_qsim_node *n, struct rw_qsim_message *take_mes
 {
     static struct rw_raft_out out;
     struct rw_qsim_message *m = take_message;
-    step(n,
-         (struct rw_raft_event){
-             .kind = RW_RAFT_REQUEST, .request = &m->request, .is_repeat = m->held_until_us != 0},
-         NULL, &out);
+    step_and_report(n,
+                    (struct rw_raft_event){.kind = RW_RAFT_REQUEST,
+                                           .request = &m->request,
+                                           .is_repeat = m->held_until_us != 0},
+                    NULL, &out);
     m->held_until_us = m->held_until_us ? m->held_until_us : out.hold_us;
     if (out.hold_us && m->held_until_us > n->process.clock.mono_us) {
         m->event = (struct rw_sim_event){.run = serve_again, .process = &n->process};
@@ -375,7 +376,8 @@ void rw_qsim_node_kill(struct rw_qsim_node *n, bool lost_power)
     for (struct rw_link *link; !lost_power && (link = rw_list_pop(&n->held));)
         rw_qsim_refuse(RW_CONTAINER(link, struct rw_qsim_message, link));
     if (lost_power)
-        d->last = rw_qsim_batch_at(d->last, rw_sim_between(d->durable->mark.end, d->last->mark.end));
+        d->last =
+            rw_qsim_batch_at(d->last, rw_sim_between(d->durable->mark.end, d->last->mark.end));
     d->durable = d->last;
     if (rw_qsim_plan.down_us)
         rw_sim_event_in(&n->start, rw_sim_chance(50) ? rw_sim_spread(50, rw_qsim_plan.down_us)

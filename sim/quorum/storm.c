@@ -6,8 +6,8 @@
 
 static struct {
     struct rw_sim_event blow, aimed_blow, write, change;
-    struct rw_qsim_node *target; /* of the aimed blow */
-    uint64_t kinds;              /* a bit for each row of blows[] */
+    struct rw_qsim_node *target;          /* of the aimed blow */
+    uint64_t kinds;                       /* a bit for each row of blows[] */
     int64_t blow_us, write_us, change_us; /* between two, at most */
     unsigned aim_percent;
     /* One node at most loses its disk or its address, and then there are three voters at least:
@@ -171,13 +171,24 @@ static void write_due(struct rw_sim_event *e)
 
 /* ---- the storm ---- */
 
-static void (*const blows[])(struct rw_qsim_node *n) = {
-    kill_node,     cut_power,           cut_power,
-    cut_all_power, die_between_actions, stop_node,
-    resign,        pause_node,          cut_one_way,
-    isolate_node,  isolate_node,        split_nodes,
-    split_nodes,   slow_disk_down,      fill_disk,
-    displace_node, rw_qsim_node_take_snapshot, rw_qsim_node_take_snapshot};
+static void (*const blows[])(struct rw_qsim_node *n) = {kill_node,
+                                                        cut_power,
+                                                        cut_power,
+                                                        cut_all_power,
+                                                        die_between_actions,
+                                                        stop_node,
+                                                        resign,
+                                                        pause_node,
+                                                        cut_one_way,
+                                                        isolate_node,
+                                                        isolate_node,
+                                                        split_nodes,
+                                                        split_nodes,
+                                                        slow_disk_down,
+                                                        fill_disk,
+                                                        displace_node,
+                                                        rw_qsim_node_take_snapshot,
+                                                        rw_qsim_node_take_snapshot};
 
 static void strike(struct rw_qsim_node *n)
 {

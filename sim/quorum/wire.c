@@ -62,7 +62,7 @@ static void hand_over(void *arg)
         take_reply(addressee_of(m), m);
 }
 
-static void arrive(struct rw_sim_event *e)
+static void message_arrived(struct rw_sim_event *e)
 {
     struct rw_qsim_message *m = RW_CONTAINER(e, struct rw_qsim_message, event);
     struct rw_qsim_node *n = addressee_of(m);
@@ -92,7 +92,7 @@ static void send_off(struct rw_qsim_message *take_message)
     const int64_t way_us = is_struck(w->late)
                                ? rw_sim_spread(w->latency_us, 4 * rw_qsim_plan.timeout_us)
                                : rw_sim_between(w->latency_us / 8, w->latency_us);
-    m->event = (struct rw_sim_event){.run = arrive};
+    m->event = (struct rw_sim_event){.run = message_arrived};
     rw_sim_event_in(&m->event, way_us + (cut_us > 0 ? cut_us : 0));
 }
 

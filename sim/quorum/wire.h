@@ -14,12 +14,13 @@ struct rw_qsim_message {
     int64_t held_until_us; /* by the server's clock; 0: it has not been held */
     struct rw_raft_request request;
     struct rw_raft_reply reply;
-    /* With the reply: the batches behind `after` up to `last`, or a piece of the snapshot `last`. */
+    /* With the reply: the batches behind `after` up to `last`, or a piece of the snapshot `last`.
+     */
     const struct rw_qsim_batch *after, *last;
 };
 
 extern struct rw_qsim_weather {
-    int64_t latency_us; /* at most, of an ordinary message */
+    int64_t latency_us;                  /* at most, of an ordinary message */
     unsigned lost, late, doubled, reset; /* of a thousand */
     int batches_max;                     /* in a reply */
     int64_t cut_until_us[RW_QSIM_NODES + 1][RW_QSIM_NODES + 1]; /* from, to */

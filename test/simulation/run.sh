@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# run.sh SIMULATOR: each line of seeds.txt, as TAP.
+# run.sh SIMULATOR LIST: each line of the list, as TAP.
 set -uo pipefail
 n=0
 while read -r line; do
@@ -12,5 +12,5 @@ while read -r line; do
         echo "not ok $n - ${arguments[*]}"
         echo "# ${output//$'\n'/$'\n'# }"
     fi
-done <"$(dirname "$0")/seeds.txt"
+done <"$2"
 echo "1..$n"
