@@ -44,6 +44,7 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'connection/party.c',
   'connection/pipeline.c',
   'connection/request.c',
+  'connection/inner.c',
   'connection/refusals.c',
   'connection/output.c',
   'connection/memory.c',
@@ -71,6 +72,8 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   include_directories: inc, dependencies: [base, wire, batch, auth, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
   dependencies: [base, wire, batch, auth, log, tls, broker_config, dep_pcre2, llhttp])
+
+subdir('rpc')
 
 # The content: partitions, metadata, one file per Kafka API. It comes as `rw_service` (service.h).
 broker_lib = static_library('rw_broker',
@@ -254,7 +257,8 @@ broker_lib = static_library('rw_broker',
   'query/loki_patterns.c',
   'query/console.c',
 
+  rpc_sources,
   console_c,
-  include_directories: inc, dependencies: [base, wire, batch, part, quorum, meta, machine, group, txn, share, search, log])
+  include_directories: inc, dependencies: [proto, dependency('libnghttp2'), base, wire, batch, part, quorum, meta, machine, group, txn, share, search, log])
 broker = declare_dependency(link_with: broker_lib, include_directories: inc,
   dependencies: [base, wire, batch, part, quorum, meta, machine, group, txn, share, search, log, logql, ingest, broker_config, broker_runtime])

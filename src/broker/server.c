@@ -335,6 +335,10 @@ static void close_clients(struct rw_shard *zero)
         srv->waiting++;
         srv->broker.service->unlisten(srv->broker.shards[0], other_input_stopped, srv);
     }
+    if (srv->service_open && srv->broker.service->end_calls) {
+        srv->waiting++;
+        srv->broker.service->end_calls(srv->broker.shards[0], other_input_stopped, srv);
+    }
 }
 
 static void begin_stop(struct rw_server *srv)

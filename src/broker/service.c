@@ -29,6 +29,8 @@
 #include "broker/share/runner.h"
 #include "broker/partition/journal_file.h"
 #include "broker/gauges/gauges.h"
+#include "broker/grpc/grpc.h"
+#include "broker/rpc/door.h"
 #include "broker/query/routes.h"
 #include "broker/quorum/kafka_takeover.h"
 #include "broker/access/access.h"
@@ -45,6 +47,7 @@ static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
 
 static void free_rooms(struct rw_broker *b)
 {
+    rw_rpc_free(b->rpc);
     rw_api_shared_free(b->api);
     rw_free(b->budgets);
     rw_addresses_free(b->addresses);
@@ -144,6 +147,8 @@ static int service_start(struct rw_shard *s)
     int rc = rw_view_start(s);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
+    if (rc == RW_OK && s->index == 0)
+        rc = rw_rpc_start(s, rw_rpc_methods, (size_t)rw_config_broker(s->config)->rpc_bytes_max);
     if (rc == RW_OK && s->index == 0)
         rw_addresses_start(s->broker->addresses);
     if (rc == RW_OK && s->index == 0 && s->broker->controller)
@@ -278,15 +283,21 @@ static bool answer_home_page(struct rw_http_call *call)
     return true;
 }
 
-static const struct rw_http_route *const routes[] = {rw_native_routes,        rw_loki_routes,
-                                                     rw_console_routes,       rw_ingest_routes,
-                                                     rw_elasticsearch_routes, NULL};
+static const struct rw_http_route *const routes[] = {rw_native_routes,
+                                                     rw_loki_routes,
+                                                     rw_console_routes,
+                                                     rw_ingest_routes,
+                                                     rw_elasticsearch_routes,
+                                                     rw_grpc_json_routes,
+                                                     NULL};
 
 const struct rw_service rw_service = {
     .routes = routes,
+    .http2 = rw_grpc_connection,
     .home_page = answer_home_page,
     .listen = rw_syslog_listen,
     .unlisten = rw_syslog_close,
+    .end_calls = rw_rpc_stop,
     .handlers = rw_handlers,
     .broker_handlers = rw_broker_handlers,
     .controller_handlers = rw_controller_handlers,

@@ -22,6 +22,8 @@ struct rw_service {
     void (*admit)(struct rw_request *req, const struct rw_handler_row *row);
     /* Tables of HTTP routes, up to NULL. May be NULL. */
     const struct rw_http_route *const *routes;
+    /* Takes over a connection that speaks HTTP/2; see http/handler.h. May be NULL. */
+    void (*http2)(struct rw_http_call *call);
     /* Answers "/" for clients that want more than its line of text, or returns false. May be NULL.
      */
     bool (*home_page)(struct rw_http_call *call);
@@ -51,6 +53,9 @@ struct rw_service {
      * before any stops. closed(arg) may come at once. Both may be NULL. */
     int (*listen)(struct rw_shard *zero, struct rw_err *ret_err);
     void (*unlisten)(struct rw_shard *zero, void (*closed)(void *arg), void *arg);
+    /* Beside unlisten(): ends the calls of its own, which may outlive their connections. May be
+     * NULL. */
+    void (*end_calls)(struct rw_shard *zero, void (*ended)(void *arg), void *arg);
     /* On each shard's thread, when connections are gone (all requests were canceled or done):
      * flush, close logs, end jobs and timers; then call stopped(s), at once or later, from this
      * shard. The shard's pieces are freed by then. Also called when start() was not, or failed. */

@@ -95,6 +95,7 @@ struct rw_broker {
     struct rw_gauges *gauges;         /* gauges/ */
     struct rw_syslog *syslog;         /* ingest/syslog.c, shard 0's; NULL: not listening */
     struct rw_budgets *budgets;       /* access/quota.h; shared, changed by atomics */
+    struct rw_rpc *rpc;               /* rpc/door.h, shard 0's */
     struct rw_api_shared *api;        /* api/shared.h */
 };
 

@@ -257,6 +257,8 @@ static void banner(const struct running *r, const char *kafka, int64_t took_ms)
         printf("  http    http://%s/metrics\n", http);
     if (rw_server_http_port(r->server) && strcmp(r->broker->http_search, "off") != 0)
         printf("  search  http://%s/\n", http);
+    if (rw_server_http_port(r->server) && strcmp(r->broker->http_rpc, "off") != 0)
+        printf("  grpc    %s\n", http);
     printf("  config  %s\n"
            "try it:   echo hello | %s produce greetings%s%s\n",
            file ? file : "defaults", rw_buf_cstr(&program), port == 9092 ? "" : " -b ",
@@ -378,6 +380,8 @@ static int make_server(struct running *r, struct rw_err *err)
     args.http_policy =
         (struct rw_http_policy){.search = {r->broker->http_search, r->broker->http_search_token},
                                 .ingest = {r->broker->http_ingest, r->broker->http_ingest_token},
+                                .rpc = {r->broker->http_rpc, r->broker->http_rpc_token},
+                                .rpc_is_read_only = r->broker->http_rpc_read_only,
                                 .hosts = r->broker->http_hosts,
                                 .body_bytes_max = (size_t)r->broker->ingest_bytes_max};
     return rw_server_new(&args, &r->server, err);

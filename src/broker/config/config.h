@@ -201,6 +201,9 @@ struct rw_broker_config {
     bool has_http;
     const char *http_search, *http_search_token, *http_ingest, *http_ingest_token, *http_hosts;
     const char *ingest_topic;
+    const char *http_rpc, *http_rpc_token;
+    bool http_rpc_read_only;
+    int64_t rpc_bytes_max;    /* rollway.http.rpc.message.max.bytes */
     int64_t ingest_bytes_max; /* rollway.ingest.request.max.bytes */
     const char *syslog_listen, *syslog_topic;
     struct rw_endpoint syslog;

@@ -86,6 +86,8 @@ struct rw_call {
     bool canceled;
     bool is_bare; /* a message of SASL without a header, and so is its answer */
     bool is_last; /* the connection ends behind its answer */
+    void (*answered)(void *arg); /* inner.h: in place of encoding */
+    void *answered_arg;
     struct rw_call *next_free;
 };
 

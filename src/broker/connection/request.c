@@ -80,6 +80,10 @@ void rw_request_done(struct rw_request *req)
     call->done = true;
     rw_list_remove(&call->patient);
     rw_memory_charge(c->memory, &call->charged, req->arena.used);
+    if (call->answered) {
+        call->answered(call->answered_arg);
+        return;
+    }
     if (c->sock) {
         /* Inside the handler, rw_pipeline_frame() encodes right after it. */
         if (!c->dispatching)

@@ -133,6 +133,10 @@ static const struct {
         {"search is turned off: set rollway.http.search to local or on",
          "search is open to the broker's own machine only: set rollway.http.search=on",
          "send rollway.http.search.token as bearer token or as password"},
+    [RW_HTTP_RPC] =
+        {"gRPC and its JSON are turned off: set rollway.http.rpc to local or on",
+         "gRPC and its JSON are open to the broker's own machine only: set rollway.http.rpc=on",
+         "send rollway.http.rpc.token as bearer token or as password"},
     [RW_HTTP_INGEST] = {
         "ingestion is turned off: set rollway.http.ingest to local or on",
         "ingestion is open to the broker's own machine only: set rollway.http.ingest=on",
@@ -143,8 +147,9 @@ struct rw_http_refusal rw_http_check_access(const struct rw_http_policy *policy,
                                             const struct rw_http_request *r,
                                             const struct rw_net_peer *peer)
 {
-    const struct rw_http_access *access =
-        guard == RW_HTTP_SEARCH ? &policy->search : &policy->ingest;
+    const struct rw_http_access *access = guard == RW_HTTP_SEARCH ? &policy->search
+                                          : guard == RW_HTTP_RPC  ? &policy->rpc
+                                                                  : &policy->ingest;
     bool needs_token = access->token && access->token[0];
     if (!strcmp(access->mode, "off"))
         return (struct rw_http_refusal){403, refusals[guard].off};

@@ -24,6 +24,7 @@ static const char *reason(int status)
                    {403, "Forbidden"},
                    {404, "Not Found"},
                    {405, "Method Not Allowed"},
+                   {409, "Conflict"},
                    {413, "Content Too Large"},
                    {414, "URI Too Long"},
                    {415, "Unsupported Media Type"},
@@ -31,7 +32,8 @@ static const char *reason(int status)
                    {429, "Too Many Requests"},
                    {431, "Request Header Fields Too Large"},
                    {500, "Internal Server Error"},
-                   {501, "Not Implemented"}};
+                   {501, "Not Implemented"},
+                   {504, "Gateway Timeout"}};
     for (size_t i = 0; i < RW_COUNT(reasons); i++)
         if (reasons[i].status == status)
             return reasons[i].text;

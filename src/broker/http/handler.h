@@ -30,10 +30,12 @@ struct rw_http_call {
     void (*cancel)(struct rw_http_call *call);
     /* Everything that was written to the stream has been sent. May be NULL. */
     void (*drained)(struct rw_http_call *call);
+    /* HTTP/2: gets the events of the socket. */
+    void (*ready)(struct rw_http_call *call, unsigned events);
 };
 
 /* Which setting guards a route; see access.c. */
-enum rw_http_guard { RW_HTTP_PUBLIC, RW_HTTP_SEARCH, RW_HTTP_INGEST };
+enum rw_http_guard { RW_HTTP_PUBLIC, RW_HTTP_SEARCH, RW_HTTP_INGEST, RW_HTTP_RPC };
 
 struct rw_http_route {
     const char *path; /* "*" stands for one segment, "**" for the rest; NULL ends a table */
@@ -82,6 +84,19 @@ bool rw_http_stream_is_full(const struct rw_http_call *call);
 /* With a `failure`, a WebSocket closes with that reason, and a chunked answer is cut off so that no
  * client takes it for complete. */
 void rw_http_stream_end(struct rw_http_call *call, const char *failure);
+
+/* ---- HTTP/2: the service's handler has the whole connection as one call (http.c, routes.c) ----
+ */
+
+struct rw_sock *rw_http_socket(struct rw_http_call *call);
+/* Closes the connection and ends the call. */
+void rw_http_hang_up(struct rw_http_call *call);
+/* For one of its requests: 0, or 401 or 403 with words. */
+int rw_http_check_guard(struct rw_http_call *call, enum rw_http_guard guard,
+                        const struct rw_http_request *r, const char **ret_why);
+
+/* Why a request that RW_HTTP_RPC has let in may only look. NULL: it may change things. */
+const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r);
 
 /* ---- what the peer prefers (negotiate.c) ---- */
 

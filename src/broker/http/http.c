@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "broker/connection/login.h"
 #include "broker/http/http_private.h"
+#include "broker/service.h"
 
 enum { BACKLOG = 512, FILES_SHARE = 16, CONNECTIONS_LEAST = 128, CONNECTIONS_MOST = 1024 };
 
@@ -48,7 +49,9 @@ static void watch(struct rw_http_conn *c)
 
 static void report_if_idle(struct rw_http *h)
 {
-    int left = h->closing ? h->count : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST];
+    int left = h->closing
+                   ? h->count
+                   : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC];
     if (left || !h->idle)
         return;
     void (*idle)(void *) = h->idle;
@@ -127,6 +130,29 @@ void rw_http_end_call(struct rw_http_conn *c)
     report_if_idle(c->http);
 }
 
+/* ---- HTTP/2 ---- */
+
+struct rw_sock *rw_http_socket(struct rw_http_call *call)
+{
+    return rw_http_conn_of(call)->sock;
+}
+
+void rw_http_hang_up(struct rw_http_call *call)
+{
+    struct rw_http_conn *c = rw_http_conn_of(call);
+    c->phase = RW_HTTP_FINISHING;
+    drop(c);
+}
+
+static void begin_http2(struct rw_http_conn *c, size_t n)
+{
+    c->phase = RW_HTTP_HANDLING;
+    c->call.body = rw_slice(c->in, n);
+    rw_timer_stop(loop_of(c->http), &c->deadline);
+    if (!rw_http_hand_over(c))
+        rw_http_hang_up(&c->call);
+}
+
 /* ---- reading ---- */
 
 /* False: all bodies together take too much memory. */
@@ -192,6 +218,11 @@ static void read_some(struct rw_http_conn *c)
         if (c->websocket.closed)
             cancel_call(c);
         watch(c);
+        return;
+    }
+    if (c->phase == RW_HTTP_READING && !c->parse.begun && n >= 4 && !memcmp(c->in, "PRI ", 4) &&
+        c->http->args.broker->service->http2) {
+        begin_http2(c, n);
         return;
     }
     c->in_at = 0;
@@ -266,7 +297,9 @@ static bool send_some(struct rw_http_conn *c)
 static void on_ready(void *arg, unsigned events)
 {
     struct rw_http_conn *c = arg;
-    if ((events & RW_NET_HANGUP) || ((events & RW_NET_WRITE) && !send_some(c)))
+    if (c->call.ready)
+        c->call.ready(&c->call, events);
+    else if ((events & RW_NET_HANGUP) || ((events & RW_NET_WRITE) && !send_some(c)))
         drop(c);
     else if ((events & RW_NET_READ) && wants_input(c))
         read_some(c);

@@ -16,7 +16,8 @@ struct rw_http_access {
 
 /* The settings for routes that read or write logs. */
 struct rw_http_policy {
-    struct rw_http_access search, ingest;
+    struct rw_http_access search, ingest, rpc;
+    bool rpc_is_read_only;
     const char *hosts; /* further names of the broker, with commas; may be NULL */
     size_t body_bytes_max;
 };

@@ -107,9 +107,9 @@ struct rw_http {
     struct rw_listener *listener;
     struct rw_link conns;
     int count, count_max;
-    int calls[RW_HTTP_INGEST + 1]; /* that handlers have, by guard */
-    size_t body_bytes;             /* of all requests */
-    bool serving;                  /* guarded routes are open */
+    int calls[RW_HTTP_RPC + 1]; /* that handlers have, by guard */
+    size_t body_bytes;          /* of all requests */
+    bool serving;               /* guarded routes are open */
     bool closing;
     int64_t arrival_ms,
         arrival_us;          /* the wall and the monotonic clock when that one last changed */
@@ -132,6 +132,8 @@ void rw_http_end_call(struct rw_http_conn *c);
 
 /* Finds the route of a request whose head is complete, and decides on its body. */
 enum rw_http_body rw_http_admit(struct rw_http_parser *p);
+/* Hands a connection that has begun with HTTP/2's preface to the service. False: not now. */
+bool rw_http_hand_over(struct rw_http_conn *c);
 /* Hands a complete request to its handler, or refuses it. */
 void rw_http_route(struct rw_http_conn *c);
 

@@ -21,6 +21,50 @@ static const struct rw_http_route *find_route(struct rw_http_conn *c)
     return route;
 }
 
+/* Calls may last for ever, so they leave half of the room for writes to the shippers. */
+static bool has_room(const struct rw_http *h, enum rw_http_guard guard)
+{
+    const int room = h->count_max - RW_HTTP_SEARCHES_MAX - RW_HTTP_PROBES_ROOM;
+    if (guard == RW_HTTP_SEARCH)
+        return h->calls[guard] < RW_HTTP_SEARCHES_MAX;
+    return h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC] < room &&
+           (guard != RW_HTTP_RPC || h->calls[guard] < room / 2);
+}
+
+bool rw_http_hand_over(struct rw_http_conn *c)
+{
+    struct rw_http *h = c->http;
+    if (!h->serving || !has_room(h, RW_HTTP_RPC))
+        return false;
+    h->calls[c->counted = RW_HTTP_RPC]++;
+    h->args.broker->service->http2(&c->call);
+    return true;
+}
+
+int rw_http_check_guard(struct rw_http_call *call, enum rw_http_guard guard,
+                        const struct rw_http_request *r, const char **ret_why)
+{
+    struct rw_http_refusal refusal = {0};
+    if (guard != RW_HTTP_PUBLIC)
+        refusal =
+            rw_http_check_access(&rw_http_conn_of(call)->http->args.policy, guard, r, &call->peer);
+    *ret_why = refusal.why;
+    return refusal.status;
+}
+
+const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r)
+{
+    const struct rw_http_policy *policy = &rw_http_conn_of(call)->http->args.policy;
+    const bool is_known = call->principal.name || (policy->rpc.token && *policy->rpc.token) ||
+                          !strcmp(policy->rpc.mode, "local");
+    if (policy->rpc_is_read_only)
+        return "this broker changes nothing for these calls: rollway.http.rpc.read.only is set";
+    if (!is_known && (r->origin[0] || r->fetch_site[0]))
+        return "a web page may change things only after a login: set rollway.http.rpc.token, or "
+               "have users";
+    return NULL;
+}
+
 static struct rw_http_refusal check_guard(const struct rw_http_conn *c)
 {
     const struct rw_http *h = c->http;
@@ -30,9 +74,7 @@ static struct rw_http_refusal check_guard(const struct rw_http_conn *c)
         return refusal;
     if (!h->serving)
         return (struct rw_http_refusal){503, "the broker is starting or stopping"};
-    int writes_max = h->count_max - RW_HTTP_SEARCHES_MAX - RW_HTTP_PROBES_ROOM;
-    if (h->calls[c->route->guard] >=
-        (c->route->guard == RW_HTTP_SEARCH ? RW_HTTP_SEARCHES_MAX : writes_max))
+    if (!has_room(h, c->route->guard))
         return (struct rw_http_refusal){429, "too many requests at a time; try again"};
     return refusal;
 }
@@ -45,7 +87,7 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
         return RW_HTTP_BODY_DISCARD;
     if (!c->route || check_guard(c).status)
         return RW_HTTP_BODY_SKIP;
-    if (c->route->guard == RW_HTTP_INGEST)
+    if (c->route->guard != RW_HTTP_SEARCH)
         p->body_max = c->http->args.policy.body_bytes_max;
     return RW_HTTP_BODY_KEEP;
 }
@@ -54,7 +96,7 @@ static void refuse_unread(struct rw_http_conn *c, int status)
 {
     if (status == 413 && c->parse.keeps_body)
         rw_http_fail(&c->call, status, "the body is larger than %zu bytes%s", c->parse.body_max,
-                     c->route->guard == RW_HTTP_INGEST ? " (rollway.ingest.request.max.bytes)"
+                     c->route->guard != RW_HTTP_SEARCH ? " (rollway.ingest.request.max.bytes)"
                                                        : "");
     else if (status == 429)
         rw_http_fail(&c->call, status, "too many request bodies are in memory; try again");

@@ -417,6 +417,11 @@ struct rw_peer *rw_peer_new_to_controller(struct rw_shard *s, const char *purpos
     return new_peer(s, RW_TO_CONTROLLERS, purpose);
 }
 
+void rw_peer_act_as_client(struct rw_peer *p)
+{
+    snprintf(p->client_id, sizeof(p->client_id), RW_CALLS_CLIENT_ID);
+}
+
 void rw_peer_free(struct rw_peer *p)
 {
     if (!p)

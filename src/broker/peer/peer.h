@@ -46,6 +46,10 @@ struct rw_peer *rw_peer_new_to_controller(struct rw_shard *s, const char *purpos
 /* done() of open calls is not called. Allowed inside done(). p may be NULL. */
 void rw_peer_free(struct rw_peer *p);
 
+/* Before its first call: the other broker counts it among its clients, not its peers. */
+#define RW_CALLS_CLIENT_ID "rollway-rpc"
+void rw_peer_act_as_client(struct rw_peer *p);
+
 /* Cheap when nothing changes; otherwise like rw_peer_reset(). Copies host. */
 void rw_peer_aim(struct rw_peer *p, const char *host, uint16_t port);
 void rw_peer_call(struct rw_peer *p, struct rw_peer_call *c);

@@ -42,12 +42,12 @@ static struct rw_str column_value(struct rw_result_output *o, size_t i, char tim
                                     : rw_elements_get(&o->record, name);
 }
 
-static size_t count_keys(const struct rw_query *q)
+size_t rw_result_count_keys(const struct rw_query *q)
 {
     return q->kind == RW_QUERY_FIELD_NAMES ? 2 : q->n_by;
 }
 
-static struct rw_str key_name(const struct rw_query *q, size_t i)
+struct rw_str rw_result_key_name(const struct rw_query *q, size_t i)
 {
     return q->kind == RW_QUERY_FIELD_NAMES ? rw_str(i ? "origin" : "name") : q->by[i];
 }
@@ -107,8 +107,8 @@ void rw_result_put_heading(struct rw_result_output *o)
     } else {
         if (q->step_ms)
             put_cell(o, RW_STR_LIT("_time"));
-        for (size_t i = 0; i < count_keys(q); i++)
-            put_cell(o, key_name(q, i));
+        for (size_t i = 0; i < rw_result_count_keys(q); i++)
+            put_cell(o, rw_result_key_name(q, i));
         for (size_t i = 0; i < q->n_stats; i++)
             put_cell(o, q->stats[i].name);
         if (!q->n_stats)
@@ -133,7 +133,7 @@ static void put_group_cells(struct rw_result_output *o, const struct rw_search_g
     char time[RW_TIME_SIZE];
     if (o->query->step_ms)
         put_cell(o, rw_str(rw_time_format(time, group->time_ms)));
-    for (size_t i = 0; i < count_keys(o->query); i++)
+    for (size_t i = 0; i < rw_result_count_keys(o->query); i++)
         put_cell(o, group->values[i]);
     for (size_t i = 0; i < o->query->n_stats; i++)
         put_number_cell(o, group->stats[i]);
@@ -225,8 +225,8 @@ static void put_group_json(struct rw_result_output *o, const struct rw_search_gr
     if (q->step_ms)
         rw_json_cstr(&j, "time", rw_time_format(time, group->time_ms));
     rw_json_object(&j, "by");
-    for (size_t i = 0; i < count_keys(q); i++)
-        rw_json_str(&j, json_key(o, key_name(q, i)),
+    for (size_t i = 0; i < rw_result_count_keys(q); i++)
+        rw_json_str(&j, json_key(o, rw_result_key_name(q, i)),
                     group->values[i].n > 0 ? group->values[i] : RW_STR_LIT(""));
     rw_json_end(&j);
     rw_json_uint(&j, "count", group->count);
@@ -283,11 +283,35 @@ static void apply_stage(struct rw_result_output *o)
     o->buf.failed |= !o->stage || stage->apply(o->stage, &o->record, NULL) < 0;
 }
 
-void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row)
+void rw_result_look_at(struct rw_result_output *o, const struct rw_search_row *row)
 {
     rw_search_record_set(&o->record, row->topic, row->partition, &row->raw);
     if (o->query->stage)
         apply_stage(o);
+}
+
+void rw_result_each_field(struct rw_result_output *o,
+                          void (*visit)(void *arg, struct rw_str name, struct rw_str value),
+                          void *arg)
+{
+    char time[TIME_SIZE];
+    for (size_t i = 0; i < o->query->n_fields; i++)
+        visit(arg, o->query->fields[i], column_value(o, i, time));
+    if (o->query->n_fields || !o->all_fields)
+        return;
+    const struct rw_search_fields parsed = *rw_search_record_fields(&o->record);
+    const struct rw_search_fields added = rw_search_record_added(&o->record);
+    for (size_t i = 0; i < parsed.n; i++)
+        if (!has_name(parsed.at, i, parsed.at[i].name) &&
+            !has_name(added.at, added.n, parsed.at[i].name))
+            visit(arg, parsed.at[i].name, parsed.at[i].value);
+    for (size_t i = 0; i < added.n; i++)
+        visit(arg, added.at[i].name, added.at[i].value);
+}
+
+void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row)
+{
+    rw_result_look_at(o, row);
     if (o->format == RW_OUTPUT_NDJSON)
         put_row_json(o, row);
     else

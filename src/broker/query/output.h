@@ -21,6 +21,17 @@ void rw_result_output_deinit(struct rw_result_output *o);
 void rw_result_put_heading(struct rw_result_output *o);
 void rw_result_put_row(struct rw_result_output *o, const struct rw_search_row *row);
 void rw_result_put_group(struct rw_result_output *o, const struct rw_search_group *group);
+
+/* For other formats. Makes o->record the row as the query sees it. */
+void rw_result_look_at(struct rw_result_output *o, const struct rw_search_row *row);
+/* The fields of that row that were asked for; of a name that comes twice, the last counts. */
+void rw_result_each_field(struct rw_result_output *o,
+                          void (*visit)(void *arg, struct rw_str name, struct rw_str value),
+                          void *arg);
+/* The names of a group's values. */
+size_t rw_result_count_keys(const struct rw_query *q);
+struct rw_str rw_result_key_name(const struct rw_query *q, size_t i);
+
 /* NDJSON only: {"type": type, the counters, key: text}. `progress` and `key` may be NULL. */
 void rw_result_put_status(struct rw_result_output *o, const char *type,
                           const struct rw_search_progress *progress, const char *key,

@@ -126,15 +126,19 @@ static bool add_tenant(struct rw_query *q, struct rw_filter *any, struct rw_str 
                                            .right = RW_EDGE_VALUE, .label = true});
 }
 
-void rw_param_tenants(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
+bool rw_query_of_tenants(struct rw_query *q, const char *list)
 {
-    const char *list = call->req->tenant;
-    if (!*list || err->code)
-        return;
+    if (!*list)
+        return true;
     struct rw_filter *any = rw_query_add(q, q->filter, (struct rw_filter){.kind = RW_FILTER_OR});
     bool has_memory = any && add_tenant(q, any, RW_STR_LIT(""));
     for (size_t n; has_memory && (n = strcspn(list += strspn(list, "|"), "|")) > 0; list += n)
         has_memory = add_tenant(q, any, (struct rw_str){list, (int32_t)n});
-    if (!has_memory)
+    return has_memory;
+}
+
+void rw_param_tenants(struct rw_http_call *call, struct rw_query *q, struct rw_err *err)
+{
+    if (!err->code && !rw_query_of_tenants(q, call->req->tenant))
         rw_err_set(err, RW_E_NOMEM, "out of memory");
 }

@@ -9,11 +9,14 @@ enum { IDLE_US = 60000000 };
 static const struct lane {
     const char *purpose;
     size_t lines_max; /* for each broker and shard */
-} lanes[] = {[RW_LANE_ALONE] = {"ask", 1024},
+    bool is_alone, is_for_clients;
+} lanes[] = {[RW_LANE_ALONE] = {"ask", 1024, .is_alone = true},
              [RW_LANE_QUICK] = {"quick", 1},
              [RW_LANE_APPENDS] = {"append", 16},
              [RW_LANE_MARKERS] = {"markers", 8},
-             [RW_LANE_COORDINATORS] = {"coordinators", 16}};
+             [RW_LANE_COORDINATORS] = {"coordinators", 16},
+             [RW_LANE_CALLS] = {"calls", 4096, .is_alone = true, .is_for_clients = true},
+             [RW_LANE_MEMBERS] = {"members", 16, .is_for_clients = true}};
 
 struct rw_route_line {
     struct rw_link link;
@@ -80,7 +83,7 @@ static int find_line(struct rw_shard *s, const struct rw_route_ask *a,
     }
     if (last && busy >= lanes[a->lane].lines_max) {
         *ret_line = last;
-        return a->lane == RW_LANE_ALONE ? RW_E_LIMIT : RW_OK;
+        return lanes[a->lane].is_alone ? RW_E_LIMIT : RW_OK;
     }
     struct rw_route_line *line = rw_alloc(sizeof(*line));
     struct rw_peer *peer = line ? rw_peer_new(s, lanes[a->lane].purpose) : NULL;
@@ -88,6 +91,8 @@ static int find_line(struct rw_shard *s, const struct rw_route_ask *a,
         rw_free(line);
         return RW_E_NOMEM;
     }
+    if (lanes[a->lane].is_for_clients)
+        rw_peer_act_as_client(peer);
     *line = (struct rw_route_line){
         .shard = s, .peer = peer, .broker = a->broker, .lane = a->lane, .idle.fire = idle_too_long};
     rw_list_init(&line->asks);
@@ -136,7 +141,7 @@ void rw_route_ask(struct rw_shard *s, struct rw_route_ask *a)
 
 void rw_route_cancel(struct rw_route_ask *a)
 {
-    if (a->line && a->lane == RW_LANE_ALONE)
+    if (a->line && lanes[a->lane].is_alone)
         close_line(a->line, RW_E_CANCELED);
 }
 

@@ -13,7 +13,10 @@ enum rw_lane {
     RW_LANE_QUICK,   /* what is answered from memory */
     RW_LANE_APPENDS, /* records, until they are committed */
     RW_LANE_MARKERS,
-    RW_LANE_COORDINATORS /* questions whose answers wait for a commit */
+    RW_LANE_COORDINATORS, /* questions whose answers wait for a commit */
+    /* The same as RW_LANE_ALONE and RW_LANE_COORDINATORS, for a client of this broker. */
+    RW_LANE_CALLS,
+    RW_LANE_MEMBERS
 };
 
 /* For asks that wait for a commit: well above the time after which the other side gives up. */

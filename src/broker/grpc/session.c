@@ -1,0 +1,430 @@
+/*
+ * See session.h; nghttp2 does HTTP/2 and has the limits against floods of resets, pings and
+ * settings. A stream's window is given back while its call wants input, so a client that writes
+ * faster than the log is slowed down, and the other streams are not.
+ */
+#include "broker/grpc/session.h"
+
+#include <nghttp2/nghttp2.h>
+#include <stdio.h>
+#include "base/assert.h"
+#include "base/mem.h"
+#include "broker/grpc/framing.h"
+
+enum { STREAM_WINDOW = 1 << 20, CONNECTION_WINDOW = 16 << 20, FRAME_BYTES = 1 << 20 };
+enum { FRAME_HEAD = 9, QUEUED_FRAMES_MAX = 4 * RW_GRPC_STREAMS_MAX };
+
+struct stream {
+    struct rw_link link;
+    struct rw_grpc_session *session;
+    int32_t id;
+    struct rw_rpc_call *call; /* NULL: it was refused */
+    struct rw_grpc_framer framer;
+    size_t held, owed; /* owed: of the window */
+    bool is_gzip, has_answered, is_deferred, is_finished;
+};
+
+static nghttp2_nv header(const char *name, const char *value)
+{
+    return (nghttp2_nv){(uint8_t *)(uintptr_t)name, (uint8_t *)(uintptr_t)value, strlen(name),
+                        strlen(value), NGHTTP2_NV_FLAG_NO_COPY_NAME};
+}
+
+static struct stream *stream_of(nghttp2_session *h2, int32_t id)
+{
+    return nghttp2_session_get_stream_user_data(h2, id);
+}
+
+/* ---- answers ---- */
+
+/* Without memory for an answer, the stream at least ends. */
+static void check_submitted(struct stream *st, int code)
+{
+    if (code)
+        nghttp2_submit_rst_stream(st->session->h2, 0, st->id, NGHTTP2_INTERNAL_ERROR);
+}
+
+/* As trailers, or as all that there is of an answer. */
+static void submit_status(struct stream *st, const char *http, enum rw_rpc_status status,
+                          const char *why)
+{
+    struct rw_buf message = {0};
+    const char number[] = {(char)('0' + status / 10), (char)('0' + status % 10), 0};
+    if (status)
+        rw_grpc_put_message(&message, why);
+    const nghttp2_nv all[] = {header(":status", http), header("content-type", "application/grpc"),
+                              header("grpc-accept-encoding", "gzip"),
+                              header("grpc-status", number + (status < 10)),
+                              header("grpc-message", status ? rw_buf_cstr(&message) : "")};
+    const size_t n = RW_COUNT(all) - !status;
+    st->is_finished = true;
+    check_submitted(st, st->has_answered
+                            ? nghttp2_submit_trailer(st->session->h2, st->id, all + 3, n - 3)
+                            : nghttp2_submit_response(st->session->h2, st->id, all, n, NULL));
+    rw_buf_deinit(&message);
+}
+
+static ssize_t offer_data(nghttp2_session *h2, int32_t id, uint8_t *buf, size_t room,
+                          uint32_t *flags, nghttp2_data_source *source, void *arg)
+{
+    struct stream *st = source->ptr;
+    const struct rw_rpc_call *call = st->call;
+    const size_t ready = rw_rpc_output(call).n;
+    (void)h2, (void)id, (void)buf, (void)arg;
+    if (st->is_finished || call->is_cut || (!ready && !call->has_ended)) {
+        st->is_deferred = true;
+        return NGHTTP2_ERR_DEFERRED;
+    }
+    *flags = ready ? NGHTTP2_DATA_FLAG_NO_COPY : 0;
+    if (ready <= room && call->has_ended) {
+        *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+        submit_status(st, "200", call->status, call->why);
+    }
+    return (ssize_t)(ready < room ? ready : room);
+}
+
+static int send_data(nghttp2_session *h2, nghttp2_frame *frame, const uint8_t *head, size_t n,
+                     nghttp2_data_source *source, void *arg)
+{
+    struct rw_grpc_session *s = arg;
+    struct stream *st = source->ptr;
+    (void)h2, (void)frame;
+    rw_buf_add(&s->out, head, FRAME_HEAD);
+    rw_buf_add(&s->out, rw_rpc_output(st->call).p, n);
+    rw_rpc_took(st->call, n);
+    return s->out.n >= s->out_max || s->out.failed ? NGHTTP2_ERR_PAUSE : 0;
+}
+
+static void begin_answer(struct stream *st)
+{
+    const nghttp2_nv all[] = {header(":status", "200"), header("content-type", "application/grpc"),
+                              header("grpc-accept-encoding", "gzip"),
+                              header("grpc-encoding", "gzip")};
+    const nghttp2_data_provider data = {.source.ptr = st, .read_callback = offer_data};
+    st->has_answered = true;
+    check_submitted(st, nghttp2_submit_response(st->session->h2, st->id, all,
+                                                RW_COUNT(all) - !st->is_gzip, &data));
+}
+
+/* No status can follow half a message. These are the codes from which clients make one. */
+static uint32_t reset_code_of(enum rw_rpc_status status)
+{
+    return status == RW_RPC_RESOURCE_EXHAUSTED ? NGHTTP2_ENHANCE_YOUR_CALM
+           : status == RW_RPC_UNAVAILABLE      ? NGHTTP2_REFUSED_STREAM
+                                               : NGHTTP2_CANCEL;
+}
+
+static void give_window_back(struct stream *st)
+{
+    if (!st->owed || (st->call && !rw_rpc_wants_input(st->call)))
+        return;
+    check_submitted(st, nghttp2_session_consume_stream(st->session->h2, st->id, st->owed));
+    st->owed = 0;
+}
+
+static void pass_news_on(struct rw_rpc_call *call)
+{
+    struct stream *st = call->door;
+    struct rw_grpc_session *s = st->session;
+    const bool has_output = rw_rpc_output(call).n > 0;
+    rw_rpc_flush_later(s->hub, &s->flush);
+    give_window_back(st);
+    if (call->has_ended) {
+        rw_buf_deinit(&st->framer.body);
+        rw_rpc_hold(call, &st->held, 0);
+    }
+    if (st->is_finished)
+        return;
+    if (call->is_cut && st->has_answered) {
+        st->is_finished = true;
+        nghttp2_submit_rst_stream(s->h2, 0, st->id, reset_code_of(call->status));
+    } else if (!st->has_answered && has_output) {
+        begin_answer(st);
+    } else if (!st->has_answered && call->has_ended) {
+        submit_status(st, "200", call->status, call->why);
+    } else if (st->is_deferred && (has_output || call->has_ended)) {
+        st->is_deferred = false;
+        check_submitted(st, nghttp2_session_resume_data(s->h2, st->id));
+    }
+}
+
+/* A client that has its status need not finish its request (RFC 9113, 8.1). */
+static int frame_was_sent(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
+{
+    (void)arg;
+    if (frame->hd.type == NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) &&
+        nghttp2_session_get_stream_remote_close(h2, frame->hd.stream_id) == 0)
+        nghttp2_submit_rst_stream(h2, 0, frame->hd.stream_id, NGHTTP2_NO_ERROR);
+    return 0;
+}
+
+/* ---- requests. The headers of two never mix, so the session has room for one's. ---- */
+
+static bool is_request(const nghttp2_frame *frame)
+{
+    return frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST;
+}
+
+static int begin_headers(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
+{
+    struct rw_grpc_session *s = arg;
+    (void)h2, (void)frame;
+    s->grpc = (struct rw_grpc_head){0};
+    s->head.authorization[0] = s->head.forwarded_for[0] = s->head.origin[0] = 0;
+    s->head.topic[0] = s->head.tenant[0] = 0;
+    return 0;
+}
+
+/* Several lines are one list. */
+static void keep_header(struct rw_grpc_session *s, char *to, size_t size, struct rw_str value)
+{
+    const size_t at = strlen(to);
+    s->grpc.is_too_long |= (size_t)snprintf(to + at, size - at, "%s%.*s", at ? "," : "", value.n,
+                                            value.p) >= size - at;
+}
+
+static bool is_grpc_type(struct rw_str type)
+{
+    return rw_str_is(type, "application/grpc") || rw_str_is(type, "application/grpc+proto");
+}
+
+static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name_bytes,
+                       size_t n_name, const uint8_t *value_bytes, size_t n_value, uint8_t flags,
+                       void *arg)
+{
+    struct rw_grpc_session *s = arg;
+    struct rw_grpc_head *g = &s->grpc;
+    struct rw_http_request *r = &s->head;
+    const struct rw_str name = {(const char *)name_bytes, (int32_t)n_name};
+    const struct rw_str value = {(const char *)value_bytes, (int32_t)n_value};
+    (void)h2, (void)frame, (void)flags;
+    if ((g->bytes += n_name + n_value + 32) > RW_HTTP_HEADER_BYTES) {
+        g->is_too_long = true;
+    } else if (rw_str_is(name, ":path")) {
+        g->method = rw_rpc_find_method(s->hub->methods, value);
+    } else if (rw_str_is(name, ":method")) {
+        g->is_post = rw_str_is(value, "POST");
+    } else if (rw_str_is(name, "content-type")) {
+        g->is_grpc = is_grpc_type(value);
+    } else if (rw_str_is(name, "grpc-timeout")) {
+        g->timeout_us = rw_grpc_timeout_us(value);
+        g->timeout_us -= !g->timeout_us;
+    } else if (rw_str_is(name, "grpc-encoding")) {
+        g->is_gzip = rw_str_is(value, "gzip");
+        g->is_packed = !rw_str_is(value, "identity");
+    } else if (rw_str_is(name, "authorization")) {
+        keep_header(s, r->authorization, sizeof(r->authorization), value);
+    } else if (rw_str_is(name, "x-forwarded-for") || rw_str_is(name, "x-real-ip") ||
+               rw_str_is(name, "forwarded")) {
+        keep_header(s, r->forwarded_for, sizeof(r->forwarded_for), value);
+    } else if (rw_str_is(name, "origin")) {
+        keep_header(s, r->origin, sizeof(r->origin), value);
+    } else if (rw_str_is(name, "x-rollway-topic")) {
+        keep_header(s, r->topic, sizeof(r->topic), value);
+    } else if (rw_str_is(name, "x-scope-orgid")) {
+        keep_header(s, r->tenant, sizeof(r->tenant), value);
+    }
+    return 0;
+}
+
+static enum rw_rpc_status check_head(const struct rw_grpc_head *g, const char **ret_why)
+{
+    *ret_why = g->is_too_long                ? "the headers are too large"
+               : g->timeout_us < 0           ? "grpc-timeout is malformed"
+               : !g->method                  ? "there is no such method"
+               : g->is_packed && !g->is_gzip ? "of the compressions, only gzip is known"
+                                             : NULL;
+    return g->is_too_long      ? RW_RPC_RESOURCE_EXHAUSTED
+           : g->timeout_us < 0 ? RW_RPC_INVALID_ARGUMENT
+           : *ret_why          ? RW_RPC_UNIMPLEMENTED
+                               : RW_RPC_OK;
+}
+
+static void open_call(struct stream *st)
+{
+    struct rw_grpc_session *s = st->session;
+    const struct rw_grpc_head *g = &s->grpc;
+    struct rw_rpc_caller caller;
+    const char *why;
+    if (!g->is_too_long && (!g->is_post || !g->is_grpc)) {
+        submit_status(
+            st, "415", RW_RPC_UNIMPLEMENTED,
+            "HTTP/2 is for gRPC with protobuf only; everything else is served by HTTP/1.1");
+        return;
+    }
+    enum rw_rpc_status status = check_head(g, &why);
+    if (!status)
+        status = s->admit(s, g->method->guard, &caller, &why);
+    if (status || !(st->call = rw_rpc_open(s->hub, g->method, &caller, g->timeout_us, &why))) {
+        submit_status(st, "200", status ? status : RW_RPC_RESOURCE_EXHAUSTED, why);
+        return;
+    }
+    s->has_served = true;
+    st->call->door = st;
+    st->call->tell_door = pass_news_on;
+    st->call->compresses = st->is_gzip = g->is_gzip;
+}
+
+static struct stream *open_stream(struct rw_grpc_session *s, int32_t id)
+{
+    struct stream *st = rw_alloc(sizeof(*st));
+    if (!st || nghttp2_session_set_stream_user_data(s->h2, id, st)) {
+        rw_free(st);
+        nghttp2_submit_rst_stream(s->h2, 0, id, NGHTTP2_REFUSED_STREAM);
+        return NULL;
+    }
+    *st = (struct stream){.session = s, .id = id};
+    rw_list_push(&s->streams, &st->link);
+    s->n_streams++;
+    open_call(st);
+    return st;
+}
+
+static int take_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
+{
+    const int32_t id = frame->hd.stream_id;
+    if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA)
+        return 0;
+    const struct stream *st = is_request(frame) ? open_stream(arg, id) : stream_of(h2, id);
+    if (!st || !st->call || !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
+        return 0;
+    if (st->framer.n_prefix)
+        rw_rpc_fail(st->call, RW_RPC_INVALID_ARGUMENT, "the request ends inside a message");
+    rw_rpc_end_input(st->call);
+    return 0;
+}
+
+static void take_messages(struct stream *st, struct rw_slice rest)
+{
+    struct rw_rpc_call *call = st->call;
+    while (rest.n && rw_rpc_check_memory(call)) {
+        const int code =
+            rw_grpc_unframe(&st->framer, &rest, rw_rpc_message_bytes_max(call), st->is_gzip);
+        if (code == RW_OK)
+            rw_rpc_put(call, &st->framer.body);
+        else if (code == RW_E_TOO_BIG)
+            rw_rpc_fail_too_large(call);
+        else if (code == RW_E_NOMEM)
+            rw_rpc_no_memory(call);
+        else if (code != RW_E_SHORT)
+            rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
+                        "a message has a bad prefix, or is not compressed as grpc-encoding says");
+        rw_rpc_hold(call, &st->held, st->framer.body.cap);
+    }
+    rw_rpc_note_partial(call, st->framer.n_prefix > 0);
+}
+
+static int take_data(nghttp2_session *h2, uint8_t flags, int32_t id, const uint8_t *p, size_t n,
+                     void *arg)
+{
+    struct stream *st = stream_of(h2, id);
+    (void)flags, (void)arg;
+    if (st && st->call) {
+        take_messages(st, rw_slice(p, n));
+        st->owed += n;
+        give_window_back(st);
+    }
+    return nghttp2_session_consume_connection(h2, n) ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+}
+
+static void free_stream(struct stream *st)
+{
+    if (st->call) {
+        rw_rpc_hold(st->call, &st->held, 0);
+        rw_rpc_close(st->call);
+    }
+    st->session->n_streams--;
+    rw_list_remove(&st->link);
+    rw_buf_deinit(&st->framer.body);
+    rw_free(st);
+}
+
+static int stream_was_closed(nghttp2_session *h2, int32_t id, uint32_t code, void *arg)
+{
+    struct stream *st = stream_of(h2, id);
+    (void)code, (void)arg;
+    if (st)
+        free_stream(st);
+    return 0;
+}
+
+/* ---- the session ---- */
+
+int rw_grpc_session_init(struct rw_grpc_session *s)
+{
+    static const nghttp2_settings_entry settings[] = {
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, RW_GRPC_STREAMS_MAX},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, STREAM_WINDOW},
+        {NGHTTP2_SETTINGS_MAX_FRAME_SIZE, FRAME_BYTES},
+        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, RW_HTTP_HEADER_BYTES}};
+    nghttp2_session_callbacks *on = NULL;
+    nghttp2_option *option = NULL;
+    rw_list_init(&s->streams);
+    rw_list_init(&s->flush.link);
+    bool has_failed = nghttp2_session_callbacks_new(&on) || nghttp2_option_new(&option);
+    if (!has_failed) {
+        nghttp2_session_callbacks_set_on_begin_headers_callback(on, begin_headers);
+        nghttp2_session_callbacks_set_on_header_callback(on, take_header);
+        nghttp2_session_callbacks_set_on_frame_recv_callback(on, take_frame);
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(on, take_data);
+        nghttp2_session_callbacks_set_send_data_callback(on, send_data);
+        nghttp2_session_callbacks_set_on_frame_send_callback(on, frame_was_sent);
+        nghttp2_session_callbacks_set_on_stream_close_callback(on, stream_was_closed);
+        nghttp2_option_set_no_auto_window_update(option, 1);
+        nghttp2_option_set_no_closed_streams(option, 1);
+        has_failed = nghttp2_session_server_new2(&s->h2, on, s, option) ||
+                     nghttp2_submit_settings(s->h2, 0, settings, RW_COUNT(settings)) ||
+                     nghttp2_session_set_local_window_size(s->h2, 0, 0, CONNECTION_WINDOW);
+    }
+    nghttp2_session_callbacks_del(on);
+    nghttp2_option_del(option);
+    return has_failed ? RW_E_NOMEM : RW_OK;
+}
+
+void rw_grpc_session_deinit(struct rw_grpc_session *s)
+{
+    nghttp2_session_del(s->h2);
+    for (struct rw_link *it; (it = rw_list_pop(&s->streams));)
+        free_stream(RW_CONTAINER(it, struct stream, link));
+    rw_list_remove(&s->flush.link);
+    rw_buf_deinit(&s->out);
+}
+
+int rw_grpc_session_receive(struct rw_grpc_session *s, struct rw_slice bytes)
+{
+    rw_rpc_flush_later(s->hub, &s->flush);
+    return nghttp2_session_mem_recv(s->h2, bytes.p, bytes.n) < 0 ? RW_E_CORRUPT : RW_OK;
+}
+
+int rw_grpc_session_send(struct rw_grpc_session *s, size_t bytes)
+{
+    const uint8_t *p;
+    ssize_t n = 0;
+    s->out_max = bytes;
+    while (s->out.n < bytes && !s->out.failed && (n = nghttp2_session_mem_send(s->h2, &p)) > 0)
+        rw_buf_add(&s->out, p, (size_t)n);
+    return n < 0 || s->out.failed ? RW_E_NOMEM : RW_OK;
+}
+
+bool rw_grpc_session_wants_input(const struct rw_grpc_session *s)
+{
+    return nghttp2_session_get_outbound_queue_size(s->h2) < QUEUED_FRAMES_MAX;
+}
+
+bool rw_grpc_session_is_over(const struct rw_grpc_session *s)
+{
+    return !nghttp2_session_want_read(s->h2) && !nghttp2_session_want_write(s->h2);
+}
+
+void rw_grpc_session_go_away(struct rw_grpc_session *s)
+{
+    nghttp2_submit_goaway(s->h2, 0, nghttp2_session_get_last_proc_stream_id(s->h2),
+                          NGHTTP2_NO_ERROR, NULL, 0);
+    rw_rpc_flush_later(s->hub, &s->flush);
+}
+
+void rw_grpc_session_ping(struct rw_grpc_session *s)
+{
+    nghttp2_submit_ping(s->h2, 0, NULL);
+    rw_rpc_flush_later(s->hub, &s->flush);
+}

@@ -1,0 +1,50 @@
+/* gRPC on one HTTP/2 connection, without its socket: bytes go in, calls are made, bytes come out.
+ */
+#pragma once
+
+#include "broker/rpc/door.h"
+
+enum { RW_GRPC_STREAMS_MAX = 256 };
+
+/* Zero-initialise and set the first group. */
+struct rw_grpc_session {
+    struct rw_rpc *hub;
+    struct rw_rpc_flush flush; /* is run when there may be something to send */
+    /* Decides on a call by `head`, and describes the caller; or gives a status with words. */
+    enum rw_rpc_status (*admit)(struct rw_grpc_session *s, enum rw_http_guard guard,
+                                struct rw_rpc_caller *ret_caller, const char **ret_why);
+
+    struct rw_buf out;
+    struct rw_http_request head; /* what HTTP's rules of access look at, of the last request */
+    int n_streams;
+    bool has_served;
+
+    /* session.c's. */
+    struct nghttp2_session *h2;
+    struct rw_link streams;
+    struct rw_grpc_head {
+        const struct rw_rpc_method *method;
+        size_t bytes;
+        int64_t timeout_us; /* -1: malformed */
+        bool is_post, is_grpc, is_gzip, is_packed, is_too_long;
+    } grpc;
+    size_t out_max;
+};
+
+/* RW_E_NOMEM; deinit in any case. */
+RW_MUST int rw_grpc_session_init(struct rw_grpc_session *s);
+/* Cancels its calls. */
+void rw_grpc_session_deinit(struct rw_grpc_session *s);
+
+/* With an error, from either, the connection must be closed. */
+RW_MUST int rw_grpc_session_receive(struct rw_grpc_session *s, struct rw_slice bytes);
+/* Adds to s->out what there is to send, until it has about so many bytes. */
+RW_MUST int rw_grpc_session_send(struct rw_grpc_session *s, size_t bytes);
+
+/* False: the peer asks for more than it reads. */
+bool rw_grpc_session_wants_input(const struct rw_grpc_session *s);
+/* Nothing but s->out is left to do. */
+bool rw_grpc_session_is_over(const struct rw_grpc_session *s);
+/* No new calls; the session is over when the others are. */
+void rw_grpc_session_go_away(struct rw_grpc_session *s);
+void rw_grpc_session_ping(struct rw_grpc_session *s);

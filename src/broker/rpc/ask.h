@@ -1,0 +1,76 @@
+/*
+ * How a method gets its work done: it sends Kafka requests to brokers by their ids. This broker's
+ * handlers are called directly, the others' through broker/route. Nothing is tried again here.
+ *
+ *     state->ask = rw_rpc_ask(call, node, RW_API_DELETE_GROUPS, 2, &request, RW_RPC_WRITE_US);
+ *     rw_rpc_then(call, group_deleted);
+ */
+#pragma once
+
+#include "broker/coordinator/cell.h"
+#include "broker/route/route.h"
+#include "broker/rpc/call.h"
+#include "wire/error.h"
+#include "wire/messages.h"
+
+enum {
+    RW_RPC_LOOK_US = 1000000, /* for an answer that can do without this one */
+    RW_RPC_WRITE_US = RW_ROUTE_WRITE_TIMEOUT_US
+};
+
+struct rw_rpc_ask {
+    int32_t node;
+    bool is_done;
+    /* When it is done, one of the two. After an error it may have been carried out all the same. */
+    void *response;
+    int16_t error;
+
+    /* ask.c's. */
+    struct rw_rpc_call *call;
+    struct rw_link link;
+    bool is_away, is_dropped, is_cold;
+    int16_t api_key;
+    size_t held;
+    struct rw_request *local;
+    struct rw_timer timeout;
+    struct rw_job load;
+    uint8_t *records;
+    int load_code;
+    struct rw_arena arena;
+    struct rw_route_ask remote;
+    struct rw_peer *line;
+};
+
+/* The request is copied, except for Produce: that must stay until the ask is done or the call is
+ * released. A node below 0 stands for a leader that is missing. Returns NULL when the call has
+ * ended; the ask lives as long as the call, or until it is dropped. */
+struct rw_rpc_ask *rw_rpc_ask(struct rw_rpc_call *call, int32_t node, int16_t api_key,
+                              int16_t version, const void *request, int64_t timeout_us);
+/* The same over a connection of the method's own, for state that ends with its connection. *line is
+ * made when it is needed, and freed by the method's release(). */
+struct rw_rpc_ask *rw_rpc_ask_over(struct rw_rpc_call *call, struct rw_peer **line, int32_t node,
+                                   int16_t api_key, int16_t version, const void *request,
+                                   int64_t timeout_us);
+/* For ending(): a last request, whose answer nobody reads. */
+void rw_rpc_tell(struct rw_rpc_call *call, int32_t node, int16_t api_key, int16_t version,
+                 const void *request);
+/* Cancels it if it is not done. *ask may be NULL, and is NULL afterwards. Not for release(). */
+void rw_rpc_drop(struct rw_rpc_ask **ask);
+
+/* How long a call that only looks waits for this node. This broker is alive, however slow. */
+static inline int64_t rw_rpc_look_us(const struct rw_rpc_call *call, int32_t node)
+{
+    return node == rw_rpc_here(call) ? RW_RPC_WRITE_US : RW_RPC_LOOK_US;
+}
+
+/* Where to ask about a group. While the coordinators' topic is missing, that is this broker: it
+ * creates the topic. */
+int32_t rw_rpc_coordinator(const struct rw_rpc_call *call, enum rw_coordinator kind,
+                           const char *key);
+
+/* ---- for call.c ---- */
+
+void rw_rpc_cancel_asks(struct rw_rpc_call *call);
+/* Frees those that were dropped and are back. */
+void rw_rpc_sweep_asks(struct rw_rpc_call *call);
+void rw_rpc_free_asks(struct rw_rpc_call *call);

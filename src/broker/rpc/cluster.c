@@ -1,0 +1,174 @@
+/* GetCluster: the image, what each broker says of its disk, and whether a controller answers. */
+#include <stdio.h>
+#include "admin.pb-c.h"
+#include "broker/rpc/methods.h"
+#include "broker/rpc/offsets.h"
+
+enum { LOG_DIRS_VERSION = 5, DESCRIBE_CLUSTER_VERSION = 2, PROBLEMS_MAX = 100, MOVES_MAX = 1000 };
+
+struct looking {
+    struct rw_rpc_round disks;
+    struct rw_rpc_ask *quorum, *addresses;
+    Pb__GetClusterResponse out;
+};
+
+__attribute__((format(printf, 2, 3))) static void add_problem(struct rw_rpc_call *call,
+                                                              const char *format, ...)
+{
+    Pb__GetClusterResponse *out = &((struct looking *)call->state)->out;
+    char text[600];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    if (out->n_problems < PROBLEMS_MAX)
+        out->problems[out->n_problems++] = rw_rpc_text(call, rw_str(text));
+}
+
+static void describe_controller(struct rw_rpc_call *call, struct looking *l)
+{
+    const struct rw_describe_quorum_response *m = l->quorum->response;
+    const struct rw_describe_quorum_response_partition *log =
+        m && !m->error_code && m->n_topics > 0 && m->topics->n_partitions > 0
+            ? m->topics->partitions
+            : NULL;
+    if (log && !log->error_code && log->leader_id >= 0)
+        RW_PB_SET(&l->out, controller_id, log->leader_id);
+    else
+        add_problem(call, "no controller answers, so no leader can move");
+}
+
+static void describe_disk(struct rw_rpc_call *call, Pb__Node *node,
+                          const struct rw_describe_log_dirs_response_dir *d)
+{
+    int64_t stored = 0;
+    if (d->error_code || d->is_cordoned)
+        add_problem(call, "broker %d refuses writes to %.*s: %s", node->id, d->log_dir.n,
+                    d->log_dir.p,
+                    d->error_code ? rw_kerr_name(d->error_code) : "its disk is too full");
+    if (d->total_bytes >= 0 && d->usable_bytes >= 0) {
+        RW_PB_SET(node, disk_bytes, d->total_bytes);
+        RW_PB_SET(node, free_bytes, d->usable_bytes);
+    }
+    for (int32_t i = 0; i < d->n_topics; i++)
+        for (int32_t k = 0; k < d->topics[i].n_partitions; k++)
+            stored += d->topics[i].partitions[k].partition_size;
+    if (!d->error_code)
+        RW_PB_SET(node, stored_bytes, stored);
+}
+
+static void describe_node(struct rw_rpc_call *call, const struct looking *l, Pb__Node *node,
+                          const struct rw_meta_broker *b)
+{
+    const struct rw_describe_cluster_response *known = l->addresses->response;
+    const struct rw_describe_log_dirs_response *disks = NULL;
+    bool was_asked = false;
+    node->id = b->id;
+    node->host = b->host;
+    node->port = b->port;
+    node->rack = b->rack ? b->rack : "";
+    node->fenced = b->fenced;
+    for (int32_t i = 0; known && i < known->n_brokers; i++)
+        if (known->brokers[i].broker_id == b->id && known->brokers[i].port > 0) {
+            node->host = rw_rpc_text(call, known->brokers[i].host);
+            node->port = known->brokers[i].port;
+        }
+    for (size_t i = 0; i < l->disks.n; i++)
+        if (l->disks.asks[i]->node == b->id) {
+            disks = l->disks.asks[i]->response;
+            was_asked = true;
+        }
+    node->up = !b->fenced && (disks || !was_asked);
+    if (b->fenced)
+        add_problem(call, "broker %d is down, or cut off from the controller", b->id);
+    else if (!node->up)
+        add_problem(call, "broker %d does not answer broker %d", b->id, rw_rpc_here(call));
+    if (disks && disks->n_results > 0)
+        describe_disk(call, node, disks->results);
+}
+
+static void add_move(struct rw_rpc_call *call, Pb__GetClusterResponse *out,
+                     const struct rw_meta_topic *t, int32_t index)
+{
+    const struct rw_meta_partition *p = &t->partitions[index];
+    Pb__Move *m = out->n_moves < MOVES_MAX ? rw_rpc_new(call, &pb__move__descriptor) : NULL;
+    if (!m)
+        return;
+    m->topic = t->name;
+    m->partition = index;
+    m->replicas = rw_rpc_ids(call, p->replicas, p->n_replicas, &m->n_replicas);
+    m->adding = rw_rpc_ids(call, p->adding, p->n_adding, &m->n_adding);
+    m->removing = rw_rpc_ids(call, p->removing, p->n_removing, &m->n_removing);
+    out->moves[out->n_moves++] = m;
+}
+
+static void count_partitions(struct rw_rpc_call *call, Pb__GetClusterResponse *out)
+{
+    const struct rw_meta *meta = rw_rpc_meta(call);
+    const struct rw_meta_topic *t;
+    int leaderless = 0, behind = 0;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_name, &at)); out->topics++)
+        for (int32_t i = 0; i < t->n_partitions; i++, out->partitions++) {
+            const struct rw_meta_partition *p = &t->partitions[i];
+            leaderless += p->leader < 0;
+            behind += p->leader >= 0 && p->n_isr < p->n_replicas - p->n_adding;
+            for (size_t b = 0; b < out->n_nodes; b++) {
+                out->nodes[b]->leaders += p->leader == out->nodes[b]->id;
+                out->nodes[b]->replicas +=
+                    rw_meta_has_id(p->replicas, p->n_replicas, out->nodes[b]->id);
+            }
+            if ((p->n_adding || p->n_removing) &&
+                rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TOPIC, t->name))
+                add_move(call, out, t, i);
+        }
+    if (leaderless)
+        add_problem(call, "%d of %d partitions have no leader", leaderless, out->partitions);
+    if (behind)
+        add_problem(call, "%d of %d partitions have a replica out of sync", behind,
+                    out->partitions);
+}
+
+static void describe_cluster(struct rw_rpc_call *call)
+{
+    const struct rw_meta *meta = rw_rpc_meta(call);
+    struct looking *l = call->state;
+    const struct rw_describe_cluster_response *known = l->addresses->response;
+    Pb__GetClusterResponse *out = &l->out;
+    pb__get_cluster_response__init(out);
+    out->problems = rw_rpc_array(call, PROBLEMS_MAX, sizeof(*out->problems));
+    out->moves = rw_rpc_array(call, MOVES_MAX, sizeof(Pb__Move *));
+    out->nodes = rw_rpc_list(call, &pb__node__descriptor, meta->n_brokers);
+    if (call->has_ended)
+        return;
+    out->cluster_id = known ? rw_rpc_text(call, known->cluster_id) : "";
+    out->node_id = rw_rpc_here(call);
+    out->version = ROLLWAY_VERSION;
+    out->user = rw_rpc_text(call, rw_str(call->caller.who.name));
+    out->can_change = !call->caller.why_no_changes;
+    describe_controller(call, l);
+    for (; out->n_nodes < meta->n_brokers; out->n_nodes++)
+        describe_node(call, l, out->nodes[out->n_nodes], &meta->brokers[out->n_nodes]);
+    count_partitions(call, out);
+    rw_rpc_reply(call, out);
+}
+
+void rw_rpc_get_cluster(struct rw_rpc_call *call)
+{
+    struct rw_describe_quorum_request_partition log = {0};
+    struct rw_describe_quorum_request_topic topic = {RW_STR_LIT("__cluster_metadata"), 1, &log};
+    const struct rw_describe_cluster_request brokers = {.endpoint_type = 1,
+                                                        .include_fenced_brokers = true};
+    struct looking *l = call->state = rw_rpc_array(call, 1, sizeof(*l));
+    if (!l)
+        return;
+    rw_rpc_ask_all(call, &l->disks, RW_API_DESCRIBE_LOG_DIRS, LOG_DIRS_VERSION,
+                   &(struct rw_describe_log_dirs_request){.n_topics = -1});
+    /* A node alone is its own controller, and alive however slow. */
+    l->quorum = rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_QUORUM, 0,
+                           &(struct rw_describe_quorum_request){1, &topic},
+                           rw_config_broker(call->shard->config)->is_clustered ? RW_RPC_LOOK_US
+                                                                               : RW_RPC_WRITE_US);
+    l->addresses = rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_CLUSTER,
+                              DESCRIBE_CLUSTER_VERSION, &brokers, RW_RPC_WRITE_US);
+    rw_rpc_then(call, describe_cluster);
+}

@@ -1,0 +1,82 @@
+/*
+ * A call as a door sees it: messages go in, and messages and a status come out. tell_door() says
+ * that there may be news: bytes in call->out, room for input, or the end. It may close the call.
+ */
+#pragma once
+
+#include "broker/rpc/methods.h"
+
+enum { RW_RPC_CALLS_MAX = 4096 };
+
+/* A door that sends for many calls at once. Initialise its link. */
+struct rw_rpc_flush {
+    struct rw_link link;
+    void (*run)(struct rw_rpc_flush *f);
+};
+
+/* All calls of a broker. */
+struct rw_rpc {
+    struct rw_shard *shard;
+    const struct rw_rpc_method *methods;
+    size_t message_bytes_max;
+    /* Above this, no records are fetched and calls that stand still are ended. At twice as much,
+     * input is refused. */
+    size_t memory_bytes, held;
+    struct rw_link calls, due, flushes;
+    int n_calls;
+    uint32_t turn; /* spreads records without a key */
+    struct rw_hook hook;
+    struct rw_timer sweep, grace;
+    struct rw_buf scratch, input; /* within one function: this room's, and the doors' */
+    bool is_stopping;
+    void (*stopped)(void *arg);
+    void *stopped_arg;
+};
+
+/* Sets broker->rpc. RW_E_NOMEM. */
+RW_MUST int rw_rpc_start(struct rw_shard *zero, const struct rw_rpc_method *methods,
+                         size_t message_bytes_max);
+/* Ends all calls, those that write after their answers. stopped(arg) may come at once. Also when
+ * the start was not made. */
+void rw_rpc_stop(struct rw_shard *zero, void (*stopped)(void *arg), void *arg);
+/* After the loops have ended. hub may be NULL. */
+void rw_rpc_free(struct rw_rpc *hub);
+
+/* It runs at the end of the turn, after the calls. To take it back, remove its link. */
+void rw_rpc_flush_later(struct rw_rpc *hub, struct rw_rpc_flush *f);
+
+/* Returns NULL with words for RESOURCE_EXHAUSTED. timeout_us 0: the client has named none. */
+struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *method,
+                                const struct rw_rpc_caller *caller, int64_t timeout_us,
+                                const char **ret_why);
+/* Takes the bytes of a whole message. */
+void rw_rpc_put(struct rw_rpc_call *call, struct rw_buf *take_bytes);
+void rw_rpc_end_input(struct rw_rpc_call *call);
+/* False: let no more come for now. */
+bool rw_rpc_wants_input(const struct rw_rpc_call *call);
+/* Whether the call may hold what it does; if not, it has ended. */
+bool rw_rpc_check_memory(struct rw_rpc_call *call);
+size_t rw_rpc_message_bytes_max(const struct rw_rpc_call *call);
+void rw_rpc_fail_too_large(struct rw_rpc_call *call);
+/* Whether a message has begun to arrive: its sender must go on, when memory is short. */
+void rw_rpc_note_partial(struct rw_rpc_call *call, bool is_partial);
+
+static inline struct rw_slice rw_rpc_output(const struct rw_rpc_call *call)
+{
+    const size_t n = call->out.n - call->out_at;
+    return rw_slice(n ? call->out.p + call->out_at : NULL, n);
+}
+
+void rw_rpc_took(struct rw_rpc_call *call, size_t n);
+/* Cancels the call if it has not ended. The door must not touch it again. */
+void rw_rpc_close(struct rw_rpc_call *call);
+
+/* "not_found", and the HTTP status that goes with it. (status.c) */
+const char *rw_rpc_status_name(enum rw_rpc_status status);
+int rw_rpc_http_status(enum rw_rpc_status status);
+
+/* ---- between call.c and messages.c ---- */
+
+/* The first step of every call. */
+rw_rpc_step rw_rpc_await_request;
+void rw_rpc_drop_messages(struct rw_rpc_call *call);

@@ -1,0 +1,355 @@
+/* See group_survey.h. The coordinators are asked first, then the leaders of what they have named.
+ */
+#include "broker/rpc/group_survey.h"
+
+#include <stdlib.h>
+#include "broker/rpc/methods.h"
+
+const char *const rw_rpc_group_types[RW_RPC_GROUP_KINDS] = {"classic", "consumer", "share"};
+
+/* About groups of one kind at one node. The answers have a row for each, in their order. */
+struct rw_rpc_question {
+    struct rw_rpc_group *groups;
+    int32_t n;
+    struct rw_rpc_ask *members, *offsets;
+};
+
+bool rw_rpc_group_init(struct rw_rpc_call *call, struct rw_rpc_group *g, const char *name,
+                       enum rw_rpc_group_kind kind, int32_t node)
+{
+    *g = (struct rw_rpc_group){kind, node, .out = PB__GET_GROUP_RESPONSE__INIT};
+    if (!(g->out.group = rw_rpc_new(call, &pb__group__descriptor)))
+        return false;
+    g->out.group->name = name;
+    g->out.group->type = rw_rpc_group_types[kind];
+    return true;
+}
+
+/* ---- members ---- */
+
+/* NULL: they are not wanted, or the call has ended. */
+static Pb__Member **count_members(struct rw_rpc_call *call, struct rw_rpc_group *g, int16_t error,
+                                  struct rw_str state, int32_t n)
+{
+    if ((g->error = error))
+        return NULL;
+    g->out.group->state = rw_rpc_text(call, state);
+    RW_PB_SET(g->out.group, members, n);
+    if (!((struct rw_rpc_group_survey *)call->state)->with_members)
+        return NULL;
+    g->out.n_members = (size_t)n;
+    return g->out.members = rw_rpc_list(call, &pb__member__descriptor, (size_t)n);
+}
+
+static bool name_member(struct rw_rpc_call *call, Pb__Member *m, struct rw_str id,
+                        struct rw_str client_id, struct rw_str host, int32_t n_topics)
+{
+    m->id = rw_rpc_text(call, id);
+    m->client_id = rw_rpc_text(call, client_id);
+    m->host = rw_rpc_text(call, host);
+    m->host += *m->host == '/'; /* as Java prints an address */
+    m->assignment = rw_rpc_list(call, &pb__topic_partitions__descriptor, (size_t)n_topics);
+    return m->assignment != NULL;
+}
+
+static void assign_topic(struct rw_rpc_call *call, Pb__Member *m, struct rw_str topic,
+                         const int32_t *partitions, int32_t n)
+{
+    Pb__TopicPartitions *t = m->assignment[m->n_assignment];
+    t->topic = rw_rpc_text(call, topic);
+    t->partitions = rw_rpc_ids(call, partitions, n, &t->n_partitions);
+    m->n_assignment += rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TOPIC, t->topic);
+}
+
+/* Only consumers' assignments have a form that brokers know. */
+static struct rw_consumer_protocol_assignment read_assignment(struct rw_rpc_call *call,
+                                                              struct rw_str protocol,
+                                                              struct rw_slice bytes)
+{
+    struct rw_consumer_protocol_assignment a;
+    struct rw_reader r;
+    rw_reader_init(&r, bytes.p, bytes.n, &call->arena);
+    (void)rw_read_i16(&r); /* all versions are the same */
+    if (!rw_str_is(protocol, "consumer") || rw_consumer_protocol_assignment_read(&r, 0, &a))
+        return (struct rw_consumer_protocol_assignment){0};
+    return a;
+}
+
+static void take_classic(struct rw_rpc_call *call, struct rw_rpc_group *g,
+                         const struct rw_describe_groups_response_group *row)
+{
+    Pb__Member **all = count_members(call, g, row->error_code, row->group_state, row->n_members);
+    for (int32_t i = 0; all && i < row->n_members; i++) {
+        const struct rw_describe_groups_response_member *m = &row->members[i];
+        const struct rw_consumer_protocol_assignment a =
+            read_assignment(call, row->protocol_type, m->member_assignment);
+        if (!name_member(call, all[i], m->member_id, m->client_id, m->client_host,
+                         a.n_assigned_partitions))
+            return;
+        for (int32_t k = 0; k < a.n_assigned_partitions; k++)
+            assign_topic(call, all[i], a.assigned_partitions[k].topic,
+                         a.assigned_partitions[k].partitions,
+                         a.assigned_partitions[k].n_partitions);
+    }
+}
+
+static void take_consumer(struct rw_rpc_call *call, struct rw_rpc_group *g,
+                          const struct rw_consumer_group_describe_response_group *row)
+{
+    Pb__Member **all = count_members(call, g, row->error_code, row->group_state, row->n_members);
+    for (int32_t i = 0; all && i < row->n_members; i++) {
+        const struct rw_consumer_group_describe_response_member *m = &row->members[i];
+        const struct rw_consumer_group_describe_response_topic_partitions *t =
+            m->assignment.topic_partitions;
+        const int32_t n = m->assignment.n_topic_partitions;
+        if (!name_member(call, all[i], m->member_id, m->client_id, m->client_host, n))
+            return;
+        for (int32_t k = 0; k < n; k++)
+            assign_topic(call, all[i], t[k].topic_name, t[k].partitions, t[k].n_partitions);
+    }
+}
+
+static void take_workers(struct rw_rpc_call *call, struct rw_rpc_group *g,
+                         const struct rw_share_group_describe_response_group *row)
+{
+    Pb__Member **all = count_members(call, g, row->error_code, row->group_state, row->n_members);
+    for (int32_t i = 0; all && i < row->n_members; i++) {
+        const struct rw_share_group_describe_response_member *m = &row->members[i];
+        const struct rw_share_group_describe_response_topic_partitions *t =
+            m->assignment.topic_partitions;
+        const int32_t n = m->assignment.n_topic_partitions;
+        if (!name_member(call, all[i], m->member_id, m->client_id, m->client_host, n))
+            return;
+        for (int32_t k = 0; k < n; k++)
+            assign_topic(call, all[i], t[k].topic_name, t[k].partitions, t[k].n_partitions);
+    }
+}
+
+static void take_members(struct rw_rpc_call *call, const struct rw_rpc_question *q, int32_t i)
+{
+    const struct rw_describe_groups_response *classic = q->members->response;
+    const struct rw_consumer_group_describe_response *consumer = q->members->response;
+    const struct rw_share_group_describe_response *share = q->members->response;
+    struct rw_rpc_group *g = &q->groups[i];
+    g->error = q->members->response ? RW_KERR_COORDINATOR_NOT_AVAILABLE : q->members->error;
+    if (classic && g->kind == RW_RPC_CLASSIC && i < classic->n_groups)
+        take_classic(call, g, &classic->groups[i]);
+    else if (consumer && g->kind == RW_RPC_CONSUMER && i < consumer->n_groups)
+        take_consumer(call, g, &consumer->groups[i]);
+    else if (share && g->kind == RW_RPC_SHARE && i < share->n_groups)
+        take_workers(call, g, &share->groups[i]);
+}
+
+/* ---- offsets ---- */
+
+static bool make_room(struct rw_rpc_call *call, struct rw_rpc_group *g, int32_t n_topics, size_t n)
+{
+    g->out.offsets = rw_rpc_list(call, &pb__group_offset__descriptor, n);
+    g->out.group->topics = rw_rpc_array(call, (size_t)n_topics, sizeof(*g->out.group->topics));
+    return g->has_offsets = !call->has_ended;
+}
+
+/* NULL: the caller may not know of it. */
+static const char *add_topic(struct rw_rpc_call *call, struct rw_rpc_group *g, struct rw_str topic)
+{
+    const char *name = rw_rpc_text(call, topic);
+    if (!rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TOPIC, name))
+        return NULL;
+    return g->out.group->topics[g->out.group->n_topics++] = name;
+}
+
+static Pb__GroupOffset *add_offset(struct rw_rpc_group *g, const char *topic, int32_t partition,
+                                   int64_t committed)
+{
+    Pb__GroupOffset *o = g->out.offsets[g->out.n_offsets++];
+    o->topic = topic;
+    o->partition = partition;
+    o->committed = committed;
+    return o;
+}
+
+static void take_commits(struct rw_rpc_call *call, struct rw_rpc_group *g,
+                         const struct rw_offset_fetch_response_group *row)
+{
+    size_t n = 0;
+    for (int32_t i = 0; i < row->n_topics; i++)
+        n += (size_t)row->topics[i].n_partitions;
+    if (row->error_code || !make_room(call, g, row->n_topics, n))
+        return;
+    for (const struct rw_offset_fetch_response_group_topic *t = row->topics;
+         t < row->topics + row->n_topics; t++) {
+        const char *topic = add_topic(call, g, t->name);
+        for (int32_t k = 0; topic && k < t->n_partitions; k++)
+            if (t->partitions[k].committed_offset >= 0)
+                add_offset(g, topic, t->partitions[k].partition_index,
+                           t->partitions[k].committed_offset);
+    }
+}
+
+/* A queue knows its lag better than a subtraction would: records beyond its start may be done. */
+static void take_positions(struct rw_rpc_call *call, struct rw_rpc_group *g,
+                           const struct rw_describe_share_group_offsets_response_group *row)
+{
+    size_t n = 0;
+    for (int32_t i = 0; i < row->n_topics; i++)
+        n += (size_t)row->topics[i].n_partitions;
+    if (row->error_code || !make_room(call, g, row->n_topics, n))
+        return;
+    for (const struct rw_describe_share_group_offsets_response_topic *t = row->topics;
+         t < row->topics + row->n_topics; t++) {
+        const char *topic = add_topic(call, g, t->topic_name);
+        for (int32_t k = 0; topic && k < t->n_partitions; k++) {
+            const struct rw_describe_share_group_offsets_response_partition *p = &t->partitions[k];
+            if (p->start_offset < 0)
+                continue;
+            Pb__GroupOffset *o = add_offset(g, topic, p->partition_index, p->start_offset);
+            if (p->lag >= 0)
+                RW_PB_SET(o, lag, p->lag);
+        }
+    }
+}
+
+static void take_offsets(struct rw_rpc_call *call, const struct rw_rpc_question *q, int32_t i)
+{
+    const struct rw_offset_fetch_response *commits = q->offsets->response;
+    const struct rw_describe_share_group_offsets_response *positions = q->offsets->response;
+    struct rw_rpc_group *g = &q->groups[i];
+    if (commits && g->kind != RW_RPC_SHARE && i < commits->n_groups)
+        take_commits(call, g, &commits->groups[i]);
+    else if (positions && g->kind == RW_RPC_SHARE && i < positions->n_groups)
+        take_positions(call, g, &positions->groups[i]);
+}
+
+/* ---- lag ---- */
+
+static int by_place(const void *a, const void *b)
+{
+    const Pb__GroupOffset *x = *(Pb__GroupOffset *const *)a, *y = *(Pb__GroupOffset *const *)b;
+    return rw_rpc_compare_places(&(struct rw_rpc_place){x->topic, x->partition},
+                                 &(struct rw_rpc_place){y->topic, y->partition});
+}
+
+static void measure_group(const struct rw_rpc_group_survey *s, struct rw_rpc_group *g)
+{
+    bool is_known = g->has_offsets;
+    int64_t sum = 0;
+    for (size_t i = 0; i < g->out.n_offsets; i++) {
+        Pb__GroupOffset *o = g->out.offsets[i];
+        const struct rw_rpc_place *place =
+            bsearch(&(struct rw_rpc_place){o->topic, o->partition}, s->places, s->n_places,
+                    sizeof(*place), rw_rpc_compare_places);
+        const int64_t start = s->starts.at[place - s->places], end = s->ends.at[place - s->places];
+        const int64_t from = o->committed > start ? o->committed : start;
+        if (end >= 0)
+            RW_PB_SET(o, end, end);
+        if (start >= 0 && end >= 0 && g->kind != RW_RPC_SHARE)
+            RW_PB_SET(o, lag, end > from ? end - from : 0);
+        is_known &= o->has_lag_case != 0;
+        sum += o->lag;
+    }
+    if (is_known)
+        RW_PB_SET(g->out.group, lag, sum);
+    if (g->out.n_offsets)
+        qsort((void *)g->out.offsets, g->out.n_offsets, sizeof(Pb__GroupOffset *), by_place);
+}
+
+static void measure_groups(struct rw_rpc_call *call)
+{
+    struct rw_rpc_group_survey *s = call->state;
+    rw_rpc_offsets_collect(&s->starts);
+    rw_rpc_offsets_collect(&s->ends);
+    for (size_t i = 0; i < s->n; i++)
+        measure_group(s, &s->groups[i]);
+    s->then(call);
+}
+
+static void ask_leaders(struct rw_rpc_call *call, struct rw_rpc_group_survey *s)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < s->n; i++)
+        n += s->groups[i].out.n_offsets;
+    if (!(s->places = rw_rpc_array(call, n, sizeof(*s->places))))
+        return;
+    n = s->n_places = 0;
+    for (const struct rw_rpc_group *g = s->groups; g < s->groups + s->n; g++)
+        for (size_t i = 0; i < g->out.n_offsets; i++)
+            s->places[n++] =
+                (struct rw_rpc_place){g->out.offsets[i]->topic, g->out.offsets[i]->partition};
+    qsort(s->places, n, sizeof(*s->places), rw_rpc_compare_places);
+    for (size_t i = 0; i < n; i++)
+        if (!s->n_places || rw_rpc_compare_places(&s->places[i], &s->places[s->n_places - 1]))
+            s->places[s->n_places++] = s->places[i];
+    rw_rpc_offsets_ask(call, &call->arena, &s->starts, s->places, s->n_places, RW_RPC_START, false,
+                       true);
+    rw_rpc_offsets_ask(call, &call->arena, &s->ends, s->places, s->n_places, RW_RPC_END, false,
+                       true);
+    rw_rpc_then(call, measure_groups);
+}
+
+/* ---- the coordinators ---- */
+
+static void take_descriptions(struct rw_rpc_call *call)
+{
+    struct rw_rpc_group_survey *s = call->state;
+    for (struct rw_rpc_question *q = s->questions; q < s->questions + s->n_questions; q++) {
+        for (int32_t i = 0; i < q->n; i++) {
+            take_members(call, q, i);
+            if (!q->groups[i].error)
+                take_offsets(call, q, i);
+        }
+        rw_rpc_drop(&q->members);
+        rw_rpc_drop(&q->offsets);
+    }
+    if (!call->has_ended)
+        ask_leaders(call, s);
+}
+
+static void ask_coordinator(struct rw_rpc_call *call, struct rw_rpc_question *q)
+{
+    const size_t n = (size_t)q->n;
+    const int32_t node = q->groups->node;
+    const int64_t us = rw_rpc_look_us(call, node);
+    struct rw_str *ids = rw_rpc_array(call, n, sizeof(*ids));
+    struct rw_offset_fetch_request commits = {
+        .n_groups = q->n, .groups = rw_rpc_array(call, n, sizeof(*commits.groups))};
+    struct rw_describe_share_group_offsets_request positions = {
+        q->n, rw_rpc_array(call, n, sizeof(*positions.groups))};
+    if (call->has_ended)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        rw_offset_fetch_request_group_init(&commits.groups[i]);
+        ids[i] = rw_str(q->groups[i].out.group->name);
+        commits.groups[i].group_id = positions.groups[i].group_id = ids[i];
+        commits.groups[i].n_topics = positions.groups[i].n_topics = -1;
+    }
+    if (q->groups->kind == RW_RPC_CLASSIC)
+        q->members = rw_rpc_ask(call, node, RW_API_DESCRIBE_GROUPS, 6,
+                                &(struct rw_describe_groups_request){q->n, ids, false}, us);
+    else if (q->groups->kind == RW_RPC_CONSUMER)
+        q->members = rw_rpc_ask(call, node, RW_API_CONSUMER_GROUP_DESCRIBE, 1,
+                                &(struct rw_consumer_group_describe_request){q->n, ids, false}, us);
+    else
+        q->members = rw_rpc_ask(call, node, RW_API_SHARE_GROUP_DESCRIBE, 1,
+                                &(struct rw_share_group_describe_request){q->n, ids, false}, us);
+    q->offsets =
+        q->groups->kind == RW_RPC_SHARE
+            ? rw_rpc_ask(call, node, RW_API_DESCRIBE_SHARE_GROUP_OFFSETS, 1, &positions, us)
+            : rw_rpc_ask(call, node, RW_API_OFFSET_FETCH, 9, &commits, us);
+}
+
+void rw_rpc_survey_groups(struct rw_rpc_call *call)
+{
+    struct rw_rpc_group_survey *s = call->state;
+    struct rw_rpc_question *q = NULL;
+    s->n_questions = 0;
+    if (!(s->questions = rw_rpc_array(call, s->n, sizeof(*s->questions))))
+        return;
+    for (struct rw_rpc_group *g = s->groups; g < s->groups + s->n; g++) {
+        if (!q || q->groups->node != g->node || q->groups->kind != g->kind)
+            (q = &s->questions[s->n_questions++])->groups = g;
+        q->n++;
+    }
+    for (size_t i = 0; i < s->n_questions; i++)
+        ask_coordinator(call, &s->questions[i]);
+    rw_rpc_then(call, take_descriptions);
+}

@@ -1,0 +1,74 @@
+/* Which function serves which method, and with which rights. */
+#include "broker/rpc/methods.h"
+
+#include "admin.pb-c.h"
+#include "broker.pb-c.h"
+#include "health.pb-c.h"
+#include "search.pb-c.h"
+
+#define MESSAGES(name) &pb__##name##_request__descriptor, &pb__##name##_response__descriptor
+#define METHOD(service, method, name, begin)                                                       \
+    "/rollway.v1." #service "Service/" #method, MESSAGES(name), begin, RW_HTTP_RPC
+
+enum { RECORDS = 2 };
+
+const struct rw_rpc_method rw_rpc_methods[] = {
+    {METHOD(Broker, Produce, produce, rw_rpc_produce), RW_RPC_CHANGES, .topic = RW_OP_WRITE,
+     .bulk = RECORDS},
+    {METHOD(Broker, ProduceStream, produce_stream, rw_rpc_produce), RW_RPC_STREAMS | RW_RPC_CHANGES,
+     .topic = RW_OP_WRITE, .bulk = RECORDS},
+    {METHOD(Broker, Read, read, rw_rpc_read), .topic = RW_OP_READ},
+    {METHOD(Broker, Consume, consume, rw_rpc_consume), RW_RPC_STREAMS_OUT, .topic = RW_OP_READ},
+    {METHOD(Broker, ConsumeGroup, consume_group, rw_rpc_consume_group),
+     RW_RPC_STREAMS | RW_RPC_CHANGES, .topic = RW_OP_READ, .group = RW_OP_READ},
+    {METHOD(Broker, Receive, receive, rw_rpc_receive), RW_RPC_STREAMS | RW_RPC_CHANGES,
+     .topic = RW_OP_READ, .group = RW_OP_READ},
+
+    /* It sees the topics that the caller may read. */
+    {METHOD(Search, Search, search, rw_rpc_search), .flags = RW_RPC_STREAMS_OUT},
+
+    {METHOD(Admin, GetCluster, get_cluster, rw_rpc_get_cluster), .cluster = RW_OP_DESCRIBE},
+    /* The lists have what the caller may describe. */
+    {METHOD(Admin, ListTopics, list_topics, rw_rpc_list_topics), .flags = 0},
+    {METHOD(Admin, ListGroups, list_groups, rw_rpc_list_groups), .flags = 0},
+    {METHOD(Admin, GetTopic, get_topic, rw_rpc_get_topic), .topic = RW_OP_DESCRIBE},
+    {METHOD(Admin, CreateTopic, create_topic, rw_rpc_create_topic), RW_RPC_CHANGES,
+     .topic = RW_OP_CREATE},
+    /* It needs AlterConfigs for settings, and Alter for partitions. */
+    {METHOD(Admin, AlterTopic, alter_topic, rw_rpc_alter_topic), .flags = RW_RPC_CHANGES},
+    {METHOD(Admin, TrimTopic, trim_topic, rw_rpc_trim_topic), RW_RPC_CHANGES,
+     .topic = RW_OP_DELETE},
+    {METHOD(Admin, DeleteTopic, delete_topic, rw_rpc_delete_topic), RW_RPC_CHANGES,
+     .topic = RW_OP_DELETE},
+    {METHOD(Admin, GetGroup, get_group, rw_rpc_get_group), .group = RW_OP_DESCRIBE},
+    /* It looks itself whether the caller may make changes: a dry run is none. */
+    {METHOD(Admin, ResetOffsets, reset_offsets, rw_rpc_reset_offsets), .topic = RW_OP_READ,
+     .group = RW_OP_READ},
+    {METHOD(Admin, DeleteGroup, delete_group, rw_rpc_delete_group), RW_RPC_CHANGES,
+     .group = RW_OP_DELETE},
+
+    /* Write on the topic of its header. */
+    {"/opentelemetry.proto.collector.logs.v1.LogsService/Export", .begin = rw_rpc_export_logs,
+     RW_HTTP_INGEST},
+    {"/grpc.health.v1.Health/Check", MESSAGES(health_check), rw_rpc_check_health,
+     .guard = RW_HTTP_PUBLIC},
+    {"/grpc.health.v1.Health/Watch", MESSAGES(health_check), rw_rpc_watch_health, RW_HTTP_PUBLIC,
+     .flags = RW_RPC_STREAMS_OUT},
+    {"/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", .begin = rw_rpc_reflect,
+     RW_HTTP_RPC, RW_RPC_STREAMS},
+    {"/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", .begin = rw_rpc_reflect,
+     RW_HTTP_RPC, RW_RPC_STREAMS},
+    {0}};
+
+const struct rw_rpc_method *rw_rpc_find_method(const struct rw_rpc_method *table,
+                                               struct rw_str path)
+{
+    while (table->path && !rw_str_is(path, table->path))
+        table++;
+    return table->path ? table : NULL;
+}
+
+struct rw_str rw_rpc_service_of(const struct rw_rpc_method *method)
+{
+    return (struct rw_str){method->path + 1, (int32_t)strcspn(method->path + 1, "/")};
+}

@@ -1,0 +1,56 @@
+/* The table of methods, and the rights that they need. */
+#pragma once
+
+#include "auth/acl.h"
+#include "broker/rpc/call.h"
+
+enum rw_rpc_flag {
+    RW_RPC_STREAMS_IN = 1,
+    RW_RPC_STREAMS_OUT = 2,
+    RW_RPC_STREAMS = 3,
+    RW_RPC_CHANGES = 4 /* refused to callers who may only look */
+};
+
+struct rw_rpc_method {
+    const char *path; /* "/package.Service/Method"; NULL ends a table */
+    /* NULL: the method reads and writes bytes, and there is no JSON for it. */
+    const ProtobufCMessageDescriptor *request, *response;
+    rw_rpc_step *begin;
+    enum rw_http_guard guard;
+    unsigned flags;
+    /* What the caller must be allowed with the topic and the group that the request's fields of
+     * these names give, and with the cluster. 0: nothing. A method's asks are made with the
+     * broker's own rights, so what is not named here it must check by rw_rpc_may(). */
+    enum rw_acl_operation topic, group, cluster;
+    unsigned bulk; /* the number of a field that the method reads from the bytes itself */
+};
+
+extern const struct rw_rpc_method rw_rpc_methods[];
+
+/* NULL: there is none. */
+const struct rw_rpc_method *rw_rpc_find_method(const struct rw_rpc_method *table,
+                                               struct rw_str path);
+/* "package.Service" */
+struct rw_str rw_rpc_service_of(const struct rw_rpc_method *method);
+
+/* ---- rights.c ---- */
+
+/* For leaving things out of a list. The cluster's name is "". */
+bool rw_rpc_may(const struct rw_rpc_call *call, enum rw_acl_operation operation,
+                enum rw_acl_resource resource, const char *name);
+/* The same, but fails the call. */
+bool rw_rpc_must(struct rw_rpc_call *call, enum rw_acl_operation operation,
+                 enum rw_acl_resource resource, const char *name);
+/* Creating a topic is allowed by a right on it, or on the cluster. */
+bool rw_rpc_must_create(struct rw_rpc_call *call, const char *topic);
+/* Those of the table. Only the first message of a call has to name its topic and group. */
+bool rw_rpc_check_rights(struct rw_rpc_call *call, const ProtobufCMessage *in);
+/* Counts records against the caller's quota. Returns the time before which no more should move. */
+int64_t rw_rpc_charge(struct rw_rpc_call *call, bool is_write, size_t bytes);
+
+rw_rpc_step rw_rpc_produce, rw_rpc_read, rw_rpc_consume, rw_rpc_consume_group, rw_rpc_receive;
+rw_rpc_step rw_rpc_search, rw_rpc_export_logs;
+rw_rpc_step rw_rpc_get_cluster, rw_rpc_list_topics, rw_rpc_get_topic, rw_rpc_create_topic,
+    rw_rpc_alter_topic, rw_rpc_trim_topic, rw_rpc_delete_topic;
+rw_rpc_step rw_rpc_list_groups, rw_rpc_get_group, rw_rpc_reset_offsets, rw_rpc_delete_group;
+rw_rpc_step rw_rpc_check_health, rw_rpc_watch_health, rw_rpc_reflect;

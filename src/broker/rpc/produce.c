@@ -1,0 +1,470 @@
+/*
+ * Produce and ProduceStream. A call works in rounds: it turns the requests that have arrived into
+ * one batch for each partition, sends these to their leaders until all are committed, and answers.
+ * One round at a time keeps the order through retries; what arrives meanwhile makes the next round
+ * larger.
+ *
+ * A request with a producer is a round of its own, so that its batches are the same at any attempt
+ * and any broker. Its sequence travels as the producer epoch: the log accepts a higher one, knows
+ * the same one for a duplicate, and refuses a lower one, whichever partitions the requests in
+ * between went to. See docs/decisions/0101-retries-without-duplicates.md.
+ */
+#include <inttypes.h>
+#include "base/mem.h"
+#include "base/murmur2.h"
+#include "broker.pb-c.h"
+#include "broker/route/leader.h"
+#include "broker/rpc/ask.h"
+#include "broker/rpc/door.h"
+#include "broker/rpc/records.h"
+#include "meta/decide.h"
+
+enum { PRODUCE_VERSION = 13, METADATA_VERSION = 12, ACKS_ALL = -1, TIMEOUT_MS = 10000 };
+enum { PARTITIONS = 1, OFFSETS = 2 }; /* of the response */
+enum { ROUND_BYTES = 1 << 20, EPOCHS = 1 << 14 };
+
+/* What both kinds of request say. */
+struct head {
+    const char *topic, *producer;
+    bool has_partition;
+    int32_t partition;
+    uint64_t sequence;
+};
+
+#define HEAD_OF(in)                                                                                \
+    (struct head)                                                                                  \
+    {                                                                                              \
+        (in)->topic, (in)->producer, (in)->has_partition_case != 0, (in)->partition,               \
+            (in)->sequence                                                                         \
+    }
+
+struct part {
+    struct rw_builder batch;
+    int32_t partition;
+    bool is_stored;
+    int64_t offset; /* of the next record that is answered; -1: forgotten */
+};
+
+struct round {
+    struct rw_arena arena;
+    const char *topic;
+    struct rw_uuid topic_id;
+    int32_t n_partitions, keyless;
+    struct part **parts; /* by partition */
+    int32_t *used;       /* the partitions that have one */
+    size_t n_used;
+    struct rw_buf places; /* an int32_t for each record: its partition; after each request -1 */
+    struct head head;     /* of its first request; the producer is "" or "*" */
+    int64_t producer_id;
+    size_t bytes, held;
+    struct rw_rpc_ask **asks;
+    size_t n_asks;
+};
+
+struct producing {
+    struct rw_rpc_message *next; /* taken from the call, and in no round yet */
+    struct rw_rpc_ask *creation;
+    struct rw_rpc_record record;
+    struct round round;
+    int64_t not_before_us;
+};
+
+static rw_rpc_step begin_round, send_batches, take_answers, answer_requests;
+
+static bool is_stream(const struct rw_rpc_call *call)
+{
+    return call->method->flags & RW_RPC_STREAMS_IN;
+}
+
+static struct head head_of(const struct rw_rpc_call *call, const struct rw_rpc_message *m)
+{
+    const Pb__ProduceRequest *alone = m->in;
+    const Pb__ProduceStreamRequest *streamed = m->in, *first = call->in;
+    struct head h = is_stream(call) ? HEAD_OF(streamed) : HEAD_OF(alone);
+    if (!*h.topic)
+        h.topic = first->topic;
+    return h;
+}
+
+static void clear_round(struct rw_rpc_call *call, struct round *r)
+{
+    for (size_t i = 0; i < r->n_used; i++)
+        rw_builder_deinit(&r->parts[r->used[i]]->batch);
+    rw_rpc_hold(call, &r->held, 0);
+    rw_arena_reset(&r->arena);
+    rw_buf_clear(&r->places);
+    *r = (struct round){.arena = r->arena, .places = r->places};
+}
+
+static void release_producing(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    clear_round(call, &p->round);
+    rw_arena_deinit(&p->round.arena);
+    rw_buf_deinit(&p->round.places);
+    rw_rpc_message_free(call, p->next);
+    rw_free(p->record.headers);
+}
+
+void rw_rpc_produce(struct rw_rpc_call *call)
+{
+    struct producing *p = rw_rpc_array(call, 1, sizeof(*p));
+    if (!p)
+        return;
+    p->next = call->first;
+    call->state = p;
+    call->release = release_producing;
+    call->finishes = true;
+    begin_round(call);
+}
+
+/* ---- 1. A missing topic is created as it would be for a Kafka client ---- */
+
+static void topic_created(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    const char *name = head_of(call, p->next).topic;
+    const struct rw_metadata_response *m = p->creation->response;
+    const int16_t error = m && m->n_topics == 1 ? m->topics->error_code : p->creation->error;
+    rw_rpc_drop(&p->creation);
+    if (rw_meta_topic(rw_rpc_meta(call), rw_str(name)))
+        begin_round(call);
+    else if (error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION || !error)
+        rw_rpc_fail(call, RW_RPC_NOT_FOUND, "topic '%s' does not exist and was not created: %s",
+                    name,
+                    rw_config_broker(call->shard->config)->auto_create_topics
+                        ? "the broker's log says why"
+                        : "auto.create.topics.enable is false");
+    else
+        rw_rpc_retries(call, error, RW_STR_NULL, begin_round);
+}
+
+static void create_topic(struct rw_rpc_call *call, const char *name)
+{
+    struct producing *p = call->state;
+    struct rw_metadata_request_topic topic = {.name = rw_str(name)};
+    const struct rw_metadata_request request = {
+        .n_topics = 1, .topics = &topic, .allow_auto_topic_creation = true};
+    if (!rw_rpc_must_create(call, name))
+        return;
+    p->creation = rw_rpc_ask(call, rw_rpc_here(call), RW_API_METADATA, METADATA_VERSION, &request,
+                             RW_RPC_WRITE_US);
+    rw_rpc_then(call, topic_created);
+}
+
+/* ---- 2. Requests become batches ---- */
+
+/* Far above the ids that the controller hands out. Each user has names of its own. */
+static int64_t producer_id_of(struct rw_rpc_call *call, const struct head *h)
+{
+    const uint64_t words[] = {rw_hash_str(rw_str(rw_principal_name(&call->caller.who))),
+                              rw_hash_str(rw_str(h->producer)), h->sequence / EPOCHS};
+    uint8_t bytes[sizeof(words)];
+    for (size_t i = 0; i < 3; i++)
+        rw_store_be64(bytes + 8 * i, words[i]);
+    return (int64_t)(rw_hash(bytes, sizeof(bytes)) >> 2 | UINT64_C(1) << 62);
+}
+
+static int32_t keyless_partition(struct rw_rpc_call *call, const struct round *r,
+                                 const struct rw_meta_topic *t)
+{
+    const uint64_t n = (uint64_t)t->n_partitions;
+    if (*r->head.producer)
+        return (int32_t)(((uint64_t)r->producer_id + r->head.sequence % EPOCHS) % n);
+    int32_t index = 0;
+    for (uint64_t tried = 0; tried < n; tried++)
+        if (t->partitions[index = (int32_t)(call->hub->turn++ % n)].leader >= 0)
+            break;
+    return index;
+}
+
+static bool open_round(struct rw_rpc_call *call, struct round *r, const struct head *h,
+                       const struct rw_meta_topic *t)
+{
+    r->topic = rw_arena_cstr(&r->arena, rw_str(t->name));
+    r->topic_id = t->id;
+    r->n_partitions = t->n_partitions;
+    r->parts = rw_arena_array(&r->arena, (size_t)t->n_partitions, sizeof(struct part *));
+    r->used = rw_arena_array(&r->arena, (size_t)t->n_partitions, sizeof(*r->used));
+    r->head = (struct head){.producer = *h->producer ? "*" : "", .sequence = h->sequence};
+    r->producer_id = *h->producer ? producer_id_of(call, h) : RW_NO_PRODUCER_ID;
+    r->keyless = keyless_partition(call, r, t);
+    if (!r->topic || !r->parts || !r->used)
+        rw_rpc_no_memory(call);
+    return !call->has_ended;
+}
+
+static struct part *part_of(struct round *r, int32_t partition, size_t expected_bytes)
+{
+    struct part *part = r->parts[partition];
+    if (part || !(part = rw_arena_zalloc(&r->arena, sizeof(*part))))
+        return part;
+    part->partition = r->used[r->n_used++] = partition;
+    rw_builder_init(&part->batch);
+    rw_builder_reset(&part->batch, 0);
+    rw_buf_reserve(&part->batch.records, expected_bytes + expected_bytes / 8 + 128);
+    if (*r->head.producer) {
+        part->batch.producer_id = r->producer_id;
+        part->batch.producer_epoch = (int16_t)(r->head.sequence % EPOCHS);
+        part->batch.base_sequence = 0;
+    }
+    return r->parts[partition] = part;
+}
+
+static int add_records(struct producing *p, const struct head *h, struct rw_slice rest,
+                       unsigned number, int64_t now_ms)
+{
+    struct round *r = &p->round;
+    struct rw_record *record = &p->record.record;
+    struct rw_pb_field f;
+    for (size_t left = rest.n; rw_pb_next(&rest, &f); left = rest.n) {
+        if (f.number != number)
+            continue;
+        int code = f.type == RW_PB_BYTES ? rw_rpc_record_read(f.bytes, &p->record) : RW_E_INVAL;
+        if (code)
+            return code;
+        const bool is_spread = !h->has_partition && record->key.p && r->n_partitions > 1;
+        const int32_t index = h->has_partition ? h->partition
+                              : is_spread      ? rw_murmur2_partition(record->key, r->n_partitions)
+                                               : r->keyless;
+        struct part *part = part_of(r, index, is_spread ? left / (size_t)r->n_partitions : left);
+        if (!record->timestamp)
+            record->timestamp = now_ms;
+        code = part ? rw_builder_add(&part->batch, record, p->record.headers, p->record.n_headers)
+                    : RW_E_NOMEM;
+        if (code)
+            return code;
+        rw_buf_add(&r->places, &index, sizeof(index));
+    }
+    rw_buf_add(&r->places, &(int32_t){-1}, sizeof(int32_t));
+    return r->places.failed ? RW_E_NOMEM : RW_OK;
+}
+
+static bool check_head(struct rw_rpc_call *call, const struct head *h)
+{
+    const char *problem = rw_topic_name_problem(rw_str(h->topic));
+    if (problem)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "topic '%.250s': %s", h->topic, problem);
+    else if (!*h->producer != !h->sequence)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
+                    "producer and sequence go together, and sequences begin at 1");
+    return !call->has_ended;
+}
+
+/* Takes p->next into the round. */
+static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
+{
+    struct producing *p = call->state;
+    const struct head h = head_of(call, p->next);
+    const struct rw_slice bytes = rw_slice(p->next->bytes.p, p->next->bytes.n);
+    if (h.has_partition && !rw_rpc_has_partition(call, t, h.partition))
+        return false;
+    const int code = add_records(p, &h, bytes, call->method->bulk, rw_shard_wall_ms(call->shard));
+    if (code == RW_E_NOMEM)
+        rw_rpc_no_memory(call);
+    else if (code)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "a record is malformed");
+    p->round.bytes += bytes.n;
+    rw_rpc_message_free(call, p->next);
+    p->next = is_stream(call) ? rw_rpc_next(call) : NULL;
+    return !call->has_ended;
+}
+
+/* Requests are not joined to a batch that would be refused for its size. */
+static bool next_fits(const struct rw_rpc_call *call, size_t bytes_max)
+{
+    const struct producing *p = call->state;
+    const struct head h = head_of(call, p->next);
+    /* A record takes 2 bytes in a message at least, and in a batch at most 20 more. */
+    size_t n = p->next->bytes.n, records = 0;
+    struct rw_pb_field f;
+    for (struct rw_slice rest = rw_slice(p->next->bytes.p, n); rw_pb_next(&rest, &f);)
+        records++;
+    for (size_t i = 0; i < p->round.n_used; i++)
+        if (rw_builder_size(&p->round.parts[p->round.used[i]]->batch) + n + 20 * records >
+            bytes_max)
+            return false;
+    return !*h.producer && !h.sequence && !strcmp(h.topic, p->round.topic) &&
+           p->round.bytes + n <= ROUND_BYTES;
+}
+
+static void add_waiting_requests(struct rw_rpc_call *call, const struct rw_meta_topic *t)
+{
+    const struct producing *p = call->state;
+    struct rw_topic_config config;
+    if (!p->next || *p->round.head.producer ||
+        rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config))
+        return;
+    while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && add_request(call, t))
+        ;
+}
+
+static void await_request(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    if (!p->next)
+        p->next = rw_rpc_next(call);
+    if (!p->next && rw_rpc_input_is_over(call))
+        rw_rpc_end(call);
+    else if (rw_rpc_is_stopping(call))
+        rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "the broker is stopping");
+    else if (p->next && !rw_rpc_is_full(call))
+        rw_rpc_then(call, begin_round);
+}
+
+static void begin_round(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    const struct head h = head_of(call, p->next);
+    const struct rw_meta_topic *t = rw_meta_topic(rw_rpc_meta(call), rw_str(h.topic));
+    if (!check_head(call, &h))
+        return;
+    if (!t) {
+        create_topic(call, h.topic);
+        return;
+    }
+    if (!open_round(call, &p->round, &h, t) || !add_request(call, t))
+        return;
+    add_waiting_requests(call, t);
+    rw_rpc_hold(call, &p->round.held, p->round.bytes + p->round.places.cap);
+    p->not_before_us = rw_rpc_charge(call, true, p->round.bytes);
+    send_batches(call);
+}
+
+/* ---- 3. The batches go to their leaders ---- */
+
+static void send_to_leader(struct rw_rpc_call *call, const struct rw_meta_topic *t, int32_t node)
+{
+    struct round *r = &((struct producing *)call->state)->round;
+    struct {
+        struct rw_produce_request request;
+        struct rw_produce_request_topic topic;
+        struct rw_produce_request_partition rows[];
+    } *m = NULL;
+    for (size_t i = 0; i < r->n_used; i++) {
+        struct part *part = r->parts[r->used[i]];
+        struct rw_slice bytes;
+        if (part->is_stored || t->partitions[part->partition].leader != node)
+            continue;
+        if (!m)
+            m = rw_arena_zalloc(&r->arena, sizeof(*m) + (r->n_used - i) * sizeof(*m->rows));
+        /* Anew for each attempt: this broker's log writes into the header. */
+        if (!m || rw_builder_finish(&part->batch, &bytes)) {
+            rw_rpc_no_memory(call);
+            return;
+        }
+        m->rows[m->topic.n_partition_data++] = (struct rw_produce_request_partition){
+            .index = part->partition, .records = {.p = bytes.p, .n = bytes.n}};
+    }
+    if (!m)
+        return;
+    m->topic.topic_id = r->topic_id;
+    m->topic.partition_data = m->rows;
+    m->request = (struct rw_produce_request){RW_STR_NULL, ACKS_ALL, TIMEOUT_MS, .n_topic_data = 1,
+                                             .topic_data = &m->topic};
+    r->asks[r->n_asks++] =
+        rw_rpc_ask(call, node, RW_API_PRODUCE, PRODUCE_VERSION, &m->request, RW_RPC_WRITE_US);
+}
+
+static void send_batches(struct rw_rpc_call *call)
+{
+    struct round *r = &((struct producing *)call->state)->round;
+    const struct rw_meta *meta = rw_rpc_meta(call);
+    const struct rw_meta_topic *t = rw_rpc_same_topic(call, r->topic, r->topic_id);
+    r->n_asks = 0;
+    r->asks = rw_arena_array(&r->arena, meta->n_brokers + 1, sizeof(struct rw_rpc_ask *));
+    if (!r->asks)
+        rw_rpc_no_memory(call);
+    for (size_t b = 0; !call->has_ended && b < meta->n_brokers; b++)
+        send_to_leader(call, t, meta->brokers[b].id);
+    rw_rpc_then(call, take_answers);
+}
+
+/* Returns its error. */
+static int16_t take_row(struct rw_rpc_call *call, const struct rw_produce_response_partition *row)
+{
+    struct round *r = &((struct producing *)call->state)->round;
+    struct part *part =
+        row->index >= 0 && row->index < r->n_partitions ? r->parts[row->index] : NULL;
+    const bool is_overtaken = row->error_code == RW_KERR_INVALID_PRODUCER_EPOCH;
+    /* A stream stops at its first failure, so what a later request has overtaken was stored. */
+    if (is_overtaken && !is_stream(call))
+        rw_rpc_fail(call, RW_RPC_ALREADY_EXISTS,
+                    "partition %d has a request of this producer with a sequence above %" PRIu64,
+                    row->index, r->head.sequence);
+    else if (row->error_code == RW_KERR_OUT_OF_ORDER_SEQUENCE_NUMBER)
+        rw_rpc_fail(call, RW_RPC_ALREADY_EXISTS,
+                    "this producer has used sequence %" PRIu64 " for other records",
+                    r->head.sequence);
+    else if (row->error_code && !is_overtaken && !rw_kerr_retriable(row->error_code))
+        rw_rpc_fail_kafka(call, row->error_code, row->error_message);
+    if (!part || (row->error_code && !is_overtaken))
+        return row->error_code;
+    part->is_stored = true;
+    part->offset = is_overtaken ? -1 : row->base_offset;
+    return 0;
+}
+
+static void take_answers(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    struct round *r = &p->round;
+    int16_t error = RW_KERR_LEADER_NOT_AVAILABLE, found;
+    for (size_t i = 0; i < r->n_asks; i++) {
+        const struct rw_produce_response *m = r->asks[i]->response;
+        if (!m)
+            error = r->asks[i]->error;
+        for (int32_t k = 0; m && m->n_responses && k < m->responses->n_partition_responses; k++)
+            if ((found = take_row(call, &m->responses->partition_responses[k])))
+                error = found;
+        const int64_t until_us = m ? rw_rpc_now_us(call) + m->throttle_time_ms * INT64_C(1000) : 0;
+        if (until_us > p->not_before_us)
+            p->not_before_us = until_us;
+        rw_rpc_drop(&r->asks[i]);
+    }
+    for (size_t i = 0; i < r->n_used; i++)
+        if (!r->parts[r->used[i]]->is_stored) {
+            rw_rpc_retries(call, error, RW_STR_NULL, send_batches);
+            return;
+        }
+    call->failing_since_us = 0;
+    rw_rpc_repeat(call, answer_requests);
+}
+
+/* ---- 4. Each request gets its answer ---- */
+
+static void put_answer(struct rw_buf *out, struct round *r, const int32_t *places, size_t n)
+{
+    size_t list = rw_pb_open(out, PARTITIONS);
+    for (size_t i = 0; i < n; i++)
+        rw_pb_put_varint(out, (uint64_t)places[i]);
+    rw_pb_close(out, list);
+    list = rw_pb_open(out, OFFSETS);
+    for (size_t i = 0; i < n; i++) {
+        struct part *part = r->parts[places[i]];
+        rw_pb_put_varint(out, (uint64_t)part->offset);
+        part->offset += part->offset >= 0;
+    }
+    rw_pb_close(out, list);
+}
+
+static void answer_requests(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    const int32_t *places = (const int32_t *)(const void *)p->round.places.p;
+    if (!rw_rpc_is_stopping(call) && !rw_rpc_is_time(call, p->not_before_us))
+        return;
+    for (size_t from = 0, i = 0; i < p->round.places.n / sizeof(*places); i++) {
+        if (places[i] >= 0)
+            continue;
+        const size_t begun = rw_rpc_begin(call);
+        put_answer(&call->out, &p->round, places + from, i - from);
+        rw_rpc_send(call, begun);
+        from = i + 1;
+    }
+    clear_round(call, &p->round);
+    if (is_stream(call))
+        rw_rpc_repeat(call, await_request);
+    else
+        rw_rpc_end(call);
+}

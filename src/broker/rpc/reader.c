@@ -1,0 +1,353 @@
+/* See reader.h. A leg is one fetch, and the place up to which its answer has been handed on. */
+#include "broker/rpc/reader.h"
+
+#include <inttypes.h>
+#include "base/mem.h"
+#include "broker/rpc/methods.h"
+#include "broker/rpc/records.h"
+
+enum { FETCH_VERSION = 13, WAIT_MS = 500, FETCH_BYTES = 1 << 20, PAGE_BYTES = 128 << 10 };
+enum { RECORDS = 1, NEXT = 2 };
+
+struct rw_rpc_leg {
+    struct rw_rpc_ask *ask;
+    int32_t *partitions; /* that it has asked for */
+    int32_t n;
+    bool is_checked;
+    int32_t row;  /* of the answer */
+    size_t at;    /* in that row's records: behind the batch that is open */
+    bool is_open; /* `records` is */
+    struct rw_records records;
+};
+
+static bool wants_more(const struct rw_rpc_cursor *c)
+{
+    return c->is_on && c->next < c->stop && c->room > 0;
+}
+
+const struct rw_meta_topic *rw_rpc_reader_look(struct rw_rpc_call *call, struct rw_rpc_reader *r)
+{
+    const struct rw_meta_topic *t = rw_rpc_same_topic(call, r->topic, r->topic_id);
+    if (!t || t->n_partitions <= r->n_cursors)
+        return t;
+    struct rw_rpc_cursor *all = rw_realloc_array(r->cursors, (size_t)t->n_partitions, sizeof(*all));
+    if (!all) {
+        rw_rpc_no_memory(call);
+        return NULL;
+    }
+    r->cursors = all;
+    while (r->n_cursors < t->n_partitions)
+        all[r->n_cursors++] = (struct rw_rpc_cursor){0};
+    return t;
+}
+
+void rw_rpc_reader_seek(struct rw_rpc_reader *r, int32_t partition, int64_t offset)
+{
+    r->cursors[partition] = (struct rw_rpc_cursor){true, offset, INT64_MAX, .room = INT64_MAX};
+}
+
+bool rw_rpc_reader_is_done(const struct rw_rpc_reader *r)
+{
+    for (int32_t i = 0; i < r->n_cursors; i++)
+        if (wants_more(&r->cursors[i]))
+            return false;
+    return true;
+}
+
+/* ---- legs ---- */
+
+static void free_leg(struct rw_rpc_leg *leg)
+{
+    rw_records_deinit(&leg->records);
+    rw_free(leg->partitions);
+}
+
+static void end_leg(struct rw_rpc_reader *r, struct rw_rpc_leg *leg)
+{
+    for (int32_t i = 0; i < leg->n; i++)
+        r->cursors[leg->partitions[i]].is_busy = false;
+    rw_rpc_drop(&leg->ask);
+    free_leg(leg);
+    *leg = r->legs[--r->n_legs];
+}
+
+void rw_rpc_reader_forget(struct rw_rpc_reader *r)
+{
+    while (r->n_legs)
+        end_leg(r, r->legs);
+}
+
+void rw_rpc_reader_deinit(struct rw_rpc_reader *r)
+{
+    for (size_t i = 0; i < r->n_legs; i++)
+        free_leg(&r->legs[i]);
+    rw_free(r->legs);
+    rw_free(r->cursors);
+}
+
+/* ---- fetching ---- */
+
+static void note_trouble(struct rw_rpc_call *call, struct rw_rpc_reader *r, int16_t error)
+{
+    if (r->waits)
+        r->failing_since_us = 0;
+    rw_rpc_bears(call, error, RW_STR_NULL, &r->failing_since_us);
+}
+
+static bool is_due(const struct rw_rpc_reader *r, const struct rw_meta_topic *t, int32_t index,
+                   int32_t node)
+{
+    return t->partitions[index].leader == node && !r->cursors[index].is_busy &&
+           wants_more(&r->cursors[index]);
+}
+
+static void ask_leader(struct rw_rpc_call *call, struct rw_rpc_reader *r,
+                       const struct rw_meta_topic *t, int32_t node, int32_t n)
+{
+    struct rw_rpc_leg leg = {.partitions = rw_alloc_array((size_t)n, sizeof(int32_t))};
+    struct rw_fetch_request_topic topic = {
+        .topic_id = r->topic_id,
+        .partitions = rw_alloc_array((size_t)n, sizeof(*topic.partitions))};
+    struct rw_rpc_leg *legs = rw_array_grow(r->legs, r->n_legs, &r->cap_legs, sizeof(leg));
+    struct rw_fetch_request request;
+    r->legs = legs ? legs : r->legs;
+    if (!legs || !leg.partitions || !topic.partitions)
+        rw_rpc_no_memory(call);
+    /* The first partition may fill the answer, so they take turns to be first. */
+    const int32_t first = (int32_t)(rw_hash(&r->turn, sizeof(r->turn)) % (uint64_t)r->n_cursors);
+    r->turn++;
+    for (int32_t i = 0; !call->has_ended && i < r->n_cursors; i++) {
+        const int32_t index = (first + i) % r->n_cursors;
+        if (!is_due(r, t, index, node))
+            continue;
+        struct rw_fetch_request_partition *row = &topic.partitions[topic.n_partitions++];
+        rw_fetch_request_partition_init(row);
+        row->partition = leg.partitions[leg.n++] = index;
+        row->fetch_offset = r->cursors[index].next;
+        row->partition_max_bytes = r->waits ? FETCH_BYTES : PAGE_BYTES;
+        r->cursors[index].is_busy = true;
+    }
+    rw_fetch_request_init(&request);
+    request.max_wait_ms = r->waits ? WAIT_MS : 0;
+    request.min_bytes = 1;
+    request.max_bytes = FETCH_BYTES;
+    request.isolation_level = (int8_t)r->committed_only;
+    request.topics = &topic;
+    request.n_topics = 1;
+    leg.ask = rw_rpc_ask(call, node, RW_API_FETCH, FETCH_VERSION, &request, RW_RPC_WRITE_US);
+    rw_free(topic.partitions);
+    if (leg.ask)
+        r->legs[r->n_legs++] = leg;
+    else
+        free_leg(&leg);
+}
+
+static bool has_leg(const struct rw_rpc_reader *r, int32_t node)
+{
+    for (size_t i = 0; i < r->n_legs; i++)
+        if (r->legs[i].ask->node == node)
+            return true;
+    return false;
+}
+
+void rw_rpc_reader_fetch(struct rw_rpc_call *call, struct rw_rpc_reader *r)
+{
+    const struct rw_meta *meta = rw_rpc_meta(call);
+    const struct rw_meta_topic *t = rw_rpc_same_topic(call, r->topic, r->topic_id);
+    if (!t || rw_rpc_is_full(call) || !rw_rpc_is_time(call, r->fetch_at_us) ||
+        !rw_rpc_has_room(call))
+        return;
+    for (size_t b = 0; b < meta->n_brokers; b++) {
+        int32_t n = 0;
+        if (has_leg(r, meta->brokers[b].id))
+            continue;
+        for (int32_t i = 0; i < r->n_cursors; i++)
+            n += is_due(r, t, i, meta->brokers[b].id);
+        if (n)
+            ask_leader(call, r, t, meta->brokers[b].id, n);
+    }
+    for (int32_t i = 0; i < r->n_cursors; i++)
+        if (is_due(r, t, i, RW_META_NO_LEADER)) {
+            note_trouble(call, r, RW_KERR_LEADER_NOT_AVAILABLE);
+            rw_rpc_wake_in(call, RW_RPC_PAUSE_US);
+            return;
+        }
+}
+
+/* ---- answers ---- */
+
+static const struct rw_fetch_response_topic *topic_in(const struct rw_rpc_leg *leg)
+{
+    static const struct rw_fetch_response_topic nothing;
+    const struct rw_fetch_response *m = leg->ask->response;
+    return m && m->n_responses == 1 ? m->responses : &nothing;
+}
+
+static struct rw_rpc_cursor *cursor_of(const struct rw_rpc_reader *r,
+                                       const struct rw_fetch_response_partition *row)
+{
+    const int32_t index = row->partition_index;
+    return index >= 0 && index < r->n_cursors ? &r->cursors[index] : NULL;
+}
+
+static void check_answer(struct rw_rpc_call *call, struct rw_rpc_reader *r, struct rw_rpc_leg *leg)
+{
+    const struct rw_fetch_response *m = leg->ask->response;
+    const struct rw_fetch_response_topic *t = topic_in(leg);
+    int16_t error = m ? m->error_code : leg->ask->error;
+    size_t bytes = 0;
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        struct rw_rpc_cursor *c = cursor_of(r, &t->partitions[i]);
+        bytes += t->partitions[i].records.n;
+        if (c && t->partitions[i].error_code == RW_KERR_OFFSET_OUT_OF_RANGE) {
+            c->is_on = false;
+            c->is_out_of_range = true;
+            r->out_of_range++;
+        } else if (t->partitions[i].error_code) {
+            error = t->partitions[i].error_code;
+        }
+    }
+    /* A new leader may not yet know that all is committed which the last one has named. */
+    if (!error && !bytes && !r->waits && !r->out_of_range)
+        error = RW_KERR_OFFSET_NOT_AVAILABLE;
+    leg->is_checked = true;
+    const int64_t allowed_us = rw_rpc_charge(call, false, bytes);
+    const int64_t paused_us = error && !bytes ? rw_rpc_now_us(call) + RW_RPC_PAUSE_US : 0;
+    if (allowed_us > r->fetch_at_us || paused_us > r->fetch_at_us)
+        r->fetch_at_us = allowed_us > paused_us ? allowed_us : paused_us;
+    if (bytes)
+        r->failing_since_us = 0;
+    if (error)
+        note_trouble(call, r, error);
+}
+
+/* A marker ends the entries of its producer that began before it. */
+static bool is_aborted(struct rw_fetch_response_partition *row, const struct rw_batch *batch)
+{
+    bool found = false;
+    for (int32_t i = 0; i < row->n_aborted_transactions; i++) {
+        struct rw_fetch_response_aborted_transaction *a = &row->aborted_transactions[i];
+        if (a->producer_id != batch->producer_id || a->first_offset > rw_batch_last_offset(batch))
+            continue;
+        found = true;
+        if (rw_batch_is_control(batch))
+            a->first_offset = INT64_MAX;
+    }
+    return found;
+}
+
+static void move_cursor(struct rw_rpc_cursor *c, int64_t next)
+{
+    if (next > c->stop)
+        next = c->stop;
+    c->has_moved |= next > c->next;
+    if (next > c->next)
+        c->next = next;
+}
+
+/* Opens the next batch of the row that has records for a client. RW_E_SHORT: there is none. */
+static int open_batch(struct rw_rpc_leg *leg, struct rw_fetch_response_partition *row,
+                      struct rw_rpc_cursor *c)
+{
+    struct rw_batch batch;
+    while (leg->at < row->records.n) {
+        const uint8_t *p = row->records.p + leg->at;
+        const int code = rw_batch_check(p, row->records.n - leg->at, &batch);
+        if (code)
+            return code;
+        leg->at += rw_batch_size(&batch);
+        const bool is_hidden =
+            (batch.attributes & RW_ATTR_TRANSACTIONAL) && is_aborted(row, &batch);
+        if (!is_hidden && !rw_batch_is_control(&batch))
+            return rw_records_open(&leg->records, p, rw_batch_size(&batch));
+        move_cursor(c, rw_batch_last_offset(&batch) + 1);
+    }
+    return RW_E_SHORT;
+}
+
+/* RW_E_AGAIN: `out` is full. RW_E_SHORT: the row is used up. */
+static int hand_on_row(struct rw_rpc_leg *leg, struct rw_fetch_response_partition *row,
+                       struct rw_rpc_cursor *c, struct rw_buf *out, size_t until)
+{
+    struct rw_record record;
+    while (wants_more(c)) {
+        if (out->n >= until || out->failed)
+            return RW_E_AGAIN;
+        int code = leg->is_open ? RW_OK : open_batch(leg, row, c);
+        if (code || (code = rw_records_next(&leg->records, &record)) < 0)
+            return code;
+        leg->is_open = code == 1;
+        if (leg->is_open && record.offset >= c->next && record.offset < c->stop) {
+            rw_rpc_record_write(out, RECORDS, row->partition_index, &record);
+            c->room--;
+        }
+        move_cursor(c,
+                    (leg->is_open ? record.offset : rw_batch_last_offset(&leg->records.batch)) + 1);
+    }
+    return RW_E_SHORT;
+}
+
+/* False: there is more in it. */
+static bool hand_on_leg(struct rw_rpc_call *call, struct rw_rpc_reader *r, struct rw_rpc_leg *leg,
+                        struct rw_buf *out, size_t until)
+{
+    const struct rw_fetch_response_topic *t = topic_in(leg);
+    if (!leg->is_checked)
+        check_answer(call, r, leg);
+    for (; leg->row < t->n_partitions; leg->row++) {
+        struct rw_fetch_response_partition *row = &t->partitions[leg->row];
+        struct rw_rpc_cursor *c = cursor_of(r, row);
+        const int code = c && !row->error_code ? hand_on_row(leg, row, c, out, until) : RW_E_SHORT;
+        if (code == RW_E_NOMEM)
+            rw_rpc_no_memory(call);
+        else if (code != RW_E_AGAIN && code != RW_E_SHORT)
+            rw_rpc_fail(call, RW_RPC_DATA_LOSS,
+                        "partition %d cannot be read at offset %" PRId64 ": %s",
+                        row->partition_index, c->next, rw_code_text(code));
+        if (code != RW_E_SHORT)
+            return false;
+        leg->at = 0;
+        leg->is_open = false;
+    }
+    return true;
+}
+
+void rw_rpc_reader_fill(struct rw_rpc_call *call, struct rw_rpc_reader *r, struct rw_buf *out,
+                        size_t until)
+{
+    size_t unpacked = 0;
+    /* From where the last message has stopped, so that no leader waits for ever. */
+    for (size_t left = r->n_legs; left > 0 && out->n < until && !call->has_ended; left--) {
+        struct rw_rpc_leg *leg = &r->legs[r->next_leg %= r->n_legs];
+        if (leg->ask->is_done && hand_on_leg(call, r, leg, out, until)) {
+            end_leg(r, leg);
+            rw_rpc_wake(call); /* the last leg has taken its place, and may have been passed over */
+        } else {
+            r->next_leg++;
+        }
+    }
+    for (size_t i = 0; i < r->n_legs; i++)
+        unpacked += r->legs[i].records.scratch.cap;
+    rw_rpc_hold(call, &r->held, unpacked);
+}
+
+void rw_rpc_reader_put_next(struct rw_rpc_reader *r, struct rw_buf *out)
+{
+    for (int32_t i = 0; i < r->n_cursors; i++) {
+        if (r->cursors[i].has_moved)
+            rw_pb_put_offset(out, NEXT, i, r->cursors[i].next);
+        r->cursors[i].has_moved = false;
+    }
+}
+
+void rw_rpc_reader_stream(struct rw_rpc_call *call, struct rw_rpc_reader *r)
+{
+    for (bool is_more = true; is_more && !rw_rpc_is_full(call) && !call->has_ended;) {
+        const size_t begun = rw_rpc_begin(call);
+        rw_rpc_reader_fill(call, r, &call->out, begun + RW_RPC_MESSAGE_BYTES);
+        is_more = call->out.n >= begun + RW_RPC_MESSAGE_BYTES;
+        rw_rpc_reader_put_next(r, &call->out);
+        rw_rpc_send_any(call, begun);
+    }
+    rw_rpc_reader_fetch(call, r);
+}

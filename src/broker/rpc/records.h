@@ -1,0 +1,18 @@
+/* A record between its form in a batch and the message Record of common.proto. Pure. */
+#pragma once
+
+#include "batch/batch.h"
+#include "broker/rpc/pb.h"
+
+/* Zero-initialise once; free `headers` at the end. */
+struct rw_rpc_record {
+    struct rw_record record; /* views of the message; its offset and its own headers are unset */
+    struct rw_record_header *headers;
+    size_t n_headers, cap_headers;
+};
+
+/* RW_E_INVAL, RW_E_NOMEM. */
+RW_MUST int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r);
+/* As the field of that number, which is below 16. */
+void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
+                         const struct rw_record *r);

@@ -1,0 +1,223 @@
+/* ListTopics and GetTopic: the image, with offsets and sizes from the leaders. */
+#include <stdlib.h>
+#include "admin.pb-c.h"
+#include "broker/rpc/methods.h"
+#include "broker/rpc/offsets.h"
+#include "meta/decide.h"
+
+enum { LOG_DIRS_VERSION = 5, DESCRIBE_CONFIGS_VERSION = 4, RESOURCE_TOPIC = 2 };
+
+struct survey {
+    Pb__Topic **topics;
+    size_t n_topics;
+    Pb__Partition **partitions; /* of GetTopic */
+    /* All partitions of all topics, in their order. */
+    struct rw_rpc_place *places;
+    int64_t *bytes;
+    size_t n_places;
+    struct rw_rpc_offsets starts, ends;
+    struct rw_rpc_round disks;
+    struct rw_rpc_ask *settings;
+};
+
+static void describe_topic(struct rw_rpc_call *call, struct survey *s,
+                           const struct rw_meta_topic *t)
+{
+    Pb__Topic *topic = s->topics[s->n_topics++];
+    topic->name = rw_rpc_text(call, rw_str(t->name));
+    topic->internal = rw_topic_is_internal(rw_str(t->name));
+    topic->partitions = t->n_partitions;
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        const struct rw_meta_partition *p = &t->partitions[i];
+        if (i == 0)
+            topic->replication_factor = p->n_replicas - p->n_adding;
+        topic->under_replicated += p->leader >= 0 && p->n_isr < p->n_replicas - p->n_adding;
+        topic->offline += p->leader < 0;
+        s->bytes[s->n_places] = -1;
+        s->places[s->n_places++] = (struct rw_rpc_place){topic->name, i};
+    }
+}
+
+/* The topics are in the order of their names. */
+static struct survey *begin_survey(struct rw_rpc_call *call, const struct rw_meta_topic *const *all,
+                                   size_t n, const struct rw_describe_log_dirs_request *sizes)
+{
+    struct survey *s = call->state = rw_rpc_array(call, 1, sizeof(*s));
+    size_t n_places = 0;
+    for (size_t i = 0; i < n; i++)
+        n_places += (size_t)all[i]->n_partitions;
+    if (!s)
+        return NULL;
+    s->topics = rw_rpc_list(call, &pb__topic__descriptor, n);
+    s->places = rw_rpc_array(call, n_places, sizeof(*s->places));
+    s->bytes = rw_rpc_array(call, n_places, sizeof(*s->bytes));
+    if (call->has_ended)
+        return NULL;
+    for (size_t i = 0; i < n; i++)
+        describe_topic(call, s, all[i]);
+    rw_rpc_offsets_ask(call, &call->arena, &s->starts, s->places, n_places, RW_RPC_START, false,
+                       true);
+    rw_rpc_offsets_ask(call, &call->arena, &s->ends, s->places, n_places, RW_RPC_END, false, true);
+    rw_rpc_ask_all(call, &s->disks, RW_API_DESCRIBE_LOG_DIRS, LOG_DIRS_VERSION, sizes);
+    return s;
+}
+
+static void take_sizes(struct rw_rpc_call *call, struct survey *s, int32_t node,
+                       const struct rw_describe_log_dirs_response_topic *t)
+{
+    struct rw_rpc_place key = {.topic = rw_rpc_text(call, t->name)};
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        key.partition = t->partitions[i].partition_index;
+        const struct rw_rpc_place *found =
+            bsearch(&key, s->places, s->n_places, sizeof(key), rw_rpc_compare_places);
+        if (found && s->ends.leaders[found - s->places] == node)
+            s->bytes[found - s->places] = t->partitions[i].partition_size;
+    }
+}
+
+/* -1: one of them is not known. */
+static int64_t sum_of(const int64_t *values, int32_t n)
+{
+    uint64_t sum = 0;
+    for (int32_t i = 0; i < n; i++) {
+        if (values[i] < 0)
+            return -1;
+        sum += (uint64_t)values[i];
+    }
+    return (int64_t)sum;
+}
+
+static void finish_survey(struct rw_rpc_call *call, struct survey *s)
+{
+    rw_rpc_offsets_collect(&s->starts);
+    rw_rpc_offsets_collect(&s->ends);
+    for (size_t b = 0; b < s->disks.n; b++) {
+        const struct rw_describe_log_dirs_response *m = s->disks.asks[b]->response;
+        for (int32_t i = 0; m && m->n_results > 0 && i < m->results->n_topics; i++)
+            take_sizes(call, s, s->disks.asks[b]->node, &m->results->topics[i]);
+    }
+    for (size_t i = 0, at = 0; i < s->n_topics; at += (size_t)s->topics[i++]->partitions) {
+        Pb__Topic *t = s->topics[i];
+        int64_t sum;
+        if ((sum = sum_of(s->bytes + at, t->partitions)) >= 0)
+            RW_PB_SET(t, bytes, sum);
+        if ((sum = sum_of(s->starts.at + at, t->partitions)) >= 0)
+            RW_PB_SET(t, start_offsets, sum);
+        if ((sum = sum_of(s->ends.at + at, t->partitions)) >= 0)
+            RW_PB_SET(t, end_offsets, sum);
+    }
+}
+
+/* ---- ListTopics ---- */
+
+static void answer_list(struct rw_rpc_call *call)
+{
+    struct survey *s = call->state;
+    Pb__ListTopicsResponse out = PB__LIST_TOPICS_RESPONSE__INIT;
+    finish_survey(call, s);
+    out.topics = s->topics;
+    out.n_topics = s->n_topics;
+    rw_rpc_reply(call, &out);
+}
+
+void rw_rpc_list_topics(struct rw_rpc_call *call)
+{
+    size_t n, n_seen = 0;
+    struct rw_meta_topic **all = rw_meta_topics(rw_rpc_meta(call), &call->arena, &n);
+    if (!all && n) {
+        rw_rpc_no_memory(call);
+        return;
+    }
+    for (size_t i = 0; i < n; i++)
+        if (rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TOPIC, all[i]->name))
+            all[n_seen++] = all[i];
+    begin_survey(call, (const struct rw_meta_topic *const *)all, n_seen,
+                 &(struct rw_describe_log_dirs_request){.n_topics = -1});
+    rw_rpc_then(call, answer_list);
+}
+
+/* ---- GetTopic ---- */
+
+static void describe_settings(struct rw_rpc_call *call, Pb__GetTopicResponse *out,
+                              const struct rw_describe_configs_response_resource *r)
+{
+    if (r->error_code)
+        rw_rpc_fail_kafka(call, r->error_code, r->error_message);
+    out->settings = rw_rpc_list(call, &pb__setting__descriptor, (size_t)r->n_configs);
+    for (int32_t i = 0; out->settings && i < r->n_configs; i++) {
+        const struct rw_describe_configs_response_config *c = &r->configs[i];
+        Pb__Setting *setting = out->settings[out->n_settings++];
+        setting->name = rw_rpc_text(call, c->name);
+        if (c->value.n >= 0)
+            RW_PB_SET(setting, value, rw_rpc_text(call, c->value));
+        if (c->config_source > 0 && c->config_source <= PB__SOURCE__SOURCE_DEFAULT)
+            setting->source = (Pb__Source)c->config_source; /* the numbers are Kafka's */
+        setting->read_only = c->read_only;
+        setting->doc = rw_rpc_text(call, c->documentation);
+    }
+}
+
+static void answer_topic(struct rw_rpc_call *call)
+{
+    struct survey *s = call->state;
+    const struct rw_describe_configs_response *m = s->settings ? s->settings->response : NULL;
+    Pb__GetTopicResponse out = PB__GET_TOPIC_RESPONSE__INIT;
+    finish_survey(call, s);
+    out.topic = s->topics[0];
+    out.partitions = s->partitions;
+    for (size_t i = 0; i < s->n_places; i++) {
+        Pb__Partition *p = out.partitions[out.n_partitions++];
+        if (s->starts.at[i] >= 0)
+            RW_PB_SET(p, start, s->starts.at[i]);
+        if (s->ends.at[i] >= 0)
+            RW_PB_SET(p, end, s->ends.at[i]);
+        if (s->bytes[i] >= 0)
+            RW_PB_SET(p, bytes, s->bytes[i]);
+    }
+    if (m && m->n_results == 1)
+        describe_settings(call, &out, m->results);
+    else if (s->settings)
+        rw_rpc_fail_kafka(call, s->settings->error, RW_STR_NULL);
+    rw_rpc_reply(call, &out);
+}
+
+static void describe_partitions(struct rw_rpc_call *call, struct survey *s,
+                                const struct rw_meta_topic *t)
+{
+    s->partitions = rw_rpc_list(call, &pb__partition__descriptor, (size_t)t->n_partitions);
+    for (int32_t i = 0; s->partitions && i < t->n_partitions; i++) {
+        const struct rw_meta_partition *from = &t->partitions[i];
+        Pb__Partition *p = s->partitions[i];
+        p->index = i;
+        if (from->leader >= 0)
+            RW_PB_SET(p, leader, from->leader);
+        p->replicas = rw_rpc_ids(call, from->replicas, from->n_replicas, &p->n_replicas);
+        p->in_sync = rw_rpc_ids(call, from->isr, from->n_isr, &p->n_in_sync);
+        p->adding = rw_rpc_ids(call, from->adding, from->n_adding, &p->n_adding);
+        p->removing = rw_rpc_ids(call, from->removing, from->n_removing, &p->n_removing);
+    }
+}
+
+void rw_rpc_get_topic(struct rw_rpc_call *call)
+{
+    const Pb__GetTopicRequest *in = call->in;
+    const struct rw_meta_topic *t = rw_rpc_topic(call, in->topic);
+    int32_t *indexes = t ? rw_rpc_array(call, (size_t)t->n_partitions, sizeof(*indexes)) : NULL;
+    if (!indexes)
+        return;
+    for (int32_t i = 0; i < t->n_partitions; i++)
+        indexes[i] = i;
+    struct rw_describe_log_dirs_request_topic sized = {rw_str(in->topic), t->n_partitions, indexes};
+    struct rw_describe_configs_request_resource resource = {RESOURCE_TOPIC, rw_str(in->topic),
+                                                            .n_configuration_keys = -1};
+    const struct rw_describe_configs_request request = {1, &resource,
+                                                        .include_documentation = true};
+    struct survey *s = begin_survey(call, &t, 1, &(struct rw_describe_log_dirs_request){1, &sized});
+    if (!s)
+        return;
+    describe_partitions(call, s, t);
+    if (rw_rpc_may(call, RW_OP_DESCRIBE_CONFIGS, RW_ON_TOPIC, in->topic))
+        s->settings = rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_CONFIGS,
+                                 DESCRIBE_CONFIGS_VERSION, &request, RW_RPC_WRITE_US);
+    rw_rpc_then(call, answer_topic);
+}
