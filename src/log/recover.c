@@ -627,7 +627,7 @@ int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
     int epochs = rc ? rc : load_epochs(log);
     if (!rc && (epochs == RW_E_NOMEM || epochs == RW_E_IO))
         rc = epochs;
-    if (!rc && !log->read_only)
+    if (!rc)
         rc = rw_log_load_compacted(log);
     if (!rc && !log->read_only)
         rc = rw_log_finish_truncate_batch(log);

@@ -40,6 +40,7 @@ test('broker/many', python, args: [files('many.py'), rollway_exe], protocol: 'ta
 test('broker/compaction', python, args: [files('compaction.py'), rollway_exe], protocol: 'tap', timeout: 300)
 
 # Transactions: fencing, time-outs, read_committed, restarts, and `rollway txn`.
+test('broker/backups', python, args: [files('backups.py'), rollway_exe], protocol: 'tap', timeout: 300)
 test('broker/transactions', python, args: [files('transactions.py'), rollway_exe], protocol: 'tap', timeout: 300)
 
 # The coordinator runtime under groups: idle and damaged logs, full disks, settings, metrics.

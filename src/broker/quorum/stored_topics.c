@@ -66,6 +66,11 @@ int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const c
     return rw_meta_topic(&topics->meta, rw_str(topic))->partitions[partition].n_replicas;
 }
 
+bool rw_stored_topics_are_of_one_broker(const struct rw_stored_topics *topics)
+{
+    return topics->meta.n_brokers <= 1;
+}
+
 void rw_stored_topics_free(struct rw_stored_topics *topics)
 {
     if (topics)

@@ -14,4 +14,6 @@ bool rw_stored_topics_have(const struct rw_stored_topics *topics, const char *na
                            struct rw_uuid id);
 /* How many replicas that partition has. 0: there is none. */
 int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const char *name);
+/* Is it the metadata of a broker that has no others beside it? */
+bool rw_stored_topics_are_of_one_broker(const struct rw_stored_topics *topics);
 void rw_stored_topics_free(struct rw_stored_topics *topics);

@@ -19,13 +19,11 @@ enum { NODE_ID = 1, SEGMENT_BYTES = 256 << 20, RECORDS_PER_BATCH = 1000 };
 enum { TOPIC = 2, BROKER = 4, GROUP = 32 };                       /* resources */
 enum { OWN_OF_TOPIC = 1, FOR_ALL_BROKERS = 3, OWN_OF_GROUP = 8 }; /* sources of a setting */
 
-/* Committed offsets come before the records, so that none points beyond them. Transactions and
- * topics come after, so that no partition has a producer epoch or a topic that they do not know. */
+/* The coordinators' logs come first: committed offsets must not point beyond the records, and
+ * compaction has least time to change them. Topics come last, so that each partition has one. */
 int rw_backup_rank(const char *name)
 {
     if (strcmp(name, RW_BACKUP_METADATA_LOG) == 0)
-        return 3;
-    if (strstr(name, "__transaction_state-") == name)
         return 2;
     return strncmp(name, "__", 2) == 0 ? 0 : 1;
 }
@@ -49,6 +47,67 @@ int rw_cluster_copy_begin(const struct rw_cluster_copy *c)
     if (!rc && ((rc = rw_backup_make_dir(c->dir)) ||
                 (rc = rw_identity_write(rw_os_env(), c->dir, &identity))))
         cannot_write(c, rc);
+    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+}
+
+/* ---- the moment ---- */
+
+struct survey {
+    const struct rw_cluster_copy *copy;
+    struct rw_moment *moment;
+};
+
+static int survey_topic(const struct survey *s, struct rw_topic *t, bool coordinators)
+{
+    struct rw_client_err *err = &s->copy->client->err;
+    int rc = RW_OK;
+    for (int32_t i = 0; !rc && i < t->n_partitions; i++) {
+        struct rw_replica_reader r;
+        char name[300];
+        snprintf(name, sizeof(name), "%s-%" PRId32, t->name, i);
+        if (rw_moment_is_coordinators(name) != coordinators)
+            break;
+        rc = rw_replica_open_remote(&r, s->copy->client->cluster, t, i, RW_REPLICA_LEADER, err);
+        if (!rc && coordinators)
+            rc = rw_moment_read(s->moment, name, &r, err);
+        else if (!rc && rw_moment_note_end(s->moment, name, r.end))
+            rc = rw_client_no_memory(err);
+        rw_replica_close(&r);
+        const struct rw_client_err why = *err;
+        if (rc)
+            rw_client_fail(err, rc, "no backup was made: %s: %s", name, why.text);
+    }
+    return rc;
+}
+
+static int survey_topics(const struct survey *s, bool coordinators)
+{
+    const struct rw_cluster *cluster = s->copy->client->cluster;
+    int rc = RW_OK;
+    for (int rank = 0; rank < RW_BACKUP_RANKS; rank++)
+        for (int i = 0; !rc && i < cluster->n_topics; i++)
+            if (rw_backup_rank(cluster->topics[i]->name) == rank)
+                rc = survey_topic(s, cluster->topics[i], coordinators);
+    return rc;
+}
+
+static int read_coordinators(void *arg)
+{
+    return survey_topics(arg, true);
+}
+
+int rw_cluster_copy_fix_moment(const struct rw_cluster_copy *c, struct rw_moment *moment)
+{
+    struct rw_client_err *err = &c->client->err;
+    struct survey s = {c, moment};
+    int rc = survey_topics(&s, false);
+    /* Topics again before and after: every transaction's must be in the backup. */
+    if (!rc)
+        rc = rw_cluster_refresh(c->client->cluster, NULL, -1, false, err);
+    if (!rc)
+        rc = rw_moment_fix(moment, read_coordinators, &s, err);
+    if (!rc)
+        rc = rw_cluster_refresh(c->client->cluster, NULL, -1, false, err);
     return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
 

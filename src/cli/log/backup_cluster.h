@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/connect.h"
+#include "cli/log/backup_moment.h"
 
 struct rw_cluster_copy {
     struct rw_cli_client *client;
@@ -11,11 +12,12 @@ struct rw_cluster_copy {
     void *arg;
 };
 
-/* Writes its meta.properties. The ids follow from the cluster's. Both return an exit code. */
+/* Writes its meta.properties. The ids follow from the cluster's. All return an exit code. */
 int rw_cluster_copy_begin(const struct rw_cluster_copy *c);
+int rw_cluster_copy_fix_moment(const struct rw_cluster_copy *c, struct rw_moment *moment);
 /* Ends at the first failure. */
 int rw_cluster_copy_logs(const struct rw_cluster_copy *c);
 /* Where a log comes in a backup: from 0 to RW_BACKUP_RANKS - 1. */
 int rw_backup_rank(const char *name);
 
-enum { RW_BACKUP_RANKS = 4 };
+enum { RW_BACKUP_RANKS = 3 };

@@ -4,6 +4,7 @@
 #include "cli/log/backup_files.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
+#include "log/compact/compact.h"
 #include "log/scan.h"
 #include "os/os.h"
 
@@ -60,6 +61,7 @@ static int measure(struct rw_backup_plan *p, struct rw_log *log, int64_t *ret_in
     int64_t base;
     struct rw_file *f = rw_log_segment_file(log, rw_log_segments(log) - 1, &base);
     uint64_t all = 0, rest = 0;
+    p->segments = rw_log_segments(log);
     p->end = rw_log_end(log);
     p->damaged = 0;
     int rc = find_last_size(p, log, f, base);
@@ -144,6 +146,31 @@ int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
     }
     p->log = log;
     return rc;
+}
+
+int rw_backup_plan_cut(struct rw_backup_plan *p, const struct rw_moment *moment)
+{
+    struct rw_log_range range;
+    int64_t end, base;
+    if (!moment->is_fixed || p->damaged)
+        return RW_OK;
+    int rc = rw_moment_cut(moment, p->beside.name, p->log, &end);
+    if (rc)
+        return rc;
+    end = end > p->start ? end : p->start;
+    p->is_past_moment = end < p->end && end < rw_log_clean_offset(p->log);
+    if (end >= p->end || p->is_past_moment)
+        return RW_OK;
+    if ((rc = rw_log_read(p->log, end, INT64_MAX, 1, true, &range)) != RW_OK)
+        return rc;
+    if (range.n && range.first_offset == end) { /* else it was trimmed into that batch */
+        while (rw_log_segment_file(p->log, p->segments - 1, &base) && base > end)
+            p->segments--;
+        p->last_size = range.at;
+        p->end = end;
+    }
+    rw_log_range_release(&range);
+    return RW_OK;
 }
 
 bool rw_backup_plan_is_current(const struct rw_backup_plan *p)

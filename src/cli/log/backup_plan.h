@@ -1,6 +1,7 @@
 /* What a backup takes of one log: where it starts and ends, and how much of it is damaged. */
 #pragma once
 
+#include "cli/log/backup_moment.h"
 #include "cli/log/checkpoints.h"
 #include "log/log.h"
 
@@ -9,13 +10,17 @@ struct rw_backup_plan {
     /* Its open files are copied: retention and compaction may take their names meanwhile. */
     struct rw_log *log;
     struct rw_uuid topic_id; /* before the log was opened; zero: none */
+    size_t segments;         /* how many of them count */
     uint64_t last_size;      /* of the last segment: how much of its file counts */
     int64_t start, end;
     uint64_t damaged;
-    bool tail; /* the rest of the last segment can not be read, and counts */
+    bool tail;           /* the rest of the last segment can not be read, and counts */
+    bool is_past_moment; /* it could not be cut, because later records have replaced older ones */
 };
 
 /* The caller closes p->log, also after a failure. */
 RW_MUST int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p);
+/* Leaves out what came after the moment. A damaged log stays whole. */
+RW_MUST int rw_backup_plan_cut(struct rw_backup_plan *p, const struct rw_moment *moment);
 /* False once the topic was deleted: files that were copied by name may be missing or another's. */
 bool rw_backup_plan_is_current(const struct rw_backup_plan *p);

@@ -7,6 +7,7 @@
  *     DEST/t-0/00000000000000000000.log.89abcdef     of the logs of a directory
  *
  * - A backup may run beside a writer: of each log it takes what was whole when it came to it.
+ *   Transactions are taken as they were at one moment (backup_moment.h).
  * - The manifest is replaced last, and no file that it names is touched before: whatever interrupts
  *   a backup, the one before stays what it was. What no manifest names is removed by the next one.
  * - Nothing is believed unseen: a segment that is in the backup already is compared byte by byte,
@@ -41,6 +42,7 @@ struct backup {
     struct rw_cli *cli;
     const char *dest;
     struct rw_backup before, now;
+    struct rw_moment moment;
     struct rw_journal_recovery *journal; /* of a data directory, or NULL */
     bool lacks_snapshot;                 /* why the last attempt to copy a log failed */
 };
@@ -98,7 +100,7 @@ static int store_state(struct backup *b, const struct rw_backup_plan *p, const c
 static int store_segments(struct backup *b, const struct rw_backup_plan *p, const char *to,
                           struct rw_backup_log *log, size_t *ret_copied)
 {
-    const size_t n = rw_log_segments(p->log);
+    const size_t n = p->segments;
     int rc = RW_OK;
     for (size_t i = 0; i < n && !rc; i++) {
         int64_t base, next = INT64_MAX;
@@ -254,7 +256,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = b->lacks_snapshot = false;
         rc = rw_backup_plan_make(dir, &p);
-        if (!rc && !has_lost_all_records(b, &p))
+        if (!rc && !has_lost_all_records(b, &p) && !(rc = rw_backup_plan_cut(&p, &b->moment)))
             rc = take_plan(b, dir, &p);
         is_incomplete = !rc && is_behind_journal(b, &p);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
@@ -263,6 +265,12 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
         return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "start the broker once, then back up again",
                            "%s: copied without its newest records, which a power cut has left "
                            "only in the broker's journal",
+                           dir);
+    if (!rc && p.is_past_moment)
+        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
+                           "back up again, or set min.compaction.lag.ms above a backup's duration",
+                           "%s: compacted meanwhile, so it has parts of transactions that the "
+                           "other logs of the backup lack",
                            dir);
     if (!rc && p.damaged)
         return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
@@ -292,11 +300,16 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
     struct log_names names;
     /* Before the logs, so that a running broker's is never ahead. One that stops deletes it. */
     int rc = rw_journal_recovery_load(rw_os_env(), dir, 1, &b->journal);
+    struct rw_client_err err;
+    int worst = RW_EXIT_OK;
+    if (rw_log_is_data_dir(dir) && rw_moment_fix_in(&b->moment, dir, &err))
+        worst = rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
+                            "after a restore of it, run rollway txn abort --hanging",
+                            "transactions that run now may be copied in part: %s", err.text);
     if (rc == RW_OK || rc == RW_E_NOT_FOUND)
         rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
     if (rc)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
-    int worst = RW_EXIT_OK;
     size_t found = 0, copied = 0;
     for (int r = 0; r < RW_BACKUP_RANKS; r++)
         for (size_t i = 0; i < names.n && !*ret_fatal; i++) {
@@ -524,6 +537,7 @@ static int prepare_dest(struct backup *b)
 static void backup_deinit(struct backup *b)
 {
     rw_journal_recovery_free(b->journal);
+    rw_moment_deinit(&b->moment);
     rw_backup_copy_deinit(&b->copy);
     rw_backup_deinit(&b->before);
     rw_backup_deinit(&b->now);
@@ -554,6 +568,8 @@ static int take_fetched(void *arg, const char *dir)
     struct rw_backup_plan p;
     int rc = rw_backup_plan_make(dir, &p);
     if (!rc)
+        rc = rw_backup_plan_cut(&p, &b->moment);
+    if (!rc)
         rc = take_plan(b, p.beside.name, &p);
     (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
     return rc ? report(b, dir, rc) : RW_EXIT_OK;
@@ -574,6 +590,8 @@ static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, stru
         exit_code = rw_cluster_copy_begin(&copy);
     if (!exit_code)
         exit_code = load_before(&b, copy.dir);
+    if (!exit_code)
+        exit_code = rw_cluster_copy_fix_moment(&copy, &b.moment);
     if (!exit_code)
         exit_code = rw_cluster_copy_logs(&copy);
     if (!exit_code && (rc = store(&b, copy.dir, b.dest, RW_IDENTITY_FILE, UINT64_MAX, &b.now.files,
@@ -630,7 +648,7 @@ const struct rw_command rw_cmd_log_backup = {
     .text =
         "DIR is a log or a data directory. May run beside a broker: of each log, what was whole "
         "is copied, with its start, producers, leader epochs, and what the data directory knows of "
-        "it.\n"
+        "it. Of a data directory, all transactions are taken as they were at one moment.\n"
         "\n"
         "Done again with the same DEST it copies what is new and removes what is gone. Until the "
         "new backup is complete, the one before can be restored. Files are named by what is in "

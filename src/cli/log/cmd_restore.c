@@ -26,6 +26,7 @@
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "cli/log/restore_ids.h"
+#include "cli/log/restore_readers.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
 #include "os/os.h"
@@ -42,6 +43,7 @@ struct restore {
     struct rw_path from;  /* the directory of the manifest */
     struct rw_path place; /* of what is restored, without links in what leads there */
     bool broker;          /* the checkpoints belong into the directory above the logs */
+    int64_t goes_on_at;   /* of a single log: its next offset, where that is beyond its end */
 };
 
 static int restore_failed(struct restore *r, const char *what, int code)
@@ -98,7 +100,7 @@ static int check_backup(struct restore *r, const struct rw_backup_log *only)
 /* ---- one log ---- */
 
 /* Opens what was copied, which makes the indexes, and looks whether it is what was backed up. */
-static int open_copy(const char *dir, const struct rw_backup_log *want)
+static int open_copy(const char *dir, const struct rw_backup_log *want, int64_t goes_on_at)
 {
     struct rw_log_config config;
     struct rw_log *log;
@@ -111,8 +113,10 @@ static int open_copy(const char *dir, const struct rw_backup_log *want)
     bool same = rw_log_start(log) == want->start &&
                 (rw_log_end(log) == want->end ||
                  (want->recovery > want->end && rw_log_end(log) >= want->recovery));
-    rc = rw_log_close(log, true);
-    return !rc && !same ? RW_E_CORRUPT : rc;
+    if (same && goes_on_at > rw_log_end(log))
+        rc = rw_restore_skip_offsets(log, goes_on_at);
+    const int closed = rw_log_close(log, true);
+    return rc ? rc : closed ? closed : same ? RW_OK : RW_E_CORRUPT;
 }
 
 static int write_checkpoints(const char *dir, const char *name, const struct rw_backup_log *log)
@@ -135,7 +139,7 @@ static int assemble_log(struct restore *r, const struct rw_backup_log *log, cons
     for (size_t i = 0; i < log->files.n && !rc; i++)
         rc = rw_backup_fetch(&r->copy, from.s, dir, &log->files.at[i]);
     if (!rc)
-        rc = open_copy(dir, log);
+        rc = open_copy(dir, log, r->goes_on_at);
     if (!rc && !r->broker)
         rc = write_checkpoints(dir, name, log);
     return rc ? rc : vfs->ops->sync_dir(vfs, dir);
@@ -287,14 +291,82 @@ static void warn_of_age(struct restore *r)
                     hours);
 }
 
-static void warn_of_groups(struct restore *r, const struct rw_backup_log *log, const char *name)
+/* ---- groups and queues that have read more than the backup has ---- */
+
+struct overtaken {
+    struct rw_cli *cli;
+    const char *name;
+    int64_t end;
+};
+
+static void name_reader(void *arg, const struct rw_restore_reader *reader)
 {
-    if (strncmp(name, "__", 2) != 0)
-        rw_cli_note(r->cli,
-                    "%s: groups and queues that have read beyond offset %" PRId64
-                    " would skip new records; "
-                    "move them back with rollway group reset before producers write",
-                    name, log->end);
+    const struct overtaken *o = arg;
+    rw_cli_note(o->cli, "%s: the %s %s stands at offset %" PRId64 ", beyond the end %" PRId64,
+                o->name, reader->is_queue ? "queue" : "group", reader->group, reader->offset,
+                o->end);
+}
+
+/* Returns the furthest offset. */
+static int64_t name_readers(struct restore *r, const struct rw_restore_readers *readers,
+                            const struct rw_backup_log *log, const char *name)
+{
+    struct rw_path from;
+    const struct rw_uuid id =
+        place_of(r, log, &from) ? (struct rw_uuid){0} : rw_backup_topic_id(from.s, log);
+    return rw_restore_readers_beyond(readers, name, id, log->end, name_reader,
+                                     &(struct overtaken){r->cli, name, log->end});
+}
+
+static void advise_reset(struct restore *r, const char *name, int64_t end)
+{
+    rw_cli_note(r->cli,
+                "%s: groups and queues that have read beyond offset %" PRId64
+                " would skip new records; "
+                "move them back with rollway group reset before producers write",
+                name, end);
+}
+
+static bool load_readers(struct restore *r, struct rw_restore_readers *readers, const char *dir)
+{
+    struct rw_client_err err;
+    const int rc = rw_restore_readers_load(readers, dir, &err);
+    if (rc)
+        rw_cli_note(r->cli, "it is not known where all groups stand: %s", err.text);
+    return rc == RW_OK;
+}
+
+/* Offsets that were read are not given out again. A replica must stay like the others, though, and
+ * in a cluster other brokers have groups too. */
+static void spare_readers(struct restore *r, const struct rw_backup_log *log, const char *data_dir,
+                          const char *name)
+{
+    struct rw_restore_readers readers = {0};
+    struct rw_stored_topics *topics = NULL;
+    const bool knows_all = load_readers(r, &readers, data_dir) &&
+                           !rw_stored_topics_read(rw_os_env(), data_dir, &topics) &&
+                           rw_stored_topics_are_of_one_broker(topics);
+    const int64_t furthest = name_readers(r, &readers, log, name);
+    rw_stored_topics_free(topics);
+    rw_restore_readers_deinit(&readers);
+    if (!knows_all || furthest - log->end >= INT32_MAX)
+        advise_reset(r, name, log->end);
+    else if (furthest > log->end)
+        rw_cli_note(r->cli, "%s: new records begin at offset %" PRId64 ", so that none is skipped",
+                    name, r->goes_on_at = furthest);
+}
+
+/* A backup may have kept an older copy of a partition that was lost. */
+static void warn_of_readers(struct restore *r)
+{
+    struct rw_restore_readers readers = {0};
+    (void)load_readers(r, &readers, r->place.s);
+    for (size_t i = 0; i < r->backup.n && readers.n > 0; i++) {
+        const struct rw_backup_log *log = &r->backup.logs[i];
+        if (name_readers(r, &readers, log, log->name) > log->end)
+            advise_reset(r, log->name, log->end);
+    }
+    rw_restore_readers_deinit(&readers);
 }
 
 static int restore_single(struct restore *r, const struct rw_backup_log *log)
@@ -320,14 +392,14 @@ static int restore_single(struct restore *r, const struct rw_backup_log *log)
             rc = write_checkpoints(parent.s, name, log);
         exit_code = rc ? restore_failed(r, parent.s, rc) : RW_EXIT_OK;
     }
+    if (!exit_code && r->broker && strncmp(name, "__", 2) != 0)
+        spare_readers(r, log, parent.s, name);
     if (!exit_code)
         exit_code = restore_log(r, log, parent.s, name);
     if (!exit_code && r->broker)
         exit_code = skip_producer_ids(r, log, parent.s);
-    if (!exit_code && r->broker) {
-        warn_of_groups(r, log, name);
+    if (!exit_code && r->broker)
         warn_of_age(r);
-    }
     rw_file_close(lock);
     return exit_code;
 }
@@ -436,8 +508,10 @@ static int restore_all(struct restore *r)
             skip_producer_ids(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG), r->place.s);
     if (!exit_code && (rc = end_data_dir(r)) != RW_OK)
         exit_code = restore_failed(r, r->place.s, rc);
-    if (!exit_code && r->broker)
+    if (!exit_code && r->broker) {
+        warn_of_readers(r);
         warn_of_age(r);
+    }
     rw_file_close(lock);
     return exit_code ? exit_code : worst;
 }

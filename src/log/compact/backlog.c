@@ -36,7 +36,7 @@ int rw_log_load_compacted(struct rw_log *log)
         log->compacted = never_compacted;
     else if (rc && rc != RW_E_NOT_FOUND)
         return rc;
-    return rw_log_forget_compacted(log, rw_log_active(log)->base);
+    return log->read_only ? RW_OK : rw_log_forget_compacted(log, rw_log_active(log)->base);
 }
 
 int rw_log_save_compacted(const struct rw_log *log, const struct rw_log_compacted *progress)

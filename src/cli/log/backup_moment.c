@@ -1,0 +1,368 @@
+/* Markers and the coordinators' records have the broker's time. Producers' batches do not: one is
+ * late when its transaction was not open in that partition at the moment. */
+#include "cli/log/backup_moment.h"
+
+#include <stdio.h>
+#include "base/hash.h"
+#include "base/mem.h"
+#include "cli/log/backup_manifest.h"
+#include "cli/log/common.h"
+#include "log/scan.h"
+#include "os/os.h"
+#include "os/word.h"
+#include "wire/messages.h"
+
+enum { ONGOING = 1, PREPARE_COMMIT, PREPARE_ABORT }; /* as stored */
+enum { TRIES_MAX = 1000, PASS_NS = 2000000, SCAN_BYTES = 64 << 10 };
+
+struct named {
+    struct rw_str name;
+};
+
+struct log_end {
+    struct named named;
+    int64_t offset;
+};
+
+struct transaction {
+    struct named named;
+    int64_t producer_id, started_ms, updated_ms;
+    int8_t status;
+    struct rw_buf logs; /* their names, each between two line ends */
+};
+
+static bool has_name(const void *item, const void *name)
+{
+    return rw_str_eq(((const struct named *)item)->name, *(const struct rw_str *)name);
+}
+
+static void *find_named(const struct rw_map *map, struct rw_str name)
+{
+    return rw_map_get(map, rw_hash_str(name), has_name, &name);
+}
+
+static void *find_or_add(struct rw_map *map, struct rw_str name, size_t size)
+{
+    struct named *item = find_named(map, name);
+    if (item)
+        return item;
+    item = rw_zalloc(size + (size_t)name.n);
+    if (!item || rw_map_put(map, rw_hash_str(name), item)) {
+        rw_free(item);
+        return NULL;
+    }
+    item->name = (struct rw_str){memcpy((char *)item + size, name.p, (size_t)name.n), name.n};
+    return item;
+}
+
+void rw_moment_deinit(struct rw_moment *m)
+{
+    struct transaction *t;
+    struct log_end *end;
+    for (size_t at = 0; (t = rw_map_next(&m->transactions, &at));) {
+        rw_buf_deinit(&t->logs);
+        rw_free(t);
+    }
+    for (size_t at = 0; (end = rw_map_next(&m->logs, &at));)
+        rw_free(end);
+    rw_map_deinit(&m->transactions);
+    rw_map_deinit(&m->logs);
+    rw_map_deinit(&m->open);
+}
+
+static bool is_of_topic(const char *name, const char *topic)
+{
+    const size_t n = strlen(topic);
+    return strncmp(name, topic, n) == 0 && name + n == strrchr(name, '-');
+}
+
+bool rw_moment_is_coordinators(const char *name)
+{
+    return is_of_topic(name, "__transaction_state");
+}
+
+int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end)
+{
+    struct log_end *noted = find_or_add(&m->logs, rw_str(name), sizeof(*noted));
+    if (!noted)
+        return RW_E_NOMEM;
+    noted->offset = end;
+    return RW_OK;
+}
+
+/* ---- the coordinators ---- */
+
+static void list_logs(struct transaction *t, const struct rw_transaction_log_value *v)
+{
+    for (int32_t i = 0; i < v->n_transaction_partitions; i++) {
+        const struct rw_transaction_log_value_transaction_partition *p =
+            &v->transaction_partitions[i];
+        for (int32_t k = 0; k < p->n_partition_ids; k++)
+            rw_buf_printf(&t->logs, "\n%.*s-%d\n", p->topic.n, p->topic.p, p->partition_ids[k]);
+    }
+}
+
+static int apply_record(struct rw_moment *m, const struct rw_record *r, struct rw_arena *arena)
+{
+    struct rw_transaction_log_value v = {0};
+    struct rw_reader reader;
+    if (r->key.n < 2 || rw_load_be16(r->key.p) != 0)
+        return RW_OK;
+    if (r->value.p) {
+        rw_arena_reset(arena);
+        rw_reader_init(&reader, r->value.p, r->value.n, arena);
+        const int16_t version = rw_read_i16(&reader);
+        if (rw_transaction_log_value_read(&reader, version, &v))
+            return RW_E_CORRUPT;
+    }
+    const struct rw_str key = {(const char *)r->key.p, (int32_t)r->key.n};
+    struct transaction *t = find_or_add(&m->transactions, key, sizeof(*t));
+    if (!t)
+        return RW_E_NOMEM;
+    rw_buf_deinit(&t->logs);
+    *t = (struct transaction){t->named, v.producer_id, v.transaction_start_timestamp_ms,
+                              r->timestamp, .status = v.transaction_status};
+    if (t->status >= ONGOING && t->status <= PREPARE_ABORT)
+        list_logs(t, &v);
+    return t->logs.failed ? RW_E_NOMEM : RW_OK;
+}
+
+static int apply_batch(struct rw_moment *m, struct rw_slice batch, struct rw_records *records,
+                       struct rw_arena *arena)
+{
+    struct rw_record r;
+    int rc = rw_records_open(records, batch.p, batch.n);
+    while (!rc && (rc = rw_records_next(records, &r)) == 1)
+        rc = apply_record(m, &r, arena);
+    return rc;
+}
+
+int rw_moment_read(struct rw_moment *m, const char *name, struct rw_replica_reader *r,
+                   struct rw_client_err *err)
+{
+    struct log_end *read = find_or_add(&m->logs, rw_str(name), sizeof(*read));
+    struct rw_records records = {0};
+    struct rw_arena arena;
+    int rc;
+    if (!read)
+        return rw_client_no_memory(err);
+    rw_arena_init(&arena, 0);
+    if (read->offset > r->at)
+        r->at = read->offset;
+    while ((rc = rw_replica_next(r, err)) == 1 && r->batch.max_timestamp < m->ms) {
+        if ((rc = apply_batch(m, r->bytes, &records, &arena)) != RW_OK) {
+            rw_client_fail(err, rc, "%s: %s", name, rw_code_text(rc));
+            break;
+        }
+        read->offset = r->at;
+        if (r->batch.max_timestamp > m->latest_ms)
+            m->latest_ms = r->batch.max_timestamp;
+    }
+    rw_records_deinit(&records);
+    rw_arena_deinit(&arena);
+    return rc < 0 ? rc : RW_OK;
+}
+
+/* If a transaction began and was decided within a millisecond, a marker of that time may be its own
+ * or that of the one before. */
+static bool is_ambiguous(const struct rw_moment *m)
+{
+    const struct transaction *t;
+    for (size_t at = 0; (t = rw_map_next(&m->transactions, &at));)
+        if (t->logs.n && t->status != ONGOING && t->started_ms == t->updated_ms)
+            return true;
+    return false;
+}
+
+static int list_open(struct rw_moment *m, struct rw_client_err *err)
+{
+    struct transaction *t;
+    for (size_t at = 0; (t = rw_map_next(&m->transactions, &at));)
+        if (t->logs.n && rw_map_put(&m->open, rw_hash_int(0, t->producer_id), t))
+            return rw_client_no_memory(err);
+    m->is_fixed = true;
+    return RW_OK;
+}
+
+int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
+                  struct rw_client_err *err)
+{
+    int64_t before = -1;
+    for (int tries = 0; tries < TRIES_MAX; tries++) {
+        m->ms = INT64_MAX;
+        int rc = read_all(arg);
+        m->ms = m->latest_ms + 1;
+        rw_os_pause(PASS_NS); /* now the broker's clock has passed it */
+        if (rc || (rc = read_all(arg)) != RW_OK)
+            return rc;
+        if (!is_ambiguous(m) || m->ms == before) /* a marker that is stuck stays so */
+            return list_open(m, err);
+        before = m->ms;
+    }
+    return rw_client_fail(err, RW_E_AGAIN, "transactions follow each other too fast to tell apart");
+}
+
+/* ---- in a data directory ---- */
+
+struct survey {
+    struct rw_moment *moment;
+    const char *dir;
+    struct rw_client_err *err;
+};
+
+/* A log that cannot be opened now is not cut. */
+static int survey_log(const struct survey *s, const char *name)
+{
+    const bool is_coordinators = rw_moment_is_coordinators(name);
+    struct rw_replica_reader r;
+    struct rw_path dir;
+    if (rw_path_join(&dir, s->dir, name, NULL) || !rw_log_is_log_dir(dir.s))
+        return RW_OK;
+    int rc = rw_replica_open_folder(&r, dir.s, s->err);
+    r.end = rc ? INT64_MAX : rw_log_end(r.log);
+    if (!is_coordinators)
+        rc = rw_moment_note_end(s->moment, name, r.end) ? rw_client_no_memory(s->err) : RW_OK;
+    else if (!rc)
+        rc = rw_moment_read(s->moment, name, &r, s->err);
+    rw_replica_close(&r);
+    return rc;
+}
+
+static int survey_logs(const struct survey *s, bool (*want)(const char *name))
+{
+    struct log_names names;
+    int rc = rw_log_names(s->dir, want, &names);
+    if (rc)
+        return rw_client_fail(s->err, rc, "%s", rw_os_last_error());
+    for (size_t i = 0; !rc && i < names.n; i++)
+        rc = rw_log_name_may_be_log(names.at[i]) ? survey_log(s, names.at[i]) : RW_OK;
+    rw_log_names_free(&names);
+    return rc;
+}
+
+static bool has_own_times(const char *name)
+{
+    return is_of_topic(name, "__consumer_offsets") || is_of_topic(name, "__share_group_state");
+}
+
+static bool has_producers_times(const char *name)
+{
+    return !has_own_times(name) && !rw_moment_is_coordinators(name);
+}
+
+static int read_coordinators(void *arg)
+{
+    return survey_logs(arg, rw_moment_is_coordinators);
+}
+
+int rw_moment_fix_in(struct rw_moment *m, const char *data_dir, struct rw_client_err *err)
+{
+    struct survey s = {m, data_dir, err};
+    int rc = survey_logs(&s, has_own_times);
+    if (!rc)
+        rc = survey_logs(&s, has_producers_times);
+    return rc ? rc : rw_moment_fix(m, read_coordinators, &s, err);
+}
+
+/* ---- the cut ---- */
+
+struct cut {
+    const struct rw_moment *moment;
+    char name[300];      /* as in a transaction's list */
+    bool has_own_times;  /* every batch is a coordinator's */
+    int64_t floor;       /* where the log ended before the moment */
+    int64_t stranger;    /* since the last marker: the first batch of a late transaction */
+    struct rw_map ended; /* decided transactions whose marker was passed */
+};
+
+static bool has_producer(const void *item, const void *id)
+{
+    return ((const struct transaction *)item)->producer_id == *(const int64_t *)id;
+}
+
+static struct transaction *of_producer(const struct rw_map *map, int64_t id)
+{
+    return rw_map_get(map, rw_hash_int(0, id), has_producer, &id);
+}
+
+static bool includes(const struct transaction *t, const struct cut *c)
+{
+    return t && memmem(t->logs.p, t->logs.n, c->name, strlen(c->name));
+}
+
+static bool awaits_marker(const struct cut *c)
+{
+    const struct transaction *t;
+    for (size_t at = 0; (t = rw_map_next(&c->moment->open, &at));)
+        if (t->status != ONGOING && includes(t, c))
+            return true;
+    return false;
+}
+
+/* 1: the batch has a time after the moment. */
+static int see_batch(struct cut *c, const struct rw_batch *b)
+{
+    const bool is_new = b->base_offset >= c->floor, is_marker = rw_batch_is_control(b);
+    if (is_new && (is_marker || c->has_own_times) && b->max_timestamp >= c->moment->ms)
+        return 1;
+    if (!(b->attributes & RW_ATTR_TRANSACTIONAL))
+        return 0;
+    struct transaction *t = of_producer(&c->moment->open, b->producer_id);
+    const bool is_open = includes(t, c) && !of_producer(&c->ended, b->producer_id);
+    if (!is_marker) {
+        if (is_new && !is_open && c->stranger < 0)
+            c->stranger = b->base_offset;
+        return 0;
+    }
+    c->stranger = -1; /* all before an early marker is early */
+    return is_open && t->status != ONGOING && b->max_timestamp >= t->updated_ms
+               ? rw_map_put(&c->ended, rw_hash_int(0, t->producer_id), t)
+               : 0;
+}
+
+static int see_range(struct cut *c, const struct rw_log_range *range, int64_t *at)
+{
+    struct rw_scan scan;
+    int rc;
+    rw_scan_init(&scan, range->file, range->at, range->at + range->n, NULL, SCAN_BYTES);
+    while ((rc = rw_scan_next(&scan)) == 1 && (rc = see_batch(c, &scan.batch)) == 0)
+        *at = rw_batch_last_offset(&scan.batch) + 1;
+    rw_scan_deinit(&scan);
+    return rc;
+}
+
+static int find_late_batch(struct cut *c, struct rw_log *log, int64_t *ret_offset)
+{
+    int64_t at = awaits_marker(c) || c->floor < rw_log_start(log) ? rw_log_start(log) : c->floor;
+    int rc = RW_OK;
+    while (rc == RW_OK && at < rw_log_end(log)) {
+        struct rw_log_range range;
+        if ((rc = rw_log_read(log, at, INT64_MAX, INT32_MAX, true, &range)) != RW_OK)
+            return rc;
+        const bool is_empty = range.n == 0;
+        rc = is_empty ? RW_OK : see_range(c, &range, &at);
+        rw_log_range_release(&range);
+        if (is_empty)
+            break;
+    }
+    if (rc >= 0)
+        *ret_offset = c->stranger >= 0 ? c->stranger : rc == 1 ? at : rw_log_end(log);
+    return rc < 0 ? rc : RW_OK;
+}
+
+int rw_moment_cut(const struct rw_moment *m, const char *name, struct rw_log *log, int64_t *ret_end)
+{
+    const struct log_end *noted = find_named(&m->logs, rw_str(name));
+    struct cut c = {.moment = m,
+                    .has_own_times = has_own_times(name),
+                    .floor = noted ? noted->offset : 0,
+                    .stranger = -1};
+    if (rw_moment_is_coordinators(name) || strcmp(name, RW_BACKUP_METADATA_LOG) == 0) {
+        *ret_end = rw_moment_is_coordinators(name) ? c.floor : rw_log_end(log);
+        return RW_OK;
+    }
+    snprintf(c.name, sizeof(c.name), "\n%s\n", name);
+    const int rc = find_late_batch(&c, log, ret_end);
+    rw_map_deinit(&c.ended);
+    return rc;
+}

@@ -1,0 +1,130 @@
+"""What groups, queues and transactions find after a restore: backups.py ROLLWAY"""
+
+import os
+import shutil
+import subprocess
+import sys
+import threading
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "support"), os.path.join(HERE, "..", "interop")]
+from broker import LATEST, Broker, create, offsets, produce  # noqa: E402
+from kwire import batch  # noqa: E402
+from tap import main, same, test  # noqa: E402
+from txn_requests import Producer, fetch_committed, read_committed, stable_offset  # noqa: E402
+
+PROGRAM = os.path.abspath(sys.argv[1])
+SETTINGS = ("transaction.state.log.num.partitions=3", "offsets.topic.num.partitions=2")
+
+
+def rollway(b, *words):
+    done = subprocess.run(
+        [PROGRAM, *words],
+        cwd=b.dir,
+        env={**os.environ, "ROLLWAY_BROKERS": "127.0.0.1:%d" % b.port},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    )
+    same(0, done.returncode, done.stdout)
+    return done.stdout
+
+
+def write(b, values):
+    same(0, produce(b, "t", 0, batch([b"%d" % v for v in values]))[0])
+
+
+class Job(threading.Thread):
+    """Transaction n writes n to two topics and commits offset n + 1. Some are aborted first."""
+
+    def __init__(self, b, name, v2):
+        super().__init__(daemon=True)
+        self.p, self.done, self.goes_on = Producer(b.client(), name, v2), 0, True
+        same("NONE", self.p.init())
+        self.start()
+
+    def transact(self, commit):
+        p = self.p
+        for topic in ("a", "z"):
+            p.write(topic, 0, b"%s %d" % (p.name.encode(), self.done))
+        same("NONE", "NONE" if p.v2 else p.add_offsets(p.name))
+        same("NONE", p.commit_offset(p.name, "t", self.done + 1))
+        same("NONE", p.end(commit))
+
+    def run(self):
+        with self.p.c:
+            while self.goes_on:
+                if self.done % 5 == 4:
+                    self.transact(False)
+                self.transact(True)
+                self.done += 1
+
+
+def check_job(b, name, at_least):
+    b.until(lambda: isinstance(stable_offset(b, name, "t"), int), "a stable offset")
+    done = stable_offset(b, name, "t")
+    assert done >= at_least, (done, at_least)
+    for topic in ("a", "z"):
+        got = [v for v in read_committed(b, topic) if v.startswith(name.encode())]
+        same([b"%s %d" % (name.encode(), n) for n in range(done)], got, topic)
+
+
+def is_stable(b, topic):
+    got = fetch_committed(b, topic)
+    return got["error_code"] == 0 and got["last_stable_offset"] == got["high_watermark"]
+
+
+@test("backups beside exactly-once jobs have whole transactions")
+def _():
+    with Broker(PROGRAM, *SETTINGS) as b:
+        for topic in ("a", "z"):
+            create(b, topic, segment_bytes=2048)
+        create(b, "t")
+        write(b, range(5000))
+        jobs = [Job(b, "old", False), Job(b, "new", True)]
+        b.until(lambda: all(j.done for j in jobs), "transactions")
+        backups = []
+        for n, how in enumerate([("log", "backup", b.data), ("cluster", "backup")] * 2):
+            backups.append(("backup%d" % n, [j.done for j in jobs]))
+            rollway(b, *how, backups[-1][0])
+        for j in jobs:
+            assert j.is_alive()
+            j.goes_on = False
+            j.join()
+        for backup, done in backups:
+            b.stop()
+            shutil.rmtree(b.data)
+            rollway(b, "log", "restore", backup, b.data)
+            b.start()
+            for j in jobs:
+                same("NONE", Producer(b, j.p.name, j.p.v2).init())
+            b.until(lambda: is_stable(b, "a") and is_stable(b, "z"), "no open transaction")
+            for j, at_least in zip(jobs, done):
+                check_job(b, j.p.name, at_least)
+
+
+@test("groups and queues beyond a restored end are named, and skip nothing")
+def _():
+    with Broker(PROGRAM, *SETTINGS) as b:
+        create(b, "t")
+        write(b, range(5))
+        rollway(b, "log", "backup", b.data, "backup")
+        write(b, range(5, 8))
+        rollway(b, "consume", "t", "-g", "billing", "-e")
+        write(b, range(8, 10))
+        rollway(b, "group", "config", "workers", "share.auto.offset.reset=earliest")
+        rollway(b, "group", "reset", "workers", "-t", "t", "--to", "end")
+        b.stop()
+        shutil.rmtree(b.data + "/t-0")
+        said = rollway(b, "log", "restore", "backup/t-0", b.data + "/t-0")
+        for words in ("group billing stands at offset 8", "queue workers stands at offset 10"):
+            assert words in said, said
+        b.start()
+        same([10], [row[1] for row in offsets(b, "t", (0, LATEST))])
+        same("0 1 2 3 4", " ".join(rollway(b, "-q", "consume", "t", "-o", "start", "-e").split()))
+        write(b, [100, 101])
+        same("100\n101\n", rollway(b, "-q", "consume", "t", "-g", "billing", "-e"))
+        rollway(b, "log", "verify", b.data + "/t-0")
+
+
+main()
