@@ -137,26 +137,46 @@ static int check_producer(const struct rw_log *log, struct rw_append *a,
     return rc ? refuse(&a->info, rc, verdict.why) : RW_OK;
 }
 
+/* Nobody is forgotten while it may repeat a batch, and nobody in silence. */
+static int admit_stranger(struct rw_log *log, struct rw_append *a, const struct rw_batch *batch)
+{
+    struct rw_producers *ps = &log->producers;
+    const char *what = NULL;
+    int rc = RW_OK;
+    if (ps->n >= RW_PRODUCERS_MAX) {
+        if (!a->args.internal)
+            rc = rw_producers_admit(ps, batch->producer_id, rw_wall_ms(log->env->clock));
+        what = rc ? "too many producers have written lately, so new ones have to wait; let clients "
+                    "keep their producers"
+                  : "too many producers: those that wrote longest ago are forgotten; let clients "
+                    "keep their producers";
+    } else if (batch->producer_id < ps->forgotten_below) {
+        what = "a producer writes that may have been forgotten: if it repeats a batch after ten "
+               "minutes, that is stored twice";
+    }
+    if (what)
+        rw_diag(log->env->diag, RW_WARN, "log", what, rw_kv_str("dir", log->dir),
+                rw_kv_int("producer_id", batch->producer_id), rw_kv_int("limit", RW_PRODUCERS_MAX));
+    return rc == RW_E_LIMIT ? refuse(&a->info, rc, what) : rc;
+}
+
 static int admit_producer(const struct rw_gather *g, struct rw_append *a,
                           const struct rw_batch *batch)
 {
+    struct rw_producers *ps = &g->log->producers;
+    int rc = RW_OK;
     if (batch->producer_id < 0)
         return RW_OK;
     if (!rw_batch_is_control(batch) &&
         !continues(rw_gather_producer(g, batch->producer_id), batch)) {
-        int rc = check_producer(g->log, a, batch);
+        rc = check_producer(g->log, a, batch);
         if (rc || a->info.duplicate)
             return rc;
     }
-    const size_t known = g->log->producers.n;
-    int rc = rw_producers_reserve(&g->log->producers, batch->producer_id);
-    if (g->log->producers.n < known)
-        rw_diag(
-            g->log->env->diag, RW_WARN, "log",
-            "too many producers: those that wrote longest ago are forgotten, and a batch that one "
-            "of them repeats is stored twice; let clients keep their producers",
-            rw_kv_str("dir", g->log->dir), rw_kv_int("limit", RW_PRODUCERS_MAX));
-    return rc;
+    if ((ps->n >= RW_PRODUCERS_MAX || ps->forgotten_below) &&
+        !rw_producers_find(ps, batch->producer_id))
+        rc = admit_stranger(g->log, a, batch);
+    return rc ? rc : rw_producers_reserve(ps, batch->producer_id);
 }
 
 /* Can the batch be judged and written together with what is gathered? */

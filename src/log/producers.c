@@ -118,8 +118,8 @@ static int compare_offsets(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* The eighth that wrote longest ago, so that the table is seldom walked. */
-static int forget_some(struct rw_producers *ps)
+/* The eighth that wrote longest ago goes at once, so that the table is seldom walked. */
+static int find_oldest_eighth(const struct rw_producers *ps, int64_t *ret_last_offset)
 {
     size_t n = 0;
     int64_t *last = rw_alloc_array(ps->n, sizeof(*last));
@@ -129,15 +129,51 @@ static int forget_some(struct rw_producers *ps)
         if (forgettable(ps->slots[i]) >= 0)
             last[n++] = forgettable(ps->slots[i]);
     qsort(last, n, sizeof(*last), compare_offsets);
-    int64_t limit = n ? last[n / 8] : -1;
+    *ret_last_offset = n ? last[n / 8] : -1;
     rw_free(last);
+    return RW_OK;
+}
+
+static bool is_among_oldest(const struct rw_producer *p, int64_t last_offset)
+{
+    return forgettable(p) >= 0 && forgettable(p) <= last_offset;
+}
+
+static int forget_some(struct rw_producers *ps)
+{
+    int64_t limit;
+    const int rc = find_oldest_eighth(ps, &limit);
+    if (rc)
+        return rc;
     for (size_t i = 0; i < ps->cap; i++) {
-        int64_t at = forgettable(ps->slots[i]);
-        if (at >= 0 && at <= limit)
-            ps->slots[i]->id = RW_NO_PRODUCER_ID;
+        struct rw_producer *p = ps->slots[i];
+        if (!is_among_oldest(p, limit))
+            continue;
+        if (p->id >= ps->forgotten_below)
+            ps->forgotten_below = p->id + (p->id < INT64_MAX);
+        p->id = RW_NO_PRODUCER_ID;
     }
     bury(ps);
     return RW_OK;
+}
+
+int rw_producers_admit(struct rw_producers *ps, int64_t id, int64_t now_ms)
+{
+    int64_t limit, seen_ms = 0;
+    if (ps->n < RW_PRODUCERS_MAX || rw_producers_find(ps, id))
+        return RW_OK;
+    if (now_ms < ps->full_until_ms)
+        return RW_E_LIMIT;
+    const int rc = find_oldest_eighth(ps, &limit);
+    if (rc)
+        return rc;
+    for (size_t i = 0; i < ps->cap; i++)
+        if (is_among_oldest(ps->slots[i], limit) && ps->slots[i]->last_seen_ms > seen_ms)
+            seen_ms = ps->slots[i]->last_seen_ms;
+    /* Apache Kafka's snapshots have the producers' own times, which may lie ahead. */
+    ps->full_until_ms =
+        seen_ms > now_ms + RW_PRODUCERS_SILENT_MS ? 0 : seen_ms + RW_PRODUCERS_SILENT_MS;
+    return now_ms < ps->full_until_ms ? RW_E_LIMIT : RW_OK;
 }
 
 int rw_producers_reserve(struct rw_producers *ps, int64_t id)

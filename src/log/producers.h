@@ -14,9 +14,11 @@
 #include "batch/batch.h"
 
 #define RW_PRODUCER_BATCHES 5
-/* Known at once in one log: about 12 MiB. Ids come from whoever sends them; beyond that those that
- * wrote longest ago are forgotten, as if they had expired. */
-#define RW_PRODUCERS_MAX 65536
+/* Known at once in one log: about 50 MiB. Ids come from whoever sends them. Beyond that, those that
+ * wrote longest ago are forgotten, but a leader takes no new one while they may still repeat a
+ * batch: librdkafka tries for five minutes, Java's client for two. */
+#define RW_PRODUCERS_MAX       262144
+#define RW_PRODUCERS_SILENT_MS INT64_C(600000)
 
 struct rw_producer_batch {
     int32_t last_sequence;
@@ -43,6 +45,8 @@ struct rw_producers {
     struct rw_producer **slots; /* open addressing over a power of two */
     size_t n, cap;
     struct rw_producer *oldest_txn, *newest_txn; /* open transactions, by first offset */
+    int64_t forgotten_below; /* no id from here on was forgotten for want of room */
+    int64_t full_until_ms;
 };
 
 void rw_producers_init(struct rw_producers *ps);
@@ -63,6 +67,8 @@ struct rw_producer_verdict {
  */
 RW_MUST int rw_producers_check(const struct rw_producers *ps, const struct rw_batch *batch,
                                struct rw_producer_verdict *ret_verdict);
+/* For a leader, before rw_producers_reserve(). RW_E_LIMIT: it would forget one too early. */
+RW_MUST int rw_producers_admit(struct rw_producers *ps, int64_t id, int64_t now_ms);
 /* Makes room for `id`, so that rw_producers_add() can not fail. May forget others
  * (RW_PRODUCERS_MAX), never one with an open transaction or one that was reserved and not added
  * yet. */

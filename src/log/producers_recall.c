@@ -13,8 +13,7 @@
 
 #define STEP_FIRST (128u << 10)
 #define STEP_GROW  4
-#define STEP_LAST  (8u << 20)       /* five of the largest batches of the usual limit, and some */
-#define SILENT_MS  (10 * 60 * 1000) /* librdkafka tries for five minutes, Java's client for two */
+#define STEP_LAST  (8u << 20) /* five of the largest batches of the usual limit, and some */
 
 struct recall {
     struct rw_log *log;
@@ -26,7 +25,7 @@ struct recall {
 static bool is_lacking(const struct rw_producer *p, int64_t now_ms)
 {
     /* Numbers begin at 0: before such a batch there is none. */
-    return p && p->batches_n == 1 && now_ms - p->last_seen_ms < SILENT_MS &&
+    return p && p->batches_n == 1 && now_ms - p->last_seen_ms < RW_PRODUCERS_SILENT_MS &&
            p->batches[0].last_sequence != p->batches[0].offset_delta;
 }
 

@@ -126,7 +126,7 @@ static void ids_without_end(void **state)
     open.attributes = RW_ATTR_TRANSACTIONAL;
     assert_int_equal(offer(&ps, open, &v), RW_OK);
     assert_int_equal(rw_producers_reserve(&ps, 8), RW_OK); /* its batch is still to come */
-    const int n = 3 * RW_PRODUCERS_MAX;
+    const int n = RW_PRODUCERS_MAX / 4 * 5;
     for (int i = 1; i <= n; i++) {
         assert_int_equal(offer(&ps, batch_of(1000 + i, 0, 0, 1, i), &v), RW_OK);
         assert_true(ps.n <= RW_PRODUCERS_MAX);
@@ -137,6 +137,25 @@ static void ids_without_end(void **state)
     /* Whoever wrote lately is known: at least seven eighths of the room. */
     for (int i = n - RW_PRODUCERS_MAX / 8 * 7 + 10; i <= n; i++)
         assert_non_null(rw_producers_find(&ps, 1000 + i));
+    rw_producers_deinit(&ps);
+}
+
+static void nobody_is_forgotten_while_it_may_repeat(void **state)
+{
+    (void)state;
+    struct rw_producers ps;
+    struct rw_producer_verdict v;
+    rw_producers_init(&ps);
+    for (int i = 0; i < RW_PRODUCERS_MAX; i++)
+        assert_int_equal(offer(&ps, batch_of(i, 0, 0, 1, i), &v), RW_OK);
+    const int64_t silent_ms = rw_producers_find(&ps, 0)->last_seen_ms + RW_PRODUCERS_SILENT_MS;
+    assert_int_equal(rw_producers_admit(&ps, RW_PRODUCERS_MAX, silent_ms - 1), RW_E_LIMIT);
+    assert_int_equal(rw_producers_admit(&ps, 0, silent_ms - 1), RW_OK);
+    assert_int_equal(offer(&ps, batch_of(0, 0, 0, 1, RW_PRODUCERS_MAX), &v), RW_OK);
+    assert_true(v.duplicate);
+    assert_int_equal(rw_producers_admit(&ps, RW_PRODUCERS_MAX, silent_ms), RW_OK);
+    assert_int_equal(rw_producers_reserve(&ps, RW_PRODUCERS_MAX), RW_OK);
+    assert_int_equal(ps.forgotten_below, RW_PRODUCERS_MAX / 8 + 1);
     rw_producers_deinit(&ps);
 }
 
@@ -215,6 +234,7 @@ int main(void)
         cmocka_unit_test(sequences_wrap),
         cmocka_unit_test(expiry_keeps_open_transactions),
         cmocka_unit_test(ids_without_end),
+        cmocka_unit_test(nobody_is_forgotten_while_it_may_repeat),
         cmocka_unit_test(snapshot_bytes),
         cmocka_unit_test(survives_restart),
     };
