@@ -2,8 +2,9 @@
  * Rows of table.c: Apache Kafka's keys of a broker that mean nothing here. They are those of 2.0 to 4.4
  * that other rows do not have, with the types, defaults and bounds of the latest version that knows them.
  *
- *   IDLE  read at the start; also some that Kafka 4 removed, but programs may look for in our answers
+ *   IDLE  read at the start
  *   LIVE  may be changed while brokers run
+ *   GONE  removed in Kafka 4, but programs may look for it in our answers: told when it is named
  *   OLD   removed in Kafka 4, or never told to clients: any value will do, and DescribeConfigs does not list
  *         it; the second word is the key to use instead
  */
@@ -14,7 +15,7 @@
     IDLE("alter.config.policy.class.name", CLASS, NULL),
     IDLE("alter.log.dirs.replication.quota.window.num", INT, "11", RANGE(1, INT32_MAX)),
     IDLE("alter.log.dirs.replication.quota.window.size.seconds", INT, "1", RANGE(1, INT32_MAX)),
-    IDLE("auto.include.jmx.reporter", BOOLEAN, "true"),
+    GONE("auto.include.jmx.reporter", BOOLEAN, "true"),
     LIVE("background.threads", INT, "10", RANGE(1, INT32_MAX)),
     OLD("broker.id.generation.enable", NULL),
     IDLE("client.quota.callback.class", CLASS, NULL),
@@ -246,8 +247,8 @@
     OLD("unstable.api.versions.enable", NULL),
     OLD("unstable.feature.versions.enable", NULL),
     OLD("zookeeper.clientCnxnSocket", NULL),
-    IDLE("zookeeper.connect", STRING, NULL),
-    IDLE("zookeeper.connection.timeout.ms", INT, NULL),
+    GONE("zookeeper.connect", STRING, NULL),
+    GONE("zookeeper.connection.timeout.ms", INT, NULL),
     OLD("zookeeper.max.in.flight.requests", NULL),
     OLD("zookeeper.metadata.migration.enable", NULL),
     OLD("zookeeper.metadata.migration.min.batch.size", NULL),

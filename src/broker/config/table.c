@@ -31,6 +31,7 @@
     }
 #define IDLE(key, kind, ...) KAFKA(key, kind, 0, .fallback = __VA_ARGS__)
 #define LIVE(key, kind, ...) KAFKA(key, kind, RW_CONFIG_DYNAMIC, .fallback = __VA_ARGS__)
+#define GONE(key, kind, ...) KAFKA(key, kind, RW_CONFIG_UNLISTED, .fallback = __VA_ARGS__)
 #define OLD(key, other)      KAFKA(key, STRING, RW_CONFIG_UNLISTED, .instead = (other))
 
 static bool check_gzip_level(struct rw_str v)

@@ -114,9 +114,11 @@ static int by_name(const void *a, const void *b)
 
 /* Brokers list them only when they are named, because Kafka 4 removed them; our JSON always has
  * them. */
-static struct rw_str removed_keys[] = {RW_STR_LIT("message.downconversion.enable"),
-                                       RW_STR_LIT("message.format.version"),
-                                       RW_STR_LIT("message.timestamp.difference.max.ms")};
+static struct rw_str removed_keys[][3] = {
+    {RW_STR_LIT("message.downconversion.enable"), RW_STR_LIT("message.format.version"),
+     RW_STR_LIT("message.timestamp.difference.max.ms")},
+    {RW_STR_LIT("auto.include.jmx.reporter"), RW_STR_LIT("zookeeper.connect"),
+     RW_STR_LIT("zookeeper.connection.timeout.ms")}};
 
 static int join(struct rw_describe_configs_response_resource *r,
                 const struct rw_describe_configs_response_resource *more, struct rw_arena *arena)
@@ -125,10 +127,16 @@ static int join(struct rw_describe_configs_response_resource *r,
         rw_arena_array(arena, (size_t)(r->n_configs + more->n_configs) + 1, sizeof(*all));
     if (!all)
         return RW_E_NOMEM;
-    for (int32_t i = 0; i < r->n_configs + more->n_configs; i++)
-        all[i] = i < r->n_configs ? r->configs[i] : more->configs[i - r->n_configs];
+    int32_t n = 0;
+    for (int32_t i = 0; i < r->n_configs + more->n_configs; i++) {
+        all[n] = i < r->n_configs ? r->configs[i] : more->configs[i - r->n_configs];
+        bool is_new = true; /* an older broker lists them anyway */
+        for (int32_t k = 0; i >= r->n_configs && k < r->n_configs; k++)
+            is_new &= !rw_str_eq(all[k].name, all[n].name);
+        n += is_new;
+    }
     r->configs = all;
-    r->n_configs += more->n_configs;
+    r->n_configs = n;
     return RW_OK;
 }
 
@@ -148,10 +156,11 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     resources[0].n_configuration_keys = only ? 1 : -1;
     resources[0].configuration_keys = &key;
     resources[1] = resources[0];
-    resources[1].n_configuration_keys = RW_COUNT(removed_keys);
-    resources[1].configuration_keys = removed_keys;
+    resources[1].n_configuration_keys = RW_COUNT(*removed_keys);
+    resources[1].configuration_keys = removed_keys[type == RW_RESOURCE_BROKER];
     request.include_synonyms = wide || j;
-    request.n_resources = j && type == RW_RESOURCE_TOPIC && !only ? 2 : 1;
+    const bool has_removed = type == RW_RESOURCE_TOPIC || type == RW_RESOURCE_BROKER;
+    request.n_resources = j && has_removed && !only ? 2 : 1;
     request.resources = resources;
     int32_t node = type == RW_RESOURCE_BROKER ? (int32_t)strtol(name, NULL, 10) : RW_ANY_NODE;
     int rc = rw_cli_client_call(client, node, RW_API_DESCRIBE_CONFIGS, INT16_MAX, &request, &arena,
