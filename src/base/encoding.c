@@ -59,3 +59,37 @@ size_t rw_utf16_to_utf8(enum rw_encoding encoding, struct rw_slice in, bool end,
     }
     return end ? in.n : at;
 }
+
+static bool is_ascii_letter(struct rw_slice all, size_t at)
+{
+    return at < all.n && (all.p[at] | 0x20) >= 'a' && (all.p[at] | 0x20) <= 'z';
+}
+
+bool rw_looks_like_latin(struct rw_slice all)
+{
+    bool has_word = false;
+    if (rw_utf8_valid(all.p, all.n))
+        return false;
+    for (size_t i = 0, run = 0; i < all.n; i++) {
+        const uint8_t c = all.p[i];
+        run = c < 0x80 ? 0 : run + 1;
+        if (c == 0 || run > 2 || (run && rw_utf8_prefix(all.p + i, all.n - i < 4 ? all.n - i : 4)))
+            return false;
+        has_word |=
+            c >= 0xc0 && c < 0xfe && (is_ascii_letter(all, i - 1) || is_ascii_letter(all, i + 1));
+    }
+    return has_word;
+}
+
+void rw_latin_to_utf8(struct rw_slice in, struct rw_buf *out)
+{
+    static const uint16_t from_0x80[32] = {
+        0x20ac, 0x0081, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
+        0x2039, 0x0152, 0x008d, 0x017d, 0x008f, 0x0090, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
+        0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0x009d, 0x017e, 0x0178};
+    for (size_t i = 0; i < in.n; i++) {
+        uint8_t bytes[4];
+        const uint8_t c = in.p[i];
+        rw_buf_add(out, bytes, rw_utf8_put(bytes, c >= 0x80 && c < 0xa0 ? from_0x80[c - 0x80] : c));
+    }
+}

@@ -1,4 +1,5 @@
-/* What a stream of text is encoded in, by its first bytes, and UTF-16 as UTF-8. Pure. */
+/* What a stream of text is encoded in, by its first bytes, and UTF-16 and Windows-1252 as UTF-8.
+ * Pure. */
 #pragma once
 
 #include "base/buf.h"
@@ -21,3 +22,7 @@ enum rw_encoding rw_encoding_of(struct rw_slice first, bool end);
  */
 size_t rw_utf16_to_utf8(enum rw_encoding encoding, struct rw_slice in, bool end,
                         struct rw_buf *out);
+/* Is it text with the accented letters of Windows-1252 or Latin-1, and nothing of UTF-8? Other
+ * alphabets have longer runs of high bytes, and binary data has NULs. */
+bool rw_looks_like_latin(struct rw_slice all);
+void rw_latin_to_utf8(struct rw_slice in, struct rw_buf *out);

@@ -300,3 +300,20 @@ int rw_snappy_decompress(struct rw_slice in, size_t max, struct rw_buf *out)
     }
     return RW_OK;
 }
+
+bool rw_snappy_next_block(struct rw_slice *in, bool *is_framed, struct rw_slice *ret_block)
+{
+    if (in->n >= XERIAL_HEADER_SIZE && memcmp(in->p, magic, sizeof(magic)) == 0) {
+        *is_framed = true;
+        *in = rw_slice(in->p + XERIAL_HEADER_SIZE, in->n - XERIAL_HEADER_SIZE);
+    }
+    const size_t head = *is_framed ? 4 : 0;
+    if (in->n <= head)
+        return false;
+    size_t n = in->n - head;
+    if (*is_framed && rw_load_be32(in->p) < n)
+        n = rw_load_be32(in->p);
+    *ret_block = rw_slice(in->p + head, n);
+    *in = rw_slice(in->p + head + n, in->n - head - n);
+    return true;
+}

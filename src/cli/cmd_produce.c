@@ -109,6 +109,7 @@ struct input {
     struct rw_buf buf;
     size_t at;
     int64_t taken; /* records, and blank lines of JSON */
+    int64_t blank; /* records of nothing but white space */
     bool end;
 };
 
@@ -273,6 +274,21 @@ static void warn_of_windows_text(struct produce *p, const char *name, struct rw_
                     name);
 }
 
+static bool is_blank(struct rw_slice line)
+{
+    size_t n = 0;
+    while (n < line.n && line.p[n] && strchr(" \t\r\n", line.p[n]))
+        n++;
+    return n == line.n;
+}
+
+static void warn_of_blank_lines(struct produce *p, const struct input *in)
+{
+    if (in->blank > 0 && !rw_cli_has(p->cli, "format") && !rw_cli_has(p->cli, "tombstone"))
+        rw_cli_note(p->cli, "%s: blank lines have become records (%lld); grep '\\S' drops them",
+                    in->name, (long long)in->blank);
+}
+
 /* Sends one record out of the buffer. *ret_got 1: sent; 0: nothing is left; RW_E_SHORT: more is
  * needed. Returns an error. */
 static int produce_one(struct produce *p, struct input *in, int *ret_got)
@@ -289,6 +305,7 @@ static int produce_one(struct produce *p, struct input *in, int *ret_got)
                               (long long)in->taken + 1);
     if (in->taken == 0)
         warn_of_windows_text(p, in->name, rw_slice(in->buf.p + in->at, used));
+    in->blank += !p->json && is_blank(rw_slice(in->buf.p + in->at, used));
     rc = p->json ? send_json(p, in, line) : send_record(p, &p->in);
     in->at += used;
     in->taken++;
@@ -326,6 +343,7 @@ static int produce_file(struct produce *p, const char *name)
     int rc = rw_buf_reserve(&in.buf, READ_SIZE)
                  ? produce_input(p, &in)
                  : rw_client_fail(&p->client.err, RW_E_NOMEM, "out of memory");
+    warn_of_blank_lines(p, &in);
     rw_buf_deinit(&in.buf);
     if (in.fd != STDIN_FILENO)
         close(in.fd);

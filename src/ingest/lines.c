@@ -167,6 +167,10 @@ void rw_ingest_lines(struct rw_ingest *in, struct rw_str body)
         rw_utf16_to_utf8(encoding, bytes, true, &utf8);
         in->batches.failed |= utf8.failed;
         body = rw_ingest_text(&utf8);
+    } else if (rw_looks_like_latin(bytes)) {
+        rw_latin_to_utf8(bytes, &utf8);
+        in->batches.failed |= utf8.failed;
+        body = rw_ingest_text(&utf8);
     }
     if (!in->err.code && ends_lines_with_cr(body))
         body = with_lf_for_cr(in, body, &utf8);

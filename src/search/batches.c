@@ -59,6 +59,7 @@ static void count_damage(struct rw_batches *r, int64_t offset)
     end_parts(r);
     r->damaged++;
     r->damaged_at = offset;
+    r->was_too_large = false;
     r->records.left = 0;
     r->records.at = r->records.end;
 }
@@ -168,6 +169,28 @@ static void set_records(struct rw_batches *r, struct rw_slice bytes, int32_t cou
     r->records.end = bytes.p + bytes.n;
 }
 
+/* Drops a record that is too large to hold, and counts it. The others of its batch are read. */
+static int pass_over(struct rw_batches *r, size_t size)
+{
+    struct rw_buf *buf = &r->records.scratch;
+    while (buf->n > 0 && (size -= buf->n) > 0) {
+        buf->n = 0;
+        const int rc = rw_unpacker_fill(r->unpacker, size < PART_BYTES ? size : PART_BYTES, buf);
+        if (rc)
+            return rc;
+    }
+    if (size > 0)
+        return RW_E_CORRUPT;
+    r->damaged++;
+    r->damaged_at = r->batch.base_offset;
+    r->was_too_large = true;
+    r->part_bytes = buf->n;
+    set_records(r, rw_slice(buf->p, 0), 0);
+    if (--r->records_to_come == 0)
+        end_parts(r);
+    return RW_OK;
+}
+
 /* The whole records among the next PART_BYTES, or one that is larger. */
 static int unpack_part(struct rw_batches *r)
 {
@@ -177,8 +200,11 @@ static int unpack_part(struct rw_batches *r)
     if (r->part_bytes)
         memmove(buf->p, buf->p + r->part_bytes, buf->n -= r->part_bytes);
     int rc = rw_unpacker_fill(r->unpacker, PART_BYTES, buf);
-    if (!rc && (size = record_size(buf->p, buf->n)) > buf->n)
-        rc = size <= RW_DECOMPRESSED_MAX ? rw_unpacker_fill(r->unpacker, size, buf) : RW_E_CORRUPT;
+    if (!rc && (size = record_size(buf->p, buf->n)) > buf->n) {
+        if (size > RW_UNPACKER_BYTES)
+            return size <= RW_DECOMPRESSED_MAX ? pass_over(r, size) : RW_E_CORRUPT;
+        rc = rw_unpacker_fill(r->unpacker, size, buf);
+    }
     for (; !rc && count < r->records_to_come &&
            (size = record_size(buf->p + at, buf->n - at)) <= buf->n - at;
          count++)
@@ -199,7 +225,7 @@ static int open_records(struct rw_batches *r, const uint8_t *bytes, size_t size)
     const struct rw_slice packed =
         rw_slice(bytes + RW_BATCH_HEADER_SIZE, size - RW_BATCH_HEADER_SIZE);
     struct rw_buf *buf = &r->records.scratch;
-    if (codec == RW_CODEC_NONE || codec == RW_CODEC_SNAPPY)
+    if (codec == RW_CODEC_NONE)
         return rw_records_open(&r->records, bytes, size);
     if (buf->cap > (size_t)4 * PART_BYTES)
         rw_buf_deinit(buf);
@@ -238,11 +264,13 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
                                                          : RW_E_CORRUPT;
     if (rc == RW_E_NOMEM)
         return rc;
-    if (rc)
+    if (rc) {
         count_damage(r, b->base_offset);
-    else if (use_cache && !r->unpacker)
+        r->was_too_large = rc == RW_E_TOO_BIG;
+    } else if (use_cache && records->left == b->records_count) {
         rw_cache_put(r->source->cache, key,
                      rw_slice(records->at, (size_t)(records->end - records->at)), 0);
+    }
     return RW_OK;
 }
 

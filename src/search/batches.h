@@ -30,6 +30,7 @@ struct rw_batches {
     int64_t at;                /* everything below has been handed out */
     uint64_t damaged;          /* places that were skipped so far ... */
     int64_t damaged_at;        /* ... and the last one's offset */
+    bool was_too_large;        /* that one is intact, but takes too much memory */
     /* The rest is private. */
     const struct rw_search_source *source;
     int64_t to;

@@ -607,6 +607,8 @@ PY
     [ -z "$output" ]
     run "$R" produce windows -f json < <(printf '\xff\xfe{\0}\0')
     [[ "$output" == *UTF-16* ]]
+    run "$R" produce blanks <<<$'a\n\n \t\nb'
+    [[ "$output" == *"blank lines have become records (2)"* ]]
     run "$R" topic trim windows -y
     [[ "$output" == *cleanup.policy* ]]
 }

@@ -78,6 +78,8 @@ def _():
         ("debug", {}, {"debug": 1}),
         ("debug", {"VL-Debug": "true"}, {}),
         ("decolorize_fields", {}, {"decolorize_fields": "_msg"}),
+        ("ignore_fields", {}, {"ignore_field": "password"}),
+        ("ignore_fields", {}, {"ignoreFields": "password"}),
         ("pipelines", {}, {"pipeline": "redact"}),
         ("Mars/Base", {}, {"_time_zone": "Mars/Base"}),
         ("unknown time zone", {}, {"_time_zone": "../../../etc/localtime"}),
@@ -233,11 +235,20 @@ def _():
     same([100, 101], found("untimed", "*", start=times("untimed")[100], end=times("untimed")[102]))
 
 
+@test("Windows-1252 is read like UTF-8, and other bytes stay")
+def _():
+    b.send("latin", "user=Müller paid=5€\ncafé\n".encode("cp1252"))
+    same(["user=Müller paid=5€", "café"], b.lines("latin"))
+    for n, body in enumerate(("aПривет".encode("cp1251"), "é ".encode() + b"caf\xe9 ")):
+        b.send("bytes%d" % n, body)
+        assert "\ufffd" in b.lines("bytes%d" % n)[0]
+
+
 @test("a batch that unpacks to much is read in parts")
 def _():
     sizes = [400000] * 9 + [3000000]
     lines = "".join("%s n%d\n" % ("a " * size, i) for i, size in enumerate(sizes))
-    for codec in ("zstd", "gzip", "lz4"):
+    for codec in ("zstd", "gzip", "lz4", "snappy"):
         subprocess.run(
             ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", codec, "-z", codec]
             + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=30000000", "-Xbatch.size=30000000"],
@@ -246,6 +257,19 @@ def _():
         )
         same([(11,)], groups(codec, "a OR end | count"))
         same([0, 5, 9, 10], found(codec, "n0 OR n5 OR n9 OR end | fields _offset"))
+
+
+@test("a record that is too large to unpack is named, and its neighbours are found")
+def _():
+    subprocess.run(
+        ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", "huge", "-z", "zstd"]
+        + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=99000000", "-Xbatch.size=99000000"],
+        input=b"before\n" + b"a" * (33 << 20) + b"\nafter\n",
+        check=True,
+    )
+    for _ in ("read", "perhaps cached"):
+        body = b.call("/api/v1/search", topic="huge", query="before OR after")[1].decode()
+        assert all(w in body for w in ('"before"', '"after"', "more than 32 MB")), body
 
 
 b = Web("log.retention.ms=-1")

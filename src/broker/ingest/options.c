@@ -2,6 +2,7 @@
  * changes the data is obeyed or refused, never passed over. */
 #include "broker/ingest/options.h"
 
+#include <strings.h>
 #include "line/time.h"
 #include "search/zones.h"
 
@@ -24,6 +25,18 @@ static struct rw_str read_list(struct rw_http_call *call, const char *name, cons
     return value;
 }
 
+static bool misspells_ignore_fields(const char *query)
+{
+    for (const char *name = query; name; name = strchr(name, '&')) {
+        name += *name == '&';
+        const size_t n = strcspn(name, "=&");
+        if (!strncasecmp(name, "ignore", strlen("ignore")) && memmem(name, n, "ield", 4) &&
+            (n != strlen("ignore_fields") || strncmp(name, "ignore_fields", n) != 0))
+            return true;
+    }
+    return false;
+}
+
 static const char *what_is_not_done(struct rw_http_call *call)
 {
     const struct rw_http_request *r = call->req;
@@ -34,6 +47,8 @@ static const char *what_is_not_done(struct rw_http_call *call)
     if (rw_http_param(call, "decolorize_fields").n > 0 || r->vl_decolorize_fields[0])
         return "decolorize_fields is not supported: lines keep their colours, and searches read "
                "through them";
+    if (misspells_ignore_fields(r->query))
+        return "fields are kept out by ignore_fields, in exactly this spelling";
     if (pipeline.n > 0 && !rw_ingest_may_skip_pipeline(pipeline))
         return RW_INGEST_NO_PIPELINES;
     return strchr(r->tenant, '|') ? "X-Scope-OrgID names several tenants; lines belong to one"

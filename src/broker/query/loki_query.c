@@ -49,8 +49,12 @@ static void render_ties_and_page(struct rw_loki *l)
                    "more than %d lines have one time, so no page can pass it: narrow the query, or "
                    "use /api/v1/search",
                    TIES_MAX);
-    else
-        render_lines(l);
+    if (l->v.err.code)
+        return;
+    render_lines(l);
+    l->out.n -= l->out.n > 0; /* the last brace */
+    rw_buf_add_str(&l->out, ",\"warnings\":[\"more lines than the limit: so many have the page's "
+                            "first time that no page of that size could pass it\"]}");
 }
 
 static void add_lines_between(struct rw_loki *l, int64_t from_ns, int64_t to_ns, int64_t limit)

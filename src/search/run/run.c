@@ -335,7 +335,12 @@ void rw_run_task_done(struct rw_run *run, struct rw_task *t)
     t->is_out = false;
     run->tasks_out--;
     rw_search_progress_add(&run->progress, &t->progress);
-    if (t->batches.damaged)
+    if (t->batches.damaged && t->batches.was_too_large)
+        rw_err_set(&run->damage, RW_E_CORRUPT,
+                   "the result is incomplete: %s-%" PRId32 " has a record near offset %" PRId64
+                   " that takes more than 32 MB to unpack (rollway consume shows it)",
+                   t->target->partition.topic.p, t->target->partition.index, t->batches.damaged_at);
+    else if (t->batches.damaged)
         rw_err_set(&run->damage, RW_E_CORRUPT,
                    "the result is incomplete: %s-%" PRId32 " is damaged at offset %" PRId64
                    " (see rollway log verify)",
