@@ -64,14 +64,15 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'http/negotiate.c',
   'http/routes.c',
   'http/access.c',
+  'http/login.c',
   'http/params.c',
   'http/answer.c',
   'http/websocket.c',
   'http/monitoring.c',
   'http/scrape.c',
-  include_directories: inc, dependencies: [base, wire, batch, auth, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
+  include_directories: inc, dependencies: [base, wire, batch, auth, meta, log, tls, broker_config, llhttp, dep_pcre2, dep_md])
 broker_runtime = declare_dependency(link_with: broker_runtime_lib, include_directories: inc,
-  dependencies: [base, wire, batch, auth, log, tls, broker_config, dep_pcre2, llhttp])
+  dependencies: [base, wire, batch, auth, meta, log, tls, broker_config, dep_pcre2, llhttp])
 
 subdir('rpc')
 
@@ -177,6 +178,7 @@ broker_lib = static_library('rw_broker',
   'search/indexer.c',
   'search/search.c',
   'search/errands.c',
+  'search/rights.c',
   'search/spread.c',
   'search/leaders.c',
   'search/share.c',
@@ -228,15 +230,27 @@ broker_lib = static_library('rw_broker',
   'api/logger_levels.c',
   'api/alter_replica_log_dirs.c',
   'api/forward.c',
-  'api/no_security.c',
+  'api/delegation_tokens.c',
   'api/describe_log_dirs.c',
   'api/find_coordinator.c',
   'api/sasl.c',
-  'api/absent.c',
-  'api/rights.c',
+  'api/security.c',
   'api/internal_topics.c',
   'api/recent_traffic.c',
   'api/search_share.c',
+
+  # rights
+  'rights/admit.c',
+  'rights/sift.c',
+  'rights/refusal.c',
+  'rights/rows.c',
+  'rights/cluster.c',
+  'rights/records.c',
+  'rights/topics.c',
+  'rights/groups.c',
+  'rights/transactions.c',
+  'rights/quotas.c',
+  'rights/envelope.c',
 
   # ingest
   'ingest/options.c',

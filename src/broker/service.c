@@ -10,8 +10,8 @@
 #include "broker/service.h"
 
 #include <stdio.h>
-#include "auth/budgets.h"
 #include "base/mem.h"
+#include "broker/access/quota.h"
 #include "broker/coordinator/transactions.h"
 #include "broker/coordinator/cell.h"
 #include "broker/coordinator/groups.h"
@@ -303,6 +303,7 @@ const struct rw_service rw_service = {
     .controller_handlers = rw_controller_handlers,
     .admit = rw_api_admit,
     .scram_secret = find_scram_secret,
+    .welcome = rw_quota_connect,
     .open = service_open,
     .start = service_start,
     .join = service_join,

@@ -20,6 +20,8 @@ struct rw_service {
     const struct rw_handler_row *broker_handlers, *controller_handlers;
     /* Starts a row's handler, as far as rights and quotas allow. */
     void (*admit)(struct rw_request *req, const struct rw_handler_row *row);
+    /* For a client's new connection: milliseconds to leave it unread; -1: close it. May be NULL. */
+    int32_t (*welcome)(struct rw_shard *s, const uint8_t ip[16]);
     /* Tables of HTTP routes, up to NULL. May be NULL. */
     const struct rw_http_route *const *routes;
     /* Takes over a connection that speaks HTTP/2; see http/handler.h. May be NULL. */

@@ -32,6 +32,17 @@ extern const struct rw_command rw_cmd_txn_describe;         /* admin/cmd_txn.c *
 extern const struct rw_command rw_cmd_txn_producers;        /* admin/cmd_txn.c */
 extern const struct rw_command rw_cmd_txn_find_hanging;     /* admin/cmd_txn.c */
 extern const struct rw_command rw_cmd_txn_abort;            /* admin/cmd_txn.c */
+extern const struct rw_command rw_cmd_user_list;            /* access/cmd_user.c */
+extern const struct rw_command rw_cmd_user_set;             /* access/cmd_user.c */
+extern const struct rw_command rw_cmd_user_delete;          /* access/cmd_user.c */
+extern const struct rw_command rw_cmd_acl_list;             /* access/cmd_acl.c */
+extern const struct rw_command rw_cmd_acl_allow;            /* access/cmd_acl.c */
+extern const struct rw_command rw_cmd_acl_deny;             /* access/cmd_acl.c */
+extern const struct rw_command rw_cmd_acl_remove;           /* access/cmd_acl.c */
+extern const struct rw_command rw_cmd_acl_check;            /* access/cmd_acl_check.c */
+extern const struct rw_command rw_cmd_quota_list;           /* access/cmd_quota.c */
+extern const struct rw_command rw_cmd_quota_set;            /* access/cmd_quota.c */
+extern const struct rw_command rw_cmd_quota_remove;         /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_log_backup;           /* log/cmd_backup.c */
 extern const struct rw_command rw_cmd_cluster_backup;       /* log/cmd_backup.c */
 extern const struct rw_command rw_cmd_log_compare;          /* log/cmd_compare.c */

@@ -377,13 +377,17 @@ static int make_server(struct running *r, struct rw_err *err)
     const struct rw_endpoint *http = &r->broker->http;
     if (r->broker->has_http)
         args.http = (struct rw_server_address){.host = http->host, .port = (uint16_t)http->port};
-    args.http_policy =
-        (struct rw_http_policy){.search = {r->broker->http_search, r->broker->http_search_token},
-                                .ingest = {r->broker->http_ingest, r->broker->http_ingest_token},
-                                .rpc = {r->broker->http_rpc, r->broker->http_rpc_token},
-                                .rpc_is_read_only = r->broker->http_rpc_read_only,
-                                .hosts = r->broker->http_hosts,
-                                .body_bytes_max = (size_t)r->broker->ingest_bytes_max};
+    args.http_policy = (struct rw_http_policy){
+        .search = {r->broker->http_search, r->broker->http_search_token,
+                   r->broker->access.search_user},
+        .ingest = {r->broker->http_ingest, r->broker->http_ingest_token,
+                   r->broker->access.ingest_user},
+        .rpc = {r->broker->http_rpc, r->broker->http_rpc_token, r->broker->access.rpc_user},
+        .rpc_is_read_only = r->broker->http_rpc_read_only,
+        .has_authorizer = r->broker->access.has_authorizer,
+        .are_metrics_open = r->broker->access.are_metrics_open,
+        .hosts = r->broker->http_hosts,
+        .body_bytes_max = (size_t)r->broker->ingest_bytes_max};
     return rw_server_new(&args, &r->server, err);
 }
 

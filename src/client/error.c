@@ -32,6 +32,7 @@ void rw_client_hint(struct rw_client_err *err, const char *format, ...)
 static int code_of(int16_t kafka)
 {
     switch (kafka) {
+    case RW_KERR_RESOURCE_NOT_FOUND:
     case RW_KERR_UNKNOWN_TOPIC_OR_PARTITION:
     case RW_KERR_UNKNOWN_TOPIC_ID:
     case RW_KERR_GROUP_ID_NOT_FOUND:

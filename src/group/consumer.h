@@ -38,6 +38,7 @@ struct rw_member {
     struct rw_claims target;
     struct rw_assignment current;
     struct rw_deadline session, rebalance;
+    struct rw_principal *viewer; /* whose rights its pattern has; not stored. NULL: not known */
 };
 
 struct rw_consumer_group {
@@ -49,6 +50,7 @@ struct rw_consumer_group {
     struct rw_map members;
     struct rw_map held;        /* struct rw_claim of all members, assigned or being revoked */
     uint64_t metadata_version; /* for which topics_hash was last checked */
+    uint64_t security_changes; /* likewise */
     int64_t next_target_ms;    /* a large group gets no new target before */
 };
 
@@ -153,6 +155,12 @@ bool rw_group_try_downgrade(struct rw_machine *m, struct rw_group *g, bool rebal
 
 /* NULL, or what is wrong with it, in scratch memory. */
 const char *rw_pattern_problem(struct rw_machine *m, struct rw_str pattern);
+/* At each heartbeat, before the target is updated. */
+void rw_pattern_note_viewer(struct rw_machine *m, struct rw_member *member,
+                            const struct rw_principal *who);
+/* Whether the member's pattern may bring it this topic. */
+bool rw_pattern_shows(const struct rw_machine *m, const struct rw_member *member,
+                      struct rw_str topic);
 /* False only if it is sure that the pattern does not match. */
 bool rw_pattern_may_match(struct rw_machine *m, struct rw_str pattern, const char *name);
 /* Returns the number of matching topics. Internal ones never match. */

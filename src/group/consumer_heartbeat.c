@@ -210,6 +210,7 @@ void rw_group_consumer_heartbeat(struct rw_machine *m, struct rw_ask *a)
     /* A client sends all fields after an error, and has perhaps missed an assignment. */
     bool is_full = in->rebalance_timeout_ms >= 0 && owned &&
                    (in->n_subscribed_topic_names >= 0 || in->subscribed_topic_regex.n >= 0);
+    rw_pattern_note_viewer(m, member, a->principal);
     bool is_behind = in->member_epoch != member->current.epoch;
     if (rw_member_reconcile(m, member, owned) || is_full || is_behind)
         tell_assignment(m, a, member->current.assigned);

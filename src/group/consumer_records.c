@@ -219,6 +219,7 @@ static void free_member(struct rw_machine *m, struct rw_member *member)
 {
     apply_assignment(m, member, &(assignment_value){0});
     apply_profile(m, member, rw_slice(NULL, 0));
+    rw_free(member->viewer);
     rw_free(member->target.items);
     rw_arena_deinit(&member->profile_memory);
     rw_deadline_stop(m, &member->session);

@@ -77,7 +77,8 @@ bool rw_subscriptions_resolve(struct rw_machine *m, const struct rw_consumer_gro
         if (!p->names)
             p->n = rw_pattern_topics(m, c->group, p->text, &p->names);
         for (int32_t k = 0; k < p->n; k++)
-            subscribe(m, &topics, p->names[k], i);
+            if (rw_pattern_shows(m, ret->members[i], p->names[k]))
+                subscribe(m, &topics, p->names[k], i);
     }
     ret->n_topics = topics.n;
     ret->topics = rw_group_scratch(m, topics.n, sizeof(*ret->topics));

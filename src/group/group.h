@@ -22,6 +22,9 @@ struct rw_group_config {
     int64_t consumer_session_ms, consumer_heartbeat_ms, consumer_size_max;
     enum rw_assignor default_assignor;
     bool has_assignor[RW_ASSIGNORS];
+    /* A member's pattern matches only what it may describe. The text outlives the machine. */
+    bool has_authorizer, is_open_without_acl;
+    const char *super_users;
 };
 
 void rw_group_configure(struct rw_machine *m, const struct rw_group_config *config);

@@ -6,7 +6,9 @@
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
+#include "auth/rights.h"
 #include "base/assert.h"
+#include "base/mem.h"
 #include "base/regex_syntax.h"
 #include "meta/decide.h"
 
@@ -141,4 +143,52 @@ int32_t rw_pattern_topics(struct rw_machine *m, const struct rw_group *g, struct
     }
     close_matcher(&x);
     return n;
+}
+
+/* ---- rights ---- */
+
+void rw_pattern_note_viewer(struct rw_machine *m, struct rw_member *member,
+                            const struct rw_principal *who)
+{
+    struct rw_consumer_group *c = member->group;
+    const struct rw_principal *known = member->viewer;
+    if (!who || !rw_group_config_of(m)->has_authorizer ||
+        member->profile.subscribed_topic_regex.n <= 0)
+        return;
+    if (c->security_changes != m->meta->security_changes)
+        c->metadata_version = 0;
+    c->security_changes = m->meta->security_changes;
+    const char *name = rw_principal_name(who);
+    if (known && strcmp(known->name, name) == 0 && !memcmp(known->ip, who->ip, sizeof(who->ip)))
+        return;
+    const size_t size = strlen(name) + 1;
+    struct rw_principal *copy = rw_alloc(sizeof(*copy) + size);
+    if (!copy) {
+        rw_machine_fail(m, RW_E_NOMEM);
+        return;
+    }
+    *copy = *who;
+    copy->name = memcpy(copy + 1, name, size);
+    rw_free(member->viewer);
+    member->viewer = copy;
+    c->metadata_version = 0;
+}
+
+bool rw_pattern_shows(const struct rw_machine *m, const struct rw_member *member,
+                      struct rw_str topic)
+{
+    const struct rw_group_config *config = rw_group_config_of(m);
+    const struct rw_rules rules = {&m->meta->acls, config->super_users,
+                                   config->is_open_without_acl};
+    if (!config->has_authorizer)
+        return true;
+    if (member->viewer)
+        return rw_rights_decide(&rules, member->viewer, RW_OP_DESCRIBE, RW_ON_TOPIC, topic)
+            .is_allowed;
+    /* Until its first heartbeat at this coordinator it keeps what it has. */
+    const struct rw_meta_topic *t = rw_meta_topic(m->meta, topic);
+    for (size_t i = 0; t && i < member->target.n; i++)
+        if (rw_uuid_eq(member->target.items[i].topic, t->id))
+            return true;
+    return false;
 }

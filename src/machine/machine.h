@@ -13,6 +13,7 @@
  */
 #pragma once
 
+#include "auth/principal.h"
 #include "base/list.h"
 #include "base/timers.h"
 #include "batch/batch.h"
@@ -114,6 +115,7 @@ struct rw_ask {
     int16_t version;
     int32_t item; /* which of the request's keys, when it has many */
     struct rw_str client_id, client_host;
+    const struct rw_principal *principal; /* of a client's request; else NULL */
     /* Not 0: a Kafka error of the runtime. `out` is void then, and may be half filled. */
     int16_t error;
 

@@ -7,6 +7,7 @@ meta_lib = static_library('rw_meta',
   'levels.c', 'placement.c', 'decide_create.c', 'decide_delete.c', 'decide_configs.c',
   'internal_topics.c', 'plan.c', 'sessions.c', 'decide_registration.c', 'decide_heartbeat.c',
   'decide_isr.c', 'decide_directories.c', 'decide_elections.c', 'decide_reassign.c',
-  include_directories: inc, pic: true, dependencies: [base, wire, batch, auth])
+  'decide_acls.c', 'decide_users.c', 'first_users.c', 'decide_quotas.c',
+  include_directories: inc, pic: true, dependencies: [base, wire, batch, auth, sasl])
 meta = declare_dependency(link_with: meta_lib, include_directories: inc,
-  dependencies: [base, wire, batch, auth])
+  dependencies: [base, wire, batch, auth, sasl])

@@ -34,5 +34,8 @@ RW_MUST int rw_meta_snapshot_security(const struct rw_meta *meta, struct rw_meta
 RW_MUST int rw_meta_add_acl(struct rw_meta_records *list, struct rw_uuid id,
                             const struct rw_acl *acl);
 RW_MUST int rw_meta_add_scram(struct rw_meta_records *list, const struct rw_meta_scram *scram);
+/* Makes the keys from a salted password, which is as long as the mechanism's hash. */
+RW_MUST int rw_meta_add_password(struct rw_meta_records *list, struct rw_str user, int8_t mechanism,
+                                 int32_t iterations, struct rw_slice salt, struct rw_slice salted);
 RW_MUST int rw_meta_add_quota(struct rw_meta_records *list, const struct rw_quota_entity *entity,
                               enum rw_quota_key key, double value);

@@ -113,14 +113,14 @@ def _():
                "NONE", *["INVALID_UPDATE_VERSION"] * 2)
 
 
-@test("ACLs, passwords, quotas and tokens are refused item by item")
+@test("ACLs without an authorizer, bad passwords and quotas, and tokens are refused item by item")
 def _():
     errors(ask("CreateAcls", 3, creations=[{}, {}])["results"], *["SECURITY_DISABLED"] * 2)
     errors(ask("DeleteAcls", 3, filters=[{}])["filter_results"], "SECURITY_DISABLED")
     got = ask("AlterUserScramCredentials", 0, deletions=[{"name": "x"}], upsertions=[{"name": "y"}])
     same(["x", "y"], [r["user"] for r in got["results"] if r["error_code"]])
     entity = [{"entity_type": "user", "entity_name": None}]
-    got = ask("AlterClientQuotas", 1, entries=[{"entity": entity}])["entries"]
+    got = ask("AlterClientQuotas", 1, entries=[{"entity": entity, "ops": [{"key": "x"}]}])["entries"]
     errors(got, "INVALID_REQUEST")
     same(entity, got[0]["entity"])
     for verb in "Create", "Renew", "Expire", "Describe":

@@ -222,7 +222,7 @@ def _():
 @test("settings that ask for a protection that is lacking are refused, unless that is accepted")
 def _():
     for line in (
-        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
         "authorizer.class.name=${env:AUTHORIZER}",
         "security.inter.broker.protocol=SASL_SSL",
         "create.topic.policy.class.name=org.example.Policy",

@@ -1,6 +1,6 @@
 # Three real brokers and a controller; see README.md. The files run with Debian's Python, which has the client library.
 foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'control_plane', 'damage', 'fetches', 'groups',
-                'transactions', 'queues', 'shippers', 'search', 'commands']
+                'transactions', 'queues', 'shippers', 'search', 'rights', 'commands']
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
 # What needs Java, and is skipped without it.
@@ -8,7 +8,7 @@ foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'qu
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',
     suite: ['plain', 'long'], timeout: 300)
 endforeach
-foreach name : ['failover', 'replicas', 'membership', 'admin']
+foreach name : ['failover', 'replicas', 'membership', 'admin', 'rights']
   test('cluster/' + name + ', Kafka\'s controller', find_program(name + '.py'), args: [rollway_exe, '--quick', '--controller', 'kafka'],
     protocol: 'tap', suite: ['plain', 'long'], timeout: 400)
 endforeach

@@ -75,6 +75,12 @@ bool rw_may_quietly(const struct rw_shard *s, const struct rw_principal *who,
     return rw_rights_decide(&rules, who, operation, resource, name).is_allowed;
 }
 
+bool rw_may_create_topic(struct rw_shard *s, const struct rw_principal *who, struct rw_str name)
+{
+    return rw_may_quietly(s, who, RW_OP_CREATE, RW_ON_CLUSTER, RW_CLUSTER_NAME) ||
+           rw_may(s, who, RW_OP_CREATE, RW_ON_TOPIC, name);
+}
+
 bool rw_may_on_any(const struct rw_shard *s, const struct rw_principal *who,
                    enum rw_acl_operation operation, enum rw_acl_resource resource)
 {

@@ -35,6 +35,8 @@ bool rw_may(struct rw_shard *s, const struct rw_principal *who, enum rw_acl_oper
 bool rw_may_quietly(const struct rw_shard *s, const struct rw_principal *who,
                     enum rw_acl_operation operation, enum rw_acl_resource resource,
                     struct rw_str name);
+/* By a right on the cluster, or on that name. */
+bool rw_may_create_topic(struct rw_shard *s, const struct rw_principal *who, struct rw_str name);
 /* For some name at least. Quiet. */
 bool rw_may_on_any(const struct rw_shard *s, const struct rw_principal *who,
                    enum rw_acl_operation operation, enum rw_acl_resource resource);

@@ -23,7 +23,7 @@ rw_handler rw_handle_produce, rw_handle_fetch, rw_handle_list_offsets, rw_handle
     rw_handle_incremental_alter_configs, rw_handle_describe_cluster, rw_handle_find_coordinator,
     rw_handle_sasl_handshake, rw_handle_sasl_authenticate, rw_handle_describe_log_dirs,
     rw_handle_search_share, rw_handle_describe_acls, rw_handle_describe_client_quotas,
-    rw_handle_describe_user_scram_credentials, rw_handle_list_nothing;
+    rw_handle_describe_user_scram_credentials;
 
 /* share_groups.c, share_fetch.c */
 rw_handler rw_handle_share_group_heartbeat, rw_handle_share_group_describe, rw_handle_share_fetch,
@@ -46,10 +46,7 @@ rw_handler rw_handle_describe_topic_partitions, rw_handle_describe_quorum,
     rw_handle_list_config_resources, rw_handle_elect_leaders,
     rw_handle_alter_partition_reassignments, rw_handle_list_partition_reassignments,
     rw_handle_alter_replica_log_dirs, rw_handle_unregister_broker, rw_handle_update_features,
-    rw_handle_create_acls, rw_handle_delete_acls, rw_handle_alter_user_scram_credentials,
-    rw_handle_alter_client_quotas, rw_handle_create_delegation_token,
-    rw_handle_renew_delegation_token, rw_handle_expire_delegation_token,
-    rw_handle_describe_delegation_token;
+    rw_handle_change_of_acls, rw_handle_change_of_security, rw_handle_delegation_token;
 
 /* What has a configuration. */
 enum {
@@ -59,11 +56,6 @@ enum {
     RW_API_RESOURCE_CLIENT_METRICS = 16,
     RW_API_RESOURCE_GROUP = 32
 };
-
-/* What an operator who may do everything may do; KIP-430 bit fields, as Kafka sends them. */
-#define RW_API_TOPIC_OPERATIONS 0x0df8 /* read..describe, describe/alter configs */
-#define RW_API_CLUSTER_OPERATIONS                                                                  \
-    0x1fa0 /* create, alter, describe, cluster action, configs, idempotent write */
 
 static inline const struct rw_meta *rw_api_meta(const struct rw_request *req)
 {

@@ -310,7 +310,8 @@ static void address_asks(struct rw_request *req)
                                .arena = &req->arena,
                                .version = req->header.api_version,
                                .client_id = client.n > 0 ? client : RW_STR_LIT(""),
-                               .client_host = client_host(req)};
+                               .client_host = client_host(req),
+                               .principal = req->principal};
     for (int32_t i = 0; i < all->n; i++) {
         struct item *item = &all->items[i];
         item->all = all;

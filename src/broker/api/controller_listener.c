@@ -3,7 +3,7 @@
  * Envelope (KIP-590). When it cannot answer, the connection is closed, and the asker tries again.
  */
 #include "broker/api/api.h"
-#include "broker/api/rights.h"
+#include "broker/rights/rights.h"
 #include "base/mem.h"
 #include "broker/connection/conn.h"
 #include "broker/controller/controller.h"
@@ -13,7 +13,6 @@
 struct call {
     struct rw_controller_ask ask;
     struct rw_request *req;
-    int32_t correlation_id; /* of the request in an envelope */
 };
 
 static void hang_up(struct rw_request *req)
@@ -37,8 +36,7 @@ static void ask_controller(struct rw_request *req, const struct rw_request_heade
                                .arena = &req->arena,
                                .is_remote = true,
                                .done = done},
-                       .req = req,
-                       .correlation_id = header->correlation_id};
+                       .req = req};
     rw_request_parks(req);
     rw_controller_ask(req->shard, &c->ask);
 }
@@ -90,63 +88,91 @@ static void handle_heartbeat(struct rw_request *req)
 
 /* ---- Envelope ---- */
 
-static bool is_for_administrators(const struct rw_api *api)
+/* In req->state. */
+struct opened {
+    struct rw_wrapped inner;
+    struct rw_principal client;
+};
+
+/* NULL: it is nothing that a broker passes on for a client. */
+static const struct rw_handler_row *row_for_administrators(const struct rw_api *api)
 {
-    for (const struct rw_handler_row *row = rw_controller_handlers; row->handle; row++)
-        if (row->api_key == api->key)
-            return row->handle == handle_directly && api->advertised_max >= 0 &&
-                   api->key != RW_API_FETCH;
-    return false;
+    for (const struct rw_handler_row *row = rw_controller_handlers; api && row->handle; row++)
+        if (row->api_key == api->key && row->handle == handle_directly &&
+            row->needs != rw_needs_cluster_action)
+            return row;
+    return NULL;
+}
+
+static void seal_envelope(struct rw_request *req)
+{
+    struct rw_wrapped *inner = &((struct opened *)req->state)->inner;
+    struct rw_envelope_response *out = req->out;
+    struct rw_writer w;
+    rw_wrapped_finish(req, inner);
+    if (req->close_after) {
+        rw_request_done(req);
+        return;
+    }
+    rw_writer_init(&w);
+    rw_response_header_write(&w, inner->api, inner->header.api_version,
+                             inner->header.correlation_id);
+    inner->api->response_write(&w, inner->header.api_version, inner->out);
+    uint8_t *p = rw_writer_failed(&w) ? NULL : rw_arena_alloc(&req->arena, w.buf.n);
+    if (p)
+        out->response_data = rw_slice(memcpy(p, w.buf.p, w.buf.n), w.buf.n);
+    rw_writer_deinit(&w);
+    req->close_after = !p;
+    rw_request_done(req);
 }
 
 static void envelope_answered(struct rw_controller_ask *a)
 {
-    const struct call *c = RW_CONTAINER(a, struct call, ask);
-    const struct rw_api *api = rw_api_find(a->api_key);
-    struct rw_envelope_response *out = c->req->out;
-    struct rw_writer w;
-    if (a->code) {
-        hang_up(c->req);
-        return;
-    }
-    rw_writer_init(&w);
-    rw_response_header_write(&w, api, a->version, c->correlation_id);
-    api->response_write(&w, a->version, a->response);
-    uint8_t *p = rw_writer_failed(&w) ? NULL : rw_arena_alloc(a->arena, w.buf.n);
-    if (p)
-        out->response_data = rw_slice(memcpy(p, w.buf.p, w.buf.n), w.buf.n);
-    rw_writer_deinit(&w);
-    c->req->close_after = !p;
-    rw_request_done(c->req);
+    struct rw_request *req = RW_CONTAINER(a, struct call, ask)->req;
+    req->close_after = a->code != RW_OK;
+    seal_envelope(req);
+}
+
+/* Returns Kafka's error for the envelope. */
+static int16_t open_envelope(struct rw_request *req, struct opened *o)
+{
+    const struct rw_envelope_request *in = req->in;
+    struct rw_wrapped *inner = &o->inner;
+    struct rw_reader r;
+    rw_reader_init(&r, in->request_data.p, in->request_data.n, &req->arena);
+    inner->api =
+        rw_request_header_read(&r, &inner->header) ? NULL : rw_api_find(inner->header.api_key);
+    inner->principal = &o->client;
+    if (!row_for_administrators(inner->api))
+        return RW_KERR_INVALID_REQUEST;
+    if (!rw_envelope_client(req, &o->client))
+        return RW_KERR_PRINCIPAL_DESERIALIZATION_FAILURE;
+    inner->in = rw_arena_alloc(&req->arena, inner->api->request_size);
+    inner->out = rw_arena_alloc(&req->arena, inner->api->response_size);
+    const int rc = inner->in && inner->out
+                       ? inner->api->request_read(&r, inner->header.api_version, inner->in)
+                       : (int)RW_E_NOMEM;
+    req->close_after = rc == RW_E_NOMEM;
+    if (rc == RW_E_UNSUPPORTED)
+        return RW_KERR_UNSUPPORTED_VERSION;
+    return rc ? RW_KERR_INVALID_REQUEST : RW_KERR_NONE;
 }
 
 static void handle_envelope(struct rw_request *req)
 {
-    const struct rw_envelope_request *in = req->in;
     struct rw_envelope_response *out = req->out;
-    struct rw_request_header header;
-    struct rw_reader r;
-    rw_reader_init(&r, in->request_data.p, in->request_data.n, &req->arena);
-    const struct rw_api *api =
-        rw_request_header_read(&r, &header) ? NULL : rw_api_find(header.api_key);
-    out->error_code = RW_KERR_INVALID_REQUEST;
-    if (!api || !is_for_administrators(api)) {
+    struct opened *o = req->state = rw_arena_zalloc(&req->arena, sizeof(*o));
+    if (!o) {
+        hang_up(req);
+        return;
+    }
+    out->error_code = open_envelope(req, o);
+    if (out->error_code)
         rw_request_done(req);
-        return;
-    }
-    void *request = rw_arena_alloc(&req->arena, api->request_size);
-    void *response = rw_arena_alloc(&req->arena, api->response_size);
-    int rc =
-        request && response ? api->request_read(&r, header.api_version, request) : (int)RW_E_NOMEM;
-    if (rc == RW_OK) {
-        out->error_code = 0;
-        ask_controller(req, &header, request, response, envelope_answered);
-        return;
-    }
-    if (rc == RW_E_UNSUPPORTED)
-        out->error_code = RW_KERR_UNSUPPORTED_VERSION;
-    req->close_after = rc == RW_E_NOMEM;
-    rw_request_done(req);
+    else if (rw_wrapped_check(req, &o->inner, row_for_administrators(o->inner.api)->needs))
+        ask_controller(req, &o->inner.header, o->inner.in, o->inner.out, envelope_answered);
+    else
+        seal_envelope(req);
 }
 
 /* ---- DescribeCluster: how tools with --bootstrap-controller begin (KIP-919) ---- */
@@ -183,24 +209,30 @@ const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_FETCH, handle_directly, false, rw_needs_cluster_action},
     {RW_API_SASL_HANDSHAKE, rw_handle_sasl_handshake, false, rw_needs_nothing},
     {RW_API_API_VERSIONS, rw_handle_api_versions, false, rw_needs_nothing},
-    {RW_API_CREATE_TOPICS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_DELETE_TOPICS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_CREATE_TOPICS, handle_directly, false, rw_needs_for_create_topics},
+    {RW_API_DELETE_TOPICS, handle_directly, false, rw_needs_for_delete_topics},
+    {RW_API_DESCRIBE_ACLS, rw_handle_describe_acls, false, rw_needs_describe_cluster},
+    {RW_API_CREATE_ACLS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_DELETE_ACLS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_ALTER_CONFIGS, handle_directly, false, rw_needs_for_alter_configs},
     {RW_API_SASL_AUTHENTICATE, rw_handle_sasl_authenticate, false, rw_needs_nothing},
-    {RW_API_CREATE_PARTITIONS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_ELECT_LEADERS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_ALTER_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_DESCRIBE_QUORUM, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_CREATE_PARTITIONS, handle_directly, false, rw_needs_for_create_partitions},
+    {RW_API_ELECT_LEADERS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_INCREMENTAL_ALTER_CONFIGS, handle_directly, false,
+     rw_needs_for_incremental_alter_configs},
+    {RW_API_ALTER_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_describe_cluster},
+    {RW_API_ALTER_CLIENT_QUOTAS, handle_directly, false, rw_needs_alter_cluster_configs},
+    {RW_API_ALTER_USER_SCRAM_CREDENTIALS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_DESCRIBE_QUORUM, handle_directly, false, rw_needs_describe_cluster},
     {RW_API_ALTER_PARTITION, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_UPDATE_FEATURES, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_UPDATE_FEATURES, handle_directly, false, rw_needs_alter_cluster},
     {RW_API_ENVELOPE, handle_envelope, false, rw_needs_cluster_action},
     {RW_API_FETCH_SNAPSHOT, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false, rw_needs_cluster_action},
+    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false, rw_needs_describe_cluster},
     {RW_API_BROKER_REGISTRATION, handle_directly, false, rw_needs_cluster_action},
     {RW_API_BROKER_HEARTBEAT, handle_heartbeat, false, rw_needs_cluster_action},
-    {RW_API_UNREGISTER_BROKER, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_UNREGISTER_BROKER, handle_directly, false, rw_needs_alter_cluster},
     {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false, rw_needs_cluster_action},
     {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false, rw_needs_cluster_action},
     {0},

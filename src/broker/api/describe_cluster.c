@@ -22,7 +22,7 @@ void rw_handle_describe_cluster(struct rw_request *req)
     }
     out->controller_id = rw_api_config(req)->node_id;
     if (in->include_cluster_authorized_operations)
-        out->cluster_authorized_operations = RW_API_CLUSTER_OPERATIONS;
+        out->cluster_authorized_operations = (int32_t)rw_acl_operations_of(RW_ON_CLUSTER);
     out->brokers = rw_arena_array(&req->arena, meta->n_brokers + 1, sizeof(*out->brokers));
     if (!out->brokers) {
         rw_api_no_memory(req);

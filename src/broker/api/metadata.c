@@ -5,7 +5,11 @@
  *
  * Null topics ask for all, an empty list for none; in version 0 an empty list asks for all. Never
  * an answer without brokers: the own broker is always in it.
+ *
+ * A topic that may not be described is left out of "all". By name it gets the same error whether it
+ * exists or not.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/link/creation.h"
 
@@ -62,7 +66,8 @@ static bool describe_topic(struct rw_request *req, const struct rw_meta_topic *t
     out->topic_id = t->id;
     out->is_internal = rw_topic_is_internal(out->name);
     if (in->include_topic_authorized_operations)
-        out->topic_authorized_operations = RW_API_TOPIC_OPERATIONS;
+        out->topic_authorized_operations =
+            rw_allowed_operations(req->shard, req->principal, RW_ON_TOPIC, out->name);
     return out->name.n >= 0 && add_partitions(req, t, out);
 }
 
@@ -74,7 +79,9 @@ static bool add_all(struct rw_request *req, struct rw_metadata_response *out)
     if ((n > 0 && !all) || !out->topics)
         return false;
     for (size_t i = 0; i < n; i++)
-        if (!describe_topic(req, all[i], &out->topics[out->n_topics++]))
+        if (rw_may_quietly(req->shard, req->principal, RW_OP_DESCRIBE, RW_ON_TOPIC,
+                           rw_str(all[i]->name)) &&
+            !describe_topic(req, all[i], &out->topics[out->n_topics++]))
             return false;
     return true;
 }
@@ -89,6 +96,29 @@ static struct rw_api_topic find_asked(const struct rw_request *req,
     return t;
 }
 
+/* Of one that is missing. */
+static bool would_be_created(const struct rw_request *req,
+                             const struct rw_metadata_request_topic *asked)
+{
+    const struct rw_metadata_request *in = req->in;
+    return in->allow_auto_topic_creation && asked->name.n >= 0 &&
+           rw_uuid_is_zero(asked->topic_id) && rw_api_config(req)->auto_create_topics;
+}
+
+/* As find_asked(), for whom has the rights. */
+static struct rw_api_topic find_permitted(const struct rw_request *req,
+                                          const struct rw_metadata_request_topic *asked)
+{
+    const struct rw_api_topic t = find_asked(req, asked);
+    const struct rw_str name = t.meta ? rw_str(t.meta->name) : asked->name;
+    if (t.error == RW_KERR_UNKNOWN_TOPIC_ID ||
+        (rw_may(req->shard, req->principal, RW_OP_DESCRIBE, RW_ON_TOPIC, name) &&
+         (t.meta || !would_be_created(req, asked) ||
+          rw_may_create_topic(req->shard, req->principal, name))))
+        return t;
+    return (struct rw_api_topic){.error = RW_KERR_TOPIC_AUTHORIZATION_FAILED};
+}
+
 static bool add_asked(struct rw_request *req, struct rw_metadata_response *out)
 {
     const struct rw_metadata_request *in = req->in;
@@ -98,7 +128,7 @@ static bool add_asked(struct rw_request *req, struct rw_metadata_response *out)
     for (int32_t i = 0; i < in->n_topics; i++) {
         const struct rw_metadata_request_topic *asked = &in->topics[i];
         topic_out *t = &out->topics[out->n_topics++];
-        struct rw_api_topic found = find_asked(req, asked);
+        struct rw_api_topic found = find_permitted(req, asked);
         if (found.meta) {
             if (!describe_topic(req, found.meta, t))
                 return false;
@@ -123,7 +153,8 @@ static void metadata_answer(struct rw_request *req)
     out->cluster_id = rw_str(req->shard->broker->store->identity.cluster_id);
     out->controller_id = rw_api_config(req)->node_id; /* every broker forwards */
     if (in->include_cluster_authorized_operations)
-        out->cluster_authorized_operations = RW_API_CLUSTER_OPERATIONS;
+        out->cluster_authorized_operations =
+            rw_allowed_operations(req->shard, req->principal, RW_ON_CLUSTER, RW_CLUSTER_NAME);
     if (!add_brokers(req, out) || !(all ? add_all(req, out) : add_asked(req, out)))
         rw_api_no_memory(req);
     else
@@ -135,7 +166,9 @@ static bool should_create(struct rw_request *req, const struct rw_metadata_reque
 {
     if (asked->name.n < 0 || !rw_uuid_is_zero(asked->topic_id) || find_asked(req, asked).meta)
         return false;
-    return !rw_creation_refusal(req->shard, req->header.client_id, asked->name);
+    return rw_may_quietly(req->shard, req->principal, RW_OP_DESCRIBE, RW_ON_TOPIC, asked->name) &&
+           rw_may_create_topic(req->shard, req->principal, asked->name) &&
+           !rw_creation_refusal(req->shard, req->header.client_id, asked->name);
 }
 
 void rw_handle_metadata(struct rw_request *req)

@@ -17,6 +17,8 @@
         "Unset: ANONYMOUS."},
 {"rollway.http.ingest.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.ingest_user),
  .doc = "The same for rollway.http.ingest.token."},
+{"rollway.http.rpc.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.rpc_user),
+ .doc = "The same for rollway.http.rpc.token."},
 {"rollway.syslog.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.syslog_user),
  .doc = "The user as whom syslog messages are written. Unset: ANONYMOUS."},
 {"rollway.http.metrics.open", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .fallback = "false",

@@ -164,7 +164,7 @@ struct rw_group_settings {
 /* access_keys.inc */
 struct rw_access_settings {
     const char *authorizer, *super_users, *initial_users;
-    const char *search_user, *ingest_user, *syslog_user; /* NULL: the anonymous one */
+    const char *search_user, *ingest_user, *rpc_user, *syslog_user; /* NULL: the anonymous one */
     bool has_authorizer, is_open_without_acl, are_metrics_open;
     int32_t quota_windows, quota_window_s;
 };

@@ -2,16 +2,16 @@
  * Keys of Kafka with which an operator asks for a protection that Rollway lacks. To pass over them
  * would leave a broker open that is believed to be closed, so they are refused.
  */
-#include <strings.h>
 #include "base/assert.h"
 #include "broker/config/config_private.h"
 
 static const struct protection {
     const char *key;
-    const char *harmless; /* a value that asks for nothing, as does the empty one */
+    const char *harmless; /* a value that asks for nothing that is lacking, as does the empty one */
     const char *without;
 } protections[] = {
-    {"authorizer.class.name", "", "ACLs are not enforced, so every client could do everything"},
+    {"authorizer.class.name", RW_STANDARD_AUTHORIZER,
+     "its one authorizer is " RW_STANDARD_AUTHORIZER},
     {"create.topic.policy.class.name", "", "every topic could be created"},
     {"alter.config.policy.class.name", "", "every setting could be changed"},
 };
@@ -31,7 +31,7 @@ int rw_config_check_protections(struct rw_config *c, struct rw_err *ret_err)
          i++) {
         const struct protection *p = &protections[i];
         const char *value = rw_config_text(c, p->key);
-        if (!value || !*value || strcasecmp(value, p->harmless) == 0)
+        if (!value || !*value || strcmp(value, p->harmless) == 0)
             continue;
         rc = rw_err_set(ret_err, RW_E_INVAL,
                         "%s: %s asks for a protection that Rollway does not have: %s. Remove the "

@@ -356,6 +356,24 @@ void rw_conns_free(struct rw_shard *s)
     s->conns = NULL;
 }
 
+/* connection_creation_rate. Not where nodes reach each other, as in Kafka. */
+static void begin_within_quota(struct rw_conn *c)
+{
+    const struct rw_service *service = c->shard->broker->service;
+    const int32_t wait_ms = service->welcome && c->kind == RW_LISTENER_CLIENTS
+                                ? service->welcome(c->shard, c->peer.ip)
+                                : 0;
+    if (wait_ms < 0) {
+        rw_conn_abort(c, NULL);
+        return;
+    }
+    if (wait_ms > 0) {
+        rw_conn_mute(c, RW_MUTE_THROTTLE, true);
+        rw_timer_start_in(c->shard->loop, &c->throttle, (int64_t)wait_ms * 1000);
+    }
+    rw_conn_dirty(c);
+}
+
 void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
 {
     struct rw_conns *conns = s->conns;
@@ -378,7 +396,7 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
         rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
         rw_conn_abort(c, is_stopped(c) ? NULL : "no memory or descriptors to watch it");
     else
-        rw_conn_dirty(c);
+        begin_within_quota(c);
 }
 
 void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s))

@@ -8,6 +8,7 @@
 #include "broker/controller/controller_private.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions.h"
+#include "meta/decide_security.h"
 #include "meta/replay.h"
 #include "wire/api.h"
 
@@ -132,6 +133,14 @@ static int decide(const struct rw_controller *c, struct rw_controller_ask *a,
         return rw_decide_allocate_producer_ids(meta, policy, a->request, a->response, list);
     case RW_API_UNREGISTER_BROKER:
         return rw_decide_unregister_broker(meta, policy, a->request, a->response, list);
+    case RW_API_CREATE_ACLS:
+        return rw_decide_create_acls(meta, policy, a->request, a->response, list);
+    case RW_API_DELETE_ACLS:
+        return rw_decide_delete_acls(meta, policy, a->request, a->response, list);
+    case RW_API_ALTER_USER_SCRAM_CREDENTIALS:
+        return rw_decide_alter_users(meta, a->request, a->response, list);
+    case RW_API_ALTER_CLIENT_QUOTAS:
+        return rw_decide_alter_quotas(meta, a->request, a->response, list);
     case RW_API_UPDATE_FEATURES:
         return rw_decide_update_features(meta, policy, a->request, a->response, list);
     default:

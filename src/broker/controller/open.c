@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "broker/controller/controller_private.h"
 #include "broker/partition/store.h"
+#include "meta/decide_security.h"
 #include "meta/levels.h"
 #include "meta/replay.h"
 #include "meta/takeover.h"
@@ -65,6 +66,28 @@ static bool keeps_epoch(const struct rw_controller *c)
            c->state.leader_epoch == rw_log_latest_epoch(c->quorum.store.log);
 }
 
+static int decide_first_users(const struct rw_controller *c, struct rw_meta_records *list,
+                              struct rw_err *ret_err)
+{
+    const char *users = rw_config_broker(c->broker->config)->access.initial_users;
+    struct rw_rand *rand = c->broker->env->rand;
+    struct rw_uuid random;
+    if (!users)
+        return RW_OK;
+    rand->fill(rand, &random, sizeof(random));
+    return rw_decide_first_users(&c->image, users, random, list, ret_err);
+}
+
+/* A mistake in them ends the start, with words. */
+static int check_first_users(const struct rw_controller *c, struct rw_err *ret_err)
+{
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    const int rc = decide_first_users(c, &(struct rw_meta_records){.arena = &arena}, ret_err);
+    rw_arena_deinit(&arena);
+    return rc;
+}
+
 static int write_first_records(struct rw_controller *c, int64_t now_ms)
 {
     struct rw_metalog *m = &c->quorum.store;
@@ -81,6 +104,8 @@ static int write_first_records(struct rw_controller *c, int64_t now_ms)
         rc = rw_decide_take_over(&c->image, node_id, &list);
     if (rc == RW_OK)
         rc = rw_decide_first_features(&c->image, &list);
+    if (rc == RW_OK)
+        rc = decide_first_users(c, &list, NULL);
     if (rc == RW_OK && list.n > 0)
         rc = rw_metalog_append(m, &list, now_ms);
     if (rc == RW_OK && list.n > 0)
@@ -126,6 +151,8 @@ int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err)
     rw_meta_init(&c->image);
     c->image.is_shared = config->is_clustered;
     int rc = read_log(c, ret_err);
+    if (rc == RW_OK)
+        rc = check_first_users(c, ret_err);
     if (rc == RW_OK && (rc = begin_epoch(c)) != RW_OK)
         (void)rw_err_set(ret_err, rc, "cannot write the metadata log in %s: %s", config->log_dirs,
                          rw_code_text(rc));

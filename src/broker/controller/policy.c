@@ -155,6 +155,7 @@ int rw_controller_configure(struct rw_controller *c)
         .default_replication = (int16_t)b->default_replication_factor,
         .request_partitions_max = (int32_t)b->topic_partitions_max,
         .partitions_max = (size_t)b->partitions_max,
+        .has_authorizer = b->access.has_authorizer,
         .delete_enabled = b->delete_topics,
         .unclean_by_default = allows_unclean(settings_of(c)),
         .node_id = b->node_id,

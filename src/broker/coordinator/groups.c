@@ -46,6 +46,10 @@ void rw_groups_configure(struct rw_machine *m, const struct rw_config *config)
         .consumer_heartbeat_ms = s->consumer_heartbeat_ms,
         .consumer_size_max = s->consumer_size_max,
     };
+    const struct rw_access_settings *access = &rw_config_broker(config)->access;
+    c.has_authorizer = access->has_authorizer;
+    c.is_open_without_acl = access->is_open_without_acl;
+    c.super_users = access->super_users;
     read_assignors(s->assignors ? s->assignors : "", &c);
     rw_group_configure(m, &c);
 }

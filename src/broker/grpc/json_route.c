@@ -113,7 +113,7 @@ static void pass_answer_on(struct rw_rpc_call *call)
 
 static void cancel_exchange(struct rw_http_call *http)
 {
-    end_exchange(http->state, RW_RPC_UNAVAILABLE, "the broker is stopping");
+    end_exchange(http->state, RW_RPC_UNAVAILABLE, http->why_canceled);
 }
 
 static void resume_exchange(struct rw_http_call *http)

@@ -49,6 +49,7 @@ static enum rw_rpc_status admit_call(struct rw_grpc_session *s, enum rw_http_gua
     *ret_caller = (struct rw_rpc_caller){c->http->peer, c->http->principal,
                                          rw_http_why_no_changes(c->http, &s->head), s->head.topic,
                                          s->head.tenant};
+    memcpy(ret_caller->who.ip, c->http->peer.ip, sizeof(ret_caller->who.ip));
     if (!status)
         c->busy_us = rw_shard_now_us(c->http->shard);
     return status == 401 ? RW_RPC_UNAUTHENTICATED : status ? RW_RPC_PERMISSION_DENIED : RW_RPC_OK;

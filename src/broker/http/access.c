@@ -142,24 +142,47 @@ static const struct {
         "ingestion is open to the broker's own machine only: set rollway.http.ingest=on",
         "send rollway.http.ingest.token as bearer token or as password"}};
 
-struct rw_http_refusal rw_http_check_access(const struct rw_http_policy *policy,
-                                            enum rw_http_guard guard,
-                                            const struct rw_http_request *r,
-                                            const struct rw_net_peer *peer)
+const struct rw_http_access *rw_http_access_of(const struct rw_http_policy *policy,
+                                               enum rw_http_guard guard)
 {
-    const struct rw_http_access *access = guard == RW_HTTP_SEARCH ? &policy->search
-                                          : guard == RW_HTTP_RPC  ? &policy->rpc
-                                                                  : &policy->ingest;
-    bool needs_token = access->token && access->token[0];
+    return guard == RW_HTTP_SEARCH ? &policy->search
+           : guard == RW_HTTP_RPC  ? &policy->rpc
+                                   : &policy->ingest;
+}
+
+bool rw_http_has_token(const struct rw_http_access *access, const struct rw_http_request *r)
+{
+    return access->token && access->token[0] && has_token(r->authorization, access->token);
+}
+
+struct rw_http_refusal rw_http_check_place(const struct rw_http_policy *policy,
+                                           enum rw_http_guard guard,
+                                           const struct rw_http_request *r,
+                                           const struct rw_net_peer *peer)
+{
+    const struct rw_http_access *access = rw_http_access_of(policy, guard);
     if (!strcmp(access->mode, "off"))
         return (struct rw_http_refusal){403, refusals[guard].off};
     if (strcmp(access->mode, "on") != 0 && !is_local(r, peer))
         return (struct rw_http_refusal){403, refusals[guard].local};
     if (is_cross_origin(policy, r))
         return (struct rw_http_refusal){403, "requests from other web pages are refused"};
-    if (needs_token && !has_token(r->authorization, access->token))
+    return (struct rw_http_refusal){0};
+}
+
+struct rw_http_refusal rw_http_check_access(const struct rw_http_policy *policy,
+                                            enum rw_http_guard guard,
+                                            const struct rw_http_request *r,
+                                            const struct rw_net_peer *peer)
+{
+    const struct rw_http_access *access = rw_http_access_of(policy, guard);
+    const struct rw_http_refusal refusal = rw_http_check_place(policy, guard, r, peer);
+    const bool needs_token = access->token && access->token[0];
+    if (refusal.status)
+        return refusal;
+    if (needs_token && !rw_http_has_token(access, r))
         return (struct rw_http_refusal){401, refusals[guard].token};
     if (!needs_token && !is_own_host(policy, r->host))
         return (struct rw_http_refusal){403, "unknown host name: add it to rollway.http.hosts"};
-    return (struct rw_http_refusal){0};
+    return refusal;
 }

@@ -102,7 +102,17 @@ int rw_http_status_of(int code)
 {
     if (code == RW_E_AGAIN || code == RW_E_NOMEM || code == RW_E_CANCELED || code == RW_E_LIMIT)
         return 503;
+    if (code == RW_E_AUTH)
+        return 403;
     return code == RW_E_IO || code == RW_E_OFFLINE ? 500 : 400;
+}
+
+void rw_http_fail_for_quota(struct rw_http_call *call, int32_t wait_ms, const char *quota)
+{
+    const int32_t seconds = wait_ms / 1000 + 1;
+    rw_buf_printf(&call->headers, "Retry-After: %d\r\n", seconds);
+    rw_http_fail(call, 429, "user %.100s has used up %s; try again in %d s",
+                 rw_principal_name(&call->principal), quota, seconds);
 }
 
 /* Many shippers drop a refused request without a word, so the operator learns it here. */
@@ -135,15 +145,19 @@ static void answer_rpc_status(struct rw_http_call *call, int status, const char 
 
 void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...)
 {
+    struct rw_http_conn *c = rw_http_conn_of(call);
     char text[600];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
-    log_refused_write(rw_http_conn_of(call), status, text);
+    if (status == 403 && c->is_routed && c->http->args.policy.has_authorizer &&
+        !call->principal.name)
+        status = 401; /* so that a browser asks for a login */
+    log_refused_write(c, status, text);
     if (status == 401)
         rw_buf_add_str(&call->headers, "WWW-Authenticate: Basic realm=\"rollway\"\r\n");
-    if (status == 429 || status == 503)
+    if ((status == 429 || status == 503) && !strstr(rw_buf_cstr(&call->headers), "Retry-After:"))
         rw_buf_add_str(&call->headers, "Retry-After: 1\r\n");
     if (wants_rpc_status(call->req)) {
         answer_rpc_status(call, status, text);

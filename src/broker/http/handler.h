@@ -25,9 +25,10 @@ struct rw_http_call {
     struct rw_arena arena;         /* freed when the call ends */
     struct rw_buf headers;         /* further header lines of the answer, each with its CRLF */
     void *state;                   /* the handler's */
-    /* The peer has left or the broker stops: end the call soon. Called at most once. NULL: the
-     * handler runs to its end. Set it before the handler returns. */
+    /* The peer has left, its login has ended or the broker stops: end the call soon. Called at most
+     * once. NULL: the handler runs to its end. Set it before the handler returns. */
     void (*cancel)(struct rw_http_call *call);
+    const char *why_canceled; /* for the peer, if it is still there */
     /* Everything that was written to the stream has been sent. May be NULL. */
     void (*drained)(struct rw_http_call *call);
     /* HTTP/2: gets the events of the socket. */
@@ -35,7 +36,13 @@ struct rw_http_call {
 };
 
 /* Which setting guards a route; see access.c. */
-enum rw_http_guard { RW_HTTP_PUBLIC, RW_HTTP_SEARCH, RW_HTTP_INGEST, RW_HTTP_RPC };
+enum rw_http_guard {
+    RW_HTTP_PUBLIC,
+    RW_HTTP_SEARCH,
+    RW_HTTP_INGEST,
+    RW_HTTP_RPC,
+    RW_HTTP_METRICS /* public, unless there is an authorizer */
+};
 
 struct rw_http_route {
     const char *path; /* "*" stands for one segment, "**" for the rest; NULL ends a table */
@@ -70,6 +77,9 @@ int rw_http_status_of(int code);
 /* {"error": text, "message": text}: Grafana and OTLP clients read the second name. */
 void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* 429 with Retry-After; `quota` is the name of its key. */
+void rw_http_fail_for_quota(struct rw_http_call *call, int32_t wait_ms, const char *quota);
 
 /* ---- streams (answer.c) ---- */
 

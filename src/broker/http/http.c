@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "broker/connection/login.h"
 #include "broker/http/http_private.h"
+#include "broker/http/login.h"
 #include "broker/service.h"
 
 enum { BACKLOG = 512, FILES_SHARE = 16, CONNECTIONS_LEAST = 128, CONNECTIONS_MOST = 1024 };
@@ -36,6 +37,8 @@ static bool wants_input(const struct rw_http_conn *c)
 {
     if (c->phase == RW_HTTP_HANDLING)
         return c->call.cancel && c->in_at == c->in_n && !rw_http_stream_is_full(&c->call);
+    if (c->login && c->login->is_pending) /* a stranger's body takes no memory */
+        return false;
     return c->phase != RW_HTTP_FINISHING;
 }
 
@@ -47,12 +50,12 @@ static void watch(struct rw_http_conn *c)
 
 /* ---- the end of calls and connections ---- */
 
-static void report_if_idle(struct rw_http *h)
+void rw_http_report_if_idle(struct rw_http *h)
 {
     int left = h->closing
                    ? h->count
                    : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC];
-    if (left || !h->idle)
+    if (left || h->logins || !h->idle)
         return;
     void (*idle)(void *) = h->idle;
     h->idle = NULL;
@@ -67,6 +70,9 @@ static void clear_call(struct rw_http_conn *c)
     c->http->body_bytes -= c->body_counted;
     c->body_counted = 0;
     c->route = NULL;
+    rw_http_login_free(c->login);
+    c->login = NULL;
+    c->is_routed = false;
     rw_buf_deinit(&c->parse.body);
     rw_buf_deinit(&c->parse.long_query);
     c->parse.req.query = "";
@@ -83,13 +89,14 @@ static void free_conn(struct rw_http_conn *c)
     rw_buf_deinit(&c->out);
     rw_free(c);
     h->count--;
-    report_if_idle(h);
+    rw_http_report_if_idle(h);
 }
 
 static void cancel_call(struct rw_http_conn *c)
 {
     void (*cancel)(struct rw_http_call *) = c->call.cancel;
     c->call.cancel = c->call.drained = NULL;
+    c->call.why_canceled = c->login && c->login->status ? c->login->why : "the broker is stopping";
     if (cancel)
         cancel(&c->call);
 }
@@ -127,7 +134,7 @@ void rw_http_end_call(struct rw_http_conn *c)
     c->phase = RW_HTTP_FINISHING;
     within(c, c->framing == RW_HTTP_WHOLE ? ANSWER_US : STREAM_US);
     watch(c);
-    report_if_idle(c->http);
+    rw_http_report_if_idle(c->http);
 }
 
 /* ---- HTTP/2 ---- */
@@ -177,7 +184,25 @@ static void begin_call(struct rw_http_conn *c)
     c->call.body =
         rw_slice(c->parse.body.n ? c->parse.body.p : (const uint8_t *)"", c->parse.body.n);
     rw_timer_stop(loop_of(c->http), &c->deadline);
-    rw_http_route(c);
+    if (!c->login || !c->login->is_pending)
+        rw_http_route(c);
+}
+
+void rw_http_login_changed(void *conn)
+{
+    struct rw_http_conn *c = conn;
+    if (c->is_routed) {
+        cancel_call(c);
+    } else if (!c->sock) {
+        rw_http_end_call(c);
+    } else if (c->phase == RW_HTTP_HANDLING) {
+        rw_http_route(c);
+    } else if (c->login->status) {
+        c->parse.req.keep_alive = false; /* the rest of the body is not read */
+        begin_call(c);
+    } else {
+        watch(c);
+    }
 }
 
 /* Parses what has arrived, up to one request. */
@@ -395,7 +420,7 @@ void rw_http_drain(struct rw_http *h, void (*drained)(void *arg), void *arg)
         cancel_call(RW_CONTAINER(it, struct rw_http_conn, link));
     h->idle = drained;
     h->idle_arg = arg;
-    report_if_idle(h);
+    rw_http_report_if_idle(h);
 }
 
 void rw_http_close(struct rw_http *h, void (*closed)(void *arg), void *arg)
@@ -408,7 +433,7 @@ void rw_http_close(struct rw_http *h, void (*closed)(void *arg), void *arg)
     /* Those with a scrape under way are dropped too, and freed when it is back. */
     while (!rw_list_empty(&h->conns))
         drop(RW_CONTAINER(h->conns.next, struct rw_http_conn, link));
-    report_if_idle(h);
+    rw_http_report_if_idle(h);
 }
 
 void rw_http_free(struct rw_http *h)

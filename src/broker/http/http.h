@@ -12,12 +12,13 @@ struct rw_http;
 struct rw_http_access {
     const char *mode;  /* "off", "local" or "on" */
     const char *token; /* NULL or "": none is asked for */
+    const char *user;  /* whom it stands for; NULL: the anonymous one */
 };
 
 /* The settings for routes that read or write logs. */
 struct rw_http_policy {
     struct rw_http_access search, ingest, rpc;
-    bool rpc_is_read_only;
+    bool rpc_is_read_only, has_authorizer, are_metrics_open;
     const char *hosts; /* further names of the broker, with commas; may be NULL */
     size_t body_bytes_max;
 };

@@ -66,6 +66,16 @@ struct rw_http_refusal {
 /* An address or localhost, with or without a port: no name that a foreign web page can own. */
 bool rw_http_is_fixed_host(const char *host);
 bool rw_http_is_listed_host(const struct rw_http_policy *policy, const char *host);
+const struct rw_http_access *rw_http_access_of(const struct rw_http_policy *policy,
+                                               enum rw_http_guard guard);
+/* False also when none is set. */
+bool rw_http_has_token(const struct rw_http_access *access, const struct rw_http_request *r);
+/* What no login makes up for: the route is off, or not for this address or web page. */
+struct rw_http_refusal rw_http_check_place(const struct rw_http_policy *policy,
+                                           enum rw_http_guard guard,
+                                           const struct rw_http_request *r,
+                                           const struct rw_net_peer *peer);
+/* That, and the token or the host's name. */
 struct rw_http_refusal rw_http_check_access(const struct rw_http_policy *policy,
                                             enum rw_http_guard guard,
                                             const struct rw_http_request *r,
@@ -91,8 +101,10 @@ struct rw_http_conn {
     enum rw_http_framing framing;
     const struct rw_http_route *route; /* NULL: none fits */
     struct rw_str wildcard;
-    enum rw_http_guard counted; /* where in http->calls this one counts */
-    size_t body_counted;        /* its share of http->body_bytes */
+    struct rw_http_login *login; /* of a guarded route */
+    bool is_routed;              /* it has let the request in, and the handler has the call */
+    enum rw_http_guard counted;  /* where in http->calls this one counts */
+    size_t body_counted;         /* its share of http->body_bytes */
     struct rw_websocket_reader websocket;
     struct rw_buf out;
     size_t sent;
@@ -108,6 +120,7 @@ struct rw_http {
     struct rw_link conns;
     int count, count_max;
     int calls[RW_HTTP_RPC + 1]; /* that handlers have, by guard */
+    int logins;                 /* that are pending */
     size_t body_bytes;          /* of all requests */
     bool serving;               /* guarded routes are open */
     bool closing;
@@ -123,6 +136,9 @@ static inline struct rw_http_conn *rw_http_conn_of(struct rw_http_call *call)
     return (struct rw_http_conn *)(void *)call;
 }
 
+/* For c->login. */
+void rw_http_login_changed(void *conn);
+void rw_http_report_if_idle(struct rw_http *h);
 /* Something was added to c->out. */
 void rw_http_flush(struct rw_http_conn *c);
 /* The whole answer is in c->out. Frees a connection whose peer has left. */

@@ -1,5 +1,6 @@
 /*
- * The routes for monitoring, which are open to everybody who reaches the port.
+ * The routes for monitoring, which are open to everybody who reaches the port. With an authorizer
+ * the metrics are not: they name all topics and groups.
  *
  *   /livez    the event loop answers; says nothing about data or other brokers, so that a
  *             supervisor does not restart a broker that only waits for something
@@ -116,8 +117,8 @@ static void overview(struct rw_http_call *c)
 }
 
 const struct rw_http_route rw_http_monitoring_routes[] = {
-    {"/metrics", RW_HTTP_GET, RW_HTTP_PUBLIC, metrics},
-    {"/metrics/kafka", RW_HTTP_GET, RW_HTTP_PUBLIC, metrics_kafka},
+    {"/metrics", RW_HTTP_GET, RW_HTTP_METRICS, metrics},
+    {"/metrics/kafka", RW_HTTP_GET, RW_HTTP_METRICS, metrics_kafka},
     {"/livez", RW_HTTP_GET, RW_HTTP_PUBLIC, livez},
     {"/readyz", RW_HTTP_GET, RW_HTTP_PUBLIC, readyz},
     {"/healthz", RW_HTTP_GET, RW_HTTP_PUBLIC, healthz},

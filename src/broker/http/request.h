@@ -28,7 +28,7 @@ struct rw_http_request {
     char expect[32];
     char content_type[128];
     char content_encoding[32];
-    char authorization[1024];
+    char authorization[8192];
     char origin[272];
     char fetch_site[32];    /* Sec-Fetch-Site */
     char forwarded_for[64]; /* X-Forwarded-For, X-Real-IP and Forwarded */

@@ -1,6 +1,8 @@
 /* From a request to its handler: find the route, check who asks, check the method. */
 #include "base/assert.h"
+#include "broker/access/quota.h"
 #include "broker/http/http_private.h"
+#include "broker/http/login.h"
 #include "broker/service.h"
 
 static const struct rw_http_route *find_in(const struct rw_http_route *table,
@@ -65,28 +67,40 @@ const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_ht
     return NULL;
 }
 
+static bool is_guarded(const struct rw_http_conn *c)
+{
+    const struct rw_http_policy *policy = &c->http->args.policy;
+    if (c->route && c->route->guard == RW_HTTP_METRICS)
+        return policy->has_authorizer && !policy->are_metrics_open;
+    return c->route && c->route->guard != RW_HTTP_PUBLIC;
+}
+
+/* Metrics are served while the broker starts and stops, and however busy it is. */
 static struct rw_http_refusal check_guard(const struct rw_http_conn *c)
 {
     const struct rw_http *h = c->http;
-    struct rw_http_refusal refusal =
-        rw_http_check_access(&h->args.policy, c->route->guard, &c->parse.req, &c->call.peer);
-    if (refusal.status)
-        return refusal;
+    if (!c->login)
+        return (struct rw_http_refusal){503, "out of memory"};
+    if (c->login->status || c->route->guard == RW_HTTP_METRICS)
+        return (struct rw_http_refusal){c->login->status, c->login->why};
     if (!h->serving)
         return (struct rw_http_refusal){503, "the broker is starting or stopping"};
     if (!has_room(h, c->route->guard))
         return (struct rw_http_refusal){429, "too many requests at a time; try again"};
-    return refusal;
+    return (struct rw_http_refusal){0};
 }
 
 enum rw_http_body rw_http_admit(struct rw_http_parser *p)
 {
     struct rw_http_conn *c = RW_CONTAINER(p, struct rw_http_conn, parse);
     c->route = find_route(c);
-    if (c->route && c->route->guard == RW_HTTP_PUBLIC)
-        return RW_HTTP_BODY_DISCARD;
-    if (!c->route || check_guard(c).status)
+    if (!is_guarded(c))
+        return c->route ? RW_HTTP_BODY_DISCARD : RW_HTTP_BODY_SKIP;
+    c->login = rw_http_login_new(&c->call, c->route->guard, &p->req, rw_http_login_changed, c);
+    if (check_guard(c).status)
         return RW_HTTP_BODY_SKIP;
+    if (c->route->guard == RW_HTTP_METRICS)
+        return RW_HTTP_BODY_DISCARD;
     if (c->route->guard != RW_HTTP_SEARCH)
         p->body_max = c->http->args.policy.body_bytes_max;
     return RW_HTTP_BODY_KEEP;
@@ -116,23 +130,49 @@ static void list_methods(struct rw_http_call *call, unsigned methods)
                         asked ? "" : "method not allowed; see the Allow header\n");
 }
 
+/* What a whole guard demands of a user. False: the call has been refused. */
+static bool admit_user(struct rw_http_call *call, enum rw_http_guard guard)
+{
+    struct rw_shard *s = call->shard;
+    const struct rw_principal *who = &call->principal;
+    if (guard == RW_HTTP_METRICS &&
+        !rw_may(s, who, RW_OP_DESCRIBE, RW_ON_CLUSTER, RW_CLUSTER_NAME)) {
+        rw_http_fail(call, 403,
+                     "user %.100s may not describe the cluster; see also rollway.http.metrics.open",
+                     rw_principal_name(who));
+        return false;
+    }
+    const struct rw_limit time = rw_quota_of(s, who, RW_STR_NULL, RW_QUOTA_TIME);
+    const int32_t wait_ms =
+        guard == RW_HTTP_SEARCH && time.rate > 0 ? rw_quota_spend(s, time, 0) : 0;
+    if (wait_ms > 0)
+        rw_http_fail_for_quota(call, wait_ms, "request_percentage");
+    return wait_ms == 0;
+}
+
 /* Checks again: the broker may have begun to stop while the body came. */
 static void call_guarded(struct rw_http_conn *c)
 {
     struct rw_http_refusal refusal = check_guard(c);
+    if (!refusal.status && !c->parse.keeps_body && c->route->guard != RW_HTTP_METRICS)
+        refusal = (struct rw_http_refusal){503, "there was no room for the body; try again"};
     if (refusal.status) {
         rw_http_fail(&c->call, refusal.status, "%s", refusal.why);
         return;
     }
-    c->counted = c->route->guard;
-    c->http->calls[c->counted]++;
+    c->call.principal = c->login->who;
+    c->is_routed = true;
+    if (!admit_user(&c->call, c->route->guard))
+        return;
+    if (c->route->guard != RW_HTTP_METRICS)
+        c->http->calls[c->counted = c->route->guard]++;
     c->route->handle(&c->call);
 }
 
 void rw_http_route(struct rw_http_conn *c)
 {
     const struct rw_http_request *r = &c->parse.req;
-    bool guarded = c->route && c->route->guard != RW_HTTP_PUBLIC;
+    bool guarded = is_guarded(c);
     /* Without a Host (HTTP/1.0) it is a probe and no browser. */
     bool foreign = c->http->args.check_host && r->host[0] && !rw_http_is_fixed_host(r->host) &&
                    !rw_http_is_listed_host(&c->http->args.policy, r->host);

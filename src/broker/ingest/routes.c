@@ -101,6 +101,22 @@ static void answer_push(struct rw_ingest_write *w)
     rw_free(p);
 }
 
+/* False: the call has been refused. Bytes count as they were sent. */
+static bool may_push(struct rw_http_call *call, struct rw_str topic)
+{
+    struct rw_shard *s = call->shard;
+    struct rw_err err;
+    if (rw_ingest_check_rights(s, &call->principal, topic, &err)) {
+        rw_http_fail(call, 403, "%s", err.text);
+        return false;
+    }
+    const struct rw_limit limit = rw_quota_of(s, &call->principal, RW_STR_NULL, RW_QUOTA_PRODUCE);
+    const int32_t wait_ms = rw_quota_try(s, limit, (double)call->body.n);
+    if (wait_ms > 0)
+        rw_http_fail_for_quota(call, wait_ms, "producer_byte_rate");
+    return wait_ms == 0;
+}
+
 static void start_push(struct rw_http_call *call, struct format format)
 {
     const struct rw_broker_config *config = rw_config_broker(call->shard->broker->config);
@@ -115,8 +131,11 @@ static void start_push(struct rw_http_call *call, struct format format)
                      encoding);
         return;
     }
+    struct rw_str topic = rw_http_param(call, "topic");
+    if (topic.n < 0)
+        topic = rw_str(call->req->topic[0] ? call->req->topic : config->ingest_topic);
     struct rw_ingest_options options;
-    if (!rw_ingest_read_options(call, &options))
+    if (!rw_ingest_read_options(call, &options) || !may_push(call, topic))
         return;
     options.bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max;
     struct push *p = rw_alloc(sizeof(*p));
@@ -124,9 +143,6 @@ static void start_push(struct rw_http_call *call, struct format format)
         rw_http_fail(call, 503, "out of memory");
         return;
     }
-    struct rw_str topic = rw_http_param(call, "topic");
-    if (topic.n < 0)
-        topic = rw_str(call->req->topic[0] ? call->req->topic : config->ingest_topic);
     *p = (struct push){.call = call,
                        .format = format,
                        .encoding = encoding,

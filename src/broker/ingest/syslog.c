@@ -10,17 +10,19 @@
 #include "broker/ingest/ingest.h"
 #include "broker/connection/login.h"
 #include "broker/ingest/write.h"
+#include "broker/metrics/metrics.h"
 #include "ingest/formats.h"
 
-#define QUEUES      64 /* further partitions are not used */
-#define QUEUED_MAX  (8u << 20)
-#define UDP_BUFFER  (4 << 20)
-#define FILES_SHARE 16 /* connections may take this part of the file descriptors */
-#define READ_BYTES  65536
-#define LAST_READS  256 /* at a stop: enough for what the kernel holds of a connection */
-#define BACKLOG     128
-#define LINGER_US   20000 /* nobody waits for an answer, and larger batches compress better */
-#define RETRY_US    1000000
+#define QUEUES        64 /* further partitions are not used */
+#define QUEUED_MAX    (8u << 20)
+#define UDP_BUFFER    (4 << 20)
+#define FILES_SHARE   16 /* connections may take this part of the file descriptors */
+#define READ_BYTES    65536
+#define LAST_READS    256 /* at a stop: enough for what the kernel holds of a connection */
+#define BACKLOG       128
+#define LINGER_US     20000 /* nobody waits for an answer, and larger batches compress better */
+#define RETRY_US      1000000
+#define QUOTA_LOOK_US 200000
 
 struct queue {
     struct rw_syslog *syslog;
@@ -84,9 +86,38 @@ static struct queue *queue_of(struct rw_syslog *s, const char *address, size_t n
     return &s->queues[rw_hash(address, n) % (size_t)(partitions < QUEUES ? partitions : QUEUES)];
 }
 
-static void gather(void *arg, struct rw_str message, const struct rw_net_peer *from)
+static struct rw_principal syslog_user(const struct rw_syslog *s)
 {
-    struct rw_syslog *s = arg;
+    return (struct rw_principal){.name = rw_config_broker(s->shard->config)->access.syslog_user};
+}
+
+/* certified: the user of its certificate, if any. A sender cannot be told: the refusal is in the
+ * log. */
+static bool may_send(struct rw_syslog *s, const struct rw_net_peer *from, const char *certified)
+{
+    struct rw_principal who = syslog_user(s);
+    who.name = certified ? certified : who.name;
+    memcpy(who.ip, from->ip, sizeof(who.ip));
+    if (rw_ingest_check_rights(s->shard, &who, topic_name(s), NULL) == RW_OK)
+        return true;
+    rw_metric_add(s->shard->metrics, RW_METRIC_INGEST_REJECTED, 1);
+    return false;
+}
+
+/* Beyond the quota messages wait, until the queues are full and senders are held back. */
+static int64_t quota_wait_us(struct rw_syslog *s, size_t bytes)
+{
+    const struct rw_principal who = syslog_user(s);
+    const struct rw_limit limit = rw_quota_of(s->shard, &who, RW_STR_NULL, RW_QUOTA_PRODUCE);
+    if (s->closed || rw_quota_spend(s->shard, limit, 0) == 0) {
+        rw_quota_count(s->shard, limit, (double)bytes);
+        return 0;
+    }
+    return QUOTA_LOOK_US;
+}
+
+static void gather(struct rw_syslog *s, struct rw_str message, const struct rw_net_peer *from)
+{
     size_t address_n = (size_t)(strrchr(from->text, ':') - from->text);
     size_t size = 8 + address_n + (size_t)message.n;
     struct queue *q = queue_of(s, from->text, address_n);
@@ -105,10 +136,22 @@ static void gather(void *arg, struct rw_str message, const struct rw_net_peer *f
     apply_back_pressure(s);
 }
 
+static void gather_datagram(void *arg, struct rw_str message, const struct rw_net_peer *from)
+{
+    if (may_send(arg, from, NULL))
+        gather(arg, message, from);
+}
+
+static void gather_frame(const struct sender *c, struct rw_str message)
+{
+    if (may_send(c->syslog, &c->sock->peer, c->sock->user))
+        gather(c->syslog, message, &c->sock->peer);
+}
+
 static void close_sender(struct sender *c)
 {
     if (c->partial.n)
-        gather(c->syslog, rw_ingest_text(&c->partial), &c->sock->peer);
+        gather_frame(c, rw_ingest_text(&c->partial));
     c->syslog->n_senders--;
     rw_list_remove(&c->link);
     rw_sock_close(c->sock);
@@ -146,7 +189,7 @@ static int read_messages(struct sender *c)
         return RW_E_NOMEM;
     struct rw_str rest = rw_ingest_text(&c->partial), message;
     while (rw_syslog_take_frame(&c->framer, &rest, &message))
-        gather(s, message, &c->sock->peer);
+        gather_frame(c, message);
     if (rest.n == 0)
         rw_buf_deinit(&c->partial);
     else if ((size_t)rest.n < c->partial.n)
@@ -247,6 +290,11 @@ static void write_ended(struct rw_ingest_write *w)
 static void write_gathered(struct rw_timer *t)
 {
     struct queue *q = RW_CONTAINER(t, struct queue, timer);
+    const int64_t wait_us = q->writing.n ? 0 : quota_wait_us(q->syslog, q->gathered.n);
+    if (wait_us > 0) {
+        rw_timer_start_in(q->syslog->shard->loop, t, wait_us);
+        return;
+    }
     if (!q->writing.n) {
         q->writing = q->gathered;
         rw_buf_init(&q->gathered);
@@ -288,7 +336,7 @@ int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err)
         rc = rw_net_bind_datagrams(net, config->syslog.host, rw_listener_port(s->tcp), &s->udp,
                                    &why);
     if (rc == RW_OK && s->udp)
-        rc = rw_listener_receive(s->udp, zero->loop, gather, s);
+        rc = rw_listener_receive(s->udp, zero->loop, gather_datagram, s);
     if (rc == RW_OK)
         rc = rw_listener_open(s->tcp, zero->loop, BACKLOG, accept_sender, s);
     if (rc)

@@ -37,6 +37,22 @@ const char *rw_ingest_topic_problem(struct rw_str topic)
     return rw_topic_is_internal(topic) ? "only brokers write to it" : rw_topic_name_problem(topic);
 }
 
+int rw_ingest_check_rights(struct rw_shard *s, const struct rw_principal *who, struct rw_str topic,
+                           struct rw_err *ret_err)
+{
+    const char *missing = NULL;
+    if (!rw_access_is_checked(s))
+        return RW_OK;
+    if (!rw_may(s, who, RW_OP_WRITE, RW_ON_TOPIC, topic))
+        missing = "write to";
+    else if (!rw_meta_topic(&s->view->meta, topic) && !rw_may_create_topic(s, who, topic))
+        missing = "create";
+    return missing
+               ? rw_err_set(ret_err, RW_E_AUTH, "user %.100s may not %s topic '%.*s'",
+                            rw_principal_name(who), missing, topic.n > 250 ? 250 : topic.n, topic.p)
+               : RW_OK;
+}
+
 void rw_ingest_write_start(struct rw_ingest_write *w)
 {
     const char *problem = rw_ingest_topic_problem(w->topic);

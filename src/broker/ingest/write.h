@@ -1,7 +1,7 @@
 /* Writes log entries into one partition of a topic, as a producer with acks=all would. */
 #pragma once
 
-#include "broker/metadata/view.h"
+#include "broker/access/quota.h"
 #include "broker/route/append.h"
 #include "ingest/batches.h"
 
@@ -27,6 +27,10 @@ struct rw_ingest_write {
 
 /* Words that say why nothing can be written to a topic of this name; NULL: it can. */
 const char *rw_ingest_topic_problem(struct rw_str topic);
+/* For the door, before a write: Write on the topic, and the right to create it if it is missing.
+ * RW_E_AUTH. */
+RW_MUST int rw_ingest_check_rights(struct rw_shard *s, const struct rw_principal *who,
+                                   struct rw_str topic, struct rw_err *ret_err);
 void rw_ingest_write_start(struct rw_ingest_write *w);
 /* The broker stops: it is tried for a few seconds at most. */
 void rw_ingest_write_hurry(struct rw_ingest_write *w);

@@ -255,7 +255,7 @@ static void cancel_searches(struct rw_http_call *call)
     if (!l->search)
         return; /* it is being rendered, and ends by itself */
     rw_search_cancel(l->search);
-    rw_err_set(&l->v.err, RW_E_CANCELED, "the broker is stopping");
+    rw_err_set(&l->v.err, RW_E_CANCELED, "%s", call->why_canceled);
     send_answer(&l->job);
 }
 
@@ -274,8 +274,11 @@ static void search_ended(void *arg, const struct rw_err *err)
 
 void rw_loki_answer(struct rw_loki *l, void (*render)(struct rw_loki *l))
 {
-    const struct rw_search_args args = {
-        .arg = l, .rows = collect_rows, .groups = collect_groups, .done = search_ended};
+    const struct rw_search_args args = {.who = &l->call->principal,
+                                        .arg = l,
+                                        .rows = collect_rows,
+                                        .groups = collect_groups,
+                                        .done = search_ended};
     l->render = render;
     l->job = (struct rw_job){.work = render_answer, .done = rendering_ended};
     l->call->cancel = cancel_searches;

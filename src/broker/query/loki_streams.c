@@ -164,7 +164,7 @@ void rw_loki_tail(struct rw_http_call *call)
     if (!l || !rw_http_websocket_begin(call))
         return;
     const struct rw_search_args args = {
-        .follow = true, .arg = l, .rows = begin_frame, .done = end_tail};
+        .who = &call->principal, .follow = true, .arg = l, .rows = begin_frame, .done = end_tail};
     l->limit = 100;
     l->end_ns = FOREVER_NS;
     rw_param_count(call, "limit", RW_LOKI_LINES_MAX, &l->limit, &l->v.err);

@@ -44,6 +44,8 @@ static void add_topic(struct rw_http_call *call, struct rw_query *q, struct rw_f
                                     .text = name,
                                     .left = RW_EDGE_VALUE,
                                     .right = RW_EDGE_VALUE};
+    if (rw_search_check_topic(call->shard, &call->principal, name, err))
+        return;
     if (!rw_meta_topic(&call->shard->view->meta, name) && !rw_http_flag(call, "follow"))
         rw_err_set(err, RW_E_INVAL, "topic '%.*s' does not exist", name.n > 100 ? 100 : name.n,
                    name.p);
@@ -178,8 +180,12 @@ static void cancel_stream(struct rw_http_call *call)
     struct stream *s = call->state;
     rw_search_cancel(s->search);
     s->canceled = true;
-    if (!s->on_worker)
-        end_stream(s, &(struct rw_err){RW_E_CANCELED, "the broker is stopping"});
+    if (s->on_worker)
+        return;
+    struct rw_err err;
+    rw_err_set(&err, RW_E_CANCELED, "%s",
+               call->why_canceled ? call->why_canceled : "out of memory");
+    end_stream(s, &err);
 }
 
 static void resume_stream(struct rw_http_call *call)
@@ -263,7 +269,8 @@ static void start_stream(struct rw_http_call *call, struct stream *s, struct rw_
         .heartbeat.fire = send_heartbeat,
         .follow = rw_http_flag(call, "follow") && !call->req->head,
         .explain = rw_http_flag(call, "explain")};
-    const struct rw_search_args args = {.follow = s->follow,
+    const struct rw_search_args args = {.who = &call->principal,
+                                        .follow = s->follow,
                                         .position = rw_http_param(call, "position"),
                                         .no_cache = rw_http_flag(call, "no_cache"),
                                         .no_index = rw_http_flag(call, "no_index"),

@@ -130,6 +130,14 @@ static size_t name_tiered(const struct rw_meta *meta, struct rw_buf *names)
 
 /* ---- what is not served ---- */
 
+static bool has_sasl_listener(const struct rw_broker_config *config)
+{
+    for (size_t i = 0; i < config->n_listeners; i++)
+        if (config->listeners[i].security >= RW_SECURITY_SASL_PLAINTEXT)
+            return true;
+    return false;
+}
+
 /* What would be open to everybody, or missing, without a word. */
 static int check_unserved(const struct look *l)
 {
@@ -140,8 +148,10 @@ static int check_unserved(const struct look *l)
     rw_buf_init(&what);
     rw_buf_init(&tiered);
     size_t topics = name_tiered(&l->meta, &tiered);
-    if (u.acls)
-        rw_buf_printf(&what, "%zu ACLs are not enforced; ", u.acls);
+    if (u.acls && !config->access.has_authorizer)
+        rw_buf_printf(&what, "%zu ACLs are not enforced without authorizer.class.name; ", u.acls);
+    if (has_sasl_listener(config))
+        u.users = 0;
     if (u.users + u.tokens)
         rw_buf_printf(&what, "%zu passwords and tokens of users are not asked for; ",
                       u.users + u.tokens);

@@ -243,7 +243,8 @@ void rw_rpc_search(struct rw_rpc_call *call)
     call->state = s;
     call->ending = cancel_search;
     call->release = release_searching;
-    const struct rw_search_args args = {.follow = in->follow,
+    const struct rw_search_args args = {.who = &call->caller.who,
+                                        .follow = in->follow,
                                         .position =
                                             *in->position ? rw_str(in->position) : RW_STR_NULL,
                                         .arg = call,

@@ -80,6 +80,30 @@ static inline struct rw_search_engine *rw_search_engine_of(const struct rw_shard
 /* A search has been freed. */
 void rw_search_engine_left(struct rw_search_engine *e);
 
+/* ---- rights.c ---- */
+
+/* Who searches, and what they were given. */
+struct rw_reading {
+    struct rw_principal who; /* is_broker also where there is no authorizer */
+    char *name;
+    struct rw_map topics; /* their names */
+    uint64_t checked_at;  /* rw_access_changes() */
+    struct rw_limit time;
+    int64_t began_us;
+};
+
+/* RW_E_AUTH, RW_E_NOMEM; there is nothing to free then. */
+RW_MUST int rw_reading_begin(struct rw_reading *r, struct rw_shard *s,
+                             const struct rw_principal *who, const struct rw_query *q,
+                             struct rw_err *ret_err);
+void rw_reading_deinit(struct rw_reading *r);
+/* On the shard that has the run: whether the search may be given partitions of this topic. */
+bool rw_search_takes_topic(struct rw_search *search, const struct rw_shard *s, const char *topic);
+/* RW_E_AUTH: one that it was given may no longer be read. */
+RW_MUST int rw_reading_check(struct rw_reading *r, struct rw_shard *zero, struct rw_err *ret_err);
+/* The time until it ends or begins to follow counts against request_percentage, once. */
+void rw_reading_count_time(struct rw_reading *r, struct rw_shard *s);
+
 /* ---- search.c ---- */
 
 enum rw_search_scope {
@@ -97,6 +121,7 @@ struct rw_search {
     struct rw_link link;
     struct rw_shard *shard;
     struct rw_search_args args;
+    struct rw_reading reading;
     struct rw_run *run;
     bool has_rows;            /* not groups */
     struct rw_spread *spread; /* NULL: it reads logs itself */

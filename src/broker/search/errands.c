@@ -25,7 +25,8 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
                                        false};
     const bool is_opening = rw_partition_is_recovering(p);
     const bool is_empty = !rw_partition_log_error(p) && offered.start == offered.end;
-    if (!rw_partition_is_searchable(p) || is_empty || !rw_run_wants(search->run, &offered))
+    if (!rw_partition_is_searchable(p) || is_empty || !rw_run_wants(search->run, &offered) ||
+        !rw_search_takes_topic(search, p->shard, p->topic))
         return;
     search->met_recovery |= is_opening;
     if (!is_opening && (offered.named || rw_partition_holds_logs(p) != RW_LOGS_NO))

@@ -212,7 +212,8 @@ static int add_topic(const struct planning *p, const struct rw_meta_topic *t, st
     for (int32_t i = 0; i < t->n_partitions; i++) {
         struct rw_run_partition wanted = {rw_str(t->name), t->id, .index = i};
         if (!rw_run_wants(p->search->run, &wanted) ||
-            !rw_topic_may_be_searched(t->name, &config, wanted.named))
+            !rw_topic_may_be_searched(t->name, &config, wanted.named) ||
+            !rw_search_takes_topic(p->search, p->search->shard, t->name))
             continue;
         if (t->partitions[i].leader == RW_META_NO_LEADER)
             return rw_err_set(err, RW_E_OFFLINE,

@@ -6,6 +6,7 @@
 
 #include "base/human.h"
 #include "base/mem.h"
+#include "broker/access/access.h"
 #include "broker/metrics/metrics.h"
 #include "broker/search/engine.h"
 
@@ -55,7 +56,7 @@ static void end_if_due(struct rw_search *search)
                    : !search->has_begun
                        ? "logs are still being recovered"
                        : "add a time range (_time:1h), a topic, or a word that every match has");
-    else
+    else if (rw_reading_check(&search->reading, search->shard, &err) == RW_OK)
         return;
     rw_run_fail(search->run, &err);
 }
@@ -73,6 +74,8 @@ static void hand_out_rows(struct rw_search *search)
         rw_run_release_rows(search->run);
     search->active_us = 0;
     search->is_following = search->args.follow;
+    if (search->is_following)
+        rw_reading_count_time(&search->reading, search->shard);
     rw_search_wake(search);
     admit_waiting(rw_search_engine_of(search->shard));
 }
@@ -80,6 +83,7 @@ static void hand_out_rows(struct rw_search *search)
 static void report_end(struct rw_search *search)
 {
     size_t n;
+    rw_reading_count_time(&search->reading, search->shard);
     const struct rw_search_group *groups = rw_run_groups(search->run, &n);
     if (groups && !search->is_silent && !search->groups_are_out)
         search->args.groups(search->args.arg, groups, n);
@@ -102,6 +106,7 @@ static void free_search(struct rw_search *search)
     rw_list_remove(&search->link);
     rw_run_free(search->run);
     rw_spread_free(search->spread);
+    rw_reading_deinit(&search->reading);
     rw_free(search->listed);
     rw_free(search);
     admit_waiting(rw_search_engine_of(s));
@@ -112,7 +117,7 @@ static void free_search(struct rw_search *search)
 static void gather_if_due(struct rw_search *search)
 {
     const struct rw_search_engine *e = rw_search_engine_of(search->shard);
-    uint64_t changes = 0;
+    uint64_t changes = rw_access_changes(search->shard); /* a right may bring more partitions */
     if (search->spread || !search->may_gather || !search->is_admitted ||
         (search->has_begun && !rw_run_is_waiting(search->run)))
         return;
@@ -226,7 +231,11 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
                                  .spread = spread,
                                  .tick.fire = search_ticked,
                                  .may_gather = true};
-    if ((rc = rw_run_new(take_query, &run_args, &search->run, ret_err)) != RW_OK) {
+    rc = rw_reading_begin(&search->reading, s, args->who, take_query, ret_err);
+    if (rc)
+        rw_query_free(take_query);
+    if (rc || (rc = rw_run_new(take_query, &run_args, &search->run, ret_err)) != RW_OK) {
+        rw_reading_deinit(&search->reading);
         rw_spread_free(spread);
         rw_free(search);
         return rc;

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "auth/principal.h"
 #include "broker/shard.h"
 #include "search/query.h"
 #include "search/result.h"
@@ -12,6 +13,7 @@
 struct rw_search;
 
 struct rw_search_args {
+    const struct rw_principal *who; /* only what they may read is searched; copied */
     /*
      * Rows only. Hands out the newest `limit` rows (none without a limit), oldest first, and then
      * whatever arrives, in the order of each partition, until it is cancelled.
@@ -38,11 +40,15 @@ struct rw_search_args {
 /*
  * Takes the query, also when it fails. A stage must live as long as the query: put it into its
  * arena. RW_E_INVAL: a bad regular expression, comparison or position. RW_E_AGAIN: the broker is
- * not ready, or has too many searches. RW_E_NOMEM.
+ * not ready, or has too many searches. RW_E_AUTH: it names a topic that may not be read.
+ * RW_E_NOMEM.
  */
 RW_MUST int rw_search_start(struct rw_shard *s, struct rw_query *take_query,
                             const struct rw_search_args *args, struct rw_search **ret_search,
                             struct rw_err *ret_err);
+/* For a topic that is named apart from the query, before "does it exist". RW_E_AUTH. */
+int rw_search_check_topic(struct rw_shard *s, const struct rw_principal *who, struct rw_str topic,
+                          struct rw_err *ret_err);
 /*
  * Inside rows() or groups(): calls work(arg) on a search thread and after it then(arg) here, even
  * if the search is cancelled meanwhile. No other callback comes in between. The query and the

@@ -199,7 +199,10 @@ static bool list_partitions(const struct rw_search_share_request *in, struct rw_
 
 static int start_search(struct session *x, const struct rw_search_share_request *in)
 {
-    const struct rw_search_args args = {.follow = in->follow,
+    static const struct rw_principal broker = {.is_broker =
+                                                   true}; /* the asker has chosen by right */
+    const struct rw_search_args args = {.who = &broker,
+                                        .follow = in->follow,
                                         .position = rw_text_of(in->position),
                                         .no_cache = in->no_cache,
                                         .no_index = in->no_index,

@@ -38,11 +38,12 @@ void rw_spread_free(struct rw_spread *x)
     rw_free(x);
 }
 
-/* Changes when a partition comes, goes or gets another leader, and when a topic's settings do. */
+/* Changes when a partition comes, goes or gets another leader, and when a topic's settings or
+ * rights do. */
 static uint64_t leadership_of(const struct rw_meta *meta)
 {
     const struct rw_meta_topic *t;
-    uint64_t sum = 0;
+    uint64_t sum = meta->security_changes;
     for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));) {
         uint64_t hash = rw_hash(t->id.b, sizeof(t->id.b));
         for (int32_t i = 0; i < t->n_partitions; i++)

@@ -1,0 +1,157 @@
+/* See login.h. A check of credentials cannot be canceled, so a login may outlive its request. */
+#include "broker/http/login.h"
+
+#include "base/mem.h"
+#include "broker/access/access.h"
+#include "broker/http/http_private.h"
+#include "meta/security.h"
+
+#define REVIEW_US 250000
+#define LOG_IN    "log in: send a user and password, or a bearer token"
+
+static void refuse_login(struct rw_http_login *l, int status, const char *why)
+{
+    l->status = status;
+    l->why = why;
+}
+
+/* ---- while it lasts ---- */
+
+static uint64_t mark_of_passwords(const struct rw_shard *s, const char *user)
+{
+    const struct rw_meta *image = rw_access_image(s);
+    uint64_t mark = 0;
+    for (int m = RW_META_SCRAM_SHA_256; image && m <= RW_META_SCRAM_SHA_512; m++) {
+        const struct rw_meta_scram *scram = rw_meta_scram(image, rw_str(user), (int8_t)m);
+        mark += scram ? rw_hash(scram->stored_key.p, scram->stored_key.n) : 0;
+    }
+    return mark;
+}
+
+static void review_login(struct rw_timer *t)
+{
+    struct rw_http_login *l = RW_CONTAINER(t, struct rw_http_login, review);
+    const struct rw_shard *s = l->credentials.shard;
+    if (rw_shard_wall_ms(s) >= l->credentials.ends_ms)
+        refuse_login(l, 401, "the token has expired: log in again");
+    else if (l->passwords && l->passwords != mark_of_passwords(s, l->who.name))
+        refuse_login(l, 401, "the user's password was changed or deleted: log in again");
+    if (l->status)
+        l->changed(l->arg);
+    else
+        rw_timer_start_in(s->loop, t, REVIEW_US);
+}
+
+/* ---- passwords and tokens ---- */
+
+static void take_verdict(struct rw_http_login *l)
+{
+    const struct rw_credentials *c = &l->credentials;
+    if (c->code == RW_E_AUTH) {
+        refuse_login(l, 401, "the user, password or token is wrong");
+    } else if (c->code) {
+        refuse_login(l, 503, "the login cannot be checked now; try again");
+    } else {
+        l->who.name = c->user;
+        l->passwords = c->ends_ms == INT64_MAX ? mark_of_passwords(c->shard, c->user) : 0;
+        rw_timer_start_in(c->shard->loop, &l->review, REVIEW_US);
+    }
+}
+
+static void credentials_checked(struct rw_credentials *c)
+{
+    struct rw_http_login *l = RW_CONTAINER(c, struct rw_http_login, credentials);
+    struct rw_http *h = l->http;
+    l->is_pending = false;
+    if (l->changed) {
+        take_verdict(l);
+        l->changed(l->arg);
+    } else {
+        rw_http_login_free(l);
+    }
+    h->logins--;
+    rw_http_report_if_idle(h);
+}
+
+static void check_header(struct rw_http_login *l, const char *authorization)
+{
+    l->is_pending = !rw_credentials_check_header(&l->credentials, rw_str(authorization));
+    l->http->logins += l->is_pending;
+    if (!l->is_pending)
+        take_verdict(l);
+}
+
+/* ---- who it is ---- */
+
+/* Where nobody could do anything without a login, a browser must ask for one at once. */
+static bool is_of_use_to_nobody(const struct rw_http_login *l, enum rw_http_guard guard)
+{
+    const struct rw_shard *s = l->credentials.shard;
+    if (guard == RW_HTTP_SEARCH || guard == RW_HTTP_INGEST)
+        return !rw_may_on_any(s, &l->who, guard == RW_HTTP_SEARCH ? RW_OP_READ : RW_OP_WRITE,
+                              RW_ON_TOPIC);
+    return !rw_may_on_any(s, &l->who, RW_OP_DESCRIBE, RW_ON_TOPIC) &&
+           !rw_may_on_any(s, &l->who, RW_OP_DESCRIBE, RW_ON_CLUSTER);
+}
+
+static void identify(struct rw_http_login *l, enum rw_http_guard guard,
+                     const struct rw_http_request *r, const struct rw_sock *sock)
+{
+    const struct rw_http_policy *policy = &l->http->args.policy;
+    const struct rw_net_peer *peer = &l->credentials.peer;
+    const bool is_guarded = guard != RW_HTTP_METRICS; /* by settings of its own */
+    struct rw_http_refusal refusal = {0};
+    if (is_guarded)
+        refusal = policy->has_authorizer ? rw_http_check_place(policy, guard, r, peer)
+                                         : rw_http_check_access(policy, guard, r, peer);
+    if (refusal.status) {
+        refuse_login(l, refusal.status, refusal.why);
+    } else if (is_guarded && rw_http_has_token(rw_http_access_of(policy, guard), r)) {
+        l->who.name = rw_http_access_of(policy, guard)->user;
+    } else if (!policy->has_authorizer) {
+        return;
+    } else if (r->authorization[0]) {
+        check_header(l, r->authorization);
+    } else if (sock && sock->user) {
+        if (!(l->who.name = rw_arena_cstr(&l->credentials.arena, rw_str(sock->user))))
+            refuse_login(l, 503, "out of memory");
+    } else if ((is_guarded && rw_http_check_access(policy, guard, r, peer).status) ||
+               is_of_use_to_nobody(l, guard)) {
+        refuse_login(l, 401, LOG_IN);
+    }
+}
+
+struct rw_http_login *rw_http_login_new(struct rw_http_call *call, enum rw_http_guard guard,
+                                        const struct rw_http_request *r, void (*changed)(void *arg),
+                                        void *arg)
+{
+    const struct rw_http_conn *c = rw_http_conn_of(call);
+    struct rw_http_login *l = rw_alloc(sizeof(*l));
+    if (!l)
+        return NULL;
+    *l = (struct rw_http_login){
+        .http = c->http,
+        .changed = changed,
+        .arg = arg,
+        .credentials = {.shard = call->shard,
+                        .gate = rw_gate_of(call->shard->broker, RW_GATE_HTTP),
+                        .peer = call->peer,
+                        .done = credentials_checked},
+        .review.fire = review_login};
+    memcpy(l->who.ip, call->peer.ip, sizeof(l->who.ip));
+    if (guard != RW_HTTP_PUBLIC)
+        identify(l, guard, r, c->sock);
+    return l;
+}
+
+void rw_http_login_free(struct rw_http_login *l)
+{
+    if (!l)
+        return;
+    l->changed = NULL;
+    if (l->is_pending)
+        return;
+    rw_timer_stop(l->credentials.shard->loop, &l->review);
+    rw_credentials_deinit(&l->credentials);
+    rw_free(l);
+}

@@ -1,0 +1,33 @@
+/*
+ * Who sends a request, of HTTP/1 or HTTP/2, and whether the guard of its route lets them in. With
+ * an authorizer that is the user of the guard's token, of Basic or Bearer, of the client's
+ * certificate, or else the anonymous one. Without one only tokens count. What they may do is the
+ * handler's question.
+ */
+#pragma once
+
+#include "broker/connection/credentials.h"
+#include "broker/http/handler.h"
+
+struct rw_http_login {
+    bool is_pending; /* a password is being hashed, or a refusal delayed: changed() follows */
+    int status;      /* 0: they are in. Else 401, 403 or 503 */
+    const char *why;
+    struct rw_principal who; /* its name lives as long as this does */
+
+    /* login.c's. */
+    struct rw_http *http;
+    void (*changed)(void *arg); /* NULL: nobody is interested any more */
+    void *arg;
+    struct rw_credentials credentials;
+    struct rw_timer review;
+    uint64_t passwords; /* a mark of the user's at the login */
+};
+
+/* changed(arg) is called later, never from inside: when it is no longer pending, and again with the
+ * status 401 when the token ends or the user's password is changed or deleted. NULL: no memory. */
+struct rw_http_login *rw_http_login_new(struct rw_http_call *call, enum rw_http_guard guard,
+                                        const struct rw_http_request *r, void (*changed)(void *arg),
+                                        void *arg);
+/* At any time, also inside changed(). l may be NULL. */
+void rw_http_login_free(struct rw_http_login *l);

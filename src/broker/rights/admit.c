@@ -1,0 +1,51 @@
+/* Between the pipeline and a handler: rights, then quotas; and the last word on the answer. */
+#include "broker/metrics/metrics.h"
+#include "broker/rights/admission.h"
+
+struct rw_admission *rw_admission_of(struct rw_request *req)
+{
+    if (!req->admission)
+        req->admission = rw_arena_zalloc(&req->arena, sizeof(*req->admission));
+    req->close_after |= !req->admission;
+    req->review = rw_rights_finish;
+    return req->admission;
+}
+
+bool rw_rights_check(struct rw_request *req, rw_rights *needs)
+{
+    if (!rw_access_is_checked(req->shard) || req->principal->is_broker)
+        return true;
+    return needs(req) && !req->close_after;
+}
+
+void rw_api_admit(struct rw_request *req, const struct rw_handler_row *row)
+{
+    if (!rw_rights_check(req, row->needs)) {
+        rw_rights_finish(req);
+        if (row->counts_errors)
+            rw_metric_errors(req->shard->metrics, req->api, req->header.api_version, req->out);
+        rw_request_done(req);
+    } else if (rw_quota_is_any_set(req->shard)) {
+        rw_quotas_admit(req, row);
+    } else {
+        row->handle(req);
+    }
+}
+
+void rw_rights_finish(struct rw_request *req)
+{
+    const struct rw_admission *a = req->admission;
+    if (a && a->review && !req->close_after)
+        a->review(req);
+    for (const struct rw_sifted *s = a ? a->sifted : NULL; s && !req->close_after; s = s->next) {
+        void *rows = rw_rows_extend(req, s->answer, s->n);
+        if (rows)
+            memcpy(rows, s->rows, (size_t)s->n * rw_type_size(s->answer.field));
+        /* With acks=0, the end of the connection is the only way to say so. */
+        req->close_after |= req->no_response;
+    }
+    if (a && !req->close_after)
+        rw_quotas_finish(req);
+    req->admission = NULL;
+    req->review = NULL;
+}

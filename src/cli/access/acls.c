@@ -1,0 +1,118 @@
+/* From options to ACLs, and the ACLs of a cluster. */
+#include "cli/access/acls.h"
+
+#include "auth/principal.h"
+#include "base/assert.h"
+#include "wire/error.h"
+
+static struct rw_acl resource_named(int8_t resource, struct rw_str name, bool has_patterns)
+{
+    const bool is_prefix = has_patterns && name.n > 1 && name.p[name.n - 1] == '*';
+    return (struct rw_acl){.resource = resource,
+                           .pattern = is_prefix ? RW_ACL_PREFIXED : RW_ACL_LITERAL,
+                           .name = {name.p, name.n - is_prefix}};
+}
+
+int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
+                         struct rw_acl **ret_resources, int *ret_n)
+{
+    static const int8_t kinds[] = {RW_ON_TOPIC, RW_ON_GROUP, RW_ON_TRANSACTIONAL_ID};
+    size_t room = 1;
+    int n = 0;
+    for (size_t k = 0; k < RW_COUNT(kinds); k++)
+        room += (size_t)rw_cli_list_count(cli, rw_acl_resource_name(kinds[k]));
+    struct rw_acl *all = rw_arena_array(arena, room, sizeof(*all));
+    if (!all)
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory");
+    for (size_t k = 0; k < RW_COUNT(kinds); k++) {
+        const char *option = rw_acl_resource_name(kinds[k]);
+        for (int i = 0; i < rw_cli_list_count(cli, option); i++) {
+            all[n] = resource_named(kinds[k], rw_str(rw_cli_list(cli, option, i)), has_patterns);
+            if (all[n++].name.n == 0)
+                return rw_cli_usage(cli, "--%s needs a name; '*' stands for all", option);
+        }
+    }
+    if (rw_cli_has(cli, "cluster"))
+        all[n++] = resource_named(RW_ON_CLUSTER, RW_CLUSTER_NAME, false);
+    *ret_resources = all;
+    *ret_n = n;
+    return RW_EXIT_OK;
+}
+
+struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user)
+{
+    const bool has_type = strncmp(user, RW_USER_PREFIX, strlen(RW_USER_PREFIX)) == 0;
+    return rw_str(has_type ? user : rw_arena_printf(arena, RW_USER_PREFIX "%s", user));
+}
+
+int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation)
+{
+    const int operation = rw_acl_operation_named(name);
+    if (!operation)
+        return rw_cli_usage(cli,
+                            "'%s' is no operation: there are read, write, create, delete, alter, "
+                            "describe, describe-configs, alter-configs, cluster-action, "
+                            "idempotent-write and all",
+                            name);
+    *ret_operation = (int8_t)operation;
+    return RW_EXIT_OK;
+}
+
+static int add_described(struct rw_acls *set, const struct rw_describe_acls_response_resource *r)
+{
+    int rc = RW_OK;
+    for (int32_t i = 0; rc == RW_OK && i < r->n_acls; i++) {
+        const struct rw_describe_acls_response_acl *a = &r->acls[i];
+        const struct rw_acl acl = {
+            r->resource_type, r->pattern_type, a->operation, a->permission_type,
+            r->resource_name, a->principal,    a->host};
+        struct rw_uuid id = {0}; /* the answer has none */
+        memcpy(id.b, &set->by_id.n, sizeof(set->by_id.n));
+        if (!rw_acls_has(set, &acl))
+            rc = rw_acls_add(set, id, &acl);
+    }
+    return rc;
+}
+
+int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
+                      const struct rw_acl *filter, struct rw_acls *set)
+{
+    const struct rw_describe_acls_request request = {.resource_type_filter = filter->resource,
+                                                     .resource_name_filter = filter->name,
+                                                     .pattern_type_filter = filter->pattern,
+                                                     .principal_filter = filter->principal,
+                                                     .host_filter = filter->host,
+                                                     .operation = filter->operation,
+                                                     .permission_type = filter->permission};
+    void *response;
+    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_DESCRIBE_ACLS, INT16_MAX,
+                                      &request, arena, &response);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const struct rw_describe_acls_response *m = response;
+    if (m->error_code)
+        return rw_cli_client_fail_kafka(client, m->error_code, m->error_message, "the ACLs");
+    for (int32_t i = 0; i < m->n_resources; i++)
+        if (add_described(set, &m->resources[i]))
+            return rw_cli_client_fail(client, rw_client_no_memory(&client->err));
+    return RW_EXIT_OK;
+}
+
+void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl)
+{
+    struct rw_acl_hosts hosts;
+    const bool is_every = acl->pattern == RW_ACL_LITERAL && rw_str_is(acl->name, "*");
+    const char *why = NULL;
+    if (!is_every && acl->name.n > 0 && memchr(acl->name.p, '*', (size_t)acl->name.n))
+        why = "the * in its name stands for nothing but itself";
+    else if (!rw_acl_hosts(acl->host, &hosts))
+        why = "its host is no address, and names are not looked up";
+    else if (acl->principal.n < 5 || memcmp(acl->principal.p, RW_USER_PREFIX, 5) != 0)
+        why = "only principals that begin with " RW_USER_PREFIX " log in";
+    if (!why)
+        return;
+    struct rw_buf text = {0};
+    rw_acl_print(acl, &text);
+    rw_cli_note(cli, "warning: '%s' may not do what was meant: %s", rw_buf_cstr(&text), why);
+    rw_buf_deinit(&text);
+}

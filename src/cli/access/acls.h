@@ -1,0 +1,31 @@
+/* What the commands for ACLs share. The functions return an exit code, after telling what failed.
+ */
+#pragma once
+
+#include "auth/acls.h"
+#include "cli/connect.h"
+
+#define RW_ACL_TIMEOUT_MS 30000
+
+/* clang-format off */
+#define RW_ACL_RESOURCE_OPTIONS                                                                    \
+    {"topic", 't', RW_OPT_LIST, "NAME", "a topic; 'shop.*' is a prefix, '*' every one", "topic"},  \
+    {"group", 'g', RW_OPT_LIST, "NAME", "a consumer group or share group, likewise", "group"},     \
+    {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id, likewise", NULL},            \
+    {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL}
+/* clang-format on */
+
+/* The resources that the options name, as ACLs with nothing else set; in the arena. With
+ * `has_patterns`, a '*' at the end of a name makes it a prefix. */
+int rw_cli_acl_resources(struct rw_cli *cli, struct rw_arena *arena, bool has_patterns,
+                         struct rw_acl **ret_resources, int *ret_n);
+/* "User:ann" for "ann". Null: no memory. */
+struct rw_str rw_cli_acl_principal(struct rw_arena *arena, const char *user);
+/* The operation of that name; else a usage error. */
+int rw_cli_acl_operation(struct rw_cli *cli, const char *name, int8_t *ret_operation);
+
+/* Adds the cluster's ACLs that pass the filter to `set`. */
+int rw_cli_acls_fetch(struct rw_cli_client *client, struct rw_arena *arena,
+                      const struct rw_acl *filter, struct rw_acls *set);
+/* Says on stderr why an ACL is unlikely to do what was meant, if so. */
+void rw_cli_acl_warn(struct rw_cli *cli, const struct rw_acl *acl);

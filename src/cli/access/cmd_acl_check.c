@@ -1,0 +1,168 @@
+/* rollway acl check: the broker's decision, made here from its ACLs and settings, with the reason.
+ */
+#include "cli/commands.h"
+
+#include "auth/rights.h"
+#include "base/json.h"
+#include "cli/access/acls.h"
+#include "cli/admin/describe_configs.h"
+#include "wire/error.h"
+
+struct question {
+    struct rw_principal who;
+    int8_t operation;
+    struct rw_acl *about;
+};
+
+static int read_question(struct rw_cli *cli, struct rw_arena *arena, struct question *q)
+{
+    const char *host = rw_cli_string(cli, "host", NULL);
+    const struct rw_str principal = rw_cli_acl_principal(arena, rw_cli_operand(cli, 0));
+    struct rw_acl_hosts hosts;
+    int n = 0, code = rw_cli_acl_resources(cli, arena, false, &q->about, &n);
+    if (!code)
+        code = rw_cli_acl_operation(cli, rw_cli_operand(cli, 1), &q->operation);
+    if (code)
+        return code;
+    if (principal.n < 0)
+        return rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory");
+    if (n != 1)
+        return rw_cli_usage(cli,
+                            "name one thing: --topic, --group, --transactional-id or --cluster");
+    if (q->operation == RW_OP_ALL)
+        return rw_cli_usage(cli, "ask for one operation: no request needs 'all'");
+    if (host && (!rw_acl_hosts(rw_str(host), &hosts) || memcmp(hosts.first, hosts.last, 16) != 0))
+        return rw_cli_usage(cli, "--host takes one address");
+    if (host)
+        memcpy(q->who.ip, hosts.first, sizeof(q->who.ip));
+    q->who.name = principal.p + strlen(RW_USER_PREFIX);
+    return RW_EXIT_OK;
+}
+
+/* Those of one broker; all should have the same. */
+static int fetch_settings(struct rw_cli_client *client, struct rw_arena *arena,
+                          struct rw_rules *rules)
+{
+    int rc = rw_cluster_refresh(client->cluster, NULL, 0, false, &client->err);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const int32_t node = client->cluster->n_nodes > 0 ? client->cluster->nodes[0].id : 0;
+    char id[16];
+    void *response;
+    (void)snprintf(id, sizeof(id), "%d", node);
+    struct rw_describe_configs_request_resource broker = {.resource_type = RW_RESOURCE_BROKER,
+                                                          .resource_name = rw_str(id),
+                                                          .n_configuration_keys = -1};
+    const struct rw_describe_configs_request request = {.n_resources = 1, .resources = &broker};
+    rc = rw_cli_client_call(client, node, RW_API_DESCRIBE_CONFIGS, INT16_MAX, &request, arena,
+                            &response);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const struct rw_describe_configs_response *m = response;
+    for (const struct rw_describe_configs_response_resource *r = m->results;
+         r < m->results + m->n_results; r++) {
+        if (r->error_code)
+            return rw_cli_client_fail_kafka(client, r->error_code, r->error_message,
+                                            "the broker's settings");
+        for (int32_t i = 0; i < r->n_configs; i++) {
+            const struct rw_describe_configs_response_config *c = &r->configs[i];
+            if (rw_str_is(c->name, "allow.everyone.if.no.acl.found"))
+                rules->is_open_without_acl = rw_str_is(c->value, "true");
+            if (rw_str_is(c->name, "super.users") && c->is_sensitive)
+                rw_cli_note(client->cli,
+                            "warning: this broker does not show super.users and "
+                            "allow.everyone.if.no.acl.found: the answer goes by the ACLs alone");
+            if (rw_str_is(c->name, "super.users") && c->value.n >= 0 &&
+                !(rules->super_users = rw_arena_cstr(arena, c->value)))
+                return rw_cli_client_fail(client, rw_client_no_memory(&client->err));
+        }
+    }
+    return RW_EXIT_OK;
+}
+
+static bool depends_on_address(const struct rw_acls *set, const struct question *q)
+{
+    const struct rw_acl_entry *e;
+    for (size_t at = 0; (e = rw_map_next(&set->by_id, &at));) {
+        const struct rw_str p = e->acl.principal;
+        const struct rw_str user = p.n >= 5 ? (struct rw_str){p.p + 5, p.n - 5} : p;
+        if (!rw_str_is(e->acl.host, "*") && (rw_str_is(user, "*") || rw_str_is(user, q->who.name)))
+            return true;
+    }
+    return false;
+}
+
+static int tell_verdict(struct rw_cli *cli, const struct rw_rules *rules, const struct question *q)
+{
+    const struct rw_verdict v =
+        rw_rights_decide(rules, &q->who, (enum rw_acl_operation)q->operation,
+                         (enum rw_acl_resource)q->about->resource, q->about->name);
+    struct rw_buf why = {0};
+    struct rw_json j;
+    rw_verdict_print(&v, &why);
+    if (rw_cli_json(cli)) {
+        rw_json_init(&j, rw_cli_out(cli), 2);
+        rw_json_object(&j, NULL);
+        rw_json_bool(&j, "allowed", v.is_allowed);
+        rw_json_cstr(&j, "why", rw_buf_cstr(&why));
+        rw_json_end(&j);
+        rw_buf_add_u8(rw_cli_out(cli), '\n');
+    } else if (!rw_cli_quiet(cli)) {
+        rw_buf_printf(rw_cli_out(cli), "%s, because %s\n", v.is_allowed ? "allowed" : "denied",
+                      rw_buf_cstr(&why));
+    }
+    if (!rw_cli_has(cli, "host") && v.reason != RW_REASON_SUPER_USER &&
+        depends_on_address(rules->acls, q))
+        rw_cli_note(cli, "ACLs for single addresses were left aside: name one with --host");
+    rw_buf_deinit(&why);
+    return v.is_allowed ? RW_EXIT_OK : RW_EXIT_FAILED;
+}
+
+static int check_right(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    struct question q = {0};
+    struct rw_acls set = {0};
+    struct rw_rules rules = {.acls = &set};
+    struct rw_acl filter = RW_ACL_FILTER_ALL;
+    int code = read_question(cli, arena, &q);
+    if (code || !q.about || !q.who.name)
+        return code;
+    filter.resource = q.about->resource;
+    filter.pattern = RW_ACL_MATCH;
+    filter.name = q.about->name;
+    code = rw_cli_acls_fetch(client, arena, &filter, &set);
+    if (!code)
+        code = fetch_settings(client, arena, &rules);
+    if (!code)
+        code = tell_verdict(cli, &rules, &q);
+    rw_acls_deinit(&set);
+    return code;
+}
+
+static int run_check(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, RW_ACL_TIMEOUT_MS, check_right);
+}
+
+static const struct rw_option options[] = {
+    {"topic", 't', RW_OPT_LIST, "NAME", "a topic", "topic"},
+    {"group", 'g', RW_OPT_LIST, "NAME", "a consumer group or share group", "group"},
+    {"transactional-id", 0, RW_OPT_LIST, "NAME", "a transactional id", NULL},
+    {"cluster", 0, RW_OPT_FLAG, NULL, "the cluster itself", NULL},
+    {"host", 0, RW_OPT_STRING, "ADDRESS", "from which the user connects", NULL},
+    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
+
+const struct rw_command rw_cmd_acl_check = {
+    .name = "acl check",
+    .operands = "USER OPERATION",
+    .operands_min = 2,
+    .operands_max = 2,
+    .summary = "may this user do that, and why",
+    .text = "Exits with 0 if it is allowed and with 1 if not. Who asks must be allowed to describe "
+            "the cluster and its settings.",
+    .options = options,
+    .examples = (const struct rw_example[]){{"rollway acl check billing read --topic orders",
+                                             "names the ACL that decides"},
+                                            {NULL, NULL}},
+    .run = run_check,
+};

@@ -1,0 +1,236 @@
+/* rollway quota list, set and remove. Operands say whose (user=ann) and what
+ * (producer_byte_rate=1MB). */
+#include "cli/commands.h"
+
+#include <stdlib.h>
+#include "auth/quotas.h"
+#include "base/units.h"
+#include "cli/admin/results.h"
+#include "cli/table.h"
+#include "wire/error.h"
+
+#define TIMEOUT_MS  30000
+#define THE_DEFAULT "*"
+
+/* ---- set, remove ---- */
+
+struct change {
+    struct rw_alter_client_quotas_request_entry entry;
+    struct rw_alter_client_quotas_request_entity parts[RW_QUOTA_PARTS];
+    struct rw_alter_client_quotas_request_op ops[RW_QUOTA_KEYS];
+    unsigned named; /* bits: the parts, then the keys */
+    bool removes, is_of_ip;
+    struct rw_buf whose;
+};
+
+static bool read_value(int key, const char *text, double *ret_value)
+{
+    int64_t bytes;
+    char *end;
+    if ((key == RW_QUOTA_PRODUCE || key == RW_QUOTA_FETCH) &&
+        rw_units_parse_bytes(rw_str(text), &bytes)) {
+        *ret_value = (double)bytes;
+        return bytes > 0;
+    }
+    *ret_value = strtod(text, &end);
+    return !*end && *ret_value > 0;
+}
+
+static int read_operand(struct rw_cli *cli, const char *text, struct change *c)
+{
+    const struct rw_str name = {text, (int32_t)strcspn(text, "=")};
+    const char *value = text[name.n] ? text + name.n + 1 : NULL;
+    const int part = rw_quota_part_named(name), key = rw_quota_key_named(name);
+    if (part < 0 && key < 0)
+        return rw_cli_usage(
+            cli,
+            "'%.*s' is none of user, client-id, ip, producer_byte_rate, consumer_byte_rate, "
+            "request_percentage, controller_mutation_rate and connection_creation_rate",
+            name.n, name.p);
+    const unsigned bit = 1u << (part >= 0 ? part : RW_QUOTA_PARTS + key);
+    if (c->named & bit)
+        return rw_cli_usage(cli, "%.*s is given twice", name.n, name.p);
+    c->named |= bit;
+    if (part >= 0 && !value)
+        return rw_cli_usage(cli, "write %s=NAME, or '%s=*' for the default", text, text);
+    if (part >= 0) {
+        c->parts[c->entry.n_entity++] = (struct rw_alter_client_quotas_request_entity){
+            name, strcmp(value, THE_DEFAULT) != 0 ? rw_str(value) : RW_STR_NULL};
+        c->is_of_ip |= part == RW_QUOTA_IP;
+        rw_buf_printf(&c->whose, "%s%s", c->whose.n ? " " : "", text);
+        return RW_EXIT_OK;
+    }
+    struct rw_alter_client_quotas_request_op *op = &c->ops[c->entry.n_ops++];
+    *op = (struct rw_alter_client_quotas_request_op){.key = name, .remove = c->removes};
+    if (c->removes && value)
+        return rw_cli_usage(cli, "name what to remove without a value: %.*s", name.n, name.p);
+    if (!c->removes && (!value || !read_value(key, value, &op->value)))
+        return rw_cli_usage(cli, "%.*s needs a number above 0, as in %.*s=%s", name.n, name.p,
+                            name.n, name.p, key <= RW_QUOTA_FETCH ? "10MB" : "50");
+    return RW_EXIT_OK;
+}
+
+static int read_change(struct rw_cli *cli, struct change *c)
+{
+    for (int i = 0; i < rw_cli_operand_count(cli); i++)
+        if (read_operand(cli, rw_cli_operand(cli, i), c))
+            return RW_EXIT_USAGE;
+    if (c->entry.n_entity == 0)
+        return rw_cli_usage(cli, "say whose quota it is: user=NAME, client-id=NAME or ip=ADDRESS");
+    if (c->entry.n_ops > 0)
+        return RW_EXIT_OK;
+    if (!c->removes)
+        return rw_cli_usage(cli, "name a quota, as in producer_byte_rate=10MB");
+    for (int key = 0; key < RW_QUOTA_KEYS; key++)
+        if ((key == RW_QUOTA_CONNECTIONS) == c->is_of_ip)
+            c->ops[c->entry.n_ops++] = (struct rw_alter_client_quotas_request_op){
+                .key = rw_str(rw_quota_key_names[key]), .remove = true};
+    return RW_EXIT_OK;
+}
+
+static int send_change(struct rw_cli_client *client, struct rw_arena *arena, struct change *c)
+{
+    const struct rw_alter_client_quotas_request request = {.n_entries = 1, .entries = &c->entry};
+    struct rw_results results;
+    void *response;
+    c->entry.entity = c->parts;
+    c->entry.ops = c->ops;
+    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_ALTER_CLIENT_QUOTAS, INT16_MAX,
+                                      &request, arena, &response);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const struct rw_alter_client_quotas_response *m = response;
+    rw_results_begin(&results, client, "quota");
+    for (int32_t i = 0; i < m->n_entries; i++)
+        rw_results_add(&results, rw_str(rw_buf_cstr(&c->whose)), c->removes ? "removed" : "set",
+                       m->entries[i].error_code, m->entries[i].error_message);
+    return rw_results_end(&results);
+}
+
+static int change_quota(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    struct change c = {.removes = rw_cli_command(cli) == &rw_cmd_quota_remove};
+    int code = read_change(cli, &c);
+    if (!code)
+        code = send_change(client, arena, &c);
+    rw_buf_deinit(&c.whose);
+    return code;
+}
+
+/* ---- list ---- */
+
+/* Null: the entity has no such part. */
+static struct rw_str name_of_part(const struct rw_describe_client_quotas_response_entry *e,
+                                  int part)
+{
+    for (int32_t i = 0; i < e->n_entity; i++)
+        if (rw_str_is(e->entity[i].entity_type, rw_quota_part_names[part]))
+            return e->entity[i].entity_name.n < 0 ? RW_STR_LIT(THE_DEFAULT)
+                                                  : e->entity[i].entity_name;
+    return RW_STR_NULL;
+}
+
+static void list_as_json(struct rw_cli *cli, const struct rw_describe_client_quotas_response *m)
+{
+    static const char *const keys[RW_QUOTA_PARTS] = {"user", "client_id", "ip"};
+    struct rw_json j;
+    rw_json_init(&j, rw_cli_out(cli), 2);
+    rw_json_array(&j, NULL);
+    for (int32_t i = 0; i < m->n_entries; i++)
+        for (int32_t k = 0; k < m->entries[i].n_values; k++) {
+            rw_json_object(&j, NULL);
+            for (int part = 0; part < RW_QUOTA_PARTS; part++)
+                rw_json_str(&j, keys[part], name_of_part(&m->entries[i], part));
+            rw_json_str(&j, "quota", m->entries[i].values[k].key);
+            rw_json_double(&j, "value", m->entries[i].values[k].value);
+            rw_json_end(&j);
+        }
+    rw_json_end(&j);
+    rw_buf_add_u8(rw_cli_out(cli), '\n');
+}
+
+static void list_as_table(struct rw_cli *cli, const struct rw_describe_client_quotas_response *m)
+{
+    struct rw_table t;
+    rw_table_init(&t, (const char *const[]){"USER", "CLIENT-ID", "IP", "QUOTA", ">VALUE", NULL});
+    for (int32_t i = 0; i < m->n_entries; i++)
+        for (int32_t k = 0; k < m->entries[i].n_values; k++) {
+            const struct rw_describe_client_quotas_response_value *v = &m->entries[i].values[k];
+            for (int part = 0; part < RW_QUOTA_PARTS; part++) {
+                const struct rw_str name = name_of_part(&m->entries[i], part);
+                rw_table_cell_n(&t, name.p, name.n);
+            }
+            rw_table_cell_n(&t, v->key.p, v->key.n);
+            rw_table_cell(&t, "%.15g", v->value);
+        }
+    if (m->n_entries > 0)
+        rw_table_render(&t, rw_cli_plain(cli), rw_cli_colour(cli, 1), rw_cli_out(cli));
+    else
+        rw_cli_note(cli, "no quotas");
+    rw_table_deinit(&t);
+}
+
+static int list_quotas(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    const struct rw_describe_client_quotas_request request = {0};
+    void *response;
+    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_DESCRIBE_CLIENT_QUOTAS, INT16_MAX,
+                                      &request, arena, &response);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const struct rw_describe_client_quotas_response *m = response;
+    if (m->error_code)
+        return rw_cli_client_fail_kafka(client, m->error_code, m->error_message, "the quotas");
+    (rw_cli_json(cli) ? list_as_json : list_as_table)(cli, m);
+    return RW_EXIT_OK;
+}
+
+/* ---- the commands ---- */
+
+static int run_list(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, list_quotas);
+}
+
+static int run_change(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, change_quota);
+}
+
+const struct rw_command rw_cmd_quota_list = {
+    .name = "quota list",
+    .summary = "show the quotas of users, clients and addresses",
+    .examples = (const struct rw_example[]){{"rollway quota list", "* is a default"}, {NULL, NULL}},
+    .run = run_list,
+};
+
+const struct rw_command rw_cmd_quota_set = {
+    .name = "quota set",
+    .operands = "WHOSE... QUOTA=VALUE...",
+    .operands_min = 1,
+    .operands_max = -1,
+    .summary = "limit what a user, client or address may use of each broker",
+    .text = "WHOSE is user=NAME, client-id=NAME, both, or ip=ADDRESS. The name '*' is the default, "
+            "which gives everybody without a quota of their own that much each.\n\nUsers and "
+            "clients have producer_byte_rate and consumer_byte_rate (bytes a second), "
+            "request_percentage (of one thread's time) and controller_mutation_rate (partitions "
+            "made or deleted a second). Addresses have connection_creation_rate.",
+    .examples =
+        (const struct rw_example[]){
+            {"rollway quota set user=import producer_byte_rate=10MB", "for one user"},
+            {"rollway quota set 'user=*' consumer_byte_rate=50MB", "for each of the others"},
+            {NULL, NULL}},
+    .run = run_change,
+};
+
+const struct rw_command rw_cmd_quota_remove = {
+    .name = "quota remove",
+    .operands = "WHOSE... [QUOTA...]",
+    .operands_min = 1,
+    .operands_max = -1,
+    .summary = "take quotas away",
+    .examples =
+        (const struct rw_example[]){{"rollway quota remove user=import", "all of that user's"},
+                                    {NULL, NULL}},
+    .run = run_change,
+};

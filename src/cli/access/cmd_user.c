@@ -1,0 +1,325 @@
+/* rollway user list, set and delete: the users who log in by SCRAM. */
+#include "cli/commands.h"
+
+#include <strings.h>
+#include <termios.h>
+#include <unistd.h>
+#include "base/base64.h"
+#include "cli/admin/results.h"
+#include "cli/table.h"
+#include "meta/security.h"
+#include "sasl/scram_keys.h"
+#include "wire/error.h"
+
+enum { TIMEOUT_MS = 30000, PASSWORD_BYTES = 1024, SALT_BYTES = 24, GENERATED_BYTES = 18 };
+
+static const char *mechanism_name(int mechanism)
+{
+    return mechanism == RW_META_SCRAM_SHA_256   ? "SCRAM-SHA-256"
+           : mechanism == RW_META_SCRAM_SHA_512 ? "SCRAM-SHA-512"
+                                                : "unknown";
+}
+
+/* Whether --mechanism leaves this one in. */
+static bool is_chosen(const struct rw_cli *cli, int mechanism)
+{
+    const char *chosen = rw_cli_string(cli, "mechanism", NULL);
+    return !chosen || strcasecmp(chosen, mechanism_name(mechanism)) == 0;
+}
+
+static int check_mechanism(struct rw_cli *cli)
+{
+    if (is_chosen(cli, RW_META_SCRAM_SHA_256) || is_chosen(cli, RW_META_SCRAM_SHA_512))
+        return RW_EXIT_OK;
+    return rw_cli_usage(cli, "--mechanism is SCRAM-SHA-256 or SCRAM-SHA-512");
+}
+
+/* A request may name a user only once, so each mechanism has its own. */
+static int alter_user(struct rw_cli_client *client, struct rw_arena *arena,
+                      const struct rw_alter_user_scram_credentials_request *request,
+                      struct rw_alter_user_scram_credentials_response_result *ret_result)
+{
+    void *response;
+    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_ALTER_USER_SCRAM_CREDENTIALS,
+                                      INT16_MAX, request, arena, &response);
+    if (rc)
+        return rc;
+    const struct rw_alter_user_scram_credentials_response *m = response;
+    *ret_result = m->n_results == 1 ? m->results[0]
+                                    : (struct rw_alter_user_scram_credentials_response_result){
+                                          .error_code = RW_KERR_UNKNOWN_SERVER_ERROR};
+    return RW_OK;
+}
+
+/* ---- set ---- */
+
+static void read_line(const char *prompt, char line[PASSWORD_BYTES])
+{
+    struct termios before, silent;
+    const bool is_terminal = tcgetattr(STDIN_FILENO, &before) == 0;
+    if (is_terminal) {
+        silent = before;
+        silent.c_lflag = (silent.c_lflag & ~(tcflag_t)ECHO) | ECHONL;
+        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
+        (void)fputs(prompt, stderr);
+    }
+    if (!fgets(line, PASSWORD_BYTES, stdin))
+        line[0] = 0;
+    if (is_terminal)
+        (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+    line[strcspn(line, "\r\n")] = 0;
+}
+
+/* Never from the command line, which every user of the machine can see. */
+static int obtain_password(struct rw_cli_client *client, struct rw_buf *password)
+{
+    struct rw_cli *cli = client->cli;
+    struct rw_rand *rand = client->cluster->env->rand;
+    char line[PASSWORD_BYTES], again[PASSWORD_BYTES];
+    if (rw_cli_has(cli, "generate")) {
+        rand->fill(rand, line, GENERATED_BYTES);
+        rw_base64_encode(RW_BASE64_URL, rw_slice(line, GENERATED_BYTES), password);
+        return RW_EXIT_OK;
+    }
+    read_line("new password: ", line);
+    if (rw_cli_interrupted())
+        return RW_EXIT_INTERRUPTED;
+    if (!line[0] || strlen(line) == PASSWORD_BYTES - 1)
+        return rw_cli_usage(
+            cli, "give a password of 1 to %d bytes as a line on standard input, or --generate",
+            PASSWORD_BYTES - 2);
+    if (isatty(STDIN_FILENO)) {
+        read_line("once more: ", again);
+        if (strcmp(line, again) != 0)
+            return rw_cli_fail(cli, RW_EXIT_FAILED, NULL,
+                               "the passwords differ; nothing was changed");
+    }
+    rw_buf_add_str(password, line);
+    return RW_EXIT_OK;
+}
+
+static int store_password(struct rw_cli_client *client, struct rw_arena *arena, int8_t mechanism,
+                          struct rw_str password)
+{
+    struct rw_rand *rand = client->cluster->env->rand;
+    uint8_t salt[SALT_BYTES], salted[RW_SCRAM_KEY_MAX];
+    struct rw_alter_user_scram_credentials_request_upsertion u = {
+        .name = rw_str(rw_cli_operand(client->cli, 0)),
+        .mechanism = mechanism,
+        .iterations = (int32_t)rw_cli_int(client->cli, "iterations", RW_META_ITERATIONS_MIN),
+        .salt = {salt, sizeof(salt)},
+        .salted_password = {salted, rw_scram_size(mechanism)}};
+    const struct rw_alter_user_scram_credentials_request request = {.n_upsertions = 1,
+                                                                    .upsertions = &u};
+    struct rw_alter_user_scram_credentials_response_result result;
+    rand->fill(rand, salt, sizeof(salt));
+    rw_scram_salt_password(mechanism, password, u.salt, u.iterations, salted);
+    const int rc = alter_user(client, arena, &request, &result);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    return result.error_code
+               ? rw_cli_client_fail_kafka(client, result.error_code, result.error_message,
+                                          mechanism_name(mechanism))
+               : RW_EXIT_OK;
+}
+
+static void tell_set(struct rw_cli *cli, const char *generated)
+{
+    struct rw_json j;
+    if (rw_cli_json(cli)) {
+        rw_json_init(&j, rw_cli_out(cli), 2);
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "user", rw_cli_operand(cli, 0));
+        rw_json_cstr(&j, "password", generated);
+        rw_json_end(&j);
+        rw_buf_add_u8(rw_cli_out(cli), '\n');
+    } else if (generated) {
+        rw_buf_printf(rw_cli_out(cli), "%s\n", generated);
+    } else if (!rw_cli_quiet(cli)) {
+        rw_buf_printf(rw_cli_out(cli), "set the password of user %s\n", rw_cli_operand(cli, 0));
+    }
+}
+
+static int set_user(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    const int64_t iterations = rw_cli_int(cli, "iterations", RW_META_ITERATIONS_MIN);
+    struct rw_buf password = {0};
+    if (iterations < RW_META_ITERATIONS_MIN || iterations > RW_META_ITERATIONS_MAX)
+        return rw_cli_usage(cli, "--iterations is between %d and %d", RW_META_ITERATIONS_MIN,
+                            RW_META_ITERATIONS_MAX);
+    int code = check_mechanism(cli);
+    if (!code)
+        code = obtain_password(client, &password);
+    const char *text = rw_buf_cstr(&password);
+    if (!code && password.failed)
+        code = rw_cli_fail(cli, RW_EXIT_FAILED, NULL, "out of memory");
+    for (int m = RW_META_SCRAM_SHA_256; !code && m <= RW_META_SCRAM_SHA_512; m++)
+        if (is_chosen(cli, m))
+            code = store_password(client, arena, (int8_t)m, rw_str(text));
+    if (!code)
+        tell_set(cli, rw_cli_has(cli, "generate") ? text : NULL);
+    rw_buf_deinit(&password);
+    return code;
+}
+
+/* ---- delete ---- */
+
+static int delete_user(struct rw_results *results, struct rw_arena *arena, struct rw_str user)
+{
+    struct rw_alter_user_scram_credentials_response_result result;
+    struct rw_alter_user_scram_credentials_response_result told = {
+        user, RW_KERR_RESOURCE_NOT_FOUND, RW_STR_LIT("there is no such user")};
+    for (int m = RW_META_SCRAM_SHA_256; m <= RW_META_SCRAM_SHA_512; m++) {
+        struct rw_alter_user_scram_credentials_request_deletion d = {user, (int8_t)m};
+        const struct rw_alter_user_scram_credentials_request request = {.n_deletions = 1,
+                                                                        .deletions = &d};
+        if (!is_chosen(results->client->cli, m))
+            continue;
+        const int rc = alter_user(results->client, arena, &request, &result);
+        if (rc)
+            return rc;
+        if (result.error_code != RW_KERR_RESOURCE_NOT_FOUND)
+            told = result;
+        if (told.error_code && told.error_code != RW_KERR_RESOURCE_NOT_FOUND)
+            break;
+    }
+    rw_results_add(results, user, "deleted", told.error_code, told.error_message);
+    return RW_OK;
+}
+
+static int delete_users(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    struct rw_results results;
+    int rc = RW_OK;
+    if (check_mechanism(cli))
+        return RW_EXIT_USAGE;
+    rw_results_begin(&results, client, "user");
+    for (int i = 0; rc == RW_OK && i < rw_cli_operand_count(cli); i++)
+        rc = delete_user(&results, arena, rw_str(rw_cli_operand(cli, i)));
+    const int code = rw_results_end(&results);
+    return rc ? rw_cli_client_fail(client, rc) : code;
+}
+
+/* ---- list ---- */
+
+static void show_users(struct rw_cli *cli,
+                       const struct rw_describe_user_scram_credentials_response *m)
+{
+    struct rw_table t;
+    struct rw_json j;
+    const bool is_json = rw_cli_json(cli);
+    rw_table_init(&t, (const char *const[]){"USER", "MECHANISM", ">ITERATIONS", NULL});
+    rw_json_init(&j, rw_cli_out(cli), 2);
+    if (is_json)
+        rw_json_array(&j, NULL);
+    for (const struct rw_describe_user_scram_credentials_response_result *r = m->results;
+         r < m->results + m->n_results; r++)
+        for (int32_t i = 0; i < r->n_credential_infos; i++) {
+            const char *mechanism = mechanism_name(r->credential_infos[i].mechanism);
+            rw_table_cell_n(&t, r->user.p, r->user.n);
+            rw_table_cell(&t, "%s", mechanism);
+            rw_table_cell(&t, "%d", r->credential_infos[i].iterations);
+            if (!is_json)
+                continue;
+            rw_json_object(&j, NULL);
+            rw_json_str(&j, "user", r->user);
+            rw_json_cstr(&j, "mechanism", mechanism);
+            rw_json_int(&j, "iterations", r->credential_infos[i].iterations);
+            rw_json_end(&j);
+        }
+    if (is_json) {
+        rw_json_end(&j);
+        rw_buf_add_u8(rw_cli_out(cli), '\n');
+    } else if (m->n_results > 0) {
+        rw_table_render(&t, rw_cli_plain(cli), rw_cli_colour(cli, 1), rw_cli_out(cli));
+    } else {
+        rw_cli_note(cli, "no users");
+    }
+    rw_table_deinit(&t);
+}
+
+static int list_users(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    const struct rw_describe_user_scram_credentials_request request = {.n_users = -1};
+    void *response;
+    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_DESCRIBE_USER_SCRAM_CREDENTIALS,
+                                      INT16_MAX, &request, arena, &response);
+    if (rc)
+        return rw_cli_client_fail(client, rc);
+    const struct rw_describe_user_scram_credentials_response *m = response;
+    if (m->error_code)
+        return rw_cli_client_fail_kafka(client, m->error_code, m->error_message, "the users");
+    show_users(cli, m);
+    return RW_EXIT_OK;
+}
+
+/* ---- the commands ---- */
+
+static int run_list(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, list_users);
+}
+
+/* Without a limit for the whole: somebody types. Each request has its own. */
+static int run_set(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, isatty(STDIN_FILENO) ? 0 : TIMEOUT_MS, set_user);
+}
+
+static int run_delete(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, delete_users);
+}
+
+static const struct rw_option set_options[] = {
+    {"generate", 0, RW_OPT_FLAG, NULL, "make up a password, and print it", NULL},
+    {"mechanism", 0, RW_OPT_STRING, "NAME", "only for this one (default: both)",
+     "SCRAM-SHA-256|SCRAM-SHA-512"},
+    {"iterations", 0, RW_OPT_INT, "N", "of the hash, 4096 to 16384 (default: 4096)", NULL},
+    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
+
+static const struct rw_option delete_options[] = {{"mechanism", 0, RW_OPT_STRING, "NAME",
+                                                   "only the password for this one",
+                                                   "SCRAM-SHA-256|SCRAM-SHA-512"},
+                                                  {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
+
+const struct rw_command rw_cmd_user_list = {
+    .name = "user list",
+    .summary = "show the users who have a SCRAM password",
+    .text = "Users of PLAIN, of certificates and of tokens are not stored in the cluster, and not "
+            "listed.",
+    .examples =
+        (const struct rw_example[]){{"rollway user list", "with their mechanisms"}, {NULL, NULL}},
+    .run = run_list,
+};
+
+const struct rw_command rw_cmd_user_set = {
+    .name = "user set",
+    .aliases = "user add, user create",
+    .operands = "USER",
+    .operands_min = 1,
+    .operands_max = 1,
+    .summary = "add a user, or change a password",
+    .text = "Asks for the password, or reads it as a line from standard input. It is salted here: "
+            "the cluster never sees it. A new user has no rights: see 'rollway acl allow'.",
+    .options = set_options,
+    .examples = (const struct rw_example[]){{"rollway user set billing", "asks for the password"},
+                                            {"rollway user set shop --generate > shop.password",
+                                             "makes one up"},
+                                            {NULL, NULL}},
+    .run = run_set,
+};
+
+const struct rw_command rw_cmd_user_delete = {
+    .name = "user delete",
+    .operands = "USER...",
+    .operands_min = 1,
+    .operands_max = -1,
+    .summary = "delete the passwords of users",
+    .text = "Their ACLs and quotas stay. Kafka connections that are open live on until they log in "
+            "again (connections.max.reauth.ms): to stop one at once, remove its ACLs.",
+    .options = delete_options,
+    .examples =
+        (const struct rw_example[]){{"rollway user delete billing", "no new login"}, {NULL, NULL}},
+    .run = run_delete,
+};

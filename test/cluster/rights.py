@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""ACLs, users and quotas hold on every node, whichever was told and whoever is the controller."""
+
+import base64
+import json
+
+from kit.cluster import SPREAD, Cluster
+from kit.run import main, same, scenario, step, until
+
+from broker import fetch
+from ports import free_port
+from permits import AUTHORIZER, TOPIC, acl, errors, log_in, plain_users
+
+KEYS = {
+    "authorizer_class_name": AUTHORIZER,
+    "super_users": "User:ANONYMOUS",
+    "listener_security_protocol_map": (
+        "CLIENT:PLAINTEXT,INNER:PLAINTEXT,CONTROLLER:PLAINTEXT,USERS:SASL_PLAINTEXT"
+    ),
+    "listener_name_users_sasl_enabled_mechanisms": "PLAIN",
+    "listener_name_users_plain_sasl_jaas_config": plain_users(["ann"]),
+    "rollway_http_search": "local",
+    "rollway_search_default": "on",
+}
+
+
+def as_ann(node):
+    return log_in(node.listens["USERS"], "ann")
+
+
+def seen_by_ann(node):
+    with as_ann(node) as c:
+        return [t["name"] for t in c.ask("Metadata", 12, topics=None)["topics"]]
+
+
+@scenario("rights hold on every broker, in a search of all, and after a restart")
+def _():
+    c = Cluster(start=False, **KEYS)
+    for node in c.brokers:
+        node.listens["USERS"] = node.advertises["USERS"] = free_port()
+    c.start()
+    for topic in ("mine", "wages"):
+        c.create(topic, SPREAD)
+        for partition in range(3):
+            c.write(topic, ["paid"], partition)
+    rights = ["allow ann read topic mine", "allow ann create topic new"]
+    c.admin("CreateAcls", 2, creations=[acl(line) for line in rights])
+    entry = {"entity": [{"entity_type": "user", "entity_name": "ann"}]}
+    entry["ops"] = [{"key": "consumer_byte_rate", "value": 1e9}]
+    c.admin("AlterClientQuotas", 1, entries=[entry])
+    user = {"name": "bob", "mechanism": 1, "iterations": 4096, "salt": b"s"}
+    c.admin("AlterUserScramCredentials", 0, upsertions=[{**user, "salted_password": bytes(32)}])
+
+    def knows_all(node):
+        users = node.ask("DescribeUserScramCredentials", 0, users=None)["results"]
+        return users and node.ask("DescribeClientQuotas", 1)["entries"]
+
+    login = {"Authorization": "Basic " + base64.b64encode(b"ann:ann-secret").decode()}
+    for node in c.brokers:
+        until(lambda n=node: knows_all(n), f"{node} lacks the user or the quota")
+        same(["mine"], seen_by_ann(node))
+        with as_ann(node) as ann:
+            same(29, fetch(ann, "wages")[0])
+
+        def count(n=node):
+            status, text = n.get("/api/v1/search?query=paid+|+count", **login)
+            return status == 200 and json.loads(text.splitlines()[0])
+
+        same(3, until(count, f"{node} does not search")["count"])
+
+    step("a request for the controller is judged by its client's rights")
+    rows = [{"name": n, "num_partitions": 1, "replication_factor": 1} for n in ("new", "other")]
+
+    def created():
+        with as_ann(c[2]) as ann:
+            told = {t["name"]: errors(t) for t in ann.ask("CreateTopics", 7, topics=rows)["topics"]}
+        same([TOPIC], told["other"])
+        return told["new"] in ([], ["TOPIC_ALREADY_EXISTS"])
+
+    until(created, "the topic is not made")
+
+    step("a broker with a new disk")
+    c[3].stop()
+    c[3].wipe()
+    c[3].start()
+    c.formed()
+    assert knows_all(c[3])
+    same(["mine"], seen_by_ann(c[3]))
+
+
+main()

@@ -1,0 +1,217 @@
+"""Every request that a listener serves, in every version: without a login, without each of its rights,
+and with them. What each needs is written here a second time, from Kafka's documentation."""
+
+import glob
+import re
+
+from secured import TOP, Secured
+
+from broker import create
+from kwire import APIS, Client, batch
+from permits import CLUSTER, GROUP, TOPIC, TXN, errors, log_in
+from tap import main, same, test
+
+NO_LOGIN = ("ApiVersions", "SaslHandshake", "SaslAuthenticate")
+ON = {"T": "topic t", "G": "group g", "X": "txn x", "C": "cluster"}
+ERROR = {"T": TOPIC, "G": GROUP, "X": TXN, "C": CLUSTER}
+
+
+def each(names, rights):
+    return dict.fromkeys(names.split(), rights)
+
+
+# Lists that leave out what is hidden need nothing; acls.py looks into them.
+NEEDS = {
+    **each("DescribeCluster ListGroups ListTransactions", ""),
+    **each("CreateDelegationToken RenewDelegationToken ExpireDelegationToken", ""),
+    "DescribeDelegationToken": "",
+    **each("Metadata DescribeTopicPartitions ListOffsets OffsetForLeaderEpoch", "describe T"),
+    **each("Produce AddPartitionsToTxn", "write X, write T"),
+    **each("Fetch DescribeProducers", "read T"),
+    **each("FindCoordinator DescribeGroups", "describe G"),
+    **each("ConsumerGroupDescribe ShareGroupDescribe", "describe G"),
+    **each("JoinGroup SyncGroup Heartbeat LeaveGroup", "read G"),
+    **each("ConsumerGroupHeartbeat ShareGroupHeartbeat", "read G, describe T"),
+    **each("OffsetCommit ShareFetch ShareAcknowledge AlterShareGroupOffsets", "read G, read T"),
+    **each("OffsetFetch DescribeShareGroupOffsets", "describe G, describe T"),
+    **each("OffsetDelete DeleteShareGroupOffsets", "delete G, read T"),
+    "DeleteGroups": "delete G",
+    **each("InitProducerId EndTxn", "write X"),
+    "AddOffsetsToTxn": "write X, read G",
+    "TxnOffsetCommit": "write X, read G, read T",
+    "WriteTxnMarkers": "alter C",
+    "DescribeTransactions": "describe X",
+    "CreateTopics": "create T",
+    **each("DeleteRecords DeleteTopics", "delete T"),
+    "CreatePartitions": "alter T",
+    "DescribeConfigs": "describe-configs T",
+    **each("AlterConfigs IncrementalAlterConfigs", "alter-configs T"),
+    **each("ListConfigResources DescribeClientQuotas", "describe-configs C"),
+    "AlterClientQuotas": "alter-configs C",
+    **each("DescribeAcls DescribeUserScramCredentials DescribeLogDirs", "describe C"),
+    **each("DescribeQuorum ListPartitionReassignments", "describe C"),
+    **each("CreateAcls DeleteAcls AlterUserScramCredentials AlterReplicaLogDirs", "alter C"),
+    **each("AlterPartitionReassignments ElectLeaders UpdateFeatures UnregisterBroker", "alter C"),
+    **each("AddRaftVoter RemoveRaftVoter", "alter C"),
+}
+BETWEEN_NODES = "cluster-action C"  # all that clients' listeners do not serve
+AT_CONTROLLER = {**NEEDS, "Fetch": BETWEEN_NODES, "DescribeCluster": "describe C"}
+
+
+def table(name):
+    """The requests in one of the tables of handlers."""
+    by_constant = {api.upper(): api for api in APIS}
+    for path in glob.glob(TOP + "/src/broker/**/*.c", recursive=True):
+        with open(path, encoding="utf-8") as f:
+            found = re.search(r"rw_handler_row %s\[\] = \{(.*?)\n\};" % name, f.read(), re.S)
+        if found:
+            keys = re.findall(r"\{RW_API_(\w+),", found[1])
+            return [by_constant[key.replace("_", "")] for key in keys]
+    raise AssertionError("there is no table " + name)
+
+
+def rights_of(needs):
+    return tuple(needs.split(", ")) if needs else ()
+
+
+SETS = {rights_of(needs) for needs in (*AT_CONTROLLER.values(), *NEEDS.values())}
+SETS |= {s[:i] + s[i + 1 :] for s in SETS for i in range(len(s))}
+USERS = {rights: "u%d" % i for i, rights in enumerate(sorted(SETS))}
+
+
+def filled(struct, names):
+    """A message with one of everything, about topic t, group g and transaction x."""
+    out = {}
+    for f in struct.fields:
+        value = next((v for words, v in names.items() if re.fullmatch(words, f.name)), None)
+        if f.struct and f.array and not f.name.startswith("forgotten"):
+            out[f.name] = [filled(f.struct, names)]
+        elif f.tag is None and not f.struct and f.array and f.type in ("string", "int32"):
+            out[f.name] = [0 if f.type == "int32" else value or "-"]
+        elif f.tag is None and not f.struct and not f.array and value is not None:
+            out[f.name] = value
+    return out
+
+
+def request(api, topic, topic_id):
+    names = {
+        "group_ids?|groups|groups_names|coordinator_keys|key": "g",
+        "(v3_and_below_)?transactional_ids?": "x",
+        "name|topic|topic_names?|resource_name|subscribed_topic_names": topic,
+        "topic_id": topic_id,
+        "resource_type": 2,
+        "records": batch(),
+        "acks": 1,
+        "timeout_ms": 10000,
+    }
+    fields = filled(APIS[api].messages["request"].top, names)
+    if api in ("Metadata", "DeleteTopics"):
+        fields["topics"] = [{"name": topic}]
+    if api == "Metadata":
+        fields["allow_auto_topic_creation"] = False
+    return fields
+
+
+def versions(api):
+    with open(APIS[api].path, encoding="utf-8") as f:
+        text = f.read()
+    low, high = re.search(r"^versions (\d+)(?:-(\d+))?", text, re.M).groups()
+    told = re.search(r"^advertised \d+-(\d+)", text, re.M)
+    return range(int(low), int(told[1] if told else high or low) + 1)
+
+
+class Door:
+    def __init__(self, broker, port):
+        self.broker, self.port, self.clients = broker, port, {}
+
+    def ask(self, rights, api, version, fields):
+        """None: the connection was closed."""
+        if rights not in self.clients:
+            self.clients[rights] = log_in(self.port, USERS[rights])
+        try:
+            return self.clients[rights].ask(api, version, **fields)
+        except ConnectionError:
+            self.clients.pop(rights).s.close()
+            return None
+
+    def refusals(self, rights, api, version, fields):
+        """Where an answer has no place for the error, the broker's count tells it."""
+        answer = self.ask(rights, api, version, fields)
+        if answer is not None and (api, version) not in (("DescribeLogDirs", v) for v in (1, 2)):
+            return {e for e in errors(answer) if e in ERROR.values()}
+        before = self.broker.metric("rollway_access_denied_total")
+        self.ask(rights, api, version, fields)
+        return {CLUSTER} if self.broker.metric("rollway_access_denied_total") > before else set()
+
+    def check(self, api, needs, topic_id):
+        rights, fields = rights_of(needs), request(api, "t", topic_id)
+        with Client(("127.0.0.1", self.port)) as c:
+            try:
+                raise AssertionError(f"{api} without a login: {c.ask(api, versions(api)[0], **fields)}")
+            except ConnectionError:
+                pass
+        for version in versions(api):
+            for i, right in enumerate(rights):
+                got = self.refusals(rights[:i] + rights[i + 1 :], api, version, fields)
+                same({ERROR[right[-1]]}, got, f"{api} {version} without {right}")
+        for version in versions(api):
+            same(set(), self.refusals(rights, api, version, fields), f"{api} {version} with {needs}")
+
+    def close(self):
+        for c in self.clients.values():
+            c.s.close()
+
+
+def on_a_node(check):
+    def run():
+        with Secured(users=USERS.values(), clustered=True) as b, b.client() as admin:
+            b.allow(*(f"allow {u} {r[:-2]} {ON[r[-1]]}" for rs, u in USERS.items() for r in rs))
+            check(b, create(admin, "t"))
+
+    return run
+
+
+def check_all(door, topic_id, needs):
+    for api in sorted(needs, key=lambda api: api == "DeleteTopics"):
+        if api not in NO_LOGIN:
+            door.check(api, needs[api], topic_id)
+    door.close()
+
+
+@test("the requests of clients, and those between brokers")
+@on_a_node
+def _(b, topic_id):
+    of_clients = table("rw_handlers")
+    same([], [api for api in of_clients if api not in (*NEEDS, *NO_LOGIN)], "without a row in NEEDS")
+    needs = dict.fromkeys(table("rw_broker_handlers"), BETWEEN_NODES)
+    check_all(Door(b, b.port), topic_id, {**needs, **{api: NEEDS.get(api) for api in of_clients}})
+
+
+@test("the controller's listener")
+@on_a_node
+def _(b, topic_id):
+    needs = {api: AT_CONTROLLER.get(api, BETWEEN_NODES) for api in table("rw_controller_handlers")}
+    check_all(Door(b, b.controller_port), topic_id, needs)
+
+
+@test("a hidden topic is answered as a missing one is, and the answer names what was asked")
+@on_a_node
+def _(b, topic_id):
+    door = Door(b, b.port)
+    for api, needs in NEEDS.items():
+        others = tuple(r for r in rights_of(needs) if r[-1] != "T")
+        if others == rights_of(needs):
+            continue
+        for version in versions(api):
+            hidden, missing = (
+                repr(door.ask(others, api, version, request(api, name, topic_id)))
+                for name in ("t", "nowhere")
+            )
+            same(hidden, missing.replace("'nowhere'", "'t'"), f"{api} {version}")
+            names_it = "'t'" in hidden or repr(topic_id) in hidden
+            assert names_it or api.endswith("Heartbeat"), f"{api} {version}: {hidden}"
+            assert not ("'t'" in hidden and repr(topic_id) in hidden), f"{api} {version}: {hidden}"
+    door.close()
+
+
+main()

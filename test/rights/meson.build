@@ -1,0 +1,3 @@
+foreach name : ['handlers', 'routes', 'methods', 'acls', 'quotas']
+  test('rights/' + name, python, args: [files(name + '.py'), rollway_exe], protocol: 'tap', timeout: 240)
+endforeach

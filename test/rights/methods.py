@@ -1,0 +1,71 @@
+"""Every method of gRPC, by its JSON route: without a login, without each of its rights, with them."""
+
+import json
+import re
+
+from secured import TOP, Secured, basic
+
+from broker import create
+from tap import main, same, test
+
+ON = {"T": "topic t", "G": "group g", "C": "cluster"}
+T, G = {"topic": "t"}, {"group": "g"}
+RECORDS = {**T, "records": [{"value": "eA=="}]}
+OLDEST = {**T, "start": {"offset": 0}}
+
+# The rights, and a request. Lists need none and leave out what is hidden.
+METHODS = {
+    "Produce": ("write T", RECORDS),
+    "ProduceStream": ("write T", RECORDS),
+    "Read": ("read T", OLDEST),
+    "Consume": ("read T", OLDEST),
+    "ConsumeGroup": ("read G, read T", {**G, **OLDEST}),
+    "Receive": ("read G, read T", {**G, **T}),
+    "Search": ("read T", {"query": "topic:t"}),
+    "GetCluster": ("describe C", {}),
+    "ListTopics": ("", {}),
+    "ListGroups": ("", {}),
+    "GetTopic": ("describe T", T),
+    "CreateTopic": ("create T", T),
+    "AlterTopic": ("alter-configs T, alter T", {**T, "set": {"retention.ms": "-1"}, "partitions": 2}),
+    "TrimTopic": ("delete T", {**T, "before": {"offset": 0}}),
+    "GetGroup": ("describe G", G),
+    "ResetOffsets": ("read G, read T", {**G, **T, "to": {"offset": 0}}),
+    "DeleteGroup": ("delete G", G),
+    "DeleteTopic": ("delete T", T),
+}
+SETS = {tuple(needs.split(", ")) if needs else () for needs, _ in METHODS.values()}
+SETS |= {s[:i] + s[i + 1 :] for s in SETS for i in range(len(s))}
+USERS = {rights: "u%d" % i for i, rights in enumerate(sorted(SETS))}
+
+
+def served():
+    with open(TOP + "/src/broker/rpc/methods.c", encoding="utf-8") as f:
+        return {name: service for service, name in re.findall(r"\{METHOD\((\w+), (\w+),", f.read())}
+
+
+@test("every method")
+def _():
+    services = served()
+    same([], [name for name in services if name not in METHODS], "without a row in METHODS")
+    with Secured("rollway.http.rpc=on", users=USERS.values()) as b, b.client() as admin:
+        create(admin, "t")
+        b.allow(*(f"allow {u} {r[:-2]} {ON[r[-1]]}" for rs, u in USERS.items() for r in rs))
+
+        def call(name, body, headers):
+            with b.open(f"/rollway.v1.{services[name]}Service/{name}", body, headers) as answer:
+                return answer.status, answer.read() if name.startswith("List") else b""
+
+        same(["t"], [t["name"] for t in json.loads(call("ListTopics", {}, basic("admin"))[1])["topics"]])
+        assert b'"t"' not in call("ListTopics", {}, basic(USERS[()]))[1]
+        for name, (needs, body) in METHODS.items():
+            rights = tuple(needs.split(", ")) if needs else ()
+            same(401, call(name, body, {})[0], name + " without a login")
+            for i, right in enumerate(rights):
+                user = USERS[rights[:i] + rights[i + 1 :]]
+                same(403, call(name, body, basic(user))[0], f"{name} without {right}")
+            status = call(name, body, basic(USERS[rights]))[0]
+            assert status not in (401, 403), f"{name} with {needs}: {status}"
+
+
+main()

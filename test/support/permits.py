@@ -1,0 +1,73 @@
+"""ACLs in words, and a login, for tests with an authorizer."""
+
+from kwire import ERRORS, Client
+from tap import same
+
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+RESOURCES = {"topic": 2, "group": 3, "cluster": 4, "txn": 5}
+OPERATIONS = "all read write create delete alter describe cluster-action describe-configs".split()
+OPERATIONS += ["alter-configs", "idempotent-write"]
+NAMES = {number: name for name, number in ERRORS.items()}
+TOPIC, GROUP, CLUSTER, TXN = (
+    kind + "_AUTHORIZATION_FAILED" for kind in ("TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID")
+)
+
+
+def plain_users(users):
+    """A JAAS line; each one's password is NAME-secret."""
+    pairs = " ".join(f'user_{user}="{user}-secret"' for user in users)
+    return f"org.apache.kafka.common.security.plain.PlainLoginModule required {pairs};"
+
+
+def log_in(port, user):
+    c = Client(("127.0.0.1", port), 60)
+    same(0, c.ask("SaslHandshake", 1, mechanism="PLAIN")["error_code"], "the handshake")
+    token = f"\0{user}\0{user}-secret".encode()
+    same(0, c.ask("SaslAuthenticate", 1, auth_bytes=token)["error_code"], "the login of " + user)
+    return c
+
+
+def acl(words):
+    """ "allow ann read topic shop.* 10.0.0.1", without the last two words for the cluster."""
+    permission, user, operation, resource, *rest = words.split()
+    name, host = (rest + ["*"])[:2] if rest else ("kafka-cluster", "*")
+    is_prefix = len(name) > 1 and name.endswith("*")
+    return {
+        "resource_type": RESOURCES[resource],
+        "resource_name": name[:-1] if is_prefix else name,
+        "resource_pattern_type": 4 if is_prefix else 3,
+        "principal": "User:" + user,
+        "host": host,
+        "operation": 2 + OPERATIONS.index(operation),
+        "permission_type": 3 if permission == "allow" else 2,
+    }
+
+
+def errors(answer):
+    """The names of all errors in an answer, at whatever depth."""
+    if isinstance(answer, list):
+        return [name for row in answer for name in errors(row)]
+    if not isinstance(answer, dict):
+        return []
+    codes = [answer.get("error_code"), answer.get("partition_error_code")]
+    return [NAMES[code] for code in codes if code] + errors(list(answer.values()))
+
+
+def add_acls(c, *lines):
+    same([], errors(c.ask("CreateAcls", 3, creations=[acl(line) for line in lines])), "CreateAcls")
+
+
+def remove_acl(c, line):
+    names = {"resource_pattern_type": "pattern_type_filter"}
+    names.update({k: k + "_filter" for k in ("resource_type", "resource_name", "principal", "host")})
+    found = c.ask("DeleteAcls", 3, filters=[{names.get(k, k): v for k, v in acl(line).items()}])
+    same(1, len(found["filter_results"][0]["matching_acls"]), "ACLs removed")
+
+
+def set_quota(c, entity, **values):
+    """entity: {"user": "ann"}, None for a default. The value None removes. -> the errors"""
+    entry = {
+        "entity": [{"entity_type": k, "entity_name": v} for k, v in entity.items()],
+        "ops": [{"key": k, "value": v or 0, "remove": v is None} for k, v in values.items()],
+    }
+    return errors(c.ask("AlterClientQuotas", 1, entries=[entry]))
