@@ -1,10 +1,11 @@
 project('rollway', 'c',
-  version: '0.1.0', license: 'Apache-2.0', meson_version: '>=1.0',
+  version: '0.2.0', license: 'Apache-2.0', meson_version: '>=1.0',
   default_options: ['c_std=gnu17', 'warning_level=2', 'buildtype=debugoptimized', 'b_ndebug=false'])
-# As a subproject of another project: the two libraries alone, and what only the others need is not asked for.
-whole = not meson.is_subproject()
+# What only other parts need is not asked for. A subproject has no program.
+parts = get_option('parts')
+whole = parts == 'all' and not meson.is_subproject()
 # Shared and static libraries, unless only static ones are asked for; a subproject does as the project around it.
-both = whole and get_option('default_library') != 'static'
+both = not meson.is_subproject() and get_option('default_library') != 'static'
 
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(
@@ -26,8 +27,14 @@ dep_deflate = dependency('libdeflate')
 
 # Folders in the order in which one may include another; script/lint checks the includes themselves.
 foreach folder : ['base', 'env', 'sasl', 'tls', 'wire', 'batch', 'log', 'os', 'lib', 'client', 'logger']
-  subdir('src' / folder)
+  if folder not in {'log': ['client', 'logger'], 'logger': ['lib']}.get(parts, [])
+    subdir('src' / folder)
+  endif
 endforeach
+if not meson.is_subproject()
+  install_data('LICENSE', install_dir: get_option('datadir') / 'doc/rollway')
+  subdir('cmake')
+endif
 if not whole
   subdir_done()
 endif
@@ -41,6 +48,13 @@ foreach folder : ['line', 'auth', 'part', 'quorum', 'meta', 'machine', 'group', 
 endforeach
 # Declared here and not in src/cli, so that it lies at the top of the build directory.
 rollway_exe = executable('rollway', cli_main, dependencies: cli, include_directories: inc, install: true)
+subdir('man')
+subdir('deploy/system')
+
+# Nothing below is installed.
+if not (get_option('tests') or get_option('fuzz') or get_option('bench'))
+  subdir_done()
+endif
 subdir('sim')
 if dep_cmocka.found() and get_option('tests')
   subdir('test')
@@ -48,5 +62,3 @@ endif
 subdir('fuzz')
 subdir('bench')
 subdir('examples')
-subdir('man')
-subdir('deploy/system')

@@ -75,6 +75,29 @@ for symbol in $declared; do
     nm -D --defined-only "$libdir/librollway.so" | grep -qw "$symbol" || fail "$symbol is declared, not exported"
 done
 
+PKG_CONFIG_LIBDIR=${pc%/*} pkg-config --cflags --libs rollway-logger >/dev/null || fail "the logger asks for other packages"
+series=$(pkg-config --modversion rollway | cut -d . -f 1,2)
+for library in librollway.so librollway-logger.so; do
+    readelf -V "$libdir/$library" | grep "Name: ROLLWAY.*_$series" >/dev/null ||
+        fail "$library has no symbol version for $series"
+done
+[ -n "$(find "$work" -path '*doc/rollway/LICENSE')" ] || fail "no licence"
+
+# CMake finds both, wherever the installation is moved.
+if command -v cmake >/dev/null; then
+    mkdir "$work/cmake"
+    cat >"$work/cmake/CMakeLists.txt" <<CMAKE
+cmake_minimum_required(VERSION 3.16)
+project(consumer C)
+find_package(rollway $series REQUIRED COMPONENTS log logger)
+add_executable(both "$source/examples/hello_c99.c")
+target_link_libraries(both rollway::log rollway::logger)
+CMAKE
+    { cmake -G Ninja -S "$work/cmake" -B "$work/cmake/build" -Drollway_DIR="$libdir/cmake/rollway" &&
+        cmake --build "$work/cmake/build"; } >"$work/cmake.log" 2>&1 || fail "find_package: $(cat "$work/cmake.log")"
+    [ "$(XDG_STATE_HOME=$work "$work/cmake/build/both" | tail -n 1)" = 'info hello from C99' ] || fail "the program of CMake"
+fi
+
 # The logging library, in the same way. Its macros make other code of C99, C11 and C++.
 read -ra cflags < <(pkg-config --cflags rollway-logger)
 read -ra libs < <(pkg-config --libs rollway-logger)

@@ -4,6 +4,7 @@
 Writes index.html, app.js and app.css into OUTPUT. Without npm or a registry they are the plain
 page, so that building the broker needs neither. OUTPUT/console.d lists the sources for ninja.
 The result is kept in the user's cache folder, so further build folders do not run npm again.
+A release's tarball has it in SOURCE/built.
 """
 import hashlib
 import os
@@ -14,7 +15,7 @@ import tempfile
 from pathlib import Path
 
 FILES = ("index.html", "app.js", "app.css")
-IGNORED = ("node_modules", "dist", "test", "README.md")
+IGNORED = ("node_modules", "dist", "built", "test", "README.md")
 STEPS = (
     ["npm", "ci", "--omit=dev", "--prefer-offline", "--fetch-retries=0", "--fetch-timeout=20000"],
     ["npm", "run", "build"],
@@ -44,7 +45,7 @@ def build_into(source: Path, cache: Path) -> None:
 
 
 def write_full(source: Path, output: Path) -> None:
-    cache = cache_of(source)
+    cache = source / "built" if (source / "built").is_dir() else cache_of(source)
     if not all((cache / name).exists() for name in FILES):
         build_into(source, cache)
     for name in FILES:

@@ -161,7 +161,7 @@ struct rollway_record {
 struct rollway_log;
 struct rollway_cursor;
 
-/* Library version, "0.1.0". */
+/* Library version, such as "0.2.0". */
 ROLLWAY_API const char *rollway_version(void);
 /* Static words for a code; never NULL. */
 ROLLWAY_API const char *rollway_strerror(int code);

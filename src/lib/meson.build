@@ -5,7 +5,7 @@ lib_deps = [log, os_files, dep_threads]
 lib_map = meson.current_source_dir() / 'rollway.map'
 lib_objects = static_library('rw_lib', lib_sources, include_directories: inc, dependencies: lib_deps,
   gnu_symbol_visibility: 'hidden', pic: true)
-lib_how = {'link_whole': lib_objects, 'dependencies': lib_deps, 'version': '0.1.0', 'soversion': '0',
+lib_how = {'link_whole': lib_objects, 'dependencies': lib_deps, 'version': meson.project_version(), 'soversion': '0',
   'link_args': '-Wl,--version-script=' + lib_map, 'link_depends': 'rollway.map', 'install': true}
 librollway = both ? both_libraries('rollway', kwargs: lib_how) : library('rollway', kwargs: lib_how)
 librollway_linked = both ? librollway.get_shared_lib() : librollway
