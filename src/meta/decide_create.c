@@ -184,8 +184,13 @@ static int add_partitions(const struct rw_meta *meta, const struct rw_meta_polic
                           struct rw_meta_records *list)
 {
     const int32_t n = out->replication_factor;
+    const struct rw_placed *placed =
+        by_index ? NULL
+                 : rw_placer_place(placer, out->name, 0, out->num_partitions, n, list->arena);
+    if (!by_index && !placed)
+        return RW_E_NOMEM;
     for (int32_t i = 0; i < out->num_partitions; i++) {
-        int32_t *ids = by_index ? by_index[i] : rw_placer_next(placer, n, list->arena);
+        int32_t *ids = placed ? placed[i].ids : by_index[i];
         if (!ids || rw_meta_add_partition(meta, policy, out->topic_id, i, ids, n, list))
             return RW_E_NOMEM;
     }
@@ -338,10 +343,15 @@ static int grow_topic(const struct rw_meta *meta, const struct rw_meta_policy *p
                       struct rw_meta_records *list)
 {
     const int32_t n = replication_of(t);
-    for (int32_t i = t->n_partitions; i < in->count; i++) {
-        int32_t *ids = in->n_assignments > 0 ? in->assignments[i - t->n_partitions].broker_ids
-                                             : rw_placer_next(placer, n, list->arena);
-        if (!ids || rw_meta_add_partition(meta, policy, t->id, i, ids, n, list))
+    const int32_t first = t->n_partitions, added = in->count - first;
+    const struct rw_placed *placed =
+        in->n_assignments > 0 ? NULL
+                              : rw_placer_place(placer, in->name, first, added, n, list->arena);
+    if (in->n_assignments <= 0 && !placed)
+        return RW_E_NOMEM;
+    for (int32_t i = 0; i < added; i++) {
+        int32_t *ids = placed ? placed[i].ids : in->assignments[i].broker_ids;
+        if (!ids || rw_meta_add_partition(meta, policy, t->id, first + i, ids, n, list))
             return RW_E_NOMEM;
     }
     return RW_OK;

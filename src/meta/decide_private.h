@@ -2,6 +2,7 @@
 #pragma once
 
 #include "meta/decide.h"
+#include "meta/layout.h"
 #include "meta/levels.h"
 #include "meta/image_private.h"
 
@@ -57,19 +58,19 @@ static inline bool rw_meta_has_partition(const struct rw_meta_topic *t, int32_t 
 
 /* ---- placement.c ---- */
 
-/* The brokers that new replicas go to: those that serve first, and of them racks in turn. */
+/* The brokers that new replicas go to. */
 struct rw_placer {
-    const struct rw_meta_broker **brokers;
-    size_t n, n_serving;
-    size_t turn; /* counts partitions: the next one's leader is at turn % n_serving */
+    struct rw_layout layout;
+    size_t n_serving;
 };
 
 RW_MUST int rw_placer_init(struct rw_placer *p, const struct rw_meta *meta,
                            const struct rw_meta_policy *policy, struct rw_arena *arena);
 /* Words when partitions with so many replicas can not be placed, else NULL. */
 const char *rw_placer_problem(const struct rw_placer *p, int32_t replication);
-/* The brokers of the next partition; NULL: no memory. */
-int32_t *rw_placer_next(struct rw_placer *p, int32_t replication, struct rw_arena *arena);
+/* The brokers of n partitions, numbered from `first`; NULL: no memory. */
+struct rw_placed *rw_placer_place(struct rw_placer *p, struct rw_str topic, int32_t first,
+                                  int32_t n, int32_t replication, struct rw_arena *arena);
 /* Words when replicas can not be on these brokers, else NULL. */
 const char *rw_meta_replicas_problem(const struct rw_meta *meta, const int32_t *ids, int32_t n);
 /* The same for a new partition, which needs a leader, and `expected` replicas unless that is 0. */

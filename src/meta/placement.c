@@ -1,46 +1,46 @@
 /*
- * Which brokers get a partition's replicas, and the records of new partitions. Leaders go round
- * over the brokers that serve, from one topic into the next, so that their numbers stay even.
- * Followers come from racks that have no replica yet (KIP-36), and shift with each round, so that a
- * dead leader's work falls on all others. A fenced broker gets a replica only when there are too
- * few.
+ * The brokers of new partitions, by the rules of layout.h, and the records of those partitions. A
+ * broker that is fenced or drained gets a replica only when there are too few others.
  */
 #include "meta/decide_private.h"
+#include "meta/drained.h"
 
-static bool share_rack(const struct rw_meta_broker *a, const struct rw_meta_broker *b)
+static struct rw_str drained_brokers(const struct rw_meta *meta)
 {
-    return a->rack && b->rack && strcmp(a->rack, b->rack) == 0;
+    const struct rw_meta_broker_configs *all = rw_meta_broker_configs(meta, RW_META_ALL_BROKERS);
+    for (size_t i = 0; all && i < all->n_configs; i++)
+        if (rw_str_is(all->configs[i].name, RW_DRAINED_KEY))
+            return all->configs[i].value;
+    return RW_STR_NULL;
 }
 
-/* How many that serve come before it in its rack. */
-static size_t rank_in_rack(const struct rw_meta *meta, const struct rw_meta_policy *policy,
-                           size_t i)
+static void count_partitions(struct rw_layout *layout, const struct rw_meta *meta)
 {
-    size_t rank = 0;
-    for (size_t k = 0; k < i; k++)
-        rank += share_rack(&meta->brokers[k], &meta->brokers[i]) &&
-                rw_meta_serves(meta, policy, meta->brokers[k].id);
-    return rank;
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+        for (const struct rw_meta_partition *p = t->partitions;
+             p && p < t->partitions + t->n_partitions; p++)
+            rw_layout_count(layout, p->replicas, p->n_replicas - p->n_removing);
 }
 
 int rw_placer_init(struct rw_placer *p, const struct rw_meta *meta,
                    const struct rw_meta_policy *policy, struct rw_arena *arena)
 {
-    const size_t n = meta->n_brokers;
-    size_t *ranks = rw_arena_array(arena, n + 1, sizeof(*ranks));
-    *p = (struct rw_placer){.brokers = rw_arena_array(arena, n + 1, sizeof(void *)),
-                            .turn = meta->n_partitions};
-    if (!ranks || !p->brokers)
+    const struct rw_str drained = drained_brokers(meta);
+    struct rw_host *hosts = rw_arena_array(arena, meta->n_brokers + 1, sizeof(*hosts));
+    if (!hosts)
         return RW_E_NOMEM;
-    for (size_t i = 0; i < n; i++) {
-        const bool serves = rw_meta_serves(meta, policy, meta->brokers[i].id);
-        ranks[i] = serves ? rank_in_rack(meta, policy, i) : n;
+    *p = (struct rw_placer){0};
+    for (size_t i = 0; i < meta->n_brokers; i++) {
+        const struct rw_meta_broker *b = &meta->brokers[i];
+        const bool serves = rw_meta_serves(meta, policy, b->id) && !rw_drained_has(drained, b->id);
+        hosts[i] =
+            (struct rw_host){b->id, b->rack, .state = serves ? RW_HOST_SERVES : RW_HOST_AWAY};
         p->n_serving += serves;
     }
-    for (size_t rank = 0; rank <= n; rank++)
-        for (size_t i = 0; i < n; i++)
-            if (ranks[i] == rank)
-                p->brokers[p->n++] = &meta->brokers[i];
+    rw_layout_init(&p->layout, hosts, (int32_t)meta->n_brokers);
+    if (meta->n_brokers > 1)
+        count_partitions(&p->layout, meta);
     return RW_OK;
 }
 
@@ -49,41 +49,24 @@ _Static_assert(RW_REPLICAS_MAX == 32, "the words above name it");
 
 const char *rw_placer_problem(const struct rw_placer *p, int32_t replication)
 {
-    if ((size_t)replication > p->n)
+    if (replication > p->layout.n_hosts)
         return "Replication factor is larger than the number of brokers";
     if (replication > RW_REPLICAS_MAX)
         return TOO_MANY_REPLICAS;
-    return p->n_serving == 0 ? "All brokers are fenced or shutting down" : NULL;
+    return p->n_serving == 0 ? "All brokers are fenced, shutting down or drained" : NULL;
 }
 
-static bool fits(const struct rw_meta_broker *const *chosen, int32_t n,
-                 const struct rw_meta_broker *b, bool by_rack)
+struct rw_placed *rw_placer_place(struct rw_placer *p, struct rw_str topic, int32_t first,
+                                  int32_t n, int32_t replication, struct rw_arena *arena)
 {
-    for (int32_t i = 0; i < n; i++)
-        if (chosen[i] == b || (by_rack && share_rack(chosen[i], b)))
-            return false;
-    return true;
-}
-
-int32_t *rw_placer_next(struct rw_placer *p, int32_t replication, struct rw_arena *arena)
-{
-    const size_t others = p->n_serving - 1, first = p->turn % p->n_serving;
-    const size_t shift = p->turn++ / p->n_serving;
-    const struct rw_meta_broker *chosen[RW_REPLICAS_MAX] = {p->brokers[first]};
-    int32_t n = 1;
-    for (int pass = 0; pass < 2; pass++)
-        for (size_t k = 0; k < others && n < replication; k++) {
-            const struct rw_meta_broker *b =
-                p->brokers[(first + 1 + (shift + k) % others) % p->n_serving];
-            if (fits(chosen, n, b, pass == 0))
-                chosen[n++] = b;
-        }
-    for (size_t k = 0; k < p->n - p->n_serving && n < replication; k++)
-        chosen[n++] = p->brokers[p->n_serving + (p->turn + k) % (p->n - p->n_serving)];
-    int32_t *ids = rw_arena_array(arena, (size_t)replication, sizeof(*ids));
-    for (int32_t i = 0; ids && i < n; i++)
-        ids[i] = chosen[i]->id;
-    return ids;
+    struct rw_placed_topic t = {rw_arena_cstr(arena, topic),
+                                rw_arena_array(arena, (size_t)n, sizeof(*t.partitions)), first, n};
+    int32_t *ids = rw_arena_array(arena, (size_t)n * (size_t)replication, sizeof(*ids));
+    if (!t.name || !t.partitions || !ids)
+        return NULL;
+    for (int32_t i = 0; i < n; i++, ids += replication)
+        t.partitions[i] = (struct rw_placed){ids, .wanted = replication};
+    return rw_layout_create(&p->layout, &t, arena) ? NULL : t.partitions;
 }
 
 const char *rw_meta_replicas_problem(const struct rw_meta *meta, const int32_t *ids, int32_t n)

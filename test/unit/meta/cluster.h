@@ -260,7 +260,17 @@ static inline int three_brokers(void **test_state)
     cluster_init(c);
     for (int32_t id = 1; id <= 3; id++)
         start(c, id);
-    return rig_create(&c->rig, "t", 1, 3);
+    struct rw_create_topics_request_assignment in_order = {.broker_ids = (int32_t[]){1, 2, 3},
+                                                           .n_broker_ids = 3};
+    struct rw_create_topics_request_topic t = {.name = RW_STR_LIT("t"),
+                                               .num_partitions = -1,
+                                               .replication_factor = -1,
+                                               .assignments = &in_order,
+                                               .n_assignments = 1};
+    const struct rw_create_topics_request in = {.topics = &t, .n_topics = 1};
+    struct rw_create_topics_response out = {0};
+    return rw_decide_create_topics(&c->rig.meta, &c->rig.policy, &in, &out, &c->rig.list) ||
+           rig_commit(&c->rig) || out.topics[0].error_code;
 }
 
 static inline int no_brokers(void **test_state)
