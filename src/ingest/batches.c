@@ -64,10 +64,8 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
 {
     *in = (struct rw_ingest){.options = *options};
     rw_line_record_init(&in->fields);
-    rw_builder_init(&in->builder);
-    in->builder.codec = options->codec;
-    in->builder.level = options->level;
-    rw_builder_reset(&in->builder, 0);
+    rw_line_record_init(&in->spread_fields);
+    in->options.partitions = options->partitions > 0 ? options->partitions : 1;
     if (options->time_zone.n > 0 &&
         rw_zone_init(&in->zone, options->time_zone, options->zone_files, &in->err) != RW_OK)
         return;
@@ -84,7 +82,14 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
 
 void rw_ingest_deinit(struct rw_ingest *in)
 {
-    rw_builder_deinit(&in->builder);
+    for (int32_t i = 0; in->builders && i < in->options.partitions; i++) {
+        if (in->builders[i])
+            rw_builder_deinit(in->builders[i]);
+        rw_free(in->builders[i]);
+    }
+    rw_free((void *)in->builders);
+    rw_codecs_free(in->codecs);
+    rw_line_record_deinit(&in->spread_fields);
     rw_line_record_deinit(&in->fields);
     rw_zone_deinit(&in->zone);
     rw_buf_deinit(&in->batches);
@@ -185,23 +190,46 @@ void rw_ingest_pop(struct rw_ingest *in, struct rw_ingest_mark mark)
 
 /* ---- records ---- */
 
-static void end_batch(struct rw_ingest *in)
+/* NULL: no memory. */
+static struct rw_builder *builder_of(struct rw_ingest *in, int32_t partition)
 {
+    if (!in->builders)
+        in->builders = (struct rw_builder **)rw_zalloc((size_t)in->options.partitions *
+                                                       sizeof(struct rw_builder *));
+    if (!in->builders)
+        return NULL;
+    struct rw_builder *b = in->builders[partition];
+    if (b || !(b = rw_alloc(sizeof(*b))))
+        return b;
+    rw_builder_init(b);
+    b->codec = in->options.codec;
+    b->level = in->options.level;
+    rw_builder_reset(b, 0);
+    return in->builders[partition] = b;
+}
+
+static void end_batch(struct rw_ingest *in, int32_t partition)
+{
+    struct rw_builder *b = in->builders[partition];
     struct rw_slice batch;
-    if (in->builder.count == 0)
+    if (!b || b->count == 0)
         return;
     struct rw_ingest_check *checks =
         rw_array_grow(in->checks, in->n_batches, &in->checks_cap, sizeof(*checks));
     if (checks)
         in->checks = checks;
-    if (checks && rw_builder_finish(&in->builder, &batch) == RW_OK) {
+    b->codecs = in->codecs;
+    if (checks && rw_builder_finish(b, &batch) == RW_OK) {
         struct rw_ingest_check *check = &checks[in->n_batches++];
-        check->code = rw_builder_inspect(&in->builder, &in->options.rules, &check->result);
+        check->partition = partition;
+        check->code = rw_builder_inspect(b, &in->options.rules, &check->result);
         rw_buf_add(&in->batches, batch.p, batch.n);
     } else {
         in->batches.failed = true;
     }
-    rw_builder_reset(&in->builder, 0);
+    in->codecs = b->codecs;
+    b->codecs = NULL;
+    rw_builder_reset(b, 0);
 }
 
 static void push_nanoseconds(struct rw_ingest *in, int64_t ns)
@@ -275,14 +303,19 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
     count_bytes(in, size);
-    size += rw_builder_size(&in->builder);
+    const int32_t partition = rw_spread_partition(in, time_ms, line);
+    struct rw_builder *builder = builder_of(in, partition);
+    in->batches.failed |= !builder;
+    if (!builder)
+        return false;
+    size += rw_builder_size(builder);
     if (size > BATCH_BYTES || !fits_topic(in, size))
-        end_batch(in);
+        end_batch(in, partition);
     const struct rw_record record = {.timestamp = time_ms,
                                      .value = rw_slice(line.p, (size_t)line.n),
                                      .headers_count = in->n_headers + in->n_copies,
                                      .headers = rw_slice(in->headers.p, in->headers.n)};
-    in->batches.failed |= rw_builder_copy(&in->builder, &record) != RW_OK;
+    in->batches.failed |= rw_builder_copy(builder, &record) != RW_OK;
     in->accepted++;
     return true;
 }
@@ -308,7 +341,8 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
 
 int rw_ingest_finish(struct rw_ingest *in)
 {
-    end_batch(in);
+    for (int32_t i = 0; in->builders && i < in->options.partitions; i++)
+        end_batch(in, i);
     if (in->batches.failed || in->reply.failed || in->headers.failed || in->copies.failed ||
         in->name.failed || in->value.failed)
         rw_err_set(&in->err, RW_E_NOMEM, "out of memory");

@@ -6,6 +6,7 @@
 
 #include "base/json_scan.h"
 #include "batch/batch.h"
+#include "ingest/spread.h"
 #include "line/record.h"
 #include "line/time.h"
 #include "line/zone.h"
@@ -27,6 +28,9 @@ struct rw_ingest_options {
     const char *time_format;  /* see line/time.h; NULL: the usual ones */
     struct rw_str time_zone;  /* of times without one; empty: UTC */
     struct rw_zone_files zone_files;
+    struct rw_spread spread;
+    int32_t partitions; /* the topic's */
+    uint64_t sender;    /* of its connection: equal numbers go to the same partition */
     struct rw_str tenant;
     struct rw_str ignored_fields; /* "a,b.c,d*" */
     struct rw_str label_fields;   /* "a,b": their fields that become labels */
@@ -38,8 +42,9 @@ struct rw_ingest_mark {
     int32_t count, copies;
 };
 
-/* What rw_batch_inspect() says of a batch. */
+/* Where a batch goes, and what rw_batch_inspect() says of it. */
 struct rw_ingest_check {
+    int32_t partition;
     int code;
     struct rw_validate_result result;
 };
@@ -57,11 +62,12 @@ struct rw_ingest {
     struct rw_err err;
 
     size_t bytes;
-    struct rw_builder builder;
+    struct rw_builder **builders; /* by partition; NULL until one is needed */
+    struct rw_codecs *codecs;     /* lent to the builder that finishes */
     struct rw_buf headers, copies;
     int32_t n_headers, n_copies;
     struct rw_buf name, value; /* the decoders' scratch */
-    struct rw_line_record fields;
+    struct rw_line_record fields, spread_fields;
     const char *missing_member; /* otlp.c */
     /* times.c */
     struct rw_str body; /* the lines that may settle what one of them leaves open */

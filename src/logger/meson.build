@@ -5,7 +5,7 @@ logger_sink_sources = files(
   'sink/callback.c', 'sink/socket.c', 'sink/syslog.c', 'sink/journald.c')
 logger_broker_sources = files(
   'spool/slot.c', 'spool/lane.c', 'spool/write.c', 'spool/spool.c', 'spool/backoff.c', 'spool/ship_dead_letters.c', 'spool/ship_prepare.c', 'spool/ship_answers.c',
-  'spool/ship.c', 'spool/ship_thread.c', 'sink/broker_settings.c', 'sink/broker.c')
+  'spool/ship.c', 'spool/ship_thread.c', 'sink/broker_settings.c', 'sink/broker_lanes.c', 'sink/broker.c')
 logger_sources = files(
   'shared_file.c', 'claim.c', 'clock.c', 'format/printf_parse.c', 'site.c', 'context.c',
   'rings.c', 'ring_full.c', 'await.c', 'put_fast.c', 'put.c', 'stderr_fallback.c', 'site_list.c', 'loggers.c', 'thread_context.c',

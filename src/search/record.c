@@ -20,6 +20,7 @@
 #include "line/text.h"
 #include <limits.h>
 #include "line/head.h"
+#include "search/service_names.h"
 
 enum { FIELDS_MAX = 2048, NAME_BYTES_MAX = 512, NESTING_MAX = 8 };
 enum { TOPIC_AT, SERVICE_AT }; /* in `fields` */
@@ -43,21 +44,6 @@ enum { SHAPE_MISSES_MAX = 8, NEW_SHAPE_MISSES = 64 };
     {                                                                                              \
         literal, sizeof(literal) - 1                                                               \
     }
-
-static const struct rw_str service_names[] = {NAME("service_name"),
-                                              NAME("service.name"),
-                                              NAME("service"),
-                                              NAME("app"),
-                                              NAME("application"),
-                                              NAME("app_name"),
-                                              NAME("app_kubernetes_io_name"),
-                                              NAME("container"),
-                                              NAME("container_name"),
-                                              NAME("kubernetes.container_name"),
-                                              NAME("k8s_container_name"),
-                                              NAME("SYSLOG_IDENTIFIER"),
-                                              NAME("job"),
-                                              {0}};
 
 /* Loki's list. In a line, "name" and "component" seldom mean the service. */
 static const struct rw_str service_labels[] = {NAME("service.name"),
@@ -368,7 +354,8 @@ static void learn_shape(struct rw_search_record *r)
         return;
     r->level_at = position_of_level(r);
     r->service_at = r->shape->n;
-    for (const struct rw_str *name = service_names; name->p && r->service_at == r->shape->n; name++)
+    for (const struct rw_str *name = rw_service_names; name->p && r->service_at == r->shape->n;
+         name++)
         r->service_at = rw_shape_find(r->shape, *name);
 }
 
@@ -452,16 +439,17 @@ static void derive_service(struct rw_search_record *r)
         return;
     struct rw_str name = find_any(r, SERVICE_AT + 1, r->n_labels, service_labels);
     if (!name.p)
-        name = find_any(r, r->n_labels, r->n_headers, service_names);
+        name = find_any(r, r->n_labels, r->n_headers, rw_service_names);
     if (!name.p) {
         read_line(r);
         const struct rw_search_field *usual = field_of_shape(r, r->service_at);
-        name = usual && usual->value.n > 0 ? usual->value
-                                           : find_any(r, r->n_headers, r->n_outer, service_names);
+        name = usual && usual->value.n > 0
+                   ? usual->value
+                   : find_any(r, r->n_headers, r->n_outer, rw_service_names);
     }
     if (!name.p && begins_an_object(message_of(r))) { /* a shipper has wrapped the line */
         read_message(r);
-        name = find_any(r, r->n_outer, r->fields.n, service_names);
+        name = find_any(r, r->n_outer, r->fields.n, rw_service_names);
     }
     r->fields.at[SERVICE_AT].value = name.p ? name : r->topic;
 }

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """Shippers send to any node; what it acknowledges is stored once, through a change of leader."""
 
+import itertools
 import json
 import socket
 
 import kit  # noqa: F401
 from kit.clients import Client
-from kit.cluster import Cluster, numbered
+from kit.cluster import SPREAD, Cluster, numbered
 from kit.relays import Relays
 from kit.run import main, same, scenario, step, until
 from ports import free_port
@@ -106,6 +107,42 @@ def _():
     asked = {"resource_type": 2, "resource_name": "logs", "configuration_keys": ["rollway.search"]}
     told = c[3].ask("DescribeConfigs", 1, resources=[asked])["results"][0]["configs"]
     same(["on"], [row["value"] for row in told], "rollway.search")
+
+
+@scenario("one request is spread over the leaders by service, by key or by time")
+def _():
+    def places(spread):
+        """{partition: [entry]}"""
+        topic = "t%d" % next(numbers)
+        c.create(topic, SPREAD, compression_type="uncompressed", retention_ms=-1)
+        status, text = c[1].get(f"/insert/jsonline?topic={topic}&{spread}", body.encode())
+        assert status < 300, text
+        found = {i: [json.loads(r.value) for r in c.read(topic, i)] for i in range(3)}
+        same(entries, sorted(sum(found.values(), []), key=lambda e: e["n"]), spread)
+        assert all(log == sorted(log, key=lambda e: e["n"]) for log in found.values()), "order"
+        return found
+
+    def apart(found, what):
+        """All partitions are used, and what is alike is in one."""
+        sets = [set(map(what, log)) for log in found.values()]
+        return all(sets) and sum(map(len, sets)) == len(set.union(*sets))
+
+    c, numbers = Cluster(**KEYS), itertools.count()
+    entries = [
+        {"n": n, "app": f"a{n % 11}", "user": n % 13, "ts": 1700000000 + n // 100, "_msg": "x" * 99}
+        for n in range(2000)
+    ]
+    body = "".join(json.dumps(e) + "\n" for e in entries)
+    assert apart(places("spread=service"), lambda e: e["app"])
+    assert apart(places("spread=key:user"), lambda e: e["user"])
+    same(places("spread=key:user"), places("spread=key:user&_stream_fields=user"), "as a label")
+    assert apart(places("spread=time:5s"), lambda e: e["ts"] // 5)
+    for spread in ("", "spread=key:missing"):
+        same([0, 0, 2000], sorted(map(len, places(spread).values())), "one connection")
+    status, text = c[1].get("/insert/jsonline?spread=time:0", body.encode())
+    assert status == 400 and "key:NAME" in text, text
+    c.rollway("cluster", "config", "set", "rollway.ingest.spread=service")
+    assert apart(places(""), lambda e: e["app"])
 
 
 @scenario("too few replicas refuse lines in words")

@@ -147,6 +147,25 @@ def _():
                 same({1}, {p for _, _, p in found})
 
 
+@test("lines are spread by a field's value, and by time")
+def _():
+    with World() as w:
+        w.start()
+        r = w.result(w.program(200, 0, "appender.b.partition = key:n"))
+        same((THREADS * 200, 0, 0, 0), (r.logged, r.flush, r.failed, r.lost), r.err)
+        found = w.lines()
+        check(found, 200, ordered=False)
+        same(200, len({(n, p) for _, n, p in found}), "a value has one partition")
+        same({0, 1, 2}, {p for _, _, p in found})
+    with World() as w:
+        w.start()
+        r = w.result(w.program(500, 1000, "appender.b.partition = time:1ms"))
+        same((THREADS * 500, 0, 0, 0), (r.logged, r.flush, r.failed, r.lost), r.err)
+        found = w.lines()
+        check(found, 500, ordered=False)
+        assert len({p for _, _, p in found}) > 1, "partitions"
+
+
 @test("every compression can be read")
 def _():
     for codec in ("none", "gzip", "snappy", "lz4", "zstd"):

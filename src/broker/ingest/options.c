@@ -3,6 +3,7 @@
 #include "broker/ingest/options.h"
 
 #include <strings.h>
+#include "broker/config/config.h"
 #include "line/time.h"
 #include "search/zones.h"
 
@@ -55,10 +56,19 @@ static const char *what_is_not_done(struct rw_http_call *call)
                                   : NULL;
 }
 
+static struct rw_str default_spread(const struct rw_http_call *call)
+{
+    const struct rw_config_key *key =
+        rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("rollway.ingest.spread"));
+    enum rw_config_source source;
+    return rw_str(rw_config_value(call->shard->config, key, &source));
+}
+
 bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options *ret_options)
 {
     const struct rw_http_request *r = call->req;
     const struct rw_str format = rw_http_param(call, "_time_format");
+    const struct rw_str spread = rw_http_param(call, "spread");
     const char *problem = what_is_not_done(call);
     struct rw_ingest_options o = {.arrival_ns = rw_http_arrival_ns(call),
                                   .tenant = rw_str(r->tenant),
@@ -71,6 +81,8 @@ bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options 
     o.ignored_fields = read_list(call, "ignore_fields", r->vl_ignore_fields, &problem);
     if (problem)
         rw_http_fail(call, 400, "%s", problem);
+    else if (!rw_spread_parse(spread.n > 0 ? spread : default_spread(call), &o.spread))
+        rw_http_fail(call, 400, "%s is " RW_SPREAD_WORDS, problem = "spread");
     else if (o.time_format && (problem = rw_line_time_format_problem(o.time_format)))
         rw_http_fail(call, 400, "_time_format: %s; in a URL, %% is written %%25", problem);
     else

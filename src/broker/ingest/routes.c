@@ -148,9 +148,9 @@ static void start_push(struct rw_http_call *call, struct format format)
                        .encoding = encoding,
                        .index = rw_http_wildcard(call),
                        .bytes_max = (size_t)config->ingest_bytes_max};
+    options.sender = rw_hash_str(rw_str(call->peer.text));
     p->write = (struct rw_ingest_write){.shard = call->shard,
                                         .topic = topic,
-                                        .sender = rw_hash_str(rw_str(call->peer.text)),
                                         .options = options,
                                         .decode = decode_body,
                                         .done = answer_push};

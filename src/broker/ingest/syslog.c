@@ -301,7 +301,7 @@ static void write_gathered(struct rw_timer *t)
     }
     q->write = (struct rw_ingest_write){.shard = q->syslog->shard,
                                         .topic = topic_name(q->syslog),
-                                        .sender = (uint64_t)(q - q->syslog->queues),
+                                        .options.sender = (uint64_t)(q - q->syslog->queues),
                                         .options.bytes_max = SIZE_MAX,
                                         .patient = true,
                                         .decode = decode_messages,

@@ -1,6 +1,6 @@
 /*
  * The steps of a write, in order: create the topic if it is missing, decode on a worker, append at
- * the partition's leader until the records are committed, return. A write is never canceled: a
+ * the partitions' leaders until the records are committed, return. A write is never canceled: a
  * sender that has left may still count on it.
  */
 #include "broker/ingest/write.h"
@@ -11,11 +11,16 @@
 
 enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
+struct rw_ingest_part {
+    struct rw_ingest_write *write;
+    struct rw_route_append append;
+};
+
 static void create_topic(struct rw_ingest_write *w);
 static void topic_created(struct rw_creation *c);
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic);
 static void decode_and_check(struct rw_job *job);
-static void send_to_leader(struct rw_job *job);
+static void send_to_leaders(struct rw_job *job);
 static void report(struct rw_shard *s, struct rw_msg *m);
 static void send_back(struct rw_ingest_write *w);
 
@@ -57,7 +62,6 @@ void rw_ingest_write_start(struct rw_ingest_write *w)
 {
     const char *problem = rw_ingest_topic_problem(w->topic);
     const struct rw_meta_topic *topic = rw_meta_topic(&w->shard->view->meta, w->topic);
-    w->append.timeout_us = w->patient ? INT64_MAX : TIMEOUT_US;
     if (problem)
         give_up(w, RW_E_INVAL, problem);
     else if (rw_partitions_disk_full(w->shard) && !rw_config_broker(w->shard->config)->is_clustered)
@@ -145,10 +149,39 @@ static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topi
     w->options.retention_ms = config.log.retention_ms;
     w->options.codec = stored.codec;
     w->options.level = config.compression == RW_COMPRESSION_PRODUCER ? 1 : stored.level;
-    w->append.topic_id = topic->id;
-    w->append.index = (int32_t)(w->sender % (uint64_t)topic->n_partitions);
-    w->job = (struct rw_job){.work = decode_and_check, .done = send_to_leader};
+    w->options.partitions = topic->n_partitions;
+    w->topic_id = topic->id;
+    w->job = (struct rw_job){.work = decode_and_check, .done = send_to_leaders};
     rw_shard_submit(w->shard, RW_JOB_COMPUTE, &w->job);
+}
+
+/* Gives each partition that has batches a part with room for them. Returns the parts by partition;
+ * NULL: no memory. */
+static struct rw_ingest_part **make_parts(struct rw_ingest_write *w)
+{
+    const size_t n_batches = w->in.n_batches, n_partitions = (size_t)w->options.partitions;
+    struct rw_ingest_part **by_partition = (struct rw_ingest_part **)rw_arena_array(
+        &w->arena, n_partitions, sizeof(struct rw_ingest_part *));
+    struct rw_route_batch *room = rw_arena_array(&w->arena, n_batches, sizeof(*room));
+    w->parts = rw_arena_array(&w->arena, n_batches < n_partitions ? n_batches : n_partitions,
+                              sizeof(*w->parts));
+    if (!by_partition || !room || !w->parts)
+        return NULL;
+    for (size_t i = 0; i < n_batches; i++) {
+        const int32_t index = w->in.checks[i].partition;
+        if (!by_partition[index]) {
+            by_partition[index] = &w->parts[w->n_parts++];
+            *by_partition[index] =
+                (struct rw_ingest_part){w, {.topic_id = w->topic_id, .index = index}};
+        }
+        by_partition[index]->append.n++;
+    }
+    for (struct rw_ingest_part *p = w->parts; p < w->parts + w->n_parts; p++) {
+        p->append.batches = room;
+        room += p->append.n;
+        p->append.n = 0;
+    }
+    return by_partition;
 }
 
 /* The log's checks are made here, so that its shard need not decompress anything. */
@@ -157,54 +190,61 @@ static void decode_and_check(struct rw_job *job)
     struct rw_ingest_write *w = RW_CONTAINER(job, struct rw_ingest_write, job);
     rw_ingest_init(&w->in, &w->options);
     w->decode(w);
-    if (rw_ingest_finish(&w->in) != RW_OK)
+    if (rw_ingest_finish(&w->in) != RW_OK || w->in.n_batches == 0)
         return;
-    const size_t n_batches = w->in.n_batches;
-    struct rw_route_batch *batches = rw_arena_array(&w->arena, n_batches + 1, sizeof(*batches));
-    struct rw_append_check *checks = rw_arena_array(&w->arena, n_batches + 1, sizeof(*checks));
-    if (!batches || !checks) {
+    struct rw_ingest_part **parts = make_parts(w);
+    struct rw_append_check *checks = rw_arena_array(&w->arena, w->in.n_batches, sizeof(*checks));
+    if (!parts || !checks) {
         set_error(w, RW_E_NOMEM, "out of memory");
         return;
     }
     uint8_t *bytes = w->in.batches.p;
-    for (size_t i = 0; i < n_batches; i++) {
+    for (size_t i = 0; i < w->in.n_batches; i++) {
         const struct rw_ingest_check *found = &w->in.checks[i];
+        struct rw_route_append *a = &parts[found->partition]->append;
+        struct rw_route_batch *batch = &a->batches[a->n++];
         checks[i] = (struct rw_append_check){.rules = w->options.rules, .result = found->result};
-        batches[i].bytes = bytes;
-        batches[i].n = RW_BATCH_PREFIX_SIZE + rw_load_be32(bytes + RW_BATCH_PREFIX_SIZE - 4);
-        batches[i].check = &checks[i];
+        batch->bytes = bytes;
+        batch->n = RW_BATCH_PREFIX_SIZE + rw_load_be32(bytes + RW_BATCH_PREFIX_SIZE - 4);
+        batch->check = &checks[i];
         if (found->code)
             set_error(w, found->code,
                       found->result.why ? found->result.why : rw_code_text(found->code));
-        bytes += batches[i].n;
+        bytes += batch->n;
     }
-    w->append.batches = batches;
-    w->append.n = n_batches;
 }
 
 /* ---- appending ---- */
 
 static void append_ended(struct rw_route_append *a)
 {
-    struct rw_ingest_write *w = RW_CONTAINER(a, struct rw_ingest_write, append);
+    struct rw_ingest_write *w = RW_CONTAINER(a, struct rw_ingest_part, append)->write;
     if (a->error)
         set_error(w, RW_E_AGAIN, a->why);
-    report(w->shard, &w->msg);
+    if (--w->n_appending == 0)
+        report(w->shard, &w->msg);
 }
 
-static void send_to_leader(struct rw_job *job)
+static void send_to_leaders(struct rw_job *job)
 {
     struct rw_ingest_write *w = RW_CONTAINER(job, struct rw_ingest_write, job);
-    w->append.done = append_ended;
-    if (w->in.err.code || w->in.n_batches == 0)
+    if (w->in.err.code || w->n_parts == 0) {
         send_back(w);
-    else
-        rw_route_append(w->shard, &w->append);
+        return;
+    }
+    w->n_appending = w->n_parts;
+    for (struct rw_ingest_part *p = w->parts; p < w->parts + w->n_parts; p++) {
+        p->append.timeout_us = w->is_hurried ? HURRIED_US : w->patient ? INT64_MAX : TIMEOUT_US;
+        p->append.done = append_ended;
+        rw_route_append(w->shard, &p->append);
+    }
 }
 
 void rw_ingest_write_hurry(struct rw_ingest_write *w)
 {
-    w->append.timeout_us = HURRIED_US;
+    w->is_hurried = true;
+    for (size_t i = 0; w->n_appending > 0 && i < w->n_parts; i++)
+        w->parts[i].append.timeout_us = HURRIED_US;
 }
 
 /* ---- back at the start ---- */

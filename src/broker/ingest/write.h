@@ -1,4 +1,4 @@
-/* Writes log entries into one partition of a topic, as a producer with acks=all would. */
+/* Writes log entries into the partitions of a topic, as a producer with acks=all would. */
 #pragma once
 
 #include "broker/access/quota.h"
@@ -9,8 +9,7 @@
 struct rw_ingest_write {
     struct rw_shard *shard;
     struct rw_str topic;
-    uint64_t sender;                  /* writes with the same number go to the same partition */
-    struct rw_ingest_options options; /* the topic sets rules, retention, codec and level */
+    struct rw_ingest_options options; /* the topic sets rules, retention, codec, partitions */
     bool patient; /* it waits for a leader without end: a new write could store lines twice */
     /* On a worker: adds the entries to `in`. */
     void (*decode)(struct rw_ingest_write *w);
@@ -22,7 +21,10 @@ struct rw_ingest_write {
     struct rw_arena arena;
     struct rw_job job;
     struct rw_msg msg;
-    struct rw_route_append append;
+    struct rw_uuid topic_id;
+    bool is_hurried;
+    struct rw_ingest_part *parts; /* one for each partition that gets something */
+    size_t n_parts, n_appending;
 };
 
 /* Words that say why nothing can be written to a topic of this name; NULL: it can. */

@@ -3,21 +3,20 @@
  * thread of its own ships them (spool/ship.h). So the appender never waits for a broker, and a kill
  * of the application loses nothing that was spooled.
  *
- * A chunk becomes batches per lane: one lane, or RW_LG_THREAD_LANES when threads are spread. The
- * value of a record is the line without its line end, the key is the application or the thread.
+ * A chunk becomes batches per lane: one lane, or RW_LG_THREAD_LANES when lines are spread. The
+ * value of a record is the line without its line end; broker_lanes.c finds its key.
  */
 #include "logger/sink/broker.h"
 
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "base/murmur2.h"
 #include "logger/engine.h"
 #include "os/os.h"
 #include "os/task.h"
 #include "os/ticks.h"
 
-enum { BATCH_BYTES = 256 * 1024, DRAIN_MS = 2000, TIMEOUT_MS = 30000, FAILURES = 5, KEY_MAX = 16 };
+enum { BATCH_BYTES = 256 * 1024, DRAIN_MS = 2000, TIMEOUT_MS = 30000, FAILURES = 5 };
 #define TELL_EVERY_NS 10000000000ll
 #define SPOOL_BYTES   (1024 * 1024 * 1024)
 #define MARK          0x726f6c6c77617921ull /* "this is no device" */
@@ -35,18 +34,6 @@ static void named(struct rw_lg_sink *s, const char *application, const char *app
 }
 
 /* ---- from lines to batches ---- */
-
-static unsigned lane_of(const struct rw_lg_broker *b, const struct rw_lg_line *line, char *key,
-                        struct rw_slice *ret_key)
-{
-    if (b->ship.target != RW_LG_BY_THREAD) {
-        *ret_key = rw_slice(b->ship.service, strlen(b->ship.service));
-        return 0;
-    }
-    int n = snprintf(key, KEY_MAX, "%u", line->thread);
-    *ret_key = rw_slice(key, (size_t)n);
-    return rw_murmur2(*ret_key) % RW_LG_THREAD_LANES;
-}
 
 static int open_lane(struct rw_lg_broker *b, unsigned i)
 {
@@ -77,10 +64,10 @@ static int finish_batch(struct rw_lg_broker *b, unsigned i)
 static int add_line(struct rw_lg_broker *b, const struct rw_lg_chunk *chunk,
                     const struct rw_lg_line *line)
 {
-    char key[KEY_MAX];
+    char key[RW_LG_KEY_ROOM];
     struct rw_record r = {.timestamp = line->time_ns / 1000000,
                           .value = rw_slice(chunk->p + line->at, line->n - 1)};
-    unsigned i = lane_of(b, line, key, &r.key);
+    unsigned i = rw_lg_broker_lane(b, line, &r, key);
     struct rw_builder *builder = &b->builders[i];
     int rc = open_lane(b, i);
     if (!rc && builder->count > 0 && rw_builder_size(builder) + line->n > BATCH_BYTES)

@@ -1,4 +1,4 @@
-/* The broker sink: what its files share (broker.c, broker_settings.c). */
+/* The broker sink: what its files share (broker.c, broker_settings.c, broker_lanes.c). */
 #pragma once
 
 #include "logger/spool/ship_thread.h"
@@ -9,6 +9,8 @@ struct rw_lg_broker {
     struct rw_lg_ship_options ship;
     struct rw_lg_spool_options o;
     char topic[RW_LG_TOPIC];
+    char key_field[RW_LG_WORDS]; /* RW_LG_BY_KEY */
+    int64_t slice_ms;            /* RW_LG_BY_TIME */
     enum rw_codec codec;
     bool sync_each;
     int64_t sync_ms;  /* 0: never, unless sync_each */
@@ -25,4 +27,9 @@ struct rw_lg_broker {
     _Atomic uint64_t lost; /* lines that did not fit a batch */
 };
 
+enum { RW_LG_KEY_ROOM = 16 };
+
+/* Sets the key of the line's record, which may lie in `room`. */
+unsigned rw_lg_broker_lane(const struct rw_lg_broker *b, const struct rw_lg_line *line,
+                           struct rw_record *record, char room[RW_LG_KEY_ROOM]);
 int rw_lg_broker_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct rw_err *err);

@@ -22,18 +22,37 @@ static int set_topic(struct rw_lg_broker *b, struct rw_str v, struct rw_err *err
     return rw_lg_set_text(RW_STR_LIT("topic"), v, b->topic, sizeof(b->topic), err);
 }
 
+/* What follows the prefix; empty if it does not begin so. */
+static struct rw_str behind(struct rw_str v, struct rw_str prefix)
+{
+    const bool begins = v.n > prefix.n && memcmp(v.p, prefix.p, (size_t)prefix.n) == 0;
+    return begins ? (struct rw_str){v.p + prefix.n, v.n - prefix.n} : RW_STR_LIT("");
+}
+
 static int set_partition(struct rw_lg_broker *b, struct rw_str v, struct rw_err *err)
 {
+    const struct rw_str field = behind(v, RW_STR_LIT("key:"));
+    const struct rw_str slice =
+        rw_str_is(v, "time") ? RW_STR_LIT("1s") : behind(v, RW_STR_LIT("time:"));
     int64_t n;
-    if (rw_str_is(v, "service"))
+    if (rw_str_is(v, "service")) {
         b->ship.target = RW_LG_BY_SERVICE;
-    else if (rw_str_is(v, "thread"))
+    } else if (rw_str_is(v, "thread")) {
         b->ship.target = RW_LG_BY_THREAD;
-    else if (rw_units_parse_int(v, &n) && n >= 0 && n <= INT32_MAX) {
+    } else if (field.n > 0) {
+        b->ship.target = RW_LG_BY_KEY;
+        return rw_lg_set_text(RW_STR_LIT("partition"), field, b->key_field, sizeof(b->key_field),
+                              err);
+    } else if (slice.n > 0 && rw_units_parse_ms(slice, &n) && n > 0) {
+        b->ship.target = RW_LG_BY_TIME;
+        b->slice_ms = n;
+    } else if (rw_units_parse_int(v, &n) && n >= 0 && n <= INT32_MAX) {
         b->ship.target = RW_LG_BY_NUMBER;
         b->ship.partition = (int32_t)n;
-    } else
-        return rw_err_set(err, RW_E_INVAL, "partition: service, thread or a number");
+    } else {
+        return rw_err_set(err, RW_E_INVAL,
+                          "partition: service, thread, key:FIELD, time, time:DURATION or a number");
+    }
     return RW_OK;
 }
 

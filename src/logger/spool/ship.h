@@ -27,7 +27,13 @@
 
 enum { RW_LG_WINDOW = 5, RW_LG_WORDS = 64 };
 
-enum rw_lg_target { RW_LG_BY_SERVICE, RW_LG_BY_THREAD, RW_LG_BY_NUMBER };
+enum rw_lg_target {
+    RW_LG_BY_SERVICE,
+    RW_LG_BY_THREAD,
+    RW_LG_BY_KEY,
+    RW_LG_BY_TIME,
+    RW_LG_BY_NUMBER
+};
 
 struct rw_lg_ship_options {
     char brokers[512];

@@ -22,7 +22,9 @@ static int32_t choose(const struct rw_lg_ship *s, const struct rw_lg_lane *l, in
     uint32_t hash = rw_murmur2(rw_slice(s->o.service, strlen(s->o.service))) & INT32_MAX;
     if (s->o.target == RW_LG_BY_NUMBER)
         return s->o.partition;
-    if (s->o.target == RW_LG_BY_THREAD)
+    if (s->o.target == RW_LG_BY_KEY) /* a key meets its like from other applications */
+        return l->number % n;
+    if (s->o.target != RW_LG_BY_SERVICE)
         hash = (hash + (uint32_t)l->number) & INT32_MAX;
     return (int32_t)(hash % (uint32_t)n);
 }

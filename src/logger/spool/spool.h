@@ -25,7 +25,7 @@
 
 enum {
     RW_LG_LANES = 16,        /* of one spool */
-    RW_LG_THREAD_LANES = 8,  /* that threads are spread over */
+    RW_LG_THREAD_LANES = 8,  /* that threads, keys and times are spread over */
     RW_LG_TOPIC = 250,       /* with its NUL */
     RW_LG_SPOOL_PATH = 1024, /* with its NUL */
     RW_LG_BOOT = 16

@@ -1,0 +1,26 @@
+/* Which partition of its topic an entry goes to. */
+#pragma once
+
+#include "base/slice.h"
+
+struct rw_ingest;
+
+enum rw_spread_by {
+    RW_SPREAD_BY_CONNECTION,
+    RW_SPREAD_BY_SERVICE,
+    RW_SPREAD_BY_KEY,
+    RW_SPREAD_BY_TIME
+};
+
+struct rw_spread {
+    enum rw_spread_by by;
+    char key[128];    /* name of a label, of metadata or of a field in the line */
+    int64_t slice_ms; /* so long a sender stays with one partition */
+};
+
+#define RW_SPREAD_WORDS "connection, service, key:NAME, time or time:DURATION"
+
+/* False: it is none of RW_SPREAD_WORDS. */
+bool rw_spread_parse(struct rw_str text, struct rw_spread *ret_spread);
+/* Of the entry whose headers are pushed. Without the service or key, its connection's. */
+int32_t rw_spread_partition(struct rw_ingest *in, int64_t time_ms, struct rw_str line);
