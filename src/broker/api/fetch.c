@@ -80,6 +80,7 @@ void rw_handle_fetch(struct rw_request *req)
     f->fan.done = fetch_round_finished;
     identify_follower(f, req);
     set_limits(f, req);
+    rw_fetch_note_rack(f, req);
     if (is_nudge(f, req->in)) {
         rw_pipeline_hurry(req->conn);
         rw_request_done(req);

@@ -40,6 +40,9 @@ struct rw_fetch_item {
     bool more;         /* there is more to read than the limits let through */
     bool diverges;     /* the client's log is no prefix of ours */
     bool is_unchecked; /* whether it is could not be said without the log's files */
+    bool is_throttled; /* a follower that catches up, and may have so many bytes now: */
+    int64_t credit;
+    int32_t nearer; /* the replica that this consumer should read from; -1: this one */
     int32_t leader_epoch, diverging_epoch;
     int code; /* of reading */
     int64_t diverging_end;
@@ -78,6 +81,8 @@ struct rw_fetch {
     int32_t follower;                 /* -1: a consumer */
     int64_t follower_epoch;           /* of its registration */
     bool any_replica;                 /* a tool that compares replicas: followers answer it too */
+    const char *rack;                 /* of a consumer that may read from followers; else NULL */
+    bool tells_commits;               /* a follower that has consumers hears of each at once */
     bool committed;                   /* read_committed */
     bool wait;                        /* this round waits for news */
     bool has_errors;                  /* that were known before any shard was asked */
@@ -108,6 +113,9 @@ static inline struct rw_fetch_item *rw_fetch_item_after(const struct rw_fan_item
 
 /* fetch.c. Begins a request whose turn in its session has come. */
 void rw_fetch_begin(struct rw_fetch *f);
+
+/* fetch_rack.c. Sets f->rack and f->tells_commits. */
+void rw_fetch_note_rack(struct rw_fetch *f, struct rw_request *req);
 
 /* fetch_list.c. Makes items and rows for all that a request without a session names. False: no
  * memory. */
@@ -149,6 +157,10 @@ void rw_fetch_watch_close(struct rw_fetch_watch *w);
 void rw_fetch_leg_arrives(struct rw_shard *owner, struct rw_fan_leg *leg);
 void rw_fetch_leg_halts(struct rw_shard *owner, struct rw_fan_leg *leg);
 
+/* fetch_rack.c. Of an item that has its partition, and a consumer with a rack: sets item->nearer at
+ * the leader, and item->base.error at a follower that must not serve it. */
+void rw_fetch_choose_replica(const struct rw_fetch *f, struct rw_fetch_item *item);
+
 /* fetch_read.c. Finds what can be said without the log's files. True: there is something to read.
  */
 bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item);
@@ -165,7 +177,7 @@ void rw_fetch_item_drop_range(struct rw_fetch_item *item);
 /* Records aside: the client lacks something that the last check has found. */
 static inline bool rw_fetch_item_has_news(const struct rw_fetch_item *item)
 {
-    return !item->is_told || item->base.error || item->diverges ||
+    return !item->is_told || item->base.error || item->diverges || item->nearer >= 0 ||
            item->at.high_watermark != item->told.high_watermark ||
            item->at.last_stable != item->told.last_stable ||
            item->at.log_start != item->told.log_start ||
@@ -176,7 +188,9 @@ static inline bool rw_fetch_item_has_news(const struct rw_fetch_item *item)
 static inline bool rw_fetch_item_is_urgent(const struct rw_fetch *f,
                                            const struct rw_fetch_item *item)
 {
-    return item->base.error || item->diverges ||
+    return item->base.error || item->diverges || item->nearer >= 0 ||
+           (f->tells_commits && f->session &&
+            item->at.high_watermark != item->told.high_watermark) ||
            (f->follower >= 0 && item->at.log_start > item->follower_start &&
             item->follower_start >= 0 && item->at.log_start != item->told.log_start);
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include "broker/api/fetch.h"
 #include "broker/metrics/metrics.h"
+#include "broker/replica/throttle.h"
 
 /* ---- who gets how much ---- */
 
@@ -162,6 +163,8 @@ static void fill_records(struct rw_fetch *f, struct rw_fetch_item *item)
     size_t n = item->range.n;
     if (n == 0 || copy_records(f, item))
         return;
+    if (item->is_throttled)
+        rw_throttle_spend(f->fan.req->shard, RW_THROTTLE_LEADER, n);
     void *ext = rw_request_add_range(f->fan.req, &item->range, n <= item->warm);
     item->range = (struct rw_log_range){0};
     if (ext)
@@ -183,6 +186,7 @@ static void fill_row(struct rw_fetch *f, struct rw_fetch_item *item)
     row->last_stable_offset = item->at.last_stable;
     row->log_start_offset = item->at.log_start;
     row->replicated_offset = item->at.everywhere;
+    row->preferred_read_replica = item->nearer;
     if (item->diverges) {
         row->diverging_epoch.epoch = item->diverging_epoch;
         row->diverging_epoch.end_offset = item->diverging_end;

@@ -6,6 +6,7 @@
 #include "broker/api/fetch.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
+#include "broker/replica/throttle.h"
 
 void rw_fetch_item_drop_range(struct rw_fetch_item *item)
 {
@@ -65,17 +66,33 @@ static void count_follower(const struct rw_fetch *f, struct rw_fetch_item *item)
     note_positions(f, item); /* that may have moved the high watermark */
 }
 
+/* A follower that has all that is committed is in sync, or about to be: writers wait for it. */
+static void check_throttle(const struct rw_fetch *f, struct rw_fetch_item *item)
+{
+    struct rw_partition *p = item->base.partition;
+    item->is_throttled = f->follower >= 0 && item->offset < p->part.high_watermark &&
+                         rw_throttle_applies(p, RW_THROTTLE_LEADER);
+    item->credit = item->is_throttled ? rw_throttle_credit(p->shard, RW_THROTTLE_LEADER) : 0;
+    if (item->is_throttled && item->credit == 0)
+        item->readable = item->offset;
+}
+
 bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item)
 {
     item->at = (struct rw_fetch_positions){-1, -1, -1, -1};
-    item->diverges = item->more = item->is_unchecked = false;
+    item->diverges = item->more = item->is_unchecked = item->is_throttled = false;
+    item->nearer = -1;
     item->warm = 0;
     item->code = RW_OK;
-    item->base.any_role = f->any_replica;
+    item->base.any_role = f->any_replica || f->rack;
     if (!rw_fan_resolve(owner, &item->base))
         return false;
     struct rw_partition *p = item->base.partition;
     note_positions(f, item);
+    if (f->rack)
+        rw_fetch_choose_replica(f, item);
+    if (item->base.error || item->nearer >= 0)
+        return false;
     if (p->config.compression == RW_COMPRESSION_ZSTD && f->version < 10) {
         item->base.error = RW_KERR_UNSUPPORTED_COMPRESSION_TYPE;
         return false;
@@ -95,6 +112,7 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     if (item->is_named && f->follower >= 0)
         count_follower(f, item);
     item->is_named &= item->base.error != 0;
+    check_throttle(f, item);
     return !item->base.error && item->offset < item->readable;
 }
 
@@ -152,11 +170,14 @@ static void read_items(struct rw_fan_leg *leg)
 {
     const struct rw_fetch *f = rw_fetch_of(leg);
     size_t budget = (size_t)f->max_bytes;
+    int64_t throttled = 0;
     bool first = true;
     RW_FETCH_EACH (item, leg) {
         size_t max = byte_limit(item, budget);
         if (!item->base.reads)
             continue;
+        if (item->is_throttled && item->credit - throttled < (int64_t)max)
+            max = item->credit > throttled ? (size_t)(item->credit - throttled) : 0;
         item->more = max == 0 && !first;
         if (item->more)
             continue;
@@ -172,6 +193,7 @@ static void read_items(struct rw_fan_leg *leg)
         if (item->code)
             rw_fetch_item_drop_range(item);
         budget -= item->range.n < budget ? item->range.n : budget;
+        throttled += item->is_throttled ? (int64_t)item->range.n : 0;
         first &= item->range.n == 0;
     }
 }

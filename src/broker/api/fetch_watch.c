@@ -60,6 +60,7 @@ void rw_fetch_watch_change(struct rw_fetch_item *item)
 void rw_fetch_watch_add(struct rw_fetch_watch *w, struct rw_fetch_item *item)
 {
     item->watch = w;
+    item->nearer = -1;
     item->waiter.wake = item_woken;
     rw_list_init(&item->waiter.link);
     rw_list_init(&item->link);
@@ -153,7 +154,7 @@ static void look_at_due(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
             return;
         }
         rw_list_remove(&item->link);
-        if (has_records || rw_fetch_item_has_news(item))
+        if (has_records || item->is_throttled || rw_fetch_item_has_news(item))
             rw_list_push(&w->held, &item->link);
         else
             item->measured_to = item->measured_bytes = 0;

@@ -39,6 +39,27 @@
 {"replica.fetch.backoff.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_MS, .fallback = "1000",
  RANGE(0, INT32_MAX), BROKER(replica_fetch_backoff_ms),
  .doc = "Longest pause of a follower after a fetch has failed."},
+{"leader.replication.throttled.rate", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "9223372036854775807", RANGE(0, INT64_MAX),
+ BROKER(leader_throttle_bytes),
+ .doc = "Bytes a second that a broker sends to followers that catch up, from the replicas in "
+        "leader.replication.throttled.replicas."},
+{"follower.replication.throttled.rate", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "9223372036854775807", RANGE(0, INT64_MAX),
+ BROKER(follower_throttle_bytes),
+ .doc = "Bytes a second that a broker fetches for the replicas in "
+        "follower.replication.throttled.replicas while they catch up."},
+{"replica.selector.class", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(replica_selector),
+ .doc = "With org.apache.kafka.common.replica.RackAwareReplicaSelector, consumers read from a "
+        "replica whose broker.rack is their client.rack; with anything else, from the leader."},
+{"rollway.drained.brokers", RW_SCOPE_BROKER, RW_CONFIG_LIST, .flags = RW_CONFIG_DYNAMIC,
+ .fallback = "",
+ .doc = "Brokers that get no new partitions; `rollway cluster drain` sets it in the cluster. It has "
+        "no effect in a file."},
+{"rollway.move.limit", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(0, INT64_MAX),
+ .doc = "Set in the cluster by a command with --limit, so that the command which sees the moves end "
+        "takes the replication throttle away."},
 {"rollway.scrub.bytes.per.second", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
  .fallback = "8388608", RANGE(0, INT64_MAX), BROKER(scrub_bytes_per_second),
  .doc = "How fast a broker of a cluster may read its replicas to find damage. 0: it does not."},

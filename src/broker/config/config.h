@@ -192,6 +192,8 @@ struct rw_broker_config {
     bool controlled_shutdown, auto_leader_rebalance;
     int64_t leader_imbalance_check_s;
     int64_t scrub_bytes_per_second;
+    int64_t leader_throttle_bytes, follower_throttle_bytes; /* a second; INT64_MAX: no limit */
+    const char *replica_selector;                           /* NULL: none */
     int64_t replica_lag_ms, replica_fetch_wait_ms, replica_fetch_backoff_ms;
     int64_t replica_fetch_bytes, replica_fetch_response_bytes, replica_socket_timeout_ms;
 

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/levels.h"
 #include "base/units.h"
+#include "ingest/spread.h"
 
 #define BROKER(f)                                                                                  \
     .field = offsetof(struct rw_broker_config, f) + 1,                                             \
@@ -58,6 +59,12 @@ static bool check_migration_policy(struct rw_str v)
         if ((size_t)v.n == strlen(known[i]) && strncasecmp(v.p, known[i], (size_t)v.n) == 0)
             return true;
     return false;
+}
+
+static bool check_spread(struct rw_str v)
+{
+    struct rw_spread spread;
+    return rw_spread_parse(v, &spread);
 }
 
 static bool check_false(struct rw_str v)
@@ -172,6 +179,10 @@ static const struct rw_config_key table[] = {
      .doc = "Public DNS names under which search and ingestion answer without a token."},
     {"rollway.ingest.topic", RW_SCOPE_BROKER, RW_CONFIG_STRING, .fallback = "logs",
      BROKER(ingest_topic), .doc = "Topic for HTTP ingestion when the request names none."},
+    {"rollway.ingest.spread", RW_SCOPE_BROKER, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC,
+     .fallback = "connection", .check = check_spread, .expected = RW_SPREAD_WORDS,
+     .doc = "What chooses the partition of a line that comes by HTTP, when the request does not "
+            "say: " RW_SPREAD_WORDS "."},
     {"rollway.ingest.request.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
      .fallback = "33554432", RANGE(65536, 1 << 28), BROKER(ingest_bytes_max),
      .doc = "Largest body of an ingestion request, before and after decompression."},
@@ -607,11 +618,13 @@ static const struct rw_config_key table[] = {
      .synonyms = {{"max.decompressed.message.bytes", 1}},
      .doc = "Accepted and reported."},
     {"leader.replication.throttled.replicas", RW_SCOPE_TOPIC, RW_CONFIG_LIST,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "", .check = check_throttled,
-     .expected = "* or PARTITION:BROKER,...", .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "", .check = check_throttled,
+     .expected = "* or PARTITION:BROKER,...",
+     .doc = "The replicas that leader.replication.throttled.rate holds for."},
     {"follower.replication.throttled.replicas", RW_SCOPE_TOPIC, RW_CONFIG_LIST,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "", .check = check_throttled,
-     .expected = "* or PARTITION:BROKER,...", .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "", .check = check_throttled,
+     .expected = "* or PARTITION:BROKER,...",
+     .doc = "The replicas that follower.replication.throttled.rate holds for."},
     {"remote.storage.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false", .check = check_false,
      .expected = "false (tiered storage is not served)",

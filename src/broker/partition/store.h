@@ -36,7 +36,11 @@ struct rw_store {
     atomic_bool unclean; /* something was not closed as it should: leave no clean-shutdown mark */
     _Atomic uint64_t *tidy; /* per shard: the removals of topics that it has finished; tidy.c */
     atomic_int shards_started;
-    _Atomic int64_t followed_us;          /* when a follower of any partition last fetched */
+    _Atomic int64_t followed_us; /* when a follower of any partition last fetched */
+    struct {
+        _Atomic int64_t paid_us;
+        int64_t rate;                     /* shard 0's */
+    } throttles[2];                       /* replica/throttle.c */
     struct rw_checkpointer *checkpointer; /* shard 0's */
     struct rw_checkpoint_set *finals;     /* per shard: its logs as they were closed */
 };

@@ -43,6 +43,12 @@ static void pause_ended(struct rw_timer *t)
     rw_fetcher_changed(RW_CONTAINER(t, struct rw_replica, pause));
 }
 
+void rw_copy_pause(struct rw_replica *r, int64_t us)
+{
+    r->pause.fire = pause_ended;
+    rw_timer_start_in(r->partition->shard->loop, &r->pause, us);
+}
+
 static void pause_after(struct rw_replica *r, int16_t error, int code)
 {
     const struct rw_partition *p = r->partition;
@@ -54,8 +60,7 @@ static void pause_after(struct rw_replica *r, int16_t error, int code)
                 rw_kv_str("dir", p->dir), rw_kv_int("leader", p->part.leader),
                 rw_kv_int("offset", p->part.end), rw_kv_int("answer", error),
                 rw_kv_code("error", code));
-    r->pause.fire = pause_ended;
-    rw_timer_start_in(p->shard->loop, &r->pause, pause_us < most_us ? pause_us : most_us);
+    rw_copy_pause(r, pause_us < most_us ? pause_us : most_us);
 }
 
 static void cut_log(struct rw_replica *r, struct rw_cut cut)
@@ -192,10 +197,24 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
     }
 }
 
+/* One that has all that is committed is in sync, or about to be: writers wait for it. */
+static void note_throttle(struct rw_replica *r, const struct rw_fetch_response_partition *row,
+                          int64_t old_end)
+{
+    struct rw_partition *p = r->partition;
+    const bool applies =
+        old_end < row->high_watermark && rw_throttle_applies(p, RW_THROTTLE_FOLLOWER);
+    if (applies)
+        rw_throttle_spend(p->shard, RW_THROTTLE_FOLLOWER, row->records.n);
+    rw_fetcher_throttle(r, applies && p->part.end < row->high_watermark);
+}
+
 void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row)
 {
     if (!row->error_code && row->diverging_epoch.end_offset < 0) {
+        const int64_t old_end = r->partition->part.end;
         take_records(r, row);
+        note_throttle(r, row, old_end);
         return;
     }
     rw_fetcher_changed(r);

@@ -22,7 +22,7 @@ struct rw_fetcher {
     struct rw_shard *shard;
     struct rw_link link;
     int32_t leader;
-    struct rw_link members, changed;
+    struct rw_link members, changed, throttled;
     struct departed *departed; /* still in the session */
     size_t n_departed, departed_cap;
     int32_t session_id, session_epoch; /* epoch 0: the next request begins a session */
@@ -56,6 +56,7 @@ static struct rw_fetcher *find_or_make_fetcher(struct rw_shard *s, int32_t leade
     *f = (struct rw_fetcher){.shard = s, .leader = leader, .peer = peer, .timer.fire = timer_fired};
     rw_list_init(&f->members);
     rw_list_init(&f->changed);
+    rw_list_init(&f->throttled);
     rw_arena_init(&f->arena, 0);
     rw_arena_init(&f->nudge_arena, 0);
     rw_list_push(&s->replicas->fetchers, &f->link);
@@ -117,6 +118,7 @@ void rw_fetcher_leave(struct rw_replica *r)
     leave_session(f, r);
     rw_list_remove(&r->member);
     rw_list_remove(&r->changed);
+    rw_list_remove(&r->throttled);
     r->fetcher = NULL;
     look_soon(f);
 }
@@ -136,6 +138,13 @@ int rw_fetcher_follow(struct rw_replica *r, int32_t leader)
     }
     rw_fetcher_changed(r);
     return RW_OK;
+}
+
+void rw_fetcher_throttle(struct rw_replica *r, bool is_throttled)
+{
+    rw_list_remove(&r->throttled);
+    if (is_throttled && r->fetcher)
+        rw_list_push(&r->fetcher->throttled, &r->throttled);
 }
 
 void rw_fetcher_begin_sync(struct rw_replica *r)
@@ -175,6 +184,9 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     row->last_fetched_epoch = p->part.start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->log_start_offset = p->part.start;
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;
+    if (!rw_list_empty(&r->throttled))
+        row->partition_max_bytes =
+            rw_throttle_portion(p->shard, RW_THROTTLE_FOLLOWER, row->partition_max_bytes);
     r->in_session = true;
     if (q->n_topics == 0 || !rw_uuid_eq(q->topics[q->n_topics - 1].topic_id, p->topic_id)) {
         rw_fetch_request_topic_init(&q->topics[q->n_topics]);
@@ -182,6 +194,23 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
         q->topics[q->n_topics++].partitions = row;
     }
     q->topics[q->n_topics - 1].n_partitions++;
+}
+
+/* While the broker is over its rate, the throttled members stay out of the session. */
+static void hold_throttled(struct rw_fetcher *f)
+{
+    const int64_t us =
+        rw_list_empty(&f->throttled) ? 0 : rw_throttle_wait_us(f->shard, RW_THROTTLE_FOLLOWER);
+    if (us == 0)
+        return;
+    RW_LIST_EACH (it, &f->throttled) {
+        struct rw_replica *r = RW_CONTAINER(it, struct rw_replica, throttled);
+        if (r->pause.armed || !rw_throttle_applies(r->partition, RW_THROTTLE_FOLLOWER))
+            continue;
+        rw_copy_pause(r, us);
+        if (rw_list_empty(&r->changed))
+            rw_list_push(&f->changed, &r->changed);
+    }
 }
 
 static bool name_changed(struct rw_fetcher *f, struct rw_fetch_request *q)
@@ -263,6 +292,7 @@ static void fetch_next(struct rw_fetcher *f)
     rw_arena_reset(&f->arena);
     if (f->session_epoch == 0)
         begin_session(f);
+    hold_throttled(f);
     if (!name_changed(f, &q) || !name_departed(f, &q)) {
         fetch_failed(f, RW_E_NOMEM, RW_KERR_NONE);
         return;

@@ -32,6 +32,7 @@ static int add_replica_state(struct rw_partition *p)
     r->partition = p;
     rw_list_init(&r->member);
     rw_list_init(&r->changed);
+    rw_list_init(&r->throttled);
     rw_list_init(&r->waiter.link);
     rw_list_init(&r->proposing);
     rw_list_init(&r->misplaced);
@@ -206,6 +207,8 @@ static int configure_topic(struct rw_shard *s, const struct rw_meta_topic *t)
     for (int32_t i = 0; i < t->n_partitions && rc == RW_OK; i++) {
         struct rw_partition *p = rw_partition_find(s, t->id, i);
         if (p)
+            rw_throttle_forget(p);
+        if (p)
             rw_partition_configure(p, &of.config);
     }
     rw_partitions_settings_changed(s, &t->id);
@@ -218,6 +221,7 @@ static int configure_all(struct rw_shard *s)
     const struct rw_meta_topic *t;
     int rc = RW_OK;
     rw_partitions_settings_changed(s, NULL);
+    rw_throttle_refresh(s);
     for (size_t at = 0; rc == RW_OK && (t = rw_map_next(&s->view->meta.by_id, &at));)
         rc = configure_topic(s, t);
     return rc;
@@ -287,6 +291,7 @@ int rw_replicas_start(struct rw_shard *s)
     rs->shard = s;
     rs->self = rw_config_broker(s->config)->node_id;
     rw_list_init(&rs->fetchers);
+    rw_throttle_refresh(s);
     rs->proposals = rw_proposals_new(s);
     rs->directories = rw_directories_new(s);
     const int rc = rs->proposals && rs->directories ? match_all(rs, true) : RW_E_NOMEM;

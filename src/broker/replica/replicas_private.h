@@ -3,6 +3,7 @@
 
 #include "broker/link/link.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/throttle.h"
 #include "wire/messages.h"
 
 struct rw_fetcher;
@@ -11,10 +12,12 @@ struct rw_scrubber;
 /* Of a partition that has other replicas too. */
 struct rw_replica {
     struct rw_partition *partition;
+    enum rw_throttle_listing listed[RW_THROTTLE_SIDES];
     /* A follower's. */
     struct rw_fetcher *fetcher; /* NULL: it follows nobody */
     struct rw_link member;      /* of that fetcher */
     struct rw_link changed;     /* its place in the session is to be told to the leader */
+    struct rw_link throttled;   /* among the fetcher's, since an answer that left it behind */
     bool in_session;
     int32_t told_epoch;      /* the leader epoch and ... */
     int64_t told_end;        /* ... the offset that the session has of it */
@@ -94,6 +97,8 @@ RW_MUST int rw_fetcher_follow(struct rw_replica *r, int32_t leader);
 void rw_fetcher_leave(struct rw_replica *r);
 /* It may have become ready, or stopped being so. */
 void rw_fetcher_changed(struct rw_replica *r);
+/* Its leader's last answer has left it behind under a throttle, or not. */
+void rw_fetcher_throttle(struct rw_replica *r, bool is_throttled);
 void rw_fetcher_begin_sync(struct rw_replica *r);
 void rw_fetcher_end_sync(struct rw_replica *r);
 void rw_fetchers_free(struct rw_replicas *rs);
@@ -103,6 +108,8 @@ void rw_fetchers_free(struct rw_replicas *rs);
 /* Whether it may name its end to the leader now, which vouches for everything below. If not,
  * rw_fetcher_changed() follows when that may be different. */
 bool rw_copy_is_ready(struct rw_replica *r);
+/* It is not ready for so long. */
+void rw_copy_pause(struct rw_replica *r, int64_t us);
 void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row);
 /* Ends its waits. */
 void rw_copy_reset(struct rw_replica *r);
