@@ -1,10 +1,10 @@
 # Three real brokers and a controller; see README.md. The files run with Debian's Python, which has the client library.
 foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'control_plane', 'damage', 'fetches', 'groups',
-                'transactions', 'queues', 'shippers', 'search', 'rights', 'commands']
+                'transactions', 'queues', 'shippers', 'search', 'rights', 'commands', 'scaling']
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
 # What needs Java, and is skipped without it.
-foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'manual']
+foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'manual', 'scaling']
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',
     suite: ['plain', 'long'], timeout: 300)
 endforeach

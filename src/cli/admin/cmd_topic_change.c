@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "cli/admin/alter_configs.h"
 #include "cli/admin/describe_configs.h"
+#include "cli/move/moves.h"
 #include "cli/offsets.h"
 #include "cli/ranges.h"
 #include "cli/admin/results.h"
@@ -33,6 +34,13 @@ static int alter(struct rw_cli *cli, struct rw_cli_client *client, struct rw_are
     struct rw_alter what = {
         .type = RW_RESOURCE_TOPIC, .names = names, .n_names = n, .noun = "topic"};
     return rw_cli_alter(client, arena, &what);
+}
+
+static int change_replicas(struct rw_survey *s)
+{
+    int exit_code = rw_moves_plan_replicas(s, rw_cli_int(s->client->cli, "replicas", 0));
+    exit_code = exit_code ? exit_code : rw_moves_check(s);
+    return exit_code ? exit_code : rw_moves_carry_out(s);
 }
 
 /* ---- trim ---- */
@@ -166,7 +174,13 @@ static int trim(struct rw_cli *cli, struct rw_cli_client *client, struct rw_aren
 
 static int run_alter(struct rw_cli *cli)
 {
-    return rw_cli_with_client(cli, TIMEOUT_MS, alter);
+    if (!rw_cli_has(cli, "replicas"))
+        return rw_cli_has(cli, "limit") ? rw_cli_usage(cli, "--limit goes with --replicas")
+                                        : rw_cli_with_client(cli, TIMEOUT_MS, alter);
+    if (rw_cli_has(cli, "set") || rw_cli_has(cli, "delete") || rw_cli_has(cli, "append") ||
+        rw_cli_has(cli, "subtract"))
+        return rw_cli_usage(cli, "change --replicas and settings by two commands");
+    return rw_with_survey(cli, change_replicas);
 }
 
 static int run_trim(struct rw_cli *cli)
@@ -180,11 +194,14 @@ static const struct rw_option alter_options[] = {
     {"delete", 'd', RW_OPT_LIST, "KEY", "back to the broker's default; may be repeated", NULL},
     {"append", 0, RW_OPT_LIST, "KEY=VALUE", "add to a list, e.g. cleanup.policy=compact", NULL},
     {"subtract", 0, RW_OPT_LIST, "KEY=VALUE", "remove from a list", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "change the number of replicas", NULL},
+    RW_OPTION_LIMIT,
     {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example alter_examples[] = {
     {"rollway topic alter logs -s retention.ms=7d -s segment.bytes=256MiB", "keep a week"},
+    {"rollway topic alter logs --replicas 3 --limit 50MiB", "copy it to more brokers"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_topic_alter = {
@@ -195,6 +212,7 @@ const struct rw_command rw_cmd_topic_alter = {
     .operands_min = 1,
     .operands_max = -1,
     .summary = "change the configuration of topics",
+    .text = "With --replicas it adds replicas or takes some away. " RW_MOVES_TEXT,
     .options = alter_options,
     .examples = alter_examples,
     .run = run_alter,

@@ -1,0 +1,100 @@
+/* rollway cluster grow: gives what one node has stored the replicas of a cluster. */
+#include "cli/commands.h"
+
+#include "cli/move/moves.h"
+#include "cli/move/settings.h"
+
+enum { REPLICAS = 3, BROKERS_WITHIN_MS = 30000, SOURCE_DEFAULT = 5 };
+
+/* The new nodes may have been started a moment ago. */
+static int await_brokers(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
+{
+    const int64_t wanted = rw_cli_int(cli, "replicas", REPLICAS);
+    int rc = rw_cluster_refresh(c->cluster, NULL, 0, false, &c->err);
+    (void)arena;
+    for (int attempt = 0; rc == RW_OK && c->cluster->n_nodes < wanted; attempt++) {
+        rc = rw_cli_has(cli, "dry") ? RW_E_TIMEOUT : rw_cluster_backoff(c->cluster, attempt);
+        rc = rc ? rc : rw_cluster_refresh(c->cluster, NULL, 0, false, &c->err);
+        if (rc == RW_E_TIMEOUT)
+            return rw_cli_fail(cli, RW_EXIT_FAILED,
+                               "start the new nodes first; their logs tell why they do not join",
+                               "%d replicas need as many brokers, and the cluster has %d",
+                               (int)wanted, c->cluster->n_nodes);
+    }
+    return rc ? rw_cli_client_fail(c, rc) : RW_EXIT_OK;
+}
+
+/* With min.insync.replicas at 1, a leader that is alone acknowledges what only it has. */
+static int raise_defaults(struct rw_survey *s, int32_t replicas)
+{
+    const struct rw_cluster *c = s->client->cluster;
+    const struct rw_setting_change two = {NULL, "min.insync.replicas", "2"};
+    bool is_unset = replicas >= 3;
+    for (int i = 0; i < c->n_nodes; i++) {
+        const struct rw_describe_configs_response_resource *settings;
+        const int rc = rw_settings_of_broker(s->client, c->nodes[i].id, &s->scratch, &settings);
+        if (rc)
+            return rc;
+        const struct rw_describe_configs_response_config *least =
+            rw_settings_find(settings, two.key);
+        is_unset &= least && least->config_source == SOURCE_DEFAULT;
+        if (rw_settings_number(settings, "default.replication.factor", replicas) < replicas)
+            rw_cli_note(s->client->cli,
+                        "new topics may get fewer replicas: node %d needs "
+                        "default.replication.factor=%d in its file",
+                        c->nodes[i].id, replicas);
+    }
+    if (!is_unset)
+        return RW_OK;
+    rw_cli_note(s->client->cli, "min.insync.replicas is 2 from now on");
+    return rw_settings_change(s->client, &two, 1, &s->scratch);
+}
+
+static int grow(struct rw_survey *s)
+{
+    struct rw_cli *cli = s->client->cli;
+    const int32_t replicas = (int32_t)rw_cli_int(cli, "replicas", REPLICAS);
+    RW_SURVEY_EACH (p, s) {
+        p->plan->wanted = p->plan->n > replicas ? p->plan->n : replicas;
+        p->is_awaited = true;
+    }
+    int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
+    if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
+        return rw_cli_client_fail(s->client, rw_client_no_memory(&s->client->err));
+    exit_code = exit_code ? exit_code : rw_moves_check(s);
+    exit_code = exit_code ? exit_code : rw_moves_carry_out(s);
+    if (exit_code != RW_EXIT_OK || rw_cli_has(cli, "dry"))
+        return exit_code;
+    const int rc = raise_defaults(s, replicas);
+    return rc ? rw_cli_client_fail(s->client, rc) : RW_EXIT_OK;
+}
+
+static int run_grow(struct rw_cli *cli)
+{
+    const int64_t replicas = rw_cli_int(cli, "replicas", REPLICAS);
+    if (replicas < 1 || replicas > RW_REPLICAS_MAX)
+        return rw_cli_usage(cli, "--replicas is 1 to %d", RW_REPLICAS_MAX);
+    const int exit_code = rw_cli_with_client(cli, BROKERS_WITHIN_MS, await_brokers);
+    return exit_code ? exit_code : rw_with_survey(cli, grow);
+}
+
+static const struct rw_option options[] = {
+    {"replicas", 'r', RW_OPT_INT, "N", "of every partition, at least (default 3)", NULL},
+    RW_OPTION_DRY_MOVES,
+    RW_OPTION_LIMIT,
+    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
+
+static const struct rw_example examples[] = {
+    {"rollway cluster grow --limit 50MiB", "after two empty nodes have joined a single one"},
+    {NULL, NULL}};
+
+const struct rw_command rw_cmd_cluster_grow = {
+    .name = "cluster grow",
+    .summary = "make a cluster of one node and the empty ones beside it",
+    .text = "Gives every partition three replicas, those of groups, transactions and queues too, "
+            "and spreads the leaders. At the end it sets min.insync.replicas to 2, unless that was "
+            "set.\n\n" RW_MOVES_TEXT,
+    .options = options,
+    .examples = examples,
+    .run = run_grow,
+};

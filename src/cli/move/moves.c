@@ -1,0 +1,385 @@
+/*
+ * See moves.h. All moves go to the controller at once (KIP-455), behind the limit's settings in the
+ * same log, so no byte is copied before the limit holds. Then the command only watches.
+ */
+#include "cli/move/moves.h"
+
+#include "cli/move/settings.h"
+#include "cli/progress_bar.h"
+#include "wire/error.h"
+
+#define RUN_AGAIN "the moves go on; run this again to wait for them"
+
+enum {
+    PARTITIONS_AT_ONCE = 1000, /* Apache Kafka's controller bounds the records of a request */
+    FIRST_PAUSE_US = 20000,
+    PAUSE_US = 1000000,
+    STALLED_MINUTES = 10,
+    TOLD_WITHIN_US = 30000000 /* from the controller to every broker */
+};
+
+static int fail_with(const struct rw_survey *s, int rc)
+{
+    return rc ? rw_cli_client_fail(s->client, rc) : RW_EXIT_OK;
+}
+
+/* ---- planning ---- */
+
+int rw_moves_plan(struct rw_survey *s, struct rw_placed_topic *topics, int32_t n_topics)
+{
+    const int32_t staying = rw_layout_staying(&s->layout);
+    for (struct rw_placed_topic *t = topics; t < topics + n_topics; t++) {
+        for (int32_t i = 0; i < t->n; i++)
+            if (t->partitions[i].wanted > staying)
+                return rw_cli_fail(
+                    s->client->cli, RW_EXIT_FAILED,
+                    "start more brokers, or have fewer replicas by `rollway topic "
+                    "alter TOPIC --replicas N`",
+                    "%s needs %d brokers for its replicas, and has %d to choose from", t->name,
+                    t->partitions[i].wanted, staying);
+        rw_layout_fill(&s->layout, t);
+    }
+    return RW_EXIT_OK;
+}
+
+int rw_moves_plan_replicas(struct rw_survey *s, int64_t replicas)
+{
+    struct rw_cli *cli = s->client->cli;
+    int exit_code = RW_EXIT_OK;
+    if (replicas < 1 || replicas > RW_REPLICAS_MAX)
+        return rw_cli_usage(cli, "--replicas is 1 to %d", RW_REPLICAS_MAX);
+    for (int i = 0; i < rw_cli_operand_count(cli) && exit_code == RW_EXIT_OK; i++) {
+        struct rw_placed_topic *t = rw_survey_topic(s, rw_str(rw_cli_operand(cli, i)));
+        if (!t)
+            return rw_cli_fail(cli, RW_EXIT_NOT_FOUND, "`rollway topic list` names them",
+                               "there is no topic %s", rw_cli_operand(cli, i));
+        for (int32_t k = 0; k < t->n; k++) {
+            struct rw_standing *p = rw_survey_standing(s, &t->partitions[k]);
+            p->plan->wanted = (int32_t)replicas;
+            p->is_awaited = p->is_moving;
+        }
+        exit_code = rw_moves_plan(s, t, 1);
+    }
+    return exit_code;
+}
+
+static int check_move(const struct rw_survey *s, const struct rw_standing *p)
+{
+    struct rw_cli *cli = s->client->cli;
+    if (p->leader < 0)
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "`rollway cluster health` tells more",
+                           "%s-%d has no leader to copy it from", p->topic, p->index);
+    for (int32_t i = 0; i < p->plan->n; i++) {
+        const int32_t id = p->plan->ids[i];
+        if (!rw_ids_have(&p->holders, id) && !rw_ids_have(&p->target, id) &&
+            rw_layout_host(&s->layout, id)->state != RW_HOST_SERVES)
+            return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "start it, or another one",
+                               "%s-%d would need broker %d, which is %s", p->topic, p->index, id,
+                               rw_survey_is_up(s, id) ? "drained" : "down");
+    }
+    return RW_EXIT_OK;
+}
+
+int rw_moves_check(struct rw_survey *s)
+{
+    if (rw_cli_int(s->client->cli, "limit", 0) < 0)
+        return rw_cli_usage(s->client->cli, "--limit is bytes a second, or 0 for none");
+    RW_SURVEY_EACH (p, s) {
+        const int exit_code = rw_standing_changes(p) ? check_move(s, p) : RW_EXIT_OK;
+        if (exit_code != RW_EXIT_OK)
+            return exit_code;
+        p->is_awaited |= rw_standing_changes(p);
+    }
+    return RW_EXIT_OK;
+}
+
+/* ---- handing over ---- */
+
+static bool reassign_moved(const void *response)
+{
+    return ((const struct rw_alter_partition_reassignments_response *)response)->error_code ==
+           RW_KERR_NOT_CONTROLLER;
+}
+
+/* Of a topic that was deleted meanwhile, or a move that has ended before it was canceled. */
+static bool is_harmless(int16_t error)
+{
+    return error == RW_KERR_NONE || error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION ||
+           error == RW_KERR_NO_REASSIGNMENT_IN_PROGRESS;
+}
+
+static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignments_request *request)
+{
+    struct rw_client_err *err = &s->client->err;
+    void *response;
+    char what[300];
+    const int rc =
+        rw_cli_controller_call(s->client, RW_API_ALTER_PARTITION_REASSIGNMENTS, INT16_MAX, request,
+                               &s->scratch, reassign_moved, &response);
+    if (rc)
+        return rc;
+    const struct rw_alter_partition_reassignments_response *m = response;
+    if (m->error_code)
+        return rw_client_fail_kafka(err, m->error_code, m->error_message.p, m->error_message.n,
+                                    "move partitions");
+    for (int32_t t = 0; t < m->n_responses; t++)
+        for (int32_t i = 0; i < m->responses[t].n_partitions; i++) {
+            const struct rw_alter_partition_reassignments_response_partition *p =
+                &m->responses[t].partitions[i];
+            if (is_harmless(p->error_code))
+                continue;
+            snprintf(what, sizeof(what), "move %.*s-%d", m->responses[t].name.n,
+                     m->responses[t].name.p, p->partition_index);
+            return rw_client_fail_kafka(err, p->error_code, p->error_message.p, p->error_message.n,
+                                        what);
+        }
+    return RW_OK;
+}
+
+/* The changes of the plan; or with `cancel` the end of all moves under way. */
+static int submit(struct rw_survey *s, bool cancel)
+{
+    struct rw_alter_partition_reassignments_request request;
+    struct rw_alter_partition_reassignments_request_partition *rows =
+        rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*rows));
+    rw_alter_partition_reassignments_request_init(&request);
+    request.timeout_ms = RW_MOVE_ANSWER_MS;
+    request.topics = rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*request.topics));
+    if (!rows || !request.topics)
+        return rw_client_no_memory(&s->client->err);
+    int32_t n = 0;
+    RW_SURVEY_EACH (p, s) {
+        if (cancel ? !p->is_moving : !rw_standing_changes(p))
+            continue;
+        if (n == 0 || request.topics[request.n_topics - 1].name.p != p->topic)
+            request.topics[request.n_topics++] =
+                (struct rw_alter_partition_reassignments_request_topic){.name = rw_str(p->topic),
+                                                                        .partitions = &rows[n]};
+        request.topics[request.n_topics - 1].n_partitions++;
+        rows[n++] = (struct rw_alter_partition_reassignments_request_partition){
+            p->index, .replicas = p->plan->ids, .n_replicas = cancel ? -1 : p->plan->n};
+        if (n < PARTITIONS_AT_ONCE)
+            continue;
+        const int rc = send_moves(s, &request);
+        if (rc)
+            return rc;
+        n = request.n_topics = 0;
+    }
+    return n ? send_moves(s, &request) : RW_OK;
+}
+
+/* ---- waiting ---- */
+
+static int pause_for(struct rw_survey *s, int64_t *us)
+{
+    const struct rw_cluster *c = s->client->cluster;
+    size_t none;
+    if (rw_dial_wait(&s->client->dialer, NULL, 0, *us, &none) == RW_E_CANCELED)
+        return RW_E_CANCELED;
+    *us = *us * 3 / 2 < PAUSE_US ? *us * 3 / 2 : PAUSE_US;
+    rw_arena_reset(&s->scratch);
+    return rw_cluster_now(c) < c->deadline_us
+               ? RW_OK
+               : rw_client_fail(&s->client->err, RW_E_TIMEOUT, "the time limit has passed");
+}
+
+struct look {
+    int32_t awaited, all; /* moves under way */
+    const struct rw_standing *one;
+    int64_t copied;
+};
+
+static int look_at_moves(struct rw_survey *s, struct look *look)
+{
+    const struct rw_list_partition_reassignments_response *m;
+    const int rc = rw_survey_moves(s, &m);
+    *look = (struct look){0};
+    for (int32_t t = 0; rc == RW_OK && t < m->n_topics; t++)
+        for (int32_t i = 0; i < m->topics[t].n_partitions; i++) {
+            const struct rw_standing *p = rw_survey_partition(
+                s, m->topics[t].name, m->topics[t].partitions[i].partition_index);
+            look->all++;
+            look->awaited += p && p->is_awaited;
+            look->one = p && p->is_awaited ? p : look->one;
+        }
+    return rc || look->awaited == 0 ? rc : rw_survey_measure(s, &look->copied);
+}
+
+static void draw_progress(const struct rw_survey *s, struct rw_progress *bar, struct look look)
+{
+    int64_t bytes = 0, moves = 0;
+    RW_SURVEY_EACH (p, s) {
+        bytes += p->is_awaited ? rw_standing_copies(p) * p->bytes : 0;
+        moves += p->is_awaited && (p->is_moving || rw_standing_changes(p));
+    }
+    bar->done_part = look.copied < bytes ? (double)look.copied / (double)bytes : 1;
+    rw_progress_update(bar, moves - look.awaited, look.copied, rw_progress_now());
+}
+
+static int await_moves(struct rw_survey *s, struct look *look)
+{
+    struct rw_progress bar;
+    struct look last = {0};
+    int64_t pause_us = FIRST_PAUSE_US, stirred_us = rw_progress_now();
+    int rc;
+    rw_progress_start(&bar, s->client->cli, "partitions", 0);
+    while ((rc = look_at_moves(s, look)) == RW_OK && look->one) {
+        if (look->awaited != last.awaited || look->copied != last.copied)
+            stirred_us = rw_progress_now();
+        last = *look;
+        draw_progress(s, &bar, last);
+        rc = rw_progress_now() - stirred_us < STALLED_MINUTES * INT64_C(60000000)
+                 ? pause_for(s, &pause_us)
+                 : rw_client_fail(
+                       &s->client->err, RW_E_TIMEOUT,
+                       "%s-%d has not got further in %d minutes: is a broker down or full?",
+                       last.one->topic, last.one->index, STALLED_MINUTES);
+        if (rc)
+            break;
+    }
+    rw_progress_end(&bar);
+    return rc;
+}
+
+/* ---- the end ---- */
+
+/* The first that the brokers do not show as planned; takes the leaders of those before it. */
+static const struct rw_standing *first_astray(struct rw_survey *s)
+{
+    const struct rw_cluster *c = s->client->cluster;
+    for (int t = 0; t < c->n_topics; t++)
+        for (int32_t i = 0; i < c->topics[t]->n_partitions; i++) {
+            const struct rw_topic_partition *told = &c->topics[t]->partitions[i];
+            struct rw_standing *p = rw_survey_partition(s, rw_str(c->topics[t]->name), i);
+            if (!p || !p->is_awaited)
+                continue;
+            if (told->n_replicas != p->plan->n ||
+                memcmp(told->replicas, p->plan->ids, (size_t)p->plan->n * sizeof(int32_t)) != 0)
+                return p;
+            p->leader = told->leader;
+        }
+    return NULL;
+}
+
+static int await_metadata(struct rw_survey *s)
+{
+    struct rw_cluster *c = s->client->cluster;
+    const int64_t until_us = rw_cluster_now(c) + TOLD_WITHIN_US;
+    for (int64_t pause_us = FIRST_PAUSE_US;;) {
+        for (int i = 0; i < c->n_topics; i++)
+            c->topics[i]->n_partitions = 0; /* it may have been deleted */
+        int rc = rw_cluster_refresh(c, NULL, -1, false, &s->client->err);
+        const struct rw_standing *p = rc ? NULL : first_astray(s);
+        if (!p)
+            return rc;
+        rc =
+            rw_cluster_now(c) < until_us
+                ? pause_for(s, &pause_us)
+                : rw_client_fail(&s->client->err, RW_E_BROKER,
+                                 "%s-%d is not where it was sent: its move was canceled or changed",
+                                 p->topic, p->index);
+        if (rc)
+            return rc;
+    }
+}
+
+static bool elect_moved(const void *response)
+{
+    return ((const struct rw_elect_leaders_response *)response)->error_code ==
+           RW_KERR_NOT_CONTROLLER;
+}
+
+/* A first replica that is down or behind leads later, by the controller's own rounds. */
+static int send_elections(struct rw_survey *s, const struct rw_elect_leaders_request *request)
+{
+    void *response;
+    const int rc = rw_cli_controller_call(s->client, RW_API_ELECT_LEADERS, INT16_MAX, request,
+                                          &s->scratch, elect_moved, &response);
+    if (rc)
+        return rc;
+    const struct rw_elect_leaders_response *m = response;
+    int16_t error = m->error_code;
+    for (int32_t t = 0; t < m->n_replica_election_results; t++)
+        for (int32_t i = 0; i < m->replica_election_results[t].n_partition_result; i++) {
+            const int16_t own = m->replica_election_results[t].partition_result[i].error_code;
+            if (!is_harmless(own) && own != RW_KERR_ELECTION_NOT_NEEDED &&
+                own != RW_KERR_PREFERRED_LEADER_NOT_AVAILABLE)
+                error = own;
+        }
+    return error ? rw_client_fail_kafka(&s->client->err, error, NULL, -1, "the election") : RW_OK;
+}
+
+static int elect_first_replicas(struct rw_survey *s)
+{
+    struct rw_elect_leaders_request request = {
+        .timeout_ms = RW_MOVE_ANSWER_MS,
+        .topic_partitions =
+            rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*request.topic_partitions))};
+    struct rw_elect_leaders_request_topic_partition *topics = request.topic_partitions;
+    int32_t *rows = rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*rows)), n = 0;
+    if (!rows || !topics)
+        return rw_client_no_memory(&s->client->err);
+    RW_SURVEY_EACH (p, s) {
+        if (!p->is_awaited || p->leader == p->plan->ids[0])
+            continue;
+        if (n == 0 || topics[request.n_topic_partitions - 1].topic.p != p->topic)
+            topics[request.n_topic_partitions++] =
+                (struct rw_elect_leaders_request_topic_partition){.topic = rw_str(p->topic),
+                                                                  .partitions = &rows[n]};
+        topics[request.n_topic_partitions - 1].n_partitions++;
+        rows[n++] = p->index;
+        if (n < PARTITIONS_AT_ONCE)
+            continue;
+        const int rc = send_elections(s, &request);
+        if (rc)
+            return rc;
+        n = request.n_topic_partitions = 0;
+    }
+    return n ? send_elections(s, &request) : RW_OK;
+}
+
+/* ---- all of it ---- */
+
+static int begin_moves(struct rw_survey *s)
+{
+    const int64_t limit = rw_cli_int(s->client->cli, "limit", -1);
+    const int rc = limit > 0 ? rw_limit_set(s, limit) : limit == 0 ? rw_limit_lift(s) : RW_OK;
+    return rc ? rc : submit(s, false);
+}
+
+int rw_moves_carry_out(struct rw_survey *s)
+{
+    struct rw_cli *cli = s->client->cli;
+    struct look look;
+    int rc = rw_survey_measure(s, &look.copied);
+    if (rc)
+        return fail_with(s, rc);
+    rw_moves_show(s);
+    if (rw_cli_has(cli, "dry"))
+        return RW_EXIT_OK;
+    if (rw_cli_flush(cli) != RW_OK)
+        return RW_EXIT_FAILED;
+    rc = begin_moves(s);
+    if (rc)
+        return fail_with(s, rc);
+    rc = await_moves(s, &look);
+    if (rc == RW_E_CANCELED)
+        rw_cli_note(cli, RUN_AGAIN);
+    else if (rc)
+        rw_client_hint(&s->client->err, RUN_AGAIN);
+    rc = rc ? rc : await_metadata(s);
+    rc = rc || look.all > 0 ? rc : rw_limit_lift(s);
+    return fail_with(s, rc ? rc : elect_first_replicas(s));
+}
+
+int rw_moves_cancel(struct rw_survey *s)
+{
+    int rc = RW_OK;
+    if (!rw_cli_has(s->client->cli, "dry")) {
+        rc = submit(s, true);
+        rc = rc ? rc : rw_limit_lift(s);
+    }
+    if (rc == RW_OK)
+        rw_moves_show_canceled(s);
+    return fail_with(s, rc);
+}

@@ -1,0 +1,161 @@
+/* A plan for people and programs: what moves, and what each broker has before and after. */
+#include "cli/move/moves.h"
+
+#include "base/human.h"
+#include "base/json.h"
+#include "cli/table.h"
+
+static bool moves(const struct rw_standing *p)
+{
+    return rw_standing_changes(p) || (p->is_awaited && p->is_moving);
+}
+
+struct sum {
+    int32_t partitions, copies;
+    int64_t bytes;
+};
+
+static struct sum sum_up(const struct rw_survey *s)
+{
+    struct sum sum = {0};
+    RW_SURVEY_EACH (p, s) {
+        const int32_t copies = moves(p) ? rw_standing_copies(p) : 0;
+        sum.partitions += moves(p);
+        sum.copies += copies;
+        sum.bytes += copies * p->bytes;
+    }
+    return sum;
+}
+
+/* ---- JSON ---- */
+
+static void add_ids(struct rw_json *j, const char *key, const int32_t *ids, int32_t n)
+{
+    rw_json_array(j, key);
+    for (int32_t i = 0; i < n; i++)
+        rw_json_int(j, NULL, ids[i]);
+    rw_json_end(j);
+}
+
+static void show_json(const struct rw_survey *s, struct rw_cli *cli)
+{
+    const struct sum sum = sum_up(s);
+    struct rw_json j;
+    rw_json_init(&j, rw_cli_out(cli), 0);
+    rw_json_object(&j, NULL);
+    rw_json_bool(&j, "dry", rw_cli_has(cli, "dry"));
+    rw_json_int(&j, "copies", sum.copies);
+    rw_json_int(&j, "bytes", sum.bytes);
+    rw_json_array(&j, "moves");
+    RW_SURVEY_EACH (p, s) {
+        if (!moves(p))
+            continue;
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "topic", p->topic);
+        rw_json_int(&j, "partition", p->index);
+        add_ids(&j, "from", p->holders.id, p->holders.n);
+        add_ids(&j, "to", p->plan->ids, p->plan->n);
+        rw_json_int(&j, "bytes", rw_standing_copies(p) * p->bytes);
+        rw_json_end(&j);
+    }
+    rw_json_end(&j);
+    rw_json_end(&j);
+    rw_buf_add_u8(rw_cli_out(cli), '\n');
+}
+
+/* ---- text ---- */
+
+static void add_ids_cell(struct rw_table *t, const int32_t *ids, int32_t n)
+{
+    char text[RW_REPLICAS_MAX * 12 + 1] = "";
+    for (int32_t i = 0, at = 0; i < n; i++)
+        at += snprintf(text + at, sizeof(text) - (size_t)at, "%s%d", i ? "," : "", ids[i]);
+    rw_table_cell(t, "%s", text);
+}
+
+static void end_table(struct rw_table *t, struct rw_cli *cli)
+{
+    rw_table_render(t, rw_cli_plain(cli), rw_cli_colour(cli, 1), rw_cli_out(cli));
+    rw_table_deinit(t);
+    if (!rw_cli_plain(cli))
+        rw_buf_add_u8(rw_cli_out(cli), '\n');
+}
+
+static void show_partitions(const struct rw_survey *s, struct rw_cli *cli)
+{
+    static const char *const names[] = {"TOPIC", ">PARTITION", "FROM", "TO", ">COPY", NULL};
+    char size[RW_HUMAN_SIZE];
+    struct rw_table t;
+    rw_table_init(&t, names);
+    RW_SURVEY_EACH (p, s) {
+        if (!moves(p))
+            continue;
+        rw_table_cell(&t, "%s", p->topic);
+        rw_table_cell(&t, "%d", p->index);
+        add_ids_cell(&t, p->holders.id, p->holders.n);
+        add_ids_cell(&t, p->plan->ids, p->plan->n);
+        rw_table_cell(&t, "%s", rw_human_bytes(size, (uint64_t)(rw_standing_copies(p) * p->bytes)));
+    }
+    end_table(&t, cli);
+}
+
+static void show_brokers(const struct rw_survey *s, struct rw_cli *cli)
+{
+    static const char *const names[] = {">BROKER", "RACK",      ">REPLICAS",
+                                        ">LEADS",  ">RECEIVES", NULL};
+    char size[RW_HUMAN_SIZE];
+    struct rw_table t;
+    rw_table_init(&t, names);
+    for (const struct rw_host *h = s->layout.hosts; h < s->layout.hosts + s->layout.n_hosts; h++) {
+        int32_t holds = 0, leads = 0;
+        int64_t receives = 0;
+        RW_SURVEY_EACH (p, s) {
+            const bool has_it = rw_ids_have(&p->holders, h->id);
+            holds += has_it;
+            leads += p->leader == h->id;
+            receives += !has_it && rw_meta_has_id(p->plan->ids, p->plan->n, h->id) ? p->bytes : 0;
+        }
+        rw_table_cell(&t, "%d", h->id);
+        rw_table_cell(&t, "%s", h->rack ? h->rack : "-");
+        rw_table_cell(&t, "%d -> %d", holds, h->in_cluster[RW_LOAD_REPLICAS]);
+        rw_table_cell(&t, "%d -> %d", leads, h->in_cluster[RW_LOAD_LEADERS]);
+        rw_table_cell(&t, "%s", rw_human_bytes(size, (uint64_t)receives));
+    }
+    end_table(&t, cli);
+}
+
+void rw_moves_show(const struct rw_survey *s)
+{
+    struct rw_cli *cli = s->client->cli;
+    const struct sum sum = sum_up(s);
+    const bool is_dry = rw_cli_has(cli, "dry");
+    char size[RW_HUMAN_SIZE];
+    if (rw_cli_json(cli)) {
+        show_json(s, cli);
+    } else if (rw_cli_plain(cli)) {
+        show_partitions(s, cli);
+    } else if (sum.partitions == 0) {
+        rw_buf_add_str(rw_cli_out(cli), "nothing has to move\n");
+    } else {
+        if (is_dry || rw_cli_verbose(cli))
+            show_partitions(s, cli);
+        show_brokers(s, cli);
+        rw_buf_printf(rw_cli_out(cli), "%s: partitions %d, replicas to copy %d (%s)\n",
+                      is_dry ? "would move" : "moving", sum.partitions, sum.copies,
+                      rw_human_bytes(size, (uint64_t)sum.bytes));
+    }
+}
+
+void rw_moves_show_canceled(const struct rw_survey *s)
+{
+    struct rw_cli *cli = s->client->cli;
+    const bool is_dry = rw_cli_has(cli, "dry");
+    int32_t n = 0;
+    RW_SURVEY_EACH (p, s)
+        n += p->is_moving;
+    if (rw_cli_json(cli))
+        rw_buf_printf(rw_cli_out(cli), "{\"dry\":%s,\"canceled\":%d}\n", is_dry ? "true" : "false",
+                      n);
+    else
+        rw_buf_printf(rw_cli_out(cli), "%s: moves %d\n", is_dry ? "would cancel" : "canceled", n);
+}
