@@ -16,7 +16,7 @@ broker_config_lib = static_library('rw_broker_config',
   'config/topic.c',
   include_directories: inc, pic: true)
 broker_config = declare_dependency(link_with: broker_config_lib, include_directories: inc,
-  dependencies: [base, sasl, tls, log, share])
+  dependencies: [base, sasl, tls, log, share, ingest])
 
 # llhttp: Debian ships its C sources (package node-llhttp), not a library. Not our code: no warnings.
 llhttp_dir = get_option('llhttp_dir')
