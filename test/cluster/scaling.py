@@ -233,7 +233,7 @@ def _():
     has_read(10)
     assert served_by(c[1]) == before[0] and served_by(c[3]) > before[1]
     c.reassign("t", {0: [1, 2]})
-    until(lambda: not c[3].sizes(), "broker 3 keeps its replica")
+    until(lambda: ("t", 0) not in c[3].sizes(), "broker 3 keeps its replica")
     c.write("t", numbered("c", 5))
     has_read(15)
     reader.finish()
