@@ -234,10 +234,10 @@ def _():
     assert served_by(c[1]) == before[0] and served_by(c[3]) > before[1]
     c.reassign("t", {0: [1, 2]})
     until(lambda: ("t", 0) not in c[3].sizes(), "broker 3 keeps its replica")
-    c.write("t", numbered("c", 5))
-    has_read(15)
     reader.finish()
-    same(list(range(15)), [s.offset for s in reader.seen], "offsets")
+    same(list(range(10)), [s.offset for s in reader.seen], "offsets")
+    same((6, -1, False), ask(c[3], "r3"), "the former follower")
+    until(lambda: ask(c[1], "r3") == (0, -1, True), "the leader does not serve")
 
 
 main()
