@@ -82,7 +82,7 @@ int32_t rw_spread_partition(struct rw_ingest *in, int64_t time_ms, struct rw_str
         return 0;
     if (o->spread.by == RW_SPREAD_BY_TIME) {
         turn = (uint64_t)(time_ms / o->spread.slice_ms);
-    } else if (o->spread.by != RW_SPREAD_BY_CONNECTION) {
+    } else if (o->spread.by == RW_SPREAD_BY_KEY || o->spread.by == RW_SPREAD_BY_SERVICE) {
         const struct rw_str key[] = {rw_str(o->spread.key), {0}};
         const struct rw_str value =
             find_value(in, o->spread.by == RW_SPREAD_BY_KEY ? key : rw_service_names, line);

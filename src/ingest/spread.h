@@ -6,6 +6,7 @@
 struct rw_ingest;
 
 enum rw_spread_by {
+    RW_SPREAD_UNSAID, /* as by connection */
     RW_SPREAD_BY_CONNECTION,
     RW_SPREAD_BY_SERVICE,
     RW_SPREAD_BY_KEY,

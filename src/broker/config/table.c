@@ -181,7 +181,7 @@ static const struct rw_config_key table[] = {
      BROKER(ingest_topic), .doc = "Topic for HTTP ingestion when the request names none."},
     {"rollway.ingest.spread", RW_SCOPE_BROKER, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "connection", .check = check_spread, .expected = RW_SPREAD_WORDS,
-     .doc = "What chooses the partition of a line that comes by HTTP, when the request does not "
+     .doc = "What chooses the partition of an ingested line, when the request does not "
             "say: " RW_SPREAD_WORDS "."},
     {"rollway.ingest.request.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
      .fallback = "33554432", RANGE(65536, 1 << 28), BROKER(ingest_bytes_max),

@@ -3,7 +3,6 @@
 #include "broker/ingest/options.h"
 
 #include <strings.h>
-#include "broker/config/config.h"
 #include "line/time.h"
 #include "search/zones.h"
 
@@ -56,14 +55,6 @@ static const char *what_is_not_done(struct rw_http_call *call)
                                   : NULL;
 }
 
-static struct rw_str default_spread(const struct rw_http_call *call)
-{
-    const struct rw_config_key *key =
-        rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("rollway.ingest.spread"));
-    enum rw_config_source source;
-    return rw_str(rw_config_value(call->shard->config, key, &source));
-}
-
 bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options *ret_options)
 {
     const struct rw_http_request *r = call->req;
@@ -81,7 +72,7 @@ bool rw_ingest_read_options(struct rw_http_call *call, struct rw_ingest_options 
     o.ignored_fields = read_list(call, "ignore_fields", r->vl_ignore_fields, &problem);
     if (problem)
         rw_http_fail(call, 400, "%s", problem);
-    else if (!rw_spread_parse(spread.n > 0 ? spread : default_spread(call), &o.spread))
+    else if (spread.n > 0 && !rw_spread_parse(spread, &o.spread))
         rw_http_fail(call, 400, "%s is " RW_SPREAD_WORDS, problem = "spread");
     else if (o.time_format && (problem = rw_line_time_format_problem(o.time_format)))
         rw_http_fail(call, 400, "_time_format: %s; in a URL, %% is written %%25", problem);

@@ -136,6 +136,17 @@ static void topic_created(struct rw_creation *c)
 
 /* ---- decoding ---- */
 
+static void take_default_spread(struct rw_ingest_write *w)
+{
+    const struct rw_config_key *key =
+        rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("rollway.ingest.spread"));
+    enum rw_config_source source;
+    /* Apache Kafka's controller stores any value. */
+    if (!rw_spread_parse(rw_str(rw_config_value(w->shard->config, key, &source)),
+                         &w->options.spread))
+        w->options.spread.by = RW_SPREAD_BY_CONNECTION;
+}
+
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
     struct rw_topic_config config;
@@ -151,6 +162,8 @@ static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topi
     w->options.level = config.compression == RW_COMPRESSION_PRODUCER ? 1 : stored.level;
     w->options.partitions = topic->n_partitions;
     w->topic_id = topic->id;
+    if (w->options.spread.by == RW_SPREAD_UNSAID && topic->n_partitions > 1)
+        take_default_spread(w);
     w->job = (struct rw_job){.work = decode_and_check, .done = send_to_leaders};
     rw_shard_submit(w->shard, RW_JOB_COMPUTE, &w->job);
 }

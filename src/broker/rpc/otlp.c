@@ -68,8 +68,8 @@ void rw_rpc_export_logs(struct rw_rpc_call *call)
     e->write = (struct rw_ingest_write){
         .shard = call->shard,
         .topic = rw_str(topic),
-        .sender = rw_hash_str(rw_str(call->caller.peer.text)),
-        .options = {.arrival_ns = rw_shard_wall_ms(call->shard) * 1000000,
+        .options = {.sender = rw_hash_str(rw_str(call->caller.peer.text)),
+                    .arrival_ns = rw_shard_wall_ms(call->shard) * 1000000,
                     .tenant = rw_str(call->caller.tenant),
                     .zone_files = rw_search_zone_files(call->shard->env),
                     .bytes_max = EXPANSION_MAX * (size_t)config->ingest_bytes_max},
