@@ -7,7 +7,6 @@ import json
 from kit.cluster import SPREAD, Cluster
 from kit.run import main, same, scenario, step, until
 
-from broker import fetch
 from ports import free_port
 from permits import AUTHORIZER, TOPIC, acl, errors, log_in, plain_users
 
@@ -58,15 +57,16 @@ def _():
     login = {"Authorization": "Basic " + base64.b64encode(b"ann:ann-secret").decode()}
     for node in c.brokers:
         until(lambda n=node: knows_all(n), f"{node} lacks the user or the quota")
-        same(["mine"], seen_by_ann(node))
+        same(["mine"], seen_by_ann(node), "topics")
         with as_ann(node) as ann:
-            same(29, fetch(ann, "wages")[0])
+            told = ann.ask("Fetch", 11, topics=[{"topic": "wages", "partitions": [{}]}])
+        same([TOPIC], errors(told), "a fetch")
 
         def count(n=node):
             status, text = n.get("/api/v1/search?query=paid+|+count", **login)
             return status == 200 and json.loads(text.splitlines()[0])
 
-        same(3, until(count, f"{node} does not search")["count"])
+        same(3, until(count, f"{node} does not search")["count"], "lines")
 
     step("a request for the controller is judged by its client's rights")
     rows = [{"name": n, "num_partitions": 1, "replication_factor": 1} for n in ("new", "other")]
@@ -74,7 +74,7 @@ def _():
     def created():
         with as_ann(c[2]) as ann:
             told = {t["name"]: errors(t) for t in ann.ask("CreateTopics", 7, topics=rows)["topics"]}
-        same([TOPIC], told["other"])
+        same([TOPIC], told["other"], "without the right")
         return told["new"] in ([], ["TOPIC_ALREADY_EXISTS"])
 
     until(created, "the topic is not made")
@@ -85,7 +85,7 @@ def _():
     c[3].start()
     c.formed()
     assert knows_all(c[3])
-    same(["mine"], seen_by_ann(c[3]))
+    same(["mine"], seen_by_ann(c[3]), "topics")
 
 
 main()

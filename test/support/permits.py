@@ -1,7 +1,6 @@
 """ACLs in words, and a login, for tests with an authorizer."""
 
 from kwire import ERRORS, Client
-from tap import same
 
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 RESOURCES = {"topic": 2, "group": 3, "cluster": 4, "txn": 5}
@@ -21,9 +20,9 @@ def plain_users(users):
 
 def log_in(port, user):
     c = Client(("127.0.0.1", port), 60)
-    same(0, c.ask("SaslHandshake", 1, mechanism="PLAIN")["error_code"], "the handshake")
+    assert not errors(c.ask("SaslHandshake", 1, mechanism="PLAIN"))
     token = f"\0{user}\0{user}-secret".encode()
-    same(0, c.ask("SaslAuthenticate", 1, auth_bytes=token)["error_code"], "the login of " + user)
+    assert not errors(c.ask("SaslAuthenticate", 1, auth_bytes=token)), user + " cannot log in"
     return c
 
 
@@ -54,14 +53,15 @@ def errors(answer):
 
 
 def add_acls(c, *lines):
-    same([], errors(c.ask("CreateAcls", 3, creations=[acl(line) for line in lines])), "CreateAcls")
+    refused = errors(c.ask("CreateAcls", 3, creations=[acl(line) for line in lines]))
+    assert not refused, refused
 
 
 def remove_acl(c, line):
     names = {"resource_pattern_type": "pattern_type_filter"}
     names.update({k: k + "_filter" for k in ("resource_type", "resource_name", "principal", "host")})
     found = c.ask("DeleteAcls", 3, filters=[{names.get(k, k): v for k, v in acl(line).items()}])
-    same(1, len(found["filter_results"][0]["matching_acls"]), "ACLs removed")
+    assert len(found["filter_results"][0]["matching_acls"]) == 1, found
 
 
 def set_quota(c, entity, **values):
