@@ -120,7 +120,7 @@ def _():
     got = ask("AlterUserScramCredentials", 0, deletions=[{"name": "x"}], upsertions=[{"name": "y"}])
     same(["x", "y"], [r["user"] for r in got["results"] if r["error_code"]])
     entity = [{"entity_type": "user", "entity_name": None}]
-    got = ask("AlterClientQuotas", 1, entries=[{"entity": entity, "ops": [{"key": "x"}]}])["entries"]
+    got = ask("AlterClientQuotas", 1, entries=[{"entity": entity, "ops": [{}]}])["entries"]
     errors(got, "INVALID_REQUEST")
     same(entity, got[0]["entity"])
     for verb in "Create", "Renew", "Expire", "Describe":

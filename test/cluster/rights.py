@@ -21,6 +21,15 @@ KEYS = {
     "rollway_http_search": "local",
     "rollway_search_default": "on",
 }
+LOGIN = {"Authorization": "Basic " + base64.b64encode(b"ann:ann-secret").decode()}
+
+
+def secured(**keys):
+    c = Cluster(start=False, **{**KEYS, **keys})
+    for node in c.brokers:
+        node.listens["USERS"] = node.advertises["USERS"] = free_port()
+    c.start()
+    return c
 
 
 def as_ann(node):
@@ -34,10 +43,7 @@ def seen_by_ann(node):
 
 @scenario("rights hold on every broker, in a search of all, and after a restart")
 def _():
-    c = Cluster(start=False, **KEYS)
-    for node in c.brokers:
-        node.listens["USERS"] = node.advertises["USERS"] = free_port()
-    c.start()
+    c = secured()
     for topic in ("mine", "wages"):
         c.create(topic, SPREAD)
         for partition in range(3):
@@ -54,7 +60,6 @@ def _():
         users = node.ask("DescribeUserScramCredentials", 0, users=None)["results"]
         return users and node.ask("DescribeClientQuotas", 1)["entries"]
 
-    login = {"Authorization": "Basic " + base64.b64encode(b"ann:ann-secret").decode()}
     for node in c.brokers:
         until(lambda n=node: knows_all(n), f"{node} lacks the user or the quota")
         same(["mine"], seen_by_ann(node), "topics")
@@ -63,7 +68,7 @@ def _():
         same([TOPIC], errors(told), "a fetch")
 
         def count(n=node):
-            status, text = n.get("/api/v1/search?query=paid+|+count", **login)
+            status, text = n.get("/api/v1/search?query=paid+|+count", **LOGIN)
             return status == 200 and json.loads(text.splitlines()[0])
 
         same(3, until(count, f"{node} does not search")["count"], "lines")
@@ -86,6 +91,20 @@ def _():
     c.formed()
     assert knows_all(c[3])
     same(["mine"], seen_by_ann(c[3]), "topics")
+
+
+@scenario("nodes that are no super users write for their clients, and have no quota")
+def _():
+    c = secured(super_users="", allow_everyone_if_no_acl_found="true", rollway_http_ingest="local")
+    c.create("mine")
+    entry = {"entity": [{"entity_type": "user", "entity_name": "ANONYMOUS"}]}
+    entry["ops"] = [{"key": "producer_byte_rate", "value": 1}]
+    c.admin("AlterClientQuotas", 1, entries=[entry])
+    c.admin("CreateAcls", 2, creations=[acl("allow ann write topic mine")])
+    for node in c.brokers:
+        until(lambda n=node: not n.ask("Metadata", 12, topics=None)["topics"], "it is not hidden")
+    for node in c.brokers * 2:
+        same((204, ""), node.get("/api/v1/ingest?topic=mine", b"a line", **LOGIN), f"at {node}")
 
 
 main()

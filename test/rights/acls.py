@@ -1,4 +1,4 @@
-"""What the table in handlers.py cannot say: lists, sessions, patterns, envelopes, restarts, commands."""
+"""Beyond the table in handlers.py: lists, sessions, patterns, envelopes, restarts, commands."""
 
 import hashlib
 import json
@@ -13,6 +13,8 @@ from broker import Broker, create, fetch, produce
 from kwire import APIS, Reader, batch, batches, encode
 from permits import CLUSTER, TOPIC, acl, add_acls, errors, log_in, remove_acl, set_quota
 from tap import main, same, test
+
+ONE = {"num_partitions": 1, "replication_factor": 1}
 
 
 def bits(*operations):
@@ -70,7 +72,8 @@ def _():
         told = ann.ask("ListTransactions", 0)["transaction_states"]
         same(["mine"], [t["transactional_id"] for t in told])
 
-        rows = [{"name": t, "partition_data": [{"records": batch()}]} for t in ("other", "shop.orders")]
+        data = [{"records": batch()}]
+        rows = [{"name": t, "partition_data": data} for t in ("other", "shop.orders")]
         told = ann.ask("Produce", 9, acks=-1, timeout_ms=60000, topic_data=rows)["responses"]
         same({"shop.orders": [], "other": [TOPIC]}, {t["name"]: errors(t) for t in told})
         same([1, 0], [len(batches(fetch(admin, t)[1])) for t in ("shop.orders", "other")])
@@ -98,7 +101,7 @@ def _():
         same([], admin.ask("Metadata", 12, topics=None)["topics"])
         b.allow("allow ann create cluster")
         same(([], [TOPIC]), (asks_for("new"), asks_for("unseen")))
-        row = {"name": "made", "num_partitions": 1, "replication_factor": 1}
+        row = {"name": "made", **ONE}
         made = ann.ask("CreateTopics", 7, topics=[row])["topics"][0]
         same((0, 29, []), (made["error_code"], made["topic_config_error_code"], made["configs"]))
         same([TOPIC], names_dead_letters())
@@ -179,7 +182,7 @@ def _():
 
         def forward(user, address, kind=b"User"):
             api = APIS["CreateTopics"]
-            rows = [{"name": n, "num_partitions": 1, "replication_factor": 1} for n in ("x", "mine")]
+            rows = [{"name": n, **ONE} for n in ("x", "mine")]
             inner = struct.pack(">hhih", api.key, 4, 7, -1)
             inner += encode(api.messages["request"].top, {"topics": rows}, 4, False)
             principal = b"\0\0" + b"".join(bytes([len(s) + 1]) + s for s in (kind, user)) + b"\0\0"
@@ -187,7 +190,8 @@ def _():
             told = broker.ask("Envelope", 0, request_data=inner, **fields)
             if told["error_code"]:
                 return errors(told)
-            answer = Reader(told["response_data"][4:]).struct(api.messages["response"].top, 4, False)
+            body = Reader(told["response_data"][4:])
+            answer = body.struct(api.messages["response"].top, 4, False)
             return {t["name"]: errors(t) for t in answer["topics"]}
 
         same({"x": [TOPIC], "mine": [TOPIC]}, forward(b"ann", [10, 1, 2, 4]))
@@ -195,7 +199,7 @@ def _():
         same(["PRINCIPAL_DESERIALIZATION_FAILURE"], forward(b"admin", [10, 1, 2, 3], b"Group"))
 
 
-@test("ACLs, users and quotas outlast a kill and a snapshot; first users come only to a cluster without any")
+@test("all outlasts a kill and a snapshot; first users come only to a cluster without any")
 def _():
     first = 'rollway.initial.users=SCRAM-SHA-512=[name=root,password="a,]b"]'
     snapshots = "metadata.log.max.record.bytes.between.snapshots=1000"
@@ -239,7 +243,9 @@ def _():
             ("rollway.initial.users=SCRAM-SHA-512=[name=a,pasword=hush]", "user 1: its keys are"),
         ):
             sets = [word for s in (*b.settings, setting) for word in ("--set", s)]
-            done = subprocess.run(b.command + sets, capture_output=True, text=True, timeout=60, check=False)
+            done = subprocess.run(
+                b.command + sets, capture_output=True, text=True, timeout=60, check=False
+            )
             assert done.returncode and words in done.stderr and "hush" not in done.stderr, done
 
 
@@ -261,7 +267,8 @@ def _():
         assert "--generate" in out("user set eve", 2)
 
         out("acl allow ann consumer --topic shop.* --group tills")
-        same("added acl deny User:ann all on topic shop.wages\n", out("acl deny ann all -t shop.wages"))
+        said = out("acl deny ann all -t shop.wages")
+        same("added acl deny User:ann all on topic shop.wages\n", said)
         out("acl allow * write --topic in --host 10.0.0.0/8")
         same(3, len(out("acl list --topic shop.wages --plain").splitlines()))
         same("User:ann\tallow\tread\tgroup\ttills\t*\n", out("acl list ann -g tills --plain"))

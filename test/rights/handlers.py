@@ -1,10 +1,10 @@
-"""Every request that a listener serves, in every version: without a login, without each of its rights,
-and with them. What each needs is written here a second time, from Kafka's documentation."""
+"""Every request that a listener serves, in every version: without a login, without each of its
+rights, and with them. What each needs is written here a second time, after Kafka's rules."""
 
 import glob
 import re
 
-from secured import TOP, Secured
+from secured import TOP, Secured, without
 
 from broker import create
 from kwire import APIS, Client, batch
@@ -75,7 +75,7 @@ def rights_of(needs):
 
 
 SETS = {rights_of(needs) for needs in (*AT_CONTROLLER.values(), *NEEDS.values())}
-SETS |= {s[:i] + s[i + 1 :] for s in SETS for i in range(len(s))}
+SETS |= {without(s, right) for s in SETS for right in s}
 USERS = {rights: "u%d" % i for i, rights in enumerate(sorted(SETS))}
 
 
@@ -147,15 +147,17 @@ class Door:
         rights, fields = rights_of(needs), request(api, "t", topic_id)
         with Client(("127.0.0.1", self.port)) as c:
             try:
-                raise AssertionError(f"{api} without a login: {c.ask(api, versions(api)[0], **fields)}")
+                answer = c.ask(api, versions(api)[0], **fields)
+                raise AssertionError(f"{api} without a login: {answer}")
             except ConnectionError:
                 pass
         for version in versions(api):
-            for i, right in enumerate(rights):
-                got = self.refusals(rights[:i] + rights[i + 1 :], api, version, fields)
+            for right in rights:
+                got = self.refusals(without(rights, right), api, version, fields)
                 same({ERROR[right[-1]]}, got, f"{api} {version} without {right}")
         for version in versions(api):
-            same(set(), self.refusals(rights, api, version, fields), f"{api} {version} with {needs}")
+            got = self.refusals(rights, api, version, fields)
+            same(set(), got, f"{api} {version} with {needs}")
 
     def close(self):
         for c in self.clients.values():
@@ -182,7 +184,7 @@ def check_all(door, topic_id, needs):
 @on_a_node
 def _(b, topic_id):
     of_clients = table("rw_handlers")
-    same([], [api for api in of_clients if api not in (*NEEDS, *NO_LOGIN)], "without a row in NEEDS")
+    same([], [api for api in of_clients if api not in (*NEEDS, *NO_LOGIN)], "not in NEEDS")
     needs = dict.fromkeys(table("rw_broker_handlers"), BETWEEN_NODES)
     check_all(Door(b, b.port), topic_id, {**needs, **{api: NEEDS.get(api) for api in of_clients}})
 
@@ -203,11 +205,14 @@ def _(b, topic_id):
         if others == rights_of(needs):
             continue
         for version in versions(api):
-            hidden, missing = (
-                repr(door.ask(others, api, version, request(api, name, topic_id)))
-                for name in ("t", "nowhere")
-            )
-            same(hidden, missing.replace("'nowhere'", "'t'"), f"{api} {version}")
+
+            def told(name, asked=(others, api, version)):
+                answer = door.ask(*asked, request(asked[1], name, topic_id))
+                return repr(answer).replace(repr(name), "'t'")
+
+            # A coordinator may end its loading between the two.
+            b.until(lambda: told("t") == told("nowhere"), f"{api} {version} tells them apart")
+            hidden = told("t")
             names_it = "'t'" in hidden or repr(topic_id) in hidden
             assert names_it or api.endswith("Heartbeat"), f"{api} {version}: {hidden}"
             assert not ("'t'" in hidden and repr(topic_id) in hidden), f"{api} {version}: {hidden}"

@@ -1,9 +1,9 @@
-"""Every method of gRPC, by its JSON route: without a login, without each of its rights, with them."""
+"""Every method of gRPC, as JSON: without a login, without each of its rights, and with them."""
 
 import json
 import re
 
-from secured import TOP, Secured, basic
+from secured import TOP, Secured, basic, without
 
 from broker import create
 from tap import main, same, test
@@ -27,7 +27,7 @@ METHODS = {
     "ListGroups": ("", {}),
     "GetTopic": ("describe T", T),
     "CreateTopic": ("create T", T),
-    "AlterTopic": ("alter-configs T, alter T", {**T, "set": {"retention.ms": "-1"}, "partitions": 2}),
+    "AlterTopic": ("alter-configs T, alter T", {**T, "set": {"flush.ms": "1"}, "partitions": 2}),
     "TrimTopic": ("delete T", {**T, "before": {"offset": 0}}),
     "GetGroup": ("describe G", G),
     "ResetOffsets": ("read G, read T", {**G, **T, "to": {"offset": 0}}),
@@ -35,7 +35,7 @@ METHODS = {
     "DeleteTopic": ("delete T", T),
 }
 SETS = {tuple(needs.split(", ")) if needs else () for needs, _ in METHODS.values()}
-SETS |= {s[:i] + s[i + 1 :] for s in SETS for i in range(len(s))}
+SETS |= {without(s, right) for s in SETS for right in s}
 USERS = {rights: "u%d" % i for i, rights in enumerate(sorted(SETS))}
 
 
@@ -56,13 +56,14 @@ def _():
             with b.open(f"/rollway.v1.{services[name]}Service/{name}", body, headers) as answer:
                 return answer.status, answer.read() if name.startswith("List") else b""
 
-        same(["t"], [t["name"] for t in json.loads(call("ListTopics", {}, basic("admin"))[1])["topics"]])
+        listed = json.loads(call("ListTopics", {}, basic("admin"))[1])
+        same(["t"], [t["name"] for t in listed["topics"]])
         assert b'"t"' not in call("ListTopics", {}, basic(USERS[()]))[1]
         for name, (needs, body) in METHODS.items():
             rights = tuple(needs.split(", ")) if needs else ()
             same(401, call(name, body, {})[0], name + " without a login")
-            for i, right in enumerate(rights):
-                user = USERS[rights[:i] + rights[i + 1 :]]
+            for right in rights:
+                user = USERS[without(rights, right)]
                 same(403, call(name, body, basic(user))[0], f"{name} without {right}")
             status = call(name, body, basic(USERS[rights]))[0]
             assert status not in (401, 403), f"{name} with {needs}: {status}"

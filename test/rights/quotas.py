@@ -49,7 +49,20 @@ def _():
         b.send("t", "fits", headers)
 
 
-@test("a connection is not read during its pause; a fetch that does not fit comes later, also in a session")
+@test("requests that were sent together are not all served before the pause")
+def _():
+    with Secured(OPEN, users=["ann"]) as b, b.client() as admin, b.client("ann") as ann:
+        create(admin, "t")
+        set_quota(admin, {"user": "ann"}, producer_byte_rate=1)
+        rows = [{"name": "t", "partition_data": [{"records": batch([bytes(999)])}]}]
+        for _ in range(5):
+            ann.send("Produce", 9, acks=1, timeout_ms=60000, topic_data=rows)
+        ann.correlation -= 4
+        assert ann.receive("Produce", 9)["throttle_time_ms"] > 900000
+        same((0, 1), produce(admin, "t", 0, batch()))
+
+
+@test("a fetch that does not fit comes after a pause, also in a session")
 def _():
     with Secured(OPEN, "quota.window.num=2", users=["ann"]) as b, b.client() as admin:
         topic_id = create(admin, "t", 8)
@@ -63,7 +76,8 @@ def _():
                 topics = [{"topic_id": topic_id, "partitions": partitions}] if partitions else []
                 told = ann.ask("Fetch", 15, session_id=session, session_epoch=epoch, topics=topics)
                 same([], errors(told))
-                got = [x for t in told["responses"] for p in t["partitions"] for x in batches(p["records"])]
+                rows = [p for t in told["responses"] for p in t["partitions"]]
+                got = [one for row in rows for one in batches(row["records"])]
                 assert len(got) <= 1 and (got or told["throttle_time_ms"] > 0), told
                 session, offset = told["session_id"], offset + len(got)
                 partitions = [{"fetch_offset": offset, "partition_max_bytes": 99999}] * len(got)
@@ -79,6 +93,9 @@ def _():
             set_quota(admin, {"user": "ann"}, request_percentage=0.0001)
             pauses = (ann.ask("Metadata", 12)["throttle_time_ms"] for _ in range(100))
             assert 0 < next(p for p in pauses if p) <= 1000
+            for _ in range(5):  # each is 20 s more
+                with b.client("ann") as again:
+                    again.ask("Metadata", 12)
             same(429, b.call("/api/v1/search", headers=basic("ann"), query="*")[0])
             same(200, b.call("/api/v1/search", headers=basic("bob"), query="*")[0])
 

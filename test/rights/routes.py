@@ -19,9 +19,9 @@ ASKS = {  # a search that names the topic "secret"
     "/api/v1/(search|fields)": {"query": "*", "topic": "secret"},
     "/loki/api/v1/query": {"query": f"count_over_time({LOGS}[1h])"},
     "/loki/api/v1/series": {"match[]": LOGS},
-    "/loki/api/v1/(query_range|labels?|label/x/values|index/.*|detected_.*|patterns)": {"query": LOGS},
+    "/loki/api/v1/(query_range|label.*|index/.*|detected_.*|patterns)": {"query": LOGS},
 }
-FIXED = "/loki/api/v1/(drilldown-limits|status/buildinfo|format_query)"  # they tell nothing of topics
+FIXED = "/loki/api/v1/(drilldown-limits|status/buildinfo|format_query)"  # nothing of topics
 
 
 def routes():
@@ -108,9 +108,11 @@ def _():
                 for user in ("admin", "ann")
             )
             assert re.search(b"wages|zq7", seen) and not re.search(b"wages|zq7", unseen), path
-        for asks in (lambda t: search(b, "ann", "*", topic=t), lambda t: search(b, "ann", "topic:" + t)):
-            status, words = asks("wages")
-            same((403, words.replace(b"wages", b"nowhere")), asks("nowhere"))
+        for topic in ("wages", "nowhere"):
+            status, words = search(b, "ann", "*", topic=topic)
+            same(403, status)
+            same(f"user ann may not read topic '{topic}'", json.loads(words)["error"])
+            same((status, words), search(b, "ann", "topic:" + topic))
         same(2, len(search(b, "ann", "hello -topic:wages")), "to exclude needs no right")
 
         assert b"may not create" in b.call("/api/v1/ingest", "x", basic("ann"), topic="new")[1]

@@ -19,6 +19,10 @@ def basic(user, password=None):
     return {"Authorization": "Basic " + base64.b64encode(pair).decode()}
 
 
+def without(rights, right):
+    return tuple(r for r in rights if r != right)
+
+
 class Secured(Web):
     """self.port demands a login. On self.open_port there is none: the commands use it, and
     `anonymous_admin` makes them super users. `clustered` adds self.controller_port, and makes

@@ -59,7 +59,8 @@ def add_acls(c, *lines):
 
 def remove_acl(c, line):
     names = {"resource_pattern_type": "pattern_type_filter"}
-    names.update({k: k + "_filter" for k in ("resource_type", "resource_name", "principal", "host")})
+    for key in ("resource_type", "resource_name", "principal", "host"):
+        names[key] = key + "_filter"
     found = c.ask("DeleteAcls", 3, filters=[{names.get(k, k): v for k, v in acl(line).items()}])
     assert len(found["filter_results"][0]["matching_acls"]) == 1, found
 

@@ -356,6 +356,15 @@ void rw_conns_free(struct rw_shard *s)
     s->conns = NULL;
 }
 
+void rw_conn_pause(struct rw_conn *c, int32_t ms)
+{
+    const int64_t until_us = rw_shard_now_us(c->shard) + (int64_t)ms * 1000;
+    if (ms <= 0 || (c->mute & RW_MUTE_THROTTLE && c->throttle.at_us >= until_us))
+        return;
+    rw_conn_mute(c, RW_MUTE_THROTTLE, true);
+    rw_timer_start_at(c->shard->loop, &c->throttle, until_us);
+}
+
 /* connection_creation_rate. Not where nodes reach each other, as in Kafka. */
 static void begin_within_quota(struct rw_conn *c)
 {
@@ -367,10 +376,7 @@ static void begin_within_quota(struct rw_conn *c)
         rw_conn_abort(c, NULL);
         return;
     }
-    if (wait_ms > 0) {
-        rw_conn_mute(c, RW_MUTE_THROTTLE, true);
-        rw_timer_start_in(c->shard->loop, &c->throttle, (int64_t)wait_ms * 1000);
-    }
+    rw_conn_pause(c, wait_ms);
     rw_conn_dirty(c);
 }
 

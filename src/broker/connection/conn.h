@@ -84,8 +84,8 @@ struct rw_call {
     bool parked;   /* the handler returned without being done */
     bool done;
     bool canceled;
-    bool is_bare; /* a message of SASL without a header, and so is its answer */
-    bool is_last; /* the connection ends behind its answer */
+    bool is_bare;                /* a message of SASL without a header, and so is its answer */
+    bool is_last;                /* the connection ends behind its answer */
     void (*answered)(void *arg); /* inner.h: in place of encoding */
     void *answered_arg;
     struct rw_call *next_free;
@@ -233,6 +233,8 @@ static inline const struct rw_principal *rw_conn_principal(const struct rw_conn 
 void rw_conn_dirty(struct rw_conn *c);
 void rw_conn_touch(struct rw_conn *c);
 void rw_conn_mute(struct rw_conn *c, enum rw_mute why, bool on);
+/* Leaves it unread for so long, or for the rest of a longer pause. */
+void rw_conn_pause(struct rw_conn *c, int32_t ms);
 /* Now; answers that have not left are lost. why: words for the log line; NULL: an ordinary end. */
 void rw_conn_abort(struct rw_conn *c, const char *why);
 /* After what is encoded has left. */

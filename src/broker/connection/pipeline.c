@@ -324,12 +324,6 @@ static void count_errors(const struct rw_conn *c, const struct rw_call *call)
         rw_metric_errors(m, req->api, req->header.api_version, req->out);
 }
 
-static void throttle_connection(struct rw_conn *c, int32_t ms)
-{
-    rw_conn_mute(c, RW_MUTE_THROTTLE, true);
-    rw_timer_start_in(c->shard->loop, &c->throttle, (int64_t)ms * 1000);
-}
-
 void rw_pipeline_encode(struct rw_conn *c)
 {
     while (!c->closing && !rw_list_empty(&c->calls) && !rw_output_full(c)) {
@@ -354,7 +348,7 @@ void rw_pipeline_encode(struct rw_conn *c)
         if (call->is_last)
             rw_conn_finish(c);
         if (call->req.throttle_ms > 0)
-            throttle_connection(c, call->req.throttle_ms);
+            rw_conn_pause(c, call->req.throttle_ms);
         rw_call_free(c, call);
         rw_conn_dirty(c);
     }

@@ -11,9 +11,19 @@ struct rw_admission *rw_admission_of(struct rw_request *req)
     return req->admission;
 }
 
+bool rw_is_from_node(const struct rw_request *req)
+{
+    const struct rw_str id = req->header.client_id;
+    const size_t n = strlen(RW_PEER_CLIENT_ID);
+    return req->conn->kind != RW_LISTENER_CLIENTS && id.n >= (int32_t)n &&
+           memcmp(id.p, RW_PEER_CLIENT_ID, n) == 0 && rw_has_on_cluster(req, RW_OP_CLUSTER_ACTION);
+}
+
+/* A node writes, reads and asks for clients whose rights it has checked. That gives ClusterAction
+ * nothing new: who has it can name any user in an Envelope. */
 bool rw_rights_check(struct rw_request *req, rw_rights *needs)
 {
-    if (!rw_access_is_checked(req->shard) || req->principal->is_broker)
+    if (!rw_access_is_checked(req->shard) || req->principal->is_broker || rw_is_from_node(req))
         return true;
     return needs(req) && !req->close_after;
 }

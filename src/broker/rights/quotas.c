@@ -183,11 +183,9 @@ static bool is_exempt(const struct rw_request *req, const struct rw_handler_row 
     const struct rw_fetch_request *fetch = req->api->key == RW_API_FETCH ? req->in : NULL;
     if (row->needs == rw_needs_nothing || row->needs == rw_needs_cluster_action)
         return true;
-    if (req->conn->kind == RW_LISTENER_CLIENTS)
-        return false;
-    return (req->conn->party != RW_PARTY_CLIENTS ||
-            (fetch && (fetch->replica_id >= 0 || fetch->replica_state.replica_id >= 0))) &&
-           rw_has_on_cluster(req, RW_OP_CLUSTER_ACTION);
+    return rw_is_from_node(req) ||
+           (fetch && (fetch->replica_id >= 0 || fetch->replica_state.replica_id >= 0) &&
+            req->conn->kind == RW_LISTENER_BROKERS);
 }
 
 void rw_quotas_admit(struct rw_request *req, const struct rw_handler_row *row)
@@ -204,6 +202,8 @@ void rw_quotas_admit(struct rw_request *req, const struct rw_handler_row *row)
         rw_request_done(req);
         return;
     }
+    if (req->admission) /* not only from its answer on: clients send many requests at a time */
+        rw_conn_pause(req->conn, req->admission->pause_ms);
     const int64_t began_us = time.rate > 0 ? rw_mono_us(s->env->clock) : 0;
     row->handle(req);
     if (time.rate > 0) /* the next answer tells the pause */
