@@ -233,7 +233,7 @@ environment wins over the file.
 *callback*
 	Of a callback: a name that was added.
 
-*brokers* (127.0.0.1:9092), *topic*, *partition* (service), *compression* (lz4), *acks* (all), *client.id*, *request.timeout* (30s), *close.drain* (2s), *spool.dir*, *spool.bytes* (1GiB), *spool.overflow* (drop_oldest), *spool.sync* (os)
+*brokers* (127.0.0.1:9092), *topic*, *partition* (service), *compression* (lz4), *acks* (all), *client.id*, *client.config* (a file of Kafka client properties: TLS and the login), *request.timeout* (30s), *close.drain* (2s), *spool.dir*, *spool.bytes* (1GiB), *spool.overflow* (drop_oldest), *spool.sync* (os)
 	Of a broker, any that speaks Kafka's protocol.
 
 Patterns: *%d* time in UTC and *%D* in local time, with a form where one is wanted (*%d{*yyyy-MM-dd HH:mm:ss,SSS*}*,

@@ -36,6 +36,10 @@ interrupted, *143* ended by SIGTERM. A server that is told to stop and stops end
 *ROLLWAY_BROKERS*
 	The first brokers to ask, when *--brokers* is not given.
 
+*ROLLWAY_COMMAND_CONFIG*
+	A file of Kafka client properties with TLS and the login, when *--command-config* is not given.
+	Its *bootstrap.servers* counts when nothing else names brokers.
+
 *NO_COLOR*
 	When set and not empty: no colours.
 

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "os/dial.h"
 #include "os/os.h"
 
@@ -25,17 +26,32 @@ int rw_cli_wide(struct rw_cli *cli, bool *ret_wide)
                         format);
 }
 
-int rw_cli_client_init(struct rw_cli_client *c, struct rw_cli *cli, int64_t timeout_ms)
+int rw_cli_security(struct rw_cli *cli, struct rw_client_security **ret_security)
 {
+    const char *path = rw_cli_string(cli, "command-config", getenv("ROLLWAY_COMMAND_CONFIG"));
+    struct rw_err err;
+    *ret_security = NULL;
+    return path && *path &&
+                   rw_client_security_load(rw_os_env()->vfs, path, environ, ret_security, &err)
+               ? rw_cli_fail(cli, RW_EXIT_USAGE, NULL, "%s", err.text)
+               : RW_EXIT_OK;
+}
+
+const char *rw_cli_brokers(const struct rw_cli *cli, const struct rw_client_security *security,
+                           const char *fallback)
+{
+    const char *found = getenv("ROLLWAY_BROKERS");
+    if (!found || !*found)
+        found = security ? rw_setting(&security->settings, "bootstrap.servers") : NULL;
+    return rw_cli_string(cli, "brokers", found ? found : fallback);
+}
+
+static int make_cluster(struct rw_cli_client *c, int64_t timeout_ms)
+{
+    struct rw_cli *cli = c->cli;
     struct rw_cluster_options o;
-    const char *from_env = getenv("ROLLWAY_BROKERS");
-    *c = (struct rw_cli_client){.cli = cli};
-    rw_os_dialer_init(&c->dialer);
-    c->dialer.canceled = canceled;
     rw_cluster_options_init(&o);
-    if (from_env && *from_env)
-        o.brokers = from_env;
-    o.brokers = rw_cli_string(cli, "brokers", o.brokers);
+    o.brokers = rw_cli_brokers(cli, c->security, o.brokers);
     o.connect_timeout_us = rw_cli_int(cli, "connect-timeout", o.connect_timeout_us / 1000) * 1000;
     timeout_ms = rw_cli_int(cli, "timeout", timeout_ms);
     if (o.connect_timeout_us <= 0 || timeout_ms < 0)
@@ -50,10 +66,26 @@ int rw_cli_client_init(struct rw_cli_client *c, struct rw_cli *cli, int64_t time
     return RW_EXIT_OK;
 }
 
+int rw_cli_client_init(struct rw_cli_client *c, struct rw_cli *cli, int64_t timeout_ms)
+{
+    *c = (struct rw_cli_client){.cli = cli};
+    rw_os_dialer_init(&c->dialer);
+    c->dialer.canceled = canceled;
+    int rc = rw_cli_security(cli, &c->security);
+    c->dialer.security = c->security;
+    if (rc == RW_EXIT_OK)
+        rc = make_cluster(c, timeout_ms);
+    if (rc)
+        rw_cli_client_deinit(c);
+    return rc;
+}
+
 void rw_cli_client_deinit(struct rw_cli_client *c)
 {
     rw_cluster_free(c->cluster);
     c->cluster = NULL;
+    rw_client_security_free(c->security);
+    c->security = NULL;
 }
 
 int rw_cli_with_client(struct rw_cli *cli, int64_t timeout_ms,

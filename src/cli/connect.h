@@ -4,10 +4,12 @@
 
 #include "cli/command.h"
 #include "client/cluster.h"
+#include "client/security.h"
 
 struct rw_cli_client {
     struct rw_cli *cli;
     struct rw_dialer dialer;
+    struct rw_client_security *security; /* NULL: no --command-config */
     struct rw_cluster *cluster;
     struct rw_client_err err; /* of the last call that failed */
 };
@@ -20,8 +22,15 @@ struct rw_cli_client {
 /* RW_EXIT_OK, or the exit code of a refusal in words. */
 int rw_cli_wide(struct rw_cli *cli, bool *ret_wide);
 
-/* Sets up from --brokers, --timeout, --connect-timeout; connects to nothing yet. timeout_ms: the
- * limit of the whole command when --timeout is not given, 0: none. Returns an exit code. */
+/* The file of --command-config or its variable; *ret_security is NULL without one. An exit code. */
+int rw_cli_security(struct rw_cli *cli, struct rw_client_security **ret_security);
+/* From the option, its variable, or that file (which may be NULL). */
+const char *rw_cli_brokers(const struct rw_cli *cli, const struct rw_client_security *security,
+                           const char *fallback);
+
+/* Sets up from --brokers, --command-config, --timeout, --connect-timeout; connects to nothing yet.
+ * timeout_ms: the limit of the whole command when --timeout is not given, 0: none. Returns an exit
+ * code. */
 int rw_cli_client_init(struct rw_cli_client *c, struct rw_cli *cli, int64_t timeout_ms);
 void rw_cli_client_deinit(struct rw_cli_client *c);
 /* Runs work() with a client and memory of its own for requests and answers. Returns an exit

@@ -16,6 +16,7 @@ cli_sources = files(
   'group/queues.c', 'admin/cmd_group_config.c',
   'admin/txn_survey.c', 'admin/cmd_txn.c',
   'access/acls.c', 'access/cmd_acl.c', 'access/cmd_acl_check.c', 'access/cmd_user.c', 'access/cmd_quota.c',
+  'secure/settings.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
   'server_run.c', 'cmd_server.c', 'cmd_dev.c',
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',

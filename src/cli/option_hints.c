@@ -16,6 +16,8 @@ static const struct {
 } known[] = {
     {"bootstrap-server", "here that is --brokers, -b", "brokers"},
     {"broker-list", "here that is --brokers, -b", "brokers"},
+    {"producer.config", "here that is --command-config", "brokers"},
+    {"consumer.config", "here that is --command-config", "brokers"},
     {"topic", "here the topic is named without an option", "brokers"},
     {"t", "here the topic is named without an option", "brokers"},
     {"replication-factor", "here that is --replicas, -r", "replicas"},

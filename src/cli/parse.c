@@ -30,6 +30,8 @@ const struct rw_option rw_global_options[] = {
 const struct rw_option rw_connection_options[] = {
     {"brokers", 'b', RW_OPT_STRING, "HOST:PORT,...",
      "first brokers to ask (default $ROLLWAY_BROKERS or 127.0.0.1:9092)", NULL},
+    {"command-config", 0, RW_OPT_STRING, "FILE",
+     "Kafka client properties: TLS, login (default $ROLLWAY_COMMAND_CONFIG)", "file"},
     {"timeout", 0, RW_OPT_DURATION, "TIME", "give up after this time (default 30s, streams: never)",
      NULL},
     {"connect-timeout", 0, RW_OPT_DURATION, "TIME",

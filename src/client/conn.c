@@ -16,6 +16,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "client/login.h"
+#include "client/security.h"
 #include "wire/error.h"
 #include "wire/frame.h"
 
@@ -33,6 +35,7 @@ void rw_conn_close(struct rw_client_conn *c)
         return;
     rw_stream_close(c->stream);
     rw_writer_deinit(&c->out);
+    rw_buf_deinit(&c->aside);
     rw_free(c->in);
     rw_free(c);
 }
@@ -54,13 +57,25 @@ int16_t rw_conn_version(const struct rw_client_conn *c, int16_t api_key, int16_t
 
 /* ---- sending ---- */
 
+static bool logs_in(const struct rw_client_conn *c)
+{
+    const struct rw_dialer *d = c->stream->dialer;
+    return d && d->security && d->security->logs_in;
+}
+
 static int lost(struct rw_client_conn *c, int rc, const char *doing, struct rw_client_err *err)
 {
+    if (rc == RW_E_CLOSED && c->stream->failure.code == RW_E_AUTH)
+        return rw_client_fail(err, RW_E_AUTH, "TLS with %s: %s", c->address,
+                              c->stream->failure.text);
     if (rc == RW_E_TIMEOUT)
         return rw_client_fail(err, rc, "%s: no answer from %s in time", doing, c->address);
-    if (rc == RW_E_CLOSED)
-        return rw_client_fail(err, rc, "%s: %s closed the connection", doing, c->address);
-    return rw_client_fail(err, rc, "%s: %s: %s", doing, c->address, rw_code_text(rc));
+    if (rc != RW_E_CLOSED)
+        return rw_client_fail(err, rc, "%s: %s: %s", doing, c->address, rw_code_text(rc));
+    rw_client_fail(err, rc, "%s: %s closed the connection", doing, c->address);
+    if (c->next_correlation_id == 2 && !logs_in(c)) /* the first after ApiVersions */
+        rw_client_hint(err, "does it want a login? --command-config FILE has the settings for one");
+    return rc;
 }
 
 static int send_version(struct rw_client_conn *c, const struct rw_api *api, int16_t version,
@@ -71,7 +86,7 @@ static int send_version(struct rw_client_conn *c, const struct rw_api *api, int1
                                   .api_version = version,
                                   .correlation_id = c->next_correlation_id,
                                   .client_id = rw_str(c->client_id)};
-    if (c->sent_n == RW_CONN_PIPELINE_MAX)
+    if (expect_reply && c->sent_n == RW_CONN_PIPELINE_MAX)
         return rw_client_fail(err, RW_E_AGAIN, "too many requests under way to %s", c->address);
     rw_writer_clear(&c->out);
     rw_frame_begin(&c->out);
@@ -101,6 +116,11 @@ int rw_conn_send(struct rw_client_conn *c, int16_t api_key, int16_t cap, const v
         return rw_client_fail(err, RW_E_UNSUPPORTED,
                               "%s has no version of %s that this program knows", c->address,
                               api->name);
+    if (c->login_due_us != INT64_MAX && now_us(c) >= c->login_due_us) {
+        const int rc = rw_conn_log_in(c, timeout_us, err);
+        if (rc)
+            return rc;
+    }
     return send_version(c, api, version, request, tag, expect_reply, timeout_us, err);
 }
 
@@ -116,7 +136,7 @@ static int frame_size(const struct rw_client_conn *c, size_t *ret_size)
 bool rw_conn_has_reply(const struct rw_client_conn *c)
 {
     size_t size;
-    return c->in_n > c->in_at && frame_size(c, &size) != RW_E_SHORT;
+    return c->aside.n > 0 || (c->in_n > c->in_at && frame_size(c, &size) != RW_E_SHORT);
 }
 
 /* The size makes no sense: who speaks there? */
@@ -129,7 +149,7 @@ static int not_kafka(struct rw_client_conn *c, struct rw_client_err *err)
         rw_client_hint(err, "use the port of the broker's Kafka listener, 9092 by default");
     } else if (p[0] == 0x15 && p[1] == 3) {
         rw_client_fail(err, RW_E_CORRUPT, "%s expects TLS", c->address);
-        rw_client_hint(err, "use a listener without TLS: this client does not speak TLS yet");
+        rw_client_hint(err, "give --command-config FILE with security.protocol=SSL or SASL_SSL");
     } else {
         rw_client_fail(err, RW_E_CORRUPT,
                        "%s is no broker: its answer begins with %02x%02x%02x%02x", c->address, p[0],
@@ -162,6 +182,13 @@ static int make_room(struct rw_client_conn *c, size_t size)
 static int receive_frame(struct rw_client_conn *c, int64_t timeout_us, size_t *ret_size)
 {
     int64_t deadline = now_us(c) + timeout_us;
+    if (c->aside.n > 0) { /* `in` has nothing unread then */
+        if (make_room(c, c->aside.n))
+            return RW_E_NOMEM;
+        memcpy(c->in + c->in_n, c->aside.p, c->aside.n);
+        c->in_n += c->aside.n;
+        rw_buf_deinit(&c->aside);
+    }
     for (;;) {
         size_t size = RW_FRAME_PREFIX, n;
         int rc = frame_size(c, &size);
@@ -247,6 +274,62 @@ int rw_conn_call(struct rw_client_conn *c, int16_t api_key, int16_t cap, const v
     return rw_conn_decode(c, &reply, ret_response, err);
 }
 
+/* ---- behind what is under way ---- */
+
+/* Until `aside` has one answer more than there are requests under way: that one is at *ret_at. What
+ * was handed out of `in` may still be in use, so nothing there moves. */
+static int receive_aside(struct rw_client_conn *c, int64_t deadline, size_t *ret_at)
+{
+    struct rw_buf *b = &c->aside;
+    size_t at = 0, size, n;
+    rw_buf_add(b, c->in + c->in_at, c->in_n - c->in_at);
+    c->in_n = c->in_at;
+    for (unsigned whole = 0; whole <= c->sent_n;) {
+        if (!rw_buf_reserve(b, RECV_MIN))
+            return RW_E_NOMEM;
+        int rc = rw_frame_check(b->p + at, b->n - at, RW_CONN_RESPONSE_MAX, &size);
+        if (rc == RW_OK) {
+            *ret_at = at;
+            at += size;
+            whole++;
+            continue;
+        }
+        const int64_t left = deadline - now_us(c);
+        if (rc != RW_E_SHORT ||
+            (rc = rw_stream_recv(c->stream, b->p + b->n, RECV_MIN, left > 0 ? left : 0, &n)))
+            return rc;
+        b->n += n;
+        c->bytes_in += n;
+    }
+    return RW_OK;
+}
+
+int rw_conn_call_behind(struct rw_client_conn *c, int16_t api_key, int16_t version,
+                        const void *request, struct rw_arena *arena, int64_t timeout_us,
+                        void **ret_response, struct rw_client_err *err)
+{
+    const int64_t deadline = now_us(c) + timeout_us;
+    struct rw_conn_reply reply = {.request = {.api = rw_api_find(api_key), .version = version}};
+    size_t at = 0;
+    int32_t id;
+    int rc = send_version(c, reply.request.api, version, request, NULL, false, timeout_us, err);
+    if (rc)
+        return rc;
+    if ((rc = receive_aside(c, deadline, &at)))
+        return lost(c, rc, reply.request.api->name, err);
+    const size_t n = c->aside.n - at - RW_FRAME_PREFIX;
+    void *copy = rw_arena_alloc(arena, n + 1);
+    if (!copy)
+        return rw_client_no_memory(err);
+    rw_reader_init(&reply.body, memcpy(copy, c->aside.p + at + RW_FRAME_PREFIX, n), n, arena);
+    c->aside.n = at;
+    if (at == 0)
+        rw_buf_deinit(&c->aside);
+    rc = rw_response_header_read(&reply.body, reply.request.api, version, &id);
+    return rc ? lost(c, rc, reply.request.api->name, err)
+              : rw_conn_decode(c, &reply, ret_response, err);
+}
+
 /* ---- opening ---- */
 
 static int call_api_versions(struct rw_client_conn *c, int16_t version, struct rw_arena *arena,
@@ -295,7 +378,7 @@ static int negotiate(struct rw_client_conn *c, int64_t timeout_us, struct rw_cli
     }
     if (rc == RW_E_CLOSED) {
         rw_client_fail(err, rc, "%s closed the connection at the first request", c->address);
-        rw_client_hint(err, "is it a Kafka listener, and one without TLS?");
+        rw_client_hint(err, "is it a Kafka listener? one with TLS needs --command-config FILE");
     } else if (rc == RW_E_TIMEOUT) {
         rw_client_fail(err, rc, "%s accepts connections but does not answer", c->address);
         rw_client_hint(err, "is it a Kafka listener? a broker that hangs shows the same picture");
@@ -315,6 +398,7 @@ int rw_conn_open(const struct rw_env *env, struct rw_dialer *dialer, const char 
         return rw_client_fail(err, RW_E_NOMEM, "out of memory");
     c->env = env;
     c->client_id = client_id;
+    c->login_due_us = INT64_MAX;
     rw_writer_init(&c->out);
     snprintf(c->address, sizeof(c->address), strchr(host, ':') ? "[%s]:%u" : "%s:%u", host, port);
     for (int i = 0; i < RW_CONN_KEYS_MAX; i++)
@@ -323,12 +407,14 @@ int rw_conn_open(const struct rw_env *env, struct rw_dialer *dialer, const char 
     c->in_cap = c->in ? IN_INITIAL : 0;
     int rc = c->in ? RW_OK : rw_client_fail(err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK) {
-        rc = rw_dial(dialer, host, port, timeout_us, &c->stream, &why);
+        rc = rw_client_dial(env, dialer, host, port, timeout_us, &c->stream, &why);
         if (rc != RW_OK)
             rw_client_fail(err, rc, "%s", why.text);
     }
     if (rc == RW_OK)
         rc = negotiate(c, deadline - now_us(c), err);
+    if (rc == RW_OK && logs_in(c))
+        rc = rw_conn_log_in(c, deadline - now_us(c), err);
     if (rc != RW_OK) {
         rw_conn_close(c);
         return rc;

@@ -40,6 +40,9 @@ struct rw_client_conn {
     struct rw_writer out;
     uint8_t *in;
     size_t in_at, in_n, in_cap;
+    int64_t login_due_us; /* INT64_MAX: never */
+    struct rw_buf
+        aside; /* whole answers that arrived during a login; they come before the stream */
     uint64_t bytes_in, bytes_out;
 };
 
@@ -48,7 +51,8 @@ struct rw_conn_reply {
     struct rw_reader body; /* valid until the next rw_conn_receive() */
 };
 
-/* Connects and negotiates. client_id must outlive the connection. */
+/* Connects, negotiates, and logs in where the dialer has a security. client_id must outlive the
+ * connection. */
 RW_MUST int rw_conn_open(const struct rw_env *env, struct rw_dialer *dialer, const char *host,
                          uint16_t port, const char *client_id, int64_t timeout_us,
                          struct rw_client_conn **ret_conn, struct rw_client_err *err);

@@ -15,8 +15,7 @@
 
 struct rw_dialer;
 struct rw_stream;
-struct rw_sasl_login;
-struct rw_tls;
+struct rw_client_security;
 
 struct rw_dial_ops {
     /* Resolves and connects, trying each address in turn. RW_E_DNS, RW_E_REFUSED, RW_E_TIMEOUT,
@@ -42,9 +41,8 @@ struct rw_dialer {
      * with RW_E_CANCELED. May be NULL. */
     bool (*canceled)(void *arg);
     void *canceled_arg;
-    /* What client/ does on a new connection to a broker; either may be NULL. */
-    struct rw_tls *tls;
-    const struct rw_sasl_login *login;
+    /* TLS and the login on connections to brokers (client/security.h); may be NULL. */
+    const struct rw_client_security *security;
 };
 
 struct rw_stream {

@@ -1,8 +1,8 @@
 /*
- * The functions of the compression libraries that we call, for the shared logging library: each
- * loads its library when it is called first. So a program that writes plain files needs libc alone,
- * and does not pay for the start of four libraries. Whatever is linked statically has the libraries
- * themselves, and not this file.
+ * The functions of the compression libraries and of libmd that we call, for the shared logging
+ * library: each loads its library when it is called first. So a program that writes plain files
+ * needs libc alone, and does not pay for the start of four libraries. Whatever is linked statically
+ * has the libraries themselves, and not this file.
  *
  * A library that is not there: its functions fail as for want of memory. rw_compress() at the start
  * tells before anything is lost.
@@ -10,6 +10,8 @@
 #include <dlfcn.h>
 #include <libdeflate.h>
 #include <lz4frame.h>
+#include <sha1.h>
+#include <sha2.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <zlib.h>
@@ -21,7 +23,7 @@ static struct library {
     const char *name;
     _Atomic(void *) handle;
 } zlib = {"libz.so.1", NULL}, deflate_library = {"libdeflate.so.0", NULL},
-  lz4 = {"liblz4.so.1", NULL}, zstd = {"libzstd.so.1", NULL};
+  lz4 = {"liblz4.so.1", NULL}, zstd = {"libzstd.so.1", NULL}, md = {"libmd.so.0", NULL};
 
 static void *load_symbol(struct library *l, const char *name, _Atomic(void *) *found)
 {
@@ -133,3 +135,12 @@ CALL(zstd, ZSTD_ERROR, size_t, ZSTD_decompressStream,
      (ZSTD_DCtx * d, ZSTD_outBuffer *out, ZSTD_inBuffer *in), (d, out, in))
 FREE(zstd, size_t, ZSTD_freeCCtx, ZSTD_CCtx)
 FREE(zstd, size_t, ZSTD_freeDCtx, ZSTD_DCtx)
+
+/* Without libmd these do nothing, which client/security.c finds out before a hash counts. */
+#define HASH(name, state, size)                                                                    \
+    CALL(md, (void)0, void, name##Init, (state * s), (s))                                          \
+    CALL(md, (void)0, void, name##Update, (state * s, const uint8_t *p, size_t n), (s, p, n))      \
+    CALL(md, (void)0, void, name##Final, (uint8_t ret[size], state * s), (ret, s))
+HASH(SHA1, SHA1_CTX, SHA1_DIGEST_LENGTH)
+HASH(SHA256, SHA2_CTX, SHA256_DIGEST_LENGTH)
+HASH(SHA512, SHA2_CTX, SHA512_DIGEST_LENGTH)

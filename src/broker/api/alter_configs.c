@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 #include "broker/api/logger_levels.h"
+#include "broker/api/new_stores.h"
 #include "broker/link/own_keys.h"
 #include "meta/decide.h"
 #include "meta/group_configs.h"
@@ -210,9 +211,22 @@ static void alter(struct rw_request *req, const struct rw_incremental_alter_conf
     }
 }
 
+static void alter_unless_refused(struct rw_request *req, struct rw_str refusal)
+{
+    struct rw_incremental_alter_configs_response *out = req->out;
+    if (refusal.n < 0) {
+        alter(req, req->in);
+        return;
+    }
+    const bool fine = rw_incremental_alter_configs_begin(req->in, &req->arena, out) == RW_OK;
+    for (int32_t i = 0; fine && i < out->n_responses; i++)
+        set_error(&out->responses[i], (struct rw_api_failure){RW_KERR_INVALID_REQUEST, refusal});
+    rw_api_answer(req, fine);
+}
+
 void rw_handle_incremental_alter_configs(struct rw_request *req)
 {
-    alter(req, req->in);
+    rw_api_judge_stores(req, req->in, alter_unless_refused);
 }
 
 /* ---- AlterConfigs ---- */
@@ -283,22 +297,31 @@ static void replaced(struct rw_request *req, int code)
     rw_api_end(req, code, fail_alter);
 }
 
+static void replace_unless_refused(struct rw_request *req, struct rw_str refusal)
+{
+    if (refusal.n >= 0)
+        rw_api_answer(req,
+                      fail_alter(req, (struct rw_api_failure){RW_KERR_INVALID_REQUEST, refusal}));
+    else if (rw_own_keys_travel_apart(req->shard))
+        alter(req, req->state);
+    else
+        rw_api_forward(req, RW_API_NO_TIMEOUT_MS, replaced);
+}
+
 void rw_handle_alter_configs(struct rw_request *req)
 {
     const struct rw_alter_configs_request *in = req->in;
-    if (!rw_own_keys_travel_apart(req->shard)) {
-        rw_api_forward(req, RW_API_NO_TIMEOUT_MS, replaced);
+    struct rw_incremental_alter_configs_request *same = rw_arena_alloc(&req->arena, sizeof(*same));
+    resource_in *resources = rw_api_array(req, in->n_resources, sizeof(*resources));
+    bool fine = same && resources;
+    for (int32_t i = 0; fine && i < in->n_resources; i++)
+        fine = make_incremental(req, &in->resources[i], &resources[i]);
+    if (!fine) {
+        rw_api_no_memory(req);
         return;
     }
-    struct rw_incremental_alter_configs_request same = {
-        .n_resources = in->n_resources,
-        .resources = rw_api_array(req, in->n_resources, sizeof(*same.resources)),
-        .validate_only = in->validate_only};
-    bool fine = same.resources != NULL;
-    for (int32_t i = 0; fine && i < in->n_resources; i++)
-        fine = make_incremental(req, &in->resources[i], &same.resources[i]);
-    if (fine)
-        alter(req, &same);
-    else
-        rw_api_no_memory(req);
+    *same = (struct rw_incremental_alter_configs_request){
+        .n_resources = in->n_resources, .resources = resources, .validate_only = in->validate_only};
+    req->state = same;
+    rw_api_judge_stores(req, same, replace_unless_refused);
 }

@@ -199,6 +199,32 @@ static bool add_foreign_configs(struct rw_request *req,
     return true;
 }
 
+/* Those of single listeners that the broker's sources have, and that nothing set since hides. */
+static void add_listeners_configs(struct rw_request *req,
+                                  const struct rw_describe_configs_request_resource *in,
+                                  resource_out *out)
+{
+    const struct rw_listener_setting *s = NULL;
+    while ((s = rw_config_next_of_listeners(req->shard->config, s))) {
+        if (!s->origin || !is_asked(in, s->name, 0))
+            continue;
+        config_out *c = &out->configs[out->n_configs++];
+        rw_describe_configs_response_config_init(c);
+        fill_common(req, s->key, c);
+        c->name = rw_str(s->name);
+        c->value = c->is_sensitive ? RW_STR_NULL : rw_str(s->text);
+        c->config_source = RW_SOURCE_STATIC_BROKER;
+    }
+}
+
+static size_t count_listeners_configs(const struct rw_config *config)
+{
+    size_t n = 0;
+    for (const struct rw_listener_setting *s = NULL; (s = rw_config_next_of_listeners(config, s));)
+        n++;
+    return n;
+}
+
 static bool add_broker_configs(struct rw_request *req,
                                const struct rw_describe_configs_request_resource *in,
                                resource_out *out)
@@ -208,8 +234,9 @@ static bool add_broker_configs(struct rw_request *req,
     bool all = in->resource_name.n == 0;
     const struct rw_meta_broker_configs *set = rw_meta_broker_configs(
         rw_api_meta(req), all ? RW_META_ALL_BROKERS : rw_api_config(req)->node_id);
-    out->configs =
-        rw_arena_array(&req->arena, n_keys + (set ? set->n_configs : 0), sizeof(*out->configs));
+    const size_t n_more =
+        (set ? set->n_configs : 0) + count_listeners_configs(req->shard->broker->config);
+    out->configs = rw_arena_array(&req->arena, n_keys + n_more, sizeof(*out->configs));
     if (!out->configs)
         return false;
     for (size_t i = 0; i < n_keys; i++) {
@@ -222,6 +249,8 @@ static bool add_broker_configs(struct rw_request *req,
         if (!add_broker_config(req, &keys[i], all, c))
             return false;
     }
+    if (!all)
+        add_listeners_configs(req, in, out);
     return add_foreign_configs(req, in, set, out);
 }
 

@@ -20,6 +20,8 @@ static void print_text(struct rw_buf *out, const struct rw_health *h)
         rw_buf_printf(out, "  %s\n", h->problems[i]);
     if (h->n_problems > problems_kept(h))
         rw_buf_printf(out, "  and %d more problems\n", h->n_problems - problems_kept(h));
+    for (int i = 0; i < h->n_warnings; i++)
+        rw_buf_printf(out, "  warning: %s\n", h->warnings[i]);
 }
 
 static void print_json(struct rw_buf *out, const struct rw_health *h)
@@ -40,6 +42,10 @@ static void print_json(struct rw_buf *out, const struct rw_health *h)
     rw_json_array(&j, "problems");
     for (int i = 0; i < problems_kept(h); i++)
         rw_json_cstr(&j, NULL, h->problems[i]);
+    rw_json_end(&j);
+    rw_json_array(&j, "warnings");
+    for (int i = 0; i < h->n_warnings; i++)
+        rw_json_cstr(&j, NULL, h->warnings[i]);
     rw_json_end(&j);
     rw_json_end(&j);
     rw_buf_add_u8(out, '\n');
@@ -90,7 +96,8 @@ const struct rw_command rw_cmd_cluster_health = {
         "broker that is down or cannot be reached under the address that it advertises, a "
         "controller that does not answer, a disk that refuses writes, a coordinator that "
         "cannot load, and partitions that are offline, without a leader, below "
-        "min.insync.replicas or under-replicated.",
+        "min.insync.replicas or under-replicated. A listener beyond loopback that asks for no "
+        "login gets a warning, which does not change the exit code.",
     .options = options,
     .run = run_health,
 };

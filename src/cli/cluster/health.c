@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include "cli/admin/describe_configs.h"
+#include "cli/cluster/open_listeners.h"
 #include "client/consumer.h"
 #include "wire/error.h"
 
@@ -181,6 +182,29 @@ static void examine_coordinators(struct examination *x, int32_t node)
         tell_left_out(x, t->left_out, t->n_left_out);
 }
 
+static void examine_listeners(struct examination *x, int32_t node)
+{
+    struct rw_health *h = x->health;
+    struct rw_describe_configs_request_resource broker = {
+        .resource_type = RW_RESOURCE_BROKER,
+        .resource_name = rw_str(rw_arena_printf(x->arena, "%d", node)),
+        .n_configuration_keys = -1};
+    const struct rw_describe_configs_request request = {.resources = &broker, .n_resources = 1};
+    const struct rw_describe_configs_response *m =
+        ask_broker(x, node, RW_API_DESCRIBE_CONFIGS, INT16_MAX, &request);
+    struct rw_buf open = {0};
+    if (m && m->n_results == 1)
+        rw_open_listeners(m->results, &open);
+    if (open.n > 0 && h->n_warnings < RW_HEALTH_PROBLEMS_MAX) {
+        const char *text =
+            rw_arena_printf(x->arena, "broker %d lets in whoever reaches %s, without a login", node,
+                            rw_buf_cstr(&open));
+        h->warnings[h->n_warnings++] = text;
+        x->fatal = text ? x->fatal : RW_E_NOMEM;
+    }
+    rw_buf_deinit(&open);
+}
+
 static void examine_broker(struct examination *x, int32_t node)
 {
     const struct rw_client_err *err = &x->client->err;
@@ -192,6 +216,7 @@ static void examine_broker(struct examination *x, int32_t node)
                 err->hint);
         return;
     }
+    examine_listeners(x, node);
     examine_disk(x, node);
     examine_leader(x, node);
     examine_coordinators(x, node);

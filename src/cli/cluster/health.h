@@ -11,6 +11,8 @@ struct rw_health {
     bool controller;
     const char *problems[RW_HEALTH_PROBLEMS_MAX]; /* the first ones */
     int n_problems;                               /* all; 0: healthy */
+    const char *warnings[RW_HEALTH_PROBLEMS_MAX]; /* it is healthy all the same */
+    int n_warnings;
 };
 
 /* Fails only if no broker answers. */

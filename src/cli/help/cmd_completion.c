@@ -7,9 +7,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "cli/cli.h"
 #include "cli/help/complete.h"
 #include "client/group_list.h"
+#include "client/security.h"
 #include "os/dial.h"
 #include "os/os.h"
 
@@ -101,16 +103,18 @@ const struct rw_command rw_cmd_completion = {
     .run = run_completion,
 };
 
-/* What was typed as --brokers counts, then the environment. */
-static const char *typed_brokers(const struct rw_cli *cli)
+/* What was typed for the option counts, then its variable. letter: as in "-b". */
+static const char *typed_value(const struct rw_cli *cli, const char *option, const char *letter,
+                               const char *variable)
 {
-    const char *found = getenv("ROLLWAY_BROKERS");
+    const char *found = getenv(variable);
+    const size_t n = strlen(option);
     for (int i = 0; i + 1 < rw_cli_operand_count(cli); i++) {
         const char *word = rw_cli_operand(cli, i);
-        if (strcmp(word, "-b") == 0 || strcmp(word, "--brokers") == 0)
+        if (strcmp(word, option) == 0 || (letter && strcmp(word, letter) == 0))
             found = rw_cli_operand(cli, i + 1);
-        else if (strncmp(word, "--brokers=", 10) == 0)
-            found = word + 10;
+        else if (strncmp(word, option, n) == 0 && word[n] == '=')
+            found = word + n + 1;
     }
     return found && *found ? found : NULL;
 }
@@ -142,13 +146,22 @@ static void offer_names(struct rw_cli *cli, const char *kind, const char *prefix
     struct rw_cluster *cluster;
     int n = rw_cli_operand_count(cli);
     const char *word = n ? rw_cli_operand(cli, n - 1) + strlen(prefix) : "";
-    const char *brokers = typed_brokers(cli);
+    const char *brokers = typed_value(cli, "--brokers", "-b", "ROLLWAY_BROKERS");
+    const char *file = typed_value(cli, "--command-config", NULL, "ROLLWAY_COMMAND_CONFIG");
+    struct rw_client_security *security = NULL;
+    if (file && rw_client_security_load(rw_os_env()->vfs, file, environ, &security, NULL))
+        return;
+    if (security && !brokers)
+        brokers = rw_setting(&security->settings, "bootstrap.servers");
     rw_os_dialer_init(&dialer);
+    dialer.security = security;
     rw_cluster_options_init(&o);
     o.connect_timeout_us = o.request_timeout_us = COMPLETE_US;
     o.brokers = brokers ? brokers : o.brokers;
-    if (rw_cluster_new(rw_os_env(), &dialer, &o, &cluster) != RW_OK)
+    if (rw_cluster_new(rw_os_env(), &dialer, &o, &cluster) != RW_OK) {
+        rw_client_security_free(security);
         return;
+    }
     cluster->deadline_us = rw_cluster_now(cluster) + COMPLETE_US;
     if (strcmp(kind, "group") == 0)
         offer_groups(cli, cluster, prefix, word);
@@ -157,6 +170,7 @@ static void offer_names(struct rw_cli *cli, const char *kind, const char *prefix
             if (strncmp(cluster->topics[i]->name, word, strlen(word)) == 0)
                 rw_buf_printf(rw_cli_out(cli), "%s%s\n", prefix, cluster->topics[i]->name);
     rw_cluster_free(cluster);
+    rw_client_security_free(security);
 }
 
 static int run_complete(struct rw_cli *cli)

@@ -1,5 +1,6 @@
 /* rollway search. While it follows, lines are printed only together with the position behind them,
  * so that a new connection neither repeats nor misses one. */
+#include "cli/connect.h"
 #include "cli/commands.h"
 
 #include <inttypes.h>
@@ -92,7 +93,10 @@ static void add_options(struct command *c)
 static int choose_server(struct command *c)
 {
     struct rw_search_request *r = &c->request;
-    const char *brokers = rw_cli_string(c->cli, "brokers", getenv("ROLLWAY_BROKERS"));
+    if (rw_cli_security(c->cli, &r->security))
+        return RW_EXIT_USAGE;
+    r->is_secure = r->security && r->security->tls;
+    const char *brokers = rw_cli_brokers(c->cli, r->security, NULL);
     const char *url =
         rw_cli_string(c->cli, "url", rw_cli_has(c->cli, "brokers") ? NULL : getenv("ROLLWAY_URL"));
     const char *address = url && *url ? url : brokers && *brokers ? brokers : "127.0.0.1";
@@ -234,7 +238,9 @@ static int report_refusal(struct command *c)
                           : status == 401 || status == 403 ? RW_EXIT_AUTH
                           : status == 503 || status == 504 ? RW_EXIT_UNREACHABLE
                                                            : RW_EXIT_FAILED;
-    return rw_cli_fail(c->cli, exit_code, status == 401 ? "set ROLLWAY_HTTP_TOKEN" : NULL,
+    return rw_cli_fail(c->cli, exit_code,
+                       status == 401 ? "set ROLLWAY_HTTP_TOKEN, or log in by --command-config"
+                                     : NULL,
                        "%.*s (HTTP %d)", why.n < 500 ? why.n : 500, why.p, status);
 }
 
@@ -298,6 +304,7 @@ static int run_search(struct rw_cli *cli)
     }
     rw_plan_deinit(&c.plan);
     rw_query_free(c.query);
+    rw_client_security_free(c.request.security);
     rw_buf_deinit(&c.request.form);
     rw_buf_deinit(&c.request.body);
     rw_buf_deinit(&c.held);

@@ -2,11 +2,13 @@
 #include "cli/search/request.h"
 
 #include <llhttp/llhttp.h>
+#include "base/base64.h"
 #include "base/units.h"
 #include "cli/command.h"
 #include "os/dial.h"
 #include "os/os.h"
 #include "line/text.h"
+#include "tls/token.h"
 
 enum { READ_BYTES = 65536, BODY_MAX = 1 << 30 };
 
@@ -14,7 +16,10 @@ enum { READ_BYTES = 65536, BODY_MAX = 1 << 30 };
 
 bool rw_search_request_address(struct rw_search_request *r, const char *text)
 {
-    text += strncmp(text, "http://", 7) == 0 ? 7 : 0;
+    if (strncmp(text, "http://", 7) == 0 || strncmp(text, "https://", 8) == 0) {
+        r->is_secure = text[4] == 's';
+        text = strchr(text, '/') + 2;
+    }
     const bool bracket = *text == '[';
     const size_t n = strcspn(text += bracket, bracket ? "]" : ":/, ");
     if (n == 0 || n >= sizeof(r->host) || (bracket && !text[n]))
@@ -44,7 +49,31 @@ static int64_t time_left(const struct rw_search_request *r, int64_t at_most_us)
     return left < 0 ? 0 : left < at_most_us ? left : at_most_us;
 }
 
-static int write_request(const struct rw_search_request *r, struct rw_stream *stream)
+/* A login that is meant for TLS is never sent without. */
+static int write_login(const struct rw_search_request *r, struct rw_dialer *dialer,
+                       struct rw_buf *out, struct rw_err *ret_err)
+{
+    const struct rw_client_security *s = r->security;
+    struct rw_buf pair = {0};
+    int rc = RW_OK;
+    if (!s || !s->logs_in || (s->tls && !r->is_secure))
+        return RW_OK;
+    if (s->login.mechanism == RW_SASL_OAUTHBEARER) {
+        rw_buf_add_str(out, "Authorization: Bearer ");
+        rc = rw_token_fetch(rw_os_env(), dialer, &s->login, out, ret_err);
+    } else {
+        rw_buf_printf(&pair, "%s:%s", s->login.user, s->login.password);
+        rw_buf_add_str(out, "Authorization: Basic ");
+        rw_base64_encode(RW_BASE64_STANDARD, rw_slice(pair.p, pair.n), out);
+    }
+    rw_buf_add_str(out, "\r\n");
+    out->failed |= pair.failed;
+    rw_buf_deinit(&pair);
+    return rc;
+}
+
+static int write_request(const struct rw_search_request *r, struct rw_stream *stream,
+                         struct rw_err *ret_err)
 {
     struct rw_buf out = {0};
     rw_buf_add_str(&out, "POST /api/v1/search HTTP/1.1\r\nConnection: close\r\n"
@@ -54,6 +83,10 @@ static int write_request(const struct rw_search_request *r, struct rw_stream *st
     if (r->token && *r->token)
         rw_buf_printf(&out, "Authorization: Bearer %.*s\r\n", (int)strcspn(r->token, "\r\n"),
                       r->token);
+    else if (write_login(r, stream->dialer, &out, ret_err)) {
+        rw_buf_deinit(&out);
+        return ret_err->code;
+    }
     rw_buf_printf(&out, "Content-Length: %zu\r\n\r\n", r->form.n);
     rw_buf_add(&out, r->form.p, r->form.n);
     int rc = out.failed || r->form.failed
@@ -108,6 +141,30 @@ static bool is_interrupted(void *arg)
     return rw_cli_interrupted();
 }
 
+static const char *no_setting(const struct rw_settings *s, const char *key)
+{
+    (void)s;
+    (void)key;
+    return NULL;
+}
+
+/* Where the client's settings have no TLS, https trusts the system's authorities. */
+static int dial_server(const struct rw_search_request *r, struct rw_dialer *dialer,
+                       struct rw_stream **ret_stream, struct rw_err *ret_err)
+{
+    static const struct rw_settings none = {no_setting};
+    const struct rw_env *env = rw_os_env();
+    struct rw_tls *given = r->is_secure && r->security ? r->security->tls : NULL, *own = NULL;
+    int rc = r->is_secure && !given ? rw_tls_new(r->security ? &r->security->settings : &none,
+                                                 RW_TLS_CLIENT, env->vfs, &own, ret_err)
+                                    : RW_OK;
+    if (rc == RW_OK)
+        rc = rw_tls_dial(given ? given : own, dialer, env->clock, r->host, r->port,
+                         time_left(r, r->connect_timeout_us), ret_stream, ret_err);
+    rw_tls_free(own);
+    return rc;
+}
+
 int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
 {
     struct rw_dialer dialer;
@@ -116,10 +173,9 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
     dialer.canceled = is_interrupted;
     rw_buf_clear(&r->body);
     r->status = ret_err->code = 0;
-    int rc =
-        rw_dial(&dialer, r->host, r->port, time_left(r, r->connect_timeout_us), &stream, ret_err);
+    int rc = dial_server(r, &dialer, &stream, ret_err);
     if (!rc)
-        rc = write_request(r, stream);
+        rc = write_request(r, stream, ret_err);
     if (!rc)
         rc = read_answer(r, stream, ret_err);
     rw_stream_close(stream);

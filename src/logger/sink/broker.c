@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "client/security.h"
 #include "logger/engine.h"
 #include "os/os.h"
 #include "os/task.h"
@@ -232,6 +233,18 @@ static bool can_compress(enum rw_codec codec)
     return !rc;
 }
 
+/* OpenSSL, too, is loaded now. */
+static int load_security(struct rw_lg_broker *b, struct rw_err *ret_err)
+{
+    extern char **environ;
+    struct rw_err why;
+    if (b->client_config[0] && !b->security &&
+        rw_client_security_load(rw_os_env()->vfs, b->client_config, environ, &b->security, &why))
+        return rw_err_set(ret_err, why.code, "client.config: %s", why.text);
+    b->ship.security = b->security;
+    return RW_OK;
+}
+
 static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
 {
     struct rw_lg_broker *b = broker_of(s);
@@ -242,6 +255,8 @@ static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
     int rc = b->o.dir[0] ? RW_OK : rw_os_state_dir(b->o.dir, sizeof(b->o.dir));
     if (rc)
         return rw_err_set(ret_err, rc, "spool.dir: there is no default here: set it");
+    if ((rc = load_security(b, ret_err)))
+        return rc;
     if (!b->ship.client_id[0])
         snprintf(b->ship.client_id, sizeof(b->ship.client_id), "%s", b->ship.service);
     name_spool(b);
@@ -268,6 +283,7 @@ static void free_sink(struct rw_lg_sink *s)
     }
     for (unsigned i = 0; i < RW_LG_THREAD_LANES; i++)
         rw_builder_deinit(&b->builders[i]);
+    rw_client_security_free(b->security);
     rw_free(b->out);
     rw_free(b);
 }

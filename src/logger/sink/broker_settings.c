@@ -150,6 +150,8 @@ int rw_lg_broker_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, s
         return set_acks(b, v, err);
     if (rw_str_is(key, "client.id"))
         return rw_lg_set_text(key, v, b->ship.client_id, sizeof(b->ship.client_id), err);
+    if (rw_str_is(key, "client.config"))
+        return rw_lg_set_text(key, v, b->client_config, sizeof(b->client_config), err);
     if (rw_str_is(key, "request.timeout"))
         return set_timeout(b, key, v, err);
     if (rw_str_is(key, "close.drain"))

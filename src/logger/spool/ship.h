@@ -38,8 +38,9 @@ enum rw_lg_target {
 struct rw_lg_ship_options {
     char brokers[512];
     char client_id[128];
-    char service[RW_LG_WORDS];  /* the application */
-    char appender[RW_LG_WORDS]; /* for reports */
+    const struct rw_client_security *security; /* may be NULL */
+    char service[RW_LG_WORDS];                 /* the application */
+    char appender[RW_LG_WORDS];                /* for reports */
     enum rw_lg_target target;
     int32_t partition; /* RW_LG_BY_NUMBER */
     int16_t acks;

@@ -146,6 +146,7 @@ int rw_lg_shipper_start(struct rw_lg_spool *spool, const struct rw_lg_ship_optio
     rw_os_dialer_init(&s->dialer);
     s->dialer.canceled = canceled;
     s->dialer.canceled_arg = s;
+    s->dialer.security = options->security;
     rc = rw_lg_ship_init(&s->ship, rw_os_env(), &s->dialer, options);
     if (rc) {
         pthread_cond_destroy(&s->more);
