@@ -322,7 +322,8 @@ static int keep_setting(struct reader *r, struct rw_str key, struct rw_str name,
     bool path = rw_str_is(name, "path"), socket = rw_str_is(name, "address"),
          url = socket && memmem(value.p, (size_t)value.n, "://", 3);
     int rc = read_text(r, key, name, a->settings[i].key, sizeof(a->settings[i].key));
-    if (!rc && (path || rw_str_is(name, "spool.dir") || (socket && !url)))
+    if (!rc && (path || rw_str_is(name, "spool.dir") || rw_str_is(name, "client.config") ||
+                (socket && !url)))
         rc = read_path(r, key, value, path, a->settings[i].value, sizeof(a->settings[i].value));
     else if (!rc)
         rc = read_text(r, key, value, a->settings[i].value, sizeof(a->settings[i].value));

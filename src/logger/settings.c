@@ -89,7 +89,7 @@ static int make_absolute(const struct rw_lg_engine *e, struct rw_lg_config *c, s
             const char *key = c->appenders[i].settings[j].key;
             bool path = strcmp(key, "path") == 0;
             char *value = c->appenders[i].settings[j].value;
-            if (path || strcmp(key, "spool.dir") == 0)
+            if (path || strcmp(key, "spool.dir") == 0 || strcmp(key, "client.config") == 0)
                 rc = from_folder(e, value, sizeof(c->appenders[i].settings[j].value), path, err);
         }
     return rc;
