@@ -14,6 +14,7 @@ if dep_nats.found()
   executable('bench_nats_load', 'nats_load.c', dependencies: dep_nats)
 endif
 executable('bench_consume_load', 'consume_load.c', include_directories: inc, dependencies: [client, os_dial, os_files])
+executable('bench_rpc_load', 'rpc_load.c', include_directories: inc, dependencies: [broker, proto, dependency('libnghttp2')])
 # The C benchmarks: each case next to its limit, in alternating rounds (rounds.h).
 bench_frame = static_library('bench_frame', 'rounds.c', 'logdir.c', include_directories: inc, dependencies: base)
 foreach b : [['validate', [batch]], ['append', [rollway_lib]],

@@ -19,6 +19,7 @@ fuzz_targets = [
   ['txn_record', 'fuzz_txn_record.c', [txn], []],
   ['http', 'fuzz_http.c', [broker_runtime], []],
   ['websocket', 'fuzz_websocket.c', [broker_runtime], []],
+  ['grpc', 'fuzz_grpc.c', [broker, proto], []],
   ['ingest', 'fuzz_ingest.c', [ingest], []],
   ['logql', 'fuzz_logql.c', [logql], []],
   ['share', 'fuzz_share.c', [share], []],

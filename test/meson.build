@@ -8,6 +8,7 @@ endforeach
 subdir('broker')
 subdir('http')
 subdir('rights')
+subdir('rpc')
 subdir('logger')
 subdir('search')
 subdir('property')

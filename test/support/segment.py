@@ -97,4 +97,5 @@ def main():
         f.write("0\n3\n0 0\n2 25\n3 1000\n")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -42,6 +42,7 @@ enum rw_metric {
     RW_METRIC_INGEST_UNTIMED,
     RW_METRIC_RPC_CALLS,
     RW_METRIC_RPC_FAILURES,
+    RW_METRIC_RPC_MEMORY,         /* gauge */
     RW_METRIC_RPC_OPEN,           /* gauge */
     RW_METRIC_PARTITIONS,         /* gauge, the service's: replicas on this broker */
     RW_METRIC_PARTITIONS_OFFLINE, /* gauge, the service's */

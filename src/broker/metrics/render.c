@@ -127,6 +127,8 @@ static const struct row rows[RW_METRIC_COUNT] = {
     [RW_METRIC_RPC_FAILURES] = {"rollway_rpc_failures", NULL,
                                 "Calls that failed, without those that their clients canceled.",
                                 RW_COUNTER},
+    [RW_METRIC_RPC_MEMORY] = {"rollway_rpc_memory_bytes", NULL,
+                              "Messages and records that calls hold.", RW_GAUGE},
     [RW_METRIC_RPC_OPEN] = {"rollway_rpc_open_calls", NULL, "Calls and streams under way.",
                             RW_GAUGE},
     [RW_METRIC_RECORDS_IN] = {"rollway_kafka_records_produced", NULL,

@@ -29,6 +29,8 @@ static void set_outcome(struct rw_rpc_ask *a, void *response, int code)
         a->response = response;
     else if (code == RW_E_TIMEOUT)
         a->error = RW_KERR_REQUEST_TIMED_OUT;
+    else if (code == RW_E_FULL)
+        a->error = RW_KERR_THROTTLING_QUOTA_EXCEEDED;
     else if (code == RW_E_NOT_FOUND)
         a->error = RW_KERR_LEADER_NOT_AVAILABLE;
     else if (code == RW_E_INVAL || code == RW_E_TOO_BIG || code == RW_E_UNSUPPORTED)
@@ -41,6 +43,12 @@ static void set_away(struct rw_rpc_ask *a, bool is_away)
 {
     a->is_away = is_away;
     a->call->away += is_away ? 1 : -1;
+}
+
+/* One write can wake a thousand readers at once. Those for whom there is no room fetch again. */
+static bool must_forget_records(const struct rw_rpc_ask *a)
+{
+    return a->api_key == RW_API_FETCH && rw_rpc_is_short_of_memory(a->call);
 }
 
 /* ---- at this broker ---- */
@@ -97,6 +105,11 @@ static void handler_answered(void *arg)
     struct rw_rpc_ask *a = arg;
     const bool has_ranges = a->api_key == RW_API_FETCH && !a->is_done && !a->local->close_after;
     const size_t n = has_ranges ? visit_ranges(a, look_into_cache) : 0;
+    if (n && must_forget_records(a)) {
+        set_away(a, false);
+        set_outcome(a, NULL, RW_E_FULL);
+        return;
+    }
     a->records = n ? rw_alloc(n) : NULL;
     a->load_code = a->local->close_after || (n && !a->records) ? RW_E_NOMEM : RW_OK;
     a->load = (struct rw_job){.work = load_records, .done = records_loaded};
@@ -144,6 +157,10 @@ static void ask_here(struct rw_rpc_ask *a, int16_t version, const void *request,
 static void broker_answered(struct rw_route_ask *remote)
 {
     struct rw_rpc_ask *a = RW_CONTAINER(remote, struct rw_rpc_ask, remote);
+    if (remote->code == RW_OK && must_forget_records(a)) {
+        rw_arena_deinit(&a->arena);
+        remote->code = RW_E_FULL;
+    }
     rw_rpc_hold(a->call, &a->held, a->arena.used);
     set_away(a, false);
     set_outcome(a, remote->response, remote->code);

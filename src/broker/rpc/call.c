@@ -200,6 +200,8 @@ static bool attend_to_due(struct rw_hook *h)
         struct rw_rpc_flush *f = RW_CONTAINER(it, struct rw_rpc_flush, link);
         f->run(f);
     }
+    if (any)
+        rw_metric_set(hub->shard->metrics, RW_METRIC_RPC_MEMORY, (int64_t)hub->held);
     return any;
 }
 
@@ -221,11 +223,16 @@ void rw_rpc_hold(struct rw_rpc_call *call, size_t *held, size_t now)
         rw_timer_start_in(hub->shard->loop, &hub->sweep, SWEEP_US);
 }
 
+bool rw_rpc_is_short_of_memory(const struct rw_rpc_call *call)
+{
+    return call->hub->held > call->hub->memory_bytes;
+}
+
 bool rw_rpc_has_room(struct rw_rpc_call *call)
 {
-    if (call->hub->held > call->hub->memory_bytes)
+    if (rw_rpc_is_short_of_memory(call))
         rw_rpc_wake_in(call, RW_RPC_PAUSE_US);
-    return call->hub->held <= call->hub->memory_bytes;
+    return !rw_rpc_is_short_of_memory(call);
 }
 
 bool rw_rpc_check_memory(struct rw_rpc_call *call)

@@ -160,6 +160,7 @@ bool rw_rpc_is_full(const struct rw_rpc_call *call);
 
 /* Counts what a call holds outside its arena: replaces what *held says by `now`. */
 void rw_rpc_hold(struct rw_rpc_call *call, size_t *held, size_t now);
+bool rw_rpc_is_short_of_memory(const struct rw_rpc_call *call);
 /* Whether more records may be fetched. If not, the call is woken to look again. */
 bool rw_rpc_has_room(struct rw_rpc_call *call);
 

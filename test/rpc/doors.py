@@ -1,0 +1,217 @@
+#!/usr/bin/python3
+"""Access, limits, the stop, and the JSON mapping."""
+
+import json
+import signal
+import struct
+
+from kit import Calls, Node, fails, main, same, test, values
+from calls import METHODS, grpc
+
+DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY = 0, 1, 3, 4, 6, 7
+END_STREAM, END_HEADERS, ENHANCE_YOUR_CALM = 1, 4, 11
+
+
+class Frames:
+    """HTTP/2 by hand, for what no gRPC library would do. It never gives a window back."""
+
+    def __init__(self, b):
+        self.socket, self.next_id = b.connect(), 1
+        self.input = self.socket.makefile("rb")
+        self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        self.send(SETTINGS, 0, 0)
+
+    def send(self, kind, flags, stream, data=b""):
+        self.socket.sendall(struct.pack(">IBBI", len(data), kind, flags, stream)[1:] + data)
+
+    def open(self, method):
+        head = {":method": "POST", ":scheme": "http", ":authority": "localhost",
+                ":path": METHODS[method][0], "content-type": "application/grpc"}
+        block = "".join("\0%c%s%c%s" % (len(k), k, len(v), v) for k, v in head.items())
+        self.send(HEADERS, END_HEADERS, self.next_id, block.encode())
+        self.next_id += 2
+        return self.next_id - 2
+
+    def call(self, method, **fields):
+        data = METHODS[method][1](**fields).SerializeToString()
+        self.send(DATA, END_STREAM, self.open(method), struct.pack(">BI", 0, len(data)) + data)
+
+    def take(self, wanted):
+        """-> (stream, data) of the next frame of that kind"""
+        while True:
+            n, kind, _, stream = struct.unpack(">IBBI", b"\0" + self.input.read(9))
+            data = self.input.read(n)
+            if kind == wanted:
+                return stream, data
+
+    def close(self):
+        self.input.close()
+        self.socket.close()
+
+
+def post(b, method, body, **headers):
+    status, text = b.call(METHODS[method][0], body, {"Content-Type": "application/json", **headers})
+    return status, json.loads(text)
+
+
+@test("rollway server serves only health until it is told to, and a token guards the rest")
+def _():
+    with Node(command="server") as b:
+        b.until(lambda: b.rpc.Check().status == 1, "it serves")
+        same(1, next(b.rpc.Watch(service="rollway.v1.BrokerService")).status)
+        fails("NOT_FOUND", "service", b.rpc.Check, service="other")
+        fails("PERMISSION_DENIED", "rollway.http.rpc", b.rpc.ListTopics)
+        same(403, post(b, "ListTopics", "")[0])
+        b.restart(signal.SIGTERM, "rollway.http.rpc=on", "rollway.http.rpc.token=secret")
+        fails("UNAUTHENTICATED", "token", b.rpc.ListTopics)
+        fails("UNAUTHENTICATED", "token", Calls(b.http, metadata=[("authorization", "Bearer x")]).ListTopics)
+        Calls(b.http, metadata=[("authorization", "Bearer secret")]).ListTopics()
+        fails("UNAUTHENTICATED", "token", b.rpc.ListTopics)
+
+
+@test("web pages change things only on a developer's machine or after a login, and other sites never")
+def _():
+    page = {"Sec-Fetch-Site": "same-origin"}
+    with Node() as b:
+        same(200, post(b, "CreateTopic", {"topic": "t"}, **page)[0])
+        same(403, post(b, "DeleteTopic", {"topic": "t"}, Origin="http://other.example")[0])
+        same(403, post(b, "DeleteTopic", {"topic": "t"}, Host="other.example")[0])
+        same(415, post(b, "DeleteTopic", '{"topic": "t"}', **{"Content-Type": "text/plain"})[0])
+        same(405, b.call(METHODS["DeleteTopic"][0], topic="t")[0])
+        fails("PERMISSION_DENIED", "own machine",
+              Calls(b.http, metadata=[("x-forwarded-for", "192.0.2.1")]).ListTopics)
+        b.restart(signal.SIGTERM, "rollway.http.rpc=on")
+        same([False, True], [post(b, "GetCluster", "", **h)[1]["canChange"] for h in (page, {})])
+        same("permission_denied", post(b, "DeleteTopic", {"topic": "t"}, **page)[1]["code"])
+        b.restart(signal.SIGTERM, "rollway.http.rpc.read.only=true")
+        for name in ("Produce", "ProduceStream", "ConsumeGroup", "Receive", "CreateTopic", "AlterTopic",
+                     "TrimTopic", "DeleteTopic"):
+            fails("PERMISSION_DENIED", "read.only", getattr(b.rpc, name), topic="t")
+        fails("PERMISSION_DENIED", "read.only", b.rpc.DeleteGroup, group="g")
+        fails("PERMISSION_DENIED", "read.only", b.rpc.ResetOffsets, group="g", topic="t", to={"last": 0})
+        same([], b.rpc.all("t"))
+
+
+@test("JSON: both names of a field, numbers with or without quotes, and words for each mistake")
+def _():
+    with Node("log.retention.ms=-1") as b:
+        records = [{"key": None, "value": "-_8", "time_ms": 5, "headers": [{"name": "\"é"}]},
+                   {"value": "+/8=", "timeMs": "6"}]
+        same((200, {"partitions": [0, 0], "offsets": ["0", "1"]}),
+             post(b, "Produce", {"topic": "t", "records": records}))
+        same({"value": "+/8=", "headers": [{"name": "\"é"}], "timeMs": "5", "partition": 0, "offset": "0"},
+             post(b, "Read", {"topic": "t", "offsets": {"0": 0}, "start": {"edge": 2}})[1]["records"][0])
+        for body, words in (
+            ("[]", "must be an object"), ("{", "the body"), ('{"topic": "t"} {}', "one message"),
+            ({"topc": "t"}, "no field 'topc'"), ({"topic": 1}, "topic must be a string"),
+            ({"topic": "t\0"}, "NUL"), ({"limit": 2**31}, "limit must be a whole number"),
+            ({"limit": 1.5}, "whole number"), ({"uncommitted": 1}, "true or false"),
+            ({"partitions": 0}, "an array"), ({"offsets": {"a": 1}}, "key must be"),
+            ({"start": {"edge": "oldest"}}, "EDGE_OLDEST"), ({"start": {"last": 1, "offset": 1}}, "once"),
+        ):
+            status, got = post(b, "Read", body)
+            assert (status, got["code"]) == (400, "invalid_argument") and words in got["message"], got
+        assert "base64" in post(b, "Produce", {"records": [{"value": "a b"}]})[1]["message"]
+        same((404, "not_found"), (lambda s, got: (s, got["code"]))(*post(b, "Consume", {"topic": "u"})))
+        same(501, b.call("/rollway.v1.AdminService/Nothing", {})[0])
+        two = '{"topic": "t", "records": [{}]}\n{"records": [{}]}\n'
+        text = b.call(METHODS["ProduceStream"][0], two, {"Content-Type": "application/json"})[1]
+        same([["2"], ["3"]], [json.loads(line)["result"]["offsets"] for line in text.splitlines()])
+
+
+@test("gzip both ways, a limit before and after it, deadlines, and unknown methods")
+def _():
+    with Node("rollway.http.rpc.message.max.bytes=100000") as b:
+        packed = Calls(b.http, compression=grpc.Compression.Gzip)
+        packed.write("t", b"a" * 90000)
+        same([b"a" * 90000], values(packed.all("t")))
+        for c in (b.rpc, packed):
+            fails("RESOURCE_EXHAUSTED", "message.max.bytes", c.Produce, topic="t",
+                  records=[{"value": b"a" * 100000}])
+        fails("UNIMPLEMENTED", "gzip", Calls(b.http, compression=grpc.Compression.Deflate).ListTopics)
+        fails("UNIMPLEMENTED", "no such method", b.rpc.raw, path="/rollway.v1.AdminService/X", data=b"")
+        fails("DEADLINE_EXCEEDED", "", Calls(b.http, timeout=0.1).Consume, topic="t")
+        h2 = Frames(b)  # refused by what it announces
+        h2.send(DATA, 0, h2.open("Produce"), struct.pack(">BI", 0, 2**32 - 1))
+        same((1, bytes(4)), h2.take(RST_STREAM))
+        h2.send(PING, 0, 0, b"12345678")
+        same((0, b"12345678"), h2.take(PING))
+        h2.close()
+
+
+@test("reflection names the services and hands out their files")
+def _():
+    with Node() as b:
+        for version in ("v1", "v1alpha"):
+            path = "/grpc.reflection.%s.ServerReflection/ServerReflectionInfo" % version
+            asked = [b"\x3a\0", b"\x22\x20rollway.v1.BrokerService.Produce", b"\x22\x0crollway.v1.X"]
+            services, files, error = b.rpc.channel.stream_stream(path)(iter(asked), **b.rpc.how)
+            same(4, services.count(b".v1."))
+            assert b"rollway/v1/broker.proto" in files and b"EDGE_OLDEST" in files
+            assert b"no such file or symbol" in error
+
+
+@test("streams beyond the limits are refused, and all are forgotten with their connections")
+def _():
+    with Node() as b:
+        def open_calls():
+            return b.metric("rollway_rpc_open_calls")
+
+        connections = [Frames(b) for _ in range(16)]
+        for h2 in connections:
+            for _ in range(256):
+                h2.open("ProduceStream")
+        b.until(lambda: open_calls() == 4096, "they are open")
+        same(connections[0].open("ProduceStream"), connections[0].take(RST_STREAM)[0])
+        fails("RESOURCE_EXHAUSTED", "4096 calls", b.rpc.ListTopics)
+        for h2 in connections:
+            h2.close()
+        b.until(lambda: open_calls() == 0, "they are gone")
+        b.rpc.ListTopics()
+
+
+@test("readers that stall are ended when memory is short, and one that reads gets everything")
+def _():
+    with Node() as b:
+        for _ in range(4):
+            b.rpc.write("t", *[b"x" * 10000] * 90)
+        h2 = Frames(b)
+        for _ in range(120):
+            h2.call("Consume", topic="t")
+        same(struct.pack(">I", ENHANCE_YOUR_CALM), h2.take(RST_STREAM)[1])
+        assert b.metric("rollway_rpc_memory_bytes") < 130 << 20
+        same(360, len(b.rpc.all("t")))
+        h2.close()
+        b.until(lambda: b.metric("rollway_rpc_memory_bytes") == 0, "the memory is back")
+
+
+@test("a stop says GOAWAY, ends streams with UNAVAILABLE, and has stored what it has answered")
+def _():
+    with Node() as b:
+        b.rpc.write("t", b"first")
+        h2 = Frames(b)
+        h2.call("Check")
+        h2.take(DATA)
+        streams = [b.rpc.Consume(topic="t"), b.rpc.Search(query="*", topics=["t"], follow=True),
+                   b.rpc.ConsumeGroup(group="g", topic="t"), b.rpc.Receive(group="q", topic="t")]
+        lines = b.open(METHODS["Consume"][0], {"topic": "t"})
+        for stream in streams:
+            next(iter(stream))
+        writer, answered = b.rpc.ProduceStream(topic="w"), []
+        next(iter(writer))
+        for i in range(300):
+            writer.send(records=[{"value": b"v"}], producer="p", sequence=i + 1)
+        b.process.send_signal(signal.SIGTERM)
+        same(bytes(4), h2.take(GOAWAY)[1][4:8])
+        h2.close()
+        for stream in streams:
+            fails("UNAVAILABLE", "stopping", lambda: stream)
+        fails("UNAVAILABLE", "stopping", lambda: (answered.append(m) for m in writer))
+        same("unavailable", json.loads(lines.read().splitlines()[-1])["error"]["code"])
+        same(0, b.process.wait(60))
+        b.start()
+        assert len(b.rpc.all("w")) >= len(answered)
+        same(0, b.rpc.GetGroup(group="g").group.members)
+
+
+main()

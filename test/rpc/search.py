@@ -1,0 +1,76 @@
+#!/usr/bin/python3
+"""Search, and OpenTelemetry's logs."""
+
+from kit import Calls, Node, fails, main, same, test
+
+EXPORT = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+
+
+def lines(messages):
+    return [m.record.value for message in messages for m in message.matches]
+
+
+@test("matches with their fields, counts, and a summary")
+def _():
+    with Node("log.retention.ms=-1") as b:
+        sent = [b'{"level":"%s","msg":"request","ms":%d}' % (b"warn" if i % 4 == 0 else b"info", i)
+                for i in range(8000)]
+        b.rpc.Produce(topic="t", records=[{"value": v, "time_ms": 1000 + i} for i, v in enumerate(sent)])
+
+        def search(query, **more):
+            return list(b.rpc.Search(query=query, topics=["t"], **more))
+
+        everything = search("*", oldest_first=True)
+        same((sent, 8000), (lines(everything), everything[-1].summary.matches))
+        same([sent[7996], sent[7992]], lines(search("level:warn", limit=2)))
+        same(sent[10:12], lines(search("request", start_ms=1010, end_ms=1012, oldest_first=True)))
+        (m,) = search("ms:=4", with_fields=True)[0].matches
+        same(("t", 4, "warn", "request"), (m.topic, m.record.offset, m.level, m.fields["msg"]))
+        same({"ms": "4"}, dict(search("ms:=4 | fields ms")[0].matches[0].fields))
+        buckets = search("* | stats by (level) max(ms) as most")[0].buckets
+        same({("info", 6000, 7999.0), ("warn", 2000, 7996.0)},
+             {(g.by["level"], g.count, g.stats["most"]) for g in buckets})
+        fails("INVALID_ARGUMENT", "", search, query="(")
+        fails("INVALID_ARGUMENT", "query is missing", search, query="")
+        fails("NOT_FOUND", "does not exist", b.rpc.Search, query="*", topics=["u"])
+
+
+@test("a search follows, and another goes on from its position")
+def _():
+    with Node() as b:
+        def take(stream, n):
+            found = []
+            for message in stream:
+                found += lines([message])
+                if len(found) >= n and message.position:
+                    return found, message.position
+
+        b.rpc.write("t", b"hit old")
+        stream = b.rpc.Search(query="hit", topics=["t"], follow=True)
+        take(stream, 0)
+        b.rpc.write("t", b"miss", b"hit one")
+        found, position = take(stream, 1)
+        stream.cancel()
+        b.rpc.write("t", b"hit two")
+        stream = b.rpc.Search(query="hit", topics=["t"], follow=True, position=position)
+        same([b"hit one", b"hit two"], found + take(stream, 1)[0])
+        stream.cancel()
+        b.until(lambda: b.metric("rollway_rpc_open_calls") == 0, "canceled calls end")
+
+
+@test("OTLP goes to the topic of its header, as by HTTP")
+def _():
+    def field(number, data):
+        return bytes([number << 3 | 2, len(data)]) + data
+
+    request = field(1, field(2, field(2, field(5, field(1, b"hello by gRPC")))))
+    with Node() as b:
+        same(b"", b.rpc.raw(EXPORT, request))
+        Calls(b.http, metadata=[("x-rollway-topic", "app")]).raw(EXPORT, request)
+        same([["hello by gRPC"]] * 2, [b.lines("logs"), b.lines("app")])
+        fails("INVALID_ARGUMENT", "", b.rpc.raw, path=EXPORT, data=request[:-1])
+    with Node("rollway.http.ingest=off") as b:
+        fails("PERMISSION_DENIED", "rollway.http.ingest", b.rpc.raw, path=EXPORT, data=request)
+
+
+main()
