@@ -5,6 +5,7 @@ Each row is in records per processor second: of the server, and for reading also
 client together, since Kafka's protocol leaves taking batches apart to the client. Writes are left
 to the operating system to sync.
 """
+
 import argparse
 import contextlib
 import glob
@@ -59,8 +60,12 @@ class Bench:
         return os.path.join(self.args.bin, name if name == "rollway" else "bench/bench_" + name)
 
     def topic(self, *words: str) -> None:
-        subprocess.run([self.program("rollway"), "topic", *words, "-b", self.kafka], check=True,
-                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        subprocess.run(
+            [self.program("rollway"), "topic", *words, "-b", self.kafka],
+            check=True,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
 
     def load(self, pid: int, name: str, *words: Any) -> Cost:
         def clients() -> float:
@@ -78,42 +83,77 @@ class Bench:
         self.topic("delete", "w", "--yes")
         return cost
 
-    def compare(self, name: str, grpc: Callable[[], Cost], other: str, limit: Callable[[], Cost],
-                sides: int = 1) -> None:
+    def compare(
+        self,
+        name: str,
+        grpc: Callable[[], Cost],
+        other: str,
+        limit: Callable[[], Cost],
+        sides: int = 1,
+    ) -> None:
         rounds = []
         for i in range(self.args.rounds):
             rounds.append((grpc(), limit()) if i % 2 else (limit(), grpc())[::-1])
         for side, whose in enumerate(("server", "server and client")[:sides]):
             ours, theirs = (statistics.median(r[k][side] for r in rounds) for k in (0, 1))
             ratio = statistics.median(r[0][side] / r[1][side] for r in rounds)
-            print(f"{name + ', ' + whose:<44} {ours:>12,.0f} {other:>8} {theirs:>12,.0f} {ratio:6.2f}",
-                  flush=True)
+            title = f"{name}, {whose}"
+            print(
+                f"{title:<44} {ours:>12,.0f} {other:>8} {theirs:>12,.0f} {ratio:6.2f}",
+                flush=True,
+            )
             with open(self.args.json, "a", encoding="utf-8") as f:
-                print(json.dumps({"name": name, "counted": whose, "grpc": ours, "limit": other,
-                                  "limit_value": theirs, "ratio": ratio}), file=f)
+                print(
+                    json.dumps(
+                        {
+                            "name": name,
+                            "counted": whose,
+                            "grpc": ours,
+                            "limit": other,
+                            "limit_value": theirs,
+                            "ratio": ratio,
+                        }
+                    ),
+                    file=f,
+                )
 
     def batches(self, pid: int, size: int) -> None:
         grpc = ("rpc_load", "produce", self.port, "w", self.seconds, 4, BATCH_BYTES // size, size)
         kafka = ("net_load", self.kafka, "produce", "w", "-d", 4, "-b", BATCH_BYTES, "-r", size)
-        self.compare(f"produce, batches of {size} B", lambda: self.write(pid, *grpc),
-                     "Kafka", lambda: self.write(pid, *kafka, "-s", self.seconds))
+        self.compare(
+            f"produce, batches of {size} B",
+            lambda: self.write(pid, *grpc),
+            "Kafka",
+            lambda: self.write(pid, *kafka, "-s", self.seconds),
+        )
         self.topic("create", "w")
         self.load(pid, *kafka, "-s", 0.2)
-        self.compare(f"consume, records of {size} B",
-                     lambda: self.load(pid, "rpc_load", "consume", self.port, "w", self.seconds),
-                     "Kafka", lambda: self.load(pid, "consume_load", self.kafka, "w", self.seconds), 2)
+        self.compare(
+            f"consume, records of {size} B",
+            lambda: self.load(pid, "rpc_load", "consume", self.port, "w", self.seconds),
+            "Kafka",
+            lambda: self.load(pid, "consume_load", self.kafka, "w", self.seconds),
+            2,
+        )
         self.topic("delete", "w", "--yes")
 
     def single_records(self, pid: int, size: int) -> None:
         port, how = free_port(), ("w", self.seconds, 100, 1, size)
         with server(port, self.program("rpc_load"), "nothing", str(port)) as nothing:
-            self.compare(f"produce, one record of {size} B a call",
-                         lambda: self.write(pid, "rpc_load", "produce", self.port, *how),
-                         "nothing", lambda: self.load(nothing, "rpc_load", "produce", port, *how))
+            self.compare(
+                f"produce, one record of {size} B a call",
+                lambda: self.write(pid, "rpc_load", "produce", self.port, *how),
+                "nothing",
+                lambda: self.load(nothing, "rpc_load", "produce", port, *how),
+            )
 
     def run(self) -> None:
-        settings = (f"listeners=PLAINTEXT://{self.kafka}", f"rollway.http.listen=127.0.0.1:{self.port}",
-                    "rollway.shards=1", f"log.flush.interval.messages={2**63 - 1}")
+        settings = (
+            f"listeners=PLAINTEXT://{self.kafka}",
+            f"rollway.http.listen=127.0.0.1:{self.port}",
+            "rollway.shards=1",
+            f"log.flush.interval.messages={2**63 - 1}",
+        )
         command = [self.program("rollway"), "dev", "--data", os.path.join(self.args.dir, "data")]
         print(f"{'records per processor second':<44} {'gRPC':>12} {'beside':>21} {'ratio':>6}")
         with server(self.kafka_port, *command, *(w for s in settings for w in ("--set", s))) as pid:

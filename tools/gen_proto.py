@@ -37,7 +37,7 @@ def main() -> None:
                 text = for_protobuf_c(f.read())
             with open(os.path.join(copies, os.path.basename(name)), "w", encoding="utf-8") as f:
                 f.write(text)
-        subprocess.run(["protoc", "--c_out", out, *map(os.path.basename, names)],
+        subprocess.run(["protoc", "--c_out", out, *sorted(os.listdir(copies))],
                        cwd=copies, check=True)
         path = os.path.join(copies, "set")
         subprocess.run(["protoc", "-I", roots, "--include_source_info", "-o", path, *names],

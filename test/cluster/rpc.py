@@ -27,13 +27,23 @@ def _():
     for number, calls in rpc.items():
         step(f"through broker {number}")
         for p in range(3):
-            same([number - 1], list(calls.write("t", b"v", partition=p, producer="p", sequence=number).offsets), "offsets")
+            same(
+                [number - 1],
+                list(calls.write("t", b"v", partition=p, producer="p", sequence=number).offsets),
+                "offsets",
+            )
         same(3 * number, len(calls.all("t")), "records")
-        same(3 * number, sum(len(m.matches) for m in calls.Search(query="*", topics=["t"])), "matches")
+        same(
+            3 * number,
+            sum(len(m.matches) for m in calls.Search(query="*", topics=["t"])),
+            "matches",
+        )
         calls.ResetOffsets(group="g", topic="t", to={"last": 1})
         calls.ResetOffsets(group="q", topic="t", to={"edge": "EDGE_OLDEST"}, queue=True)
         wanted = [("g", 3), ("q", 3 * number)]
-        until(lambda: [(g.name, g.lag) for g in calls.ListGroups().groups] == wanted, "no lag is told")
+        until(
+            lambda: [(g.name, g.lag) for g in calls.ListGroups().groups] == wanted, "no lag is told"
+        )
         for group in ("g", "q"):
             calls.DeleteGroup(group=group)
             fails("NOT_FOUND", "GROUP_ID_NOT_FOUND", calls.DeleteGroup, group=group)
@@ -49,7 +59,9 @@ def _():
     calls = rpc[victim.id % 3 + 1]
     calls.ResetOffsets(group="q", topic="t", to={"edge": "EDGE_OLDEST"}, queue=True)
     reader, member = calls.Consume(topic="t"), calls.ConsumeGroup(group="g", topic="t")
-    worker, writer = calls.Receive(group="q", topic="t", max_held=20), calls.ProduceStream(topic="t")
+    worker, writer = calls.Receive(group="q", topic="t", max_held=20), calls.ProduceStream(
+        topic="t"
+    )
     sent = [b"%d" % i for i in range(60)]
     for stream in (reader, member, worker, writer):
         next(iter(stream))
@@ -66,30 +78,47 @@ def _():
     same({0: 20, 1: 20, 2: 20}, dict(member.take("committed")), "the commit")
     done = set()
     for m in worker:
-        places = [{"partition": d.record.partition, "offset": d.record.offset} for d in m.deliveries]
+        places = [
+            {"partition": d.record.partition, "offset": d.record.offset} for d in m.deliveries
+        ]
         worker.send(acknowledgements=places)
         done |= {d.record.value for d in m.deliveries}
         if done == set(sent):
             break
     told = f"broker {victim.id} is down, or cut off from the controller"
     until(lambda: told in calls.GetCluster().problems, "the dead broker is not named")
-    same([False], [n.HasField("stored_bytes") for n in calls.GetCluster().nodes if n.id == victim.id],
-         "its disk is unknown")
+    same(
+        [False],
+        [n.HasField("stored_bytes") for n in calls.GetCluster().nodes if n.id == victim.id],
+        "its disk is unknown",
+    )
 
 
 @scenario("the example writes each line once, though its broker and leader is killed")
 def _():
     c = Cluster(rollway_http_rpc="local")
     c.create("t", ((1, 2, 3),))
-    subprocess.run(["protoc", "-I", TOP + "/proto", "--python_out=.", "--grpc_out=.",
-                    "--plugin=protoc-gen-grpc=/usr/bin/grpc_python_plugin",
-                    *glob.glob(TOP + "/proto/rollway/v1/*.proto")], check=True)
+    subprocess.run(
+        [
+            "protoc",
+            "-I",
+            TOP + "/proto",
+            "--python_out=.",
+            "--grpc_out=.",
+            "--plugin=protoc-gen-grpc=/usr/bin/grpc_python_plugin",
+            *glob.glob(TOP + "/proto/rollway/v1/*.proto"),
+        ],
+        check=True,
+    )
     other = os.environ.get("ROLLWAY_GRPC_EXAMPLE")
     command = [other] if other else [sys.executable, TOP + "/examples/grpc/client.py"]
     example = subprocess.Popen(
-        command + [",".join(f"{n.host}:{n.http}" for n in c.brokers), "t"], text=True,
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-        env={"PYTHONPATH": os.getcwd(), "PYTHONDONTWRITEBYTECODE": "1"})
+        command + [",".join(f"{n.host}:{n.http}" for n in c.brokers), "t"],
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        env={"PYTHONPATH": os.getcwd(), "PYTHONDONTWRITEBYTECODE": "1"},
+    )
     adopt(example)
     lines = ["line %d" % i for i in range(99)] + ["an error"]
     example.stdin.write("\n".join(lines) + "\n")
@@ -99,8 +128,13 @@ def _():
     example.stdin.close()
     said += example.stdout.readlines()
     same(0, example.wait(), "its exit status")
-    same(["wrote 0 %d" % i for i in range(100)] + ["read " + line for line in lines] + ["found an error"],
-         [line.strip() for line in said], "what it says")
+    same(
+        ["wrote 0 %d" % i for i in range(100)]
+        + ["read " + line for line in lines]
+        + ["found an error"],
+        [line.strip() for line in said],
+        "what it says",
+    )
 
 
 main()

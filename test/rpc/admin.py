@@ -13,16 +13,33 @@ def _():
         c = b.rpc
 
         def setting(name):
-            return next((s.value, s.source) for s in c.GetTopic(topic="t").settings if s.name == name)
+            return next(
+                (s.value, s.source) for s in c.GetTopic(topic="t").settings if s.name == name
+            )
 
         made = c.CreateTopic(topic="t", partitions=2, settings={"retention.ms": "86400000"})
         same((2, 1), (made.partitions, made.replication_factor))
         fails("ALREADY_EXISTS", "exists", c.CreateTopic, topic="t")
-        fails("INVALID_ARGUMENT", "retention.ms", c.CreateTopic, topic="u", settings={"retention.ms": "x"})
-        fails("INVALID_ARGUMENT", "REPLICATION_FACTOR", c.CreateTopic, topic="u", replication_factor=3)
+        fails(
+            "INVALID_ARGUMENT",
+            "retention.ms",
+            c.CreateTopic,
+            topic="u",
+            settings={"retention.ms": "x"},
+        )
+        fails(
+            "INVALID_ARGUMENT", "REPLICATION_FACTOR", c.CreateTopic, topic="u", replication_factor=3
+        )
         fails("INVALID_ARGUMENT", "", c.CreateTopic, topic="u", settings={"x": "y" * 40000})
         same(("86400000", 1), setting("retention.ms"))
-        fails("INVALID_ARGUMENT", "fewer", c.AlterTopic, topic="t", partitions=1, unset=["retention.ms"])
+        fails(
+            "INVALID_ARGUMENT",
+            "fewer",
+            c.AlterTopic,
+            topic="t",
+            partitions=1,
+            unset=["retention.ms"],
+        )
         c.AlterTopic(topic="t", partitions=3, set={"segment.ms": "7200000"}, unset=["retention.ms"])
         same((("7200000", 1), 5), (setting("segment.ms"), setting("retention.ms")[1]))
         c.write("t", b"a", b"b", b"c", partition=1)
@@ -31,14 +48,22 @@ def _():
         same({1: 2}, dict(c.TrimTopic(topic="t", partitions=[1], before={"offset": 2}).starts))
         same({1: 2}, dict(c.TrimTopic(topic="t", partitions=[1], before={"offset": 1}).starts))
         got = c.GetTopic(topic="t")
-        same([(0, 0, False), (2, 3, True), (0, 0, False)],
-             [(p.start, p.end, p.bytes > 0) for p in got.partitions])
+        same(
+            [(0, 0, False), (2, 3, True), (0, 0, False)],
+            [(p.start, p.end, p.bytes > 0) for p in got.partitions],
+        )
         same((2, 3), (got.topic.start_offsets, got.topic.end_offsets))
         same([got.topic], list(c.ListTopics().topics))
         cluster = c.GetCluster()
-        same(([], 1, 3, [(True, b.port, 3, got.topic.bytes)]),
-             (list(cluster.problems), cluster.controller_id, cluster.partitions,
-              [(n.up, n.port, n.leaders, n.stored_bytes) for n in cluster.nodes]))
+        same(
+            ([], 1, 3, [(True, b.port, 3, got.topic.bytes)]),
+            (
+                list(cluster.problems),
+                cluster.controller_id,
+                cluster.partitions,
+                [(n.up, n.port, n.leaders, n.stored_bytes) for n in cluster.nodes],
+            ),
+        )
         c.DeleteTopic(topic="t")
         for call in (c.DeleteTopic, c.GetTopic, c.AlterTopic):
             fails("NOT_FOUND", "does not exist", call, topic="t")
@@ -52,7 +77,9 @@ def _():
         fails("NOT_FOUND", "does not exist", c.GetGroup, group="g")
         c.Produce(topic="t", records=[{"time_ms": hour_ago + 600000 * i} for i in range(5)])
         c.ResetOffsets(group="g", topic="t", to={"offset": 1})
-        preview = c.ResetOffsets(group="g", topic="t", to={"time_ms": hour_ago + 1500000}, dry_run=True)
+        preview = c.ResetOffsets(
+            group="g", topic="t", to={"time_ms": hour_ago + 1500000}, dry_run=True
+        )
         same(({0: 1}, {0: 3}), (dict(preview.before), dict(preview.after)))
         fails("OUT_OF_RANGE", "not to 6", c.ResetOffsets, group="g", topic="t", to={"offset": 6})
         c.TrimTopic(topic="t", before={"offset": 2})
@@ -61,11 +88,23 @@ def _():
 
         joined = kafka.ask("JoinGroup", 3, **join("classic", metadata=subscription("t")))
         me = joined["member_id"]
-        kafka.ask("SyncGroup", 2, **sync("classic", me, joined["generation_id"], {me: assignment("t", [0])}))
-        same([(me, "t", [0])], [(m.id, t.topic, list(t.partitions))
-                                for m in c.GetGroup(group="classic").members for t in m.assignment])
-        same([("classic", "Stable", 1, [], 0), ("g", "Empty", 0, ["t"], 3)],
-             [(g.name, g.state, g.members, list(g.topics), g.lag) for g in c.ListGroups().groups])
+        kafka.ask(
+            "SyncGroup",
+            2,
+            **sync("classic", me, joined["generation_id"], {me: assignment("t", [0])})
+        )
+        same(
+            [(me, "t", [0])],
+            [
+                (m.id, t.topic, list(t.partitions))
+                for m in c.GetGroup(group="classic").members
+                for t in m.assignment
+            ],
+        )
+        same(
+            [("classic", "Stable", 1, [], 0), ("g", "Empty", 0, ["t"], 3)],
+            [(g.name, g.state, g.members, list(g.topics), g.lag) for g in c.ListGroups().groups],
+        )
         c.DeleteGroup(group="g")
         fails("NOT_FOUND", "GROUP_ID_NOT_FOUND", c.DeleteGroup, group="g")
 

@@ -25,8 +25,13 @@ class Frames:
         self.socket.sendall(struct.pack(">IBBI", len(data), kind, flags, stream)[1:] + data)
 
     def open(self, method):
-        head = {":method": "POST", ":scheme": "http", ":authority": "localhost",
-                ":path": METHODS[method][0], "content-type": "application/grpc"}
+        head = {
+            ":method": "POST",
+            ":scheme": "http",
+            ":authority": "localhost",
+            ":path": METHODS[method][0],
+            "content-type": "application/grpc",
+        }
         block = "".join("\0%c%s%c%s" % (len(k), k, len(v), v) for k, v in head.items())
         self.send(HEADERS, END_HEADERS, self.next_id, block.encode())
         self.next_id += 2
@@ -64,12 +69,18 @@ def _():
         same(403, post(b, "ListTopics", "")[0])
         b.restart(signal.SIGTERM, "rollway.http.rpc=on", "rollway.http.rpc.token=secret")
         fails("UNAUTHENTICATED", "token", b.rpc.ListTopics)
-        fails("UNAUTHENTICATED", "token", Calls(b.http, metadata=[("authorization", "Bearer x")]).ListTopics)
+        fails(
+            "UNAUTHENTICATED",
+            "token",
+            Calls(b.http, metadata=[("authorization", "Bearer x")]).ListTopics,
+        )
         Calls(b.http, metadata=[("authorization", "Bearer secret")]).ListTopics()
         fails("UNAUTHENTICATED", "token", b.rpc.ListTopics)
 
 
-@test("web pages change things only on a developer's machine or after a login, and other sites never")
+@test(
+    "web pages change things only on a developer's machine or after a login, and other sites never"
+)
 def _():
     page = {"Sec-Fetch-Site": "same-origin"}
     with Node() as b:
@@ -78,41 +89,85 @@ def _():
         same(403, post(b, "DeleteTopic", {"topic": "t"}, Host="other.example")[0])
         same(415, post(b, "DeleteTopic", '{"topic": "t"}', **{"Content-Type": "text/plain"})[0])
         same(405, b.call(METHODS["DeleteTopic"][0], topic="t")[0])
-        fails("PERMISSION_DENIED", "own machine",
-              Calls(b.http, metadata=[("x-forwarded-for", "192.0.2.1")]).ListTopics)
+        fails(
+            "PERMISSION_DENIED",
+            "own machine",
+            Calls(b.http, metadata=[("x-forwarded-for", "192.0.2.1")]).ListTopics,
+        )
         b.restart(signal.SIGTERM, "rollway.http.rpc=on")
         same([False, True], [post(b, "GetCluster", "", **h)[1]["canChange"] for h in (page, {})])
         same("permission_denied", post(b, "DeleteTopic", {"topic": "t"}, **page)[1]["code"])
         b.restart(signal.SIGTERM, "rollway.http.rpc.read.only=true")
-        for name in ("Produce", "ProduceStream", "ConsumeGroup", "Receive", "CreateTopic", "AlterTopic",
-                     "TrimTopic", "DeleteTopic"):
+        for name in (
+            "Produce",
+            "ProduceStream",
+            "ConsumeGroup",
+            "Receive",
+            "CreateTopic",
+            "AlterTopic",
+            "TrimTopic",
+            "DeleteTopic",
+        ):
             fails("PERMISSION_DENIED", "read.only", getattr(b.rpc, name), topic="t")
         fails("PERMISSION_DENIED", "read.only", b.rpc.DeleteGroup, group="g")
-        fails("PERMISSION_DENIED", "read.only", b.rpc.ResetOffsets, group="g", topic="t", to={"last": 0})
+        fails(
+            "PERMISSION_DENIED",
+            "read.only",
+            b.rpc.ResetOffsets,
+            group="g",
+            topic="t",
+            to={"last": 0},
+        )
         same([], b.rpc.all("t"))
 
 
 @test("JSON: both names of a field, numbers with or without quotes, and words for each mistake")
 def _():
     with Node("log.retention.ms=-1") as b:
-        records = [{"key": None, "value": "-_8", "time_ms": 5, "headers": [{"name": "\"é"}]},
-                   {"value": "+/8=", "timeMs": "6"}]
-        same((200, {"partitions": [0, 0], "offsets": ["0", "1"]}),
-             post(b, "Produce", {"topic": "t", "records": records}))
-        same({"value": "+/8=", "headers": [{"name": "\"é"}], "timeMs": "5", "partition": 0, "offset": "0"},
-             post(b, "Read", {"topic": "t", "offsets": {"0": 0}, "start": {"edge": 2}})[1]["records"][0])
+        records = [
+            {"key": None, "value": "-_8", "time_ms": 5, "headers": [{"name": '"é'}]},
+            {"value": "+/8=", "timeMs": "6"},
+        ]
+        same(
+            (200, {"partitions": [0, 0], "offsets": ["0", "1"]}),
+            post(b, "Produce", {"topic": "t", "records": records}),
+        )
+        same(
+            {
+                "value": "+/8=",
+                "headers": [{"name": '"é'}],
+                "timeMs": "5",
+                "partition": 0,
+                "offset": "0",
+            },
+            post(b, "Read", {"topic": "t", "offsets": {"0": 0}, "start": {"edge": 2}})[1][
+                "records"
+            ][0],
+        )
         for body, words in (
-            ("[]", "must be an object"), ("{", "the body"), ('{"topic": "t"} {}', "one message"),
-            ({"topc": "t"}, "no field 'topc'"), ({"topic": 1}, "topic must be a string"),
-            ({"topic": "t\0"}, "NUL"), ({"limit": 2**31}, "limit must be a whole number"),
-            ({"limit": 1.5}, "whole number"), ({"uncommitted": 1}, "true or false"),
-            ({"partitions": 0}, "an array"), ({"offsets": {"a": 1}}, "key must be"),
-            ({"start": {"edge": "oldest"}}, "EDGE_OLDEST"), ({"start": {"last": 1, "offset": 1}}, "once"),
+            ("[]", "must be an object"),
+            ("{", "the body"),
+            ('{"topic": "t"} {}', "one message"),
+            ({"topc": "t"}, "no field 'topc'"),
+            ({"topic": 1}, "topic must be a string"),
+            ({"topic": "t\0"}, "NUL"),
+            ({"limit": 2**31}, "limit must be a whole number"),
+            ({"limit": 1.5}, "whole number"),
+            ({"uncommitted": 1}, "true or false"),
+            ({"partitions": 0}, "an array"),
+            ({"offsets": {"a": 1}}, "key must be"),
+            ({"start": {"edge": "oldest"}}, "EDGE_OLDEST"),
+            ({"start": {"last": 1, "offset": 1}}, "once"),
         ):
             status, got = post(b, "Read", body)
-            assert (status, got["code"]) == (400, "invalid_argument") and words in got["message"], got
+            assert (status, got["code"]) == (400, "invalid_argument") and words in got[
+                "message"
+            ], got
         assert "base64" in post(b, "Produce", {"records": [{"value": "a b"}]})[1]["message"]
-        same((404, "not_found"), (lambda s, got: (s, got["code"]))(*post(b, "Consume", {"topic": "u"})))
+        same(
+            (404, "not_found"),
+            (lambda s, got: (s, got["code"]))(*post(b, "Consume", {"topic": "u"})),
+        )
         same(501, b.call("/rollway.v1.AdminService/Nothing", {})[0])
         two = '{"topic": "t", "records": [{}]}\n{"records": [{}]}\n'
         text = b.call(METHODS["ProduceStream"][0], two, {"Content-Type": "application/json"})[1]
@@ -126,10 +181,23 @@ def _():
         packed.write("t", b"a" * 90000)
         same([b"a" * 90000], values(packed.all("t")))
         for c in (b.rpc, packed):
-            fails("RESOURCE_EXHAUSTED", "message.max.bytes", c.Produce, topic="t",
-                  records=[{"value": b"a" * 100000}])
-        fails("UNIMPLEMENTED", "gzip", Calls(b.http, compression=grpc.Compression.Deflate).ListTopics)
-        fails("UNIMPLEMENTED", "no such method", b.rpc.raw, path="/rollway.v1.AdminService/X", data=b"")
+            fails(
+                "RESOURCE_EXHAUSTED",
+                "message.max.bytes",
+                c.Produce,
+                topic="t",
+                records=[{"value": b"a" * 100000}],
+            )
+        fails(
+            "UNIMPLEMENTED", "gzip", Calls(b.http, compression=grpc.Compression.Deflate).ListTopics
+        )
+        fails(
+            "UNIMPLEMENTED",
+            "no such method",
+            b.rpc.raw,
+            path="/rollway.v1.AdminService/X",
+            data=b"",
+        )
         fails("DEADLINE_EXCEEDED", "", Calls(b.http, timeout=0.1).Consume, topic="t")
         h2 = Frames(b)  # refused by what it announces
         h2.send(DATA, 0, h2.open("Produce"), struct.pack(">BI", 0, 2**32 - 1))
@@ -144,7 +212,11 @@ def _():
     with Node() as b:
         for version in ("v1", "v1alpha"):
             path = "/grpc.reflection.%s.ServerReflection/ServerReflectionInfo" % version
-            asked = [b"\x3a\0", b"\x22\x20rollway.v1.BrokerService.Produce", b"\x22\x0crollway.v1.X"]
+            asked = [
+                b"\x3a\0",
+                b"\x22\x20rollway.v1.BrokerService.Produce",
+                b"\x22\x0crollway.v1.X",
+            ]
             services, files, error = b.rpc.channel.stream_stream(path)(iter(asked), **b.rpc.how)
             same(4, services.count(b".v1."))
             assert b"rollway/v1/broker.proto" in files and b"EDGE_OLDEST" in files
@@ -154,6 +226,7 @@ def _():
 @test("streams beyond the limits are refused, and all are forgotten with their connections")
 def _():
     with Node() as b:
+
         def open_calls():
             return b.metric("rollway_rpc_open_calls")
 
@@ -192,8 +265,12 @@ def _():
         h2 = Frames(b)
         h2.call("Check")
         h2.take(DATA)
-        streams = [b.rpc.Consume(topic="t"), b.rpc.Search(query="*", topics=["t"], follow=True),
-                   b.rpc.ConsumeGroup(group="g", topic="t"), b.rpc.Receive(group="q", topic="t")]
+        streams = [
+            b.rpc.Consume(topic="t"),
+            b.rpc.Search(query="*", topics=["t"], follow=True),
+            b.rpc.ConsumeGroup(group="g", topic="t"),
+            b.rpc.Receive(group="q", topic="t"),
+        ]
         lines = b.open(METHODS["Consume"][0], {"topic": "t"})
         for stream in streams:
             next(iter(stream))

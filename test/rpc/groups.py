@@ -23,9 +23,18 @@ def _():
         same({0: 1}, dict(member.take("committed")))
         got = b.rpc.GetGroup(group="g")
         same(("consumer", 2), (got.group.type, got.group.lag))
-        same([("127.0.0.1", "t", [0])],
-             [(m.host, t.topic, list(t.partitions)) for m in got.members for t in m.assignment])
-        fails("FAILED_PRECONDITION", "members", b.rpc.ResetOffsets, group="g", topic="t", to={"last": 0})
+        same(
+            [("127.0.0.1", "t", [0])],
+            [(m.host, t.topic, list(t.partitions)) for m in got.members for t in m.assignment],
+        )
+        fails(
+            "FAILED_PRECONDITION",
+            "members",
+            b.rpc.ResetOffsets,
+            group="g",
+            topic="t",
+            to={"last": 0},
+        )
         fails("FAILED_PRECONDITION", "NON_EMPTY_GROUP", b.rpc.DeleteGroup, group="g")
         fails("FAILED_PRECONDITION", "another kind", b.rpc.Receive, group="g", topic="t")
         member.cancel()
@@ -96,14 +105,24 @@ def _():
         for m in worker:
             for d in m.deliveries:
                 seen.append((d.record.offset, d.attempt))
-                acknowledge(worker, d.record.offset, "OUTCOME_REJECT" if d.record.offset == 3 else
-                            "OUTCOME_RELEASE" if seen[-1] == (4, 1) else "OUTCOME_ACCEPT")
+                acknowledge(
+                    worker,
+                    d.record.offset,
+                    (
+                        "OUTCOME_REJECT"
+                        if d.record.offset == 3
+                        else "OUTCOME_RELEASE" if seen[-1] == (4, 1) else "OUTCOME_ACCEPT"
+                    ),
+                )
             if {1, 2, 3} <= {offset for offset, _ in seen} and (4, 2) in seen:
                 break
         assert (1, 2) in seen and len(seen) == 5, seen
         b.until(lambda: offsets(b, "q") == {0: 5}, "all is done")
         same([b"job"], values(records_of(b.rpc.Consume(topic="dead"), 1)))
-        same([("q", "share", 1, 0)], [(g.name, g.type, g.members, g.lag) for g in b.rpc.ListGroups().groups])
+        same(
+            [("q", "share", 1, 0)],
+            [(g.name, g.type, g.members, g.lag) for g in b.rpc.ListGroups().groups],
+        )
         fails("FAILED_PRECONDITION", "another kind", b.rpc.ConsumeGroup, group="q", topic="t")
         worker.cancel()
         await_empty(b, "q")

@@ -14,8 +14,11 @@ __all__ = ["Calls", "Node", "fails", "main", "records_of", "same", "test", "valu
 
 class Node(Web):
     def __init__(self, *settings, **options):
-        small = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
-                 "share.coordinator.state.topic.num.partitions=1")
+        small = (
+            "offsets.topic.num.partitions=1",
+            "transaction.state.log.num.partitions=1",
+            "share.coordinator.state.topic.num.partitions=1",
+        )
         super().__init__(*small, *settings, **options)
         self.rpc = Calls(self.http)
 

@@ -11,8 +11,11 @@ from txn_requests import Producer
 
 @test("records are the same by gRPC and by Kafka's protocol, absent apart from empty")
 def _():
-    rows = [(None, b"", []), (b"", None, [(b"a", None), (b"a", b""), (b"\xc3\xa9", b"\xff")]),
-            (b"\0\xff", b"v" * 20000, [])]
+    rows = [
+        (None, b"", []),
+        (b"", None, [(b"a", None), (b"a", b""), (b"\xc3\xa9", b"\xff")]),
+        (b"\0\xff", b"v" * 20000, []),
+    ]
     stored = [segment.record(i, *row, time=i) for i, row in enumerate(rows)]
     with Node("log.retention.ms=-1") as b, b.client() as kafka:
         b.rpc.CreateTopic(topic="in")
@@ -22,8 +25,17 @@ def _():
         def held(message, name):
             return getattr(message, name) if message.HasField(name) else None
 
-        same(rows, [(held(r, "key"), held(r, "value"),
-                     [(h.name.encode(), held(h, "value")) for h in r.headers]) for r in records])
+        same(
+            rows,
+            [
+                (
+                    held(r, "key"),
+                    held(r, "value"),
+                    [(h.name.encode(), held(h, "value")) for h in r.headers],
+                )
+                for r in records
+            ],
+        )
         same([(i, 1700000000000 + i) for i in range(3)], [(r.offset, r.time_ms) for r in records])
         b.rpc.Produce(topic="out", records=records)
         same(b"".join(stored), fetch(kafka, "out")[1][61:])
@@ -39,7 +51,9 @@ def _():
             b.rpc.CreateTopic(topic=topic, partitions=5)
         b.rollway("produce", "kafka", "-K", "=", stdin=b"".join(k + b"=v\n" for k in keys))
         answer = b.rpc.Produce(topic="grpc", records=[{"key": k} for k in keys])
-        kafka, grpc = ({r.key: (r.partition, r.offset) for r in b.rpc.all(t)} for t in ("kafka", "grpc"))
+        kafka, grpc = (
+            {r.key: (r.partition, r.offset) for r in b.rpc.all(t)} for t in ("kafka", "grpc")
+        )
         same(kafka, grpc)
         same([grpc[k] for k in keys], list(zip(answer.partitions, answer.offsets)))
         same({0, 1, 2, 3, 4}, {b.rpc.write("grpc", b"v").partitions[0] for _ in range(5)})
@@ -50,7 +64,9 @@ def _():
 @test("what cannot be written is refused, with the reason")
 def _():
     with Node("auto.create.topics.enable=false") as b:
-        b.rpc.CreateTopic(topic="t", settings={"cleanup.policy": "compact", "max.message.bytes": "1000"})
+        b.rpc.CreateTopic(
+            topic="t", settings={"cleanup.policy": "compact", "max.message.bytes": "1000"}
+        )
         one = [{"key": b"k"}]
         for status, words, fields in (
             ("INVALID_ARGUMENT", "topic is missing", {"topic": ""}),
@@ -63,17 +79,28 @@ def _():
         ):
             fails(status, words, b.rpc.Produce, **{"topic": "t", "records": one, **fields})
         for data in (b"\x0a\x01t\x12\x02\x0a\x05", b"\x0a\x01t\x10\x01", b"\x0a\x01t\x12\x09"):
-            fails("INVALID_ARGUMENT", "", b.rpc.raw, path="/rollway.v1.BrokerService/Produce", data=data)
+            fails(
+                "INVALID_ARGUMENT",
+                "",
+                b.rpc.raw,
+                path="/rollway.v1.BrokerService/Produce",
+                data=data,
+            )
         same([], b.rpc.all("t"))
 
 
 @test("a request with a producer is stored once, also after a restart")
 def _():
     with Node("num.partitions=3") as b:
+
         def request(sequence, producer="p"):
             keys = [b"%d-%d" % (sequence, i) for i in range(12)]
-            return {"topic": "t", "records": [{"key": k} for k in keys] + [{"value": b"no key"}],
-                    "producer": producer, "sequence": sequence}
+            return {
+                "topic": "t",
+                "records": [{"key": k} for k in keys] + [{"value": b"no key"}],
+                "producer": producer,
+                "sequence": sequence,
+            }
 
         sequences = [1, 2, 16383, 16384, 2**64 - 1]
         first = [b.rpc.Produce(**request(s)) for s in sequences]
@@ -85,7 +112,9 @@ def _():
             stream.send(**request(s))
         stream.finish()
         again = list(stream)
-        same(([-1] * 13, list(first[-1].offsets)), (list(again[0].offsets), list(again[-1].offsets)))
+        same(
+            ([-1] * 13, list(first[-1].offsets)), (list(again[0].offsets), list(again[-1].offsets))
+        )
         same(13 * 5, len(b.rpc.all("t")))
         b.rpc.Produce(**request(1, "another"))
         same(13 * 6, len(b.rpc.all("t")))
@@ -114,13 +143,25 @@ def _():
     with Node("log.retention.ms=-1") as b:
         b.rpc.CreateTopic(topic="t", partitions=2)
         for p in (0, 1):
-            b.rpc.Produce(topic="t", partition=p,
-                          records=[{"value": b"x" * 100, "time_ms": 1000 + i} for i in range(250)])
+            b.rpc.Produce(
+                topic="t",
+                partition=p,
+                records=[{"value": b"x" * 100, "time_ms": 1000 + i} for i in range(250)],
+            )
         b.rpc.TrimTopic(topic="t", before={"offset": 10})
-        for start, at in (({}, 10), ({"edge": "EDGE_NEWEST"}, 250), ({"offset": 40}, 40), ({"last": 3}, 247),
-                          ({"last": 999}, 10), ({"time_ms": 1100}, 100), ({"time_ms": 9999}, 250)):
+        for start, at in (
+            ({}, 10),
+            ({"edge": "EDGE_NEWEST"}, 250),
+            ({"offset": 40}, 40),
+            ({"last": 3}, 247),
+            ({"last": 999}, 10),
+            ({"time_ms": 1100}, 100),
+            ({"time_ms": 9999}, 250),
+        ):
             got = b.rpc.all("t", start=start, partitions=[1])
-            same([(1, i) for i in range(at, 250)], [(r.partition, r.offset) for r in got], str(start))
+            same(
+                [(1, i) for i in range(at, 250)], [(r.partition, r.offset) for r in got], str(start)
+            )
         same({0: 110, 1: 110}, dict(b.rpc.Read(topic="t").next))
         seen, page = [], b.rpc.Read(topic="t", limit=70, max_bytes=5000)
         same(({0: 10, 1: 10}, {0: 250, 1: 250}), (dict(page.starts), dict(page.ends)))
@@ -128,11 +169,16 @@ def _():
             assert page.ByteSize() < 5300
             seen += [(r.partition, r.offset) for r in page.records]
             page = b.rpc.Read(topic="t", limit=70, max_bytes=5000, offsets=page.next)
-        same([(p, i) for p in (0, 1) for i in range(10, 250)], sorted(seen, key=lambda place: place[0]))
+        same(
+            [(p, i) for p in (0, 1) for i in range(10, 250)],
+            sorted(seen, key=lambda place: place[0]),
+        )
         for read in (b.rpc.Read, b.rpc.Consume):
             fails("OUT_OF_RANGE", "no offset 9", read, topic="t", start={"offset": 9})
             fails("OUT_OF_RANGE", "no offset 251", read, topic="t", offsets={1: 251})
-            fails("INVALID_ARGUMENT", "partition 1", read, topic="t", partitions=[0], offsets={1: 20})
+            fails(
+                "INVALID_ARGUMENT", "partition 1", read, topic="t", partitions=[0], offsets={1: 20}
+            )
             fails("INVALID_ARGUMENT", "negative", read, topic="t", start={"last": -1})
             fails("NOT_FOUND", "not 2", read, topic="t", partitions=[2])
             fails("NOT_FOUND", "does not exist", read, topic="u")
@@ -143,7 +189,9 @@ def _():
     with Node() as b:
         b.rpc.write("t", b"old")
         stream = b.rpc.Consume(topic="t", start={"edge": "EDGE_NEWEST"})
-        lines = b.open("/rollway.v1.BrokerService/Consume", {"topic": "t", "start": {"offset": "1"}})
+        lines = b.open(
+            "/rollway.v1.BrokerService/Consume", {"topic": "t", "start": {"offset": "1"}}
+        )
         same({0: 1}, dict(next(stream).next))
         same({"result": {"records": [], "next": {"0": "1"}}}, json.loads(lines.readline()))
         b.rpc.write("t", b"new")

@@ -13,9 +13,13 @@ def lines(messages):
 @test("matches with their fields, counts, and a summary")
 def _():
     with Node("log.retention.ms=-1") as b:
-        sent = [b'{"level":"%s","msg":"request","ms":%d}' % (b"warn" if i % 4 == 0 else b"info", i)
-                for i in range(8000)]
-        b.rpc.Produce(topic="t", records=[{"value": v, "time_ms": 1000 + i} for i, v in enumerate(sent)])
+        sent = [
+            b'{"level":"%s","msg":"request","ms":%d}' % (b"warn" if i % 4 == 0 else b"info", i)
+            for i in range(8000)
+        ]
+        b.rpc.Produce(
+            topic="t", records=[{"value": v, "time_ms": 1000 + i} for i, v in enumerate(sent)]
+        )
 
         def search(query, **more):
             return list(b.rpc.Search(query=query, topics=["t"], **more))
@@ -28,8 +32,10 @@ def _():
         same(("t", 4, "warn", "request"), (m.topic, m.record.offset, m.level, m.fields["msg"]))
         same({"ms": "4"}, dict(search("ms:=4 | fields ms")[0].matches[0].fields))
         buckets = search("* | stats by (level) max(ms) as most")[0].buckets
-        same({("info", 6000, 7999.0), ("warn", 2000, 7996.0)},
-             {(g.by["level"], g.count, g.stats["most"]) for g in buckets})
+        same(
+            {("info", 6000, 7999.0), ("warn", 2000, 7996.0)},
+            {(g.by["level"], g.count, g.stats["most"]) for g in buckets},
+        )
         fails("INVALID_ARGUMENT", "", search, query="(")
         fails("INVALID_ARGUMENT", "query is missing", search, query="")
         fails("NOT_FOUND", "does not exist", b.rpc.Search, query="*", topics=["u"])
@@ -38,6 +44,7 @@ def _():
 @test("a search follows, and another goes on from its position")
 def _():
     with Node() as b:
+
         def take(stream, n):
             found = []
             for message in stream:

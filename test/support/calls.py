@@ -1,8 +1,8 @@
 """A gRPC client of the services in proto/, by grpcio and protoc. Requests are keyword arguments.
 
-    c = Calls(port)
-    c.Produce(topic="t", records=[{"value": b"v"}]).offsets
-    member = c.ConsumeGroup(group="g", topic="t")      a stream both ways: send(), take(), cancel()
+c = Calls(port)
+c.Produce(topic="t", records=[{"value": b"v"}]).offsets
+member = c.ConsumeGroup(group="g", topic="t")      a stream both ways: send(), take(), cancel()
 """
 
 import os
@@ -27,8 +27,11 @@ def _load():
         for service in file.service:
             for m in service.method:
                 request, response = (
-                    message_factory.MessageFactory(pool).GetPrototype(pool.FindMessageTypeByName(t[1:]))
-                    for t in (m.input_type, m.output_type))
+                    message_factory.MessageFactory(pool).GetPrototype(
+                        pool.FindMessageTypeByName(t[1:])
+                    )
+                    for t in (m.input_type, m.output_type)
+                )
                 path = "/%s.%s/%s" % (file.package, service.name, m.name)
                 yield m.name, (path, request, response, m.client_streaming, m.server_streaming)
 
@@ -64,8 +67,11 @@ class Calls:
 
     def __init__(self, port, credentials=None, **how):
         options = [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
-        self.channel = (grpc.secure_channel("localhost:%d" % port, credentials, options)
-                        if credentials else grpc.insecure_channel("127.0.0.1:%d" % port, options))
+        self.channel = (
+            grpc.secure_channel("localhost:%d" % port, credentials, options)
+            if credentials
+            else grpc.insecure_channel("127.0.0.1:%d" % port, options)
+        )
         self.how = {"timeout": PATIENCE, "wait_for_ready": True, **how}
 
     def __getattr__(self, name):

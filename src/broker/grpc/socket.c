@@ -166,7 +166,7 @@ void rw_grpc_connection(struct rw_http_call *http)
     c->session.flush.run = flush_connection;
     c->session.admit = admit_call;
     /* The check of the host's name is against web pages, and no browser speaks gRPC. */
-    strcpy(c->session.head.host, "localhost");
+    memcpy(c->session.head.host, "localhost", sizeof("localhost"));
     c->http = http;
     c->sock = rw_http_socket(http);
     c->tick.fire = watch_time;
