@@ -127,12 +127,10 @@ static void end_turn(struct rw_rpc *hub)
 
 /* ---- HTTP/2 ---- */
 
-static enum rw_rpc_status admit_all(struct rw_grpc_session *s, enum rw_http_guard guard,
-                                    struct rw_rpc_caller *ret_caller, const char **ret_why)
+static void *admit_all(struct rw_grpc_session *s, struct rw_rpc_call *call)
 {
-    (void)guard, (void)ret_why;
-    *ret_caller = (struct rw_rpc_caller){.topic = s->head.topic, .tenant = s->head.tenant};
-    return RW_RPC_OK;
+    rw_rpc_admit(call, &(struct rw_principal){.name = s->head.authorization});
+    return NULL;
 }
 
 static void send_to_nobody(struct rw_rpc_flush *f)
@@ -156,7 +154,8 @@ static void fuzz_http2(size_t piece, struct rw_slice rest)
     struct rw_shard shard = {&broker, .loop = &(struct rw_loop){&ops, 1},
                              .metrics = rw_metrics_new()};
     int code = rw_rpc_start(&shard, methods, MESSAGE_BYTES);
-    struct rw_grpc_session s = {broker.rpc, .flush.run = send_to_nobody, admit_all};
+    struct rw_grpc_session s = {broker.rpc, .flush.run = send_to_nobody, admit_all,
+                                .log_out = rw_free};
     RW_ASSERT(code == RW_OK);
     code = rw_grpc_session_init(&s) ||
            rw_grpc_session_receive(&s, rw_slice(preface, sizeof(preface) - 1));

@@ -31,6 +31,8 @@ static void answer_failure(struct rw_http_call *http, enum rw_rpc_status status,
     struct rw_json j;
     rw_json_init(&j, &text, 0);
     put_failure(&j, NULL, status, why);
+    if (status == RW_RPC_UNAUTHENTICATED)
+        rw_buf_add_str(&http->headers, RW_HTTP_LOG_IN);
     rw_http_answer_json(http, rw_rpc_http_status(status), &text);
 }
 
@@ -148,9 +150,9 @@ static void call_method(struct rw_http_call *http)
 {
     struct rw_rpc *hub = http->shard->broker->rpc;
     const struct rw_rpc_method *method = rw_rpc_find_method(hub->methods, rw_str(http->req->path));
-    const struct rw_rpc_caller caller = {http->peer, http->principal,
-                                         rw_http_why_no_changes(http, http->req), "",
-                                         http->req->tenant};
+    const struct rw_rpc_caller caller = {http->peer,
+                                         .why_no_changes = rw_http_why_no_changes(http, http->req),
+                                         "", http->req->tenant};
     struct exchange *x = rw_arena_zalloc(&http->arena, sizeof(*x));
     const char *why = "the broker is out of memory";
     /* A form on another site's page cannot send this type, whatever else its browser hides. */
@@ -168,6 +170,7 @@ static void call_method(struct rw_http_call *http)
         x->call->tell_door = streams ? pass_stream_on : pass_answer_on;
         http->cancel = streams ? cancel_exchange : NULL;
         http->drained = resume_exchange;
+        rw_rpc_admit(x->call, &http->principal);
         put_requests(x->call, http->body);
     }
 }

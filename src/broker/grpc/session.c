@@ -19,6 +19,7 @@ struct stream {
     struct rw_grpc_session *session;
     int32_t id;
     struct rw_rpc_call *call; /* NULL: it was refused */
+    void *login;
     struct rw_grpc_framer framer;
     size_t held, owed; /* owed: of the window */
     bool is_gzip, has_answered, is_deferred, is_finished;
@@ -244,7 +245,7 @@ static void open_call(struct stream *st)
 {
     struct rw_grpc_session *s = st->session;
     const struct rw_grpc_head *g = &s->grpc;
-    struct rw_rpc_caller caller;
+    const struct rw_rpc_caller caller = {s->peer, .topic = s->head.topic, s->head.tenant};
     const char *why;
     if (!g->is_too_long && (!g->is_post || !g->is_grpc)) {
         submit_status(
@@ -252,17 +253,15 @@ static void open_call(struct stream *st)
             "HTTP/2 is for gRPC with protobuf only; everything else is served by HTTP/1.1");
         return;
     }
-    enum rw_rpc_status status = check_head(g, &why);
-    if (!status)
-        status = s->admit(s, g->method->guard, &caller, &why);
+    const enum rw_rpc_status status = check_head(g, &why);
     if (status || !(st->call = rw_rpc_open(s->hub, g->method, &caller, g->timeout_us, &why))) {
         submit_status(st, "200", status ? status : RW_RPC_RESOURCE_EXHAUSTED, why);
         return;
     }
-    s->has_served = true;
     st->call->door = st;
     st->call->tell_door = pass_news_on;
     st->call->compresses = st->is_gzip = g->is_gzip;
+    st->login = s->log_in(s, st->call);
 }
 
 static struct stream *open_stream(struct rw_grpc_session *s, int32_t id)
@@ -330,6 +329,7 @@ static int take_data(nghttp2_session *h2, uint8_t flags, int32_t id, const uint8
 static void free_stream(struct stream *st)
 {
     if (st->call) {
+        st->session->log_out(st->login);
         rw_rpc_hold(st->call, &st->held, 0);
         rw_rpc_close(st->call);
     }

@@ -10,14 +10,15 @@ enum { RW_GRPC_STREAMS_MAX = 256 };
 struct rw_grpc_session {
     struct rw_rpc *hub;
     struct rw_rpc_flush flush; /* is run when there may be something to send */
-    /* Decides on a call by `head`, and describes the caller; or gives a status with words. */
-    enum rw_rpc_status (*admit)(struct rw_grpc_session *s, enum rw_http_guard guard,
-                                struct rw_rpc_caller *ret_caller, const char **ret_why);
+    /* Checks who sends `head`, and admits or fails the call, now or later. What it returns goes to
+     * log_out() before the call is closed. */
+    void *(*log_in)(struct rw_grpc_session *s, struct rw_rpc_call *call);
+    void (*log_out)(void *login);
+    struct rw_net_peer peer;
 
     struct rw_buf out;
     struct rw_http_request head; /* what HTTP's rules of access look at, of the last request */
     int n_streams;
-    bool has_served;
 
     /* session.c's. */
     struct nghttp2_session *h2;

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "broker/grpc/grpc.h"
 #include "broker/grpc/session.h"
+#include "broker/http/login.h"
 
 enum { READ_BYTES = 256 << 10, SEND_BYTES = 256 << 10, KEPT_BYTES = 4096 };
 enum {
@@ -24,7 +25,7 @@ struct connection {
     size_t sent; /* of session.out */
     struct rw_timer tick;
     int64_t heard_us, busy_us;
-    bool is_blocked, is_ending, lingers;
+    bool has_served, is_blocked, is_ending, lingers;
 };
 
 static struct connection *connection_of(struct rw_grpc_session *s)
@@ -41,18 +42,51 @@ static void close_connection(struct connection *c)
     rw_http_hang_up(http);
 }
 
-static enum rw_rpc_status admit_call(struct rw_grpc_session *s, enum rw_http_guard guard,
-                                     struct rw_rpc_caller *ret_caller, const char **ret_why)
+/* ---- logins ---- */
+
+/* In its call's arena. */
+struct visitor {
+    struct connection *connection;
+    struct rw_rpc_call *call;
+    struct rw_http_login *login;
+};
+
+static void obey_login(void *arg)
+{
+    struct visitor *v = arg;
+    const struct rw_http_login *l = v->login;
+    if (l->status) {
+        rw_rpc_fail(v->call,
+                    l->status == 401   ? RW_RPC_UNAUTHENTICATED
+                    : l->status == 403 ? RW_RPC_PERMISSION_DENIED
+                                       : RW_RPC_UNAVAILABLE,
+                    "%s", l->why);
+        return;
+    }
+    v->connection->busy_us = rw_rpc_now_us(v->call);
+    v->connection->has_served = true;
+    rw_rpc_admit(v->call, &l->who);
+}
+
+static void *log_in(struct rw_grpc_session *s, struct rw_rpc_call *call)
 {
     struct connection *c = connection_of(s);
-    const int status = rw_http_check_guard(c->http, guard, &s->head, ret_why);
-    *ret_caller = (struct rw_rpc_caller){c->http->peer, c->http->principal,
-                                         rw_http_why_no_changes(c->http, &s->head), s->head.topic,
-                                         s->head.tenant};
-    memcpy(ret_caller->who.ip, c->http->peer.ip, sizeof(ret_caller->who.ip));
-    if (!status)
-        c->busy_us = rw_shard_now_us(c->http->shard);
-    return status == 401 ? RW_RPC_UNAUTHENTICATED : status ? RW_RPC_PERMISSION_DENIED : RW_RPC_OK;
+    struct visitor *v = rw_rpc_array(call, 1, sizeof(*v));
+    if (!v)
+        return NULL;
+    call->caller.why_no_changes = rw_http_why_no_changes(c->http, &s->head);
+    *v = (struct visitor){c, call,
+                          rw_http_login_new(c->http, call->method->guard, &s->head, obey_login, v)};
+    if (!v->login)
+        rw_rpc_no_memory(call);
+    else if (!v->login->is_pending)
+        obey_login(v);
+    return v->login;
+}
+
+static void log_out(void *login)
+{
+    rw_http_login_free(login);
 }
 
 /* ---- out ---- */
@@ -149,7 +183,7 @@ static void watch_time(struct rw_timer *t)
         rw_buf_deinit(&s->out);
     if (s->n_streams)
         c->busy_us = now_us;
-    if (!s->has_served || now_us - c->busy_us >= IDLE_US)
+    if (!c->has_served || now_us - c->busy_us >= IDLE_US)
         begin_ending(c->http);
     else if (now_us - c->heard_us >= PING_US)
         rw_grpc_session_ping(s);
@@ -164,7 +198,9 @@ void rw_grpc_connection(struct rw_http_call *http)
     }
     c->session.hub = http->shard->broker->rpc;
     c->session.flush.run = flush_connection;
-    c->session.admit = admit_call;
+    c->session.log_in = log_in;
+    c->session.log_out = log_out;
+    c->session.peer = http->peer;
     /* The check of the host's name is against web pages, and no browser speaks gRPC. */
     memcpy(c->session.head.host, "localhost", sizeof("localhost"));
     c->http = http;

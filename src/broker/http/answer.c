@@ -156,7 +156,7 @@ void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...
         status = 401; /* so that a browser asks for a login */
     log_refused_write(c, status, text);
     if (status == 401)
-        rw_buf_add_str(&call->headers, "WWW-Authenticate: Basic realm=\"rollway\"\r\n");
+        rw_buf_add_str(&call->headers, RW_HTTP_LOG_IN);
     if ((status == 429 || status == 503) && !strstr(rw_buf_cstr(&call->headers), "Retry-After:"))
         rw_buf_add_str(&call->headers, "Retry-After: 1\r\n");
     if (wants_rpc_status(call->req)) {

@@ -13,8 +13,9 @@
 #include "broker/http/request.h"
 #include "broker/shard.h"
 
-#define RW_HTTP_JSON "application/json"
-#define RW_HTTP_TEXT "text/plain; charset=utf-8"
+#define RW_HTTP_JSON   "application/json"
+#define RW_HTTP_TEXT   "text/plain; charset=utf-8"
+#define RW_HTTP_LOG_IN "WWW-Authenticate: Basic realm=\"rollway\"\r\n" /* goes with 401 */
 
 struct rw_http_call {
     struct rw_shard *shard;
@@ -95,15 +96,12 @@ bool rw_http_stream_is_full(const struct rw_http_call *call);
  * client takes it for complete. */
 void rw_http_stream_end(struct rw_http_call *call, const char *failure);
 
-/* ---- HTTP/2: the service's handler has the whole connection as one call (http.c, routes.c) ----
+/* ---- HTTP/2: the service's handler has the whole connection as one call ----
  */
 
 struct rw_sock *rw_http_socket(struct rw_http_call *call);
 /* Closes the connection and ends the call. */
 void rw_http_hang_up(struct rw_http_call *call);
-/* For one of its requests: 0, or 401 or 403 with words. */
-int rw_http_check_guard(struct rw_http_call *call, enum rw_http_guard guard,
-                        const struct rw_http_request *r, const char **ret_why);
 
 /* Why a request that RW_HTTP_RPC has let in may only look. NULL: it may change things. */
 const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r);

@@ -43,17 +43,6 @@ bool rw_http_hand_over(struct rw_http_conn *c)
     return true;
 }
 
-int rw_http_check_guard(struct rw_http_call *call, enum rw_http_guard guard,
-                        const struct rw_http_request *r, const char **ret_why)
-{
-    struct rw_http_refusal refusal = {0};
-    if (guard != RW_HTTP_PUBLIC)
-        refusal =
-            rw_http_check_access(&rw_http_conn_of(call)->http->args.policy, guard, r, &call->peer);
-    *ret_why = refusal.why;
-    return refusal.status;
-}
-
 const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r)
 {
     const struct rw_http_policy *policy = &rw_http_conn_of(call)->http->args.policy;

@@ -288,8 +288,6 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *
                                  .method = method,
                                  .caller = *caller,
                                  .hub = hub,
-                                 .step = rw_rpc_await_request,
-                                 .step_repeats = true,
                                  .alarm.fire = ring_alarm,
                                  .deadline.fire = deadline_passed,
                                  .moved_us = rw_shard_now_us(hub->shard)};
@@ -300,17 +298,24 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *
     rw_list_push(&hub->calls, &call->link);
     rw_metric_add(hub->shard->metrics, RW_METRIC_RPC_CALLS, 1);
     rw_metric_set(hub->shard->metrics, RW_METRIC_RPC_OPEN, ++hub->n_calls);
-    if (caller->who.name)
-        call->caller.who.name = copy_text(call, caller->who.name);
     call->caller.topic = copy_text(call, caller->topic);
     call->caller.tenant = copy_text(call, caller->tenant);
     if (timeout_us || !(method->flags & RW_RPC_STREAMS_OUT))
         rw_timer_start_in(hub->shard->loop, &call->deadline, timeout_us ? timeout_us : UNARY_US);
     if (hub->is_stopping)
         rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "the broker is stopping");
-    else if ((method->flags & RW_RPC_CHANGES) && caller->why_no_changes)
-        rw_rpc_fail(call, RW_RPC_PERMISSION_DENIED, "%s", caller->why_no_changes);
     return call;
+}
+
+void rw_rpc_admit(struct rw_rpc_call *call, const struct rw_principal *who)
+{
+    call->caller.who = *who;
+    if (who->name)
+        call->caller.who.name = copy_text(call, who->name);
+    if ((call->method->flags & RW_RPC_CHANGES) && call->caller.why_no_changes)
+        rw_rpc_fail(call, RW_RPC_PERMISSION_DENIED, "%s", call->caller.why_no_changes);
+    call->is_admitted = true;
+    rw_rpc_repeat(call, rw_rpc_await_request);
 }
 
 void rw_rpc_close(struct rw_rpc_call *call)

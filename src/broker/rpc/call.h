@@ -56,7 +56,7 @@ struct rw_rpc_message {
 /* What the door knows of who calls. */
 struct rw_rpc_caller {
     struct rw_net_peer peer;
-    struct rw_principal who;
+    struct rw_principal who;    /* from rw_rpc_admit() on */
     const char *why_no_changes; /* NULL: it may change things, as far as its rights go */
     const char *topic, *tenant; /* X-Rollway-Topic and X-Scope-OrgID; "": none */
 };
@@ -92,7 +92,7 @@ struct rw_rpc_call {
     struct rw_link link, due;
     struct rw_link inbox, asks;
     size_t inbox_bytes;
-    bool input_has_ended, input_is_partial;
+    bool is_admitted, input_has_ended, input_is_partial;
     rw_rpc_step *step;
     bool step_repeats, has_said_ending;
     int awaited; /* asks without an answer */
@@ -127,6 +127,12 @@ static inline int64_t rw_rpc_now_us(const struct rw_rpc_call *call)
 void rw_rpc_end(struct rw_rpc_call *call);
 void rw_rpc_fail(struct rw_rpc_call *call, enum rw_rpc_status status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* The status for a missing right: who has not logged in is asked to. */
+static inline enum rw_rpc_status rw_rpc_refusal(const struct rw_rpc_call *call)
+{
+    return call->caller.who.name ? RW_RPC_PERMISSION_DENIED : RW_RPC_UNAUTHENTICATED;
+}
+
 void rw_rpc_no_memory(struct rw_rpc_call *call);
 void rw_rpc_fail_err(struct rw_rpc_call *call, const struct rw_err *err);
 /* With one of Kafka's errors. `detail` may be null. */

@@ -49,6 +49,8 @@ void rw_rpc_flush_later(struct rw_rpc *hub, struct rw_rpc_flush *f);
 struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *method,
                                 const struct rw_rpc_caller *caller, int64_t timeout_us,
                                 const char **ret_why);
+/* Nothing is done with its messages before. The name is copied. */
+void rw_rpc_admit(struct rw_rpc_call *call, const struct rw_principal *who);
 /* Takes the bytes of a whole message. */
 void rw_rpc_put(struct rw_rpc_call *call, struct rw_buf *take_bytes);
 void rw_rpc_end_input(struct rw_rpc_call *call);

@@ -62,7 +62,7 @@ void rw_rpc_end_input(struct rw_rpc_call *call)
 
 bool rw_rpc_wants_input(const struct rw_rpc_call *call)
 {
-    return call->inbox_bytes < INBOX_BYTES;
+    return call->is_admitted && call->inbox_bytes < INBOX_BYTES;
 }
 
 bool rw_rpc_input_is_over(const struct rw_rpc_call *call)

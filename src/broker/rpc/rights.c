@@ -20,7 +20,7 @@ bool rw_rpc_must(struct rw_rpc_call *call, enum rw_acl_operation operation,
                  enum rw_acl_resource resource, const char *name)
 {
     if (!rw_may(call->shard, &call->caller.who, operation, resource, resource_name(resource, name)))
-        rw_rpc_fail(call, RW_RPC_PERMISSION_DENIED, "user %.100s lacks the right %s on %s%s%.250s",
+        rw_rpc_fail(call, rw_rpc_refusal(call), "user %.100s lacks the right %s on %s%s%.250s",
                     rw_principal_name(&call->caller.who), rw_acl_operation_name((int)operation),
                     *name ? rw_acl_resource_name((int)resource) : "the cluster", *name ? " " : "",
                     name);

@@ -99,7 +99,7 @@ void rw_rpc_fail_err(struct rw_rpc_call *call, const struct rw_err *err)
 {
     const int http = rw_http_status_of(err->code);
     rw_rpc_fail(call,
-                err->code == RW_E_AUTH ? RW_RPC_PERMISSION_DENIED
+                err->code == RW_E_AUTH ? rw_rpc_refusal(call)
                 : http == 503          ? RW_RPC_UNAVAILABLE
                 : http == 500          ? RW_RPC_INTERNAL
                                        : RW_RPC_INVALID_ARGUMENT,
