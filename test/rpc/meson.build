@@ -1,4 +1,4 @@
 # The real binary by gRPC and as JSON. The files run with Debian's Python, which has grpcio.
-foreach name : ['records', 'groups', 'admin', 'search', 'doors']
+foreach name : ['records', 'groups', 'admin', 'search', 'doors', 'logins']
   test('rpc/' + name, find_program(name + '.py'), args: rollway_exe, protocol: 'tap', timeout: 240)
 endforeach

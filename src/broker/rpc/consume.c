@@ -99,8 +99,6 @@ static void fill_page(struct rw_rpc_call *call)
         rw_rpc_reader_fetch(call, &c->reader);
         return;
     }
-    if (!rw_rpc_is_time(call, c->reader.fetch_at_us)) /* a quota */
-        return;
     const size_t begun = rw_rpc_begin(call);
     rw_buf_add(&call->out, c->page.p, c->page.n);
     rw_rpc_reader_put_next(&c->reader, &call->out);

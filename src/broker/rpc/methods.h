@@ -2,6 +2,7 @@
 #pragma once
 
 #include "auth/acl.h"
+#include "auth/quotas.h"
 #include "broker/rpc/call.h"
 
 enum rw_rpc_flag {
@@ -45,8 +46,11 @@ bool rw_rpc_must(struct rw_rpc_call *call, enum rw_acl_operation operation,
 bool rw_rpc_must_create(struct rw_rpc_call *call, const char *topic);
 /* Those of the table. Only the first message of a call has to name its topic and group. */
 bool rw_rpc_check_rights(struct rw_rpc_call *call, const ProtobufCMessage *in);
-/* Counts records against the caller's quota. Returns the time before which no more should move. */
-int64_t rw_rpc_charge(struct rw_rpc_call *call, bool is_write, size_t bytes);
+/* Counts records against the caller's quota. */
+void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, size_t bytes);
+/* Asked before records move, so that a client gains nothing by giving up and calling again. False:
+ * the call is woken when the pause is over. */
+bool rw_rpc_is_within_quota(struct rw_rpc_call *call, enum rw_quota_key key);
 
 rw_rpc_step rw_rpc_produce, rw_rpc_read, rw_rpc_consume, rw_rpc_consume_group, rw_rpc_receive;
 rw_rpc_step rw_rpc_search, rw_rpc_export_logs;

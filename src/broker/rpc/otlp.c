@@ -10,7 +10,6 @@ struct export
 {
     struct rw_ingest_write write;
     struct rw_rpc_call *call;
-    int64_t not_before_us;
 };
 
 /* On a worker. */
@@ -25,7 +24,7 @@ static void answer_export(struct rw_rpc_call *call)
 {
     const struct export *e = call->state;
     const struct rw_ingest *in = &e->write.in;
-    if (call->away || (!rw_rpc_is_stopping(call) && !rw_rpc_is_time(call, e->not_before_us)))
+    if (call->away)
         return;
     if (in->err.code)
         rw_rpc_fail_err(call, &in->err);
@@ -52,10 +51,12 @@ static void release_export(struct rw_rpc_call *call)
     rw_ingest_write_deinit(&((struct export *)call->state)->write);
 }
 
-void rw_rpc_export_logs(struct rw_rpc_call *call)
+static void begin_export(struct rw_rpc_call *call)
 {
     const struct rw_broker_config *config = rw_config_broker(call->shard->broker->config);
     const char *topic = *call->caller.topic ? call->caller.topic : config->ingest_topic;
+    if (!rw_rpc_is_within_quota(call, RW_QUOTA_PRODUCE))
+        return;
     struct export *e = rw_rpc_array(call, 1, sizeof(*e));
     if (strchr(call->caller.tenant, '|'))
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
@@ -64,7 +65,7 @@ void rw_rpc_export_logs(struct rw_rpc_call *call)
         (!rw_meta_topic(rw_rpc_meta(call), rw_str(topic)) && !rw_rpc_must_create(call, topic)))
         return;
     e->call = call;
-    e->not_before_us = rw_rpc_charge(call, true, call->first->bytes.n);
+    rw_rpc_charge(call, RW_QUOTA_PRODUCE, call->first->bytes.n);
     e->write = (struct rw_ingest_write){
         .shard = call->shard,
         .topic = rw_str(topic),
@@ -81,4 +82,9 @@ void rw_rpc_export_logs(struct rw_rpc_call *call)
     call->away++;
     rw_ingest_write_start(&e->write);
     rw_rpc_repeat(call, answer_export);
+}
+
+void rw_rpc_export_logs(struct rw_rpc_call *call)
+{
+    rw_rpc_repeat(call, begin_export);
 }

@@ -66,10 +66,10 @@ struct producing {
     struct rw_rpc_ask *creation;
     struct rw_rpc_record record;
     struct round round;
-    int64_t not_before_us;
+    int64_t not_before_us; /* a leader whose disk fills has asked for a pause */
 };
 
-static rw_rpc_step begin_round, send_batches, take_answers, answer_requests;
+static rw_rpc_step await_request, begin_round, send_batches, take_answers, answer_requests;
 
 static bool is_stream(const struct rw_rpc_call *call)
 {
@@ -115,7 +115,7 @@ void rw_rpc_produce(struct rw_rpc_call *call)
     call->state = p;
     call->release = release_producing;
     call->finishes = true;
-    begin_round(call);
+    rw_rpc_repeat(call, await_request);
 }
 
 /* ---- 1. A missing topic is created as it would be for a Kafka client ---- */
@@ -308,8 +308,8 @@ static void await_request(struct rw_rpc_call *call)
         rw_rpc_end(call);
     else if (rw_rpc_is_stopping(call))
         rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "the broker is stopping");
-    else if (p->next && !rw_rpc_is_full(call))
-        rw_rpc_then(call, begin_round);
+    else if (p->next && !rw_rpc_is_full(call) && rw_rpc_is_within_quota(call, RW_QUOTA_PRODUCE))
+        begin_round(call);
 }
 
 static void begin_round(struct rw_rpc_call *call)
@@ -327,7 +327,7 @@ static void begin_round(struct rw_rpc_call *call)
         return;
     add_waiting_requests(call, t);
     rw_rpc_hold(call, &p->round.held, p->round.bytes + p->round.places.cap);
-    p->not_before_us = rw_rpc_charge(call, true, p->round.bytes);
+    rw_rpc_charge(call, RW_QUOTA_PRODUCE, p->round.bytes);
     send_batches(call);
 }
 

@@ -155,7 +155,7 @@ void rw_rpc_reader_fetch(struct rw_rpc_call *call, struct rw_rpc_reader *r)
     const struct rw_meta *meta = rw_rpc_meta(call);
     const struct rw_meta_topic *t = rw_rpc_same_topic(call, r->topic, r->topic_id);
     if (!t || rw_rpc_is_full(call) || !rw_rpc_is_time(call, r->fetch_at_us) ||
-        !rw_rpc_has_room(call))
+        !rw_rpc_has_room(call) || !rw_rpc_is_within_quota(call, RW_QUOTA_FETCH))
         return;
     for (size_t b = 0; b < meta->n_brokers; b++) {
         int32_t n = 0;
@@ -211,10 +211,9 @@ static void check_answer(struct rw_rpc_call *call, struct rw_rpc_reader *r, stru
     if (!error && !bytes && !r->waits && !r->out_of_range)
         error = RW_KERR_OFFSET_NOT_AVAILABLE;
     leg->is_checked = true;
-    const int64_t allowed_us = rw_rpc_charge(call, false, bytes);
-    const int64_t paused_us = error && !bytes ? rw_rpc_now_us(call) + RW_RPC_PAUSE_US : 0;
-    if (allowed_us > r->fetch_at_us || paused_us > r->fetch_at_us)
-        r->fetch_at_us = allowed_us > paused_us ? allowed_us : paused_us;
+    rw_rpc_charge(call, RW_QUOTA_FETCH, bytes);
+    if (error && !bytes)
+        r->fetch_at_us = rw_rpc_now_us(call) + RW_RPC_PAUSE_US;
     if (bytes)
         r->failing_since_us = 0;
     if (error)

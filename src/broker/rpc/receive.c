@@ -207,8 +207,8 @@ static void take_fetch_answer(struct rw_rpc_call *call, struct receiving *r, str
     settle_sent(call, r, s->node, -1, has_failed ? LOST : CONFIRMED);
     /* A session that is opened again keeps its locks, if the other broker still has them. */
     s->epoch = has_failed ? 0 : s->epoch == INT32_MAX ? 1 : s->epoch + 1;
-    s->ask_at_us = rw_rpc_charge(call, false, bytes);
-    if (pauses && s->ask_at_us < rw_rpc_now_us(call) + RW_RPC_PAUSE_US)
+    rw_rpc_charge(call, RW_QUOTA_FETCH, bytes);
+    if (pauses)
         s->ask_at_us = rw_rpc_now_us(call) + RW_RPC_PAUSE_US;
     for (struct held *h = r->held; !m && h < r->held + r->n_held; h++)
         if (h->phase == ANSWERED && h->node == s->node) { /* the connection has ended */
@@ -346,7 +346,8 @@ static void send_fetches(struct rw_rpc_call *call, struct receiving *r,
         room -= r->sessions[i].may_bring;
         leaders += has_partitions(r, t, r->sessions[i].node);
     }
-    if (rw_rpc_is_full(call) || !rw_rpc_has_room(call))
+    if (rw_rpc_is_full(call) || !rw_rpc_has_room(call) ||
+        !rw_rpc_is_within_quota(call, RW_QUOTA_FETCH))
         room = 0;
     const int32_t share = leaders && r->held_max > leaders ? r->held_max / leaders : 1;
     const size_t first = r->turn;

@@ -2,7 +2,7 @@
 #include "broker/access/quota.h"
 #include "broker/rpc/methods.h"
 
-enum { NAME_BYTES_MAX = 32767 };
+enum { NAME_BYTES_MAX = 32767, QUOTA_MS = 1000 };
 
 static struct rw_str resource_name(enum rw_acl_resource resource, const char *name)
 {
@@ -61,11 +61,25 @@ bool rw_rpc_check_rights(struct rw_rpc_call *call, const ProtobufCMessage *in)
            check_field(call, in, "topic", m->topic, RW_ON_TOPIC);
 }
 
-int64_t rw_rpc_charge(struct rw_rpc_call *call, bool is_write, size_t bytes)
+/* Returns the pause in milliseconds. */
+static int32_t spend_quota(struct rw_rpc_call *call, enum rw_quota_key key, size_t bytes)
 {
-    if (!rw_quota_is_any_set(call->shard))
-        return 0;
-    const struct rw_limit limit = rw_quota_of(call->shard, &call->caller.who, RW_STR_NULL,
-                                              is_write ? RW_QUOTA_PRODUCE : RW_QUOTA_FETCH);
-    return rw_rpc_now_us(call) + rw_quota_spend(call->shard, limit, (double)bytes) * INT64_C(1000);
+    struct rw_shard *s = call->shard;
+    return rw_quota_is_any_set(s)
+               ? rw_quota_spend(s, rw_quota_of(s, &call->caller.who, RW_STR_NULL, key),
+                                (double)bytes)
+               : 0;
+}
+
+void rw_rpc_charge(struct rw_rpc_call *call, enum rw_quota_key key, size_t bytes)
+{
+    spend_quota(call, key, bytes);
+}
+
+bool rw_rpc_is_within_quota(struct rw_rpc_call *call, enum rw_quota_key key)
+{
+    const int32_t pause_ms = spend_quota(call, key, 0);
+    if (pause_ms > 0) /* and looks again now and then: the quota may be raised */
+        rw_rpc_wake_in(call, (pause_ms < QUOTA_MS ? pause_ms : QUOTA_MS) * INT64_C(1000));
+    return pause_ms <= 0;
 }
