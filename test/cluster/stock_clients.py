@@ -7,6 +7,7 @@ import functools
 import os
 import random
 import sys
+import time
 
 from kit.cluster import SPREAD, Cluster
 from kit.run import PATIENCE, arguments, note, options, play, same, step, until
@@ -17,6 +18,7 @@ from clients import JAVA, all_clients  # noqa: E402
 from programs import Programs  # noqa: E402
 
 KEYS = {"default.replication.factor": 3, "min.insync.replicas": 2}
+HANGS_AFTER = 45  # seconds: a successor waits 20 for the session of the one before
 
 
 def rolling_restart(c, begins, goes_on):
@@ -62,7 +64,10 @@ def client_rides_through(client):
             write(c, topic, lines)
 
     def all_is_relayed():
+        if not client.has("reconnection") and time.monotonic() > progress["at"] + HANGS_AFTER:
+            relays[-1].kill()
         if relays[-1].process.poll() is not None:  # it may give up; its successor goes on
+            progress["at"] = time.monotonic()
             relays[-1].ended = True
             relays.append(adapter("relay", c.running()[0], "relayed"))
         return set(committed(c, "relayed-out")) == set(written)
@@ -78,13 +83,14 @@ def client_rides_through(client):
 
     def goes_on():
         more()
+        progress["at"] = time.monotonic()
         until(all_is_read, "the member does not read on", 2 * PATIENCE)
         if relays:
             until(all_is_relayed, "the relay does not go on", 2 * PATIENCE, every=0.3)
         for producer in producers.values():
             producer.finish()
 
-    c, written, producers = Cluster(**KEYS), [], {}
+    c, written, producers, progress = Cluster(**KEYS), [], {}, {}
     for topic in ("read", "relayed", "relayed-out"):
         c.create(topic, SPREAD)
     with Programs(options.program, c.bootstrap) as programs:

@@ -71,12 +71,19 @@ fn subscribe(mut config: ClientConfig, name: &str, mode: &str) -> Outcome<BaseCo
     Ok(consumer)
 }
 
+/// poll() also tells of connections that were lost; the library makes them again by itself.
+fn matters<T>(polled: &rdkafka::error::KafkaResult<T>) -> bool {
+    use rdkafka::error::RDKafkaErrorCode::{AllBrokersDown, BrokerTransportFailure};
+    let code = polled.as_ref().err().and_then(|e| e.rdkafka_error_code());
+    !matches!(code, Some(AllBrokersDown | BrokerTransportFailure))
+}
+
 fn member(config: ClientConfig, name: &str, mode: &str) -> Outcome {
     let stop = Arc::new(AtomicBool::new(false));
     signal_hook::flag::register(signal_hook::consts::SIGTERM, stop.clone())?;
     let consumer = subscribe(config, name, mode)?;
     while !stop.load(Ordering::Relaxed) {
-        if let Some(record) = consumer.poll(Duration::from_millis(200)) {
+        if let Some(record) = consumer.poll(Duration::from_millis(200)).filter(matters) {
             println!("{}", record?.payload_view::<str>().ok_or("no value")??);
         }
     }
@@ -88,7 +95,7 @@ fn relay(mut config: ClientConfig, name: &str, stall_at: &str) -> Outcome {
     producer.init_transactions(WAIT)?;
     config.set("enable.auto.commit", "false");
     let consumer = subscribe(config, name, "eager")?;
-    for record in &consumer {
+    for record in consumer.iter().filter(matters) {
         let record = record?;
         let value = record.payload().ok_or("no value")?;
         let next = Offset::Offset(record.offset() + 1);
