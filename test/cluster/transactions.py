@@ -10,38 +10,10 @@ from kit.clients import EAGER, Client
 from kit.cluster import SPREAD, Cluster, numbered
 from kit.relays import Relays
 from kit.run import PATIENCE, main, same, scenario, step, until
+from kit.transactions import Anywhere, surely
 from txn_requests import Producer, read_committed, stable_offset
 
 STATE, OFFSETS = "__transaction_state", "__consumer_offsets"
-PASSING = ("NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", "CONCURRENT_TRANSACTIONS")
-
-
-class Anywhere:
-    """Sends each request to the broker that is in charge of it now."""
-
-    def __init__(self, cluster):
-        self.c = cluster
-
-    def ask(self, api, version, **fields):
-        if api in ("Produce", "Fetch"):
-            topic = fields.get("topic_data") or fields["topics"]
-            name = topic[0].get("name") or topic[0]["topic"]
-            row = (topic[0].get("partition_data") or topic[0]["partitions"])[0]
-            node = self.c[self.c.partitions(name)[row.get("index", row.get("partition"))].leader]
-        elif api in ("TxnOffsetCommit", "OffsetFetch"):
-            node = self.c.coordinator(fields["group_id"])
-        else:
-            node = self.c.coordinator("id", transactions=True)
-        return node.ask(api, version, **fields)
-
-
-def surely(attempt):
-    def once():
-        error = attempt()
-        assert error in ("NONE", *PASSING), error
-        return error == "NONE"
-
-    until(once, "the coordinator does not answer")
 
 
 def begin(c, v2):

@@ -1,0 +1,110 @@
+"""Transactions across brokers: single requests that find their broker, and a stock client."""
+
+import itertools
+
+import confluent_kafka as ck
+
+from .clients import EAGER, Client
+from .cluster import Cluster
+from .run import PATIENCE, note, same, until
+
+PASSING = ("NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", "CONCURRENT_TRANSACTIONS")
+
+
+class Anywhere:
+    """Sends each request to the broker that is in charge of it now."""
+
+    def __init__(self, cluster: Cluster):
+        self.c = cluster
+
+    def ask(self, api, version, **fields):
+        if api in ("Produce", "Fetch"):
+            topic = fields.get("topic_data") or fields["topics"]
+            name = topic[0].get("name") or topic[0]["topic"]
+            row = (topic[0].get("partition_data") or topic[0]["partitions"])[0]
+            node = self.c[self.c.partitions(name)[row.get("index", row.get("partition"))].leader]
+        elif api in ("TxnOffsetCommit", "OffsetFetch"):
+            node = self.c.coordinator(fields["group_id"])
+        else:
+            name = fields.get("transactional_id") or fields.get("v3_and_below_transactional_id")
+            node = self.c.coordinator(name or "id", transactions=True)
+        return node.ask(api, version, **fields)
+
+
+def surely(attempt):
+    def once():
+        error = attempt()
+        assert error in ("NONE", *PASSING), error
+        return error == "NONE"
+
+    until(once, "the coordinator does not answer")
+
+
+class Transactor(Client):
+    """Each transaction writes its number to every partition, and stores it as an offset of the
+    group "numbers". Every fourth is aborted, and so is one that the client says must be."""
+
+    def __init__(self, cluster, topic, partitions):
+        super().__init__()
+        self.cluster, self.topic, self.partitions = cluster, topic, partitions
+        self.committed, self.given_up = [], 0
+        settings = {"bootstrap.servers": cluster.bootstrap, **EAGER}
+        timeout = {"transaction.timeout.ms": 600000}
+        self.producer = ck.Producer({**settings, **timeout, "transactional.id": self.name})
+        self.member = ck.Consumer({**settings, "group.id": "numbers"})
+        self.start()
+
+    @staticmethod
+    def again(call, *arguments):
+        while True:
+            try:
+                return call(*arguments, 10 * PATIENCE)
+            except ck.KafkaException as e:
+                if not e.args[0].retriable():
+                    raise
+
+    def transact(self, number):
+        p, offsets = self.producer, [ck.TopicPartition(self.topic, 0, number)]
+        for partition in range(self.partitions):
+            p.produce(self.topic, str(number), partition=partition)
+        self.again(p.send_offsets_to_transaction, offsets, self.member.consumer_group_metadata())
+        if number % 4 == 0:
+            p.flush()
+            self.again(p.abort_transaction)
+        else:
+            self.again(p.commit_transaction)
+            self.committed.append(number)
+
+    def work(self):
+        self.again(self.producer.init_transactions)
+        for number in itertools.takewhile(lambda _: not self.ending, itertools.count(1)):
+            self.producer.begin_transaction()
+            try:
+                self.transact(number)
+            except ck.KafkaException as e:
+                if not e.args[0].txn_requires_abort():
+                    raise
+                self.given_up += 1
+                self.again(self.producer.abort_transaction)
+            self.producer.poll(0.05)
+
+    def goes_on(self):
+        wanted = len(self.committed) + 3
+        until(lambda: self.sound() and len(self.committed) >= wanted, "nothing is committed")
+
+    def check(self):
+        """Ends it. Every partition shows just what was committed, and the offset is the last."""
+
+        def shown(partition):
+            words = ["consume", self.topic, "-p", partition, "-e", "--read-committed"]
+            return list(map(int, self.cluster.rollway(*words).split()))
+
+        self.finish()
+        for i in range(self.partitions):
+            until(lambda: self.committed[-1] in shown(i), "the last commit does not show")
+            same(self.committed, shown(i), f"the transactions in partition {i}")
+        until(
+            lambda: self.cluster.committed("numbers", self.topic, [0]) == {0: self.committed[-1]},
+            "the offset is not that of the last commit",
+        )
+        note(f"{len(self.committed)} transactions, {self.given_up} given up")
