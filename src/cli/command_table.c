@@ -33,6 +33,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_cluster_rebalance,
     &rw_cmd_cluster_drain,
     &rw_cmd_cluster_remove,
+    &rw_cmd_cluster_adopt,
     &rw_cmd_cluster_backup,
     &rw_cmd_cluster_config_get,
     &rw_cmd_cluster_config_set,

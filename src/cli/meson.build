@@ -9,7 +9,7 @@ cli_sources = files(
   'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
   'admin/cmd_cluster.c',
   'move/settings.c', 'move/survey.c', 'move/sizes.c', 'move/show.c', 'move/limit.c', 'move/moves.c',
-  'cluster/cmd_rebalance.c', 'cluster/cmd_grow.c',
+  'cluster/cmd_rebalance.c', 'cluster/cmd_grow.c', 'cluster/cmd_adopt.c',
   'cluster/nodes.c', 'cluster/cmd_start.c', 'cluster/health.c', 'cluster/cmd_health.c', 'cluster/cmd_elect.c',
   'pipe/checkpoint.c', 'pipe/regex.c', 'pipe/output.c', 'pipe/refused.c', 'pipe/line.c', 'pipe/group.c', 'pipe/source.c', 'pipe/cmd_pipe.c',
   'group/member.c', 'group/cmd_describe.c', 'group/cmd_change.c',

@@ -1,6 +1,7 @@
 /*
  * AddPartitionsToTxn and AddOffsetsToTxn, for clients of transaction versions 0 and 1. The batched
- * form of AddPartitionsToTxn (version 4 on) is sent between brokers only, and is not advertised.
+ * form of AddPartitionsToTxn (version 4 on) is sent between brokers only, and advertised only to
+ * them.
  */
 #include "broker/api/transactions.h"
 

@@ -126,6 +126,10 @@ static bool describe_member(struct rw_request *req, struct rw_api_versions_respo
     if (!keys || !out->supported_features || !out->finalized_features)
         return false;
     list_served_apis(rw_handlers, out, keys);
+    /* Apache Kafka's leaders look for the form that is sent between brokers. */
+    for (int32_t i = 0; rw_conn_kind(req->conn) == RW_LISTENER_BROKERS && i < out->n_api_keys; i++)
+        if (keys[i].api_key == RW_API_ADD_PARTITIONS_TO_TXN)
+            keys[i].max_version = rw_api_find(keys[i].api_key)->max;
     out->finalized_features_epoch = req->shard->view->offset;
     for (size_t i = 0; i < RW_FEATURES; i++) {
         const struct rw_feature *f = &rw_features[i];

@@ -5,6 +5,7 @@
 #include "broker/api/ask.h"
 
 #include "broker/route/route.h"
+#include "meta/apache.h"
 #include "share/state.h"
 
 struct asking;
@@ -85,9 +86,10 @@ static void remote_check_ended(struct rw_route_ask *ask)
 {
     struct asking *all = RW_CONTAINER(ask, struct remote_check, ask)->all;
     const struct rw_find_group_response *out = ask->response;
-    if (ask->code || out->error_code)
+    const bool has_no_queues = ask->code == RW_E_UNSUPPORTED;
+    if (ask->code ? !has_no_queues : out->error_code != 0)
         all->items[0].cell.ask.error = RW_KERR_COORDINATOR_NOT_AVAILABLE;
-    else if (out->exists)
+    else if (!has_no_queues && out->exists)
         all->items[0].cell.ask.error = all->how->id_taken;
     finish_asking(all);
 }
@@ -330,8 +332,13 @@ static void address_asks(struct rw_request *req)
         }
     }
     rw_request_parks(req);
-    if (all->step != CHECK_ID || !check_id_elsewhere(all))
+    if (how->kind == RW_COORDINATOR_SHARE && all->keys && rw_meta_any_apache(rw_api_meta(req))) {
+        for (int32_t i = 0; i < all->n; i++)
+            all->items[i].cell.ask.error = RW_KERR_UNSUPPORTED_VERSION;
+        finish_asking(all);
+    } else if (all->step != CHECK_ID || !check_id_elsewhere(all)) {
         ask_next_shard(all);
+    }
 }
 
 /* NULL: the request has ended for lack of memory. */

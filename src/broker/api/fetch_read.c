@@ -7,6 +7,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
 #include "broker/replica/throttle.h"
+#include "meta/apache.h"
 
 void rw_fetch_item_drop_range(struct rw_fetch_item *item)
 {
@@ -48,14 +49,16 @@ static bool check_divergence(struct rw_fetch_item *item, const struct rw_partiti
 }
 
 /* Of an epoch that ends at the log start, the log has forgotten where it really ended: a follower
- * that was away may have records there that were never committed. It has to begin anew. */
+ * that was away may have records there that were never committed. It has to begin anew.
+ * Apache Kafka's would not, and would ask again for ever. */
 static bool is_beyond_comparing(const struct rw_fetch *f, const struct rw_fetch_item *item,
                                 const struct rw_partition *p)
 {
     const struct rw_part_follower *follower = rw_isr_follower(&p->part.isr, f->follower);
     return follower && !follower->in_sync && !follower->proposed && item->last_epoch >= 0 &&
            item->last_epoch < p->part.leader_epoch && item->diverging_end <= p->part.start &&
-           p->part.start > 0;
+           p->part.start > 0 &&
+           !rw_meta_is_apache(rw_meta_broker(&p->shard->view->meta, f->follower));
 }
 
 /* Its log is a prefix of ours, and durable up to the offset that it asks for. */

@@ -1,5 +1,6 @@
 /* Membership and administration of share groups. src/share decides; compare groups.c. */
 #include "broker/api/ask.h"
+#include "meta/apache.h"
 #include "share/share.h"
 
 /* ---- ShareGroupHeartbeat ---- */
@@ -44,6 +45,15 @@ void rw_handle_share_group_heartbeat(struct rw_request *req)
                                                 .refuse = refuse_heartbeat,
                                                 .id_taken = RW_KERR_GROUP_ID_NOT_FOUND};
     const struct rw_share_group_heartbeat_request *in = req->in;
+    if (rw_meta_any_apache(rw_api_meta(req))) {
+        struct rw_share_group_heartbeat_response *out = req->out;
+        out->error_code = RW_KERR_INVALID_REQUEST; /* the one that clients show with its words */
+        out->error_message =
+            RW_STR_LIT("Share groups do not work while brokers of Apache Kafka and of Rollway run "
+                       "in one cluster: finish the move.");
+        rw_request_done(req);
+        return;
+    }
     rw_api_ask(req, rw_api_is_passed_on(req) ? &passed_on : &how, in->group_id);
 }
 

@@ -35,22 +35,32 @@ void rw_txn_ask_add(struct rw_shard *s, struct rw_txn_add_ask *a)
     rw_cell_ask(s, &a->cell);
 }
 
-/* ---- at another broker: each partition travels as a topic of its own, and so keeps its place ----
- */
+/* ---- at another broker: each partition travels as a topic of its own ---- */
+
+/* Our brokers keep its place; Apache Kafka's gather a topic's partitions, in any order. */
+static int16_t verdict_on(const struct rw_txn_partition *p, int32_t place,
+                          const struct rw_add_partitions_to_txn_response_topic_result *topics,
+                          int32_t n)
+{
+    for (int32_t i = 0; i < n; i++) {
+        const struct rw_add_partitions_to_txn_response_topic_result *t = &topics[(place + i) % n];
+        for (int32_t k = 0; k < t->n_results_by_partition; k++)
+            if (t->results_by_partition[k].partition_index == p->index &&
+                rw_str_eq(t->name, p->topic))
+                return t->results_by_partition[k].partition_error_code;
+    }
+    return RW_KERR_NOT_COORDINATOR;
+}
 
 static void read_verdicts(const struct rw_txn_add *add,
                           const struct rw_add_partitions_to_txn_response *out)
 {
     refuse_partitions(add, RW_KERR_NOT_COORDINATOR);
-    if (!out || out->error_code || out->n_results_by_transaction != 1 ||
-        (size_t)out->results_by_transaction[0].n_topic_results != add->n)
-        return;
-    for (size_t i = 0; i < add->n; i++) {
-        const struct rw_add_partitions_to_txn_response_topic_result *t =
-            &out->results_by_transaction[0].topic_results[i];
-        if (t->n_results_by_partition == 1)
-            add->errors[i] = t->results_by_partition[0].partition_error_code;
-    }
+    for (size_t i = 0; out && !out->error_code && out->n_results_by_transaction == 1 && i < add->n;
+         i++)
+        add->errors[i] = verdict_on(&add->partitions[i], (int32_t)i,
+                                    out->results_by_transaction[0].topic_results,
+                                    out->results_by_transaction[0].n_topic_results);
 }
 
 static void coordinator_answered(struct rw_route_ask *remote)

@@ -5,7 +5,7 @@ const struct rw_feature rw_features[RW_FEATURES] = {
     {"eligible.leader.replicas.version", 0, 1},
     {"group.version", 0, 1},
     {"kraft.version", 0, 1},
-    {"metadata.version", 7, 25}, /* Kafka 3.3 to 4.0 */
+    {"metadata.version", 7, 33}, /* Kafka 3.3 to 4.4 */
     {"share.version", 0, 1},
     {"transaction.version", 0, 2},
 };

@@ -82,8 +82,8 @@ static void fail_for_features(struct rw_uplink *u)
         if (ours && f->level >= ours->min && f->level <= ours->max)
             continue;
         rw_uplink_fail(u, RW_E_UNSUPPORTED,
-                       "the cluster has %s %d, and Rollway knows %d to %d: format its controllers "
-                       "with --release-version 4.0",
+                       "the cluster has %s %d, and Rollway knows %d to %d: `rollway cluster adopt "
+                       "--check` says what to do",
                        f->name, f->level, ours ? ours->min : 0, ours ? ours->max : 0);
         return;
     }

@@ -74,6 +74,8 @@ void rw_copy_reset(struct rw_replica *r)
 {
     rw_list_remove(&r->waiter.link);
     rw_timer_stop(r->partition->shard->loop, &r->pause);
+    rw_list_remove(&r->lost);
+    r->start = RW_START_UNKNOWN;
     r->failures = 0;
     r->fetch_from = 0;
     if (r->is_syncing)
@@ -209,10 +211,23 @@ static void note_throttle(struct rw_replica *r, const struct rw_fetch_response_p
     rw_fetcher_throttle(r, applies && p->part.end < row->high_watermark);
 }
 
+static void begin_at_leaders_start(struct rw_replica *r, int64_t told)
+{
+    const int64_t start = told >= 0 ? told : r->start;
+    r->start = start >= 0 ? RW_START_UNKNOWN : RW_START_ASKED;
+    if (start >= 0) {
+        cut_log(r, (struct rw_cut){.everything = true, .offset = start});
+    } else {
+        rw_fetcher_ask_start(r);
+        pause_after(r, RW_KERR_OFFSET_OUT_OF_RANGE, RW_OK);
+    }
+}
+
 void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row)
 {
     if (!row->error_code && row->diverging_epoch.end_offset < 0) {
         const int64_t old_end = r->partition->part.end;
+        r->start = RW_START_UNKNOWN;
         take_records(r, row);
         note_throttle(r, row, old_end);
         return;
@@ -221,8 +236,8 @@ void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition
     if (!row->error_code)
         cut_log(r, (struct rw_cut){.epoch = row->diverging_epoch.epoch,
                                    .offset = row->diverging_epoch.end_offset});
-    else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && row->log_start_offset >= 0)
-        cut_log(r, (struct rw_cut){.everything = true, .offset = row->log_start_offset});
+    else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE)
+        begin_at_leaders_start(r, row->log_start_offset);
     else
         pause_after(r, row->error_code, RW_OK);
 }

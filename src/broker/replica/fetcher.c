@@ -11,7 +11,12 @@
 #include "broker/peer/peer.h"
 #include "wire/error.h"
 
-enum { FETCH_VERSION = 17, FIRST_PAUSE_US = 5000, FRAME_KEPT_BYTES = 64 << 10 };
+enum {
+    FETCH_VERSION = 17,
+    LIST_OFFSETS_VERSION = 7,
+    FIRST_PAUSE_US = 5000,
+    FRAME_KEPT_BYTES = 64 << 10
+};
 
 struct departed {
     struct rw_uuid topic_id;
@@ -22,7 +27,7 @@ struct rw_fetcher {
     struct rw_shard *shard;
     struct rw_link link;
     int32_t leader;
-    struct rw_link members, changed, throttled;
+    struct rw_link members, changed, throttled, lost;
     struct departed *departed; /* still in the session */
     size_t n_departed, departed_cap;
     int32_t session_id, session_epoch; /* epoch 0: the next request begins a session */
@@ -57,6 +62,7 @@ static struct rw_fetcher *find_or_make_fetcher(struct rw_shard *s, int32_t leade
     rw_list_init(&f->members);
     rw_list_init(&f->changed);
     rw_list_init(&f->throttled);
+    rw_list_init(&f->lost);
     rw_arena_init(&f->arena, 0);
     rw_arena_init(&f->nudge_arena, 0);
     rw_list_push(&s->replicas->fetchers, &f->link);
@@ -145,6 +151,12 @@ void rw_fetcher_throttle(struct rw_replica *r, bool is_throttled)
     rw_list_remove(&r->throttled);
     if (is_throttled && r->fetcher)
         rw_list_push(&r->fetcher->throttled, &r->throttled);
+}
+
+void rw_fetcher_ask_start(struct rw_replica *r)
+{
+    if (rw_list_empty(&r->lost))
+        rw_list_push(&r->fetcher->lost, &r->lost);
 }
 
 void rw_fetcher_begin_sync(struct rw_replica *r)
@@ -276,6 +288,37 @@ static void fetch_failed(struct rw_fetcher *f, int code, int16_t error)
     rw_timer_start_in(f->shard->loop, &f->timer, f->pause_us);
 }
 
+static void starts_told(struct rw_peer_call *c)
+{
+    struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch);
+    f->is_fetching = false;
+    if (c->code) {
+        fetch_failed(f, c->code, RW_KERR_NONE);
+        return;
+    }
+    rw_leader_start_take(f->shard, c->response);
+    look_soon(f);
+}
+
+/* In the place of one fetch. */
+static void ask_starts(struct rw_fetcher *f)
+{
+    struct rw_list_offsets_request q;
+    if (!rw_leader_start_ask(&f->lost, &f->arena, &q)) {
+        fetch_failed(f, RW_E_NOMEM, RW_KERR_NONE);
+        return;
+    }
+    f->fetch = (struct rw_peer_call){
+        .api_key = RW_API_LIST_OFFSETS,
+        .version = LIST_OFFSETS_VERSION,
+        .request = &q,
+        .arena = &f->arena,
+        .timeout_us = rw_config_broker(f->shard->config)->replica_socket_timeout_ms * 1000,
+        .done = starts_told};
+    f->is_fetching = true;
+    rw_peer_call(f->peer, &f->fetch);
+}
+
 static void fetch_answered(struct rw_peer_call *c);
 
 static void fetch_next(struct rw_fetcher *f)
@@ -290,6 +333,10 @@ static void fetch_next(struct rw_fetcher *f)
     }
     rw_peer_aim(f->peer, host, port);
     rw_arena_reset(&f->arena);
+    if (!rw_list_empty(&f->lost)) {
+        ask_starts(f);
+        return;
+    }
     if (f->session_epoch == 0)
         begin_session(f);
     hold_throttled(f);

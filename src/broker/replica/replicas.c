@@ -33,6 +33,8 @@ static int add_replica_state(struct rw_partition *p)
     rw_list_init(&r->member);
     rw_list_init(&r->changed);
     rw_list_init(&r->throttled);
+    rw_list_init(&r->lost);
+    r->start = RW_START_UNKNOWN;
     rw_list_init(&r->waiter.link);
     rw_list_init(&r->proposing);
     rw_list_init(&r->misplaced);

@@ -9,6 +9,8 @@
 struct rw_fetcher;
 struct rw_scrubber;
 
+enum { RW_START_UNKNOWN = -1, RW_START_ASKED = -2 };
+
 /* Of a partition that has other replicas too. */
 struct rw_replica {
     struct rw_partition *partition;
@@ -27,6 +29,9 @@ struct rw_replica {
     bool is_adding;     /* a reassignment is bringing it in */
     bool begins_anew;   /* what its log has is to go before it fetches */
     int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
+    /* Its offset is out of a leader's range that has not said where it starts. */
+    struct rw_link lost; /* among the fetcher's that are to ask */
+    int64_t start;       /* the answer, or RW_START_* */
     struct rw_timer pause;
     int failures; /* in a row */
     /* A leader's. */
@@ -99,9 +104,17 @@ void rw_fetcher_leave(struct rw_replica *r);
 void rw_fetcher_changed(struct rw_replica *r);
 /* Its leader's last answer has left it behind under a throttle, or not. */
 void rw_fetcher_throttle(struct rw_replica *r, bool is_throttled);
+void rw_fetcher_ask_start(struct rw_replica *r);
 void rw_fetcher_begin_sync(struct rw_replica *r);
 void rw_fetcher_end_sync(struct rw_replica *r);
 void rw_fetchers_free(struct rw_replicas *rs);
+
+/* ---- leader_start.c ---- */
+
+/* Takes the replicas off the list, by their `lost`. False: no memory. */
+bool rw_leader_start_ask(struct rw_link *replicas, struct rw_arena *arena,
+                         struct rw_list_offsets_request *q);
+void rw_leader_start_take(struct rw_shard *s, const struct rw_list_offsets_response *answer);
 
 /* ---- copy.c: one follower ---- */
 

@@ -7,10 +7,12 @@
 
 #include "base/mem.h"
 #include "broker/route/routes_private.h"
+#include "meta/apache.h"
 #include "wire/error.h"
 #include "wire/messages.h"
 
-enum { MARKERS_VERSION = 2 };
+/* Apache Kafka knows version 2 only since 4.2, and has no use for our tags. */
+enum { MARKERS_VERSION = 2, APACHE_MARKERS_VERSION = 1 };
 
 /* ---- at this broker ---- */
 
@@ -61,16 +63,30 @@ static struct rw_route_marker *marker_of(struct rw_link *link)
     return RW_CONTAINER(link, struct rw_route_marker, link);
 }
 
-/* That the other broker does not know the partition may only mean that its image is older. */
-static int16_t error_in_answer(const struct rw_write_txn_markers_response *out, int32_t i)
+enum { NOT_NAMED = INT16_MIN };
+
+static int error_in_entry(const struct rw_write_txn_markers_response_marker *entry,
+                          const struct rw_route_marker *m)
 {
-    if (!out || i >= out->n_markers || out->markers[i].n_topics != 1 ||
-        out->markers[i].topics[0].n_partitions != 1)
+    for (int32_t t = 0; entry->producer_id == m->marker.producer_id && t < entry->n_topics; t++)
+        for (int32_t i = 0; i < entry->topics[t].n_partitions; i++)
+            if (entry->topics[t].partitions[i].partition_index == m->visit.index &&
+                rw_str_eq(entry->topics[t].name, m->topic))
+                return entry->topics[t].partitions[i].error_code;
+    return NOT_NAMED;
+}
+
+/* Our brokers answer in the order of the request; Apache Kafka's by producer, in any order. That
+ * the other broker does not know the partition may only mean that its image is older. */
+static int16_t error_in_answer(const struct rw_write_txn_markers_response *out,
+                               const struct rw_route_marker *m, int32_t place)
+{
+    int error = NOT_NAMED;
+    for (int32_t i = 0; out && error == NOT_NAMED && i < out->n_markers; i++)
+        error = error_in_entry(&out->markers[(place + i) % out->n_markers], m);
+    if (error == NOT_NAMED || error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)
         return RW_KERR_NOT_LEADER_OR_FOLLOWER;
-    const int16_t error = out->markers[i].topics[0].partitions[0].error_code;
-    if (error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)
-        return RW_KERR_NOT_LEADER_OR_FOLLOWER;
-    return error;
+    return (int16_t)error;
 }
 
 static void delivery_ended(struct rw_route_ask *ask)
@@ -79,7 +95,7 @@ static void delivery_ended(struct rw_route_ask *ask)
     int32_t i = 0;
     for (struct rw_link *it; (it = rw_list_pop(&d->markers)); i++) {
         struct rw_route_marker *m = marker_of(it);
-        m->error = error_in_answer(ask->code ? NULL : ask->response, i);
+        m->error = error_in_answer(ask->code ? NULL : ask->response, m, i);
         m->done(m);
     }
     rw_arena_deinit(&d->arena);
@@ -133,10 +149,11 @@ static void deliver(struct rw_shard *s, struct rw_link *markers, int32_t broker)
         rw_free(d);
         return;
     }
+    const bool is_apache = rw_meta_is_apache(rw_meta_broker(&s->view->meta, broker));
     d->ask = (struct rw_route_ask){.broker = broker,
                                    .lane = RW_LANE_MARKERS,
                                    .api_key = RW_API_WRITE_TXN_MARKERS,
-                                   .version = MARKERS_VERSION,
+                                   .version = is_apache ? APACHE_MARKERS_VERSION : MARKERS_VERSION,
                                    .request = &request,
                                    .arena = &d->arena,
                                    .timeout_us = RW_ROUTE_WRITE_TIMEOUT_US,

@@ -3,8 +3,9 @@
 
 #include "base/mem.h"
 #include "broker/metadata/view.h"
+#include "meta/apache.h"
 
-enum { IDLE_US = 60000000 };
+enum { IDLE_US = 60000000, FIRST_OWN_API = 10000 };
 
 static const struct lane {
     const char *purpose;
@@ -118,7 +119,10 @@ void rw_route_ask(struct rw_shard *s, struct rw_route_ask *a)
     const char *host = NULL;
     uint16_t port = 0;
     int code = s->routes ? RW_E_NOT_FOUND : RW_E_CANCELED;
-    if (s->routes && rw_view_peer_address(s, a->broker, &host, &port))
+    if (s->routes && a->api_key >= FIRST_OWN_API &&
+        rw_meta_is_apache(rw_meta_broker(&s->view->meta, a->broker)))
+        code = RW_E_UNSUPPORTED;
+    else if (s->routes && rw_view_peer_address(s, a->broker, &host, &port))
         code = find_line(s, a, &a->line);
     a->response = NULL;
     if (code) {

@@ -32,7 +32,8 @@ struct rw_route_ask {
     int64_t timeout_us;
     /* That of a peer's call. RW_E_CLOSED also when the broker was fenced meanwhile; RW_E_NOT_FOUND:
      * the image has no address for it; RW_E_LIMIT: too many asks are alone; RW_E_CANCELED: by
-     * rw_route_cancel(), or this broker stops. */
+     * rw_route_cancel(), or this broker stops; RW_E_UNSUPPORTED: a request of our own, for a broker
+     * of Apache Kafka. */
     int code;
     void (*done)(struct rw_route_ask *a); /* on the same shard; always, and always later */
 

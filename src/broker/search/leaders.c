@@ -8,6 +8,8 @@
 
 enum { ANSWER_US = 10000000, FAREWELL_US = 1000000, SESSION_VERSION = 0 };
 
+#define NOT_OURS "it is Apache Kafka's; only partitions that Rollway leads can be searched"
+
 static bool is_this_broker(const struct rw_leader *l)
 {
     return l->id == rw_config_broker(l->search->shard->broker->config)->node_id;
@@ -65,7 +67,9 @@ static void answer_came(struct rw_leader *l, int code, const struct rw_search_sh
 {
     struct rw_search *search = l->search;
     l->is_asking = false;
-    if (!l->is_dropped && code)
+    if (!l->is_dropped && code == RW_E_UNSUPPORTED)
+        note_failure(l, RW_E_IO, NOT_OURS, (int)strlen(NOT_OURS));
+    else if (!l->is_dropped && code)
         note_failure(l, RW_E_AGAIN, rw_code_text(code), (int)strlen(rw_code_text(code)));
     else if (!l->is_dropped)
         take_answer(l, m);

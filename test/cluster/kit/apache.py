@@ -18,6 +18,7 @@ FEATURES = (
     " --feature eligible.leader.replicas.version=0"
 ).split()
 TOOLS = {
+    "kafka-features": "FeatureCommand",
     "kafka-topics": "TopicCommand",
     "kafka-metadata-quorum": "MetadataQuorumCommand",
     "kafka-leader-election": "LeaderElectionCommand",
