@@ -9,6 +9,7 @@ import time
 from kit.clients import Reader, Writer, check, fill
 from kit.cluster import SPREAD, Cluster, new_topic, numbered
 from kit.run import main, options, same, scenario, spawn, step, text_of, until, write_file
+from kit.transactions import Transactor
 
 RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 THROTTLED = "%s.replication.throttled.%s"
@@ -94,6 +95,35 @@ def _():
     listed = c[1].ask("DescribeCluster", 2, include_fenced_brokers=True)["brokers"]
     same([1, 3, 4], sorted(b["broker_id"] for b in listed), "registered brokers")
     check(c, "t", [writer], [reader])
+
+
+@scenario("a single broker grows into a cluster, with its groups and transactions")
+def _():
+    c = Cluster(start=False, combined=True, default_replication_factor=3)
+    first = c[1]
+    first.keys = {"process.roles": "", "listeners": f"CLIENT://{first.address}"}
+    first.keys["advertised.listeners"] = first.keys["listeners"]
+    first.start()
+    c.formed()
+    c.bootstrap = first.address
+    for topic in ("t", "x"):
+        c.create(topic, [[1]] * 3, min_insync_replicas=1)
+    writer, transactor = Writer(c, "t", 3), Transactor(c, "x", 3)
+    reader = Reader(c, "t", 3, group="g", commits=True)
+    transactor.goes_on()
+    refused(c, 1, "the cluster has 1", "cluster", "grow", "--dry")
+
+    step("it is started as a member, and two empty nodes beside it")
+    first.stop()
+    first.keys = {}
+    c.start()
+    c.rollway("cluster", "grow", "--limit", "100MiB")
+    for topic in ("t", "x", "__consumer_offsets", "__transaction_state"):
+        comes_to(c, topic, dict.fromkeys((1, 2, 3), 3), dict.fromkeys((1, 2, 3), 1))
+    all_tell(c, "min.insync.replicas", "2")
+    transactor.goes_on()
+    transactor.check()
+    check(c, "t", [writer], [reader], once=False)
 
 
 @scenario("a dead broker is replaced", long=True)
