@@ -137,6 +137,9 @@ def _():
     c.formed()
     c.settled("t")
     refused(c, 8, "broker 3 is down", "cluster", "rebalance")
+    told = c[1].rollway("cluster", "adopt", "--check")
+    assert told.returncode == 8 and "broker 3 is down" in told.stdout, told
+    refused(c, 2, "give --check", "cluster", "adopt")
     refused(c, 8, "lonely-0 has no leader", "cluster", "remove", 3)
     c.delete("lonely")
     c.rollway("cluster", "remove", 3)

@@ -180,7 +180,7 @@ static int check_broker(struct check *x, int32_t broker)
 
 /* ---- the answer ---- */
 
-static void tell(const struct check *x, struct rw_cli *cli)
+static void tell_obstacles(const struct check *x, struct rw_cli *cli)
 {
     const struct rw_cluster *c = x->client->cluster;
     struct rw_buf *out = rw_cli_out(cli);
@@ -219,7 +219,7 @@ static int check_all(struct rw_cli *cli, struct rw_cli_client *client, struct rw
     if (rc == RW_OK && x.obstacles.failed)
         rc = rw_client_no_memory(&client->err);
     if (rc == RW_OK)
-        tell(&x, cli);
+        tell_obstacles(&x, cli);
     rw_buf_deinit(&x.obstacles);
     return rc ? rw_cli_client_fail(client, rc) : x.n ? RW_EXIT_UNHEALTHY : RW_EXIT_OK;
 }
