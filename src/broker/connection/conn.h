@@ -257,6 +257,9 @@ bool rw_input_partial(const struct rw_conn *c);
 
 /* Decodes and dispatches one frame that lies in c->in. False: the connection was aborted. */
 bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n);
+/* NULL: not served on this kind of listener. */
+const struct rw_handler_row *rw_pipeline_handler(const struct rw_shard *s,
+                                                 enum rw_listener_kind kind, int16_t key);
 /* Encodes finished answers in request order, up to the output limits. */
 void rw_pipeline_encode(struct rw_conn *c);
 /* Tells parked requests that nobody waits for them. */

@@ -44,7 +44,7 @@ struct rw_request *rw_inner_new(struct rw_conn *c, int16_t api_key, int16_t vers
     req->api = rw_api_find(api_key);
     req->header = (struct rw_request_header){api_key, version, .client_id = client_id};
     req->arrived_us = rw_shard_now_us(c->shard);
-    call->handler = c->shard->conns->handlers[api_key];
+    call->handler = rw_pipeline_handler(c->shard, RW_LISTENER_BROKERS, api_key);
     RW_ASSERT(call->handler && version >= req->api->min && version <= req->api->max);
     rw_list_init(&req->link);
     c->in_flight++;

@@ -28,15 +28,15 @@ static const struct rw_handler_row *find_row(const struct rw_handler_row *rows, 
     return NULL;
 }
 
-/* NULL: not served on this kind of listener. */
-static const struct rw_handler_row *handler_of(const struct rw_conn *c, int16_t key)
+const struct rw_handler_row *rw_pipeline_handler(const struct rw_shard *s,
+                                                 enum rw_listener_kind kind, int16_t key)
 {
-    const struct rw_service *service = c->shard->broker->service;
-    if (c->kind == RW_LISTENER_CONTROLLER)
+    const struct rw_service *service = s->broker->service;
+    if (kind == RW_LISTENER_CONTROLLER)
         return find_row(service->controller_handlers, key);
-    if (key >= 0 && key < RW_API_KEYS_MAX && c->shard->conns->handlers[key])
-        return c->shard->conns->handlers[key];
-    return c->kind == RW_LISTENER_BROKERS ? find_row(service->broker_handlers, key) : NULL;
+    if (key >= 0 && key < RW_API_KEYS_MAX && s->conns->handlers[key])
+        return s->conns->handlers[key];
+    return kind == RW_LISTENER_BROKERS ? find_row(service->broker_handlers, key) : NULL;
 }
 
 /* What the operator can do about a request that closed its connection. */
@@ -46,7 +46,7 @@ static const char *advice(const struct rw_conn *c, const struct rw_request_heade
     if (!api)
         return "the client is much newer than this broker, or does not speak Kafka's protocol";
     const struct rw_service *service = c->shard->broker->service;
-    bool is_served = handler_of(c, h->api_key) != NULL;
+    bool is_served = rw_pipeline_handler(c->shard, c->kind, h->api_key) != NULL;
     if (!is_served && c->kind == RW_LISTENER_CONTROLLER)
         return "this is the controller's listener: give the client the address of a broker's";
     if (!is_served && find_row(service->broker_handlers, h->api_key))
@@ -97,7 +97,7 @@ static const char *decode_request(struct rw_call *call, const uint8_t *frame, si
         req->header.api_version = (int16_t)rw_load_be16(frame + 2);
     }
     req->api = rw_api_find(req->header.api_key);
-    call->handler = handler_of(req->conn, req->header.api_key);
+    call->handler = rw_pipeline_handler(req->conn->shard, req->conn->kind, req->header.api_key);
     if (!req->api || !call->handler)
         return req->api ? "closed: a request that is not served" : "closed: unknown API";
     int16_t version = req->header.api_version;
@@ -133,7 +133,8 @@ static const char *decode_bare(struct rw_call *call, const uint8_t *frame, size_
     req->api = rw_api_find(RW_API_SASL_AUTHENTICATE);
     req->in = in;
     req->out = rw_arena_alloc(&req->arena, req->api->response_size);
-    call->handler = handler_of(req->conn, RW_API_SASL_AUTHENTICATE);
+    call->handler =
+        rw_pipeline_handler(req->conn->shard, req->conn->kind, RW_API_SASL_AUTHENTICATE);
     call->is_bare = true;
     if (!in || !req->out)
         return "closed: out of memory for a request";

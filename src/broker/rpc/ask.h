@@ -14,7 +14,8 @@
 #include "wire/messages.h"
 
 enum {
-    RW_RPC_LOOK_US = 1000000, /* for an answer that can do without this one */
+    RW_RPC_LOOK_US = 1000000,    /* for an answer that can do without this one */
+    RW_RPC_CHANGE_US = 40000000, /* for one that the controller has to decide */
     RW_RPC_WRITE_US = RW_ROUTE_WRITE_TIMEOUT_US
 };
 
@@ -56,6 +57,33 @@ void rw_rpc_tell(struct rw_rpc_call *call, int32_t node, int16_t api_key, int16_
                  const void *request);
 /* Cancels it if it is not done. *ask may be NULL, and is NULL afterwards. Not for release(). */
 void rw_rpc_drop(struct rw_rpc_ask **ask);
+
+/* For a change that this broker's handler takes to the controller; `then` follows. */
+static inline struct rw_rpc_ask *rw_rpc_ask_controller(struct rw_rpc_call *call, int16_t api_key,
+                                                       int16_t version, const void *request,
+                                                       rw_rpc_step *then)
+{
+    struct rw_rpc_ask *ask =
+        rw_rpc_ask(call, rw_rpc_here(call), api_key, version, request, RW_RPC_CHANGE_US);
+    rw_rpc_then(call, then);
+    return ask;
+}
+
+/* The response of an ask that is done. NULL: there is none, and the call has ended. */
+static inline const void *rw_rpc_answer_of(struct rw_rpc_call *call, const struct rw_rpc_ask *ask)
+{
+    if (!ask->response)
+        rw_rpc_fail_kafka(call, ask->error, RW_STR_NULL);
+    return ask->response;
+}
+
+/* False: it is an error, and the call has ended with it. */
+static inline bool rw_rpc_is_accepted(struct rw_rpc_call *call, int16_t error, struct rw_str why)
+{
+    if (error)
+        rw_rpc_fail_kafka(call, error, why);
+    return !error;
+}
 
 /* How long a call that only looks waits for this node. This broker is alive, however slow. */
 static inline int64_t rw_rpc_look_us(const struct rw_rpc_call *call, int32_t node)

@@ -31,6 +31,7 @@ const struct rw_rpc_method rw_rpc_methods[] = {
     /* The lists have what the caller may describe. */
     {METHOD(Admin, ListTopics, list_topics, rw_rpc_list_topics), .flags = 0},
     {METHOD(Admin, ListGroups, list_groups, rw_rpc_list_groups), .flags = 0},
+    {METHOD(Admin, ListTransactions, list_transactions, rw_rpc_list_transactions), .flags = 0},
     {METHOD(Admin, GetTopic, get_topic, rw_rpc_get_topic), .topic = RW_OP_DESCRIBE},
     {METHOD(Admin, CreateTopic, create_topic, rw_rpc_create_topic), RW_RPC_CHANGES,
      .topic = RW_OP_CREATE},
@@ -46,6 +47,18 @@ const struct rw_rpc_method rw_rpc_methods[] = {
      .group = RW_OP_READ},
     {METHOD(Admin, DeleteGroup, delete_group, rw_rpc_delete_group), RW_RPC_CHANGES,
      .group = RW_OP_DELETE},
+    {METHOD(Admin, GetGroupSettings, get_group_settings, rw_rpc_get_group_settings),
+     .group = RW_OP_DESCRIBE_CONFIGS},
+    {METHOD(Admin, GetTraffic, get_traffic, rw_rpc_get_traffic), .cluster = RW_OP_DESCRIBE},
+    {METHOD(Admin, ListUsers, list_users, rw_rpc_list_users), .cluster = RW_OP_DESCRIBE},
+    {METHOD(Admin, SetUser, set_user, rw_rpc_set_user), RW_RPC_CHANGES, .cluster = RW_OP_ALTER},
+    {METHOD(Admin, DeleteUser, delete_user, rw_rpc_delete_user), RW_RPC_CHANGES,
+     .cluster = RW_OP_ALTER},
+    {METHOD(Admin, ListAcls, list_acls, rw_rpc_list_acls), .cluster = RW_OP_DESCRIBE},
+    {METHOD(Admin, CreateAcl, create_acl, rw_rpc_create_acl), RW_RPC_CHANGES,
+     .cluster = RW_OP_ALTER},
+    {METHOD(Admin, DeleteAcl, delete_acl, rw_rpc_delete_acl), RW_RPC_CHANGES,
+     .cluster = RW_OP_ALTER},
 
     /* Write on the topic of its header. */
     {"/opentelemetry.proto.collector.logs.v1.LogsService/Export", .begin = rw_rpc_export_logs,

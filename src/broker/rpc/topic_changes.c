@@ -7,38 +7,15 @@
 #include "broker/rpc/methods.h"
 #include "broker/rpc/spans.h"
 
-enum { CONTROLLER_MS = 30000, ANSWER_US = 40000000, RESOURCE_TOPIC = 2, SET = 0, UNSET = 1 };
-
-static void ask_controller(struct rw_rpc_call *call, int16_t api_key, int16_t version,
-                           const void *request, rw_rpc_step *then)
-{
-    call->state = rw_rpc_ask(call, rw_rpc_here(call), api_key, version, request, ANSWER_US);
-    rw_rpc_then(call, then);
-}
-
-/* NULL: the call has ended. Every answer has one row, since the request has. */
-static const void *answer_of(struct rw_rpc_call *call)
-{
-    const struct rw_rpc_ask *ask = call->state;
-    if (!ask->response)
-        rw_rpc_fail_kafka(call, ask->error, RW_STR_NULL);
-    return ask->response;
-}
-
-static bool is_accepted(struct rw_rpc_call *call, int16_t error, struct rw_str why)
-{
-    if (error)
-        rw_rpc_fail_kafka(call, error, why);
-    return !error;
-}
+enum { CONTROLLER_MS = 30000, RESOURCE_TOPIC = 2, SET = 0, UNSET = 1 };
 
 /* ---- CreateTopic ---- */
 
 static void topic_was_created(struct rw_rpc_call *call)
 {
-    const struct rw_create_topics_response *m = answer_of(call);
+    const struct rw_create_topics_response *m = rw_rpc_answer_of(call, call->state);
     Pb__CreateTopicResponse out = PB__CREATE_TOPIC_RESPONSE__INIT;
-    if (!m || !is_accepted(call, m->topics->error_code, m->topics->error_message))
+    if (!m || !rw_rpc_is_accepted(call, m->topics->error_code, m->topics->error_message))
         return;
     out.partitions = m->topics->num_partitions;
     out.replication_factor = m->topics->replication_factor;
@@ -58,17 +35,17 @@ void rw_rpc_create_topic(struct rw_rpc_call *call)
     for (size_t i = 0; t.configs && i < in->n_settings; i++)
         t.configs[t.n_configs++] = (struct rw_create_topics_request_config){
             rw_str(in->settings[i]->key), rw_str(in->settings[i]->value)};
-    ask_controller(call, RW_API_CREATE_TOPICS, 7,
-                   &(struct rw_create_topics_request){1, &t, .timeout_ms = CONTROLLER_MS},
-                   topic_was_created);
+    call->state = rw_rpc_ask_controller(
+        call, RW_API_CREATE_TOPICS, 7,
+        &(struct rw_create_topics_request){1, &t, .timeout_ms = CONTROLLER_MS}, topic_was_created);
 }
 
 /* ---- AlterTopic ---- */
 
 static void partitions_were_added(struct rw_rpc_call *call)
 {
-    const struct rw_create_partitions_response *m = answer_of(call);
-    if (m && is_accepted(call, m->results->error_code, m->results->error_message))
+    const struct rw_create_partitions_response *m = rw_rpc_answer_of(call, call->state);
+    if (m && rw_rpc_is_accepted(call, m->results->error_code, m->results->error_message))
         rw_rpc_reply(call, NULL);
 }
 
@@ -79,17 +56,18 @@ static void add_partitions(struct rw_rpc_call *call)
     struct rw_create_partitions_request_topic t = {rw_str(in->topic), in->partitions,
                                                    .n_assignments = -1};
     if (known && in->partitions && in->partitions != known->n_partitions)
-        ask_controller(call, RW_API_CREATE_PARTITIONS, 3,
-                       &(struct rw_create_partitions_request){1, &t, .timeout_ms = CONTROLLER_MS},
-                       partitions_were_added);
+        call->state = rw_rpc_ask_controller(
+            call, RW_API_CREATE_PARTITIONS, 3,
+            &(struct rw_create_partitions_request){1, &t, .timeout_ms = CONTROLLER_MS},
+            partitions_were_added);
     else
         rw_rpc_reply(call, NULL);
 }
 
 static void settings_were_changed(struct rw_rpc_call *call)
 {
-    const struct rw_incremental_alter_configs_response *m = answer_of(call);
-    if (m && is_accepted(call, m->responses->error_code, m->responses->error_message))
+    const struct rw_incremental_alter_configs_response *m = rw_rpc_answer_of(call, call->state);
+    if (m && rw_rpc_is_accepted(call, m->responses->error_code, m->responses->error_message))
         add_partitions(call);
 }
 
@@ -116,7 +94,7 @@ void rw_rpc_alter_topic(struct rw_rpc_call *call)
         r.configs[r.n_configs++] = (struct rw_incremental_alter_configs_request_config){
             rw_str(in->unset[i]), UNSET, RW_STR_NULL};
     if (n)
-        ask_controller(
+        call->state = rw_rpc_ask_controller(
             call, RW_API_INCREMENTAL_ALTER_CONFIGS, 1,
             &(struct rw_incremental_alter_configs_request){1, &r, .validate_only = false},
             settings_were_changed);
@@ -128,8 +106,8 @@ void rw_rpc_alter_topic(struct rw_rpc_call *call)
 
 static void topic_was_deleted(struct rw_rpc_call *call)
 {
-    const struct rw_delete_topics_response *m = answer_of(call);
-    if (m && is_accepted(call, m->responses->error_code, m->responses->error_message))
+    const struct rw_delete_topics_response *m = rw_rpc_answer_of(call, call->state);
+    if (m && rw_rpc_is_accepted(call, m->responses->error_code, m->responses->error_message))
         rw_rpc_reply(call, NULL);
 }
 
@@ -137,9 +115,9 @@ void rw_rpc_delete_topic(struct rw_rpc_call *call)
 {
     const Pb__DeleteTopicRequest *in = call->in;
     struct rw_delete_topics_request_topic t = {.name = rw_str(in->topic)};
-    ask_controller(call, RW_API_DELETE_TOPICS, 6,
-                   &(struct rw_delete_topics_request){1, &t, .timeout_ms = CONTROLLER_MS},
-                   topic_was_deleted);
+    call->state = rw_rpc_ask_controller(
+        call, RW_API_DELETE_TOPICS, 6,
+        &(struct rw_delete_topics_request){1, &t, .timeout_ms = CONTROLLER_MS}, topic_was_deleted);
 }
 
 /* ---- TrimTopic ---- */
@@ -197,7 +175,7 @@ static void send_trims(struct rw_rpc_call *call)
         if (topic.n_partitions)
             t->leaders.asks[t->leaders.n++] = rw_rpc_ask(
                 call, meta->brokers[b].id, RW_API_DELETE_RECORDS, 2,
-                &(struct rw_delete_records_request){1, &topic, CONTROLLER_MS}, ANSWER_US);
+                &(struct rw_delete_records_request){1, &topic, CONTROLLER_MS}, RW_RPC_CHANGE_US);
     }
     rw_rpc_then(call, take_trims);
 }

@@ -3,9 +3,10 @@
 #include "admin.pb-c.h"
 #include "broker/rpc/methods.h"
 #include "broker/rpc/offsets.h"
+#include "broker/rpc/settings.h"
 #include "meta/decide.h"
 
-enum { LOG_DIRS_VERSION = 5, DESCRIBE_CONFIGS_VERSION = 4, RESOURCE_TOPIC = 2 };
+enum { LOG_DIRS_VERSION = 5 };
 
 struct survey {
     Pb__Topic **topics;
@@ -138,29 +139,9 @@ void rw_rpc_list_topics(struct rw_rpc_call *call)
 
 /* ---- GetTopic ---- */
 
-static void describe_settings(struct rw_rpc_call *call, Pb__GetTopicResponse *out,
-                              const struct rw_describe_configs_response_resource *r)
-{
-    if (r->error_code)
-        rw_rpc_fail_kafka(call, r->error_code, r->error_message);
-    out->settings = rw_rpc_list(call, &pb__setting__descriptor, (size_t)r->n_configs);
-    for (int32_t i = 0; out->settings && i < r->n_configs; i++) {
-        const struct rw_describe_configs_response_config *c = &r->configs[i];
-        Pb__Setting *setting = out->settings[out->n_settings++];
-        setting->name = rw_rpc_text(call, c->name);
-        if (c->value.n >= 0)
-            RW_PB_SET(setting, value, rw_rpc_text(call, c->value));
-        if (c->config_source > 0 && c->config_source <= PB__SOURCE__SOURCE_DEFAULT)
-            setting->source = (Pb__Source)c->config_source; /* the numbers are Kafka's */
-        setting->read_only = c->read_only;
-        setting->doc = rw_rpc_text(call, c->documentation);
-    }
-}
-
 static void answer_topic(struct rw_rpc_call *call)
 {
     struct survey *s = call->state;
-    const struct rw_describe_configs_response *m = s->settings ? s->settings->response : NULL;
     Pb__GetTopicResponse out = PB__GET_TOPIC_RESPONSE__INIT;
     finish_survey(call, s);
     out.topic = s->topics[0];
@@ -174,10 +155,8 @@ static void answer_topic(struct rw_rpc_call *call)
         if (s->bytes[i] >= 0)
             RW_PB_SET(p, bytes, s->bytes[i]);
     }
-    if (m && m->n_results == 1)
-        describe_settings(call, &out, m->results);
-    else if (s->settings)
-        rw_rpc_fail_kafka(call, s->settings->error, RW_STR_NULL);
+    if (s->settings)
+        out.settings = rw_rpc_settings_of(call, s->settings, &out.n_settings);
     rw_rpc_reply(call, &out);
 }
 
@@ -208,16 +187,11 @@ void rw_rpc_get_topic(struct rw_rpc_call *call)
     for (int32_t i = 0; i < t->n_partitions; i++)
         indexes[i] = i;
     struct rw_describe_log_dirs_request_topic sized = {rw_str(in->topic), t->n_partitions, indexes};
-    struct rw_describe_configs_request_resource resource = {RESOURCE_TOPIC, rw_str(in->topic),
-                                                            .n_configuration_keys = -1};
-    const struct rw_describe_configs_request request = {1, &resource,
-                                                        .include_documentation = true};
     struct survey *s = begin_survey(call, &t, 1, &(struct rw_describe_log_dirs_request){1, &sized});
     if (!s)
         return;
     describe_partitions(call, s, t);
     if (rw_rpc_may(call, RW_OP_DESCRIBE_CONFIGS, RW_ON_TOPIC, in->topic))
-        s->settings = rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_CONFIGS,
-                                 DESCRIBE_CONFIGS_VERSION, &request, RW_RPC_WRITE_US);
+        s->settings = rw_rpc_ask_settings(call, RW_RPC_OF_TOPIC, in->topic);
     rw_rpc_then(call, answer_topic);
 }

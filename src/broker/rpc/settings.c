@@ -1,0 +1,52 @@
+/* See settings.h; and GetGroupSettings. */
+#include "broker/rpc/settings.h"
+
+#include "broker/rpc/methods.h"
+
+enum { DESCRIBE_CONFIGS_VERSION = 4 };
+
+struct rw_rpc_ask *rw_rpc_ask_settings(struct rw_rpc_call *call, enum rw_rpc_configured kind,
+                                       const char *name)
+{
+    struct rw_describe_configs_request_resource resource = {(int8_t)kind, rw_str(name),
+                                                            .n_configuration_keys = -1};
+    const struct rw_describe_configs_request request = {1, &resource,
+                                                        .include_documentation = true};
+    return rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_CONFIGS, DESCRIBE_CONFIGS_VERSION,
+                      &request, RW_RPC_WRITE_US);
+}
+
+Pb__Setting **rw_rpc_settings_of(struct rw_rpc_call *call, const struct rw_rpc_ask *ask,
+                                 size_t *ret_n)
+{
+    const struct rw_describe_configs_response *m = rw_rpc_answer_of(call, ask);
+    if (!m || !rw_rpc_is_accepted(call, m->results->error_code, m->results->error_message))
+        return NULL;
+    Pb__Setting **all = rw_rpc_list(call, &pb__setting__descriptor, (size_t)m->results->n_configs);
+    *ret_n = all ? (size_t)m->results->n_configs : 0;
+    for (size_t i = 0; i < *ret_n; i++) {
+        const struct rw_describe_configs_response_config *c = &m->results->configs[i];
+        all[i]->name = rw_rpc_text(call, c->name);
+        if (c->value.n >= 0)
+            RW_PB_SET(all[i], value, rw_rpc_text(call, c->value));
+        if (protobuf_c_enum_descriptor_get_value(&pb__source__descriptor, c->config_source))
+            all[i]->source = (Pb__Source)c->config_source; /* the numbers are Kafka's */
+        all[i]->read_only = c->read_only;
+        all[i]->doc = rw_rpc_text(call, c->documentation);
+    }
+    return all;
+}
+
+static void answer_group_settings(struct rw_rpc_call *call)
+{
+    Pb__GetGroupSettingsResponse out = PB__GET_GROUP_SETTINGS_RESPONSE__INIT;
+    out.settings = rw_rpc_settings_of(call, call->state, &out.n_settings);
+    rw_rpc_reply(call, &out);
+}
+
+void rw_rpc_get_group_settings(struct rw_rpc_call *call)
+{
+    const Pb__GetGroupSettingsRequest *in = call->in;
+    call->state = rw_rpc_ask_settings(call, RW_RPC_OF_GROUP, in->group);
+    rw_rpc_then(call, answer_group_settings);
+}

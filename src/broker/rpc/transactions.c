@@ -1,0 +1,150 @@
+/* ListTransactions: every broker names the open ones that it coordinates, and then describes them.
+ */
+#include <stdlib.h>
+#include "admin.pb-c.h"
+#include "base/assert.h"
+#include "broker/rpc/methods.h"
+#include "broker/rpc/offsets.h"
+
+enum { PROBLEMS_MAX = 100 };
+
+struct listing {
+    struct rw_rpc_round lists, descriptions;
+    size_t n_asked;
+    Pb__ListTransactionsResponse out;
+};
+
+static const char *const open_states[] = {"Ongoing", "PrepareCommit", "PrepareAbort",
+                                          "PrepareEpochFence"};
+
+static void add_problem(struct rw_rpc_call *call, const char *text)
+{
+    Pb__ListTransactionsResponse *out = &((struct listing *)call->state)->out;
+    for (size_t i = 0; text && i < out->n_problems; i++)
+        if (!strcmp(text, out->problems[i]))
+            return;
+    if (!text)
+        rw_rpc_no_memory(call);
+    else if (out->n_problems < PROBLEMS_MAX)
+        out->problems[out->n_problems++] = text;
+}
+
+static void add_failure(struct rw_rpc_call *call, int32_t node, int16_t error)
+{
+    add_problem(call,
+                rw_arena_printf(&call->arena, "broker %d has not told all its transactions: %s",
+                                node, rw_kerr_name(error)));
+}
+
+static bool is_open(struct rw_str state)
+{
+    for (size_t i = 0; i < RW_COUNT(open_states); i++)
+        if (rw_str_is(state, open_states[i]))
+            return true;
+    return false;
+}
+
+static void describe_transaction(
+    struct rw_rpc_call *call, Pb__Transaction *t,
+    const struct rw_describe_transactions_response_transaction_state *is)
+{
+    const int64_t age_ms = rw_shard_wall_ms(call->shard) - is->transaction_start_time_ms;
+    t->id = rw_rpc_text(call, is->transactional_id);
+    t->state = rw_rpc_text(call, is->transaction_state);
+    t->producer_id = is->producer_id;
+    t->timeout_ms = is->transaction_timeout_ms;
+    if (is->transaction_start_time_ms >= 0)
+        RW_PB_SET(t, age_ms, age_ms > 0 ? age_ms : 0);
+    t->partitions = rw_rpc_list(call, &pb__topic_partitions__descriptor, (size_t)is->n_topics);
+    for (int32_t i = 0; t->partitions && i < is->n_topics; i++) {
+        const char *topic = rw_rpc_text(call, is->topics[i].topic);
+        if (!rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TOPIC, topic))
+            continue;
+        Pb__TopicPartitions *p = t->partitions[t->n_partitions++];
+        p->topic = topic;
+        p->partitions = rw_rpc_ids(call, is->topics[i].partitions, is->topics[i].n_partitions,
+                                   &p->n_partitions);
+    }
+}
+
+static int compare_transactions(const void *a, const void *b)
+{
+    return strcmp((*(Pb__Transaction *const *)a)->id, (*(Pb__Transaction *const *)b)->id);
+}
+
+static void answer_transactions(struct rw_rpc_call *call)
+{
+    struct listing *l = call->state;
+    Pb__ListTransactionsResponse *out = &l->out;
+    out->transactions = rw_rpc_list(call, &pb__transaction__descriptor, l->n_asked);
+    if (!out->transactions)
+        return;
+    for (size_t b = 0; b < l->descriptions.n; b++) {
+        const struct rw_rpc_ask *ask = l->descriptions.asks[b];
+        const struct rw_describe_transactions_response *m = ask->response;
+        if (!m)
+            add_failure(call, ask->node, ask->error);
+        for (int32_t i = 0; m && i < m->n_transaction_states; i++) {
+            const struct rw_describe_transactions_response_transaction_state *is =
+                &m->transaction_states[i];
+            if (is->error_code && is->error_code != RW_KERR_TRANSACTIONAL_ID_NOT_FOUND)
+                add_failure(call, ask->node, is->error_code);
+            /* It may have ended since it was listed. */
+            if (!is->error_code && is_open(is->transaction_state) &&
+                out->n_transactions < l->n_asked)
+                describe_transaction(call, out->transactions[out->n_transactions++], is);
+        }
+    }
+    qsort((void *)out->transactions, out->n_transactions, sizeof(Pb__Transaction *),
+          compare_transactions);
+    rw_rpc_reply(call, out);
+}
+
+static void ask_for_descriptions(struct rw_rpc_call *call, const struct rw_rpc_ask *list)
+{
+    struct listing *l = call->state;
+    const struct rw_list_transactions_response *m = list->response;
+    if (!m || m->error_code) {
+        add_failure(call, list->node, m ? m->error_code : list->error);
+        return;
+    }
+    for (int32_t i = 0; i < m->n_left_out; i++)
+        add_problem(call, rw_rpc_text(call, m->left_out[i]));
+    struct rw_str *ids = rw_rpc_array(call, (size_t)m->n_transaction_states, sizeof(*ids));
+    int32_t n = 0;
+    for (int32_t i = 0; ids && i < m->n_transaction_states; i++) {
+        const struct rw_str id = m->transaction_states[i].transactional_id;
+        if (rw_rpc_may(call, RW_OP_DESCRIBE, RW_ON_TRANSACTIONAL_ID, rw_rpc_text(call, id)))
+            ids[n++] = id;
+    }
+    l->n_asked += (size_t)n;
+    if (n)
+        l->descriptions.asks[l->descriptions.n++] = rw_rpc_ask(
+            call, list->node, RW_API_DESCRIBE_TRANSACTIONS, 0,
+            &(struct rw_describe_transactions_request){n, ids}, rw_rpc_look_us(call, list->node));
+}
+
+static void take_transaction_lists(struct rw_rpc_call *call)
+{
+    struct listing *l = call->state;
+    pb__list_transactions_response__init(&l->out);
+    l->out.problems = rw_rpc_array(call, PROBLEMS_MAX, sizeof(*l->out.problems));
+    l->descriptions.asks = rw_rpc_array(call, l->lists.n, sizeof(struct rw_rpc_ask *));
+    for (size_t b = 0; !call->has_ended && b < l->lists.n; b++)
+        ask_for_descriptions(call, l->lists.asks[b]);
+    rw_rpc_then(call, answer_transactions);
+}
+
+void rw_rpc_list_transactions(struct rw_rpc_call *call)
+{
+    struct listing *l = call->state = rw_rpc_array(call, 1, sizeof(*l));
+    struct rw_str states[RW_COUNT(open_states)];
+    struct rw_list_transactions_request request;
+    rw_list_transactions_request_init(&request);
+    request.state_filters = states;
+    for (size_t i = 0; i < RW_COUNT(open_states); i++)
+        states[request.n_state_filters++] = rw_str(open_states[i]);
+    if (l)
+        rw_rpc_ask_all(call, &l->lists, RW_API_LIST_TRANSACTIONS, 0, &request);
+    rw_rpc_then(call, take_transaction_lists);
+}

@@ -1,0 +1,135 @@
+/*
+ * ListUsers, SetUser and DeleteUser. Kafka's request takes one change of a user at a time, so a
+ * user's two mechanisms are changed one after the other.
+ */
+#include "admin.pb-c.h"
+#include "broker/rpc/ask.h"
+#include "broker/rpc/methods.h"
+#include "meta/security.h"
+#include "sasl/scram_keys.h"
+
+enum { SALT_BYTES = 32, PASSWORD_BYTES_MAX = 1024, MECHANISMS = 2 };
+
+static const int8_t mechanisms[MECHANISMS] = {RW_SASL_SCRAM_256, RW_SASL_SCRAM_512};
+
+struct change {
+    struct rw_job job;
+    struct rw_rpc_call *call;
+    struct rw_str user, password; /* a null password deletes */
+    uint8_t salt[SALT_BYTES], salted[MECHANISMS][RW_SCRAM_KEY_MAX];
+    int next;               /* of the mechanisms */
+    struct rw_rpc_ask *ask; /* for the one before */
+};
+
+void rw_rpc_list_users(struct rw_rpc_call *call)
+{
+    const struct rw_meta *meta = rw_rpc_meta(call);
+    const struct rw_meta_scram **all = rw_meta_scrams(meta, &call->arena);
+    const char **names = rw_rpc_array(call, meta->scrams.n, sizeof(*names));
+    Pb__ListUsersResponse out = PB__LIST_USERS_RESPONSE__INIT;
+    out.users = rw_rpc_list(call, &pb__user__descriptor, meta->scrams.n);
+    if (!all || !names || !out.users) {
+        rw_rpc_no_memory(call);
+        return;
+    }
+    for (size_t i = 0; i < meta->scrams.n; i++) {
+        names[i] = rw_sasl_name(all[i]->mechanism);
+        if (i == 0 || rw_str_compare(all[i]->user, all[i - 1]->user) != 0) {
+            out.users[out.n_users]->name = rw_rpc_text(call, all[i]->user);
+            out.users[out.n_users++]->mechanisms = &names[i];
+        }
+        out.users[out.n_users - 1]->n_mechanisms++;
+    }
+    rw_rpc_reply(call, &out);
+}
+
+static bool was_changed(struct rw_rpc_call *call, const struct rw_rpc_ask *ask)
+{
+    const struct rw_alter_user_scram_credentials_response *m = rw_rpc_answer_of(call, ask);
+    return m && rw_rpc_is_accepted(call, m->results->error_code, m->results->error_message);
+}
+
+static void change_next_mechanism(struct rw_rpc_call *call)
+{
+    struct change *c = call->state;
+    const bool deletes = c->password.n < 0;
+    if (c->ask && !was_changed(call, c->ask))
+        return;
+    while (deletes && c->next < MECHANISMS &&
+           !rw_meta_scram(rw_rpc_meta(call), c->user, mechanisms[c->next]))
+        c->next++;
+    if (c->next == MECHANISMS) {
+        if (c->ask)
+            rw_rpc_reply(call, NULL);
+        else
+            rw_rpc_fail(call, RW_RPC_NOT_FOUND, "there is no such user");
+        return;
+    }
+    const int8_t mechanism = mechanisms[c->next];
+    struct rw_alter_user_scram_credentials_request_deletion deletion = {c->user, mechanism};
+    struct rw_alter_user_scram_credentials_request_upsertion upsertion = {
+        c->user, mechanism, RW_SCRAM_ITERATIONS_LEAST, rw_slice(c->salt, sizeof(c->salt)),
+        rw_slice(c->salted[c->next++], rw_scram_size(mechanism))};
+    const struct rw_alter_user_scram_credentials_request request = {deletes, &deletion, !deletes,
+                                                                    &upsertion};
+    c->ask = rw_rpc_ask_controller(call, RW_API_ALTER_USER_SCRAM_CREDENTIALS, 0, &request,
+                                   change_next_mechanism);
+}
+
+/* NULL: the call has ended. */
+static struct change *begin_change(struct rw_rpc_call *call, const char *user,
+                                   struct rw_str password)
+{
+    struct change *c = call->state = rw_rpc_array(call, 1, sizeof(*c));
+    if (!rw_user_name_is_valid(rw_str(user)))
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
+                    "user must have 1 to %d bytes, and no control characters", RW_USER_MAX);
+    if (!c || call->has_ended)
+        return NULL;
+    *c = (struct change){.call = call, .user = rw_str(user), .password = password};
+    return c;
+}
+
+static void salt_password(struct rw_job *job)
+{
+    struct change *c = RW_CONTAINER(job, struct change, job);
+    for (int i = 0; i < MECHANISMS; i++)
+        rw_scram_salt_password(mechanisms[i], c->password, rw_slice(c->salt, sizeof(c->salt)),
+                               RW_SCRAM_ITERATIONS_LEAST, c->salted[i]);
+}
+
+static void password_was_salted(struct rw_job *job)
+{
+    struct rw_rpc_call *call = RW_CONTAINER(job, struct change, job)->call;
+    call->away--;
+    rw_rpc_wake(call);
+}
+
+static void await_salting(struct rw_rpc_call *call)
+{
+    if (!call->away)
+        change_next_mechanism(call);
+}
+
+void rw_rpc_set_user(struct rw_rpc_call *call)
+{
+    const Pb__SetUserRequest *in = call->in;
+    if (!*in->password || strlen(in->password) > PASSWORD_BYTES_MAX)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "password must have 1 to %d bytes",
+                    PASSWORD_BYTES_MAX);
+    struct change *c = begin_change(call, in->user, rw_str(in->password));
+    if (!c)
+        return;
+    struct rw_rand *source = call->shard->env->rand;
+    source->fill(source, c->salt, sizeof(c->salt));
+    c->job = (struct rw_job){.work = salt_password, .done = password_was_salted};
+    call->away++;
+    rw_shard_submit(call->shard, RW_JOB_BACKGROUND, &c->job);
+    rw_rpc_repeat(call, await_salting);
+}
+
+void rw_rpc_delete_user(struct rw_rpc_call *call)
+{
+    if (begin_change(call, ((const Pb__DeleteUserRequest *)call->in)->user, RW_STR_NULL))
+        change_next_mechanism(call);
+}
