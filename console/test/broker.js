@@ -1,50 +1,166 @@
-// A broker of the test's own, on a free port.
-import { execFileSync, spawn } from "node:child_process";
+// The pages on one broker: when it is empty, large, gone, read-only or secured.
+import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
+import { createServer } from "node:http";
+import {
+  audit,
+  button,
+  field,
+  MARKUP,
+  row,
+  says,
+  status,
+  submit,
+  Suite,
+  timeFrames,
+} from "./frame.js";
+import { Broker, PATIENCE_MS } from "./servers.js";
 
-const PORTS = fileURLToPath(new URL("../../test/support/ports.py", import.meta.url));
-const freePort = () => Number(execFileSync("python3", [PORTS]));
+let broker;
+export const suite = new Suite(
+  () => {},
+  () => {},
+);
+const open = (page, address) => page.goto(`${broker.url}?${new URLSearchParams(address)}`);
 
-export class Broker {
-  data = mkdtempSync(join(tmpdir(), "rollway-console-"));
-  address = `127.0.0.1:${freePort()}`;
-  url = `http://${this.address}/`;
+/** A test with a broker of its own, which has these settings. */
+const test = (name, settings, body, options) =>
+  suite.test(
+    name,
+    async (page) => {
+      broker = new Broker();
+      try {
+        await broker.start(...settings);
+        await body(page);
+      } finally {
+        await broker.remove();
+      }
+    },
+    options,
+  );
 
-  async start() {
-    const settings = [
-      `listeners=PLAINTEXT://127.0.0.1:${freePort()}`,
-      `rollway.http.listen=${this.address}`,
-      "log.retention.ms=-1",
-    ];
-    const args = ["dev", "--data", this.data, ...settings.flatMap((setting) => ["--set", setting])];
-    this.process = spawn(process.env.RW_BIN, args, { stdio: "ignore" });
-    this.exit = once(this.process, "exit");
-    while (!(await fetch(`${this.url}readyz`).catch(() => ({}))).ok) {
-      if (this.process.exitCode !== null) throw new Error("the broker did not start");
-      await sleep(20);
+test("an empty broker says what to do; a page that lost its broker says so", [], async (page) => {
+  await open(page, {});
+  await says(page, "There are no topics yet");
+  await page.getByText(`rollway produce greetings -b ${broker.brokers}`).waitFor();
+  await audit(page, "first");
+  await open(page, { page: "security", tab: "acls" });
+  await page.getByText("ACLs are off").waitFor();
+  await open(page, {});
+  await broker.produce("greetings", ["hello"]);
+  await page.getByRole("link", { name: "greetings" }).click();
+  await field(page, "Start").selectOption("live");
+  await status(page, "Live, 1 record");
+  await page.route("**/Consume", (route) => route.abort()); // so that it misses the next record
+  await broker.stop("SIGKILL");
+  await says(page, "Unreachable");
+  await page.getByText("out of date").waitFor();
+  await broker.start();
+  await broker.produce("greetings", ["again"]);
+  await page.unroute("**/Consume");
+  await row(page, "again").waitFor();
+  await status(page, "Live, 2 records");
+});
+
+test("a read-only broker offers no change", ["rollway.http.rpc.read.only=true"], async (page) => {
+  broker.run("topic", "create", "orders");
+  await open(page, { page: "topics", topic: "orders" });
+  await says(page, "read-only");
+  await says(page, "No records are here.");
+  assert.deepEqual(await page.getByRole("button").allTextContents(), ["Show"]);
+  await assert.rejects(broker.call("DeleteTopic", { topic: "orders" }), /permission_denied/);
+});
+
+test("a page of another site deletes nothing", [], async (page) => {
+  broker.run("topic", "create", "orders");
+  const other = createServer((_, response) => response.end("another site"));
+  await once(other.listen(0, "127.0.0.1").unref(), "listening");
+  await page.goto(`http://127.0.0.1:${other.address().port}/`);
+  await page.evaluate(async (url) => {
+    const request = { method: "POST", body: '{"topic":"orders"}' };
+    await fetch(url, { ...request, mode: "no-cors" }).catch(String);
+    await fetch(url, { ...request, headers: { "Content-Type": "application/json" } }).catch(String);
+  }, `${broker.url}rollway.v1.AdminService/DeleteTopic`);
+  await broker.call("GetTopic", { topic: "orders" });
+});
+
+test("10,000 topics and groups scroll and filter", [], async (page) => {
+  const names = Array.from({ length: 10000 }, (_, i) => `name-${i}`);
+  for (let i = 0; i < names.length; i += 1000)
+    broker.run("topic", "create", ...names.slice(i, i + 1000));
+  // Making so many groups takes long, and only the page is at test here.
+  const groups = names.map((name) => ({ name, type: "classic", state: "Empty", topics: [name] }));
+  await page.route("**/ListGroups", (route) => route.fulfill({ json: { groups, problems: [] } }));
+  for (const kind of ["topics", "groups"]) {
+    await open(page, { page: kind });
+    await status(page, `10,000 ${kind}`);
+    console.log(`# ${kind}: ${await timeFrames(page, ".table", 180)}`);
+    await page.locator(".table").press("End");
+    await page.getByRole("link", { name: "name-9999" }).waitFor();
+    assert.ok((await page.locator("tr").count()) < 100);
+    await field(page, `Filter ${kind}`).pressSequentially("e-777");
+    await status(page, `11 ${kind}`);
+    await page.getByRole("link", { name: "name-777", exact: true }).waitFor();
+  }
+});
+
+const SECURED = [
+  "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "super.users=User:admin",
+  "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
+];
+
+test(
+  "users and ACLs are managed, and the pages have only their user's rights",
+  SECURED,
+  async (page) => {
+    const visitor = async (httpCredentials) => {
+      const other = await page.context().browser().newPage({ httpCredentials });
+      other.setDefaultTimeout(PATIENCE_MS);
+      await open(other, { page: "topics" });
+      return other;
+    };
+    broker.headers = { Authorization: `Basic ${btoa("admin:secret")}` };
+    for (const topic of ["shop-orders", "salaries"]) await broker.call("CreateTopic", { topic });
+    await open(page, { page: "security" });
+    for (const user of ["ann", MARKUP]) {
+      await button(page, "Set user").click();
+      await field(page, "Name").fill(user);
+      await field(page, "Password").fill("hers");
+      await submit(page, "Save");
+      await row(page, `${user} SCRAM-SHA-256, SCRAM-SHA-512`).waitFor();
+      await page.getByRole("dialog").waitFor({ state: "hidden" });
     }
-  }
+    await audit(page, "users");
+    await button(page, `Delete ${MARKUP}`).click();
+    await field(page, "to confirm").fill(MARKUP);
+    await submit(page, "Delete");
+    await row(page, MARKUP).waitFor({ state: "hidden" });
+    await page.getByRole("link", { name: "ACLs" }).click();
+    await button(page, "Add ACL").click();
+    await field(page, "Principal").fill("User:ann");
+    await field(page, "Resource name").fill("shop-");
+    await field(page, "Match").selectOption("prefix");
+    await submit(page, "Add");
+    await row(page, "User:ann Allow read topic beginning with shop-").waitFor();
+    await audit(page, "acls");
 
-  async stop(signal) {
-    this.process.kill(signal);
-    await this.exit;
-  }
+    const stranger = await visitor({ username: "ann", password: "wrong" });
+    await stranger.getByRole("alert").waitFor();
+    await audit(stranger, "stranger");
+    await stranger.close();
+    const ann = await visitor({ username: "ann", password: "hers" });
+    await status(ann, "1 topic");
+    await ann.getByRole("link", { name: "shop-orders" }).click();
+    await button(ann, "Write a record").click();
+    await submit(ann, "Write");
+    await ann.getByRole("alert").filter({ hasText: "ann" }).waitFor();
+    await ann.close();
 
-  async remove() {
-    if (this.process) await this.stop("SIGKILL");
-    rmSync(this.data, { recursive: true });
-  }
-
-  async send(topic, lines) {
-    const response = await fetch(`${this.url}api/v1/ingest?topic=${topic}`, {
-      method: "POST",
-      body: lines.join("\n"),
-    });
-    if (!response.ok) throw new Error(await response.text());
-  }
-}
+    await button(page, /^Delete: allow User:ann/).click();
+    await field(page, "to confirm").fill("User:ann");
+    await submit(page, "Delete");
+    await says(page, "There are no ACLs.");
+  },
+  { httpCredentials: { username: "admin", password: "secret" } },
+);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
+import { PATIENCE_MS } from "./servers.js";
 
 export const MARKUP = '<img src=x onerror="document.title=1"><b>bold</b>';
 
@@ -11,7 +12,36 @@ export const launch = () =>
     args: ["--disable-gpu", "--disable-quic", "--disable-background-networking"],
   });
 
+export const numbered = (from, to) =>
+  Array.from({ length: to - from }, (_, i) => `line ${from + i}`);
 export const button = (page, name) => page.getByRole("button", { name });
+export const row = (page, name) => page.getByRole("row", { name });
+export const says = (page, text) => page.getByText(text, { exact: true }).first().waitFor();
+export const status = (page, text) => page.getByRole("status").filter({ hasText: text }).waitFor();
+export const submit = (page, name) => button(page.getByRole("dialog"), name).click();
+
+/** In the open dialog, if there is one. */
+export const field = (page, label) =>
+  page
+    .locator("dialog[open], body:not(:has(dialog[open]))")
+    .getByLabel(label)
+    .and(page.locator("input, select, textarea"));
+
+/** Scrolls for 100 frames, and says what that cost. */
+export async function timeFrames(page, selector, pixels) {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Performance.enable", { timeDomain: "threadTicks" });
+  await page.locator(selector).evaluate(async (list, step) => {
+    for (let i = 0; i < 100; i++) {
+      list.scrollTop += step;
+      await new Promise(requestAnimationFrame);
+    }
+  }, pixels);
+  const { metrics } = await session.send("Performance.getMetrics");
+  await session.detach();
+  const seconds = metrics.find((metric) => metric.name === "TaskDuration").value;
+  return `${(seconds * 10).toFixed(1)} ms of the main thread for a frame`;
+}
 
 async function picture(page, name) {
   if (process.env.SCREENSHOTS)
@@ -39,7 +69,7 @@ async function runTest(browser, { name, body, options }) {
   });
   const page = await context.newPage();
   const problems = [];
-  page.setDefaultTimeout(Number(process.env.PATIENCE_MS ?? 120000));
+  page.setDefaultTimeout(PATIENCE_MS);
   page.on("pageerror", (error) => problems.push(error));
   page.on(
     "request",

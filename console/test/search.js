@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { gzipSync } from "node:zlib";
-import { Broker } from "./broker.js";
-import { audit, button, MARKUP, Suite } from "./frame.js";
+import { audit, button, MARKUP, numbered, status, Suite, timeFrames } from "./frame.js";
+import { Broker } from "./servers.js";
 
 const AWKWARD = 'a" OR * | count \\';
 const EVENTS = [
@@ -28,10 +28,8 @@ export const suite = new Suite(
   () => broker.remove(),
 );
 const { test } = suite;
-const numbered = (from, to) => Array.from({ length: to - from }, (_, i) => `line ${from + i}`);
 const open = (page, view) =>
   page.goto(`${broker.url}?${new URLSearchParams({ page: "search", ...view })}`);
-const status = (page, text) => page.getByRole("status").filter({ hasText: text }).waitFor();
 const matches = (page, text) =>
   page.locator("figcaption").getByText(text, { exact: true }).waitFor();
 
@@ -109,14 +107,14 @@ test("text from logs stays text, in the page and in queries", async (page) => {
 });
 
 test("the message comes first in any format, and a far hit is in sight", async (page) => {
-  await broker.send("forms", [
+  await broker.produce("form-log", [
     'level=warn msg="said \\"no\\"" n=1',
     JSON.stringify({ log: '{"msg":"inner","n":2}', stream: "stdout" }),
     "2001-02-03 04:05:06 ERROR older than its record",
     "[WARNING] plain",
     `${"padding ".repeat(200)}needle`,
   ]);
-  await open(page, { q: "topic:forms" });
+  await open(page, { q: "topic:form-log" });
   await status(page, /^5 shown/);
   assert.deepEqual((await page.locator(".line").allTextContents()).slice(1), [
     "plain",
@@ -240,8 +238,10 @@ test("fields as columns, a record as JSON, statistics as lines", async (page) =>
   await page.locator(".cell", { hasText: "9007199254740993" }).waitFor();
   assert.equal(
     await page.locator(".detail pre").textContent(),
-    '{\n  "msg": "paid",\n  "id": 9007199254740993,\n  "cart": {\n    "n": [\n      1\n    ]\n  },' +
-      '\n  "x": {}\n}',
+    JSON.stringify({ msg: "paid", id: 0, cart: { n: [1] }, x: {} }, null, 2).replace(
+      "0",
+      "9007199254740993",
+    ),
   );
   await audit(page, "columns");
   await open(page, { q: "topic:shop | stats by (_time:1m, service) avg(took)", range: "all" });
@@ -314,20 +314,8 @@ test("100,000 rows scroll with only those in sight in the document", async (page
   await open(page, { q: "topic:many", limit: 10000 });
   await button(page, "Show more").click();
   await status(page, /^100,000 shown/);
-  const session = await page.context().newCDPSession(page);
-  for (const rows of [5, 1000]) {
-    await session.send("Performance.enable", { timeDomain: "threadTicks" });
-    await page.locator("#rows").evaluate(async (list, pixels) => {
-      for (let i = 0; i < 100; i++) {
-        list.scrollTop += pixels;
-        await new Promise(requestAnimationFrame);
-      }
-    }, rows * 24);
-    const { metrics } = await session.send("Performance.getMetrics");
-    await session.send("Performance.disable");
-    const seconds = metrics.find((metric) => metric.name === "TaskDuration").value;
-    console.log(`# ${rows} rows a frame: ${(seconds * 10).toFixed(1)} ms of the main thread`);
-  }
+  for (const rows of [5, 1000])
+    console.log(`# ${rows} rows a frame: ${await timeFrames(page, "#rows", rows * 24)}`);
   await page.getByText("line 0", { exact: true }).waitFor();
   assert.ok((await page.locator(".row").count()) < 100);
 });

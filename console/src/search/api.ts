@@ -1,4 +1,5 @@
 // The lines of /api/v1/search; see docs/http-api.md.
+import { linesOf } from "../api/call";
 
 export type Params = Record<string, string>;
 
@@ -59,17 +60,12 @@ async function open(params: Params, signal: AbortSignal) {
 }
 
 export async function stream(params: Params, signal: AbortSignal, take: (m: Message) => void) {
-  const reader = (await open(params, signal)).pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ""; ;) {
-    const { done, value } = await reader.read();
-    if (done) throw new Error("The answer broke off.");
-    const lines = (rest + value).split("\n");
-    rest = lines.pop() ?? "";
+  for await (const lines of linesOf(await open(params, signal)))
     for (const line of lines) {
       const message = JSON.parse(line) as Message;
       if (message.type === "error") throw new Error(message.error);
       take(message);
       if (message.type === "end") return;
     }
-  }
+  throw new Error("The answer broke off.");
 }

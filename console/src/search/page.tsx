@@ -35,7 +35,6 @@ function useShortcuts(view: View, { from, to }: Period, go: Navigate) {
   const move = (start: number, end: number) => () =>
     from && go({ range: rangeOf(from + start, to + end), live: "" });
   const actions: Record<string, () => unknown> = {
-    "/": () => focus("query"),
     "?": showHelp,
     "[": move(-half, -half),
     "]": move(half, half),

@@ -34,6 +34,11 @@ function moved(rows: Row[], from: number, key: string) {
   return from;
 }
 
+function bringIntoSight(list: HTMLElement, index: number) {
+  const least = (index + 1) * HEIGHT - list.clientHeight;
+  list.scrollTop = Math.min(index * HEIGHT, Math.max(list.scrollTop, least));
+}
+
 /** Keeps what a person reads in place while live rows arrive above it. */
 function useAnchor(
   list: RefObject<HTMLElement | null>,
@@ -175,15 +180,11 @@ function List({
     if (row && open) go({ at: idOf(row) });
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    const box = event.currentTarget as HTMLElement;
     const to = event.key === "Enter" ? Math.max(cursor, 0) : moved(rows, cursor, event.key);
     if (to === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
     event.preventDefault();
     choose(to, event.key === "Enter" || view.at !== "");
-    box.scrollTop = Math.min(
-      to * HEIGHT,
-      Math.max(box.scrollTop, (to + 1) * HEIGHT - box.clientHeight),
-    );
+    bringIntoSight(event.currentTarget as HTMLElement, to);
   };
 
   return (

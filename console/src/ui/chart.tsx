@@ -5,6 +5,7 @@ import "uplot/dist/uPlot.min.css";
 import { formatTime, short } from "./format";
 
 export const HEIGHT = 130;
+const POINTS_BELOW = 8; // a line needs two values, and a few are hard to see
 export const DAY_MS = 86400000;
 const COLOURS = ["accent", "warn", "good", "critical", "fatal", "error", "dim", "trace"];
 export const SERIES_MAX = COLOURS.length;
@@ -80,6 +81,11 @@ interface Props {
   span?: number;
 }
 
+const spanOf = (first: number, last: number | undefined, least: number): [number, number] => [
+  Math.min(first, (last ?? first) - least),
+  last ?? first,
+];
+
 /** The caption has the values under the pointer, or the last ones. */
 export function LineChart({ title, times, series, format = short, utc, span = 1000 }: Props) {
   const box = useRef<HTMLDivElement>(null);
@@ -92,13 +98,13 @@ export function LineChart({ title, times, series, format = short, utc, span = 10
       stroke: colourOf(element, COLOURS[i] ?? "dim"),
       fill: series.length === 1 ? "#6ba3ee22" : undefined,
       width: 1.5,
-      points: { show: span <= 1000 && undefined },
+      points: { show: (u: uPlot) => u.data[0].length < POINTS_BELOW, size: 4 },
     }));
     const options: uPlot.Options = {
       ...frameFor(element, utc, format),
       cursor: { y: false, drag: { x: false } },
       scales: {
-        x: { range: (_, min, max) => [Math.min(min, max - span), max] },
+        x: { range: ({ data: [at] }) => spanOf(at[0] ?? Date.now(), at[at.length - 1], span) },
         y: { range: (_, min, max) => [Math.min(min, 0), max > 0 ? max * 1.1 : 4] },
       },
       series: [{}, ...lines],

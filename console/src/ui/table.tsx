@@ -28,7 +28,10 @@ interface Props<T> {
   idOf: (row: T) => string | number;
   /** Shown in place of no rows. */
   empty?: ComponentChildren;
+  /** The id of the row that is marked. */
   chosen?: string;
+  /** A click anywhere in a row; a cell has to offer the same to the keyboard. */
+  choose?: (row: T) => void;
 }
 
 function compare(a: Key, b: Key) {
@@ -66,7 +69,7 @@ function Heading<T>({ column, sign }: { column: Column<T>; sign: number }) {
   );
 }
 
-export function Table<T>({ label, columns, rows, idOf, empty, chosen }: Props<T>) {
+export function Table<T>({ label, columns, rows, idOf, empty, chosen, choose }: Props<T>) {
   const { sorted, by, sign } = useSorted(rows, columns);
   const box = useRef<HTMLDivElement>(null);
   const [top, setTop] = useState(0);
@@ -93,10 +96,15 @@ export function Table<T>({ label, columns, rows, idOf, empty, chosen }: Props<T>
             ))}
           </tr>
         </thead>
-        <tbody>
+        <tbody class={choose && "choosable"}>
           <tr aria-hidden style={{ height: `${first * HEIGHT}px` }} />
           {shown.map((row, i) => (
-            <tr key={idOf(row)} aria-rowindex={first + i + 2} aria-current={idOf(row) === chosen}>
+            <tr
+              key={idOf(row)}
+              aria-rowindex={first + i + 2}
+              aria-current={idOf(row) === chosen}
+              onClick={() => choose?.(row)}
+            >
               {columns.map((column) => (
                 <td class={column.class}>{column.cell(row)}</td>
               ))}

@@ -1,0 +1,60 @@
+// The services of proto/rollway/v1 as JSON over HTTP; see docs/grpc.md.
+import type { Answers } from "./types";
+
+export type Method = keyof Answers;
+
+const OF_BROKER_SERVICE = ["Produce", "Read", "Consume"];
+const CODES: Record<number, string> = { 401: "unauthenticated", 403: "permission_denied" };
+const UNREACHABLE = "This node cannot be reached.";
+
+/** `code` is the status of the call, such as "not_found". */
+export class Failure extends Error {
+  constructor(
+    readonly code: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export const failureOf = (error: unknown) =>
+  error instanceof Failure ? error : new Failure("unavailable", UNREACHABLE);
+
+async function post(method: Method, request: object, signal?: AbortSignal) {
+  const service = OF_BROKER_SERVICE.includes(method) ? "BrokerService" : "AdminService";
+  const response = await fetch(`rollway.v1.${service}/${method}`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(request),
+    signal,
+  });
+  if (response.ok) return response;
+  const { code, message, error } = await response.json().catch(() => ({}));
+  const fallback = `The broker answered with status ${response.status}.`;
+  throw new Failure(code ?? CODES[response.status] ?? "unknown", message ?? error ?? fallback);
+}
+
+export const call = async <M extends Method>(method: M, request: object, signal?: AbortSignal) =>
+  (await (await post(method, request, signal)).json()) as Answers[M];
+
+/** The lines of a streamed answer, until it ends. */
+export async function* linesOf(body: NonNullable<Response["body"]>) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ""; ;) {
+    const { done, value } = await reader.read();
+    if (done) return;
+    const lines = value.split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    yield lines.filter(Boolean);
+  }
+}
+
+export async function* stream<M extends Method>(method: M, request: object, signal: AbortSignal) {
+  const { body } = await post(method, request, signal);
+  for await (const lines of body ? linesOf(body) : [])
+    for (const { result, error } of lines.map((line) => JSON.parse(line))) {
+      if (error) throw new Failure(error.code, error.message);
+      if (result) yield result as Answers[M];
+    }
+}

@@ -1,0 +1,88 @@
+// Keeps an answer fresh while its page is in sight.
+import { createContext } from "preact";
+import { useContext, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { call, type Failure, failureOf, type Method } from "./call";
+import type { Answers, Cluster } from "./types";
+
+const PATIENCE_MS = 20000;
+/** Asking again would bring up the password prompt, or fill the broker's log, without end. */
+const REFUSALS = ["unauthenticated", "permission_denied"];
+const SAMPLES_MAX = 150;
+
+/** After a failure, `answer` is the last one that came. */
+export interface Polled<T> {
+  answer?: T;
+  failure?: Failure;
+}
+
+/** Until then a call may be waiting for somebody to type a password, and is not given up. */
+let hasAnswered = false;
+
+const wakes = new EventTarget();
+
+/** Asks everything again now, as after a change. */
+export const refresh = () => wakes.dispatchEvent(new Event("wake"));
+
+document.addEventListener("visibilitychange", refresh);
+
+/** `pause` is given how long the last call took, and says how long to wait before the next. */
+export function usePoll<M extends Method>(
+  method: M,
+  request: object = {},
+  pause = (tookMs: number) => Math.max(2000, 4 * tookMs),
+): Polled<Answers[M]> {
+  const id = method + JSON.stringify(request);
+  const [state, setState] = useState<Polled<Answers[M]> & { id: string }>({ id });
+  const pauseNow = useRef(pause);
+  pauseNow.current = pause;
+  useEffect(() => {
+    let timer = 0;
+    let latest = new AbortController();
+    const stop = () => {
+      clearTimeout(timer);
+      latest.abort();
+    };
+    const ask = async () => {
+      stop();
+      const own = (latest = new AbortController());
+      const began = performance.now();
+      if (hasAnswered) timer = window.setTimeout(() => own.abort("late"), PATIENCE_MS);
+      const news = await call(method, request, own.signal).then(
+        (answer) => ({ answer, failure: undefined }),
+        (error) => ({ failure: failureOf(error) }),
+      );
+      if (own !== latest || (own.signal.aborted && own.signal.reason !== "late")) return;
+      clearTimeout(timer);
+      hasAnswered ||= !news.failure;
+      setState((old) => ({ ...(old.id === id && old), ...news, id }));
+      if (!document.hidden && !REFUSALS.includes(news.failure?.code ?? ""))
+        timer = window.setTimeout(ask, pauseNow.current(performance.now() - began));
+    };
+    void ask();
+    wakes.addEventListener("wake", ask);
+    return () => {
+      wakes.removeEventListener("wake", ask);
+      stop();
+    };
+  }, [id]);
+  return state.id === id ? state : {};
+}
+
+export interface Sample<T> {
+  at: number;
+  value: T;
+}
+
+/** What `pick` has made of the last answers, the oldest first. */
+export function useSamples<A, T>(answer: A | undefined, pick: (a: A) => T, most = SAMPLES_MAX) {
+  const kept = useRef<Sample<T>[]>([]);
+  return useMemo(() => {
+    if (answer) kept.current = [...kept.current, { at: Date.now(), value: pick(answer) }];
+    return (kept.current = kept.current.slice(-most));
+  }, [answer]);
+}
+
+/** The frame asks for the cluster, and every page may look at it. */
+export const ClusterContext = createContext<Polled<Cluster>>({});
+
+export const useCluster = () => useContext(ClusterContext);

@@ -1,0 +1,188 @@
+// The messages of proto/rollway/v1 as JSON. A 64-bit integer is a string, and bytes are base64.
+
+export type Int64 = string;
+export type ByPartition = Record<string, Int64>;
+
+export const numberOf = (n?: Int64) => (n === undefined ? undefined : Number(n));
+
+/** Unknown if a part is. */
+export const sumOf = (parts: (Int64 | number | undefined)[]) =>
+  parts.includes(undefined) ? undefined : parts.reduce<number>((sum, n) => sum + Number(n), 0);
+
+export interface Node {
+  id: number;
+  host: string;
+  port: number;
+  rack: string;
+  up: boolean;
+  fenced: boolean;
+  leaders: number;
+  replicas: number;
+  diskBytes?: Int64;
+  freeBytes?: Int64;
+  storedBytes?: Int64;
+}
+
+export interface Move {
+  topic: string;
+  partition: number;
+  replicas: number[];
+  adding: number[];
+  removing: number[];
+}
+
+export interface Cluster {
+  clusterId: string;
+  nodeId: number;
+  version: string;
+  controllerId?: number;
+  nodes: Node[];
+  problems: string[];
+  topics: number;
+  partitions: number;
+  moves: Move[];
+  user: string;
+  canChange: boolean;
+}
+
+export interface NodeTraffic {
+  node: number;
+  steps: { endMs: Int64; recordsIn: Int64; bytesIn: Int64; bytesOut: Int64; freeBytes?: Int64 }[];
+}
+
+export interface Topic {
+  name: string;
+  internal: boolean;
+  partitions: number;
+  replicationFactor: number;
+  underReplicated: number;
+  offline: number;
+  bytes?: Int64;
+  startOffsets?: Int64;
+  endOffsets?: Int64;
+}
+
+export interface Partition {
+  index: number;
+  leader?: number;
+  replicas: number[];
+  inSync: number[];
+  start?: Int64;
+  end?: Int64;
+  bytes?: Int64;
+}
+
+export interface Setting {
+  name: string;
+  value?: string;
+  source: string;
+  readOnly: boolean;
+  doc: string;
+}
+
+export interface TopicDetail {
+  topic: Topic;
+  partitions: Partition[];
+  settings: Setting[];
+}
+
+export interface Header {
+  name: string;
+  value?: string;
+}
+
+export interface StoredRecord {
+  key?: string;
+  value?: string;
+  headers: Header[];
+  timeMs: Int64;
+  partition: number;
+  offset: Int64;
+}
+
+export interface TopicPartitions {
+  topic: string;
+  partitions: number[];
+}
+
+export interface Group {
+  name: string;
+  type: string;
+  state: string;
+  members?: number;
+  topics: string[];
+  lag?: Int64;
+}
+
+export interface Member {
+  id: string;
+  clientId: string;
+  host: string;
+  assignment: TopicPartitions[];
+}
+
+export interface GroupOffset {
+  topic: string;
+  partition: number;
+  committed: Int64;
+  end?: Int64;
+  lag?: Int64;
+  lagMs?: Int64;
+}
+
+export interface GroupDetail {
+  group: Group;
+  members: Member[];
+  offsets: GroupOffset[];
+}
+
+export interface Transaction {
+  id: string;
+  state: string;
+  producerId: Int64;
+  ageMs?: Int64;
+  timeoutMs: number;
+  partitions: TopicPartitions[];
+}
+
+export interface User {
+  name: string;
+  mechanisms: string[];
+}
+
+export interface Acl {
+  principal: string;
+  host: string;
+  deny: boolean;
+  operation: string;
+  resourceType: string;
+  resource: string;
+  prefix: boolean;
+}
+
+/** What each method answers, as far as the pages look at it. */
+export interface Answers {
+  GetCluster: Cluster;
+  GetTraffic: { stepMs: number; nodes: NodeTraffic[]; missing: number[] };
+  ListTopics: { topics: Topic[] };
+  GetTopic: TopicDetail;
+  CreateTopic: unknown;
+  AlterTopic: unknown;
+  TrimTopic: unknown;
+  DeleteTopic: unknown;
+  ListGroups: { groups: Group[]; problems: string[] };
+  GetGroup: GroupDetail;
+  GetGroupSettings: { settings: Setting[] };
+  ResetOffsets: { before: ByPartition; after: ByPartition };
+  DeleteGroup: unknown;
+  ListTransactions: { transactions: Transaction[]; problems: string[] };
+  ListUsers: { users: User[] };
+  SetUser: unknown;
+  DeleteUser: unknown;
+  ListAcls: { enforced: boolean; acls: Acl[] };
+  CreateAcl: unknown;
+  DeleteAcl: unknown;
+  Produce: { partitions: number[]; offsets: Int64[] };
+  Read: { records: StoredRecord[]; next: ByPartition; starts: ByPartition; ends: ByPartition };
+  Consume: { records: StoredRecord[]; next: ByPartition };
+}

@@ -1,0 +1,133 @@
+// One group or queue: its lag, offsets and members.
+import { visit } from "../address";
+import { call } from "../api/call";
+import { usePoll, useSamples } from "../api/poll";
+import { type GroupDetail, type GroupOffset, type Member, numberOf } from "../api/types";
+import { Action } from "../ui/action";
+import { LineChart } from "../ui/chart";
+import { count, counted, duration, printable, short } from "../ui/format";
+import { Loaded, Tabs, Title, TopicLink } from "../ui/page";
+import { type Column, Table } from "../ui/table";
+import { GroupState, kindOf, partitionsText } from "./groups";
+import { ResetOffsets } from "./reset";
+import { Settings } from "./settings";
+
+const TABS = { "": "Offsets", members: "Members", settings: "Settings" };
+const SPAN_MS = 60000;
+
+type Count = "committed" | "end" | "lag" | "lagMs";
+
+const numbers = (name: string, field: Count, format: (n?: number) => string = count) => ({
+  name,
+  class: field === "lag" ? "number" : "number wide",
+  width: field === "lag" ? 100 : 140,
+  key: (row: GroupOffset) => numberOf(row[field]),
+  cell: (row: GroupOffset) => format(numberOf(row[field])),
+});
+
+const OFFSET_COLUMNS: Column<GroupOffset>[] = [
+  {
+    name: "Topic",
+    key: (o) => `${o.topic} ${o.partition}`,
+    cell: (o) => <TopicLink topic={o.topic} />,
+  },
+  { name: "Partition", class: "number", width: 90, cell: ({ partition }) => partition },
+  numbers("Committed", "committed"),
+  numbers("End", "end"),
+  numbers("Lag", "lag"),
+  numbers("Lag in time", "lagMs", duration),
+];
+
+const MEMBER_COLUMNS: Column<Member>[] = [
+  { name: "Client", cell: ({ clientId }) => printable(clientId) },
+  { name: "Host", class: "wide", width: 160, cell: ({ host }) => printable(host) },
+  { name: "Member", class: "wide", cell: ({ id }) => <code>{printable(id)}</code> },
+  { name: "Partitions", cell: ({ assignment }) => partitionsText(assignment) },
+];
+
+/** The age of the oldest record that waits; unknown if that of one partition is. */
+function oldestMs({ offsets }: GroupDetail) {
+  const ms = offsets.reduce((most, o) => Math.max(most, o.lag === "0" ? 0 : Number(o.lagMs)), 0);
+  return Number.isNaN(ms) ? undefined : ms;
+}
+
+function Lag({ detail }: { detail: GroupDetail }) {
+  const samples = useSamples(detail, (now) => [numberOf(now.group.lag), oldestMs(now)]);
+  const chart = (i: number) => ({
+    times: samples.map(({ at }) => at),
+    series: [{ name: "", values: samples.map(({ value }) => value[i]) }],
+    span: SPAN_MS,
+  });
+  return (
+    <div class="charts">
+      <LineChart title="Lag in records" format={short} {...chart(0)} />
+      <LineChart title="Lag in time" format={duration} {...chart(1)} />
+    </div>
+  );
+}
+
+function Body({ detail, tab }: { detail: GroupDetail; tab?: string }) {
+  const { group, members, offsets } = detail;
+  const settings = usePoll("GetGroupSettings", { group: group.name });
+  const letters = settings.answer?.settings.find(
+    ({ name }) => name === "errors.deadletterqueue.topic.name",
+  )?.value;
+  return (
+    <>
+      <p class="summary dim">
+        <GroupState group={group} />
+        <span>{kindOf(group)}</span>
+        <span>{counted(members.length, "member")}</span>
+        {letters && (
+          <span>
+            Dead letters go to <TopicLink topic={letters} />
+          </span>
+        )}
+      </p>
+      <Lag detail={detail} />
+      <Tabs at={{ page: "groups", group: group.name }} tabs={TABS} tab={tab} />
+      {tab === "settings" ? (
+        <Loaded from={settings}>{(answer) => <Settings settings={answer.settings} />}</Loaded>
+      ) : tab === "members" ? (
+        <Table
+          label="Members"
+          columns={MEMBER_COLUMNS}
+          rows={members}
+          idOf={({ id }) => id}
+          empty="The group has no members."
+        />
+      ) : (
+        <Table
+          label="Offsets"
+          columns={OFFSET_COLUMNS}
+          rows={offsets}
+          idOf={(o) => `${o.topic}/${o.partition}`}
+          empty="The group has committed nothing yet."
+        />
+      )}
+    </>
+  );
+}
+
+export function GroupPage({ group, tab }: { group: string; tab?: string }) {
+  const polled = usePoll("GetGroup", { group });
+  const found = polled.failure?.code === "not_found" ? undefined : polled.answer;
+  const remove = async () => {
+    await call("DeleteGroup", { group });
+    visit({ page: "groups" });
+    return `Deleted ${group}.`;
+  };
+  return (
+    <>
+      <Title text={group} up={["Groups", { page: "groups" }]}>
+        {found && found.group.topics.length > 0 && <ResetOffsets detail={found} />}
+        {found && (
+          <Action label="Delete" title={`Delete ${group}`} confirm={group} run={remove}>
+            <p>Its offsets are forgotten. Stop its members first.</p>
+          </Action>
+        )}
+      </Title>
+      <Loaded from={polled}>{(detail) => <Body detail={detail} tab={tab} />}</Loaded>
+    </>
+  );
+}

@@ -1,0 +1,249 @@
+// The Records tab: where to read or what to search for, the list, and the open record.
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { type Address, amend, Link, useAddress, visit } from "../address";
+import type { Partition, StoredRecord } from "../api/types";
+import { split } from "../search/query";
+import { useResults } from "../search/results";
+import { withLocalZone } from "../search/zone";
+import { count, counted, formatTime } from "../ui/format";
+import { Problems } from "../ui/page";
+import { previewOf } from "./bytes";
+import { RecordDetail } from "./detail";
+import { letterHeader, Replay } from "./letters";
+import { type Item, RecordList } from "./list";
+import { eachOf, LIVE_MAX, type Reading, useReading, type Wish } from "./reader";
+import { written } from "./write";
+
+const FOUND_MAX = 1000;
+const FROM = {
+  "": "Newest",
+  oldest: "Oldest",
+  offset: "From an offset",
+  time: "From a time",
+  live: "Live",
+};
+
+interface Props {
+  topic: string;
+  partitions: Partition[];
+}
+
+function Tools({ partitions, again }: Props & { again: () => void }) {
+  const address = useAddress();
+  const { from = "", start = "", partition = "", q = "" } = address;
+  const go = (change: Address) => visit({ ...address, record: "", ...change });
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const typed = `${form.get("start") ?? start}`;
+    const time = from === "time" && form.has("start") && `${Date.parse(typed) || ""}`;
+    go({ q: withLocalZone(`${form.get("q")}`), start: time || typed });
+    again();
+  };
+  return (
+    <form class="tools" onSubmit={submit}>
+      <select
+        aria-label="Start"
+        value={from}
+        disabled={!!q}
+        onChange={(event) => go({ from: event.currentTarget.value, start: "" })}
+      >
+        {Object.entries(FROM).map(([value, text]) => (
+          <option value={value}>{text}</option>
+        ))}
+      </select>
+      {!q && from === "offset" && (
+        <input
+          key={start}
+          name="start"
+          aria-label="Offset"
+          type="number"
+          min={0}
+          placeholder="0"
+          defaultValue={start}
+        />
+      )}
+      {!q && from === "time" && (
+        <input
+          key={start}
+          name="start"
+          aria-label="Local time"
+          type="datetime-local"
+          step={1}
+          defaultValue={start && formatTime(Number(start)).slice(0, 19)}
+        />
+      )}
+      {partitions.length > 1 && (
+        <input
+          aria-label="Partition"
+          type="number"
+          min={0}
+          max={partitions.length - 1}
+          placeholder="All partitions"
+          value={partition}
+          onInput={(event) => amend({ partition: event.currentTarget.value })}
+        />
+      )}
+      <input
+        key={`q${q}`}
+        id="query"
+        name="q"
+        type="search"
+        aria-label="Search in this topic"
+        placeholder='Search in this topic: word, "a phrase", field:value'
+        spellcheck={false}
+        defaultValue={q}
+      />
+      <button>Show</button>
+    </form>
+  );
+}
+
+/** A partition that lacks the wanted offset begins at the nearest one. */
+function wishOf({ topic, partitions }: Props, { from, start = "0" }: Address): Wish {
+  const all = { topic, partitions: partitions.map(({ index }) => index) };
+  if (from === "live") return { ...all, direction: "live" };
+  if (from === "oldest") return { ...all, direction: "forth" };
+  if (from === "time") return { ...all, direction: "forth", start: { timeMs: start } };
+  if (from !== "offset") return { ...all, direction: "back" };
+  const nearest = (p: Partition) =>
+    Math.min(Math.max(Number(start), Number(p.start ?? 0)), Number(p.end ?? start));
+  const offsets = Object.fromEntries(partitions.map((p) => [p.index, `${nearest(p)}`]));
+  return { ...all, direction: "forth", offsets };
+}
+
+const itemOf = (record: StoredRecord): Item => ({
+  partition: record.partition,
+  offset: Number(record.offset),
+  timeMs: Number(record.timeMs),
+  key: () => record.key && previewOf(record.key),
+  value: () => record.value && previewOf(record.value),
+  reason: letterHeader(record, "reason"),
+});
+
+/** One partition stays in its own order; several are merged by time. */
+function itemsOf(records: StoredRecord[], { direction, partitions }: Wish) {
+  const items = records.map(itemOf);
+  const sign = direction === "back" ? -1 : 1;
+  const byTime = (a: Item, b: Item) => (partitions.length > 1 ? a.timeMs - b.timeMs : 0);
+  return direction === "live"
+    ? items
+    : items.sort((a, b) => sign * (byTime(a, b) || a.offset - b.offset));
+}
+
+function summaryOf({ state, records, hasMore }: Reading, { partitions }: Wish) {
+  const shown = counted(records.length, "record");
+  const each =
+    partitions.length > 1 ? `, ${eachOf(partitions.length)} at a time from each partition` : "";
+  return {
+    reading: "Reading…",
+    done: shown + (hasMore ? each : ""),
+    live: records.length < LIVE_MAX ? `Live, ${shown}` : `Live, the last ${shown}`,
+    reconnecting: "Reconnecting…",
+  }[state];
+}
+
+function Stretch({ run, ...props }: Props & { run: number }) {
+  const address = useAddress();
+  // The ends move with every answer about the topic, which must not start the reading again.
+  const chosen = props.partitions.map(({ index }) => index).join();
+  const wish = useMemo(() => wishOf(props, address), [address.from, address.start, chosen, run]);
+  const reading = useReading(wish, run);
+  const { state, records, failure, isCut, hasMore, more } = reading;
+  const items = useMemo(() => itemsOf(records, wish), [records]);
+  const cut = "These records are large, and some were left out. Read from an offset to see all.";
+  return (
+    <>
+      <Problems problems={failure ? [failure.message] : isCut ? [cut] : []} />
+      <div class="tools">
+        <span role="status" class="dim" aria-live={state === "live" ? "off" : "polite"}>
+          {summaryOf(reading, wish)}
+        </span>
+        {state === "done" && <Replay topic={props.topic} records={records} />}
+        {hasMore && (
+          <button onClick={() => state === "done" && more()}>
+            {wish.direction === "back" ? "Older" : "Newer"}
+          </button>
+        )}
+      </div>
+      <RecordList
+        items={items}
+        empty={state === "reading" || failure ? "" : "No records are here."}
+      />
+    </>
+  );
+}
+
+function Found({
+  topic,
+  q,
+  partition,
+  run,
+}: {
+  topic: string;
+  q: string;
+  partition?: string;
+  run: number;
+}) {
+  const [filters, pipes] = split(q);
+  const query = partition
+    ? `(${filters}) _partition:>=${partition} _partition:<=${partition} ${pipes}`
+    : q;
+  const { rows, groups, state, error, cost } = useResults(
+    { query, topic, limit: `${FOUND_MAX}` },
+    run,
+  );
+  const items = rows.map(({ partition, offset, time, key, line, fields }) => ({
+    partition,
+    offset,
+    timeMs: Date.parse(time),
+    key: () => key,
+    value: () => line ?? JSON.stringify(fields),
+  }));
+  const found = `${rows.length < FOUND_MAX ? "" : "The newest "}${count(rows.length)} found`;
+  const took = `${found} in ${Math.ceil((cost?.elapsed_us ?? 0) / 1000)} ms`;
+  const none = groups.length ? "This query counts: open it in Search." : "No records match.";
+  return (
+    <>
+      <Problems problems={state === "failed" ? [error ?? ""] : []} />
+      <div class="tools">
+        <span role="status" class="dim">
+          {state === "running" ? "Searching…" : state === "done" && took}
+        </span>
+        <Link
+          to={{ page: "search", q: `topic:=${topic} (${filters}) ${pipes}`.trim(), range: "all" }}
+        >
+          Open in Search
+        </Link>
+      </div>
+      <RecordList items={items} empty={state === "done" && none} />
+    </>
+  );
+}
+
+export function Records({ topic, partitions }: Props) {
+  const { q, partition, record } = useAddress();
+  const [run, setRun] = useState(0);
+  const again = () => setRun((n) => n + 1);
+  useEffect(() => {
+    written.addEventListener("record", again);
+    return () => written.removeEventListener("record", again);
+  }, []);
+  const wanted = partitions.filter(({ index }) => !partition || `${index}` === partition);
+  const led = wanted.filter(({ leader }) => leader !== undefined);
+  const left = `Left out: ${counted(wanted.length - led.length, "partition")} without a leader.`;
+  return (
+    <>
+      <Tools topic={topic} partitions={partitions} again={again} />
+      <div class="split">
+        <div>
+          {!wanted.length && <Problems problems={[`There is no partition ${partition}.`]} />}
+          {!q && led.length < wanted.length && <Problems problems={[left]} />}
+          {q && wanted.length > 0 && <Found topic={topic} q={q} partition={partition} run={run} />}
+          {!q && led.length > 0 && <Stretch topic={topic} partitions={led} run={run} />}
+        </div>
+        {record && <RecordDetail topic={topic} id={record} />}
+      </div>
+    </>
+  );
+}

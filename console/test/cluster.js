@@ -1,0 +1,331 @@
+// Overview, topics, records, groups and nodes, on a cluster of three.
+import assert from "node:assert/strict";
+import {
+  audit,
+  button,
+  field,
+  MARKUP,
+  numbered,
+  row,
+  says,
+  status,
+  submit,
+  Suite,
+} from "./frame.js";
+import { Cluster, until } from "./servers.js";
+
+const cluster = new Cluster();
+// Few partitions for the coordinators, so that the cluster is quick also on a busy machine.
+const SMALL = [
+  "offsets.topic.num.partitions=3",
+  "transaction.state.log.num.partitions=3",
+  "share.coordinator.state.topic.num.partitions=3",
+];
+export const suite = new Suite(
+  () => cluster.start(...SMALL, "broker.rack=east", "group.initial.rebalance.delay.ms=0"),
+  () => cluster.remove(),
+);
+const { test } = suite;
+const open = (page, address) => page.goto(`${cluster.url}?${new URLSearchParams(address)}`);
+const link = (page, name) => page.getByRole("link", { name, exact: true });
+const values = (page) => page.locator("tbody tr[aria-rowindex] td:last-child").allTextContents();
+const read = async (topic) => (await cluster.call("Read", { topic })).records;
+const text = (base64) => Buffer.from(base64, "base64").toString();
+
+const moveGroup = (group, topic, to, queue) =>
+  until(() => cluster.call("ResetOffsets", { group, topic, to, queue }));
+
+test("overview: traffic from before the page was opened; a node dies and returns", async (page) => {
+  await cluster.create("busy", 3);
+  await cluster.produce("busy", numbered(0, 500));
+  await until(async () => {
+    const { nodes } = await cluster.call("GetTraffic");
+    return nodes.flatMap(({ steps }) => steps).reduce((n, s) => n + Number(s.recordsIn), 0) === 500;
+  });
+  await open(page, {});
+  await says(page, "3 of 3");
+  await row(page, /busy.*500/).waitFor();
+  await page.getByRole("img", { name: "Traffic over time" }).waitFor();
+  await audit(page, "overview");
+  let began = Date.now();
+  cluster.kill(3);
+  await says(page, "2 of 3");
+  console.log(`# the kill is seen after ${Date.now() - began} ms`);
+  await row(page, /^3 Down/).waitFor();
+  await row(page, /busy.*out of sync/).waitFor();
+  await page.getByRole("alert").filter({ hasText: "3" }).waitFor();
+  await page.emulateMedia({ colorScheme: "dark" });
+  await audit(page, "overview-dark");
+  began = Date.now();
+  cluster.revive();
+  await says(page, "3 of 3");
+  console.log(`# the return is seen after ${Date.now() - began} ms`);
+  await says(page, "Healthy");
+  await link(page, "Nodes").click();
+  await says(page, "No partition is being moved.");
+  await row(page, /^2 .*Up.*east.*free of/).waitFor();
+  await audit(page, "nodes");
+});
+
+test("a topic is created, changed, trimmed and deleted", async (page) => {
+  await open(page, { page: "topics" });
+  await button(page, "Create topic").click();
+  await field(page, "Name").fill("no spaces");
+  await submit(page, "Create");
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+  await audit(page, "create");
+  await field(page, "Name").fill("orders");
+  await field(page, "Settings").fill("retention.ms=259200000");
+  await submit(page, "Create");
+  await says(page, "No records are here.");
+  await cluster.produce("orders", numbered(0, 10));
+  await button(page, "Add partitions").click();
+  await field(page, "Partitions in all").fill("2");
+  await submit(page, "Add");
+  await says(page, "2 partitions");
+  await link(page, "Settings").click();
+  await row(page, /^retention.ms 259200000 \(3 d\) This topic/).waitFor();
+  await audit(page, "settings");
+  await button(page, "Change retention.ms").click();
+  await field(page, "Use").selectOption("default");
+  await submit(page, "Save");
+  await row(page, /^retention.ms -1 Node's start/).waitFor();
+  await link(page, "Partitions").click();
+  await button(page, "Trim").click();
+  await field(page, "Delete records").selectOption("offset");
+  await field(page, /^Offset/).fill("4");
+  await field(page, "Partition").fill("0");
+  await field(page, "to confirm").fill("orders");
+  await submit(page, "Trim");
+  await row(page, /^0 [123] [123 ]+ 4 10 /).waitFor();
+  await audit(page, "partitions");
+  await button(page, "Delete").click();
+  await field(page, "to confirm").fill("order");
+  assert.ok(await button(page.getByRole("dialog"), "Delete").isDisabled());
+  await field(page, "to confirm").fill("orders");
+  await page.keyboard.press("Enter");
+  await says(page, "Deleted orders.");
+  await until(
+    async () => !(await cluster.call("ListTopics")).topics.some((t) => t.name === "orders"),
+  );
+  await page.goBack();
+  await page.getByRole("alert").filter({ hasText: "orders" }).waitFor();
+});
+
+test(
+  "records: newest, oldest, from an offset or a time, searched, live",
+  async (page) => {
+    const at = (i) => Date.parse("2026-01-31T10:00:00Z") + 1000 * i;
+    await cluster.create("events", 2);
+    for (const partition of [0, 1]) {
+      const all = numbered(0, 300).map((value, i) => ({ value, key: `k${i}`, timeMs: at(i) }));
+      await cluster.produce(
+        "events",
+        all.filter((_, i) => i % 2 === partition),
+        partition,
+      );
+    }
+    const first = (count) => until(async () => (await values(page))[0] === `line ${count}`);
+    await open(page, { page: "topics", topic: "events" });
+    await status(page, "200 records, 100 at a time");
+    await first(299);
+    await button(page, "Older").click();
+    await status(page, /^300 records$/);
+    await field(page, "Start").selectOption("oldest");
+    await first(0);
+    await button(page, "Newer").click();
+    await status(page, /^300 records$/);
+    await field(page, "Start").selectOption("time");
+    await field(page, "Local time").fill("2026-01-31T11:04:51");
+    await button(page, "Show").click();
+    await status(page, /^9 records$/);
+    assert.deepEqual(await values(page), numbered(291, 300));
+    await open(page, { page: "topics", topic: "events", from: "offset", start: 148, partition: 1 });
+    await status(page, /^2 records$/);
+    assert.deepEqual(await values(page), ["line 297", "line 299"]);
+    await field(page, "Search in this topic").fill("k7 OR k8");
+    await page.keyboard.press("Enter");
+    await status(page, /^1 found/);
+    await button(page, "1/3").click();
+    await page.locator(".record pre", { hasText: "line 7" }).waitFor();
+    await open(page, { page: "topics", topic: "events", from: "live" });
+    await status(page, "Live, 20 records");
+    await cluster.produce("events", ["line 300"]);
+    await first(300);
+  },
+  { timezoneId: "Europe/Berlin" },
+);
+
+test("records as text, JSON and hex; large ones; one written by hand", async (page) => {
+  await cluster.create("shapes");
+  await cluster.produce("shapes", [
+    { key: MARKUP, value: '{"id":9007199254740993}', headers: { [MARKUP]: "é" } },
+    { key: "", value: [0, 255, 65] },
+    { key: "gone" },
+  ]);
+  await open(page, { page: "topics", topic: "shapes", record: "0/0" });
+  await status(page, "3 records");
+  assert.deepEqual(await values(page), ["null", "00 ff 41", '{"id":9007199254740993}']);
+  const parts = page.locator(".record pre");
+  await parts.first().waitFor();
+  assert.deepEqual(await parts.allTextContents(), [MARKUP, '{\n  "id": 9007199254740993\n}', "é"]);
+  await audit(page, "records");
+  await button(page, "Hex").click();
+  await parts.filter({ hasText: /00000 +c3 a9/ }).waitFor();
+  await button(page, "Write a record").click();
+  await field(page, /^Value/).fill("über");
+  await field(page, "Headers").fill("a=b=c");
+  await submit(page, "Write");
+  await status(page, "4 records");
+  const { key, value, headers } = (await read("shapes"))[3];
+  assert.deepEqual([key, text(value), text(headers[0].value)], [undefined, "über", "b=c"]);
+  for (const line of numbered(0, 10)) await cluster.produce("shapes", [line.padEnd(9e5)]);
+  await button(page, "Show").click();
+  await status(page, /^14 records$/);
+  assert.equal((await values(page))[0].trim(), "line 9");
+});
+
+test("a group's lag rises, and is reset after a preview; its members", async (page) => {
+  await cluster.create("paid");
+  await cluster.produce(
+    "paid",
+    numbered(0, 10).map((value) => ({ value, timeMs: Date.now() - 3 * 864e5 })),
+  );
+  await moveGroup(MARKUP, "paid", { offset: 4 });
+  await open(page, { page: "groups", filter: "paid" });
+  await row(page, /paid 0 6 steady/).waitFor();
+  await cluster.produce("paid", numbered(10, 15));
+  await row(page, /paid 0 11 rising/).waitFor();
+  await audit(page, "groups-list");
+  await link(page, MARKUP).click();
+  await row(page, "paid 0 4 15 11 3 d").waitFor();
+  await button(page, "Reset offsets").click();
+  await field(page, "Move to").selectOption("newest");
+  await submit(page, "Preview");
+  await row(page, "0 4 15 skips 11").waitFor();
+  await field(page, "Move to").selectOption("oldest");
+  await submit(page, "Preview");
+  await row(page, "0 4 0 repeats 4").waitFor();
+  assert.equal((await cluster.call("GetGroup", { group: MARKUP })).offsets[0].committed, "4");
+  await audit(page, "reset");
+  await submit(page, "Reset");
+  await row(page, "paid 0 0 15 15").waitFor();
+  await audit(page, "group");
+  await button(page, "Delete").click();
+  await field(page, "to confirm").fill(MARKUP);
+  await submit(page, "Delete");
+  await says(page, `Deleted ${MARKUP}.`);
+  const member = cluster.beside(
+    process.env.RW_BIN,
+    "consume",
+    "paid",
+    "-qg",
+    "billing",
+    "-b",
+    cluster.brokers,
+  );
+  await open(page, { page: "groups", group: "billing", tab: "members" });
+  await row(page, "paid (0)").waitFor();
+  member.kill();
+});
+
+test("a queue's dead letters show their reason, and are replayed", async (page) => {
+  await cluster.create("jobs", 2);
+  await cluster.create("jobs.dlq");
+  await moveGroup("workers", "jobs", { edge: "EDGE_OLDEST" }, true);
+  cluster.run("group", "config", "workers", "errors.deadletterqueue.topic.name=jobs.dlq");
+  const why = { reason: "rejected by a worker", topic: "jobs", partition: "1", timestamp: "1000" };
+  const letter = (value, more) => ({
+    value,
+    headers: Object.fromEntries(
+      Object.entries({ ...why, ...more }).map(([name, v]) => [`rollway.dlq.${name}`, v]),
+    ),
+  });
+  await cluster.produce("jobs.dlq", [
+    letter("a"),
+    letter("b", { replayed: "1" }),
+    letter("", { omitted: "record" }),
+  ]);
+  await open(page, { page: "groups", tab: "dead" });
+  await row(page, "jobs.dlq 3").waitFor();
+  await open(page, { page: "groups", group: "workers" });
+  await says(page, "Queue");
+  await link(page, "jobs.dlq").click();
+  await row(page, /rejected by a worker null b/).waitFor();
+  await audit(page, "letters");
+  await button(page, "Replay 2 dead letters").click();
+  await submit(page, "Replay");
+  await says(page, "Replayed 2 dead letters to jobs.");
+  const summary = ({ partition, value, headers }) =>
+    [partition, text(value), ...headers.map((h) => `${h.name}=${text(h.value)}`)].join(" ");
+  assert.deepEqual((await read("jobs")).map(summary), [
+    "1 a rollway.dlq.replayed=1 rollway.dlq.timestamp=1000",
+    "1 b rollway.dlq.replayed=2 rollway.dlq.timestamp=1000",
+  ]);
+});
+
+const TRANSACTION = `
+import sys, confluent_kafka
+p = confluent_kafka.Producer({"bootstrap.servers": sys.argv[1], "transactional.id": "transfer",
+                              "transaction.timeout.ms": 600000, "log_level": 0})
+p.init_transactions(); p.begin_transaction(); p.produce("ledger", b"1"); p.flush()
+sys.stdin.read(); p.commit_transaction()`;
+
+test("a transaction is listed while it is open", async (page) => {
+  await cluster.create("ledger");
+  const producer = cluster.beside("/usr/bin/python3", "-c", TRANSACTION, cluster.brokers);
+  await open(page, { page: "groups", tab: "transactions" });
+  await row(page, /^transfer Ongoing \d+ \d+ (s|min) 10 min ledger \(0\)/).waitFor();
+  await audit(page, "transactions");
+  producer.stdin.end();
+  await says(page, "No transaction is open.");
+});
+
+test("the keyboard alone reaches a record, and comes back", async (page) => {
+  const tabTo = async (target) => {
+    await target.waitFor();
+    for (let i = 0; !(await target.evaluate((e) => e.matches(":focus"))); i++) {
+      assert.ok(i < 60);
+      await page.keyboard.press("Tab");
+    }
+    await page.keyboard.press("Enter");
+  };
+  await cluster.create("typed");
+  await cluster.produce("typed", ["hello"]);
+  await open(page, {});
+  await tabTo(link(page, "Topics"));
+  await field(page, "Filter topics").waitFor();
+  await page.keyboard.type("/typed");
+  await status(page, "1 topic");
+  await tabTo(link(page, "typed"));
+  await tabTo(button(page, "0/0"));
+  await page.locator(".record:focus pre", { hasText: "hello" }).waitFor();
+  await page.keyboard.press("Escape");
+  await page.locator("button:focus", { hasText: "0/0" }).waitFor();
+  assert.equal(await page.locator(".record").count(), 0);
+});
+
+test(
+  "every page fits into 360 pixels",
+  async (page) => {
+    await cluster.create("narrow-screens-and-a-topic-with-a-long-name");
+    const topic = { page: "topics", topic: "narrow-screens-and-a-topic-with-a-long-name" };
+    await cluster.produce(topic.topic, numbered(0, 20));
+    await moveGroup("phones", topic.topic, { offset: 3 });
+    for (const [name, address] of Object.entries({
+      overview: {},
+      topics: { page: "topics" },
+      records: topic,
+      record: { ...topic, record: "0/1" },
+      settings: { ...topic, tab: "settings" },
+      groups: { page: "groups" },
+      group: { page: "groups", group: "phones" },
+    })) {
+      await open(page, address);
+      await page.locator("tr[aria-rowindex]:visible, .record pre").first().waitFor();
+      await audit(page, `narrow-${name}`);
+      assert.ok(await page.locator("main").evaluate((e) => e.scrollWidth <= e.clientWidth), name);
+    }
+  },
+  { viewport: { width: 360, height: 740 } },
+);
