@@ -4,8 +4,9 @@
 import json
 import signal
 import struct
+from concurrent.futures import ThreadPoolExecutor
 
-from kit import Calls, Node, fails, main, same, test, values
+from kit import Calls, Node, fails, main, records_of, same, test, values
 from calls import METHODS, grpc
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY = 0, 1, 3, 4, 6, 7
@@ -256,6 +257,21 @@ def _():
         same(360, len(b.rpc.all("t")))
         h2.close()
         b.until(lambda: b.metric("rollway_rpc_memory_bytes") == 0, "the memory is back")
+
+
+@test("streams that have caught up hold no memory, and pages do not wait for each other's")
+def _():
+    with Node() as b:
+        for _ in range(12):
+            b.rpc.write("t", *[b"x" * 10000] * 90)
+        idle = [b.rpc.Consume(topic="t", start={"last": 90}) for _ in range(8)]
+        for stream in idle:
+            records_of(stream, 90)
+        b.until(lambda: b.metric("rollway_rpc_memory_bytes") < 100000, "the memory is back")
+        with ThreadPoolExecutor(8) as pool:
+            page = {"topic": "t", "limit": 9999, "maxBytes": 8 << 20}
+            answers = list(pool.map(lambda _: b.call(METHODS["Read"][0], page)[0], range(8)))
+        assert 200 in answers and set(answers) <= {200, 429}, answers
 
 
 @test("a stop says GOAWAY, ends streams with UNAVAILABLE, and has stored what it has answered")

@@ -15,6 +15,8 @@ enum {
     GRACE_US = 5000000,
     SWEEP_US = 250000,
     STALLED_US = 2000000,
+    KEPT_BYTES = 4096, /* of the output of a stream that has nothing to say */
+    SCRATCH_BYTES = 256 << 10,
     SMALL_BYTES = 64 << 10,
     MEMORY_BYTES = 64 << 20,
     ARENA_BYTES = 128 << 20
@@ -179,6 +181,8 @@ static void attend_to(struct rw_rpc_call *call)
         if (call->ending)
             call->ending(call);
     }
+    if (!call->out.n && call->out.cap > KEPT_BYTES)
+        rw_buf_deinit(&call->out);
     rw_rpc_sweep_asks(call);
     if (call->tell_door)
         call->tell_door(call);
@@ -200,6 +204,8 @@ static bool attend_to_due(struct rw_hook *h)
         struct rw_rpc_flush *f = RW_CONTAINER(it, struct rw_rpc_flush, link);
         f->run(f);
     }
+    if (hub->scratch.cap > SCRATCH_BYTES)
+        rw_buf_deinit(&hub->scratch);
     if (any)
         rw_metric_set(hub->shard->metrics, RW_METRIC_RPC_MEMORY, (int64_t)hub->held);
     return any;

@@ -95,7 +95,9 @@ static void fill_page(struct rw_rpc_call *call)
         rw_rpc_no_memory(call);
     if (!is_in_range(call, &c->reader) || !rw_rpc_check_memory(call))
         return;
-    if (c->page.n < until && !rw_rpc_reader_is_done(&c->reader)) {
+    /* Pages that wait for each other's memory would wait for ever. */
+    const bool is_enough = c->page.n >= until || (c->page.n && rw_rpc_is_short_of_memory(call));
+    if (!is_enough && !rw_rpc_reader_is_done(&c->reader)) {
         rw_rpc_reader_fetch(call, &c->reader);
         return;
     }

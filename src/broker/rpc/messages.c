@@ -10,7 +10,6 @@ enum {
     DECODED_BYTES =
         4 << 20, /* beyond twice the message: an empty entry has 2 bytes, its struct 80 */
     FULL_BYTES = 256 << 10,
-    KEPT_BYTES = 4096, /* of the output of a stream that has nothing to say */
     GZIP_FROM_BYTES = 512
 };
 
@@ -221,12 +220,8 @@ void rw_rpc_took(struct rw_rpc_call *call, size_t n)
     call->moved_us = rw_rpc_now_us(call);
     if (call->out_at == call->out.n)
         call->out_at = call->out.n = 0;
-    if (was_full && !rw_rpc_is_full(call))
+    if (!call->has_ended && (!call->out.n || (was_full && !rw_rpc_is_full(call))))
         rw_rpc_wake(call);
-    if (call->out.n || call->out.cap <= KEPT_BYTES || !rw_list_empty(&call->due))
-        return;
-    rw_buf_deinit(&call->out);
-    rw_rpc_hold(call, &call->out_held, 0);
 }
 
 /* ---- parts of answers ---- */
