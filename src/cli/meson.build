@@ -22,7 +22,7 @@ cli_sources = files(
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',
   'log/uncommitted.c', 'log/cmd_export.c', 'log/checkpoints.c', 'log/backup_manifest.c', 'log/backup_files.c', 'log/cmd_backup.c',
   'log/backup_plan.c', 'log/backup_origin.c', 'log/cmd_restore.c', 'log/restore_ids.c', 'log/restore_readers.c', 'log/backup_moment.c',
-  'log/replica.c', 'log/difference.c', 'log/cmd_compare.c', 'log/backup_cluster.c',
+  'log/replica.c', 'log/difference.c', 'log/cmd_compare.c', 'log/backup_cluster.c', 'log/backup_rights.c',
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
   'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',

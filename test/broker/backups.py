@@ -10,11 +10,18 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "support"), os.path.join(HERE, "..", "interop")]
 from broker import LATEST, Broker, create, offsets, produce  # noqa: E402
 from kwire import batch  # noqa: E402
+from permits import AUTHORIZER  # noqa: E402
 from tap import main, same, test  # noqa: E402
 from txn_requests import Producer, fetch_committed, read_committed, stable_offset  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv[1])
 SETTINGS = ("transaction.state.log.num.partitions=3", "offsets.topic.num.partitions=2")
+RIGHTS = (
+    "acl allow ann producer -t shop.*",
+    "acl allow ann consumer -t orders -g billing",
+    "quota set user=ann producer_byte_rate=10MB",
+    "user set ann --generate",
+)
 
 
 def rollway(b, *words):
@@ -125,6 +132,22 @@ def _():
         write(b, [100, 101])
         same("100\n101\n", rollway(b, "-q", "consume", "t", "-g", "billing", "-e"))
         rollway(b, "log", "verify", b.data + "/t-0")
+
+
+@test("a cluster's backup has its ACLs and quotas, and tells that it lacks the users")
+def _():
+    guarded = ("authorizer.class.name=" + AUTHORIZER, "super.users=User:ANONYMOUS")
+    with Broker(PROGRAM, *guarded) as b:
+        for words in RIGHTS:
+            rollway(b, *words.split())
+        before = [rollway(b, kind, "list") for kind in ("acl", "quota")]
+        assert all("ann" in listed for listed in before), before
+        assert "SCRAM users (1)" in rollway(b, "cluster", "backup", "backup")
+        b.stop()
+        shutil.rmtree(b.data)
+        rollway(b, "log", "restore", "backup", b.data)
+        b.start()
+        same(before, [rollway(b, kind, "list") for kind in ("acl", "quota")])
 
 
 main()

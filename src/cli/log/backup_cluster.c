@@ -1,7 +1,7 @@
 /*
  * Each partition is fetched from its leader up to the high watermark, with its offsets, producers
- * and markers. The metadata log is new: it has the topics and settings, with every replica on one
- * broker.
+ * and markers. The metadata log is new: it has the topics, settings and rights, with every replica
+ * on one broker.
  */
 #include "cli/log/backup_cluster.h"
 
@@ -10,6 +10,7 @@
 #include "broker/config/config.h"
 #include "broker/quorum/metalog.h"
 #include "cli/log/backup_files.h"
+#include "cli/log/backup_rights.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/replica.h"
 #include "os/os.h"
@@ -328,7 +329,8 @@ int rw_cluster_copy_logs(const struct rw_cluster_copy *c)
             if (rw_backup_rank(first) == rank)
                 exit_code = copy_topic(c, cluster->topics[i], &list);
         }
-    if (!exit_code && (rc = add_other_settings(c, &list)) != RW_OK)
+    if (!exit_code &&
+        ((rc = add_other_settings(c, &list)) || (rc = rw_backup_add_rights(c->client, &list))))
         exit_code = rw_cli_client_fail(c->client, rc);
     if (!exit_code)
         exit_code = write_metadata(c, &list);

@@ -624,7 +624,7 @@ const struct rw_command rw_cmd_cluster_backup = {
     .text =
         "Fetches each partition from its leader, up to the high watermark. `rollway log restore` "
         "makes of DEST the data directory of one broker, node 1, with the same cluster id, "
-        "topics, offsets, groups and settings.\n"
+        "topics, offsets, groups, settings, ACLs and quotas.\n"
         "\n"
         "Everything is fetched each time, and DEST needs room for one more copy of the largest "
         "partition. If a partition cannot be read, the previous backup stays as it was.",
