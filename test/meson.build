@@ -21,6 +21,10 @@ subdir('cluster')
 subdir('interop/wire')
 subdir('faults')
 subdir('monitoring')
+if get_option('b_sanitize') == 'none' and get_option('default_library') != 'static'
+  test('python/log', python, args: ['-B', files('python/log.py'), meson.project_source_root() / 'python'], protocol: 'tap', suite: 'plain',
+    env: {'LD_LIBRARY_PATH': meson.project_build_root() / 'src/lib'}, depends: librollway_linked, timeout: 120)
+endif
 # What a stranger gets from `meson install`, or from a wrap file; a foreign program can not load a library with sanitizers.
 if get_option('b_sanitize') == 'none' and get_option('default_library') != 'static' and find_program('c++', required: false).found()
   test('install/files, libraries, service', find_program('install.sh'), suite: 'plain', timeout: 240,

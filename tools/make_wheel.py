@@ -1,0 +1,84 @@
+#!/usr/bin/env python3
+"""Packs the Python package with a librollway: make_wheel.py LIBRARY VERSION OUTPUT_FOLDER.
+
+The codecs that manylinux does not promise go along, with their licences, under names that cannot
+meet another copy in the same process. Needs patchelf and Debian's dpkg-query.
+"""
+import base64
+import hashlib
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import zipfile
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parent.parent
+PROMISED = re.compile(r"lib(c|m|z|pthread)\.so|ld-linux")
+
+
+def output_of(*words: object) -> str:
+    return subprocess.check_output([str(word) for word in words], text=True)
+
+
+def bundle(library: Path, package: Path, licences: Path) -> None:
+    own = shutil.copy(library, package / "librollway.so.0")
+    output_of("strip", "--strip-unneeded", own)
+    for name, path in re.findall(r"(\S+) => (\S+)", output_of("ldd", library)):
+        if PROMISED.match(name):
+            continue
+        copy = Path(shutil.copy(path, package / name.replace(".so", "-rollway.so")))
+        output_of("patchelf", "--set-soname", copy.name, copy)
+        output_of("patchelf", "--replace-needed", name, copy.name, own)
+        debian = output_of("dpkg-query", "-S", "*/" + name).partition(":")[0]
+        shutil.copy(Path("/usr/share/doc", debian, "copyright"), licences / debian)
+    output_of("patchelf", "--set-rpath", "$ORIGIN", own)
+
+
+def tag_of(package: Path) -> str:
+    needs = re.findall(r"GLIBC_2\.(\d+)", output_of("readelf", "-V", *package.glob("*.so.*")))
+    return f"py3-none-manylinux_2_{max(map(int, needs))}_{platform.machine()}"
+
+
+def describe(info: Path, version: str, tag: str) -> None:
+    (info / "WHEEL").write_text(
+        f"Wheel-Version: 1.0\nGenerator: rollway\nRoot-Is-Purelib: false\nTag: {tag}\n"
+    )
+    (info / "METADATA").write_text(
+        f"Metadata-Version: 2.1\nName: rollway\nVersion: {version}\n"
+        "Summary: A durable, append-only log in Apache Kafka's format, without a server\n"
+        "License: Apache-2.0\nRequires-Python: >=3.9\nDescription-Content-Type: text/markdown\n\n"
+        + (TOP / "python/README.md").read_text()
+    )
+
+
+def pack(root: Path, info: Path, wheel: Path) -> None:
+    paths = sorted(root.rglob("*"), key=lambda p: (info in p.parents, p))
+    files, rows = {str(p.relative_to(root)): p.read_bytes() for p in paths if p.is_file()}, ""
+    for name, data in files.items():
+        digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip("=")
+        rows += f"{name},sha256={digest},{len(data)}\n"
+    files[f"{info.name}/RECORD"] = f"{rows}{info.name}/RECORD,,\n".encode()
+    with zipfile.ZipFile(wheel, "w") as archive:
+        for name, data in files.items():
+            entry = zipfile.ZipInfo(name)  # without a time, so that it can be made again
+            entry.external_attr = 0o100644 << 16
+            archive.writestr(entry, data, zipfile.ZIP_DEFLATED)
+
+
+def main(library: str, version: str, output: str) -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        package, info = root / "rollway", root / f"rollway-{version}.dist-info"
+        shutil.copytree(TOP / "python/rollway", package, ignore=shutil.ignore_patterns("__pyc*"))
+        (info / "licenses").mkdir(parents=True)
+        shutil.copy(TOP / "LICENSE", info / "licenses")
+        bundle(Path(library), package, info / "licenses")
+        tag = tag_of(package)
+        describe(info, version, tag)
+        pack(root, info, Path(output, f"rollway-{version}-{tag}.whl"))
+
+
+main(*sys.argv[1:])
