@@ -286,3 +286,12 @@ SH
     fails logger "docs/logger/settings.md:1: setting flush"
     fails logger "librollway-logger.3.scd:1: setting flush"
 }
+
+@test "version: a place that has another one" {
+    (cd "$TOP" && cp --parents meson.build CHANGELOG.md script/bootstrap docs/install.md src/l*/*.map debian/{control,changelog,*.symbols} \
+        deploy/cluster/kustomization.yaml "$TREE")
+    lint release
+    [ "$status" = 0 ]
+    sed -i "s/ version: '[0-9]*/ version: '99/" "$TREE/meson.build"
+    fails release "debian/changelog:1: the version is 99."
+}
