@@ -26,6 +26,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "test/cluster"))
 from kit import run  # noqa: E402
 from kit.clients import Writer  # noqa: E402
 from kit.cluster import SPREAD, Cluster, new_topic  # noqa: E402
+from kit.node import Node  # noqa: E402
 from ending import clean_up_at_signals  # noqa: E402
 from ports import free_port  # noqa: E402
 
@@ -93,8 +94,8 @@ def led_by_each(c: Cluster, partitions: tuple[int, ...], **keys: int) -> list[Ta
     return targets
 
 
-def processor_seconds(c: Cluster) -> float:
-    stats = (Path(f"/proc/{n.process.pid}/stat").read_text() for n in c.brokers)
+def processor_seconds(nodes: list[Node]) -> float:
+    stats = (Path(f"/proc/{n.process.pid}/stat").read_text() for n in nodes)
     ticks = sum(int(field) for text in stats for field in text.rsplit(")", 1)[1].split()[11:13])
     return ticks / os.sysconf("SC_CLK_TCK")
 
@@ -153,9 +154,10 @@ def report(case: str, figure: str, results: Results, beside: str, goal: str = ""
 
 def large() -> None:
     def replicated(c: Cluster, targets: list[Target]) -> Figures:
-        before = processor_seconds(c)
+        before = processor_seconds(c.brokers)
         figures = load(targets, *LARGE)
-        return {**figures, "gb_per_cpu_s": figures["bytes"] / 1e9 / (processor_seconds(c) - before)}
+        spent = processor_seconds(c.brokers) - before
+        return {**figures, "gb_per_cpu_s": figures["bytes"] / 1e9 / spent}
 
     def three_writers() -> Figures:
         """Each is fed the same stream, so their bytes count once."""
@@ -256,9 +258,9 @@ def idle() -> None:
         return [{"mb": max(int(re.findall(r"VmRSS:\s*(\d+)", t)[0]) for t in texts) / 1000}]
 
     def percent(c: Cluster) -> Figures:
-        before = processor_seconds(c)
+        before = processor_seconds(c.brokers)
         time.sleep(5)
-        return {"percent_of_core": (processor_seconds(c) - before) / 5 * 100}
+        return {"percent_of_core": (processor_seconds(c.brokers) - before) / 5 * 100}
 
     kafka = cluster_of("kafka")
     run.options.controller = run.options.brokers = "rollway"
@@ -279,17 +281,13 @@ def idle() -> None:
         node.kill()
 
 
-# Idle comes first, while Kafka has done nothing either.
-ROWS = (idle, large, latency, partitions, partitions_on_one_node, commits, term, kill)
-
-
 def absolute(path: str) -> str:
     return os.path.abspath(path)
 
 
-def main() -> None:
-    rows = {row.__name__.replace("_", "-"): row for row in ROWS}
-    parser = argparse.ArgumentParser(description=__doc__)
+def run_rows(*functions: Callable[[], None]) -> None:
+    rows = {row.__name__.replace("_", "-"): row for row in functions}
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__)
     parser.add_argument("--bin", required=True, type=absolute, help="the build folder")
     parser.add_argument("--dir", type=absolute)
     parser.add_argument("--json", default=os.devnull, type=absolute)
@@ -297,6 +295,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
+    parser.add_argument("--minutes", type=float, default=2, help="of load without a fault")
     parser.set_defaults(set=[])  # of one_node()
     parser.parse_args(namespace=args)
     run.options.program = f"{args.bin}/rollway"
@@ -318,4 +317,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    # Idle comes first, while Kafka has done nothing either.
+    run_rows(idle, large, latency, partitions, partitions_on_one_node, commits, term, kill)

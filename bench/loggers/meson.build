@@ -10,3 +10,4 @@ if host_machine.cpu_family() == 'x86_64'
              link_with: librollway_logger_linked)
   executable('short_fprintf', 'short_process.c', include_directories: inc, c_args: '-DPLAIN')
 endif
+executable('log_steady', 'steady.c', include_directories: inc, dependencies: [dep_threads, logger])
