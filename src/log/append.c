@@ -130,6 +130,11 @@ static int check_producer(const struct rw_log *log, struct rw_append *a,
         a->info.log_append_time = log->config.log_append_time ? verdict.timestamp : -1;
         return RW_OK;
     }
+    if (a->args.from_zero && batch->base_sequence > 0 &&
+        !rw_producers_find(&log->producers, batch->producer_id)) {
+        rc = RW_E_SEQUENCE;
+        verdict.why = "the first batch of a producer must have sequence 0";
+    }
     /* Before a gap in the sequence: the missing batch may be waiting for its verification. */
     int refused = check_transaction(log, a, batch);
     if (refused)

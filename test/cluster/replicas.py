@@ -1,10 +1,15 @@
 #!/usr/bin/python3
 """What a replica holds after it was away: what its leader has, and nothing else."""
 
+import itertools
+import time
+
 from kit.clients import Writer, check, fill
-from kit.cluster import Cluster, numbered, values
+from kit.cluster import Cluster, errors, numbered, values
 from kit.relays import Relays
 from kit.run import main, same, scenario, stays, step, until
+
+from kwire import batch
 
 
 @scenario("a tail that no follower got is seen by nobody, and is cut")
@@ -82,6 +87,29 @@ def _():
     same(kept, c.read("t"), "node 3 as the leader")
     same("OFFSET_OUT_OF_RANGE", c[3].fetch("t", 0, 10)[0], "a fetch of a deleted offset")
     same(820, c.write("t", ["next"]), "the next offset")
+
+
+@scenario("a gap that a refusal has made is no error of the producer; a real one is")
+def _():
+    def send(producer, sequence):
+        rows = [{"index": 0, "records": batch(pid=producer, epoch=0, sequence=sequence)}]
+        topics = [{"name": "t", "partition_data": rows}]
+        return errors(c[2].ask("Produce", 8, acks=-1, timeout_ms=60000, topic_data=topics))
+
+    def arrives_behind_a_refusal():
+        c.lead("t", {0: 1})
+        since = time.monotonic()
+        same(["NOT_LEADER_OR_FOLLOWER"], send(7, 1), "at a follower")
+        c.lead("t", {0: 2})
+        got = send(7, 2) + send(next(strangers), 1)
+        return time.monotonic() - since < 0.9 and got  # else the machine was too slow to tell
+
+    c, strangers = Cluster(), itertools.count(8)
+    c.create("t", [(2, 1)])
+    until(lambda: not send(7, 0), "the first batch is refused")
+    same(["NOT_ENOUGH_REPLICAS"] * 2, until(arrives_behind_a_refusal, "too slow"), "behind it")
+    until(lambda: send(7, 2) == ["OUT_OF_ORDER_SEQUENCE_NUMBER"], "a real gap is not told")
+    same([], send(7, 1) + send(7, 2), "in order")
 
 
 @scenario("a deleted key does not come back from a follower that was away for long")

@@ -15,8 +15,7 @@
  * answer, and an error closes the connection, as in Kafka. After REQUEST_TIMED_OUT the records may
  * still become durable.
  *
- * Producers wait while a log is being opened. Refusing one batch and accepting the next would leave
- * a gap in the sequence, to which clients react with a new epoch and duplicates.
+ * Producers wait while a log is being opened: see partition/gaps.c for what a refusal costs.
  */
 #include "broker/api/api.h"
 #include "broker/partition/fan_out.h"
@@ -286,6 +285,15 @@ static void produce_start(struct produce *produce)
     rw_fan_start(&produce->fan, timeout_ms * 1000);
 }
 
+static void note_refusal(const struct produce_item *item)
+{
+    const struct rw_fan_item *i = &item->base;
+    struct rw_partition *p =
+        i->error ? rw_partition_find(item->leg->owner, i->topic_id, i->index) : NULL;
+    if (p)
+        rw_partition_note_refusal(p, i->error);
+}
+
 static void produce_on_shard(struct rw_shard *owner, struct rw_fan_leg *leg)
 {
     struct produce *produce = produce_of(leg);
@@ -296,7 +304,9 @@ static void produce_on_shard(struct rw_shard *owner, struct rw_fan_leg *leg)
         rw_list_init(&item->in.link);
         rw_list_init(&item->held.link);
         item->leg = leg;
-        if (!produce_append(owner, produce, item))
+        if (produce_append(owner, produce, item))
+            note_refusal(item);
+        else
             leg->pending++;
     }
     produce_item_finished(leg);
@@ -348,6 +358,7 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
         item->base.error = error_of(item->recompression->code);
         return true;
     }
+    item->in.append.args.from_zero = rw_partition_may_have_made_gap(p);
     item->in.done = produce_append_finished;
     rw_partition_append(p, &item->in);
     return false;
@@ -356,8 +367,10 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
 static void produce_log_opened(struct rw_waiter *w)
 {
     struct produce_item *item = RW_CONTAINER(w, struct produce_item, waiter);
-    if (produce_append(item->base.partition->shard, produce_of(item->leg), item))
-        produce_item_finished(item->leg);
+    if (!produce_append(item->base.partition->shard, produce_of(item->leg), item))
+        return;
+    note_refusal(item);
+    produce_item_finished(item->leg);
 }
 
 /* ---- 4. The batch was written, or refused ---- */
@@ -398,6 +411,7 @@ static void produce_refused_by_coordinator(struct rw_txn_held *h, int16_t error)
         item->why = "the transaction coordinator is not ready";
     }
     item->base.error = error;
+    note_refusal(item);
     produce_item_finished(item->leg);
 }
 
@@ -412,12 +426,20 @@ static void produce_append_finished(struct rw_partition_append *a)
         rw_txn_verify(p, produce_of(item->leg)->transactional_id, &item->held);
         return;
     }
+    if (a->append.code == RW_E_SEQUENCE &&
+        (a->append.args.from_zero || rw_partition_may_have_made_gap(p))) {
+        item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
+        item->why = "an earlier batch may have been refused, and has to come first";
+        produce_item_finished(item->leg);
+        return;
+    }
     bool refused = a->append.code && a->append.code != RW_E_OFFLINE;
     /* What was written well is lost to its producer all the same, if the log failed right behind
      * it. */
     item->base.error = refused ? refusal_of(&a->append) : rw_partition_error(p);
     if (item->base.error) {
         item->why = info->why;
+        note_refusal(item);
         produce_item_finished(item->leg);
         return;
     }
@@ -461,6 +483,7 @@ static void produce_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
         rw_list_remove(&item->in.link);
         rw_list_remove(&item->held.link);
         item->base.error = RW_KERR_REQUEST_TIMED_OUT;
+        note_refusal(item);
     }
     rw_fan_leg_done(owner, leg);
 }

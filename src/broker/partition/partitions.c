@@ -238,6 +238,7 @@ struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_t
     rw_metric_add(s->metrics, RW_METRIC_PARTITIONS, 1);
     rw_partition_configure(p, config);
     find_positions(p, origin);
+    rw_partition_note_creation(p);
     return p;
 }
 

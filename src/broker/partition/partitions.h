@@ -94,6 +94,9 @@ struct rw_partition {
         int64_t alone_until; /* below lies what the log must sync itself */
         uint64_t file_id;    /* of the last file that got some of it */
     } journal;
+    struct {
+        int64_t refused_until_us, new_until_us;
+    } gaps;
     enum rw_overdue overdue;
     struct {
         bool running;
@@ -245,6 +248,11 @@ RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n
                               struct rw_copied kinds);
 /* A follower takes records away. It recovers until that is done. (cut.c) */
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut);
+/* A producer's batch got this Kafka error; the partition is new; and whether a gap in a sequence
+ * may come from either. (gaps.c) */
+void rw_partition_note_refusal(struct rw_partition *p, int16_t error);
+void rw_partition_note_creation(struct rw_partition *p);
+bool rw_partition_may_have_made_gap(const struct rw_partition *p);
 /* Whether a write that must be committed has to be refused. */
 static inline bool rw_partition_too_few_in_sync(const struct rw_partition *p)
 {
