@@ -88,12 +88,13 @@ static int check_cluster_is_named(const struct rw_broker *broker, struct rw_err 
 {
     const struct rw_broker_config *b = rw_config_broker(broker->config);
     struct rw_log_dir_identity identity;
-    if (b->is_controller || (b->cluster_id && *b->cluster_id) ||
+    if (b->founds_cluster || (b->cluster_id && *b->cluster_id) ||
         rw_identity_read(broker->env, b->log_dirs, &identity, ret_err) != RW_E_NOT_FOUND)
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,
                       "%s is new, so this broker must be told its cluster: set cluster.id to the "
-                      "one in the controller's " RW_IDENTITY_FILE,
+                      "one in a controller's " RW_IDENTITY_FILE ", or for a new cluster to the same "
+                      "on all nodes",
                       b->log_dirs);
 }
 
@@ -245,8 +246,8 @@ static void service_unready(struct rw_shard *s, struct rw_buf *reasons)
         rw_buf_printf(reasons, "%zu logs are being recovered\n", opening);
     if (s->broker->uplink)
         rw_link_unready(s, reasons);
-    if (s->broker->controller && rw_controller_failure(s))
-        rw_buf_add_str(reasons, "the metadata log has failed\n");
+    if (s->broker->controller)
+        rw_controller_unready(s, reasons);
 }
 
 static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each)

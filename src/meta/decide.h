@@ -25,6 +25,7 @@ struct rw_meta_policy {
     bool delete_enabled, has_authorizer;
     bool unclean_by_default; /* unclean.leader.election.enable */
     int32_t node_id;         /* the controller's */
+    bool has_only_log;       /* there is no other voter */
     bool is_broker;          /* its process is a broker too */
     const char *cluster_id;
     int64_t session_us;         /* broker.session.timeout.ms */

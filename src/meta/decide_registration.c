@@ -102,8 +102,8 @@ static void plan_restart(struct rw_plan *p, const request *in, bool is_own)
         p->going = id;
         rw_plan_leave_isr(p, id);
     }
-    /* The controller's own broker has the disk that this log is on. */
-    if (is_own || rw_uuid_is_zero(was) || !rw_ids_have(&p->isr, id)) {
+    /* The broker beside a sole voter has the disk that this log is on. */
+    if ((is_own && p->policy->has_only_log) || rw_uuid_is_zero(was) || !rw_ids_have(&p->isr, id)) {
         p->moved = id;
         p->directory = directory_in(in);
     }

@@ -37,6 +37,8 @@ struct rw_api_failure rw_api_failure(int code)
         return (struct rw_api_failure){
             RW_KERR_REQUEST_TIMED_OUT,
             RW_STR_LIT("No controller has answered: this may or may not have been done")};
+    if (code == RW_E_BROKER)
+        why = "The controller does not take this request from this broker: see the broker's log";
     if (code == RW_E_FULL)
         why = "No space left on the disk with the data: nothing was changed, try again when there "
               "is some";

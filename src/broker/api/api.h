@@ -42,6 +42,7 @@ rw_handler rw_handle_join_group, rw_handle_sync_group, rw_handle_heartbeat, rw_h
     rw_handle_consumer_group_describe;
 
 /* Administration. */
+rw_handler rw_handle_add_raft_voter, rw_handle_remove_raft_voter;
 rw_handler rw_handle_describe_topic_partitions, rw_handle_describe_quorum,
     rw_handle_list_config_resources, rw_handle_elect_leaders,
     rw_handle_alter_partition_reassignments, rw_handle_list_partition_reassignments,

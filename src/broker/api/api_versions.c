@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "broker/api/api.h"
-#include "broker/link/features.h"
+#include "broker/metadata/features.h"
 
 static bool is_word(struct rw_str s)
 {
@@ -99,8 +99,7 @@ static int encode_api_versions(const struct rw_handler_row *handlers, struct rw_
 struct rw_api_shared *rw_api_shared_new(void)
 {
     struct rw_api_shared *shared = rw_zalloc(sizeof(*shared));
-    if (shared && encode_api_versions(rw_handlers, shared->api_versions) == RW_OK &&
-        encode_api_versions(rw_controller_handlers, shared->controller_api_versions) == RW_OK)
+    if (shared && encode_api_versions(rw_handlers, shared->api_versions) == RW_OK)
         return shared;
     rw_api_shared_free(shared);
     return NULL;
@@ -108,24 +107,24 @@ struct rw_api_shared *rw_api_shared_new(void)
 
 void rw_api_shared_free(struct rw_api_shared *shared)
 {
-    for (int i = 0; shared && i <= RW_API_VERSIONS_LAST; i++) {
+    for (int i = 0; shared && i <= RW_API_VERSIONS_LAST; i++)
         rw_buf_deinit(&shared->api_versions[i]);
-        rw_buf_deinit(&shared->controller_api_versions[i]);
-    }
     rw_free(shared);
 }
 
 /* In a cluster the controller has finalized the levels, and may change them. */
 static bool describe_member(struct rw_request *req, struct rw_api_versions_response *out)
 {
-    const struct rw_meta *meta = rw_api_meta(req);
+    const bool is_controllers = rw_conn_kind(req->conn) == RW_LISTENER_CONTROLLER;
+    const struct rw_meta *own = req->shard->view->controller_image;
+    const struct rw_meta *meta = is_controllers && own ? own : rw_api_meta(req);
     struct rw_api_versions_response_api_key *keys =
         rw_api_array(req, RW_API_KEYS_MAX, sizeof(*keys));
     out->supported_features = rw_api_array(req, RW_FEATURES, sizeof(*out->supported_features));
     out->finalized_features = rw_api_array(req, RW_FEATURES, sizeof(*out->finalized_features));
     if (!keys || !out->supported_features || !out->finalized_features)
         return false;
-    list_served_apis(rw_handlers, out, keys);
+    list_served_apis(is_controllers ? rw_controller_handlers : rw_handlers, out, keys);
     /* Apache Kafka's leaders look for the form that is sent between brokers. */
     for (int32_t i = 0; rw_conn_kind(req->conn) == RW_LISTENER_BROKERS && i < out->n_api_keys; i++)
         if (keys[i].api_key == RW_API_ADD_PARTITIONS_TO_TXN)
@@ -154,14 +153,11 @@ void rw_handle_api_versions(struct rw_request *req)
     if (version >= 3 &&
         (!is_word(in->client_software_name) || !is_word(in->client_software_version))) {
         out->error_code = RW_KERR_INVALID_REQUEST;
-    } else if (rw_api_config(req)->is_clustered &&
-               rw_conn_kind(req->conn) != RW_LISTENER_CONTROLLER) {
+    } else if (rw_api_config(req)->is_clustered) {
         req->close_after = !describe_member(req, out);
     } else {
         const struct rw_api_shared *shared = req->shard->broker->api;
-        const struct rw_buf *body = rw_conn_kind(req->conn) == RW_LISTENER_CONTROLLER
-                                        ? &shared->controller_api_versions[version]
-                                        : &shared->api_versions[version];
+        const struct rw_buf *body = &shared->api_versions[version];
         req->encoded = rw_slice(body->p, body->n);
     }
     rw_request_done(req);

@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "broker/connection/conn.h"
 #include "broker/controller/controller.h"
-#include "broker/partition/store.h"
 #include "wire/error.h"
 
 struct call {
@@ -44,7 +43,7 @@ static void ask_controller(struct rw_request *req, const struct rw_request_heade
 static void answered(struct rw_controller_ask *a)
 {
     struct rw_request *req = RW_CONTAINER(a, struct call, ask)->req;
-    req->close_after = a->code != RW_OK;
+    req->close_after = a->code && !(a->code == RW_E_AGAIN && rw_controller_refuse(req->api, req->header.api_version, req->out, &req->arena));
     rw_request_done(req);
 }
 
@@ -129,6 +128,10 @@ static void seal_envelope(struct rw_request *req)
 static void envelope_answered(struct rw_controller_ask *a)
 {
     struct rw_request *req = RW_CONTAINER(a, struct call, ask)->req;
+    if (a->code == RW_E_AGAIN) {
+        answered(a);
+        return;
+    }
     req->close_after = a->code != RW_OK;
     seal_envelope(req);
 }
@@ -175,35 +178,6 @@ static void handle_envelope(struct rw_request *req)
         seal_envelope(req);
 }
 
-/* ---- DescribeCluster: how tools with --bootstrap-controller begin (KIP-919) ---- */
-
-static void handle_describe_cluster(struct rw_request *req)
-{
-    enum { CONTROLLERS = 2 };
-    const struct rw_describe_cluster_request *in = req->in;
-    struct rw_describe_cluster_response *out = req->out;
-    const struct rw_log_dir_identity *self = &req->shard->broker->store->identity;
-    const struct rw_endpoint *e = rw_controller_endpoint(req->shard->broker);
-    out->endpoint_type = CONTROLLERS;
-    out->cluster_id = rw_str(self->cluster_id);
-    out->controller_id = self->node_id;
-    if (in->endpoint_type != CONTROLLERS) {
-        out->error_code = RW_KERR_MISMATCHED_ENDPOINT_TYPE;
-        out->error_message = RW_STR_LIT("This is the controller's listener: ask a broker's");
-        rw_request_done(req);
-        return;
-    }
-    out->brokers = rw_arena_alloc(&req->arena, sizeof(*out->brokers));
-    if (out->brokers)
-        out->brokers[out->n_brokers++] =
-            (struct rw_describe_cluster_response_broker){.broker_id = self->node_id,
-                                                         .host = rw_str(e->host),
-                                                         .port = e->port,
-                                                         .rack = RW_STR_NULL};
-    req->close_after = !out->brokers;
-    rw_request_done(req);
-}
-
 /* In the order of their keys. */
 const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_FETCH, handle_directly, false, rw_needs_cluster_action},
@@ -224,16 +198,23 @@ const struct rw_handler_row rw_controller_handlers[] = {
     {RW_API_LIST_PARTITION_REASSIGNMENTS, handle_directly, false, rw_needs_describe_cluster},
     {RW_API_ALTER_CLIENT_QUOTAS, handle_directly, false, rw_needs_alter_cluster_configs},
     {RW_API_ALTER_USER_SCRAM_CREDENTIALS, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_VOTE, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_BEGIN_QUORUM_EPOCH, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_END_QUORUM_EPOCH, handle_directly, false, rw_needs_cluster_action},
     {RW_API_DESCRIBE_QUORUM, handle_directly, false, rw_needs_describe_cluster},
     {RW_API_ALTER_PARTITION, handle_directly, false, rw_needs_cluster_action},
     {RW_API_UPDATE_FEATURES, handle_directly, false, rw_needs_alter_cluster},
     {RW_API_ENVELOPE, handle_envelope, false, rw_needs_cluster_action},
     {RW_API_FETCH_SNAPSHOT, handle_directly, false, rw_needs_cluster_action},
-    {RW_API_DESCRIBE_CLUSTER, handle_describe_cluster, false, rw_needs_describe_cluster},
+    {RW_API_DESCRIBE_CLUSTER, handle_directly, false, rw_needs_describe_cluster},
     {RW_API_BROKER_REGISTRATION, handle_directly, false, rw_needs_cluster_action},
     {RW_API_BROKER_HEARTBEAT, handle_heartbeat, false, rw_needs_cluster_action},
     {RW_API_UNREGISTER_BROKER, handle_directly, false, rw_needs_alter_cluster},
     {RW_API_ALLOCATE_PRODUCER_IDS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_CONTROLLER_REGISTRATION, handle_directly, false, rw_needs_cluster_action},
     {RW_API_ASSIGN_REPLICAS_TO_DIRS, handle_directly, false, rw_needs_cluster_action},
+    {RW_API_ADD_RAFT_VOTER, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_REMOVE_RAFT_VOTER, handle_directly, false, rw_needs_alter_cluster},
+    {RW_API_UPDATE_RAFT_VOTER, handle_directly, false, rw_needs_cluster_action},
     {0},
 };

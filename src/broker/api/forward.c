@@ -31,6 +31,7 @@ void rw_api_forward_as(struct rw_request *req, int16_t version, int32_t timeout_
     *f = (struct forwarding){.ask = {.api_key = req->api->key,
                                      .version = version,
                                      .request = req->in,
+                                     .client = req->principal->is_broker ? NULL : req->principal,
                                      .arena = &req->arena,
                                      .timeout_us = rw_link_patience_us(timeout_ms),
                                      .catches_up = req->api->key != RW_API_DESCRIBE_QUORUM,

@@ -13,7 +13,6 @@ struct rw_api_shared {
     atomic_size_t fetch_session_bytes, follower_session_bytes;
     /* What ApiVersions answers, as bytes, by version; constant after open. */
     struct rw_buf api_versions[RW_API_VERSIONS_LAST + 1];
-    struct rw_buf controller_api_versions[RW_API_VERSIONS_LAST + 1];
 };
 
 /* NULL: no memory. (api_versions.c) */

@@ -86,6 +86,8 @@ const struct rw_handler_row rw_handlers[] = {
      rw_needs_for_share_describe},
     {RW_API_SHARE_FETCH, rw_handle_share_fetch, false, rw_needs_for_share_fetch},
     {RW_API_SHARE_ACKNOWLEDGE, rw_handle_share_acknowledge, false, rw_needs_for_share_acknowledge},
+    {RW_API_ADD_RAFT_VOTER, rw_handle_add_raft_voter, false, rw_needs_alter_cluster},
+    {RW_API_REMOVE_RAFT_VOTER, rw_handle_remove_raft_voter, false, rw_needs_alter_cluster},
     {RW_API_DESCRIBE_SHARE_GROUP_OFFSETS, rw_handle_describe_share_group_offsets, false,
      rw_needs_for_describe_share_offsets},
     {RW_API_ALTER_SHARE_GROUP_OFFSETS, rw_handle_alter_share_group_offsets, false,

@@ -5,8 +5,8 @@
  *   process.roles       controller listener   the node is
  *   unset               not opened            a cluster of its own
  *   broker,controller   none                  the same
- *   broker,controller   one                   a cluster that other brokers may join
- *   controller          one                   the controller of other brokers
+ *   broker,controller   one                   a broker and a controller of a cluster
+ *   controller          one                   a controller of other brokers
  *   broker              not opened            a broker of the controllers that it is told of
  */
 #include <strings.h>
@@ -61,6 +61,46 @@ static int parse_voters(struct rw_broker_config *b, const char *key, const char 
     return RW_OK;
 }
 
+static int check_voters(const struct rw_broker_config *b, struct rw_err *ret_err)
+{
+    enum { VOTERS_MAX = 9 };
+    bool is_named = false;
+    for (size_t i = 0; i < b->n_voters; i++) {
+        is_named |= b->voters[i].id == b->node_id;
+        for (size_t k = 0; k < i; k++)
+            if (b->voters[k].id == b->voters[i].id)
+                return rw_err_set(ret_err, RW_E_INVAL, "controller.quorum.voters names node %d twice",
+                                  b->voters[i].id);
+    }
+    if (b->n_voters > VOTERS_MAX)
+        return rw_err_set(ret_err, RW_E_INVAL, "controller.quorum.voters: more than %d voters",
+                          VOTERS_MAX);
+    if (is_named)
+        return RW_OK;
+    return rw_err_set(ret_err, RW_E_INVAL,
+                      "controller.quorum.voters does not name node %d, so it needs "
+                      "process.roles=broker; or, to become a voter later, "
+                      "controller.quorum.bootstrap.servers instead",
+                      b->node_id);
+}
+
+static bool is_loopback_name(const char *host)
+{
+    return strcmp(host, "localhost") == 0 || strcmp(host, "127.0.0.1") == 0;
+}
+
+static bool is_own_address(const struct rw_broker_config *b, const struct rw_voter *v)
+{
+    for (size_t i = 0; i < 2 * b->n_listeners; i++) {
+        const struct rw_endpoint *e = i % 2 ? &b->advertised[i / 2] : &b->listeners[i / 2];
+        if (b->listeners[i / 2].kind == RW_LISTENER_CONTROLLER && e->port == v->port &&
+            (strcasecmp(e->host, v->host) == 0 ||
+             (is_loopback_name(v->host) && (is_loopback_name(e->host) || rw_endpoint_is_any(e)))))
+            return true;
+    }
+    return false;
+}
+
 static int find_controllers(struct rw_config *c, struct rw_err *ret_err)
 {
     struct rw_broker_config *b = &c->broker;
@@ -81,17 +121,8 @@ static int find_controllers(struct rw_config *c, struct rw_err *ret_err)
                           "process.roles=broker needs controllers: name them in "
                           "controller.quorum.bootstrap.servers=HOST:PORT, or leave process.roles "
                           "out for a single node");
-    if (b->is_controller && b->n_voters > 1)
-        return rw_err_set(ret_err, RW_E_INVAL,
-                          "%s names %zu controllers, but Rollway's own controller works alone: "
-                          "name one and give the other nodes process.roles=broker, or run "
-                          "Apache Kafka's controllers",
-                          key, b->n_voters);
-    if (with_id && b->is_controller && b->voters[0].id != b->node_id)
-        return rw_err_set(ret_err, RW_E_INVAL,
-                          "%s names node %d as the controller, so node %d needs "
-                          "process.roles=broker",
-                          key, b->voters[0].id, b->node_id);
+    if (with_id && b->is_controller)
+        return check_voters(b, ret_err);
     for (size_t i = 0; !b->is_controller && i < b->n_voters; i++)
         if (b->voters[i].id == b->node_id)
             return rw_err_set(ret_err, RW_E_INVAL,
@@ -164,6 +195,13 @@ int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
         return rc;
     b->is_clustered =
         !b->is_controller || b->listeners[b->n_listeners - 1].kind == RW_LISTENER_CONTROLLER;
+    b->founds_cluster = b->is_controller && b->n_voters <= 1 &&
+                        (!b->is_clustered || b->n_voters == 0 || b->voters[0].id >= 0 ||
+                         is_own_address(b, &b->voters[0]));
+    if (!b->is_clustered && !b->founds_cluster)
+        return rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL,
+                                             "one of several controllers needs a listener of "
+                                             "controller.listener.names, by which the others reach it"), ret_err);
     rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
     if (rc == RW_OK && b->is_clustered && b->is_broker)
         rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);

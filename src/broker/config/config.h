@@ -182,9 +182,11 @@ struct rw_broker_config {
 
     bool is_broker, is_controller; /* process.roles; unset: both */
     bool is_clustered;             /* there is a controller listener, or a quorum elsewhere */
+    bool founds_cluster;           /* with an empty directory it begins one, as its only voter */
     size_t peer_listener;          /* of a broker: the index of the one that other brokers use */
-    struct rw_voter voters[RW_VOTERS_MAX]; /* where a broker without a controller looks for one */
+    struct rw_voter voters[RW_VOTERS_MAX]; /* the quorum, or where it is looked for */
     size_t n_voters;
+    int64_t quorum_fetch_timeout_ms, quorum_election_timeout_ms;
     struct rw_endpoint to_controllers; /* name and security of the first of their listeners */
     int64_t heartbeat_ms, session_ms;  /* broker.heartbeat.interval.ms, .session.timeout.ms */
     bool is_session_set;

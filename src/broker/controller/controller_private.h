@@ -2,29 +2,34 @@
 #pragma once
 
 #include "broker/controller/controller.h"
-#include "broker/partition/flusher.h"
-#include "broker/quorum/serve.h"
-#include "broker/quorum/state_file.h"
+#include "broker/peer/peer.h"
+#include "broker/quorum/quorum.h"
 #include "meta/brokers.h"
 
 /* Files that are written beside the log, one at a time (upkeep.c). */
 struct rw_upkeep {
     struct rw_job job;
-    bool is_running;
     int code;
-    bool is_state_due;
-    struct rw_quorum_state state; /* the job's copy */
     bool has_snapshot;            /* it is captured, and waits for its records or for the job */
     struct rw_snapshot snapshot;
     bool is_trim_due;
+};
+
+/* This controller's registration with the active one (registry.c). */
+struct rw_registry {
+    struct rw_uuid incarnation;
+    struct rw_peer *peer;
+    struct rw_peer_call call;
+    struct rw_arena arena;
+    bool is_asking, is_done;
+    int64_t next_us;
 };
 
 struct rw_controller {
     struct rw_broker *broker;
     struct rw_shard *shard; /* NULL before the start */
     struct rw_quorum quorum;
-    struct rw_quorum_state state;
-    struct rw_flusher flusher;
+    int32_t active_epoch; /* of the quorum, while this is the active controller; else -1 */
     struct rw_meta image; /* of the log's end, which may not be committed yet */
     struct rw_meta_policy policy;
     struct rw_config *overlay; /* the settings with what was set for all brokers; may be NULL */
@@ -32,13 +37,12 @@ struct rw_controller {
     bool watches_members; /* between rw_members_start() and rw_members_stop() */
     struct rw_link probes;
     struct rw_link waiting; /* asks whose answers wait for a commit */
-    struct rw_link polls;   /* Fetches that wait for records */
-    struct rw_timer poll_timer, session_timer, balance_timer;
+    struct rw_timer session_timer, balance_timer;
     int64_t session_timer_us; /* when it should fire */
     struct rw_upkeep upkeep;
-    bool ends_waits, is_stopping;
+    struct rw_registry registry;
+    bool is_stopping;
     void (*stopped)(struct rw_shard *zero);
-    int failure; /* of the log: every later change gets it */
 };
 
 static inline int64_t rw_controller_log_end(const struct rw_controller *c)
@@ -46,21 +50,32 @@ static inline int64_t rw_controller_log_end(const struct rw_controller *c)
     return rw_log_end(c->quorum.store.log);
 }
 
-/* controller.c */
-/* Appends the records as one batch, applies them and asks for a sync. After an error nothing has
- * changed, or c->failure is set. */
-RW_MUST int rw_controller_write(struct rw_controller *c, const struct rw_meta_records *list);
-void rw_controller_answer(struct rw_controller_ask *a, int code);
-/* Answers when the log is committed below a->until. */
-void rw_controller_answer_committed(struct rw_controller *c, struct rw_controller_ask *a);
-/* A job has ended: a stop may go on. */
-void rw_controller_settle(struct rw_controller *c);
+static inline int rw_controller_failed(const struct rw_controller *c)
+{
+    return c->quorum.failure.code;
+}
 
-/* polls.c */
-void rw_polls_take(struct rw_controller *c, struct rw_controller_ask *a);
-/* Answers those that have news or have waited long enough. */
-void rw_polls_review(struct rw_controller *c);
-void rw_polls_timer(struct rw_timer *t);
+/* controller.c */
+/* Appends the records as one batch and applies them. After an error nothing has changed, or the log
+ * has failed. */
+RW_MUST int rw_controller_write(struct rw_controller *c, const struct rw_meta_records *list);
+/* Answers those that waited for what is committed now. */
+void rw_controller_review_waiting(struct rw_controller *c);
+
+/* office.c */
+extern const struct rw_quorum_hooks rw_controller_hooks;
+/* What a log lacks that is new, or whose last leader did not finish. ret_err may be NULL. */
+RW_MUST int rw_controller_decide_first(const struct rw_controller *c, struct rw_meta_records *list,
+                                       struct rw_err *ret_err);
+
+/* registry.c */
+void rw_registry_go_on(struct rw_controller *c);
+void rw_registry_stop(struct rw_controller *c);
+RW_MUST int rw_registry_register(const struct rw_controller *c,
+                                 const struct rw_controller_registration_request *in,
+                                 struct rw_controller_registration_response *out,
+                                 struct rw_meta_records *list);
+RW_MUST int rw_registry_describe(const struct rw_controller *c, struct rw_controller_ask *a);
 
 /* members.c */
 RW_MUST int rw_members_open(struct rw_controller *c);

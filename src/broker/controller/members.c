@@ -45,7 +45,7 @@ static int64_t look_every_us(const struct rw_controller *c)
 static void watch_sessions(struct rw_controller *c, int64_t least_us)
 {
     const struct rw_roster r = roster_of(c);
-    const struct rw_session *first = c->failure ? NULL : rw_next_to_expire(&r);
+    const struct rw_session *first = rw_controller_failed(c) ? NULL : rw_next_to_expire(&r);
     if (!first || c->session_timer.armed)
         return;
     int64_t in_us = first->ends_us - r.now_us;
@@ -81,7 +81,8 @@ static void sessions_due(struct rw_timer *t)
         rw_sessions_extend(&c->sessions, late_us + look_us);
     /* Nor is a broker silent whose answer waits for our disk. */
     for (size_t i = 0; i < c->sessions.n; i++)
-        if (c->sessions.items[i].changed_at > c->quorum.committed)
+        if (c->sessions.items[i].is_heard &&
+            c->sessions.items[i].changed_at > c->quorum.raft.committed)
             c->sessions.items[i].ends_us =
                 r.now_us + rw_session_length_us(&r, c->sessions.items[i].id);
     for (const struct rw_session *s; rc == RW_OK && (s = rw_next_to_expire(&r));) {
@@ -143,7 +144,7 @@ static void watch_balance(struct rw_controller *c)
 {
     const struct rw_broker_config *b = rw_config_broker(c->broker->config);
     if (b->auto_leader_rebalance && c->image.n_brokers > 1 && !c->balance_timer.armed &&
-        !c->failure)
+        !rw_controller_failed(c))
         rw_timer_start_in(c->shard->loop, &c->balance_timer, b->leader_imbalance_check_s * 1000000);
 }
 
@@ -159,10 +160,10 @@ static void balance_due(struct rw_timer *t)
 
 static void note_company(struct rw_controller *c)
 {
-    for (size_t i = 0; i < c->image.n_brokers && c->state.other_broker < 0; i++)
+    for (size_t i = 0; i < c->image.n_brokers && c->quorum.state.other_broker < 0; i++)
         if (c->image.brokers[i].id != c->policy.node_id) {
-            c->state.other_broker = c->image.brokers[i].id;
-            c->upkeep.is_state_due = true;
+            c->quorum.state.other_broker = c->image.brokers[i].id;
+            rw_quorum_save_state(&c->quorum);
         }
     watch_balance(c);
 }
@@ -185,12 +186,13 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_ask *a)
 {
     const struct rw_broker_registration_request *in = a->request;
     const struct rw_roster r = roster_of(c);
+    c->policy.has_only_log = rw_raft_is_alone(&c->quorum.raft);
     const bool is_own = !a->is_remote && in->broker_id == c->policy.node_id;
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
     const bool is_wiped = !is_own && has_another_disk(rw_meta_broker(&c->image, in->broker_id), in);
-    int rc = c->failure ? c->failure : rw_decide_registration(&r, is_own, in, a->response, &list);
+    int rc = rw_controller_failed(c) ? rw_controller_failed(c) : rw_decide_registration(&r, is_own, in, a->response, &list);
     if (rc == RW_OK)
         rc = write_about(c, in->broker_id, &list);
     if (rc == RW_OK && list.n > 0) {
@@ -246,9 +248,23 @@ int rw_members_open(struct rw_controller *c)
         struct rw_session *s = rw_session_renew(&c->sessions, id, rw_session_length_us(&r, id));
         if (!s)
             return RW_E_NOMEM;
-        s->changed_at = c->quorum.committed;
+        s->changed_at = rw_controller_log_end(c);
     }
     return RW_OK;
+}
+
+/* A broker in the process of the last leader has been silent for as long as that one has. It keeps
+ * a part of its session, in which to find this controller if it lives. */
+static void backdate_predecessor(struct rw_controller *c)
+{
+    const struct rw_raft *raft = &c->quorum.raft;
+    const struct rw_roster r = roster_of(c);
+    struct rw_session *s = rw_session_of(&c->sessions, raft->followed.id);
+    if (!s || raft->followed.epoch != raft->ballot.epoch - 1)
+        return;
+    const int64_t silent_us = r.now_us - raft->followed.heard_us,
+                  most_us = rw_session_length_us(&r, s->id) * 2 / 3;
+    s->ends_us -= silent_us < most_us ? silent_us : most_us;
 }
 
 void rw_members_start(struct rw_controller *c)
@@ -256,6 +272,7 @@ void rw_members_start(struct rw_controller *c)
     c->session_timer.fire = sessions_due;
     c->balance_timer.fire = balance_due;
     rw_sessions_extend(&c->sessions, rw_shard_now_us(c->shard)); /* they count from now */
+    backdate_predecessor(c);
     watch_sessions(c, 0);
     c->watches_members = true;
     rw_list_init(&c->probes);
@@ -275,6 +292,6 @@ void rw_members_stop(struct rw_controller *c)
     rw_timer_stop(c->shard->loop, &c->session_timer);
     rw_timer_stop(c->shard->loop, &c->balance_timer);
     /* Or Apache Kafka, if it gets the directory back, first waits for the end of a session. */
-    if (c->state.was_kafkas && c->image.n_brokers == 1 && own && !own->fenced)
+    if (c->is_stopping && rw_raft_is_alone(&c->quorum.raft) && c->quorum.state.was_kafkas && c->image.n_brokers == 1 && own && !own->fenced)
         (void)fence(c, own->id, "the broker has stopped");
 }

@@ -40,7 +40,7 @@ static int check_for_kafka(const struct rw_controller *c, const struct rw_config
                            const char *value, struct rw_err *ret_err)
 {
     const long long least = 1 << 20;
-    if (!c->state.was_kafkas || strcmp(key->name, "segment.bytes") != 0 ||
+    if (!c->quorum.state.was_kafkas || strcmp(key->name, "segment.bytes") != 0 ||
         strtoll(value, NULL, 10) >= least)
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,

@@ -1,5 +1,5 @@
 /*
- * Snapshots and quorum-state. Only the encoding of the image happens between two decisions; files
+ * Snapshots, on every voter. Only the encoding of the image happens between two decisions; files
  * are written by jobs while the log goes on. Records stay until the brokers that follow have them.
  */
 #include "broker/controller/controller_private.h"
@@ -18,27 +18,16 @@ static struct rw_controller *controller_of(struct rw_job *job)
 static void job_done(struct rw_job *job)
 {
     struct rw_controller *c = controller_of(job);
-    c->upkeep.is_running = false;
-    rw_upkeep_go_on(c);
-    rw_controller_settle(c);
+    c->quorum.is_pinned = false;
+    rw_quorum_nudge(&c->quorum);
 }
 
 static void submit(struct rw_controller *c, void (*work)(struct rw_job *),
                    void (*done)(struct rw_job *))
 {
-    c->upkeep.is_running = true;
+    c->quorum.is_pinned = true;
     c->upkeep.job = (struct rw_job){.work = work, .done = done};
     rw_shard_submit(c->shard, RW_JOB_BACKGROUND, &c->upkeep.job);
-}
-
-/* With one voter nothing rests on this file: the epoch is in the log as well. */
-static void write_state(struct rw_job *job)
-{
-    const struct rw_controller *c = controller_of(job);
-    int rc = rw_quorum_state_write(c->broker->env, c->quorum.store.dir, &c->upkeep.state);
-    if (rc)
-        rw_diag(c->broker->env->diag, RW_WARN, "metadata", "could not write quorum-state",
-                rw_kv_code("error", rc));
 }
 
 /* Also when every partition may have changed: a start shall read little more than the image. */
@@ -95,7 +84,7 @@ static void sweep(struct rw_job *job)
 
 static bool may_trim(const struct rw_controller *c)
 {
-    const int64_t since_ms = rw_shard_wall_ms(c->shard) - c->policy.session_us / 1000;
+    const int64_t since_ms = rw_shard_wall_ms(c->shard) - rw_config_broker(c->broker->config)->session_ms;
     return c->is_stopping || !rw_quorum_is_needed(&c->quorum, c->quorum.store.snapshot, since_ms);
 }
 
@@ -113,19 +102,15 @@ static void trim(struct rw_controller *c)
 void rw_upkeep_go_on(struct rw_controller *c)
 {
     struct rw_upkeep *u = &c->upkeep;
-    if (u->is_running || c->failure)
+    const struct rw_quorum *q = &c->quorum;
+    if (q->is_pinned || rw_controller_failed(c) || !rw_quorum_is_at_rest(q))
         return;
     if (u->is_trim_due && may_trim(c))
         trim(c);
-    if (!u->has_snapshot && !c->is_stopping && rw_upkeep_is_snapshot_due(c))
+    if (!u->has_snapshot && !c->is_stopping && !c->image.in_transaction &&
+        rw_upkeep_is_snapshot_due(c))
         capture(c);
-    if (u->is_running)
-        return;
-    if (u->is_state_due) {
-        u->is_state_due = false;
-        u->state = c->state;
-        submit(c, write_state, job_done);
-    } else if (u->has_snapshot && u->snapshot.offset <= c->quorum.committed) {
+    if (!q->is_pinned && u->has_snapshot && u->snapshot.offset <= q->raft.committed &&
+        u->snapshot.offset <= q->raft.durable)
         submit(c, store_snapshot, snapshot_stored);
-    }
 }

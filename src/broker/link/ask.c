@@ -1,6 +1,7 @@
 /*
  * Requests to the controller: see link.h. Each travels to shard 0, waits there until a controller
- * is known, and is sent once. It is sent again only if it cannot have arrived.
+ * is known, and is sent once. It is sent again only if it cannot have arrived, or was
+ * turned away by a controller that is not the active one.
  */
 #include "broker/link/uplink.h"
 
@@ -126,12 +127,12 @@ static void answered(struct rw_link_call *c)
 {
     struct rw_link_ask *a = RW_CONTAINER(c, struct rw_link_ask, call);
     struct rw_uplink *u = c->uplink;
-    const bool never_arrived = c->code == RW_E_REFUSED || c->code == RW_E_DNS;
+    const bool never_arrived = c->code == RW_E_REFUSED || c->code == RW_E_DNS || c->code == RW_E_AGAIN;
     a->code = never_arrived ? RW_E_CLOSED : c->code;
     a->response = c->response;
     if (never_arrived && !has_given_up(u))
         wait_in(&u->unsent, a, rw_shard_now_us(u->zero) + RETRY_US, waited);
-    else if (c->code == RW_OK && a->catches_up && !has_given_up(u))
+    else if (c->code == RW_OK && a->catches_up && !has_given_up(u) && u->follower.is_found)
         ask_for_high_watermark(u, a);
     else
         send_back(a);
@@ -141,7 +142,7 @@ static void send_or_wait(struct rw_link_ask *a)
 {
     struct rw_uplink *u = uplink_of(a);
     const int64_t left_us = a->deadline_us - rw_shard_now_us(u->zero);
-    if (has_given_up(u) || (left_us <= 0 && !rw_uplink_is_local(u))) {
+    if (has_given_up(u) || (left_us <= 0 && u->config->is_clustered)) {
         a->code = has_given_up(u) ? RW_E_CLOSED : RW_E_TIMEOUT;
         send_back(a);
         return;
@@ -156,6 +157,7 @@ static void send_or_wait(struct rw_link_ask *a)
     a->call = (struct rw_link_call){.api_key = a->api_key,
                                     .version = a->version,
                                     .request = a->request,
+                                    .client = a->client,
                                     .arena = a->arena,
                                     .timeout_us = left_us > ANSWER_MIN_US ? left_us : ANSWER_MIN_US,
                                     .done = answered};
@@ -164,7 +166,7 @@ static void send_or_wait(struct rw_link_ask *a)
 
 void rw_asks_found_controller(struct rw_uplink *u)
 {
-    while (!rw_list_empty(&u->unsent))
+    while (!rw_list_empty(&u->unsent) && u->follower.is_found)
         send_or_wait(end_wait(u->unsent.next));
 }
 

@@ -1,9 +1,11 @@
 /*
  * Follows the metadata log as an observer (KIP-595, KIP-630), and so finds the active controller:
- * whoever answers a fetch is the leader, and the others name it.
+ * whoever answers a fetch is the leader, and the others name it. A node that is a controller
+ * itself reads its own copy of the log, and each answer names the leader.
  *
  * Only what is committed is taken; the rest of an answer is fetched again. So nothing ever has to
  * be taken back, and no copy of the log is kept: each start begins at the controller's snapshot.
+ * Nor does it name a directory, so it cannot be taken for a node that could vote.
  */
 #include <stdio.h>
 #include "batch/batch.h"
@@ -11,9 +13,10 @@
 #include "broker/partition/store.h"
 
 enum {
-    WAIT_MS = 500,
+    WAIT_MS = 250,
     LOCAL_WAIT_MS = 60000, /* a controller in this process is not lost: an idle node may sleep */
-    ANSWER_US = 2000000,
+    ANSWER_US = 750000, /* beyond the wait: about when the voters give up a silent leader */
+    SLOW_ANSWER_US = 2000000,
     FETCH_BYTES = 1 << 20,
     PAUSE_MIN_US = 1000,
     COMMIT_PAUSE_MAX_US = 16000,
@@ -34,6 +37,21 @@ static void pause_longer(struct rw_uplink *u, int64_t max_us)
 
 /* ---- who leads ---- */
 
+static void lose_leader(struct rw_uplink *u)
+{
+    struct rw_follower *f = &u->follower;
+    if (f->is_found)
+        f->lost_us = rw_shard_now_us(u->zero);
+    f->is_found = false;
+}
+
+/* An election takes moments, so the search is eager at first. */
+static void pause_to_search(struct rw_uplink *u)
+{
+    const int64_t max_us = (rw_shard_now_us(u->zero) - u->follower.lost_us) / 16 + PAUSE_MIN_US;
+    pause_longer(u, max_us < SEARCH_PAUSE_MAX_US ? max_us : SEARCH_PAUSE_MAX_US);
+}
+
 static void found_leader(struct rw_uplink *u)
 {
     struct rw_follower *f = &u->follower;
@@ -45,9 +63,9 @@ static void found_leader(struct rw_uplink *u)
         rw_diag(u->zero->env->diag, RW_INFO, "link", "found the controller",
                 rw_kv_str("host", f->at.host), rw_kv_int("port", f->at.port),
                 rw_kv_int("epoch", f->leader_epoch));
-        for (int i = 0; i < RW_WIRES; i++) /* ends calls that wait for the one before */
-            rw_peer_aim(u->wires[i], f->at.host, (uint16_t)f->at.port);
     }
+    for (int i = 0; i < RW_WIRES && u->wires[i]; i++) /* ends calls that wait for the one before */
+        rw_peer_aim(u->wires[i], f->at.host, (uint16_t)f->at.port);
     rw_member_hurry(u);
     rw_asks_found_controller(u);
 }
@@ -63,29 +81,38 @@ static void try_next_voter(struct rw_uplink *u, int trouble)
     struct rw_follower *f = &u->follower;
     const int64_t now = rw_shard_now_us(u->zero);
     forget_snapshot(f);
-    if (rw_uplink_is_local(u) && u->member.stage < RW_STAGE_SERVING) {
+    if (rw_uplink_reads_locally(u) && trouble == rw_controller_failure(u->zero)->code) {
+        rw_uplink_fail(u, trouble, "%s", rw_controller_failure(u->zero)->text);
+        return;
+    }
+    if (!u->config->is_clustered && u->member.stage < RW_STAGE_SERVING) {
         rw_uplink_fail(u, trouble, "cannot read the metadata log in %s: %s", u->config->log_dirs,
                        rw_code_text(trouble));
         return;
     }
-    if (!rw_uplink_is_local(u)) {
+    if (!rw_uplink_reads_locally(u)) {
         if (!f->told_us || now - f->told_us >= TELL_EVERY_US) {
             f->told_us = now;
             rw_diag(u->zero->env->diag, RW_WARN, "link", "no active controller, still looking",
                     rw_kv_str("host", f->at.host), rw_kv_int("port", f->at.port),
                     rw_kv_code("error", trouble));
         }
-        f->is_found = false;
+        lose_leader(u);
         f->trouble = trouble;
         f->at = u->config->voters[f->next_voter++ % u->config->n_voters];
     }
-    pause_longer(u, SEARCH_PAUSE_MAX_US);
+    pause_to_search(u);
 }
 
-/* The answer may say where its leader is; else controller.quorum.voters may. */
+/* controller.quorum.voters may say where the leader is; else the answer may. */
 static bool go_to_leader(struct rw_uplink *u, const struct rw_fetch_response *out, int32_t id)
 {
     struct rw_voter *at = &u->follower.at;
+    for (size_t i = 0; i < u->config->n_voters && !rw_uplink_reads_locally(u); i++)
+        if (u->config->voters[i].id == id) {
+            *at = u->config->voters[i];
+            return true;
+        }
     for (int32_t i = 0; i < out->n_node_endpoints; i++) {
         const struct rw_fetch_response_node_endpoint *e = &out->node_endpoints[i];
         if (e->node_id != id || e->host.n <= 0 || rw_str_is(e->host, "0.0.0.0"))
@@ -94,12 +121,21 @@ static bool go_to_leader(struct rw_uplink *u, const struct rw_fetch_response *ou
         (void)snprintf(at->host, sizeof(at->host), "%.*s", e->host.n, e->host.p);
         return true;
     }
-    for (size_t i = 0; i < u->config->n_voters; i++)
-        if (u->config->voters[i].id == id) {
-            *at = u->config->voters[i];
-            return true;
-        }
     return false;
+}
+
+/* The controller in this process has said who leads. */
+static void hear_of_leader(struct rw_uplink *u, const struct rw_fetch_response *out,
+                           const struct rw_fetch_response_partition *p)
+{
+    struct rw_follower *f = &u->follower;
+    const int32_t id = p->current_leader.leader_id;
+    if (id != f->at.id || p->current_leader.leader_epoch != f->leader_epoch)
+        lose_leader(u);
+    f->leader_epoch = p->current_leader.leader_epoch;
+    f->at.id = id;
+    if (id >= 0 && (go_to_leader(u, out, id) || id == u->config->node_id))
+        found_leader(u);
 }
 
 static void fetch_refused(struct rw_uplink *u, const struct rw_fetch_response *out,
@@ -107,7 +143,7 @@ static void fetch_refused(struct rw_uplink *u, const struct rw_fetch_response *o
 {
     struct rw_follower *f = &u->follower;
     const bool is_newer = p->current_leader.leader_epoch > f->leader_epoch;
-    f->is_found = false;
+    lose_leader(u);
     if (is_newer)
         f->leader_epoch = p->current_leader.leader_epoch;
     /* It may have lost its data; its log will show that. */
@@ -116,7 +152,7 @@ static void fetch_refused(struct rw_uplink *u, const struct rw_fetch_response *o
     if (is_newer && p->error_code == RW_KERR_FENCED_LEADER_EPOCH)
         rw_follow_on(u); /* it may be the leader itself, at an address that is known to work */
     else if (p->current_leader.leader_id >= 0 && go_to_leader(u, out, p->current_leader.leader_id))
-        pause_longer(u, SEARCH_PAUSE_MAX_US);
+        pause_to_search(u);
     else
         try_next_voter(u, RW_E_AGAIN);
 }
@@ -134,7 +170,8 @@ static void fail_as_ahead(struct rw_uplink *u)
 /* Hands the whole batches below the high watermark to the shards. */
 static void take_records(struct rw_uplink *u, const struct rw_fetch_response_partition *p)
 {
-    u->follower.heard_us = rw_mono_us(u->zero->env->clock);
+    if (u->follower.is_found)
+        u->follower.heard_us = rw_mono_us(u->zero->env->clock);
     struct rw_follower *f = &u->follower;
     struct rw_news *news = &u->news;
     struct rw_slice rest = rw_slice(p->records.p, p->records.n > 0 ? (size_t)p->records.n : 0);
@@ -159,6 +196,8 @@ static void take_records(struct rw_uplink *u, const struct rw_fetch_response_par
         rw_publish(u);
     } else if (rc && rc != RW_E_SHORT) {
         try_next_voter(u, rc);
+    } else if (rw_uplink_reads_locally(u) && u->member.stage < RW_STAGE_LEFT) {
+        rw_follow_on(u);
     } else {
         pause_longer(u, COMMIT_PAUSE_MAX_US);
     }
@@ -185,7 +224,10 @@ static void fetched(struct rw_link_call *c)
         fetch_refused(u, out, p);
         return;
     }
-    found_leader(u);
+    if (rw_uplink_reads_locally(u))
+        hear_of_leader(u, out, p);
+    else
+        found_leader(u);
     if (p->diverging_epoch.end_offset >= 0) {
         fail_as_ahead(u);
     } else if (p->snapshot_id.end_offset >= 0) {
@@ -214,7 +256,7 @@ static bool ask_for_records(struct rw_uplink *u)
     m->request.cluster_id = rw_str(identity->cluster_id);
     m->request.replica_state.replica_id = u->config->node_id;
     /* The first answer says at once that this is the leader. */
-    m->request.max_wait_ms = !f->is_found ? 0 : rw_uplink_is_local(u) ? LOCAL_WAIT_MS : WAIT_MS;
+    m->request.max_wait_ms = rw_uplink_reads_locally(u) ? (u->config->is_clustered ? 2 * WAIT_MS : LOCAL_WAIT_MS) : f->is_found ? WAIT_MS : 0;
     m->request.max_bytes = FETCH_BYTES;
     m->request.n_topics = m->topic.n_partitions = 1;
     m->request.topics = &m->topic;
@@ -224,7 +266,6 @@ static bool ask_for_records(struct rw_uplink *u)
     m->partition.fetch_offset = f->offset;
     m->partition.last_fetched_epoch = f->epoch;
     m->partition.partition_max_bytes = FETCH_BYTES;
-    m->partition.replica_directory_id = identity->directory_id;
     f->call = (struct rw_link_call){
         .api_key = RW_API_FETCH, .version = 17, .request = &m->request, .done = fetched};
     return true;
@@ -301,7 +342,6 @@ static bool ask_for_snapshot_piece(struct rw_uplink *u)
     m->partition.snapshot_id.end_offset = f->snapshot.end_offset;
     m->partition.snapshot_id.epoch = f->snapshot.epoch;
     m->partition.position = (int64_t)f->snapshot.bytes.n;
-    m->partition.replica_directory_id = identity->directory_id;
     f->call = (struct rw_link_call){.api_key = RW_API_FETCH_SNAPSHOT,
                                     .version = 1,
                                     .request = &m->request,
@@ -324,7 +364,7 @@ void rw_follow_on(struct rw_uplink *u)
         return;
     }
     f->call.arena = &f->arena;
-    f->call.timeout_us = WAIT_MS * 1000 + ANSWER_US;
+    f->call.timeout_us = WAIT_MS * 1000 + (u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING ? ANSWER_US : SLOW_ANSWER_US);
     rw_uplink_call(u, RW_WIRE_LOG, &f->call);
 }
 
@@ -339,6 +379,7 @@ void rw_follow_start(struct rw_uplink *u)
     f->timer.fire = pause_ended;
     f->snapshot.end_offset = -1;
     f->at = u->config->voters[0];
+    f->lost_us = rw_shard_now_us(u->zero);
     f->next_voter = 1;
     f->trouble = RW_E_AGAIN;
     rw_follow_on(u);

@@ -13,6 +13,8 @@
 struct rw_link_ask {
     int16_t api_key, version;
     const void *request;
+    /* A controller elsewhere checks this one's rights too (KIP-590). NULL: the broker's. */
+    const struct rw_principal *client;
     void *response;         /* set with RW_OK; in the arena */
     struct rw_arena *arena; /* another shard works in it meanwhile */
     int64_t timeout_us;     /* so long a controller is looked for and waited for */

@@ -49,6 +49,13 @@ static void ask_again_in(struct rw_uplink *u, int64_t delay_us)
         rw_member_hurry(u);
 }
 
+/* The controller in this process cannot write, and no other would take its place. */
+static bool is_own_failure(const struct rw_link_call *c)
+{
+    return c->code && c->code != RW_E_AGAIN && c->code != RW_E_CLOSED && c->was_local &&
+           c->uplink->config->founds_cluster;
+}
+
 /* ---- leaving ---- */
 
 static void finish_leaving(struct rw_uplink *u)
@@ -113,13 +120,14 @@ static void heartbeat_answered(struct rw_link_call *c)
     const struct rw_broker_heartbeat_response *out = c->response;
     const bool is_heard = c->code == RW_OK && out->error_code == RW_KERR_NONE;
     const bool may_stop = is_heard && out->should_shut_down;
-    if (c->code == RW_OK && (out->error_code == RW_KERR_STALE_BROKER_EPOCH ||
+    /* Before that, a controller that has been deposed may not know the registration. */
+    if (c->code == RW_OK && u->follower.offset > m->epoch && (out->error_code == RW_KERR_STALE_BROKER_EPOCH ||
                              out->error_code == RW_KERR_BROKER_ID_NOT_REGISTERED))
         rw_uplink_fail(u, RW_E_FENCED,
                        "another process has registered as node %d, or the node was removed from "
                        "the cluster: this one steps down. Each broker needs its own node.id",
                        u->config->node_id);
-    else if (c->code && rw_uplink_is_local(u) && m->stage < RW_STAGE_SERVING)
+    else if (is_own_failure(c) && m->stage < RW_STAGE_SERVING)
         rw_uplink_fail(u, c->code, "cannot write the metadata log in %s: %s", u->config->log_dirs,
                        rw_code_text(c->code));
     if (m->stage == RW_STAGE_LEAVING)
@@ -233,7 +241,7 @@ static void registration_answered(struct rw_link_call *c)
     const struct rw_broker_registration_response *out = c->response;
     if (m->stage != RW_STAGE_REGISTERING) {
         /* The log was first, or the broker stops. */
-    } else if (c->code && rw_uplink_is_local(u)) {
+    } else if (is_own_failure(c)) {
         rw_uplink_fail(u, c->code, "cannot write the metadata log in %s: %s", u->config->log_dirs,
                        rw_code_text(c->code));
     } else if (c->code == RW_OK && out->error_code) {
@@ -279,7 +287,7 @@ void rw_link_join(struct rw_shard *zero,
     u->member.incarnation = rw_uuid_v4(random);
     u->member.joined = joined;
     u->member.timer.fire = next_request_due;
-    for (int i = 0; i < RW_WIRES && !rw_uplink_is_local(u); i++) {
+    for (int i = 0; i < RW_WIRES && u->config->is_clustered; i++) {
         u->wires[i] = rw_peer_new_to_controller(zero, purposes[i]);
         if (!u->wires[i]) {
             rw_uplink_fail(u, RW_E_NOMEM, "out of memory");
@@ -305,6 +313,8 @@ void rw_link_unready(const struct rw_shard *zero, struct rw_buf *reasons)
     } else if (rw_uplink_is_local(u) || m->stage == RW_STAGE_STARTING ||
                m->stage == RW_STAGE_RECOVERING) {
         rw_buf_add_str(reasons, "recovering logs and metadata\n");
+    } else if (!u->follower.is_found && rw_uplink_reads_locally(u)) {
+        rw_buf_add_str(reasons, "waiting for the quorum to have a leader\n");
     } else if (!u->follower.is_found) {
         rw_buf_printf(reasons, "waiting for a controller at %s:%d (%s)\n", u->follower.at.host,
                       u->follower.at.port, rw_code_text(u->follower.trouble));

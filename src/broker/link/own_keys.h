@@ -19,7 +19,7 @@ struct rw_own_edits {
 
 static inline bool rw_own_keys_travel_apart(const struct rw_shard *s)
 {
-    return !rw_config_broker(s->config)->is_controller;
+    return !rw_config_broker(s->config)->founds_cluster;
 }
 
 /* Puts *value into the form that Kafka reads too ("7d" is ours alone). Null: it is fine; else why

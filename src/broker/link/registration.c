@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include "base/assert.h"
 #include "broker/advertised_address.h"
-#include "broker/link/features.h"
+#include "broker/metadata/features.h"
 #include "broker/link/uplink.h"
 #include "broker/partition/store.h"
 #include "meta/brokers.h"

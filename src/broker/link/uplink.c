@@ -24,14 +24,22 @@ static void answered_by_mailbox(struct rw_controller_ask *a)
 
 static void answered_by_peer(struct rw_peer_call *p)
 {
-    call_ended(RW_CONTAINER(p, struct rw_link_call, remote), p->code, p->response);
+    struct rw_link_call *c = RW_CONTAINER(p, struct rw_link_call, remote);
+    void *response = p->response;
+    int code = p->code;
+    if (code == RW_OK && p->api_key == RW_API_ENVELOPE)
+        code = rw_envelope_open(c, &response);
+    if (code == RW_OK && rw_controller_has_refused(rw_api_find(c->api_key), c->version, response))
+        code = RW_E_AGAIN;
+    call_ended(c, code, response);
 }
 
 void rw_uplink_call(struct rw_uplink *u, enum rw_wire wire, struct rw_link_call *c)
 {
     u->busy++;
     c->uplink = u;
-    if (rw_uplink_is_local(u)) {
+    c->was_local = wire == RW_WIRE_LOG ? rw_uplink_reads_locally(u) : rw_uplink_is_local(u);
+    if (c->was_local) {
         c->local = (struct rw_controller_ask){.api_key = c->api_key,
                                               .version = c->version,
                                               .request = c->request,
@@ -46,6 +54,11 @@ void rw_uplink_call(struct rw_uplink *u, enum rw_wire wire, struct rw_link_call 
                                       .arena = c->arena,
                                       .timeout_us = c->timeout_us,
                                       .done = answered_by_peer};
+    if (c->client && !rw_envelope_seal(c)) {
+        c->local = (struct rw_controller_ask){.origin = u->zero, .done = answered_by_mailbox};
+        rw_controller_answer(&c->local, RW_E_NOMEM);
+        return;
+    }
     rw_peer_aim(u->wires[wire], u->follower.at.host, (uint16_t)u->follower.at.port);
     rw_peer_call(u->wires[wire], &c->remote);
 }

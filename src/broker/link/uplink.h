@@ -42,7 +42,7 @@ struct rw_uplink {
     struct rw_shard *zero;
     const struct rw_broker_config *config;
     const struct rw_link_hooks *hooks;
-    struct rw_peer *wires[RW_WIRES]; /* NULL: the controller is in this process */
+    struct rw_peer *wires[RW_WIRES]; /* NULL: a node alone */
     int busy;                        /* calls, rounds and jobs that a stop waits for */
     bool is_stopped;
     void (*stopped)(struct rw_shard *zero);
@@ -50,13 +50,13 @@ struct rw_uplink {
     /* follow.c */
     struct rw_follower {
         struct rw_voter at; /* who is asked */
-        bool is_found;      /* it has answered as the leader */
+        bool is_found;      /* it is the leader */
         int trouble;        /* why the last one did not */
         size_t next_voter;
         int32_t leader_epoch;
         int64_t offset; /* every shard has applied what lies below */
         int32_t epoch;  /* of the record before it */
-        int64_t pause_us, told_us, heard_us;
+        int64_t pause_us, told_us, heard_us, lost_us;
         struct rw_timer timer;
         struct rw_arena arena;
         struct rw_link_call call;
@@ -99,9 +99,18 @@ struct rw_uplink {
     struct rw_link unsent, behind;
 };
 
-static inline bool rw_uplink_is_local(const struct rw_uplink *u)
+/* The metadata log is read from a controller in this process, which also knows who leads. */
+static inline bool rw_uplink_reads_locally(const struct rw_uplink *u)
 {
     return u->config->is_controller;
+}
+
+/* That controller is the active one. */
+static inline bool rw_uplink_is_local(const struct rw_uplink *u)
+{
+    return rw_uplink_reads_locally(u) &&
+           (!u->config->is_clustered ||
+            (u->follower.is_found && u->follower.at.id == u->config->node_id));
 }
 
 /* ---- uplink.c ---- */
@@ -118,6 +127,13 @@ void rw_uplink_timer(struct rw_uplink *u, struct rw_timer *t, int64_t delay_us);
 void rw_uplink_fail(struct rw_uplink *u, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void rw_uplink_fail_as_stranger(struct rw_uplink *u);
+
+/* ---- envelope.c ---- */
+
+/* Makes c->remote the Envelope of itself. False: no memory. */
+bool rw_envelope_seal(struct rw_link_call *c);
+/* The answer that it has brought. Codes of struct rw_link_call. */
+RW_MUST int rw_envelope_open(const struct rw_link_call *c, void **ret_response);
 
 /* ---- follow.c ---- */
 

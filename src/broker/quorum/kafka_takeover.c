@@ -254,7 +254,7 @@ int rw_takeover_inspect(struct rw_broker *b, const struct rw_log_dir *d, struct 
                      .err = ret_err};
     int rc = rw_path_join(&metadata, l.dir, METADATA_NAME, NULL);
     if (rc == RW_OK && vfs->ops->stat(vfs, metadata.s, &st) == RW_E_NOT_FOUND)
-        return check_empty(&l);
+        return rw_config_broker(b->config)->founds_cluster ? check_empty(&l) : RW_OK;
     if (rc == RW_OK)
         rc = rw_quorum_state_read(b->env, metadata.s, l.node_id, &quorum);
     if (rc)

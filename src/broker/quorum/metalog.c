@@ -10,21 +10,13 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "broker/quorum/control.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
-#include "wire/messages.h"
 
 #define RESERVE     (1u << 20)
 #define BATCH_BYTES (1u << 20) /* of a snapshot */
 #define SUFFIX      ".checkpoint"
-
-enum {
-    CONTROL_LEADER_CHANGE = 2,
-    CONTROL_SNAPSHOT_HEADER = 3,
-    CONTROL_SNAPSHOT_FOOTER = 4,
-    CONTROL_KRAFT_VERSION = 5,
-    CONTROL_KRAFT_VOTERS = 6
-};
 
 static int snapshot_path(const struct rw_metalog *m, int64_t offset, int32_t epoch,
                          struct rw_path *path)
@@ -50,26 +42,17 @@ static int finish_batch(struct rw_builder *b, struct rw_buf *out)
     return out->failed ? RW_E_NOMEM : RW_OK;
 }
 
-static int add_control(struct rw_builder *b, uint8_t type, int64_t now_ms, struct rw_slice value)
-{
-    const uint8_t key[4] = {0, 0, 0, type};
-    struct rw_record r = {.offset = -1, .timestamp = now_ms, .key = {key, sizeof(key)}};
-    r.value = value;
-    b->attributes = RW_ATTR_CONTROL;
-    return rw_builder_add(b, &r, NULL, 0);
-}
-
-/* SnapshotHeaderRecord, version 0: int16 version, int64 timestamp, no tagged fields. Then what
- * Kafka knows of its quorum. */
+/* SnapshotHeaderRecord, version 0: int16 version, int64 timestamp, no tagged fields. Then the
+ * voters. */
 static int add_header(const struct rw_metalog *m, struct rw_builder *b, int64_t now_ms,
                       struct rw_buf *out)
 {
     uint8_t value[11] = {0};
     rw_store_be64(value + 2, (uint64_t)now_ms);
-    int rc = add_control(b, CONTROL_SNAPSHOT_HEADER, now_ms, rw_slice(value, sizeof(value)));
+    int rc = rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_HEADER, now_ms, rw_slice(value, sizeof(value)));
     for (int i = 0; i < 2 && rc == RW_OK; i++)
         if (m->quorum[i].n)
-            rc = add_control(b, (uint8_t)(CONTROL_KRAFT_VERSION + i), now_ms,
+            rc = rw_quorum_add_record(b, i ? RW_QUORUM_VOTERS : RW_QUORUM_KRAFT_VERSION, now_ms,
                              rw_slice(m->quorum[i].p, m->quorum[i].n));
     return rc ? rc : finish_batch(b, out);
 }
@@ -78,7 +61,7 @@ static int add_header(const struct rw_metalog *m, struct rw_builder *b, int64_t 
 static int add_footer(struct rw_builder *b, int64_t now_ms, struct rw_buf *out)
 {
     const uint8_t value[3] = {0};
-    int rc = add_control(b, CONTROL_SNAPSHOT_FOOTER, now_ms, rw_slice(value, sizeof(value)));
+    int rc = rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_FOOTER, now_ms, rw_slice(value, sizeof(value)));
     return rc ? rc : finish_batch(b, out);
 }
 
@@ -199,7 +182,7 @@ static bool is_control(struct rw_slice batch, const struct rw_batch *b, int16_t 
     return is;
 }
 
-/* What a control batch says of Kafka's quorum. The last word counts. */
+/* What a control batch says of the voters. The last word counts. */
 static int note_quorum(struct rw_metalog *m, struct rw_slice batch, const struct rw_batch *b)
 {
     struct rw_records records = {0};
@@ -211,9 +194,9 @@ static int note_quorum(struct rw_metalog *m, struct rw_slice batch, const struct
     int rc = rw_records_open(&records, batch.p, batch.n);
     while (rc == RW_OK && rw_records_next(&records, &record) == 1) {
         rc = rw_control_type(&record, &type, &epoch);
-        if (rc || type < CONTROL_KRAFT_VERSION || type > CONTROL_KRAFT_VOTERS)
+        if (rc || type < RW_QUORUM_KRAFT_VERSION || type > RW_QUORUM_VOTERS)
             continue;
-        struct rw_buf *into = &m->quorum[type - CONTROL_KRAFT_VERSION];
+        struct rw_buf *into = &m->quorum[type - RW_QUORUM_KRAFT_VERSION];
         rw_buf_clear(into);
         rw_buf_add(into, record.value.p, record.value.n);
         rc = into->failed ? RW_E_NOMEM : RW_OK;
@@ -232,12 +215,12 @@ static int check_snapshot(struct rw_metalog *m, struct rw_slice all)
         if (rc)
             return rc == RW_E_NOMEM ? rc : RW_E_CORRUPT;
         struct rw_slice batch = rw_slice(all.p, rw_batch_size(&b));
-        if (first && !is_control(batch, &b, CONTROL_SNAPSHOT_HEADER))
+        if (first && !is_control(batch, &b, RW_QUORUM_SNAPSHOT_HEADER))
             return RW_E_CORRUPT;
         rc = note_quorum(m, batch, &b);
         if (rc)
             return rc;
-        ended = is_control(batch, &b, CONTROL_SNAPSHOT_FOOTER);
+        ended = is_control(batch, &b, RW_QUORUM_SNAPSHOT_FOOTER);
         first = false;
         all = rw_slice(all.p + batch.n, all.n - batch.n);
     }
@@ -352,10 +335,15 @@ static int join(struct rw_metalog *m)
                 rw_kv_int("log_start", start), rw_kv_int("snapshot", m->snapshot));
         return RW_E_CORRUPT;
     }
-    if (m->snapshot <= end)
+    /* A snapshot from the leader is stored first, and a crash may leave the log that it replaces:
+     * too short, or with records of an earlier epoch where the snapshot has others. */
+    int32_t epoch = m->epoch;
+    int64_t epoch_end = end;
+    if (start < m->snapshot && m->epoch > 0)
+        rw_log_epoch_end(m->log, m->epoch, &epoch, &epoch_end);
+    if (m->snapshot <= end && (epoch < 0 || (epoch == m->epoch && m->snapshot <= epoch_end)))
         return RW_OK;
-    /* It was durable before the snapshot was made, so a disk lost it; nothing of it is needed. */
-    rw_diag(m->env->diag, RW_WARN, "metadata", "the log ends before its snapshot: begun anew",
+    rw_diag(m->env->diag, RW_WARN, "metadata", "the log does not lead to its snapshot: begun anew",
             rw_kv_int("log_end", end), rw_kv_int("snapshot", m->snapshot));
     return rw_log_reset(m->log, m->snapshot);
 }
@@ -446,7 +434,7 @@ static int32_t latest_epoch(const struct rw_metalog *m)
 }
 
 /* What is in the builder becomes m->batch, and the log's next. */
-static int append_built(struct rw_metalog *m, int64_t now_ms)
+int rw_metalog_append_built(struct rw_metalog *m, int64_t now_ms)
 {
     struct rw_append_info info;
     if (m->leader_epoch < latest_epoch(m))
@@ -474,31 +462,67 @@ int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, 
     for (size_t i = 0; i < list->n && rc == RW_OK; i++)
         rc = add_record(&m->builder, &list->items[i], now_ms, &scratch);
     rw_buf_deinit(&scratch);
-    return rc ? rc : append_built(m, now_ms);
+    return rc ? rc : rw_metalog_append_built(m, now_ms);
 }
 
-int rw_metalog_begin_epoch(struct rw_metalog *m, int32_t node_id, int32_t after, int64_t now_ms)
+/* ---- following ---- */
+
+static int note_taken(void *arg, struct rw_slice batch, const struct rw_batch *b)
 {
-    struct rw_leader_change_message_voter self = {.voter_id = node_id};
-    const struct rw_leader_change_message change = {.leader_id = node_id,
-                                                    .n_voters = 1,
-                                                    .voters = &self,
-                                                    .n_granting_voters = 1,
-                                                    .granting_voters = &self};
-    struct rw_writer w;
-    if (after < latest_epoch(m))
-        after = latest_epoch(m);
-    if (after == INT32_MAX)
-        return RW_E_RANGE;
-    m->leader_epoch = after + 1;
-    rw_writer_init(&w);
-    rw_leader_change_message_write(&w, 0, &change);
-    rw_builder_reset(&m->builder, 0);
-    int rc = rw_writer_code(&w);
+    return note_quorum(arg, batch, b);
+}
+
+int rw_metalog_take(struct rw_metalog *m, struct rw_slice batches)
+{
+    const struct rw_append_args args = {.allow_zstd = true, .internal = true};
+    struct rw_append_info info;
+    int64_t end;
+    int rc = rw_log_append(m->log, (uint8_t *)(uintptr_t)batches.p, batches.n, &args, &info);
+    if (rc)
+        return rc;
+    m->since += batches.n;
+    return each_of(batches, &end, note_taken, m);
+}
+
+static int read_again(struct rw_metalog *m, struct rw_buf *ret_batches)
+{
+    rw_buf_clear(&m->quorum[0]);
+    rw_buf_clear(&m->quorum[1]);
+    m->since = 0;
+    int rc = load_snapshot(m, ret_batches);
     if (rc == RW_OK)
-        rc = add_control(&m->builder, CONTROL_LEADER_CHANGE, now_ms, rw_slice(w.buf.p, w.buf.n));
-    rw_writer_deinit(&w);
-    return rc ? rc : append_built(m, now_ms);
+        rc = join(m);
+    if (rc == RW_OK)
+        rc = rw_log_flush(m->log, NULL);
+    if (rc == RW_OK)
+        reserve(m);
+    return rc ? rc : read_log(m, ret_batches);
+}
+
+int rw_metalog_cut(struct rw_metalog *m, int64_t end, struct rw_buf *ret_batches)
+{
+    const int rc = rw_log_truncate(m->log, end);
+    return rc ? rc : read_again(m, ret_batches);
+}
+
+int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s, struct rw_buf *ret_batches)
+{
+    struct rw_metalog scratch = {0};
+    struct rw_path path;
+    int rc = s->bytes.failed ? (int)RW_E_NOMEM
+                             : check_snapshot(&scratch, rw_slice(s->bytes.p, s->bytes.n));
+    rw_buf_deinit(&scratch.quorum[0]);
+    rw_buf_deinit(&scratch.quorum[1]);
+    if (rc == RW_OK)
+        rc = snapshot_path(m, s->offset, s->epoch, &path);
+    if (rc == RW_OK)
+        rc = rw_file_replace(m->env, path.s, s->bytes.p, s->bytes.n, true);
+    if (rc)
+        return rc;
+    if (rw_log_reset(m->log, s->offset) || read_again(m, ret_batches) || m->snapshot != s->offset)
+        return RW_E_OFFLINE;
+    rw_metalog_sweep(m);
+    return RW_OK;
 }
 
 /* ---- a snapshot, step by step ---- */

@@ -22,11 +22,10 @@ struct rw_metalog {
     struct rw_slice batch; /* the last one that was built, in builder */
     int64_t snapshot;      /* offset of the newest one; 0: there is none */
     int32_t epoch;         /* of the records before it: part of its name */
-    /* Of an Apache Kafka whose voters can change: the values of the control records KRaftVersion
-     * and KRaftVoters. Without them it could not go on from our snapshots. */
+    /* The values of the last control records KRaftVersion and Voters, for the next snapshot. */
     struct rw_buf quorum[2];
     int32_t leader_epoch; /* of what is appended */
-    uint64_t since;       /* bytes of records that are not in it */
+    uint64_t since;       /* bytes of records that are not in the snapshot */
 };
 
 /* Opens or creates <root>/__cluster_metadata-0. ret_batches: all batches to be applied in order,
@@ -46,9 +45,12 @@ int rw_metalog_close(struct rw_metalog *m);
  * rest. */
 RW_MUST int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list,
                               int64_t now_ms);
-/* Appends the LeaderChange with which this node's epoch begins: one above `after` and the log's. */
-RW_MUST int rw_metalog_begin_epoch(struct rw_metalog *m, int32_t node_id, int32_t after,
-                                   int64_t now_ms);
+/* The same for what the caller has put into m->builder. */
+RW_MUST int rw_metalog_append_built(struct rw_metalog *m, int64_t now_ms);
+/* Appends batches of the leader's log as they are. */
+RW_MUST int rw_metalog_take(struct rw_metalog *m, struct rw_slice batches);
+/* The log ends at this offset, durably. ret_batches: as from rw_metalog_open(). */
+RW_MUST int rw_metalog_cut(struct rw_metalog *m, int64_t end, struct rw_buf *ret_batches);
 
 /* A snapshot on its way to the disk. */
 struct rw_snapshot {
@@ -72,5 +74,9 @@ void rw_metalog_adopt(struct rw_metalog *m, const struct rw_snapshot *s);
 RW_MUST int rw_metalog_trim(struct rw_metalog *m);
 /* Deletes the files of what was trimmed, and older snapshots; may run in a job. */
 void rw_metalog_sweep(const struct rw_metalog *m);
+/* The leader's snapshot replaces the log, durably. ret_batches: as from rw_metalog_open().
+ * RW_E_OFFLINE: it is half done. After other errors nothing has changed. */
+RW_MUST int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s,
+                               struct rw_buf *ret_batches);
 /* The newest snapshot's file. */
 RW_MUST int rw_metalog_open_snapshot(const struct rw_metalog *m, struct rw_file **ret_file);

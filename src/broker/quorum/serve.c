@@ -1,302 +1,277 @@
-/* Fetch, FetchSnapshot and DescribeQuorum of the metadata log: see serve.h. */
-#include "broker/quorum/serve.h"
+/* Kafka's requests between controllers as the machine's events, and its replies as their answers. */
+#include "broker/quorum/quorum_private.h"
 
-#include "base/mem.h"
-#include "wire/error.h"
+enum { CHANGE_MS = 30000, CHANGE_MAX_MS = 300000 };
 
-#define TOPIC         "__cluster_metadata"
-#define PIECE_MAX     (1 << 20) /* of an answer; a larger batch comes whole */
-#define FORGET_MS     300000    /* an observer that no longer fetches */
-#define OBSERVERS_MAX 4096
+#define TOPIC RW_STR_LIT(RW_QUORUM_TOPIC)
 
-static bool is_other_cluster(const struct rw_quorum *q, struct rw_str cluster_id)
+bool rw_quorum_serves(int16_t api_key)
+{
+    return api_key == RW_API_FETCH || api_key == RW_API_FETCH_SNAPSHOT ||
+           (api_key >= RW_API_VOTE && api_key <= RW_API_DESCRIBE_QUORUM) ||
+           (api_key >= RW_API_ADD_RAFT_VOTER && api_key <= RW_API_UPDATE_RAFT_VOTER);
+}
+
+bool rw_quorum_is_stranger(const struct rw_quorum *q, struct rw_str cluster_id)
 {
     return cluster_id.n >= 0 && !rw_str_is(cluster_id, q->self->cluster_id);
 }
 
-static int16_t check_epoch(const struct rw_quorum *q, int32_t epoch)
-{
-    if (epoch < 0 || epoch == q->store.leader_epoch)
-        return 0;
-    return epoch < q->store.leader_epoch ? RW_KERR_FENCED_LEADER_EPOCH
-                                         : RW_KERR_UNKNOWN_LEADER_EPOCH;
-}
+/* ---- requests: each returns the error of the whole ---- */
 
-static size_t piece_size(int32_t max_bytes)
+static int16_t read_vote(const struct rw_quorum *q, const struct rw_vote_request *in,
+                         struct rw_raft_request *r)
 {
-    return max_bytes > 0 && max_bytes < PIECE_MAX ? (size_t)max_bytes : PIECE_MAX;
-}
-
-static int read_piece(struct rw_file *file, uint64_t at, size_t n, struct rw_arena *arena,
-                      struct rw_wire_records *ret_records)
-{
-    size_t got = 0;
-    uint8_t *p = rw_arena_alloc(arena, n + 1);
-    int rc = !p ? (int)RW_E_NOMEM : n > 0 ? rw_file_read_at(file, at, p, n, &got) : RW_OK;
-    if (rc == RW_OK && got != n)
-        rc = RW_E_CORRUPT;
-    if (rc == RW_OK)
-        *ret_records = (struct rw_wire_records){.p = p, .n = n};
-    return rc;
-}
-
-/* ---- Fetch ---- */
-
-static int16_t check_fetch(const struct rw_quorum *q, const struct rw_fetch_request *in)
-{
-    static const struct rw_uuid metadata_topic = {.b[15] = 1};
-    if (is_other_cluster(q, in->cluster_id))
+    if (rw_quorum_is_stranger(q, in->cluster_id))
         return RW_KERR_INCONSISTENT_CLUSTER_ID;
     if (in->n_topics != 1 || in->topics->n_partitions != 1 ||
-        in->topics->partitions->partition != 0 || in->topics->partitions->fetch_offset < 0 ||
-        !(rw_uuid_eq(in->topics->topic_id, metadata_topic) || rw_str_is(in->topics->topic, TOPIC)))
+        !rw_str_eq(in->topics->topic_name, TOPIC) || in->topics->partitions->partition_index)
         return RW_KERR_INVALID_REQUEST;
+    const struct rw_vote_request_partition *p = in->topics->partitions;
+    *r = (struct rw_raft_request){.kind = RW_RAFT_VOTE,
+                                  .epoch = p->replica_epoch,
+                                  .from.key = {p->replica_id, p->replica_directory_id},
+                                  .to = {in->voter_id, p->voter_directory_id},
+                                  .mark = {p->last_offset, p->last_offset_epoch},
+                                  .is_pre_vote = p->pre_vote};
     return 0;
 }
 
-/* Fills in all but records. True: the asker's log is a beginning of ours, and can go on. */
-static bool place_fetch(const struct rw_quorum *q, const struct rw_fetch_request_partition *in,
-                        struct rw_fetch_response_partition *out)
+static int16_t read_begin(const struct rw_quorum *q, const struct rw_begin_quorum_epoch_request *in,
+                          struct rw_raft_request *r)
 {
-    const struct rw_metalog *m = &q->store;
-    int32_t epoch = in->last_fetched_epoch;
-    int64_t end = q->committed;
-    rw_fetch_response_partition_init(out);
-    out->high_watermark = out->last_stable_offset = q->committed;
-    out->log_start_offset = rw_log_start(m->log);
-    out->current_leader.leader_id = q->self->node_id;
-    out->current_leader.leader_epoch = m->leader_epoch;
-    out->records.p = (const uint8_t *)"";
-    out->error_code = check_epoch(q, in->current_leader_epoch);
-    if (out->error_code)
-        return false;
-    const bool is_at_snapshot = in->fetch_offset == m->snapshot && epoch == m->epoch;
-    if (in->fetch_offset > 0 && epoch >= 0 && !is_at_snapshot)
-        rw_log_epoch_end(m->log, in->last_fetched_epoch, &epoch, &end);
-    if (m->snapshot > 0 &&
-        (in->fetch_offset == 0 || in->fetch_offset < out->log_start_offset || end < 0)) {
-        out->snapshot_id.end_offset = m->snapshot;
-        out->snapshot_id.epoch = m->epoch;
-        return false;
+    if (rw_quorum_is_stranger(q, in->cluster_id))
+        return RW_KERR_INCONSISTENT_CLUSTER_ID;
+    if (in->n_topics != 1 || in->topics->n_partitions != 1 ||
+        !rw_str_eq(in->topics->topic_name, TOPIC) || in->topics->partitions->partition_index)
+        return RW_KERR_INVALID_REQUEST;
+    const struct rw_begin_quorum_epoch_request_partition *p = in->topics->partitions;
+    *r = (struct rw_raft_request){.kind = RW_RAFT_BEGIN_EPOCH,
+                                  .epoch = p->leader_epoch,
+                                  .from.key.id = p->leader_id,
+                                  .to = {in->voter_id, p->voter_directory_id}};
+    for (int32_t i = 0; i < in->n_leader_endpoints; i++)
+        rw_quorum_choose_address(&r->from.at, rw_quorum_listener(q), in->leader_endpoints[i].name,
+                                 in->leader_endpoints[i].host, in->leader_endpoints[i].port);
+    return 0;
+}
+
+static int16_t read_end(const struct rw_quorum *q, const struct rw_end_quorum_epoch_request *in,
+                        struct rw_raft_request *r)
+{
+    if (rw_quorum_is_stranger(q, in->cluster_id))
+        return RW_KERR_INCONSISTENT_CLUSTER_ID;
+    if (in->n_topics != 1 || in->topics->n_partitions != 1 ||
+        !rw_str_eq(in->topics->topic_name, TOPIC) || in->topics->partitions->partition_index)
+        return RW_KERR_INVALID_REQUEST;
+    const struct rw_end_quorum_epoch_request_partition *p = in->topics->partitions;
+    *r = (struct rw_raft_request){
+        .kind = RW_RAFT_END_EPOCH, .epoch = p->leader_epoch, .from.key.id = p->leader_id};
+    for (int32_t i = 0; i < p->n_preferred_successors && i < RW_RAFT_VOTERS_MAX; i++)
+        r->successors[r->n_successors++].id = p->preferred_successors[i];
+    for (int32_t i = 0; i < p->n_preferred_candidates && r->n_successors < RW_RAFT_VOTERS_MAX; i++)
+        r->successors[r->n_successors++] =
+            (struct rw_raft_key){p->preferred_candidates[i].candidate_id,
+                                 p->preferred_candidates[i].candidate_directory_id};
+    for (int32_t i = 0; i < in->n_leader_endpoints; i++)
+        rw_quorum_choose_address(&r->from.at, rw_quorum_listener(q), in->leader_endpoints[i].name,
+                                 in->leader_endpoints[i].host, in->leader_endpoints[i].port);
+    return 0;
+}
+
+static int16_t read_update(const struct rw_quorum *q, const struct rw_update_raft_voter_request *in,
+                           struct rw_raft_request *r)
+{
+    *r = (struct rw_raft_request){.kind = RW_RAFT_UPDATE_VOTER,
+                                  .epoch = in->current_leader_epoch,
+                                  .from.key = {in->voter_id, in->voter_directory_id}};
+    for (int32_t i = 0; i < in->n_listeners; i++)
+        rw_quorum_choose_address(&r->from.at, rw_quorum_listener(q), in->listeners[i].name,
+                                 in->listeners[i].host, in->listeners[i].port);
+    return rw_quorum_is_stranger(q, in->cluster_id) ? RW_KERR_INCONSISTENT_CLUSTER_ID : 0;
+}
+
+static int16_t read_request(const struct rw_quorum *q, struct rw_controller_ask *a,
+                            struct rw_raft_request *r)
+{
+    switch (a->api_key) {
+    case RW_API_VOTE:
+        return ((struct rw_vote_response *)a->response)->error_code = read_vote(q, a->request, r);
+    case RW_API_BEGIN_QUORUM_EPOCH:
+        return ((struct rw_begin_quorum_epoch_response *)a->response)->error_code =
+                   read_begin(q, a->request, r);
+    case RW_API_END_QUORUM_EPOCH:
+        return ((struct rw_end_quorum_epoch_response *)a->response)->error_code =
+                   read_end(q, a->request, r);
+    default:
+        return ((struct rw_update_raft_voter_response *)a->response)->error_code =
+                   read_update(q, a->request, r);
     }
-    end = end < q->committed ? end : q->committed;
-    if (epoch == in->last_fetched_epoch && in->fetch_offset <= end)
+}
+
+/* ---- changes of the voters ---- */
+
+void rw_quorum_reply_changed(struct rw_controller_ask *a, int16_t error, const char *why)
+{
+    if (a->api_key == RW_API_ADD_RAFT_VOTER)
+        *(struct rw_add_raft_voter_response *)a->response =
+            (struct rw_add_raft_voter_response){.error_code = error, .error_message = rw_str(why)};
+    else
+        *(struct rw_remove_raft_voter_response *)a->response =
+            (struct rw_remove_raft_voter_response){.error_code = error,
+                                                   .error_message = rw_str(why)};
+    rw_controller_answer(a, RW_OK);
+}
+
+static bool change_voters(struct rw_quorum *q, struct rw_controller_ask *a,
+                          struct rw_str cluster_id, struct rw_raft_event e)
+{
+    if (rw_quorum_is_stranger(q, cluster_id)) {
+        rw_quorum_reply_changed(a, RW_KERR_INCONSISTENT_CLUSTER_ID, "This is another cluster");
+    } else if (!rw_config_broker(q->broker->config)->is_clustered) {
+        rw_quorum_reply_changed(a, RW_KERR_INVALID_REQUEST,
+                                "This node has no controller's listener, by which other voters "
+                                "would reach it: see controller.listener.names");
+    } else if (q->failure.code) {
+        rw_controller_answer(a, q->failure.code);
+    } else if (q->raft.role != RW_RAFT_LEADER && !a->is_remote) {
+        rw_controller_answer(a, RW_E_AGAIN);
+    } else {
+        rw_quorum_step(q, e);
         return true;
-    out->diverging_epoch.epoch = epoch > 0 ? epoch : 0;
-    out->diverging_epoch.end_offset = end > 0 ? end : 0;
+    }
     return false;
 }
 
-static bool goes_on(const struct rw_quorum *q, const struct rw_fetch_request *in)
+static bool add_voter(struct rw_quorum *q, struct rw_controller_ask *a)
 {
-    struct rw_fetch_response_partition unused;
-    return !check_fetch(q, in) && place_fetch(q, in->topics->partitions, &unused);
+    const struct rw_add_raft_voter_request *in = a->request;
+    struct rw_raft_voter voter = {.key = {in->voter_id, in->voter_directory_id}};
+    const int64_t ms = in->timeout_ms < CHANGE_MAX_MS ? in->timeout_ms : CHANGE_MAX_MS;
+    for (int32_t i = 0; i < in->n_listeners; i++)
+        rw_quorum_choose_address(&voter.at, rw_quorum_listener(q), in->listeners[i].name,
+                                 in->listeners[i].host, in->listeners[i].port);
+    return change_voters(
+        q, a, in->cluster_id,
+        (struct rw_raft_event){RW_RAFT_ADD_VOTER, .voter = &voter, .timeout_us = ms * 1000});
 }
 
-bool rw_quorum_has_no_news(const struct rw_quorum *q, const struct rw_fetch_request *in)
+static bool remove_voter(struct rw_quorum *q, struct rw_controller_ask *a)
 {
-    return goes_on(q, in) && in->topics->partitions->fetch_offset == q->committed;
+    const struct rw_remove_raft_voter_request *in = a->request;
+    const struct rw_raft_voter voter = {.key = {in->voter_id, in->voter_directory_id}};
+    return change_voters(q, a, in->cluster_id,
+                         (struct rw_raft_event){RW_RAFT_REMOVE_VOTER, .voter = &voter,
+                                                .timeout_us = (int64_t)CHANGE_MS * 1000});
 }
 
-static int read_log(const struct rw_quorum *q, int64_t offset, size_t max_bytes,
-                    struct rw_arena *arena, struct rw_wire_records *ret_records)
+bool rw_quorum_serve(struct rw_quorum *q, struct rw_controller_ask *a)
 {
-    struct rw_log_range range;
-    int rc = rw_log_read(q->store.log, offset, q->committed, max_bytes, true, &range);
-    if (rc)
-        return rc;
-    rc = read_piece(range.file, range.at, range.n, arena, ret_records);
-    rw_log_range_release(&range);
-    return rc;
+    struct rw_raft_request request;
+    switch (a->api_key) {
+    case RW_API_FETCH:
+        return rw_quorum_serve_fetch(q, a);
+    case RW_API_FETCH_SNAPSHOT:
+        return rw_quorum_serve_snapshot(q, a);
+    case RW_API_ADD_RAFT_VOTER:
+        return add_voter(q, a);
+    case RW_API_REMOVE_RAFT_VOTER:
+        return remove_voter(q, a);
+    case RW_API_DESCRIBE_QUORUM:
+        rw_controller_answer(a, rw_quorum_describe(q, a));
+        return false;
+    default:
+        if (read_request(q, a, &request)) {
+            rw_controller_answer(a, RW_OK);
+            return false;
+        }
+        rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_REQUEST, .request = &request});
+        return true;
+    }
 }
 
-int rw_quorum_fetch(const struct rw_quorum *q, const struct rw_fetch_request *in,
-                    struct rw_arena *arena, struct rw_fetch_response *out)
+/* ---- answers ---- */
+
+static int write_vote(struct rw_controller_ask *a, const struct rw_raft_reply *r)
 {
-    out->error_code = check_fetch(q, in);
-    if (out->error_code)
-        return RW_OK;
-    struct rw_fetch_response_partition *p = rw_arena_alloc(arena, sizeof(*p));
-    out->responses = rw_arena_alloc(arena, sizeof(*out->responses));
-    out->node_endpoints = rw_arena_alloc(arena, sizeof(*out->node_endpoints));
-    if (!p || !out->responses || !out->node_endpoints)
+    struct rw_vote_response *out = a->response;
+    struct {
+        struct rw_vote_response_topic t;
+        struct rw_vote_response_partition p;
+        struct rw_vote_response_node_endpoint e;
+        struct rw_raft_address at;
+    } *m = rw_arena_zalloc(a->arena, sizeof(*m));
+    if (!m)
         return RW_E_NOMEM;
-    out->responses[out->n_responses++] =
-        (struct rw_fetch_response_topic){.topic = in->topics->topic,
-                                         .topic_id = in->topics->topic_id,
-                                         .n_partitions = 1,
-                                         .partitions = p};
-    out->node_endpoints[out->n_node_endpoints++] =
-        (struct rw_fetch_response_node_endpoint){.node_id = q->self->node_id,
-                                                 .host = rw_str(q->endpoint.host),
-                                                 .port = q->endpoint.port,
-                                                 .rack = RW_STR_NULL};
-    const int64_t offset = in->topics->partitions->fetch_offset;
-    if (!place_fetch(q, in->topics->partitions, p) || offset == q->committed)
-        return RW_OK;
-    return read_log(q, offset, piece_size(in->max_bytes), arena, &p->records);
-}
-
-/* ---- observers ---- */
-
-/* Its row, or one that is free. NULL: there is no room, and it goes unlisted. */
-static struct rw_observer *row_of(struct rw_quorum *q, int32_t id, int64_t now_ms)
-{
-    struct rw_observer *row = NULL;
-    for (size_t i = 0; i < q->n_observers; i++) {
-        if (q->observers[i].id == id)
-            return &q->observers[i];
-        if (now_ms - q->observers[i].fetched_ms > FORGET_MS)
-            row = &q->observers[i];
-    }
-    if (!row && q->n_observers < OBSERVERS_MAX) {
-        row = rw_array_grow(q->observers, q->n_observers, &q->cap_observers, sizeof(*row));
-        if (!row)
-            return NULL;
-        q->observers = row;
-        row += q->n_observers++;
-    }
-    if (row)
-        *row = (struct rw_observer){.id = id, .caught_up_ms = -1};
-    return row;
-}
-
-const struct rw_observer *rw_quorum_note_fetch(struct rw_quorum *q,
-                                               const struct rw_fetch_request *in, int64_t now_ms)
-{
-    const int32_t id = in->replica_id >= 0 ? in->replica_id : in->replica_state.replica_id;
-    struct rw_observer *o = id >= 0 && goes_on(q, in) ? row_of(q, id, now_ms) : NULL;
-    if (!o)
-        return NULL;
-    o->directory = in->topics->partitions->replica_directory_id;
-    o->offset = in->topics->partitions->fetch_offset;
-    o->fetched_ms = now_ms;
-    if (o->offset == q->committed)
-        o->caught_up_ms = now_ms;
-    return o;
-}
-
-bool rw_quorum_is_needed(const struct rw_quorum *q, int64_t offset, int64_t since_ms)
-{
-    for (size_t i = 0; i < q->n_observers; i++)
-        if (q->observers[i].offset < offset && q->observers[i].fetched_ms >= since_ms)
-            return true;
-    return false;
-}
-
-/* ---- FetchSnapshot ---- */
-
-static int read_snapshot(const struct rw_quorum *q, size_t max_bytes, struct rw_arena *arena,
-                         struct rw_fetch_snapshot_response_partition *out)
-{
-    struct rw_file *file = NULL;
-    uint64_t size = 0;
-    int rc = rw_metalog_open_snapshot(&q->store, &file);
-    if (rc == RW_OK)
-        rc = file->ops->size(file, &size);
-    out->size = (int64_t)size;
-    if (rc == RW_OK && (out->position < 0 || out->position >= out->size)) {
-        out->error_code = RW_KERR_POSITION_OUT_OF_RANGE;
-    } else if (rc == RW_OK) {
-        const uint64_t left = size - (uint64_t)out->position;
-        rc = read_piece(file, (uint64_t)out->position, left < max_bytes ? (size_t)left : max_bytes,
-                        arena, &out->unaligned_records);
-    }
-    rw_file_close(file);
-    return rc;
-}
-
-int rw_quorum_fetch_snapshot(const struct rw_quorum *q, const struct rw_fetch_snapshot_request *in,
-                             struct rw_arena *arena, struct rw_fetch_snapshot_response *out)
-{
-    if (is_other_cluster(q, in->cluster_id))
-        out->error_code = RW_KERR_INCONSISTENT_CLUSTER_ID;
-    else if (in->n_topics != 1 || in->topics->n_partitions != 1)
-        out->error_code = RW_KERR_INVALID_REQUEST;
-    if (out->error_code)
-        return RW_OK;
-    const struct rw_fetch_snapshot_request_partition *asked = in->topics->partitions;
-    struct rw_fetch_snapshot_response_partition *p = rw_arena_alloc(arena, sizeof(*p));
-    out->topics = rw_arena_alloc(arena, sizeof(*out->topics));
-    if (!p || !out->topics)
-        return RW_E_NOMEM;
-    out->topics[out->n_topics++] = (struct rw_fetch_snapshot_response_topic){
-        .name = in->topics->name, .n_partitions = 1, .partitions = p};
-    *p = (struct rw_fetch_snapshot_response_partition){
-        .index = asked->partition,
-        .error_code = check_epoch(q, asked->current_leader_epoch),
-        .snapshot_id = {asked->snapshot_id.end_offset, asked->snapshot_id.epoch},
-        .current_leader = {q->self->node_id, q->store.leader_epoch},
-        .position = asked->position,
-        .unaligned_records.p = (const uint8_t *)""};
-    if (asked->partition != 0 || !rw_str_is(in->topics->name, TOPIC))
-        p->error_code = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
-    else if (!p->error_code && (q->store.snapshot == 0 || p->snapshot_id.epoch != q->store.epoch ||
-                                p->snapshot_id.end_offset != q->store.snapshot))
-        p->error_code = RW_KERR_SNAPSHOT_NOT_FOUND;
-    return p->error_code ? RW_OK : read_snapshot(q, piece_size(in->max_bytes), arena, p);
-}
-
-/* ---- DescribeQuorum ---- */
-
-static int describe_log(const struct rw_quorum *q, int64_t now_ms, struct rw_arena *arena,
-                        struct rw_describe_quorum_response_partition *p)
-{
-    typedef struct rw_describe_quorum_response_replica_state state;
-    p->current_voters = rw_arena_array(arena, 1 + q->n_observers, sizeof(state));
-    if (!p->current_voters)
-        return RW_E_NOMEM;
-    p->leader_id = q->self->node_id;
-    p->leader_epoch = q->store.leader_epoch;
-    p->high_watermark = q->committed;
-    p->current_voters[p->n_current_voters++] =
-        (state){p->leader_id, q->self->directory_id, rw_log_end(q->store.log), now_ms, now_ms};
-    p->observers = p->current_voters + 1;
-    for (size_t i = 0; i < q->n_observers; i++) {
-        const struct rw_observer *o = &q->observers[i];
-        if (o->id != p->leader_id && now_ms - o->fetched_ms <= FORGET_MS)
-            p->observers[p->n_observers++] =
-                (state){o->id, o->directory, o->offset, o->fetched_ms, o->caught_up_ms};
-    }
+    m->at = r->leader_at;
+    m->t = (struct rw_vote_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_vote_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch, .vote_granted = r->is_granted};
+    m->e = (struct rw_vote_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
+    *out = (struct rw_vote_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
     return RW_OK;
 }
 
-static int describe_topic(const struct rw_quorum *q,
-                          const struct rw_describe_quorum_request_topic *in, int64_t now_ms,
-                          struct rw_arena *arena, struct rw_describe_quorum_response_topic *out)
+static int write_begin(struct rw_controller_ask *a, const struct rw_raft_reply *r)
 {
-    out->topic_name = in->topic_name;
-    out->partitions = rw_arena_array(arena, (size_t)in->n_partitions + 1, sizeof(*out->partitions));
-    int rc = out->partitions ? RW_OK : RW_E_NOMEM;
-    for (int32_t i = 0; rc == RW_OK && i < in->n_partitions; i++) {
-        struct rw_describe_quorum_response_partition *p = &out->partitions[out->n_partitions++];
-        rw_describe_quorum_response_partition_init(p);
-        p->partition_index = in->partitions[i].partition_index;
-        if (p->partition_index == 0 && rw_str_is(in->topic_name, TOPIC)) {
-            rc = describe_log(q, now_ms, arena, p);
-        } else {
-            p->error_code = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
-            p->error_message = RW_STR_LIT("Only " TOPIC "-0 has a quorum");
-        }
-    }
-    return rc;
+    struct rw_begin_quorum_epoch_response *out = a->response;
+    struct {
+        struct rw_begin_quorum_epoch_response_topic t;
+        struct rw_begin_quorum_epoch_response_partition p;
+        struct rw_begin_quorum_epoch_response_node_endpoint e;
+        struct rw_raft_address at;
+    } *m = rw_arena_zalloc(a->arena, sizeof(*m));
+    if (!m)
+        return RW_E_NOMEM;
+    m->at = r->leader_at;
+    m->t = (struct rw_begin_quorum_epoch_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_begin_quorum_epoch_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
+    m->e = (struct rw_begin_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
+    *out = (struct rw_begin_quorum_epoch_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
+    return RW_OK;
 }
 
-int rw_quorum_describe(const struct rw_quorum *q, const struct rw_describe_quorum_request *in,
-                       int64_t now_ms, struct rw_arena *arena,
-                       struct rw_describe_quorum_response *out)
+static int write_end(struct rw_controller_ask *a, const struct rw_raft_reply *r)
 {
-    struct rw_describe_quorum_response_listener *l = rw_arena_alloc(arena, sizeof(*l));
-    out->nodes = rw_arena_alloc(arena, sizeof(*out->nodes));
-    out->topics = rw_arena_array(arena, (size_t)in->n_topics + 1, sizeof(*out->topics));
-    if (!l || !out->nodes || !out->topics)
+    struct rw_end_quorum_epoch_response *out = a->response;
+    struct {
+        struct rw_end_quorum_epoch_response_topic t;
+        struct rw_end_quorum_epoch_response_partition p;
+        struct rw_end_quorum_epoch_response_node_endpoint e;
+        struct rw_raft_address at;
+    } *m = rw_arena_zalloc(a->arena, sizeof(*m));
+    if (!m)
         return RW_E_NOMEM;
-    *l = (struct rw_describe_quorum_response_listener){
-        rw_str(q->endpoint.name), rw_str(q->endpoint.host), (uint16_t)q->endpoint.port};
-    out->nodes[out->n_nodes++] = (struct rw_describe_quorum_response_node){
-        .node_id = q->self->node_id, .n_listeners = 1, .listeners = l};
-    int rc = RW_OK;
-    for (int32_t i = 0; rc == RW_OK && i < in->n_topics; i++)
-        rc = describe_topic(q, &in->topics[i], now_ms, arena, &out->topics[out->n_topics++]);
-    return rc;
+    m->at = r->leader_at;
+    m->t = (struct rw_end_quorum_epoch_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_end_quorum_epoch_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
+    m->e = (struct rw_end_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
+    *out = (struct rw_end_quorum_epoch_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
+    return RW_OK;
+}
+
+static int write_update(struct rw_controller_ask *a, const struct rw_raft_reply *r)
+{
+    struct rw_update_raft_voter_response *out = a->response;
+    out->error_code = r->error;
+    out->current_leader = (struct rw_update_raft_voter_response_current_leader){
+        r->leader, r->epoch, rw_arena_str(a->arena, r->leader_at.host), r->leader_at.port};
+    return out->current_leader.host.n < 0 ? RW_E_NOMEM : RW_OK;
+}
+
+void rw_quorum_reply(struct rw_quorum *q, struct rw_controller_ask *a)
+{
+    if (a->api_key == RW_API_FETCH)
+        rw_quorum_reply_fetch(q, a, &q->reply, q->hold_us);
+    else if (a->api_key == RW_API_FETCH_SNAPSHOT)
+        rw_quorum_reply_snapshot(q, a, &q->reply);
+    else if (a->api_key == RW_API_VOTE)
+        rw_controller_answer(a, write_vote(a, &q->reply));
+    else if (a->api_key == RW_API_BEGIN_QUORUM_EPOCH)
+        rw_controller_answer(a, write_begin(a, &q->reply));
+    else if (a->api_key == RW_API_END_QUORUM_EPOCH)
+        rw_controller_answer(a, write_end(a, &q->reply));
+    else if (a->api_key == RW_API_UPDATE_RAFT_VOTER)
+        rw_controller_answer(a, write_update(a, &q->reply));
+    else
+        rw_quorum_reply_changed(a, q->reply.error, q->why);
 }

@@ -27,8 +27,8 @@ static int read_voters(struct rw_json_scan *voters, struct rw_quorum_state *stat
     while ((rc = rw_json_next_element(voters, &voter)) == RW_OK) {
         struct rw_json_scan inside = rw_json_inside(voters, &voter);
         while (voter.kind == RW_JSON_OBJECT && rw_json_next_member(&inside, &name, &v) == RW_OK)
-            if (rw_str_is(name.text, "voterId"))
-                note_voter(state, number_of(&v));
+            if (rw_str_is(name.text, "voterId") && state->n_voters < RW_RAFT_VOTERS_MAX)
+                note_voter(state, state->voters[state->n_voters++] = number_of(&v));
     }
     return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
@@ -36,10 +36,17 @@ static int read_voters(struct rw_json_scan *voters, struct rw_quorum_state *stat
 static int read_members(struct rw_json_scan *s, struct rw_quorum_state *state)
 {
     struct rw_json_value name, v;
+    int32_t leader = -1;
     int rc;
     while ((rc = rw_json_next_member(s, &name, &v)) == RW_OK) {
         if (rw_str_is(name.text, "leaderId")) {
-            note_voter(state, number_of(&v));
+            note_voter(state, leader = number_of(&v));
+        } else if (rw_str_is(name.text, "votedId")) {
+            state->vote.id = number_of(&v);
+        } else if (rw_str_is(name.text, "votedDirectoryId")) {
+            (void)rw_uuid_parse(v.text, &state->vote.directory);
+        } else if (rw_str_is(name.text, "rollwayJoined")) {
+            state->has_joined = true;
         } else if (rw_str_is(name.text, "leaderEpoch")) {
             state->leader_epoch = number_of(&v);
         } else if (rw_str_is(name.text, "voterId")) {
@@ -54,6 +61,7 @@ static int read_members(struct rw_json_scan *s, struct rw_quorum_state *state)
                 return rc;
         }
     }
+    state->leader_id = leader;
     return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
@@ -72,7 +80,7 @@ static int parse(struct rw_str text, struct rw_quorum_state *state)
 int rw_quorum_state_read(const struct rw_env *env, const char *dir, int32_t node_id,
                          struct rw_quorum_state *ret_state)
 {
-    struct rw_quorum_state state = {.leader_id = node_id, .other_voter = -1, .other_broker = -1};
+    struct rw_quorum_state state = {.leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
     struct rw_buf text = {0};
     struct rw_path path;
     int rc = rw_path_join(&path, dir, NAME, NULL);
@@ -94,15 +102,21 @@ int rw_quorum_state_write(const struct rw_env *env, const char *dir,
 {
     struct rw_buf text = {0};
     struct rw_path path;
-    rw_buf_printf(&text, "{\"leaderId\":%d,\"leaderEpoch\":%d,\"votedId\":-1,", state->leader_id,
-                  state->leader_epoch);
-    if (state->has_voters_record)
-        rw_buf_add_str(&text, "\"votedDirectoryId\":\"AAAAAAAAAAAAAAAAAAAAAA\",\"data_version\":1");
-    else
-        rw_buf_printf(&text,
-                      "\"clusterId\":\"\",\"appliedOffset\":0,"
-                      "\"currentVoters\":[{\"voterId\":%d}],\"data_version\":0",
-                      state->leader_id);
+    char directory[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(state->vote.directory, directory);
+    rw_buf_printf(&text, "{\"leaderId\":%d,\"leaderEpoch\":%d,\"votedId\":%d,", state->leader_id,
+                  state->leader_epoch, state->vote.id);
+    if (state->has_voters_record || state->vote.id >= 0)
+        rw_buf_printf(&text, "\"votedDirectoryId\":\"%s\",", directory);
+    if (!state->has_voters_record || state->n_voters > 0) {
+        rw_buf_add_str(&text, "\"clusterId\":\"\",\"appliedOffset\":0,\"currentVoters\":[");
+        for (size_t i = 0; i < state->n_voters; i++)
+            rw_buf_printf(&text, "%s{\"voterId\":%d}", i ? "," : "", state->voters[i]);
+        rw_buf_add_str(&text, "],");
+    }
+    rw_buf_printf(&text, "\"data_version\":%d", state->has_voters_record);
+    if (state->has_joined)
+        rw_buf_add_str(&text, ",\"rollwayJoined\":true");
     if (state->other_broker >= 0)
         rw_buf_printf(&text, ",\"voterId\":%d", state->other_broker);
     rw_buf_printf(&text, ",\"rollway\":\"%s\"}\n", state->was_kafkas ? "from-kafka" : "own");

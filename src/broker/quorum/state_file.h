@@ -6,10 +6,15 @@
 
 #include "base/code.h"
 #include "env/env.h"
+#include "quorum/voters.h"
 
 struct rw_quorum_state {
     enum { RW_STATE_NONE, RW_STATE_KAFKAS, RW_STATE_OURS } writer;
     int32_t leader_id, leader_epoch;
+    struct rw_raft_key vote;            /* id -1: none */
+    int32_t voters[RW_RAFT_VOTERS_MAX]; /* those of the settings, with which the log began */
+    size_t n_voters;
+    bool has_joined;     /* it began as one that only follows a quorum */
     int32_t other_voter; /* read: a leader or voter that is not this node; -1: none */
     bool was_kafkas;     /* ever: it may get the directory back */
     bool has_voters_record;

@@ -1,5 +1,5 @@
 /* See features.h. */
-#include "broker/link/features.h"
+#include "broker/metadata/features.h"
 
 const struct rw_feature rw_features[RW_FEATURES] = {
     {"eligible.leader.replicas.version", 0, 1},

@@ -1,0 +1,22 @@
+/* The way back: see ask.h. */
+#include "broker/quorum/ask.h"
+
+static void answer_arrives(struct rw_shard *self, struct rw_msg *m)
+{
+    struct rw_controller_ask *a = RW_CONTAINER(m, struct rw_controller_ask, msg);
+    (void)self;
+    a->done(a);
+}
+
+void rw_controller_answer(struct rw_controller_ask *a, int code)
+{
+    a->code = code;
+    a->msg.run = answer_arrives;
+    rw_shard_send(a->origin, &a->msg);
+}
+
+void rw_controller_answer_all(struct rw_link *asks, int code)
+{
+    for (struct rw_link *it; (it = rw_list_pop(asks));)
+        rw_controller_answer(RW_CONTAINER(it, struct rw_controller_ask, link), code);
+}

@@ -1,0 +1,32 @@
+/* The quorum's own records in the metadata log, as Apache Kafka writes them. */
+#pragma once
+
+#include "batch/batch.h"
+#include "quorum/raft.h"
+
+enum rw_quorum_record {
+    RW_QUORUM_LEADER_CHANGE = 2,
+    RW_QUORUM_SNAPSHOT_HEADER = 3,
+    RW_QUORUM_SNAPSHOT_FOOTER = 4,
+    RW_QUORUM_KRAFT_VERSION = 5,
+    RW_QUORUM_VOTERS = 6
+};
+
+/* Each makes b a control batch and adds to it. RW_E_NOMEM. */
+RW_MUST int rw_quorum_add_record(struct rw_builder *b, enum rw_quorum_record type, int64_t now_ms,
+                                 struct rw_slice value);
+RW_MUST int rw_quorum_add_leader_change(struct rw_builder *b, const struct rw_raft *r,
+                                        int64_t now_ms);
+/* is_first: with the KRaftVersion that allows the record. */
+RW_MUST int rw_quorum_add_voters(struct rw_builder *b, const struct rw_raft_voters *voters,
+                                 bool is_first, int64_t now_ms);
+
+/* Of a voter's addresses that of `listener` counts, or else the first. RW_E_NOT_FOUND: the batch
+ * has no Voters record. RW_E_CORRUPT, RW_E_NOMEM; RW_E_LIMIT: too many voters. */
+RW_MUST int rw_quorum_read_voters(struct rw_slice batch, const char *listener,
+                                  struct rw_raft_voters *ret_voters);
+
+/* Takes one of a node's addresses, unless *at is that of the wanted listener already. One that is
+ * too long or leads nowhere is passed over. */
+void rw_quorum_choose_address(struct rw_raft_address *at, const char *wanted, struct rw_str listener,
+                              struct rw_str host, int32_t port);

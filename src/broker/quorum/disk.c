@@ -1,0 +1,289 @@
+/* The machine's actions on the log and on quorum-state. Appends happen at once; the rest are jobs.
+ */
+#include "broker/quorum/quorum_private.h"
+
+enum { SAVE_AGAIN_US = 500000 };
+
+static int64_t wall_ms(const struct rw_quorum *q)
+{
+    return rw_wall_ms(q->broker->env->clock);
+}
+
+/* ---- batches as the machine sees them ---- */
+
+/* Takes the first batch off `rest`. voters: room for those that it may have. */
+static int next_entry(const struct rw_quorum *q, struct rw_slice *rest, struct rw_batch *ret_batch,
+                      struct rw_raft_voters *voters, struct rw_raft_entry *ret_entry)
+{
+    int rc = rw_batch_check(rest->p, rest->n, ret_batch);
+    if (rc)
+        return rc;
+    const struct rw_slice batch = rw_slice(rest->p, rw_batch_size(ret_batch));
+    *rest = rw_slice(rest->p + batch.n, rest->n - batch.n);
+    rc = rw_batch_is_control(ret_batch)
+             ? rw_quorum_read_voters(batch, rw_quorum_listener(q), voters)
+             : RW_E_NOT_FOUND;
+    *ret_entry = (struct rw_raft_entry){
+        {rw_batch_last_offset(ret_batch) + 1, ret_batch->leader_epoch}, rc ? NULL : voters};
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+/* Takes the store's snapshot off `rest`. */
+static int snapshot_entry(const struct rw_quorum *q, struct rw_slice *rest,
+                          struct rw_raft_voters *voters, struct rw_raft_entry *ret_entry)
+{
+    const struct rw_metalog *m = &q->store;
+    struct rw_slice snapshot = rw_slice(rest->p, rest->n - (size_t)m->since);
+    struct rw_raft_entry e;
+    struct rw_batch b;
+    int rc = RW_OK;
+    *rest = rw_slice(snapshot.n ? rest->p + snapshot.n : rest->p, (size_t)m->since);
+    *ret_entry = (struct rw_raft_entry){.mark = {m->snapshot, m->epoch}};
+    if (snapshot.n > 0 && (rc = next_entry(q, &snapshot, &b, voters, &e)) == RW_OK)
+        ret_entry->voters = e.voters;
+    /* Kafka has them in a batch of their own, behind the header's. */
+    if (rc == RW_OK && snapshot.n > 0 && (rc = next_entry(q, &snapshot, &b, voters, &e)) == RW_OK &&
+        e.voters)
+        ret_entry->voters = e.voters;
+    return rc;
+}
+
+int rw_quorum_outline(const struct rw_quorum *q, struct rw_slice batches, struct rw_raft_outline *o)
+{
+    struct rw_raft_voters voters;
+    struct rw_raft_entry e;
+    struct rw_batch b;
+    int rc = snapshot_entry(q, &batches, &voters, &e);
+    if (rc == RW_OK)
+        rw_raft_outline_reset(o, e.mark, e.voters);
+    while (rc == RW_OK && batches.n > 0)
+        if ((rc = next_entry(q, &batches, &b, &voters, &e)) == RW_OK)
+            rc = rw_raft_outline_append(o, e.mark, e.voters);
+    return rc;
+}
+
+/* ---- appends ---- */
+
+static void report_written(struct rw_quorum *q, int rc, const struct rw_raft_entry *entries,
+                           size_t n)
+{
+    if (rc && rw_log_state(q->store.log))
+        rw_quorum_fail(q, rc, "the metadata log failed; changes are refused from now on");
+    else if (rc)
+        rw_diag(q->broker->env->diag, RW_WARN, "quorum", "records could not be stored",
+                rw_kv_code("error", rc));
+    else if (q->shard)
+        rw_flusher_request(&q->flusher);
+    q->work.code = rc;
+    rw_quorum_step(
+        q, (struct rw_raft_event){RW_RAFT_WRITTEN, .entries = entries, .n_entries = rc ? 0 : n});
+}
+
+/* The batches that go on from the log's end, up to the first with voters; the rest come again. */
+static int list_entries(const struct rw_quorum *q, struct rw_slice *batches,
+                        struct rw_raft_voters *voters, struct rw_raft_entry *entries, size_t *n)
+{
+    struct rw_raft_mark last = rw_raft_outline_last(&q->raft.log);
+    struct rw_slice rest = *batches;
+    struct rw_raft_entry e = {0};
+    struct rw_batch b;
+    size_t room = *n;
+    int rc = RW_OK;
+    *n = batches->n = 0;
+    while (rest.n > 0 && *n < room && !e.voters &&
+           (rc = next_entry(q, &rest, &b, voters, &e)) == RW_OK) {
+        if (b.base_offset != last.end || b.leader_epoch < last.epoch ||
+            b.leader_epoch > q->raft.ballot.epoch)
+            return RW_E_CORRUPT;
+        *n += *n == 0 || e.mark.epoch != last.epoch || e.voters;
+        entries[*n - 1] = e;
+        last = e.mark;
+        batches->n += rw_batch_size(&b);
+    }
+    return rc == RW_E_SHORT && *n > 0 ? RW_OK : rc;
+}
+
+static void apply_batches(struct rw_quorum *q, struct rw_slice batches, bool replace)
+{
+    struct rw_err err;
+    if (q->hooks->apply(q, batches, replace, &err))
+        rw_quorum_fail(q, RW_E_OFFLINE, "%s", err.text);
+}
+
+static void take_records(struct rw_quorum *q)
+{
+    struct rw_raft_entry entries[16];
+    struct rw_raft_voters voters;
+    struct rw_slice batches = q->replied->bytes;
+    size_t n = RW_COUNT(entries);
+    int rc = list_entries(q, &batches, &voters, entries, &n);
+    if (rc == RW_OK)
+        rc = rw_metalog_take(&q->store, batches);
+    if (rc == RW_OK)
+        apply_batches(q, batches, false);
+    report_written(q, rc, entries, n);
+}
+
+static void write_control(struct rw_quorum *q, enum rw_raft_action_kind kind)
+{
+    const struct rw_raft *r = &q->raft;
+    struct rw_metalog *m = &q->store;
+    struct rw_raft_entry e = {0};
+    int rc = RW_OK;
+    m->leader_epoch = r->ballot.epoch;
+    rw_builder_reset(&m->builder, 0);
+    if (kind == RW_RAFT_WRITE_EPOCH)
+        rc = rw_quorum_add_leader_change(&m->builder, r, wall_ms(q));
+    else
+        e.voters = &r->change.voters;
+    /* Those of kafka-storage's first snapshot, which nobody is ever sent. */
+    if (kind == RW_RAFT_WRITE_EPOCH && r->log.voters_end == 0)
+        e.voters = &r->log.voters;
+    if (rc == RW_OK && e.voters)
+        rc = rw_quorum_add_voters(&m->builder, e.voters, r->log.voters_end <= 0, wall_ms(q));
+    if (rc == RW_OK)
+        rc = rw_metalog_append_built(m, wall_ms(q));
+    e.mark = (struct rw_raft_mark){rw_log_end(m->log), r->ballot.epoch};
+    report_written(q, rc, &e, 1);
+}
+
+/* ---- jobs ---- */
+
+/* On a worker. */
+static void work_on_disk(struct rw_job *job)
+{
+    struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, work.job);
+    struct rw_quorum_work *w = &q->work;
+    const struct rw_raft_mark id = q->raft.download.snapshot;
+    if (w->kind == RW_RAFT_SAVE)
+        w->code = rw_quorum_state_write(q->broker->env, q->store.dir, &w->state);
+    else if (w->kind == RW_RAFT_CUT)
+        w->code = rw_metalog_cut(&q->store, w->offset, &w->batches);
+    else
+        w->code = rw_metalog_install(
+            &q->store, &(struct rw_snapshot){id.end, id.epoch, q->download}, &w->batches);
+}
+
+static void work_ended(struct rw_job *job)
+{
+    struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, work.job);
+    q->work.is_running = false;
+    if (q->work.kind == RW_RAFT_SAVE && q->work.code)
+        rw_diag(q->broker->env->diag, RW_WARN, "metadata", "could not write quorum-state",
+                rw_kv_code("error", q->work.code));
+    rw_quorum_run(q);
+}
+
+static void submit_work(struct rw_quorum *q, enum rw_raft_action_kind kind, bool is_awaited)
+{
+    struct rw_quorum_work *w = &q->work;
+    if (kind == RW_RAFT_SAVE) {
+        rw_quorum_note_state(q);
+        w->state = q->state;
+        q->is_state_due = false;
+    }
+    w->kind = kind;
+    w->is_running = true;
+    w->is_awaited = is_awaited;
+    w->job = (struct rw_job){.work = work_on_disk, .done = work_ended};
+    rw_shard_submit(q->shard, is_awaited ? RW_JOB_SYNC : RW_JOB_BACKGROUND, &w->job);
+}
+
+void rw_quorum_note_state(struct rw_quorum *q)
+{
+    const struct rw_raft *r = &q->raft;
+    const bool is_alone = rw_raft_is_alone(r);
+    q->state.leader_epoch = r->ballot.epoch;
+    q->state.leader_id = is_alone ? r->settings.self.key.id : RW_RAFT_NOBODY;
+    q->state.vote = r->ballot.vote;
+    if (is_alone && r->ballot.vote.id == r->settings.self.key.id) /* leader_id says so */
+        q->state.vote = (struct rw_raft_key){.id = RW_RAFT_NOBODY};
+    q->state.has_voters_record = r->log.voters_end >= 0;
+}
+
+void rw_quorum_store_state(struct rw_quorum *q)
+{
+    submit_work(q, RW_RAFT_SAVE, false);
+}
+
+static void report_installed(struct rw_quorum *q, int rc)
+{
+    struct rw_slice batches = rw_slice(q->work.batches.p, q->work.batches.n);
+    struct rw_raft_voters voters;
+    struct rw_raft_entry e;
+    rw_buf_deinit(&q->download);
+    if (rc == RW_OK && (rc = snapshot_entry(q, &batches, &voters, &e)) != RW_OK)
+        rw_quorum_fail(q, rc, "the voters in the leader's snapshot cannot be read");
+    rw_diag(q->broker->env->diag, rc ? RW_WARN : RW_INFO, "quorum",
+            rc ? "the leader's snapshot could not be stored"
+               : "the leader's snapshot has replaced the metadata log",
+            rw_kv_int("offset", q->raft.download.snapshot.end), rw_kv_code("result", rc));
+    rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_INSTALLED, .entries = &e, .n_entries = !rc});
+}
+
+/* False: it is to be tried again. */
+static bool finish_work(struct rw_quorum *q)
+{
+    struct rw_quorum_work *w = &q->work;
+    w->is_awaited = false;
+    w->retry_us = 0;
+    if (w->kind == RW_RAFT_SAVE && w->code) {
+        w->retry_us = rw_shard_now_us(q->shard) + SAVE_AGAIN_US;
+        rw_controller_answer_all(&q->asks, RW_E_AGAIN);
+        rw_controller_answer_all(&q->held, RW_E_AGAIN);
+        return false;
+    }
+    if (w->kind == RW_RAFT_SAVE)
+        return true;
+    if (w->code == RW_OK)
+        apply_batches(q, rw_slice(w->batches.p, w->batches.n), true);
+    else if (w->kind == RW_RAFT_CUT || w->code == RW_E_OFFLINE)
+        rw_quorum_fail(q, w->code, "the metadata log could not be made like the leader's");
+    if (w->kind == RW_RAFT_INSTALL)
+        report_installed(q, w->code);
+    else if (w->code == RW_OK)
+        rw_diag(q->broker->env->diag, RW_INFO, "quorum",
+                "changes that were never committed are taken back", rw_kv_int("from", w->offset));
+    rw_buf_deinit(&w->batches);
+    return true;
+}
+
+static bool await_work(struct rw_quorum *q, const struct rw_raft_action *a)
+{
+    struct rw_quorum_work *w = &q->work;
+    if (w->is_running || w->retry_us > rw_shard_now_us(q->shard))
+        return false;
+    if (w->is_awaited)
+        return finish_work(q);
+    if (a->kind == RW_RAFT_SAVE || (rw_flusher_idle(&q->flusher) && !q->is_pinned)) {
+        w->offset = a->offset;
+        submit_work(q, a->kind, true);
+    }
+    return false;
+}
+
+bool rw_quorum_store(struct rw_quorum *q, const struct rw_raft_action *a)
+{
+    switch (a->kind) {
+    case RW_RAFT_SAVE:
+        /* Nobody learns of a sole voter's epoch before its log has it. */
+        if (q->raft.role != RW_RAFT_LEADER || !rw_raft_is_alone(&q->raft))
+            return await_work(q, a);
+        q->is_state_due = true;
+        return true;
+    case RW_RAFT_TAKE_PIECE:
+        if (a->offset == 0)
+            rw_buf_deinit(&q->download);
+        rw_buf_add(&q->download, q->replied->bytes.p, q->replied->bytes.n);
+        return true;
+    case RW_RAFT_TAKE_RECORDS:
+        take_records(q);
+        return true;
+    case RW_RAFT_WRITE_EPOCH:
+    case RW_RAFT_WRITE_VOTERS:
+        write_control(q, a->kind);
+        return true;
+    default:
+        return await_work(q, a);
+    }
+}

@@ -1,0 +1,177 @@
+/*
+ * Reads the metadata log and finds out who the voters are. Runs before there are shards.
+ *
+ * A Voters record in the log says it best. Without one they are those of controller.quorum.voters;
+ * without those, a node that founds a cluster is its only voter, and any other only follows.
+ */
+#include <ctype.h>
+#include <stdio.h>
+#include "base/mem.h"
+#include "broker/advertised_address.h"
+#include "broker/partition/store.h"
+#include "broker/quorum/quorum_private.h"
+
+static struct rw_raft_voter voter_at(int32_t id, const char *listener, const char *host, int32_t port)
+{
+    struct rw_raft_voter v = {.key.id = id, .at.port = (uint16_t)port};
+    (void)snprintf(v.at.listener, sizeof(v.at.listener), "%s", listener);
+    (void)snprintf(v.at.host, sizeof(v.at.host), "%s", host);
+    for (char *p = v.at.listener; *p; p++)
+        *p = (char)toupper((unsigned char)*p);
+    return v;
+}
+
+/* At the controller's listener; a node without one names its first. */
+static struct rw_raft_voter describe_self(const struct rw_quorum *q, const struct rw_broker_config *b)
+{
+    struct rw_address at;
+    size_t i = 0;
+    while (i < b->n_listeners && b->listeners[i].kind != RW_LISTENER_CONTROLLER)
+        i++;
+    i = i < b->n_listeners ? i : 0;
+    rw_addresses_of(q->broker->addresses, (int)i, NULL, &at);
+    struct rw_raft_voter self = voter_at(b->node_id, b->listeners[i].name, at.host, at.port);
+    for (size_t k = 0; k < b->n_voters; k++)
+        if (b->voters[k].id == b->node_id)
+            self = voter_at(b->node_id, b->listeners[i].name, b->voters[k].host, b->voters[k].port);
+    self.key.directory = q->self->directory_id;
+    return self;
+}
+
+static void read_settings(struct rw_quorum *q, const struct rw_broker_config *b,
+                          struct rw_raft_settings *s, struct rw_raft_voters *voters)
+{
+    const struct rw_env *env = q->broker->env;
+    *s = (struct rw_raft_settings){.self = describe_self(q, b),
+                                   .fetch_timeout_us = b->quorum_fetch_timeout_ms * 1000,
+                                   .election_timeout_us = b->quorum_election_timeout_ms * 1000,
+                                   /* A new epoch would cost each start four syncs. */
+                                   .resumes = !b->is_clustered && q->state.writer == RW_STATE_OURS};
+    env->rand->fill(env->rand, &s->seed, sizeof(s->seed));
+    voters->n = 0;
+    for (size_t i = 0; i < b->n_voters && i < RW_RAFT_VOTERS_MAX; i++) {
+        const struct rw_voter *v = &b->voters[i];
+        struct rw_raft_voters *into = v->id >= 0 ? voters : &s->seeds;
+        into->items[into->n++] = voter_at(v->id, s->self.at.listener, v->host, v->port);
+    }
+    const bool is_new = q->state.writer == RW_STATE_NONE && rw_log_end(q->store.log) == 0;
+    if (is_new)
+        q->state.has_joined = voters->n == 0 && !b->founds_cluster;
+    if (voters->n == 0 && !q->state.has_joined) {
+        voters->items[voters->n++] = s->self;
+        voters->items[0].key.directory = (struct rw_uuid){0};
+    }
+}
+
+/* Two majorities of different sets need have no voter in common. */
+static int check_voters(struct rw_quorum *q, const struct rw_broker_config *b,
+                        struct rw_err *ret_err)
+{
+    const struct rw_raft_outline *log = &q->raft.log;
+    struct rw_quorum_state *state = &q->state;
+    bool are_same = state->n_voters == log->voters.n;
+    for (size_t i = 0; i < state->n_voters; i++)
+        are_same &= rw_raft_voter_of(&log->voters, state->voters[i]) != NULL;
+    if (state->n_voters == 0) /* a log without quorum-state is a single node's */
+        are_same = state->has_joined || rw_log_end(q->store.log) == 0 || log->voters.n == 1;
+    if (!are_same && log->voters_end < 0)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "%s belongs to a quorum of other voters (%zu) than the settings name now "
+                          "(%zu): set controller.quorum.voters as it was, and change voters with "
+                          "'rollway cluster quorum add' and 'remove'",
+                          b->log_dirs, state->n_voters ? state->n_voters : 1, log->voters.n);
+    if (!b->is_clustered && !rw_raft_is_alone(&q->raft))
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "%s belongs to a cluster with other controllers: this node needs "
+                          "process.roles and its listener of controller.listener.names",
+                          b->log_dirs);
+    for (size_t i = 0; log->voters_end < 0 && i < log->voters.n; i++) {
+        state->voters[i] = log->voters.items[i].key.id;
+        state->n_voters = log->voters.n;
+    }
+    return RW_OK;
+}
+
+static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
+                        struct rw_slice batches)
+{
+    struct rw_raft_ballot ballot = {q->state.leader_epoch, q->state.vote};
+    struct rw_raft_settings settings;
+    struct rw_raft_voters voters;
+    struct rw_raft_outline log;
+    read_settings(q, b, &settings, &voters);
+    q->raft.settings = settings;
+    if (q->state.writer != RW_STATE_NONE && q->state.leader_id == b->node_id)
+        ballot.vote = settings.self.key;
+    int rc = rw_raft_outline_init(&log, &voters);
+    if (rc == RW_OK)
+        rc = rw_quorum_outline(q, batches, &log);
+    /* A directory that Kafka had alone may have got another id since. */
+    if (rc == RW_OK && log.voters.n == 1 && log.voters.items[0].key.id == b->node_id &&
+        !q->state.has_joined)
+        log.voters.items[0].key.directory = (struct rw_uuid){0};
+    if (rc == RW_OK)
+        rw_raft_init(&q->raft, &settings, ballot, &log);
+    rw_raft_outline_deinit(&log);
+    q->store.leader_epoch = q->raft.ballot.epoch;
+    return rc;
+}
+
+static int read_log(struct rw_quorum *q, const struct rw_broker_config *b, struct rw_err *ret_err)
+{
+    const struct rw_env *env = q->broker->env;
+    struct rw_buf batches = {0};
+    int rc = rw_metalog_open(&q->store, env, b->log_dirs, q->broker->store->was_clean, &batches);
+    if (rc == RW_OK)
+        rc = rw_quorum_state_read(env, q->store.dir, b->node_id, &q->state);
+    if (rc == RW_OK)
+        rc = make_machine(q, b, rw_slice(batches.p, batches.n));
+    if (rc)
+        (void)rw_err_set(ret_err, rc, "cannot read the metadata log in %s: %s", b->log_dirs,
+                         rw_code_text(rc));
+    else
+        rc = q->hooks->apply(q, rw_slice(batches.p, batches.n), false, ret_err);
+    rw_buf_deinit(&batches);
+    return rc;
+}
+
+/* It needs nobody's vote. */
+static int lead_alone(struct rw_quorum *q)
+{
+    rw_quorum_step(q, (struct rw_raft_event){.kind = RW_RAFT_TICK});
+    while (q->n_done < q->out.n) {
+        const struct rw_raft_action a = q->out.actions[q->n_done++];
+        (void)rw_quorum_store(q, &a);
+    }
+    return rw_quorum_leads(q) ? RW_OK : q->work.code ? q->work.code : RW_E_RANGE;
+}
+
+int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b, const struct rw_quorum_hooks *hooks,
+                   struct rw_err *ret_err)
+{
+    const struct rw_broker_config *config = rw_config_broker(b->config);
+    q->broker = b;
+    q->hooks = hooks;
+    q->self = &b->store->identity;
+    q->told_epoch = -1;
+    rw_list_init(&q->asks);
+    rw_list_init(&q->held);
+    rw_list_init(&q->replies);
+    rw_list_init(&q->calls);
+    int rc = read_log(q, config, ret_err);
+    if (rc == RW_OK)
+        rc = check_voters(q, config, ret_err);
+    if (rc == RW_OK && rw_raft_is_alone(&q->raft) && (rc = lead_alone(q)) != RW_OK)
+        (void)rw_err_set(ret_err, rc, "cannot write the metadata log in %s: %s", config->log_dirs,
+                         rw_code_text(rc));
+    return rc;
+}
+
+int rw_quorum_close(struct rw_quorum *q)
+{
+    rw_raft_deinit(&q->raft);
+    rw_free(q->fetchers);
+    rw_buf_deinit(&q->download);
+    rw_buf_deinit(&q->work.batches);
+    return rw_metalog_close(&q->store);
+}

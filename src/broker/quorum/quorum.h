@@ -1,0 +1,132 @@
+/*
+ * This node's part in the metadata quorum: the machine of quorum/raft.h with a log, a network and a
+ * clock. All of it is shard 0's.
+ */
+#pragma once
+
+#include "broker/config/config.h"
+#include "broker/partition/flusher.h"
+#include "broker/quorum/ask.h"
+#include "broker/quorum/metalog.h"
+#include "broker/quorum/state_file.h"
+#include "log/identity.h"
+#include "quorum/raft.h"
+#include "wire/messages.h"
+
+#define RW_QUORUM_TOPIC "__cluster_metadata"
+
+struct rw_quorum;
+
+/* News for the controller. */
+struct rw_quorum_hooks {
+    /* The log has these batches too, or with `replace` these alone. An error ends the log. */
+    int (*apply)(struct rw_quorum *q, struct rw_slice batches, bool replace, struct rw_err *ret_err);
+    /* The leader, what is committed, or q->failure may be different now. */
+    void (*changed)(struct rw_quorum *q);
+    /* A node has what is committed below the offset. */
+    void (*fetched)(struct rw_quorum *q, int32_t id, int64_t offset);
+};
+
+/* A node that fetches here. */
+struct rw_fetcher {
+    struct rw_raft_key key;
+    int64_t offset; /* the next that it needs */
+    int64_t fetched_ms, caught_up_ms;
+};
+
+/* Files that the machine waits for (disk.c). */
+struct rw_quorum_work {
+    struct rw_job job;
+    enum rw_raft_action_kind kind;
+    bool is_running;
+    bool is_awaited; /* by an action, which has not seen its result yet */
+    int code;
+    int64_t offset;
+    struct rw_quorum_state state;
+    struct rw_buf batches; /* all of the log, afterwards */
+    int64_t retry_us;      /* of a SAVE that has failed */
+};
+
+struct rw_quorum {
+    struct rw_broker *broker;
+    struct rw_shard *shard; /* NULL before the start */
+    const struct rw_quorum_hooks *hooks;
+    const struct rw_log_dir_identity *self;
+    struct rw_raft raft;
+    struct rw_metalog store;
+    struct rw_quorum_state state;
+    struct rw_err failure; /* of the log: every later change gets its code */
+    bool is_pinned;        /* set by the controller while a job of its own uses the store */
+
+    /* quorum.c */
+    struct rw_raft_out out;
+    size_t n_done;                     /* of out's actions */
+    struct rw_controller_ask *serving; /* gets the next three when the actions are done */
+    struct rw_raft_reply reply;
+    const char *why;
+    int64_t hold_us;
+    struct rw_quorum_call *replied;    /* whose reply caused `out` */
+    struct rw_controller_ask *changing; /* waits for CHANGED */
+    struct rw_link asks, held, replies;
+    struct rw_flusher flusher;
+    struct rw_timer timer;
+    struct rw_msg nudge;
+    struct rw_quorum_sight {
+        int64_t committed, end;
+        int32_t epoch, leader;
+        int stage;
+    } reviewed; /* what the held fetches have seen */
+    int64_t held_until_us;
+    bool is_nudged, is_tick_due, is_resign_due, is_state_due, ends_waits, is_stopping;
+
+    struct rw_quorum_work work;
+    struct rw_buf download;
+
+    /* calls.c */
+    struct rw_link calls;
+    struct rw_peer *wires[2 + RW_RAFT_VOTERS_MAX];
+    uint32_t strangers; /* voters, by place, that belong to another cluster */
+    int64_t warned_us;
+
+    /* serve.c, fetchers.c */
+    int32_t told_leader, told_epoch; /* to the broker in this process */
+    struct rw_fetcher *fetchers;
+    size_t n_fetchers, cap_fetchers;
+};
+
+/* On the starting thread: reads the log, through hooks->apply(). A sole voter leads afterwards.
+ * rw_quorum_close() is due also after an error. (open.c) */
+RW_MUST int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b,
+                           const struct rw_quorum_hooks *hooks, struct rw_err *ret_err);
+/* Code: whether everything is on disk. */
+int rw_quorum_close(struct rw_quorum *q);
+
+void rw_quorum_start(struct rw_quorum *q, struct rw_shard *zero);
+/* A leader hands over, fetches that wait are answered, and later ones do not wait. */
+void rw_quorum_retire(struct rw_quorum *q);
+/* hooks->changed() comes until rw_quorum_is_idle(). */
+void rw_quorum_stop(struct rw_quorum *q);
+/* No job of its own uses the store, and none is due. */
+bool rw_quorum_is_at_rest(const struct rw_quorum *q);
+bool rw_quorum_is_idle(const struct rw_quorum *q);
+
+/* The requests that are the quorum's own. */
+bool rw_quorum_serves(int16_t api_key);
+void rw_quorum_take(struct rw_quorum *q, struct rw_controller_ask *a);
+
+/* It may append. */
+bool rw_quorum_leads(const struct rw_quorum *q);
+/* As one batch, which is then q->store.batch and on its way to the voters' disks. */
+RW_MUST int rw_quorum_append(struct rw_quorum *q, const struct rw_meta_records *list);
+/* Each of these takes effect in a moment, not within the call. */
+void rw_quorum_resign(struct rw_quorum *q);
+void rw_quorum_save_state(struct rw_quorum *q);
+/* Also after the store's snapshot, its start, or is_pinned have changed. */
+void rw_quorum_nudge(struct rw_quorum *q);
+void rw_quorum_fail(struct rw_quorum *q, int code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* q->state gets the ballot. (disk.c) */
+void rw_quorum_note_state(struct rw_quorum *q);
+/* A node that has fetched since then has not reached this offset. (fetchers.c) */
+bool rw_quorum_is_needed(const struct rw_quorum *q, int64_t offset, int64_t since_ms);

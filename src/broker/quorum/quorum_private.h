@@ -1,0 +1,72 @@
+/* What the files of this room share. */
+#pragma once
+
+#include "broker/peer/peer.h"
+#include "broker/quorum/control.h"
+#include "broker/quorum/quorum.h"
+#include "wire/api.h"
+#include "wire/error.h"
+
+/* A request to another node, and then its reply. */
+struct rw_quorum_call {
+    struct rw_quorum *quorum;
+    struct rw_link link; /* in q->calls, then in q->replies */
+    struct rw_peer_call call;
+    struct rw_arena arena;
+    struct rw_raft_voter to;
+    uint64_t number;
+    int64_t offset; /* that it has asked for */
+    bool has_reply;
+    struct rw_raft_reply reply;
+    struct rw_slice bytes; /* records, or a piece of a snapshot */
+};
+
+static inline const char *rw_quorum_listener(const struct rw_quorum *q)
+{
+    return q->raft.settings.self.at.listener;
+}
+
+/* ---- quorum.c ---- */
+
+/* Replaces q->out, whose actions are all done. */
+void rw_quorum_step(struct rw_quorum *q, struct rw_raft_event e);
+/* Goes on until it has to wait. Not from a hook. */
+void rw_quorum_run(struct rw_quorum *q);
+
+/* ---- disk.c ---- */
+
+/* One action that is about the log or the ballot. False: it is not done, and is to be given again
+ * after a job or at work.retry_us. */
+bool rw_quorum_store(struct rw_quorum *q, const struct rw_raft_action *a);
+/* quorum-state, while the machine goes on. */
+void rw_quorum_store_state(struct rw_quorum *q);
+/* Notes batches in an outline: those of the snapshot that it has, if any, then those of the log.
+ * RW_E_CORRUPT, RW_E_NOMEM, RW_E_LIMIT. */
+RW_MUST int rw_quorum_outline(const struct rw_quorum *q, struct rw_slice batches,
+                              struct rw_raft_outline *o);
+
+/* ---- calls.c ---- */
+
+/* The call ends up in q->replies. False: no memory. */
+bool rw_quorum_call(struct rw_quorum *q, const struct rw_raft_action *a);
+void rw_quorum_call_free(struct rw_quorum_call *c); /* c may be NULL */
+void rw_quorum_calls_end(struct rw_quorum *q);
+
+/* ---- serve.c, serve_fetch.c: each either answers the ask, or steps the machine with it ---- */
+
+/* True: the machine was stepped, and rw_quorum_reply() is due after the actions. */
+bool rw_quorum_serve(struct rw_quorum *q, struct rw_controller_ask *a);
+void rw_quorum_reply(struct rw_quorum *q, struct rw_controller_ask *a);
+void rw_quorum_reply_changed(struct rw_controller_ask *a, int16_t error, const char *why);
+bool rw_quorum_is_stranger(const struct rw_quorum *q, struct rw_str cluster_id);
+bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_ask *a);
+void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_ask *a,
+                           const struct rw_raft_reply *reply, int64_t hold_us);
+bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_ask *a);
+void rw_quorum_reply_snapshot(struct rw_quorum *q, struct rw_controller_ask *a,
+                              const struct rw_raft_reply *reply);
+
+/* ---- fetchers.c ---- */
+
+void rw_quorum_note_fetch(struct rw_quorum *q, struct rw_raft_key who, int64_t offset);
+RW_MUST int rw_quorum_describe(const struct rw_quorum *q, struct rw_controller_ask *a);

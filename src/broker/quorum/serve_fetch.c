@@ -1,0 +1,243 @@
+/*
+ * Fetch and FetchSnapshot of the metadata log. Over the network only the leader serves them. The
+ * broker in this process reads this node's own log, and is told at once who leads.
+ */
+#include "broker/quorum/quorum_private.h"
+
+enum {
+    PIECE_MAX = 1 << 20,      /* of an answer; a larger batch comes whole */
+    REMOTE_WAIT_MAX_MS = 5000 /* nobody tells when its connection is gone */
+};
+
+static size_t piece_size(int32_t max_bytes)
+{
+    return max_bytes > 0 && max_bytes < PIECE_MAX ? (size_t)max_bytes : PIECE_MAX;
+}
+
+static int read_piece(struct rw_file *file, uint64_t at, size_t n, struct rw_arena *arena,
+                      struct rw_wire_records *ret_records)
+{
+    size_t got = 0;
+    uint8_t *p = rw_arena_alloc(arena, n + 1);
+    int rc = !p ? (int)RW_E_NOMEM : n > 0 ? rw_file_read_at(file, at, p, n, &got) : RW_OK;
+    if (rc == RW_OK && got != n)
+        rc = RW_E_CORRUPT;
+    if (rc == RW_OK)
+        *ret_records = (struct rw_wire_records){.p = p, .n = n};
+    return rc;
+}
+
+/* ---- Fetch ---- */
+
+static int16_t check_fetch(const struct rw_quorum *q, const struct rw_fetch_request *in)
+{
+    static const struct rw_uuid metadata_topic = {.b[15] = 1};
+    if (rw_quorum_is_stranger(q, in->cluster_id))
+        return RW_KERR_INCONSISTENT_CLUSTER_ID;
+    if (in->n_topics != 1 || in->topics->n_partitions != 1 ||
+        in->topics->partitions->partition != 0 || in->topics->partitions->fetch_offset < 0 ||
+        !(rw_uuid_eq(in->topics->topic_id, metadata_topic) || rw_str_is(in->topics->topic, RW_QUORUM_TOPIC)))
+        return RW_KERR_INVALID_REQUEST;
+    return 0;
+}
+
+static struct rw_raft_key fetcher_of(const struct rw_fetch_request *in)
+{
+    return (struct rw_raft_key){in->replica_id >= 0 ? in->replica_id : in->replica_state.replica_id,
+                                in->topics->partitions->replica_directory_id};
+}
+
+/* Who names no disk keeps no log, and so vouches for nothing, whatever its id. */
+static struct rw_raft_voter as_voter(struct rw_raft_key key)
+{
+    return (struct rw_raft_voter){
+        .key = {rw_uuid_is_zero(key.directory) ? RW_RAFT_NOBODY : key.id, key.directory}};
+}
+
+static void read_own_log(struct rw_quorum *q, struct rw_controller_ask *a, struct rw_raft_mark from,
+                         int64_t wait_us)
+{
+    struct rw_raft_reply reply;
+    rw_raft_read(&q->raft, from, &reply);
+    const bool has_news = reply.below != from.end || reply.snapshot.end >= 0 ||
+                          reply.leader != q->told_leader || reply.epoch != q->told_epoch;
+    q->told_leader = reply.leader;
+    q->told_epoch = reply.epoch;
+    rw_quorum_reply_fetch(q, a, &reply,
+                          has_news || wait_us <= 0 ? 0 : rw_shard_now_us(q->shard) + wait_us);
+}
+
+bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_ask *a)
+{
+    const struct rw_fetch_request *in = a->request;
+    struct rw_fetch_response *out = a->response;
+    out->error_code = check_fetch(q, in);
+    if (out->error_code) {
+        rw_controller_answer(a, RW_OK);
+        return false;
+    }
+    const struct rw_fetch_request_partition *p = in->topics->partitions;
+    const int64_t wait_ms =
+        a->is_remote && in->max_wait_ms > REMOTE_WAIT_MAX_MS ? REMOTE_WAIT_MAX_MS : in->max_wait_ms;
+    const struct rw_raft_request request = {
+        .kind = RW_RAFT_FETCH,
+        .epoch = p->current_leader_epoch,
+        .from = as_voter(fetcher_of(in)),
+        .mark = {p->fetch_offset, p->last_fetched_epoch},
+        .wait_us = q->ends_waits ? 0
+                   : a->until    ? a->until - rw_shard_now_us(q->shard)
+                                 : wait_ms * 1000};
+    if (a->is_remote)
+        rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_REQUEST, .request = &request,
+                                                 .is_repeat = a->until != 0});
+    else
+        read_own_log(q, a, request.mark, request.wait_us);
+    return a->is_remote;
+}
+
+static int read_log(const struct rw_quorum *q, int64_t offset, int64_t below, size_t max_bytes,
+                    struct rw_arena *arena, struct rw_wire_records *ret_records)
+{
+    struct rw_log_range range;
+    int rc = rw_log_read(q->store.log, offset, below, max_bytes, true, &range);
+    if (rc)
+        return rc;
+    rc = read_piece(range.file, range.at, range.n, arena, ret_records);
+    rw_log_range_release(&range);
+    return rc;
+}
+
+static int write_fetched(const struct rw_quorum *q, struct rw_controller_ask *a,
+                         const struct rw_raft_reply *reply)
+{
+    const struct rw_fetch_request *in = a->request;
+    struct rw_fetch_response *out = a->response;
+    struct rw_fetch_response_partition *p = rw_arena_alloc(a->arena, sizeof(*p));
+    const struct rw_str host = rw_arena_str(a->arena, reply->leader_at.host);
+    out->responses = rw_arena_alloc(a->arena, sizeof(*out->responses));
+    out->node_endpoints = rw_arena_alloc(a->arena, sizeof(*out->node_endpoints));
+    if (!p || !out->responses || !out->node_endpoints || host.n < 0)
+        return RW_E_NOMEM;
+    out->responses[out->n_responses++] =
+        (struct rw_fetch_response_topic){.topic = in->topics->topic,
+                                         .topic_id = in->topics->topic_id,
+                                         .n_partitions = 1,
+                                         .partitions = p};
+    if (reply->leader >= 0)
+        out->node_endpoints[out->n_node_endpoints++] = (struct rw_fetch_response_node_endpoint){
+            .node_id = reply->leader, .host = host, .port = reply->leader_at.port, .rack = RW_STR_NULL};
+    rw_fetch_response_partition_init(p);
+    p->error_code = reply->error;
+    p->high_watermark = p->last_stable_offset = reply->committed;
+    p->log_start_offset = q->raft.log.start;
+    p->current_leader.leader_id = reply->leader;
+    p->current_leader.leader_epoch = reply->epoch;
+    p->diverging_epoch.epoch = reply->diverging.epoch;
+    p->diverging_epoch.end_offset = reply->diverging.end;
+    p->snapshot_id.epoch = reply->snapshot.epoch;
+    p->snapshot_id.end_offset = reply->snapshot.end;
+    p->records.p = (const uint8_t *)"";
+    const int64_t offset = in->topics->partitions->fetch_offset;
+    return reply->below > offset ? read_log(q, offset, reply->below, piece_size(in->max_bytes),
+                                            a->arena, &p->records)
+                                 : RW_OK;
+}
+
+void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_ask *a,
+                           const struct rw_raft_reply *reply, int64_t hold_us)
+{
+    const struct rw_fetch_request *in = a->request;
+    const int64_t offset = in->topics->partitions->fetch_offset;
+    if (!reply->error && reply->diverging.end < 0 && reply->snapshot.end < 0) {
+        rw_quorum_note_fetch(q, fetcher_of(in), offset);
+        if (!a->until)
+            q->hooks->fetched(q, fetcher_of(in).id,
+                              offset < reply->committed ? offset : reply->committed);
+    }
+    if (!hold_us) {
+        rw_controller_answer(a, write_fetched(q, a, reply));
+        return;
+    }
+    a->until = hold_us;
+    rw_list_push(&q->held, &a->link);
+    if (hold_us < q->held_until_us)
+        q->held_until_us = hold_us;
+}
+
+/* ---- FetchSnapshot ---- */
+
+bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_ask *a)
+{
+    const struct rw_fetch_snapshot_request *in = a->request;
+    struct rw_fetch_snapshot_response *out = a->response;
+    if (rw_quorum_is_stranger(q, in->cluster_id))
+        out->error_code = RW_KERR_INCONSISTENT_CLUSTER_ID;
+    else if (in->n_topics != 1 || in->topics->n_partitions != 1)
+        out->error_code = RW_KERR_INVALID_REQUEST;
+    if (out->error_code) {
+        rw_controller_answer(a, RW_OK);
+        return false;
+    }
+    const struct rw_fetch_snapshot_request_partition *p = in->topics->partitions;
+    const struct rw_raft_request request = {
+        .kind = RW_RAFT_FETCH_SNAPSHOT,
+        .epoch = p->current_leader_epoch,
+        .from = as_voter((struct rw_raft_key){in->replica_id, p->replica_directory_id}),
+        .mark = {p->snapshot_id.end_offset, p->snapshot_id.epoch}};
+    struct rw_raft_reply reply = {.epoch = q->raft.ballot.epoch, .leader = q->raft.leader};
+    if (p->partition != 0 || !rw_str_is(in->topics->name, RW_QUORUM_TOPIC)) {
+        reply.error = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+    } else if (a->is_remote) {
+        rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_REQUEST, .request = &request});
+        return true;
+    } else if (request.mark.end != q->store.snapshot) {
+        reply.error = RW_KERR_SNAPSHOT_NOT_FOUND;
+    }
+    rw_quorum_reply_snapshot(q, a, &reply);
+    return false;
+}
+
+static int read_snapshot(const struct rw_quorum *q, size_t max_bytes, struct rw_arena *arena,
+                         struct rw_fetch_snapshot_response_partition *out)
+{
+    struct rw_file *file = NULL;
+    uint64_t size = 0;
+    int rc = rw_metalog_open_snapshot(&q->store, &file);
+    if (rc == RW_OK)
+        rc = file->ops->size(file, &size);
+    out->size = (int64_t)size;
+    if (rc == RW_OK && (out->position < 0 || out->position >= out->size)) {
+        out->error_code = RW_KERR_POSITION_OUT_OF_RANGE;
+    } else if (rc == RW_OK) {
+        const uint64_t left = size - (uint64_t)out->position;
+        rc = read_piece(file, (uint64_t)out->position, left < max_bytes ? (size_t)left : max_bytes,
+                        arena, &out->unaligned_records);
+    }
+    rw_file_close(file);
+    return rc;
+}
+
+void rw_quorum_reply_snapshot(struct rw_quorum *q, struct rw_controller_ask *a,
+                              const struct rw_raft_reply *reply)
+{
+    const struct rw_fetch_snapshot_request *in = a->request;
+    struct rw_fetch_snapshot_response *out = a->response;
+    const struct rw_fetch_snapshot_request_partition *asked = in->topics->partitions;
+    struct rw_fetch_snapshot_response_partition *p = rw_arena_alloc(a->arena, sizeof(*p));
+    out->topics = rw_arena_alloc(a->arena, sizeof(*out->topics));
+    if (!p || !out->topics) {
+        rw_controller_answer(a, RW_E_NOMEM);
+        return;
+    }
+    out->topics[out->n_topics++] = (struct rw_fetch_snapshot_response_topic){
+        .name = in->topics->name, .n_partitions = 1, .partitions = p};
+    *p = (struct rw_fetch_snapshot_response_partition){
+        .index = asked->partition,
+        .error_code = reply->error,
+        .snapshot_id = {asked->snapshot_id.end_offset, asked->snapshot_id.epoch},
+        .current_leader = {reply->leader, reply->epoch},
+        .position = asked->position,
+        .unaligned_records.p = (const uint8_t *)""};
+    rw_controller_answer(
+        a, p->error_code ? RW_OK : read_snapshot(q, piece_size(in->max_bytes), a->arena, p));
+}
