@@ -93,7 +93,8 @@ static int check_cluster_is_named(const struct rw_broker *broker, struct rw_err 
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,
                       "%s is new, so this broker must be told its cluster: set cluster.id to the "
-                      "one in a controller's " RW_IDENTITY_FILE ", or for a new cluster to the same "
+                      "one in a controller's " RW_IDENTITY_FILE
+                      ", or for a new cluster to the same "
                       "on all nodes",
                       b->log_dirs);
 }

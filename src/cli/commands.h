@@ -27,6 +27,9 @@ extern const struct rw_command rw_cmd_cluster_info;         /* admin/cmd_cluster
 extern const struct rw_command rw_cmd_cluster_health;       /* cluster/cmd_health.c */
 extern const struct rw_command rw_cmd_cluster_elect;        /* cluster/cmd_elect.c */
 extern const struct rw_command rw_cmd_cluster_adopt;        /* cluster/cmd_adopt.c */
+extern const struct rw_command rw_cmd_cluster_quorum_show; /* cluster/cmd_quorum.c */
+extern const struct rw_command rw_cmd_cluster_quorum_add; /* cluster/cmd_quorum.c */
+extern const struct rw_command rw_cmd_cluster_quorum_remove; /* cluster/cmd_quorum.c */
 extern const struct rw_command rw_cmd_cluster_grow;         /* cluster/cmd_grow.c */
 extern const struct rw_command rw_cmd_cluster_rebalance;    /* cluster/cmd_rebalance.c */
 extern const struct rw_command rw_cmd_cluster_drain;        /* cluster/cmd_rebalance.c */

@@ -59,6 +59,11 @@ static int64_t look_us(const struct rw_raft *r)
     return r->settings.fetch_timeout_us / LOOKS_PER_TIMEOUT + 1;
 }
 
+static int64_t pause_max_us(const struct rw_raft *r)
+{
+    return r->settings.election_timeout_us / 4 + 1;
+}
+
 /* While this node stood still it could hear nobody, so that time counts against nobody. */
 static void set_time(struct rw_raft *r, int64_t now_us)
 {
@@ -126,7 +131,7 @@ struct rw_raft_request *rw_raft_send(struct rw_raft *r, struct rw_raft_line *lin
 
 void rw_raft_back_off(const struct rw_raft *r, struct rw_raft_line *line)
 {
-    line->pause_us = rw_raft_min(2 * line->pause_us + PAUSE_MIN_US, look_us(r));
+    line->pause_us = rw_raft_min(2 * line->pause_us + PAUSE_MIN_US, pause_max_us(r));
     line->next_us = r->now_us + line->pause_us;
 }
 
@@ -148,7 +153,7 @@ void rw_raft_become(struct rw_raft *r, enum rw_raft_role role, int64_t for_us,
     r->n_peers = 0;
     rw_raft_match_peers(r);
     if (role == RW_RAFT_UNATTACHED) /* an election may be about to end */
-        r->fetch.next_us = r->now_us + look_us(r) / 4;
+        r->fetch.next_us = r->now_us + pause_max_us(r) / 4;
 }
 
 /* Paper, figure 2: epoch and vote are on disk before any message that rests on them. */

@@ -15,8 +15,8 @@ from kit.node import CLUSTER_ID, Record
 from kit.run import main, options, same, scenario, spawn, step, text_of, until, write_file
 
 MANUAL = text_of(apache.TOP + "/docs/cluster.md").partition("## Three machines")[2]
-CONTROLLER, BROKER = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
-FORMAT, CHECK = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
+NODE, CONTROLLER, UNDER_KAFKA = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
+CHECK, FORMAT = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
 
 
 def here(text, machine=1):
@@ -31,19 +31,25 @@ def here(text, machine=1):
 
 
 class Machine:
-    def __init__(self, number):
-        self.dir = f"m{number}"
+    def __init__(self, number, with_kafka):
+        self.dir, self.with_kafka = f"m{number}", with_kafka
         os.mkdir(self.dir)
+        write_file(self.dir + "/server.properties", here(NODE, number))
+        if not with_kafka:
+            return
+        kept = re.sub(r"(?m)^(process.roles|listeners|controller.quorum.voters)=.*", "", NODE)
         write_file(self.dir + "/controller.properties", here(CONTROLLER, number))
-        write_file(self.dir + "/server.properties", here(BROKER, number))
+        write_file(self.dir + "/server.properties", here(kept + UNDER_KAFKA, number))
         words = shlex.split(here(FORMAT, number).replace("\\\n", "").splitlines()[0])[1:]
         tool = apache.java("kafka.tools.StorageTool", "error")
         same(0, spawn(tool + words, self.dir + "/log").wait(), "kafka-storage format")
 
     def start(self):
         broker = [options.program, "server", "--config", self.dir + "/server.properties"]
-        controller = apache.java("kafka.Kafka", "warn") + [self.dir + "/controller.properties"]
-        self.processes = [spawn(command, self.dir + "/log") for command in (broker, controller)]
+        self.processes = [spawn(broker, self.dir + "/log")]
+        if self.with_kafka:
+            controller = apache.java("kafka.Kafka", "warn") + [self.dir + "/controller.properties"]
+            self.processes.append(spawn(controller, self.dir + "/log"))
 
     def lose_power(self):
         for process in self.processes:
@@ -56,14 +62,13 @@ def run(line):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
-@scenario("three machines as the manual has them; each in turn is lost with its controller", True)
-def _():
+def each_is_lost_in_turn(with_kafka):
     def healthy():
         return "brokers 3 " in (told := run(health)).stdout and told.returncode == 0
 
-    options.controller = "kafka"
+    options.controller = "kafka" if with_kafka else "rollway"
     Namespaces()
-    machines = [Machine(number) for number in (1, 2, 3)]
+    machines = [Machine(number, with_kafka) for number in (1, 2, 3)]
     for machine in machines:
         machine.start()
     health, *more = CHECK.splitlines()
@@ -84,6 +89,16 @@ def _():
         partition, offset, value = line.split()
         logs[int(partition)].append(Record(int(offset), None, value))
     same([], anomalies(logs, [writer]), "anomalies")
+
+
+@scenario("three machines as the manual has them; each in turn is lost", True)
+def _():
+    each_is_lost_in_turn(with_kafka=False)
+
+
+@scenario("the same with Kafka's controllers", True)
+def _():
+    each_is_lost_in_turn(with_kafka=True)
 
 
 main()

@@ -43,7 +43,9 @@ static void ask_controller(struct rw_request *req, const struct rw_request_heade
 static void answered(struct rw_controller_ask *a)
 {
     struct rw_request *req = RW_CONTAINER(a, struct call, ask)->req;
-    req->close_after = a->code && !(a->code == RW_E_AGAIN && rw_controller_refuse(req->api, req->header.api_version, req->out, &req->arena));
+    req->close_after = a->code && !(a->code == RW_E_AGAIN &&
+                                    rw_controller_refuse(req->api, req->header.api_version,
+                                                         req->out, &req->arena));
     rw_request_done(req);
 }
 

@@ -20,7 +20,9 @@ static void voter_added(struct rw_request *req, int code)
 static void forward_voter(struct rw_request *req)
 {
     const struct rw_add_raft_voter_request *in = req->in;
-    rw_api_forward_as(req, 0, in->timeout_ms < INT32_MAX - MARGIN_MS ? in->timeout_ms + MARGIN_MS : INT32_MAX, voter_added);
+    rw_api_forward_as(
+        req, 0, in->timeout_ms < INT32_MAX - MARGIN_MS ? in->timeout_ms + MARGIN_MS : INT32_MAX,
+        voter_added);
 }
 
 struct lookup {

@@ -69,8 +69,8 @@ static int check_voters(const struct rw_broker_config *b, struct rw_err *ret_err
         is_named |= b->voters[i].id == b->node_id;
         for (size_t k = 0; k < i; k++)
             if (b->voters[k].id == b->voters[i].id)
-                return rw_err_set(ret_err, RW_E_INVAL, "controller.quorum.voters names node %d twice",
-                                  b->voters[i].id);
+                return rw_err_set(ret_err, RW_E_INVAL,
+                                  "controller.quorum.voters names node %d twice", b->voters[i].id);
     }
     if (b->n_voters > VOTERS_MAX)
         return rw_err_set(ret_err, RW_E_INVAL, "controller.quorum.voters: more than %d voters",
@@ -199,9 +199,12 @@ int rw_config_cluster(struct rw_config *c, struct rw_err *ret_err)
                         (!b->is_clustered || b->n_voters == 0 || b->voters[0].id >= 0 ||
                          is_own_address(b, &b->voters[0]));
     if (!b->is_clustered && !b->founds_cluster)
-        return rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL,
-                                             "one of several controllers needs a listener of "
-                                             "controller.listener.names, by which the others reach it"), ret_err);
+        return rw_config_mistaken(
+            c,
+            rw_err_set(ret_err, RW_E_INVAL,
+                       "one of several controllers needs a listener of "
+                       "controller.listener.names, by which the others reach it"),
+            ret_err);
     rc = rw_config_mistaken(c, check_peer_protocol(c, ret_err), ret_err);
     if (rc == RW_OK && b->is_clustered && b->is_broker)
         rc = rw_config_mistaken(c, choose_peer_listener(c, ret_err), ret_err);

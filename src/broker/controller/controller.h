@@ -1,8 +1,8 @@
 /*
  * This node's controller. It runs on shard 0 and keeps an image of its copy of the metadata log.
- * While its node leads the quorum it is the active one: it decides with meta/, and answers when what
- * it decided is committed. It speaks Kafka's messages and nothing else, and knows no shard's image:
- * the broker beside it follows the log like any other.
+ * While its node leads the quorum it is the active one: it decides with meta/, and answers when
+ * what it decided is committed. It speaks Kafka's messages and nothing else, and knows no shard's
+ * image: the broker beside it follows the log like any other.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
 struct rw_upkeep {
     struct rw_job job;
     int code;
-    bool has_snapshot;            /* it is captured, and waits for its records or for the job */
+    bool has_snapshot; /* it is captured, and waits for its records or for the job */
     struct rw_snapshot snapshot;
     bool is_trim_due;
 };

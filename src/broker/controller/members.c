@@ -192,7 +192,8 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_ask *a)
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
     const bool is_wiped = !is_own && has_another_disk(rw_meta_broker(&c->image, in->broker_id), in);
-    int rc = rw_controller_failed(c) ? rw_controller_failed(c) : rw_decide_registration(&r, is_own, in, a->response, &list);
+    int rc = rw_controller_failed(c) ? rw_controller_failed(c)
+                                     : rw_decide_registration(&r, is_own, in, a->response, &list);
     if (rc == RW_OK)
         rc = write_about(c, in->broker_id, &list);
     if (rc == RW_OK && list.n > 0) {
@@ -292,6 +293,7 @@ void rw_members_stop(struct rw_controller *c)
     rw_timer_stop(c->shard->loop, &c->session_timer);
     rw_timer_stop(c->shard->loop, &c->balance_timer);
     /* Or Apache Kafka, if it gets the directory back, first waits for the end of a session. */
-    if (c->is_stopping && rw_raft_is_alone(&c->quorum.raft) && c->quorum.state.was_kafkas && c->image.n_brokers == 1 && own && !own->fenced)
+    if (c->is_stopping && rw_raft_is_alone(&c->quorum.raft) && c->quorum.state.was_kafkas &&
+        c->image.n_brokers == 1 && own && !own->fenced)
         (void)fence(c, own->id, "the broker has stopped");
 }

@@ -1,8 +1,8 @@
 /*
  * The controller takes office when its node is elected, and leaves it when that leads no more.
  *
- * The image is that of the log's end on every voter, so a new leader can decide at once; its answers
- * wait until its epoch is committed. When records are taken back, the image is made anew.
+ * The image is that of the log's end on every voter, so a new leader can decide at once; its
+ * answers wait until its epoch is committed. When records are taken back, the image is made anew.
  */
 #include "broker/controller/controller_private.h"
 #include "broker/metadata/view.h"

@@ -42,7 +42,8 @@ static int convert_log(struct rw_controller *c, bool needs_snapshot)
     const int rc = takes_over || needs_snapshot ? rw_log_flush(q->store.log, NULL) : RW_OK;
     /* Without it, as on a full disk, this version reads the log as before. */
     if (rc == RW_OK && needs_snapshot)
-        rw_upkeep_tell_snapshot(c, rw_metalog_snapshot(&q->store, &c->image, rw_wall_ms(env->clock)));
+        rw_upkeep_tell_snapshot(c,
+                                rw_metalog_snapshot(&q->store, &c->image, rw_wall_ms(env->clock)));
     q->is_state_due = !takes_over && q->state.leader_epoch != q->raft.ballot.epoch;
     rw_quorum_note_state(q);
     /* Before this broker changes anything that the next start would judge as Kafka's. */

@@ -4,7 +4,7 @@
  */
 #include "broker/controller/controller.h"
 #include "wire/error.h"
-#include "wire/message.h"
+#include "wire/messages.h"
 
 /* With an arena the rows that lead to it are made. */
 static int16_t *first_error(const struct rw_desc *d, int16_t version, uint8_t *m,

@@ -46,13 +46,13 @@ void rw_registry_go_on(struct rw_controller *c)
     struct rw_controller_registration_request_listener listener = {
         rw_str(at->listener), rw_str(at->host), at->port,
         (int16_t)rw_config_broker(c->broker->config)->to_controllers.security};
-    const struct rw_controller_registration_request request = {
-        .controller_id = raft->settings.self.key.id,
-        .incarnation_id = r->incarnation,
-        .n_listeners = 1,
-        .listeners = &listener,
-        .n_features = RW_FEATURES,
-        .features = features};
+    const struct rw_controller_registration_request request = {.controller_id =
+                                                                   raft->settings.self.key.id,
+                                                               .incarnation_id = r->incarnation,
+                                                               .n_listeners = 1,
+                                                               .listeners = &listener,
+                                                               .n_features = RW_FEATURES,
+                                                               .features = features};
     rw_arena_reset(&r->arena);
     r->is_asking = true;
     r->call = (struct rw_peer_call){.api_key = RW_API_CONTROLLER_REGISTRATION,
@@ -91,7 +91,8 @@ int rw_registry_register(const struct rw_controller *c,
         return RW_E_NOMEM;
     r->controller_id = in->controller_id;
     r->incarnation_id = in->incarnation_id;
-    r->end_points = rw_arena_array(list->arena, (size_t)in->n_listeners + 1, sizeof(*r->end_points));
+    r->end_points =
+        rw_arena_array(list->arena, (size_t)in->n_listeners + 1, sizeof(*r->end_points));
     r->features = rw_arena_array(list->arena, (size_t)in->n_features + 1, sizeof(*r->features));
     if (!r->end_points || !r->features)
         return RW_E_NOMEM;
@@ -123,7 +124,8 @@ static int add_registered(const struct rw_controller *c, struct rw_slice value,
     struct rw_meta_record record;
     const int rc = rw_meta_record_decode(value, a->arena, &record);
     const struct rw_register_controller_record *r = rc ? NULL : record.m;
-    if (!r || r->n_end_points == 0 || rw_raft_voter_of(&c->quorum.raft.log.voters, r->controller_id))
+    if (!r || r->n_end_points == 0 ||
+        rw_raft_voter_of(&c->quorum.raft.log.voters, r->controller_id))
         return rc;
     return add_controller(a, r->controller_id, r->end_points->host, r->end_points->port);
 }

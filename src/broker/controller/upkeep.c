@@ -84,7 +84,8 @@ static void sweep(struct rw_job *job)
 
 static bool may_trim(const struct rw_controller *c)
 {
-    const int64_t since_ms = rw_shard_wall_ms(c->shard) - rw_config_broker(c->broker->config)->session_ms;
+    const int64_t since_ms =
+        rw_shard_wall_ms(c->shard) - rw_config_broker(c->broker->config)->session_ms;
     return c->is_stopping || !rw_quorum_is_needed(&c->quorum, c->quorum.store.snapshot, since_ms);
 }
 

@@ -127,7 +127,8 @@ static void answered(struct rw_link_call *c)
 {
     struct rw_link_ask *a = RW_CONTAINER(c, struct rw_link_ask, call);
     struct rw_uplink *u = c->uplink;
-    const bool never_arrived = c->code == RW_E_REFUSED || c->code == RW_E_DNS || c->code == RW_E_AGAIN;
+    const bool never_arrived =
+        c->code == RW_E_REFUSED || c->code == RW_E_DNS || c->code == RW_E_AGAIN;
     a->code = never_arrived ? RW_E_CLOSED : c->code;
     a->response = c->response;
     if (never_arrived && !has_given_up(u))

@@ -15,7 +15,7 @@
 enum {
     WAIT_MS = 250,
     LOCAL_WAIT_MS = 60000, /* a controller in this process is not lost: an idle node may sleep */
-    ANSWER_US = 750000, /* beyond the wait: about when the voters give up a silent leader */
+    ANSWER_US = 750000,    /* beyond the wait: about when the voters give up a silent leader */
     SLOW_ANSWER_US = 2000000,
     FETCH_BYTES = 1 << 20,
     PAUSE_MIN_US = 1000,
@@ -256,7 +256,10 @@ static bool ask_for_records(struct rw_uplink *u)
     m->request.cluster_id = rw_str(identity->cluster_id);
     m->request.replica_state.replica_id = u->config->node_id;
     /* The first answer says at once that this is the leader. */
-    m->request.max_wait_ms = rw_uplink_reads_locally(u) ? (u->config->is_clustered ? 2 * WAIT_MS : LOCAL_WAIT_MS) : f->is_found ? WAIT_MS : 0;
+    m->request.max_wait_ms = rw_uplink_reads_locally(u)
+                                 ? (u->config->is_clustered ? 2 * WAIT_MS : LOCAL_WAIT_MS)
+                             : f->is_found ? WAIT_MS
+                                           : 0;
     m->request.max_bytes = FETCH_BYTES;
     m->request.n_topics = m->topic.n_partitions = 1;
     m->request.topics = &m->topic;
@@ -364,7 +367,10 @@ void rw_follow_on(struct rw_uplink *u)
         return;
     }
     f->call.arena = &f->arena;
-    f->call.timeout_us = WAIT_MS * 1000 + (u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING ? ANSWER_US : SLOW_ANSWER_US);
+    f->call.timeout_us =
+        WAIT_MS * 1000 + (u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING
+                              ? ANSWER_US
+                              : SLOW_ANSWER_US);
     rw_uplink_call(u, RW_WIRE_LOG, &f->call);
 }
 

@@ -121,8 +121,9 @@ static void heartbeat_answered(struct rw_link_call *c)
     const bool is_heard = c->code == RW_OK && out->error_code == RW_KERR_NONE;
     const bool may_stop = is_heard && out->should_shut_down;
     /* Before that, a controller that has been deposed may not know the registration. */
-    if (c->code == RW_OK && u->follower.offset > m->epoch && (out->error_code == RW_KERR_STALE_BROKER_EPOCH ||
-                             out->error_code == RW_KERR_BROKER_ID_NOT_REGISTERED))
+    if (c->code == RW_OK && u->follower.offset > m->epoch &&
+        (out->error_code == RW_KERR_STALE_BROKER_EPOCH ||
+         out->error_code == RW_KERR_BROKER_ID_NOT_REGISTERED))
         rw_uplink_fail(u, RW_E_FENCED,
                        "another process has registered as node %d, or the node was removed from "
                        "the cluster: this one steps down. Each broker needs its own node.id",

@@ -12,8 +12,9 @@ struct rw_controller_ask {
     struct rw_arena *arena; /* or in the request */
     bool is_remote;         /* it came over the network */
     /* RW_OK: there is a response. RW_E_UNSUPPORTED: not a request for a controller. RW_E_AGAIN (it
-     * is not the active one), RW_E_NOMEM, RW_E_FULL: nothing was changed. RW_E_CLOSED: it has stopped
-     * or stepped down, and the change may or may not count. Else the metadata log has failed. */
+     * is not the active one), RW_E_NOMEM, RW_E_FULL: nothing was changed. RW_E_CLOSED: it has
+     * stopped or stepped down, and the change may or may not count. Else the metadata log has
+     * failed. */
     int code;
     void (*done)(struct rw_controller_ask *a); /* on the asking shard, later, always */
     /* The controller's. */

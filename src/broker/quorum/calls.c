@@ -12,8 +12,8 @@ enum { WIRE_FETCH, WIRE_UPDATE, WIRE_FIRST_VOTER };
 
 static void call_ended(struct rw_peer_call *call);
 
-static void send_as(struct rw_quorum_call *c, struct rw_peer *wire, int16_t api_key, int16_t version,
-                    const void *request)
+static void send_as(struct rw_quorum_call *c, struct rw_peer *wire, int16_t api_key,
+                    int16_t version, const void *request)
 {
     c->call.api_key = api_key;
     c->call.version = version;
@@ -28,7 +28,8 @@ static struct rw_str cluster_of(const struct rw_quorum_call *c)
 
 /* ---- requests; the versions are those of Kafka 4.0 ---- */
 
-static void send_vote(struct rw_quorum_call *c, struct rw_peer *wire, const struct rw_raft_request *r)
+static void send_vote(struct rw_quorum_call *c, struct rw_peer *wire,
+                      const struct rw_raft_request *r)
 {
     struct rw_vote_request_partition p = {.replica_epoch = r->epoch,
                                           .replica_id = r->from.key.id,
@@ -63,7 +64,8 @@ static void send_begin(struct rw_quorum_call *c, struct rw_peer *wire,
     send_as(c, wire, RW_API_BEGIN_QUORUM_EPOCH, 1, &m);
 }
 
-static void send_end(struct rw_quorum_call *c, struct rw_peer *wire, const struct rw_raft_request *r)
+static void send_end(struct rw_quorum_call *c, struct rw_peer *wire,
+                     const struct rw_raft_request *r)
 {
     const struct rw_raft_address *at = &r->from.at;
     struct rw_end_quorum_epoch_request_endpoint e = {rw_str(at->listener), rw_str(at->host),
@@ -72,11 +74,11 @@ static void send_end(struct rw_quorum_call *c, struct rw_peer *wire, const struc
     for (size_t i = 0; i < r->n_successors; i++)
         next[i] = (struct rw_end_quorum_epoch_request_candidate){r->successors[i].id,
                                                                  r->successors[i].directory};
-    struct rw_end_quorum_epoch_request_partition p = {
-        .leader_id = r->from.key.id,
-        .leader_epoch = r->epoch,
-        .n_preferred_candidates = (int32_t)r->n_successors,
-        .preferred_candidates = next};
+    struct rw_end_quorum_epoch_request_partition p = {.leader_id = r->from.key.id,
+                                                      .leader_epoch = r->epoch,
+                                                      .n_preferred_candidates =
+                                                          (int32_t)r->n_successors,
+                                                      .preferred_candidates = next};
     struct rw_end_quorum_epoch_request_topic t = {
         .topic_name = TOPIC, .n_partitions = 1, .partitions = &p};
     const struct rw_end_quorum_epoch_request m = {.cluster_id = cluster_of(c),
@@ -150,10 +152,10 @@ static size_t place_of(const struct rw_quorum *q, int32_t id)
 static struct rw_peer *wire_for(struct rw_quorum *q, const struct rw_raft_action *a)
 {
     const enum rw_raft_kind kind = a->request.kind;
-    struct rw_peer **wire = &q->wires[kind == RW_RAFT_UPDATE_VOTER ? WIRE_UPDATE
-                                      : kind >= RW_RAFT_FETCH
-                                          ? WIRE_FETCH
-                                          : WIRE_FIRST_VOTER + place_of(q, a->to.key.id)];
+    struct rw_peer **wire =
+        &q->wires[kind == RW_RAFT_UPDATE_VOTER ? WIRE_UPDATE
+                  : kind >= RW_RAFT_FETCH      ? WIRE_FETCH
+                                               : WIRE_FIRST_VOTER + place_of(q, a->to.key.id)];
     if (!*wire)
         *wire = rw_peer_new_to_controller(q->shard, "quorum");
     if (*wire)

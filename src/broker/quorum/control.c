@@ -70,8 +70,8 @@ int rw_quorum_add_voters(struct rw_builder *b, const struct rw_raft_voters *vote
     return add_written(b, RW_QUORUM_VOTERS, now_ms, &w);
 }
 
-void rw_quorum_choose_address(struct rw_raft_address *at, const char *wanted, struct rw_str listener,
-                              struct rw_str host, int32_t port)
+void rw_quorum_choose_address(struct rw_raft_address *at, const char *wanted,
+                              struct rw_str listener, struct rw_str host, int32_t port)
 {
     struct rw_raft_address offered = {.port = (uint16_t)port};
     if (listener.n < 0 || listener.n >= (int32_t)sizeof(at->listener) || host.n <= 0 ||

@@ -28,5 +28,5 @@ RW_MUST int rw_quorum_read_voters(struct rw_slice batch, const char *listener,
 
 /* Takes one of a node's addresses, unless *at is that of the wanted listener already. One that is
  * too long or leads nowhere is passed over. */
-void rw_quorum_choose_address(struct rw_raft_address *at, const char *wanted, struct rw_str listener,
-                              struct rw_str host, int32_t port);
+void rw_quorum_choose_address(struct rw_raft_address *at, const char *wanted,
+                              struct rw_str listener, struct rw_str host, int32_t port);

@@ -283,7 +283,13 @@ bool rw_quorum_store(struct rw_quorum *q, const struct rw_raft_action *a)
     case RW_RAFT_WRITE_VOTERS:
         write_control(q, a->kind);
         return true;
-    default:
+    case RW_RAFT_CUT:
+    case RW_RAFT_INSTALL:
         return await_work(q, a);
+    case RW_RAFT_SEND:
+    case RW_RAFT_CHANGED:
+    case RW_RAFT_LOST:
+        break;
     }
+    return true;
 }

@@ -49,11 +49,12 @@ static int add_header(const struct rw_metalog *m, struct rw_builder *b, int64_t 
 {
     uint8_t value[11] = {0};
     rw_store_be64(value + 2, (uint64_t)now_ms);
-    int rc = rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_HEADER, now_ms, rw_slice(value, sizeof(value)));
+    int rc =
+        rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_HEADER, now_ms, rw_slice(value, sizeof(value)));
     for (int i = 0; i < 2 && rc == RW_OK; i++)
         if (m->quorum[i].n)
             rc = rw_quorum_add_record(b, i ? RW_QUORUM_VOTERS : RW_QUORUM_KRAFT_VERSION, now_ms,
-                             rw_slice(m->quorum[i].p, m->quorum[i].n));
+                                      rw_slice(m->quorum[i].p, m->quorum[i].n));
     return rc ? rc : finish_batch(b, out);
 }
 
@@ -61,7 +62,8 @@ static int add_header(const struct rw_metalog *m, struct rw_builder *b, int64_t 
 static int add_footer(struct rw_builder *b, int64_t now_ms, struct rw_buf *out)
 {
     const uint8_t value[3] = {0};
-    int rc = rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_FOOTER, now_ms, rw_slice(value, sizeof(value)));
+    int rc =
+        rw_quorum_add_record(b, RW_QUORUM_SNAPSHOT_FOOTER, now_ms, rw_slice(value, sizeof(value)));
     return rc ? rc : finish_batch(b, out);
 }
 
@@ -505,7 +507,8 @@ int rw_metalog_cut(struct rw_metalog *m, int64_t end, struct rw_buf *ret_batches
     return rc ? rc : read_again(m, ret_batches);
 }
 
-int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s, struct rw_buf *ret_batches)
+int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s,
+                       struct rw_buf *ret_batches)
 {
     struct rw_metalog scratch = {0};
     struct rw_path path;

@@ -11,7 +11,8 @@
 #include "broker/partition/store.h"
 #include "broker/quorum/quorum_private.h"
 
-static struct rw_raft_voter voter_at(int32_t id, const char *listener, const char *host, int32_t port)
+static struct rw_raft_voter voter_at(int32_t id, const char *listener, const char *host,
+                                     int32_t port)
 {
     struct rw_raft_voter v = {.key.id = id, .at.port = (uint16_t)port};
     (void)snprintf(v.at.listener, sizeof(v.at.listener), "%s", listener);
@@ -22,7 +23,8 @@ static struct rw_raft_voter voter_at(int32_t id, const char *listener, const cha
 }
 
 /* At the controller's listener; a node without one names its first. */
-static struct rw_raft_voter describe_self(const struct rw_quorum *q, const struct rw_broker_config *b)
+static struct rw_raft_voter describe_self(const struct rw_quorum *q,
+                                          const struct rw_broker_config *b)
 {
     struct rw_address at;
     size_t i = 0;

@@ -20,7 +20,8 @@ struct rw_quorum;
 /* News for the controller. */
 struct rw_quorum_hooks {
     /* The log has these batches too, or with `replace` these alone. An error ends the log. */
-    int (*apply)(struct rw_quorum *q, struct rw_slice batches, bool replace, struct rw_err *ret_err);
+    int (*apply)(struct rw_quorum *q, struct rw_slice batches, bool replace,
+                 struct rw_err *ret_err);
     /* The leader, what is committed, or q->failure may be different now. */
     void (*changed)(struct rw_quorum *q);
     /* A node has what is committed below the offset. */
@@ -65,7 +66,7 @@ struct rw_quorum {
     struct rw_raft_reply reply;
     const char *why;
     int64_t hold_us;
-    struct rw_quorum_call *replied;    /* whose reply caused `out` */
+    struct rw_quorum_call *replied;     /* whose reply caused `out` */
     struct rw_controller_ask *changing; /* waits for CHANGED */
     struct rw_link asks, held, replies;
     struct rw_flusher flusher;

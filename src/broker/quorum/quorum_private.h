@@ -1,6 +1,7 @@
 /* What the files of this room share. */
 #pragma once
 
+#include "base/assert.h"
 #include "broker/peer/peer.h"
 #include "broker/quorum/control.h"
 #include "broker/quorum/quorum.h"

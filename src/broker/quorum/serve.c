@@ -1,4 +1,5 @@
-/* Kafka's requests between controllers as the machine's events, and its replies as their answers. */
+/* Kafka's requests between controllers as the machine's events, and its replies as their answers.
+ */
 #include "broker/quorum/quorum_private.h"
 
 enum { CHANGE_MS = 30000, CHANGE_MAX_MS = 300000 };
@@ -204,10 +205,17 @@ static int write_vote(struct rw_controller_ask *a, const struct rw_raft_reply *r
     if (!m)
         return RW_E_NOMEM;
     m->at = r->leader_at;
-    m->t = (struct rw_vote_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
-    m->p = (struct rw_vote_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch, .vote_granted = r->is_granted};
+    m->t = (struct rw_vote_response_topic){
+        .topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_vote_response_partition){.error_code = r->error,
+                                               .leader_id = r->leader,
+                                               .leader_epoch = r->epoch,
+                                               .vote_granted = r->is_granted};
     m->e = (struct rw_vote_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
-    *out = (struct rw_vote_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
+    *out = (struct rw_vote_response){.n_topics = 1,
+                                     .topics = &m->t,
+                                     .n_node_endpoints = r->leader >= 0,
+                                     .node_endpoints = &m->e};
     return RW_OK;
 }
 
@@ -223,10 +231,16 @@ static int write_begin(struct rw_controller_ask *a, const struct rw_raft_reply *
     if (!m)
         return RW_E_NOMEM;
     m->at = r->leader_at;
-    m->t = (struct rw_begin_quorum_epoch_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
-    m->p = (struct rw_begin_quorum_epoch_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
-    m->e = (struct rw_begin_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
-    *out = (struct rw_begin_quorum_epoch_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
+    m->t = (struct rw_begin_quorum_epoch_response_topic){
+        .topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_begin_quorum_epoch_response_partition){
+        .error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
+    m->e = (struct rw_begin_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host),
+                                                                 m->at.port};
+    *out = (struct rw_begin_quorum_epoch_response){.n_topics = 1,
+                                                   .topics = &m->t,
+                                                   .n_node_endpoints = r->leader >= 0,
+                                                   .node_endpoints = &m->e};
     return RW_OK;
 }
 
@@ -242,10 +256,16 @@ static int write_end(struct rw_controller_ask *a, const struct rw_raft_reply *r)
     if (!m)
         return RW_E_NOMEM;
     m->at = r->leader_at;
-    m->t = (struct rw_end_quorum_epoch_response_topic){.topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
-    m->p = (struct rw_end_quorum_epoch_response_partition){.error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
-    m->e = (struct rw_end_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host), m->at.port};
-    *out = (struct rw_end_quorum_epoch_response){.n_topics = 1, .topics = &m->t, .n_node_endpoints = r->leader >= 0, .node_endpoints = &m->e};
+    m->t = (struct rw_end_quorum_epoch_response_topic){
+        .topic_name = TOPIC, .n_partitions = 1, .partitions = &m->p};
+    m->p = (struct rw_end_quorum_epoch_response_partition){
+        .error_code = r->error, .leader_id = r->leader, .leader_epoch = r->epoch};
+    m->e = (struct rw_end_quorum_epoch_response_node_endpoint){r->leader, rw_str(m->at.host),
+                                                               m->at.port};
+    *out = (struct rw_end_quorum_epoch_response){.n_topics = 1,
+                                                 .topics = &m->t,
+                                                 .n_node_endpoints = r->leader >= 0,
+                                                 .node_endpoints = &m->e};
     return RW_OK;
 }
 

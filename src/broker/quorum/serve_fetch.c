@@ -36,7 +36,8 @@ static int16_t check_fetch(const struct rw_quorum *q, const struct rw_fetch_requ
         return RW_KERR_INCONSISTENT_CLUSTER_ID;
     if (in->n_topics != 1 || in->topics->n_partitions != 1 ||
         in->topics->partitions->partition != 0 || in->topics->partitions->fetch_offset < 0 ||
-        !(rw_uuid_eq(in->topics->topic_id, metadata_topic) || rw_str_is(in->topics->topic, RW_QUORUM_TOPIC)))
+        !(rw_uuid_eq(in->topics->topic_id, metadata_topic) ||
+          rw_str_is(in->topics->topic, RW_QUORUM_TOPIC)))
         return RW_KERR_INVALID_REQUEST;
     return 0;
 }
@@ -79,14 +80,14 @@ bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_ask *a)
     const struct rw_fetch_request_partition *p = in->topics->partitions;
     const int64_t wait_ms =
         a->is_remote && in->max_wait_ms > REMOTE_WAIT_MAX_MS ? REMOTE_WAIT_MAX_MS : in->max_wait_ms;
-    const struct rw_raft_request request = {
-        .kind = RW_RAFT_FETCH,
-        .epoch = p->current_leader_epoch,
-        .from = as_voter(fetcher_of(in)),
-        .mark = {p->fetch_offset, p->last_fetched_epoch},
-        .wait_us = q->ends_waits ? 0
-                   : a->until    ? a->until - rw_shard_now_us(q->shard)
-                                 : wait_ms * 1000};
+    const struct rw_raft_request request = {.kind = RW_RAFT_FETCH,
+                                            .epoch = p->current_leader_epoch,
+                                            .from = as_voter(fetcher_of(in)),
+                                            .mark = {p->fetch_offset, p->last_fetched_epoch},
+                                            .wait_us = q->ends_waits ? 0
+                                                       : a->until
+                                                           ? a->until - rw_shard_now_us(q->shard)
+                                                           : wait_ms * 1000};
     if (a->is_remote)
         rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_REQUEST, .request = &request,
                                                  .is_repeat = a->until != 0});
@@ -124,8 +125,11 @@ static int write_fetched(const struct rw_quorum *q, struct rw_controller_ask *a,
                                          .n_partitions = 1,
                                          .partitions = p};
     if (reply->leader >= 0)
-        out->node_endpoints[out->n_node_endpoints++] = (struct rw_fetch_response_node_endpoint){
-            .node_id = reply->leader, .host = host, .port = reply->leader_at.port, .rack = RW_STR_NULL};
+        out->node_endpoints[out->n_node_endpoints++] =
+            (struct rw_fetch_response_node_endpoint){.node_id = reply->leader,
+                                                     .host = host,
+                                                     .port = reply->leader_at.port,
+                                                     .rack = RW_STR_NULL};
     rw_fetch_response_partition_init(p);
     p->error_code = reply->error;
     p->high_watermark = p->last_stable_offset = reply->committed;
@@ -138,9 +142,9 @@ static int write_fetched(const struct rw_quorum *q, struct rw_controller_ask *a,
     p->snapshot_id.end_offset = reply->snapshot.end;
     p->records.p = (const uint8_t *)"";
     const int64_t offset = in->topics->partitions->fetch_offset;
-    return reply->below > offset ? read_log(q, offset, reply->below, piece_size(in->max_bytes),
-                                            a->arena, &p->records)
-                                 : RW_OK;
+    return reply->below > offset
+               ? read_log(q, offset, reply->below, piece_size(in->max_bytes), a->arena, &p->records)
+               : RW_OK;
 }
 
 void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_ask *a,

@@ -80,7 +80,8 @@ static int parse(struct rw_str text, struct rw_quorum_state *state)
 int rw_quorum_state_read(const struct rw_env *env, const char *dir, int32_t node_id,
                          struct rw_quorum_state *ret_state)
 {
-    struct rw_quorum_state state = {.leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
+    struct rw_quorum_state state = {
+        .leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
     struct rw_buf text = {0};
     struct rw_path path;
     int rc = rw_path_join(&path, dir, NAME, NULL);

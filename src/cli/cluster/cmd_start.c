@@ -114,7 +114,7 @@ static void print_banner(const struct rw_local_nodes *l)
     for (int i = 0; i < l->n && (l->port != 9092 || l->controllers); i++)
         rw_buf_printf(&brokers, "%s127.0.0.1:%d", i ? "," : " -b ", l->port + i);
     rw_buf_printf(out, "cluster %s is ready, controller: %s\n", l->cluster_id,
-                  l->controllers ? l->controllers : "node 1");
+                  l->controllers ? l->controllers : l->n_voters == 1 ? "node 1" : "one of the nodes 1 to 3");
     for (int id = 1; id <= l->n; id++)
         rw_buf_printf(out, "  node %d  kafka 127.0.0.1:%d  http://127.0.0.1:%d/  log %s\n", id,
                       l->port + id - 1, l->http_port + id - 1,
@@ -137,7 +137,7 @@ static void tell_end(const struct rw_local_nodes *l, int id, int status)
     rw_cli_note(l->cli, "node %d has ended (%s %d)%s; kill -USR1 %d starts it again", id,
                 WIFSIGNALED(status) ? "signal" : "exit code",
                 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status),
-                id == 1 && !l->controllers ? ", and without its controller no leader moves" : "",
+                id == 1 && !l->controllers && l->n_voters == 1 ? ", and without its controller no leader moves" : "",
                 (int)getpid());
 }
 
@@ -152,7 +152,7 @@ static void supervise(struct rw_local_nodes *l)
     }
 }
 
-/* The controller last: the others need it to hand their partitions over. False: one of them did
+/* One by one, the voters last: a node needs the quorum to hand its partitions over. False: one of them did
  * not end in good order. */
 static bool stop_all(struct rw_local_nodes *l)
 {
@@ -174,16 +174,17 @@ static bool stop_all(struct rw_local_nodes *l)
 
 static int read_options(struct rw_cli *cli, struct rw_local_nodes *l)
 {
+    enum { PORT_MAX = UINT16_MAX - RW_LOCAL_CONTROLLER_PORT - 2 };
     const int64_t n = rw_cli_int(cli, "nodes", 0), port = rw_cli_int(cli, "port", 9092),
                   http_port = rw_cli_int(cli, "http-port", 9644);
     const char *id = rw_cli_string(cli, "cluster-id", NULL);
     struct rw_uuid parsed;
     if (rw_cli_has(cli, "nodes") && (n < 1 || n > RW_LOCAL_NODES_MAX))
         return rw_cli_usage(cli, "--nodes is from 1 to %d", RW_LOCAL_NODES_MAX);
-    if (port < 1 || port > UINT16_MAX - RW_LOCAL_CONTROLLER_PORT || http_port < 1 ||
+    if (port < 1 || port > PORT_MAX || http_port < 1 ||
         http_port > UINT16_MAX - RW_LOCAL_NODES_MAX)
         return rw_cli_usage(cli, "--port is from 1 to %d, --http-port from 1 to %d",
-                            UINT16_MAX - RW_LOCAL_CONTROLLER_PORT, UINT16_MAX - RW_LOCAL_NODES_MAX);
+                            PORT_MAX, UINT16_MAX - RW_LOCAL_NODES_MAX);
     if (id ? !rw_uuid_parse(rw_str(id), &parsed) : rw_cli_has(cli, "controllers"))
         return rw_cli_usage(cli, "--cluster-id takes the 22 characters that the controllers were "
                                  "formatted with");
@@ -237,11 +238,11 @@ const struct rw_command rw_cmd_cluster_start = {
     .name = "cluster start",
     .summary = "run a cluster on this machine, for trying things out",
     .text = "Starts brokers like that of `rollway dev`, with three replicas of each partition, of "
-            "which two must have a record before it is acknowledged. Node 1 is also the "
-            "controller: while it is down, leaders stay where they are.\n"
+            "which two must have a record before it is acknowledged. The first three are also "
+            "the voters that elect the controller, so any one node may fail.\n"
             "\n"
             "Further nodes take the following ports. Brokers talk to each other 100 ports higher, "
-            "and to the controller at PORT + 200.\n"
+            "and to the voters 200 higher.\n"
             "\n"
             "SIGUSR1 starts the nodes again that have ended. SIGINT or SIGTERM stops all in good "
             "order, a second one at once. The same folder gives the same cluster again.",

@@ -41,7 +41,7 @@ static int write_text(const struct rw_local_nodes *l, const char *path, struct r
 
 static const char *controller_kind(const struct rw_local_nodes *l)
 {
-    return l->controllers ? "elsewhere" : "node-1";
+    return l->controllers ? "elsewhere" : l->n_voters == 1 ? "node-1" : "nodes-1-2-3";
 }
 
 static int describe_new_cluster(struct rw_local_nodes *l, const char *path)
@@ -52,6 +52,7 @@ static int describe_new_cluster(struct rw_local_nodes *l, const char *path)
     if (!l->cluster_id[0])
         rw_uuid_format(rw_uuid_v4(random), l->cluster_id);
     l->n = l->n ? l->n : 3;
+    l->n_voters = l->n < 3 ? 1 : 3; /* two would survive no more than one */
     const int n = snprintf(text, sizeof(text), "cluster.id=%s\nnodes=%d\ncontroller=%s\n",
                            l->cluster_id, l->n, controller_kind(l));
     int rc = rw_file_write_at(l->lock, 0, text, (size_t)n);
@@ -70,6 +71,7 @@ static int take_up_cluster(struct rw_local_nodes *l, const char *path, const cha
     if (l->n && l->n != nodes[0] - '0')
         return rw_cli_fail(l->cli, RW_EXIT_USAGE, hint, "the cluster in %s has %s nodes, not %d",
                            l->dir, nodes, l->n);
+    l->n_voters = strcmp(kind, "node-1") == 0 ? 1 : 3;
     if (strcmp(kind, controller_kind(l)) != 0)
         return rw_cli_fail(l->cli, RW_EXIT_USAGE, hint,
                            "the cluster in %s was made %s --controllers", l->dir,
@@ -111,16 +113,17 @@ static int lock_folder(struct rw_local_nodes *l)
 static void put_listeners(const struct rw_local_nodes *l, int id, struct rw_buf *out)
 {
     const int port = l->port + id - 1, controller_port = l->port + RW_LOCAL_CONTROLLER_PORT;
-    const bool is_controller = id == 1 && !l->controllers;
+    const bool is_controller = id <= l->n_voters && !l->controllers;
     rw_buf_printf(out, "process.roles=broker%s\n", is_controller ? ",controller" : "");
     if (l->controllers)
         rw_buf_printf(out, "controller.quorum.bootstrap.servers=%s\n", l->controllers);
-    else
-        rw_buf_printf(out, "controller.quorum.voters=1@127.0.0.1:%d\n", controller_port);
+    for (int i = 0; i < l->n_voters && !l->controllers; i++)
+        rw_buf_printf(out, "%s%d@127.0.0.1:%d%s", i ? "," : "controller.quorum.voters=", i + 1,
+                      controller_port + i, i + 1 == l->n_voters ? "\n" : "");
     rw_buf_printf(out, "listeners=PLAINTEXT://127.0.0.1:%d,BROKERS://127.0.0.1:%d", port,
                   port + RW_LOCAL_BROKERS_PORTS);
     if (is_controller)
-        rw_buf_printf(out, ",CONTROLLER://127.0.0.1:%d", controller_port);
+        rw_buf_printf(out, ",CONTROLLER://127.0.0.1:%d", controller_port + id - 1);
     rw_buf_printf(out,
                   "\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,BROKERS:PLAINTEXT,"
                   "CONTROLLER:PLAINTEXT\n"

@@ -19,7 +19,8 @@ enum { RW_LOCAL_BROKERS_PORTS = 100, RW_LOCAL_CONTROLLER_PORT = 200 };
 struct rw_local_nodes {
     struct rw_cli *cli;
     const char *dir;
-    const char *controllers; /* NULL: node 1 is the controller */
+    const char *controllers; /* NULL: the first n_voters nodes are */
+    int n_voters;
     int n, port, http_port;  /* the ports of node 1 */
     char cluster_id[RW_UUID_TEXT_SIZE];
     struct rw_file *lock;

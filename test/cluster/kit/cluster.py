@@ -69,17 +69,21 @@ def new_settings(topic, **keys):
 
 class Cluster:
     """Brokers c[1], c[2] and c[3], and c.controller, which is node 100 or, with `combined`, part of
-    broker 1 (unless it is Kafka's). Keys are for all nodes, with _ for each dot."""
+    broker 1 (unless it is Kafka's). With voters=3 each broker is a controller too: see
+    active_controller(). Keys are for all nodes, with _ for each dot."""
 
-    def __init__(self, start=True, network=None, combined=False, **keys):
+    def __init__(self, start=True, network=None, combined=False, voters=1, **keys):
         self.keys, self.network = {**KEYS, **dotted(keys)}, network
         self.brokers, self.nodes = [], []
         self.away = set()  # nodes that run, but whose word does not count now
-        if combined and options.controller == "rollway":
+        if voters > 1:
+            self.controller = [self.add(i + 1, "broker,controller") for i in range(voters)][0]
+        elif combined and options.controller == "rollway":
             self.controller = self.add(1, "broker,controller")
         else:
             self.controller = Node(self, 100, "controller", options.controller)
             self.nodes.append(self.controller)
+        self.voters = self.nodes[:]  # those of controller.quorum.voters
         for number in range(len(self.brokers) + 1, 4):
             self.add(number)
         self.bootstrap = ",".join(n.address for n in self.brokers)
@@ -95,6 +99,11 @@ class Cluster:
         self.brokers.append(node)
         self.nodes.append(node)
         return node
+
+    def add_controller(self, number, program):
+        """One that follows the quorum, not started yet."""
+        self.nodes.append(Node(self, number, "controller", program))
+        return self.nodes[-1]
 
     def start(self):
         step("the cluster starts")
@@ -159,6 +168,17 @@ class Cluster:
         """DescribeQuorum's row for the metadata log."""
         topics = [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]
         return self.admin("DescribeQuorum", 0, topics=topics)["topics"][0]["partitions"][0]
+
+    def active_controller(self):
+        """The node that leads the quorum, once that is one that runs and is not away."""
+
+        def leader():
+            told = self.quorum()
+            there = [n for n in self.nodes if n.state == "up" and n not in self.away]
+            found = [n for n in there if n.id == told["leader_id"] and told["high_watermark"] > 0]
+            return found and found[0]
+
+        return until(leader, "no node that runs leads the quorum")
 
     def coordinator(self, key, transactions=False):
         """The node that all running brokers name for a group, or for a transactional id."""

@@ -100,7 +100,12 @@ class Node:
         }
         if self.port:
             keys["inter.broker.listener.name"] = "INNER"
-        if controller.program == "kafka":
+        voters = getattr(self.cluster, "voters", [controller])
+        if len(voters) > 1 and (self in voters or "controller" not in self.roles):
+            keys["controller.quorum.voters"] = ",".join(
+                "%d@%s:%d" % (n.id, n.host, n.advertises["CONTROLLER"]) for n in voters
+            )
+        elif controller.program == "kafka" or ("controller" in self.roles and self not in voters):
             keys["controller.quorum.bootstrap.servers"] = quorum
         else:
             keys["controller.quorum.voters"] = "%d@%s" % (controller.id, quorum)
@@ -126,7 +131,10 @@ class Node:
     def _format_for_kafka(self, file):
         if "controller" in self.roles:
             command = apache.java("kafka.tools.StorageTool", "error")
-            command += ["format", "-t", self.cluster_id, "-c", file, "--standalone"]
+            command += ["format", "-t", self.cluster_id, "-c", file]
+            if "controller.quorum.voters" not in self.settings():
+                is_first = self is self.cluster.controller
+                command += ["--standalone" if is_first else "--no-initial-controllers"]
             assert spawn(command + apache.FEATURES, self.dir + "/log").wait() == 0, self.log()
         else:  # all that the slow tool would write for a broker
             directory = base64.urlsafe_b64encode(b"d" + os.urandom(15)).decode().rstrip("=")

@@ -1,0 +1,173 @@
+/* rollway cluster quorum: show, add, remove. */
+#include "cli/commands.h"
+
+#include "base/human.h"
+#include "base/json.h"
+#include "base/units.h"
+#include "cli/cluster/voters.h"
+#include "cli/table.h"
+
+enum { TIMEOUT_MS = 60000 };
+
+static const char *role_of(const struct rw_cli_quorum *q, const struct rw_cli_quorum_member *m)
+{
+    return !m->is_voter ? "observer" : m->id == q->leader ? "leader" : "voter";
+}
+
+static void print_quorum_json(struct rw_cli *cli, const struct rw_cli_quorum *q)
+{
+    struct rw_json j;
+    char directory[RW_UUID_TEXT_SIZE];
+    rw_json_init(&j, rw_cli_out(cli), 2);
+    rw_json_object(&j, NULL);
+    rw_json_int(&j, "leader", q->leader);
+    rw_json_int(&j, "epoch", q->epoch);
+    rw_json_int(&j, "high_watermark", q->committed);
+    rw_json_array(&j, "members");
+    for (const struct rw_cli_quorum_member *m = q->members; m < q->members + q->n; m++) {
+        rw_uuid_format(m->directory, directory);
+        rw_json_object(&j, NULL);
+        rw_json_int(&j, "node", m->id);
+        rw_json_cstr(&j, "role", role_of(q, m));
+        rw_json_int(&j, "lag", m->lag);
+        rw_json_int(&j, "silent_ms", m->silent_ms);
+        rw_json_cstr(&j, "directory_id", directory);
+        rw_json_str(&j, "host", m->host);
+        rw_json_int(&j, "port", m->port);
+        rw_json_end(&j);
+    }
+    rw_json_end(&j);
+    rw_json_end(&j);
+    rw_buf_add_u8(j.out, '\n');
+}
+
+static void print_quorum_table(struct rw_cli *cli, const struct rw_cli_quorum *q)
+{
+    static const char *const columns[] = {">NODE",   "ROLE",      ">LAG", ">SILENT-FOR",
+                                          "ADDRESS", "DIRECTORY", NULL};
+    struct rw_table table;
+    char text[RW_HUMAN_SIZE], directory[RW_UUID_TEXT_SIZE];
+    rw_table_init(&table, columns);
+    for (const struct rw_cli_quorum_member *m = q->members; m < q->members + q->n; m++) {
+        rw_uuid_format(m->directory, directory);
+        rw_table_cell(&table, "%d", m->id);
+        rw_table_cell(&table, "%s", role_of(q, m));
+        if (m->lag < 0)
+            rw_table_cell(&table, "-");
+        else
+            rw_table_cell(&table, "%lld", (long long)m->lag);
+        rw_table_cell(&table, "%s", m->silent_ms < 0 ? "-" : rw_human_ms(text, m->silent_ms));
+        if (m->host.n < 0)
+            rw_table_cell(&table, "-");
+        else
+            rw_table_cell(&table, "%.*s:%d", m->host.n, m->host.p, m->port);
+        rw_table_cell(&table, "%s", rw_uuid_is_zero(m->directory) ? "-" : directory);
+    }
+    rw_table_render(&table, rw_cli_plain(cli), rw_cli_colour(cli, 1), rw_cli_out(cli));
+    rw_table_deinit(&table);
+}
+
+static int show_quorum(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
+{
+    struct rw_cli_quorum q;
+    const int rc = rw_cli_quorum_members(c, arena, &q);
+    if (rc)
+        return rw_cli_client_fail(c, rc);
+    if (rw_cli_json(cli))
+        print_quorum_json(cli, &q);
+    else
+        print_quorum_table(cli, &q);
+    return RW_EXIT_OK;
+}
+
+/* -1: the operand is no node id. */
+static int32_t node_named(const struct rw_cli *cli, int i)
+{
+    int64_t id;
+    return rw_units_parse_int(rw_str(rw_cli_operand(cli, i)), &id) && id >= 0 && id <= INT32_MAX
+               ? (int32_t)id
+               : -1;
+}
+
+static int change_each(struct rw_cli_client *c, struct rw_arena *arena,
+                       int (*change)(struct rw_cli_client *, struct rw_arena *, int32_t),
+                       const char *outcome)
+{
+    const int n = rw_cli_operand_count(c->cli);
+    for (int i = 0; i < n; i++)
+        if (node_named(c->cli, i) < 0)
+            return rw_cli_usage(c->cli, "'%s' is no node id", rw_cli_operand(c->cli, i));
+    for (int i = 0; i < n; i++) {
+        const int rc = change(c, arena, node_named(c->cli, i));
+        if (rc)
+            return rw_cli_client_fail(c, rc);
+        rw_cli_note(c->cli, "node %d is %s", node_named(c->cli, i), outcome);
+    }
+    return RW_EXIT_OK;
+}
+
+static int add_voters(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
+{
+    (void)cli;
+    return change_each(c, arena, rw_cli_quorum_add, "a voter");
+}
+
+static int remove_voters(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
+{
+    (void)cli;
+    return change_each(c, arena, rw_cli_quorum_remove, "no voter");
+}
+
+static int run_quorum_show(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, show_quorum);
+}
+
+static int run_quorum_add(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, add_voters);
+}
+
+static int run_quorum_remove(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, remove_voters);
+}
+
+const struct rw_command rw_cmd_cluster_quorum_show = {
+    .name = "cluster quorum show",
+    .summary = "show who votes on the metadata, and who leads",
+    .text = "Lists the voters of the metadata quorum, and the observers that only follow its log. "
+            "LAG counts the committed records that a node lacks.",
+    .examples = (const struct rw_example[]){{"rollway cluster quorum show", "before a restart"},
+                                            {NULL, NULL}},
+    .run = run_quorum_show,
+};
+
+const struct rw_command rw_cmd_cluster_quorum_add = {
+    .name = "cluster quorum add",
+    .operands = "NODE...",
+    .operands_min = 1,
+    .operands_max = -1,
+    .summary = "make nodes voters of the metadata quorum",
+    .text = "Each node must be running with controller in its process.roles, and name the quorum "
+            "in controller.quorum.bootstrap.servers. It becomes a voter when it has caught up. "
+            "Three voters survive the loss of one, five that of two; two survive none.",
+    .examples = (const struct rw_example[]){{"rollway cluster quorum add 2 3",
+                                             "from one voter to three"},
+                                            {NULL, NULL}},
+    .run = run_quorum_add,
+};
+
+const struct rw_command rw_cmd_cluster_quorum_remove = {
+    .name = "cluster quorum remove",
+    .operands = "NODE...",
+    .operands_min = 1,
+    .operands_max = -1,
+    .summary = "take nodes out of the metadata quorum",
+    .text = "A node may be running or not, and may be the leader. If it runs, it goes on as an "
+            "observer, and its broker as before.",
+    .examples = (const struct rw_example[]){{"rollway cluster quorum remove 3",
+                                             "before node 3 goes for good"},
+                                            {NULL, NULL}},
+    .run = run_quorum_remove,
+};
