@@ -247,7 +247,7 @@ def _():
         ("process.roles=broker\ncontroller.quorum.voters=a:1", "is not id@host:port"),
         ("process.roles=broker\ncontroller.quorum.voters=1@a:1", "each node needs its own"),
         ("process.roles=controller", "serves no clients"),
-        (both + "controller.quorum.voters=1@a:2,2@b:2", "works alone"),
+        (both + "controller.quorum.voters=1@a:2,1@b:2", "names node 1 twice"),
         (both + "controller.quorum.voters=2@b:2", "needs process.roles=broker"),
         (broker + "inter.broker.listener.name=INNER", "none of this broker's"),
         (

@@ -20,6 +20,7 @@ RW_MUST int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err);
 void rw_controller_start(struct rw_shard *zero);
 /* Why the metadata log takes no more changes; its code is RW_OK while it does. */
 const struct rw_err *rw_controller_failure(const struct rw_shard *zero);
+bool rw_controller_is_active(const struct rw_shard *zero);
 /* One line of words for each thing that is amiss. */
 void rw_controller_unready(const struct rw_shard *zero, struct rw_buf *reasons);
 /* The connection of this broker's heartbeats has closed: its process may have ended. */

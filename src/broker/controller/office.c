@@ -116,6 +116,11 @@ const struct rw_err *rw_controller_failure(const struct rw_shard *zero)
     return &zero->broker->controller->quorum.failure;
 }
 
+bool rw_controller_is_active(const struct rw_shard *zero)
+{
+    return zero->broker->controller && zero->broker->controller->active_epoch >= 0;
+}
+
 void rw_controller_unready(const struct rw_shard *zero, struct rw_buf *reasons)
 {
     const struct rw_controller *c = zero->broker->controller;

@@ -1,5 +1,6 @@
 /* Partitions count where they are led, so that a sum over all brokers has each of them once. */
 #include "broker/gauges/gauges.h"
+#include "broker/controller/controller.h"
 #include "broker/link/link.h"
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions.h"
@@ -48,7 +49,7 @@ static int measure_cluster(struct rw_shard *zero, struct rw_metrics *sum)
     int rc = RW_OK;
     rw_metric_set(sum, RW_METRIC_CLUSTER_TOPICS, (int64_t)meta->by_name.n);
     rw_metric_set(sum, RW_METRIC_CLUSTER_PARTITIONS, (int64_t)meta->n_partitions);
-    rw_metric_set(sum, RW_METRIC_IS_CONTROLLER, c->is_controller);
+    rw_metric_set(sum, RW_METRIC_IS_CONTROLLER, rw_controller_is_active(zero));
     if (c->is_clustered && c->is_broker)
         rw_metric_set(sum, RW_METRIC_METADATA_AGE, rw_link_silence_us(zero) / 1000000);
     for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)

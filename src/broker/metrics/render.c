@@ -197,7 +197,7 @@ static const struct row rows[RW_METRIC_COUNT] = {
                                 "Time since the controller last answered; 0 on a single node.",
                                 RW_GAUGE},
     [RW_METRIC_IS_CONTROLLER] = {"rollway_cluster_is_controller", NULL,
-                                 "1: this node is the controller.", RW_GAUGE},
+                                 "1: this node is the active controller.", RW_GAUGE},
     [RW_METRIC_CLUSTER_TOPICS] = {"rollway_cluster_topics", NULL, "Topics of the cluster.",
                                   RW_GAUGE},
     [RW_METRIC_CLUSTER_PARTITIONS] = {"rollway_cluster_partitions", NULL,

@@ -152,9 +152,9 @@ const struct rw_command rw_cmd_cluster_quorum_add = {
     .text = "Each node must be running with controller in its process.roles, and name the quorum "
             "in controller.quorum.bootstrap.servers. It becomes a voter when it has caught up. "
             "Three voters survive the loss of one, five that of two; two survive none.",
-    .examples = (const struct rw_example[]){{"rollway cluster quorum add 2 3",
-                                             "from one voter to three"},
-                                            {NULL, NULL}},
+    .examples =
+        (const struct rw_example[]){{"rollway cluster quorum add 2 3", "from one voter to three"},
+                                    {NULL, NULL}},
     .run = run_quorum_add,
 };
 
@@ -166,8 +166,8 @@ const struct rw_command rw_cmd_cluster_quorum_remove = {
     .summary = "take nodes out of the metadata quorum",
     .text = "A node may be running or not, and may be the leader. If it runs, it goes on as an "
             "observer, and its broker as before.",
-    .examples = (const struct rw_example[]){{"rollway cluster quorum remove 3",
-                                             "before node 3 goes for good"},
-                                            {NULL, NULL}},
+    .examples =
+        (const struct rw_example[]){
+            {"rollway cluster quorum remove 3", "before node 3 goes for good"}, {NULL, NULL}},
     .run = run_quorum_remove,
 };

@@ -114,7 +114,9 @@ static void print_banner(const struct rw_local_nodes *l)
     for (int i = 0; i < l->n && (l->port != 9092 || l->controllers); i++)
         rw_buf_printf(&brokers, "%s127.0.0.1:%d", i ? "," : " -b ", l->port + i);
     rw_buf_printf(out, "cluster %s is ready, controller: %s\n", l->cluster_id,
-                  l->controllers ? l->controllers : l->n_voters == 1 ? "node 1" : "one of the nodes 1 to 3");
+                  l->controllers     ? l->controllers
+                  : l->n_voters == 1 ? "node 1"
+                                     : "one of the nodes 1 to 3");
     for (int id = 1; id <= l->n; id++)
         rw_buf_printf(out, "  node %d  kafka 127.0.0.1:%d  http://127.0.0.1:%d/  log %s\n", id,
                       l->port + id - 1, l->http_port + id - 1,
@@ -137,7 +139,9 @@ static void tell_end(const struct rw_local_nodes *l, int id, int status)
     rw_cli_note(l->cli, "node %d has ended (%s %d)%s; kill -USR1 %d starts it again", id,
                 WIFSIGNALED(status) ? "signal" : "exit code",
                 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status),
-                id == 1 && !l->controllers && l->n_voters == 1 ? ", and without its controller no leader moves" : "",
+                id == 1 && !l->controllers && l->n_voters == 1
+                    ? ", and without its controller no leader moves"
+                    : "",
                 (int)getpid());
 }
 
@@ -152,8 +156,8 @@ static void supervise(struct rw_local_nodes *l)
     }
 }
 
-/* One by one, the voters last: a node needs the quorum to hand its partitions over. False: one of them did
- * not end in good order. */
+/* One by one, the voters last: a node needs the quorum to hand its partitions over. False: one of
+ * them did not end in good order. */
 static bool stop_all(struct rw_local_nodes *l)
 {
     bool hurries = false, in_order = true;
@@ -181,10 +185,9 @@ static int read_options(struct rw_cli *cli, struct rw_local_nodes *l)
     struct rw_uuid parsed;
     if (rw_cli_has(cli, "nodes") && (n < 1 || n > RW_LOCAL_NODES_MAX))
         return rw_cli_usage(cli, "--nodes is from 1 to %d", RW_LOCAL_NODES_MAX);
-    if (port < 1 || port > PORT_MAX || http_port < 1 ||
-        http_port > UINT16_MAX - RW_LOCAL_NODES_MAX)
-        return rw_cli_usage(cli, "--port is from 1 to %d, --http-port from 1 to %d",
-                            PORT_MAX, UINT16_MAX - RW_LOCAL_NODES_MAX);
+    if (port < 1 || port > PORT_MAX || http_port < 1 || http_port > UINT16_MAX - RW_LOCAL_NODES_MAX)
+        return rw_cli_usage(cli, "--port is from 1 to %d, --http-port from 1 to %d", PORT_MAX,
+                            UINT16_MAX - RW_LOCAL_NODES_MAX);
     if (id ? !rw_uuid_parse(rw_str(id), &parsed) : rw_cli_has(cli, "controllers"))
         return rw_cli_usage(cli, "--cluster-id takes the 22 characters that the controllers were "
                                  "formatted with");

@@ -55,6 +55,22 @@ static void *array_of(struct examination *x, int n, size_t size)
 
 /* ---- the controller ---- */
 
+/* Each voter fetches several times a second. */
+static void examine_voters(struct examination *x,
+                           const struct rw_describe_quorum_response_partition *p)
+{
+    enum { SILENT_MS = 10000 };
+    int64_t now_ms = -1; /* by the leader's clock */
+    for (int32_t i = 0; i < p->n_current_voters; i++)
+        if (p->current_voters[i].replica_id == p->leader_id)
+            now_ms = p->current_voters[i].last_fetch_timestamp;
+    for (int32_t i = 0; i < p->n_current_voters; i++) {
+        const struct rw_describe_quorum_response_replica_state *v = &p->current_voters[i];
+        if (v->log_end_offset < 0 || now_ms - v->last_fetch_timestamp > SILENT_MS)
+            problem(x, "voter %d does not follow the metadata quorum", v->replica_id);
+    }
+}
+
 /* Brokers go on telling what they know when it is gone, so it has to answer itself. */
 static void examine_controller(struct examination *x)
 {
@@ -75,6 +91,8 @@ static void examine_controller(struct examination *x)
     x->health->controller = !why;
     if (why)
         problem(x, "no controller answers, so no leader can move: %s", why);
+    else if (m && m->n_topics > 0 && m->topics->n_partitions > 0)
+        examine_voters(x, m->topics->partitions);
 }
 
 /* ---- brokers ---- */

@@ -21,7 +21,7 @@ struct rw_local_nodes {
     const char *dir;
     const char *controllers; /* NULL: the first n_voters nodes are */
     int n_voters;
-    int n, port, http_port;  /* the ports of node 1 */
+    int n, port, http_port; /* the ports of node 1 */
     char cluster_id[RW_UUID_TEXT_SIZE];
     struct rw_file *lock;
     pid_t pids[RW_LOCAL_NODES_MAX + 1]; /* by id; 0: it does not run */

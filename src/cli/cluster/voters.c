@@ -19,9 +19,9 @@ static int refused(struct rw_cli_client *c, int16_t error, struct rw_str why)
     return rw_client_fail(&c->err, RW_E_BROKER, "the quorum answers %s", rw_kerr_name(error));
 }
 
-static struct rw_cli_quorum_member
-member_of(const struct rw_describe_quorum_response *m,
-          const struct rw_describe_quorum_response_replica_state *s, bool is_voter, int64_t now_ms)
+static struct rw_cli_quorum_member member_of(
+    const struct rw_describe_quorum_response *m,
+    const struct rw_describe_quorum_response_replica_state *s, bool is_voter, int64_t now_ms)
 {
     const int64_t committed = m->topics->partitions->high_watermark;
     struct rw_cli_quorum_member member = {
@@ -99,7 +99,8 @@ int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t n
     const struct rw_cli_quorum_member *voter = find_member(&q, node, true),
                                       *observer = find_member(&q, node, false);
     const bool can_vote = observer && !rw_uuid_is_zero(observer->directory);
-    if (voter && !(can_vote && observer->silent_ms < voter->silent_ms) && !(can_vote && voter->silent_ms < 0))
+    if (voter && !(can_vote && observer->silent_ms < voter->silent_ms) &&
+        !(can_vote && voter->silent_ms < 0))
         return RW_OK;
     if (!can_vote)
         return rw_client_fail(&c->err, RW_E_NOT_FOUND,
@@ -112,7 +113,8 @@ int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t n
                                                       .voter_id = node,
                                                       .voter_directory_id = observer->directory,
                                                       .ack_when_committed = true};
-    rc = rw_cli_controller_call(c, RW_API_ADD_RAFT_VOTER, 0, &request, arena, never_moved, &response);
+    rc = rw_cli_controller_call(c, RW_API_ADD_RAFT_VOTER, 0, &request, arena, never_moved,
+                                &response);
     const struct rw_add_raft_voter_response *m = response;
     return rc || !m->error_code ? rc : refused(c, m->error_code, m->error_message);
 }

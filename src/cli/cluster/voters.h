@@ -7,8 +7,8 @@ struct rw_cli_quorum_member {
     int32_t id;
     struct rw_uuid directory; /* zero: a broker that keeps no copy of the log, and cannot vote */
     bool is_voter;
-    int64_t lag;       /* committed records that it lacks; -1: not known */
-    int64_t silent_ms; /* since its last fetch; -1: not known */
+    int64_t lag;        /* committed records that it lacks; -1: not known */
+    int64_t silent_ms;  /* since its last fetch; -1: not known */
     struct rw_str host; /* of a voter; else null */
     int32_t port;
 };

@@ -59,7 +59,8 @@ static void append_change(struct node *n, int32_t epoch, int64_t change)
     struct rw_meta_record record = {.type = RW_PRODUCER_IDS_RECORD, .m = &ids};
     n->store.leader_epoch = epoch;
     assert_int_equal(
-        rw_metalog_append(&n->store, &(struct rw_meta_records){.items = &record, .n = 1}, 1), RW_OK);
+        rw_metalog_append(&n->store, &(struct rw_meta_records){.items = &record, .n = 1}, 1),
+        RW_OK);
     assert_int_equal(rw_meta_replay_batches(&n->image, n->store.batch, NULL), RW_OK);
     assert_int_equal(rw_log_flush(n->store.log, NULL), RW_OK);
 }
