@@ -5,14 +5,14 @@ import glob
 import re
 import struct
 
-import kwire
 from kit import apache
 from kit.clients import Reader, Writer, check
 from kit.cluster import SPREAD, Cluster
 from kit.run import PATIENCE, main, note, options, same, scenario, spawn, step, text_of, until
+from kwire import Reader as Bytes, gen_wire
 from txn_requests import CONTROL
 
-FILES = map(kwire.gen_wire.File, glob.glob(apache.TOP + "/schema/metadata/*.txt"))
+FILES = map(gen_wire.File, glob.glob(apache.TOP + "/schema/metadata/*.txt"))
 RECORDS = {f.key: f for f in FILES}
 
 
@@ -129,9 +129,9 @@ def metadata_records(node):
             size, attributes, count = struct.unpack_from(">8xi9xh34xi", data, at)
             if size <= 0 or at + 12 + size > len(data):
                 break
-            batch = kwire.Reader(data[at + 61 : at + 12 + size])
+            batch = Bytes(data[at + 61 : at + 12 + size])
             for _ in range(0 if attributes & CONTROL else count):
-                one = kwire.Reader(batch.take(number(batch))[1:])
+                one = Bytes(batch.take(number(batch))[1:])
                 for _ in ("time", "offset", "no key", "size"):
                     number(one)
                 _, kind, version = one.uvarint(), one.uvarint(), one.uvarint()

@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include "base/assert.h"
 #include "base/json.h"
-#include "broker/link/features.h"
+#include "broker/metadata/features.h"
 #include "cli/cluster/health.h"
 #include "cli/move/settings.h"
 #include "wire/error.h"
