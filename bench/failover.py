@@ -45,7 +45,7 @@ def limit(results: Results, name: str, figure: str, value: float) -> Results:
 
 
 def seconds_until(holds: Callable[[], object], what: str, since: float) -> float:
-    run.until(holds, what, every=0.002)
+    run.until(holds, what, every=0.005)
     return time.monotonic() - since
 
 

@@ -45,7 +45,7 @@ class Chaos:
         keys = dict(KEYS)
         if options.controller == "kafka":  # it takes no smaller segments
             keys |= {key: 1 << 20 for key in keys if key.endswith("segment.bytes")}
-        self.cluster = Cluster(network=Namespaces(), **keys)
+        self.cluster = Cluster(network=Namespaces(), voters=options.voters, **keys)
         for topic in ("in", "out"):
             self.cluster.create(topic, SPREAD + ((1, 3, 2),))
         self.clients = txn_kill.Clients(".", self.cluster.bootstrap)
@@ -89,7 +89,7 @@ class Chaos:
         weights |= {self.deafen: 1, self.stop: 1, self.kill_all: rarely}
         up = [n for n in c.nodes if n.state == "up"]
         if up:
-            node = self.luck.choices(up, [rarely if n is c.controller else 1 for n in up])[0]
+            node = self.luck.choices(up, [1 if n in c.brokers else rarely for n in up])[0]
             fault = self.luck.choices(list(weights), list(weights.values()))[0]
             self.counts[fault.__name__] += 1
             step(f"fault {self.counts.total()}: {fault.__name__}, {node}")
@@ -189,10 +189,12 @@ class Chaos:
     def compare_replicas(self):
         """With leaders that stay where they are put."""
         c = self.cluster
-        c.controller.stop()
-        c.controller.keys["auto.leader.rebalance.enable"] = "false"
-        c.controller.keys["broker.session.timeout.ms"] = 9000
-        c.controller.start()
+        for node in c.voters:
+            node.stop()
+        for node in c.voters:
+            node.keys["auto.leader.rebalance.enable"] = "false"
+            node.keys["broker.session.timeout.ms"] = 9000
+            node.start()
         for topic in ("in", "out"):
             c.equal_replicas(topic)
 
@@ -219,7 +221,11 @@ class Chaos:
 parser = arguments()
 parser.add_argument("--program", required=True, help="the rollway to test")
 parser.add_argument("--faults", type=int, default=1000, help="how many (1000)")
+parser.add_argument("--voters", type=int, choices=(1, 3), default=3, help="3: the brokers (3)")
 parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
 parser.parse_args(namespace=options)
-title = f"{options.faults} faults, controller {options.controller}, seed {options.seed}"
+if options.controller == "kafka":
+    options.voters = 1
+controllers = f"{options.voters} of {options.controller}"
+title = f"{options.faults} faults, controllers: {controllers}, seed {options.seed}"
 play([(title, lambda: Chaos().run())])
