@@ -116,13 +116,18 @@ class Node:
             keys["rollway.http.listen"] = f"{self.host}:{self.http}"
         return {**keys, **self.cluster.keys, **self.keys}
 
-    def start(self):
-        """Does not wait: Cluster.formed() and Cluster.settled() do."""
+    def format(self):
+        """Writes its settings, and for Kafka prepares an empty folder. Returns the file."""
         lines = "".join("%s=%s\n" % pair for pair in self.settings().items())
         file = write_file(self.dir + "/server.properties", lines)
+        if self.program == "kafka" and not os.listdir(self.data):
+            self._format_for_kafka(file)
+        return file
+
+    def start(self):
+        """Does not wait: Cluster.formed() and Cluster.settled() do."""
+        file = self.format()
         if self.program == "kafka":
-            if not os.listdir(self.data):
-                self._format_for_kafka(file)
             command = apache.java("kafka.Kafka", "info", self.java_options) + [file]
         else:
             command = [options.program, "server", "--config", file]
