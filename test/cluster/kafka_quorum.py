@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Rollway's controller in one quorum with Apache Kafka's, and beside it. For script/kafka-quorum."""
+"""Rollway's controller in one quorum with Apache Kafka's, and beside it."""
 
 import glob
 import re
 import struct
+import time
 
 from kit import apache
 from kit.clients import Reader, Writer, check
@@ -30,7 +31,7 @@ def all_follow(c):
 
 
 def kafka_has_no_complaint(kafka):
-    same([], re.findall(r".*(?:FATAL|[Ff]atal fault|Encountered .* fault).*", kafka.log()), "faults")
+    same([], re.findall(r".*(?:FATAL|FaultHandler).*", kafka.log()), "what Kafka found wrong")
 
 
 @scenario("each side leads, votes and follows, and Kafka goes on from what we wrote")
@@ -62,7 +63,7 @@ def _():
     step("Kafka comes back and follows")
     kafka.start()
     all_follow(c)
-    until(lambda: "Loaded snapshot" in kafka.log() or "handleLoadSnapshot" in kafka.log(), "snapshot")
+    until(lambda: "handleLoadSnapshot" in kafka.log(), "Kafka loads no snapshot")
     step("our leader is killed: no leader is elected without Kafka's vote")
     ours.kill()
     note(f"then {c.active_controller()} leads")
@@ -71,7 +72,7 @@ def _():
     ours.start()
     c.settled("t")
     all_follow(c)
-    step("our voters leave: Kafka is elected with their votes, or by itself")
+    step("our voters leave, and Kafka leads")
     c.rollway("cluster", "quorum", "remove", 1, 2)
     same(kafka, c.active_controller(), "the leader")
     step("it decides on what we wrote")
@@ -101,10 +102,22 @@ def _():
     until(lambda: 100 in [o["replica_id"] for o in c.quorum()["observers"]], "Kafka does not fetch")
     servers = ["--bootstrap-server", c[1].address]
     settings = ["--command-config", kafka.dir + "/server.properties"]
-    tool = spawn(apache.tool("kafka-metadata-quorum") + servers + settings + ["add-controller"], "o")
-    same(0, tool.wait(2 * PATIENCE), text_of("o"))
+    command = apache.tool("kafka-metadata-quorum") + servers + settings + ["add-controller"]
+    assert spawn(command, "tool").wait(2 * PATIENCE) == 0, text_of("tool")
     assert '"id": 100' in c.tool("kafka-metadata-quorum", "describe", "--status")
-    c.rollway("cluster", "quorum", "remove", 1, 2)
+    step("Kafka has the best log, and is elected with the vote of one of ours")
+    for _ in range(3):
+        if (leader := c.active_controller()) is kafka:
+            break
+        follower = c[3 - leader.id]
+        all_follow(c)
+        follower.stop()  # its log falls behind Kafka's
+        c.create("behind-%d" % time.monotonic_ns(), [(3,)], min_insync_replicas=1)
+        leader.kill()
+        follower.start()
+        c.active_controller()
+        leader.start()
+        c.formed()
     same(kafka, c.active_controller(), "the leader")
     c.create("u", SPREAD)
     c[2].kill()
@@ -129,7 +142,7 @@ def metadata_records(node):
             size, attributes, count = struct.unpack_from(">8xi9xh34xi", data, at)
             if size <= 0 or at + 12 + size > len(data):
                 break
-            batch = Bytes(data[at + 61 : at + 12 + size])
+            batch = Bytes(data[at:][61:][: size - 49])
             for _ in range(0 if attributes & CONTROL else count):
                 one = Bytes(batch.take(number(batch))[1:])
                 for _ in ("time", "offset", "no key", "size"):

@@ -63,7 +63,7 @@ static int16_t replicas_of(const struct rw_shard *shard, const struct internal *
     const char *text = rw_config_value(
         shard->config, rw_config_find(RW_SCOPE_BROKER, rw_str(in->replicas)), &source);
     if (!b->is_clustered ||
-        (b->is_controller && shard->view->meta.n_brokers == 1 && source == RW_SOURCE_DEFAULT))
+        (b->founds_cluster && shard->view->meta.n_brokers == 1 && source == RW_SOURCE_DEFAULT))
         return 1;
     return (int16_t)strtol(text, NULL, 10);
 }

@@ -170,7 +170,7 @@ static int read_ways(const struct rw_gate_maker *m, struct rw_gates *g, struct r
     if (read_way(m, &b->to_controllers, "sasl.mechanism.controller.protocol", up) == RW_OK)
         return RW_OK;
     /* The only controller calls nobody, unless others are added. */
-    if (b->is_controller && b->n_voters <= 1)
+    if (b->founds_cluster)
         up->problem = rw_arena_cstr(m->arena, rw_str(m->err->text));
     return up->problem ? RW_OK
                        : rw_err_set(ret_err, RW_E_INVAL, "towards controllers: %s", m->err->text);

@@ -123,6 +123,14 @@ static void waited(struct rw_timer *t)
     send_or_wait(end_wait(&RW_CONTAINER(t, struct rw_link_ask, timer)->link));
 }
 
+/* A question that changes nothing may be asked twice. */
+static bool is_harmless_loss(const struct rw_link_call *c)
+{
+    return c->code == RW_E_CLOSED && c->uplink->config->is_clustered &&
+           (c->api_key == RW_API_DESCRIBE_QUORUM || c->api_key == RW_API_DESCRIBE_CLUSTER ||
+            c->api_key == RW_API_LIST_PARTITION_REASSIGNMENTS);
+}
+
 static void answered(struct rw_link_call *c)
 {
     struct rw_link_ask *a = RW_CONTAINER(c, struct rw_link_ask, call);
@@ -131,7 +139,7 @@ static void answered(struct rw_link_call *c)
         c->code == RW_E_REFUSED || c->code == RW_E_DNS || c->code == RW_E_AGAIN;
     a->code = never_arrived ? RW_E_CLOSED : c->code;
     a->response = c->response;
-    if (never_arrived && !has_given_up(u))
+    if ((never_arrived || is_harmless_loss(c)) && !has_given_up(u))
         wait_in(&u->unsent, a, rw_shard_now_us(u->zero) + RETRY_US, waited);
     else if (c->code == RW_OK && a->catches_up && !has_given_up(u) && u->follower.is_found)
         ask_for_high_watermark(u, a);

@@ -367,10 +367,9 @@ void rw_follow_on(struct rw_uplink *u)
         return;
     }
     f->call.arena = &f->arena;
-    f->call.timeout_us =
-        WAIT_MS * 1000 + (u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING
-                              ? ANSWER_US
-                              : SLOW_ANSWER_US);
+    const bool is_impatient = u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING &&
+                              f->snapshot.end_offset < 0;
+    f->call.timeout_us = WAIT_MS * 1000 + (is_impatient ? ANSWER_US : SLOW_ANSWER_US);
     rw_uplink_call(u, RW_WIRE_LOG, &f->call);
 }
 

@@ -338,12 +338,10 @@ static int join(struct rw_metalog *m)
         return RW_E_CORRUPT;
     }
     /* A snapshot from the leader is stored first, and a crash may leave the log that it replaces:
-     * too short, or with records of an earlier epoch where the snapshot has others. */
-    int32_t epoch = m->epoch;
-    int64_t epoch_end = end;
-    if (start < m->snapshot && m->epoch > 0)
-        rw_log_epoch_end(m->log, m->epoch, &epoch, &epoch_end);
-    if (m->snapshot <= end && (epoch < 0 || (epoch == m->epoch && m->snapshot <= epoch_end)))
+     * too short, or with records of an earlier epoch that were never committed. */
+    const int32_t latest = rw_log_latest_epoch(m->log);
+    const bool is_older = latest >= 0 && latest < m->epoch;
+    if (m->snapshot == end || (m->snapshot < end && !is_older))
         return RW_OK;
     rw_diag(m->env->diag, RW_WARN, "metadata", "the log does not lead to its snapshot: begun anew",
             rw_kv_int("log_end", end), rw_kv_int("snapshot", m->snapshot));

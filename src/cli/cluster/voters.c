@@ -4,7 +4,7 @@
 #include "wire/error.h"
 #include "wire/messages.h"
 
-enum { CATCH_UP_MS = 20000 };
+enum { CATCH_UP_MS = 15000, TRIES = 3 };
 
 static bool never_moved(const void *response)
 {
@@ -89,7 +89,7 @@ static const struct rw_cli_quorum_member *find_member(const struct rw_cli_quorum
     return found;
 }
 
-int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
+static int try_to_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
 {
     struct rw_cli_quorum q = {0};
     void *response = NULL;
@@ -99,8 +99,10 @@ int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t n
     const struct rw_cli_quorum_member *voter = find_member(&q, node, true),
                                       *observer = find_member(&q, node, false);
     const bool can_vote = observer && !rw_uuid_is_zero(observer->directory);
-    if (voter && !(can_vote && observer->silent_ms < voter->silent_ms) &&
-        !(can_vote && voter->silent_ms < 0))
+    /* A node with a new disk is both, and the leader says what to do. */
+    const bool has_new_disk =
+        voter && can_vote && (voter->silent_ms < 0 || observer->silent_ms < voter->silent_ms);
+    if (voter && !has_new_disk)
         return RW_OK;
     if (!can_vote)
         return rw_client_fail(&c->err, RW_E_NOT_FOUND,
@@ -119,7 +121,7 @@ int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t n
     return rc || !m->error_code ? rc : refused(c, m->error_code, m->error_message);
 }
 
-int rw_cli_quorum_remove(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
+static int try_to_remove(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
 {
     struct rw_cli_quorum q = {0};
     void *response = NULL;
@@ -133,4 +135,24 @@ int rw_cli_quorum_remove(struct rw_cli_client *c, struct rw_arena *arena, int32_
                                 &response);
     const struct rw_remove_raft_voter_response *m = response;
     return rc || !m->error_code ? rc : refused(c, m->error_code, m->error_message);
+}
+
+/* The leader may change in the middle. Each try first looks at what has come of the one before. */
+static int insist(struct rw_cli_client *c, struct rw_arena *arena, int32_t node,
+                  int (*change)(struct rw_cli_client *, struct rw_arena *, int32_t))
+{
+    int rc = change(c, arena, node);
+    for (int i = 1; i < TRIES && rc == RW_E_BROKER && !rw_cluster_backoff(c->cluster, i); i++)
+        rc = change(c, arena, node);
+    return rc;
+}
+
+int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
+{
+    return insist(c, arena, node, try_to_add);
+}
+
+int rw_cli_quorum_remove(struct rw_cli_client *c, struct rw_arena *arena, int32_t node)
+{
+    return insist(c, arena, node, try_to_remove);
 }
