@@ -196,7 +196,8 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     row->last_fetched_epoch = p->part.start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->log_start_offset = p->part.start;
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;
-    if (!rw_list_empty(&r->throttled))
+    if (!rw_list_empty(&r->throttled) ||
+        (p->part.start == p->part.end && rw_throttle_applies(r->partition, RW_THROTTLE_FOLLOWER)))
         row->partition_max_bytes =
             rw_throttle_portion(p->shard, RW_THROTTLE_FOLLOWER, row->partition_max_bytes);
     r->in_session = true;

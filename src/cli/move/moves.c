@@ -136,6 +136,18 @@ static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignmen
     return RW_OK;
 }
 
+/* A broker that lags may show the old and new replicas of a move that has just ended. The controller
+ * then refuses the plan, where it can be told that the numbers are to stay (KIP-860). */
+static bool keeps_numbers(const struct rw_survey *s)
+{
+    struct rw_client_conn *conn;
+    RW_SURVEY_EACH (p, s)
+        if (p->plan->n != p->target.n)
+            return false;
+    return rw_cluster_conn(s->client->cluster, RW_CONTROLLER, &conn, &s->client->err) == RW_OK &&
+           rw_conn_version(conn, RW_API_ALTER_PARTITION_REASSIGNMENTS, INT16_MAX) >= 1;
+}
+
 /* The changes of the plan; or with `cancel` the end of all moves under way. */
 static int submit(struct rw_survey *s, bool cancel)
 {
@@ -144,6 +156,7 @@ static int submit(struct rw_survey *s, bool cancel)
         rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*rows));
     rw_alter_partition_reassignments_request_init(&request);
     request.timeout_ms = RW_MOVE_ANSWER_MS;
+    request.allow_replication_factor_change = cancel || !keeps_numbers(s);
     request.topics = rw_arena_array(&s->scratch, PARTITIONS_AT_ONCE, sizeof(*request.topics));
     if (!rows || !request.topics)
         return rw_client_no_memory(&s->client->err);
