@@ -359,13 +359,6 @@ static void spread_over_racks(struct rw_layout *l, struct rw_placed_topic *t)
     }
 }
 
-int rw_layout_even_leaders(struct rw_layout *l, struct rw_placed_topic *topics, int32_t n_topics,
-                           struct rw_arena *arena)
-{
-    return even_out((struct evening){.layout = l, .load = RW_LOAD_LEADERS}, topics, n_topics,
-                    arena);
-}
-
 int rw_layout_even(struct rw_layout *l, struct rw_placed_topic *topics, int32_t n_topics,
                    struct rw_arena *arena)
 {
@@ -373,7 +366,9 @@ int rw_layout_even(struct rw_layout *l, struct rw_placed_topic *topics, int32_t 
         spread_over_racks(l, &topics[i]);
     const int rc =
         even_out((struct evening){.layout = l, .load = RW_LOAD_REPLICAS}, topics, n_topics, arena);
-    return rc ? rc : rw_layout_even_leaders(l, topics, n_topics, arena);
+    return rc ? rc
+              : even_out((struct evening){.layout = l, .load = RW_LOAD_LEADERS}, topics, n_topics,
+                         arena);
 }
 
 int rw_layout_create(struct rw_layout *l, struct rw_placed_topic *t, struct rw_arena *arena)

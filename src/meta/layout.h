@@ -68,6 +68,3 @@ RW_MUST int rw_layout_create(struct rw_layout *l, struct rw_placed_topic *t,
 /* Moves replicas of filled topics until rules 1 and 2 hold. RW_E_NOMEM. */
 RW_MUST int rw_layout_even(struct rw_layout *l, struct rw_placed_topic *topics, int32_t n_topics,
                            struct rw_arena *arena);
-/* The same for first replicas alone: only orders change, so nothing has to be copied. */
-RW_MUST int rw_layout_even_leaders(struct rw_layout *l, struct rw_placed_topic *topics,
-                                   int32_t n_topics, struct rw_arena *arena);

@@ -72,12 +72,38 @@ def obstacles(c):
     return json.loads(done.stdout)["obstacles"]
 
 
-def start_brokers(c, program, numbers):
+def start_brokers(c, program, numbers, roles="broker"):
     step(f"brokers {numbers} of {program} join")
     for number in numbers:
-        c.add(number).program = program
+        c.add(number, roles).program = program
+    name_controllers(c)
+    for number in numbers:
         c[number].start()
     c.formed()
+
+
+def name_controllers(c):
+    """For the nodes that start from now on."""
+    ports = [n.advertises["CONTROLLER"] for n in c.nodes if "controller" in n.roles]
+    c.keys["controller.quorum.bootstrap.servers"] = ",".join(f"127.0.0.1:{p}" for p in ports)
+
+
+def exchange_voters(c, load, new, old):
+    for verb, numbers in (("add", new), ("remove", old)):
+        for number in numbers:
+            step(f"quorum {verb} {number}")
+            c.rollway("cluster", "quorum", verb, number)
+            load.goes_on()
+    same(sorted(new), sorted(v["replica_id"] for v in c.quorum()["current_voters"]), "the voters")
+    c.create("under-%d" % new[0], [[n.id for n in c.running()]])
+
+
+def kafka_takes_the_quorum(c, load):
+    kafka = c.add_controller(101, "kafka")
+    name_controllers(c)
+    kafka.start()
+    until(lambda: 101 in [o["replica_id"] for o in c.quorum()["observers"]], "it does not follow")
+    exchange_voters(c, load, (101,), (4, 5, 6))
 
 
 def retire(c, numbers):
@@ -125,7 +151,7 @@ def moves_in_and_out(features):
         c.tool("kafka-features", "downgrade", *lower)
     until(lambda: not obstacles(c), lambda: f"in the way: {obstacles(c)}")
 
-    start_brokers(c, "rollway", (4, 5, 6))
+    start_brokers(c, "rollway", (4, 5, 6), "broker,controller")
     retire(c, (1,))
     each_kind_leads_each(c, load, 4, (2, 3))
     own_requests_are_refused(c, c[4])
@@ -133,6 +159,12 @@ def moves_in_and_out(features):
     load.has_moved()
     assert load.writer.name in c.rollway("search", "*", "-t", "t", "-n", 1)
 
+    exchange_voters(c, load, (4, 5, 6), (100,))
+    c.controller.stop()
+    step("no JVM runs")
+    load.has_moved()
+
+    kafka_takes_the_quorum(c, load)
     start_brokers(c, "kafka", (7, 8, 9))
     retire(c, (4, 5, 6))
     load.has_moved()

@@ -41,6 +41,10 @@ def refused(c, status, text, *words):
     assert (done.returncode, text in done.stderr) == (status, True), (words, done)
 
 
+def voters(c):
+    return sorted(v["replica_id"] for v in c.quorum()["current_voters"])
+
+
 def for_all_brokers(node):
     asked = {"resource_type": 4, "resource_name": "", "configuration_keys": None}
     got = node.ask("DescribeConfigs", 1, resources=[asked])["results"][0]
@@ -101,6 +105,7 @@ def _():
 def _():
     c = Cluster(start=False, combined=True, default_replication_factor=3)
     first = c[1]
+    del c.brokers[1:], c.nodes[1:]
     first.keys = {"process.roles": "", "listeners": f"CLIENT://{first.address}"}
     first.keys["advertised.listeners"] = first.keys["listeners"]
     first.start()
@@ -116,11 +121,26 @@ def _():
     step("it is started as a member, and two empty nodes beside it")
     first.stop()
     first.keys = {}
+    for number in (2, 3):
+        c.add(number, "broker,controller")
+    quorum = ",".join("%s:%d" % (n.host, n.advertises["CONTROLLER"]) for n in c.nodes)
     c.start()
     c.rollway("cluster", "grow", "--limit", "100MiB")
     for topic in ("t", "x", "__consumer_offsets", "__transaction_state"):
         comes_to(c, topic, dict.fromkeys((1, 2, 3), 3), dict.fromkeys((1, 2, 3), 1))
     all_tell(c, "min.insync.replicas", "2")
+    same([1, 2, 3], voters(c), "the voters")
+    transactor.goes_on()
+
+    step("the first node is lost for good")
+    c.add(4).keys = {"controller.quorum.voters": "", "controller.quorum.bootstrap.servers": quorum}
+    c[4].start()
+    c.formed()
+    first.kill()
+    c.formed()
+    c.rollway("cluster", "remove", 1)
+    same([2, 3], voters(c), "the voters")
+    comes_to(c, "t", dict.fromkeys((2, 3, 4), 3))
     transactor.goes_on()
     transactor.check()
     check(c, "t", [writer], [reader], once=False)

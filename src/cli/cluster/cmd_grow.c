@@ -1,10 +1,11 @@
 /* rollway cluster grow: gives what one node has stored the replicas of a cluster. */
 #include "cli/commands.h"
 
+#include "cli/cluster/voters.h"
 #include "cli/move/moves.h"
 #include "cli/move/settings.h"
 
-enum { REPLICAS = 3, BROKERS_WITHIN_MS = 30000, SOURCE_DEFAULT = 5 };
+enum { REPLICAS = 3, VOTERS = 3, BROKERS_WITHIN_MS = 30000, SOURCE_DEFAULT = 5 };
 
 /* The new nodes may have been started a moment ago. */
 static int await_brokers(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
@@ -22,6 +23,41 @@ static int await_brokers(struct rw_cli *cli, struct rw_cli_client *c, struct rw_
                                (int)wanted, c->cluster->n_nodes);
     }
     return rc ? rw_cli_client_fail(c, rc) : RW_EXIT_OK;
+}
+
+static bool can_become_voter(const struct rw_survey *s, const struct rw_cli_quorum_member *m)
+{
+    return !m->is_voter && !rw_uuid_is_zero(m->directory) && rw_survey_is_up(s, m->id);
+}
+
+/* Three, or it stays as it is: two voters stop when either does. */
+static int add_voters(struct rw_survey *s)
+{
+    struct rw_cli *cli = s->client->cli;
+    struct rw_cli_quorum q;
+    int32_t voters = 0, willing = 0;
+    int rc = rw_cli_quorum_members(s->client, &s->arena, &q);
+    if (rc)
+        return rc;
+    for (int32_t i = 0; i < q.n; i++) {
+        voters += q.members[i].is_voter;
+        willing += can_become_voter(s, &q.members[i]);
+    }
+    if (voters + willing < VOTERS) {
+        rw_cli_note(cli, "the metadata will not survive the loss of a node: that needs three with "
+                         "controller in their process.roles");
+        return RW_OK;
+    }
+    for (int32_t i = 0; i < q.n && voters < VOTERS && rc == RW_OK; i++) {
+        if (!can_become_voter(s, &q.members[i]))
+            continue;
+        rw_cli_note(cli, "node %d %s a voter", q.members[i].id,
+                    rw_cli_has(cli, "dry") ? "would become" : "becomes");
+        rc = rw_cli_has(cli, "dry") ? RW_OK
+                                    : rw_cli_quorum_add(s->client, &s->arena, q.members[i].id);
+        voters++;
+    }
+    return rc;
 }
 
 /* With min.insync.replicas at 1, a leader that is alone acknowledges what only it has. */
@@ -62,10 +98,13 @@ static int grow(struct rw_survey *s)
     if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
         return rw_cli_client_fail(s->client, rw_client_no_memory(&s->client->err));
     exit_code = exit_code ? exit_code : rw_moves_check(s);
-    exit_code = exit_code ? exit_code : rw_moves_carry_out(s);
+    if (exit_code != RW_EXIT_OK)
+        return exit_code;
+    int rc = add_voters(s);
+    exit_code = rc ? rw_cli_client_fail(s->client, rc) : rw_moves_carry_out(s);
     if (exit_code != RW_EXIT_OK || rw_cli_has(cli, "dry"))
         return exit_code;
-    const int rc = raise_defaults(s, replicas);
+    rc = raise_defaults(s, replicas);
     return rc ? rw_cli_client_fail(s->client, rc) : RW_EXIT_OK;
 }
 
@@ -91,7 +130,8 @@ static const struct rw_example examples[] = {
 const struct rw_command rw_cmd_cluster_grow = {
     .name = "cluster grow",
     .summary = "make a cluster of one node and the empty ones beside it",
-    .text = "Gives every partition three replicas, those of groups, transactions and queues too, "
+    .text = "Makes the new nodes voters of the quorum, gives every partition three replicas, those "
+            "of groups, transactions and queues too, "
             "and spreads the leaders. At the end it sets min.insync.replicas to 2, unless that was "
             "set.\n\n" RW_MOVES_TEXT,
     .options = options,

@@ -1,6 +1,7 @@
 /* rollway cluster rebalance, drain and remove. */
 #include "cli/commands.h"
 
+#include "cli/cluster/voters.h"
 #include "cli/move/moves.h"
 #include "cli/move/settings.h"
 #include "meta/drained.h"
@@ -138,6 +139,26 @@ static int unregister(struct rw_survey *s, int32_t broker)
     return RW_OK;
 }
 
+/* A voter that is gone for good only makes the majority harder to reach. */
+static int take_vote(struct rw_survey *s, int32_t broker)
+{
+    struct rw_cli_quorum q;
+    int32_t voters = 0;
+    bool votes = false;
+    int rc = rw_cli_quorum_members(s->client, &s->scratch, &q);
+    for (int32_t i = 0; rc == RW_OK && i < q.n; i++) {
+        voters += q.members[i].is_voter;
+        votes |= q.members[i].is_voter && q.members[i].id == broker;
+    }
+    rc = votes ? rw_cli_quorum_remove(s->client, &s->scratch, broker) : rc;
+    if (votes && rc == RW_OK)
+        rw_cli_note(
+            s->client->cli,
+            "node %d was a voter, and %d are left: `rollway cluster quorum add` makes another",
+            broker, voters - 1);
+    return rc;
+}
+
 static int remove_brokers(struct rw_survey *s)
 {
     struct rw_cli *cli = s->client->cli;
@@ -152,8 +173,10 @@ static int remove_brokers(struct rw_survey *s)
             return rw_cli_fail(cli, RW_EXIT_PARTLY, "stop it, then run this again",
                                "broker %d is empty, but it runs and would register again",
                                brokers.id[i]);
-    for (int32_t i = 0; i < brokers.n && rc == RW_OK; i++)
-        rc = unregister(s, brokers.id[i]);
+    for (int32_t i = 0; i < brokers.n && rc == RW_OK; i++) {
+        rc = take_vote(s, brokers.id[i]);
+        rc = rc ? rc : unregister(s, brokers.id[i]);
+    }
     return fail_with(s, rc ? rc : mark_drained(s, &brokers, false));
 }
 
@@ -225,7 +248,7 @@ const struct rw_command rw_cmd_cluster_remove = {
     .operands_max = RW_REPLICAS_MAX,
     .summary = "drain brokers and make the cluster forget them",
     .text = "A broker that still runs is only drained, with exit code 7: stop it, and run this "
-            "again.\n\n" RW_MOVES_TEXT,
+            "again. One that is a voter is taken out of the quorum.\n\n" RW_MOVES_TEXT,
     .options = remove_options,
     .run = run_remove,
 };
