@@ -16,7 +16,9 @@ static bool copy_partition(struct rw_sim_client *c, struct copier *k, int32_t pa
 {
     int64_t from = k->positions[partition];
     k->positions[partition] = -1;
-    /* A transaction of its own that is still open would keep the offset unstable. */
+    /* A transaction of its own that is still open would keep the offset unstable. One that does not
+     * ask for stable offsets must take a new epoch, which waits for the markers of the last. */
+    k->txn.is_identified &= from >= 0 || !rw_sim_plan.copies_alone;
     if (!rw_sim_txn_prepare(c, &k->txn))
         return false;
     if (from < 0 && !rw_sim_fetch_offset(c, k->member.group, partition, &from))
