@@ -27,3 +27,6 @@ simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, depend
 simulate_quorum_exe = executable('simulate-quorum', 'main.c',
   'quorum/batch.c', 'quorum/wire.c', 'quorum/node.c', 'quorum/checks.c', 'quorum/storm.c', 'quorum/figure8.c', 'quorum/run.c',
   dependencies: [world, quorum])
+
+# One large cluster, measured.
+simulate_scale_exe = executable('simulate-scale', 'scale/main.c', link_with: simulator_lib, dependencies: [world, broker])

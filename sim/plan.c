@@ -22,13 +22,35 @@ enum rw_sim_topic rw_sim_topic_named(struct rw_str name)
     return t;
 }
 
-void rw_sim_plan_choose(int n_brokers)
+bool rw_sim_is_controller(int node)
+{
+    return node > rw_sim_plan.n_nodes - rw_sim_plan.n_controllers;
+}
+
+int rw_sim_any_controller(void)
+{
+    return rw_sim_plan.n_nodes - rw_sim_below(rw_sim_plan.n_controllers);
+}
+
+/* Controllers are beside brokers, on their own, or some of each. */
+static void choose_nodes(struct rw_sim_plan *p, int n_brokers, int n_voters)
+{
+    const int brokers = rw_sim_chance(8) ? 1 : 3 + rw_sim_chance(35);
+    const int voters = 1;
+    p->n_brokers = n_brokers ? n_brokers : brokers;
+    p->n_voters = n_voters ? n_voters : p->n_brokers == 1 ? 1 : voters;
+    p->n_controllers = p->n_voters;
+    const int least = p->n_brokers > p->n_controllers ? p->n_brokers : p->n_controllers;
+    const int apart = p->n_brokers + p->n_controllers;
+    p->n_nodes = least == 1 || rw_sim_chance(50)
+                     ? least
+                     : (int)rw_sim_between(least + 1, apart < RW_SIM_NODES ? apart : RW_SIM_NODES);
+}
+
+void rw_sim_plan_choose(int n_brokers, int n_voters)
 {
     struct rw_sim_plan *p = &rw_sim_plan;
-    int chosen = rw_sim_chance(10) ? 1 : 3 + rw_sim_chance(35);
-    p->n_brokers = n_brokers ? n_brokers : chosen;
-    p->n_nodes = p->n_brokers + (rw_sim_chance(60) && p->n_brokers > 1);
-    p->controller = p->n_nodes;
+    choose_nodes(p, n_brokers, n_voters);
     p->replicas = p->n_brokers < 3 ? p->n_brokers : 2 + rw_sim_chance(85);
     p->in_sync_min = 1 + (rw_sim_chance(70) && p->replicas > 1);
     p->session_ms = rw_sim_between(300, 1000);
@@ -38,6 +60,8 @@ void rw_sim_plan_choose(int n_brokers)
     p->has_txn_v2 = rw_sim_chance(50);
     p->has_consumer_protocol = rw_sim_chance(40);
     p->copies_alone = rw_sim_chance(35);
-    rw_sim_tell("%d brokers, the controller is node %d; %d replicas, %d in sync; transactions v%d",
-                p->n_brokers, p->controller, p->replicas, p->in_sync_min, 1 + p->has_txn_v2);
+    rw_sim_tell("%d nodes: the first %d are brokers, the last %d controllers, of which %d vote; "
+                "%d replicas, %d in sync; transactions v%d",
+                p->n_nodes, p->n_brokers, p->n_controllers, p->n_voters, p->replicas,
+                p->in_sync_min, 1 + p->has_txn_v2);
 }

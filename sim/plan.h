@@ -7,9 +7,9 @@
 
 #include "sim/world/world.h"
 
-/* Nodes have the ids and hosts 1 to n_nodes; the brokers come first. */
+/* Nodes have the ids and hosts 1 to n_nodes; the brokers come first, the controllers last. */
 enum { RW_SIM_BROKERS = 4, RW_SIM_VOTERS = 5 };
-enum { RW_SIM_NODES = 5, RW_SIM_SHARDS = 2, RW_SIM_PARTITIONS = 2 };
+enum { RW_SIM_NODES = 7, RW_SIM_SHARDS = 2, RW_SIM_PARTITIONS = 2 };
 enum { RW_SIM_PORT = 9092, RW_SIM_CONTROLLER_PORT = 9093 };
 
 enum rw_sim_topic {
@@ -34,8 +34,9 @@ extern const struct rw_sim_topic_kind {
 enum rw_sim_topic rw_sim_topic_named(struct rw_str name);
 
 extern struct rw_sim_plan {
-    int n_nodes, n_brokers;
-    int controller; /* its node */
+    int n_nodes, n_brokers, n_controllers;
+    int n_voters; /* at first: the last of the controllers */
+    bool is_calm; /* default settings, one shard, no hiccups */
     int replicas, in_sync_min;
     int64_t storm_us;                       /* how long there are faults */
     int64_t fault_every_us;                 /* at most */
@@ -45,5 +46,7 @@ extern struct rw_sim_plan {
     bool copies_alone; /* one copier that joins no group: only its transactional id fences */
 } rw_sim_plan;
 
-/* n_brokers 0: as the seed says. */
-void rw_sim_plan_choose(int n_brokers);
+/* 0: as the seed says. */
+void rw_sim_plan_choose(int n_brokers, int n_voters);
+bool rw_sim_is_controller(int node);
+int rw_sim_any_controller(void);

@@ -61,7 +61,7 @@ static void end_nodes(bool in_order)
 uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
 {
     rw_sim_world_begin(seed, wishes->level);
-    rw_sim_plan_choose(wishes->n_brokers);
+    rw_sim_plan_choose(wishes->n_brokers, wishes->n_voters);
     rw_sim_net_init();
     rw_sim_histories_begin();
     rw_sim_nodes_begin(shard_turned);

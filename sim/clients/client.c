@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "sim/world/net.h"
 
-enum { CLIENTS_MAX = RW_SIM_HOSTS - RW_SIM_NODES - 1, STACK_BYTES = 256 << 10 };
+enum { CLIENTS_MAX = 24, STACK_BYTES = 256 << 10 };
 
 static struct {
     struct rw_sim_client *clients[CLIENTS_MAX];
@@ -84,7 +84,8 @@ static void call_ended(struct rw_peer_call *call)
 
 static struct rw_peer *peer_of(struct rw_sim_client *c, int node)
 {
-    RW_SIM_CHECK(node <= rw_sim_plan.n_brokers, "was sent to node %d, which is no broker", node);
+    RW_SIM_CHECK(node <= rw_sim_plan.n_brokers && node <= RW_SIM_NODES,
+                 "was sent to node %d, which is no broker", node);
     if (!c->peers[node]) {
         char host[24];
         snprintf(host, sizeof(host), "10.0.0.%d", node);
@@ -182,7 +183,7 @@ void rw_sim_client_add(struct rw_sim_role role)
     RW_ASSERT(all.n < CLIENTS_MAX);
     struct rw_sim_client *c = rw_sim_new(sizeof(*c));
     c->role = role;
-    c->process.host = RW_SIM_NODES + 1 + all.n;
+    c->process.host = rw_sim_plan.n_nodes + 1 + all.n;
     snprintf(c->process.name, sizeof(c->process.name), "%s-%d", role.name, c->process.host);
     c->start.run = start_client;
     c->first_step = (struct rw_sim_event){.run = begin_work, .process = &c->process};

@@ -138,9 +138,9 @@ static void cut_client(struct rw_sim_node *n)
 static void cut_from_controller(struct rw_sim_node *n)
 {
     if (rw_sim_chance(50))
-        cut_way(n->id, rw_sim_plan.controller);
+        cut_way(n->id, rw_sim_any_controller());
     else
-        cut_way(rw_sim_plan.controller, n->id);
+        cut_way(rw_sim_any_controller(), n->id);
 }
 
 /* Clients still reach it. */

@@ -7,7 +7,7 @@
 
 static bool stay_down;
 static int youngest;
-static struct rw_sim_node *nodes[RW_SIM_NODES + 1];
+static struct rw_sim_node *nodes[RW_SIM_HOSTS];
 static void (*shard_turned)(struct rw_sim_node *n, struct rw_shard *s);
 /* rw_service, but it tells where the shards are. */
 static struct rw_service watched_service;
@@ -141,11 +141,11 @@ static void make_server(struct rw_sim_event *e)
     struct rw_server_address listeners[RW_LISTENERS_MAX];
     for (size_t i = 0; i < c->n_listeners; i++)
         listeners[i] = rw_server_address_of(c, i);
-    n->n_shards = 1 + rw_sim_below(RW_SIM_SHARDS);
+    n->n_shards = rw_sim_plan.is_calm ? 1 : 1 + rw_sim_below(RW_SIM_SHARDS);
     for (int i = 0; i < n->n_shards; i++) {
         rw_sim_loop_init(&n->loops[i], &n->process);
         n->loops[i].turned = loop_turned;
-        n->loops[i].stall_us_max = rw_sim_chance(30) ? 100 * RW_SIM_MS : 0;
+        n->loops[i].stall_us_max = !rw_sim_plan.is_calm && rw_sim_chance(30) ? 100 * RW_SIM_MS : 0;
         n->loop_list[i] = &n->loops[i].loop;
     }
     struct rw_server_args args = {.env = &n->process.env,
@@ -222,7 +222,7 @@ void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s
         snprintf(n->process.name, sizeof(n->process.name), "node-%d", id);
         rw_sim_volume_init(&n->volume);
         n->volume.cold_percent = rw_sim_chance(30) ? 20 : 0;
-        n->volume.sync_us = rw_sim_spread(200, 20 * RW_SIM_MS);
+        n->volume.sync_us = rw_sim_plan.is_calm ? RW_SIM_MS : rw_sim_spread(200, 20 * RW_SIM_MS);
         rw_sim_event_in(&n->start, rw_sim_spread(10, 50 * RW_SIM_MS));
     }
 }

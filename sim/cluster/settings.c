@@ -6,24 +6,26 @@
 static const char constant[] = "log.dirs=/data\n"
                                "cluster.id=c2ltdWxhdGVkLWNsdXN0ZQ\n"
                                "rollway.http.listen=off\n"
-                               "rollway.search.default=off\n"
-                               "auto.create.topics.enable=false\n"
-                               "log.index.interval.bytes=256\n"
-                               "log.segment.delete.delay.ms=100\n"
-                               "log.cleaner.min.cleanable.ratio=0.1\n"
-                               "log.cleaner.delete.retention.ms=100\n"
-                               "log.cleaner.io.buffer.size=8192\n"
-                               "offsets.topic.num.partitions=2\n"
-                               "offsets.topic.segment.bytes=2048\n"
-                               "transaction.state.log.num.partitions=2\n"
-                               "transaction.state.log.segment.bytes=2048\n"
-                               "transaction.abort.timed.out.transaction.cleanup.interval.ms=500\n"
-                               "group.initial.rebalance.delay.ms=0\n"
-                               "group.min.session.timeout.ms=100\n"
-                               "group.consumer.min.session.timeout.ms=100\n"
-                               "group.consumer.session.timeout.ms=1000\n"
-                               "group.consumer.min.heartbeat.interval.ms=10\n"
-                               "group.consumer.heartbeat.interval.ms=200\n";
+                               "rollway.search.default=off\n";
+
+/* So that a few seconds have all that otherwise takes days. */
+static const char hurried[] = "auto.create.topics.enable=false\n"
+                              "log.index.interval.bytes=256\n"
+                              "log.segment.delete.delay.ms=100\n"
+                              "log.cleaner.min.cleanable.ratio=0.1\n"
+                              "log.cleaner.delete.retention.ms=100\n"
+                              "log.cleaner.io.buffer.size=8192\n"
+                              "offsets.topic.num.partitions=2\n"
+                              "offsets.topic.segment.bytes=2048\n"
+                              "transaction.state.log.num.partitions=2\n"
+                              "transaction.state.log.segment.bytes=2048\n"
+                              "transaction.abort.timed.out.transaction.cleanup.interval.ms=500\n"
+                              "group.initial.rebalance.delay.ms=0\n"
+                              "group.min.session.timeout.ms=100\n"
+                              "group.consumer.min.session.timeout.ms=100\n"
+                              "group.consumer.session.timeout.ms=1000\n"
+                              "group.consumer.min.heartbeat.interval.ms=10\n"
+                              "group.consumer.heartbeat.interval.ms=200\n";
 
 static void add_number(struct rw_buf *text, const char *key, int64_t value)
 {
@@ -33,23 +35,25 @@ static void add_number(struct rw_buf *text, const char *key, int64_t value)
 static void add_roles(struct rw_buf *text, int node)
 {
     const struct rw_sim_plan *p = &rw_sim_plan;
-    bool is_broker = node <= p->n_brokers, is_controller = node == p->controller && p->n_nodes > 1;
+    bool is_broker = node <= p->n_brokers,
+         is_controller = rw_sim_is_controller(node) && p->n_nodes > 1;
     add_number(text, "node.id", node);
     rw_buf_add_str(text, "listeners=");
     if (is_broker)
         rw_buf_printf(text, "PLAINTEXT://10.0.0.%d:%d%s", node, RW_SIM_PORT,
                       is_controller ? "," : "\n");
     if (is_controller)
-        rw_buf_printf(text, "CONTROLLER://10.0.0.%d:9093\n", node);
+        rw_buf_printf(text, "CONTROLLER://10.0.0.%d:%d\n", node, RW_SIM_CONTROLLER_PORT);
     if (p->n_nodes == 1)
         return;
-    rw_buf_printf(text,
-                  "process.roles=%s\ncontroller.listener.names=CONTROLLER\n"
-                  "controller.quorum.voters=%d@10.0.0.%d:9093\n",
+    rw_buf_printf(text, "process.roles=%s\ncontroller.listener.names=CONTROLLER\n",
                   !is_controller ? "broker"
                   : is_broker    ? "broker,controller"
-                                 : "controller",
-                  p->controller, p->controller);
+                                 : "controller");
+    rw_buf_add_str(text, "controller.quorum.voters=");
+    for (int id = p->n_nodes - p->n_voters + 1; id <= p->n_nodes; id++)
+        rw_buf_printf(text, "%d@10.0.0.%d:%d%s", id, id, RW_SIM_CONTROLLER_PORT,
+                      id < p->n_nodes ? "," : "\n");
 }
 
 static void add_replication(struct rw_buf *text)
@@ -69,22 +73,29 @@ static void add_replication(struct rw_buf *text)
     add_number(text, "leader.imbalance.check.interval.seconds", rw_sim_spread(1, 30));
 }
 
+static void add_chosen(struct rw_buf *text)
+{
+    rw_buf_add_str(text, hurried);
+    add_replication(text);
+    add_number(text, "log.segment.bytes", rw_sim_spread(2048, 65536));
+    add_number(text, "log.cleaner.backoff.ms", rw_sim_spread(200, 2000));
+    add_number(text, "log.retention.check.interval.ms", rw_sim_spread(300, 5000));
+    add_number(text, "rollway.log.idle.ms", rw_sim_spread(200, 60000));
+    add_number(text, "log.flush.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
+    add_number(text, "log.flush.start.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
+    add_number(text, "replica.high.watermark.checkpoint.interval.ms", rw_sim_spread(300, 20000));
+    add_number(text, "metadata.log.max.record.bytes.between.snapshots",
+               rw_sim_spread(1000, 100000));
+}
+
 struct rw_config *rw_sim_settings_of(int node)
 {
     struct rw_buf text;
     rw_buf_init(&text);
     rw_buf_add_str(&text, constant);
     add_roles(&text, node);
-    add_replication(&text);
-    add_number(&text, "log.segment.bytes", rw_sim_spread(2048, 65536));
-    add_number(&text, "log.cleaner.backoff.ms", rw_sim_spread(200, 2000));
-    add_number(&text, "log.retention.check.interval.ms", rw_sim_spread(300, 5000));
-    add_number(&text, "rollway.log.idle.ms", rw_sim_spread(200, 60000));
-    add_number(&text, "log.flush.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
-    add_number(&text, "log.flush.start.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
-    add_number(&text, "replica.high.watermark.checkpoint.interval.ms", rw_sim_spread(300, 20000));
-    add_number(&text, "metadata.log.max.record.bytes.between.snapshots",
-               rw_sim_spread(1000, 100000));
+    if (!rw_sim_plan.is_calm)
+        add_chosen(&text);
 
     struct rw_config *config;
     struct rw_err err = {0};

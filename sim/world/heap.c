@@ -23,6 +23,14 @@ void rw_sim_heap_init(struct rw_sim_heap *h)
     rw_list_init(&h->blocks);
 }
 
+size_t rw_sim_heap_bytes(const struct rw_sim_heap *h)
+{
+    size_t bytes = 0;
+    RW_LIST_EACH (block, &h->blocks)
+        bytes += malloc_usable_size(block) - sizeof(*block);
+    return bytes;
+}
+
 struct rw_sim_heap *rw_sim_heap_use(struct rw_sim_heap *h)
 {
     struct rw_sim_heap *was = in_use;

@@ -13,6 +13,7 @@ struct rw_sim_heap {
 };
 
 void rw_sim_heap_init(struct rw_sim_heap *h);
+size_t rw_sim_heap_bytes(const struct rw_sim_heap *h);
 /* New blocks go to h (NULL: to nobody) from now on. Returns the heap that was in use. */
 struct rw_sim_heap *rw_sim_heap_use(struct rw_sim_heap *h);
 /* Frees all that is left, and returns how many blocks that were. */

@@ -345,6 +345,7 @@ static int net_send(struct rw_sock *s, const struct rw_iov *iov, size_t n_iov, b
     if (p && e->is_caller && weather.waylay)
         waylay_packet(e, p);
     e->unread += n;
+    e->host->sent_bytes += n;
     rw_sim_trace(n);
     *ret_n = n;
     return RW_OK;

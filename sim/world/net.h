@@ -9,7 +9,7 @@
 #include "env/net.h"
 #include "sim/world/loop.h"
 
-enum { RW_SIM_HOSTS = 32 };
+enum { RW_SIM_HOSTS = 128 };
 
 /* What befalls a request. */
 struct rw_sim_mishap {
@@ -32,6 +32,7 @@ struct rw_sim_host {
     struct rw_net net; /* first: the interface */
     int number;
     bool is_off;
+    uint64_t sent_bytes;
     struct rw_link listeners, sockets;
 };
 

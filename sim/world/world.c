@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include "base/assert.h"
 #include "base/mem.h"
 
@@ -15,6 +16,7 @@
 static struct {
     uint64_t seed, trace, n_events;
     enum rw_level level;
+    bool is_measured;
     int64_t now_us;
     struct rw_sim_rand rand;
     struct rw_timers events;
@@ -208,6 +210,21 @@ void rw_sim_event_within(struct rw_sim_event *e, int64_t delay_us)
         rw_sim_event_in(e, delay_us);
 }
 
+static int64_t processor_ns(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return t.tv_sec * 1000000000 + t.tv_nsec;
+}
+
+static void run_measured(struct rw_sim_event *e)
+{
+    struct rw_sim_process *p = e->process;
+    const int64_t began_ns = processor_ns();
+    e->run(e);
+    p->busy_ns += processor_ns() - began_ns;
+}
+
 static void run_event(struct rw_sim_event *e)
 {
     world.now_us = e->timer.at_us;
@@ -218,8 +235,11 @@ static void run_event(struct rw_sim_event *e)
     rw_sim_event_cancel(e);
     rw_sim_trace((uint64_t)world.now_us);
     enter_process(e->process);
-    RW_SIM_CHECK(++world.n_events < EVENTS_MAX, "spin: %d events", EVENTS_MAX);
-    e->run(e);
+    RW_SIM_CHECK(++world.n_events < EVENTS_MAX || world.is_measured, "spin: %d events", EVENTS_MAX);
+    if (world.is_measured && e->process)
+        run_measured(e);
+    else
+        e->run(e);
     enter_process(NULL);
 }
 
@@ -247,6 +267,11 @@ void rw_sim_world_begin(uint64_t seed, enum rw_level level)
     rw_sim_heap_init(&world.heap);
     enter_process(NULL);
     rw_assert_hook = assertion_failed;
+}
+
+void rw_sim_world_measure(void)
+{
+    world.is_measured = true;
 }
 
 uint64_t rw_sim_world_end(void)

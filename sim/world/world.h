@@ -19,6 +19,7 @@ struct rw_sim_process {
     bool is_alive;
     int64_t paused_until_us;
     int32_t drift_ppm;
+    int64_t busy_ns; /* real processor time, after rw_sim_world_measure() */
     struct rw_sim_clock clock;
     int64_t clock_set_us; /* the world's time, with the drift, when `clock` was set last */
     struct rw_sim_heap heap;
@@ -42,6 +43,8 @@ struct rw_sim_event {
 void rw_sim_world_begin(uint64_t seed, enum rw_level level);
 /* Frees all that the world owns. Its processes have ended. Returns a hash of all that happened. */
 uint64_t rw_sim_world_end(void);
+/* From now on processes have their time taken, and there may be any number of events. */
+void rw_sim_world_measure(void);
 void rw_sim_world_run(int64_t for_us);
 int64_t rw_sim_now_us(void);
 /* For what must outlast the process that is running. */
