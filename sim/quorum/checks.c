@@ -72,9 +72,13 @@ void rw_qsim_check_reply(const struct rw_qsim_node *n, const struct rw_qsim_mess
 
 /* ---- logs ---- */
 
+/* A leader that has been replaced may still cut records from a node that has not been counted for
+ * them, though they are committed by now. */
 void rw_qsim_check_replacement(const struct rw_qsim_node *n, const struct rw_qsim_batch *next)
 {
-    const struct rw_qsim_batch *had = rw_qsim_batch_at(n->disk.durable, seen.committed->mark.end);
+    const int64_t end = n->raft.ballot.epoch < seen.committed_in ? seen.nodes[n->id].committed
+                                                                 : seen.committed->mark.end;
+    const struct rw_qsim_batch *had = rw_qsim_batch_at(n->disk.durable, end);
     while (!rw_qsim_log_has(seen.committed, had))
         had = had->before;
     RW_SIM_CHECK(rw_qsim_log_has(next, had),
