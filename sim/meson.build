@@ -18,7 +18,7 @@ simulator_lib = static_library('rw_simulator',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
   'checks/history.c', 'checks/metadata.c', 'checks/replicas.c', 'checks/settled.c',
   'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c',
-  'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/admin.c',
+  'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c',
   'run.c',
   dependencies: [sim, broker])
 simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker])

@@ -10,6 +10,7 @@ const struct rw_sim_topic_kind rw_sim_topics[RW_SIM_TOPICS] = {
     [RW_SIM_SCRATCH] = {"scratch", 1, false},
     [RW_SIM_OFFSETS] = {"__consumer_offsets", 2, true},
     [RW_SIM_TXN_STATE] = {"__transaction_state", 2, true},
+    [RW_SIM_SHARE_STATE] = {"__share_group_state", 1, true},
 };
 
 struct rw_sim_plan rw_sim_plan;
@@ -36,10 +37,11 @@ int rw_sim_any_controller(void)
 static void choose_nodes(struct rw_sim_plan *p, int n_brokers, int n_voters)
 {
     const int brokers = rw_sim_chance(8) ? 1 : 3 + rw_sim_chance(35);
-    const int voters = 1;
+    const int voters = rw_sim_chance(25) ? 1 : rw_sim_chance(75) ? 3 : 5;
     p->n_brokers = n_brokers ? n_brokers : brokers;
     p->n_voters = n_voters ? n_voters : p->n_brokers == 1 ? 1 : voters;
-    p->n_controllers = p->n_voters;
+    p->changes_voters = p->n_brokers > 1 && rw_sim_chance(40);
+    p->n_controllers = p->n_voters + (p->changes_voters ? rw_sim_below(3) : 0);
     const int least = p->n_brokers > p->n_controllers ? p->n_brokers : p->n_controllers;
     const int apart = p->n_brokers + p->n_controllers;
     p->n_nodes = least == 1 || rw_sim_chance(50)

@@ -8,7 +8,7 @@
 #include "sim/world/world.h"
 
 /* Nodes have the ids and hosts 1 to n_nodes; the brokers come first, the controllers last. */
-enum { RW_SIM_BROKERS = 4, RW_SIM_VOTERS = 5 };
+enum { RW_SIM_BROKERS = 4, RW_SIM_VOTERS = 5, RW_SIM_DELIVERIES_MAX = 10 };
 enum { RW_SIM_NODES = 7, RW_SIM_SHARDS = 2, RW_SIM_PARTITIONS = 2 };
 enum { RW_SIM_PORT = 9092, RW_SIM_CONTROLLER_PORT = 9093 };
 
@@ -21,6 +21,7 @@ enum rw_sim_topic {
     RW_SIM_SCRATCH, /* deleted and made again */
     RW_SIM_OFFSETS,
     RW_SIM_TXN_STATE,
+    RW_SIM_SHARE_STATE,
     RW_SIM_TOPICS
 };
 
@@ -36,6 +37,7 @@ enum rw_sim_topic rw_sim_topic_named(struct rw_str name);
 extern struct rw_sim_plan {
     int n_nodes, n_brokers, n_controllers;
     int n_voters; /* at first: the last of the controllers */
+    bool changes_voters;
     bool is_calm; /* default settings, one shard, no hiccups */
     int replicas, in_sync_min;
     int64_t storm_us;                       /* how long there are faults */

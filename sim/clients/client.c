@@ -91,6 +91,7 @@ static struct rw_peer *peer_of(struct rw_sim_client *c, int node)
         snprintf(host, sizeof(host), "10.0.0.%d", node);
         c->peers[node] = rw_peer_new(&c->shard, c->process.name);
         RW_ASSERT(c->peers[node]);
+        rw_peer_act_as_client(c->peers[node]);
         rw_peer_aim(c->peers[node], host, RW_SIM_PORT);
     }
     return c->peers[node];

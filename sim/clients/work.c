@@ -19,6 +19,7 @@ void rw_sim_work_begin(void)
     rw_sim_clients_begin();
     rw_sim_offsets_begin();
     rw_sim_members_begin();
+    rw_sim_queue_begin();
     add_client("setup", rw_sim_make_topics, 0, 0);
 }
 
@@ -41,6 +42,8 @@ void rw_sim_work_choose(void)
         add_client("txn", rw_sim_transact, RW_SIM_MIXED, 0);
         add_client("cons", rw_sim_consume, rw_sim_chance(50) ? RW_SIM_MIXED : RW_SIM_KEYED, 0);
     }
+    for (int i = 0, n = !has_copy && rw_sim_chance(30) ? 2 : 0; i < n; i++)
+        add_client("worker", rw_sim_work_off_queue, RW_SIM_MIXED, 0);
     for (enum rw_sim_topic topic = RW_SIM_KEYED; topic <= RW_SIM_SCRATCH; topic++)
         if (rw_sim_chance(30))
             add_stream(topic, 0);
@@ -48,4 +51,6 @@ void rw_sim_work_choose(void)
         add_client("commit", rw_sim_commit_offsets, RW_SIM_SOURCE, i);
     if (rw_sim_chance(50))
         add_client("admin", rw_sim_administer, 0, 0);
+    if (rw_sim_plan.changes_voters)
+        add_client("voters", rw_sim_change_voters, 0, 0);
 }

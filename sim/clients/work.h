@@ -15,6 +15,8 @@ void rw_sim_consume(struct rw_sim_client *c);        /* consumer.c */
 void rw_sim_commit_offsets(struct rw_sim_client *c); /* offsets.c */
 void rw_sim_transact(struct rw_sim_client *c);       /* transactions.c */
 void rw_sim_copy(struct rw_sim_client *c);           /* copy.c */
+void rw_sim_work_off_queue(struct rw_sim_client *c); /* queue.c */
+void rw_sim_change_voters(struct rw_sim_client *c);  /* voters.c */
 
 /* admin.c. Does not return before the topic is there. */
 void rw_sim_make_scratch(struct rw_sim_client *c);
@@ -71,6 +73,10 @@ void rw_sim_offsets_begin(void);
 /* Of a partition of RW_SIM_SOURCE, -1: none. False: no answer that counts. */
 bool rw_sim_fetch_offset(struct rw_sim_client *c, const char *group, int32_t partition,
                          int64_t *ret_offset);
+
+/* ---- queue.c ---- */
+
+void rw_sim_queue_begin(void);
 
 /* ---- member.c ---- */
 

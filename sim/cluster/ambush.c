@@ -19,6 +19,8 @@ static const struct prey {
     {RW_API_BROKER_REGISTRATION, RW_SIM_CONTROLLER_PORT, 40, false},
     {RW_API_BROKER_HEARTBEAT, RW_SIM_CONTROLLER_PORT, 10, false},
     {RW_API_FETCH, RW_SIM_CONTROLLER_PORT, 90, true}, /* it sees many changes at once */
+    {RW_API_FETCH, RW_SIM_CONTROLLER_PORT, 5, false},
+    {RW_API_VOTE, RW_SIM_CONTROLLER_PORT, 30, false},
     {RW_API_FETCH, RW_SIM_PORT, 3, false},
     {RW_API_WRITE_TXN_MARKERS, RW_SIM_PORT, 30, false},
 };

@@ -20,6 +20,10 @@ static const char hurried[] = "auto.create.topics.enable=false\n"
                               "transaction.state.log.num.partitions=2\n"
                               "transaction.state.log.segment.bytes=2048\n"
                               "transaction.abort.timed.out.transaction.cleanup.interval.ms=500\n"
+                              "share.coordinator.state.topic.num.partitions=1\n"
+                              "share.coordinator.state.topic.segment.bytes=2048\n"
+                              "group.share.min.record.lock.duration.ms=1000\n"
+                              "group.share.record.lock.duration.ms=1000\n"
                               "group.initial.rebalance.delay.ms=0\n"
                               "group.min.session.timeout.ms=100\n"
                               "group.consumer.min.session.timeout.ms=100\n"
@@ -50,10 +54,24 @@ static void add_roles(struct rw_buf *text, int node)
                   !is_controller ? "broker"
                   : is_broker    ? "broker,controller"
                                  : "controller");
-    rw_buf_add_str(text, "controller.quorum.voters=");
-    for (int id = p->n_nodes - p->n_voters + 1; id <= p->n_nodes; id++)
-        rw_buf_printf(text, "%d@10.0.0.%d:%d%s", id, id, RW_SIM_CONTROLLER_PORT,
-                      id < p->n_nodes ? "," : "\n");
+}
+
+/* The first voters name each other. Everybody else looks for the leader among all controllers. */
+static void add_quorum(struct rw_buf *text, int node)
+{
+    const struct rw_sim_plan *p = &rw_sim_plan;
+    const int first_voter = p->n_nodes - p->n_voters + 1;
+    const bool names_voters = node >= first_voter || !p->changes_voters;
+    rw_buf_add_str(text, names_voters ? "controller.quorum.voters="
+                                      : "controller.quorum.bootstrap.servers=");
+    for (int id = p->n_nodes; id >= (names_voters ? first_voter : 1) && rw_sim_is_controller(id);
+         id--) {
+        rw_buf_add_str(text, id < p->n_nodes ? "," : "");
+        if (names_voters)
+            rw_buf_printf(text, "%d@", id);
+        rw_buf_printf(text, "10.0.0.%d:%d", id, RW_SIM_CONTROLLER_PORT);
+    }
+    rw_buf_add_str(text, "\n");
 }
 
 static void add_replication(struct rw_buf *text)
@@ -63,6 +81,8 @@ static void add_replication(struct rw_buf *text)
     add_number(text, "offsets.topic.replication.factor", p->replicas);
     add_number(text, "transaction.state.log.replication.factor", p->replicas);
     add_number(text, "transaction.state.log.min.isr", p->in_sync_min);
+    add_number(text, "share.coordinator.state.topic.replication.factor", p->replicas);
+    add_number(text, "share.coordinator.state.topic.min.isr", p->in_sync_min);
     add_number(text, "broker.session.timeout.ms", p->session_ms);
     add_number(text, "broker.heartbeat.interval.ms", p->session_ms / 3);
     add_number(text, "replica.lag.time.max.ms", rw_sim_between(p->session_ms, 2 * p->session_ms));
@@ -77,6 +97,9 @@ static void add_chosen(struct rw_buf *text)
 {
     rw_buf_add_str(text, hurried);
     add_replication(text);
+    add_number(text, "group.share.delivery.count.limit", RW_SIM_DELIVERIES_MAX);
+    add_number(text, "controller.quorum.fetch.timeout.ms", rw_sim_plan.session_ms * 2 / 3);
+    add_number(text, "controller.quorum.election.timeout.ms", rw_sim_plan.session_ms / 3);
     add_number(text, "log.segment.bytes", rw_sim_spread(2048, 65536));
     add_number(text, "log.cleaner.backoff.ms", rw_sim_spread(200, 2000));
     add_number(text, "log.retention.check.interval.ms", rw_sim_spread(300, 5000));
@@ -94,6 +117,8 @@ struct rw_config *rw_sim_settings_of(int node)
     rw_buf_init(&text);
     rw_buf_add_str(&text, constant);
     add_roles(&text, node);
+    if (rw_sim_plan.n_nodes > 1)
+        add_quorum(&text, node);
     if (!rw_sim_plan.is_calm)
         add_chosen(&text);
 
