@@ -2,6 +2,7 @@
 #include "sim/run.h"
 
 #include "sim/checks/metadata.h"
+#include "sim/checks/quorum.h"
 #include "sim/checks/replicas.h"
 #include "sim/checks/settled.h"
 #include "sim/clients/work.h"
@@ -13,6 +14,7 @@
 
 static void shard_turned(struct rw_sim_node *n, struct rw_shard *s)
 {
+    rw_sim_check_controller(n, s);
     rw_sim_check_image(n, s);
     rw_sim_check_replicas(n, s);
 }
@@ -64,6 +66,7 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
     rw_sim_plan_choose(wishes->n_brokers, wishes->n_voters);
     rw_sim_net_init();
     rw_sim_histories_begin();
+    rw_sim_quorum_checks_begin();
     rw_sim_nodes_begin(shard_turned);
     rw_sim_work_begin();
     if (rw_sim_chance(85))

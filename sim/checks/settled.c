@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include "broker/metadata/view.h"
 #include "sim/checks/metadata.h"
+#include "sim/checks/quorum.h"
 #include "sim/checks/replicas.h"
 
 static char words[200];
@@ -75,6 +76,8 @@ const char *rw_sim_why_unsettled(void)
     for (int node = 1; node <= rw_sim_plan.n_nodes; node++)
         if (!rw_sim_node(node)->is_ready)
             return BECAUSE("node %d is not ready", node);
+    if (rw_sim_why_quorum_unsettled())
+        return rw_sim_why_quorum_unsettled();
     const struct rw_meta *meta = &rw_sim_node(1)->shards[0]->view->meta;
     for (enum rw_sim_topic topic = 0; topic < RW_SIM_TOPICS; topic++)
         if (why_topic_unsettled(topic, rw_meta_topic(meta, rw_str(rw_sim_topics[topic].name))))

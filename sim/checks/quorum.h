@@ -1,0 +1,10 @@
+/* The controllers of a whole cluster. quorum/ has the machine alone, and checks it more closely. */
+#pragma once
+
+#include "sim/cluster/node.h"
+
+void rw_sim_quorum_checks_begin(void);
+/* After each turn of a shard. */
+void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard *s);
+/* NULL: one leads, and all controllers know that its whole log is committed. */
+const char *rw_sim_why_quorum_unsettled(void);
