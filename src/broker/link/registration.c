@@ -67,8 +67,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
         r->features[r->n_features] =
             (struct rw_broker_registration_request_feature){rw_str(f->name), f->min, f->max};
     }
-    if (u->config->is_clustered)
-        r->features[r->n_features++] = session_wish(u->config);
+    /* A single node too: by this a broker is told from Apache Kafka's. */
+    r->features[r->n_features++] = session_wish(u->config);
     return r;
 }
 
