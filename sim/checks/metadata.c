@@ -34,7 +34,7 @@ static void check_state(const struct rw_sim_history *h, const struct rw_meta *me
     RW_SIM_CHECK(s->isr && !(s->isr & ~s->replicas) && (s->leader < 0 || s->isr >> s->leader & 1),
                  "bad decision: %s has the leader %d, the in-sync set %#x and the replicas %#x",
                  h->name, s->leader, s->isr, s->replicas);
-    for (int node = 1; node <= rw_sim_plan.n_brokers && s->leader >= 0 && rw_sim_plan.n_nodes > 1;
+    for (int node = 1; node <= rw_sim_plan.n_brokers && s->leader >= 0 && rw_sim_plan.n_brokers > 1;
          node++) {
         const struct rw_meta_broker *b = rw_meta_broker(meta, node);
         RW_SIM_CHECK(!(s->isr >> node & 1) || (b && !b->fenced),
