@@ -21,8 +21,15 @@ const SMALL = [
   "transaction.state.log.num.partitions=3",
   "share.coordinator.state.topic.num.partitions=3",
 ];
+// On such a machine, too, only a kill may move a leader.
+const STEADY = [
+  "broker.session.timeout.ms=120000",
+  "controller.quorum.fetch.timeout.ms=30000",
+  "auto.leader.rebalance.enable=false",
+];
 export const suite = new Suite(
-  () => cluster.start(...SMALL, "broker.rack=east", "group.initial.rebalance.delay.ms=0"),
+  () =>
+    cluster.start(...SMALL, ...STEADY, "broker.rack=east", "group.initial.rebalance.delay.ms=0"),
   () => cluster.remove(),
 );
 const { test } = suite;
@@ -47,13 +54,17 @@ test("overview: traffic from before the page was opened; a node dies and returns
   await row(page, /busy.*500/).waitFor();
   await page.getByRole("img", { name: "Traffic over time" }).waitFor();
   await audit(page, "overview");
+  const victim = (await cluster.call("GetCluster")).controllerId === 3 ? 2 : 3;
   let began = Date.now();
-  cluster.kill(3);
+  cluster.kill(victim);
   await says(page, "2 of 3");
   console.log(`# the kill is seen after ${Date.now() - began} ms`);
-  await row(page, /^3 Down/).waitFor();
+  await row(page, `${victim} Down`).waitFor();
   await row(page, /busy.*out of sync/).waitFor();
-  await page.getByRole("alert").filter({ hasText: "3" }).waitFor();
+  await page
+    .getByRole("alert")
+    .filter({ hasText: `broker ${victim}` })
+    .waitFor();
   await page.emulateMedia({ colorScheme: "dark" });
   await audit(page, "overview-dark");
   began = Date.now();
@@ -62,9 +73,28 @@ test("overview: traffic from before the page was opened; a node dies and returns
   console.log(`# the return is seen after ${Date.now() - began} ms`);
   await says(page, "Healthy");
   await link(page, "Nodes").click();
-  await says(page, "No partition is being moved.");
   await row(page, /^2 .*Up.*east.*free of/).waitFor();
   await audit(page, "nodes");
+});
+
+test("a move is listed until it is done", async (page) => {
+  const alter = (limit) =>
+    cluster.beside(
+      process.env.RW_BIN,
+      ..."topic alter moving -q --replicas 2 --limit".split(" "),
+      limit,
+      "-b",
+      cluster.brokers,
+    );
+  await cluster.create("moving", 1, 1);
+  for (const line of numbered(0, 16)) await cluster.produce("moving", [line.padEnd(9e5)]);
+  const slow = alter("1KiB");
+  await open(page, { page: "nodes" });
+  await row(page, /^moving 0 [123], [123] [123] –$/).waitFor();
+  await audit(page, "moves");
+  slow.kill("SIGKILL");
+  alter("0");
+  await says(page, "No partition is being moved.");
 });
 
 test("a topic is created, changed, trimmed and deleted", async (page) => {
@@ -206,7 +236,10 @@ test("a group's lag rises, and is reset after a preview; its members", async (pa
   await field(page, "Move to").selectOption("oldest");
   await submit(page, "Preview");
   await row(page, "0 4 0 repeats 4").waitFor();
-  assert.equal((await cluster.call("GetGroup", { group: MARKUP })).offsets[0].committed, "4");
+  const untouched = await until(
+    async () => (await cluster.call("GetGroup", { group: MARKUP })).offsets[0],
+  );
+  assert.equal(untouched.committed, "4");
   await audit(page, "reset");
   await submit(page, "Reset");
   await row(page, "paid 0 0 15 15").waitFor();

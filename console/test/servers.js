@@ -32,6 +32,7 @@ export async function until(check) {
 class Server {
   helpers = [];
   headers = {};
+  writes = 0;
 
   async launch(args, settings) {
     const all = ["log.retention.ms=-1", ...settings].flatMap((setting) => ["--set", setting]);
@@ -61,7 +62,7 @@ class Server {
 
   /** Starts a program that runs until it is killed, at the latest with the server. */
   beside(program, ...args) {
-    this.helpers.push(spawn(program, args, { stdio: ["pipe", "ignore", "inherit"] }));
+    this.helpers.push(spawn(program, args, { stdio: ["pipe", "ignore", "ignore"] }));
     return this.helpers.at(-1);
   }
 
@@ -70,7 +71,11 @@ class Server {
   }
 
   async post(path, body, headers) {
-    const request = { method: "POST", body, headers: { ...this.headers, ...headers } };
+    const request = {
+      method: "POST",
+      body,
+      headers: { Connection: "close", ...this.headers, ...headers },
+    };
     const response = await fetch(this.url + path, request);
     if (!response.ok) throw new Error(await response.text());
     return response;
@@ -95,7 +100,13 @@ class Server {
       })),
     });
     const all = records.map((one) => encoded(typeof one === "string" ? { value: one } : one));
-    return this.call("Produce", { topic, partition, records: all });
+    return this.call("Produce", {
+      topic,
+      partition,
+      records: all,
+      producer: `test-${++this.writes}`,
+      sequence: 1,
+    });
   }
 
   send(topic, lines) {
@@ -129,9 +140,9 @@ export class Cluster extends Server {
     });
   }
 
-  /** Waits until every node knows the topic and its leaders serve. */
-  async create(topic, partitions = 1) {
-    await this.call("CreateTopic", { topic, partitions });
+  /** Waits until its leaders serve. */
+  async create(topic, partitions = 1, replicationFactor = 3) {
+    await this.call("CreateTopic", { topic, partitions, replicationFactor });
     await until(async () => (await this.call("GetTopic", { topic })).topic.endOffsets);
   }
 

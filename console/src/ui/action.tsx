@@ -6,7 +6,6 @@ import { refresh, useCluster } from "../api/poll";
 import { printable } from "./format";
 import { Problems } from "./page";
 
-const NOTICE_MS = 6000;
 const UNSURE = "No answer came. The change may have been made: look before you try again.";
 
 export type Values = Record<string, string | undefined>;
@@ -29,10 +28,10 @@ interface Props {
   children?: ComponentChildren;
 }
 
+/** The style sheet takes it out of sight after some seconds. */
 function announce(text: string) {
   const line = Object.assign(document.createElement("p"), { textContent: printable(text) });
   document.getElementById("notices")?.replaceChildren(line);
-  setTimeout(() => line.remove(), NOTICE_MS);
 }
 
 function Dialog({ label, title = label, confirm, close, ...props }: Props & { close: () => void }) {
