@@ -20,6 +20,10 @@ class Node(Web):
             "share.coordinator.state.topic.num.partitions=1",
         )
         super().__init__(*small, *settings, **options)
+
+    def start(self, *more):
+        """With a new channel: the last one may not have noticed yet that its broker has gone."""
+        super().start(*more)
         self.rpc = Calls(self.http)
 
     def close(self):

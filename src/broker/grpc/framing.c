@@ -48,14 +48,14 @@ int64_t rw_grpc_timeout_us(struct rw_str text)
 {
     static const char units[] = "HMSmun";
     static const int64_t unit_us[] = {3600000000, 60000000, 1000000, 1000, 1, 0};
-    const char *unit = text.n >= 2 && text.n <= 9 ? memchr(units, text.p[text.n - 1], 6) : NULL;
+    const char *unit = text.n >= 2 && text.n <= 9 ? strchr(units, text.p[text.n - 1]) : NULL;
     int64_t count = 0;
     for (int32_t i = 0; unit && i < text.n - 1; i++) {
         if (text.p[i] < '0' || text.p[i] > '9')
             return 0;
         count = count * 10 + text.p[i] - '0';
     }
-    if (!unit)
+    if (!unit || !*unit)
         return 0;
     const int64_t us = *unit == 'n' ? count / 1000 : count * unit_us[unit - units];
     return us ? us : 1;

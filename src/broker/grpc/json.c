@@ -17,7 +17,7 @@ static const char *camel_case(const char *name, char text[NAME_SIZE])
 {
     size_t n = 0;
     for (; *name && n < NAME_SIZE - 1; name++)
-        text[n++] = *name == '_' ? (char)toupper((unsigned char)*++name) : *name;
+        text[n++] = (char)(*name == '_' ? toupper((unsigned char)*++name) : *name);
     text[n] = 0;
     return text;
 }

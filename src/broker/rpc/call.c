@@ -277,7 +277,7 @@ static void end_stalled_calls(struct rw_timer *t)
 static const char *copy_text(struct rw_rpc_call *call, const char *text)
 {
     char *copy = *text ? rw_rpc_array(call, strlen(text) + 1, 1) : NULL;
-    return copy ? memcpy(copy, text, strlen(text)) : "";
+    return copy ? memcpy(copy, text, strlen(text) + 1) : "";
 }
 
 struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *method,

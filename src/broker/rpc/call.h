@@ -69,7 +69,6 @@ struct rw_rpc_call {
     const void *in;               /* the same, decoded */
     struct rw_arena arena;        /* likewise: a stream must not go on taking from it */
     struct rw_buf out;            /* messages with their prefixes */
-    bool has_ended;
 
     /* The method's. */
     void *state;
@@ -78,24 +77,26 @@ struct rw_rpc_call {
     int away;             /* asks and jobs that keep the call in memory; wake it when one is back */
     bool finishes;        /* at a stop of the broker, the method ends the call itself, soon */
 
+    /* For both. */
+    bool has_ended;
+    bool is_cut; /* messages were dropped, perhaps in the middle of one */
+    enum rw_rpc_status status;
+    const char *why; /* with a status that is not OK */
+
     /* The door's. */
     void (*tell_door)(struct rw_rpc_call *call); /* NULL: it has let go */
     void *door;
-    bool compresses; /* the answers, with gzip */
     size_t out_at;   /* what the door has taken of `out` */
-    enum rw_rpc_status status;
-    const char *why; /* with a status that is not OK */
-    bool is_cut;     /* messages were dropped, perhaps in the middle of one */
+    bool compresses; /* the answers, with gzip */
 
     /* This room's. */
+    bool is_admitted, input_has_ended, input_is_partial, step_repeats, has_said_ending;
+    int awaited; /* asks without an answer */
     struct rw_rpc *hub;
     struct rw_link link, due;
     struct rw_link inbox, asks;
     size_t inbox_bytes;
-    bool is_admitted, input_has_ended, input_is_partial;
     rw_rpc_step *step;
-    bool step_repeats, has_said_ending;
-    int awaited; /* asks without an answer */
     struct rw_timer alarm, deadline;
     int64_t step_at_us, failing_since_us, moved_us;
     uint64_t rights_seen; /* rw_access_changes() at the last check */

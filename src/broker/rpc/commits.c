@@ -133,5 +133,5 @@ int16_t rw_rpc_commits_outcome(const struct rw_rpc_ask *ask, const struct rw_rpc
     for (int32_t i = 0; m && m->n_topics > 0 && i < m->topics->n_partitions; i++)
         if (m->topics->partitions[i].error_code)
             return m->topics->partitions[i].error_code;
-    return moved ? moved->error_code : ask->error;
+    return (int16_t)(moved ? moved->error_code : ask->error);
 }

@@ -72,7 +72,7 @@ static void kind_is_known(struct rw_rpc_call *call)
 {
     struct resetting *r = call->state;
     const struct rw_share_group_describe_response *m = r->ask->response;
-    const int16_t error = m && m->n_groups == 1 ? m->groups->error_code : r->ask->error;
+    const int16_t error = (int16_t)(m && m->n_groups == 1 ? m->groups->error_code : r->ask->error);
     rw_rpc_drop(&r->ask);
     r->before.is_queue = r->after.is_queue = error == 0;
     if (error == RW_KERR_GROUP_ID_NOT_FOUND ||
@@ -136,7 +136,7 @@ static void group_was_deleted(struct rw_rpc_call *call)
 {
     struct rw_rpc_ask *ask = call->state;
     const struct rw_delete_groups_response *m = ask->response;
-    const int16_t error = m && m->n_results == 1 ? m->results->error_code : ask->error;
+    const int16_t error = (int16_t)(m && m->n_results == 1 ? m->results->error_code : ask->error);
     rw_rpc_drop(&ask);
     if (!rw_rpc_retries(call, error, RW_STR_NULL, rw_rpc_delete_group))
         rw_rpc_reply(call, NULL);

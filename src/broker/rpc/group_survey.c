@@ -131,7 +131,8 @@ static void take_members(struct rw_rpc_call *call, const struct rw_rpc_question 
     const struct rw_consumer_group_describe_response *consumer = q->members->response;
     const struct rw_share_group_describe_response *share = q->members->response;
     struct rw_rpc_group *g = &q->groups[i];
-    g->error = q->members->response ? RW_KERR_COORDINATOR_NOT_AVAILABLE : q->members->error;
+    g->error =
+        (int16_t)(q->members->response ? RW_KERR_COORDINATOR_NOT_AVAILABLE : q->members->error);
     if (classic && g->kind == RW_RPC_CLASSIC && i < classic->n_groups)
         take_classic(call, g, &classic->groups[i]);
     else if (consumer && g->kind == RW_RPC_CONSUMER && i < consumer->n_groups)

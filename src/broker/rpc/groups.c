@@ -55,7 +55,7 @@ static void add_problem(struct rw_rpc_call *call, struct listing *l, const char 
 static void take_list(struct rw_rpc_call *call, struct listing *l, const struct rw_rpc_ask *ask)
 {
     const struct rw_list_groups_response *m = ask->response;
-    const int16_t error = m ? m->error_code : ask->error;
+    const int16_t error = (int16_t)(m ? m->error_code : ask->error);
     if (error)
         add_problem(call, l,
                     rw_arena_printf(&call->arena, "broker %d has not told all its groups: %s",
@@ -198,7 +198,7 @@ static void choose_kind(struct rw_rpc_call *call)
         if (!it->error && it->has_offsets)
             g->found = it;
         else if (it->error != RW_KERR_GROUP_ID_NOT_FOUND)
-            error = it->error ? it->error : RW_KERR_COORDINATOR_NOT_AVAILABLE;
+            error = (int16_t)(it->error ? it->error : RW_KERR_COORDINATOR_NOT_AVAILABLE);
     g->until_us = rw_rpc_now_us(call) + AGES_US;
     if (g->found)
         measure_ages(call);

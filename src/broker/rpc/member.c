@@ -15,7 +15,7 @@ union heartbeat {
 
 static int16_t api_of(const struct rw_rpc_member *m)
 {
-    return m->is_worker ? RW_API_SHARE_GROUP_HEARTBEAT : RW_API_CONSUMER_GROUP_HEARTBEAT;
+    return (int16_t)(m->is_worker ? RW_API_SHARE_GROUP_HEARTBEAT : RW_API_CONSUMER_GROUP_HEARTBEAT);
 }
 
 /* This broker passes a share group's requests on by itself. */

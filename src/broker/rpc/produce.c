@@ -125,7 +125,8 @@ static void topic_created(struct rw_rpc_call *call)
     struct producing *p = call->state;
     const char *name = head_of(call, p->next).topic;
     const struct rw_metadata_response *m = p->creation->response;
-    const int16_t error = m && m->n_topics == 1 ? m->topics->error_code : p->creation->error;
+    const int16_t error =
+        (int16_t)(m && m->n_topics == 1 ? m->topics->error_code : p->creation->error);
     rw_rpc_drop(&p->creation);
     if (rw_meta_topic(rw_rpc_meta(call), rw_str(name)))
         begin_round(call);

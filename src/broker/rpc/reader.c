@@ -194,7 +194,7 @@ static void check_answer(struct rw_rpc_call *call, struct rw_rpc_reader *r, stru
 {
     const struct rw_fetch_response *m = leg->ask->response;
     const struct rw_fetch_response_topic *t = topic_in(leg);
-    int16_t error = m ? m->error_code : leg->ask->error;
+    int16_t error = (int16_t)(m ? m->error_code : leg->ask->error);
     size_t bytes = 0;
     for (int32_t i = 0; i < t->n_partitions; i++) {
         struct rw_rpc_cursor *c = cursor_of(r, &t->partitions[i]);

@@ -73,7 +73,7 @@ static void take_acks(struct rw_rpc_call *call, struct receiving *r, const Pb__R
                     HELD_MAX);
     for (size_t i = 0; i < in->n_acknowledgements && !call->has_ended; i++) {
         const Pb__Acknowledgement *a = in->acknowledgements[i];
-        const int8_t ack = a->outcome ? (int8_t)a->outcome : RW_SHARE_ACCEPT;
+        const int8_t ack = (int8_t)(a->outcome ? (int)a->outcome : RW_SHARE_ACCEPT);
         struct held *h = with_client(r, a->partition, a->offset);
         if ((unsigned)a->outcome > PB__OUTCOME__OUTCOME_REJECT) {
             rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "there is no such outcome");

@@ -91,7 +91,7 @@ bool rw_rpc_spans_are_ready(struct rw_rpc_call *call, struct rw_rpc_spans *s)
         return false;
     int16_t error = s->starts.error;
     if (s->ends.error || s->times.error)
-        error = s->ends.error ? s->ends.error : s->times.error;
+        error = (int16_t)(s->ends.error ? s->ends.error : s->times.error);
     if (error) {
         s->is_asked = false;
         s->ask_at_us = rw_rpc_now_us(call) + RW_RPC_PAUSE_US;

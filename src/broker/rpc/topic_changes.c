@@ -136,7 +136,7 @@ static void take_trims(struct rw_rpc_call *call)
     int16_t error = 0;
     for (size_t b = 0; b < t->leaders.n; b++) {
         const struct rw_delete_records_response *m = t->leaders.asks[b]->response;
-        error = m ? error : t->leaders.asks[b]->error;
+        error = (int16_t)(m ? error : t->leaders.asks[b]->error);
         for (int32_t i = 0; m && m->n_topics > 0 && i < m->topics->n_partitions; i++) {
             const struct rw_delete_records_response_partition *row = &m->topics->partitions[i];
             struct rw_rpc_span *span = rw_rpc_span_of(&t->spans, row->partition_index);
