@@ -111,12 +111,16 @@ static void ask_leader(struct rw_rpc_call *call, struct rw_rpc_reader *r,
     struct rw_rpc_leg *legs = rw_array_grow(r->legs, r->n_legs, &r->cap_legs, sizeof(leg));
     struct rw_fetch_request request;
     r->legs = legs ? legs : r->legs;
-    if (!legs || !leg.partitions || !topic.partitions)
+    if (!legs || !leg.partitions || !topic.partitions) {
         rw_rpc_no_memory(call);
+        rw_free(topic.partitions);
+        free_leg(&leg);
+        return;
+    }
     /* The first partition may fill the answer, so they take turns to be first. */
     const int32_t first = (int32_t)(rw_hash(&r->turn, sizeof(r->turn)) % (uint64_t)r->n_cursors);
     r->turn++;
-    for (int32_t i = 0; !call->has_ended && i < r->n_cursors; i++) {
+    for (int32_t i = 0; i < r->n_cursors; i++) {
         const int32_t index = (first + i) % r->n_cursors;
         if (!is_due(r, t, index, node))
             continue;
