@@ -13,9 +13,10 @@ start() {
     read -ra command < <(sed -n 's/^ExecStart=//p' /lib/systemd/system/rollway.service)
     install -d -o rollway -g rollway -m 750 /var/lib/rollway
     setpriv --reuid rollway --regid rollway --clear-groups "${command[@]}" &
+    server=$!
     rollway cluster health -e -b "$broker" --timeout 2m
 }
-stop() { kill $! && wait $!; }
+stop() { kill "$server" && wait "$server"; }
 
 # The same files under an older number, so that the next installation is an upgrade.
 dpkg-deb -R /release/rollway_"$version"_*.deb older
