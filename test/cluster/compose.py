@@ -139,6 +139,7 @@ def _():
     shell, script = shop["entrypoint"]
     shop = net.start("shop", shop["environment"], [shell, mounts(shop)[script]])
     check_grafana(net, services["grafana"])
+    assert shop.poll() is None, text_of("shop/log")
     host = net.address("127.0.0.1", 9092)
     rollway(host, "produce", "t", stdin="before\n")
     rollway(host, "cluster", "health", "-e")
@@ -146,9 +147,6 @@ def _():
     rollway(host, "produce", "t", stdin="after\n")
     read = rollway(host, "consume", "t", "-o", "start", "-e")
     same({"before", "after"}, set(read.split()), "records")
-    assert shop.poll() is None, text_of("shop/log")
-    shop.terminate()
-    shop.wait()
 
 
 def environment_of(container, index):

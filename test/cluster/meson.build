@@ -3,6 +3,7 @@ foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'qu
                 'transactions', 'queues', 'shippers', 'search', 'rights', 'commands', 'rpc', 'scaling']
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
+test('cluster/compose', find_program('compose.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)
 # What needs Java, and is skipped without it.
 foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'manual', 'scaling']
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',
