@@ -67,7 +67,8 @@ def _():
             refused(b, "not_found", "no such ACL", "DeleteAcl", acl={**other, **change})
         refused(b, "invalid_argument", "acl is missing", "DeleteAcl")
         refused(b, "invalid_argument", "operation", "DeleteAcl", acl={**acl, "operation": "any"})
-        refused(b, "invalid_argument", "resource_type", "CreateAcl", acl={**acl, "resourceType": ""})
+        untyped = {**acl, "resourceType": ""}
+        refused(b, "invalid_argument", "resource_type", "CreateAcl", acl=untyped)
         refused(b, "invalid_argument", "", "CreateAcl", acl={**acl, "principal": "bob"})
 
 

@@ -105,7 +105,7 @@ static void ask_for_descriptions(struct rw_rpc_call *call, const struct rw_rpc_a
     struct listing *l = call->state;
     const struct rw_list_transactions_response *m = list->response;
     if (!m || m->error_code) {
-        add_failure(call, list->node, m ? m->error_code : list->error);
+        add_failure(call, list->node, (int16_t)(m ? m->error_code : list->error));
         return;
     }
     for (int32_t i = 0; i < m->n_left_out; i++)
