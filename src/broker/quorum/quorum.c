@@ -42,7 +42,7 @@ static void tell_of_leader(const struct rw_quorum *q, int32_t was, int32_t was_e
             r->role == RW_RAFT_LEADER ? "this node leads the quorum"
             : r->leader >= 0          ? "another node leads the quorum"
                                       : "the quorum's leader is gone",
-            rw_kv_int("node", r->leader >= 0 ? r->leader : was),
+            rw_kv_int("leader", r->leader >= 0 ? r->leader : was),
             rw_kv_int("epoch", r->ballot.epoch));
 }
 
