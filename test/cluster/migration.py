@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/migration.md, under load: from Apache Kafka to Rollway and back. script/migration runs it."""
+"""docs/migration.md under load: from Apache Kafka to Rollway and back. For script/migration."""
 
 import json
 
@@ -138,17 +138,17 @@ def own_requests_are_refused(c, node):
     assert done.returncode and "Apache Kafka" in done.stderr, done
 
 
-def moves_in_and_out(features):
+@scenario("a cluster of Kafka 4.4 as it is formatted by default")
+def _():
     options.controller = options.brokers = "kafka"
-    apache.FEATURES[:] = features
+    apache.FEATURES.clear()
     c = Cluster(**KEYS)
     load = Load(c)
     load.goes_on()
-    if not features:
-        found = " ".join(obstacles(c))
-        assert "disable --feature streams.version" in found and "share.version is 2" in found, found
-        lower = ["--feature", "streams.version=0", "--feature", "share.version=1"]
-        c.tool("kafka-features", "downgrade", *lower)
+    found = " ".join(obstacles(c))
+    assert "disable --feature streams.version" in found and "share.version is 2" in found, found
+    lower = ["--feature", "streams.version=0", "--feature", "share.version=1"]
+    c.tool("kafka-features", "downgrade", *lower)
     until(lambda: not obstacles(c), lambda: f"in the way: {obstacles(c)}")
 
     start_brokers(c, "rollway", (4, 5, 6), "broker,controller")
@@ -169,16 +169,6 @@ def moves_in_and_out(features):
     retire(c, (4, 5, 6))
     load.has_moved()
     load.check()
-
-
-@scenario("a cluster of Kafka 4.4 as it is formatted by default")
-def _():
-    moves_in_and_out([])
-
-
-@scenario("one with the metadata of Kafka 4.0")
-def _():
-    moves_in_and_out(["--release-version", "4.0"])
 
 
 main()

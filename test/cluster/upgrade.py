@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""From the version before, under load. script/upgrade builds that one and names it in ROLLWAY_OLD."""
+"""From the version before, under load. script/upgrade builds that and names it in ROLLWAY_OLD."""
 
 import os
 
