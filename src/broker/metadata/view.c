@@ -25,6 +25,7 @@ void rw_view_stop(struct rw_shard *s)
     s->config = s->broker->config;
     rw_meta_deinit(&s->view->meta);
     rw_config_free(s->view->config);
+    rw_free(s->view->grants);
     rw_free(s->view);
     s->view = NULL;
 }
