@@ -5,6 +5,7 @@
  * This file has those of which the broker need not understand anything.
  */
 #include "broker/api/api.h"
+#include "broker/rights/rights.h"
 
 struct forwarding {
     struct rw_link_ask ask;
@@ -28,16 +29,17 @@ void rw_api_forward_as(struct rw_request *req, int16_t version, int32_t timeout_
         then(req, RW_E_NOMEM);
         return;
     }
-    *f = (struct forwarding){.ask = {.api_key = req->api->key,
-                                     .version = version,
-                                     .request = req->in,
-                                     .client = req->principal->is_broker ? NULL : req->principal,
-                                     .arena = &req->arena,
-                                     .timeout_us = rw_link_patience_us(timeout_ms),
-                                     .catches_up = req->api->key != RW_API_DESCRIBE_QUORUM,
-                                     .done = forwarded},
-                             .req = req,
-                             .then = then};
+    *f = (struct forwarding){
+        .ask = {.api_key = req->api->key,
+                .version = version,
+                .request = req->in,
+                .client = req->principal->is_broker || rw_is_from_node(req) ? NULL : req->principal,
+                .arena = &req->arena,
+                .timeout_us = rw_link_patience_us(timeout_ms),
+                .catches_up = req->api->key != RW_API_DESCRIBE_QUORUM,
+                .done = forwarded},
+        .req = req,
+        .then = then};
     rw_request_parks(req);
     rw_link_ask(req->shard, &f->ask);
 }

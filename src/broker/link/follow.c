@@ -94,7 +94,10 @@ static void try_next_voter(struct rw_uplink *u, int trouble)
     if (!rw_uplink_reads_locally(u)) {
         if (!f->told_us || now - f->told_us >= TELL_EVERY_US) {
             f->told_us = now;
-            rw_diag(u->zero->env->diag, RW_WARN, "link", "no active controller, still looking",
+            rw_diag(u->zero->env->diag, RW_WARN, "link",
+                    trouble == RW_E_AUTH ? "the controller refuses this node: see its log; the "
+                                           "node's user must be in super.users there"
+                                         : "no active controller, still looking",
                     rw_kv_str("host", f->at.host), rw_kv_int("port", f->at.port),
                     rw_kv_code("error", trouble));
         }
@@ -213,6 +216,10 @@ static void fetched(struct rw_link_call *c)
         return;
     if (c->code == RW_OK && out->error_code == RW_KERR_INCONSISTENT_CLUSTER_ID) {
         rw_uplink_fail_as_stranger(u);
+        return;
+    }
+    if (c->code == RW_OK && out->error_code == RW_KERR_CLUSTER_AUTHORIZATION_FAILED) {
+        try_next_voter(u, RW_E_AUTH);
         return;
     }
     if (c->code || out->error_code || out->n_responses != 1 ||

@@ -98,8 +98,6 @@ struct rw_admission {
 /* NULL: no memory. */
 struct rw_admission *rw_admission_of(struct rw_request *req);
 
-/* It says so, has come by a listener for nodes, and has ClusterAction. */
-bool rw_is_from_node(const struct rw_request *req);
 /* False: req->out is the refusal. */
 bool rw_rights_check(struct rw_request *req, rw_rights *needs);
 /* Completes the answer; does nothing the second time. */

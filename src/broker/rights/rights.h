@@ -33,6 +33,9 @@ rw_rights rw_needs_for_init_producer_id, rw_needs_for_add_partitions, rw_needs_f
  * (refusal.c) */
 void rw_answer_with_error(struct rw_request *req, int16_t error, struct rw_str why);
 
+/* It says so, has come by a listener for nodes, and has ClusterAction. (admit.c) */
+bool rw_is_from_node(const struct rw_request *req);
+
 /* ---- envelope.c: `req` is an Envelope ---- */
 
 /* The request in it. */
