@@ -59,7 +59,7 @@ static void test_budgets_empty_with_time_and_never_forget_a_debt(void **state)
     (void)state;
     assert_int_equal(rw_budgets_spend(&budgets, mine, 5000, 1), 5000000);
     assert_int_equal(rw_budgets_spend(&budgets, mine, 1000, 2000001), 4000000);
-    for (uint64_t name = 9; name < 8 * RW_BUDGETS; name += 2)
+    for (uint64_t name = 9; name < UINT64_C(8) * RW_BUDGETS; name += 2)
         assert_true(rw_budgets_spend(&budgets, (struct rw_limit){1000, name}, 1, 2000001) >= 1000);
     assert_true(rw_budgets_spend(&budgets, mine, 0, 2000001) >= 4000000);
     assert_int_equal(rw_budgets_spend(&budgets, mine, 0, 9000000), 0);
