@@ -2,6 +2,7 @@
 foreach name : ['net_load', 'net_limit']
   executable('bench_' + name, name + '.c', dependencies: [base, dependency('threads')], build_by_default: true)
 endforeach
+executable('bench_tls_limit', 'tls_limit.c', dependencies: dependency('openssl'))
 executable('bench_disk_limit', 'disk_limit.c', dependencies: dependency('threads'))
 # Load by the client library that most programs use.
 dep_rdkafka = dependency('rdkafka', required: false)

@@ -26,6 +26,11 @@ fuzz_targets = [
   ['format', 'fuzz_format.c', [cli], []],
   ['offsets', 'fuzz_offsets.c', [cli], []],
   ['client', 'fuzz_client.c', [client], []],
+  ['sasl', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=SASL']],
+  ['token', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=TOKEN']],
+  ['jaas', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JAAS']],
+  ['jks', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JKS']],
+  ['mapping', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=MAPPING']],
   ['entry', 'fuzz_entry.c', [logger], []],
   ['line', 'fuzz_line.c', [pipe], []],
 ]

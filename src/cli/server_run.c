@@ -33,6 +33,8 @@
 struct running {
     struct rw_cli *cli;
     enum rw_config_profile profile;
+    struct rw_arena sets_memory;
+    const char **sets; /* --set, as it was given */
     struct rw_config *config;
     const struct rw_broker_config *broker;
     struct rw_env env;
@@ -77,6 +79,21 @@ static int set_option(const struct running *r, struct rw_config *config, const c
     return code;
 }
 
+/* Every user of the machine can read a command line: secrets are overwritten there. */
+static int take_sets(struct running *r, struct rw_err *err)
+{
+    const int n = rw_cli_list_count(r->cli, "set");
+    r->sets = rw_arena_array(&r->sets_memory, (size_t)n + 1, sizeof(*r->sets));
+    for (int i = 0; i < n; i++) {
+        const char *given = rw_cli_list(r->cli, "set", i), *equals = strchr(given, '=');
+        if (!r->sets || !(r->sets[i] = rw_arena_cstr(&r->sets_memory, rw_str(given))))
+            return rw_err_set(err, RW_E_NOMEM, "out of memory");
+        if (equals && rw_config_may_be_secret((struct rw_str){given, (int32_t)(equals - given)}))
+            memset((char *)(uintptr_t)(equals + 1), '*', strlen(equals + 1));
+    }
+    return RW_OK;
+}
+
 /* All sources, in their order. *ret_config is set also on failure, unless memory is refused. */
 static int load(const struct running *r, struct rw_config **ret_config, struct rw_err *err)
 {
@@ -95,7 +112,7 @@ static int load(const struct running *r, struct rw_config **ret_config, struct r
     if (!code)
         code = rw_config_load_env(config, environ, err);
     for (int i = 0; !code && i < rw_cli_list_count(r->cli, "set"); i++)
-        code = rw_config_set(config, rw_cli_list(r->cli, "set", i), err);
+        code = rw_config_set(config, r->sets[i], err);
     if (!code)
         code = set_option(r, config, "data", "log.dirs", err);
     if (!code)
@@ -120,6 +137,21 @@ static void compare(const struct running *r, const struct rw_config *fresh,
             rw_kv_str("key", key->name), rw_kv_str("from", rw_config_origin(fresh, key)));
 }
 
+/* The same for what `one` says of single listeners and `other` does not. */
+static void compare_listeners(const struct running *r, const struct rw_config *one,
+                              const struct rw_config *other, bool tells_values)
+{
+    for (const struct rw_listener_setting *s = NULL; (s = rw_config_next_of_listeners(one, s));) {
+        const struct rw_listener_setting *same = NULL;
+        while ((same = rw_config_next_of_listeners(other, same)) &&
+               strcmp(same->name, s->name) != 0)
+            continue;
+        if (!same || (tells_values && strcmp(same->text, s->text) != 0))
+            rw_diag(r->diag, RW_WARN, "config", "changed, takes effect at the next start",
+                    rw_kv_str("key", s->name), rw_kv_str("from", s->origin));
+    }
+}
+
 /* SIGHUP. What is wrong with the new configuration is told, and the old one stays. */
 static void reload(const struct running *r)
 {
@@ -140,6 +172,8 @@ static void reload(const struct running *r)
     rw_os_diag_set_levels(r->diag, &levels);
     for (size_t i = 0; i < n_keys; i++)
         compare(r, fresh, &keys[i]);
+    compare_listeners(r, fresh, r->config, true);
+    compare_listeners(r, r->config, fresh, false);
     rw_diag(r->diag, RW_INFO, "config", "read again",
             rw_kv_str("level", rw_config_broker(fresh)->log_level));
     rw_config_free(fresh);
@@ -244,6 +278,7 @@ static void banner(const struct running *r, const char *kafka, int64_t took_ms)
     const struct rw_endpoint *first = &r->broker->listeners[0];
     uint16_t port = rw_server_port(r->server, 0);
     char brokers[RW_HOST_MAX + 16], http[RW_HOST_MAX + 16];
+    const char *scheme = r->broker->http_ssl ? "https" : "http";
     struct rw_buf program;
     rw_buf_init(&program);
     rw_cli_program(r->cli, &program);
@@ -254,9 +289,9 @@ static void banner(const struct running *r, const char *kafka, int64_t took_ms)
            "  kafka   %s\n",
            r->broker->node_id, (long long)took_ms, r->broker->log_dirs, kafka);
     if (rw_server_http_port(r->server))
-        printf("  http    http://%s/metrics\n", http);
+        printf("  http    %s://%s/metrics\n", scheme, http);
     if (rw_server_http_port(r->server) && strcmp(r->broker->http_search, "off") != 0)
-        printf("  search  http://%s/\n", http);
+        printf("  search  %s://%s/\n", scheme, http);
     if (rw_server_http_port(r->server) && strcmp(r->broker->http_rpc, "off") != 0)
         printf("  grpc    %s\n", http);
     printf("  config  %s\n"
@@ -453,6 +488,7 @@ static void clean_up(struct running *r)
         rw_os_loop_free(r->loops[i]);
     rw_os_diag_free(r->diag);
     rw_config_free(r->config);
+    rw_arena_deinit(&r->sets_memory);
 }
 
 static const char *hint_for(int code)
@@ -487,7 +523,9 @@ int rw_server_run(struct rw_cli *cli, enum rw_config_profile profile)
     r->began_us = rw_mono_us(r->env.clock);
     rw_os_signals_block();
     rw_os_assert_to_stderr();
-    int code = load(r, &r->config, &err);
+    int code = take_sets(r, &err);
+    if (!code)
+        code = load(r, &r->config, &err);
     if (!code)
         r->broker = rw_config_broker(r->config);
     bool checks = rw_cli_has(cli, "check-config");

@@ -13,7 +13,7 @@
 #include "tls/private.h"
 #include "tls/web.h"
 
-enum { CHAIN_MAX = 10, FINGERPRINT = 32, READ_AHEAD = 65536 };
+enum { CHAIN_MAX = 10, FINGERPRINT = 32 };
 enum { KEYSTORE_PASSWORD, KEY_PASSWORD, TRUSTSTORE_PASSWORD, PASSWORDS };
 
 static const char *const password_keys[PASSWORDS] = {"ssl.keystore.password", "ssl.key.password",
@@ -423,10 +423,10 @@ int64_t rw_tls_certificate(struct rw_tls *t, struct rw_buf *subject)
     ASN1_TIME *epoch = rw_ossl.ASN1_TIME_set(NULL, 0);
     pthread_mutex_lock(&t->lock);
     const X509 *own = rw_ossl.SSL_CTX_get0_certificate(t->context);
-    if (own && epoch) {
+    if (own && epoch)
         rw_ossl.ASN1_TIME_diff(&days, &seconds, epoch, rw_ossl.X509_get0_notAfter(own));
+    if (own && subject)
         rw_tls_subject(own, subject);
-    }
     pthread_mutex_unlock(&t->lock);
     rw_ossl.ASN1_TIME_free(epoch);
     return ((int64_t)days * 86400 + seconds) * 1000;
@@ -458,9 +458,8 @@ SSL *rw_tls_session(struct rw_tls *t, const char *host)
     if (!ssl)
         return NULL;
     (t->role == RW_TLS_CLIENT ? rw_ossl.SSL_set_connect_state : rw_ossl.SSL_set_accept_state)(ssl);
-    /* Several records with one system call; an idle session has no buffer. */
+    /* Head and body of a record with one system call; an idle session has no buffer. */
     rw_ossl.SSL_set_read_ahead(ssl, 1);
-    rw_ossl.SSL_set_default_read_buffer_len(ssl, READ_AHEAD);
     return ssl;
 }
 

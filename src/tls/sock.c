@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "tls/private.h"
 
-enum { RECORD = 16384, FILE_PIECE = 8 * RECORD };
+enum { RECORD = 16384, READ_AHEAD = 4 * RECORD, FILE_PIECE = 8 * RECORD };
 /* Closing at once would reset the connection, and the peer might never read our alert. */
 #define PARTING_US 1000000
 
@@ -134,6 +134,7 @@ static void shake_hands(struct tls_sock *s)
         give_up(s, err.text);
     } else {
         s->phase = OPEN;
+        rw_ossl.SSL_set_default_read_buffer_len(s->ssl, READ_AHEAD);
         s->in_kernel =
             rw_ossl.BIO_ctrl(rw_ossl.SSL_get_wbio(s->ssl), BIO_CTRL_GET_KTLS_SEND, 0, NULL) > 0;
         s->has_more = rw_ossl.SSL_has_pending(s->ssl);

@@ -44,7 +44,7 @@ RW_MUST int rw_tls_renew(struct rw_tls *t, const struct rw_tls_stores *stores,
 /* Would that succeed? */
 RW_MUST int rw_tls_check_renewal(struct rw_tls *t, const struct rw_tls_stores *stores,
                                  struct rw_err *ret_err);
-/* Appends the subject of the own certificate and returns the Unix time of its end; 0: none. */
+/* The Unix time (ms) at which the own certificate ends; 0: there is none. subject may be NULL. */
 int64_t rw_tls_certificate(struct rw_tls *t, struct rw_buf *subject);
 
 /* ---- sockets of an event loop (sock.c) ---- */

@@ -90,6 +90,8 @@ const struct rw_config_key *rw_config_table(size_t *ret_n);
 const struct rw_config_key *rw_config_find(enum rw_config_scope scope, struct rw_str name);
 /* The key that "listener.name.NAME.KEY" sets for one listener; NULL when it is none of these. */
 const struct rw_config_key *rw_config_of_listener(struct rw_str name);
+/* A password, or a key of which nobody here can say that it is none. */
+bool rw_config_may_be_secret(struct rw_str name);
 /* A setting of a plugin of Kafka's, as far as its name tells. */
 bool rw_config_is_plugins(struct rw_str name);
 /* The known key that looks most like `name`; NULL when none is near. */

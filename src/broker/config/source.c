@@ -29,6 +29,14 @@ static struct rw_str without_blanks(struct rw_str s)
     return s;
 }
 
+/* A line of PEM text whose line before lacks its backslash: that is a secret, not a key. */
+static bool is_base64(struct rw_str key)
+{
+    static const char alphabet[] =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\\";
+    return key.n >= 40 && !key.p[strspn(key.p, alphabet)];
+}
+
 static int assign_property(void *arg, const struct rw_property *p)
 {
     struct source *s = arg;
@@ -37,6 +45,13 @@ static int assign_property(void *arg, const struct rw_property *p)
     if (p->key.n == 0)
         return rw_config_mistaken(
             s->c, rw_err_set(s->err, RW_E_INVAL, "%s: no key before '='", origin), s->err);
+    if (is_base64(p->key))
+        return rw_config_mistaken(s->c,
+                                  rw_err_set(s->err, RW_E_INVAL,
+                                             "%s: this is part of a value: end the line before "
+                                             "it with a backslash",
+                                             origin),
+                                  s->err);
     if (p->bare)
         return rw_config_mistaken(s->c,
                                   rw_err_set(s->err, RW_E_INVAL,

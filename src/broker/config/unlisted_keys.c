@@ -36,6 +36,13 @@ const struct rw_config_key *rw_config_of_listener(struct rw_str name)
     return key || !skip_word(&name) ? key : rw_config_find(RW_SCOPE_BROKER, name);
 }
 
+bool rw_config_may_be_secret(struct rw_str name)
+{
+    const struct rw_config_key *key = rw_config_find(RW_SCOPE_BROKER, name);
+    key = key ? key : rw_config_of_listener(name);
+    return !key || key->type == RW_CONFIG_PASSWORD;
+}
+
 bool rw_config_is_plugins(struct rw_str name)
 {
     static const char *const families[] = {

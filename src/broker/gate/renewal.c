@@ -5,6 +5,7 @@
  */
 #include "base/mem.h"
 #include "broker/gate/private.h"
+#include "broker/metrics/metrics.h"
 
 #define EVERY_US 1000000
 enum { CONTEXTS = RW_GATES + RW_WAYS };
@@ -53,11 +54,24 @@ static void renew_all(struct rw_job *job)
     }
 }
 
+static void measure_end(struct rw_shard *zero)
+{
+    int64_t first_ms = 0;
+    for (size_t i = 0; i < CONTEXTS; i++) {
+        struct rw_tls *tls = context_at(zero->broker->gates, i).tls;
+        const int64_t end_ms = tls ? rw_tls_certificate(tls, NULL) : 0;
+        if (end_ms && (!first_ms || end_ms < first_ms))
+            first_ms = end_ms;
+    }
+    rw_metric_set(zero->metrics, RW_METRIC_CERTIFICATE_END, first_ms / 1000);
+}
+
 static void renewed(struct rw_job *job)
 {
     struct rw_renewal *r = RW_CONTAINER(job, struct rw_renewal, job);
     r->is_running = false;
     rw_arena_deinit(&r->arena);
+    measure_end(r->zero);
     if (!r->is_stopped)
         rw_timer_start_in(r->zero->loop, &r->timer, EVERY_US);
     rw_shard_release(r->zero);
@@ -89,6 +103,7 @@ int rw_gates_watch(struct rw_shard *zero)
         return RW_E_NOMEM;
     *g->renewal = (struct rw_renewal){
         .zero = zero, .timer.fire = read_stores, .job = {.work = renew_all, .done = renewed}};
+    measure_end(zero);
     rw_timer_start_in(zero->loop, &g->renewal->timer, EVERY_US);
     return RW_OK;
 }

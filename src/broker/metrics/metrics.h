@@ -21,6 +21,7 @@ enum rw_metric {
     RW_METRIC_CONNECTIONS_TOTAL,    /* accepted */
     RW_METRIC_CONNECTIONS_REJECTED, /* refused by max.connections.per.ip */
     RW_METRIC_BAD_FRAMES,           /* closed for an impossible size or an undecodable request */
+    RW_METRIC_CERTIFICATE_END,      /* gauge, on shard 0 only */
     RW_METRIC_LOGINS_FAILED,        /* TLS handshakes too */
     RW_METRIC_ACCESS_DENIED,        /* rights that were asked for and missing */
     RW_METRIC_THROTTLED,            /* answers that asked for a pause because of a quota */

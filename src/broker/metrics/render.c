@@ -38,6 +38,9 @@ static const struct row rows[RW_METRIC_COUNT] = {
                                         RW_COUNTER},
     [RW_METRIC_BAD_FRAMES] = {"rollway_rpc_bad_requests", KAFKA,
                               "Connections closed because of a request that is none.", RW_COUNTER},
+    [RW_METRIC_CERTIFICATE_END] =
+        {"rollway_certificate_end_timestamp_seconds", KAFKA,
+         "When the first of the certificates in use expires; 0 without TLS.", RW_GAUGE},
     [RW_METRIC_LOGINS_FAILED] =
         {"rollway_logins_failed", KAFKA,
          "TLS handshakes and logins that failed, and requests without a login.", RW_COUNTER},

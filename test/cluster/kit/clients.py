@@ -9,6 +9,7 @@ import time
 import confluent_kafka as ck
 import txn_history
 
+from . import security
 from .cluster import dotted, numbered
 from .run import PATIENCE, note, step, until
 
@@ -53,7 +54,7 @@ class Writer(Client):
         self.sent, self.acked = {}, {}  # value: partition; value: offset
         self.times = [[] for _ in range(partitions)]
         settings = {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True}
-        self.producer = ck.Producer({**settings, **EAGER, **dotted(keys)})
+        self.producer = ck.Producer({**settings, **EAGER, **security.client_keys(), **dotted(keys)})
         self.start()
 
     def delivered(self, error, message):
@@ -114,7 +115,7 @@ class Reader(Client):
             "fetch.error.backoff.ms": 100,
             "on_commit": self.acknowledged,
         }
-        self.consumer = ck.Consumer({**settings, **EAGER, **dotted(keys)})
+        self.consumer = ck.Consumer({**settings, **EAGER, **security.client_keys(), **dotted(keys)})
         if group:
             self.consumer.subscribe([topic], self.assigned, self.revoked, self.revoked)
         else:
@@ -195,6 +196,7 @@ class Watcher(Client):
 def fill(cluster, topic, megabytes, partition=0):
     """Writes records of 10 kB, each with its number in front."""
     settings = {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True}
+    settings.update(security.client_keys())
     producer, outcomes = ck.Producer({**settings, **EAGER, "batch.size": 200000}), []
     for value in numbered("fill", megabytes * 100):
         value = value.ljust(10000)

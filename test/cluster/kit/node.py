@@ -12,11 +12,11 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from kwire import Client, Reader, batch
+from kwire import Reader, batch
 from ports import free_port
 from txn_requests import CONTROL, NAMES
 
-from . import apache
+from . import apache, security
 from .run import PATIENCE, guards, options, spawn, text_of, until, write_file
 
 CLUSTER_ID = "cm9sbHdheS1jbHVzdGVyMQ"
@@ -114,7 +114,7 @@ class Node:
         else:
             keys["cluster.id"] = self.cluster_id
             keys["rollway.http.listen"] = f"{self.host}:{self.http}"
-        return {**keys, **self.cluster.keys, **self.keys}
+        return {**keys, **security.node_keys(), **self.cluster.keys, **self.keys}
 
     def format(self):
         """Writes its settings, and for Kafka prepares an empty folder. Returns the file."""
@@ -186,7 +186,7 @@ class Node:
     # ---- requests ----
 
     def client(self, seconds=PATIENCE):
-        return Client((self.host, self.port), seconds)
+        return security.client(self.host, self.port, seconds)
 
     def ask(self, api, version, seconds=PATIENCE, **fields):
         """On a connection of its own. Raises OSError when there is no answer."""
@@ -210,9 +210,10 @@ class Node:
 
     def rollway(self, *words, stdin=""):
         """One of our commands, aimed at this node: its CompletedProcess."""
+        aim = {"ROLLWAY_BROKERS": self.address, "ROLLWAY_URL": self.url}
         return subprocess.run(
             [options.program, *map(str, words)],
-            env={**os.environ, "ROLLWAY_BROKERS": self.address, "ROLLWAY_URL": self.url},
+            env={**os.environ, **aim, **security.environment()},
             input=stdin,
             capture_output=True,
             text=True,

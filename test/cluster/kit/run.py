@@ -17,6 +17,7 @@ PATIENCE = int(os.environ.get("ROLLWAY_PATIENCE", 60))  # seconds for any one st
 ALARMING = r"\b(WARN|ERROR|FATAL|warn|error|fatal)\b|Sanitizer"
 
 options = argparse.Namespace(program="", controller="rollway", brokers="rollway", verbose=False)
+options.secured = False
 guards = []  # called in every wait; they raise when it has become pointless
 _scenarios, _processes, _steps, _notes = [], [], [], []
 
@@ -178,6 +179,7 @@ def arguments():
         default="rollway",
         help="kafka: to see whether a scenario asks for what Apache Kafka does",
     )
+    parser.add_argument("--secured", action="store_true", help="with TLS, logins and ACLs")
     parser.add_argument("--keep", action="store_true", help="keep settings, logs and data")
     parser.add_argument("-v", "--verbose", action="store_true", help="show steps as they begin")
     return parser

@@ -8,6 +8,7 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.*;
+import org.apache.kafka.common.utils.Utils;
 
 public class Adapter {
     static String broker, name;
@@ -36,13 +37,27 @@ public class Adapter {
         return build.getProperty("version");
     }
 
+    /** With the broker, and the login of ROLLWAY_COMMAND_CONFIG if there is one. */
+    static Map<String, Object> reaching(Map<String, Object> more) {
+        var settings = new HashMap<>(more);
+        var file = System.getenv("ROLLWAY_COMMAND_CONFIG");
+        try {
+            if (file != null)
+                Utils.loadProps(file).forEach((key, value) -> settings.put((String) key, value));
+        } catch (java.io.IOException e) {
+            throw new java.io.UncheckedIOException(e);
+        }
+        settings.put("bootstrap.servers", broker);
+        return settings;
+    }
+
     static Producer<String, String> producer(String key, String value) {
-        return new KafkaProducer<>(Map.of("bootstrap.servers", broker, key, value),
+        return new KafkaProducer<>(reaching(Map.of(key, value)),
                 new StringSerializer(), new StringSerializer());
     }
 
     static Consumer<String, String> consumer(String mode, boolean autoCommit) {
-        var settings = new HashMap<String, Object>(Map.of("bootstrap.servers", broker,
+        var settings = reaching(Map.of(
                 "group.id", name, "auto.offset.reset", "earliest", "enable.auto.commit", autoCommit,
                 "auto.commit.interval.ms", 200, "isolation.level", "read_committed"));
         settings.putAll(mode.equals("consumer") ? Map.of("group.protocol", mode)
@@ -100,7 +115,7 @@ public class Adapter {
     }
 
     static void admin() throws Exception {
-        try (var a = Admin.create(Map.of("bootstrap.servers", broker))) {
+        try (var a = Admin.create(reaching(Map.of()))) {
             var topic = new NewTopic(name + "-new", 2, (short) 1);
             a.createTopics(List.of(topic.configs(Map.of("retention.ms", "123456")))).all().get();
             a.createPartitions(Map.of(topic.name(), NewPartitions.increaseTo(3))).all().get();

@@ -1,6 +1,8 @@
 """The adapter of aiokafka: see README.md."""
 import asyncio
+import os
 import signal
+import ssl
 import sys
 
 import aiokafka
@@ -8,6 +10,11 @@ from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic
 from aiokafka.admin.config_resource import ConfigResource
 
 verb, broker, name, argument = sys.argv[1:]
+BASE = {"bootstrap_servers": broker}
+if "LOGIN_CA" in os.environ:
+    BASE |= {"security_protocol": "SASL_SSL", "sasl_mechanism": os.environ["LOGIN_MECHANISM"],
+             "ssl_context": ssl.create_default_context(cafile=os.environ["LOGIN_CA"]),
+             "sasl_plain_username": "app", "sasl_plain_password": "app-secret"}
 
 
 async def version():
@@ -17,7 +24,7 @@ async def version():
 async def produce():
     for codec in argument.split(","):
         async with aiokafka.AIOKafkaProducer(
-                bootstrap_servers=broker, enable_idempotence=True,
+                **BASE, enable_idempotence=True,
                 compression_type=None if codec == "none" else codec) as producer:
             for n in range(100):
                 await producer.send(f"{name}-{codec}", b"%0500d" % n)
@@ -27,7 +34,7 @@ async def records(session_timeout_ms=6000, **settings):
     stop = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
     async with aiokafka.AIOKafkaConsumer(
-            name, bootstrap_servers=broker, group_id=name, auto_offset_reset="earliest",
+            name, **BASE, group_id=name, auto_offset_reset="earliest",
             isolation_level="read_committed", session_timeout_ms=session_timeout_ms,
             heartbeat_interval_ms=300, **settings) as consumer:
         while not stop.is_set():
@@ -44,7 +51,7 @@ async def member():
 
 
 async def relay():
-    async with aiokafka.AIOKafkaProducer(bootstrap_servers=broker, transactional_id=name) as p:
+    async with aiokafka.AIOKafkaProducer(**BASE, transactional_id=name) as p:
         async for record in records(enable_auto_commit=False):
             async with p.transaction():
                 await p.send(f"{name}-out", record.value)
@@ -56,7 +63,7 @@ async def relay():
 
 
 async def admin():
-    a = AIOKafkaAdminClient(bootstrap_servers=broker)
+    a = AIOKafkaAdminClient(**BASE)
     await a.start()
     await a.create_topics([NewTopic(f"{name}-new", 2, 1, topic_configs={"retention.ms": "123456"})])
     await a.create_partitions({f"{name}-new": NewPartitions(3)})

@@ -1,4 +1,5 @@
 """The adapter of confluent-kafka-python, and so of librdkafka: see README.md."""
+import os
 import signal
 import sys
 import threading
@@ -9,6 +10,10 @@ from confluent_kafka.admin import AdminClient, ConfigResource, NewPartitions, Ne
 
 verb, broker, name, argument = sys.argv[1:]
 BASE = {"bootstrap.servers": broker}
+if "LOGIN_CA" in os.environ:
+    BASE |= {"security.protocol": "SASL_SSL", "ssl.ca.location": os.environ["LOGIN_CA"],
+             "sasl.mechanisms": os.environ["LOGIN_MECHANISM"],
+             "sasl.username": "app", "sasl.password": "app-secret"}
 CLASSIC = {"session.timeout.ms": 20000, "heartbeat.interval.ms": 300}
 MODES = {
     "eager": CLASSIC,

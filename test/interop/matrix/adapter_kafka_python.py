@@ -1,4 +1,5 @@
 """The adapter of kafka-python 2 and 3: see README.md."""
+import os
 import signal
 import sys
 import threading
@@ -10,6 +11,10 @@ from kafka.structs import OffsetAndMetadata, TopicPartition
 verb, broker, name, argument = sys.argv[1:]
 OLD = kafka.__version__.startswith("2.0.")
 BASE = {"bootstrap_servers": broker} | ({"api_version_auto_timeout_ms": 30000} if OLD else {})
+if "LOGIN_CA" in os.environ:
+    BASE |= {"security_protocol": "SASL_SSL", "ssl_cafile": os.environ["LOGIN_CA"],
+             "sasl_mechanism": os.environ["LOGIN_MECHANISM"],
+             "sasl_plain_username": "app", "sasl_plain_password": "app-secret"}
 
 
 def version():

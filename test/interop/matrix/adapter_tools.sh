@@ -8,6 +8,12 @@ version=$(basename "$jars"/kafka-clients-*.jar .jar | cut -d - -f 3)
 producer=$tools.ConsoleProducer property=--command-property
 [[ $version != 3.* ]] || producer=kafka.tools.ConsoleProducer property=--consumer-property
 
+writing=() reading=()
+if [ -n "${ROLLWAY_COMMAND_CONFIG:-}" ]; then
+    writing=(--command-config "$ROLLWAY_COMMAND_CONFIG") reading=("${writing[@]}")
+    [[ $version != 3.* ]] || { writing[0]=--producer.config; reading[0]=--consumer.config; }
+fi
+
 tool() { "${java[@]}" "$1" --bootstrap-server "$broker" "${@:2}"; }
 topics() { tool $tools.TopicCommand "$@"; }
 groups() { tool $tools.consumer.group.ConsumerGroupCommand --timeout 60000 "$@"; }
@@ -17,7 +23,7 @@ case $verb in
 version) echo "$version" ;;
 produce)
     for codec in ${argument//,/ }; do
-        seq -f %0500g 0 99 | tool "$producer" --topic "$name-$codec" --compression-codec "$codec"
+        seq -f %0500g 0 99 | tool "$producer" --topic "$name-$codec" --compression-codec "$codec" "${writing[@]}"
     done
     ;;
 member)
@@ -30,7 +36,7 @@ member)
     esac
     settings+=(auto.commit.interval.ms=200)
     exec "${java[@]}" $tools.consumer.ConsoleConsumer --bootstrap-server "$broker" --topic "$name" \
-        --group "$name" --from-beginning "${settings[@]/#/$property=}"
+        --group "$name" --from-beginning "${reading[@]}" "${settings[@]/#/$property=}"
     ;;
 admin)
     topics --create --topic "$name-new" --partitions 2 --config retention.ms=123456 >&2

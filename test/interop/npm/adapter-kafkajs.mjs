@@ -1,4 +1,5 @@
 // The adapter of kafkajs: see ../matrix/README.md.
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import process from 'node:process'
 
@@ -8,7 +9,12 @@ CompressionCodecs[CompressionTypes.Snappy] = require('kafkajs-snappy')
 
 const [verb, broker, name, argument] = process.argv.slice(2)
 const logCreator = () => entry => console.error(entry.log.message, entry.log.error ?? '')
-const kafka = new Kafka({ brokers: [broker], connectionTimeout: 30000, logCreator })
+const { LOGIN_CA, LOGIN_MECHANISM } = process.env
+const login = LOGIN_CA && {
+  ssl: { ca: readFileSync(LOGIN_CA) },
+  sasl: { mechanism: LOGIN_MECHANISM.toLowerCase(), username: 'app', password: 'app-secret' }
+}
+const kafka = new Kafka({ brokers: [broker], connectionTimeout: 30000, logCreator, ...login })
 
 function version() {
   console.log(require('kafkajs/package.json').version)

@@ -1,10 +1,16 @@
 // The adapter of @platformatic/kafka: see ../matrix/README.md.
+import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import process from 'node:process'
 import { Admin, Consumer, Producer } from '@platformatic/kafka'
 
 const [verb, broker, name, argument] = process.argv.slice(2)
-const base = { clientId: 'adapter', bootstrapBrokers: [broker], timeout: 30000, retries: 20 }
+const { LOGIN_CA, LOGIN_MECHANISM } = process.env
+const login = LOGIN_CA && {
+  tls: { ca: readFileSync(LOGIN_CA) },
+  sasl: { mechanism: LOGIN_MECHANISM, username: 'app', password: 'app-secret' }
+}
+const base = { clientId: 'adapter', bootstrapBrokers: [broker], timeout: 30000, retries: 20, ...login }
 const eager = { sessionTimeout: 20000, rebalanceTimeout: 120000, heartbeatInterval: 300 }
 const modes = {
   eager,

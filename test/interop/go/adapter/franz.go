@@ -17,8 +17,8 @@ func franzProduce() {
 		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}
 	for _, codec := range strings.Split(argument, ",") {
-		c := must(kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic(name+"-"+codec),
-			kgo.ProducerBatchCompression(codecs[codec])))
+		c := must(kgo.NewClient(franzOptions(kgo.DefaultProduceTopic(name+"-"+codec),
+			kgo.ProducerBatchCompression(codecs[codec]))...))
 		for n := range 100 {
 			c.Produce(ctx, kgo.StringRecord(fmt.Sprintf("%0500d", n)), nil)
 		}
@@ -27,9 +27,9 @@ func franzProduce() {
 }
 
 func franzGroup(more ...kgo.Opt) []kgo.Opt {
-	return append([]kgo.Opt{kgo.SeedBrokers(broker), kgo.ConsumerGroup(name), kgo.ConsumeTopics(name),
+	return append(franzOptions(kgo.ConsumerGroup(name), kgo.ConsumeTopics(name),
 		kgo.SessionTimeout(6 * time.Second), kgo.HeartbeatInterval(300 * time.Millisecond),
-		kgo.FetchMaxWait(500 * time.Millisecond), kgo.FetchIsolationLevel(kgo.ReadCommitted())}, more...)
+		kgo.FetchMaxWait(500 * time.Millisecond), kgo.FetchIsolationLevel(kgo.ReadCommitted())), more...)
 }
 
 func franzMember() {
@@ -63,7 +63,7 @@ func franzRelay() {
 }
 
 func franzAdmin() {
-	a := must(kadm.NewOptClient(kgo.SeedBrokers(broker)))
+	a := must(kadm.NewOptClient(franzOptions()...))
 	must(a.CreateTopic(ctx, 2, 1, retention, name+"-new"))
 	must(a.UpdatePartitions(ctx, 3, name+"-new"))
 	must(a.DeleteTopic(ctx, name+"-old"))

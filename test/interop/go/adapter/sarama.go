@@ -14,6 +14,7 @@ var saramaVerbs = map[string]func(){"version": version, "produce": saramaProduce
 
 func saramaConfig() *sarama.Config {
 	c := sarama.NewConfig()
+	saramaLogin(c)
 	c.Version = sarama.MaxVersion
 	c.Net.MaxOpenRequests = 1
 	c.Producer.Idempotent = true

@@ -1,0 +1,85 @@
+#!/usr/bin/python3
+"""TLS and logins between nodes. Other files run on such a cluster with --secured."""
+
+import json
+import subprocess
+
+import kit  # noqa: F401  (sets the path)
+from certificates import Certificate
+from kit.clients import Reader, Writer, check
+from kit.cluster import SPREAD, Cluster
+from kit.run import PATIENCE, main, options, same, scenario, spawn, step, text_of, until
+from logins import PLAIN_MODULE
+from ports import free_port
+
+
+def controllers_by_plain():
+    login = PLAIN_MODULE + ' username="node" password="p" user_node="p";'
+    return {
+        "listener.security.protocol.map": "CLIENT:SASL_SSL,INNER:SASL_SSL,CONTROLLER:SASL_SSL",
+        "sasl.mechanism.controller.protocol": "PLAIN",
+        "listener.name.controller.sasl.enabled.mechanisms": "PLAIN",
+        "listener.name.controller.plain.sasl.jaas.config": login,
+    }
+
+
+@scenario("nodes log in again before their sessions end, and a leader is killed meanwhile")
+def _():
+    options.secured = True
+    c = Cluster(start=False)
+    c.keys.update(controllers_by_plain())
+    for listener in ("inner", "controller"):
+        c.keys[f"listener.name.{listener}.connections.max.reauth.ms"] = 1500
+    c.start()
+    c.create("t", SPREAD)
+    writer, reader = Writer(c, "t", 3), Reader(c, "t", 3)
+    until(lambda: len(writer.acked) > 400, "the writer makes no progress")
+    c[1].kill()
+    writer.goes_on()
+    c[1].start()
+    check(c, "t", [writer], [reader])
+    for node in c.nodes:
+        assert "node-secret" not in node.log() and "admin-secret" not in node.log()
+    for node in c.brokers:
+        node.stop()
+
+
+@scenario("a node with a wrong password or a foreign certificate stays out, and says why")
+def _():
+    options.secured = True
+    c = Cluster(start=False)
+    c.keys.update(controllers_by_plain())
+    key = "listener.name.controller.plain.sasl.jaas.config"
+    c[1].keys[key] = c.keys[key].replace('password="p"', 'password="q"')
+    c[2].keys["ssl.keystore.location"] = Certificate(".", "stranger").issue("other", "/CN=node").pem
+    for node in c.nodes:
+        node.start()
+    until(lambda: "refuses this node's credentials" in c[1].log(), "node 1 does not say why")
+    until(lambda: "does not trust our certificate" in c[2].log(), "node 2 does not say why")
+    same([3], list(until(lambda: c[3].view().brokers, "node 3 does not serve")), "the brokers")
+    c[1].stop()
+
+
+@scenario("three nodes of `rollway secure` are a cluster, and go on without one")
+def _():
+    def command(*words, stdin=""):
+        words = [options.program, *map(str, words)]
+        done = subprocess.run(words, input=stdin, capture_output=True, text=True)
+        assert done.returncode == 0, f"{words}: {done.stdout} {done.stderr}"
+        return done.stdout
+
+    ports = ("--port", free_port(203), "--http-port", free_port(3))
+    made = json.loads(command("secure", "127.0.0.1", "--nodes", 3, *ports, "--json"))
+    nodes = [spawn([options.program, "server", n["config"]], "log") for n in made["nodes"]]
+    admin = ("--command-config", made["command_config"], "--timeout", f"{PATIENCE}s")
+    until(lambda: text_of("log").count("start_ms") == len(nodes), lambda: text_of("log")[-1500:])
+    command("topic", "create", "t", "-p", 3, *admin)
+    command("cluster", "health", "-e", *admin)
+    step("node 1 stops")
+    nodes[0].terminate()
+    same(0, nodes[0].wait(PATIENCE), "its exit status")
+    command("produce", "t", *admin, stdin="a\nb\n")
+    same(["a", "b"], sorted(command("consume", "t", "-e", *admin).split()), "the records")
+
+
+main()
