@@ -35,11 +35,11 @@ void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard 
     if (r->ballot.epoch > seen.epoch)
         rw_sim_tell("leads the quorum of %zu in epoch %d, from %" PRId64, r->log.voters.n,
                     r->ballot.epoch, r->epoch_start);
-    RW_SIM_CHECK(r->ballot.epoch > seen.epoch ||
-                     (seen.leader == n->id &&
-                      (seen.incarnation == n->incarnation || r->settings.resumes)),
-                 "two leaders: a process of node %d has led the quorum in epoch %d too",
-                 seen.leader, seen.epoch);
+    RW_SIM_CHECK(
+        r->ballot.epoch > seen.epoch ||
+            (seen.leader == n->id && (seen.incarnation == n->incarnation || r->settings.resumes)),
+        "two leaders: a process of node %d has led the quorum in epoch %d too", seen.leader,
+        seen.epoch);
     RW_SIM_CHECK(has_committed(r),
                  "lost: the quorum's leader lacks committed records below %" PRId64,
                  seen.committed.end);

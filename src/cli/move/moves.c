@@ -136,8 +136,8 @@ static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignmen
     return RW_OK;
 }
 
-/* A broker that lags may show the old and new replicas of a move that has just ended. The controller
- * then refuses the plan, where it can be told that the numbers are to stay (KIP-860). */
+/* A broker that lags may show the old and new replicas of a move that has just ended. The
+ * controller then refuses the plan, where it can be told that the numbers are to stay (KIP-860). */
 static bool keeps_numbers(const struct rw_survey *s)
 {
     struct rw_client_conn *conn;
