@@ -28,6 +28,7 @@ class Log:
 
     def __init__(self):
         self.invoked = {}       # value -> type of its outcome so far
+        self.sender = {}        # value -> proc, in the order of sending
         self.acked = {}         # value -> offset
         self.at = {}            # offset -> value, from reads
         self.offsets = collections.defaultdict(set)  # value -> offsets, from reads
@@ -42,23 +43,25 @@ def _learn(log, name, offset, value, found):
     log.offsets[value].add(offset)
 
 
-def _send(log, name, event, last_sent, found):
+def _send(log, event):
     value, kind = event["value"], event["type"]
-    if kind == "invoke":
-        log.invoked[value] = "invoke"
-        return
     log.invoked[value] = kind
-    if kind != "ok":
-        return
-    offset = event.get("offset")
-    log.acked[value] = offset
-    if offset is None:
-        return
-    key = (event["proc"], name)
-    if key in last_sent and offset <= last_sent[key]:
-        found.append(Anomaly("send goes backwards", name, "%s: %d after %d"
-                             % (event["proc"], offset, last_sent[key])))
-    last_sent[key] = offset
+    log.sender.setdefault(value, event["proc"])
+    if kind == "ok":
+        log.acked[value] = event.get("offset")
+
+
+def _order(log, name, found):
+    """By the order of sending: a batch that was repeated may be acknowledged after the next."""
+    last = {}
+    for value, proc in log.sender.items():
+        offset = log.acked.get(value)
+        if offset is None:
+            continue
+        if offset <= last.get(proc, -1):
+            found.append(Anomaly("send goes backwards", name, "%s: %d after %d"
+                                 % (proc, offset, last[proc])))
+        last[proc] = offset
 
 
 def _poll(log, name, event, position, found):
@@ -117,12 +120,12 @@ def _settle(log, name, idempotent, found):
 def check(events, idempotent=True):
     """All anomalies of a history (an iterable of dicts)."""
     logs = collections.defaultdict(Log)
-    found, polls, last_sent, position = [], [], {}, {}
+    found, polls, position = [], [], {}
     for event in events:
         name, op = event["log"], event["op"]
         log = logs[name]
         if op == "send":
-            _send(log, name, event, last_sent, found)
+            _send(log, event)
         elif op == "seek":
             polls.append(event)
             position.pop((event["proc"], name), None)
@@ -139,6 +142,7 @@ def check(events, idempotent=True):
             raise ValueError("unknown op %r" % op)
     _skips(logs, polls, found)
     for name, log in logs.items():
+        _order(log, name, found)
         _settle(log, name, idempotent, found)
     return found
 

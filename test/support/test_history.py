@@ -80,6 +80,10 @@ class History(unittest.TestCase):
     def test_send_goes_backwards(self):
         self.assertEqual(kinds(send("a", 5), send("b", 4)), ["send goes backwards"])
 
+    def test_acknowledgements_may_come_in_another_order(self):
+        a, b = send("a", 4), send("b", 5)
+        self.assertEqual(kinds([a[0], *b, a[1]]), [])
+
     def test_two_senders_may_interleave(self):
         self.assertEqual(kinds(send("a", 5), send("b", 4, proc="q")), [])
 
