@@ -433,6 +433,11 @@ static int32_t latest_epoch(const struct rw_metalog *m)
     return epoch > m->epoch ? epoch : m->epoch;
 }
 
+static int note_appended(void *arg, struct rw_slice batch, const struct rw_batch *b)
+{
+    return note_quorum(arg, batch, b);
+}
+
 /* What is in the builder becomes m->batch, and the log's next. */
 int rw_metalog_append_built(struct rw_metalog *m, int64_t now_ms)
 {
@@ -447,9 +452,11 @@ int rw_metalog_append_built(struct rw_metalog *m, int64_t now_ms)
     int rc = rw_builder_finish(&m->builder, &m->batch);
     if (rc == RW_OK)
         rc = rw_log_append(m->log, (uint8_t *)(uintptr_t)m->batch.p, m->batch.n, &args, &info);
-    if (rc == RW_OK)
-        m->since += m->batch.n;
-    return rc;
+    if (rc)
+        return rc;
+    int64_t end;
+    m->since += m->batch.n;
+    return each_of(m->batch, &end, note_appended, m); /* the next snapshot needs new voters */
 }
 
 int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, int64_t now_ms)
@@ -467,11 +474,6 @@ int rw_metalog_append(struct rw_metalog *m, const struct rw_meta_records *list, 
 
 /* ---- following ---- */
 
-static int note_taken(void *arg, struct rw_slice batch, const struct rw_batch *b)
-{
-    return note_quorum(arg, batch, b);
-}
-
 int rw_metalog_take(struct rw_metalog *m, struct rw_slice batches)
 {
     const struct rw_append_args args = {.allow_zstd = true, .internal = true};
@@ -481,7 +483,7 @@ int rw_metalog_take(struct rw_metalog *m, struct rw_slice batches)
     if (rc)
         return rc;
     m->since += batches.n;
-    return each_of(batches, &end, note_taken, m);
+    return each_of(batches, &end, note_appended, m);
 }
 
 static int read_again(struct rw_metalog *m, struct rw_buf *ret_batches)
