@@ -43,6 +43,8 @@ void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard 
     RW_SIM_CHECK(has_committed(r),
                  "lost: the quorum's leader lacks committed records below %" PRId64,
                  seen.committed.end);
+    RW_SIM_CHECK(r->log.voters_end < 0 || s->broker->controller->quorum.store.quorum[1].n > 0,
+                 "lost: the leader's next snapshot would lack the voters");
     seen.epoch = r->ballot.epoch;
     seen.leader = n->id;
     seen.incarnation = n->incarnation;

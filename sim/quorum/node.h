@@ -16,11 +16,12 @@ struct rw_qsim_disk {
 struct rw_qsim_node {
     int id;
     uint16_t port; /* its address */
+    bool has_power;
+    bool is_changing; /* CHANGED is due */
     struct rw_qsim_disk disk;
     struct rw_sim_process process;
     struct rw_sim_event start;
     int incarnation;
-    bool has_power;
     int dies_at;           /* it loses power before that many more actions are done; 0: never */
     int64_t sync_us;       /* at most */
     int64_t slow_until_us; /* syncs take as long as time-outs */
@@ -33,7 +34,6 @@ struct rw_qsim_node {
     struct rw_link held;  /* fetches */
     const struct rw_qsim_batch *download;
     int64_t downloaded;
-    bool is_changing; /* CHANGED is due */
 };
 
 extern struct rw_qsim_plan {
