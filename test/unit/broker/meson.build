@@ -26,5 +26,4 @@ test('broker/journal files', executable('test_broker_journal_file', 'test_journa
   dependencies: [broker, sim, dep_cmocka]))
 
 test('broker/peer', executable('test_broker_peer', 'test_peer.c',
-  objects: broker_lib.extract_objects('peer/peer.c', 'peer/login.c'),
-  include_directories: inc, dependencies: [base, wire, tls, os_loop, dep_cmocka]))
+  dependencies: [broker, os_loop, dep_cmocka]))
