@@ -46,7 +46,7 @@ def _learn(log, name, offset, value, found):
 def _send(log, event):
     value, kind = event["value"], event["type"]
     log.invoked[value] = kind
-    log.sender.setdefault(value, event["proc"])
+    log.sender.setdefault(value, event.get("proc"))
     if kind == "ok":
         log.acked[value] = event.get("offset")
 
