@@ -32,6 +32,9 @@ void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard 
     const struct rw_raft *r = machine_of(s);
     if (!r || r->role != RW_RAFT_LEADER || r->ballot.epoch < seen.epoch)
         return;
+    /* A sole voter takes the role in the step that saves its vote, and does nothing before that. */
+    if (rw_raft_outline_last(&r->log).epoch < r->ballot.epoch)
+        return;
     if (r->ballot.epoch > seen.epoch)
         rw_sim_tell("leads the quorum of %zu in epoch %d, from %" PRId64, r->log.voters.n,
                     r->ballot.epoch, r->epoch_start);
