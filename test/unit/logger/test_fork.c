@@ -286,10 +286,11 @@ static void fork_does_not_wait_for_a_destination_that_hangs(void **state)
         rollway_info("one");
         while (!write_hangs)
             usleep(1000);
-        usleep(20000);
+        usleep(300000);
         stop_clock_in(0);
         if (in_new_child())
             _exit(0);
+        clock_stops_ns = INT64_MAX;
         writes_hang = false;
         close_and_exit();
     }
