@@ -60,7 +60,7 @@ static const char *why_topic_unsettled(enum rw_sim_topic topic, const struct rw_
     for (int32_t i = 0; t && i < t->n_partitions; i++) {
         const struct rw_meta_partition *m = &t->partitions[i];
         const struct rw_sim_history *h = rw_sim_history(topic, t->id, i);
-        if (m->leader < 0 || m->n_isr != m->n_replicas || m->n_replicas > rw_sim_plan.replicas)
+        if (m->leader < 0 || m->n_isr != m->n_replicas || m->n_adding + m->n_removing > 0)
             return why_out_of_sync(h, m);
         if (h->decided != h->end)
             return BECAUSE("%s has an open transaction at %" PRId64, h->name, h->decided);
