@@ -32,7 +32,7 @@ teardown() {
     [ "$status" -eq 2 ]
 }
 
-@test "a restore hands out no producer id again, and warns of groups" {
+@test "a restore hands out no producer id again, and names a group beyond its end" {
     "$RW_BIN" log backup data backup
     for round in 1 2 3; do
         echo "$round" | "$RW_BIN" produce good
@@ -43,9 +43,11 @@ teardown() {
         rw_broker_start .
     done
     [ "$(sort -u ids | wc -l)" -eq 3 ]
+    echo more | "$RW_BIN" produce good
+    "$RW_BIN" consume good -g shipping -e
     rw_broker_stop
     rm -r data/good-0
     run "$RW_BIN" log restore backup/good-0 data/good-0
     [ "$status" -eq 0 ]
-    [[ $output == *"group reset"* ]]
+    [[ $output == *"group shipping stands at offset 4"* ]]
 }
