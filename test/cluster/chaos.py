@@ -104,7 +104,8 @@ class Chaos:
         for node in sorted(c.nodes, key=lambda n: n.process.poll() is None):
             if node.state == "down":
                 until(lambda: node.process.poll() is not None, f"{node} does not stop", every=0.01)
-                assert node.process.returncode in (0, 143, -9), f"{node} has ended badly"
+                status = node.process.returncode  # -15: before the program had begun
+                assert status in (0, 143, -9, -15), f"{node} has ended with {status}"
                 node.start()
 
     # ---- clients ----
