@@ -221,8 +221,9 @@ static int16_t serve_as_leader(struct rw_raft *r, const struct rw_raft_event *e,
         return error;
     if (q->kind == RW_RAFT_FETCH)
         return rw_raft_lead_fetched(r, q, e->is_repeat, out);
-    return q->kind == RW_RAFT_FETCH_SNAPSHOT ? rw_raft_lead_snapshot_fetched(r, q)
-                                             : rw_raft_change_update(r, &q->from);
+    if (q->kind == RW_RAFT_FETCH_SNAPSHOT)
+        return rw_raft_lead_snapshot_fetched(r, q);
+    return rw_raft_change_update(r, &q->from);
 }
 
 static int16_t serve(struct rw_raft *r, const struct rw_raft_event *e, struct rw_raft_out *out)

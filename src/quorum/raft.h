@@ -116,8 +116,8 @@ struct rw_raft_line {
 /* Another voter. */
 struct rw_raft_peer {
     struct rw_raft_key key; /* with the directory that it has fetched with */
-    struct rw_raft_line line;
     bool has_granted;
+    struct rw_raft_line line;
     int64_t end;      /* it has the leader's log below this, durably; -1: not known */
     int64_t told;     /* the high watermark that it was sent */
     int64_t heard_us; /* by the leader */

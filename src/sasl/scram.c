@@ -132,16 +132,17 @@ void rw_scram_challenge(struct rw_scram *s, const struct rw_scram_secret *secret
     const size_t size = rw_scram_size(s->mechanism), from = out->n;
     uint8_t made_up[RW_SCRAM_KEY_MAX];
     rw_scram_hmac(s->mechanism, decoy, rw_slice(s->user.p, s->user.n), made_up);
-    s->is_known = secret && secret->stored_key.n == size && secret->server_key.n == size;
-    if (s->is_known) {
+    const bool is_known = secret && secret->stored_key.n == size && secret->server_key.n == size;
+    s->is_known = is_known;
+    if (is_known) {
         memcpy(s->stored_key, secret->stored_key.p, size);
         memcpy(s->server_key, secret->server_key.p, size);
     }
     rw_base64_encode(RW_BASE64_URL, rw_slice(random, RW_SCRAM_RANDOM), &s->nonce);
     rw_buf_add_str(out, "r=");
     add_text(out, text_of(&s->nonce));
-    add_base64(out, ",s=", s->is_known ? secret->salt : rw_slice(made_up, RW_SCRAM_RANDOM));
-    rw_buf_printf(out, ",i=%d", s->is_known ? secret->iterations : RW_SCRAM_ITERATIONS_LEAST);
+    add_base64(out, ",s=", is_known ? secret->salt : rw_slice(made_up, RW_SCRAM_RANDOM));
+    rw_buf_printf(out, ",i=%d", is_known ? secret->iterations : RW_SCRAM_ITERATIONS_LEAST);
     if (!out->failed)
         rw_buf_printf(&s->transcript, ",%.*s", (int)(out->n - from), (const char *)out->p + from);
     out->failed |= is_out_of_memory(s);
@@ -151,7 +152,8 @@ void rw_scram_challenge(struct rw_scram *s, const struct rw_scram_secret *secret
 static bool is_our_nonce(const struct rw_scram *s, struct rw_str nonce)
 {
     const int32_t own = (int32_t)s->client_nonce_n;
-    if (nonce.n == own + (int32_t)s->nonce.n && memcmp(nonce.p, s->nonce.p, (size_t)own) == 0)
+    if (nonce.p && nonce.n == own + (int32_t)s->nonce.n &&
+        memcmp(nonce.p, s->nonce.p, (size_t)own) == 0)
         nonce = (struct rw_str){nonce.p + own, nonce.n - own};
     return rw_str_eq(nonce, text_of(&s->nonce));
 }

@@ -26,7 +26,7 @@ static void load(void)
                    dlerror());
         return;
     }
-#define FIND(name) rw_ossl.name = (__typeof__(&name))find_function(library, #name);
+#define FIND(name) rw_ossl.name = (__typeof__(&(name)))find_function(library, #name);
     RW_OPENSSL_FUNCTIONS(FIND)
     /* The logger's threads still send while a program exits. */
     if (!failure.code && !rw_ossl.OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL))
