@@ -116,7 +116,9 @@ def scenario(name, long=False):
 
 
 def _explain():
-    lines = _steps[-8:] + traceback.format_exc().splitlines()[-14:]
+    """The cause stands first, since a summary shows only the first lines."""
+    *frames, cause = traceback.format_exc().splitlines()
+    lines = [cause] + _steps[-8:] + frames[-13:]
     for folder in sorted(name for name in os.listdir() if os.path.exists(name + "/log")):
         told = text_of(folder + "/log").splitlines()
         alarming = [line for line in told if re.search(ALARMING, line)]

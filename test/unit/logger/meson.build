@@ -13,7 +13,7 @@ test('logger/late_write', executable('test_logger_late_write', 'test_late_write.
   link_args: '-Wl,--wrap=rw_os_append_position,--wrap=rw_os_append_cut,--wrap=nanosleep'), timeout: 240)
 # Sanitizers keep locks of their own over a fork.
 test('logger/fork', executable('test_logger_fork', 'test_fork.c', dependencies: [logger, dep_cmocka],
-  link_args: '-Wl,--wrap=rw_lg_collector_publish,--wrap=rw_os_append_write,--wrap=rw_os_mono_ns'), suite: 'plain', timeout: 400)
+  link_args: '-Wl,--wrap=rw_lg_collector_publish,--wrap=rw_os_append_write,--wrap=rw_os_mono_ns,--wrap=rw_os_pause'), suite: 'plain', timeout: 400)
 # The broker appender, without the engine.
 test_broker_sink = static_library('test_broker_sink', logger_broker_sources, include_directories: inc,
   dependencies: [log, client, os_files, os_dial])

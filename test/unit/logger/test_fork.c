@@ -19,6 +19,7 @@
 #include "os/append_file.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum { LIMIT_S = 100, NOBODY = 65534 };
 #define MS 1000000ll
@@ -32,6 +33,7 @@ static _Atomic bool child_stops, writes_hang, hangs_after_write, write_hangs,
 __typeof__(rw_lg_collector_publish) __real_rw_lg_collector_publish, __wrap_rw_lg_collector_publish;
 __typeof__(rw_os_append_write) __real_rw_os_append_write, __wrap_rw_os_append_write;
 __typeof__(rw_os_mono_ns) __real_rw_os_mono_ns, __wrap_rw_os_mono_ns;
+__typeof__(rw_os_pause) __wrap_rw_os_pause;
 
 void __wrap_rw_lg_collector_publish(struct rw_lg_collector *c, uint32_t size)
 {
@@ -59,6 +61,12 @@ int64_t __wrap_rw_os_mono_ns(void)
     if (now >= stop && gettid() != getpid())
         collector_has_read_clock = true;
     return now < stop ? now : stop;
+}
+
+/* A pause between two looks is no time limit: it ends while the clock stands still. */
+void __wrap_rw_os_pause(int64_t ns)
+{
+    usleep((useconds_t)(ns / 1000));
 }
 
 static void stop_clock_in(int64_t ns)
