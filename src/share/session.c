@@ -78,6 +78,12 @@ static struct rw_share_part *answer_part(struct rw_share_exchange *x, struct rw_
     return &x->parts[x->n_parts++];
 }
 
+static int32_t leader_epoch_of(const struct rw_machine *m, struct rw_share_id id)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(m->meta, id.topic);
+    return t && id.partition < t->n_partitions ? t->partitions[id.partition].leader_epoch : -1;
+}
+
 /* The partitions take turns, so a long backlog in one does not starve the others. */
 static bool acquire_records(struct rw_machine *m, struct rw_share_session *s, struct rw_ask *a,
                             int64_t most)
@@ -102,6 +108,7 @@ static bool acquire_records(struct rw_machine *m, struct rw_share_session *s, st
             continue;
         struct rw_share_part *part = answer_part(x, q->id);
         part->n_acquired = n;
+        part->leader_epoch = leader_epoch_of(m, q->id);
         if ((part->acquired = rw_ask_array(a, n, sizeof(*entries))))
             memcpy(part->acquired, entries, n * sizeof(*entries));
         rw_share_plan(m, q);

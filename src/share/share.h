@@ -66,6 +66,7 @@ struct rw_share_part {
     int16_t error, ack_error;
     struct rw_share_entry *acquired;
     size_t n_acquired;
+    int32_t leader_epoch; /* a leader of an earlier one may have other records at these offsets */
 };
 
 /* The broker that a consumer fetches from, when that is not the one with the group. */
@@ -106,6 +107,7 @@ struct rw_share_task {
     uint64_t ticket;
     struct rw_str group; /* ends with a NUL, as does `target` */
     struct rw_share_id id;
+    int32_t leader_epoch; /* as in rw_share_part; the shell sets it */
     /* A scan finds the records from `next` on, waiting for some, and moves `next` behind them. */
     int64_t next;     /* -1: start at start_ms */
     int64_t start_ms; /* or one of the two constants above */

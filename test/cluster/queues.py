@@ -7,6 +7,7 @@ import re
 import kit  # noqa: F401
 from kit import apache
 from kit.cluster import SPREAD, Cluster, errors, numbered, values
+from kit.relays import Relays
 from kit.run import guards, main, same, scenario, spawn, step, text_of, until
 
 ACCEPT, RELEASE, REJECT = 1, 2, 3
@@ -161,6 +162,26 @@ def _():
     c.write("t", ["b"])
     same(["NOT_LEADER_OR_FOLLOWER"], old.fetch(), "at the old leader")
     same([(1, 1)], Session(c[2], 0).fetch(), "at the new one")
+
+
+@scenario("a leader that has not heard of its successor delivers nothing of the successor's log")
+def _():
+    c = queues(network=Relays())
+    join(c[1])
+    c.settled(STATE)
+    deposed = next(n for n in c.brokers if n is not keeper(c))
+    partition = deposed.id - 1
+    c.write("t", ["a"], partition)
+    old = Session(deposed, partition)
+    same([(0, 1)], old.fetch(), "before")
+    old.acknowledge((0, ACCEPT))
+    c.network.cut(deposed, [c.controller])
+    c.away.add(deposed)
+    heir = c[c.settled("t")[partition].leader]
+    same("NONE", deposed.produce("t", partition, ["never committed"], acks=1)[0], "a stray write")
+    c.write("t", ["b", "c"], partition)
+    same(["NOT_LEADER_OR_FOLLOWER"], old.fetch(), "at the old leader")
+    same([(1, 1), (2, 1)], Session(heir, partition).fetch(), "at the new one")
 
 
 @scenario("Java's share consumers go on while each broker is killed in turn", long=True)

@@ -176,13 +176,17 @@ void rw_handle_share_acknowledge(struct rw_request *req)
 
 /* ---- to the partitions ---- */
 
-static void request_read(struct rw_fan *fan, struct rw_fan_item *item)
+static void request_read(struct rw_fan *fan, struct rw_fan_item *base)
 {
+    struct read_item *item = RW_CONTAINER(base, struct read_item, base);
+    const struct rw_part *p = &base->partition->part;
     const bool read_committed =
         RW_CONTAINER(fan, struct share_call, fan)->trip.exchange.read_committed;
-    RW_CONTAINER(item, struct read_item, base)->last_stable =
-        read_committed ? rw_part_last_stable(&item->partition->part) : -1;
-    item->reads = true;
+    item->last_stable = read_committed ? rw_part_last_stable(p) : -1;
+    if (p->leader_epoch < item->part->leader_epoch) /* deposed, and has not heard of it */
+        base->error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    else
+        base->reads = true;
 }
 
 static void read_records(struct rw_fan *fan, struct rw_fan_item *base)

@@ -100,6 +100,7 @@ static struct rw_share_task *unpack_task(const struct rw_share_task_request *in)
         return NULL;
     t->kind = in->kind == RW_SHARE_SCAN ? RW_SHARE_SCAN : RW_SHARE_DEAD_LETTERS;
     t->id = (struct rw_share_id){in->topic_id, in->partition};
+    t->leader_epoch = in->leader_epoch;
     t->is_retry = in->is_retry;
     t->next = in->next_offset;
     t->start_ms = in->start_ms;

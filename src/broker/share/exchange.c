@@ -159,6 +159,7 @@ bool rw_share_trip_pack_answer(const struct rw_share_trip *t,
             .partition = part->id.partition,
             .error_code = part->error,
             .ack_error_code = part->ack_error,
+            .leader_epoch = part->leader_epoch,
             .acquired = array_of(t->arena, part->n_acquired, sizeof(*to->acquired))};
         if (!to->acquired)
             return false;
@@ -184,6 +185,7 @@ static bool unpack_answer(struct rw_share_trip *t, const struct rw_share_exchang
             .id = {from->topic_id, from->partition},
             .error = from->error_code,
             .ack_error = from->ack_error_code,
+            .leader_epoch = from->leader_epoch,
             .acquired = array_of(t->arena, (size_t)from->n_acquired, sizeof(*to->acquired))};
         if (!to->acquired)
             return false;

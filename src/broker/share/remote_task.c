@@ -71,6 +71,7 @@ void rw_share_runner_delegate(struct rw_share_runner *r, int32_t broker)
                                                   .group_id = t->group,
                                                   .topic_id = t->id.topic,
                                                   .partition = t->id.partition,
+                                                  .leader_epoch = t->leader_epoch,
                                                   .is_retry = t->is_retry,
                                                   .may_wait = r->may_wait,
                                                   .next_offset = t->next,

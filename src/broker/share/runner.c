@@ -33,7 +33,7 @@ static void run_step(struct rw_waiter *w)
     rw_timer_stop(r->shard->loop, &r->timeout);
     if (p && rw_partition_is_recovering(p))
         rw_partition_wait_log(p, w);
-    else if (!p || rw_partition_error(p))
+    else if (!p || rw_partition_error(p) || p->part.leader_epoch < r->task->leader_epoch)
         rw_share_runner_finish(r, p && p->part.offline ? RW_E_OFFLINE : RW_E_CANCELED);
     else
         r->step(r, p);
@@ -161,6 +161,7 @@ void rw_share_run_task(struct rw_shard *s, struct rw_effect *take_effect)
     const struct rw_share_id id = r->task->id;
     const struct rw_leader leader =
         rw_leader_of(s, rw_meta_topic_by_id(&s->view->meta, id.topic), id.partition);
+    r->task->leader_epoch = leader.epoch;
     if (r->task->kind == RW_SHARE_TAKEOVER)
         ask_group(r, rw_share_take_over, confirm_takeover);
     else if (r->task->kind == RW_SHARE_TELL_FULL)
