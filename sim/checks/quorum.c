@@ -32,8 +32,10 @@ void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard 
     const struct rw_raft *r = machine_of(s);
     if (!r || r->role != RW_RAFT_LEADER || r->ballot.epoch < seen.epoch)
         return;
-    /* A sole voter takes the role in the step that saves its vote, and does nothing before that. */
-    if (rw_raft_outline_last(&r->log).epoch < r->ballot.epoch)
+    /* A sole voter's vote is its epoch's first record. Before that is durable it commits nothing,
+     * and gives nobody a record. */
+    if (rw_raft_outline_last(&r->log).epoch < r->ballot.epoch ||
+        (rw_raft_is_alone(r) && r->durable <= r->epoch_start))
         return;
     if (r->ballot.epoch > seen.epoch)
         rw_sim_tell("leads the quorum of %zu in epoch %d, from %" PRId64, r->log.voters.n,

@@ -14,6 +14,7 @@ import time
 
 from kit.cluster import SPREAD, Cluster
 from kit.namespaces import Namespaces
+from kit.power import Power
 from kit.run import PATIENCE, arguments, note, options, play, step, until
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "faults"))
@@ -45,10 +46,9 @@ class Chaos:
         keys = dict(KEYS)
         if options.controller == "kafka":  # it takes no smaller segments
             keys |= {key: 1 << 20 for key in keys if key.endswith("segment.bytes")}
-        self.cluster = Cluster(network=Namespaces(), voters=options.voters, **keys)
-        for topic in ("in", "out"):
-            self.cluster.create(topic, SPREAD + ((1, 3, 2),))
+        self.cluster = Cluster(start=False, network=Namespaces(), voters=options.voters, **keys)
         self.clients = txn_kill.Clients(".", self.cluster.bootstrap)
+        self.power = Power(self.cluster.nodes) if options.power_cuts else None
         self.hung = 0
 
     # ---- faults ----
@@ -81,12 +81,16 @@ class Chaos:
         for node in self.cluster.nodes:
             node.kill()
 
+    def power_cut(self, _):
+        self.power.cut()
+
     def one_fault(self):
         c = self.cluster
         # A JVM takes seconds to come back, so Kafka's controller is hit less often.
         rarely = 0.3 if c.controller.program == "rollway" else 0.05
         weights = {self.kill: 8, self.pause: 4, self.cut_off: 3, self.cut_from_one: 2}
         weights |= {self.deafen: 1, self.stop: 1, self.kill_all: rarely}
+        weights |= {self.power_cut: 10 if self.power else 0}
         up = [n for n in c.nodes if n.state == "up"]
         if up:
             node = self.luck.choices(up, [1 if n in c.brokers else rarely for n in up])[0]
@@ -199,7 +203,17 @@ class Chaos:
         for topic in ("in", "out"):
             c.equal_replicas(topic)
 
+    def play(self):
+        try:
+            self.run()
+        finally:
+            if self.power:
+                self.power.close()
+
     def run(self):
+        self.cluster.start()
+        for topic in ("in", "out"):
+            self.cluster.create(topic, SPREAD + ((1, 3, 2),))
         self.progress_of(*ROLES)
         began = time.monotonic()
         for number in range(1, options.faults + 1):
@@ -223,10 +237,11 @@ parser = arguments()
 parser.add_argument("--program", required=True, help="the rollway to test")
 parser.add_argument("--faults", type=int, default=1000, help="how many (1000)")
 parser.add_argument("--voters", type=int, choices=(1, 3), default=3, help="3: the brokers (3)")
+parser.add_argument("--power-cuts", action="store_true", help="also of all nodes at once (root)")
 parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
 parser.parse_args(namespace=options)
 if options.controller == "kafka":
     options.voters = 1
 controllers = f"{options.voters} of {options.controller}"
 title = f"{options.faults} faults, controllers: {controllers}, seed {options.seed}"
-play([(title, lambda: Chaos().run())])
+play([(title, lambda: Chaos().play())])

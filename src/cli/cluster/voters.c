@@ -12,6 +12,13 @@ static bool never_moved(const void *response)
     return false;
 }
 
+/* A controller that has just started follows the quorum a moment before it registers. */
+static bool has_not_registered(const void *response)
+{
+    const struct rw_add_raft_voter_response *m = response;
+    return m->error_code == RW_KERR_UNKNOWN_CONTROLLER_ID;
+}
+
 static int refused(struct rw_cli_client *c, int16_t error, struct rw_str why)
 {
     if (why.n > 0)
@@ -115,7 +122,7 @@ static int try_to_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t n
                                                       .voter_id = node,
                                                       .voter_directory_id = observer->directory,
                                                       .ack_when_committed = true};
-    rc = rw_cli_controller_call(c, RW_API_ADD_RAFT_VOTER, 0, &request, arena, never_moved,
+    rc = rw_cli_controller_call(c, RW_API_ADD_RAFT_VOTER, 0, &request, arena, has_not_registered,
                                 &response);
     const struct rw_add_raft_voter_response *m = response;
     return rc || !m->error_code ? rc : refused(c, m->error_code, m->error_message);

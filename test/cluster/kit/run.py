@@ -117,8 +117,8 @@ def scenario(name, long=False):
 
 def _explain():
     """The cause stands first, since a summary shows only the first lines."""
-    *frames, cause = traceback.format_exc().splitlines()
-    lines = [cause] + _steps[-8:] + frames[-13:]
+    cause = traceback.format_exception_only(sys.exception())[-1].splitlines()[0]
+    lines = [cause] + _steps[-8:] + traceback.format_exc().splitlines()[-14:]
     for folder in sorted(name for name in os.listdir() if os.path.exists(name + "/log")):
         told = text_of(folder + "/log").splitlines()
         alarming = [line for line in told if re.search(ALARMING, line)]
