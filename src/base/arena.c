@@ -74,7 +74,7 @@ void *rw_arena_alloc_more(struct rw_arena *a, size_t size)
     if (a->limit && (size > a->limit || a->used > a->limit - size))
         return NULL;
     /* Without a chunk there is no address to hand out, not even for nothing; NULL means refused. */
-    if ((!a->head || (size_t)(a->end - a->at) < size) && !grow(a, size))
+    if ((!a->at || (size_t)(a->end - a->at) < size) && !grow(a, size))
         return NULL;
     void *p = a->at;
     a->at += size;

@@ -31,6 +31,13 @@ static nghttp2_nv header(const char *name, const char *value)
                         strlen(value), NGHTTP2_NV_FLAG_NO_COPY_NAME};
 }
 
+static nghttp2_nv constant_header(const char *name, const char *value)
+{
+    nghttp2_nv nv = header(name, value);
+    nv.flags |= NGHTTP2_NV_FLAG_NO_COPY_VALUE;
+    return nv;
+}
+
 static struct stream *stream_of(nghttp2_session *h2, int32_t id)
 {
     return nghttp2_session_get_stream_user_data(h2, id);
@@ -98,9 +105,9 @@ static int send_data(nghttp2_session *h2, nghttp2_frame *frame, const uint8_t *h
 
 static void begin_answer(struct stream *st)
 {
-    const nghttp2_nv all[] = {header(":status", "200"), header("content-type", "application/grpc"),
-                              header("grpc-accept-encoding", "gzip"),
-                              header("grpc-encoding", "gzip")};
+    const nghttp2_nv all[] = {
+        constant_header(":status", "200"), constant_header("content-type", "application/grpc"),
+        constant_header("grpc-accept-encoding", "gzip"), constant_header("grpc-encoding", "gzip")};
     const nghttp2_data_provider data = {.source.ptr = st, .read_callback = offer_data};
     st->has_answered = true;
     check_submitted(st, nghttp2_submit_response(st->session->h2, st->id, all,

@@ -19,6 +19,7 @@ enum {
     SCRATCH_BYTES = 256 << 10,
     SMALL_BYTES = 64 << 10,
     MEMORY_BYTES = 64 << 20,
+    LENT_BYTES = 1280,
     ARENA_BYTES = 128 << 20
 };
 
@@ -284,7 +285,8 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *
                                 const struct rw_rpc_caller *caller, int64_t timeout_us,
                                 const char **ret_why)
 {
-    struct rw_rpc_call *call = hub->n_calls < RW_RPC_CALLS_MAX ? rw_alloc(sizeof(*call)) : NULL;
+    struct rw_rpc_call *call =
+        hub->n_calls < RW_RPC_CALLS_MAX ? rw_alloc(sizeof(*call) + LENT_BYTES) : NULL;
     if (!call) {
         *ret_why = "the broker serves 4096 calls at a time; try again, or at another broker";
         rw_metric_add(hub->shard->metrics, RW_METRIC_RPC_FAILURES, 1);
@@ -298,6 +300,7 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *
                                  .deadline.fire = deadline_passed,
                                  .moved_us = rw_shard_now_us(hub->shard)};
     rw_arena_init(&call->arena, ARENA_BYTES);
+    rw_rpc_lend(&call->arena, call + 1, LENT_BYTES);
     rw_list_init(&call->due);
     rw_list_init(&call->inbox);
     rw_list_init(&call->asks);

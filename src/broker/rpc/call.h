@@ -51,6 +51,7 @@ struct rw_rpc_message {
     void *in; /* decoded, without the method's `bulk` field */
     struct rw_arena arena;
     size_t held;
+    uint64_t room[24]; /* lent to the arena */
 };
 
 /* What the door knows of who calls. */
@@ -170,6 +171,13 @@ void rw_rpc_hold(struct rw_rpc_call *call, size_t *held, size_t now);
 bool rw_rpc_is_short_of_memory(const struct rw_rpc_call *call);
 /* Whether more records may be fetched. If not, the call is woken to look again. */
 bool rw_rpc_has_room(struct rw_rpc_call *call);
+
+/* The arena begins in memory that its owner has anyway: most calls never need a chunk. */
+static inline void rw_rpc_lend(struct rw_arena *a, void *memory, size_t size)
+{
+    a->at = memory;
+    a->end = a->at + size;
+}
 
 /* These are in the call's arena. Zeroed elements; NULL is a failure also for n == 0. */
 void *rw_rpc_array(struct rw_rpc_call *call, size_t n, size_t size);

@@ -67,6 +67,7 @@ struct producing {
     struct rw_rpc_record record;
     struct round round;
     int64_t not_before_us; /* a leader whose disk fills has asked for a pause */
+    uint64_t room[96];     /* lent to the first round's arena */
 };
 
 static rw_rpc_step await_request, begin_round, send_batches, take_answers, answer_requests;
@@ -111,6 +112,7 @@ void rw_rpc_produce(struct rw_rpc_call *call)
     struct producing *p = rw_rpc_array(call, 1, sizeof(*p));
     if (!p)
         return;
+    rw_rpc_lend(&p->round.arena, p->room, sizeof(p->room));
     p->next = call->first;
     call->state = p;
     call->release = release_producing;

@@ -7,6 +7,8 @@
 #include "broker/rpc/records.h"
 
 enum { FETCH_VERSION = 13, WAIT_MS = 500, FETCH_BYTES = 1 << 20, PAGE_BYTES = 128 << 10 };
+/* From this broker's own logs: no round trip is saved by more, and so much stays in the cache. */
+enum { LOCAL_FETCH_BYTES = 256 << 10 };
 enum { RECORDS = 1, NEXT = 2 };
 
 struct rw_rpc_leg {
@@ -134,7 +136,7 @@ static void ask_leader(struct rw_rpc_call *call, struct rw_rpc_reader *r,
     rw_fetch_request_init(&request);
     request.max_wait_ms = r->waits ? WAIT_MS : 0;
     request.min_bytes = 1;
-    request.max_bytes = FETCH_BYTES;
+    request.max_bytes = node == rw_rpc_here(call) ? LOCAL_FETCH_BYTES : FETCH_BYTES;
     request.isolation_level = (int8_t)r->committed_only;
     request.topics = &topic;
     request.n_topics = 1;

@@ -1,9 +1,11 @@
 /* See records.h. */
 #include "broker/rpc/records.h"
 
+#include <endian.h>
 #include "base/mem.h"
 
 enum { KEY = 1, VALUE = 2, HEADERS = 3, TIME_MS = 4, PARTITION = 5, OFFSET = 6 };
+enum { SLACK = 8 };
 enum { HEADER_NAME = 1, HEADER_VALUE = 2 };
 
 static int read_header(struct rw_slice message, struct rw_rpc_record *r)
@@ -64,13 +66,23 @@ static size_t size_of_header(const struct rw_record_header *h)
     return size_of_bytes(name_of(h)) + size_of_bytes(h->value);
 }
 
-static uint8_t *put_head(uint8_t *p, unsigned number, unsigned type, uint64_t value)
+/* Writes up to SLACK bytes beyond the field. A loop over the six bytes of a time and the four of an
+ * offset took a fifth of a stream's processor time; this spreads the groups of 7 bits at once. */
+static inline uint8_t *put_head(uint8_t *p, unsigned number, unsigned type, uint64_t value)
 {
     *p++ = (uint8_t)(number << 3 | type);
-    return p + rw_uvarint_put(p, value);
+    if (value < 0x80 || value >> 56)
+        return p + rw_uvarint_put(p, value);
+    const size_t n = rw_uvarint_size(value);
+    uint64_t v = (value & 0xfffffff) | (value >> 28 << 32);
+    v = (v & 0x00003fff00003fff) | (v & 0x0fffc0000fffc000) << 2;
+    v = (v & 0x007f007f007f007f) | (v & 0x3f803f803f803f80) << 1;
+    v = htole64(v | UINT64_C(0x8080808080808080) >> (72 - 8 * n));
+    memcpy(p, &v, sizeof(v));
+    return p + n;
 }
 
-static uint8_t *put_bytes(uint8_t *p, unsigned number, struct rw_slice bytes)
+static inline uint8_t *put_bytes(uint8_t *p, unsigned number, struct rw_slice bytes)
 {
     if (!bytes.p)
         return p;
@@ -87,9 +99,11 @@ void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
                rw_uvarint_size((uint64_t)r->offset);
     for (struct rw_slice rest = r->headers; rest.n && rw_record_next_header(&rest, &h) == 1;)
         n += 1 + rw_uvarint_size(size_of_header(&h)) + size_of_header(&h);
-    uint8_t *p = rw_buf_extend(out, 1 + rw_uvarint_size(n) + n);
-    if (!p)
+    const size_t size = 1 + rw_uvarint_size(n) + n;
+    if (size + SLACK >= out->cap - out->n && !rw_buf_reserve(out, size + SLACK))
         return;
+    uint8_t *p = out->p + out->n;
+    out->n += size;
     p = put_head(p, number, RW_PB_BYTES, n);
     p = put_bytes(p, KEY, r->key);
     p = put_bytes(p, VALUE, r->value);

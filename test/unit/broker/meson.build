@@ -27,3 +27,6 @@ test('broker/journal files', executable('test_broker_journal_file', 'test_journa
 
 test('broker/peer', executable('test_broker_peer', 'test_peer.c',
   dependencies: [broker, os_loop, dep_cmocka]))
+
+test('broker/rpc records', executable('test_broker_rpc_records', 'test_rpc_records.c',
+  dependencies: [broker, dep_cmocka]))
