@@ -21,7 +21,8 @@ simulator_lib = static_library('rw_simulator',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c',
   'run.c',
   dependencies: [sim, broker])
-simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker])
+simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker],
+  link_args: '-Wl,--wrap=rw_partition_remove')
 
 # The machines of the quorum alone.
 simulate_quorum_exe = executable('simulate-quorum', 'main.c',
@@ -29,4 +30,5 @@ simulate_quorum_exe = executable('simulate-quorum', 'main.c',
   dependencies: [world, quorum])
 
 # One large cluster, measured.
-simulate_scale_exe = executable('simulate-scale', 'scale/main.c', link_with: simulator_lib, dependencies: [world, broker])
+simulate_scale_exe = executable('simulate-scale', 'scale/main.c', link_with: simulator_lib, dependencies: [world, broker],
+  link_args: '-Wl,--wrap=rw_partition_remove')

@@ -40,6 +40,16 @@ bool rw_sim_is_true_leader(int node, const struct rw_sim_history *h)
     return p && p->part.role == RW_PART_LEADER && p->part.leader_epoch >= h->epoch;
 }
 
+bool rw_sim_has_deposed_leader(const struct rw_sim_history *h)
+{
+    for (int node = 1; h && node <= rw_sim_plan.n_brokers; node++) {
+        const struct rw_partition *p = rw_sim_replica_at(node, h);
+        if (p && p->part.role == RW_PART_LEADER && p->part.leader_epoch < h->epoch)
+            return true;
+    }
+    return false;
+}
+
 /* ---- logs ---- */
 
 struct walk {
@@ -297,4 +307,15 @@ void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
     struct rw_partition *p;
     for (size_t at = 0; s->partitions && (p = rw_partitions_each(s, &at));)
         check_replica(n, p);
+}
+
+/* The linker puts this in between: a leader may commit in the turn that takes its replica away. */
+__typeof__(rw_partition_remove) __real_rw_partition_remove, __wrap_rw_partition_remove;
+
+void __wrap_rw_partition_remove(struct rw_partition *p)
+{
+    for (int id = 1; id <= rw_sim_plan.n_brokers; id++)
+        if (p->part.role == RW_PART_LEADER && rw_sim_node(id)->shards[p->shard->index] == p->shard)
+            check_replica(rw_sim_node(id), p);
+    __real_rw_partition_remove(p);
 }

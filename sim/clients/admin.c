@@ -1,4 +1,5 @@
 /* Makes the topics, and does what operators do meanwhile. */
+#include "sim/checks/replicas.h"
 #include "sim/clients/work.h"
 #include "sim/cluster/node.h"
 
@@ -99,6 +100,9 @@ static void delete_records(struct rw_sim_client *c)
     rw_sim_tell("has deleted the records below %lld", (long long)below.offset);
     h->deleted_below = below.offset;
     h->deleted_starts = starts;
+    const struct rw_partition *p = rw_sim_replica_at(leader, h);
+    if (p && p->part.role == RW_PART_LEADER && p->part.leader_epoch > h->epoch)
+        h->epoch = p->part.leader_epoch; /* a deletion is committed as records are */
 }
 
 static void elect_preferred(struct rw_sim_client *c)
