@@ -171,6 +171,10 @@ def start() -> None:
     report("three empty nodes to an acknowledgement", "seconds", results, "Kafka", "<=0.1")
 
 
+def has_forgotten(asked: Node, dead: Node) -> bool:
+    return all(b["node_id"] != dead.id for b in asked.ask("Metadata", 12, topics=[])["brokers"])
+
+
 def many() -> None:
     def led_again() -> Figures:
         def leaders() -> float:
@@ -180,6 +184,9 @@ def many() -> None:
         victim = next(n for n in c.brokers if n is not c.active_controller())
         since = time.monotonic()
         victim.kill()
+        # A scrape looks at every partition, and would take the time that is measured.
+        for node in c.running():
+            seconds_until(partial(has_forgotten, node, victim), "it is not fenced", since)
         return {"seconds": seconds_until(lambda: leaders() == total, "not all are led", since)}
 
     total, c = 100_000, three_nodes("Rollway")

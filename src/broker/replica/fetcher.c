@@ -34,6 +34,7 @@ struct rw_fetcher {
     size_t syncing;                    /* members */
     struct rw_timer timer;             /* the next request, or a nudge */
     int64_t pause_us;                  /* after a failure; else 0 */
+    bool is_unreachable;               /* its last fetch got no answer */
     bool is_fetching, is_nudging, is_taking;
     struct rw_peer *peer;
     struct rw_peer_call fetch, nudge;
@@ -320,6 +321,33 @@ static void ask_starts(struct rw_fetcher *f)
     rw_peer_call(f->peer, &f->fetch);
 }
 
+static void knock_answered(struct rw_peer_call *c)
+{
+    struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch);
+    f->is_fetching = false;
+    f->is_unreachable = c->code != RW_OK;
+    if (f->is_unreachable)
+        fetch_failed(f, c->code, RW_KERR_NONE);
+    else
+        look_soon(f);
+}
+
+/* A new session names every member. Doing that at each attempt to reach a dead leader took a fifth
+ * of the processor during a failover, so an empty fetch goes first. */
+static void knock(struct rw_fetcher *f)
+{
+    const struct rw_fetch_request q = blank_request(f);
+    f->fetch = (struct rw_peer_call){
+        .api_key = RW_API_FETCH,
+        .version = FETCH_VERSION,
+        .request = &q,
+        .arena = &f->arena,
+        .timeout_us = rw_config_broker(f->shard->config)->replica_socket_timeout_ms * 1000,
+        .done = knock_answered};
+    f->is_fetching = true;
+    rw_peer_call(f->peer, &f->fetch);
+}
+
 static void fetch_answered(struct rw_peer_call *c);
 
 static void fetch_next(struct rw_fetcher *f)
@@ -334,6 +362,10 @@ static void fetch_next(struct rw_fetcher *f)
     }
     rw_peer_aim(f->peer, host, port);
     rw_arena_reset(&f->arena);
+    if (f->is_unreachable) {
+        knock(f);
+        return;
+    }
     if (!rw_list_empty(&f->lost)) {
         ask_starts(f);
         return;
@@ -423,6 +455,7 @@ static void fetch_answered(struct rw_peer_call *c)
     struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch);
     const struct rw_fetch_response *answer = c->response;
     f->is_fetching = false;
+    f->is_unreachable = c->code != RW_OK;
     if (c->code || answer->error_code) {
         fetch_failed(f, c->code, (int16_t)(c->code ? RW_KERR_NONE : answer->error_code));
         return;

@@ -229,10 +229,21 @@ static int configure_all(struct rw_shard *s)
     return rc;
 }
 
+/* Leaders know of each follower whether its broker is fenced. */
+static bool touches_all_roles(const struct rw_meta_delta *delta)
+{
+    for (size_t i = 0; i < delta->n; i++)
+        if (delta->changes[i].kind == RW_META_BROKER_CHANGED ||
+            delta->changes[i].kind == RW_META_IMAGE_REPLACED)
+            return true;
+    return false;
+}
+
 int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
 {
     struct settings of = {0};
-    bool all_settings = false, all_roles = false;
+    const bool all_roles = touches_all_roles(delta);
+    bool all_settings = false;
     int rc = RW_OK;
     if (!s->replicas)
         return RW_OK;
@@ -240,10 +251,9 @@ int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
         const struct rw_meta_change *c = &delta->changes[i];
         const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, c->topic_id);
         all_settings |= c->kind == RW_META_BROKERS_CONFIGURED || c->kind == RW_META_IMAGE_REPLACED;
-        all_roles |= c->kind == RW_META_BROKER_CHANGED || c->kind == RW_META_IMAGE_REPLACED;
         if (c->kind == RW_META_TOPIC_REMOVED)
             remove_topic(s, c->topic_id, c->partition);
-        else if (t &&
+        else if (t && !all_roles &&
                  (c->kind == RW_META_PARTITION_CREATED || c->kind == RW_META_PARTITION_CHANGED))
             rc = match_partition(s->replicas, t, c->partition, false, &of);
         else if (t && c->kind == RW_META_TOPIC_CONFIGURED)
