@@ -2,6 +2,7 @@
 """TLS and logins between nodes. Other files run on such a cluster with --secured."""
 
 import json
+import os
 import subprocess
 
 import kit  # noqa: F401  (sets the path)
@@ -68,13 +69,19 @@ def _():
         assert done.returncode == 0, f"{words}: {done.stdout} {done.stderr}"
         return done.stdout
 
-    ports = ("--port", free_port(203), "--http-port", free_port(3))
+    http = free_port(3)
+    ports = ("--port", free_port(203), "--http-port", http)
     made = json.loads(command("secure", "127.0.0.1", "--nodes", 3, *ports, "--json"))
     nodes = [spawn([options.program, "server", n["config"]], "log") for n in made["nodes"]]
     admin = ("--command-config", made["command_config"], "--timeout", f"{PATIENCE}s")
     until(lambda: text_of("log").count("start_ms") == len(nodes), lambda: text_of("log")[-1500:])
     command("topic", "create", "t", "-p", 3, *admin)
     command("cluster", "health", "-e", *admin)
+    step("the console's calls are on, and ask for a login")
+    url = f"https://127.0.0.1:{http}/rollway.v1.AdminService/GetTopic"
+    ca = os.path.dirname(made["command_config"]) + "/ca.crt"
+    curl = ["curl", "-s", "--noproxy", "*", "-o", "answer", "-w", "%{http_code}", "--cacert", ca]
+    same(b"401", subprocess.check_output([*curl, "--json", '{"topic": "t"}', url]), "the status")
     step("node 1 stops")
     nodes[0].terminate()
     same(0, nodes[0].wait(PATIENCE), "its exit status")

@@ -604,7 +604,7 @@ static const struct rw_option options[] = {
 
 static const struct rw_example examples[] = {
     {"rollway dlq replay orders.dlq --dry-run", "what would go where"},
-    {"rollway dlq replay orders.dlq --where code=parse", "those that could not be parsed"},
+    {"rollway dlq replay orders.dlq --where code=parse_error", "those that could not be parsed"},
     {"rollway dlq replay app-logs.dlq --spool /var/lib/rollway/spool --remove",
      "what a broker appender kept, and then away with it"},
     {NULL, NULL}};
