@@ -161,10 +161,12 @@ static int service_start(struct rw_shard *s)
 static void service_join(struct rw_shard *zero,
                          void (*joined)(struct rw_shard *zero, int code, const struct rw_err *err))
 {
-    if (zero->broker->uplink)
+    if (zero->broker->uplink) {
         rw_link_join(zero, joined);
-    else
-        joined(zero, RW_OK, NULL);
+        return;
+    }
+    joined(zero, RW_OK, NULL);
+    rw_controller_report_failure(zero, joined);
 }
 
 /* ---- stop and close ---- */

@@ -139,6 +139,23 @@ def _():
     until(lambda: churn() == wanted, lambda: f"the table is {table()}")
 
 
+@scenario("a new replica of a compacted topic begins anew at a leader that may lack its tombstones")
+def _():
+    c = Cluster()
+    throttled = {"follower.replication.throttled.replicas": "0:3"}
+    c.create("t", [(1, 2)], cleanup_policy="compact", min_insync_replicas=1, **throttled)
+    for i in range(100):
+        c.write("t", ["x" * 10000], key=str(i))
+    c.rollway("cluster", "config", "set", "follower.replication.throttled.rate=10000")
+    c.reassign("t", {0: [1, 2, 3]})
+    until(lambda: c[3].sizes().get(("t", 0)), "node 3 copies nothing")
+    assert "anew" not in c[3].log()
+    c[1].stop()
+    until(lambda: "began a log anew" in c[3].log(), "node 3 goes on with what it has")
+    c.rollway("cluster", "config", "set", "follower.replication.throttled.rate=1000000000")
+    same(100, len(c.equal_replicas("t")[0]), "records")
+
+
 @scenario("a topic that was made again while a broker was down has nothing of the old one")
 def _():
     c = Cluster()

@@ -20,6 +20,11 @@ RW_MUST int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err);
 void rw_controller_start(struct rw_shard *zero);
 /* Why the metadata log takes no more changes; its code is RW_OK while it does. */
 const struct rw_err *rw_controller_failure(const struct rw_shard *zero);
+/* For a node that is no broker: failed() is called once if other voters would miss it from then on,
+ * so that the process ends and is started anew. A broker's link does the same. */
+void rw_controller_report_failure(struct rw_shard *zero,
+                                  void (*failed)(struct rw_shard *zero, int code,
+                                                 const struct rw_err *err));
 bool rw_controller_is_active(const struct rw_shard *zero);
 /* One line of words for each thing that is amiss. */
 void rw_controller_unready(const struct rw_shard *zero, struct rw_buf *reasons);

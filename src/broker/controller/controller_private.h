@@ -30,6 +30,7 @@ struct rw_controller {
     struct rw_shard *shard; /* NULL before the start */
     struct rw_quorum quorum;
     int32_t active_epoch; /* of the quorum, while this is the active controller; else -1 */
+    void (*failed)(struct rw_shard *zero, int code, const struct rw_err *err); /* may be NULL */
     struct rw_meta image; /* of the log's end, which may not be committed yet */
     struct rw_meta_policy policy;
     struct rw_config *overlay; /* the settings with what was set for all brokers; may be NULL */

@@ -74,6 +74,16 @@ static void leave_office(struct rw_controller *c)
     rw_controller_answer_all(&c->waiting, RW_E_CLOSED);
 }
 
+static void report_if_failed(struct rw_controller *c)
+{
+    const struct rw_err *failure = &c->quorum.failure;
+    __typeof__(c->failed) failed = c->failed;
+    if (!failed || !failure->code || c->is_stopping || rw_raft_is_alone(&c->quorum.raft))
+        return;
+    c->failed = NULL;
+    failed(c->shard, failure->code, failure);
+}
+
 static void quorum_changed(struct rw_quorum *q)
 {
     struct rw_controller *c = controller_of(q);
@@ -86,6 +96,7 @@ static void quorum_changed(struct rw_quorum *q)
     rw_controller_review_waiting(c);
     rw_upkeep_go_on(c);
     rw_registry_go_on(c);
+    report_if_failed(c);
     if (stopped && rw_quorum_is_idle(q) && !q->is_pinned) {
         c->stopped = NULL;
         stopped(c->shard);
@@ -114,6 +125,14 @@ void rw_controller_start(struct rw_shard *zero)
 const struct rw_err *rw_controller_failure(const struct rw_shard *zero)
 {
     return &zero->broker->controller->quorum.failure;
+}
+
+void rw_controller_report_failure(struct rw_shard *zero,
+                                  void (*failed)(struct rw_shard *zero, int code,
+                                                 const struct rw_err *err))
+{
+    zero->broker->controller->failed = failed;
+    report_if_failed(zero->broker->controller);
 }
 
 bool rw_controller_is_active(const struct rw_shard *zero)

@@ -92,6 +92,8 @@ bool rw_copy_is_ready(struct rw_replica *r)
         cut_log(r, (struct rw_cut){.everything = true});
         return false;
     }
+    r->is_filling |=
+        !r->is_in_sync && !rw_partition_is_recovering(p) && p->part.start == p->part.end;
     if (rw_partition_is_recovering(p))
         wait_for_log(r);
     else if (!rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end))

@@ -90,15 +90,24 @@ static void count_changes(const struct rw_partition *p, const struct rw_part_eve
         rw_metric_add(metrics, growth > 0 ? RW_METRIC_ISR_EXPANDS : RW_METRIC_ISR_SHRINKS, 1);
 }
 
-/* A replica that is being added and has a log may have kept it from an earlier time, when it missed
- * its own removal. Compaction has not waited for it since, so it may have keys whose tombstones are
- * gone. */
-static void note_adding(struct rw_replica *r, const struct rw_meta_partition *m, int32_t self)
+/*
+ * Compaction waits for a replica only from the moment that it fetches. So a log may have keys whose
+ * tombstones are gone elsewhere, and has to begin anew, in two cases: it was kept from before a
+ * removal that the replica has missed; or it is still being filled when another leader takes over,
+ * which may have compacted further than the last.
+ */
+static void note_source(struct rw_replica *r, const struct rw_meta_partition *m, int32_t self)
 {
     const bool is_adding = rw_meta_has_id(m->adding, m->n_adding, self);
-    r->begins_anew |= is_adding && !r->is_adding && r->partition->config.log.cleanup_compact;
-    r->begins_anew &= !rw_meta_has_id(m->isr, m->n_isr, self);
+    const bool has_other_source = m->leader >= 0 && m->leader != r->source;
+    r->is_in_sync = rw_meta_has_id(m->isr, m->n_isr, self);
+    r->is_filling &= !r->is_in_sync;
+    r->begins_anew |= r->partition->config.log.cleanup_compact &&
+                      ((is_adding && !r->is_adding) || (r->is_filling && has_other_source));
+    r->begins_anew &= !r->is_in_sync;
     r->is_adding = is_adding;
+    if (has_other_source)
+        r->source = m->leader;
 }
 
 /* It would keep the journal of its shard from being emptied, and so all others from being cut. */
@@ -130,7 +139,7 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
     rw_partition_assign(p, event);
     if (!p->replica)
         return RW_OK;
-    note_adding(p->replica, m, rs->self);
+    note_source(p->replica, m, rs->self);
     excuse_if_failed(rs, p, m);
     rw_directories_check(p->replica);
     if (role != RW_PART_FOLLOWER)

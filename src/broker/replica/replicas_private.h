@@ -27,6 +27,9 @@ struct rw_replica {
     bool is_syncing;
     bool lacks_room;    /* it has refused the leader's last records */
     bool is_adding;     /* a reassignment is bringing it in */
+    bool is_in_sync;    /* by the metadata */
+    bool is_filling;    /* its log was empty, and it has not been in sync since */
+    int32_t source;     /* the last leader that it knew */
     bool begins_anew;   /* what its log has is to go before it fetches */
     int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
     /* Its offset is out of a leader's range that has not said where it starts. */
