@@ -169,6 +169,18 @@ class Chaos:
             self.cluster.settled("in")
             self.progress_of(*ROLES)
 
+    def restart_calmly(self):
+        """What dead clients had sent is in the logs afterwards, or never will be. And leaders stay
+        where they are: a reader takes a new leader's high watermark for the end, and it may lag."""
+        c = self.cluster
+        for node in c.nodes:
+            node.stop()
+            node.keys["auto.leader.rebalance.enable"] = "false"
+            node.keys["broker.session.timeout.ms"] = 9000
+            node.start()
+            for topic in ("in", "out"):
+                c.settled(topic)
+
     def final_events(self):
         def copied_all(_):
             at = {e["log"]: e["offset"] for e in self.clients.events if e.get("group") == "copier"}
@@ -178,10 +190,7 @@ class Chaos:
         c = self.cluster
         self.clients.kill(*self.clients.running)
         self.fence("writer", "copier")
-        for node in c.brokers:  # what the dead had sent is in the logs then, or never will be
-            node.stop()
-            node.start()
-            c.settled("in")
+        self.restart_calmly()
         finals = txn_kill.final_reads(c)
         self.wait_for(["copier"], copied_all, "the copy does not become complete")
         self.clients.kill("copier")
@@ -190,18 +199,6 @@ class Chaos:
         return finals + [
             {"op": "copied", "log": f"in-{p}", "values": [v for _, v in r]} for p, r in copies
         ]
-
-    def compare_replicas(self):
-        """With leaders that stay where they are put."""
-        c = self.cluster
-        for node in c.voters:
-            node.stop()
-        for node in c.voters:
-            node.keys["auto.leader.rebalance.enable"] = "false"
-            node.keys["broker.session.timeout.ms"] = 9000
-            node.start()
-        for topic in ("in", "out"):
-            c.equal_replicas(topic)
 
     def play(self):
         try:
@@ -225,7 +222,8 @@ class Chaos:
         events = self.clients.events
         found = txn_history.check(events + finals)
         assert not found, f"{len(found)} anomalies: {found[:5]}"
-        self.compare_replicas()
+        for topic in ("in", "out"):
+            self.cluster.equal_replicas(topic)
         self.cluster.rollway("txn", "find-hanging")
         done = collections.Counter(e["op"] for e in events if e["type"] == "ok")
         note(f"{done['send']} records, {done['txn']} transactions, {done['offset']} offsets")

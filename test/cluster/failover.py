@@ -104,10 +104,11 @@ def replaced_leader_acknowledges_nothing(c, leave, come_back):
 @scenario("a leader that was paused and replaced acknowledges nothing")
 def _():
     c = Cluster()
+    client = c[1].client()  # a login needs it awake
 
     def come_back():
         step("node 1 wakes up, and finds a write in its socket")
-        with c[1].client() as client:
+        with client:
             client.send("Produce", 8, **c[1].produce_request("by-hand", 0, ["too late"]))
             c[1].resume()
             assert errors(client.receive("Produce", 8)), "it acknowledges the write"
