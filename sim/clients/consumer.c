@@ -57,11 +57,13 @@ static void read_batch(struct rw_sim_reader *reader, struct rw_sim_history *h,
 }
 
 static bool read_partition(struct rw_sim_reader *reader, struct rw_sim_history *h,
-                           struct rw_fetch_response_partition *p)
+                           struct rw_fetch_response_partition *p, bool is_from_true_leader)
 {
     if (p->error_code == RW_KERR_OFFSET_OUT_OF_RANGE) {
-        RW_SIM_CHECK(reader->position < h->start, "%s at %" PRId64 " is out of range", h->name,
-                     reader->position);
+        /* The reader goes on at a start that a deposed leader's log may not reach. */
+        RW_SIM_CHECK(reader->position < h->start ||
+                         (reader->position == h->start && h->start > 0 && !is_from_true_leader),
+                     "%s at %" PRId64 " is out of range", h->name, reader->position);
         reader->position = h->start;
     }
     if (rw_sim_error("Fetch", p->error_code))
@@ -106,9 +108,10 @@ bool rw_sim_read(struct rw_sim_client *c, struct rw_sim_reader *reader)
         .topic_id = route->id, .n_partitions = 1, .partitions = &wanted};
     struct rw_fetch_response *r = rw_sim_call(c, leader, RW_API_FETCH, 16, &request);
     struct rw_sim_history *h = rw_sim_history(reader->topic, route->id, reader->partition);
+    const bool is_true = wanted.current_leader_epoch >= h->epoch;
     bool is_fine =
         !RW_SIM_ERROR("Fetch", r, error_code) &&
-        (r->n_responses == 0 || read_partition(reader, h, &r->responses[0].partitions[0]));
+        (r->n_responses == 0 || read_partition(reader, h, &r->responses[0].partitions[0], is_true));
     reader->session_id = is_fine ? r->session_id : 0;
     reader->session_epoch = reader->session_id ? reader->session_epoch + 1 : 0;
     return is_fine;

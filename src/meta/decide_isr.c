@@ -56,6 +56,20 @@ static int16_t take_isr(struct rw_plan *p, const partition_in *in)
     return eligible ? 0 : RW_KERR_INELIGIBLE_REPLICA;
 }
 
+/* The leader withdraws a proposal that is refused, and no longer waits for its new members. An
+ * earlier copy of it may still be on its way, and must not be taken when they are eligible again:
+ * so the partition epoch grows. Apache Kafka's controller does not do this. */
+static int outdate_proposals(const struct rw_plan *p, struct rw_meta_records *list)
+{
+    struct rw_partition_change_record *r = rw_meta_add(list, RW_PARTITION_CHANGE_RECORD);
+    if (!r)
+        return RW_E_NOMEM;
+    rw_partition_change_record_init(r);
+    r->topic_id = p->topic->id;
+    r->partition_id = p->index;
+    return RW_OK;
+}
+
 static int alter(struct asked *a, const struct rw_meta_topic *t, const partition_in *in,
                  partition_out *out)
 {
@@ -75,7 +89,8 @@ static int alter(struct asked *a, const struct rw_meta_topic *t, const partition
     if (!out->error_code)
         out->error_code = take_isr(&p, in);
     if (out->error_code)
-        return RW_OK;
+        return out->error_code == RW_KERR_INELIGIBLE_REPLICA ? outdate_proposals(&p, a->list)
+                                                             : RW_OK;
     rw_plan_complete_reassignment(&p);
     rw_plan_elect(&p, RW_ELECT_IF_NEEDED);
     const size_t before = a->list->n;

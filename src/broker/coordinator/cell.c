@@ -241,7 +241,8 @@ static bool may_be_deposed(const struct rw_cell *c, const struct rw_partition *p
 
 static int16_t admit_ask(struct rw_cell *c, struct rw_partition *p, struct rw_cell_ask *a)
 {
-    if (may_be_deposed(c, p) ||
+    /* Nobody hears of the outcome of an uncommitted ask: it reports a task, and is not repeated. */
+    if ((!a->uncommitted && may_be_deposed(c, p)) ||
         ((a->needs_space || a->with_log) && rw_partition_too_few_in_sync(p)))
         return RW_KERR_COORDINATOR_NOT_AVAILABLE;
     if (c->full && a->needs_space)

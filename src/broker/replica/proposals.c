@@ -86,7 +86,7 @@ static int16_t outcome_of(const struct rw_link_ask *a, struct rw_uuid topic_id, 
 /*
  *   outcome                                   the proposal
  *   none, or "your state is outdated"         stands until the image shows a newer state
- *   a member may not join, nothing was tried  is withdrawn
+ *   a member may not join                     is withdrawn
  *   anything else                             may have been taken: it stands and is sent again
  */
 static bool take_outcome(struct rw_partition *p, int16_t error)
@@ -94,8 +94,7 @@ static bool take_outcome(struct rw_partition *p, int16_t error)
     if (!error || error == RW_KERR_INVALID_UPDATE_VERSION || error == RW_KERR_FENCED_LEADER_EPOCH ||
         error == RW_KERR_NEW_LEADER_ELECTED)
         return true;
-    const bool refused =
-        error == RW_KERR_INELIGIBLE_REPLICA || error == RW_KERR_OPERATION_NOT_ATTEMPTED;
+    const bool refused = error == RW_KERR_INELIGIBLE_REPLICA;
     rw_partition_step(p, (struct rw_part_event){.kind = refused ? RW_PART_PROPOSAL_REFUSED
                                                                 : RW_PART_PROPOSAL_LOST});
     return false;

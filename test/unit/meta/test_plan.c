@@ -97,6 +97,20 @@ static void a_leader_must_know_the_partition_as_it_is(void **test_state)
     assert_int_equal(c->written, 1);
 }
 
+static void a_late_copy_of_a_refused_proposal_is_not_taken(void **test_state)
+{
+    struct cluster *c = *test_state;
+    crash(c, 3);
+    start(c, 3);
+    const struct rw_alter_partition_request late = isr_request(c, "123");
+    struct rw_alter_partition_request refused = isr_request(c, "123");
+    refused.topics->partitions->new_isr_with_epochs[2].broker_epoch--;
+    assert_int_equal(alter_with(c, refused), RW_KERR_INELIGIBLE_REPLICA);
+    assert_int_equal(alter_with(c, late), RW_KERR_INVALID_UPDATE_VERSION);
+    assert_string_equal(state(c), "leader 1 epoch 0 replicas 123 isr 12");
+    assert_int_equal(alter_isr(c, "123"), 0);
+}
+
 static void the_preferred_replica_leads_once_it_is_in_sync(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -242,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(three_brokers, a_leader_must_know_the_partition_as_it_is),
+        WITH(three_brokers, a_late_copy_of_a_refused_proposal_is_not_taken),
         WITH(three_brokers, the_preferred_replica_leads_once_it_is_in_sync),
         WITH(three_brokers, unclean_only_when_allowed_and_nobody_joins_a_recovery),
         WITH(three_brokers, a_reassignment_ends_when_the_new_replicas_are_in_sync),
