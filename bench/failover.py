@@ -162,13 +162,13 @@ def start() -> None:
         c.start()
         c.create("first")
         c.write("first", ["x"])
-        figures = {"seconds": time.monotonic() - since}
+        figures = {"start_s": time.monotonic() - since}
         for node in c.nodes:
             node.kill()
         return figures
 
     results = take_turns({side: partial(first_acknowledgement, side) for side in SIDES}, warm_up=0)
-    report("three empty nodes to an acknowledgement", "seconds", results, "Kafka", "<=0.1")
+    report("three empty nodes to an acknowledgement", "start_s", results, "Kafka", "<=0.1")
 
 
 def has_forgotten(asked: Node, dead: Node) -> bool:

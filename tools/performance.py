@@ -43,7 +43,8 @@ FIGURES = {
     "p50_us": ("µs", "median latency"), "p99_ms": ("ms", "p99 latency"), "ms": ("ms", ""),
     "requests_per_s": ("requests/s", ""), "messages_per_s": ("records/s", ""), "per_s": ("/s", ""),
     "seconds": ("s", "pause"), "broker_cpu_us": ("µs", "processor time"),
-    "percent_of_core": ("% of a core", ""),
+    "percent_of_core": ("% of a core", ""), "start_s": ("s", ""),
+    "librdkafka_s": ("s", "pause of librdkafka"), "java_s": ("s", "pause of Java's client"),
 }
 
 
@@ -57,6 +58,20 @@ def cluster(results: list[Result]) -> Iterator[Row]:
     for r in results:
         if r["beside"].startswith("Kafka"):
             yield row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
+
+
+def security(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        if r.get("beside") == "kafka":
+            ours, kafka = (1 / seconds for seconds in r["s_per_gb"])
+            yield Row(r["case"].partition(",")[0], "GB/processor s", ours, "Kafka", kafka)
+
+
+def grpc(results: list[Result]) -> Iterator[Row]:
+    peers = {"Kafka": "Kafka's protocol", "nothing": "an empty server"}
+    for r in results:
+        case = f"{r['name']}: {r['counted']}"
+        yield Row(case, "records/processor s", r["grpc"], peers[r["limit"]], r["limit_value"])
 
 
 def producer(results: list[Result]) -> Iterator[Row]:
@@ -122,6 +137,7 @@ def logger(results: list[Result]) -> Iterator[Row]:
 
 READERS = {
     "cluster": cluster, "broker-librdkafka": producer, "groups": groups, "compaction": compaction,
+    "failover": cluster, "security": security, "grpc": grpc,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger,
 }
 HEADLINES = (
@@ -129,6 +145,7 @@ HEADLINES = (
     ("cluster", "large batches", "large batches, 3 replicas (only Rollway syncs)"),
     ("cluster", "one small record outstanding: median latency",
      "median latency, 3 replicas (only Rollway syncs)"),
+    ("failover", "SIGKILL of a leader: pause of librdkafka", "pause when a leader is killed"),
     ("broker-librdkafka", "librdkafka 1 KB, acks=all, durable",
      "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
