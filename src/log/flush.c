@@ -134,10 +134,23 @@ static int flush_to(struct rw_log *log, int64_t target)
     }
 }
 
+/* Retention has taken a segment that was not synced, and its file is still there. A power cut would
+ * shorten it, and recovery would take its end for that of the log. [L] */
+static bool has_unsynced_deleted(const struct rw_log *log)
+{
+    for (size_t i = 0; i < log->deleted_n; i++)
+        if (!log->deleted[i]->renamed && log->deleted[i]->synced < log->deleted[i]->size)
+            return true;
+    return false;
+}
+
 static int flush_with_token(struct rw_log *log, int64_t target)
 {
     write_epochs(log);
-    int rc = rw_log_sync_directory(log);
+    rw_log_lock(log);
+    const bool renames = has_unsynced_deleted(log);
+    rw_log_unlock(log);
+    int rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
     return rc ? rc : flush_to(log, target);
 }
 
@@ -156,7 +169,7 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         /* A truncation may have taken away what was to be flushed. */
         if (target > atomic_load(&log->end))
             target = atomic_load(&log->end);
-        if (atomic_load(&log->durable) >= target)
+        if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log))
             break;
         if (atomic_load(&log->state)) {
             rc = RW_E_OFFLINE;

@@ -266,6 +266,8 @@ static void end_work(struct rw_job *job)
     }
     p->work.code = p->work.log ? rw_log_destroy(p->work.log) : destroy_unopened(p);
     forget_wide_topic(p);
+    if (p->journal.needs_restore) /* or the old journal stays, and no log of it can be cut */
+        rw_journal_recovery_release(p->shard->broker->store->journal_recovery);
 }
 
 static void end_done(struct rw_job *job);

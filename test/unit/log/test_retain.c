@@ -341,10 +341,29 @@ static void files_go_after_their_segments(void **state)
     log_test_deinit(&t);
 }
 
+/* After a power cut such a file would be short, and the log would seem to end there. */
+static void a_flush_leaves_no_unsynced_file_of_a_deleted_segment(void **state)
+{
+    (void)state;
+    struct log_test t;
+    log_test_init(&t);
+    t.config.segment_bytes = 1000;
+    assert_int_equal(log_test_open(&t, false, 0), RW_OK);
+    for (int i = 0; i < 10; i++)
+        log_test_append(&t, 5, 1000, 50);
+    assert_int_equal(rw_log_roll(t.log), RW_OK);
+    assert_int_equal(rw_log_trim(t.log, 50), RW_OK);
+    assert_true(files_like(&t, "*.log") > 1);
+    assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+    assert_int_equal(files_like(&t, "*.log"), 1);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_go_after_their_segments),
+        cmocka_unit_test(a_flush_leaves_no_unsynced_file_of_a_deleted_segment),
         cmocka_unit_test(rolls_by_size_time_and_index),
         cmocka_unit_test(rolls_by_time_across_opens),
         cmocka_unit_test(time_retention_and_a_reader),
