@@ -11,7 +11,7 @@
  * appenders get the priority as it was given. Where no logger can start, lines are sent without it.
  *
  * zlog, compared with its version 1.2:
- * - The file that zlog_init() takes has the settings of docs/logger.md, not zlog's rules.
+ * - The file that zlog_init() takes has docs/logger/settings.md's keys, not zlog's rules.
  * - "notice" is INFO. A level of the program's own is the next lower one; below DEBUG, TRACE.
  * - A NULL category is the default logger. zlog_info() and the like are statements, no expressions.
  * - hzlog() writes one line, "2 bytes: 68 69", with the first 16 KiB.

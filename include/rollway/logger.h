@@ -21,7 +21,7 @@
  *
  * Settings are lines of text, "key = value", from a file, from the options of
  * rollway_logger_start() and from the environment (ROLLWAY_LOG="level=debug; level.net=info"):
- * docs/logger.md lists them.
+ * docs/logger/settings.md lists them.
  *
  * Threads: everything may be called from any thread at any time: before start and after close too,
  * when records go to standard error at once, from WARN on. From signal handlers: the logging calls,
@@ -259,8 +259,8 @@ struct rollway_logger_appender_stats {
 ROLLWAY_API int rollway_logger_get_appender_stats(unsigned i,
                                                   struct rollway_logger_appender_stats *stats);
 /* All of it as Prometheus text (exposition format 0.0.4), NUL-terminated when there is room for it.
- * Returns how many bytes it takes without the NUL, as snprintf() does. docs/logger.md lists the
- * names. */
+ * Returns how many bytes it takes without the NUL, as snprintf() does. docs/logger/metrics.md lists
+ * the names. */
 ROLLWAY_API size_t rollway_logger_metrics(char *out, size_t size);
 
 /* What a memory appender of this name has kept: copies the newest whole lines that fit into `size`

@@ -20,6 +20,14 @@ struct rw_arena {
 };
 
 void rw_arena_init(struct rw_arena *a, size_t limit);
+/* A new arena begins in this memory, which is 8-byte aligned and outlives it. It is not used again
+ * after a reset. */
+static inline void rw_arena_lend(struct rw_arena *a, void *memory, size_t size)
+{
+    a->at = memory;
+    a->end = a->at + size;
+}
+
 void rw_arena_deinit(struct rw_arena *a);
 /* Frees all but the first chunk. */
 void rw_arena_reset(struct rw_arena *a);

@@ -1,6 +1,6 @@
 /*
- * Settings of the logger: lines "key = value" (base/properties.h). docs/logger.md lists them;
- * config.c has the table.
+ * Settings of the logger: lines "key = value" (base/properties.h). docs/logger/settings.md lists
+ * them; config.c has the table.
  */
 #pragma once
 

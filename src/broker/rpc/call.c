@@ -300,7 +300,7 @@ struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *
                                  .deadline.fire = deadline_passed,
                                  .moved_us = rw_shard_now_us(hub->shard)};
     rw_arena_init(&call->arena, ARENA_BYTES);
-    rw_rpc_lend(&call->arena, call + 1, LENT_BYTES);
+    rw_arena_lend(&call->arena, call + 1, LENT_BYTES);
     rw_list_init(&call->due);
     rw_list_init(&call->inbox);
     rw_list_init(&call->asks);

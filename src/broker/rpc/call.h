@@ -172,13 +172,6 @@ bool rw_rpc_is_short_of_memory(const struct rw_rpc_call *call);
 /* Whether more records may be fetched. If not, the call is woken to look again. */
 bool rw_rpc_has_room(struct rw_rpc_call *call);
 
-/* The arena begins in memory that its owner has anyway: most calls never need a chunk. */
-static inline void rw_rpc_lend(struct rw_arena *a, void *memory, size_t size)
-{
-    a->at = memory;
-    a->end = a->at + size;
-}
-
 /* These are in the call's arena. Zeroed elements; NULL is a failure also for n == 0. */
 void *rw_rpc_array(struct rw_rpc_call *call, size_t n, size_t size);
 void *rw_rpc_new(struct rw_rpc_call *call, const ProtobufCMessageDescriptor *d);

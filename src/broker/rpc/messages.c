@@ -96,7 +96,7 @@ struct rw_rpc_message *rw_rpc_next(struct rw_rpc_call *call)
     if (!call->method->request)
         return m;
     rw_arena_init(&m->arena, 2 * m->bytes.n + DECODED_BYTES);
-    rw_rpc_lend(&m->arena, m->room, sizeof(m->room));
+    rw_arena_lend(&m->arena, m->room, sizeof(m->room));
     m->in = decode_around(call->method, m, &call->hub->scratch);
     rw_rpc_hold(call, &m->held, m->held + m->arena.used);
     if (!m->in)

@@ -112,7 +112,7 @@ void rw_rpc_produce(struct rw_rpc_call *call)
     struct producing *p = rw_rpc_array(call, 1, sizeof(*p));
     if (!p)
         return;
-    rw_rpc_lend(&p->round.arena, p->room, sizeof(p->room));
+    rw_arena_lend(&p->round.arena, p->room, sizeof(p->room));
     p->next = call->first;
     call->state = p;
     call->release = release_producing;

@@ -66,10 +66,25 @@ static void limits_and_failures(void **state)
     rw_arena_deinit(&a);
 }
 
+static void lent_memory_comes_first(void **state)
+{
+    (void)state;
+    uint64_t room[4];
+    struct rw_arena a;
+    rw_arena_init(&a, 0);
+    rw_arena_lend(&a, room, sizeof(room));
+    assert_ptr_equal(rw_arena_alloc(&a, 0), room);
+    assert_ptr_equal(rw_arena_alloc(&a, 24), room);
+    assert_null(a.head);
+    assert_non_null(rw_arena_zalloc(&a, 16));
+    assert_non_null(a.head);
+    rw_arena_deinit(&a);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(takes_and_resets),
-                                       cmocka_unit_test(text_in_an_arena),
-                                       cmocka_unit_test(limits_and_failures)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lent_memory_comes_first), cmocka_unit_test(takes_and_resets),
+        cmocka_unit_test(text_in_an_arena), cmocka_unit_test(limits_and_failures)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
