@@ -77,8 +77,8 @@ class CachedDisk:
         self.processes = []
         self.file = os.path.join(self.dir, "nbd", "disk")
         try:
-            self.start(sock, "nbdkit", "-f", "-U", sock, "--filter=cache", "file", image, "cache=writeback",
-                       "cache-on-read=false")
+            self.start(sock, "nbdkit", "-f", "-U", sock, "--filter=cache", "file", image,
+                       "cache=writeback", "cache-on-read=false")
             self.start(self.file, "nbdfuse", self.file, "nbd+unix:///?socket=" + sock)
             self.mount = Mount(self.file, os.path.join(self.dir, "mnt"), make)
         except BaseException:

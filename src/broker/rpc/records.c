@@ -1,7 +1,7 @@
 /* See records.h. */
 #include "broker/rpc/records.h"
 
-#include <endian.h>
+#include "base/bytes.h"
 #include "base/mem.h"
 
 enum { KEY = 1, VALUE = 2, HEADERS = 3, TIME_MS = 4, PARTITION = 5, OFFSET = 6 };
@@ -77,8 +77,8 @@ static inline uint8_t *put_head(uint8_t *p, unsigned number, unsigned type, uint
     uint64_t v = (value & 0xfffffff) | (value >> 28 << 32);
     v = (v & 0x00003fff00003fff) | (v & 0x0fffc0000fffc000) << 2;
     v = (v & 0x007f007f007f007f) | (v & 0x3f803f803f803f80) << 1;
-    v = htole64(v | UINT64_C(0x8080808080808080) >> (72 - 8 * n));
-    memcpy(p, &v, sizeof(v));
+    v |= UINT64_C(0x8080808080808080) >> (72 - 8 * n);
+    rw_store_be64(p, __builtin_bswap64(v)); /* the lowest group first */
     return p + n;
 }
 
