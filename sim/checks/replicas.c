@@ -310,6 +310,7 @@ void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
 }
 
 /* The linker puts this in between: a leader may commit in the turn that takes its replica away. */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's names */
 __typeof__(rw_partition_remove) __real_rw_partition_remove, __wrap_rw_partition_remove;
 
 void __wrap_rw_partition_remove(struct rw_partition *p)

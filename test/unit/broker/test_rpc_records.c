@@ -21,7 +21,7 @@ static void expect_round_trip(uint64_t number, size_t value_bytes)
                                      .timestamp = (int64_t)number,
                                      .offset = (int64_t)number};
     struct rw_buf out = {0};
-    struct rw_pb_field f;
+    struct rw_pb_field f = {0};
     rw_rpc_record_write(&out, 1, (int32_t)(number & INT32_MAX), &record);
     struct rw_slice rest = rw_slice(out.p, out.n);
     expect_field(&rest, 1, &f);
