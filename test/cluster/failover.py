@@ -53,20 +53,6 @@ def _():
     c.settled("t")
 
 
-@scenario("Metadata just after a leader's death is answered, also if no successor comes")
-def _():
-    c = Cluster()
-    c.create("t")
-    c.write("t", ["x"])
-    c.controller.pause()
-    with c[2].client() as client:
-        c[1].kill()
-        client.send("Metadata", 12, topics=None)
-        same(3, len(client.receive("Metadata", 12)["brokers"]), "brokers without a controller")
-    c.controller.resume()
-    assert c.settled("t")[0].leader != 1
-
-
 @scenario("without settings, a silent broker has a short session")
 def _():
     if options.controller == "kafka":

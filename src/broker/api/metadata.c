@@ -12,7 +12,6 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/link/creation.h"
-#include "broker/partition/store.h"
 
 typedef struct rw_metadata_response_topic topic_out;
 
@@ -172,7 +171,7 @@ static bool should_create(struct rw_request *req, const struct rw_metadata_reque
            !rw_creation_refusal(req->shard, req->header.client_id, asked->name);
 }
 
-static void create_and_answer(struct rw_request *req)
+void rw_handle_metadata(struct rw_request *req)
 {
     const struct rw_metadata_request *in = req->in;
     struct rw_str *missing = rw_api_array(req, in->n_topics, sizeof(*missing));
@@ -184,67 +183,4 @@ static void create_and_answer(struct rw_request *req)
         rw_api_create_missing(req, missing, n, metadata_answer);
     else
         metadata_answer(req);
-}
-
-/* ---- when a leader has just died ---- */
-
-/* Clients ask at the moment that they lose it, some milliseconds before it is replaced. If the
- * answer still names it, librdkafka asks again only after up to a second. So the answer waits. */
-enum { REPLACED_WITHIN_US = 200000, LOOK_US = 2000 };
-
-struct waiting {
-    struct rw_request *req;
-    struct rw_timer timer;
-    int64_t until_us;
-};
-
-static bool is_leader_in_doubt(const struct rw_request *req)
-{
-    const struct rw_store *store = req->shard->broker->store;
-    const int64_t at_us = atomic_load(&store->lost_leader.at_us);
-    if (!at_us || rw_shard_now_us(req->shard) - at_us >= REPLACED_WITHIN_US)
-        return false;
-    const struct rw_meta_broker *b =
-        rw_meta_broker(rw_api_meta(req), atomic_load(&store->lost_leader.id));
-    return b && !b->fenced && !b->in_controlled_shutdown;
-}
-
-/* A request that has been parked can be hurried until it is done. */
-static void wait_for_creation(struct rw_request *req)
-{
-    (void)req;
-}
-
-static void end_waiting(struct rw_request *req)
-{
-    rw_timer_stop(req->shard->loop, &((struct waiting *)req->state)->timer);
-    req->cancel = NULL;
-    req->hurry = wait_for_creation;
-    req->state = NULL;
-    create_and_answer(req);
-}
-
-static void look_again(struct rw_timer *t)
-{
-    struct waiting *w = RW_CONTAINER(t, struct waiting, timer);
-    if (is_leader_in_doubt(w->req) && rw_shard_now_us(w->req->shard) < w->until_us)
-        rw_timer_start_in(w->req->shard->loop, t, LOOK_US);
-    else
-        end_waiting(w->req);
-}
-
-void rw_handle_metadata(struct rw_request *req)
-{
-    struct waiting *w = is_leader_in_doubt(req) ? rw_arena_alloc(&req->arena, sizeof(*w)) : NULL;
-    if (!w) {
-        create_and_answer(req);
-        return;
-    }
-    *w = (struct waiting){.req = req,
-                          .timer.fire = look_again,
-                          .until_us = rw_shard_now_us(req->shard) + REPLACED_WITHIN_US};
-    req->state = w;
-    req->cancel = req->hurry = end_waiting;
-    rw_request_parks(req);
-    rw_timer_start_in(req->shard->loop, &w->timer, LOOK_US);
 }

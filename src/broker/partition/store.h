@@ -38,10 +38,6 @@ struct rw_store {
     atomic_int shards_started;
     _Atomic int64_t followed_us; /* when a follower of any partition last fetched */
     struct {
-        _Atomic int32_t id;
-        _Atomic int64_t at_us; /* 0: never */
-    } lost_leader;             /* the last broker whose connection to a follower here has ended */
-    struct {
         _Atomic int64_t paid_us;
         int64_t rate;                     /* shard 0's */
     } throttles[2];                       /* replica/throttle.c */

@@ -450,22 +450,12 @@ static void take_row(struct rw_fetcher *f, struct rw_uuid topic_id,
         rw_fetcher_changed(r);
 }
 
-/* For api/metadata.c. */
-static void note_lost_leader(const struct rw_fetcher *f)
-{
-    struct rw_store *store = f->shard->broker->store;
-    atomic_store(&store->lost_leader.id, f->leader);
-    atomic_store(&store->lost_leader.at_us, rw_shard_now_us(f->shard));
-}
-
 static void fetch_answered(struct rw_peer_call *c)
 {
     struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch);
     const struct rw_fetch_response *answer = c->response;
     f->is_fetching = false;
     f->is_unreachable = c->code != RW_OK;
-    if (c->code && c->code != RW_E_TIMEOUT && f->session_epoch > 0)
-        note_lost_leader(f);
     if (c->code || answer->error_code) {
         fetch_failed(f, c->code, (int16_t)(c->code ? RW_KERR_NONE : answer->error_code));
         return;
