@@ -128,10 +128,12 @@ static void host_of(const struct rw_net_peer *here, char host[RW_HOST_MAX])
 }
 
 /* "localhost" as a listener, and nothing else said: its name may stand for more at the client's
- * than was found here, and a client that tries the wrong address fails. */
+ * than was found here, and a client that tries the wrong address fails. With TLS the name stays,
+ * because clients hold the certificate against it. */
 static bool is_own_localhost(const struct rw_broker_config *c, int listener)
 {
-    return strcmp(c->advertised[listener].host, "localhost") == 0 && !c->is_advertised[listener];
+    return strcmp(c->advertised[listener].host, "localhost") == 0 && !c->is_advertised[listener] &&
+           !rw_security_has_tls(c->listeners[listener].security);
 }
 
 void rw_addresses_of(const struct rw_addresses *a, int listener, struct rw_sock *sock,

@@ -1,8 +1,8 @@
 /*
  * Under which address clients find this broker again: what Metadata and DescribeCluster say.
  *
- * advertised.listeners, or the listener's own address. A listener on "localhost" is told by the
- * address that the client came by. A listener on every address has none: then
+ * advertised.listeners, or the listener's own address. A listener on "localhost" without TLS is
+ * told by the address that the client came by. A listener on every address has none: then
  *
  *   - this machine's canonical name, when it resolves to the address that the client came by: that
  *     is the proof that it leads here;

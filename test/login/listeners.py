@@ -9,8 +9,8 @@ import socket
 import ssl
 import time
 
-from common import FOLDER, checked, here, is_super_user, mistake, restart, rollway, secured
-from broker import create, fetch, produce
+from common import FOLDER, ROLLWAY, checked, here, is_super_user, mistake, restart, rollway, secured
+from broker import Broker, create, fetch, produce
 from certificates import FOR_AUTHORITIES, Certificate, openssl, read, write
 from kwire import batch
 from logins import AUTHORIZER, connect, is_served
@@ -31,6 +31,16 @@ def gets_in(port, context):
     with contextlib.suppress(ssl.SSLError, ConnectionError), connect(port, context) as c:
         return is_served(c)
     return False
+
+
+@test("a listener on localhost keeps its name, which is what its certificate has")
+def _():
+    plain, port = free_port(), free_port()
+    listeners = f"listeners=PLAINTEXT://127.0.0.1:{plain},SSL://localhost:{port}"
+    with Broker(ROLLWAY, listeners, STORE, port=plain) as b:
+        b.says("start_ms=")
+        with connect(port, root.context()) as c:
+            same("localhost", c.ask("Metadata", 12, topics=[])["brokers"][0]["host"])
 
 
 @test("records pass unchanged by TLS 1.2 and 1.3, also when the socket is full or requests pile up")
