@@ -59,11 +59,10 @@ static int configure(struct rw_shard *s)
     return RW_OK;
 }
 
-static bool changes_configuration(const struct rw_meta_delta *delta)
+bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind)
 {
     for (size_t i = 0; i < delta->n; i++)
-        if (delta->changes[i].kind == RW_META_BROKERS_CONFIGURED ||
-            delta->changes[i].kind == RW_META_IMAGE_REPLACED)
+        if (delta->changes[i].kind == kind || delta->changes[i].kind == RW_META_IMAGE_REPLACED)
             return true;
     return false;
 }
@@ -115,7 +114,7 @@ int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_snapshot,
                          : rw_meta_replay_batches(meta, batches, delta);
     if (rc)
         return is_snapshot ? rc : rw_meta_replay_explain(meta, rc, ret_err);
-    if (changes_configuration(delta) && configure(s) != RW_OK)
+    if (rw_view_touches(delta, RW_META_BROKERS_CONFIGURED) && configure(s) != RW_OK)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory for the broker's settings");
     return RW_OK;
 }

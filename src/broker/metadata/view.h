@@ -24,6 +24,8 @@ RW_MUST int rw_view_start(struct rw_shard *s);
  * s->config to match. After a failure the broker must stop. */
 RW_MUST int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_snapshot,
                           struct rw_meta_delta *delta, struct rw_err *ret_err);
+/* It has a change of this kind, or a whole new image. */
+bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind);
 void rw_view_stop(struct rw_shard *s);
 
 /* Where a registered broker, fenced or not, has the listener of this name. The host lies in the

@@ -303,6 +303,20 @@ static void starts_told(struct rw_peer_call *c)
 }
 
 /* In the place of one fetch. */
+static void call_instead(struct rw_fetcher *f, int16_t api_key, int16_t version,
+                         const void *request, void (*done)(struct rw_peer_call *c))
+{
+    f->fetch = (struct rw_peer_call){
+        .api_key = api_key,
+        .version = version,
+        .request = request,
+        .arena = &f->arena,
+        .timeout_us = rw_config_broker(f->shard->config)->replica_socket_timeout_ms * 1000,
+        .done = done};
+    f->is_fetching = true;
+    rw_peer_call(f->peer, &f->fetch);
+}
+
 static void ask_starts(struct rw_fetcher *f)
 {
     struct rw_list_offsets_request q;
@@ -310,15 +324,7 @@ static void ask_starts(struct rw_fetcher *f)
         fetch_failed(f, RW_E_NOMEM, RW_KERR_NONE);
         return;
     }
-    f->fetch = (struct rw_peer_call){
-        .api_key = RW_API_LIST_OFFSETS,
-        .version = LIST_OFFSETS_VERSION,
-        .request = &q,
-        .arena = &f->arena,
-        .timeout_us = rw_config_broker(f->shard->config)->replica_socket_timeout_ms * 1000,
-        .done = starts_told};
-    f->is_fetching = true;
-    rw_peer_call(f->peer, &f->fetch);
+    call_instead(f, RW_API_LIST_OFFSETS, LIST_OFFSETS_VERSION, &q, starts_told);
 }
 
 static void knock_answered(struct rw_peer_call *c)
@@ -337,15 +343,7 @@ static void knock_answered(struct rw_peer_call *c)
 static void knock(struct rw_fetcher *f)
 {
     const struct rw_fetch_request q = blank_request(f);
-    f->fetch = (struct rw_peer_call){
-        .api_key = RW_API_FETCH,
-        .version = FETCH_VERSION,
-        .request = &q,
-        .arena = &f->arena,
-        .timeout_us = rw_config_broker(f->shard->config)->replica_socket_timeout_ms * 1000,
-        .done = knock_answered};
-    f->is_fetching = true;
-    rw_peer_call(f->peer, &f->fetch);
+    call_instead(f, RW_API_FETCH, FETCH_VERSION, &q, knock_answered);
 }
 
 static void fetch_answered(struct rw_peer_call *c);

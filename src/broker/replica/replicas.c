@@ -238,28 +238,17 @@ static int configure_all(struct rw_shard *s)
     return rc;
 }
 
-/* Leaders know of each follower whether its broker is fenced. */
-static bool touches_all_roles(const struct rw_meta_delta *delta)
-{
-    for (size_t i = 0; i < delta->n; i++)
-        if (delta->changes[i].kind == RW_META_BROKER_CHANGED ||
-            delta->changes[i].kind == RW_META_IMAGE_REPLACED)
-            return true;
-    return false;
-}
-
 int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
 {
     struct settings of = {0};
-    const bool all_roles = touches_all_roles(delta);
-    bool all_settings = false;
+    /* Leaders know of each follower whether its broker is fenced. */
+    const bool all_roles = rw_view_touches(delta, RW_META_BROKER_CHANGED);
     int rc = RW_OK;
     if (!s->replicas)
         return RW_OK;
     for (size_t i = 0; i < delta->n && rc == RW_OK; i++) {
         const struct rw_meta_change *c = &delta->changes[i];
         const struct rw_meta_topic *t = rw_meta_topic_by_id(&s->view->meta, c->topic_id);
-        all_settings |= c->kind == RW_META_BROKERS_CONFIGURED || c->kind == RW_META_IMAGE_REPLACED;
         if (c->kind == RW_META_TOPIC_REMOVED)
             remove_topic(s, c->topic_id, c->partition);
         else if (t && !all_roles &&
@@ -268,7 +257,7 @@ int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *delta)
         else if (t && c->kind == RW_META_TOPIC_CONFIGURED)
             rc = configure_topic(s, t);
     }
-    if (rc == RW_OK && all_settings)
+    if (rc == RW_OK && rw_view_touches(delta, RW_META_BROKERS_CONFIGURED))
         rc = configure_all(s);
     return rc == RW_OK && all_roles ? match_all(s->replicas, false) : rc;
 }
