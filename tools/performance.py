@@ -136,7 +136,7 @@ def logger(results: list[Result]) -> Iterator[Row]:
 
 
 READERS = {
-    "cluster": cluster, "broker-librdkafka": producer, "groups": groups, "compaction": compaction,
+    "cluster": cluster, "broker": producer, "groups": groups, "compaction": compaction,
     "failover": cluster, "security": security, "grpc": grpc,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger,
 }
@@ -146,8 +146,7 @@ HEADLINES = (
     ("cluster", "one small record outstanding: median latency",
      "median latency, 3 replicas (only Rollway syncs)"),
     ("failover", "SIGKILL of a leader: pause of librdkafka", "pause when a leader is killed"),
-    ("broker-librdkafka", "librdkafka 1 KB, acks=all, durable",
-     "1 KB records to one broker (both sync)"),
+    ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
 )
 
