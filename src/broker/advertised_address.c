@@ -153,6 +153,8 @@ void rw_addresses_of(const struct rw_addresses *a, int listener, struct rw_sock 
     bool known = any && a->own && rw_net_lookup_result(a->broker->net, a->own, &name) == RW_OK;
     if (known && (!came || leads_to(name, &here)))
         snprintf(ret_address->host, RW_HOST_MAX, "%s", name->name);
+    else if (came && sock->server_name)
+        snprintf(ret_address->host, RW_HOST_MAX, "%s", sock->server_name);
     else if (came)
         host_of(&here, ret_address->host);
     else

@@ -6,6 +6,7 @@
  *
  *   - this machine's canonical name, when it resolves to the address that the client came by: that
  *     is the proof that it leads here;
+ *   - else the name that the client has asked for by TLS, which it holds the certificate against;
  *   - else the address that the client came by.
  *
  * The name is looked up in the background, so that a resolver without an answer delays nothing.

@@ -91,6 +91,7 @@ struct rw_sock {
     const struct rw_net_ops *ops;
     struct rw_net_peer peer;
     const char *user; /* whom the peer's certificate names, once bytes have come; else NULL */
+    const char *server_name; /* the host that a TLS client has asked for, from then on; else NULL */
 };
 
 /*

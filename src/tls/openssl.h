@@ -39,7 +39,8 @@
     F(SSL_CTX_set_ciphersuites) F(SSL_CTX_set_default_verify_paths) F(SSL_CTX_set_num_tickets)     \
     F(SSL_CTX_set_options) F(SSL_CTX_set_verify) F(SSL_CTX_use_certificate)                        \
     F(SSL_CTX_use_PrivateKey) F(SSL_do_handshake) F(SSL_free) F(SSL_get0_peer_certificate)         \
-    F(SSL_get_error) F(SSL_get_rbio) F(SSL_get_shutdown) F(SSL_get_verify_result) F(SSL_get_wbio)  \
+    F(SSL_get_error) F(SSL_get_rbio) F(SSL_get_servername) F(SSL_get_shutdown)                     \
+    F(SSL_get_verify_result) F(SSL_get_wbio)                                                       \
     F(SSL_has_pending) F(SSL_is_server) F(SSL_new) F(SSL_read_ex) F(SSL_select_next_proto)         \
     F(SSL_set1_host) F(SSL_set_accept_state) F(SSL_set_bio) F(SSL_set_connect_state)               \
     F(SSL_set_default_read_buffer_len) F(SSL_set_fd) F(SSL_set_quiet_shutdown)                     \

@@ -134,6 +134,7 @@ static void shake_hands(struct tls_sock *s)
         give_up(s, err.text);
     } else {
         s->phase = OPEN;
+        s->base.server_name = rw_ossl.SSL_get_servername(s->ssl, TLSEXT_NAMETYPE_host_name);
         rw_ossl.SSL_set_default_read_buffer_len(s->ssl, READ_AHEAD);
         s->in_kernel =
             rw_ossl.BIO_ctrl(rw_ossl.SSL_get_wbio(s->ssl), BIO_CTRL_GET_KTLS_SEND, 0, NULL) > 0;

@@ -12,7 +12,7 @@ import time
 from common import FOLDER, ROLLWAY, checked, here, is_super_user, mistake, restart, rollway, secured
 from broker import Broker, create, fetch, produce
 from certificates import FOR_AUTHORITIES, Certificate, openssl, read, write
-from kwire import batch
+from kwire import Client, batch
 from logins import AUTHORIZER, connect, is_served
 from ports import free_port
 from tap import main, same, test
@@ -41,6 +41,23 @@ def _():
         b.says("start_ms=")
         with connect(port, root.context()) as c:
             same("localhost", c.ask("Metadata", 12, topics=[])["brokers"][0]["host"])
+
+
+@test("a listener on every address gives the name that the client has asked for, not an address")
+def _():
+    def told(name):
+        with Client(("127.0.0.77", port), 60) as c:  # where no machine's own name leads
+            c.s = unchecked.wrap_socket(c.s, server_hostname=name)
+            return c.ask("Metadata", 12, topics=[])["brokers"][0]["host"]
+
+    unchecked = root.context()
+    unchecked.check_hostname = False
+    plain, port = free_port(), free_port()
+    listeners = f"listeners=PLAINTEXT://127.0.0.1:{plain},SSL://0.0.0.0:{port}"
+    with Broker(ROLLWAY, listeners, STORE, port=plain) as b:
+        b.says("start_ms=")
+        same("kafka.example", told("kafka.example"))
+        same("127.0.0.77", told(None), "without a name")
 
 
 @test("records pass unchanged by TLS 1.2 and 1.3, also when the socket is full or requests pile up")

@@ -133,7 +133,7 @@ static const struct rw_config_key table[] = {
     {"advertised.listeners", RW_SCOPE_BROKER, RW_CONFIG_LIST,
      .doc = "Addresses that clients are told to connect to, as NAME://host:port; default: those "
             "of listeners, and for a listener on every address this machine's name where it leads "
-            "here, else the address that the client came by."},
+            "here, else the address that the client came by (with TLS, the name)."},
     {"listener.security.protocol.map", RW_SCOPE_BROKER, RW_CONFIG_LIST, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
      .doc = "Security protocol of each listener name."},
