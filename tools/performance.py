@@ -145,7 +145,8 @@ HEADLINES = (
     ("cluster", "large batches", "large batches, 3 replicas (only Rollway syncs)"),
     ("cluster", "one small record outstanding: median latency",
      "median latency, 3 replicas (only Rollway syncs)"),
-    ("failover", "SIGKILL of a leader: pause of librdkafka", "pause when a leader is killed"),
+    ("failover", "SIGKILL, it also leads the quorum: pause of librdkafka",
+     "pause when a node is killed that leads a partition and the quorum"),
     ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
 )
