@@ -96,6 +96,9 @@ def replaced_leader_acknowledges_nothing(c, leave, come_back):
     c.write("by-hand", ["at the successor"])
     c.settled("t")
     come_back()
+    # Told of both leaders in turn, librdkafka 2.0.2 can stay with the old one until a change.
+    step("node 1 leads again")
+    c.lead("t", {0: 1})
     writer.goes_on()
     same(["before", "at the successor"], values(c.equal_replicas("by-hand")[0]), "by-hand")
     check(c, "t", [writer], [reader])
