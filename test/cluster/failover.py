@@ -39,6 +39,23 @@ def _():
     watcher.finish()
 
 
+@scenario("answers that have waited behind a write do not name a node that is gone meanwhile")
+def _():
+    c = Cluster()
+    c.create("t", SPREAD)
+    group = next(g for g in numbered("g", 50) if c.coordinator(g) is c[2])
+    with c[1].client() as client:
+        step("node 2 is paused; a write waits for it until it is fenced")
+        c[2].pause()
+        client.send("Produce", 8, **c[1].produce_request("t", 0, ["waits"]))
+        client.send("Metadata", 12, topics=[{"name": "t"}])
+        client.send("FindCoordinator", 1, key=group, key_type=0)
+        same([], errors(client.receive("Produce", 8, later=2)), "the write")
+        rows = client.receive("Metadata", 12, later=1)["topics"][0]["partitions"]
+        assert all(p["leader_id"] != 2 for p in rows), f"node 2 is named as a leader: {rows}"
+        assert client.receive("FindCoordinator", 1)["node_id"] != 2, "it is named as coordinator"
+
+
 @scenario("a process that has ended is fenced without a time-out, and one that is paused is not")
 def _():
     if options.controller == "kafka":

@@ -207,11 +207,12 @@ class Client:
             data += got
         return data
 
-    def receive(self, name, version):
+    def receive(self, name, version, later=0):
+        """later: how many requests were sent after this one."""
         api = APIS[name]
         r = Reader(self.exactly(struct.unpack(">i", self.exactly(4))[0]))
         correlation = r.number(">i")
-        assert correlation == self.correlation, "correlation id %d, not %d" % (correlation, self.correlation)
+        assert correlation == self.correlation - later, "correlation id %d, not %d" % (correlation, self.correlation - later)
         flexible = version >= api.flexible
         if flexible and name != "ApiVersions":
             assert r.take(1) == b"\0"

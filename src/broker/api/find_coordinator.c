@@ -71,11 +71,16 @@ static void locate_all(struct rw_request *req)
     rw_request_done(req);
 }
 
+static void answer_in_turn(struct rw_request *req)
+{
+    rw_request_answer_in_turn(req, locate_all);
+}
+
 void rw_handle_find_coordinator(struct rw_request *req)
 {
     const struct rw_find_coordinator_request *in = req->in;
     if (is_known_type(req))
-        rw_api_need_coordinator(req, (enum rw_coordinator)in->key_type, locate_all);
+        rw_api_need_coordinator(req, (enum rw_coordinator)in->key_type, answer_in_turn);
     else
         locate_all(req);
 }

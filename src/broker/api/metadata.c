@@ -161,6 +161,11 @@ static void metadata_answer(struct rw_request *req)
         rw_request_done(req);
 }
 
+static void answer_in_turn(struct rw_request *req)
+{
+    rw_request_answer_in_turn(req, metadata_answer);
+}
+
 /* Whether the topic is missing and may be created automatically. */
 static bool should_create(struct rw_request *req, const struct rw_metadata_request_topic *asked)
 {
@@ -180,7 +185,7 @@ void rw_handle_metadata(struct rw_request *req)
         if (should_create(req, &in->topics[i]))
             missing[n++] = in->topics[i].name;
     if (n > 0)
-        rw_api_create_missing(req, missing, n, metadata_answer);
+        rw_api_create_missing(req, missing, n, answer_in_turn);
     else
-        metadata_answer(req);
+        answer_in_turn(req);
 }

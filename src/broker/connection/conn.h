@@ -86,6 +86,7 @@ struct rw_call {
     bool canceled;
     bool is_bare;                /* a message of SASL without a header, and so is its answer */
     bool is_last;                /* the connection ends behind its answer */
+    rw_handler *answer_in_turn;  /* makes the answer when the call is the first of its queue */
     void (*answered)(void *arg); /* inner.h: in place of encoding */
     void *answered_arg;
     struct rw_call *next_free;

@@ -329,6 +329,8 @@ void rw_pipeline_encode(struct rw_conn *c)
 {
     while (!c->closing && !rw_list_empty(&c->calls) && !rw_output_full(c)) {
         struct rw_call *call = rw_call_of(RW_CONTAINER(c->calls.next, struct rw_request, link));
+        if (call->answer_in_turn)
+            call->answer_in_turn(&call->req);
         if (!call->done)
             break;
         if (call->req.close_after) {

@@ -96,6 +96,15 @@ void rw_request_done(struct rw_request *req)
     }
 }
 
+void rw_request_answer_in_turn(struct rw_request *req, rw_handler *answer)
+{
+    const struct rw_conn *c = req->conn;
+    if (!c->sock || c->calls.next == &req->link)
+        answer(req);
+    else
+        req->cancel = rw_call_of(req)->answer_in_turn = answer;
+}
+
 void rw_request_parks(struct rw_request *req)
 {
     struct rw_call *call = rw_call_of(req);

@@ -67,6 +67,11 @@ typedef bool rw_rights(struct rw_request *req);
  * It may be gone when this returns. */
 void rw_request_done(struct rw_request *req);
 
+/* Calls `answer` once the answers before this one are encoded; it must end the request at once.
+ * For answers that name nodes. One that is made on arrival can wait for seconds behind a Produce
+ * or a Fetch, and would then send the client back to a leader that it has already left. */
+void rw_request_answer_in_turn(struct rw_request *req, rw_handler *answer);
+
 /* The request is about to be parked, and others will work in its arena: counts what it holds so
  * far. */
 void rw_request_parks(struct rw_request *req);
