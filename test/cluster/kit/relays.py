@@ -5,17 +5,32 @@ reach every node all the time."""
 import contextlib
 import glob
 import os
-import re
 import select
 import socket
+import struct
 import threading
 import time
 
 from ports import free_port
 
-from .run import text_of
-
 BETWEEN_NODES = ("INNER", "CONTROLLER")
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST = 4, 20, 1
+
+
+def other_end(near: socket.socket) -> int:
+    """The inode of the socket at the other end of a local connection, or 0 when it is closed. Asks
+    for this one, see sock_diag(7): a search of /proc/net/tcp takes seconds on a busy machine with
+    many closed connections, and a follower that is held up so long leaves the in-sync set."""
+    (host, port), (own_host, own_port) = near.getpeername(), near.getsockname()
+    request = struct.pack("=BBxxi", socket.AF_INET, socket.IPPROTO_TCP, -1)  # in any state
+    request += struct.pack("!HH16s16s", port, own_port, *map(socket.inet_aton, (host, own_host)))
+    request += struct.pack("=iq", 0, -1)  # on any interface, with any cookie
+    header = struct.pack("=IHH8x", 16 + len(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST)
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_SOCK_DIAG) as kernel:
+        kernel.send(header + request)
+        answer = kernel.recv(4096)
+    is_found = struct.unpack_from("=4xH", answer)[0] == SOCK_DIAG_BY_FAMILY
+    return int(struct.unpack_from("=84xI", answer)[0]) if is_found else 0
 
 
 class Relays:
@@ -64,13 +79,10 @@ class Relays:
 
     def _caller(self, near):
         """The node that has made this connection, found by the inode of its end."""
-        ports = near.getpeername()[1], near.getsockname()[1]
-        table = "".join(map(text_of, glob.glob("/proc/self/net/tcp*")))
-        inodes = re.findall(r":%04X \w+:%04X (?:\S+ +){6}(\d+)" % ports, table)
-        ends = {"socket:[%s]" % inode for inode in inodes}
+        end = "socket:[%d]" % other_end(near)
         for node in self.nodes:
             for fd in glob.glob("/proc/%d/fd/*" % node.process.pid) if node.process else []:
                 with contextlib.suppress(OSError):
-                    if os.readlink(fd) in ends:
+                    if os.readlink(fd) == end:
                         return node
         return None
