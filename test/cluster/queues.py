@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Queues (share groups), whose state, coordinator and records lie on different brokers."""
 
+import collections
 import os
 import re
 
@@ -220,13 +221,11 @@ def _():
         for topic in ("t", "dead", STATE):
             c.settled(topic)
     until(lambda: lags(c[1]) == [0, 0, 0], lambda: f"the lag stays at {lags(c[1])}")
-    done = set()
-    for event, value in history():
-        assert value not in done, value + " came again after its acknowledgement"
-        if event == "done":
-            done.add(value)
     letters = {v for i in range(3) for v in values(c.read("dead", i))}
     same(set(), {v for v in written if v.startswith("bad")} - letters, "without a dead letter")
+    done = collections.Counter(value for event, value in history() if event == "done")
+    assert len(done) > len(written) / 2, f"only {len(done)} accepts are confirmed"
+    same([], [value for value, n in done.items() if n > 1][:3], "accepted and confirmed twice")
 
 
 main()

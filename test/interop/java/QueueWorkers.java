@@ -9,6 +9,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /**
  * Three share consumers: QueueWorkers BROKER GROUP TOPIC. A value says what to do with its record.
  * Prints "got VALUE" for each delivery, and "done VALUE" when the broker has confirmed an accept.
+ * A lost accept shows as a second "done". A "got" after "done" shows nothing: the client fetches
+ * ahead, and hands out such records even when their lock has ended and another has finished them.
  */
 public class QueueWorkers {
     public static void main(String[] args) {
