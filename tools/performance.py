@@ -218,8 +218,17 @@ def headlines() -> str:
                   for row in measurement(name)[1] if row.case == case])
 
 
+def cases_in(text: str) -> set[str]:
+    return set(re.findall(r"^\| ([^|]+) \|", text, re.M))
+
+
 def renewed(block: re.Match[str]) -> str:
-    return block[1] + (headlines() if block[2] == "headlines" else section(block[2])) + block[3]
+    text = headlines() if block[2] == "headlines" else section(block[2])
+    if lost := sorted(cases_in(block[0]) - cases_in(text)):
+        sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "
+                 f'their table "{block[2]}", such as "{lost[0]}". Measure without --only and with '
+                 "the peer, or restore bench/results. To drop a row, delete it from the page.")
+    return block[1] + text + block[3]
 
 
 def main() -> int:
