@@ -195,7 +195,7 @@ def _():
         assert workers.poll() is None, "the consumers have ended: " + text_of("history")[-900:]
 
     def history():
-        return re.findall(r"^(got|done) ([\w-]+)$", text_of("history"), re.M)
+        return re.findall(r"^(got|done|refused) ([\w-]+)$", text_of("history"), re.M)
 
     def write(name):
         for i in range(3):
@@ -206,6 +206,16 @@ def _():
 
     def unseen():
         return set(written) - {value for _, value in history()}
+
+    def came_again():
+        """Without what a consumer had fetched ahead and could not acknowledge any more."""
+        done, late = set(), collections.Counter()
+        for event, value in history():
+            if event == "done":
+                done.add(value)
+            elif value in done:
+                late[value] += 1 if event == "got" else -1
+        return list(+late)
 
     guards.append(workers_live)
     for node in c.brokers:
@@ -226,6 +236,7 @@ def _():
     done = collections.Counter(value for event, value in history() if event == "done")
     assert len(done) > len(written) / 2, f"only {len(done)} accepts are confirmed"
     same([], [value for value, n in done.items() if n > 1][:3], "accepted and confirmed twice")
+    until(lambda: not came_again(), lambda: f"{came_again()[:3]} came again after their accept")
 
 
 main()

@@ -9,8 +9,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 /**
  * Three share consumers: QueueWorkers BROKER GROUP TOPIC. A value says what to do with its record.
  * Prints "got VALUE" for each delivery, and "done VALUE" when the broker has confirmed an accept.
- * A lost accept shows as a second "done". A "got" after "done" shows nothing: the client fetches
- * ahead, and hands out such records even when their lock has ended and another has finished them.
+ * In the mode batch_optimized the client fetches ahead, and hands out such records even after their
+ * lock has ended. Those consumers print "refused VALUE" when an acknowledgement has failed.
  */
 public class QueueWorkers {
     public static void main(String[] args) {
@@ -49,6 +49,8 @@ public class QueueWorkers {
                 for (var record : records.records(partition.topicPartition())) {
                     if (error.isEmpty() && !renews && verdict(record) == AcknowledgeType.ACCEPT) {
                         System.out.println("done " + record.value());
+                    } else if (error.isPresent() && mode.equals("batch_optimized")) {
+                        System.out.println("refused " + record.value());
                     }
                 }
             });

@@ -93,7 +93,7 @@ def _():
         expect("successful", groups("--group g --delete"))
 
 
-@test("KafkaShareConsumer across kill -9: nothing is lost, no accept is confirmed twice")
+@test("KafkaShareConsumer across kill -9: nothing is lost, nothing confirmed comes again")
 def _():
     values = [{0: "bad", 1: "flaky"}.get(i % 50, "job") + str(i) for i in range(30000)]
     with Broker(ROLLWAY) as b:
@@ -120,7 +120,7 @@ def _():
             workers.wait()
         seen = {"got": set(), "done": set()}
         for event, value in re.findall(r"^(got|done) (\w+)$", history.read_text(), re.M):
-            assert event == "got" or value not in seen["done"], value + " is confirmed twice"
+            assert value not in seen["done"], value + " came again"
             seen[event].add(value)
         same(set(), set(values) - seen["got"])
         same(set(values[::50]), set(rollway(b, "consume", "t.dlq", "-o", "start", "-e").split()))
