@@ -6,16 +6,16 @@ import json
 import time
 
 from kit import apache
-from kit.clients import ClientLog, Reader, Watcher, Writer, anomalies, check
+from kit.clients import Reader, Watcher, Writer, anomalies, check
 from kit.cluster import SPREAD, Cluster, errors, new_topic, numbered, values
 from kit.relays import Relays
 from kit.run import Skip, main, note, options, same, scenario, spawn, stays, step, text_of, until
 from kit.run import write_file
 
 
-def under_load(c, **writer_keys):
+def under_load(c):
     c.create("t", SPREAD)
-    writer, reader = Writer(c, "t", 3, **writer_keys), Reader(c, "t", 3)
+    writer, reader = Writer(c, "t", 3), Reader(c, "t", 3)
     writer.goes_on(30)
     return writer, reader
 
@@ -106,19 +106,14 @@ def _():
 def replaced_leader_acknowledges_nothing(c, leave, come_back):
     c.create("by-hand")
     c.write("by-hand", ["before"])
-    client_log = ClientLog()
-    writer, reader = under_load(c, debug="topic", logger=client_log)
+    writer, reader = under_load(c)
     step("node 1 leaves without a word")
     leave()
     c.settled("by-hand")
     c.write("by-hand", ["at the successor"])
     c.settled("t")
     come_back()
-    writer.goes_on(unless=client_log.stays_with_old_leader)
-    if client_log.stays_with_old_leader():
-        note("the client stays with node 1 against what it is told; a change of leader frees it")
-        c.lead("t", {0: 1})
-        writer.goes_on()
+    writer.goes_on()
     same(["before", "at the successor"], values(c.equal_replicas("by-hand")[0]), "by-hand")
     check(c, "t", [writer], [reader])
 

@@ -45,20 +45,6 @@ class Client(threading.Thread):
         self.sound()
 
 
-class ClientLog:
-    """A `logger` for a client with debug=topic. Told of two leaders in turn, librdkafka 2.0.2 can
-    keep a partition at the old one (docs/clients.md), and then says so at every Metadata answer."""
-
-    def __init__(self):
-        self.refusals = 0
-
-    def log(self, *words):
-        self.refusals += "not migrating away" in words[-1]
-
-    def stays_with_old_leader(self):
-        return self.refusals > 10  # it says so a few times during any move
-
-
 class Writer(Client):
     """An idempotent producer of numbered values, to the partitions in turn, about 200 a second."""
 
@@ -90,12 +76,12 @@ class Writer(Client):
         while self.producer.flush(1):
             pass
 
-    def goes_on(self, more=10, unless=lambda: False):
+    def goes_on(self, more=10):
         """Waits until every partition has acknowledged so many records that are sent from now."""
         first = len(self.sent) + (more - 1) * self.partitions
         wanted = numbered(self.name, self.partitions, first)
         until(
-            lambda: self.sound() and (all(value in self.acked for value in wanted) or unless()),
+            lambda: self.sound() and all(value in self.acked for value in wanted),
             lambda: f"{self.name} is stuck: {len(self.acked)} of {len(self.sent)} acknowledged",
         )
 
