@@ -51,6 +51,8 @@ struct rw_shard {
     struct rw_cells *cells;
     struct rw_routes *routes;
     struct rw_view *view;
+    struct rw_cold_shard *cold;                  /* cold/; NULL: cold storage is off */
+    struct rw_cold_loads *cold_loads;            /* the same */
     void (*service_stopped)(struct rw_shard *s); /* how the runtime goes on after its stop() */
     /* Flushers that wait for the end of the turn; partition/flusher.c. */
     struct rw_link flushes_due;
@@ -77,6 +79,7 @@ struct rw_broker {
     struct rw_net *net;
     struct rw_jobs *jobs;
     struct rw_dialer *dialer; /* for jobs; may be NULL */
+    struct rw_bucket *bucket; /* env/store.h; NULL: cold storage is off */
     const struct rw_config *config;
     const struct rw_service *service;
     struct rw_shard **shards;
@@ -101,6 +104,8 @@ struct rw_broker {
     struct rw_budgets *budgets;       /* authorization/quota.h; shared, changed by atomics */
     struct rw_rpc *rpc;               /* rpc/door.h, shard 0's */
     struct rw_api_shared *api;        /* api/shared.h */
+    struct rw_cold *cold;             /* cold/; NULL: cold storage is off */
+    struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */
 };
 
 /* ---- made by server.c, while the loop does not run (shard.c) ---- */

@@ -171,6 +171,14 @@ struct rw_access_settings {
     int32_t quota_windows, quota_window_s;
 };
 
+/* cold_keys.inc. Those of the bucket itself have no fields: only cli/cold/ reads them. */
+struct rw_cold_settings {
+    bool is_enabled; /* remote.log.storage.system.enable */
+    int64_t cache_bytes, fetch_wait_ms, list_offsets_timeout_ms;
+    int64_t task_interval_ms, lag_ms;
+    int64_t copy_bytes_per_second, fetch_bytes_per_second; /* INT64_MAX: no limit */
+};
+
 /* Strings live as long as the struct rw_config. -1 or INT64_MAX mean "none" as in Kafka. */
 struct rw_broker_config {
     int32_t node_id;
@@ -238,6 +246,7 @@ struct rw_broker_config {
     struct rw_group_settings groups;
     struct rw_share_settings share;
     struct rw_access_settings access;
+    struct rw_cold_settings cold;
 
     int64_t request_bytes_max; /* socket.request.max.bytes */
     int64_t fetch_bytes_max;   /* fetch.max.bytes */
