@@ -27,6 +27,7 @@ services:
       <<: *settings
       ROLLWAY_NODE_ID: "0"
       ROLLWAY_ADVERTISED_LISTENERS: CLIENTS://rollway-0:9092,BROKERS://rollway-0:9093,HOST://127.0.0.1:9092
+      ROLLWAY_HTTP_ADVERTISED_URL: http://localhost:9644/
     ports: ["127.0.0.1:9092:19092", "127.0.0.1:9644:9644"]
     volumes:
       - ./deploy/cluster/server.properties:/etc/rollway/server.properties:ro
@@ -38,6 +39,7 @@ services:
       <<: *settings
       ROLLWAY_NODE_ID: "1"
       ROLLWAY_ADVERTISED_LISTENERS: CLIENTS://rollway-1:9092,BROKERS://rollway-1:9093,HOST://127.0.0.1:9093
+      ROLLWAY_HTTP_ADVERTISED_URL: http://localhost:9645/
     ports: ["127.0.0.1:9093:19092", "127.0.0.1:9645:9644"]
     volumes:
       - ./deploy/cluster/server.properties:/etc/rollway/server.properties:ro
@@ -49,6 +51,7 @@ services:
       <<: *settings
       ROLLWAY_NODE_ID: "2"
       ROLLWAY_ADVERTISED_LISTENERS: CLIENTS://rollway-2:9092,BROKERS://rollway-2:9093,HOST://127.0.0.1:9094
+      ROLLWAY_HTTP_ADVERTISED_URL: http://localhost:9646/
     ports: ["127.0.0.1:9094:19092", "127.0.0.1:9646:9644"]
     volumes:
       - ./deploy/cluster/server.properties:/etc/rollway/server.properties:ro

@@ -4,13 +4,14 @@
 ROLLWAY_GRPC_EXAMPLE names another program to run in place of examples/grpc/client.py.
 """
 
+import contextlib
 import glob
 import os
 import subprocess
 import sys
 
 from kit import SPREAD, TOP, Cluster, adopt, main, same, scenario, step, until, values
-from kit.calls import Calls, fails, records_of
+from kit.calls import Calls, fails, grpc, records_of
 from kit.health import is_missed
 
 
@@ -53,6 +54,45 @@ def _():
     same({0: 2, 1: 2, 2: 2}, dict(rpc[1].TrimTopic(topic="t", before={"last": 1}).starts), "starts")
     until(lambda: rpc[2].GetTopic(topic="t").topic.start_offsets == 6, "the starts are not told")
     until(lambda: not rpc[2].GetCluster().problems, "the cluster is not healthy")
+
+
+@scenario("any broker moves partitions, elects leaders, and tells what all have counted")
+def _():
+    c, rpc = cluster()
+    calls = rpc[1]
+    for p in range(3):
+        calls.write("t", b"a", b"b", partition=p)
+    calls.ResetOffsets(group="g", topic="t", to={"last": 1})
+
+    def told_quorum():
+        with contextlib.suppress(grpc.RpcError):  # it waits only a second for the controller
+            return calls.GetQuorum()
+
+    quorum = until(told_quorum, "the quorum is not told")
+    same(sorted(c.voter_ids()), sorted(v.id for v in quorum.voters), "the voters")
+    urls = [f"http://{n.host}:{n.http}/" for n in c.brokers]
+    until(lambda: [x.url for x in calls.ListConsoles().consoles] == urls, "consoles are missing")
+
+    step("a move and an election")
+    c.create("m", ((1, 2),))
+    fails("INVALID_ARGUMENT", "REPLICA_ASSIGNMENT", calls.MovePartition, topic="m", replicas=[9])
+    fails("INVALID_ARGUMENT", "NO_REASSIGNMENT", calls.CancelMove, topic="m")
+    fails("INVALID_ARGUMENT", "needs a topic", calls.ElectLeaders, unclean=True)
+    calls.MovePartition(topic="m", replicas=[3, 1])
+    until(lambda: calls.GetTopic(topic="m").partitions[0].replicas == [3, 1], "it has not moved")
+    same(["m"], [r.topic for r in calls.GetNode(node=3).replicas if r.topic == "m"], "node 3")
+    same(0, calls.ElectLeaders(topic="m").failed, "failed elections")
+    same(3, calls.GetTopic(topic="m").partitions[0].leader, "the leader")
+
+    step("the history")
+    until(
+        lambda: [sum(t.records_in) for t in calls.GetTopicHistory(topic="t").topics] == [6],
+        "the writes at three brokers are not added up",
+    )
+    until(
+        lambda: [(g.name, g.lag[-1:]) for g in calls.GetGroupHistory().groups] == [("g", [3])],
+        "the lag is not remembered",
+    )
 
 
 @scenario("streams, a member and a worker go on through the kill of a leader and coordinator")

@@ -38,6 +38,18 @@ METHODS = {
     "ListAcls": ("describe C", {}),
     "CreateAcl": ("alter C", {}),
     "DeleteAcl": ("alter C", {}),
+    "ListQuotas": ("describe-configs C", {}),
+    "SetQuota": ("alter-configs C", {}),
+    "GetQuorum": ("describe C", {}),
+    "GetNode": ("describe C", {"node": 1}),
+    "GetNodeSettings": ("describe-configs C", {"node": 1}),
+    "ElectLeaders": ("alter C", {}),
+    "MovePartition": ("alter C", {**T, "replicas": [1]}),
+    "CancelMove": ("alter C", T),
+    "GetTopicHistory": ("describe T", T),
+    "GetGroupHistory": ("describe G", G),
+    "GetAccess": ("", {}),
+    "ListConsoles": ("", {}),
     "DeleteGroup": ("delete G", G),
     "DeleteTopic": ("delete T", T),
 }
@@ -89,6 +101,27 @@ def _():
     b.allow("allow ann describe group g", "allow ann delete cluster")
     same(["t"], call("ann", "ListGroups", {})["groups"][0]["topics"])
     call("ann", "DeleteTopic", T)
+
+
+@scenario("a user is told their own rights, and nothing of topics and settings that are hidden")
+def _():
+    b = Secured("rollway.http.rpc=on", users=["ann"])
+    admin = b.client()
+
+    def call(name, **body):
+        return b.json("/rollway.v1.AdminService/" + name, body, basic("ann"))
+
+    for topic in ("t", "hidden"):
+        admin.create(topic)
+    b.allow("allow ann read topic t", "allow ann describe cluster")
+    got = call("GetAccess", topic="t")
+    same(("ann", ["describe"], []), (got["user"], got["cluster"], got["group"]))
+    same(["read", "describe"], got["topic"])
+    same([], call("GetAccess", topic="hidden")["topic"])
+    same(["read", "describe"], call("GetAccess")["topic"], "on any topic")
+    node = call("GetNode", node=1)
+    same((["t"], 1), ([r["topic"] for r in node["replicas"]], node["hiddenReplicas"]))
+    assert "retentionMs" not in call("ListTopics")["topics"][0]
 
 
 main()

@@ -71,6 +71,46 @@ def _():
             fails("NOT_FOUND", "does not exist", call, topic="t")
 
 
+@scenario("a list of topics has their retention; a node has its disk and settings")
+def _():
+    with GrpcBroker("log.retention.hours=2", "rollway.http.search.token=secret") as b:
+        c = b.rpc
+        c.CreateTopic(topic="a")
+        c.CreateTopic(topic="b", settings={"cleanup.policy": "compact", "retention.bytes": "5"})
+        same(
+            [("delete", 7200000, -1), ("compact", 7200000, 5)],
+            [(t.cleanup_policy, t.retention_ms, t.retention_bytes) for t in c.ListTopics().topics],
+        )
+        c.write("a", b"x")
+        node = c.GetNode(node=1)
+        sizes = [(r.topic, r.partition.bytes) for r in node.replicas]
+        same([("a", node.disks[0].stored_bytes), ("b", 0)], sizes)
+        settings = {s.name: (s.value, s.source) for s in c.GetNodeSettings(node=1).settings}
+        same(("2", 4), settings["log.retention.hours"])
+        same(("", 4), settings["rollway.http.search.token"])
+        for call in (c.GetNode, c.GetNodeSettings):
+            fails("NOT_FOUND", "no broker 7", call, node=7)
+
+
+@scenario("quotas are set, changed and taken away")
+def _():
+    with GrpcBroker() as b:
+        c, ann = b.rpc, [{"type": "user", "name": "ann"}, {"type": "client-id"}]
+        c.SetQuota(entity=ann, set={"producer_byte_rate": "1000000", "request_percentage": "0.5"})
+        c.SetQuota(entity=ann, unset=["producer_byte_rate"])
+        (q,) = c.ListQuotas().quotas
+        named = [(e.type, e.HasField("name")) for e in q.entity]
+        same([("user", True), ("client-id", False)], named)
+        same({"request_percentage": "0.5"}, dict(q.rates))
+        for bad in ("", "0", "-1", "nan", "1 MB"):
+            rates = {"consumer_byte_rate": bad}
+            fails("INVALID_ARGUMENT", "above 0", c.SetQuota, entity=ann, set=rates)
+        fails("INVALID_ARGUMENT", "configuration key", c.SetQuota, entity=ann, set={"speed": "1"})
+        fails("INVALID_ARGUMENT", "entity is missing", c.SetQuota)
+        c.SetQuota(entity=ann, unset=["request_percentage"])
+        same([], list(c.ListQuotas().quotas))
+
+
 @scenario("groups are listed with their lag, reset and deleted")
 def _():
     with GrpcBroker("group.initial.rebalance.delay.ms=0") as b, b.client() as kafka:

@@ -1,6 +1,7 @@
 /* RecentTraffic: one message visits every shard, and adds up what it counted in the last minutes.
- */
+ * The history of topics and groups is at shard 0 alone. */
 #include "broker/api/api.h"
+#include "broker/metrics/history.h"
 #include "broker/metrics/traffic.h"
 
 struct tour {
@@ -34,9 +35,93 @@ static void add_traffic_of_shard(struct rw_shard *shard, struct rw_msg *m)
                   m);
 }
 
+/* ---- topics and groups ---- */
+
+typedef struct rw_recent_traffic_response_series series_out;
+
+/* A request's arena is for its own shard, so shard 0 fills buffers. */
+struct history_visit {
+    struct rw_msg msg;
+    struct rw_request *req;
+    int32_t n_series;
+    struct rw_buf names, values;
+};
+
+static void history_collected(struct rw_shard *home, struct rw_msg *m)
+{
+    struct history_visit *v = RW_CONTAINER(m, struct history_visit, msg);
+    struct rw_recent_traffic_response *out = v->req->out;
+    const int32_t each = out->n_measured * RW_HISTORY_VALUES;
+    char *name = rw_arena_alloc(&v->req->arena, v->names.n + 1);
+    int64_t *values = rw_arena_alloc(&v->req->arena, v->values.n + 1);
+    out->series = rw_api_array(v->req, v->n_series, sizeof(*out->series));
+    const bool fine = name && values && out->series && !v->names.failed && !v->values.failed;
+    (void)home;
+    if (fine && v->n_series > 0) {
+        memcpy(name, v->names.p, v->names.n);
+        memcpy(values, v->values.p, v->values.n);
+    }
+    for (; fine && out->n_series < v->n_series; name += strlen(name) + 1, values += each)
+        out->series[out->n_series++] =
+            (series_out){rw_str(name), .n_values = each, .values = values};
+    rw_buf_deinit(&v->names);
+    rw_buf_deinit(&v->values);
+    rw_api_answer(v->req, fine);
+}
+
+static void collect_history(struct rw_shard *zero, struct rw_msg *m)
+{
+    struct history_visit *v = RW_CONTAINER(m, struct history_visit, msg);
+    const struct rw_recent_traffic_request *in = v->req->in;
+    struct rw_recent_traffic_response *out = v->req->out;
+    const enum rw_history_kind kind = (enum rw_history_kind)in->series_of;
+    const struct rw_series *s;
+    for (int32_t i = 0; i < in->steps; i++)
+        out->measured[i] = (int8_t)rw_history_has_step(zero->metrics, in->first_step + i);
+    for (size_t at = 0; (s = rw_history_next(zero->metrics, kind, &at));) {
+        if (in->name.n > 0 && !rw_str_is(in->name, s->name))
+            continue;
+        v->n_series++;
+        rw_buf_add(&v->names, s->name, strlen(s->name) + 1);
+        for (int32_t i = 0; i < in->steps; i++)
+            for (int k = 0; k < RW_HISTORY_VALUES; k++) {
+                const int64_t value =
+                    out->measured[i] ? rw_series_value(s, in->first_step + i, k) : -1;
+                rw_buf_add(&v->values, &value, sizeof(value));
+            }
+    }
+    m->run = history_collected;
+    rw_shard_send(v->req->shard, m);
+}
+
+static void answer_history(struct rw_request *req)
+{
+    const struct rw_recent_traffic_request *in = req->in;
+    struct rw_recent_traffic_response *out = req->out;
+    if ((in->series_of != RW_HISTORY_TOPICS && in->series_of != RW_HISTORY_GROUPS) ||
+        in->steps < 1 || in->steps > RW_HISTORY_STEPS || in->first_step > INT64_MAX / 2) {
+        rw_request_done(req);
+        return;
+    }
+    struct history_visit *v = rw_arena_alloc(&req->arena, sizeof(*v));
+    out->measured = rw_api_array(req, in->steps, sizeof(*out->measured));
+    if (!v || !out->measured) {
+        rw_api_no_memory(req);
+        return;
+    }
+    out->n_measured = in->steps;
+    *v = (struct history_visit){.msg.run = collect_history, .req = req};
+    rw_request_parks(req);
+    rw_shard_send(req->shard->broker->shards[0], &v->msg);
+}
+
 void rw_handle_recent_traffic(struct rw_request *req)
 {
     enum { KEPT = RW_TRAFFIC_STEPS - 1 };
+    if (((const struct rw_recent_traffic_request *)req->in)->series_of) {
+        answer_history(req);
+        return;
+    }
     struct rw_recent_traffic_response *out = req->out;
     const int64_t now_us = rw_shard_now_us(req->shard), step = now_us / RW_TRAFFIC_STEP_US;
     const int64_t lived = step - req->shard->broker->started_us / RW_TRAFFIC_STEP_US;

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/levels.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "base/units.h"
 #include "ingest/spread.h"
 
@@ -60,6 +61,11 @@ static bool check_migration_policy(struct rw_str v)
         if ((size_t)v.n == strlen(known[i]) && strncasecmp(v.p, known[i], (size_t)v.n) == 0)
             return true;
     return false;
+}
+
+static bool check_web_address(struct rw_str v)
+{
+    return v.n == 0 || rw_text_begins(v, "http://") || rw_text_begins(v, "https://");
 }
 
 static bool check_spread(struct rw_str v)
@@ -154,6 +160,10 @@ static const struct rw_config_key table[] = {
      BROKER(http_listen),
      .doc = "host:port of the HTTP server for metrics, health, search and ingestion; \"off\" "
             "disables it."},
+    {"rollway.http.advertised.url", RW_SCOPE_BROKER, RW_CONFIG_STRING, .check = check_web_address,
+     .expected = "a URL that begins with http:// or https://",
+     .doc = "Where a browser reaches this node's console, for the links in other nodes' consoles. "
+            "Unset: its advertised host with the port of rollway.http.listen."},
     {"rollway.http.search", RW_SCOPE_BROKER, RW_CONFIG_STRING, .fallback = "off", .dev = "local",
      .one_of = "off|local|on", BROKER(http_search),
      .doc = "Who may read records over HTTP (rollway search, Grafana, the console): nobody, this "

@@ -53,7 +53,7 @@ static void watch(struct rw_http_conn *c)
 void rw_http_report_if_idle(struct rw_http *h)
 {
     int left = h->closing
-                   ? h->count
+                   ? h->count + h->is_sampling
                    : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC];
     if (left || h->logins || !h->idle)
         return;
@@ -411,11 +411,13 @@ int rw_http_open(struct rw_http *h)
 void rw_http_serve(struct rw_http *h)
 {
     h->serving = true;
+    rw_http_start_sampler(h);
 }
 
 void rw_http_drain(struct rw_http *h, void (*drained)(void *arg), void *arg)
 {
     h->serving = false;
+    rw_http_stop_sampler(h);
     RW_LIST_EACH (it, &h->conns)
         cancel_call(RW_CONTAINER(it, struct rw_http_conn, link));
     h->idle = drained;
@@ -426,6 +428,7 @@ void rw_http_drain(struct rw_http *h, void (*drained)(void *arg), void *arg)
 void rw_http_close(struct rw_http *h, void (*closed)(void *arg), void *arg)
 {
     h->closing = true;
+    rw_http_stop_sampler(h);
     h->idle = closed;
     h->idle_arg = arg;
     rw_listener_close(h->listener);

@@ -126,6 +126,8 @@ struct rw_http {
     size_t body_bytes;          /* of all requests */
     bool serving;               /* guarded routes are open */
     bool closing;
+    bool is_sampling;
+    struct rw_timer sampler;
     struct rw_ingest_cuts *ingest_cuts;
     int64_t arrival_ms,
         arrival_us;          /* the wall and the monotonic clock when that one last changed */
@@ -146,6 +148,12 @@ void rw_http_report_if_idle(struct rw_http *h);
 void rw_http_flush(struct rw_http_conn *c);
 /* The whole answer is in c->out. Frees a connection whose peer has left. */
 void rw_http_end_call(struct rw_http_conn *c);
+
+/* ---- sampler.c ---- */
+
+void rw_http_start_sampler(struct rw_http *h);
+/* A scrape may still be under way: see is_sampling. */
+void rw_http_stop_sampler(struct rw_http *h);
 
 /* ---- routes.c, monitoring.c ---- */
 

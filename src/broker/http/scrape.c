@@ -29,6 +29,7 @@ struct scrape {
     struct rw_metrics *sum;
     struct rw_buf text;
     void (*done)(void *arg, const struct rw_scrape_ask *ask, const struct rw_buf *text);
+    void (*summed)(void *arg, struct rw_metrics *sum); /* in the place of done(); may be NULL */
     void *arg;
 };
 
@@ -123,7 +124,10 @@ static void scrape_render(struct rw_job *job)
 
 static void scrape_finish(struct scrape *s, bool ok)
 {
-    s->done(s->arg, &s->ask, ok ? &s->text : NULL);
+    if (s->summed)
+        s->summed(s->arg, ok ? s->sum : NULL);
+    else
+        s->done(s->arg, &s->ask, ok ? &s->text : NULL);
     rw_metrics_free(s->sum);
     rw_buf_deinit(&s->text);
     rw_free(s);
@@ -138,8 +142,8 @@ static void scrape_rendered(struct rw_job *job)
 static void scrape_collected(struct rw_shard *zero, struct rw_msg *m)
 {
     struct scrape *s = RW_CONTAINER(m, struct scrape, msg);
-    if (s->code) {
-        scrape_finish(s, false);
+    if (s->code || s->summed) {
+        scrape_finish(s, !s->code && !s->shard_hangs);
     } else if (s->disk_hangs) {
         scrape_render(&s->job);
         scrape_rendered(&s->job);
@@ -189,23 +193,18 @@ static void scrape_on_shard(struct rw_shard *shard, struct rw_msg *m)
         measure_lag_on_shard(shard, m);
 }
 
-int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *ask,
-                    void (*done)(void *arg, const struct rw_scrape_ask *ask,
-                                 const struct rw_buf *text),
-                    void *arg)
+static int begin_scrape(struct rw_shard *zero, const struct scrape *wanted)
 {
-    struct scrape *s = rw_zalloc(sizeof(*s));
+    struct scrape *s = rw_alloc(sizeof(*s));
     if (!s)
         return RW_E_NOMEM;
+    *s = *wanted;
     s->sum = rw_metrics_new();
     if (!s->sum) {
         rw_free(s);
         return RW_E_NOMEM;
     }
     s->zero = zero;
-    s->ask = *ask;
-    s->done = done;
-    s->arg = arg;
     s->job.work = scrape_render;
     s->job.done = scrape_rendered;
     s->shard_hangs = rw_troubles_count(zero->broker, RW_TROUBLE_SHARD_HANGS) > 0;
@@ -214,4 +213,18 @@ int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *ask,
     s->msg.run = s->shard_hangs ? scrape_collected : scrape_on_shard;
     rw_shard_send(zero, &s->msg);
     return RW_OK;
+}
+
+int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *ask,
+                    void (*done)(void *arg, const struct rw_scrape_ask *ask,
+                                 const struct rw_buf *text),
+                    void *arg)
+{
+    return begin_scrape(zero, &(struct scrape){.ask = *ask, .done = done, .arg = arg});
+}
+
+int rw_scrape_sum(struct rw_shard *zero, void (*summed)(void *arg, struct rw_metrics *sum),
+                  void *arg)
+{
+    return begin_scrape(zero, &(struct scrape){.summed = summed, .arg = arg});
 }

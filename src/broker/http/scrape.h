@@ -18,3 +18,6 @@ RW_MUST int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *a
                             void (*done)(void *arg, const struct rw_scrape_ask *ask,
                                          const struct rw_buf *text),
                             void *arg);
+/* The same without the text. sum is NULL when memory was refused, or a shard hangs. */
+RW_MUST int rw_scrape_sum(struct rw_shard *zero, void (*summed)(void *arg, struct rw_metrics *sum),
+                          void *arg);

@@ -82,6 +82,12 @@ static void sum_up_group(const struct rw_group_rows *all, struct rw_group_row *g
         g->lag_seconds = -1;
 }
 
+void rw_metrics_sum_up_groups(struct rw_metrics *sum)
+{
+    for (size_t i = 0; i < sum->groups.n; i++)
+        sum_up_group(&sum->groups, &sum->groups.rows[i]);
+}
+
 /* ---- text ---- */
 
 enum scope { GROUP, TOPIC, PARTITION };
@@ -176,8 +182,7 @@ void rw_metrics_render_groups(struct rw_metrics_text *t, struct rw_metrics *sum,
     const struct rw_group_rows *all = &sum->groups;
     if (all->n == 0)
         return;
-    for (size_t i = 0; i < all->n; i++)
-        sum_up_group(all, &all->rows[i]);
+    rw_metrics_sum_up_groups(sum);
     if (form != RW_METRICS_OWN && all->commits.n > RW_METRICS_PARTITIONS_MAX)
         sum->rows_dropped += all->commits.n - RW_METRICS_PARTITIONS_MAX;
     for (const struct gauge *gauge = gauges; gauge < gauges + RW_COUNT(gauges); gauge++) {

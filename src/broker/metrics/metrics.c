@@ -8,6 +8,7 @@
 
 #include <string.h>
 #include "base/mem.h"
+#include "broker/metrics/history.h"
 #include "broker/metrics/metrics_private.h"
 
 struct rw_metrics *rw_metrics_new(void)
@@ -30,6 +31,7 @@ void rw_metrics_free(struct rw_metrics *m)
         while ((it = rw_list_pop(&m->topics[i])))
             rw_free(RW_CONTAINER(it, struct rw_topic_metrics, link));
     }
+    rw_history_clear(m);
     rw_arena_deinit(&m->names);
     rw_free(m->rows);
     rw_free(m->brokers);

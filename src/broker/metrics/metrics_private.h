@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/arena.h"
+#include "base/map.h"
 #include "broker/metrics/groups.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
@@ -18,6 +19,12 @@ struct rw_broker_row {
     const char *host;
 };
 
+/* history.c */
+struct rw_history {
+    struct rw_map series[2];       /* of topics, of groups */
+    int64_t first_step, last_step; /* without a gap; 0: there is none */
+};
+
 struct rw_metrics {
     int64_t words[RW_METRIC_COUNT];
     struct rw_hist latency[RW_METRICS_APIS]; /* request received to answer handed to the kernel */
@@ -28,6 +35,7 @@ struct rw_metrics {
     uint64_t errors_uncounted;
     struct rw_link topics[RW_METRICS_TOPIC_CHAINS];
     struct rw_traffic traffic[RW_TRAFFIC_STEPS]; /* not in a sum */
+    struct rw_history history;                   /* only shard 0's */
     /* Only in a sum: */
     struct rw_arena names;
     struct rw_partition_row *rows;
@@ -57,6 +65,7 @@ uint64_t rw_hist_count(const struct rw_hist *h);
 void rw_metrics_sort(struct rw_metrics *sum);
 void rw_metrics_render_partitions(struct rw_metrics_text *t, const struct rw_metrics *sum);
 /* groups.c */
+void rw_metrics_sum_up_groups(struct rw_metrics *sum);
 void rw_metrics_render_groups(struct rw_metrics_text *t, struct rw_metrics *sum,
                               enum rw_metrics_form form);
 /* kafka.c */

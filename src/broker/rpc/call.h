@@ -210,3 +210,4 @@ const struct rw_meta_topic *rw_rpc_topic(struct rw_rpc_call *call, const char *n
 const struct rw_meta_topic *rw_rpc_same_topic(struct rw_rpc_call *call, const char *name,
                                               struct rw_uuid id);
 bool rw_rpc_has_partition(struct rw_rpc_call *call, const struct rw_meta_topic *t, int32_t index);
+bool rw_rpc_has_broker(struct rw_rpc_call *call, int32_t id);

@@ -61,6 +61,26 @@ const struct rw_rpc_method rw_rpc_methods[] = {
      .needs = AS(CREATE_ACLS)},
     {METHOD(Admin, DeleteAcl, delete_acl, rw_rpc_delete_acl), RW_RPC_CHANGES,
      .needs = AS(DELETE_ACLS)},
+    {METHOD(Admin, ListQuotas, list_quotas, rw_rpc_list_quotas),
+     .needs = AS(DESCRIBE_CLIENT_QUOTAS)},
+    {METHOD(Admin, SetQuota, set_quota, rw_rpc_set_quota), RW_RPC_CHANGES,
+     .needs = AS(ALTER_CLIENT_QUOTAS)},
+    {METHOD(Admin, GetQuorum, get_quorum, rw_rpc_get_quorum), .needs = AS(DESCRIBE_QUORUM)},
+    {METHOD(Admin, GetNode, get_node, rw_rpc_get_node), .needs = AS(DESCRIBE_LOG_DIRS)},
+    {METHOD(Admin, GetNodeSettings, get_node_settings, rw_rpc_get_node_settings),
+     .needs = AS(LIST_CONFIG_RESOURCES)},
+    {METHOD(Admin, ElectLeaders, elect_leaders, rw_rpc_elect_leaders), RW_RPC_CHANGES,
+     .needs = AS(ELECT_LEADERS)},
+    {METHOD(Admin, MovePartition, move_partition, rw_rpc_move_partition), RW_RPC_CHANGES,
+     .needs = AS(ALTER_PARTITION_REASSIGNMENTS)},
+    {METHOD(Admin, CancelMove, cancel_move, rw_rpc_cancel_move), RW_RPC_CHANGES,
+     .needs = AS(ALTER_PARTITION_REASSIGNMENTS)},
+    /* Describe on the one that is named, or on each that is told. */
+    {METHOD(Admin, GetTopicHistory, get_topic_history, rw_rpc_get_topic_history), .flags = 0},
+    {METHOD(Admin, GetGroupHistory, get_group_history, rw_rpc_get_group_history), .flags = 0},
+    /* One's own rights are no secret, and Metadata tells everybody where the brokers are. */
+    {METHOD(Admin, GetAccess, get_access, rw_rpc_get_access), .flags = 0},
+    {METHOD(Admin, ListConsoles, list_consoles, rw_rpc_list_consoles), .flags = 0},
 
     /* Write on the topic of its header. */
     {"/opentelemetry.proto.collector.logs.v1.LogsService/Export", .begin = rw_rpc_export_logs,

@@ -1,6 +1,7 @@
-/* See settings.h; and GetGroupSettings. */
+/* See settings.h; and GetGroupSettings and GetNodeSettings. */
 #include "broker/rpc/settings.h"
 
+#include <stdio.h>
 #include "broker/rpc/methods.h"
 
 enum { DESCRIBE_CONFIGS_VERSION = 4 };
@@ -14,6 +15,19 @@ struct rw_rpc_request *rw_rpc_ask_settings(struct rw_rpc_call *call, enum rw_rpc
                                                         .include_documentation = true};
     return rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_CONFIGS, DESCRIBE_CONFIGS_VERSION,
                       &request, RW_RPC_WRITE_US);
+}
+
+struct rw_rpc_request *rw_rpc_ask_node_settings(struct rw_rpc_call *call, int32_t node,
+                                                struct rw_str *keys, int32_t n_keys)
+{
+    char id[16];
+    (void)snprintf(id, sizeof(id), "%d", node);
+    struct rw_describe_configs_request_resource resource = {
+        RW_RPC_OF_BROKER, rw_str(id), .n_configuration_keys = n_keys, .configuration_keys = keys};
+    const struct rw_describe_configs_request request = {1, &resource,
+                                                        .include_documentation = n_keys < 0};
+    return rw_rpc_ask(call, node, RW_API_DESCRIBE_CONFIGS, DESCRIBE_CONFIGS_VERSION, &request,
+                      rw_rpc_look_us(call, node));
 }
 
 Pb__Setting **rw_rpc_settings_of(struct rw_rpc_call *call, const struct rw_rpc_request *ask,
@@ -49,4 +63,24 @@ void rw_rpc_get_group_settings(struct rw_rpc_call *call)
     const Pb__GetGroupSettingsRequest *in = call->in;
     call->state = rw_rpc_ask_settings(call, RW_RPC_OF_GROUP, in->group);
     rw_rpc_then(call, answer_group_settings);
+}
+
+static void answer_node_settings(struct rw_rpc_call *call)
+{
+    const struct rw_rpc_request *ask = call->state;
+    const struct rw_describe_configs_response *m = ask->response;
+    Pb__GetNodeSettingsResponse out = PB__GET_NODE_SETTINGS_RESPONSE__INIT;
+    if (m && m->n_results > 0)
+        out.settings = rw_rpc_settings_of(call, ask, &out.n_settings);
+    else
+        rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "broker %d does not answer", ask->node);
+    rw_rpc_reply(call, &out);
+}
+
+void rw_rpc_get_node_settings(struct rw_rpc_call *call)
+{
+    const Pb__GetNodeSettingsRequest *in = call->in;
+    if (rw_rpc_has_broker(call, in->node))
+        call->state = rw_rpc_ask_node_settings(call, in->node, NULL, -1);
+    rw_rpc_then(call, answer_node_settings);
 }

@@ -132,3 +132,10 @@ bool rw_rpc_has_partition(struct rw_rpc_call *call, const struct rw_meta_topic *
                     t->n_partitions - 1, index);
     return !call->has_ended;
 }
+
+bool rw_rpc_has_broker(struct rw_rpc_call *call, int32_t id)
+{
+    if (!rw_meta_broker(rw_rpc_meta(call), id))
+        rw_rpc_fail(call, RW_RPC_NOT_FOUND, "the cluster has no broker %d", id);
+    return !call->has_ended;
+}

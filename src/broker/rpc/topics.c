@@ -3,6 +3,7 @@
 #include "admin.pb-c.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/methods.h"
+#include "broker/rpc/partition.h"
 #include "broker/rpc/settings.h"
 #include "meta/decide.h"
 
@@ -20,6 +21,30 @@ struct topic_survey {
     struct rw_rpc_request *settings;
 };
 
+/* Its own value, or else this broker's default. */
+static const char *setting_of(struct rw_rpc_call *call, const struct rw_meta_topic *t,
+                              const char *name)
+{
+    struct rw_buf computed = {0};
+    enum rw_config_source source;
+    const char *value =
+        rw_topic_config_value(call->shard->config, rw_config_find(RW_SCOPE_TOPIC, rw_str(name)),
+                              t->configs, t->n_configs, &computed, &source);
+    if (computed.failed)
+        rw_rpc_no_memory(call);
+    value = rw_rpc_text(call, rw_str(value));
+    rw_buf_deinit(&computed);
+    return value;
+}
+
+static void describe_retention(struct rw_rpc_call *call, Pb__Topic *topic,
+                               const struct rw_meta_topic *t)
+{
+    RW_PB_SET(topic, cleanup_policy, setting_of(call, t, "cleanup.policy"));
+    RW_PB_SET(topic, retention_ms, strtoll(setting_of(call, t, "retention.ms"), NULL, 10));
+    RW_PB_SET(topic, retention_bytes, strtoll(setting_of(call, t, "retention.bytes"), NULL, 10));
+}
+
 static void describe_topic(struct rw_rpc_call *call, struct topic_survey *s,
                            const struct rw_meta_topic *t)
 {
@@ -28,6 +53,8 @@ static void describe_topic(struct rw_rpc_call *call, struct topic_survey *s,
     topic->name = rw_rpc_text(call, rw_str(t->name));
     topic->internal = rw_topic_is_internal(rw_str(t->name));
     topic->partitions = t->n_partitions;
+    if (rw_rpc_may(call, RW_API_DESCRIBE_CONFIGS, RW_ON_TOPIC, t->name))
+        describe_retention(call, topic, t);
     for (int32_t i = 0; i < t->n_partitions; i++) {
         const struct rw_meta_partition *p = &t->partitions[i];
         if (i == 0)
@@ -166,21 +193,21 @@ static void answer_topic(struct rw_rpc_call *call)
     rw_rpc_reply(call, &out);
 }
 
-static void describe_partitions(struct rw_rpc_call *call, struct topic_survey *s,
-                                const struct rw_meta_topic *t)
+Pb__Partition *rw_rpc_partition_of(struct rw_rpc_call *call, const struct rw_meta_topic *t,
+                                   int32_t index)
 {
-    s->partitions = rw_rpc_list(call, &pb__partition__descriptor, (size_t)t->n_partitions);
-    for (int32_t i = 0; s->partitions && i < t->n_partitions; i++) {
-        const struct rw_meta_partition *from = &t->partitions[i];
-        Pb__Partition *p = s->partitions[i];
-        p->index = i;
-        if (from->leader >= 0)
-            RW_PB_SET(p, leader, from->leader);
-        p->replicas = rw_rpc_ids(call, from->replicas, from->n_replicas, &p->n_replicas);
-        p->in_sync = rw_rpc_ids(call, from->isr, from->n_isr, &p->n_in_sync);
-        p->adding = rw_rpc_ids(call, from->adding, from->n_adding, &p->n_adding);
-        p->removing = rw_rpc_ids(call, from->removing, from->n_removing, &p->n_removing);
-    }
+    const struct rw_meta_partition *from = &t->partitions[index];
+    Pb__Partition *p = rw_rpc_new(call, &pb__partition__descriptor);
+    if (!p)
+        return NULL;
+    p->index = index;
+    if (from->leader >= 0)
+        RW_PB_SET(p, leader, from->leader);
+    p->replicas = rw_rpc_ids(call, from->replicas, from->n_replicas, &p->n_replicas);
+    p->in_sync = rw_rpc_ids(call, from->isr, from->n_isr, &p->n_in_sync);
+    p->adding = rw_rpc_ids(call, from->adding, from->n_adding, &p->n_adding);
+    p->removing = rw_rpc_ids(call, from->removing, from->n_removing, &p->n_removing);
+    return p;
 }
 
 void rw_rpc_get_topic(struct rw_rpc_call *call)
@@ -197,7 +224,9 @@ void rw_rpc_get_topic(struct rw_rpc_call *call)
         begin_survey(call, &t, 1, &(struct rw_describe_log_dirs_request){1, &sized});
     if (!s)
         return;
-    describe_partitions(call, s, t);
+    s->partitions = rw_rpc_array(call, (size_t)t->n_partitions, sizeof(Pb__Partition *));
+    for (int32_t i = 0; s->partitions && i < t->n_partitions; i++)
+        s->partitions[i] = rw_rpc_partition_of(call, t, i);
     if (rw_rpc_may(call, RW_API_DESCRIBE_CONFIGS, RW_ON_TOPIC, in->topic))
         s->settings = rw_rpc_ask_settings(call, RW_RPC_OF_TOPIC, in->topic);
     rw_rpc_then(call, answer_topic);

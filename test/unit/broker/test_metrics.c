@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
+#include "broker/metrics/groups.h"
+#include "broker/metrics/history.h"
 #include "broker/metrics/traffic.h"
 #include "broker/metrics/metrics.h"
 #include "wire/messages.h"
@@ -268,10 +270,62 @@ static void test_traffic_is_forgotten_when_its_place_comes_round(void **state)
     rw_metrics_free(m);
 }
 
+/* A sum with the topic "t" at this count of records, and the group "g" unless it is below 0. */
+static void add_step(struct rw_metrics *m, int64_t step, int64_t records)
+{
+    struct rw_metrics *sum = rw_metrics_new();
+    assert_non_null(rw_metrics_topic(sum, "idle"));
+    if (records >= 0) {
+        rw_metrics_topic(sum, "t")->records = (uint64_t)records;
+        assert_int_equal(rw_metrics_group(sum, (struct rw_group_row){.id = "g", .members = 2}), 0);
+    }
+    assert_int_equal(rw_history_add(m, step, sum), RW_OK);
+    rw_metrics_free(sum);
+}
+
+static int64_t value_at(struct rw_metrics *m, enum rw_history_kind kind, int64_t step, int which)
+{
+    size_t at = 0;
+    const struct rw_series *s = rw_history_next(m, kind, &at);
+    assert_null(rw_history_next(m, kind, &at));
+    assert_true(rw_history_has_step(m, step));
+    return rw_series_value(s, step, which);
+}
+
+static void test_history_has_what_each_step_added(void **state)
+{
+    (void)state;
+    struct rw_metrics *m = rw_metrics_new();
+    assert_false(rw_history_has_step(m, 0));
+    add_step(m, 100, -1);
+    add_step(m, 101, 10);
+    add_step(m, 101, 20); /* too early: it counts in the next */
+    add_step(m, 103, 50); /* one is skipped */
+    add_step(m, 104, 7);  /* the topic was made anew */
+    const int64_t records[] = {0, 10, 20, 20, 7}, members[] = {-1, 2, -1, 2, 2};
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(value_at(m, RW_HISTORY_TOPICS, 100 + i, 0), records[i]);
+        assert_int_equal(value_at(m, RW_HISTORY_GROUPS, 100 + i, 2), members[i]);
+    }
+    assert_false(rw_history_has_step(m, 99) || rw_history_has_step(m, 105));
+
+    add_step(m, 50, 9); /* the clock was set back */
+    assert_int_equal(value_at(m, RW_HISTORY_TOPICS, 50, 0), 2);
+    assert_false(rw_history_has_step(m, 49) || rw_history_has_step(m, 104));
+
+    for (int64_t step = 51; step <= 50 + RW_HISTORY_STEPS; step++)
+        add_step(m, step, -1);
+    assert_false(rw_history_has_step(m, 50));
+    assert_null(rw_history_next(m, RW_HISTORY_TOPICS, &(size_t){0}));
+    assert_null(rw_history_next(m, RW_HISTORY_GROUPS, &(size_t){0}));
+    rw_metrics_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_traffic_is_forgotten_when_its_place_comes_round),
+        cmocka_unit_test(test_history_has_what_each_step_added),
         cmocka_unit_test(errors_of_answers),
         cmocka_unit_test(text_format),
         cmocka_unit_test(openmetrics),

@@ -1,0 +1,49 @@
+/* Feeds metrics/history.h with a scrape at the end of each of its steps, while the console can be
+ * used. A scrape that is late only makes its step longer. */
+#include <string.h>
+#include "broker/http/http_private.h"
+#include "broker/http/scrape.h"
+#include "broker/metrics/history.h"
+
+static struct rw_shard *shard_zero(const struct rw_http *h)
+{
+    return h->args.broker->shards[0];
+}
+
+static void await_end_of_step(struct rw_http *h)
+{
+    const int64_t passed_ms = rw_shard_wall_ms(shard_zero(h)) % RW_HISTORY_STEP_MS;
+    rw_timer_start_in(shard_zero(h)->loop, &h->sampler,
+                      (RW_HISTORY_STEP_MS - passed_ms + 1) * 1000);
+}
+
+static void sample_summed(void *arg, struct rw_metrics *sum)
+{
+    struct rw_http *h = arg;
+    struct rw_shard *zero = shard_zero(h);
+    h->is_sampling = false;
+    if (sum && rw_history_add(zero->metrics, rw_shard_wall_ms(zero) / RW_HISTORY_STEP_MS, sum))
+        rw_diag(zero->env->diag, RW_WARN, "http", "out of memory for the console's history");
+    rw_http_report_if_idle(h);
+}
+
+static void step_ended(struct rw_timer *t)
+{
+    struct rw_http *h = RW_CONTAINER(t, struct rw_http, sampler);
+    if (!h->is_sampling)
+        h->is_sampling = rw_scrape_sum(shard_zero(h), sample_summed, h) == RW_OK;
+    await_end_of_step(h);
+}
+
+void rw_http_start_sampler(struct rw_http *h)
+{
+    const char *mode = h->args.policy.rpc.mode;
+    h->sampler.fire = step_ended;
+    if (mode && strcmp(mode, "off") != 0)
+        await_end_of_step(h);
+}
+
+void rw_http_stop_sampler(struct rw_http *h)
+{
+    rw_timer_stop(shard_zero(h)->loop, &h->sampler);
+}

@@ -1,0 +1,160 @@
+/* See history.h. Every series has a value for every step: a new one is filled with what its absence
+ * means, and one that was absent for all steps is freed. */
+#include "broker/metrics/history.h"
+
+#include <string.h>
+#include "base/assert.h"
+#include "base/mem.h"
+#include "broker/metrics/metrics_private.h"
+
+static float *values_at(struct rw_series *s, int64_t step)
+{
+    return s->values[(uint64_t)step % RW_HISTORY_STEPS];
+}
+
+static void clear_step(struct rw_series *s, enum rw_history_kind kind, int64_t step)
+{
+    for (int i = 0; i < RW_HISTORY_VALUES; i++)
+        values_at(s, step)[i] = kind == RW_HISTORY_TOPICS ? 0 : -1;
+}
+
+static bool is_series_named(const void *series, const void *name)
+{
+    return !strcmp(((const struct rw_series *)series)->name, name);
+}
+
+/* *ret_series is NULL past the limit. */
+static int find_series(struct rw_history *h, enum rw_history_kind kind, const char *name,
+                       struct rw_series **ret_series)
+{
+    struct rw_map *all = &h->series[kind - 1];
+    const uint64_t hash = rw_hash_str(rw_str(name));
+    struct rw_series *s = rw_map_get(all, hash, is_series_named, name);
+    if (!s && all->n < RW_HISTORY_SERIES_MAX) {
+        s = rw_zalloc(sizeof(*s) + strlen(name) + 1);
+        if (!s || rw_map_put(all, hash, s)) {
+            rw_free(s);
+            return RW_E_NOMEM;
+        }
+        memcpy(s->name, name, strlen(name) + 1);
+        for (int64_t step = 0; step < RW_HISTORY_STEPS; step++)
+            clear_step(s, kind, step);
+    }
+    if (s)
+        s->seen_step = h->last_step;
+    *ret_series = s;
+    return RW_OK;
+}
+
+/* What was counted since the last sum is spread over the `steps` that have passed. */
+static int add_topic_counts(struct rw_history *h, const struct rw_topic_metrics *t, int64_t steps)
+{
+    const uint64_t totals[RW_HISTORY_VALUES] = {t->records, t->produce_bytes, t->fetch_bytes};
+    struct rw_series *s = NULL;
+    const int rc =
+        t->records || t->fetch_bytes ? find_series(h, RW_HISTORY_TOPICS, t->name, &s) : RW_OK;
+    for (int i = 0; s && i < RW_HISTORY_VALUES; i++) {
+        /* Counters begin again when their topic is deleted and created. */
+        const uint64_t grown = totals[i] - (totals[i] < s->totals[i] ? 0 : s->totals[i]);
+        for (int64_t back = 0; back < steps; back++)
+            values_at(s, h->last_step - back)[i] = (float)grown / (float)steps;
+        s->totals[i] = totals[i];
+    }
+    return rc;
+}
+
+static int add_group_lag(struct rw_history *h, const struct rw_group_row *g)
+{
+    struct rw_series *s = NULL;
+    const int rc = find_series(h, RW_HISTORY_GROUPS, g->id, &s);
+    const float now[] = {(float)g->lag_sum, (float)g->lag_seconds, (float)g->members};
+    if (s)
+        memcpy(values_at(s, h->last_step), now, sizeof(now));
+    return rc;
+}
+
+static void forget_old_series(struct rw_map *all, int64_t last_step)
+{
+    struct rw_map kept = {0};
+    struct rw_series *s;
+    bool has_old = false;
+    for (size_t at = 0; (s = rw_map_next(all, &at));)
+        has_old |= last_step - s->seen_step >= RW_HISTORY_STEPS;
+    if (!has_old)
+        return;
+    for (size_t at = 0; (s = rw_map_next(all, &at));)
+        if (last_step - s->seen_step >= RW_HISTORY_STEPS ||
+            rw_map_put(&kept, rw_hash_str(rw_str(s->name)), s))
+            rw_free(s);
+    rw_map_deinit(all);
+    *all = kept;
+}
+
+/* Returns how many steps are new. After a jump of the clock the history begins again. */
+static int64_t advance_to(struct rw_history *h, int64_t step)
+{
+    const bool goes_on = step > h->last_step && step - h->last_step <= RW_HISTORY_STEPS;
+    const int64_t steps = goes_on ? step - h->last_step : 1;
+    h->first_step = goes_on ? h->first_step : step;
+    h->last_step = step;
+    for (int kind = RW_HISTORY_TOPICS; kind <= RW_HISTORY_GROUPS; kind++) {
+        struct rw_series *s;
+        for (size_t at = 0; (s = rw_map_next(&h->series[kind - 1], &at));) {
+            if (!goes_on)
+                s->seen_step = step;
+            for (int64_t back = 0; back < steps; back++)
+                clear_step(s, (enum rw_history_kind)kind, step - back);
+        }
+    }
+    return steps;
+}
+
+int rw_history_add(struct rw_metrics *m, int64_t step, struct rw_metrics *sum)
+{
+    struct rw_history *h = &m->history;
+    int rc = RW_OK;
+    if (step == h->last_step)
+        return RW_OK;
+    const int64_t steps = advance_to(h, step);
+    for (int i = 0; i < RW_METRICS_TOPIC_CHAINS; i++)
+        RW_LIST_EACH (it, &sum->topics[i])
+            if (add_topic_counts(h, RW_CONTAINER(it, struct rw_topic_metrics, link), steps))
+                rc = RW_E_NOMEM;
+    rw_metrics_sum_up_groups(sum);
+    for (size_t i = 0; i < sum->groups.n; i++)
+        if (add_group_lag(h, &sum->groups.rows[i]))
+            rc = RW_E_NOMEM;
+    for (size_t i = 0; i < RW_COUNT(h->series); i++)
+        forget_old_series(&h->series[i], step);
+    return rc;
+}
+
+bool rw_history_has_step(const struct rw_metrics *m, int64_t step)
+{
+    const struct rw_history *h = &m->history;
+    return h->last_step && step >= h->first_step && step <= h->last_step &&
+           h->last_step - step < RW_HISTORY_STEPS;
+}
+
+const struct rw_series *rw_history_next(const struct rw_metrics *m, enum rw_history_kind kind,
+                                        size_t *at)
+{
+    return rw_map_next(&m->history.series[kind - 1], at);
+}
+
+int64_t rw_series_value(const struct rw_series *s, int64_t step, int which)
+{
+    const float value = s->values[(uint64_t)step % RW_HISTORY_STEPS][which];
+    return value < 0 ? -1 : value < 0x1p62f ? (int64_t)((double)value + 0.5) : INT64_C(1) << 62;
+}
+
+void rw_history_clear(struct rw_metrics *m)
+{
+    for (size_t i = 0; i < RW_COUNT(m->history.series); i++) {
+        struct rw_series *s;
+        for (size_t at = 0; (s = rw_map_next(&m->history.series[i], &at));)
+            rw_free(s);
+        rw_map_deinit(&m->history.series[i]);
+    }
+    m->history = (struct rw_history){0};
+}

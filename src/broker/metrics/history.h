@@ -1,0 +1,37 @@
+/* The rates of topics and the lag of groups over the last ten minutes, so that a page can show a
+ * history without a Prometheus. It is made of the sums of scrapes, and kept by shard 0. Pure. */
+#pragma once
+
+#include "base/code.h"
+#include "base/slice.h"
+
+/* Step n ends at n * RW_HISTORY_STEP_MS of Unix time, so that the steps of all brokers match. */
+enum { RW_HISTORY_STEP_MS = 10000, RW_HISTORY_STEPS = 60, RW_HISTORY_VALUES = 3 };
+/* Of each kind. No more topics are counted at all; further groups have no history. */
+enum { RW_HISTORY_SERIES_MAX = 10000 };
+
+/* The numbers are those of RecentTraffic. */
+enum rw_history_kind {
+    RW_HISTORY_TOPICS = 1, /* records in, bytes in and bytes out during the step */
+    RW_HISTORY_GROUPS = 2  /* lag in records, lag in seconds and members at its end; -1: unknown */
+};
+
+struct rw_series {
+    int64_t seen_step;                                 /* the last one whose sum had it */
+    uint64_t totals[RW_HISTORY_VALUES];                /* a topic's counters then */
+    float values[RW_HISTORY_STEPS][RW_HISTORY_VALUES]; /* a ring; seven digits do for a chart */
+    char name[];
+};
+
+struct rw_metrics;
+
+/* Adds a step to the history that `m` keeps. A topic that was never written or read gets no series.
+ * RW_E_NOMEM: some are missing. */
+RW_MUST int rw_history_add(struct rw_metrics *m, int64_t step, struct rw_metrics *sum);
+bool rw_history_has_step(const struct rw_metrics *m, int64_t step);
+/* Start with *at = 0; NULL ends. */
+const struct rw_series *rw_history_next(const struct rw_metrics *m, enum rw_history_kind kind,
+                                        size_t *at);
+/* The step must be one that the history has. */
+int64_t rw_series_value(const struct rw_series *s, int64_t step, int which);
+void rw_history_clear(struct rw_metrics *m);

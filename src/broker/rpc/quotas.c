@@ -1,0 +1,87 @@
+/* ListQuotas reads the image. SetQuota goes through this broker's handler. */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include "admin.pb-c.h"
+#include "broker/rpc/methods.h"
+#include "broker/rpc/to_brokers.h"
+
+static void describe_quota(struct rw_rpc_call *call, Pb__Quota *out, const struct rw_quota *q)
+{
+    out->entity = rw_rpc_list(call, &pb__quota_name__descriptor, RW_QUOTA_PARTS);
+    out->rates = rw_rpc_list(call, &pb__quota__rates_entry__descriptor, RW_QUOTA_KEYS);
+    for (int part = 0; out->entity && part < RW_QUOTA_PARTS; part++) {
+        if (!q->entity.has[part])
+            continue;
+        Pb__QuotaName *name = out->entity[out->n_entity++];
+        name->type = rw_quota_part_names[part];
+        if (q->entity.names[part].n >= 0)
+            RW_PB_SET(name, name, rw_rpc_text(call, q->entity.names[part]));
+    }
+    for (int key = 0; out->rates && key < RW_QUOTA_KEYS; key++) {
+        char number[32];
+        if (q->values[key] <= 0)
+            continue;
+        (void)snprintf(number, sizeof(number), "%.15g", q->values[key]);
+        out->rates[out->n_rates]->key = rw_quota_key_names[key];
+        out->rates[out->n_rates++]->value = rw_rpc_text(call, rw_str(number));
+    }
+}
+
+void rw_rpc_list_quotas(struct rw_rpc_call *call)
+{
+    const struct rw_quotas *set = &rw_rpc_meta(call)->quotas;
+    const struct rw_quota **all = rw_quotas_sorted(set, &call->arena);
+    Pb__ListQuotasResponse out = PB__LIST_QUOTAS_RESPONSE__INIT;
+    if (!all) {
+        rw_rpc_no_memory(call);
+        return;
+    }
+    out.quotas = rw_rpc_list(call, &pb__quota__descriptor, set->by_entity.n);
+    for (; out.quotas && out.n_quotas < set->by_entity.n; out.n_quotas++)
+        describe_quota(call, out.quotas[out.n_quotas], all[out.n_quotas]);
+    rw_rpc_reply(call, &out);
+}
+
+static void quota_was_set(struct rw_rpc_call *call)
+{
+    const struct rw_alter_client_quotas_response *m = rw_rpc_answer_of(call, call->state);
+    if (m && (m->n_entries < 1 ||
+              rw_rpc_is_accepted(call, m->entries->error_code, m->entries->error_message)))
+        rw_rpc_reply(call, NULL);
+}
+
+static double parse_rate(struct rw_rpc_call *call, const char *key, const char *text)
+{
+    char *end;
+    const double rate = strtod(text, &end);
+    if (*end || !isfinite(rate) || rate <= 0)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "%.100s must be a number above 0, not '%.100s'",
+                    key, text);
+    return rate;
+}
+
+void rw_rpc_set_quota(struct rw_rpc_call *call)
+{
+    const Pb__SetQuotaRequest *in = call->in;
+    struct rw_alter_client_quotas_request_entry e = {
+        .entity = rw_rpc_array(call, in->n_entity, sizeof(*e.entity)),
+        .ops = rw_rpc_array(call, in->n_set + in->n_unset, sizeof(*e.ops))};
+    if (!in->n_entity)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "entity is missing");
+    if (call->has_ended)
+        return;
+    for (size_t i = 0; i < in->n_entity; i++)
+        e.entity[e.n_entity++] = (struct rw_alter_client_quotas_request_entity){
+            rw_str(in->entity[i]->type),
+            in->entity[i]->has_name_case ? rw_str(in->entity[i]->name) : RW_STR_NULL};
+    for (size_t i = 0; i < in->n_set; i++)
+        e.ops[e.n_ops++] = (struct rw_alter_client_quotas_request_op){
+            rw_str(in->set[i]->key), .value = parse_rate(call, in->set[i]->key, in->set[i]->value)};
+    for (size_t i = 0; i < in->n_unset; i++)
+        e.ops[e.n_ops++] =
+            (struct rw_alter_client_quotas_request_op){rw_str(in->unset[i]), .remove = true};
+    call->state = rw_rpc_ask_controller(
+        call, RW_API_ALTER_CLIENT_QUOTAS, 1,
+        &(struct rw_alter_client_quotas_request){1, &e, .validate_only = false}, quota_was_set);
+}
