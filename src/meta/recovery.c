@@ -5,8 +5,9 @@
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
  *    calls itself unfit comes last.
- * 3. Any other replica that is fit takes its place if its log continues that one. Not so one that
- *    would bring deleted records back, while two last known replicas show no sign of a loss.
+ * 3. Any other replica that is fit takes its place if its log is known to continue that one. Not so
+ *    one that has missed an unclean election, nor one that would bring deleted records back while
+ *    two last known replicas show no sign of a loss.
  *
  * "The latest record of all replicas" would lose records without any damage. Broker 1 leads in
  * epoch 1 and writes a; 2 leads in epoch 2, writes b at the same offset and is cut off; 1 leads in
@@ -20,6 +21,7 @@
  */
 #include "meta/recovery.h"
 
+#include "base/order.h"
 #include "meta/decide_private.h"
 #include "meta/reports.h"
 
@@ -66,14 +68,26 @@ static bool continues(const rw_log_report *a, const rw_log_report *b)
     return a->log_end > b->log_end && rw_logs_agree_below(a, b) == b->log_end;
 }
 
+/* Records that one of the two has deleted prove nothing against the other. */
+static bool differs_below(const rw_log_report *a, const rw_log_report *b, int64_t offset)
+{
+    const int64_t deleted = rw_min(rw_max(a->log_start, b->log_start), a->log_end);
+    return rw_max(rw_logs_agree_below(a, b), deleted) < offset;
+}
+
+/* What was committed before it has been given up, and other records may have taken its offsets. */
+static bool has_missed_unclean_election(const struct rw_plan *p, int32_t id)
+{
+    return !rw_meta_is_candidate(p->was, id) && p->was->unclean_epoch > 0 &&
+           latest_epoch(log_of(p, id)) < p->was->unclean_epoch;
+}
+
 static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
 {
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];
         const rw_log_report *witness = log_of(p, id);
-        /* An unclean election has given up what was committed before it. */
-        if (!witness || (!rw_meta_is_candidate(p->was, id) && witness != log &&
-                         latest_epoch(witness) < p->was->unclean_epoch))
+        if (!witness || (witness != log && has_missed_unclean_election(p, id)))
             continue;
         const int64_t shown =
             witness->high_watermark < witness->log_end ? witness->high_watermark : witness->log_end;
@@ -81,7 +95,7 @@ static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
         const bool can_refute =
             witness->log_state == RW_LOG_KNOWN || log->log_state != RW_LOG_KNOWN;
         if (log->log_end < witness->high_watermark ||
-            (can_refute && rw_logs_agree_below(log, witness) < shown))
+            (can_refute && differs_below(log, witness, shown)))
             return true;
     }
     return false;
@@ -157,7 +171,7 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
         return RW_RECOVERY_WAITS;
     for (int32_t i = 0; i < p->replicas.n; i++) {
         const int32_t id = p->replicas.id[i];
-        if (log_of(p, id) && rw_plan_is_eligible(p, id) &&
+        if (log_of(p, id) && rw_plan_is_eligible(p, id) && !has_missed_unclean_election(p, id) &&
             takes_place_of(p, log_of(p, id), log_of(p, best)))
             best = id;
     }

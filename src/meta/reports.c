@@ -88,12 +88,11 @@ void rw_reports_sweep(struct rw_reports *all)
 
 /* ---- comparing ---- */
 
-/* Committed records are the same everywhere, deleted ones do not matter, and an epoch has one
- * leader: two logs that both have a record of it are equal up to there (KIP-101). */
+/* Committed records are the same everywhere, and an epoch has one leader: two logs that both have a
+ * record of it are equal up to there (KIP-101). */
 int64_t rw_logs_agree_below(const rw_log_report *a, const rw_log_report *b)
 {
-    int64_t below =
-        rw_max(rw_min(a->high_watermark, b->high_watermark), rw_max(a->log_start, b->log_start));
+    int64_t below = rw_min(a->high_watermark, b->high_watermark);
     for (int32_t i = 0, k = 0; i < a->n_epoch_ends && k < b->n_epoch_ends;) {
         const int32_t of_a = a->epoch_ends[i].epoch, of_b = b->epoch_ends[k].epoch;
         if (of_a == of_b)

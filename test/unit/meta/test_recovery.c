@@ -322,6 +322,33 @@ static void but_one_candidate_alone_may_have_lost_records(void **test_state)
     assert_int_equal(report(c, 1, "000", 2), 1);
 }
 
+/* Broker 1 was deposed with records that nobody has copied. */
+static void no_log_continues_another_only_because_that_is_deleted(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 2, "0", 0);
+    send_report(c, 3, (rw_log_report){.log_start = 2, .log_end = 2, .high_watermark = 2});
+    assert_int_equal(report(c, 1, "000", 0), 3);
+}
+
+static void nor_one_that_an_unclean_election_has_given_up(void **test_state)
+{
+    struct cluster *c = *test_state;
+    c->rig.policy.in_sync_min = 1;
+    for (int32_t id = 1; id <= 3; id++)
+        crash(c, id);
+    restart(c, 2, true);
+    (void)report(c, 2, "0", 1);
+    assert_int_equal(elect(c, UNCLEAN), 0);
+    restart(c, 1, true);
+    restart(c, 2, false);
+    (void)report(c, 1, "000", 3);
+    (void)report(c, 2, "04", 2);
+    pass(WAIT_S);
+    assert_int_equal(report(c, 2, "04", 2), 2);
+}
+
 static void a_later_epoch_outside_of_the_candidates_does_not(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -471,6 +498,8 @@ int main(void)
         CASE(any_replica_wins_that_continues_the_best),
         CASE(unless_it_has_missed_a_deletion),
         CASE(but_one_candidate_alone_may_have_lost_records),
+        CASE(no_log_continues_another_only_because_that_is_deleted),
+        CASE(nor_one_that_an_unclean_election_has_given_up),
         CASE(a_later_epoch_outside_of_the_candidates_does_not),
         CASE(a_high_watermark_refutes_an_old_snapshot_with_a_later_epoch),
         CASE(a_damaged_log_refutes_no_sound_one),
