@@ -11,7 +11,6 @@
 #include "broker/partition/troubles.h"
 
 enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BYTES_MAX = 16 << 20 };
-enum { AFTER_ELECTION_US = 1000000 };
 
 static void ask_next_replica(struct rw_scrubber *s);
 
@@ -34,39 +33,31 @@ void rw_repair_end(struct rw_scrubber *s)
 static void copy_anew(struct rw_scrubber *s)
 {
     struct rw_partition *p = s->current->partition;
-    s->has_left_damage = true;
     rw_partition_trouble_begin(p, RW_TROUBLE_LOG_DAMAGED,
                                "the damage at offset %" PRId64 " cannot be repaired in place; the "
                                "log is copied anew when the other replicas can do without it",
                                s->scrub.offset);
     rw_repair_end(s);
-    rw_scrub_skip_damage(&s->scrub);
-    rw_scrubber_go_on(s, s->scrub.damage_bytes);
+    rw_scrubber_leave_damage(s);
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     if (p->replica->fetcher)
         rw_fetcher_changed(p->replica);
 }
 
-static void give_up(struct rw_scrubber *s)
+static void try_later(struct rw_scrubber *s)
 {
-    s->has_left_damage = true;
+    rw_repair_end(s);
+    rw_scrubber_put_off_damage(s);
+}
+
+static void report_failure(const struct rw_scrubber *s)
+{
     rw_partition_trouble_begin(
         s->current->partition, RW_TROUBLE_LOG_DAMAGED,
         "no other replica has given the batches from offset %" PRId64
-        " on; trying again in the next round. If it "
-        "stays so while others are in sync, stop this broker and move the directory away: "
-        "it is copied anew",
+        " on; trying on. If it stays so while others are in sync, stop this broker and move the "
+        "directory away: it is copied anew",
         s->scrub.offset);
-    rw_repair_end(s);
-    rw_scrub_skip_damage(&s->scrub);
-    rw_scrubber_go_on(s, s->scrub.damage_bytes);
-}
-
-/* The next round may be a day away. */
-static void try_after_election(struct rw_scrubber *s)
-{
-    rw_repair_end(s);
-    rw_timer_start_in(s->shard->loop, &s->timer, AFTER_ELECTION_US);
 }
 
 static void patch(struct rw_job *job)
@@ -89,7 +80,6 @@ static void patch_done(struct rw_job *job)
     }
     rw_metric_add(s->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
     report(s, RW_WARN, "repaired damage with the batches of another replica");
-    s->is_second_try = false;
     rw_repair_end(s);
     rw_scrubber_go_on(s, s->scrub.damage_bytes); /* it reads them again */
 }
@@ -158,13 +148,14 @@ static void ask_next_replica(struct rw_scrubber *s)
         fetch_batches(s);
         return;
     }
-    s->is_second_try = s->met_election && !s->is_second_try;
-    if (s->is_second_try)
-        try_after_election(s);
-    else if (s->is_intact_elsewhere)
+    if (s->met_election && s->current->damage.failed_repairs == 0) {
+        try_later(s);
+    } else if (s->is_intact_elsewhere) {
         copy_anew(s);
-    else
-        give_up(s);
+    } else {
+        report_failure(s);
+        try_later(s);
+    }
 }
 
 void rw_repair_begin(struct rw_scrubber *s)

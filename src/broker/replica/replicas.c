@@ -56,6 +56,7 @@ static void drop_replica_state(struct rw_partition *p)
         return;
     rw_fetcher_leave(r);
     rw_scrubber_forget(p->shard->replicas->scrubber, r);
+    rw_timer_stop(p->shard->loop, &r->damage.due);
     rw_list_remove(&r->proposing);
     rw_list_remove(&r->misplaced);
     rw_fitness_forget(r);

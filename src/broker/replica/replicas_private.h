@@ -46,6 +46,12 @@ struct rw_replica {
     struct rw_waiter for_epochs;
     bool is_short;        /* as a trouble says */
     int32_t unfit_choice; /* if it leads in this epoch, it was elected although it is unfit */
+    /* Damage at these offsets does not wait for the scrubber's round. */
+    struct {
+        struct rw_timer due;
+        int64_t from, to;
+        int failed_repairs; /* passes in a row that have left damage */
+    } damage;
     /* It leads alone, and no follower gets on. */
     struct {
         int32_t leader_epoch;

@@ -4,11 +4,14 @@
  * on every replica.
  *
  * After a round it rests 50 times as long as the round's budget lasted, and a day at most. Small
- * logs are so checked every few seconds and large ones daily.
+ * logs are so checked every few seconds and large ones daily. Damage that a reader has met, or
+ * whose repair has failed, cannot wait that long: it interrupts the round.
  */
 #include "broker/replica/scrubber.h"
 
+#include "base/backoff.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/store.h"
 #include "broker/partition/troubles.h"
@@ -17,6 +20,9 @@
 #define REST_MIN_US    10000000
 #define REST_MAX_US    (INT64_C(1000000) * 3600 * 24)
 #define REST_FACTOR    50
+#define RETRY_MIN_US   1000000 /* after a repair has failed */
+#define RETRY_MAX_US   300000000
+#define BUSY_US        50000
 #define STEP_BYTES     (1 << 20)
 #define OPEN_BYTES     (256 << 10) /* what opening a log counts as */
 
@@ -74,6 +80,21 @@ static void read_some(struct rw_job *job)
     s->code = rw_scrub_step(s->held->log, &s->scrub, s->below, STEP_BYTES);
 }
 
+/* A pass out of turn covers all known damage if it comes back to repairs that have failed. */
+static void end_pass(struct rw_scrubber *s)
+{
+    struct rw_replica *r = s->current;
+    const bool has_seen_all =
+        !s->is_suspecting ||
+        (r->damage.failed_repairs > 0 && !r->damage.due.armed && !r->partition->part.has_hole);
+    if (s->has_left_damage) {
+        r->damage.failed_repairs += r->damage.failed_repairs < INT16_MAX;
+    } else if (has_seen_all) {
+        r->damage.failed_repairs = 0;
+        rw_partition_trouble_end(r->partition, RW_TROUBLE_LOG_DAMAGED);
+    }
+}
+
 static void read_done(struct rw_job *job)
 {
     struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
@@ -93,8 +114,8 @@ static void read_done(struct rw_job *job)
         rw_diag(s->shard->env->diag, RW_ERROR, "scrubber", "cannot read a log",
                 rw_kv_str("dir", s->current->partition->dir), rw_kv_int("offset", s->scrub.offset),
                 rw_kv_code("error", s->code));
-    if (s->code == RW_OK && !s->is_suspecting && !s->has_left_damage)
-        rw_partition_trouble_end(s->current->partition, RW_TROUBLE_LOG_DAMAGED);
+    if (s->code == RW_OK)
+        end_pass(s);
     if (s->code == RW_E_IO)
         rw_fitness_read_failed(s->current->partition, s->scrub.offset);
     if (s->code != 1)
@@ -142,14 +163,24 @@ static void rest(struct rw_scrubber *s)
                                          : REST_MAX_US);
 }
 
+static void resume_round(struct rw_scrubber *s)
+{
+    s->is_suspecting = false;
+    s->current = s->round.current;
+    s->scrub = s->round.scrub;
+    s->has_left_damage = s->round.has_left_damage;
+    s->round.current = NULL;
+    s->round.scrub = (struct rw_scrub){0};
+    rw_timer_start_at(s->shard->loop, &s->timer, s->round.resume_us);
+}
+
 static void take_step(struct rw_timer *t)
 {
     struct rw_scrubber *s = RW_CONTAINER(t, struct rw_scrubber, timer);
     if (s->current && rw_partition_log_error(s->current->partition))
         leave_replica(s);
     if (!s->current && s->is_suspecting) {
-        s->is_suspecting = false;
-        rw_timer_start_at(s->shard->loop, &s->timer, s->resume_us);
+        resume_round(s);
         return;
     }
     if (!s->current && !enter_next_replica(s)) {
@@ -163,6 +194,55 @@ static void take_step(struct rw_timer *t)
         rw_scrubber_submit(s, read_some, read_done);
     else
         rw_partition_wait_log(p, &s->for_log);
+}
+
+/* ---- out of turn ---- */
+
+static void interrupt_round(struct rw_scrubber *s, struct rw_replica *r, int64_t from, int64_t to)
+{
+    s->round.current = s->current;
+    s->round.scrub = s->scrub;
+    s->round.has_left_damage = s->has_left_damage;
+    s->round.resume_us = s->timer.at_us;
+    enter_replica(s, r, from);
+    s->is_suspecting = true;
+    s->suspect = to;
+    rw_scrubber_go_on(s, 0);
+}
+
+static void damage_due(struct rw_timer *t)
+{
+    struct rw_replica *r = RW_CONTAINER(t, struct rw_replica, damage.due);
+    struct rw_scrubber *s = r->partition->shard->replicas->scrubber;
+    if (s->timer.armed && !s->is_suspecting) /* between two steps of the round */
+        interrupt_round(s, r, rw_max(r->damage.from, r->partition->part.start), r->damage.to);
+    else
+        rw_timer_start_in(s->shard->loop, t, BUSY_US);
+}
+
+static void come_back_to(struct rw_replica *r, int64_t from, int64_t to, int64_t in_us)
+{
+    struct rw_shard *shard = r->partition->shard;
+    struct rw_timer *due = &r->damage.due;
+    r->damage.from = due->armed ? rw_min(r->damage.from, from) : from;
+    r->damage.to = due->armed ? rw_max(r->damage.to, to) : to;
+    due->fire = damage_due;
+    if (!due->armed || due->at_us > rw_shard_now_us(shard) + in_us)
+        rw_timer_start_in(shard->loop, due, in_us);
+}
+
+void rw_scrubber_leave_damage(struct rw_scrubber *s)
+{
+    s->has_left_damage = true;
+    rw_scrub_skip_damage(&s->scrub);
+    rw_scrubber_go_on(s, s->scrub.damage_bytes);
+}
+
+void rw_scrubber_put_off_damage(struct rw_scrubber *s)
+{
+    come_back_to(s->current, s->scrub.offset, s->scrub.damage_below,
+                 rw_backoff(RETRY_MIN_US, RETRY_MAX_US, s->current->damage.failed_repairs));
+    rw_scrubber_leave_damage(s);
 }
 
 /* ---- for the room ---- */
@@ -181,6 +261,10 @@ struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard)
 
 void rw_scrubber_forget(struct rw_scrubber *s, const struct rw_replica *r)
 {
+    if (s && s->round.current == r) {
+        s->round.current = NULL;
+        rw_scrub_deinit(&s->round.scrub);
+    }
     if (!s || s->current != r)
         return;
     s->current = NULL;
@@ -193,22 +277,18 @@ void rw_scrubber_forget(struct rw_scrubber *s, const struct rw_replica *r)
 
 void rw_scrubber_suspect(struct rw_scrubber *s, struct rw_replica *r, int64_t offset)
 {
-    if (!s || s->current || s->held || s->is_suspecting)
-        return;
-    enter_replica(s, r, offset);
-    s->is_suspecting = true;
-    s->suspect = offset;
-    s->resume_us = s->timer.at_us;
-    rw_scrubber_go_on(s, 0);
+    if (s && !s->current && !s->held && !s->is_suspecting)
+        interrupt_round(s, r, offset, offset);
 }
 
 /* Up to the end, because in a compacted log the next batch may lie far behind the offset. */
 static void reader_met_damage(struct rw_partition *p, int64_t offset)
 {
     struct rw_scrubber *s = p->replica && p->shard->replicas ? p->shard->replicas->scrubber : NULL;
-    rw_scrubber_suspect(s, p->replica, offset);
     if (s && s->is_suspecting && s->current == p->replica)
         s->suspect = p->part.high_watermark;
+    else if (s)
+        come_back_to(p->replica, offset, p->part.high_watermark, 0);
 }
 
 const struct rw_partition_listener rw_scrubber_listener = {.damaged = reader_met_damage};
@@ -220,6 +300,7 @@ void rw_scrubber_free(struct rw_scrubber *s)
     s->is_stopped = true;
     s->current = NULL;
     rw_timer_stop(s->shard->loop, &s->timer);
+    rw_scrub_deinit(&s->round.scrub);
     if (s->held)
         return;
     rw_repair_end(s);

@@ -11,9 +11,15 @@ struct rw_scrubber {
     size_t at; /* in the walk over the shard's partitions */
     uint64_t round_bytes;
     bool is_stopped;
-    /* Out of turn: it reads up to `suspect`, and goes on with its round at resume_us. */
+    /* Out of turn: it reads up to `suspect`, and then goes on with its round. */
     bool is_suspecting;
-    int64_t suspect, resume_us;
+    int64_t suspect;
+    struct {
+        struct rw_replica *current;
+        struct rw_scrub scrub;
+        bool has_left_damage;
+        int64_t resume_us;
+    } round;
 
     struct rw_replica *current; /* NULL: none */
     struct rw_scrub scrub;
@@ -27,7 +33,7 @@ struct rw_scrubber {
     /* repair.c */
     int32_t asked; /* how many of the partition's replicas */
     bool is_intact_elsewhere;
-    bool met_election, is_second_try; /* one was in another leader epoch */
+    bool met_election; /* one was in another leader epoch */
     struct rw_peer *peer;
     struct rw_peer_request call;
     struct rw_arena arena;
@@ -36,6 +42,10 @@ struct rw_scrubber {
 
 /* Takes the next step when the budget allows it. */
 void rw_scrubber_go_on(struct rw_scrubber *s, uint64_t spent_bytes);
+/* Goes on behind the damage before which `scrub` stands. */
+void rw_scrubber_leave_damage(struct rw_scrubber *s);
+/* The same, and comes back to it after a pause. */
+void rw_scrubber_put_off_damage(struct rw_scrubber *s);
 /* The current replica's log is open. */
 void rw_scrubber_submit(struct rw_scrubber *s, void (*work)(struct rw_job *),
                         void (*done)(struct rw_job *));
