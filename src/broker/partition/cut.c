@@ -67,15 +67,16 @@ static void cut_work(struct rw_job *job)
                                       : rw_log_truncate(p->work.log, cut.offset);
 }
 
-static void cut_done(struct rw_job *job)
+static void note_hole_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
+    rw_log_note_hole(p->work.log);
+    p->work.code = RW_OK;
+}
+
+static void report_cut(const struct rw_partition *p)
+{
     const int code = p->work.code;
-    p->log = p->work.log;
-    p->work.log = NULL;
-    rw_log_summarize(p->log, &p->summary);
-    rw_idle_count(p);
-    p->journal.alone_until = 0;
     rw_diag(p->shard->env->diag, code || p->work.cut.keeps_copy ? RW_WARN : RW_INFO, "replica",
             code ? "could not cut a log to follow its leader"
             : p->work.cut.keeps_copy
@@ -88,6 +89,19 @@ static void cut_done(struct rw_job *job)
     rw_metric_add(p->shard->metrics, RW_METRIC_TRUNCATIONS, 1);
     if (p->summary.end < p->part.end)
         rw_metric_add(p->shard->metrics, RW_METRIC_TRUNCATED_RECORDS, p->part.end - p->summary.end);
+}
+
+static void cut_done(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    const int code = p->work.code;
+    p->log = p->work.log;
+    p->work.log = NULL;
+    rw_log_summarize(p->log, &p->summary);
+    rw_idle_count(p);
+    p->journal.alone_until = 0;
+    if (!p->work.cut.is_put_off)
+        report_cut(p);
     if (rw_partition_is_leaving(p)) {
         rw_partition_files_step(p, RW_FILES_DONE);
         return;
@@ -113,12 +127,12 @@ void rw_partition_begin_cut(struct rw_partition *p)
 {
     struct rw_cut *cut = &p->work.cut;
     if (!cut->everything)
-        cut->offset = rw_partition_common_end(p, *cut);
+        cut->offset = cut->is_put_off ? rw_log_end(p->log) : rw_partition_common_end(p, *cut);
     cut->everything |= cut->offset < rw_log_start(p->log);
     rw_partition_hand_over(p);
     lower(&p->found.recovery_point, cut->offset);
     lower(&p->found.start, cut->offset);
     lower(&p->found.high_watermark, cut->offset);
     lower(&p->summary.end, cut->offset);
-    rw_partition_submit(p, RW_JOB_SYNC, cut_work, cut_done);
+    rw_partition_submit(p, RW_JOB_SYNC, cut->is_put_off ? note_hole_work : cut_work, cut_done);
 }

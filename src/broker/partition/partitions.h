@@ -35,6 +35,7 @@ struct rw_waiter {
 /* What a follower takes away so that its log continues the leader's. */
 struct rw_cut {
     bool everything; /* the log begins anew at `offset` */
+    bool is_put_off; /* it takes nothing yet, and notes on disk that the log has a hole */
     int32_t epoch;   /* else it keeps what it has of epochs up to this one, below `offset` */
     int64_t offset;
     bool keeps_copy; /* of what it takes away, in a directory *-stray */

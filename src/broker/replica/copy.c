@@ -172,13 +172,11 @@ static bool may_miss_tombstones(const struct rw_replica *r, const struct whole_b
 static void begin_anew_later(struct rw_replica *r)
 {
     struct rw_partition *p = r->partition;
-    rw_log_note_hole(p->log);
     rw_partition_trouble_begin(p, RW_TROUBLE_LOG_DAMAGED,
                                "it may lack tombstones from offset %" PRId64 " on; the log is "
                                "copied anew when the other replicas can do without it",
                                p->part.end);
-    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
-    rw_directories_check(r);
+    rw_partition_cut(p, (struct rw_cut){.is_put_off = true});
 }
 
 /* False: the replica has something else to do first. */
@@ -199,8 +197,10 @@ static bool append_batches(struct rw_replica *r, const struct rw_fetch_response_
             cut_log(r, (struct rw_cut){.everything = true});
             return false;
         }
-        if (!p->part.has_hole)
+        if (!p->part.has_hole) { /* a restart must not find the gap without the note */
             begin_anew_later(r);
+            return false;
+        }
     }
     const int rc = found.bytes ? rw_partition_copy(p, (uint8_t *)(uintptr_t)records.p, found.bytes,
                                                    found.kinds)
