@@ -7,6 +7,8 @@
 #include "log/state.h"
 
 #include "base/bytes.h"
+#include "base/crc32c.h"
+#include "log/checkpoint.h"
 
 enum { EPOCH_AT = 12, WALK_BYTES = 64 << 10 };
 
@@ -74,4 +76,54 @@ int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size
     range->n = (size_t)(scan.next - range->at); /* the damage is reported when it is asked for */
     range->more = true;
     return range->n ? RW_OK : RW_E_CORRUPT;
+}
+
+/* ---- without a cache that vouches ---- */
+
+static bool agrees_with_file(const struct rw_log *log, const struct rw_epochs *file)
+{
+    const struct rw_epochs *read = &log->epochs;
+    for (size_t i = 0; i < read->n && file->n; i++)
+        if (read->at[i].start >= file->at[0].start &&
+            rw_epochs_at(file, read->at[i].start) != read->at[i].epoch)
+            return false;
+    return rw_epochs_at(file, atomic_load(&log->end) - 1) == rw_epochs_latest(read);
+}
+
+static int compare_with_file(const struct rw_log *log, struct rw_buf *text, bool *ret_agrees)
+{
+    struct rw_path path;
+    struct rw_epochs file;
+    rw_epochs_init(&file);
+    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
+    if (!rc)
+        rc = rw_file_load(log->env, path.s, text);
+    if (!rc)
+        rc = rw_epochs_parse(&file, (const char *)text->p, text->n);
+    *ret_agrees = !rc && agrees_with_file(log, &file);
+    rw_epochs_deinit(&file);
+    return rc == RW_E_NOMEM || rc == RW_E_IO ? rc : RW_OK;
+}
+
+/* A crash between the renames of file and label leaves one of them right. An epoch that neither
+ * knows may have a wrong bit, and one that is too high would win an election. */
+int rw_log_check_read_epochs(struct rw_log *log, int64_t label)
+{
+    if (!rw_log_is_synced_always(log) || atomic_load(&log->start) == atomic_load(&log->end))
+        return RW_OK;
+    struct rw_buf text = {0};
+    rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
+    rw_epochs_format(&log->epochs, &text);
+    bool agrees = label == rw_crc32c(0, text.p, text.n);
+    int rc = text.failed ? RW_E_NOMEM : RW_OK;
+    rw_buf_clear(&text);
+    if (!rc && !agrees)
+        rc = compare_with_file(log, &text, &agrees);
+    rw_buf_deinit(&text);
+    if (!rc && (!agrees || log->epochs.went_back)) {
+        rw_log_suspect(log, "nothing confirms the leader epochs of the batches below this offset",
+                       atomic_load(&log->end));
+        rw_log_note_hole(log);
+    }
+    return rc;
 }

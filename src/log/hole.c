@@ -20,6 +20,22 @@ int64_t rw_log_whole_from(const struct rw_log *log, int64_t start)
     return label == RW_NO_LABEL ? INT64_MAX : label > start ? label : start;
 }
 
+int rw_log_promise_whole_from(struct rw_log *log, int64_t offset)
+{
+    const int64_t label = log->labels[RW_LABEL_WHOLE_FROM];
+    return label != RW_NO_LABEL && label < offset
+               ? rw_log_change_label(log, RW_LABEL_WHOLE_FROM, offset)
+               : RW_OK;
+}
+
+/* A log without records waits for room, as it does for its other files. Another must be opened. */
+static int label_whole(struct rw_log *log, int64_t whole_from)
+{
+    const int rc = rw_log_change_label(log, RW_LABEL_WHOLE_FROM, whole_from);
+    const bool is_missing = log->is_replica && log->labels[RW_LABEL_WHOLE_FROM] == RW_NO_LABEL;
+    return !rc && is_missing && log->bytes == 0 ? RW_E_FULL : rc;
+}
+
 /* Compaction keeps the header of a segment's last batch, so its gaps lie inside of segments. */
 int rw_log_look_for_missing_segments(struct rw_log *log, int64_t start)
 {
@@ -31,7 +47,7 @@ int rw_log_look_for_missing_segments(struct rw_log *log, int64_t start)
         s->lacks_end &= whole_from > promised;
     }
     if (whole_from <= promised)
-        return rw_log_change_label(log, RW_LABEL_WHOLE_FROM, whole_from);
+        return label_whole(log, whole_from);
     rw_log_suspect(log, "a segment below this offset is missing, or has lost its end", whole_from);
     return RW_OK;
 }

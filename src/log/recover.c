@@ -52,7 +52,8 @@ struct listing {
     int64_t *bases, *swaps;
     size_t bases_n, bases_cap, swaps_n, swaps_cap;
     int64_t min_cleaned;
-    int epochs; /* what load_epochs() found */
+    int epochs;           /* what load_epochs() found */
+    int64_t epochs_label; /* before that */
 };
 
 static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
@@ -686,6 +687,7 @@ static int load_listing(struct rw_log *log, const struct rw_log_open_args *args,
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, l);
     for (size_t i = 0; i < l->swaps_n && !rc; i++)
         rc = take_swap(l, l->swaps[i]);
+    l->epochs_label = log->labels[RW_LABEL_EPOCHS_CRC];
     if (!rc)
         rc = load_epochs(log, &l->epochs);
     if (rc)
@@ -725,6 +727,7 @@ int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
     rw_free(l.bases);
     rw_free(l.swaps);
     const int epochs = l.epochs;
+    const bool has_lost_epochs = l.epochs_label != log->labels[RW_LABEL_EPOCHS_CRC];
     /* Then no batch that is left knows better (has_wrong_epoch), though one may be damaged. */
     const bool is_cache_true = log->is_replica && log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL &&
                                rw_log_is_synced_always(log);
@@ -757,5 +760,7 @@ int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
     int64_t epochs_from = log->epochs.n && epochs == RW_OK ? epochs_known : 0;
     if (args->clean && epochs == RW_OK)
         epochs_from = INT64_MAX;
-    return rc ? rc : rw_log_load_producers(log, epochs_from);
+    if (!rc)
+        rc = rw_log_load_producers(log, epochs_from);
+    return rc || !has_lost_epochs ? rc : rw_log_check_read_epochs(log, l.epochs_label);
 }

@@ -123,6 +123,9 @@ RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
 void rw_log_suspect(struct rw_log *log, const char *why, int64_t offset);
 /* By its label, no segment is missing from there on. INT64_MAX: it has none. */
 int64_t rw_log_whole_from(const struct rw_log *log, int64_t start);
+/* The segments below `offset` are about to go, or to stop adjoining. The label is renamed, which a
+ * full disk allows; a new one it would refuse. */
+RW_MUST int rw_log_promise_whole_from(struct rw_log *log, int64_t offset);
 /* Holds the loaded segments against their label, and gives them one if they are whole. */
 RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, int64_t start);
 /* After the segments were loaded: makes has_hole and its marker agree. */
@@ -143,6 +146,9 @@ bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);
 /* Writes that epoch over the one of the batch at which the scan stands. RW_E_IO. */
 RW_MUST int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s,
                                  const struct rw_scan *scan);
+/* While opening, after the epochs were read from the batches because the file does not have the
+ * checksum `label`. The log is suspect unless one of these two agrees with the batches. */
+RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t label);
 /* Ends the range before a batch with a wrong offset, and corrects wrong epochs in the file.
  * RW_E_CORRUPT: nothing is left of it. `size` and `below` are the segment's. */
 RW_MUST int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size,

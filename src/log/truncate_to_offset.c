@@ -104,7 +104,7 @@ static int restart_at(struct rw_log *log, int64_t offset)
         rc = rw_segment_create_spare(log->env, log->dir, offset, &log->config, 0, &fresh);
     if (rc)
         return rc;
-    rc = rw_log_change_label(log, RW_LABEL_WHOLE_FROM, RW_NO_LABEL);
+    rc = rw_log_promise_whole_from(log, INT64_MAX);
     if (!rc)
         rc = rw_log_delete_behind(log, 0);
     if (log->segments_n > 0) {
@@ -154,7 +154,7 @@ static int cut(struct rw_log *log, int64_t offset)
         rc = rw_log_unmark_contiguous(log);
     /* The segment will end before the next one begins, and that is no loss. */
     if (!rc && lies_in_gap(log, i, offset))
-        rc = rw_log_change_label(log, RW_LABEL_WHOLE_FROM, RW_NO_LABEL);
+        rc = rw_log_promise_whole_from(log, offset);
     if (rc)
         return rc;
     const size_t before = log->segments_n;

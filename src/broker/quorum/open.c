@@ -143,10 +143,12 @@ static void begin_alone(struct rw_quorum *q, const struct rw_broker_config *b,
 
 /* A voter saves an epoch before it takes a record of it, unless it is alone. No checksum covers a
  * batch's epoch, and one that is too high would win every election. */
-static bool has_impossible_epoch(const struct rw_quorum *q, const struct rw_raft_outline *log)
+static bool may_have_wrong_epoch(const struct rw_quorum *q, const struct rw_raft_outline *log)
 {
-    return q->state.writer == RW_STATE_OURS && q->state.leader_id == RW_RAFT_NOBODY &&
-           log->voters.n > 2 && rw_raft_outline_last(log).epoch > q->state.leader_epoch;
+    const bool is_unsaved = q->state.writer == RW_STATE_OURS &&
+                            q->state.leader_id == RW_RAFT_NOBODY &&
+                            rw_raft_outline_last(log).epoch > q->state.leader_epoch;
+    return log->voters.n > 2 && (is_unsaved || rw_log_is_suspect(q->store.log));
 }
 
 static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
@@ -172,7 +174,7 @@ static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
     if (rc == RW_OK && q->state.begins_alone)
         begin_alone(q, b, &ballot, &log);
     if (rc == RW_OK) {
-        const bool is_new = q->state.is_new || has_impossible_epoch(q, &log);
+        const bool is_new = q->state.is_new || may_have_wrong_epoch(q, &log);
         rw_raft_init(&q->raft, &settings, ballot, &log);
         rw_raft_recall(&q->raft, is_new, q->state.committed);
         rw_quorum_note_founding(q);
@@ -220,7 +222,7 @@ static int lead_alone(struct rw_quorum *q)
     return rw_quorum_leads(q) ? RW_OK : q->work.code ? q->work.code : RW_E_RANGE;
 }
 
-/* For has_impossible_epoch() at the next start. Without room for it, the next epoch writes it. */
+/* For may_have_wrong_epoch() at the next start. Without room for it, the next epoch writes it. */
 static void replace_lost_state(struct rw_quorum *q)
 {
     if (q->state.writer != RW_STATE_NONE || q->raft.log.voters.n < 2 || rw_raft_end(&q->raft) == 0)

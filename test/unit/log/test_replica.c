@@ -339,6 +339,62 @@ static void a_damaged_epoch_checkpoint_is_made_again(void **state)
             assert_int_equal(end, (batch + 2) * RECORDS);
         }
         assert_int_equal(read_batches(&r), BATCHES);
+        assert_false(rw_log_has_hole(r.t.log));
+        log_test_deinit(&r.t);
+    }
+}
+
+static void a_wrong_epoch_is_noticed_without_the_checkpoint_too(void **state)
+{
+    (void)state;
+    struct replica r;
+    char path[128];
+    for (int i = 0; i < 4 * (BATCHES + 1) * 3; i++) {
+        const bool clean = i % 2, is_cut = i / 2 % 2;
+        const int batch = i / 4 % (BATCHES + 1), bit = i / 4 / (BATCHES + 1);
+        fill(&r, RECORDS);
+        log_test_close(&r.t, clean);
+        log_test_file(&r.t, RW_EPOCHS_NAME, path, sizeof(path));
+        if (is_cut)
+            rw_sim_disk_shorten(r.t.disk, path, 7);
+        else
+            rw_sim_disk_lose(r.t.disk, path);
+        if (batch < BATCHES)
+            flip(&r, batch, EPOCH_AT + 3, bit);
+        open_replica(&r, clean, clean ? end_of(&r) : 0);
+        assert_int_equal(rw_log_is_suspect(r.t.log), batch < BATCHES);
+        log_test_deinit(&r.t);
+    }
+}
+
+/* Whichever operation finds the disk full. */
+static void a_full_disk_leaves_no_log_without_its_promise(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (uint64_t i = 0; i < 2 * 20; i++) {
+        const struct rw_sim_faults full = {.full_at = 1 + i / 2};
+        fill(&r, 4);
+        if (i % 2) {
+            assert_int_equal(rw_log_destroy(r.t.log), RW_OK);
+            rw_sim_disk_arm(r.t.disk, &full);
+            const struct rw_log_open_args args = {.is_replica = true};
+            if (rw_log_open(&r.t.env, r.t.dir, &r.t.config, &args, &r.t.log))
+                open_replica(&r, false, 0);
+        } else {
+            rw_sim_disk_arm(r.t.disk, &full);
+            if (rw_log_reset(r.t.log, 0) && !rw_log_state(r.t.log))
+                assert_int_equal(rw_log_reset(r.t.log, 0), RW_OK);
+        }
+        rw_sim_disk_arm(r.t.disk, &(struct rw_sim_faults){0});
+        for (int batch = 0; batch < BATCHES && !rw_log_state(r.t.log); batch++)
+            copy_batch(&r, batch * r.stride, epoch_of(batch));
+        if (!rw_log_state(r.t.log)) {
+            log_test_close(&r.t, true);
+            rw_sim_disk_lose(r.t.disk, segment_of(&r, PER_SEGMENT).s);
+            open_replica(&r, true, end_of(&r));
+            assert_true(rw_log_is_suspect(r.t.log));
+        }
         log_test_deinit(&r.t);
     }
 }
@@ -385,6 +441,8 @@ int main(void)
         cmocka_unit_test(a_clean_stop_vouches_for_nothing_without_recovery_points),
         cmocka_unit_test(epochs_that_go_back_are_not_cut),
         cmocka_unit_test(a_damaged_epoch_checkpoint_is_made_again),
+        cmocka_unit_test(a_wrong_epoch_is_noticed_without_the_checkpoint_too),
+        cmocka_unit_test(a_full_disk_leaves_no_log_without_its_promise),
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
