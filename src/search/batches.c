@@ -104,7 +104,6 @@ static int read_at_least(struct rw_batches *r, size_t wanted)
     return kept + n < wanted ? RW_E_SHORT : RW_OK;
 }
 
-/* 1: it holds committed records. */
 static int take_batch(struct rw_batches *r)
 {
     struct rw_batch *b = &r->batch;
@@ -118,10 +117,29 @@ static int take_batch(struct rw_batches *r)
         return rc;
     r->next += rw_batch_size(b);
     r->at = rw_batch_last_offset(b) + 1;
-    if (rw_batch_is_control(b) || b->records_count == 0)
-        return 0;
-    return !(b->attributes & RW_ATTR_TRANSACTIONAL) ||
-           !rw_txn_index_covers(&r->aborted, b->producer_id, b->base_offset);
+    return 1;
+}
+
+int rw_batches_next_stored(struct rw_batches *r)
+{
+    int rc = RW_OK;
+    while (!rc && r->at < r->to)
+        rc = r->next < r->stored.n || r->unread.n ? take_batch(r) : find_range(r);
+    return rc == RW_E_SHORT ? RW_E_CORRUPT : rc;
+}
+
+struct rw_slice rw_batches_stored(const struct rw_batches *r)
+{
+    const size_t size = rw_batch_size(&r->batch);
+    return rw_slice(r->stored.p + r->next - size, size);
+}
+
+bool rw_batches_is_committed(const struct rw_batches *r)
+{
+    const struct rw_batch *b = &r->batch;
+    return !rw_batch_is_control(b) && b->records_count > 0 &&
+           (!(b->attributes & RW_ATTR_TRANSACTIONAL) ||
+            !rw_txn_index_covers(&r->aborted, b->producer_id, b->base_offset));
 }
 
 static int skip_damage(struct rw_batches *r)
@@ -139,8 +157,10 @@ int rw_batches_next(struct rw_batches *r)
     if (r->unpacker)
         return 1;
     while (r->at < r->to) {
-        int rc = r->next < r->stored.n || r->unread.n ? take_batch(r) : find_range(r);
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
+        int rc = rw_batches_next_stored(r);
+        if (rc == 1 && !rw_batches_is_committed(r))
+            continue;
+        if (rc == RW_E_CORRUPT)
             rc = skip_damage(r);
         if (rc == RW_E_RANGE && rw_log_start(r->source->log) > r->at)
             rw_batches_seek(r, r->source, rw_log_start(r->source->log), r->to);
@@ -245,7 +265,7 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
 {
     const struct rw_batch *b = &r->batch;
     const size_t size = rw_batch_size(b);
-    const uint8_t *bytes = r->stored.p + r->next - size;
+    const uint8_t *bytes = rw_batches_stored(r).p;
     struct rw_records *records = &r->records;
     struct rw_source_key room;
     struct rw_slice key =

@@ -24,20 +24,20 @@ struct rw_slice rw_source_key(struct rw_source_key *room, const struct rw_search
 
 /* Zero-initialise once, seek many times. */
 struct rw_batches {
-    struct rw_batch batch;     /* set by next */
-    struct rw_records records; /* set by unpack; may lie partly outside the offsets asked for */
-    struct rw_cached *cached;  /* where they came from; NULL: the log */
-    int64_t at;                /* everything below has been handed out */
-    uint64_t damaged;          /* places that were skipped so far ... */
-    int64_t damaged_at;        /* ... and the last one's offset */
-    bool was_too_large;        /* that one is intact, but takes too much memory */
+    struct rw_batch batch;       /* set by next */
+    struct rw_records records;   /* set by unpack; may lie partly outside the offsets asked for */
+    struct rw_cached *cached;    /* where they came from; NULL: the log */
+    int64_t at;                  /* everything below has been handed out */
+    uint64_t damaged;            /* places that were skipped so far ... */
+    int64_t damaged_at;          /* ... and the last one's offset */
+    bool was_too_large;          /* that one is intact, but takes too much memory */
+    struct rw_log_range unread;  /* the rest of the range that the batch is in */
+    struct rw_txn_index aborted; /* those that overlap that range */
     /* The rest is private. */
     const struct rw_search_source *source;
     int64_t to;
-    struct rw_log_range unread; /* what follows `stored` in its file */
     struct rw_buf stored;
     size_t next;
-    struct rw_txn_index aborted;
     struct rw_unpacker *unpacker; /* of a batch that has more parts */
     size_t part_bytes;            /* of records.scratch, which the last part took */
     int32_t records_to_come;
@@ -52,6 +52,13 @@ void rw_batches_release(struct rw_batches *r);
 /* 1: there is a batch; 0: the end; < 0: an error. One that unpacks to many megabytes comes several
  * times, with a part of its records each time. */
 int rw_batches_next(struct rw_batches *r);
+/* For who copies the log: every batch once, and errors where that skips damage or what was deleted.
+ */
+int rw_batches_next_stored(struct rw_batches *r);
+/* That batch as it is stored. */
+struct rw_slice rw_batches_stored(const struct rw_batches *r);
+/* It has records, and they are neither markers nor aborted. */
+bool rw_batches_is_committed(const struct rw_batches *r);
 /* Checks and decompresses that batch. A damaged one is counted and has no records. */
 RW_MUST int rw_batches_unpack(struct rw_batches *r, bool use_cache);
 /* False after its last record. */

@@ -38,14 +38,15 @@ static bool is_log_line(struct rw_search_record *r)
            rw_search_record_get(r, RW_STR_LIT("@timestamp")).n > 0;
 }
 
-int rw_detect_by_records(const struct rw_search_source *source, int64_t end, bool *ret_is_logs)
+int rw_detect_by_records(const struct rw_search_source *source, int64_t from, int64_t end,
+                         bool *ret_is_logs)
 {
     struct rw_batches batches = {0};
     struct rw_search_record record;
     struct rw_record raw;
     int seen = 0, log_lines = 0, rc = RW_OK;
     rw_search_record_init(&record);
-    rw_batches_seek(&batches, source, rw_log_start(source->log), end);
+    rw_batches_seek(&batches, source, from, end);
     while (!rc && seen < RW_DETECT_RECORDS && (rc = rw_batches_next(&batches)) == 1) {
         rc = rw_batches_unpack(&batches, false);
         for (; !rc && seen < RW_DETECT_RECORDS && rw_batches_record(&batches, &raw); seen++) {

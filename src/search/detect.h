@@ -7,6 +7,6 @@ enum { RW_DETECT_RECORDS = 64 };
 
 /* A part of the name is "log", "logs", "logging" or "syslog", as in app-logs; not "changelog". */
 bool rw_detect_by_name(struct rw_str topic);
-/* At least half of the first RW_DETECT_RECORDS below `end` have a level. Blocks. */
-RW_MUST int rw_detect_by_records(const struct rw_search_source *source, int64_t end,
+/* At least half of the first RW_DETECT_RECORDS in [from, end) have a level. Blocks. */
+RW_MUST int rw_detect_by_records(const struct rw_search_source *source, int64_t from, int64_t end,
                                  bool *ret_is_logs);

@@ -1,5 +1,5 @@
 # search: sources are listed here, in reading order.
-search_deps = [base, batch, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
+search_deps = [base, batch, cold, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
   dependency('dl'), dependency('hiredis').partial_dependency(includes: true)]
 search_lib = static_library('rw_search',
   'unicode.c', 'needle.c', 'choices.c', 'one_pass.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c', 'query_pack.c',
@@ -9,7 +9,7 @@ search_lib = static_library('rw_search',
   'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'batches.c', 'detect.c', 'zones.c',
   'index/tokens.c', 'index/terms.c', 'index/precision.c', 'index/counter.c', 'index/facets.c',
   'index/levels.c', 'index/dictionary_write.c', 'index/granules.c', 'index/time_tree.c',
-  'index/stripe.c', 'index/build.c', 'index/catalog.c', 'index/dictionary_read.c', 'index/candidates.c',
+  'index/stripe.c', 'index/build.c', 'index/of_object.c', 'index/catalog.c', 'index/dictionary_read.c', 'index/candidates.c',
   'run/run.c', 'run/targets.c', 'run/task.c', 'run/survey.c', 'run/spans.c', 'run/counts.c', 'run/scan.c',
   'run/read_rows.c', 'run/context.c', 'run/page.c', 'run/output.c', 'run/read_groups.c', 'run/totals.c', 'run/sketch.c',
   'run/distinct.c', 'run/having.c', 'run/read_ahead.c', 'run/explain.c', 'run/share.c',

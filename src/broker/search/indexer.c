@@ -55,7 +55,7 @@ static void index_partition(struct rw_job *job)
                                        note_granule,
                                        x,
                                        x->shard->broker->jobs->ops->give_way,
-                                       &rw_search_engine_of(x->shard)->spare_terms};
+                                       .spare = &rw_search_engine_of(x->shard)->spare_terms};
     x->state = (struct rw_index_state){0};
     x->bytes_read = 0;
     const int64_t began_us = rw_mono_us(v->source.env->clock);

@@ -41,7 +41,8 @@ void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_
 bool rw_log_visit_judge(struct rw_log_visit *v)
 {
     if (v->judges)
-        v->code = rw_detect_by_records(&v->source, v->end, &v->is_wanted);
+        v->code =
+            rw_detect_by_records(&v->source, rw_log_start(v->source.log), v->end, &v->is_wanted);
     return v->is_wanted;
 }
 

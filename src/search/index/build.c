@@ -11,11 +11,11 @@
 
 enum { TEXT_BYTES_MAX = 1 << 20 };
 
-struct builder {
+struct rw_stripe_builder {
     const struct rw_search_source *source;
     const struct rw_build_args *args;
     struct rw_stripe_header header;
-    struct rw_batches reader;
+    struct rw_granule *granule; /* being filled */
     struct rw_search_record record;
     struct rw_terms *terms;
     struct rw_granules_writer granules;
@@ -24,7 +24,7 @@ struct builder {
     struct rw_buf sections[RW_SECTIONS];
 };
 
-static void add_text(struct builder *b, struct rw_str text, bool counted)
+static void add_text(struct rw_stripe_builder *b, struct rw_str text, bool counted)
 {
     if (text.n > TEXT_BYTES_MAX || b->terms->memory > 2 * b->args->memory_bytes)
         rw_granule_set_add(&b->terms->gaps.any, b->terms->granule);
@@ -33,7 +33,7 @@ static void add_text(struct builder *b, struct rw_str text, bool counted)
 }
 
 /* A filter decodes the strings in a value that is a JSON array (search/elements.h). */
-static void add_elements(struct builder *b, struct rw_str value)
+static void add_elements(struct rw_stripe_builder *b, struct rw_str value)
 {
     if (value.n <= 0 || value.p[0] != '[' || !memchr(value.p, '\\', (size_t)value.n))
         return;
@@ -43,7 +43,7 @@ static void add_elements(struct builder *b, struct rw_str value)
         add_text(b, rw_text_decode(value, room), false);
 }
 
-static void add_decoded_fields(struct builder *b, struct rw_search_record *r)
+static void add_decoded_fields(struct rw_stripe_builder *b, struct rw_search_record *r)
 {
     const struct rw_search_fields *fields = rw_search_record_fields(r);
     const struct rw_str uncoloured = rw_search_record_uncoloured(r);
@@ -60,7 +60,7 @@ static void add_decoded_fields(struct builder *b, struct rw_search_record *r)
     }
 }
 
-static void add_record(struct builder *b, const struct rw_record *raw)
+static void add_record(struct rw_stripe_builder *b, const struct rw_record *raw)
 {
     struct rw_search_record *r = &b->record;
     struct rw_slice headers = raw->headers;
@@ -68,8 +68,9 @@ static void add_record(struct builder *b, const struct rw_record *raw)
     rw_search_record_set(r, b->source->topic, b->source->partition, raw);
     rw_granule_count(&b->granules, r);
     rw_facets_count(&b->facets, r);
-    rw_level_bitmaps_add(&b->levels, rw_search_record_level(r),
-                         (uint64_t)(raw->offset - b->header.from));
+    if (!b->args->is_cold)
+        rw_level_bitmaps_add(&b->levels, rw_search_record_level(r),
+                             (uint64_t)(raw->offset - b->header.from));
     if (b->terms->record++ % 16 == 0)
         b->terms->give_way();
     b->terms->line_bytes = (uint32_t)r->line.n;
@@ -87,101 +88,152 @@ static void add_record(struct builder *b, const struct rw_record *raw)
         add_decoded_fields(b, r);
 }
 
-static int fill_granule(struct builder *b, struct rw_granule *g)
+static void keep_going(void)
 {
-    struct rw_batches *reader = &b->reader;
-    struct rw_record raw;
-    size_t stored = 0;
-    int rc = RW_OK;
-    /* A batch of a little less than the size is not joined with the next one. */
-    while ((g->bytes < b->args->granule_bytes / 4 * 3 || rw_batches_has_more_parts(reader)) &&
-           (rc = rw_batches_next(reader)) == 1) {
-        if ((rc = rw_batches_unpack(reader, false)) != RW_OK)
-            return rc;
-        stored += rw_batch_size(&reader->batch);
-        g->bytes += (uint32_t)(reader->records.end - reader->records.at);
-        while (rw_batches_record(reader, &raw))
-            if (raw.offset >= g->from)
-                add_record(b, &raw);
-    }
-    if (!rc && b->args->pace && !b->args->pace(b->args->arg, stored))
-        return RW_E_CANCELED;
-    return b->record.failed || b->terms->failed ? RW_E_NOMEM : rc;
 }
 
-static int add_granule(struct builder *b)
+struct rw_stripe_builder *rw_stripe_builder_new(const struct rw_search_source *source,
+                                                const struct rw_build_args *args, int64_t from,
+                                                uint64_t seed)
+{
+    struct rw_stripe_builder *b = rw_zalloc(sizeof(*b));
+    if (!b)
+        return NULL;
+    b->terms = rw_terms_new(seed, args->give_way ? args->give_way : keep_going);
+    if (!b->terms) {
+        rw_free(b);
+        return NULL;
+    }
+    b->source = source;
+    b->args = args;
+    b->header = (struct rw_stripe_header){from, from, .min_ms = INT64_MAX, .max_ms = INT64_MIN};
+    b->facets.seed = seed;
+    rw_granules_writer_init(&b->granules, b->sections, seed);
+    rw_search_record_init(&b->record);
+    if (args->spare)
+        rw_terms_inherit(b->terms, atomic_exchange(args->spare, NULL));
+    return b;
+}
+
+void rw_stripe_builder_free(struct rw_stripe_builder *b)
+{
+    if (!b)
+        return;
+    for (size_t i = 0; i < RW_SECTIONS; i++)
+        rw_buf_deinit(&b->sections[i]);
+    rw_terms_free(b->args->spare ? atomic_exchange(b->args->spare, b->terms) : b->terms);
+    rw_granules_writer_deinit(&b->granules);
+    rw_facets_clear(&b->facets);
+    rw_level_bitmaps_deinit(&b->levels);
+    rw_search_record_deinit(&b->record);
+    rw_free(b);
+}
+
+void rw_stripe_begin_granule(struct rw_stripe_builder *b, struct rw_batches *reader)
+{
+    b->granule = rw_granule_begin(&b->granules, b->header.to);
+    b->terms->granule = (uint16_t)b->header.granules++;
+    reader->damaged = 0;
+}
+
+int rw_stripe_add_records(struct rw_stripe_builder *b, struct rw_batches *reader)
+{
+    struct rw_record raw;
+    const int rc = rw_batches_unpack(reader, false);
+    if (rc)
+        return rc;
+    b->granule->bytes += (uint32_t)(reader->records.end - reader->records.at);
+    while (rw_batches_record(reader, &raw))
+        if (raw.offset >= b->granule->from)
+            add_record(b, &raw);
+    return b->record.failed || b->terms->failed ? RW_E_NOMEM : RW_OK;
+}
+
+void rw_stripe_end_granule(struct rw_stripe_builder *b, const struct rw_batches *reader, int64_t to)
 {
     struct rw_stripe_header *h = &b->header;
-    struct rw_granule *g = rw_granule_begin(&b->granules, h->to);
-    b->terms->granule = (uint16_t)h->granules++;
-    b->reader.damaged = 0;
-    int rc = fill_granule(b, g);
-    g->damaged = b->reader.damaged > 0;
+    struct rw_granule *g = b->granule;
+    g->damaged = reader->damaged > 0;
     if (g->damaged) {
         rw_granule_set_add(&b->terms->gaps.any, b->terms->granule);
         rw_facets_clear(&b->facets);
     }
     rw_terms_end_granule(b->terms);
     rw_facets_end_granule(&b->facets);
-    h->to = b->reader.at;
+    h->to = to;
     rw_granule_end(&b->granules, h->to);
     h->bytes += g->bytes;
     h->min_ms = g->min_ms < h->min_ms ? g->min_ms : h->min_ms;
     h->max_ms = g->max_ms > h->max_ms ? g->max_ms : h->max_ms;
-    return rc;
 }
 
-static int build_and_write(struct builder *b, int64_t from, int64_t to)
+bool rw_stripe_is_full(const struct rw_stripe_builder *b)
 {
-    struct rw_stripe_header *h = &b->header;
-    int rc = RW_OK;
-    *h = (struct rw_stripe_header){from, from, .min_ms = INT64_MAX, .max_ms = INT64_MIN};
-    rw_batches_seek(&b->reader, b->source, from, to);
-    while (!rc && h->to < to && !h->full) {
-        rc = add_granule(b);
-        h->full = h->granules == RW_GRANULES_MAX || h->bytes >= b->args->stripe_bytes ||
-                  b->terms->memory >= b->args->memory_bytes;
-    }
-    if (rc || (rc = rw_terms_sort(b->terms)) != RW_OK)
+    return b->header.granules == RW_GRANULES_MAX || b->header.bytes >= b->args->stripe_bytes ||
+           b->terms->memory >= b->args->memory_bytes;
+}
+
+static int end_sections(struct rw_stripe_builder *b)
+{
+    const uint32_t granules = b->header.granules;
+    b->header.full = rw_stripe_is_full(b);
+    const int rc = rw_terms_sort(b->terms);
+    if (rc)
         return rc;
-    rw_time_tree_write(b->granules.granules, h->granules, &b->sections[RW_SECTION_TIMES]);
+    rw_time_tree_write(b->granules.granules, granules, &b->sections[RW_SECTION_TIMES]);
     rw_facets_write(&b->facets, &b->sections[RW_SECTION_FACETS]);
     rw_level_bitmaps_write(&b->levels, &b->sections[RW_SECTION_LEVELS]);
-    rw_dictionary_write(b->terms, h->granules, &b->sections[RW_SECTION_DIRECTORY],
+    rw_dictionary_write(b->terms, granules, &b->sections[RW_SECTION_DIRECTORY],
                         &b->sections[RW_SECTION_BLOCKS]);
-    return rw_stripe_write(b->source, h, b->sections);
+    return RW_OK;
 }
 
-static void keep_going(void)
+int rw_stripe_finish(struct rw_stripe_builder *b, struct rw_buf *front, struct rw_buf *ret_blocks)
 {
+    int rc = end_sections(b);
+    if (rc || (rc = rw_stripe_encode(b->source, &b->header, b->sections, front)) != RW_OK)
+        return rc;
+    *ret_blocks = b->sections[RW_SECTION_BLOCKS];
+    b->sections[RW_SECTION_BLOCKS] = (struct rw_buf){0};
+    return RW_OK;
+}
+
+/* ---- a file for offsets of the log ---- */
+
+static int add_granule(struct rw_stripe_builder *b, struct rw_batches *reader)
+{
+    size_t stored = 0;
+    int rc = RW_OK;
+    rw_stripe_begin_granule(b, reader);
+    /* A batch of a little less than the size is not joined with the next one. */
+    while (
+        !rc &&
+        (b->granule->bytes < b->args->granule_bytes / 4 * 3 || rw_batches_has_more_parts(reader)) &&
+        (rc = rw_batches_next(reader)) == 1) {
+        stored += rw_batch_size(&reader->batch);
+        rc = rw_stripe_add_records(b, reader);
+    }
+    rw_stripe_end_granule(b, reader, reader->at);
+    if (!rc && b->args->pace && !b->args->pace(b->args->arg, stored))
+        return RW_E_CANCELED;
+    return rc;
 }
 
 int rw_stripe_build(const struct rw_search_source *source, const struct rw_build_args *args,
                     int64_t from, int64_t to)
 {
-    struct builder *b = rw_zalloc(sizeof(*b));
-    if (!b)
-        return RW_E_NOMEM;
-    b->source = source;
-    b->args = args;
+    struct rw_batches reader = {0};
     uint64_t seed;
     source->env->rand->fill(source->env->rand, &seed, sizeof(seed));
-    b->facets.seed = seed;
-    rw_granules_writer_init(&b->granules, b->sections, seed);
-    rw_search_record_init(&b->record);
-    b->terms = rw_terms_new(seed, args->give_way ? args->give_way : keep_going);
-    if (b->terms && args->spare)
-        rw_terms_inherit(b->terms, atomic_exchange(args->spare, NULL));
-    int rc = b->terms ? build_and_write(b, from, to) : RW_E_NOMEM;
-    for (size_t i = 0; i < RW_SECTIONS; i++)
-        rw_buf_deinit(&b->sections[i]);
-    rw_terms_free(args->spare ? atomic_exchange(args->spare, b->terms) : b->terms);
-    rw_granules_writer_deinit(&b->granules);
-    rw_facets_clear(&b->facets);
-    rw_level_bitmaps_deinit(&b->levels);
-    rw_search_record_deinit(&b->record);
-    rw_batches_deinit(&b->reader);
-    rw_free(b);
+    struct rw_stripe_builder *b = rw_stripe_builder_new(source, args, from, seed);
+    int rc = b ? RW_OK : RW_E_NOMEM;
+    rw_batches_seek(&reader, source, from, to);
+    while (!rc && b->header.to < to && (!b->header.granules || !rw_stripe_is_full(b)))
+        rc = add_granule(b, &reader);
+    if (!rc && (rc = end_sections(b)) == RW_OK)
+        rc = rw_stripe_write(source, &b->header, b->sections);
+    rw_stripe_builder_free(b);
+    rw_batches_deinit(&reader);
     return rc;
 }
 

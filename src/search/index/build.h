@@ -15,9 +15,29 @@ struct rw_build_args {
     /* Where a build leaves its memory for the next one, which spares the page faults; may be NULL.
      * Builders may share it. */
     _Atomic(struct rw_terms *) *spare;
+    bool is_cold; /* no bitmaps of levels, which would be most of an object's head */
 };
 
 /* Writes a stripe that begins at `from` and ends at `to`, a batch's end, or when it is full. */
 RW_MUST int rw_stripe_build(const struct rw_search_source *source, const struct rw_build_args *args,
                             int64_t from, int64_t to);
 void rw_stripe_free_spare(_Atomic(struct rw_terms *) *spare);
+
+/* ---- its steps, for who cuts the granules itself (of_object.c) ---- */
+
+struct rw_stripe_builder;
+
+/* Source and args must outlive it. NULL: no memory. */
+struct rw_stripe_builder *rw_stripe_builder_new(const struct rw_search_source *source,
+                                                const struct rw_build_args *args, int64_t from,
+                                                uint64_t seed);
+void rw_stripe_builder_free(struct rw_stripe_builder *b); /* NULL is fine */
+void rw_stripe_begin_granule(struct rw_stripe_builder *b, struct rw_batches *reader);
+/* Those of the batch, or the part of one, that the reader is at. */
+RW_MUST int rw_stripe_add_records(struct rw_stripe_builder *b, struct rw_batches *reader);
+void rw_stripe_end_granule(struct rw_stripe_builder *b, const struct rw_batches *reader,
+                           int64_t to);
+bool rw_stripe_is_full(const struct rw_stripe_builder *b);
+/* Appends all of the stripe but its last section, which the caller then owns. */
+RW_MUST int rw_stripe_finish(struct rw_stripe_builder *b, struct rw_buf *front,
+                             struct rw_buf *ret_blocks);

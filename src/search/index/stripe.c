@@ -91,51 +91,49 @@ static int write_file(const struct rw_env *env, const char *dir, const char *pat
     return rc;
 }
 
-static int write_stored(const struct rw_search_source *source, struct rw_stripe_header *header,
-                        const struct rw_buf sections[RW_SECTIONS])
+int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_header *header,
+                     const struct rw_buf sections[RW_SECTIONS], struct rw_buf *out)
 {
-    const char *dir = rw_log_dir(source->log);
-    uint8_t head[HEADER_SIZE];
-    struct rw_iov parts[1 + RW_SECTIONS] = {{head, sizeof(head)}};
-    struct rw_source_key key;
-    struct rw_path path;
-    size_t n = 1;
-    for (size_t i = 0; i < RW_SECTIONS; i++) {
-        header->sizes[i] = (uint32_t)sections[i].n;
-        header->crcs[i] = sections[i].n ? rw_crc32c(0, sections[i].p, sections[i].n) : 0;
-        if (sections[i].n)
-            parts[n++] = (struct rw_iov){sections[i].p, sections[i].n};
+    struct rw_codecs *codecs = NULL;
+    const size_t start = out->n;
+    int rc = rw_buf_extend(out, HEADER_SIZE) ? RW_OK : RW_E_NOMEM;
+    for (size_t i = 0; !rc && i < RW_SECTIONS; i++) {
+        struct rw_slice stored = rw_packed(&sections[i]);
+        const size_t at = out->n;
+        if (sections[i].failed) {
+            rc = RW_E_NOMEM;
+        } else if (i != RW_SECTION_BLOCKS) {
+            rc = rw_compress_with(&codecs, i < RW_SECTION_DIRECTORY ? RW_CODEC_ZSTD : RW_CODEC_NONE,
+                                  ZSTD_LEVEL, stored, out);
+            stored = rw_slice(out->p + at, out->n - at);
+        }
+        header->sizes[i] = (uint32_t)stored.n;
+        header->crcs[i] = rw_crc32c(0, stored.p, stored.n);
     }
-    int rc = read_log_crc(source->log, header->to, &header->log_crc);
-    encode_header(source, header, head);
     if (!rc)
-        rc = rw_stripe_path(&path, dir, header->from, header->to);
-    if (!rc)
-        rc = write_file(source->env, dir, path.s, parts, n);
-    rw_cache_remove(source->cache, header_key(&key, source, header));
+        encode_header(source, header, out->p + start);
+    rw_codecs_free(codecs);
     return rc;
 }
 
 int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_header *header,
                     const struct rw_buf sections[RW_SECTIONS])
 {
-    struct rw_buf stored[RW_SECTIONS] = {0};
-    struct rw_codecs *codecs = NULL;
-    int rc = RW_OK;
-    for (size_t i = 0; !rc && i < RW_SECTIONS; i++) {
-        if (sections[i].failed)
-            rc = RW_E_NOMEM;
-        else if (i < RW_SECTION_DIRECTORY)
-            rc = rw_compress_with(&codecs, RW_CODEC_ZSTD, ZSTD_LEVEL, rw_packed(&sections[i]),
-                                  &stored[i]);
-        else
-            stored[i] = sections[i];
-    }
+    const char *dir = rw_log_dir(source->log);
+    const struct rw_buf *blocks = &sections[RW_SECTION_BLOCKS];
+    struct rw_buf front = {0};
+    struct rw_source_key key;
+    struct rw_path path;
+    int rc = read_log_crc(source->log, header->to, &header->log_crc);
     if (!rc)
-        rc = write_stored(source, header, stored);
-    for (size_t i = 0; i < RW_SECTION_DIRECTORY; i++)
-        rw_buf_deinit(&stored[i]);
-    rw_codecs_free(codecs);
+        rc = rw_stripe_encode(source, header, sections, &front);
+    if (!rc)
+        rc = rw_stripe_path(&path, dir, header->from, header->to);
+    const struct rw_iov parts[] = {{front.p, front.n}, {blocks->p, blocks->n}};
+    if (!rc)
+        rc = write_file(source->env, dir, path.s, parts, blocks->n ? 2 : 1);
+    rw_cache_remove(source->cache, header_key(&key, source, header));
+    rw_buf_deinit(&front);
     return rc;
 }
 

@@ -37,6 +37,9 @@ struct rw_stripe_header {
 
 RW_MUST int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_header *header,
                             const struct rw_buf sections[RW_SECTIONS]);
+/* Appends what that would write before RW_SECTION_BLOCKS; log_crc stays as it is. */
+RW_MUST int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_header *header,
+                             const struct rw_buf sections[RW_SECTIONS], struct rw_buf *out);
 RW_MUST int rw_stripe_path(struct rw_path *path, const char *dir, int64_t from, int64_t to);
 bool rw_stripe_name_parse(const char *name, int64_t *ret_from, int64_t *ret_to);
 
