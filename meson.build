@@ -26,7 +26,7 @@ dep_zlib = dependency('zlib')
 dep_deflate = dependency('libdeflate')
 
 # Folders in the order in which one may include another; script/lint checks the includes themselves.
-foreach folder : ['base', 'env', 'sasl', 'tls', 'wire', 'batch', 'log', 'os', 'lib', 'client', 'logger']
+foreach folder : ['base', 'env', 'sasl', 's3', 'tls', 'wire', 'batch', 'log', 'os', 'lib', 'client', 'logger']
   if folder not in {'log': ['client', 'logger'], 'logger': ['lib']}.get(parts, [])
     subdir('src' / folder)
   endif

@@ -471,6 +471,7 @@ int rw_server_new(const struct rw_server_args *args, struct rw_server **ret_serv
                                    .net = args->net,
                                    .jobs = args->jobs,
                                    .dialer = args->dialer,
+                                   .bucket = args->bucket,
                                    .config = args->config,
                                    .service = args->service,
                                    .n_shards = args->n_loops,

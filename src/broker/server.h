@@ -36,6 +36,7 @@ struct rw_server_args {
     struct rw_net *net;
     struct rw_jobs *jobs;
     struct rw_dialer *dialer; /* for jobs; may be NULL */
+    struct rw_bucket *bucket; /* NULL: cold storage is off */
     struct rw_loop **loops;   /* one per shard; not running yet */
     int n_loops;
     const struct rw_config *config;

@@ -23,6 +23,7 @@ cli_sources = files(
   'admin/txn_survey.c', 'admin/cmd_txn.c',
   'access/acls.c', 'access/cmd_acl.c', 'access/cmd_acl_check.c', 'access/cmd_user.c', 'access/cmd_quota.c',
   'secure/settings.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
+  'cold/bucket.c', 'cold/cmd_check.c',
   'server_run.c', 'check_stores.c', 'cmd_server.c', 'cmd_dev.c',
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',
@@ -39,7 +40,7 @@ cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, o
   command: [python, files('../../tools/embed.py'), '@OUTPUT@', '@INPUT@'])
 
 # What the commands are linked with; each command's author adds what it needs.
-cli_deps = [base, wire, batch, log, client, pipe, search, broker, os_loop, os_dial, os_files, rollway_lib, logger, dep_pcre2]
+cli_deps = [base, wire, batch, log, client, pipe, search, broker, os_loop, os_store, os_dial, os_files, rollway_lib, logger, dep_pcre2]
 
 cli_lib = static_library('rw_cli', cli_sources, cli_texts, include_directories: inc, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps, include_directories: inc)

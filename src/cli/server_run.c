@@ -20,6 +20,7 @@
 #include "broker/authentication/open_ports.h"
 #include "broker/server.h"
 #include "cli/check_stores.h"
+#include "cli/cold/bucket.h"
 #include "log/dir.h"
 #include "log/path.h"
 #include "os/dial.h"
@@ -47,6 +48,7 @@ struct running {
     struct rw_diag *diag;
     struct rw_jobs *jobs;
     struct rw_dialer dialer;
+    struct rw_bucket *bucket; /* NULL: cold storage is off */
     struct rw_loop *loops[SHARDS_MAX];
     struct rw_thread *threads[SHARDS_MAX];
     int n_loops, n_threads;
@@ -133,7 +135,8 @@ static void compare(const struct running *r, const struct rw_config *fresh,
                     const struct rw_config_key *key)
 {
     enum rw_config_source source;
-    if (key->scope != RW_SCOPE_BROKER || !strcmp(key->name, "rollway.diag.level"))
+    if (key->scope != RW_SCOPE_BROKER || !strcmp(key->name, "rollway.diag.level") ||
+        (r->bucket && rw_cli_bucket_is_login_key(key->name)))
         return;
     const char *was = rw_config_value(r->config, key, &source);
     const char *now = rw_config_value(fresh, key, &source);
@@ -158,6 +161,15 @@ static void compare_listeners(const struct running *r, const struct rw_config *o
     }
 }
 
+static void renew_bucket_login(const struct running *r, const struct rw_config *fresh)
+{
+    const struct rw_bucket_settings settings = rw_cli_bucket_settings(fresh);
+    struct rw_err err;
+    if (r->bucket && rw_os_bucket_log_in(r->bucket, &settings.login, &err))
+        rw_diag(r->diag, RW_ERROR, "config", "the bucket keeps its old credentials",
+                rw_kv_str("error", err.text));
+}
+
 /* SIGHUP. What is wrong with the new configuration is told, and the old one stays. */
 static void reload(const struct running *r)
 {
@@ -176,6 +188,7 @@ static void reload(const struct running *r)
         return;
     }
     rw_os_diag_set_levels(r->diag, &levels);
+    renew_bucket_login(r, fresh);
     for (size_t i = 0; i < n_keys; i++)
         compare(r, fresh, &keys[i]);
     compare_listeners(r, fresh, r->config, true);
@@ -183,6 +196,15 @@ static void reload(const struct running *r)
     rw_diag(r->diag, RW_INFO, "config", "read again",
             rw_kv_str("level", rw_config_broker(fresh)->log_level));
     rw_config_free(fresh);
+}
+
+/* It sends nothing, so a broker starts while its store is away. */
+static int open_bucket(struct running *r, struct rw_err *err)
+{
+    const struct rw_bucket_settings settings = rw_cli_bucket_settings(r->config);
+    if (!r->broker->is_broker || !r->broker->cold.is_enabled || !settings.address.bucket)
+        return RW_OK;
+    return rw_os_bucket_open(&settings, &r->bucket, err);
 }
 
 static int check_data(const struct running *r)
@@ -209,7 +231,7 @@ static int check_config(struct running *r)
 {
     struct rw_gates *gates;
     struct rw_err err;
-    if (rw_gates_new(&r->env, r->config, &gates, &err))
+    if (open_bucket(r, &err) || rw_gates_new(&r->env, r->config, &gates, &err))
         return rw_cli_fail(r->cli, RW_EXIT_USAGE, NULL, "%s", err.text);
     const int refusal = rw_check_stores(r->cli, &r->env, r->config, gates, &err);
     if (rw_gates_shut_syslog(gates, r->config))
@@ -449,6 +471,7 @@ static int make_server(struct running *r, struct rw_err *err)
                                   .net = rw_os_net(),
                                   .jobs = r->jobs,
                                   .dialer = &r->dialer,
+                                  .bucket = r->bucket,
                                   .loops = r->loops,
                                   .n_loops = r->n_loops,
                                   .config = r->config,
@@ -520,7 +543,9 @@ static void wait_for_end(struct running *r)
 
 static int serve(struct running *r, struct rw_err *err)
 {
-    int code = make_loops(r, err);
+    int code = open_bucket(r, err);
+    if (!code)
+        code = make_loops(r, err);
     if (!code)
         code = make_server(r, err);
     if (!code)
@@ -538,6 +563,7 @@ static void clean_up(struct running *r)
     for (int i = 0; i < r->n_threads; i++)
         rw_os_thread_join(r->threads[i]);
     rw_server_free(r->server);
+    rw_os_bucket_close(r->bucket);
     rw_os_jobs_free(r->jobs);
     for (int i = 0; i < r->n_loops; i++)
         rw_os_loop_free(r->loops[i]);

@@ -4,7 +4,7 @@
  * (`struct rw_store` is something else: the broker's data directory.)
  *
  * A call ends as a message to a loop, always, and no later than its deadline. Until then it is
- * tried again after failures that may pass. What a caller may believe:
+ * tried a few times after failures that may pass. What a caller may believe:
  *
  *   - A PUT or REMOVE that failed, or was canceled, may have happened, or may happen much later.
  *   - The bytes of a GET may be damaged although it ended well: check them.

@@ -133,6 +133,16 @@ static int warn_of_super_users(struct rw_config *c)
     return RW_OK;
 }
 
+/* A controller needs the switch alone, and so did a broker when it had no effect. */
+static int warn_of_idle_bucket(struct rw_config *c)
+{
+    const char *bucket = rw_config_text(c, "rollway.cold.bucket");
+    if (!c->broker.is_broker || c->broker.cold.is_enabled == (bucket && *bucket))
+        return RW_OK;
+    return rw_config_note(c, "cold storage is off: it needs both rollway.cold.bucket and "
+                             "remote.log.storage.system.enable=true");
+}
+
 int rw_config_warn(struct rw_config *c)
 {
     int rc = warn_of_order(c);
@@ -142,6 +152,8 @@ int rw_config_warn(struct rw_config *c)
         rc = warn_of_idle_demands(c);
     if (rc == RW_OK)
         rc = warn_of_super_users(c);
+    if (rc == RW_OK)
+        rc = warn_of_idle_bucket(c);
     if (rc == RW_OK && !c->broker.is_clustered && number_of(c, "default.replication.factor") > 1)
         rc = rw_config_note(c, "default.replication.factor is above 1, but there is one broker: "
                                "topics that rely on this default can not be created");

@@ -1,0 +1,1 @@
+test('s3/protocol', executable('test_s3_protocol', 'test_protocol.c', dependencies: [s3, dep_cmocka]))
