@@ -13,6 +13,7 @@ struct rw_log_dir_identity {
     char cluster_id[64];
     int32_t node_id;
     struct rw_uuid directory_id; /* zero: it has none, as those of older versions of Kafka */
+    bool has_cold_records;       /* its logs may begin in a bucket, so older releases refuse it */
 };
 
 /* RW_E_NOT_FOUND: there is none. RW_E_UNSUPPORTED: an Apache Kafka with ZooKeeper has the

@@ -3,6 +3,7 @@
 #include "meta/image_private.h"
 #include "meta/levels.h"
 #include "meta/own_keys.h"
+#include "meta/tiering.h"
 
 static int make_pair(struct rw_str name, struct rw_str value, struct rw_pair *ret_pair)
 {
@@ -80,12 +81,15 @@ static int apply_group_config(struct rw_meta *meta, struct rw_str name, struct r
 }
 
 /* t may be NULL. */
-static int apply_topic_config(struct rw_meta_topic *t, struct rw_str key, struct rw_str value,
-                              struct rw_meta_delta *delta)
+static int apply_topic_config(const struct rw_meta *meta, struct rw_meta_topic *t,
+                              struct rw_str key, struct rw_str value, struct rw_meta_delta *delta)
 {
     if (!t)
         return RW_OK;
+    const bool was_tiered = rw_settings_are_tiered(t->configs, t->n_configs);
     int rc = set_config(&t->configs, &t->n_configs, key, value);
+    if (was_tiered && !rw_settings_are_tiered(t->configs, t->n_configs))
+        t->untiered_at = meta->replayed;
     return rc ? rc : rw_meta_delta_add(delta, RW_META_TOPIC_CONFIGURED, t->id, -1);
 }
 
@@ -101,7 +105,7 @@ static int apply_broker_config(struct rw_meta *meta, int32_t id, const struct rw
     }
     if (id == RW_META_ALL_BROKERS && rw_own_key_parse(r->name, &own))
         return own.group.n >= 0 ? apply_group_config(meta, own.group, own.key, r->value)
-                                : apply_topic_config(rw_meta_topic_by_id(meta, own.topic_id),
+                                : apply_topic_config(meta, rw_meta_topic_by_id(meta, own.topic_id),
                                                      own.key, r->value, delta);
     struct rw_meta_broker_configs *b = configs_of_broker(meta, id);
     int rc = b ? set_config(&b->configs, &b->n_configs, r->name, r->value) : (int)RW_E_NOMEM;
@@ -115,7 +119,8 @@ int rw_meta_apply_config(struct rw_meta *meta, const struct rw_config_record *r,
     if (r->resource_type == RW_RESOURCE_GROUP)
         return apply_group_config(meta, r->resource_name, r->name, r->value);
     if (r->resource_type == RW_RESOURCE_TOPIC)
-        return apply_topic_config(rw_meta_topic(meta, r->resource_name), r->name, r->value, delta);
+        return apply_topic_config(meta, rw_meta_topic(meta, r->resource_name), r->name, r->value,
+                                  delta);
     if (r->resource_type == RW_RESOURCE_BROKER && rw_meta_broker_name(r->resource_name, &id))
         return apply_broker_config(meta, id, r, delta);
     return RW_OK;

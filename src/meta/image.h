@@ -40,6 +40,9 @@ struct rw_meta_topic {
     struct rw_meta_partition *partitions;
     size_t n_configs;
     struct rw_pair *configs; /* the topic's own, canonical, in order of their setting */
+    /* The offset of the record that last switched its tiering off. 0: there is none, or it lies
+     * below the snapshot that the image began with. */
+    int64_t untiered_at;
 };
 
 struct rw_meta_endpoint {
@@ -122,6 +125,7 @@ struct rw_meta {
     bool in_transaction; /* of the metadata log; its records so far: */
     struct rw_buf transaction;
     struct rw_meta_foreign foreign;
+    int64_t replayed; /* the offset of the record that rw_meta_replay_batches() read last */
     /* Set by its owner. Others go by the same records, so one of an unknown type is an error: to
      * pass over it would make images differ in silence. A node alone keeps it for Apache Kafka. */
     bool is_shared;

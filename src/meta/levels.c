@@ -80,11 +80,13 @@ int rw_meta_add_level(struct rw_meta_records *list, int16_t level)
 int rw_decide_level(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                     struct rw_meta_records *list)
 {
-    if (meta->level >= RW_LEVEL_LATEST || meta->n_brokers == 0 ||
-        (policy->n_voters <= 1 && rw_meta_is_alone(meta, policy, policy->node_id)) ||
-        find_node_below(meta, policy, RW_LEVEL_LATEST, list->arena) >= 0)
+    if (meta->n_brokers == 0 ||
+        (policy->n_voters <= 1 && rw_meta_is_alone(meta, policy, policy->node_id)))
         return RW_OK;
-    return rw_meta_add_level(list, RW_LEVEL_LATEST);
+    for (int16_t level = RW_LEVEL_LATEST; level > meta->level; level--)
+        if (find_node_below(meta, policy, level, list->arena) < 0)
+            return rw_meta_add_level(list, level);
+    return RW_OK;
 }
 
 /* ---- UpdateFeatures ---- */

@@ -22,7 +22,8 @@ static inline bool rw_meta_has_directories(const struct rw_meta *meta)
 enum {
     RW_LEVEL_TRUST =
         1, /* eligible replicas, reports of logs, voters that are known by their disks */
-    RW_LEVEL_LATEST = RW_LEVEL_TRUST
+    RW_LEVEL_COLD = 2, /* topics with records in a bucket */
+    RW_LEVEL_LATEST = RW_LEVEL_COLD
 };
 
 /* What every node of the cluster understands. */
@@ -33,7 +34,7 @@ static inline int16_t rw_meta_level(const struct rw_meta *meta)
 /* What one broker understands. b may be NULL. */
 int16_t rw_meta_broker_level(const struct rw_meta_broker *b);
 
-/* Raises the level to this program's, if every broker and voter has it. RW_E_NOMEM. */
+/* Raises the level to the highest that every broker and voter has. RW_E_NOMEM. */
 RW_MUST int rw_decide_level(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                             struct rw_meta_records *list);
 RW_MUST int rw_meta_add_level(struct rw_meta_records *list, int16_t level);

@@ -147,6 +147,7 @@ static int replay_batch(struct rw_meta *meta, struct rw_slice batch, struct rw_a
     struct rw_record record;
     int rc = rw_records_open(&records, batch.p, batch.n), more;
     while (rc == RW_OK && (more = rw_records_next(&records, &record)) != 0) {
+        meta->replayed = more < 0 ? meta->replayed : record.offset;
         rc = more < 0 ? more : rw_meta_replay(meta, record.value, scratch, delta);
         rw_arena_reset(scratch);
     }

@@ -35,7 +35,7 @@ int64_t rw_part_mark(const struct rw_part *p, enum rw_mark mark)
 int64_t rw_part_last_stable(const struct rw_part *p)
 {
     const int64_t held = p->holds[0].until ? p->holds[0].floor : INT64_MAX;
-    return rw_min(p->high_watermark, rw_max(rw_min(p->first_unstable, held), p->start));
+    return rw_min(p->high_watermark, rw_max(rw_min(p->first_unstable, held), p->local_start));
 }
 
 int64_t rw_part_readable(const struct rw_part *p, bool read_committed)
@@ -100,10 +100,11 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
 {
     p->recovered = true;
     p->start = p->deleted = e->start;
+    p->local_start = rw_max(e->start, e->local_start);
     p->end = p->epoch_start = e->end;
     p->durable = e->durable;
     p->first_unstable = e->first_unstable;
-    p->high_watermark = rw_max(rw_min(high_watermark, p->end), p->start);
+    p->high_watermark = rw_max(rw_min(high_watermark, p->end), p->local_start);
     p->everywhere = rw_min(p->everywhere, p->end);
     for (int i = 0; i < 2; i++)
         p->holds[i].until = rw_min(p->holds[i].until, p->end);
@@ -117,7 +118,7 @@ static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
     p->had = p->durable_policy ? e->high_watermark : 0; /* else a power cut may take them */
     p->has_lost = e->has_lost;
     p->has_hole = e->has_hole;
-    p->is_filling = e->high_watermark <= p->start;
+    p->is_filling = e->high_watermark <= p->local_start;
     p->holds[0] = (struct rw_part_hold){.floor = p->high_watermark, .until = p->end};
     p->holds[1].until = 0;
 }
@@ -142,12 +143,13 @@ static void take_append(struct rw_part *p, const struct rw_part_event *e)
     p->first_unstable = e->first_unstable;
 }
 
-static void take_trim(struct rw_part *p, int64_t start)
+static void take_trim(struct rw_part *p, const struct rw_part_event *e)
 {
-    p->start = rw_max(p->start, start);
-    p->end = rw_max(p->end, p->start);
-    p->durable = rw_max(p->durable, p->start);
-    p->high_watermark = rw_max(p->high_watermark, p->start);
+    p->start = rw_max(p->start, e->start);
+    p->local_start = rw_max(p->local_start, rw_max(e->start, e->local_start));
+    p->end = rw_max(p->end, p->local_start);
+    p->durable = rw_max(p->durable, p->local_start);
+    p->high_watermark = rw_max(p->high_watermark, p->local_start);
 }
 
 static void take_fetch(struct rw_part *p, const struct rw_part_event *e)
@@ -189,7 +191,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         p->durable = rw_max(p->durable, rw_min(e->durable, p->end));
         break;
     case RW_PART_TRIMMED:
-        take_trim(p, e->start);
+        take_trim(p, e);
         break;
     case RW_PART_CUTTING:
         p->recovered = false;
@@ -205,7 +207,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         break;
     case RW_PART_TOLD:
         RW_ASSERT(p->role == RW_PART_FOLLOWER);
-        p->has_hole &= p->start < p->end; /* the leader knows now that it has begun anew */
+        p->has_hole &= p->local_start < p->end; /* the leader knows now that it has begun anew */
         p->high_watermark = rw_max(p->high_watermark, rw_min(e->high_watermark, p->end));
         p->everywhere = rw_max(rw_min(e->everywhere, p->end), 0);
         break;
@@ -251,7 +253,7 @@ static void review_log(struct rw_part *p)
         is_alone(p) || p->isr.recovering || (p->is_outside && p->role != RW_PART_NONE);
     p->had = is_given_up ? 0 : p->had;
     p->has_lost &= !is_given_up && !p->is_doubted;
-    p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->start == p->end));
+    p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
 }
 
 static void release_holds(struct rw_part *p)
@@ -264,7 +266,8 @@ static void release_holds(struct rw_part *p)
 
 static void check_invariants(const struct rw_part *p)
 {
-    RW_ASSERT(p->start <= p->high_watermark && p->high_watermark <= p->end);
+    RW_ASSERT(p->start <= p->local_start);
+    RW_ASSERT(p->local_start <= p->high_watermark && p->high_watermark <= p->end);
     RW_ASSERT(p->durable <= p->end);
     RW_ASSERT(p->role == RW_PART_LEADER || p->isr.n_followers == 0);
 }

@@ -4,6 +4,7 @@
  *
  * Words (Kafka's): start = log start offset, end = log end offset (offset of the next record), high
  * watermark = what consumers may see, last stable offset = what read_committed consumers may see.
+ * The local start is where the segments begin: the records from the start up to it are in a bucket.
  *
  * Two marks say how safe a record is:
  *
@@ -12,8 +13,9 @@
  *   committed  it is durable on every in-sync replica, and there were at least min.insync.replicas
  *              of them. Ends acks=all. This is the high watermark.
  *
- * Invariants, asserted after every step: start <= high watermark <= end; last stable offset <= high
- * watermark; durable <= end. The leader epoch never goes back, the high watermark only by a cut.
+ * Invariants, asserted after every step: start <= local start <= high watermark <= end; last stable
+ * offset <= high watermark; durable <= end. The leader epoch never goes back, the high watermark
+ * only by a cut.
  */
 #pragma once
 
@@ -51,7 +53,7 @@ struct rw_part {
     bool has_hole;       /* before its end, which only a new copy of the log can mend */
     int32_t in_sync_min; /* min.insync.replicas */
     int64_t had;         /* above end: the stored high watermark of a log that was found shorter */
-    int64_t start, end, durable;
+    int64_t start, local_start, end, durable;
     int64_t high_watermark;
     int64_t epoch_start;    /* leader: where the log ended when its epoch began */
     int64_t deleted;        /* leader: DeleteRecords may have been answered for what lies below */
@@ -66,7 +68,7 @@ enum rw_part_event_kind {
     RW_PART_ASSIGNED, /* role, leader, leader_epoch, is_outside, is_doubted, awaits_others; isr,
                          whose followers it takes over */
     RW_PART_POLICY,   /* durable_policy, in_sync_min */
-    /* From the log. */
+    /* From the log. With `start` goes `local_start`, where that is higher. */
     RW_PART_RECOVERED, /* start, end, durable, first_unstable, has_lost, has_hole; high_watermark:
                           the checkpoint's */
     RW_PART_APPENDED,  /* end, first_unstable, has_markers */
@@ -89,7 +91,7 @@ enum rw_part_event_kind {
 struct rw_part_event {
     enum rw_part_event_kind kind;
     int64_t now_ms; /* monotonic */
-    int64_t start, end, durable, high_watermark, everywhere, first_unstable;
+    int64_t start, local_start, end, durable, high_watermark, everywhere, first_unstable;
     bool has_markers, has_lost, has_hole;
     enum rw_part_role role;
     int32_t leader, leader_epoch;

@@ -16,6 +16,7 @@ wire_schema = files(
   '../../schema/begin_quorum_epoch.txt',
   '../../schema/broker_heartbeat.txt',
   '../../schema/broker_registration.txt',
+  '../../schema/cold_objects.txt',
   '../../schema/consumer_group_describe.txt',
   '../../schema/consumer_group_heartbeat.txt',
   '../../schema/controller_registration.txt',

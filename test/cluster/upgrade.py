@@ -9,7 +9,7 @@ from kit.clients import Reader, Writer, check
 from kit.transactions import Transactor
 
 OLD = os.path.abspath(os.environ["ROLLWAY_OLD"])
-FEATURE = "rollway.version"
+FEATURE, LATEST = "rollway.version", 2
 
 
 def start_old(node):
@@ -65,7 +65,7 @@ class Loaded:
         return max((f["max_version_level"] for f in features if f["name"] == FEATURE), default=0)
 
     def raise_level(self, **how):
-        update = {"feature": FEATURE, "max_version_level": 1}
+        update = {"feature": FEATURE, "max_version_level": LATEST}
         return errors(self.c.admin("UpdateFeatures", 2, feature_updates=[update], **how))
 
     def check(self):
@@ -84,7 +84,7 @@ def rolls(order, **layout):
     u.go_back(most)
     u.upgrade([*most, last])
     if options.controller == "rollway":
-        until(lambda: u.level() == 1, "the level is not raised")
+        until(lambda: u.level() == LATEST, "the level is not raised")
     u.check()
 
 
@@ -135,7 +135,7 @@ def _():
     u.upgrade([last], rollway_version_auto_upgrade="false")
     same(0, u.level(), "the level before it is asked for")
     u.raise_level()
-    until(lambda: u.level() == 1, "the level is not raised")
+    until(lambda: u.level() == LATEST, "the level is not raised")
     step(f"{last} tries to go back")
     last.stop()
     start_old(last)

@@ -294,8 +294,16 @@ enum rw_compression {
 enum rw_search_mode { RW_SEARCH_AUTO, RW_SEARCH_ON, RW_SEARCH_OFF };
 
 /* One topic's effective settings. */
+/* Kafka's tiered storage (KIP-405). The limits are resolved: -1 means that there is none. */
+struct rw_tier_config {
+    int64_t local_ms, local_bytes; /* local.retention.* */
+    int64_t lag_ms, lag_bytes;     /* remote.copy.lag.* */
+    bool is_enabled, is_copy_disabled, deletes_on_disable;
+};
+
 struct rw_topic_config {
     struct rw_log_config log;
+    struct rw_tier_config tier;
     int32_t min_insync_replicas;
     bool unclean_election;
     enum rw_compression compression;

@@ -51,4 +51,11 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_SYSLOG_REFUSED] =
         {"syslog_refused", RW_ERROR, "syslog messages are refused and lost",
          "give the senders certificates or set rollway.syslog.user, and let that user write"},
+    [RW_TROUBLE_COLD_STALLED] =
+        {"cold_stalled", RW_WARN, "objects cannot be put into the bucket, or removed from it",
+         "run `rollway cold check`; until it is mended, records stay on the disks"},
+    [RW_TROUBLE_COLD_MISSING] = {"cold_missing", RW_ERROR,
+                                 "the bucket lacks records that have left the disk",
+                                 "check rollway.cold.bucket and .prefix, and put the objects back; "
+                                 "or give the records up with DeleteRecords"},
 };

@@ -271,6 +271,7 @@ static void leave(struct rw_partition *p, enum rw_files_fate fate)
     ps->leaving++;
     p->files.fate = fate;
     p->held++; /* those who are woken may let go of it */
+    RW_TELL_LISTENERS(p, leaving);
     rw_partition_wake_all(p);
     rw_timer_stop(p->shard->loop, &p->flush_timer);
     rw_list_remove(&p->link);

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "broker/config/config.h"
+#include "broker/partition/cold_state.h"
 #include "broker/partition/flusher.h"
 #include "broker/partition/search_state.h"
 #include "broker/shard.h"
@@ -53,6 +54,7 @@ struct rw_partition {
 
     struct rw_log *log;            /* NULL unless the files are open or being pruned */
     struct rw_log_summary summary; /* what it said when it was closed */
+    struct rw_cold_rows *rows;     /* cold/rows.h: its objects, at rest too; NULL: none */
     struct rw_flusher flusher;
     struct rw_timer flush_timer; /* flush.ms */
     int64_t synced_to;           /* end offset when the last sync was asked for */
@@ -106,6 +108,7 @@ struct rw_partition {
         int64_t next_ms;  /* at rest: when to open the log for a look */
     } compaction;
     struct rw_partition_search search;
+    struct rw_partition_cold cold;
     struct rw_replica *replica;       /* replica/; NULL: there is no other */
     struct rw_topic_metrics *metrics; /* NULL: not counted */
 };

@@ -26,6 +26,8 @@ struct rw_partition_listener {
     void (*damaged)(struct rw_partition *p, int64_t offset);
     /* In the job that deletes old segments, after them. */
     void (*pruned)(const struct rw_partition *p);
+    /* It leaves the shard: its fate says whether its files stay. */
+    void (*leaving)(struct rw_partition *p);
 };
 
 struct rw_store {

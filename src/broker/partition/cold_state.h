@@ -1,0 +1,29 @@
+/* What a partition knows of its records in a bucket, beside its rows (cold.h). */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct rw_cold_rows;
+struct rw_cold_seed;
+struct rw_tier;
+
+/* Its shard's. All zero: it has nothing to do with a bucket. */
+struct rw_partition_cold {
+    struct rw_tier *tier;    /* broker/cold/ */
+    int64_t floor, off_seen; /* as in struct rw_cold_file */
+    int64_t copied_below;    /* segments below it may go: the bucket is known to have them */
+    uint32_t edition;        /* grows when rows change other than at their end */
+    bool is_kept;            /* it has a file of rows, or is to get one */
+    bool is_unsaved;         /* that file is behind */
+    bool was_damaged;        /* it was, when the log was recovered */
+    /* Of the job that recovers or cuts the log. */
+    struct {
+        struct rw_cold_seed *seed; /* with which the log begins anew */
+        struct rw_cold_rows *rows;
+        int64_t start, floor, off_seen;
+        int code;          /* of reading the file */
+        bool is_tiered;    /* the topic, when the job began */
+        bool removes_file; /* the cut makes it wrong */
+    } work;
+};

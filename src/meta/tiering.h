@@ -1,0 +1,16 @@
+/* Which topics keep records in a bucket, and when a cluster may have such topics. */
+#pragma once
+
+#include "meta/decide.h"
+
+/* Of a topic's own settings. */
+bool rw_settings_are_tiered(const struct rw_pair *own, size_t n_own);
+
+/* Words that say why no topic may become tiered now; NULL: one may. Without a policy, as a broker
+ * judges it that cannot tell whose controller it has. */
+const char *rw_tiering_obstacle(const struct rw_meta *meta, const struct rw_meta_policy *policy);
+/* The same for a topic whose own settings are to change. `old` may be NULL. */
+const char *rw_tiering_change_problem(const struct rw_meta *meta,
+                                      const struct rw_meta_policy *policy,
+                                      const struct rw_pair *old, size_t n_old,
+                                      const struct rw_pair *own, size_t n_own);
