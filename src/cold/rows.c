@@ -1,0 +1,274 @@
+/* See rows.h. */
+#include "cold/rows.h"
+
+#include "base/bytes.h"
+#include "base/crc32c.h"
+#include "base/mem.h"
+#include "base/order.h"
+
+struct rw_cold_rows *rw_cold_rows_ref(struct rw_cold_rows *rows)
+{
+    if (rows)
+        atomic_fetch_add(&rows->refs, 1);
+    return rows;
+}
+
+void rw_cold_rows_unref(struct rw_cold_rows *rows)
+{
+    if (rows && atomic_fetch_sub(&rows->refs, 1) == 1)
+        rw_free(rows);
+}
+
+/* ---- look-ups ---- */
+
+size_t rw_cold_rows_seek(const struct rw_cold_rows *rows, int64_t offset)
+{
+    size_t low = 0, high = rw_cold_rows_count(rows);
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (rows->at[middle].to <= offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct rw_cold_row *rw_cold_rows_find(const struct rw_cold_rows *rows, int64_t offset)
+{
+    const size_t i = rw_cold_rows_seek(rows, offset);
+    return rows && i < rows->n && rows->at[i].from <= offset ? &rows->at[i] : NULL;
+}
+
+int64_t rw_cold_rows_reach(const struct rw_cold_rows *rows, int64_t from)
+{
+    for (size_t i = rw_cold_rows_seek(rows, from); rows && i < rows->n && rows->at[i].from <= from;
+         i++)
+        from = rows->at[i].to;
+    return from;
+}
+
+static bool has_same_object(const struct rw_cold_row *a, const struct rw_cold_row *b)
+{
+    return rw_cold_name_eq(&a->object.name, &b->object.name);
+}
+
+bool rw_cold_rows_eq(const struct rw_cold_rows *a, const struct rw_cold_rows *b)
+{
+    if (rw_cold_rows_count(a) != rw_cold_rows_count(b))
+        return false;
+    for (size_t i = 0; a && b && i < a->n; i++)
+        if (a->at[i].from != b->at[i].from || a->at[i].to != b->at[i].to ||
+            a->at[i].is_foreign != b->at[i].is_foreign || !has_same_object(&a->at[i], &b->at[i]))
+            return false;
+    return true;
+}
+
+/* ---- new sets ---- */
+
+static struct rw_cold_rows *rows_new(size_t room)
+{
+    struct rw_cold_rows *rows = rw_alloc(sizeof(*rows) + room * sizeof(rows->at[0]));
+    if (!rows)
+        return NULL;
+    atomic_init(&rows->refs, 1);
+    rows->bytes = rows->n = 0;
+    return rows;
+}
+
+static void add_row(struct rw_cold_rows *rows, const struct rw_cold_row *row)
+{
+    struct rw_cold_row *last = rows->n ? &rows->at[rows->n - 1] : NULL;
+    if (last && last->to == row->from && has_same_object(last, row)) {
+        last->to = row->to;
+        return;
+    }
+    rows->at[rows->n++] = *row;
+    rows->bytes += row->object.size;
+}
+
+static struct rw_cold_rows *null_if_empty(struct rw_cold_rows *rows)
+{
+    if (rows->n)
+        return rows;
+    rw_free(rows);
+    return NULL;
+}
+
+static bool is_void(const struct rw_cold_row *row, int64_t floor)
+{
+    return row->is_foreign ? floor > 0 : rw_cold_stamp(&row->object.name) < floor;
+}
+
+static void add_kept(struct rw_cold_rows *to, struct rw_cold_row row, int64_t from, int64_t below,
+                     struct rw_cold_keep keep)
+{
+    row.from = rw_max(row.from, from);
+    row.to = rw_min(row.to, rw_min(below, keep.end));
+    if (row.from < row.to && row.to > keep.start && !is_void(&row, keep.floor))
+        add_row(to, &row);
+}
+
+static void add_between(struct rw_cold_rows *to, const struct rw_cold_rows *rows, int64_t from,
+                        int64_t below, struct rw_cold_keep keep)
+{
+    for (size_t i = rw_cold_rows_seek(rows, from); rows && i < rows->n && rows->at[i].from < below;
+         i++)
+        add_kept(to, rows->at[i], from, below, keep);
+}
+
+int rw_cold_rows_merge(const struct rw_cold_rows *rows, const struct rw_cold_row *more,
+                       size_t n_more, struct rw_cold_keep keep, struct rw_cold_rows **ret_rows)
+{
+    struct rw_cold_rows *merged = rows_new(rw_cold_rows_count(rows) + 2 * n_more);
+    int64_t at = 0;
+    if (!merged)
+        return RW_E_NOMEM;
+    for (size_t i = 0; i < n_more; i++) {
+        if (is_void(&more[i], keep.floor))
+            continue;
+        add_between(merged, rows, at, more[i].from, keep);
+        add_kept(merged, more[i], at, INT64_MAX, keep);
+        at = rw_max(at, more[i].to);
+    }
+    add_between(merged, rows, at, INT64_MAX, keep);
+    *ret_rows = null_if_empty(merged);
+    return RW_OK;
+}
+
+/* ---- retention ---- */
+
+/* Of the batches that only the bucket has, as if all offsets of the object were equally large. */
+static uint64_t cold_bytes(const struct rw_cold_row *row, const struct rw_cold_retention *r)
+{
+    const struct rw_cold_name *name = &row->object.name;
+    const int64_t offsets = rw_min(row->to, r->local_start) - rw_max(row->from, r->start);
+    return (uint64_t)((double)row->object.log_bytes * (double)offsets /
+                      (double)(name->to - name->from));
+}
+
+static bool is_too_old(const struct rw_cold_row *row, const struct rw_cold_retention *r)
+{
+    const int64_t newest = row->object.max_ms >= 0 ? row->object.max_ms : row->put_ms;
+    return r->age_max_ms >= 0 && newest < r->now_ms && r->now_ms - newest > r->age_max_ms;
+}
+
+/* As Kafka does with segments: a row goes for the size only if the rest is still at the limit. */
+int64_t rw_cold_rows_retain(const struct rw_cold_rows *rows, const struct rw_cold_retention *r)
+{
+    const size_t first = rw_cold_rows_seek(rows, r->start);
+    uint64_t total = r->local_bytes;
+    int64_t start = r->start;
+    size_t end = first;
+    for (; start < r->local_start && rows && end < rows->n && rows->at[end].from < r->local_start;
+         end++)
+        total += cold_bytes(&rows->at[end], r);
+    for (size_t i = first; i < end; i++) {
+        total -= cold_bytes(&rows->at[i], r);
+        if ((r->bytes_max < 0 || total < (uint64_t)r->bytes_max) && !is_too_old(&rows->at[i], r))
+            break;
+        start = rw_min(rows->at[i].to, r->local_start);
+    }
+    return start;
+}
+
+/*
+ * ---- as bytes, big-endian ----
+ *
+ *   a row                          the file
+ *     0  128  the object's header     0   6  "RWROWS"          28   8  start
+ *   128    8  from                    6   2  version, 1        36   8  floor
+ *   136    8  to                      8  16  topic id          44   8  off_seen
+ *   144    8  put_ms                 24   4  partition         52      rows, then the CRC32C of all
+ *   152    4  flags: 1 is_foreign
+ */
+
+enum { ROW_SIZE = RW_COLD_HEADER_SIZE + 28, FILE_HEADER_SIZE = 52, VERSION = 1, FOREIGN = 1 };
+static const char magic[6] = {'R', 'W', 'R', 'O', 'W', 'S'};
+
+void rw_cold_rows_encode(const struct rw_cold_rows *rows, size_t first, struct rw_buf *out)
+{
+    for (size_t i = first; rows && i < rows->n; i++) {
+        const struct rw_cold_row *row = &rows->at[i];
+        uint8_t header[RW_COLD_HEADER_SIZE];
+        rw_cold_header_write(&row->object, header);
+        rw_buf_add(out, header, sizeof(header));
+        rw_buf_add_be64(out, (uint64_t)row->from);
+        rw_buf_add_be64(out, (uint64_t)row->to);
+        rw_buf_add_be64(out, (uint64_t)row->put_ms);
+        rw_buf_add_be32(out, row->is_foreign ? FOREIGN : 0);
+    }
+}
+
+static int decode_row(const uint8_t *p, int64_t least, struct rw_cold_row *ret_row)
+{
+    const uint8_t *rest = p + RW_COLD_HEADER_SIZE;
+    struct rw_cold_row row = {.from = (int64_t)rw_load_be64(rest),
+                              .to = (int64_t)rw_load_be64(rest + 8),
+                              .put_ms = (int64_t)rw_load_be64(rest + 16),
+                              .is_foreign = rw_load_be32(rest + 24) & FOREIGN};
+    const int rc = rw_cold_header_read(rw_slice(p, RW_COLD_HEADER_SIZE), &row.object);
+    if (rc)
+        return rc;
+    if (row.from < rw_max(least, row.object.name.from) || row.from >= row.to ||
+        row.to > row.object.name.to || row.put_ms < 0)
+        return RW_E_CORRUPT;
+    *ret_row = row;
+    return RW_OK;
+}
+
+int rw_cold_rows_decode(struct rw_slice bytes, struct rw_cold_rows **ret_rows)
+{
+    if (bytes.n % ROW_SIZE)
+        return RW_E_CORRUPT;
+    struct rw_cold_rows *rows = rows_new(bytes.n / ROW_SIZE);
+    if (!rows)
+        return RW_E_NOMEM;
+    for (size_t at = 0; at < bytes.n; at += ROW_SIZE) {
+        struct rw_cold_row row;
+        const int rc = decode_row(bytes.p + at, rw_max(rw_cold_rows_end(rows), 0), &row);
+        if (rc) {
+            rw_free(rows);
+            return rc;
+        }
+        add_row(rows, &row);
+    }
+    *ret_rows = null_if_empty(rows);
+    return RW_OK;
+}
+
+void rw_cold_file_encode(const struct rw_cold_file *f, struct rw_buf *out)
+{
+    const size_t begin = out->n;
+    rw_buf_add(out, magic, sizeof(magic));
+    rw_buf_add_be16(out, VERSION);
+    rw_buf_add(out, f->topic_id.b, sizeof(f->topic_id.b));
+    rw_buf_add_be32(out, (uint32_t)f->partition);
+    rw_buf_add_be64(out, (uint64_t)f->start);
+    rw_buf_add_be64(out, (uint64_t)f->floor);
+    rw_buf_add_be64(out, (uint64_t)f->off_seen);
+    rw_cold_rows_encode(f->rows, 0, out);
+    if (!out->failed)
+        rw_buf_add_be32(out, rw_crc32c(0, out->p + begin, out->n - begin));
+}
+
+int rw_cold_file_decode(struct rw_slice bytes, struct rw_cold_file *ret_file)
+{
+    const size_t n = bytes.n - sizeof(uint32_t);
+    if (bytes.n < FILE_HEADER_SIZE + sizeof(uint32_t) ||
+        memcmp(bytes.p, magic, sizeof(magic)) != 0 ||
+        rw_load_be32(bytes.p + n) != rw_crc32c(0, bytes.p, n))
+        return RW_E_CORRUPT;
+    if (rw_load_be16(bytes.p + 6) != VERSION)
+        return RW_E_UNSUPPORTED;
+    struct rw_cold_file f = {.partition = (int32_t)rw_load_be32(bytes.p + 24),
+                             .start = (int64_t)rw_load_be64(bytes.p + 28),
+                             .floor = (int64_t)rw_load_be64(bytes.p + 36),
+                             .off_seen = (int64_t)rw_load_be64(bytes.p + 44)};
+    memcpy(f.topic_id.b, bytes.p + 8, sizeof(f.topic_id.b));
+    const int rc =
+        rw_cold_rows_decode(rw_slice(bytes.p + FILE_HEADER_SIZE, n - FILE_HEADER_SIZE), &f.rows);
+    if (!rc)
+        *ret_file = f;
+    return rc;
+}
