@@ -45,12 +45,22 @@ static int hold_sources(struct rw_compaction *c)
     return RW_OK;
 }
 
+/* The writer must not store a source's index later, under a name that is the output's then. This
+ * syncs, but only where a full disk has kept the roll from doing it. */
+static int save_aborted_below(struct rw_log *log, int64_t below)
+{
+    int rc = RW_OK;
+    for (size_t i = 0; i < log->segments_n && log->segments[i]->base < below && !rc; i++)
+        if (log->segments[i]->aborted_unsaved)
+            rc = rw_log_save_aborted_of(log, log->segments[i]);
+    return rc;
+}
+
 int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *args,
                         struct rw_compaction **ret_compaction)
 {
     RW_ASSERT(!log->compacting && !log->read_only);
-    /* The writer must not store a source's index later, under a name that is the output's then. */
-    int rc = rw_log_state(log) ? RW_E_OFFLINE : rw_log_save_aborted(log);
+    int rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
     if (rc)
         return rc;
     struct rw_compaction *c = rw_alloc(sizeof(*c));
