@@ -36,6 +36,8 @@ struct rw_sim_replica {
     int64_t start; /* the highest */
     int64_t end;
     int32_t followed_epoch; /* -1: it did not follow */
+    bool was_open;          /* its files, by this incarnation */
+    int64_t found_end;      /* this incarnation has written what lies above */
     int64_t promised; /* what it had before its disk could lie, until it has that much again */
     int64_t proposed_epoch; /* the highest broker epoch with which a leader wanted it in sync */
     int32_t states_seen[RW_SIM_SHARDS]; /* by its node's shards: partition epoch + 1 */

@@ -368,6 +368,13 @@ static bool is_of_this_history(const struct rw_sim_history *h, const struct rw_p
                h->first_epoch;
 }
 
+/* As far as the history has these records from others. */
+static void pass_over(const struct rw_sim_history *h, struct rw_sim_replica *seen, int64_t below)
+{
+    if (seen->compared < least(h->end, below))
+        seen->compared = least(h->end, below);
+}
+
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
@@ -385,10 +392,14 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         seen->incarnation = n->incarnation;
         seen->led_epoch = seen->followed_epoch = -1;
         seen->compared = 0;
+        seen->was_open = false;
+        seen->found_end = part->end;
         if (n->id == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES &&
             seen->durable > seen->promised)
             seen->promised = seen->durable;
     }
+    seen->was_open |= p->log != NULL;
+    seen->found_end = least(seen->found_end, part->end);
     note_durable(seen, part);
     check_copied(h, seen, p);
     if (part->start > seen->start)
@@ -409,15 +420,19 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     }
     if (part->role == RW_PART_LEADER && !rw_part_is_short(part)) /* else it serves nobody */
         check_leader(h, part);
-    /* Its log may have holes until the audit. Who reads from it meanwhile is checked too. */
+    /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
+     * is checked too. */
+    const bool may_have_holes = n->has_bad_disk && (part->has_hole || !seen->was_open);
     if (n->has_bad_disk)
-        seen->compared = least(h->end, part->high_watermark);
+        pass_over(h, seen,
+                  may_have_holes ? part->high_watermark
+                                 : least(seen->found_end, part->high_watermark));
     if (seen->compared == part->high_watermark || (!p->log && part->high_watermark <= h->end))
         return;
     int64_t end = h->end;
-    if (n->has_bad_disk && (part->has_hole || !p->log)) {
+    if (may_have_holes) {
         compare_at_follower(h, part);
-        seen->compared = least(h->end, part->high_watermark);
+        pass_over(h, seen, part->high_watermark);
     }
     if (p->log || seen->compared < part->high_watermark)
         compare_replica(h, seen, p);

@@ -35,6 +35,7 @@ static void stop_shard(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
     if (n->shards[s->index])
         shard_turned(n, s);
     n->shards[s->index] = NULL;
+    n->volume.refuses_syncs = false; /* nobody is served any more */
     rw_service.stop(s, stopped);
 }
 
@@ -45,6 +46,7 @@ static void end_process(struct rw_sim_node *n, bool lost_power, bool must_be_tid
     size_t sockets = rw_sim_host_release(rw_sim_host(n->id), lost_power);
     /* Under a lazy flush a power cut takes acknowledged records, as a lying disk does. */
     const bool keeps_cache = rw_sim_has(RW_SIM_LAZY_FLUSH) && n->id != rw_sim_plan.odd_node;
+    n->volume.refuses_syncs = false;
     size_t files = rw_sim_volume_release(&n->volume, lost_power && !keeps_cache);
     size_t blocks = rw_sim_process_end(&n->process);
     RW_SIM_CHECK(!must_be_tidy || sockets + files + blocks == 0,
@@ -139,6 +141,7 @@ static void server_opened(void *arg, int code, const struct rw_err *err)
     rw_sim_tell("%s", code ? err->text : "is ready");
     n->is_ready = !n->is_stopping;
     n->has_served |= code == RW_OK;
+    n->volume.refuses_syncs = n->is_ready && code == RW_OK;
     if (code)
         rw_sim_node_stop(n);
 }

@@ -38,7 +38,10 @@ static void do_work(struct rw_sim_event *e)
     struct rw_sim_worker *w = RW_CONTAINER(e, struct rw_sim_worker, event);
     struct rw_sim_volume *v = w->jobs->volume;
     uint64_t syncs_before = v->n_syncs;
+    const bool refused_syncs = v->refuses_syncs;
+    v->refuses_syncs = false;
     w->job->work(w->job);
+    v->refuses_syncs = refused_syncs;
     e->run = hand_back;
     w->has_synced = v->n_syncs > syncs_before;
     rw_sim_event_in(e, rw_sim_spread(10, w->has_synced ? v->sync_us : 200));

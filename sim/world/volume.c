@@ -100,9 +100,15 @@ static int volume_write_at(struct rw_file *f, uint64_t at, const struct rw_iov *
     return leave_disk(f->vfs, inner->ops->write_at(inner, at, iov, n_iov));
 }
 
+static void count_sync(struct rw_sim_volume *v)
+{
+    RW_SIM_CHECK(!v->refuses_syncs, "blocks: an event loop waits for a sync");
+    v->n_syncs++;
+}
+
 static int volume_sync_data(struct rw_file *f)
 {
-    volume_of(f->vfs)->n_syncs++;
+    count_sync(volume_of(f->vfs));
     struct rw_file *inner = enter_file(f);
     return leave_disk(f->vfs, inner->ops->sync_data(inner));
 }
@@ -157,7 +163,7 @@ static int volume_rmdir(struct rw_vfs *vfs, const char *path)
 
 static int volume_sync_dir(struct rw_vfs *vfs, const char *path)
 {
-    volume_of(vfs)->n_syncs++;
+    count_sync(volume_of(vfs));
     struct rw_vfs *disk = enter_disk(vfs);
     return leave_disk(vfs, disk->ops->sync_dir(disk, path));
 }

@@ -14,7 +14,8 @@ struct rw_sim_volume {
     unsigned cold_percent; /* how often it says that bytes are not in the cache */
     int64_t sync_us;       /* what a sync takes, roughly */
     uint64_t n_syncs;
-    bool hangs; /* a job that has synced does not end */
+    bool refuses_syncs; /* but those of jobs: they would hold up an event loop */
+    bool hangs;         /* a job that has synced does not end */
     bool fails_reads;
     /* The checks read through the broker's files, and must not meet or use up its faults. */
     enum { RW_SIM_AS_PROCESS, RW_SIM_AS_STORED, RW_SIM_AS_WRITTEN } reads;
