@@ -122,6 +122,26 @@ int rw_cli_client_call(struct rw_cli_client *c, int32_t node, int16_t api_key, i
                            &c->err);
 }
 
+/* A broker holds a request for as long as there is no controller, and says nothing meanwhile. */
+struct controller_wait {
+    struct rw_cli_client *client;
+    struct rw_dialer before;
+    int64_t tell_at_us;
+};
+
+#define CONTROLLER_SILENCE_US 4000000
+#define QUORUM_HINT           "`rollway cluster quorum show` tells whether most voters are up"
+
+static bool wait_for_controller(void *arg)
+{
+    struct controller_wait *w = arg;
+    if (rw_cluster_now(w->client->cluster) >= w->tell_at_us) {
+        w->tell_at_us = INT64_MAX;
+        rw_cli_note(w->client->cli, "still waiting for the controller; " QUORUM_HINT);
+    }
+    return w->before.canceled && w->before.canceled(w->before.canceled_arg);
+}
+
 int rw_cli_controller_call(struct rw_cli_client *c, int16_t api_key, int16_t cap,
                            const void *request, struct rw_arena *arena,
                            bool (*moved)(const void *response), void **ret_response)
@@ -129,8 +149,17 @@ int rw_cli_controller_call(struct rw_cli_client *c, int16_t api_key, int16_t cap
     int rc = rw_cluster_connect(c->cluster, &c->err);
     if (rc != RW_OK)
         return rc;
-    return rw_cluster_call_controller(c->cluster, api_key, cap, request, arena, moved, ret_response,
-                                      &c->err);
+    struct controller_wait wait = {c, c->dialer,
+                                   rw_cluster_now(c->cluster) + CONTROLLER_SILENCE_US};
+    c->dialer.canceled = wait_for_controller;
+    c->dialer.canceled_arg = &wait;
+    rc = rw_cluster_call_controller(c->cluster, api_key, cap, request, arena, moved, ret_response,
+                                    &c->err);
+    c->dialer.canceled = wait.before.canceled;
+    c->dialer.canceled_arg = wait.before.canceled_arg;
+    if (rc == RW_E_TIMEOUT && !c->err.hint[0])
+        rw_client_hint(&c->err, QUORUM_HINT);
+    return rc;
 }
 
 int rw_cli_exit_of_many(int n, int failed, int first)

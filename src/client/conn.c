@@ -106,6 +106,20 @@ static int send_version(struct rw_client_conn *c, const struct rw_api *api, int1
     return RW_OK;
 }
 
+static int unsupported(const struct rw_client_conn *c, const struct rw_api *api,
+                       struct rw_client_err *err)
+{
+    /* Only a controller takes heartbeats of brokers, and no records. */
+    if (c->versions[RW_API_BROKER_HEARTBEAT].max < 0 || c->versions[RW_API_PRODUCE].max >= 0)
+        return rw_client_fail(err, RW_E_UNSUPPORTED,
+                              "%s has no version of %s that this program knows", c->address,
+                              api->name);
+    rw_client_fail(err, RW_E_UNSUPPORTED, "%s is the port of a controller, which does not serve %s",
+                   c->address, api->name);
+    rw_client_hint(err, "use the port of a broker's listener for clients, 9092 by default");
+    return RW_E_UNSUPPORTED;
+}
+
 int rw_conn_send(struct rw_client_conn *c, int16_t api_key, int16_t cap, const void *request,
                  void *tag, bool expect_reply, int64_t timeout_us, struct rw_client_err *err)
 {
@@ -113,9 +127,7 @@ int rw_conn_send(struct rw_client_conn *c, int16_t api_key, int16_t cap, const v
     RW_ASSERT(api != NULL);
     int16_t version = rw_conn_version(c, api_key, cap);
     if (version < 0)
-        return rw_client_fail(err, RW_E_UNSUPPORTED,
-                              "%s has no version of %s that this program knows", c->address,
-                              api->name);
+        return unsupported(c, api, err);
     if (c->login_due_us != INT64_MAX && now_us(c) >= c->login_due_us) {
         const int rc = rw_conn_log_in(c, timeout_us, err);
         if (rc)

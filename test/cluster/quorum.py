@@ -5,6 +5,7 @@ import json
 import time
 
 from kit import SPREAD, Cluster, errors, main, new_topic, note, same, scenario, step, until, values
+from kit import options, spawn, text_of
 from kit.clients import Reader, Writer, check
 from kit.health import is_missed
 from kit.relays import Relays
@@ -83,6 +84,12 @@ def _():
     c[3].kill()
     asked = {**new_topic("u", [(1,)]), "timeout_ms": 1000}
     same(["REQUEST_TIMED_OUT"], errors(c[1].ask("CreateTopics", 4, **asked)), "without a quorum")
+    step("commands say what they wait for, and which port is a controller's")
+    spawn([options.program, "cluster", "elect", "--unclean", "--yes"], "elect", c[1].aim())
+    until(lambda: "still waiting for the controller" in text_of("elect"), lambda: text_of("elect"))
+    controller = f"{c[1].host}:{c[1].listens['CONTROLLER']}"
+    told = c[1].try_rollway("topic", "list", "-b", controller).stderr
+    assert "is the port of a controller" in told, told
     c[1].kill()
     c.start()
     c.settled("t")
