@@ -44,7 +44,8 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
                             "look at its network, or start the other nodes"},
     [RW_TROUBLE_LINK_BROKEN] =
         {"link_broken", RW_WARN, "brokers cannot reach each other",
-         "look at the network and the firewalls between their listeners for brokers"},
+         "start the other broker if it is down; else look at the network and the firewalls between "
+         "their listeners for brokers"},
     [RW_TROUBLE_AUDIT_STALLED] =
         {"audit_stalled", RW_WARN, "the audit log does not reach its topic",
          "look at the partitions of rollway.audit.topic; the lines are in this node's log"},
