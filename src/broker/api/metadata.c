@@ -8,10 +8,17 @@
  *
  * A topic that may not be described is left out of "all". By name it gets the same error whether it
  * exists or not.
+ *
+ * A client asks as soon as it loses a leader, which is some milliseconds before that one is fenced.
+ * If librdkafka is then told the dead leader, it asks again only at its next tick, up to a second
+ * later. So while this broker has just lost a leader too, the answer waits for the image to follow.
  */
 #include "broker/authorization/needs.h"
 #include "broker/api/api.h"
 #include "broker/controller_link/creation.h"
+#include "broker/partition/store.h"
+
+enum { FAILOVER_US = 250000, LOOK_US = 2000 };
 
 typedef struct rw_metadata_response_topic topic_out;
 
@@ -161,9 +168,41 @@ static void metadata_answer(struct rw_request *req)
         rw_request_done(req);
 }
 
+struct held_answer {
+    struct rw_timer timer;
+    struct rw_request *req;
+};
+
+/* Losses after the request's arrival can prolong its wait only up to the same limit. */
+static bool is_failover_near(const struct rw_request *req)
+{
+    const struct rw_meta *meta = rw_api_meta(req);
+    const int64_t since_us = rw_shard_now_us(req->shard) - FAILOVER_US;
+    for (size_t i = 0; i < meta->n_brokers && req->arrived_us > since_us; i++)
+        if (!meta->brokers[i].fenced && rw_vitals_is_lost_since(&req->shard->broker->store->vitals,
+                                                                meta->brokers[i].id, since_us))
+            return true;
+    return false;
+}
+
+static void look_again(struct rw_timer *t)
+{
+    struct rw_request *req = RW_CONTAINER(t, struct held_answer, timer)->req;
+    if (is_failover_near(req))
+        rw_timer_start_in(req->shard->loop, t, LOOK_US);
+    else
+        rw_request_answer_in_turn(req, metadata_answer);
+}
+
 static void answer_in_turn(struct rw_request *req)
 {
-    rw_request_answer_in_turn(req, metadata_answer);
+    struct held_answer *h = is_failover_near(req) ? rw_api_array(req, 1, sizeof(*h)) : NULL;
+    if (!h) {
+        rw_request_answer_in_turn(req, metadata_answer);
+        return;
+    }
+    *h = (struct held_answer){.timer.fire = look_again, .req = req};
+    rw_timer_start_in(req->shard->loop, &h->timer, LOOK_US);
 }
 
 /* Whether the topic is missing and may be created automatically. */

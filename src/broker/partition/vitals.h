@@ -5,6 +5,7 @@
 #pragma once
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { RW_HEARD_PLACES = 64, RW_SLOW_SYNC_US = 250000 };
@@ -21,7 +22,21 @@ struct rw_vitals {
     _Atomic int32_t suspect;
     /* Of followers, by their ids. Two that share a place both count as heard when one is. */
     _Atomic int64_t heard_us[RW_HEARD_PLACES];
+    /* Of leaders, likewise: when a follower's connection to it broke. 0: it answers again. */
+    _Atomic int64_t lost_us[RW_HEARD_PLACES];
 };
+
+static inline void rw_vitals_note_loss(struct rw_vitals *v, int32_t leader, int64_t at_us)
+{
+    atomic_store_explicit(&v->lost_us[leader % RW_HEARD_PLACES], at_us, memory_order_relaxed);
+}
+
+static inline bool rw_vitals_is_lost_since(struct rw_vitals *v, int32_t broker, int64_t since_us)
+{
+    const int64_t at_us =
+        atomic_load_explicit(&v->lost_us[broker % RW_HEARD_PLACES], memory_order_relaxed);
+    return at_us > 0 && at_us > since_us;
+}
 
 static inline void rw_slow_sync_note(struct rw_slow_sync *s, int64_t took_us, int64_t now_us)
 {

@@ -339,11 +339,22 @@ static void ask_starts(struct rw_fetcher *f)
     call_instead(f, RW_API_LIST_OFFSETS, LIST_OFFSETS_VERSION, &q, starts_told);
 }
 
+/* A connection that breaks may be the first sign that the leader's process has ended. */
+static void note_reach(struct rw_fetcher *f, int code)
+{
+    struct rw_vitals *vitals = &f->shard->broker->store->vitals;
+    if ((code == RW_E_CLOSED || code == RW_E_REFUSED) && !f->is_unreachable)
+        rw_vitals_note_loss(vitals, f->leader, rw_shard_now_us(f->shard));
+    else if (code == RW_OK && f->is_unreachable)
+        rw_vitals_note_loss(vitals, f->leader, 0);
+    f->is_unreachable = code != RW_OK;
+}
+
 static void knock_answered(struct rw_node_request *c)
 {
     struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch.base);
     f->is_fetching = false;
-    f->is_unreachable = c->code != RW_OK;
+    note_reach(f, c->code);
     if (f->is_unreachable)
         fetch_failed(f, c->code, RW_KERR_NONE);
     else
@@ -466,7 +477,7 @@ static void fetch_answered(struct rw_node_request *c)
     struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch.base);
     const struct rw_fetch_response *answer = c->response;
     f->is_fetching = false;
-    f->is_unreachable = c->code != RW_OK;
+    note_reach(f, c->code);
     if (c->code || answer->error_code) {
         fetch_failed(f, c->code, (int16_t)(c->code ? RW_KERR_NONE : answer->error_code));
         return;
