@@ -113,6 +113,7 @@ static void log_free(struct rw_log *log)
     rw_producers_deinit(&log->producers);
     rw_records_deinit(&log->scratch);
     rw_buf_deinit(&log->text);
+    rw_buf_deinit(&log->resume.noted.file);
     if (log->flushed)
         log->env->sync->cond_free(log->env->sync, log->flushed);
     if (log->mutex)

@@ -55,10 +55,11 @@ struct rw_log_config {
 void rw_log_config_init(struct rw_log_config *c);
 
 struct rw_log_open_args {
-    bool clean;              /* the directory was shut down cleanly: skip the CRC scan */
-    bool read_only;          /* no repair, no writing */
-    bool no_cut;             /* RW_E_CORRUPT instead of cutting off what is not whole */
-    bool is_replica;         /* what its end has lost is copied again, not skipped */
+    bool clean;      /* the directory was shut down cleanly: skip the CRC scan */
+    bool read_only;  /* no repair, no writing */
+    bool no_cut;     /* RW_E_CORRUPT instead of cutting off what is not whole */
+    bool is_replica; /* what its end has lost is copied again, not skipped */
+    bool resumes;    /* keeps a resume point (resume.h), and scans from there; else it is removed */
     int64_t recovery_point;  /* offset from recovery-point-offset-checkpoint; 0 scans everything */
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */

@@ -25,6 +25,7 @@ struct rw_path {
 #define RW_EPOCHS_NAME       "leader-epoch-checkpoint"
 #define RW_METADATA_NAME     "partition.metadata"
 #define RW_CONTIGUOUS_NAME   ".rollway-contiguous"
+#define RW_RESUME_NAME       ".rollway-resume"
 #define RW_HOLE_NAME         ".rollway-hole"
 
 /* dir/name followed by suffix (NULL: none). RW_E_TOO_BIG when it does not fit. */

@@ -203,12 +203,19 @@ static int rebuild_txn_indexes(struct rw_log *log)
     return replay_from(log, r.producers_from, &r);
 }
 
-int rw_log_load_producers(struct rw_log *log, int64_t epochs_from)
+int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
+                          const struct rw_resume_point *point)
 {
     int64_t from;
     rw_producers_clear(&log->producers);
     log->producers_loaded_at = atomic_load(&log->end);
     int rc = load_snapshot(log, &from);
+    const bool resumes =
+        !rc && point->offset > 0 && point->offset > from && point->base >= log->segments[0]->base;
+    if (resumes) {
+        from = point->offset;
+        rc = rw_resume_state(log, point);
+    }
     if (!rc && rw_log_has_lost_aborts(log, from)) {
         rc = rebuild_txn_indexes(log);
         if (!rc)
@@ -225,7 +232,7 @@ int rw_log_load_producers(struct rw_log *log, int64_t epochs_from)
      * early. */
     const struct replay r = {
         .producers_from = from, .epochs_from = epochs_from, .now_ms = rw_wall_ms(log->env->clock)};
-    if (!rc && from > base)
+    if (!rc && from > base && from == log->snapshot_at)
         rc = rw_log_recall_batches(log, from, r.now_ms);
     if (epochs_from < from)
         from = epochs_from > base ? epochs_from : base;

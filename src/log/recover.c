@@ -29,6 +29,9 @@
  * A replica's log is cut where its unreadable end begins, also below the recovery point: were it to
  * go on behind a gap, it would claim records that only the other replicas have.
  *
+ * A resume point (resume.h) raises the recovery point to itself, and the scan of its segment begins
+ * there. What lies below is not read, as in a segment below the recovery point.
+ *
  * After a clean close only the end of the last segment is checked, and scanned as above if it is
  * torn. A read-only open changes nothing: the log ends before the first incomplete batch.
  */
@@ -43,6 +46,7 @@
 #include "log/checkpoint.h"
 
 #define CHUNK         (1u << 20)
+#define PAGE_MAX      (2u << 20)
 #define NO_EPOCHS_CRC 0 /* of no bytes: there is no file yet */
 
 /* ---- what is in the directory ---- */
@@ -52,6 +56,7 @@ struct listing {
     int64_t *bases, *swaps;
     size_t bases_n, bases_cap, swaps_n, swaps_cap;
     int64_t min_cleaned;
+    struct rw_resume_point point;
     int epochs;           /* what load_epochs() found */
     int64_t epochs_label; /* before that */
 };
@@ -85,6 +90,7 @@ static int see_name(void *arg, const char *name)
         return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
     if (l->log->read_only)
         return RW_OK;
+    l->log->resume.has_file |= strcmp(name, RW_RESUME_NAME) == 0;
     if (rw_name_ends(name, RW_SUFFIX_TMP))
         return unlink_name(l->log, name);
     if (!ours)
@@ -200,14 +206,15 @@ static void accept_batch(struct pass *p)
  * succeeds. So the cache is written, where it still can be, and given up; the scan reads what the
  * disk has. A file system that does not give it up (tmpfs) gets the bytes once more.
  */
-static int drop_cached_pages(struct pass *p)
+static int drop_cached_pages(struct pass *p, uint64_t from)
 {
     struct rw_file *f = p->s->file;
     int rc = f->ops->sync_data(f);
-    if (rc || !p->s->size)
+    if (rc || from == p->s->size)
         return rc;
-    f->ops->advise(f, 0, 0, false); /* the whole file: parts of a large page are not given up */
-    p->rewrite = f->ops->is_cached(f, 0, p->s->size);
+    f->ops->advise(f, from - from % PAGE_MAX, 0,
+                   false); /* parts of a large page are not given up */
+    p->rewrite = f->ops->is_cached(f, from, p->s->size - from);
     return RW_OK;
 }
 
@@ -254,6 +261,10 @@ static int walk_segment(struct pass *p, uint64_t from)
     int64_t below = p->s->base > INT64_MAX - INT32_MAX ? INT64_MAX : p->s->base + INT32_MAX + 1;
     rw_log_scan(p->log, p->s, from, p->s->size, p->below < below ? p->below : below, NULL,
                 p->check ? CHUNK : 64u << 10, &p->scan);
+    if (p->next > p->s->base) {
+        p->scan.offset = p->next;
+        p->scan.placed = true;
+    }
     p->good = from;
     int rc;
     while ((rc = check_one(p)) != 0) {
@@ -350,7 +361,7 @@ static int find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base,
 
 /* CRC scan with new indexes; cuts off what is torn. *ret_stop: later segments must go. */
 static int scan_segment(struct rw_log *log, struct rw_segment *s, int64_t next_base, int64_t trust,
-                        int64_t *ret_next, bool *ret_stop)
+                        const struct rw_resume_point *point, int64_t *ret_next, bool *ret_stop)
 {
     struct pass p = {.log = log,
                      .s = s,
@@ -359,11 +370,14 @@ static int scan_segment(struct rw_log *log, struct rw_segment *s, int64_t next_b
                      .trust = trust,
                      .check = true,
                      .note = true};
-    rw_segment_new_indexes(s, log->dir, &log->config);
+    const uint64_t from = rw_resume_indexes(log, s, point);
     log->dir_changes++; /* else an old index could come back in place of the new one */
-    int rc = drop_cached_pages(&p);
+    if (from > 0 && from == point->position)
+        p.next = point->offset;
+    /* With nothing to read in the last segment, the sync of cut_torn_end() is enough. */
+    int rc = from < s->size || next_base < INT64_MAX ? drop_cached_pages(&p, from) : RW_OK;
     if (!rc)
-        rc = walk_segment(&p, 0);
+        rc = walk_segment(&p, from);
     if (rc)
         return rc;
     *ret_next = p.next;
@@ -449,7 +463,8 @@ static int trust_segment(struct rw_log *log, struct rw_segment *s,
     /* The mark said clean, the file does not: believe the file. */
     torn |= log->is_replica && !log->contiguous && *ret_next > args->recovery_point;
     if (!rc && torn && last && !log->read_only)
-        rc = scan_segment(log, s, next_base, args->recovery_point, ret_next, ret_stop);
+        rc = scan_segment(log, s, next_base, args->recovery_point, &(struct rw_resume_point){0},
+                          ret_next, ret_stop);
     /* The same for a log that was closed: what the mark vouches for is not there. */
     if (!rc && last && args->clean && !log->read_only && !log->is_replica &&
         *ret_next < args->recovery_point)
@@ -470,10 +485,11 @@ static bool was_emptied(const struct rw_log *log, const struct rw_segment *s)
            vfs->ops->path_size(vfs, path.s, &size) == RW_OK && size > 0;
 }
 
-static int load_opened(struct rw_log *log, struct rw_segment *s,
+static int load_opened(const struct listing *l, struct rw_segment *s,
                        const struct rw_log_open_args *args, int64_t next_base, bool last,
                        int64_t *ret_next, bool *ret_stop)
 {
+    struct rw_log *log = l->log;
     bool scan = !log->read_only && !args->clean && next_base > args->recovery_point;
     uint64_t cut_before = log->cut_bytes;
     /* A crash may tear a segment that is scanned, but not one that was synced before its roll. */
@@ -481,7 +497,8 @@ static int load_opened(struct rw_log *log, struct rw_segment *s,
     log->has_hole |= was_synced && next_base > args->start_offset && was_emptied(log, s);
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)
-        rc = scan ? scan_segment(log, s, next_base, args->recovery_point, ret_next, ret_stop)
+        rc = scan ? scan_segment(log, s, next_base, args->recovery_point, &l->point, ret_next,
+                                 ret_stop)
                   : trust_segment(log, s, args, next_base, last, ret_next, ret_stop);
     /* Rubbish behind the last batch, and the next segment goes on where that batch ended: the rest
      * of a write that failed. Nothing is missing, so nothing else has to go. */
@@ -511,7 +528,7 @@ static int load_one(const struct listing *l, const struct rw_log_open_args *args
         return rc;
     *ret_stop = false;
     *ret_next = next_base;
-    rc = load_opened(log, s, args, next_base, last, ret_next, ret_stop);
+    rc = load_opened(l, s, args, next_base, last, ret_next, ret_stop);
     if (rc)
         rw_segment_unref(s);
     else
@@ -532,7 +549,14 @@ static int cut_torn_end(struct rw_log *log, bool cut)
     int rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (!rc && cut)
         rc = s->file->ops->truncate(s->file, s->size);
-    return rc ? rc : s->file->ops->sync_full(s->file);
+    if (!rc)
+        rc = s->file->ops->sync_full(s->file);
+    bool is_all = rc == RW_OK; /* a flush looks for unsynced segments from the end on */
+    for (size_t i = 0; i + 1 < log->segments_n; i++)
+        is_all &= log->segments[i]->synced == log->segments[i]->size;
+    if (is_all)
+        s->synced = s->size;
+    return rc;
 }
 
 static int load_segments(struct rw_log *log, const struct rw_log_open_args *args,
@@ -682,7 +706,21 @@ static int replace_missing_first(struct listing *l, int64_t start)
     return rc;
 }
 
-static int load_listing(struct rw_log *log, const struct rw_log_open_args *args, struct listing *l)
+static int raise_recovery_point(struct listing *l, struct rw_log_open_args *args)
+{
+    struct rw_unread *unread = &l->log->resume.unread;
+    const int rc = rw_resume_find(l->log, args->resumes ? INT64_MAX : 0, &l->point);
+    if (rc || args->clean || l->point.offset == 0)
+        return rc;
+    for (size_t i = 0; i < l->bases_n && l->bases[i] <= args->recovery_point; i++)
+        unread->from = l->bases[i];
+    unread->below = l->point.offset;
+    if (args->recovery_point < l->point.offset)
+        args->recovery_point = l->point.offset;
+    return RW_OK;
+}
+
+static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
 {
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, l);
     for (size_t i = 0; i < l->swaps_n && !rc; i++)
@@ -701,6 +739,8 @@ static int load_listing(struct rw_log *log, const struct rw_log_open_args *args,
     if (cleaned || log->config.cleanup_compact)
         log->contiguous = false;
     if (!rc)
+        rc = raise_recovery_point(l, args);
+    if (!rc)
         rc = replace_missing_first(l, args->start_offset);
     if (!rc)
         rc = load_segments(log, args, l);
@@ -717,17 +757,14 @@ static int load_listing(struct rw_log *log, const struct rw_log_open_args *args,
     return rc;
 }
 
-int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
+static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
 {
-    struct listing l = {.log = log, .min_cleaned = INT64_MAX};
     log->loads_from = args->start_offset;
-    int rc = load_listing(log, args, &l);
+    int rc = load_listing(log, args, l);
     log->loads_from = INT64_MAX;
     rw_log_recall_hole(log);
-    rw_free(l.bases);
-    rw_free(l.swaps);
-    const int epochs = l.epochs;
-    const bool has_lost_epochs = l.epochs_label != log->labels[RW_LABEL_EPOCHS_CRC];
+    const int epochs = l->epochs;
+    const bool has_lost_epochs = l->epochs_label != log->labels[RW_LABEL_EPOCHS_CRC];
     /* Then no batch that is left knows better (has_wrong_epoch), though one may be damaged. */
     const bool is_cache_true = log->is_replica && log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL &&
                                rw_log_is_synced_always(log);
@@ -740,6 +777,10 @@ int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
     if (!rc)
         rc = set_positions(log, args);
     log->last_end = atomic_load(&log->end);
+    if (!rc && l->point.offset > log->last_end) { /* damage has taken more than the unsynced end */
+        rw_buf_deinit(&l->point.file);
+        rc = rw_resume_find(log, 0, &l->point);
+    }
     if (!rc && log->labels[RW_LABEL_GAPS_BELOW] > log->last_end)
         rc = rw_log_change_label(log, RW_LABEL_GAPS_BELOW, log->last_end);
     if (rc || log->read_only)
@@ -761,6 +802,17 @@ int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
     if (args->clean && epochs == RW_OK)
         epochs_from = INT64_MAX;
     if (!rc)
-        rc = rw_log_load_producers(log, epochs_from);
-    return rc || !has_lost_epochs ? rc : rw_log_check_read_epochs(log, l.epochs_label);
+        rc = rw_log_load_producers(log, epochs_from, &l->point);
+    return rc || !has_lost_epochs ? rc : rw_log_check_read_epochs(log, l->epochs_label);
+}
+
+int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
+{
+    struct listing l = {.log = log, .min_cleaned = INT64_MAX};
+    struct rw_log_open_args raised = *args;
+    const int rc = load_all(log, &raised, &l);
+    rw_free(l.bases);
+    rw_free(l.swaps);
+    rw_buf_deinit(&l.point.file);
+    return rc;
 }

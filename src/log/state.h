@@ -13,6 +13,7 @@
 #include "log/log.h"
 #include "log/path.h"
 #include "log/producers.h"
+#include "log/resume.h"
 #include "log/scan.h"
 #include "log/segment.h"
 
@@ -32,6 +33,26 @@ enum rw_label {
     RW_LABELS
 };
 #define RW_NO_LABEL (-1)
+
+/* What the file of a resume point says (resume_file.c). */
+struct rw_resume_point {
+    int64_t base;   /* of its segment */
+    int64_t offset; /* 0: there is no point */
+    int64_t max_timestamp, max_timestamp_offset;
+    uint32_t position;
+    /* The batch that ends there. Another program may have cut the log and written others. */
+    uint32_t last_at, last_crc;
+    int32_t last_epoch;
+    struct rw_slice aborted, snapshot, batches; /* in `file` */
+    struct rw_buf file;
+};
+
+struct rw_resume {
+    struct rw_resume_point noted; /* its base and position stay when it has been stored */
+    size_t file_bytes;            /* of the last one */
+    struct rw_unread unread;
+    bool has_file;
+};
 
 struct rw_log {
     const struct rw_env *env;
@@ -77,6 +98,7 @@ struct rw_log {
     struct rw_buf text;
     int64_t snapshot_at;    /* offset of the newest snapshot file, -1: none */
     int64_t recovery_point; /* while opening: everything below is durable */
+    struct rw_resume resume;
     bool reserve_refused;
     struct rw_log_compacted compacted;
     bool compacting; /* a pass is under way: sealed segments stay in the list */
@@ -214,8 +236,10 @@ static inline bool rw_log_is_synced_always(const struct rw_log *log)
 /* Producer snapshot at `offset`, which must be the end. [W] */
 RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable);
 /* Loads the newest good snapshot and replays the batches after it. Leader epochs are assigned
- * from the batches at and above epochs_from; INT64_MAX: from none. */
-RW_MUST int rw_log_load_producers(struct rw_log *log, int64_t epochs_from);
+ * from the batches at and above epochs_from; INT64_MAX: from none. The point serves as a snapshot.
+ */
+RW_MUST int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
+                                  const struct rw_resume_point *point);
 /* producers_recall.c: adds to what the snapshot told the batches before, as far as they are among
  * the last five of their producer and near. `below`: what it covers. RW_E_NOMEM. */
 RW_MUST int rw_log_recall_batches(struct rw_log *log, int64_t below, int64_t now_ms);
@@ -251,6 +275,24 @@ void rw_log_forget_aborted(struct rw_log *log, int64_t from);
 /* Writes the .txnindex files that are behind, durably. [W] */
 RW_MUST int rw_log_save_aborted(struct rw_log *log);
 RW_MUST int rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s);
+
+/* resume_file.c. Starts p->file with room for the head, and adds what the writer knows. [W] */
+void rw_resume_encode_state(const struct rw_log *log, struct rw_resume_point *p);
+void rw_resume_encode_head(struct rw_resume_point *p);
+/* From p->file. False: it is torn, or of a later release. */
+bool rw_resume_decode(struct rw_resume_point *p);
+/* Replaces the state. RW_E_CORRUPT, RW_E_NOMEM. */
+RW_MUST int rw_resume_decode_producers(const struct rw_resume_point *p, struct rw_producers *ps);
+
+/* resume.c. Finds the stored point if it is true and not above `limit`, and else removes it for
+ * good. The caller frees ret_point->file, also after a failure. [W] */
+RW_MUST int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *ret_point);
+/* rw_segment_new_indexes(), but with the old entries below the point if that lies in this segment.
+ * Returns the position from which batches are still to be noted. */
+uint64_t rw_resume_indexes(struct rw_log *log, struct rw_segment *s,
+                           const struct rw_resume_point *p);
+/* Producers and aborted transactions as they were at the point. [W] */
+RW_MUST int rw_resume_state(struct rw_log *log, const struct rw_resume_point *p);
 
 /* truncate_batch.c: completes a truncation that a crash interrupted. While opening, before the
  * start is set. */

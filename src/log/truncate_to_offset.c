@@ -10,13 +10,14 @@
 
 #include "log/checkpoint.h"
 
-/* Copies the index entries of batches before `size` into the fresh index of `to`. */
+/* Gives `to` fresh indexes with the entries of the batches before `size`. */
 static int copy_entries(struct rw_log *log, struct rw_segment *from, struct rw_segment *to,
-                        uint64_t size)
+                        uint64_t size, const struct rw_resume_point *point)
 {
     struct rw_scan scan;
     int rc;
-    rw_log_scan(log, to, 0, size, INT64_MAX, NULL, 64u << 10, &scan);
+    rw_log_scan(log, to, rw_resume_indexes(log, to, point), size, INT64_MAX, NULL, 64u << 10,
+                &scan);
     /* From the batches, not from the old index: timestamps have to be found anyway, and a wrong
      * index would live on. The loop ends at the cut, or at damage that readers will report. */
     while ((rc = rw_scan_next(&scan)) == 1) {
@@ -25,12 +26,13 @@ static int copy_entries(struct rw_log *log, struct rw_segment *from, struct rw_s
         rw_segment_note(to, &scan.batch, scan.at, log->config.index_interval_bytes);
     }
     rw_scan_deinit(&scan);
+    rw_segment_load_first_timestamp(to);
     to->created_ms = from->created_ms;
     to->jitter_ms = from->jitter_ms;
     return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc;
 }
 
-static int shorten(struct rw_log *log, size_t i, uint64_t size)
+static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_resume_point *point)
 {
     struct rw_segment *old = log->segments[i], *fresh;
     int rc = rw_segment_open(log->env, log->dir, old->base, &log->config, false, &fresh);
@@ -48,8 +50,7 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size)
     /* Not more than before, although the file was synced just now: the segments that a flush looks
      * at are those from the first unsynced one on, and an earlier one may be unsynced still. */
     fresh->synced = old->synced < size ? old->synced : size;
-    rw_segment_new_indexes(fresh, log->dir, &log->config);
-    rc = copy_entries(log, old, fresh, size);
+    rc = copy_entries(log, old, fresh, size, point);
     if (rc) { /* half an index would be taken for whole later */
         rw_segment_unref(fresh);
         return rw_log_fail(log, rc, "reading a segment that was cut", old->base);
@@ -66,7 +67,8 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size)
 /* Positions, epochs and producers after the files were cut. Without the producers the log can not
  * go on: a retry of what was cut off would be taken for a duplicate of what is there. Without the
  * epochs' file it can (rw_log_write_epochs). */
-static int reload_after_truncation(struct rw_log *log, int64_t offset)
+static int reload_after_truncation(struct rw_log *log, int64_t offset,
+                                   const struct rw_resume_point *point)
 {
     rw_log_lock(log);
     atomic_store(&log->end, offset);
@@ -81,7 +83,7 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset)
     if (!rc)
         rc = rw_log_drop_snapshots(log, 0, offset + 1);
     if (!rc)
-        rc = rw_log_load_producers(log, INT64_MAX);
+        rc = rw_log_load_producers(log, INT64_MAX, point);
     if (rc)
         return rw_log_fail(log, rc, "reading what is left of a log that was cut", offset);
     rc = rw_log_write_epochs(log);
@@ -93,7 +95,7 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset)
 
 /* Deletes every segment and starts at offset. The caller holds the token. The new segment is made
  * first, so that a full disk leaves the log as it was. */
-static int restart_at(struct rw_log *log, int64_t offset)
+static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
     struct rw_segment *fresh;
     const size_t before = log->segments_n;
@@ -127,7 +129,7 @@ static int restart_at(struct rw_log *log, int64_t offset)
     rw_epochs_clear(&log->epochs);
     rw_log_unlock(log);
     return rc ? rw_log_fail(log, rc, "starting a new first segment", offset)
-              : reload_after_truncation(log, offset);
+              : reload_after_truncation(log, offset, point);
 }
 
 /* No batch of this segment of a replica ends there, and the segment does not begin there. */
@@ -141,10 +143,10 @@ static bool lies_in_gap(struct rw_log *log, size_t i, int64_t offset)
     return rc || last.at == s->size || rw_batch_last_offset(&last.batch) != offset - 1;
 }
 
-static int cut(struct rw_log *log, int64_t offset)
+static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
     if (offset < log->segments[0]->base)
-        return restart_at(log, offset);
+        return restart_at(log, offset, point);
     size_t i = rw_log_segment_at(log, offset);
     struct rw_segment *s = log->segments[i];
     struct rw_locate at;
@@ -165,18 +167,20 @@ static int cut(struct rw_log *log, int64_t offset)
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (!rc && at.at < s->size)
-        rc = shorten(log, i, at.at);
+        rc = shorten(log, i, at.at, point);
     rw_log_lock(log);
     rw_log_active(log)->sealed = false;
     rw_log_unlock(log);
     /* Half of it is done: what were appended now would come behind a gap. */
     if (rc && log->segments_n < before)
         return rw_log_fail(log, rc, "truncating", offset);
-    return rc ? rc : reload_after_truncation(log, offset);
+    return rc ? rc : reload_after_truncation(log, offset, point);
 }
 
-static int with_token(struct rw_log *log, int64_t offset, int (*act)(struct rw_log *, int64_t))
+static int with_token(struct rw_log *log, int64_t offset,
+                      int (*act)(struct rw_log *, int64_t, const struct rw_resume_point *))
 {
+    struct rw_resume_point point = {0};
     if (atomic_load(&log->state))
         return RW_E_OFFLINE;
     if (log->read_only)
@@ -190,15 +194,19 @@ static int with_token(struct rw_log *log, int64_t offset, int (*act)(struct rw_l
     rw_log_unlock(log);
     int rc = rw_log_forget_compacted(log, offset);
     if (!rc)
-        rc = act(log, offset);
+        rc = rw_resume_find(log, act == restart_at ? 0 : offset, &point);
+    if (!rc)
+        rc = act(log, offset, &point);
+    rw_buf_deinit(&point.file);
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);
     return rc;
 }
 
-static int cut_epochs(struct rw_log *log, int64_t offset)
+static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
+    (void)point;
     rw_log_lock(log);
     rw_epochs_truncate_end(&log->epochs, offset);
     rw_log_unlock(log);
