@@ -89,6 +89,8 @@ void rw_sim_disk_lose(struct rw_sim_disk *d, const char *path);
 void rw_sim_disk_restore(struct rw_sim_disk *d, const struct rw_sim_disk *from);
 /* What a file has, without the zeros at its end. Valid until the next change. */
 struct rw_slice rw_sim_disk_written(struct rw_sim_disk *d, const char *path);
+/* Whether no power cut could change the first n bytes of the file. */
+bool rw_sim_disk_is_synced(struct rw_sim_disk *d, const char *path, uint64_t n);
 /* Whether a file has a byte that rw_sim_disk_rot() has changed, and nobody has written since. */
 bool rw_sim_disk_has_rot(const struct rw_sim_disk *d);
 /* Reads as read_at, but never fails. With `undoes_rot` it shows the bytes that were written. */

@@ -63,6 +63,12 @@ struct rw_slice rw_sim_disk_written(struct rw_sim_disk *d, const char *path)
     return rw_slice(content->p, n);
 }
 
+bool rw_sim_disk_is_synced(struct rw_sim_disk *d, const char *path, uint64_t n)
+{
+    const struct sim_inode *i = sim_inode_at(d, path);
+    return i->durable.n >= n && i->current.n >= n && memcmp(i->durable.p, i->current.p, n) == 0;
+}
+
 /* ---- what is missing ---- */
 
 void rw_sim_disk_shorten(struct rw_sim_disk *d, const char *path, uint64_t size)

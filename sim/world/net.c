@@ -283,6 +283,15 @@ static int net_attach(struct rw_sock *s, struct rw_loop *loop,
     return RW_OK;
 }
 
+static int net_detach(struct rw_sock **s)
+{
+    struct end *e = end_of(*s);
+    e->loop = NULL;
+    e->wanted = 0;
+    rw_list_remove(&e->source.link);
+    return RW_OK;
+}
+
 static void net_want(struct rw_sock *s, unsigned events)
 {
     RW_ASSERT(!end_of(s)->is_closed);
@@ -530,6 +539,7 @@ void rw_sim_net_init(void)
                                           .connect = net_connect,
                                           .connect_result = net_connect_result,
                                           .attach = net_attach,
+                                          .detach = net_detach,
                                           .want = net_want,
                                           .recv = net_recv,
                                           .send = net_send,

@@ -24,7 +24,7 @@
 #include "broker/connection/listener.h"
 #include "broker/metadata/view.h"
 
-enum phase { CLOSED, OPENING, JOINING, SERVING, FAILED, STOPPING };
+enum phase { CLOSED, OPENING, JOINING, LISTENING, SERVING, FAILED, STOPPING };
 
 struct rw_server {
     struct rw_broker broker;
@@ -34,6 +34,11 @@ struct rw_server {
     uint16_t ports[RW_DOORS_MAX];
     struct rw_http *http;
     struct rw_msg start, stop, reload; /* from other threads to shard 0 */
+    struct {
+        struct rw_msg msg; /* there and back, for one step at a time */
+        int waiting;
+        struct rw_err err;
+    } front;
     atomic_bool reload_sent;
     struct rw_timer pulse_timer;
     struct rw_msg pulse;
@@ -72,6 +77,21 @@ static void report_to_shard_zero(struct rw_shard *s,
 {
     s->life.run = run;
     rw_shard_send(s->broker->shards[0], &s->life);
+}
+
+static void run_on_front(struct rw_server *srv,
+                         void (*run)(struct rw_shard *front, struct rw_msg *m))
+{
+    srv->front.msg.run = run;
+    rw_shard_send(srv->broker.front, &srv->front.msg);
+}
+
+/* On the front shard. */
+static void report_from_front(struct rw_server *srv,
+                              void (*run)(struct rw_shard *zero, struct rw_msg *m))
+{
+    srv->front.msg.run = run;
+    rw_shard_send(srv->broker.shards[0], &srv->front.msg);
 }
 
 static bool last_answer(struct rw_server *srv)
@@ -121,27 +141,47 @@ static void server_opened(struct rw_server *srv, int code, const struct rw_err *
         srv->args.opened(srv->args.arg, code, err);
 }
 
-static int open_listeners(struct rw_server *srv, struct rw_err *ret_err)
+static int service_listen(struct rw_shard *s, struct rw_err *ret_err)
 {
-    const struct rw_service *service = srv->broker.service;
-    int code = service->listen ? service->listen(srv->broker.shards[0], ret_err) : RW_OK;
+    return s->broker->service->listen ? s->broker->service->listen(s, ret_err) : RW_OK;
+}
+
+static void front_listens(struct rw_shard *zero, struct rw_msg *m)
+{
+    (void)m;
+    struct rw_server *srv = server_of(zero);
+    struct rw_err err = srv->code ? srv->open_err : srv->front.err;
+    int code = srv->code ? srv->code : err.code;
+    if (code == RW_OK && zero != srv->broker.front)
+        code = service_listen(zero, &err);
     if (code == RW_OK)
-        code = rw_acceptor_open(srv->acceptor, ret_err);
-    if (code == RW_OK && srv->http)
+        code = rw_acceptor_open(srv->acceptor, &err);
+    server_opened(srv, code, &err);
+}
+
+/* On the front shard. */
+static void listen_in_front(struct rw_shard *front, struct rw_msg *m)
+{
+    (void)m;
+    struct rw_server *srv = server_of(front);
+    srv->front.err.code = service_listen(front, &srv->front.err);
+    if (srv->front.err.code == RW_OK && srv->http)
         rw_http_serve(srv->http);
-    return code;
+    report_from_front(srv, front_listens);
 }
 
 static void joined(struct rw_shard *zero, int code, const struct rw_err *err)
 {
     struct rw_server *srv = server_of(zero);
-    struct rw_err own = {0};
-    if (srv->phase != JOINING && srv->phase != SERVING)
-        return;
-    if (code == RW_OK)
-        server_opened(srv, open_listeners(srv, &own), &own);
-    else
+    if (srv->phase == JOINING && code == RW_OK) {
+        srv->phase = LISTENING;
+        run_on_front(srv, listen_in_front);
+    } else if (srv->phase == LISTENING && code) {
+        srv->code = code;
+        srv->open_err = *err;
+    } else if (srv->phase == JOINING || srv->phase == SERVING) {
         server_opened(srv, code, err);
+    }
 }
 
 static void started(struct rw_shard *zero, struct rw_msg *m)
@@ -243,13 +283,22 @@ static void end_loop(struct rw_shard *s, struct rw_msg *m)
     rw_loop_stop(s->loop);
 }
 
-static void http_closed(void *arg)
+static void end_loops(struct rw_shard *zero, struct rw_msg *m)
 {
-    run_on_all_shards(arg, end_loop); /* nobody answers any more */
+    (void)m;
+    run_on_all_shards(server_of(zero), end_loop); /* nobody answers any more */
 }
 
-static void close_http(struct rw_server *srv)
+/* On the front shard, as is the next. */
+static void http_closed(void *arg)
 {
+    report_from_front(arg, end_loops);
+}
+
+static void close_http(struct rw_shard *front, struct rw_msg *m)
+{
+    (void)m;
+    struct rw_server *srv = server_of(front);
     if (srv->http)
         rw_http_close(srv->http, http_closed, srv);
     else
@@ -261,7 +310,7 @@ static void service_stopped(struct rw_shard *zero, struct rw_msg *m)
     (void)m;
     struct rw_server *srv = server_of(zero);
     if (last_answer(srv))
-        close_http(srv);
+        run_on_front(srv, close_http);
 }
 
 /* On each shard. */
@@ -305,7 +354,7 @@ static void conns_stopped(struct rw_shard *zero, struct rw_msg *m)
     else if (srv->service_open)
         run_on_all_shards(srv, stop_service);
     else
-        close_http(srv);
+        run_on_front(srv, close_http);
 }
 
 /* On each shard. */
@@ -322,28 +371,40 @@ static void stop_conns(struct rw_shard *s, struct rw_msg *m)
                         tell_conns_stopped);
 }
 
+/* On the front shard, as is the next. */
 static void other_input_stopped(void *arg)
 {
     struct rw_server *srv = arg;
-    conns_stopped(srv->broker.shards[0], NULL);
+    if (--srv->front.waiting == 0)
+        report_from_front(srv, conns_stopped);
+}
+
+static void stop_other_input(struct rw_shard *front, struct rw_msg *m)
+{
+    (void)m;
+    struct rw_server *srv = server_of(front);
+    srv->front.waiting = 1;
+    if (srv->http) {
+        srv->front.waiting++;
+        rw_http_drain(srv->http, other_input_stopped, srv);
+    }
+    if (srv->service_open && srv->broker.service->unlisten) {
+        srv->front.waiting++;
+        srv->broker.service->unlisten(front, other_input_stopped, srv);
+    }
+    if (srv->service_open && srv->broker.service->end_calls) {
+        srv->front.waiting++;
+        srv->broker.service->end_calls(front, other_input_stopped, srv);
+    }
+    other_input_stopped(srv);
 }
 
 static void close_clients(struct rw_shard *zero)
 {
     struct rw_server *srv = server_of(zero);
     close_party(srv, RW_PARTY_CLIENTS, RW_LISTENER_CLIENTS);
-    if (srv->http) {
-        srv->waiting++;
-        rw_http_drain(srv->http, other_input_stopped, srv);
-    }
-    if (srv->service_open && srv->broker.service->unlisten) {
-        srv->waiting++;
-        srv->broker.service->unlisten(srv->broker.shards[0], other_input_stopped, srv);
-    }
-    if (srv->service_open && srv->broker.service->end_calls) {
-        srv->waiting++;
-        srv->broker.service->end_calls(srv->broker.shards[0], other_input_stopped, srv);
-    }
+    srv->waiting++;
+    run_on_front(srv, stop_other_input);
 }
 
 static void begin_stop(struct rw_server *srv)
@@ -359,8 +420,8 @@ static void server_stop_requested(struct rw_shard *zero, struct rw_msg *m)
 {
     (void)m;
     struct rw_server *srv = server_of(zero);
-    if (srv->phase == OPENING)
-        srv->stop_due = true; /* the data can not be closed while it is being opened */
+    if (srv->phase == OPENING || srv->phase == LISTENING)
+        srv->stop_due = true; /* nothing can be closed while it is being opened */
     else
         begin_stop(srv);
 }
@@ -397,6 +458,9 @@ static void unready(void *arg, struct rw_buf *reasons)
     case CLOSED:
     case OPENING:
         rw_buf_add_str(reasons, "recovering logs and metadata\n");
+        break;
+    case LISTENING:
+        rw_buf_add_str(reasons, "opening the listeners\n");
         break;
     case FAILED:
         rw_buf_add_str(reasons, "the start failed, see the log\n");
@@ -453,6 +517,7 @@ static int make_shards(struct rw_server *s)
         if (code)
             return code;
     }
+    s->broker.front = s->broker.shards[s->args.has_front_loop ? s->args.n_loops - 1 : 0];
     s->acceptor = rw_acceptor_new(&s->broker, &s->limits);
     s->broker.acceptor = s->acceptor;
     return s->acceptor ? RW_OK : RW_E_NOMEM;
@@ -461,7 +526,7 @@ static int make_shards(struct rw_server *s)
 int rw_server_new(const struct rw_server_args *args, struct rw_server **ret_server,
                   struct rw_err *ret_err)
 {
-    RW_ASSERT(args->n_loops > 0);
+    RW_ASSERT(args->n_loops > args->has_front_loop);
     struct rw_server *s = rw_zalloc(sizeof(*s));
     if (!s)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
@@ -475,6 +540,7 @@ int rw_server_new(const struct rw_server_args *args, struct rw_server **ret_serv
                                    .config = args->config,
                                    .service = args->service,
                                    .n_shards = args->n_loops,
+                                   .n_owners = args->n_loops - args->has_front_loop,
                                    .data_dir = args->data_dir,
                                    .ports = s->ports,
                                    .started_us = rw_mono_us(args->env->clock),

@@ -41,7 +41,7 @@
 #include "sasl/scram.h"
 
 static const struct rw_partition_listener *const partition_listeners[] = {
-    &rw_indexer_listener, &rw_replicas_listener, &rw_scrubber_listener, NULL};
+    &rw_indexer_listener, &rw_replicas_listener, &rw_scrubber_listener, &rw_resume_listener, NULL};
 
 static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
@@ -139,7 +139,7 @@ static int service_start(struct rw_shard *s)
     int rc = rw_view_start(s);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
-    if (rc == RW_OK && s->index == 0)
+    if (rc == RW_OK && s == s->broker->front)
         rc = rw_rpc_start(s, rw_rpc_methods, (size_t)rw_config_broker(s->config)->rpc_bytes_max);
     if (rc == RW_OK && s->index == 0)
         rc = rw_audit_topic_start(s);
@@ -161,10 +161,11 @@ static void service_join(struct rw_shard *zero,
     rw_controller_report_failure(zero, joined);
 }
 
-static int service_listen(struct rw_shard *zero, struct rw_err *ret_err)
+static int service_listen(struct rw_shard *s, struct rw_err *ret_err)
 {
-    rw_audit_topic_open(zero);
-    return rw_syslog_listen(zero, ret_err);
+    if (s->index == 0)
+        rw_audit_topic_open(s);
+    return s == s->broker->front ? rw_syslog_listen(s, ret_err) : RW_OK;
 }
 
 /* ---- stop and close ---- */

@@ -51,13 +51,14 @@ struct rw_service {
     void (*leave)(struct rw_shard *zero, void (*left)(struct rw_shard *zero));
     /* After leave(), when only the controller's connections are left. */
     void (*disconnect)(struct rw_shard *zero, void (*done)(struct rw_shard *zero));
-    /* Listeners of the service's own, on shard 0: opened when all shards have started, closed
-     * before any stops. closed(arg) may come at once. Both may be NULL. */
-    int (*listen)(struct rw_shard *zero, struct rw_err *ret_err);
-    void (*unlisten)(struct rw_shard *zero, void (*closed)(void *arg), void *arg);
+    /* Listeners of the service's own, on the front shard: opened when all shards have started,
+     * closed before any stops. closed(arg) may come at once. listen() is then called on shard 0
+     * too, if that is another. Both may be NULL. */
+    int (*listen)(struct rw_shard *s, struct rw_err *ret_err);
+    void (*unlisten)(struct rw_shard *front, void (*closed)(void *arg), void *arg);
     /* Beside unlisten(): ends the calls of its own, which may outlive their connections. May be
      * NULL. */
-    void (*end_calls)(struct rw_shard *zero, void (*ended)(void *arg), void *arg);
+    void (*end_calls)(struct rw_shard *front, void (*ended)(void *arg), void *arg);
     /* On each shard's thread, when connections are gone (all requests were canceled or done):
      * flush, close logs, end jobs and timers; then call stopped(s), at once or later, from this
      * shard. The shard's pieces are freed by then. Also called when start() was not, or failed. */

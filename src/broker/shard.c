@@ -31,7 +31,7 @@ int rw_shard_new(struct rw_broker *b, int index, struct rw_loop *loop,
     s->index = index;
     rw_list_init(&s->flushes_due);
     s->flush_hook.run = rw_flushers_begin_due;
-    s->memory = rw_memory_new(limits->memory_bytes / (size_t)b->n_shards);
+    s->memory = rw_memory_new(limits->memory_bytes / (size_t)b->n_owners);
     s->metrics = rw_metrics_new();
     /* Connections first: what their requests append is flushed in the same turn. */
     if (!s->memory || !s->metrics || rw_conns_new(s, limits) != RW_OK) {

@@ -2,6 +2,10 @@
  * A shard: one event loop on one thread, which owns its connections and the partitions hashed to
  * it. Shards share nothing that changes; they talk by messages. Only health/ has a lock.
  *
+ * Shard 0 also has the quorum, the controller and the link to it. The front shard has HTTP, gRPC,
+ * syslog and searches. Mostly it is an extra one, the last, with neither partitions nor Kafka's
+ * connections; else it is shard 0.
+ *
  * Message: embed struct rw_msg, set run, rw_shard_send(). It belongs to the receiver until run() is
  * called on the receiver's thread; the usual answer is to send the same struct back with another
  * run. Messages from one shard to another arrive in order. A message to the own shard goes the same
@@ -83,7 +87,9 @@ struct rw_broker {
     const struct rw_config *config;
     const struct rw_service *service;
     struct rw_shard **shards;
+    struct rw_shard *front;
     int n_shards;
+    int n_owners;                 /* the first so many have partitions */
     int64_t started_us;           /* monotonic */
     int64_t started_ms;           /* Unix time */
     const char *data_dir;         /* absolute; whose free space is shown; NULL: none */
@@ -99,10 +105,10 @@ struct rw_broker {
     struct rw_addresses *addresses;   /* advertised_address.h */
     struct rw_search_engine *search;  /* search/ */
     struct rw_gauges *gauges;         /* gauges/ */
-    struct rw_syslog *syslog;         /* ingest/syslog.c, shard 0's; NULL: not listening */
+    struct rw_syslog *syslog;         /* ingest/syslog.c, the front's; NULL: not listening */
     struct rw_audit_sink *audit_sink; /* audit/audit.h, shard 0's; NULL: no topic */
     struct rw_budgets *budgets;       /* authorization/quota.h; shared, changed by atomics */
-    struct rw_rpc *rpc;               /* rpc/door.h, shard 0's */
+    struct rw_rpc *rpc;               /* rpc/door.h, the front's */
     struct rw_api_shared *api;        /* api/shared.h */
     struct rw_cold *cold;             /* cold/; NULL: cold storage is off */
     struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */

@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "broker/config/threads.h"
 #include "broker/data_check.h"
 #include "broker/authentication/open_ports.h"
 #include "broker/server.h"
@@ -49,9 +50,10 @@ struct running {
     struct rw_jobs *jobs;
     struct rw_dialer dialer;
     struct rw_bucket *bucket; /* NULL: cold storage is off */
-    struct rw_loop *loops[SHARDS_MAX];
-    struct rw_thread *threads[SHARDS_MAX];
+    struct rw_loop *loops[SHARDS_MAX + 1];
+    struct rw_thread *threads[SHARDS_MAX + 1];
     int n_loops, n_threads;
+    bool has_front_loop;
     struct rw_server *server;
     struct rw_path data; /* for data_dir() */
     int64_t began_us;
@@ -431,19 +433,33 @@ static void stopped(void *arg)
 
 /* ---- run ---- */
 
+static int at_least(int least, int n)
+{
+    return n > least ? n : least;
+}
+
+/* A node that runs alone on one shard has no heartbeats to protect, and is faster in one thread. */
+static bool needs_front_loop(const struct rw_broker_config *c, int shards)
+{
+    return c->is_broker && (c->has_http || c->has_syslog) && (c->is_clustered || shards > 1);
+}
+
 static int make_loops(struct running *r, struct rw_err *err)
 {
-    /* Syncs of several partitions overlap in the device; reads wait for it one by one. */
-    int threads[RW_JOB_CLASSES] = {[RW_JOB_SYNC] = 16, [RW_JOB_READ] = 4, [RW_JOB_BACKGROUND] = 2};
-    threads[RW_JOB_COMPUTE] = rw_os_cores();
-    threads[RW_JOB_COMPACT] = rw_os_cores();
-    int n = r->broker->shards ? r->broker->shards : rw_os_cores();
+    const int cores = rw_os_cores();
+    int threads[RW_JOB_CLASSES] = {[RW_JOB_SYNC] = at_least(RW_SYNC_THREADS, 2 * cores),
+                                   [RW_JOB_READ] = at_least(RW_READ_THREADS, cores),
+                                   [RW_JOB_RECOVER] = at_least(RW_RECOVERY_THREADS, cores),
+                                   [RW_JOB_BACKGROUND] = at_least(2, cores / 4)};
+    threads[RW_JOB_COMPUTE] = threads[RW_JOB_COMPACT] = cores;
+    const int n = r->broker->shards ? r->broker->shards : cores < SHARDS_MAX ? cores : SHARDS_MAX;
     threads[RW_JOB_SEARCH] = r->broker->search_threads ? r->broker->search_threads : n;
     threads[RW_JOB_INDEX] = r->broker->search_index_threads;
     rw_os_dialer_init(&r->dialer);
     if (rw_os_jobs_new(threads, &r->jobs) != RW_OK)
         return rw_err_set(err, RW_E_LIMIT, "cannot start worker threads");
-    for (int i = 0; i < n && i < SHARDS_MAX; i++, r->n_loops++)
+    r->has_front_loop = needs_front_loop(r->broker, n);
+    for (int i = 0; i < n + r->has_front_loop; i++, r->n_loops++)
         if (rw_os_loop_new(r->env.clock, &r->loops[i]) != RW_OK)
             return rw_err_set(err, RW_E_LIMIT, "cannot make an event loop (open files limit?)");
     return RW_OK;
@@ -474,6 +490,7 @@ static int make_server(struct running *r, struct rw_err *err)
                                   .bucket = r->bucket,
                                   .loops = r->loops,
                                   .n_loops = r->n_loops,
+                                  .has_front_loop = r->has_front_loop,
                                   .config = r->config,
                                   .service = &rw_service,
                                   .data_dir = data_dir(r),
@@ -507,8 +524,9 @@ static int make_server(struct running *r, struct rw_err *err)
 static int start_threads(struct running *r, struct rw_err *err)
 {
     for (; r->n_threads < r->n_loops; r->n_threads++) {
-        char name[16];
-        snprintf(name, sizeof(name), "rw-shard-%u", (unsigned)r->n_threads % 1000);
+        char name[16] = "rw-shard-front";
+        if (r->n_threads < r->n_loops - r->has_front_loop)
+            snprintf(name, sizeof(name), "rw-shard-%u", (unsigned)r->n_threads % 1000);
         if (rw_os_thread_start(r->loops[r->n_threads], name, &r->threads[r->n_threads]) != RW_OK)
             return rw_err_set(err, RW_E_LIMIT, "cannot start a thread");
     }

@@ -15,6 +15,7 @@ enum rw_job_class {
     RW_JOB_COMPACT,    /* compaction, at a low priority */
     RW_JOB_SEARCH,     /* queries, at a low priority */
     RW_JOB_INDEX,      /* building search indexes, at a low priority */
+    RW_JOB_RECOVER,    /* opening logs after a start */
     RW_JOB_CLASSES
 };
 
@@ -35,6 +36,9 @@ struct rw_jobs_ops {
     /* For a long job to call every few microseconds: lets threads that wait for its core go first.
      */
     void (*give_way)(void);
+    /* At most so many jobs of the class run at a time from now on; 0: as many as at first. From any
+     * thread. NULL: the number is fixed. */
+    void (*limit)(struct rw_jobs *j, enum rw_job_class class, int threads_max);
 };
 
 struct rw_jobs {

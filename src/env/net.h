@@ -68,6 +68,7 @@ struct rw_net_ops {
 
     int (*attach)(struct rw_sock *s, struct rw_loop *loop,
                   void (*ready)(void *arg, unsigned events), void *arg);
+    int (*detach)(struct rw_sock **s);
     void (*want)(struct rw_sock *s, unsigned events);
     int (*recv)(struct rw_sock *s, void *p, size_t n, size_t *ret_n);
     int (*send)(struct rw_sock *s, const struct rw_iov *iov, size_t n_iov, bool more,
@@ -175,6 +176,13 @@ RW_MUST static inline int rw_sock_attach(struct rw_sock *s, struct rw_loop *loop
                                          void (*ready)(void *arg, unsigned events), void *arg)
 {
     return s->ops->attach(s, loop, ready, arg);
+}
+
+/* On the loop's thread: *s is then a socket as it was accepted, for any loop to attach. RW_E_NOMEM,
+ * RW_E_AGAIN (it has something to report): nothing has changed. */
+RW_MUST static inline int rw_sock_detach(struct rw_sock **s)
+{
+    return (*s)->ops->detach(s);
 }
 
 /* Which of READ and WRITE to report (level-triggered). Cheap when nothing changes. */

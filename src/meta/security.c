@@ -207,3 +207,16 @@ int rw_meta_snapshot_security(const struct rw_meta *meta, struct rw_meta_records
                 rc = rw_meta_add_quota(list, &quotas[i]->entity, key, quotas[i]->values[key]);
     return rc;
 }
+
+int rw_meta_copy_security(struct rw_meta *to, const struct rw_meta *from)
+{
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    rw_arena_init(&arena, 0);
+    int rc = rw_meta_snapshot_security(from, &list);
+    for (size_t i = 0; rc == RW_OK && i < list.n; i++)
+        rc = rw_meta_apply_security(to, list.items[i].type, list.items[i].m);
+    rw_arena_deinit(&arena);
+    to->security_changes = from->security_changes;
+    return rc;
+}

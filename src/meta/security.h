@@ -22,6 +22,9 @@ const struct rw_meta_scram *rw_meta_scram(const struct rw_meta *meta, struct rw_
 /* All meta->scrams.n of them, by user and mechanism, in the arena. NULL: no memory. */
 const struct rw_meta_scram **rw_meta_scrams(const struct rw_meta *meta, struct rw_arena *arena);
 
+/* Gives an empty image the ACLs, users and quotas of another. RW_E_NOMEM. */
+RW_MUST int rw_meta_copy_security(struct rw_meta *to, const struct rw_meta *from);
+
 /* ---- for the other files of meta/ ---- */
 
 void rw_meta_security_deinit(struct rw_meta *meta);

@@ -1,6 +1,7 @@
 /*
  * Worker threads: one pool per class of job, each a queue and a mutex. A worker is
- * started when a job finds no idle one and the pool is not full; it stays until the end.
+ * started when a job finds no idle one and the pool is not full; it stays until the end, also when
+ * the pool's limit is lowered.
  *
  * A submission wakes the worker that fell idle last. Its stack and its processor's caches are warm,
  * and a series of single jobs stays with one thread.
@@ -19,14 +20,14 @@ struct worker {
     struct pool *pool;
     pthread_t id;
     sem_t woken;
-    struct worker *next_idle;
+    struct worker *next, *next_idle;
 };
 
 struct pool {
     pthread_mutex_t lock;
     struct rw_link queue;
     struct worker *idle;
-    int running, max;
+    int awake, max, first_max;
     bool ending;
     int niceness;
     enum rw_os_restraint restraint;
@@ -52,9 +53,10 @@ static struct rw_job *wait_for_job(struct worker *w)
     struct pool *p = w->pool;
     for (;;) {
         pthread_mutex_lock(&p->lock);
-        struct rw_link *it = rw_list_pop(&p->queue);
+        struct rw_link *it = p->awake <= p->max || p->ending ? rw_list_pop(&p->queue) : NULL;
         const bool rests = !it && !p->ending;
         if (rests) {
+            p->awake--;
             w->next_idle = p->idle;
             p->idle = w;
         }
@@ -81,18 +83,39 @@ static void *worker_thread(void *arg)
 /* With the lock held. False when the OS refuses a thread. */
 static bool start_worker(struct pool *p)
 {
-    struct worker *w = &p->workers[p->running];
+    struct worker *w = rw_alloc(sizeof(*w));
     pthread_attr_t attr;
-    if (pthread_attr_init(&attr))
+    if (!w || pthread_attr_init(&attr)) {
+        rw_free(w);
         return false;
-    w->pool = p;
+    }
+    *w = (struct worker){.pool = p, .next = p->workers};
     sem_init(&w->woken, 0, 0);
     pthread_attr_setstacksize(&attr, STACK_BYTES);
     int rc = pthread_create(&w->id, &attr, worker_thread, w);
     pthread_attr_destroy(&attr);
-    if (rc == 0)
-        p->running++;
-    return rc == 0;
+    if (rc) {
+        rw_free(w);
+        return false;
+    }
+    p->workers = w;
+    p->awake++;
+    return true;
+}
+
+/* With the lock held. Returns the one that is to be woken, if any. */
+static struct worker *add_worker(struct pool *p)
+{
+    struct worker *w = p->idle;
+    if (p->awake >= p->max)
+        return NULL;
+    if (!w) {
+        start_worker(p); /* refused: the workers there are will come to the job */
+        return NULL;
+    }
+    p->idle = w->next_idle;
+    p->awake++;
+    return w;
 }
 
 static void submit(struct rw_jobs *j, enum rw_job_class class, struct rw_loop *loop,
@@ -103,18 +126,28 @@ static void submit(struct rw_jobs *j, enum rw_job_class class, struct rw_loop *l
     job->post.run = job_finished;
     pthread_mutex_lock(&p->lock);
     rw_list_push(&p->queue, &job->link);
-    struct worker *w = p->idle;
-    if (w)
-        p->idle = w->next_idle;
-    else if (p->running < p->max)
-        start_worker(p); /* refused: the workers there are will come to it */
+    struct worker *w = add_worker(p);
     pthread_mutex_unlock(&p->lock);
     /* Not under the lock: the first thing that the one who wakes up does is to take it. */
     if (w)
         sem_post(&w->woken);
 }
 
-static const struct rw_jobs_ops ops = {.submit = submit, .give_way = rw_os_background_yield};
+static void limit(struct rw_jobs *j, enum rw_job_class class, int threads_max)
+{
+    struct pool *p = &((struct os_jobs *)(void *)j)->pools[class];
+    pthread_mutex_lock(&p->lock);
+    p->max = threads_max > 0 ? threads_max : p->first_max;
+    for (struct rw_link *it = p->queue.next; it != &p->queue && p->awake < p->max; it = it->next) {
+        struct worker *w = add_worker(p);
+        if (w)
+            sem_post(&w->woken);
+    }
+    pthread_mutex_unlock(&p->lock);
+}
+
+static const struct rw_jobs_ops ops = {
+    .submit = submit, .give_way = rw_os_background_yield, .limit = limit};
 
 static void pool_end(struct pool *p)
 {
@@ -123,23 +156,21 @@ static void pool_end(struct pool *p)
     for (; p->idle; p->idle = p->idle->next_idle)
         sem_post(&p->idle->woken);
     pthread_mutex_unlock(&p->lock);
-    for (int i = 0; i < p->running; i++) {
-        pthread_join(p->workers[i].id, NULL);
-        sem_destroy(&p->workers[i].woken);
+    for (struct worker *w; (w = p->workers);) {
+        pthread_join(w->id, NULL);
+        sem_destroy(&w->woken);
+        p->workers = w->next;
+        rw_free(w);
     }
     RW_ASSERT(rw_list_empty(&p->queue));
     pthread_mutex_destroy(&p->lock);
-    rw_free(p->workers);
 }
 
 static int pool_begin(struct pool *p, const char *name, int max)
 {
     p->name = name;
-    p->max = max > 0 ? max : 1;
+    p->max = p->first_max = max > 0 ? max : 1;
     rw_list_init(&p->queue);
-    p->workers = rw_alloc_array((size_t)p->max, sizeof(p->workers[0]));
-    if (!p->workers)
-        return RW_E_NOMEM;
     pthread_mutex_init(&p->lock, NULL);
     /* The first worker exists from the start, so that submit() can not be left without one. */
     pthread_mutex_lock(&p->lock);
@@ -153,9 +184,14 @@ static int pool_begin(struct pool *p, const char *name, int max)
 
 int rw_os_jobs_new(const int threads_max[RW_JOB_CLASSES], struct rw_jobs **ret_jobs)
 {
-    static const char *const names[RW_JOB_CLASSES] = {
-        "rw-sync",   "rw-read", "rw-compute", "rw-background", [RW_JOB_COMPACT] = "rw-compact",
-        "rw-search", "rw-index"};
+    static const char *const names[RW_JOB_CLASSES] = {"rw-sync",
+                                                      "rw-read",
+                                                      "rw-compute",
+                                                      "rw-background",
+                                                      [RW_JOB_COMPACT] = "rw-compact",
+                                                      "rw-search",
+                                                      "rw-index",
+                                                      [RW_JOB_RECOVER] = "rw-recover"};
     struct os_jobs *j = rw_zalloc(sizeof(*j));
     if (!j)
         return RW_E_NOMEM;

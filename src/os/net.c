@@ -84,6 +84,18 @@ static int net_attach(struct rw_sock *sock, struct rw_loop *loop,
     return code;
 }
 
+/* The old socket lives on until its loop has let go of it. */
+static int net_detach(struct rw_sock **sock)
+{
+    struct os_sock *old = sock_of(*sock), *s = rw_alloc(sizeof(*s));
+    if (!s)
+        return RW_E_NOMEM;
+    *s = (struct os_sock){.base = old->base, .fd = old->fd};
+    rw_fd_watch_close(&old->watch);
+    *sock = &s->base;
+    return RW_OK;
+}
+
 static void net_want(struct rw_sock *sock, unsigned events)
 {
     unsigned e = 0;
@@ -307,6 +319,7 @@ static const struct rw_net_ops ops = {.host_name = rw_os_net_host_name,
                                       .connect = net_connect,
                                       .connect_result = net_connect_result,
                                       .attach = net_attach,
+                                      .detach = net_detach,
                                       .want = net_want,
                                       .recv = net_recv,
                                       .send = net_send,

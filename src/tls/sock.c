@@ -183,9 +183,21 @@ static int tls_attach(struct rw_sock *sock, struct rw_loop *loop,
     s->loop = loop;
     s->ready = ready;
     s->arg = arg;
+    if (s->phase == OPEN)
+        return RW_OK;
     rw_sock_want(s->under, s->phase == CONNECTING ? RW_NET_WRITE : RW_NET_READ);
     rw_timer_start_in(loop, &s->deadline, s->hooks.timeout_us);
     return RW_OK;
+}
+
+/* A server calls no hook once it is open, so it does not matter whose thread they belong to. */
+static int tls_detach(struct rw_sock **sock)
+{
+    struct tls_sock *s = tls_of(*sock);
+    const int rc = s->phase != OPEN || s->is_posted ? RW_E_AGAIN : rw_sock_detach(&s->under);
+    if (rc == RW_OK)
+        s->wanted = 0;
+    return rc;
 }
 
 static int tls_connect_result(struct rw_sock *sock)
@@ -316,6 +328,7 @@ static void tls_close(struct rw_sock *sock)
 
 static const struct rw_net_ops ops = {.connect_result = tls_connect_result,
                                       .attach = tls_attach,
+                                      .detach = tls_detach,
                                       .want = tls_want,
                                       .recv = tls_recv,
                                       .send = tls_send,

@@ -5,10 +5,11 @@ import glob
 import os
 import signal
 
-from kit import ONE_SHARD, Broker, batch, errors, main, same, scenario
+from kit import ONE_SHARD, Broker, batch, errors, main, same, scenario, until
 from kit.ailments import ailing
 from kit.kwire import frame
-from kit.requests import produce_request
+from kit.requests import OF_BROKER, SET, produce_request
+from kit.usage import bytes_read, sleeps
 
 
 @scenario("a topic deleted while its logs wait to be recovered leaves nothing, and can be made "
@@ -76,6 +77,45 @@ def _():
         b.resume()
         same(["KAFKA_STORAGE_ERROR"] * n, errors(c.answers("Produce", 8, n)))
         b.kill()
+
+
+@scenario("a killed broker reads little of what was synced, and still knows its producers")
+def _():
+    def resume_offset():
+        with open(b.data + "/t-0/.rollway-resume", "rb") as f:
+            return int.from_bytes(f.read()[28:36], "big")
+
+    b, plain = Broker(*ONE_SHARD), batch([bytes(100000)])
+    b.create("t")
+    numbered = [batch([b"x"], pid=7, epoch=0, sequence=i) for i in range(5)]
+    for one in numbered + [plain] * 400:
+        same("NONE", b.produce("t", 0, one)[0])
+    until(lambda: os.path.exists(b.data + "/t-0/.rollway-resume") and resume_offset() > 398,
+          "no resume point is stored")
+    b.restart(signal.SIGKILL)
+    same(405, b.end("t"))
+    assert bytes_read(b.process.pid) < 400 * len(plain) / 20, bytes_read(b.process.pid)
+    same(("NONE", 1), b.produce("t", 0, numbered[1]))
+
+
+@scenario("Kafka's keys bound the threads that sync and recover, also when they change")
+def _():
+    def threads(name):
+        return sum(one == name for one, _ in sleeps(b.process.pid))
+
+    def write_and_recover():
+        b.produce_all("t", wide)
+        same(1, threads("rw-sync"))
+        b.restart(signal.SIGKILL)
+        b.produce_all("t", wide)
+        return threads("rw-recover")
+
+    b = Broker("num.io.threads=1", "num.recovery.threads.per.data.dir=1", "rollway.shards=2")
+    b.create("t", 12)
+    wide = dict.fromkeys(range(12), batch([bytes(100000)]))
+    same(1, write_and_recover())
+    same("NONE", b.alter(OF_BROKER, "1", ("num.recovery.threads.per.data.dir", SET, "4"))[0])
+    assert 1 < write_and_recover() <= 4
 
 
 main()

@@ -5,7 +5,8 @@ import glob
 import os
 import shutil
 
-from kit import Cluster, errors, main, numbered, same, scenario, stays, step, until, values
+from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, stays, step, until
+from kit import values
 from kit.ailments import NO_SPACE, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
 
@@ -291,6 +292,23 @@ def _():
         until(lambda: "starting a new first segment" in c[3].log(), "its log does not fail")
     same(["kept"], values(c.equal_replicas("t")[0]), "the records")
     is_healthy(c)
+
+
+@scenario("all are killed, and one log is damaged below its resume point: an intact one leads")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2, 3)], segment_bytes=1 << 20)
+    written = [v.ljust(30000, ".") for v in numbered("late", 6)]
+    for value in written:
+        c.write("t", [value])
+    until(lambda: os.path.exists(c[1].data + "/t-0/.rollway-resume"), "no resume point is stored")
+    c.kill()
+    change_a_byte(c[1], "t")
+    c.start()
+    until(lambda: c.partitions("t")[0].leader in (2, 3), lambda: f"{c.partitions('t')}")
+    same(written, values(c.equal_replicas("t")[0]))
 
 
 main()

@@ -33,3 +33,16 @@ def memory_kib(pid: int, fields: str = "VmRSS") -> int:
     """The sum of the fields of its status that match this pattern."""
     status = text_of(f"/proc/{pid}/status")
     return sum(map(int, re.findall(rf"^(?:{fields}):\s*(\d+)", status, re.M)))
+
+
+def bytes_read(pid: int) -> int:
+    """By read() and its kin, from the page cache too."""
+    return int(re.findall(r"^rchar: (\d+)", text_of(f"/proc/{pid}/io"), re.M)[0])
+
+
+def sleeps(pid: int) -> list[tuple[str, int]]:
+    """The name of each thread, and how often it has waited."""
+    statuses = map(text_of, sorted(glob.glob(f"/proc/{pid}/task/*/status")))
+    found = (re.search(r"Name:\s*(\S+).*?\nvoluntary_ctxt_switches:\s*(\d+)", one, re.S)
+             for one in statuses)
+    return [(one[1], int(one[2])) for one in found if one]

@@ -269,6 +269,17 @@ static bool place_strays(struct rw_fetch_session *s, struct rw_fetch *f)
     return true;
 }
 
+/* A follower with as many shards as this broker asks on each connection for the partitions of one.
+ * On that shard, no round has to cross between threads. */
+static void place_connection(const struct rw_fetch_session *s, struct rw_conn *c)
+{
+    const struct rw_broker *b = c->shard->broker;
+    c->better_shard = NULL;
+    for (int i = 0; i < b->n_owners; i++)
+        if (i != c->shard->index && s->watches[i] && s->watches[i]->n_items > s->entries.n / 2)
+            c->better_shard = b->shards[i];
+}
+
 /* Resting items wait for what the session's first request wanted: a client that changes its mind
  * needs another session. */
 static int16_t check_continues(const struct rw_fetch_session *s, const struct rw_fetch *f)
@@ -300,6 +311,8 @@ int16_t rw_fetch_session_enter(struct rw_fetch *f)
     struct rw_fetch_session *s = c->fetch_session;
     bool kept = s && request_fits(s, req) && session_update(s, in) && place_strays(s, f);
     if (kept && s->entries.n > 0) {
+        if (s->follower >= 0)
+            place_connection(s, c);
         s->is_busy = true;
         f->session = s;
         f->watches = s->watches;

@@ -1,5 +1,5 @@
 /* RecentTraffic: one message visits every shard, and adds up what it counted in the last minutes.
- * The history of topics and groups is at shard 0 alone. */
+ * The history of topics and groups is at the front shard alone. */
 #include "broker/api/api.h"
 #include "broker/metrics/history.h"
 #include "broker/metrics/traffic.h"
@@ -39,7 +39,7 @@ static void add_traffic_of_shard(struct rw_shard *shard, struct rw_msg *m)
 
 typedef struct rw_recent_traffic_response_series series_out;
 
-/* A request's arena is for its own shard, so shard 0 fills buffers. */
+/* A request's arena is for its own shard, so the front shard fills buffers. */
 struct history_visit {
     struct rw_msg msg;
     struct rw_request *req;
@@ -69,7 +69,7 @@ static void history_collected(struct rw_shard *home, struct rw_msg *m)
     rw_api_answer(v->req, fine);
 }
 
-static void collect_history(struct rw_shard *zero, struct rw_msg *m)
+static void collect_history(struct rw_shard *front, struct rw_msg *m)
 {
     struct history_visit *v = RW_CONTAINER(m, struct history_visit, msg);
     const struct rw_recent_traffic_request *in = v->req->in;
@@ -77,8 +77,8 @@ static void collect_history(struct rw_shard *zero, struct rw_msg *m)
     const enum rw_history_kind kind = (enum rw_history_kind)in->series_of;
     const struct rw_series *s;
     for (int32_t i = 0; i < in->steps; i++)
-        out->measured[i] = (int8_t)rw_history_has_step(zero->metrics, in->first_step + i);
-    for (size_t at = 0; (s = rw_history_next(zero->metrics, kind, &at));) {
+        out->measured[i] = (int8_t)rw_history_has_step(front->metrics, in->first_step + i);
+    for (size_t at = 0; (s = rw_history_next(front->metrics, kind, &at));) {
         if (in->name.n > 0 && !rw_str_is(in->name, s->name))
             continue;
         v->n_series++;
@@ -112,7 +112,7 @@ static void answer_history(struct rw_request *req)
     out->n_measured = in->steps;
     *v = (struct history_visit){.msg.run = collect_history, .req = req};
     rw_request_parks(req);
-    rw_shard_send(req->shard->broker->shards[0], &v->msg);
+    rw_shard_send(req->shard->broker->front, &v->msg);
 }
 
 void rw_handle_recent_traffic(struct rw_request *req)

@@ -46,7 +46,7 @@ struct rw_gates {
     uint8_t secret[32];       /* of this process */
     struct rw_arena arena;
 
-    /* Shard 0's. */
+    /* The renewal is shard 0's, and the passwords are the front shard's. */
     struct rw_renewal *renewal;
     int passwords_hashing; /* authentication/credentials.c */
     uint8_t known_passwords[RW_KNOWN_PASSWORDS][RW_MARK_BYTES];

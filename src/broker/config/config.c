@@ -182,7 +182,9 @@ int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value,
     if (key->flags & RW_CONFIG_COMPAT && note_idle(c, name, key->instead, origin))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     bool template = !is_resolved && has_placeholder(key, value);
-    if (template && key->flags & RW_CONFIG_COMPAT && !rw_config_is_protection(key->name))
+    /* Releases up to 0.2.0 ignored num.io.threads, and their files must still load. */
+    const bool may_lack = key->flags & RW_CONFIG_COMPAT || rw_str_is(name, "num.io.threads");
+    if (template && may_lack && !rw_config_is_protection(key->name))
         return RW_OK;
     struct rw_buf text;
     struct rw_err why;

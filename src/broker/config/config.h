@@ -260,7 +260,7 @@ struct rw_broker_config {
     int32_t socket_send_buffer_bytes, socket_receive_buffer_bytes;
     int32_t listen_backlog;
 
-    int32_t recovery_threads;
+    int32_t recovery_threads, io_threads; /* see threads.h */
     int64_t log_idle_ms;
     int64_t retention_check_ms;
     struct rw_cleaner_config { /* log.cleaner.* */

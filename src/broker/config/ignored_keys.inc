@@ -122,7 +122,6 @@
     IDLE("metrics.num.samples", INT, "2", RANGE(1, INT32_MAX)),
     IDLE("metrics.recording.level", STRING, "INFO"),
     IDLE("metrics.sample.window.ms", LONG, "30000", RANGE(1, INT64_MAX)),
-    LIVE("num.io.threads", INT, "8", RANGE(1, INT32_MAX)),
     LIVE("num.network.threads", INT, "3", RANGE(1, INT32_MAX)),
     IDLE("num.replica.alter.log.dirs.threads", INT, NULL),
     LIVE("num.replica.fetchers", INT, "1", RANGE(1, INT32_MAX)),

@@ -211,7 +211,8 @@ static const struct rw_config_key table[] = {
     {"num.recovery.threads.per.data.dir", RW_SCOPE_BROKER, RW_CONFIG_INT,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "2",
      RANGE(1, INT32_MAX), BROKER(recovery_threads),
-     .doc = "Logs that are opened and recovered at the same time."},
+     .doc = "Logs that are opened and recovered at the same time. While it is not set, there are "
+            "16, or one per core if that is more."},
     {"rollway.log.idle.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
      .fallback = "60000", RANGE(1, INT64_MAX), BROKER(log_idle_ms),
      .doc = "Time after which the files of a partition that nobody uses are closed."},
@@ -383,6 +384,11 @@ static const struct rw_config_key table[] = {
      BROKER(shards),
      .doc = "Event loops, each with its own thread, connections and partitions; 0: one per core "
             "that the process may use, as its control groups say."},
+    {"num.io.threads", RW_SCOPE_BROKER, RW_CONFIG_INT, .flags = RW_CONFIG_DYNAMIC, .fallback = "8",
+     RANGE(1, INT32_MAX), BROKER(io_threads),
+     .doc = "Syncs that run at the same time, and reads that wait for the disk. While it is not "
+            "set, there are 16 syncs or two per core, and 4 reads or one per core, whichever is "
+            "more."},
 
     /* diagnostics */
     {"rollway.diag.level", RW_SCOPE_BROKER, RW_CONFIG_STRING, .fallback = "info",

@@ -215,6 +215,7 @@ int64_t rw_config_usable(const struct rw_config_key *key, int64_t number)
         {"socket.request.max.bytes", 1024, 1024, INT32_MAX},
         {"queued.max.requests", 1, 1, 1000000},
         {"num.recovery.threads.per.data.dir", 1, 1, 256},
+        {"num.io.threads", 1, 1, 1024},
         {"log.flush.offset.checkpoint.interval.ms", 1, 60000, INT32_MAX},
         {"log.flush.start.offset.checkpoint.interval.ms", 1, 60000, INT32_MAX},
         {"controller.quorum.fetch.timeout.ms", 10, 10, INT32_MAX},

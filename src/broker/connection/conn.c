@@ -181,6 +181,53 @@ static void throttle_over(struct rw_timer *t)
     rw_conn_mute(RW_CONTAINER(t, struct rw_conn, throttle), RW_MUTE_THROTTLE, false);
 }
 
+/* ---- moving to another shard ---- */
+
+static void enter_shard(struct rw_shard *s, struct rw_conn *c)
+{
+    c->shard = s;
+    c->active_us = rw_shard_now_us(s);
+    rw_list_push(&s->conns->all, &c->link);
+    rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS, 1);
+}
+
+static void conn_arrived(struct rw_shard *s, struct rw_msg *m)
+{
+    struct rw_conn *c = RW_CONTAINER(m, struct rw_conn, msg);
+    enter_shard(s, c);
+    s->conns->count[c->party]++;
+    c->memory = s->conns->peers_memory;
+    c->rights_seen.fetch = 0;
+    if (is_stopped(c) || rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)
+        rw_conn_abort(c, NULL);
+    else
+        rw_conn_dirty(c);
+}
+
+/* Nothing on this shard refers to it, and it holds none of the shard's memory. */
+static bool can_move(const struct rw_conn *c)
+{
+    return c->party == RW_PARTY_BROKERS && rw_list_empty(&c->calls) && !c->in && !c->mute &&
+           !c->closing && !c->cold && !c->watches && !c->latency_n && !rw_output_pending(c) &&
+           (!c->login || c->login->stage == RW_LOGIN_DONE) && !c->shard->conns->stopping;
+}
+
+static void conn_move(struct rw_conn *c)
+{
+    struct rw_shard *to = c->better_shard;
+    c->better_shard = NULL;
+    rw_output_drop(c);
+    rw_list_remove(&c->link);
+    rw_list_remove(&c->dirty);
+    rw_memory_leave(&c->waiter);
+    c->shard->conns->count[c->party]--;
+    rw_metric_add(c->shard->metrics, RW_METRIC_CONNECTIONS, -1);
+    c->msg.run = conn_arrived;
+    rw_shard_send(to, &c->msg);
+}
+
+/* ---- the end of a turn ---- */
+
 /* Encodes, sends, reads on; then settles what the socket is watched for. */
 static void conn_send_and_resume(struct rw_conn *c)
 {
@@ -198,6 +245,10 @@ static void conn_send_and_resume(struct rw_conn *c)
     bool over = c->closing || ((c->mute & RW_MUTE_END) && rw_list_empty(&c->calls));
     if (over && !rw_output_pending(c)) {
         rw_conn_abort(c, NULL);
+        return;
+    }
+    if (c->better_shard && can_move(c) && rw_sock_detach(&c->sock) == RW_OK) {
+        conn_move(c);
         return;
     }
     rw_sock_want(c->sock, (c->mute || c->closing ? 0 : (unsigned)RW_NET_READ) |
@@ -382,8 +433,6 @@ static void begin_within_quota(struct rw_conn *c)
 
 void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
 {
-    struct rw_conns *conns = s->conns;
-    c->shard = s;
     c->peer = c->sock->peer;
     c->read_hint = RW_CHUNK_MIN;
     c->waiter.retry = memory_again;
@@ -393,10 +442,8 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
     rw_list_init(&c->waiter.link);
     rw_writer_init(&c->out.w);
     rw_list_init(&c->link);
-    rw_list_push(&conns->all, &c->link);
-    c->active_us = rw_shard_now_us(s);
+    enter_shard(s, c);
     rw_party_presume(c);
-    rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS, 1);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS_TOTAL, 1);
     if (is_stopped(c) || !rw_login_begin(c) ||
         rw_sock_attach(c->sock, s->loop, on_ready, c) != RW_OK)

@@ -116,6 +116,7 @@ struct rw_conn {
     struct rw_link link;  /* by last activity, oldest first */
     struct rw_link dirty; /* self-linked when it is not */
     struct rw_shard *shard;
+    struct rw_shard *better_shard;   /* it moves there when it is idle; NULL: it stays */
     struct rw_sock *sock;            /* NULL: dead, waits for what still refers to it */
     struct rw_msg msg;               /* carries it between shards */
     void (*gone)(struct rw_conn *c); /* on shard 0: frees it */

@@ -178,7 +178,7 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     /* The controller works on shard 0, and only there are its ACLs and users known. */
     const int shard = d->kind == RW_LISTENER_CONTROLLER ? 0 : a->next_shard;
     rw_shard_send(a->broker->shards[shard], &g->conn.msg);
-    a->next_shard = (a->next_shard + 1) % a->broker->n_shards;
+    a->next_shard = (a->next_shard + 1) % a->broker->n_owners;
     if (a->count == a->connections_max)
         rw_diag(a->broker->env->diag, RW_WARN, "listener",
                 "max.connections or the limit of open files reached: new connections wait",

@@ -54,6 +54,7 @@ struct rw_controller {
     int32_t active_epoch; /* of the quorum, while this is the active controller; else -1 */
     void (*failed)(struct rw_shard *zero, int code, const struct rw_err *err); /* may be NULL */
     struct rw_meta image; /* of the log's end, which may not be committed yet */
+    uint64_t rights_lent; /* one more than its security_changes then; 0: never */
     struct rw_meta_policy policy;
     int32_t voters[RW_RAFT_VOTERS_MAX]; /* of the policy */
     struct rw_config *overlay; /* the settings with what was set for all brokers; may be NULL */

@@ -85,6 +85,16 @@ static void report_if_failed(struct rw_controller *c)
     failed(c->shard, failure->code, failure);
 }
 
+/* Metrics are wanted most while the broker cannot join, and a scrape may have to log in. */
+static void lend_rights(struct rw_controller *c)
+{
+    struct rw_shard *front = c->broker->front;
+    const uint64_t changes = c->image.security_changes + 1;
+    if (front != c->shard && !c->is_stopping && c->shard->view->broker_epoch < 0 &&
+        c->rights_lent != changes && rw_view_lend_rights(front, &c->image) == RW_OK)
+        c->rights_lent = changes;
+}
+
 static void quorum_changed(struct rw_quorum *q)
 {
     struct rw_controller *c = controller_of(q);
@@ -100,6 +110,7 @@ static void quorum_changed(struct rw_quorum *q)
     rw_upkeep_go_on(c);
     rw_registry_go_on(c);
     rw_stall_watch(c);
+    lend_rights(c);
     report_if_failed(c);
     if (stopped && rw_quorum_is_idle(q) && !q->is_pinned) {
         c->stopped = NULL;
@@ -123,6 +134,7 @@ void rw_controller_start(struct rw_shard *zero)
     struct rw_controller *c = zero->broker->controller;
     c->shard = zero;
     zero->view->controller_image = &c->image;
+    lend_rights(c);
     rw_quorum_start(&c->quorum, zero);
 }
 

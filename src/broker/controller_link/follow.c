@@ -445,8 +445,8 @@ void rw_follow_start(struct rw_uplink *u)
     rw_follow_on(u);
 }
 
-int64_t rw_link_silence_us(const struct rw_shard *zero)
+int64_t rw_link_silence_us(const struct rw_shard *s)
 {
-    const int64_t heard_us = zero->broker->uplink->follower.heard_us;
-    return rw_mono_us(zero->env->clock) - (heard_us ? heard_us : zero->broker->started_us);
+    const int64_t heard_us = s->broker->uplink->follower.heard_us;
+    return rw_mono_us(s->env->clock) - (heard_us ? heard_us : s->broker->started_us);
 }

@@ -41,8 +41,8 @@ static inline int64_t rw_link_patience_us(int32_t timeout_ms)
     return 1000 * (int64_t)(timeout_ms < 1000 ? 1000 : timeout_ms > 60000 ? 60000 : timeout_ms);
 }
 
-/* On shard 0: how long ago the controller last sent metadata, or said that there is none. */
-int64_t rw_link_silence_us(const struct rw_shard *zero);
+/* From any shard: how long ago the controller last sent metadata, or said that there is none. */
+int64_t rw_link_silence_us(const struct rw_shard *s);
 
 /* From any shard: for how long one controller has answered this broker's heartbeats without a gap.
  * A broker that it has not fenced in more than a session of that time was alive. */

@@ -63,7 +63,8 @@ struct rw_uplink {
         int64_t committed;           /* as the last answer said */
         int64_t offset;              /* every shard has applied what lies below */
         int32_t epoch;               /* of the record before it */
-        int64_t pause_us, told_us, heard_us, lost_us;
+        int64_t pause_us, told_us, lost_us;
+        _Atomic int64_t heard_us;
         struct rw_timer timer;
         struct rw_arena arena;
         struct rw_link_attempt call;

@@ -1,5 +1,5 @@
 /*
- * What the handler of an HTTP route may do. Everything happens on shard 0.
+ * What the handler of an HTTP route may do. Everything happens on the front shard.
  *
  * A handler ends its call exactly once, at once or later: with rw_http_answer() or one of its
  * shorthands, or with the end of a stream. The call stays valid until then, even when the peer has

@@ -24,7 +24,7 @@ enum { BACKLOG = 512, FILES_SHARE = 16, CONNECTIONS_LEAST = 128, CONNECTIONS_MOS
 
 static struct rw_loop *loop_of(const struct rw_http *h)
 {
-    return h->args.broker->shards[0]->loop;
+    return h->args.broker->front->loop;
 }
 
 static void within(struct rw_http_conn *c, int64_t us)
@@ -367,7 +367,7 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     rw_http_parser_init(&c->parse);
     c->parse.admit = rw_http_admit;
     c->call = (struct rw_http_call){
-        .shard = h->args.broker->shards[0], .req = &c->parse.req, .peer = take_sock->peer};
+        .shard = h->args.broker->front, .req = &c->parse.req, .peer = take_sock->peer};
     rw_list_push(&h->conns, &c->link);
     h->count++;
     if (!rw_gate_accept(c->call.shard, rw_gate_of(h->args.broker, RW_GATE_HTTP), &c->sock) ||

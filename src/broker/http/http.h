@@ -1,5 +1,5 @@
 /*
- * The broker's HTTP/1.1 server: monitoring, and the routes of the service. Used on shard 0
+ * The broker's HTTP/1.1 server: monitoring, and the routes of the service. Used on the front shard
  * only, but for new, bind and free, which come before the loops run and after.
  */
 #pragma once
@@ -30,7 +30,7 @@ struct rw_http_args {
     /* Refuse requests whose Host is neither an address nor localhost, so that a web page can not
      * reach a developer's broker through a name of its own (DNS rebinding). */
     bool check_host;
-    /* Adds a line per reason why the broker is not ready; none: it is. */
+    /* On shard 0. Adds a line per reason why the broker is not ready; none: it is. */
     void (*unready)(void *arg, struct rw_buf *reasons);
     void *arg;
 };

@@ -22,9 +22,56 @@
 #define TEXT4 "text/plain; version=0.0.4; charset=utf-8"
 #define OPENM "application/openmetrics-text; version=1.0.0; charset=utf-8"
 
+/* Only shard 0 knows whether the broker is ready, and without it the node does not live. */
+struct probe {
+    struct rw_msg msg;
+    struct rw_http_call *call;
+    const struct rw_http_args *args; /* NULL: no reasons are wanted */
+    struct rw_buf lines;
+    void (*answer)(struct rw_http_call *c, struct rw_buf *lines);
+};
+
+static void probe_returned(struct rw_shard *front, struct rw_msg *m)
+{
+    (void)front;
+    struct probe p = *RW_CONTAINER(m, struct probe, msg); /* it ends with the call */
+    p.answer(p.call, &p.lines);
+    rw_buf_deinit(&p.lines);
+}
+
+static void probe_arrived(struct rw_shard *zero, struct rw_msg *m)
+{
+    struct probe *p = RW_CONTAINER(m, struct probe, msg);
+    if (p->args)
+        p->args->unready(p->args->arg, &p->lines);
+    m->run = probe_returned;
+    rw_shard_send(zero->broker->front, m);
+}
+
+static void answer_livez(struct rw_http_call *c, struct rw_buf *lines)
+{
+    (void)lines;
+    rw_http_answer_text(c, 200, RW_HTTP_TEXT, "ok\n");
+}
+
+static void ask_shard_zero(struct rw_http_call *c,
+                           void (*answer)(struct rw_http_call *c, struct rw_buf *lines))
+{
+    struct probe *p = rw_arena_alloc(&c->arena, sizeof(*p));
+    if (!p) {
+        rw_http_answer_text(c, 503, RW_HTTP_TEXT, "out of memory\n");
+        return;
+    }
+    *p = (struct probe){.msg.run = probe_arrived,
+                        .call = c,
+                        .args = answer == answer_livez ? NULL : &rw_http_conn_of(c)->http->args,
+                        .answer = answer};
+    rw_shard_send(c->shard->broker->shards[0], &p->msg);
+}
+
 static void livez(struct rw_http_call *c)
 {
-    rw_http_answer_text(c, 200, RW_HTTP_TEXT, "ok\n");
+    ask_shard_zero(c, answer_livez);
 }
 
 /* {"status":"not ready","reasons":["...","..."]} from lines. */
@@ -45,36 +92,34 @@ static void reasons_json(struct rw_buf *out, const char *lines)
     rw_buf_add_u8(out, '\n');
 }
 
-static void unready(struct rw_http_call *c, struct rw_buf *lines)
-{
-    rw_buf_init(lines);
-    const struct rw_http_args *args = &rw_http_conn_of(c)->http->args;
-    args->unready(args->arg, lines);
-}
-
-static void readyz(struct rw_http_call *c)
+static void answer_readyz(struct rw_http_call *c, struct rw_buf *lines)
 {
     static const char ready[] = "{\"status\":\"ready\"}\n";
-    struct rw_buf lines, json;
-    unready(c, &lines);
+    struct rw_buf json;
     rw_buf_init(&json);
-    if (lines.n)
-        reasons_json(&json, rw_buf_cstr(&lines));
-    if (lines.n || lines.failed)
+    if (lines->n)
+        reasons_json(&json, rw_buf_cstr(lines));
+    if (lines->n || lines->failed)
         rw_http_answer(c, 503, RW_HTTP_JSON, json.p, json.failed ? 0 : json.n);
     else
         rw_http_answer(c, 200, RW_HTTP_JSON, ready, sizeof(ready) - 1);
     rw_buf_deinit(&json);
-    rw_buf_deinit(&lines);
+}
+
+static void readyz(struct rw_http_call *c)
+{
+    ask_shard_zero(c, answer_readyz);
+}
+
+static void answer_healthz(struct rw_http_call *c, struct rw_buf *lines)
+{
+    bool ok = !lines->n && !lines->failed;
+    rw_http_answer_text(c, ok ? 200 : 503, RW_HTTP_TEXT, ok ? "ok\n" : "not ready, see /readyz\n");
 }
 
 static void healthz(struct rw_http_call *c)
 {
-    struct rw_buf lines;
-    unready(c, &lines);
-    bool ok = !lines.n && !lines.failed;
-    rw_http_answer_text(c, ok ? 200 : 503, RW_HTTP_TEXT, ok ? "ok\n" : "not ready, see /readyz\n");
-    rw_buf_deinit(&lines);
+    ask_shard_zero(c, answer_healthz);
 }
 
 static void scraped(void *arg, const struct rw_scrape_ask *ask, const struct rw_buf *text)

@@ -22,7 +22,7 @@
 struct scrape {
     struct rw_msg msg;
     struct rw_job job;
-    struct rw_shard *zero;
+    struct rw_shard *home;
     int code;
     bool shard_hangs, disk_hangs;
     struct rw_scrape_ask ask;
@@ -91,7 +91,7 @@ static void pack(struct scrape *s)
 static void scrape_render(struct rw_job *job)
 {
     struct scrape *s = RW_CONTAINER(job, struct scrape, job);
-    const struct rw_broker *b = s->zero->broker;
+    const struct rw_broker *b = s->home->broker;
     struct rw_space space = {0};
     if (b->data_dir && !s->disk_hangs &&
         b->env->vfs->ops->space(b->env->vfs, b->data_dir, &space) != RW_OK)
@@ -109,7 +109,7 @@ static void scrape_render(struct rw_job *job)
         .memory_resident = bytes_of(status, "\nVmRSS"),
         .memory_virtual = bytes_of(status, "\nVmSize"),
         .open_files = open_files(b->env),
-        .open_files_max = (uint64_t)s->zero->conns->limits->files_max,
+        .open_files_max = (uint64_t)s->home->conns->limits->files_max,
         .cpu_seconds = cpu_seconds(b->env),
         .started_ms = b->started_ms,
         .troubles = troubles,
@@ -139,7 +139,7 @@ static void scrape_rendered(struct rw_job *job)
     scrape_finish(s, !s->text.failed);
 }
 
-static void scrape_collected(struct rw_shard *zero, struct rw_msg *m)
+static void scrape_collected(struct rw_shard *home, struct rw_msg *m)
 {
     struct scrape *s = RW_CONTAINER(m, struct scrape, msg);
     if (s->code || s->summed) {
@@ -148,7 +148,7 @@ static void scrape_collected(struct rw_shard *zero, struct rw_msg *m)
         scrape_render(&s->job);
         scrape_rendered(&s->job);
     } else {
-        rw_shard_submit(zero, RW_JOB_BACKGROUND, &s->job);
+        rw_shard_submit(home, RW_JOB_BACKGROUND, &s->job);
     }
 }
 
@@ -156,12 +156,11 @@ static void measure_lag_on_shard(struct rw_shard *shard, struct rw_msg *m);
 
 static void lag_measured(struct rw_shard *shard, struct rw_msg *m)
 {
-    if (shard->index == 0) {
-        scrape_collected(shard, m);
-        return;
-    }
-    m->run = measure_lag_on_shard;
-    rw_shard_send(shard->broker->shards[shard->index - 1], m);
+    const bool is_last = shard->index == 0;
+    m->run = is_last ? scrape_collected : measure_lag_on_shard;
+    rw_shard_send(is_last ? RW_CONTAINER(m, struct scrape, msg)->home
+                          : shard->broker->shards[shard->index - 1],
+                  m);
 }
 
 static void measure_lag_on_shard(struct rw_shard *shard, struct rw_msg *m)
@@ -182,7 +181,7 @@ static void scrape_on_shard(struct rw_shard *shard, struct rw_msg *m)
     rw_metric_set(shard->metrics, RW_METRIC_REQUEST_MEMORY_IDLE,
                   (int64_t)rw_memory_idle(shard->memory));
     rw_metric_set(shard->metrics, RW_METRIC_REQUEST_MEMORY_LIMIT,
-                  (int64_t)rw_memory_limit(shard->memory));
+                  shard->index < b->n_owners ? (int64_t)rw_memory_limit(shard->memory) : 0);
     if (s->code == RW_OK)
         s->code = rw_metrics_merge(s->sum, shard->metrics);
     if (s->code == RW_OK && b->service->measure)
@@ -193,7 +192,7 @@ static void scrape_on_shard(struct rw_shard *shard, struct rw_msg *m)
         measure_lag_on_shard(shard, m);
 }
 
-static int begin_scrape(struct rw_shard *zero, const struct scrape *wanted)
+static int begin_scrape(struct rw_shard *home, const struct scrape *wanted)
 {
     struct scrape *s = rw_alloc(sizeof(*s));
     if (!s)
@@ -204,27 +203,27 @@ static int begin_scrape(struct rw_shard *zero, const struct scrape *wanted)
         rw_free(s);
         return RW_E_NOMEM;
     }
-    s->zero = zero;
+    s->home = home;
     s->job.work = scrape_render;
     s->job.done = scrape_rendered;
-    s->shard_hangs = rw_troubles_count(zero->broker, RW_TROUBLE_SHARD_HANGS) > 0;
+    s->shard_hangs = rw_troubles_count(home->broker, RW_TROUBLE_SHARD_HANGS) > 0;
     /* A shard that hangs mostly waits for the disk. */
-    s->disk_hangs = s->shard_hangs || rw_troubles_count(zero->broker, RW_TROUBLE_SYNC_OVERDUE) > 0;
+    s->disk_hangs = s->shard_hangs || rw_troubles_count(home->broker, RW_TROUBLE_SYNC_OVERDUE) > 0;
     s->msg.run = s->shard_hangs ? scrape_collected : scrape_on_shard;
-    rw_shard_send(zero, &s->msg);
+    rw_shard_send(s->shard_hangs ? home : home->broker->shards[0], &s->msg);
     return RW_OK;
 }
 
-int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *ask,
+int rw_scrape_start(struct rw_shard *home, const struct rw_scrape_ask *ask,
                     void (*done)(void *arg, const struct rw_scrape_ask *ask,
                                  const struct rw_buf *text),
                     void *arg)
 {
-    return begin_scrape(zero, &(struct scrape){.ask = *ask, .done = done, .arg = arg});
+    return begin_scrape(home, &(struct scrape){.ask = *ask, .done = done, .arg = arg});
 }
 
-int rw_scrape_sum(struct rw_shard *zero, void (*summed)(void *arg, struct rw_metrics *sum),
+int rw_scrape_sum(struct rw_shard *home, void (*summed)(void *arg, struct rw_metrics *sum),
                   void *arg)
 {
-    return begin_scrape(zero, &(struct scrape){.summed = summed, .arg = arg});
+    return begin_scrape(home, &(struct scrape){.summed = summed, .arg = arg});
 }

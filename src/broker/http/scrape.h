@@ -11,13 +11,13 @@ struct rw_scrape_ask {
     bool gzip;
 };
 
-/* On shard 0. done(): on shard 0, later, once; text is NULL when memory was refused, and only valid
+/* done(): on the same shard, later, once; text is NULL when memory was refused, and only valid
  * during the call, as is ask, a copy. All shards' loops must run until then. RW_E_NOMEM: done() is
  * not called. */
-RW_MUST int rw_scrape_start(struct rw_shard *zero, const struct rw_scrape_ask *ask,
+RW_MUST int rw_scrape_start(struct rw_shard *home, const struct rw_scrape_ask *ask,
                             void (*done)(void *arg, const struct rw_scrape_ask *ask,
                                          const struct rw_buf *text),
                             void *arg);
 /* The same without the text. sum is NULL when memory was refused, or a shard hangs. */
-RW_MUST int rw_scrape_sum(struct rw_shard *zero, void (*summed)(void *arg, struct rw_metrics *sum),
+RW_MUST int rw_scrape_sum(struct rw_shard *home, void (*summed)(void *arg, struct rw_metrics *sum),
                           void *arg);

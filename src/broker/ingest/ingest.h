@@ -12,6 +12,6 @@ void rw_elasticsearch_version(struct rw_http_call *call);
 #define RW_ELASTIC_HEADER "X-Elastic-Product: Elasticsearch\r\n"
 
 /* Does nothing unless rollway.syslog.listen is set. */
-RW_MUST int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err);
+RW_MUST int rw_syslog_listen(struct rw_shard *front, struct rw_err *ret_err);
 /* Stores what was received, then calls closed(arg), perhaps at once. */
-void rw_syslog_close(struct rw_shard *zero, void (*closed)(void *arg), void *arg);
+void rw_syslog_close(struct rw_shard *front, void (*closed)(void *arg), void *arg);

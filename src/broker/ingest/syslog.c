@@ -344,56 +344,56 @@ static void write_gathered(struct rw_timer *t)
 
 /* ---- start and stop ---- */
 
-int rw_syslog_listen(struct rw_shard *zero, struct rw_err *ret_err)
+int rw_syslog_listen(struct rw_shard *front, struct rw_err *ret_err)
 {
-    const struct rw_broker_config *config = rw_config_broker(zero->config);
+    const struct rw_broker_config *config = rw_config_broker(front->config);
     if (!config->has_syslog)
         return RW_OK;
-    struct rw_syslog *s = zero->broker->syslog = rw_zalloc(sizeof(*s));
+    struct rw_syslog *s = front->broker->syslog = rw_zalloc(sizeof(*s));
     if (!s)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
-    s->shard = zero;
+    s->shard = front;
     s->refused.fire = refusals_ended;
     for (size_t i = 0; i < QUEUES; i++)
         s->queues[i] = (struct queue){.syslog = s, .timer.fire = write_gathered};
     rw_list_init(&s->senders);
 
     struct rw_err why = {0};
-    struct rw_net *net = zero->broker->net;
+    struct rw_net *net = front->broker->net;
     int rc = rw_net_bind(net, config->syslog.host, (uint16_t)config->syslog.port, &s->tcp, &why);
     if (rc == RW_OK && !config->syslog_ssl)
         rc = rw_net_bind_datagrams(net, config->syslog.host, rw_listener_port(s->tcp), &s->udp,
                                    &why);
     if (rc == RW_OK && s->udp)
-        rc = rw_listener_receive(s->udp, zero->loop, gather_datagram, s);
+        rc = rw_listener_receive(s->udp, front->loop, gather_datagram, s);
     if (rc == RW_OK)
-        rc = rw_listener_open(s->tcp, zero->loop, BACKLOG, accept_sender, s);
+        rc = rw_listener_open(s->tcp, front->loop, BACKLOG, accept_sender, s);
     if (rc)
         return rw_err_set(ret_err, RW_E_INVAL, "rollway.syslog.listen: %s",
                           why.code ? why.text : rw_code_text(rc));
     if (s->udp)
         rw_listener_buffers(s->udp, -1, UDP_BUFFER);
-    rw_diag(zero->env->diag, RW_INFO, "syslog",
+    rw_diag(front->env->diag, RW_INFO, "syslog",
             s->udp ? "listening on TCP and UDP" : "listening with TLS",
             rw_kv_int("port", rw_listener_port(s->tcp)));
-    if (rw_gates_shut_syslog(zero->broker->gates, zero->config))
+    if (rw_gates_shut_syslog(front->broker->gates, front->config))
         rw_trouble_begin(
-            zero->broker, RW_TROUBLE_SYSLOG_REFUSED, "",
+            front->broker, RW_TROUBLE_SYSLOG_REFUSED, "",
             "all of them, because this node asks for logins and rollway.syslog.user is not set");
     return RW_OK;
 }
 
-void rw_syslog_close(struct rw_shard *zero, void (*closed)(void *arg), void *arg)
+void rw_syslog_close(struct rw_shard *front, void (*closed)(void *arg), void *arg)
 {
-    struct rw_syslog *s = zero->broker->syslog;
+    struct rw_syslog *s = front->broker->syslog;
     if (!s) {
         closed(arg);
         return;
     }
-    zero->broker->syslog = NULL;
+    front->broker->syslog = NULL;
     s->closed = closed;
     s->closed_arg = arg;
-    rw_timer_stop(zero->loop, &s->refused);
+    rw_timer_stop(front->loop, &s->refused);
     rw_listener_close(s->tcp);
     rw_listener_close(s->udp);
     while (!rw_list_empty(&s->senders))
@@ -401,7 +401,7 @@ void rw_syslog_close(struct rw_shard *zero, void (*closed)(void *arg), void *arg
     for (size_t i = 0; i < QUEUES; i++) {
         rw_ingest_write_hurry(&s->queues[i].write);
         if (s->queues[i].timer.armed)
-            rw_timer_start_in(zero->loop, &s->queues[i].timer, 0);
+            rw_timer_start_in(front->loop, &s->queues[i].timer, 0);
     }
     free_if_closed(s);
 }

@@ -3,12 +3,26 @@
 
 #include <strings.h>
 #include "base/mem.h"
+#include "broker/config/threads.h"
 #include "broker/connection/listener.h"
 #include "broker/authentication/gate.h"
 #include "meta/replay.h"
+#include "meta/security.h"
+
+static void limit_workers(const struct rw_shard *zero)
+{
+    struct rw_jobs *jobs = zero->broker->jobs;
+    if (!jobs->ops->limit)
+        return;
+    jobs->ops->limit(jobs, RW_JOB_SYNC, rw_config_io_threads(zero->config));
+    jobs->ops->limit(jobs, RW_JOB_READ, rw_config_io_threads(zero->config));
+    jobs->ops->limit(jobs, RW_JOB_RECOVER, rw_config_recovery_threads(zero->config));
+}
 
 int rw_view_start(struct rw_shard *s)
 {
+    if (s->index == 0)
+        limit_workers(s);
     s->view = rw_zalloc(sizeof(*s->view));
     if (!s->view)
         return RW_E_NOMEM;
@@ -18,6 +32,48 @@ int rw_view_start(struct rw_shard *s)
     return RW_OK;
 }
 
+/* ---- rights before the broker has joined ---- */
+
+struct loan {
+    struct rw_msg msg;
+    struct rw_meta *rights;
+};
+
+static void free_image(struct rw_meta *meta)
+{
+    if (meta)
+        rw_meta_deinit(meta);
+    rw_free(meta);
+}
+
+static void loan_arrived(struct rw_shard *front, struct rw_msg *m)
+{
+    struct loan *l = RW_CONTAINER(m, struct loan, msg);
+    struct rw_view *v = front->view;
+    free_image(v ? v->lent_rights : l->rights);
+    if (v)
+        v->controller_image = v->lent_rights = l->rights;
+    rw_free(l);
+}
+
+int rw_view_lend_rights(struct rw_shard *front, const struct rw_meta *image)
+{
+    struct loan *l = rw_alloc(sizeof(*l));
+    struct rw_meta *rights = l ? rw_alloc(sizeof(*rights)) : NULL;
+    if (rights)
+        rw_meta_init(rights);
+    if (!rights || rw_meta_copy_security(rights, image)) {
+        free_image(rights);
+        rw_free(l);
+        return RW_E_NOMEM;
+    }
+    *l = (struct loan){.msg.run = loan_arrived, .rights = rights};
+    rw_shard_send(front, &l->msg);
+    return RW_OK;
+}
+
+/* ---- the image ---- */
+
 void rw_view_stop(struct rw_shard *s)
 {
     if (!s->view)
@@ -26,6 +82,7 @@ void rw_view_stop(struct rw_shard *s)
         rw_gates_unwatch(s); /* it reads the image */
     s->config = s->broker->config;
     rw_meta_deinit(&s->view->meta);
+    free_image(s->view->lent_rights);
     rw_config_free(s->view->config);
     rw_free(s->view->grants);
     rw_free(s->view);
@@ -57,6 +114,7 @@ static int configure(struct rw_shard *s)
     if (s->index == 0) {
         rw_acceptor_limit(s->broker->acceptor, b->connections_max, b->connections_max_per_ip);
         rw_gates_look_now(s);
+        limit_workers(s);
     }
     return RW_OK;
 }

@@ -10,8 +10,10 @@ struct rw_view {
     int64_t offset;           /* the image has the metadata log below it */
     int64_t broker_epoch;     /* of this run's registration; -1 until the shard has started */
     struct rw_config *config; /* the shard's, when something was set while brokers ran; else NULL */
-    /* On shard 0 of a controller: its own image, for rights while `meta` is not loaded. */
+    /* On a controller, for rights while `meta` is not loaded: on shard 0 its own image, and on the
+     * front shard `lent_rights`. */
     const struct rw_meta *controller_image;
+    struct rw_meta *lent_rights;
     /* Auto-creations that were refused: when one was told last, and how many were not since. */
     int64_t refusals_from_us;
     uint64_t refusals_untold;
@@ -27,6 +29,8 @@ RW_MUST int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_s
 /* It has a change of this kind, or a whole new image. */
 bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind);
 void rw_view_stop(struct rw_shard *s);
+/* Sends the front shard a copy of the ACLs and users of a controller's image. RW_E_NOMEM. */
+RW_MUST int rw_view_lend_rights(struct rw_shard *front, const struct rw_meta *image);
 
 /* Where a registered broker, fenced or not, has the listener of this name. The host lies in the
  * image: it is valid until the turn ends. False: there is no such broker or listener. */

@@ -1,5 +1,6 @@
 /* The rates of topics and the lag of groups over the last ten minutes, so that a page can show a
- * history without a Prometheus. It is made of the sums of scrapes, and kept by shard 0. Pure. */
+ * history without a Prometheus. It is made of the sums of scrapes, and kept by the front shard.
+ * Pure. */
 #pragma once
 
 #include "base/code.h"

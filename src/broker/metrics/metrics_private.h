@@ -35,7 +35,7 @@ struct rw_metrics {
     uint64_t errors_uncounted;
     struct rw_link topics[RW_METRICS_TOPIC_CHAINS];
     struct rw_traffic traffic[RW_TRAFFIC_STEPS]; /* not in a sum */
-    struct rw_history history;                   /* only shard 0's */
+    struct rw_history history;                   /* only the front shard's */
     /* Only in a sum: */
     struct rw_arena names;
     struct rw_partition_row *rows;

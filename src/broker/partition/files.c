@@ -7,13 +7,13 @@
  */
 #include "broker/partition/partitions_private.h"
 
+#include "broker/config/threads.h"
 #include "broker/metrics/metrics.h"
 
-#define END_TOGETHER 12 /* logs that are closed or deleted at the same time, on all shards */
-#define WIDE_TOPIC   32 /* partitions */
-#define TELL_US      (60 * 1000000ll)
-#define AGAIN_US     100000
-#define SOON_US      2000
+#define WIDE_TOPIC 32 /* partitions */
+#define TELL_US    (60 * 1000000ll)
+#define AGAIN_US   100000
+#define SOON_US    2000
 
 static struct rw_partition *partition_of(struct rw_link *link)
 {
@@ -32,9 +32,9 @@ void rw_partition_submit(struct rw_partition *p, enum rw_job_class class,
 /* Only some at a time, so that a crash does not start thousands of scans at once. */
 static void recover_some(struct rw_partitions *ps)
 {
-    const int slots =
-        rw_config_broker(ps->shard->config)->recovery_threads / ps->shard->broker->n_shards;
-    while (ps->recovering_now < (slots > 1 ? slots : 1) && !rw_list_empty(&ps->to_recover))
+    const int threads = rw_config_recovery_threads(ps->shard->config);
+    const int slots = ((threads ? threads : RW_RECOVERY_THREADS) - 1) / ps->shard->broker->n_owners;
+    while (ps->recovering_now <= slots && !rw_list_empty(&ps->to_recover))
         rw_partition_files_step(partition_of(rw_list_pop(&ps->to_recover)), RW_FILES_TURN);
 }
 
@@ -119,6 +119,8 @@ static void open_done(struct rw_job *job)
                                                              : RW_FILES_FAILED;
     p->log = p->work.log;
     p->work.log = NULL;
+    if (was_unrecovered && p->log)
+        p->resume.unread = rw_resume_unread(p->log);
     if (was_unrecovered && p->found.is_new) /* not in the job: checkpoints read it meanwhile */
         p->found.high_watermark = -1;
     rw_idle_count(p);
@@ -163,7 +165,7 @@ static void begin_open(struct rw_partition *p)
     p->work.config = p->config.log;
     if (rw_partition_is_unrecovered(p)) {
         p->shard->partitions->recovering_now++;
-        rw_partition_submit(p, RW_JOB_BACKGROUND, rw_partition_open_work, recovery_done);
+        rw_partition_submit(p, RW_JOB_RECOVER, rw_partition_open_work, recovery_done);
         return;
     }
     rw_idle_count_opening(p);
@@ -176,6 +178,7 @@ static void begin_open(struct rw_partition *p)
 void rw_partition_hand_over(struct rw_partition *p)
 {
     rw_timer_stop(p->shard->loop, &p->flush_timer);
+    rw_timer_stop(p->shard->loop, &p->resume.timer);
     rw_list_remove(&p->link);
     rw_log_summarize(p->log, &p->summary);
     /* Until the job has ended, the next start has to look at what is behind this. */
@@ -283,7 +286,9 @@ static void end_done(struct rw_job *job);
  * producers' syncs. */
 static void end_some(struct rw_partitions *ps)
 {
-    const int together = END_TOGETHER / ps->shard->broker->n_shards;
+    const int threads = rw_config_io_threads(ps->shard->config);
+    const int together =
+        (threads ? threads : RW_SYNC_THREADS) * 3 / 4 / ps->shard->broker->n_owners;
     while (ps->ending_now < (together > 1 ? together : 1) && !rw_list_empty(&ps->to_end)) {
         ps->ending_now++;
         rw_partition_submit(partition_of(rw_list_pop(&ps->to_end)), RW_JOB_SYNC, end_work,

@@ -38,7 +38,7 @@ void rw_idle_count(struct rw_partition *p)
 static bool exceeds_its_share(const struct rw_partitions *ps)
 {
     const int64_t max = ps->shard->conns->limits->files_max / 2;
-    return max > 0 && ps->descriptors * ps->shard->broker->n_shards > max;
+    return max > 0 && ps->descriptors * ps->shard->broker->n_owners > max;
 }
 
 bool rw_idle_is_crowded(const struct rw_partitions *ps)
@@ -60,7 +60,7 @@ bool rw_idle_has_room(struct rw_partitions *ps)
             held = p->descriptors;
     }
     const struct rw_shard *s = ps->shard;
-    return (ps->descriptors - held) * s->broker->n_shards < s->conns->limits->files_max / 8;
+    return (ps->descriptors - held) * s->broker->n_owners < s->conns->limits->files_max / 8;
 }
 
 /* ---- closing ---- */

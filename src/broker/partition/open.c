@@ -92,6 +92,7 @@ void rw_partition_open_work(struct rw_job *job)
         .recovery_point = p->found.is_new ? 0 : p->found.recovery_point,
         .start_offset = p->found.is_new ? 0 : p->found.start,
         .is_replica = p->found.has_replicas,
+        .resumes = true,
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };

@@ -28,7 +28,7 @@ static uint64_t hash_key(struct rw_uuid id, int32_t index)
 int rw_partition_shard(const struct rw_broker *b, struct rw_uuid topic_id, int32_t index)
 {
     /* The high half: the map of a shard uses the low bits of the same hash. */
-    return (int)((hash_key(topic_id, index) >> 32) % (uint64_t)b->n_shards);
+    return (int)((hash_key(topic_id, index) >> 32) % (uint64_t)b->n_owners);
 }
 
 static bool is_partition(const void *item, const void *key)

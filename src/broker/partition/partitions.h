@@ -12,6 +12,7 @@
 #include "broker/partition/flusher.h"
 #include "broker/partition/search_state.h"
 #include "broker/shard.h"
+#include "log/resume.h"
 #include "log/summary.h"
 #include "log/txn.h"
 #include "meta/image.h"
@@ -99,6 +100,12 @@ struct rw_partition {
         int64_t alone_until; /* below lies what the log must sync itself */
         uint64_t file_id;    /* of the last file that got some of it */
     } journal;
+    struct {
+        struct rw_timer timer;
+        struct rw_job job;
+        struct rw_unread unread; /* since the crash; replica/recheck.c reads it if it has to */
+        bool is_storing, is_rechecking;
+    } resume;
     struct rw_gaps *gaps; /* what this leader has refused, on any connection; NULL: nothing */
     enum rw_overdue overdue;
     struct {

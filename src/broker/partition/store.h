@@ -30,6 +30,8 @@ struct rw_partition_listener {
     void (*leaving)(struct rw_partition *p);
 };
 
+extern const struct rw_partition_listener rw_resume_listener;
+
 struct rw_store {
     struct rw_broker *broker;
     const struct rw_partition_listener *const *listeners; /* up to NULL */

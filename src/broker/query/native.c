@@ -215,7 +215,7 @@ static void send_part(void *arg)
         cancel_stream(s->call);
 }
 
-/* Shard 0 also serves producers, so it renders only what is small. */
+/* The front shard serves all other requests too, so it renders only what is small. */
 static void render_and_send(struct stream *s, bool small)
 {
     s->on_worker = !small;

@@ -3,12 +3,14 @@
  * time. A round is: fetch, append, sync, and the next fetch says how far the syncs have come.
  *
  * A request names only the replicas that have changed, so idle ones cost nothing. One that is not
- * ready leaves the session until it is, and holds up nobody.
+ * ready leaves the session until it is, and holds up nobody. That goes for a slow sync too: a round
+ * waits for its syncs, so that the next one is large, but only for PATIENCE_US.
  */
 #include "base/backoff.h"
 #include "broker/replica/replicas_private.h"
 
 #include <stdio.h>
+#include "base/assert.h"
 #include "base/mem.h"
 #include "broker/health/troubles.h"
 #include "broker/peer/peer.h"
@@ -18,6 +20,7 @@ enum {
     FETCH_VERSION = 17,
     LIST_OFFSETS_VERSION = 7,
     FIRST_PAUSE_US = 5000,
+    PATIENCE_US = 10000,
     FRAME_KEPT_BYTES = 64 << 10
 };
 
@@ -34,11 +37,12 @@ struct rw_fetcher {
     struct departed *departed; /* still in the session */
     size_t n_departed, departed_cap;
     int32_t session_id, session_epoch; /* epoch 0: the next request begins a session */
-    size_t syncing;                    /* members */
-    struct rw_timer timer;             /* the next request, or a nudge */
-    int64_t pause_us;                  /* after a failure; else 0 */
-    bool is_unreachable;               /* its last fetch got no answer */
-    char trouble[24];                  /* the subject of the one that it has begun, or "" */
+    size_t n_members, syncing;         /* those for whose syncs the round waits */
+    struct rw_timer patience;
+    struct rw_timer timer; /* the next request, or a nudge */
+    int64_t pause_us;      /* after a failure; else 0 */
+    bool is_unreachable;   /* its last fetch got no answer */
+    char trouble[24];      /* the subject of the one that it has begun, or "" */
     bool is_fetching, is_nudging, is_taking;
     struct rw_peer *peer;
     struct rw_peer_request fetch, nudge;
@@ -92,6 +96,7 @@ static void free_fetcher(struct rw_fetcher *f)
     end_trouble(f);
     rw_list_remove(&f->link);
     rw_timer_stop(f->shard->loop, &f->timer);
+    rw_timer_stop(f->shard->loop, &f->patience);
     rw_peer_free(f->peer);
     rw_arena_deinit(&f->arena);
     rw_arena_deinit(&f->nudge_arena);
@@ -145,6 +150,7 @@ void rw_fetcher_leave(struct rw_replica *r)
     rw_list_remove(&r->changed);
     rw_list_remove(&r->throttled);
     r->fetcher = NULL;
+    f->n_members--;
     look_soon(f);
 }
 
@@ -156,6 +162,7 @@ int rw_fetcher_follow(struct rw_replica *r, int32_t leader)
         if (!r->fetcher)
             return RW_E_NOMEM;
         rw_list_push(&r->fetcher->members, &r->member);
+        r->fetcher->n_members++;
     }
     if (r->fetcher->pause_us) { /* the controller has just chosen it, so it may be back */
         r->fetcher->pause_us = 0;
@@ -178,17 +185,36 @@ void rw_fetcher_ask_start(struct rw_replica *r)
         rw_list_push(&r->fetcher->lost, &r->lost);
 }
 
+/* Those that still sync go on waiting, as any member that is not ready. */
+static void patience_ended(struct rw_timer *t)
+{
+    struct rw_fetcher *f = RW_CONTAINER(t, struct rw_fetcher, patience);
+    if (f->syncing == f->n_members) { /* nobody is held up */
+        rw_timer_start_in(f->shard->loop, t, PATIENCE_US);
+        return;
+    }
+    RW_LIST_EACH (it, &f->changed)
+        RW_CONTAINER(it, struct rw_replica, changed)->is_syncing = false;
+    f->syncing = 0;
+    look_soon(f);
+}
+
 void rw_fetcher_begin_sync(struct rw_replica *r)
 {
+    struct rw_fetcher *f = r->fetcher;
+    RW_ASSERT(!rw_list_empty(&r->changed));
     r->is_syncing = true;
-    r->fetcher->syncing++;
+    f->patience.fire = patience_ended;
+    if (f->syncing++ == 0)
+        rw_timer_start_in(f->shard->loop, &f->patience, PATIENCE_US);
 }
 
 void rw_fetcher_end_sync(struct rw_replica *r)
 {
     struct rw_fetcher *f = r->fetcher;
     r->is_syncing = false;
-    f->syncing--;
+    if (--f->syncing == 0)
+        rw_timer_stop(f->shard->loop, &f->patience);
     rw_fetcher_changed(r);
 }
 

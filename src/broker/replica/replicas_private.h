@@ -135,6 +135,13 @@ void rw_log_reports_check(struct rw_replica *r);
 /* For a leader, at each check of lag. */
 void rw_log_reports_look_at_followers(struct rw_replica *r);
 
+/* ---- recheck.c ---- */
+
+/* It has no leader, and part of its log has not been read since a crash. */
+bool rw_recheck_is_due(const struct rw_partition *p);
+/* The log is open. rw_log_reports_check() follows. */
+void rw_recheck_begin(struct rw_partition *p);
+
 /* ---- stored_starts.c ---- */
 
 /* NULL: no memory. */

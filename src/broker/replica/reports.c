@@ -153,7 +153,13 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
         row->log_state = has_failed ? RW_LOG_FAILED : RW_LOG_PENDING;
         return true;
     }
-    if (!p->log && p->part.high_watermark < p->part.end) { /* its epochs have to be read */
+    if (p->log && rw_recheck_is_due(p)) {
+        rw_recheck_begin(p);
+        row->log_state = RW_LOG_PENDING;
+        return true;
+    }
+    /* Its epochs have to be read, or its batches. */
+    if (!p->log && (p->part.high_watermark < p->part.end || rw_recheck_is_due(p))) {
         r->for_epochs.wake = log_opened;
         if (rw_list_empty(&r->for_epochs.link))
             rw_partition_wait_log(p, &r->for_epochs);

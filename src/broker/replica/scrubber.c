@@ -29,7 +29,7 @@
 static int64_t cost_us(const struct rw_scrubber *s, uint64_t bytes)
 {
     const int64_t rate = rw_config_broker(s->shard->config)->scrub_bytes_per_second;
-    return (int64_t)((double)bytes * 1e6 * s->shard->broker->n_shards / (double)rate);
+    return (int64_t)((double)bytes * 1e6 * s->shard->broker->n_owners / (double)rate);
 }
 
 void rw_scrubber_go_on(struct rw_scrubber *s, uint64_t spent_bytes)
@@ -116,6 +116,8 @@ static void read_done(struct rw_job *job)
                 rw_kv_code("error", s->code));
     if (s->code == RW_OK)
         end_pass(s);
+    if (s->code == RW_OK && !s->is_suspecting)
+        s->current->partition->resume.unread.below = 0;
     if (s->code == RW_E_IO)
         rw_fitness_read_failed(s->current->partition, s->scrub.offset);
     if (s->code != 1)

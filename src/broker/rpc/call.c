@@ -385,13 +385,13 @@ static void grace_is_over(struct rw_timer *t)
                 "the broker is stopping");
 }
 
-int rw_rpc_start(struct rw_shard *zero, const struct rw_rpc_method *methods,
+int rw_rpc_start(struct rw_shard *front, const struct rw_rpc_method *methods,
                  size_t message_bytes_max)
 {
     struct rw_rpc *hub = rw_alloc(sizeof(*hub));
     if (!hub)
         return RW_E_NOMEM;
-    *hub = (struct rw_rpc){.shard = zero,
+    *hub = (struct rw_rpc){.shard = front,
                            .methods = methods,
                            .message_bytes_max = message_bytes_max,
                            .memory_bytes = MEMORY_BYTES,
@@ -403,14 +403,14 @@ int rw_rpc_start(struct rw_shard *zero, const struct rw_rpc_method *methods,
     rw_list_init(&hub->calls);
     rw_list_init(&hub->due);
     rw_list_init(&hub->flushes);
-    rw_loop_hook_add(zero->loop, &hub->hook);
-    zero->broker->rpc = hub;
+    rw_loop_hook_add(front->loop, &hub->hook);
+    front->broker->rpc = hub;
     return RW_OK;
 }
 
-void rw_rpc_stop(struct rw_shard *zero, void (*stopped)(void *arg), void *arg)
+void rw_rpc_stop(struct rw_shard *front, void (*stopped)(void *arg), void *arg)
 {
-    struct rw_rpc *hub = zero->broker->rpc;
+    struct rw_rpc *hub = front->broker->rpc;
     if (!hub) {
         stopped(arg);
         return;
@@ -424,7 +424,7 @@ void rw_rpc_stop(struct rw_shard *zero, void (*stopped)(void *arg), void *arg)
             rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "the broker is stopping");
         rw_rpc_wake(call);
     }
-    rw_timer_start_in(zero->loop, &hub->grace, GRACE_US);
+    rw_timer_start_in(front->loop, &hub->grace, GRACE_US);
     report_if_stopped(hub);
 }
 

@@ -1,6 +1,6 @@
 /*
  * One call of a method, whichever door it came by, and what a method may do with it. Everything
- * happens on shard 0. The doors' side is in door.h.
+ * happens on the front shard. The doors' side is in door.h.
  *
  * A method is a chain of steps. The first runs when the request has been decoded and its rights
  * are checked. Each step ends the call or names the next one. Steps run at the end of a turn of the

@@ -57,7 +57,7 @@ void rw_search_engine_measure(struct rw_shard *s, struct rw_metrics *sum)
     if (!s->partitions)
         return;
     rw_indexer_measure(s, sum);
-    if (s->index != 0)
+    if (s != s->broker->front)
         return;
     const struct rw_search_engine *e = rw_search_engine_of(s);
     const struct rw_cache_usage cache = rw_cache_usage(e->cache);
@@ -69,12 +69,12 @@ void rw_search_engine_measure(struct rw_shard *s, struct rw_metrics *sum)
 
 void rw_search_engine_left(struct rw_search_engine *e)
 {
-    struct rw_shard *zero = e->broker->shards[0];
+    struct rw_shard *front = e->broker->front;
     e->n_searches--;
-    if (!e->indexers[0].is_stopped)
-        rw_timer_start_in(zero->loop, &e->idle_timer, IDLE_US);
+    if (!e->indexers[front->index].is_stopped)
+        rw_timer_start_in(front->loop, &e->idle_timer, IDLE_US);
     else if (e->drained && e->n_searches == 0)
-        e->drained(zero);
+        e->drained(front);
 }
 
 void rw_search_engine_stop(struct rw_shard *s)
@@ -82,7 +82,7 @@ void rw_search_engine_stop(struct rw_shard *s)
     struct rw_search_engine *e = rw_search_engine_of(s);
     e->indexers[s->index].is_stopped = true;
     rw_timer_stop(s->loop, &e->indexers[s->index].timer);
-    if (s->index != 0)
+    if (s != s->broker->front)
         return;
     rw_timer_stop(s->loop, &e->idle_timer);
     rw_search_end_sessions(e);
@@ -95,7 +95,7 @@ void rw_search_engine_drain(struct rw_shard *s, void (*drained)(struct rw_shard 
     struct rw_search_engine *e = rw_search_engine_of(s);
     if (e->indexers[s->index].is_freeing_spare)
         e->indexers[s->index].drained = drained;
-    else if (s->index == 0 && e->n_searches > 0)
+    else if (s == s->broker->front && e->n_searches > 0)
         e->drained = drained;
     else
         drained(s);

@@ -63,7 +63,7 @@ struct rw_search_engine {
     _Atomic int64_t index_resume_us;        /* no stripe is begun before */
     _Atomic(struct rw_terms *) spare_terms; /* kept while there is more to index */
     struct rw_broker *broker;
-    /* Shard 0's: */
+    /* The front shard's: */
     struct rw_link searches; /* oldest first */
     size_t n_searches;
     struct rw_link sessions; /* share.c */
@@ -100,7 +100,7 @@ void rw_reading_deinit(struct rw_reading *r);
 /* On the shard that has the run: whether the search may be given partitions of this topic. */
 bool rw_search_takes_topic(struct rw_search *search, const struct rw_shard *s, const char *topic);
 /* RW_E_AUTH: one that it was given may no longer be read. */
-RW_MUST int rw_reading_check(struct rw_reading *r, struct rw_shard *zero, struct rw_err *ret_err);
+RW_MUST int rw_reading_check(struct rw_reading *r, struct rw_shard *front, struct rw_err *ret_err);
 /* The time until it ends or begins to follow counts against request_percentage, once. */
 void rw_reading_count_time(struct rw_reading *r, struct rw_shard *s);
 
@@ -147,7 +147,7 @@ struct rw_search {
 RW_MUST int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope,
                                struct rw_query *take_query, const struct rw_search_args *args,
                                struct rw_search **ret_search, struct rw_err *ret_err);
-/* A message or job is back on shard 0. */
+/* A message or job is back on the front shard. */
 void rw_search_returned(struct rw_search *search);
 /* Has it look at its state soon. */
 void rw_search_wake(struct rw_search *search);

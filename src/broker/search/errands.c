@@ -56,8 +56,10 @@ static void offer_listed(struct rw_shard *s, struct rw_search *search, struct rw
     }
 }
 
-static void partitions_gathered(struct rw_search *search)
+static void partitions_gathered(struct rw_shard *front, struct rw_msg *m)
 {
+    (void)front;
+    struct rw_search *search = RW_CONTAINER(m, struct rw_search, gather);
     search->is_gathering = false;
     if (!search->met_recovery) {
         search->has_begun = true;
@@ -66,7 +68,7 @@ static void partitions_gathered(struct rw_search *search)
     rw_search_returned(search);
 }
 
-/* From the last shard down to shard 0. */
+/* From the last shard with partitions down to shard 0. */
 static void gather_on_shard(struct rw_shard *s, struct rw_msg *m)
 {
     struct rw_search *search = RW_CONTAINER(m, struct rw_search, gather);
@@ -78,10 +80,9 @@ static void gather_on_shard(struct rw_shard *s, struct rw_msg *m)
         offer_partition(search, p);
     if (err.code)
         rw_run_fail(search->run, &err);
-    if (s->index > 0)
-        rw_shard_send(s->broker->shards[s->index - 1], m);
-    else
-        partitions_gathered(search);
+    if (s->index == 0)
+        m->run = partitions_gathered;
+    rw_shard_send(s->index > 0 ? s->broker->shards[s->index - 1] : search->shard, m);
 }
 
 void rw_search_gather(struct rw_search *search)
@@ -91,7 +92,7 @@ void rw_search_gather(struct rw_search *search)
     search->is_gathering = true;
     search->met_recovery = false;
     search->gather.run = gather_on_shard;
-    rw_shard_send(b->shards[b->n_shards - 1], &search->gather);
+    rw_shard_send(b->shards[b->n_owners - 1], &search->gather);
 }
 
 /* ---- a task's way to a worker and back ---- */
@@ -110,9 +111,9 @@ struct errand {
     struct rw_err err;
 };
 
-static void errand_returned(struct rw_shard *zero, struct rw_msg *m)
+static void errand_returned(struct rw_shard *front, struct rw_msg *m)
 {
-    (void)zero;
+    (void)front;
     struct errand *e = RW_CONTAINER(m, struct errand, msg);
     struct rw_search *search = e->search;
     if (e->err.code)

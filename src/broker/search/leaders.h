@@ -1,4 +1,5 @@
-/* Private to broker/search: a search's requests to the leaders of its partitions. On shard 0. */
+/* Private to broker/search: a search's requests to the leaders of its partitions. On the front
+ * shard. */
 #pragma once
 
 #include "broker/route/route.h"

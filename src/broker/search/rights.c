@@ -86,18 +86,18 @@ bool rw_search_takes_topic(struct rw_search *search, const struct rw_shard *s, c
         rw_run_fail(search->run, &(struct rw_err){RW_E_NOMEM, "out of memory"});
         return false;
     }
-    r->checked_at = 0; /* that shard's ACLs may be older than shard 0's */
+    r->checked_at = 0; /* that shard's ACLs may be older than the front shard's */
     return true;
 }
 
-int rw_reading_check(struct rw_reading *r, struct rw_shard *zero, struct rw_err *ret_err)
+int rw_reading_check(struct rw_reading *r, struct rw_shard *front, struct rw_err *ret_err)
 {
     const char *topic;
     int rc = RW_OK;
-    if (r->who.is_broker || r->checked_at == rw_access_changes(zero))
+    if (r->who.is_broker || r->checked_at == rw_access_changes(front))
         return RW_OK;
-    r->checked_at = rw_access_changes(zero);
+    r->checked_at = rw_access_changes(front);
     for (size_t at = 0; rc == RW_OK && (topic = rw_map_next(&r->topics, &at));)
-        rc = rw_search_check_topic(zero, &r->who, rw_str(topic), ret_err);
+        rc = rw_search_check_topic(front, &r->who, rw_str(topic), ret_err);
     return rc;
 }

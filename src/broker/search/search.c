@@ -1,6 +1,6 @@
 /*
- * Drives a run (search/run/run.h) from shard 0. Every event ends in proceed(), which hands out
- * what is ready, sends the next tasks, and frees the search when nothing of it is under way.
+ * Drives a run (search/run/run.h) from the front shard. Every event ends in proceed(), which hands
+ * out what is ready, sends the next tasks, and frees the search when nothing of it is under way.
  */
 #include "broker/search/search.h"
 
@@ -46,7 +46,8 @@ static void end_if_due(struct rw_search *search)
     const int64_t timeout_ms = settings(search->shard)->search_timeout_ms;
     char limit[RW_HUMAN_SIZE];
     struct rw_err err;
-    if (search->is_silent || rw_search_engine_of(search->shard)->indexers[0].is_stopped)
+    if (search->is_silent ||
+        rw_search_engine_of(search->shard)->indexers[search->shard->index].is_stopped)
         rw_err_set(&err, RW_E_CANCELED, "the broker is stopping");
     else if (search->active_us / 1000 > timeout_ms)
         rw_err_set(&err, RW_E_TIMEOUT,
@@ -158,9 +159,9 @@ void rw_search_returned(struct rw_search *search)
     proceed(search);
 }
 
-static void search_woken(struct rw_shard *zero, struct rw_msg *m)
+static void search_woken(struct rw_shard *front, struct rw_msg *m)
 {
-    (void)zero;
+    (void)front;
     struct rw_search *search = RW_CONTAINER(m, struct rw_search, wake);
     search->wake_is_sent = false;
     rw_search_returned(search);
@@ -191,7 +192,7 @@ static void search_ticked(struct rw_timer *timer)
 
 static int check_room(struct rw_shard *s, struct rw_err *err)
 {
-    if (!s->partitions || rw_search_engine_of(s)->indexers[0].is_stopped)
+    if (!s->partitions || rw_search_engine_of(s)->indexers[s->index].is_stopped)
         return rw_err_set(err, RW_E_AGAIN, "the broker is starting or stopping");
     if (rw_search_engine_of(s)->n_searches == SEARCHES_MAX)
         return rw_err_set(err, RW_E_AGAIN, "%d searches are running already", SEARCHES_MAX);
@@ -217,7 +218,7 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
                                          .cache = e->cache,
                                          .store = rw_partitions_disk_full(s) ? NULL : e->store,
                                          .tasks_max =
-                                             (size_t)(threads ? threads : s->broker->n_shards),
+                                             (size_t)(threads ? threads : s->broker->n_owners),
                                          .page_rows = PAGE_ROWS,
                                          .memory_bytes = (size_t)settings(s)->search_memory_bytes,
                                          .follow = args->follow,

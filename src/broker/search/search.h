@@ -1,7 +1,7 @@
 /*
- * Running a query inside the broker. A search belongs to shard 0: every function here is called
- * there, and so is every callback, never from inside one of these functions. The reading is done
- * by jobs of a class of their own. It sees what a read_committed consumer sees.
+ * Running a query inside the broker. A search belongs to the front shard: every function here is
+ * called there, and so is every callback, never from inside one of these functions. The reading is
+ * done by jobs of a class of their own. It sees what a read_committed consumer sees.
  */
 #pragma once
 

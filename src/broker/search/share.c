@@ -218,18 +218,18 @@ static int start_search(struct session *x, const struct rw_search_share_request 
     return rc;
 }
 
-static struct session *begin_session(struct rw_shard *zero, struct rw_share_call *c)
+static struct session *begin_session(struct rw_shard *front, struct rw_share_call *c)
 {
     struct session *x = rw_alloc(sizeof(*x));
     if (!x) {
         send_back(c, &(struct rw_err){RW_E_NOMEM, "out of memory"});
         return NULL;
     }
-    *x = (struct session){.shard = zero,
+    *x = (struct session){.shard = front,
                           .id = c->request->session_id,
                           .follows = c->request->follow,
                           .timer.fire = wait_ended};
-    rw_list_push(&rw_search_engine_of(zero)->sessions, &x->link);
+    rw_list_push(&rw_search_engine_of(front)->sessions, &x->link);
     if (start_search(x, c->request) == RW_OK)
         return x;
     send_back(c, &x->end);
@@ -237,9 +237,9 @@ static struct session *begin_session(struct rw_shard *zero, struct rw_share_call
     return NULL;
 }
 
-static struct session *find_session(struct rw_shard *zero, struct rw_uuid id)
+static struct session *find_session(struct rw_shard *front, struct rw_uuid id)
 {
-    RW_LIST_EACH (it, &rw_search_engine_of(zero)->sessions) {
+    RW_LIST_EACH (it, &rw_search_engine_of(front)->sessions) {
         struct session *x = RW_CONTAINER(it, struct session, link);
         if (rw_uuid_eq(x->id, id))
             return x;
@@ -247,11 +247,11 @@ static struct session *find_session(struct rw_shard *zero, struct rw_uuid id)
     return NULL;
 }
 
-static void call_arrived(struct rw_shard *zero, struct rw_msg *m)
+static void call_arrived(struct rw_shard *front, struct rw_msg *m)
 {
     struct rw_share_call *c = RW_CONTAINER(m, struct rw_share_call, msg);
     const int8_t step = c->request->step;
-    struct session *x = find_session(zero, c->request->session_id);
+    struct session *x = find_session(front, c->request->session_id);
     if (step < RW_SHARE_BEGIN || step > RW_SHARE_END) {
         send_back(c,
                   &(struct rw_err){
@@ -261,7 +261,7 @@ static void call_arrived(struct rw_shard *zero, struct rw_msg *m)
         return;
     }
     if (step == RW_SHARE_BEGIN && !x) {
-        if (!(x = begin_session(zero, c)))
+        if (!(x = begin_session(front, c)))
             return;
     } else if (!x || x->call || (step != RW_SHARE_MORE && step != RW_SHARE_KEEP)) {
         send_back(c, &(struct rw_err){RW_E_AGAIN, "it has forgotten the search"});
@@ -270,7 +270,7 @@ static void call_arrived(struct rw_shard *zero, struct rw_msg *m)
         return;
     }
     if (step == RW_SHARE_KEEP) {
-        rw_timer_start_in(zero->loop, &x->timer, RW_SHARE_SILENCE_US);
+        rw_timer_start_in(front->loop, &x->timer, RW_SHARE_SILENCE_US);
         send_back(c, NULL);
         return;
     }
@@ -282,7 +282,7 @@ void rw_search_serve_share(struct rw_shard *s, struct rw_share_call *c)
 {
     c->origin = s;
     c->msg.run = call_arrived;
-    rw_shard_send(s->broker->shards[0], &c->msg);
+    rw_shard_send(s->broker->front, &c->msg);
 }
 
 void rw_search_end_sessions(struct rw_search_engine *e)

@@ -30,7 +30,7 @@ enum rw_share_outcome {
 struct rw_share_call {
     const struct rw_search_share_request *request;
     struct rw_search_share_response *response; /* initialised */
-    struct rw_arena *arena;                    /* shard 0 works in it meanwhile */
+    struct rw_arena *arena;                    /* the front shard works in it meanwhile */
     void (*done)(struct rw_share_call *c);     /* on the calling shard, later, within a second */
 
     /* share.c's. */

@@ -30,8 +30,9 @@ struct question {
 struct rw_standing {
     struct rw_shard *zero;
     struct rw_timer timer;
-    bool is_stopped, has_caught_up_once, is_cut_off;
-    int64_t current_until_us; /* by the last poll */
+    bool is_stopped, has_caught_up_once;
+    atomic_bool is_cut_off;
+    _Atomic int64_t current_until_us; /* by the last poll */
 
     struct rw_arena arena;
     struct rw_poll poll;
@@ -206,22 +207,21 @@ void rw_standing_unready(const struct rw_shard *zero, struct rw_buf *reasons)
                       arrears.replicas);
 }
 
-int rw_standing_check_image(const struct rw_shard *zero, struct rw_err *ret_err)
+int rw_standing_check_image(const struct rw_shard *s, struct rw_err *ret_err)
 {
-    const struct rw_standing *st = zero->broker->standing;
+    const struct rw_standing *st = s->broker->standing;
     if (!st)
         return RW_OK;
-    if (is_stuck(zero->broker) || is_cut_off(st))
+    if (is_stuck(s->broker) || is_cut_off(st))
         return rw_err_set(ret_err, RW_E_OFFLINE,
-                          "broker %d %s, so it may lack records: ask another broker", own_id(zero),
-                          is_stuck(zero->broker) ? "has old metadata"
-                                                 : "is cut off from the cluster");
-    if (rw_link_silence_us(zero) < DOUBT_US || rw_shard_now_us(zero) < st->current_until_us)
+                          "broker %d %s, so it may lack records: ask another broker", own_id(s),
+                          is_stuck(s->broker) ? "has old metadata" : "is cut off from the cluster");
+    if (rw_link_silence_us(s) < DOUBT_US || rw_shard_now_us(s) < st->current_until_us)
         return RW_OK;
     return rw_err_set(ret_err, RW_E_AGAIN,
                       "broker %d reaches no controller and not all brokers, so it cannot know who "
                       "has the newest records: see rollway cluster health",
-                      own_id(zero));
+                      own_id(s));
 }
 
 int rw_standing_start(struct rw_shard *zero)

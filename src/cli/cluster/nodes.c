@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "os/machine.h"
 #include "os/os.h"
 
 const char *rw_local_node_path(const struct rw_local_nodes *l, int id, const char *suffix,
@@ -147,6 +148,7 @@ static void put_replication(const struct rw_local_nodes *l, struct rw_buf *out)
 
 int rw_local_nodes_open(struct rw_local_nodes *l)
 {
+    const int shards = rw_os_cores() / l->n;
     int rc = lock_folder(l);
     for (int id = 1; !rc && id <= l->n; id++) {
         struct rw_buf text = {0};
@@ -158,6 +160,8 @@ int rw_local_nodes_open(struct rw_local_nodes *l)
         put_listeners(l, id, &text);
         put_replication(l, &text);
         rw_buf_add_str(&text, "leader.imbalance.check.interval.seconds=30\n");
+        /* The nodes share this machine, and more loops than cores only make rounds smaller. */
+        rw_buf_printf(&text, "rollway.shards=%d\n", shards < 1 ? 1 : shards > 256 ? 256 : shards);
         rc = write_text(l, rw_local_node_path(l, id, ".properties", &path), &text);
     }
     return rc;

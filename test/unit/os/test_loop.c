@@ -272,6 +272,24 @@ static void classes_do_not_delay_each_other(void **state)
     rw_os_loop_free(l);
 }
 
+/* The first job ends only when the second has run. */
+static void a_raised_limit_starts_jobs_that_wait(void **state)
+{
+    (void)state;
+    static const int threads[RW_JOB_CLASSES] = {1};
+    struct rw_job first = {.work = held, .done = stop_loop},
+                  second = {.work = nothing, .done = let_go};
+    struct rw_loop *l = new_loop();
+    atomic_store(&hold, 1);
+    assert_int_equal(rw_os_jobs_new(threads, &jobs), RW_OK);
+    rw_jobs_submit(jobs, RW_JOB_SYNC, l, &first);
+    rw_jobs_submit(jobs, RW_JOB_SYNC, l, &second);
+    jobs->ops->limit(jobs, RW_JOB_SYNC, 2);
+    rw_os_loop_run(l);
+    rw_os_jobs_free(jobs);
+    rw_os_loop_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +298,7 @@ int main(void)
         cmocka_unit_test(timers_ring_in_order),
         cmocka_unit_test(every_job_comes_back),
         cmocka_unit_test(classes_do_not_delay_each_other),
+        cmocka_unit_test(a_raised_limit_starts_jobs_that_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
