@@ -17,15 +17,15 @@ simulator_lib = static_library('rw_simulator',
   'plan.c',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
   'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/sickness.c',
-  'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/settled.c',
+  'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/settled.c',
   'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c',
   'run.c',
   dependencies: [sim, broker])
 # The codecs are linked in, so that their memory goes with a node that crashes too.
 codecs = '-Wl,--whole-archive,-l:libzstd.a,-l:liblz4.a,-l:libdeflate.a,--no-whole-archive'
-# What checks/replicas.c and checks/loops.c step into.
-watched = ['-Wl,--wrap=rw_partition_remove,--wrap=rw_decide_alter_partition',
+# What checks/ steps into.
+watched = ['-Wl,--wrap=rw_partition_remove,--wrap=rw_decide_alter_partition,--wrap=rw_resume_store',
   '-Wl,--wrap=rw_log_roll,--wrap=rw_log_roll_at,--wrap=rw_log_roll_with_reserve',
   '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_gather_write']
 simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker],

@@ -166,6 +166,8 @@ static void make_server(struct rw_sim_event *e)
                                   .jobs = &n->jobs.jobs,
                                   .loops = n->loop_list,
                                   .n_loops = n->n_shards,
+                                  .has_front_loop =
+                                      c->is_broker && n->n_shards > 1 && rw_sim_chance(25),
                                   .config = n->config,
                                   .service = &watched_service,
                                   .data_dir = c->log_dirs,
