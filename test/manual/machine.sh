@@ -21,6 +21,7 @@ make_root() {
     read_only "${2%/*}" built
     [ -z "$page_jars" ] || read_only "$page_jars" opt/kafka/libs
     [ -z "$page_grpcurl" ] || install -D "$page_grpcurl" opt/bin/grpcurl
+    [ -z "$page_karapace" ] || read_only "${page_karapace%/bin/*}" opt/karapace
     mount --rbind /dev dev
     mount -t tmpfs none dev/shm
     mount --rbind /sys sys

@@ -109,6 +109,7 @@ environment = {
     "page_quick": "yes" if options.quick else "",
     "page_jars": kafka_jars(),
     "page_grpcurl": shutil.which("grpcurl") or "",
+    "page_karapace": shutil.which("karapace") or "",
 }
 pool = concurrent.futures.ThreadPoolExecutor(PAGES_AT_ONCE)
 try:

@@ -63,5 +63,6 @@ install_kafka() {
     for tool in configs console-share-consumer server-start server-stop storage; do
         ln -s /usr/local/bin/kafka "bin/kafka-$tool.sh"
     done
+    ln -s /usr/local/bin/kafka bin/connect-mirror-maker.sh
     PATH+=:$PWD/bin
 }
