@@ -71,6 +71,8 @@ struct rw_diag {
     /* Levels by logger (levels.h); thread-safe. Both NULL when the sink has none. */
     void (*get_levels)(struct rw_diag *d, struct rw_levels *ret_levels);
     void (*set_levels)(struct rw_diag *d, const struct rw_levels *levels);
+    /* Appends its last lines (recent_lines.h); thread-safe. NULL when the sink keeps none. */
+    void (*get_recent)(struct rw_diag *d, struct rw_buf *out);
 };
 
 /* d may be NULL (silence). */

@@ -20,6 +20,7 @@
 #include "broker/ingest/ingest.h"
 #include "broker/advertised_address.h"
 #include "broker/api/shared.h"
+#include "broker/balancing/balancing.h"
 #include "broker/controller/controller.h"
 #include "broker/data_check.h"
 #include "broker/controller_link/link.h"
@@ -58,6 +59,7 @@ static void free_rooms(struct rw_broker *b)
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
     rw_standing_free(b);
+    rw_balancing_free(b);
     rw_link_free(b);
 }
 
@@ -74,6 +76,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_checkpointer_start(s);
     if (rc == RW_OK && s->index == 0)
         rc = rw_standing_start(s);
+    if (rc == RW_OK && s->index == 0)
+        rc = rw_balancing_start(s);
     if (rc == RW_OK && s->index == 0 && rw_config_broker(s->config)->is_clustered)
         rc = rw_clock_rounds_start(s);
     return rc;
@@ -84,6 +88,8 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     int rc = rw_replicas_apply(s, delta);
     rw_routes_metadata_changed(s);
     rw_cells_metadata_changed(s, delta);
+    if (s->index == 0)
+        rw_balancing_metadata_changed(s);
     return rc;
 }
 
@@ -181,6 +187,7 @@ static void service_leave(struct rw_shard *zero, void (*left)(struct rw_shard *z
 static void audit_topic_closed(struct rw_shard *zero)
 {
     rw_standing_stop(zero);
+    rw_balancing_stop(zero);
     if (zero->broker->controller)
         rw_controller_end_waits(zero);
     if (zero->broker->uplink)
@@ -230,8 +237,10 @@ static void cells_stopped(struct rw_shard *s)
 static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 {
     s->service_stopped = stopped;
-    if (s->index == 0) /* it may have started while the link stopped */
+    if (s->index == 0) { /* they may have started while the link stopped */
         rw_standing_stop(s);
+        rw_balancing_stop(s);
+    }
     rw_replicas_stop(s);
     rw_routes_stop(s);
     if (s->index == 0)

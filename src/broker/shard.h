@@ -102,6 +102,7 @@ struct rw_broker {
     struct rw_controller *controller; /* controller/; NULL: this node is none */
     struct rw_uplink *uplink;         /* controller_link/; NULL: this node is no broker */
     struct rw_standing *standing;     /* standing/, shard 0's; NULL: a node alone, or not started */
+    struct rw_balancing *balancing;   /* balancing/; the same */
     struct rw_addresses *addresses;   /* advertised_address.h */
     struct rw_search_engine *search;  /* search/ */
     struct rw_gauges *gauges;         /* gauges/ */

@@ -36,6 +36,8 @@ extern const struct rw_command rw_cmd_cluster_grow;           /* cluster/cmd_gro
 extern const struct rw_command rw_cmd_cluster_rebalance;      /* cluster/cmd_rebalance.c */
 extern const struct rw_command rw_cmd_cluster_drain;          /* cluster/cmd_rebalance.c */
 extern const struct rw_command rw_cmd_cluster_remove;         /* cluster/cmd_rebalance.c */
+extern const struct rw_command rw_cmd_cluster_moves;          /* cluster/cmd_moves.c */
+extern const struct rw_command rw_cmd_cluster_report;         /* cluster/cmd_report.c */
 extern const struct rw_command rw_cmd_cluster_config_get;     /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_cluster_config_set;     /* admin/cmd_cluster.c */
 extern const struct rw_command rw_cmd_txn_list;               /* admin/cmd_txn.c */
@@ -81,3 +83,7 @@ extern const struct rw_command rw_cmd_version;                /* cmd_version.c *
 extern const struct rw_command rw_cmd_complete_hidden;        /* help/cmd_completion.c */
 extern const struct rw_command rw_cmd_config_hidden;          /* help/cmd_help.c */
 extern const struct rw_command rw_cmd_man_hidden;             /* help/cmd_help.c */
+
+/* cluster/cmd_maintenance.c */
+extern const struct rw_command rw_cmd_cluster_maintenance_on, rw_cmd_cluster_maintenance_off,
+    rw_cmd_cluster_maintenance_status;

@@ -9,6 +9,8 @@ cli_sources = files(
   'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
   'admin/cmd_cluster.c',
   'move/settings.c', 'move/survey.c', 'move/sizes.c', 'move/show.c', 'move/limit.c', 'move/moves.c',
+  'move/maintenance.c', 'move/progress.c', 'cluster/cmd_maintenance.c', 'cluster/cmd_moves.c',
+  'cluster/archive.c', 'cluster/report.c', 'cluster/report_nodes.c', 'cluster/cmd_report.c',
   'cluster/cmd_rebalance.c', 'cluster/cmd_grow.c', 'cluster/cmd_adopt.c',
   'cluster/nodes.c', 'cluster/cmd_start.c', 'cluster/health.c',
   'cluster/examination.c', 'cluster/health_nodes.c', 'cluster/health_partitions.c', 'cluster/cmd_health.c', 'cluster/cmd_elect.c',

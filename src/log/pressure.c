@@ -111,6 +111,13 @@ void rw_pressure_step(struct rw_pressure *p, const struct rw_pressure_config *c,
     p->level = level;
 }
 
+int64_t rw_pressure_room(const struct rw_pressure_config *c, uint64_t total, uint64_t available)
+{
+    const uint64_t by_percent = total / 100 * (uint64_t)(100 - c->throttle_percent),
+                   least = free_min(c, total), kept = by_percent > least ? by_percent : least;
+    return (int64_t)available - (int64_t)(kept < INT64_MAX / 1024 ? kept : INT64_MAX / 1024);
+}
+
 const char *rw_pressure_name(enum rw_pressure_level level)
 {
     static const char *const names[] = {"none", "warn", "throttle", "refuse"};

@@ -52,5 +52,7 @@ struct rw_pressure_step {
 /* total, available: of rw_space. total 0 (unknown) counts as empty. */
 void rw_pressure_step(struct rw_pressure *p, const struct rw_pressure_config *c, uint64_t total,
                       uint64_t available, struct rw_pressure_step *ret_step);
+/* What may be written before producers are throttled or refused; negative: so much too much. */
+int64_t rw_pressure_room(const struct rw_pressure_config *c, uint64_t total, uint64_t available);
 /* "none", "warn", "throttle", "refuse". */
 const char *rw_pressure_name(enum rw_pressure_level level);

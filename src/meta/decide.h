@@ -119,10 +119,13 @@ RW_MUST int rw_decide_list_reassignments(const struct rw_meta *meta,
                                          struct rw_list_partition_reassignments_response *out,
                                          struct rw_meta_records *list);
 /* What nobody asks for: leaders for partitions without one, where a setting allows that now, others
- * in place of those that are avoided (links.h), and with `preferred` the first replica in place of
- * another leader. At most `limit` records. */
+ * in place of those that are avoided (links.h) or in maintenance, and with `preferred` the first
+ * replica in place of another leader. At most `limit` records. */
 RW_MUST int rw_decide_elections(const struct rw_meta *meta, const struct rw_meta_policy *policy,
                                 bool preferred, size_t limit, struct rw_meta_records *list);
+/* A broker whose maintenance has ended leads again where it is first and in sync. */
+RW_MUST int rw_decide_return(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                             int32_t id, struct rw_meta_records *list);
 
 /* ---- the rest; brokers are in brokers.h ---- */
 

@@ -2,6 +2,7 @@
  */
 #include "meta/decide_private.h"
 #include "meta/links.h"
+#include "meta/maintenance.h"
 #include "meta/once.h"
 #include "meta/plan.h"
 #include "wire/error.h"
@@ -31,6 +32,15 @@ static bool needs_election(const struct rw_meta_partition *p, bool preferred)
     return p->n_replicas > 0 && (preferred ? p->leader != p->replicas[0] : p->leader < 0);
 }
 
+static const char *why_not_preferred(const struct asked *a, int32_t first)
+{
+    if (rw_meta_in_maintenance(a->meta, first))
+        return "The preferred replica's broker is in maintenance";
+    return rw_links_avoid(a->policy->sessions, first)
+               ? "The preferred replica's broker and others cannot reach each other"
+               : "The preferred replica is not in sync, or its broker does not serve";
+}
+
 static int elect(struct asked *a, const struct rw_meta_topic *t, int32_t index, partition_out *out)
 {
     struct rw_plan p;
@@ -48,9 +58,7 @@ static int elect(struct asked *a, const struct rw_meta_topic *t, int32_t index, 
     const bool is_decided = rw_plan_elect(&p, a->preferred ? RW_ELECT_PREFERRED : RW_ELECT_UNCLEAN);
     if (a->preferred && p.leader != p.replicas.id[0])
         return refuse(out, RW_KERR_PREFERRED_LEADER_NOT_AVAILABLE,
-                      rw_links_avoid(a->policy->sessions, p.replicas.id[0])
-                          ? "The preferred replica's broker and others cannot reach each other"
-                          : "The preferred replica is not in sync, or its broker does not serve");
+                      why_not_preferred(a, p.replicas.id[0]));
     if (!is_decided)
         return refuse(out, RW_KERR_LEADER_NOT_AVAILABLE,
                       "The replicas have not all reported their logs yet: try again in a moment");
@@ -126,10 +134,28 @@ int rw_decide_elections(const struct rw_meta *meta, const struct rw_meta_policy 
             /* A lower min.insync.replicas ends the wait for the candidates that are not in sync. */
             const bool has_others = t->partitions[i].n_eligible + t->partitions[i].n_last_known > 0;
             if (!needs_election(&t->partitions[i], preferred) && (preferred || !has_others) &&
-                !rw_links_avoid(policy->sessions, t->partitions[i].leader))
+                !rw_links_avoid(policy->sessions, t->partitions[i].leader) &&
+                !rw_meta_in_maintenance(meta, t->partitions[i].leader))
                 continue;
             rw_plan_begin(&p, meta, policy, t, i);
             rw_plan_elect(&p, preferred ? RW_ELECT_PREFERRED : RW_ELECT_IF_NEEDED);
+            if (rw_plan_finish(&p, list))
+                return RW_E_NOMEM;
+        }
+    return RW_OK;
+}
+
+int rw_decide_return(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id,
+                     struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            struct rw_plan p;
+            if (!needs_election(&t->partitions[i], true) || t->partitions[i].replicas[0] != id)
+                continue;
+            rw_plan_begin(&p, meta, policy, t, i);
+            rw_plan_elect(&p, RW_ELECT_PREFERRED);
             if (rw_plan_finish(&p, list))
                 return RW_E_NOMEM;
         }

@@ -118,7 +118,9 @@ int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartb
         return RW_E_NOMEM;
     s->is_heard = true;
     rw_links_take(s, in->unreached, in->n_unreached);
+    s->disk = (struct rw_disk){in->writable_bytes, in->room_bytes};
     out->is_avoided = s->is_avoided;
+    out->knows_maintenance = true;
     if (in->current_metadata_offset > s->has_offset)
         s->has_offset = in->current_metadata_offset;
     /* With its own registration it knows all that was decided while it was away. */

@@ -1,19 +1,12 @@
 /*
  * The brokers of new partitions, by the rules of layout.h, and the records of those partitions. A
- * broker that is fenced or drained gets a replica only when there are too few others.
+ * broker that is fenced, drained, in maintenance or full gets a replica only when there are too few
+ * others.
  */
 #include "meta/decide_private.h"
-#include "meta/drained.h"
+#include "meta/maintenance.h"
 #include "meta/plan.h"
-
-static struct rw_str drained_brokers(const struct rw_meta *meta)
-{
-    const struct rw_meta_broker_configs *all = rw_meta_broker_configs(meta, RW_META_ALL_BROKERS);
-    for (size_t i = 0; all && i < all->n_configs; i++)
-        if (rw_str_is(all->configs[i].name, RW_DRAINED_KEY))
-            return all->configs[i].value;
-    return RW_STR_NULL;
-}
+#include "meta/sessions.h"
 
 static void count_partitions(struct rw_layout *layout, const struct rw_meta *meta)
 {
@@ -27,21 +20,25 @@ static void count_partitions(struct rw_layout *layout, const struct rw_meta *met
 int rw_placer_init(struct rw_placer *p, const struct rw_meta *meta,
                    const struct rw_meta_policy *policy, struct rw_arena *arena)
 {
-    const struct rw_str drained = drained_brokers(meta);
     struct rw_host *hosts = rw_arena_array(arena, meta->n_brokers + 1, sizeof(*hosts));
     if (!hosts)
         return RW_E_NOMEM;
     *p = (struct rw_placer){0};
     for (size_t i = 0; i < meta->n_brokers; i++) {
         const struct rw_meta_broker *b = &meta->brokers[i];
-        const bool serves = rw_meta_serves(meta, policy, b->id) && !rw_drained_has(drained, b->id);
-        hosts[i] =
-            (struct rw_host){b->id, b->rack, .state = serves ? RW_HOST_SERVES : RW_HOST_AWAY};
+        const bool serves = rw_meta_serves(meta, policy, b->id) && !rw_meta_is_drained(meta, b->id);
+        const struct rw_session *s =
+            policy->sessions ? rw_session_of(policy->sessions, b->id) : NULL;
+        hosts[i] = (struct rw_host){b->id, b->rack, serves ? RW_HOST_SERVES : RW_HOST_AWAY,
+                                    .disk = s ? s->disk : (struct rw_disk){0}};
+        if (serves && rw_meta_in_maintenance(meta, b->id))
+            hosts[i].state = RW_HOST_RESTS;
         p->n_serving += serves;
     }
     rw_layout_init(&p->layout, hosts, (int32_t)meta->n_brokers);
     if (meta->n_brokers > 1)
         count_partitions(&p->layout, meta);
+    rw_layout_weigh(&p->layout, NULL, 0);
     return RW_OK;
 }
 
@@ -119,6 +116,8 @@ int rw_meta_add_partition(const struct rw_meta *meta, const struct rw_meta_polic
     r->n_directories = rw_meta_has_directories(meta) ? n_replicas : 0;
     r->isr = isr;
     r->leader = isr[0];
+    for (int32_t i = 1; i < r->n_isr && rw_meta_in_maintenance(meta, r->leader); i++)
+        r->leader = rw_meta_in_maintenance(meta, isr[i]) ? r->leader : isr[i];
     r->leader_epoch = 0;
     r->partition_epoch = 0;
     return rw_plan_first_eligible(meta, policy, topic, list->arena, r);

@@ -7,6 +7,7 @@
 #include "meta/brokers.h"
 #include "meta/decide_private.h"
 #include "meta/links.h"
+#include "meta/maintenance.h"
 #include "meta/recovery.h"
 
 #define IN_SYNC_MIN "min.insync.replicas"
@@ -251,9 +252,16 @@ static bool may_lead(const struct rw_plan *p, int32_t id)
     return rw_ids_have(&p->isr, id) && rw_plan_is_eligible(p, id);
 }
 
-static bool may_lead_well(const struct rw_plan *p, int32_t id)
+/* As a leader, from worst to best. */
+enum aptness { UNABLE, AVOIDED, IN_MAINTENANCE, APT };
+
+static enum aptness aptness_of(const struct rw_plan *p, int32_t id)
 {
-    return may_lead(p, id) && !rw_links_avoid(p->policy->sessions, id);
+    if (!may_lead(p, id))
+        return UNABLE;
+    if (rw_links_avoid(p->policy->sessions, id))
+        return AVOIDED;
+    return rw_meta_in_maintenance(p->meta, id) ? IN_MAINTENANCE : APT;
 }
 
 /* Below the level that keeps the list true, it holds only where no leader has been since. */
@@ -272,13 +280,11 @@ static int32_t choose_eligible(const struct rw_plan *p)
 
 bool rw_plan_elect(struct rw_plan *p, enum rw_election how)
 {
-    if (how == RW_ELECT_PREFERRED && p->replicas.n > 0 && may_lead_well(p, p->replicas.id[0]))
+    if (how == RW_ELECT_PREFERRED && p->replicas.n > 0 && aptness_of(p, p->replicas.id[0]) == APT)
         p->leader = p->replicas.id[0];
-    for (int32_t i = 0; i < p->replicas.n && !may_lead_well(p, p->leader); i++)
-        if (may_lead_well(p, p->replicas.id[i]))
+    for (int32_t i = 0; i < p->replicas.n && aptness_of(p, p->leader) != APT; i++)
+        if (aptness_of(p, p->replicas.id[i]) > aptness_of(p, p->leader))
             p->leader = p->replicas.id[i];
-    for (int32_t i = 0; i < p->replicas.n && !may_lead(p, p->leader); i++)
-        p->leader = p->replicas.id[i];
     if (may_lead(p, p->leader))
         return true;
     int32_t id = choose_eligible(p);

@@ -7,7 +7,7 @@
  * - Every candidate has had all committed records: a replica that is in sync; or eligible, since it
  *   left a set in which too few stayed to commit anything (KIP-966); or last known, which is either
  *   of these after a crash. Only the first two are taken at their word.
- * - A broker that is avoided (links.h) leads only if no other in sync can.
+ * - A broker that is avoided (links.h) or in maintenance leads only if no other in sync can.
  * - The leader epoch grows with every other leader and every replica that goes (KIP-320).
  * - A replica counts as in sync only in the data directory where it got there (KIP-858).
  */

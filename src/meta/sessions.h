@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "meta/disk.h"
 #include "meta/image.h"
 
 enum { RW_UNREACHED_MAX = 8 };
@@ -17,6 +18,7 @@ struct rw_session {
     struct rw_uuid rival; /* the last process on its disk that has asked for its place */
     int64_t has_offset;   /* it has the metadata log up to and with this record */
     int64_t changed_at;   /* the end of the log after the last decision about it */
+    struct rw_disk disk;  /* by its last heartbeat */
     /* links.h */
     int32_t n_unreached, unreached[RW_UNREACHED_MAX];
     bool is_avoided, was_avoided;

@@ -17,6 +17,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/recent_lines.h"
 #include "os/os.h"
 #include "os/parts.h"
 #include "os/ticks.h"
@@ -42,6 +43,7 @@ struct stderr_diag {
     struct rw_levels levels;
     pthread_mutex_t mutex;
     struct rw_buf line;
+    struct rw_recent_lines recent;
     int64_t next_sweep_ms;
     struct repeat repeats[REPEAT_SLOTS + 1];
     /* From the first line that is held back: tells the counts although no other line comes. */
@@ -66,6 +68,7 @@ static void write_fully(int fd, const void *p, size_t n)
 static void write_line(struct stderr_diag *s, int64_t now_ms, const struct rw_diag_line *line)
 {
     static const char priorities[] = {'7', '7', '6', '4', '3', '2'}; /* syslog(3), by rw_level */
+    rw_recent_lines_add(&s->recent, now_ms, line);
     rw_buf_clear(&s->line);
     if (s->options.priorities > 0)
         rw_buf_printf(&s->line, "<%c>", priorities[line->level]);
@@ -248,6 +251,14 @@ static void diag_get_levels(struct rw_diag *d, struct rw_levels *ret_levels)
     pthread_mutex_unlock(&s->mutex);
 }
 
+static void diag_get_recent(struct rw_diag *d, struct rw_buf *out)
+{
+    struct stderr_diag *s = (struct stderr_diag *)d;
+    pthread_mutex_lock(&s->mutex);
+    rw_recent_lines_print(&s->recent, out);
+    pthread_mutex_unlock(&s->mutex);
+}
+
 int rw_os_diag_new(const struct rw_os_diag_options *options, struct rw_diag **ret_diag)
 {
     struct stderr_diag *s = rw_zalloc(sizeof(*s));
@@ -256,7 +267,8 @@ int rw_os_diag_new(const struct rw_os_diag_options *options, struct rw_diag **re
     s->diag = (struct rw_diag){.write = diag_write,
                                .min_level = options->min_level,
                                .get_levels = diag_get_levels,
-                               .set_levels = rw_os_diag_set_levels};
+                               .set_levels = rw_os_diag_set_levels,
+                               .get_recent = diag_get_recent};
     s->options = *options;
     s->levels = (struct rw_levels){.other = options->min_level, .least = options->min_level};
     if (options->priorities < 0)
@@ -283,6 +295,7 @@ void rw_os_diag_free(struct rw_diag *d)
         if (s->repeats[i].msg)
             tell_held(s, &s->repeats[i], rw_wall_ms(&rw_os_clock));
     rw_buf_deinit(&s->line);
+    rw_recent_lines_deinit(&s->recent);
     pthread_mutex_destroy(&s->mutex);
     rw_free(s);
 }

@@ -43,6 +43,8 @@ METHODS = {
     "GetQuorum": ("describe C", {}),
     "GetNode": ("describe C", {"node": 1}),
     "GetNodeSettings": ("describe-configs C", {"node": 1}),
+    "MayStop": ("describe C", {"node": 1}),
+    "SetMaintenance": ("alter-configs C", {"node": 1}),
     "ElectLeaders": ("alter C", {}),
     "MovePartition": ("alter C", {**T, "replicas": [1]}),
     "CancelMove": ("alter C", T),

@@ -57,7 +57,9 @@ static void handle_directly(struct rw_request *req)
 static void handle_describe_cluster(struct rw_request *req)
 {
     const struct rw_describe_cluster_request *in = req->in;
-    if (in->include_troubles && !in->include_controllers_troubles)
+    if (in->include_report)
+        rw_api_answer_with_report(req);
+    else if (in->include_troubles && !in->include_controllers_troubles)
         rw_api_answer_with_troubles(req);
     else
         handle_directly(req);

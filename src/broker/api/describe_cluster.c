@@ -2,6 +2,7 @@
  * controller, since it forwards. */
 #include "broker/api/api.h"
 #include "broker/api/troubles.h"
+#include "meta/maintenance.h"
 
 enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2 };
 
@@ -43,7 +44,13 @@ void rw_handle_describe_cluster(struct rw_request *req)
     }
     if (in->include_metadata_offset)
         out->metadata_offset = req->shard->view->offset;
-    if (fine && in->include_troubles)
+    if (in->include_maintenance) {
+        out->in_maintenance = rw_meta_list_maintenance(meta, &req->arena, &out->n_in_maintenance);
+        fine &= out->in_maintenance != NULL;
+    }
+    if (fine && (in->include_report || in->include_controllers_reports))
+        rw_api_answer_with_report(req);
+    else if (fine && in->include_troubles)
         rw_api_answer_with_troubles(req);
     else
         rw_api_answer(req, fine);

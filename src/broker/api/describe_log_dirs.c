@@ -3,6 +3,7 @@
  * disk has, as `df` tells it. The disk is asked in a job, since a network file system may hang.
  */
 #include "broker/api/api.h"
+#include "broker/partition/disk_room.h"
 #include "broker/partition/fan_out.h"
 
 typedef struct rw_describe_log_dirs_response_topic topic_out;
@@ -125,6 +126,11 @@ static void log_dirs_disk_measured(struct rw_job *job)
     if (!q->code) {
         dir->total_bytes = (int64_t)q->space.size;
         dir->usable_bytes = (int64_t)q->space.available;
+    }
+    if (!q->code && ((const struct rw_describe_log_dirs_request *)q->req->in)->include_room) {
+        const struct rw_disk disk = rw_partitions_disk_room(q->req->shard, &q->space);
+        dir->writable_bytes = disk.size;
+        dir->room_bytes = disk.room;
     }
     q->fan.rests = log_dirs_need_no_log;
     rw_fan_each(&q->fan, log_dirs_on_shard, NULL, log_dirs_fill_row);

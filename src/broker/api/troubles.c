@@ -1,30 +1,18 @@
 /*
  * The troubles in an answer to DescribeCluster. They come from memory on the connection's shard, so
  * neither another shard nor the disk can hold them up.
- *
- * Clients do not reach a node that is only a controller, so a broker asks those for them.
  */
 #include "broker/api/troubles.h"
 
 #include "broker/api/api.h"
+#include "broker/api/ask_controllers.h"
 #include "broker/authorization/needs.h"
 #include "broker/authentication/open_ports.h"
 #include "broker/health/words.h"
-#include "broker/peer/peer.h"
 
-enum { CONTROLLER_US = 1000000, ENDPOINT_CONTROLLERS = 2 };
+enum { CONTROLLER_US = 1000000 };
 
 typedef struct rw_describe_cluster_response_trouble trouble_out;
-
-struct relay {
-    struct rw_request *req;
-    int awaited;
-    struct line {
-        struct relay *relay;
-        struct rw_peer *peer;
-        struct rw_peer_request call;
-    } lines[RW_VOTERS_MAX];
-};
 
 static void add_rows(struct rw_request *req, const trouble_out *rows, int32_t n)
 {
@@ -79,51 +67,11 @@ static bool is_told_elsewhere(const struct rw_request *req, int32_t node)
     return rw_meta_broker(rw_api_meta(req), node);
 }
 
-/* One that does not answer shows in DescribeQuorum. */
-static void controller_answered(struct rw_node_request *c)
+static void add_controllers_troubles(struct rw_request *req,
+                                     const struct rw_describe_cluster_response *m)
 {
-    struct line *line = RW_CONTAINER(c, struct line, call.base);
-    struct relay *r = line->relay;
-    const struct rw_describe_cluster_response *m = c->response;
-    rw_peer_free(line->peer);
-    if (!c->code && m->n_troubles > 0 && !is_told_elsewhere(r->req, m->troubles->node_id))
-        add_rows(r->req, m->troubles, m->n_troubles);
-    if (--r->awaited == 0)
-        rw_request_done(r->req);
-}
-
-static void ask_controller(struct relay *r, const struct rw_voter *at)
-{
-    const struct rw_describe_cluster_request request = {.endpoint_type = ENDPOINT_CONTROLLERS,
-                                                        .include_troubles = true};
-    struct line *line = &r->lines[r->awaited];
-    *line = (struct line){.relay = r,
-                          .peer = rw_peer_new_to_controller(r->req->shard, "health"),
-                          .call = {.base = {RW_API_DESCRIBE_CLUSTER, 1, &request, &r->req->arena,
-                                            CONTROLLER_US, .done = controller_answered}}};
-    if (!line->peer)
-        return;
-    r->awaited++;
-    rw_peer_aim(line->peer, at->host, (uint16_t)at->port);
-    rw_peer_call(line->peer, &line->call);
-}
-
-static void ask_controllers(struct rw_request *req)
-{
-    const struct rw_broker_config *config = rw_api_config(req);
-    struct relay *r = rw_arena_zalloc(&req->arena, sizeof(*r));
-    if (!r) {
-        rw_api_no_memory(req);
-        return;
-    }
-    r->req = req;
-    for (size_t i = 0; config->is_clustered && i < config->n_voters; i++)
-        if (!rw_meta_broker(rw_api_meta(req), config->voters[i].id))
-            ask_controller(r, &config->voters[i]);
-    if (r->awaited > 0)
-        rw_request_parks(req);
-    else
-        rw_request_done(req);
+    if (m->n_troubles > 0 && !is_told_elsewhere(req, m->troubles->node_id))
+        add_rows(req, m->troubles, m->n_troubles);
 }
 
 void rw_api_answer_with_troubles(struct rw_request *req)
@@ -141,7 +89,8 @@ void rw_api_answer_with_troubles(struct rw_request *req)
     add_own_troubles(req);
     add_open_ports(req);
     if (in->include_controllers_troubles)
-        ask_controllers(req);
+        rw_api_ask_controllers(req, (struct rw_describe_cluster_request){.include_troubles = true},
+                               CONTROLLER_US, add_controllers_troubles);
     else
         rw_request_done(req);
 }

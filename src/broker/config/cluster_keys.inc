@@ -90,6 +90,36 @@
  .fallback = "",
  .doc = "Brokers that get no new partitions; `rollway cluster drain` sets it in the cluster. It has "
         "no effect in a file."},
+{"rollway.maintenance", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+ .fallback = "false",
+ .doc = "Whether a broker leads only what no other replica in sync can; `rollway cluster "
+        "maintenance` sets it for one broker. It has no effect in a file or for all brokers."},
+{"rollway.maintenance.demoted", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+ .fallback = "false",
+ .doc = "Records, under Apache Kafka's controllers, that a broker in maintenance was moved to the "
+        "end of replica lists, so that it gets first places back afterwards."},
+{"rollway.balance.enable", RW_SCOPE_BROKER, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+ .fallback = "false", BROKER(balance.evens_out),
+ .doc = "Whether the cluster evens out replicas, leaders and bytes by itself, as `rollway cluster "
+        "rebalance` does."},
+{"rollway.balance.dead.broker.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "-1", RANGE(-1, INT64_MAX / 1000),
+ BROKER(balance.dead_broker_ms),
+ .doc = "How long a broker may be fenced before other brokers get its replicas; -1: for ever. A "
+        "broker in maintenance keeps them."},
+{"rollway.balance.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_MS,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "300000", RANGE(100, INT32_MAX),
+ BROKER(balance.interval_ms),
+ .doc = "How often a cluster that balances itself makes a plan, and how long no broker must have "
+        "come or gone before it evens out."},
+{"rollway.balance.bytes.per.second", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+ .flags = RW_CONFIG_DYNAMIC, .fallback = "52428800", RANGE(1, INT64_MAX),
+ BROKER(balance.bytes_per_second),
+ .doc = "What each broker sends and receives for reassignments while rollway.balance.enable or "
+        "rollway.balance.dead.broker.ms is set. A replication throttle takes its place."},
+{"rollway.balance.moves.max", RW_SCOPE_BROKER, RW_CONFIG_INT, .flags = RW_CONFIG_DYNAMIC,
+ .fallback = "20", RANGE(1, 1000), BROKER(balance.moves_max),
+ .doc = "A cluster that balances itself begins a reassignment only while fewer are under way."},
 {"rollway.move.limit", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
  .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(0, INT64_MAX),
  .doc = "Records that a command with --limit has set the replication throttle, so that whichever "

@@ -148,6 +148,18 @@ struct rw_voter {
     int32_t port;
 };
 
+/* cluster_keys.inc */
+struct rw_balance_settings {
+    bool evens_out;
+    int32_t moves_max;
+    int64_t dead_broker_ms, interval_ms, bytes_per_second;
+};
+
+static inline bool rw_balance_is_on(const struct rw_balance_settings *b)
+{
+    return b->evens_out || b->dead_broker_ms >= 0;
+}
+
 /* share_keys.inc */
 struct rw_share_settings {
     int64_t session_ms, heartbeat_ms, lock_ms, deliveries_max, locks_max, members_max, sessions_max;
@@ -205,6 +217,7 @@ struct rw_broker_config {
     int64_t recovery_wait_ms;
     int64_t leader_imbalance_check_s;
     int64_t scrub_bytes_per_second;
+    struct rw_balance_settings balance;
     int64_t leader_throttle_bytes, follower_throttle_bytes; /* a second; INT64_MAX: no limit */
     const char *replica_selector;                           /* NULL: none */
     bool slow_replicas_leave;

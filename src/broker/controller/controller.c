@@ -9,6 +9,7 @@
 #include "broker/partition/partitions.h"
 #include "meta/decide_security.h"
 #include "meta/levels.h"
+#include "meta/maintenance.h"
 #include "meta/replay.h"
 #include "wire/api.h"
 
@@ -130,6 +131,11 @@ static int decide(const struct rw_controller *c, struct rw_controller_request *a
 static int change(struct rw_controller *c, struct rw_controller_request *a)
 {
     struct rw_meta_records list = {.arena = a->base.arena};
+    const bool is_of_settings = a->base.api_key == RW_API_ALTER_CONFIGS ||
+                                a->base.api_key == RW_API_INCREMENTAL_ALTER_CONFIGS;
+    int32_t n_resting = 0;
+    const int32_t *resting =
+        is_of_settings ? rw_meta_list_maintenance(&c->image, list.arena, &n_resting) : NULL;
     rw_controller_note_voters(c);
     c->reports.now_us = rw_shard_now_us(c->shard);
     rw_reports_sweep(&c->reports);
@@ -137,12 +143,13 @@ static int change(struct rw_controller *c, struct rw_controller_request *a)
     if (rc == RW_OK)
         rc = rw_controller_write(c, &list);
     a->until = rw_controller_log_end(c);
-    if (rc || list.n == 0 ||
-        (a->base.api_key != RW_API_ALTER_CONFIGS &&
-         a->base.api_key != RW_API_INCREMENTAL_ALTER_CONFIGS))
+    if (rc || list.n == 0 || !is_of_settings)
         return rc;
     if (rw_controller_configure(c))
         rw_quorum_fail(&c->quorum, RW_E_OFFLINE, "no memory is left for the settings");
+    for (int32_t i = 0; i < n_resting; i++)
+        if (!rw_meta_in_maintenance(&c->image, resting[i]))
+            rw_members_return_leaders(c, resting[i], list.arena);
     rw_members_elect_missing(c);
     return RW_OK;
 }

@@ -113,6 +113,8 @@ RW_MUST int rw_members_register(struct rw_controller *c, struct rw_controller_re
 RW_MUST int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_request *a);
 /* Elections that a changed setting may allow. */
 void rw_members_elect_missing(struct rw_controller *c);
+/* The broker's maintenance has ended. */
+void rw_members_return_leaders(struct rw_controller *c, int32_t id, struct rw_arena *arena);
 /* Nobody listens where the broker with this epoch did. */
 void rw_members_found_gone(struct rw_controller *c, int32_t id, int64_t epoch);
 void rw_members_stop(struct rw_controller *c);

@@ -132,21 +132,33 @@ void rw_members_found_gone(struct rw_controller *c, int32_t id, int64_t epoch)
 
 /* ---- elections ---- */
 
-/* How many there were. */
+/* rc: of their decision. Returns how many there were. */
+static size_t write_elections(struct rw_controller *c, int rc, const struct rw_meta_records *list)
+{
+    if (rc == RW_OK)
+        rc = rw_controller_write(c, list);
+    if (rc || list->n > 0)
+        rw_diag(c->broker->env->diag, rc ? RW_WARN : RW_INFO, "controller",
+                rc ? "leaders could not be elected" : "leaders were elected",
+                rw_kv_uint("partitions", list->n), rw_kv_code("result", rc));
+    return rc ? 0 : list->n;
+}
+
 static size_t elect(struct rw_controller *c, bool preferred, size_t limit)
 {
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
-    int rc = rw_decide_elections(&c->image, &c->policy, preferred, limit, &list);
-    if (rc == RW_OK)
-        rc = rw_controller_write(c, &list);
-    if (rc || list.n > 0)
-        rw_diag(c->broker->env->diag, rc ? RW_WARN : RW_INFO, "controller",
-                rc ? "leaders could not be elected" : "leaders were elected",
-                rw_kv_uint("partitions", list.n), rw_kv_code("result", rc));
+    const int rc = rw_decide_elections(&c->image, &c->policy, preferred, limit, &list);
+    const size_t n = write_elections(c, rc, &list);
     rw_arena_deinit(&arena);
-    return rc ? 0 : list.n;
+    return n;
+}
+
+void rw_members_return_leaders(struct rw_controller *c, int32_t id, struct rw_arena *arena)
+{
+    struct rw_meta_records list = {.arena = arena};
+    (void)write_elections(c, rw_decide_return(&c->image, &c->policy, id, &list), &list);
 }
 
 void rw_members_elect_missing(struct rw_controller *c)

@@ -51,6 +51,8 @@ int64_t rw_link_in_touch_us(const struct rw_shard *s);
 /* On shard 0: the brokers that this one cannot reach, at most RW_UNREACHED_MAX. Its heartbeats name
  * them from now on. */
 void rw_link_tell_unreached(struct rw_shard *zero, const int32_t *ids, int32_t n);
+/* On shard 0: the controller keeps leaders away from brokers in maintenance by itself. */
+bool rw_link_knows_maintenance(const struct rw_shard *zero);
 /* On shard 0: for so long a shard, here or at another broker, may be silent without hanging. */
 int64_t rw_link_shard_patience_us(const struct rw_shard *zero);
 

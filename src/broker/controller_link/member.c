@@ -7,6 +7,7 @@
  */
 #include "broker/health/troubles.h"
 #include "broker/controller_link/uplink.h"
+#include "broker/partition/disk_room.h"
 #include "broker/partition/store.h"
 
 enum {
@@ -119,6 +120,11 @@ void rw_link_tell_unreached(struct rw_shard *zero, const int32_t *ids, int32_t n
         m->unreached[m->n_unreached] = ids[m->n_unreached];
 }
 
+bool rw_link_knows_maintenance(const struct rw_shard *zero)
+{
+    return zero->broker->uplink->member.knows_maintenance;
+}
+
 static void report_avoidance(const struct rw_uplink *u, bool is_avoided)
 {
     if (is_avoided)
@@ -136,8 +142,10 @@ static void heartbeat_answered(struct rw_node_request *c)
     const bool is_heard = c->code == RW_OK && out->error_code == RW_KERR_NONE;
     const bool may_stop = is_heard && out->should_shut_down;
     rw_pulse_answered(u, is_heard);
-    if (is_heard)
+    if (is_heard) {
         report_avoidance(u, out->is_avoided);
+        m->knows_maintenance = out->knows_maintenance;
+    }
     /* Before that, a controller that has been deposed may not know the registration. */
     if (c->code == RW_OK && u->follower.offset > m->epoch &&
         (out->error_code == RW_KERR_STALE_BROKER_EPOCH ||
@@ -183,6 +191,9 @@ static void send_heartbeat(struct rw_uplink *u)
     r->want_shut_down = m->stage == RW_STAGE_LEAVING;
     r->unreached = m->unreached;
     r->n_unreached = m->n_unreached;
+    const struct rw_disk disk = rw_partitions_disk_room(u->zero, NULL);
+    r->writable_bytes = disk.size;
+    r->room_bytes = disk.room;
     send_request(u, RW_API_BROKER_HEARTBEAT, 1, r, heartbeat_answered);
 }
 

@@ -93,6 +93,7 @@ struct rw_uplink {
         int64_t refused_since_us, leaves_by_us;
         bool has_started, has_failed;
         bool is_asking, is_hurried;
+        bool knows_maintenance; /* the controller that has answered last */
         int32_t n_unreached, unreached[RW_UNREACHED_MAX];
         struct rw_timer timer, deadline;
         struct rw_arena arena;

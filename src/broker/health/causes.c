@@ -59,4 +59,7 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
                                  "the bucket lacks records that have left the disk",
                                  "check rollway.cold.bucket and .prefix, and put the objects back; "
                                  "or give the records up with DeleteRecords"},
+    [RW_TROUBLE_REPLICAS_NOT_REPLACED] = {"replicas_not_replaced", RW_WARN,
+                                          "the replicas of dead brokers are not replaced",
+                                          "start those brokers or new ones"},
 };

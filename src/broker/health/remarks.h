@@ -13,3 +13,5 @@
                    "run a Rollway that has it, unless rollway.version.auto.upgrade is false"
 /* The count, and "partition is" or "partitions are". */
 #define RW_REMARK_MOVES "%d %s being moved"
+/* The broker, and how many partitions it leads. */
+#define RW_REMARK_MAINTENANCE "broker %d is in maintenance; partitions that it leads: %d"

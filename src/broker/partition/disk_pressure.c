@@ -8,6 +8,7 @@
 #include "broker/health/troubles.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
+#include "broker/partition/disk_room.h"
 #include "broker/partition/partitions_private.h"
 
 #define RETAIN_EVERY_US  (10 * 1000000ll) /* and ten times as often when it becomes urgent */
@@ -18,7 +19,7 @@ static void disk_measure(struct rw_job *job)
     struct rw_disk_pressure *w = RW_CONTAINER(job, struct rw_disk_pressure, job);
     struct rw_vfs *vfs = w->shard->env->vfs;
     const char *root = rw_config_broker(w->shard->broker->config)->log_dirs;
-    w->code = vfs->ops->space(vfs, root, &w->space);
+    w->code = vfs->ops->space(vfs, root, &w->found);
 }
 
 static void log_pressure_change(const struct rw_disk_pressure *w,
@@ -61,8 +62,8 @@ static void disk_measured(struct rw_job *job)
         rw_partitions_stop_end(ps);
         return;
     }
-    if (w->code)
-        w->space = (struct rw_space){0}; /* unknown counts as empty; writing will tell */
+    w->space =
+        w->code ? (struct rw_space){0} : w->found; /* unknown counts as empty; writing will tell */
     rw_pressure_step(&w->pressure, &w->config, w->space.total, w->space.available, &step);
     w->refuse = step.refuse;
     w->throttle_ms = step.throttle_ms;
@@ -99,6 +100,15 @@ void rw_partitions_found_full(struct rw_shard *s)
         return;
     int64_t at = w->measured_us + MEASURE_EVERY_US, now = rw_shard_now_us(s);
     rw_timer_start_at(s->loop, &w->timer, at > now ? at : now);
+}
+
+struct rw_disk rw_partitions_disk_room(const struct rw_shard *s, const struct rw_space *space)
+{
+    const struct rw_disk_pressure *w = &s->partitions->disk;
+    space = space ? space : &w->space;
+    const int64_t room = rw_pressure_room(&w->config, space->total, space->available);
+    return space->total ? (struct rw_disk){(int64_t)space->total, w->refuse && room > 0 ? 0 : room}
+                        : (struct rw_disk){0};
 }
 
 void rw_disk_pressure_configure(struct rw_disk_pressure *w)

@@ -16,6 +16,7 @@ struct rw_disk_pressure {
     struct rw_job job;
     bool busy; /* a measurement is under way */
     int code;
+    struct rw_space found; /* the job's */
     struct rw_space space;
     struct rw_pressure pressure;
     struct rw_pressure_config config;

@@ -14,10 +14,17 @@ static const char *const list_keys[] = {
     [RW_THROTTLE_LEADER] = "leader.replication.throttled.replicas",
     [RW_THROTTLE_FOLLOWER] = "follower.replication.throttled.replicas"};
 
+static int64_t given_rate(const struct rw_broker_config *b, enum rw_throttle_side side)
+{
+    return side == RW_THROTTLE_LEADER ? b->leader_throttle_bytes : b->follower_throttle_bytes;
+}
+
 static int64_t rate_of(const struct rw_shard *s, enum rw_throttle_side side)
 {
     const struct rw_broker_config *b = rw_config_broker(s->config);
-    return side == RW_THROTTLE_LEADER ? b->leader_throttle_bytes : b->follower_throttle_bytes;
+    const int64_t given = given_rate(b, side);
+    return given == INT64_MAX && rw_balance_is_on(&b->balance) ? b->balance.bytes_per_second
+                                                               : given;
 }
 
 /* ---- which replicas ---- */
@@ -51,10 +58,22 @@ static bool is_listed(const struct rw_partition *p, enum rw_throttle_side side)
     return false;
 }
 
+static bool is_copied_for_a_move(const struct rw_partition *p, enum rw_throttle_side side)
+{
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
+    return m && m->n_adding > 0 &&
+           (side == RW_THROTTLE_LEADER ||
+            rw_meta_has_id(m->adding, m->n_adding, p->shard->replicas->self));
+}
+
 bool rw_throttle_applies(struct rw_partition *p, enum rw_throttle_side side)
 {
+    const struct rw_broker_config *b = rw_config_broker(p->shard->config);
     struct rw_replica *r = p->replica;
-    if (!r || rate_of(p->shard, side) == INT64_MAX)
+    if (r && rw_balance_is_on(&b->balance) && is_copied_for_a_move(p, side))
+        return true;
+    if (!r || given_rate(b, side) == INT64_MAX)
         return false;
     if (r->listed[side] == RW_THROTTLE_NOT_LOOKED_UP)
         r->listed[side] = is_listed(p, side) ? RW_THROTTLE_LISTED : RW_THROTTLE_UNLISTED;

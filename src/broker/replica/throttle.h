@@ -2,6 +2,9 @@
  * Kafka's replication throttle (KIP-73). A topic lists replicas, and a broker has one rate for all
  * of them that it leads and one for all that follow. Only replicas that lack committed records are
  * held back and counted, so writers never wait for it.
+ *
+ * In a cluster that balances itself, every reassignment counts as listed, and has a rate unless one
+ * is given. So the balancer changes no setting, and leaves none behind.
  */
 #pragma once
 

@@ -6,6 +6,8 @@
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/methods.h"
 #include "broker/standing/verdict.h"
+#include "meta/disk.h"
+#include "meta/maintenance.h"
 
 enum { LOG_DIRS_VERSION = 5, DESCRIBE_CLUSTER_VERSION = 2, MOVES_MAX = 1000 };
 
@@ -98,6 +100,8 @@ static void describe_node(struct rw_rpc_call *call, const struct looking *l, Pb_
     node->port = b->port;
     node->rack = b->rack ? b->rack : "";
     node->fenced = b->fenced;
+    node->maintenance = rw_meta_in_maintenance(rw_rpc_meta(call), b->id);
+    node->drained = rw_meta_is_drained(rw_rpc_meta(call), b->id);
     for (int32_t i = 0; known && i < known->n_brokers; i++)
         if (known->brokers[i].broker_id == b->id && known->brokers[i].port > 0) {
             node->host = rw_rpc_text(call, known->brokers[i].host);
@@ -115,6 +119,9 @@ static void describe_node(struct rw_rpc_call *call, const struct looking *l, Pb_
         ADD_TO(problems, call, "broker %d does not answer broker %d", b->id, rw_rpc_here(call));
     if (disks && disks->n_results > 0)
         describe_disk(call, node, disks->results);
+    const struct rw_disk disk = disks ? rw_disk_told(disks) : (struct rw_disk){0};
+    if (disk.size > 0)
+        RW_PB_SET(node, room_bytes, disk.room > 0 ? disk.room : 0);
 }
 
 static void add_move(struct rw_rpc_call *call, Pb__GetClusterResponse *out,
@@ -197,6 +204,9 @@ static void describe_cluster(struct rw_rpc_call *call)
     describe_troubles(call, &l->troubles);
     name_those_behind(call);
     count_partitions(call, out);
+    for (size_t i = 0; i < out->n_nodes; i++)
+        if (out->nodes[i]->maintenance)
+            ADD_TO(notes, call, RW_REMARK_MAINTENANCE, out->nodes[i]->id, out->nodes[i]->leaders);
     rw_rpc_reply(call, out);
 }
 
@@ -210,7 +220,7 @@ void rw_rpc_get_cluster(struct rw_rpc_call *call)
     if (!l)
         return;
     rw_rpc_ask_all(call, &l->disks, RW_API_DESCRIBE_LOG_DIRS, LOG_DIRS_VERSION,
-                   &(struct rw_describe_log_dirs_request){.n_topics = -1});
+                   &(struct rw_describe_log_dirs_request){.n_topics = -1, .include_room = true});
     ask_for_troubles(call, &l->troubles);
     /* A node alone is its own controller, and alive however slow. */
     l->quorum = rw_rpc_ask(call, rw_rpc_here(call), RW_API_DESCRIBE_QUORUM, 0,

@@ -58,6 +58,7 @@ rpc_sources = files(
   'quotas.c',
   'access.c',
   'node.c',
+  'maintenance.c',
   'leaders.c',
   'history.c',
   'health.c',

@@ -69,6 +69,10 @@ const struct rw_rpc_method rw_rpc_methods[] = {
     {METHOD(Admin, GetNode, get_node, rw_rpc_get_node), .needs = AS(DESCRIBE_LOG_DIRS)},
     {METHOD(Admin, GetNodeSettings, get_node_settings, rw_rpc_get_node_settings),
      .needs = AS(LIST_CONFIG_RESOURCES)},
+    {METHOD(Admin, MayStop, may_stop, rw_rpc_may_stop), .needs = AS(DESCRIBE_QUORUM)},
+    /* AlterConfigs on the cluster, as for any setting of a broker. */
+    {METHOD(Admin, SetMaintenance, set_maintenance, rw_rpc_set_maintenance), RW_RPC_CHANGES,
+     .needs = AS(ALTER_CLIENT_QUOTAS)},
     {METHOD(Admin, ElectLeaders, elect_leaders, rw_rpc_elect_leaders), RW_RPC_CHANGES,
      .needs = AS(ELECT_LEADERS)},
     {METHOD(Admin, MovePartition, move_partition, rw_rpc_move_partition), RW_RPC_CHANGES,

@@ -221,7 +221,7 @@ void rw_rpc_get_topic(struct rw_rpc_call *call)
         indexes[i] = i;
     struct rw_describe_log_dirs_request_topic sized = {rw_str(in->topic), t->n_partitions, indexes};
     struct topic_survey *s =
-        begin_survey(call, &t, 1, &(struct rw_describe_log_dirs_request){1, &sized});
+        begin_survey(call, &t, 1, &(struct rw_describe_log_dirs_request){1, .topics = &sized});
     if (!s)
         return;
     s->partitions = rw_rpc_array(call, (size_t)t->n_partitions, sizeof(Pb__Partition *));

@@ -6,6 +6,7 @@
 #include "cli/admin/alter_configs.h"
 #include "cli/admin/describe_configs.h"
 #include "base/json.h"
+#include "cli/move/maintenance.h"
 #include "cli/table.h"
 #include "meta/image.h"
 
@@ -30,7 +31,7 @@ static struct share share_of(const struct rw_cluster *c, int32_t id)
     return s;
 }
 
-static void info_json(struct rw_cli_client *c)
+static void info_json(struct rw_cli_client *c, const struct rw_describe_cluster_response *told)
 {
     int partitions = 0;
     struct rw_json j = rw_json_begin_object(rw_cli_out(c->cli), 2);
@@ -52,6 +53,8 @@ static void info_json(struct rw_cli_client *c)
         rw_json_end(&j);
     }
     rw_json_end(&j);
+    if (told)
+        rw_json_ids(&j, "in_maintenance", told->in_maintenance, told->n_in_maintenance);
     for (int i = 0; i < c->cluster->n_topics; i++)
         partitions += c->cluster->topics[i]->n_partitions;
     rw_json_int(&j, "topics", c->cluster->n_topics);
@@ -59,7 +62,8 @@ static void info_json(struct rw_cli_client *c)
     rw_json_finish(&j);
 }
 
-static void info_text(struct rw_cli_client *c, bool wide)
+static void info_text(struct rw_cli_client *c, const struct rw_describe_cluster_response *told,
+                      bool wide)
 {
     static const char *const names[] = {">ID", "HOST", ">PORT", "RACK", "CONTROLLER", NULL};
     static const char *const all[] = {">ID",    "HOST",      ">PORT",        "RACK", "CONTROLLER",
@@ -90,22 +94,25 @@ static void info_text(struct rw_cli_client *c, bool wide)
     }
     rw_cli_print_table(c->cli, &t);
     rw_table_deinit(&t);
+    for (int32_t i = 0; told && i < told->n_in_maintenance && !rw_cli_plain(c->cli); i++)
+        rw_buf_printf(out, "%sbroker %d is in maintenance\n", i ? "" : "\n",
+                      told->in_maintenance[i]);
 }
 
 static int show_info(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
 {
     bool wide;
-    (void)arena;
     const int refused = rw_cli_wide(cli, &wide);
     if (refused)
         return refused;
     const int rc = rw_cluster_refresh(c->cluster, NULL, -1, false, &c->err);
     if (rc != RW_OK)
         return rw_cli_client_fail(c, rc);
+    const struct rw_describe_cluster_response *told = rw_cli_ask_maintenance(c, false, arena);
     if (rw_cli_json(cli))
-        info_json(c);
+        info_json(c, told);
     else
-        info_text(c, wide);
+        info_text(c, told, wide);
     return RW_EXIT_OK;
 }
 

@@ -9,7 +9,7 @@ static int problems_kept(const struct rw_health *h)
     return h->n_problems < RW_HEALTH_PROBLEMS_MAX ? h->n_problems : RW_HEALTH_PROBLEMS_MAX;
 }
 
-static void print_text(struct rw_buf *out, const struct rw_health *h)
+void rw_health_print(struct rw_buf *out, const struct rw_health *h)
 {
     rw_buf_printf(out,
                   "%s: brokers %d (%d unreachable), controller %s, partitions %d (%d without "
@@ -70,7 +70,7 @@ static int watch_health(struct rw_cli *cli, struct rw_cli_client *c, struct rw_a
         if (code != RW_OK && (!until_healthy || is_last || code == RW_E_CANCELED))
             return rw_cli_client_fail(c, code);
         if (code == RW_OK && (!until_healthy || is_fine || is_last))
-            (rw_cli_json(cli) ? print_json : print_text)(rw_cli_out(cli), &h);
+            (rw_cli_json(cli) ? print_json : rw_health_print)(rw_cli_out(cli), &h);
         if (!watch || (until_healthy && is_fine) || is_last)
             return is_fine ? RW_EXIT_OK : RW_EXIT_UNHEALTHY;
         if (rw_cli_flush(cli) != RW_OK)
@@ -103,7 +103,8 @@ const struct rw_command rw_cmd_cluster_health = {
         "cannot load, and partitions that are offline, without a leader, below "
         "min.insync.replicas or under-replicated. Warnings and notes do not change the exit code. "
         "A listener beyond loopback that asks for no login and a quorum of two voters get a "
-        "warning; partitions that are being moved and a rollway.version that is not raised get a "
+        "warning; partitions that are being moved, a broker in maintenance and a rollway.version "
+        "that is not raised get a "
         "note.",
     .options = options,
     .run = run_health,

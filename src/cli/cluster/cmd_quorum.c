@@ -15,7 +15,7 @@ static const char *role_of(const struct rw_cli_quorum *q, const struct rw_cli_qu
     return !m->is_voter ? "observer" : m->id == q->leader ? "leader" : "voter";
 }
 
-static void print_quorum_json(struct rw_cli *cli, const struct rw_cli_quorum *q)
+void rw_cli_quorum_print_json(struct rw_cli *cli, const struct rw_cli_quorum *q)
 {
     char directory[RW_UUID_TEXT_SIZE];
     struct rw_json j = rw_json_begin_object(rw_cli_out(cli), 2);
@@ -99,7 +99,7 @@ static int show_quorum(struct rw_cli *cli, struct rw_cli_client *c, struct rw_ar
     if (rc)
         return rw_cli_client_fail(c, rc);
     if (rw_cli_json(cli))
-        print_quorum_json(cli, &q);
+        rw_cli_quorum_print_json(cli, &q);
     else
         print_quorum_table(cli, &q);
     return RW_EXIT_OK;

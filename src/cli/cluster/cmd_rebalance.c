@@ -2,6 +2,7 @@
 #include "cli/commands.h"
 
 #include "cli/cluster/voters.h"
+#include "cli/move/maintenance.h"
 #include "cli/move/moves.h"
 #include "cli/move/settings.h"
 #include "meta/drained.h"
@@ -24,6 +25,8 @@ static int rebalance(struct rw_survey *s)
     for (struct rw_host *h = s->layout.hosts; h < s->layout.hosts + s->layout.n_hosts; h++)
         if (rw_drained_has(s->drained, h->id))
             h->state = RW_HOST_LEAVES;
+        else if (rw_cli_in_maintenance(s->registered, h->id))
+            rw_cli_note(cli, "broker %d is in maintenance, and is left as it is", h->id);
         else if (h->state == RW_HOST_AWAY)
             return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "start it, or `rollway cluster remove` it",
                                "broker %d is down", h->id);
@@ -182,6 +185,10 @@ static int remove_brokers(struct rw_survey *s)
                                brokers.id[i]);
     for (int32_t i = 0; i < brokers.n && rc == RW_OK; i++) {
         rc = take_vote(s, brokers.id[i]);
+        if (rc == RW_OK &&
+            rw_cli_in_maintenance(s->registered, brokers.id[i])) /* for its id's heir */
+            rc =
+                rw_cli_set_maintenance(s->client, s->registered, brokers.id[i], false, &s->scratch);
         rc = rc ? rc : unregister(s, brokers.id[i]);
     }
     return fail_with(s, rc ? rc : mark_drained(s, &brokers, false));
@@ -217,11 +224,12 @@ static const struct rw_example rebalance_examples[] = {
 
 const struct rw_command rw_cmd_cluster_rebalance = {
     .name = "cluster rebalance",
-    .summary = "spread replicas and leaders evenly over brokers and racks",
-    .text =
-        "Gives every broker the same number of each topic's replicas and leaders, as far as "
-        "racks allow, and moves little else. It counts partitions; it does not weigh their size "
-        "or traffic.\n\n" RW_MOVES_TEXT,
+    .summary = "spread replicas, leaders and bytes evenly over brokers and racks",
+    .text = "Gives every broker the same number of each topic's replicas and leaders, as far as "
+            "racks allow, and moves little else. It then exchanges large replicas for small ones "
+            "until all use about the same share "
+            "of their disks. A crowded disk gives replicas away, and a full one gets none. Traffic "
+            "is not weighed.\n\n" RW_MOVES_TEXT,
     .options = rebalance_options,
     .examples = rebalance_examples,
     .run = run_rebalance,

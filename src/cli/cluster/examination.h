@@ -47,6 +47,7 @@ const struct rw_patient *rw_exam_patient(const struct rw_examination *x, int32_t
 /* p may be NULL. */
 bool rw_patient_has(const struct rw_patient *p, const char *cause);
 void rw_exam_tell_troubles(struct rw_examination *x);
+void rw_exam_tell_maintenance(struct rw_examination *x);
 
 /* ---- health_partitions.c ---- */
 

@@ -256,6 +256,7 @@ int rw_health_examine(struct rw_cli_client *c, struct rw_arena *arena, struct rw
         rw_exam_problem(&x, "the cluster has no brokers");
     examine_missing_brokers(&x);
     rw_exam_tell_troubles(&x);
+    rw_exam_tell_maintenance(&x);
     examine_level(&x);
     examine_controller(&x);
     rw_exam_partitions(&x);

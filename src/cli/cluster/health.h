@@ -20,3 +20,5 @@ struct rw_health {
 /* Fails only if no broker answers. */
 RW_MUST int rw_health_examine(struct rw_cli_client *c, struct rw_arena *arena,
                               struct rw_health *ret_health);
+/* For people. (cmd_health.c) */
+void rw_health_print(struct rw_buf *out, const struct rw_health *h);

@@ -19,7 +19,7 @@ static struct rw_describe_cluster_request question(void)
 {
     struct rw_describe_cluster_request q;
     rw_describe_cluster_request_init(&q);
-    q.include_metadata_offset = true;
+    q.include_metadata_offset = q.include_maintenance = true;
     return q;
 }
 
@@ -170,4 +170,21 @@ void rw_exam_tell_troubles(struct rw_examination *x)
             "the nodes' own troubles are not shown: that needs the right to describe the cluster");
     else if (is_told)
         tell_controllers_troubles(x);
+}
+
+void rw_exam_tell_maintenance(struct rw_examination *x)
+{
+    const struct rw_cluster *c = x->cluster;
+    const answer *newest = NULL;
+    for (const struct rw_patient *p = x->patients; p && p < x->patients + x->n_patients; p++)
+        if (p->has_answered && !p->is_stranger && p->told->n_in_maintenance >= 0 &&
+            (!newest || p->told->metadata_offset > newest->metadata_offset))
+            newest = p->told;
+    for (int32_t i = 0; newest && i < newest->n_in_maintenance; i++) {
+        int32_t leads = 0;
+        for (int t = 0; t < c->n_topics; t++)
+            for (int32_t k = 0; k < c->topics[t]->n_partitions; k++)
+                leads += c->topics[t]->partitions[k].leader == newest->in_maintenance[i];
+        rw_exam_note(x, RW_REMARK_MAINTENANCE, newest->in_maintenance[i], leads);
+    }
 }

@@ -25,6 +25,11 @@ static struct rw_cli_view *view_of(struct rw_cli_views *views, int32_t id)
     return &views->items[at];
 }
 
+void rw_cli_views_note(struct rw_cli_views *views, int32_t id)
+{
+    (void)view_of(views, id);
+}
+
 static void note_answer(struct rw_cli_views *views, const struct rw_describe_quorum_response *m)
 {
     struct rw_cli_view *v = view_of(views, m->own_view.node_id);
@@ -84,7 +89,7 @@ static struct rw_str role_of(const struct rw_cli_view *v)
     return v->own.role.n < 0 ? RW_STR_LIT("unreachable") : v->own.role;
 }
 
-static void print_json(struct rw_cli *cli, const struct rw_cli_views *views)
+void rw_cli_views_print_json(struct rw_cli *cli, const struct rw_cli_views *views)
 {
     struct rw_json j = rw_json_begin_object(rw_cli_out(cli), 2);
     rw_json_array(&j, "views");
@@ -140,7 +145,7 @@ static void print_table(struct rw_cli *cli, const struct rw_cli_views *views)
 void rw_cli_views_print(struct rw_cli *cli, const struct rw_cli_views *views)
 {
     if (rw_cli_json(cli))
-        print_json(cli, views);
+        rw_cli_views_print_json(cli, views);
     else
         print_table(cli, views);
 }

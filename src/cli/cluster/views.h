@@ -21,4 +21,7 @@ struct rw_cli_views {
  * that these name. Who does not answer is passed over. */
 void rw_cli_views_gather(struct rw_cli_client *c, struct rw_arena *arena,
                          struct rw_cli_views *ret_views);
+/* There is such a controller, whether it has answered or not. */
+void rw_cli_views_note(struct rw_cli_views *views, int32_t id);
 void rw_cli_views_print(struct rw_cli *cli, const struct rw_cli_views *views);
+void rw_cli_views_print_json(struct rw_cli *cli, const struct rw_cli_views *views);

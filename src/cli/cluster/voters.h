@@ -22,6 +22,8 @@ struct rw_cli_quorum {
 
 RW_MUST int rw_cli_quorum_members(struct rw_cli_client *c, struct rw_arena *arena,
                                   struct rw_cli_quorum *ret_quorum);
+/* (cmd_quorum.c) */
+void rw_cli_quorum_print_json(struct rw_cli *cli, const struct rw_cli_quorum *q);
 /* Both return when the change is committed, and do nothing if it is made already. */
 RW_MUST int rw_cli_quorum_add(struct rw_cli_client *c, struct rw_arena *arena, int32_t node);
 RW_MUST int rw_cli_quorum_remove(struct rw_cli_client *c, struct rw_arena *arena, int32_t node);

@@ -4,8 +4,10 @@
  */
 #include "cli/move/moves.h"
 
+#include "base/human.h"
 #include "cli/move/settings.h"
 #include "cli/progress_bar.h"
+#include "meta/drained.h"
 #include "wire/error.h"
 
 #define RUN_AGAIN "the moves go on; run this again to wait for them"
@@ -28,6 +30,9 @@ static int fail_with(const struct rw_survey *s, int rc)
 int rw_moves_plan(struct rw_survey *s, struct rw_placed_topic *topics, int32_t n_topics)
 {
     const int32_t staying = rw_layout_staying(&s->layout);
+    const int rc = rw_survey_weigh(s);
+    if (rc)
+        return fail_with(s, rc);
     for (struct rw_placed_topic *t = topics; t < topics + n_topics; t++) {
         for (int32_t i = 0; i < t->n; i++)
             if (t->partitions[i].wanted > staying)
@@ -71,11 +76,23 @@ static int check_move(const struct rw_survey *s, const struct rw_surveyed_partit
                            "%s-%d has no leader to copy it from", p->topic, p->index);
     for (int32_t i = 0; i < p->plan->n; i++) {
         const int32_t id = p->plan->ids[i];
-        if (!rw_ids_have(&p->holders, id) && !rw_ids_have(&p->target, id) &&
-            rw_layout_host(&s->layout, id)->state != RW_HOST_SERVES)
+        const struct rw_host *h = rw_layout_host(&s->layout, id);
+        char arriving[RW_HUMAN_SIZE], room[RW_HUMAN_SIZE];
+        if (rw_ids_have(&p->holders, id) || rw_ids_have(&p->target, id))
+            continue;
+        if (h->state > RW_HOST_RESTS)
             return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "start it, or another one",
-                               "%s-%d would need broker %d, which is %s", p->topic, p->index, id,
-                               rw_survey_is_up(s, id) ? "drained" : "down");
+                               "%s-%d would need broker %d, which %s", p->topic, p->index, id,
+                               !rw_survey_is_up(s, id)          ? "is down"
+                               : rw_drained_has(s->drained, id) ? "is drained"
+                                                                : "does not answer");
+        if (!rw_host_has_room(h, 0))
+            return rw_cli_fail(
+                cli, RW_EXIT_UNHEALTHY, "free space there, or start another broker",
+                "%s-%d would need broker %d, whose disk is too full: it is to get %s, and has room "
+                "for %s",
+                p->topic, p->index, id, rw_human_bytes(arriving, (uint64_t)h->arriving),
+                rw_human_bytes(room, h->disk.room > 0 ? (uint64_t)h->disk.room : 0));
     }
     return RW_EXIT_OK;
 }
@@ -198,7 +215,7 @@ struct look {
 static int look_at_moves(struct rw_survey *s, struct look *look)
 {
     const struct rw_list_partition_reassignments_response *m;
-    const int rc = rw_survey_moves(s, &m);
+    const int rc = rw_cli_list_moves(s->client, &s->scratch, &m);
     *look = (struct look){0};
     for (int32_t t = 0; rc == RW_OK && t < m->n_topics; t++)
         for (int32_t i = 0; i < m->topics[t].n_partitions; i++) {
@@ -215,7 +232,7 @@ static void draw_progress(const struct rw_survey *s, struct rw_progress *bar, st
 {
     int64_t bytes = 0, moves = 0;
     RW_SURVEY_EACH (p, s) {
-        bytes += p->is_awaited ? rw_standing_copies(p) * p->bytes : 0;
+        bytes += p->is_awaited ? rw_standing_copies(p) * p->plan->bytes : 0;
         moves += p->is_awaited && (p->is_moving || rw_standing_changes(p));
     }
     bar->done_part = look.copied < bytes ? (double)look.copied / (double)bytes : 1;
@@ -351,15 +368,12 @@ int rw_moves_carry_out(struct rw_survey *s)
 {
     struct rw_cli *cli = s->client->cli;
     struct look look;
-    int rc = rw_survey_measure(s, &look.copied);
-    if (rc)
-        return fail_with(s, rc);
     rw_moves_show(s);
     if (rw_cli_has(cli, "dry"))
         return RW_EXIT_OK;
     if (rw_cli_flush(cli) != RW_OK)
         return RW_EXIT_FAILED;
-    rc = begin_moves(s);
+    int rc = begin_moves(s);
     if (rc)
         return fail_with(s, rc);
     rc = await_moves(s, &look);

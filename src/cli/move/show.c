@@ -22,7 +22,7 @@ static struct sum sum_up(const struct rw_survey *s)
         const int32_t copies = moves(p) ? rw_standing_copies(p) : 0;
         sum.partitions += moves(p);
         sum.copies += copies;
-        sum.bytes += copies * p->bytes;
+        sum.bytes += copies * p->plan->bytes;
     }
     return sum;
 }
@@ -45,7 +45,7 @@ static void show_json(const struct rw_survey *s, struct rw_cli *cli)
         rw_json_int(&j, "partition", p->index);
         rw_json_ids(&j, "from", p->holders.id, p->holders.n);
         rw_json_ids(&j, "to", p->plan->ids, p->plan->n);
-        rw_json_int(&j, "bytes", rw_standing_copies(p) * p->bytes);
+        rw_json_int(&j, "bytes", rw_standing_copies(p) * p->plan->bytes);
         rw_json_end(&j);
     }
     rw_json_end(&j);
@@ -75,16 +75,17 @@ static void show_partitions(const struct rw_survey *s, struct rw_cli *cli)
         rw_table_cell(&t, "%d", p->index);
         rw_table_cell_ids(&t, p->holders.id, p->holders.n);
         rw_table_cell_ids(&t, p->plan->ids, p->plan->n);
-        rw_table_cell(&t, "%s", rw_human_bytes(size, (uint64_t)(rw_standing_copies(p) * p->bytes)));
+        rw_table_cell(&t, "%s",
+                      rw_human_bytes(size, (uint64_t)(rw_standing_copies(p) * p->plan->bytes)));
     }
     end_table(&t, cli);
 }
 
 static void show_brokers(const struct rw_survey *s, struct rw_cli *cli)
 {
-    static const char *const names[] = {">BROKER", "RACK",      ">REPLICAS",
-                                        ">LEADS",  ">RECEIVES", NULL};
-    char size[RW_HUMAN_SIZE];
+    static const char *const names[] = {">BROKER",   "RACK",   ">REPLICAS", ">LEADS",
+                                        ">RECEIVES", ">BYTES", ">ROOM",     NULL};
+    char size[RW_HUMAN_SIZE], after[RW_HUMAN_SIZE];
     struct rw_table t;
     rw_table_init(&t, names);
     for (const struct rw_host *h = s->layout.hosts; h < s->layout.hosts + s->layout.n_hosts; h++) {
@@ -94,13 +95,20 @@ static void show_brokers(const struct rw_survey *s, struct rw_cli *cli)
             const bool has_it = rw_ids_have(&p->holders, h->id);
             holds += has_it;
             leads += p->leader == h->id;
-            receives += !has_it && rw_meta_has_id(p->plan->ids, p->plan->n, h->id) ? p->bytes : 0;
+            receives +=
+                !has_it && rw_meta_has_id(p->plan->ids, p->plan->n, h->id) ? p->plan->bytes : 0;
         }
         rw_table_cell(&t, "%d", h->id);
         rw_table_cell(&t, "%s", h->rack ? h->rack : "-");
         rw_table_cell(&t, "%d -> %d", holds, h->in_cluster[RW_LOAD_REPLICAS]);
         rw_table_cell(&t, "%d -> %d", leads, h->in_cluster[RW_LOAD_LEADERS]);
         rw_table_cell(&t, "%s", rw_human_bytes(size, (uint64_t)receives));
+        rw_table_cell(&t, "%s -> %s", rw_human_bytes(size, (uint64_t)h->held),
+                      rw_human_bytes(after, (uint64_t)h->planned));
+        rw_table_cell(&t, "%s",
+                      h->disk.size == 0          ? "-"
+                      : rw_disk_is_full(h->disk) ? "full"
+                                                 : rw_human_bytes(size, (uint64_t)h->disk.room));
     }
     end_table(&t, cli);
 }

@@ -2,6 +2,7 @@
 #include "cli/move/survey.h"
 
 #include <stdlib.h>
+#include "cli/move/maintenance.h"
 #include "cli/move/settings.h"
 #include "meta/drained.h"
 #include "wire/error.h"
@@ -48,17 +49,17 @@ int32_t rw_standing_copies(const struct rw_surveyed_partition *p)
 
 /* ---- partitions ---- */
 
-int rw_survey_moves(struct rw_survey *s, const moves_out **ret_moves)
+int rw_cli_list_moves(struct rw_cli_client *c, struct rw_arena *arena, const moves_out **ret_moves)
 {
     const struct rw_list_partition_reassignments_request all = {.timeout_ms = RW_MOVE_ANSWER_MS,
                                                                 .n_topics = -1};
     void *response;
-    const int rc = rw_cli_controller_call(s->client, RW_API_LIST_PARTITION_REASSIGNMENTS, INT16_MAX,
-                                          &all, &s->scratch, NULL, &response);
+    const int rc = rw_cli_controller_call(c, RW_API_LIST_PARTITION_REASSIGNMENTS, INT16_MAX, &all,
+                                          arena, NULL, &response);
     if (rc)
         return rc;
     const moves_out *m = *ret_moves = response;
-    return m->error_code ? rw_client_fail_kafka(&s->client->err, m->error_code, m->error_message.p,
+    return m->error_code ? rw_client_fail_kafka(&c->err, m->error_code, m->error_message.p,
                                                 m->error_message.n, "list the moves")
                          : RW_OK;
 }
@@ -134,33 +135,24 @@ static int begin_plans(struct rw_survey *s, const moves_out *moves)
         if (!room)
             return rw_client_no_memory(&s->client->err);
         *room = p->target;
-        *p->plan = (struct rw_placed){room->id, room->n, room->n};
+        *p->plan = (struct rw_placed){room->id, room->n, room->n, .holders = p->holders.id,
+                                      .n_holders = p->holders.n};
     }
     return RW_OK;
 }
 
 /* ---- brokers ---- */
 
-static bool add_host(struct rw_survey *s, struct rw_host host)
+static enum rw_host_state state_of(const struct rw_survey *s, int32_t running)
 {
-    struct rw_layout *l = &s->layout;
-    struct rw_host *hosts = rw_arena_array(&s->arena, (size_t)l->n_hosts + 1, sizeof(*hosts));
-    if (!hosts)
-        return false;
-    for (int32_t i = 0; i < l->n_hosts; i++)
-        hosts[i] = l->hosts[i];
-    hosts[l->n_hosts] = host;
-    rw_layout_init(l, hosts, l->n_hosts + 1);
-    return true;
+    if (rw_drained_has(s->drained, running))
+        return RW_HOST_AWAY;
+    return rw_cli_in_maintenance(s->registered, running) ? RW_HOST_RESTS : RW_HOST_SERVES;
 }
 
 static bool add_absent_hosts(struct rw_survey *s, const struct rw_ids *ids)
 {
-    for (int32_t i = 0; i < ids->n; i++)
-        if (!rw_layout_host(&s->layout, ids->id[i]) &&
-            !add_host(s, (struct rw_host){ids->id[i], .state = RW_HOST_AWAY}))
-            return false;
-    return true;
+    return rw_layout_add_absent(&s->layout, ids->id, ids->n, &s->arena) == RW_OK;
 }
 
 /* The metadata names only brokers that are alive; the others show as replicas. */
@@ -171,9 +163,9 @@ static int take_hosts(struct rw_survey *s)
     bool fine = hosts != NULL;
     for (int i = 0; fine && i < c->n_nodes; i++) {
         const struct rw_node *n = &c->nodes[i];
-        hosts[i] = (struct rw_host){
-            n->id, n->rack[0] ? rw_arena_cstr(&s->arena, rw_str(n->rack)) : NULL,
-            .state = rw_drained_has(s->drained, n->id) ? RW_HOST_AWAY : RW_HOST_SERVES};
+        hosts[i] =
+            (struct rw_host){n->id, n->rack[0] ? rw_arena_cstr(&s->arena, rw_str(n->rack)) : NULL,
+                             .state = state_of(s, n->id)};
         fine = hosts[i].rack || !n->rack[0];
     }
     if (fine)
@@ -207,13 +199,15 @@ static int take_settings(struct rw_survey *s)
 static int take_survey(struct rw_survey *s)
 {
     const moves_out *moves;
-    int rc = rw_survey_moves(s, &moves);
+    int rc = rw_cli_list_moves(s->client, &s->scratch, &moves);
     if (rc)
         return rc;
     rc = rw_cluster_refresh(s->client->cluster, NULL, -1, false, &s->client->err);
     rc = rc ? rc : take_topics(s);
     rc = rc ? rc : begin_plans(s, moves);
     rc = rc ? rc : take_settings(s);
+    if (rc == RW_OK)
+        s->registered = rw_cli_ask_maintenance(s->client, true, &s->arena);
     return rc ? rc : take_hosts(s);
 }
 

@@ -14,7 +14,6 @@ struct rw_surveyed_partition {
     struct rw_ids target;  /* its replicas when a move under way has ended */
     bool is_moving;
     bool is_awaited; /* the command waits for it, and has its first replica elected */
-    int64_t bytes;   /* of the largest holder; rw_survey_measure() */
     struct rw_placed *plan;
 };
 
@@ -28,8 +27,10 @@ struct rw_survey {
     struct rw_placed *plans; /* of all topics, in a row */
     struct rw_surveyed_partition *standings;
     int32_t n_partitions;
+    const struct rw_describe_cluster_response *registered; /* maintenance.h; may be NULL */
     struct rw_str drained; /* meta/drained.h; null: set, but no broker tells it */
-    bool has_limit;        /* that a command has set */
+    bool is_weighed;
+    bool has_limit; /* that a command has set */
 };
 
 /* Runs work() on a survey. Returns an exit code, as work() does. */
@@ -58,10 +59,15 @@ bool rw_standing_changes(const struct rw_surveyed_partition *p);
 /* Replicas of the plan that have to be copied. */
 int32_t rw_standing_copies(const struct rw_surveyed_partition *p);
 
-/* The moves under way, in s->scratch. */
-RW_MUST int rw_survey_moves(struct rw_survey *s,
-                            const struct rw_list_partition_reassignments_response **ret_moves);
+/* The moves under way. */
+RW_MUST int rw_cli_list_moves(struct rw_cli_client *c, struct rw_arena *arena,
+                              const struct rw_list_partition_reassignments_response **ret_moves);
 
-/* sizes.c. Sets the sizes of partitions; *ret_copied: what the new replicas of awaited ones have so
- * far. Brokers that do not answer are left out. RW_E_NOMEM, RW_E_CANCELED. */
+/* sizes.c. RW_E_NOMEM, RW_E_CANCELED. */
+
+/* Before a plan: gives the layout the sizes of disks and partitions, unless it has them. A broker
+ * that does not tell them is away. */
+RW_MUST int rw_survey_weigh(struct rw_survey *s);
+/* After it: renews the sizes of partitions; *ret_copied: what the new replicas of awaited ones have
+ * so far. Brokers that do not answer are left out. */
 RW_MUST int rw_survey_measure(struct rw_survey *s, int64_t *ret_copied);

@@ -67,8 +67,8 @@ static void create(struct world *w, int32_t partitions, int32_t replicas)
         rw_arena_array(&w->arena, (size_t)partitions, sizeof(struct rw_placed)), 0, partitions};
     w->was[w->n_topics++] = rw_arena_array(&w->arena, (size_t)partitions, sizeof(uint32_t));
     for (int32_t i = 0; i < partitions; i++)
-        t->partitions[i] =
-            (struct rw_placed){rw_arena_array(&w->arena, ROOM, sizeof(int32_t)), 0, replicas};
+        t->partitions[i] = (struct rw_placed){rw_arena_array(&w->arena, ROOM, sizeof(int32_t)),
+                                              .wanted = replicas};
     assert_int_equal(rw_layout_create(&w->layout, t, &w->arena), RW_OK);
 }
 

@@ -1,0 +1,8 @@
+/* The room on this node's disk, for those who decide where replicas go. (disk_pressure.c) */
+#pragma once
+
+#include "broker/shard.h"
+#include "meta/disk.h"
+
+/* space NULL: as this shard has measured it last. */
+struct rw_disk rw_partitions_disk_room(const struct rw_shard *s, const struct rw_space *space);

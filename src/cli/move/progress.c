@@ -1,0 +1,122 @@
+/* See progress.h. */
+#include "cli/move/progress.h"
+
+#include <stdlib.h>
+#include "base/human.h"
+#include "base/text.h"
+#include "cli/move/survey.h"
+
+typedef struct rw_describe_log_dirs_response sizes;
+typedef struct rw_list_partition_reassignments_response listing;
+
+/* Each broker is asked when it is first needed. */
+struct looking {
+    struct rw_cli_client *client;
+    struct rw_arena *arena;
+    struct {
+        bool was_asked;
+        const sizes *told;
+    } * of_nodes;
+    int n_nodes;
+};
+
+static const sizes *sizes_of(void *arg, int32_t broker)
+{
+    const struct rw_describe_log_dirs_request all = {.n_topics = -1};
+    struct looking *l = arg;
+    struct rw_cluster *c = l->client->cluster;
+    const struct rw_node *node = rw_cluster_node(c, broker);
+    void *response = NULL;
+    if (!node || node - c->nodes >= l->n_nodes)
+        return NULL;
+    __typeof__(l->of_nodes) of = &l->of_nodes[node - c->nodes];
+    if (!of->was_asked && rw_cluster_call(c, broker, RW_API_DESCRIBE_LOG_DIRS, INT16_MAX, &all,
+                                          true, l->arena, &response, &l->client->err) == RW_OK)
+        of->told = ((const sizes *)response)->error_code ? NULL : response;
+    of->was_asked = true;
+    return of->told;
+}
+
+static void take_move(struct looking *l, struct rw_str topic,
+                      const struct rw_list_partition_reassignments_response_partition *listed,
+                      struct rw_cli_move *m)
+{
+    const char *name = rw_arena_cstr(l->arena, topic);
+    const struct rw_topic *t = name ? rw_cluster_topic(l->client->cluster, name) : NULL;
+    *m = (struct rw_cli_move){topic, listed->partition_index, .progress = {-1, -1, ""}};
+    rw_ids_set(&m->from, listed->replicas, listed->n_replicas);
+    m->to = m->from;
+    for (int32_t i = 0; i < listed->n_adding_replicas; i++)
+        rw_ids_remove(&m->from, listed->adding_replicas[i]);
+    for (int32_t i = 0; i < listed->n_removing_replicas; i++)
+        rw_ids_remove(&m->to, listed->removing_replicas[i]);
+    if (!t || m->index < 0 || m->index >= t->n_partitions) /* the user may not describe it */
+        return;
+    const struct rw_topic_partition *p = &t->partitions[m->index];
+    struct rw_ids isr;
+    rw_ids_set(&isr, p->isr, p->n_isr);
+    m->progress =
+        rw_move_progress(&(struct rw_move){topic, m->index, p->leader, listed->n_adding_replicas,
+                                           isr.n, listed->adding_replicas, isr.id},
+                         sizes_of, l);
+}
+
+static int by_partition(const void *a, const void *b)
+{
+    const struct rw_cli_move *x = a, *y = b;
+    const int order = rw_text_compare(x->topic, y->topic);
+    return order ? order : x->index - y->index;
+}
+
+int rw_cli_moves_look(struct rw_cli_client *c, struct rw_arena *arena,
+                      struct rw_cli_moves *ret_moves)
+{
+    struct looking l = {.client = c, .arena = arena};
+    const listing *listed = NULL;
+    size_t n = 0;
+    int rc = rw_cluster_refresh(c->cluster, NULL, -1, false, &c->err);
+    rc = rc ? rc : rw_cli_list_moves(c, arena, &listed);
+    if (rc)
+        return rc;
+    for (int32_t t = 0; t < listed->n_topics; t++)
+        n += (size_t)listed->topics[t].n_partitions;
+    struct rw_cli_moves moves = {rw_arena_array(arena, n + 1, sizeof(*moves.items)), 0};
+    l.n_nodes = c->cluster->n_nodes;
+    l.of_nodes = rw_arena_array(arena, (size_t)l.n_nodes + 1, sizeof(*l.of_nodes));
+    if (!moves.items || !l.of_nodes)
+        return rw_client_no_memory(&c->err);
+    for (int32_t t = 0; t < listed->n_topics; t++)
+        for (int32_t i = 0; i < listed->topics[t].n_partitions; i++)
+            take_move(&l, listed->topics[t].name, &listed->topics[t].partitions[i],
+                      &moves.items[moves.n++]);
+    qsort(moves.items, n, sizeof(*moves.items), by_partition);
+    *ret_moves = moves;
+    return RW_OK;
+}
+
+static void add_bytes(struct rw_table *t, int64_t bytes)
+{
+    char text[RW_HUMAN_SIZE];
+    rw_table_cell(t, "%s", bytes < 0 ? "-" : rw_human_bytes(text, (uint64_t)bytes));
+}
+
+void rw_cli_moves_table(const struct rw_cli_moves *moves, struct rw_table *t)
+{
+    static const char *const columns[] = {"TOPIC", ">PARTITION", "FROM",     "TO", ">COPIED",
+                                          ">OF",   ">DONE",      "OBSTACLE", NULL};
+    rw_table_init(t, columns);
+    for (const struct rw_cli_move *m = moves->items; m < moves->items + moves->n; m++) {
+        const struct rw_move_progress *p = &m->progress;
+        rw_table_cell_n(t, m->topic.p, m->topic.n);
+        rw_table_cell(t, "%d", m->index);
+        rw_table_cell_ids(t, m->from.id, m->from.n);
+        rw_table_cell_ids(t, m->to.id, m->to.n);
+        add_bytes(t, p->copied);
+        add_bytes(t, p->bytes);
+        if (p->copied < 0 || p->bytes <= 0)
+            rw_table_cell(t, "-");
+        else
+            rw_table_cell(t, "%d%%", (int)(p->copied * 100 / p->bytes));
+        rw_table_cell(t, "%s", p->obstacle[0] ? p->obstacle : "-");
+    }
+}
