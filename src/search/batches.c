@@ -4,6 +4,7 @@
 
 #include "base/varint.h"
 #include "batch/stream.h"
+#include "search/fetched.h"
 
 /* Finding a range takes a dozen system calls, so it is long. It is read in parts that fit the
  * processor's cache. */
@@ -20,6 +21,11 @@ struct rw_slice rw_source_key(struct rw_source_key *room, const struct rw_search
     rw_store_be64(room->bytes + 29, (uint64_t)to);
     rw_store_be64(room->bytes + 37, detail);
     return rw_slice(room->bytes, sizeof(room->bytes));
+}
+
+int64_t rw_source_start(const struct rw_search_source *source)
+{
+    return source->fetched ? source->fetched->view->start : rw_log_start(source->log);
 }
 
 static void end_parts(struct rw_batches *r)
@@ -64,9 +70,26 @@ static void count_damage(struct rw_batches *r, int64_t offset)
     r->records.at = r->records.end;
 }
 
+static int find_block(struct rw_batches *r)
+{
+    int64_t end = rw_source_start(r->source);
+    rw_batches_release(r);
+    rw_buf_clear(&r->stored);
+    const int rc = r->at < end
+                       ? RW_OK
+                       : rw_fetched_batches(r->source, r->at, r->to, &r->stored, &r->aborted, &end);
+    if (rc)
+        rw_batches_release(r);
+    else if (!r->stored.n)
+        r->at = end;
+    return rc;
+}
+
 static int find_range(struct rw_batches *r)
 {
     struct rw_log *log = r->source->log;
+    if (r->source->fetched && r->at < rw_log_start(log))
+        return find_block(r);
     rw_batches_release(r);
     int rc = rw_log_read(log, r->at, r->to, RANGE_BYTES, true, &r->unread);
     if (!rc && !r->unread.n) /* `to` may lie inside the next batch */
@@ -145,8 +168,9 @@ bool rw_batches_is_committed(const struct rw_batches *r)
 static int skip_damage(struct rw_batches *r)
 {
     int64_t intact = 0;
-    count_damage(r, r->at);
     int rc = rw_log_skip_damage(r->source->log, r->at, &intact);
+    if (rc != RW_E_RANGE || !r->source->fetched) /* else the bucket has it by now */
+        count_damage(r, r->at);
     if (!rc)
         rw_batches_seek(r, r->source, intact > r->at ? intact : r->at + 1, r->to);
     return rc;
@@ -163,7 +187,8 @@ int rw_batches_next(struct rw_batches *r)
         if (rc == RW_E_CORRUPT)
             rc = skip_damage(r);
         if (rc == RW_E_RANGE && rw_log_start(r->source->log) > r->at)
-            rw_batches_seek(r, r->source, rw_log_start(r->source->log), r->to);
+            rw_batches_seek(r, r->source, r->source->fetched ? r->at : rw_log_start(r->source->log),
+                            r->to);
         else if (rc)
             return rc;
     }

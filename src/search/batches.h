@@ -1,4 +1,5 @@
-/* The committed batches of a log between two offsets. Blocks; uses the log's [R] functions only. */
+/* The committed batches of a log between two offsets, on its disk or in cold storage. Blocks; uses
+ * the log's [R] functions only. */
 #pragma once
 
 #include "log/txn.h"
@@ -12,7 +13,11 @@ struct rw_search_source {
     struct rw_str topic;
     struct rw_uuid topic_id;
     int32_t partition;
+    struct rw_fetched *fetched; /* NULL: what lies below the log's own start is deleted */
 };
+
+/* What lies below it is deleted. */
+int64_t rw_source_start(const struct rw_search_source *source);
 
 /* A key for the cache. */
 struct rw_source_key {
@@ -50,7 +55,8 @@ void rw_batches_seek(struct rw_batches *r, const struct rw_search_source *source
 /* Lets go of the file, for a reader that stays unused until its next seek. */
 void rw_batches_release(struct rw_batches *r);
 /* 1: there is a batch; 0: the end; < 0: an error. One that unpacks to many megabytes comes several
- * times, with a part of its records each time. */
+ * times, with a part of its records each time. After RW_E_AGAIN (fetched.h) all below `at` is done.
+ */
 int rw_batches_next(struct rw_batches *r);
 /* For who copies the log: every batch once, and errors where that skips damage or what was deleted.
  */

@@ -30,7 +30,9 @@ enum rw_cache_kind {
     RW_CACHE_POSTINGS,
     RW_CACHE_BATCH,
     RW_CACHE_RESULT,
-    RW_CACHE_PLAN
+    RW_CACHE_PLAN,
+    RW_CACHE_HEAD, /* of a cold object */
+    RW_CACHE_BLOCK
 };
 
 struct rw_cache_usage {

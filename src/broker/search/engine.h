@@ -128,8 +128,9 @@ struct rw_search {
     struct rw_listed_partition *listed;
     size_t n_listed;
     bool is_admitted, has_begun, is_paused, is_following;
-    bool is_silent; /* done() was called, or it was cancelled */
-    size_t away;    /* messages and jobs that will come back */
+    bool is_silent;      /* done() was called, or it was cancelled */
+    size_t away;         /* messages and jobs that will come back */
+    struct rw_link gets; /* of cold objects; gets.c */
     struct rw_msg wake;
     bool wake_is_sent;
     struct rw_timer tick;
@@ -158,6 +159,19 @@ void rw_search_wake(struct rw_search *search);
 void rw_search_gather(struct rw_search *search);
 /* Has the task executed by a job of the shard that owns its partition. */
 void rw_search_send_task(struct rw_search *search, struct rw_task *task);
+
+/* ---- gets.c ---- */
+
+struct rw_search_gets {
+    void (*done)(struct rw_search_gets *gets); /* perhaps at once */
+    size_t out;
+};
+
+/* Gets the wanted ranges. What fails is noted in its range. */
+void rw_search_get_ranges(struct rw_search *search, struct rw_fetched *f,
+                          struct rw_search_gets *gets);
+/* The run is over: a store that hangs must not keep the search. */
+void rw_search_cancel_gets(struct rw_search *search);
 
 /* ---- spread.c ---- */
 

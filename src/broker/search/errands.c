@@ -2,6 +2,7 @@
  * keeps a topic from being deleted, a log from resting or the broker from stopping. */
 #include <inttypes.h>
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/search/engine.h"
 
 static bool is_serving(struct rw_shard *s, struct rw_err *err)
@@ -105,22 +106,45 @@ struct errand {
     struct rw_waiter opener;
     struct rw_job job;
     struct rw_log_visit visit;
+    struct rw_cold_rows *rows; /* a reference, for the job */
+    struct rw_cold_view cold;
+    struct rw_search_gets gets;
+    bool has_cold, task_waits;
     bool index_needs_work;
     bool dates_log; /* it finds out latest_ms */
     int64_t latest_ms;
     struct rw_err err;
 };
 
-static void errand_returned(struct rw_shard *front, struct rw_msg *m)
+static void send_to_owner(struct errand *e);
+
+static void end_errand(struct errand *e)
 {
-    (void)front;
-    struct errand *e = RW_CONTAINER(m, struct errand, msg);
     struct rw_search *search = e->search;
     if (e->err.code)
         rw_run_fail(search->run, &e->err);
     rw_run_task_done(search->run, e->task);
     rw_free(e);
     rw_search_returned(search);
+}
+
+static void ranges_came(struct rw_search_gets *gets)
+{
+    struct errand *e = RW_CONTAINER(gets, struct errand, gets);
+    if (rw_run_is_over(e->search->run))
+        end_errand(e);
+    else
+        send_to_owner(e);
+}
+
+static void errand_returned(struct rw_shard *front, struct rw_msg *m)
+{
+    (void)front;
+    struct errand *e = RW_CONTAINER(m, struct errand, msg);
+    if (e->task_waits && !e->err.code && !rw_run_is_over(e->search->run))
+        rw_search_get_ranges(e->search, rw_task_waits_for(e->task), &e->gets);
+    else
+        end_errand(e);
 }
 
 static void send_back(struct errand *e, int code)
@@ -133,13 +157,31 @@ static void send_back(struct errand *e, int code)
     rw_shard_send(e->search->shard, &e->msg);
 }
 
+/* INT64_MAX: it is not known. Asked after the disk, so that no segment is missed as it leaves. */
+static int64_t latest_cold_ms(const struct errand *e)
+{
+    const struct rw_cold_view *v = &e->cold;
+    int64_t latest = INT64_MIN;
+    if (rw_log_start(e->visit.source.log) > v->local_start ||
+        rw_cold_rows_reach(v->rows, v->start) < v->local_start)
+        return INT64_MAX;
+    for (size_t i = 0; i < rw_cold_rows_count(v->rows); i++)
+        latest = rw_max(latest, v->rows->at[i].object.max_ms);
+    return latest;
+}
+
 static void execute_task(struct rw_job *job)
 {
     struct errand *e = RW_CONTAINER(job, struct errand, job);
-    if (!e->visit.partition || rw_log_visit_judge(&e->visit))
-        e->index_needs_work = rw_task_execute(e->task, e->visit.source.log);
+    if (!e->visit.partition || rw_log_visit_judge(&e->visit)) {
+        e->index_needs_work =
+            rw_task_execute(e->task, e->visit.source.log, e->has_cold ? &e->cold : NULL);
+        e->task_waits = rw_task_waits_for(e->task) != NULL;
+    }
     if (e->dates_log)
         e->latest_ms = rw_catalog_latest_ms(&e->visit.source, e->visit.end);
+    if (e->dates_log && e->has_cold)
+        e->latest_ms = rw_max(e->latest_ms, latest_cold_ms(e));
 }
 
 static void task_executed(struct rw_job *job)
@@ -154,6 +196,7 @@ static void task_executed(struct rw_job *job)
         p->search.dated_end = e->visit.end;
         p->search.latest_ms = e->latest_ms;
     }
+    rw_cold_rows_unref(e->rows);
     if (p)
         rw_log_visit_end(&e->visit);
     send_back(e, e->visit.code);
@@ -199,6 +242,9 @@ static void find_log(struct rw_waiter *w)
         p->used = true;
         rw_log_visit_begin(&e->visit, p, wanted->named ? RW_LOGS_YES : rw_partition_holds_logs(p));
         decide_on_dating(e, &p->search);
+        e->rows = rw_cold_rows_ref(p->rows);
+        e->cold = (struct rw_cold_view){e->rows, p->part.start, p->part.local_start};
+        e->has_cold = e->owner->broker->bucket || p->part.start < p->part.local_start;
         rw_shard_submit(e->owner, RW_JOB_SEARCH, &e->job);
     }
 }
@@ -210,22 +256,29 @@ static void errand_arrived(struct rw_shard *owner, struct rw_msg *m)
     find_log(&e->opener);
 }
 
+static void send_to_owner(struct errand *e)
+{
+    const struct rw_broker *b = e->search->shard->broker;
+    const struct rw_run_partition *p = rw_task_partition(e->task);
+    e->task_waits = e->index_needs_work = false;
+    e->msg.run = errand_arrived;
+    rw_shard_send(b->shards[rw_partition_shard(b, p->topic_id, p->index)], &e->msg);
+}
+
 void rw_search_send_task(struct rw_search *search, struct rw_task *task)
 {
-    const struct rw_broker *b = search->shard->broker;
-    const struct rw_run_partition *p = rw_task_partition(task);
     struct errand *e = rw_alloc(sizeof(*e));
     if (!e) {
         rw_run_fail(search->run, &(struct rw_err){RW_E_NOMEM, "out of memory"});
         rw_run_task_done(search->run, task);
         return;
     }
-    *e = (struct errand){search, task, .msg.run = errand_arrived, .opener.wake = find_log,
+    *e = (struct errand){search, task, .opener.wake = find_log, .gets.done = ranges_came,
                          .job = {.work = execute_task, .done = task_executed}};
     rw_list_init(&e->opener.link);
     search->away++;
-    if (p)
-        rw_shard_send(b->shards[rw_partition_shard(b, p->topic_id, p->index)], &e->msg);
+    if (rw_task_partition(task))
+        send_to_owner(e);
     else
         rw_shard_submit(search->shard, RW_JOB_SEARCH, &e->job);
 }

@@ -132,13 +132,13 @@ static bool is_indexed(const struct rw_partition *p)
 static int64_t tail_of(const struct rw_partition *p)
 {
     const int64_t n = rw_part_last_stable(&p->part) -
-                      (p->search.tail > p->part.start ? p->search.tail : p->part.start);
+                      (p->search.tail > p->part.local_start ? p->search.tail : p->part.local_start);
     return n > 0 ? n : 0;
 }
 
 static double bytes_per_offset(const struct rw_partition *p)
 {
-    return (double)(rw_partition_bytes(p) + 1) / ((double)(p->part.end - p->part.start) + 1);
+    return (double)(rw_partition_bytes(p) + 1) / ((double)(p->part.end - p->part.local_start) + 1);
 }
 
 static int64_t offsets_in(const struct rw_partition *p, int64_t bytes)

@@ -146,6 +146,7 @@ static void proceed(struct rw_search *search)
         gather_if_due(search);
         return;
     }
+    rw_search_cancel_gets(search);
     report_end(search);
     if (search->spread)
         rw_spread_end(search);
@@ -241,6 +242,7 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
         rw_free(search);
         return rc;
     }
+    rw_list_init(&search->gets);
     rw_list_push(&e->searches, &search->link);
     e->n_searches++;
     rw_timer_start_in(s->loop, &search->tick, TICK_US);

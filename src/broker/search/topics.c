@@ -13,6 +13,13 @@ bool rw_partition_is_searchable(const struct rw_partition *p)
     return rw_topic_may_be_searched(p->topic, &p->config, true);
 }
 
+/* The disk may have no record left to go by. */
+static bool has_cold_logs(const struct rw_partition *p)
+{
+    const size_t n = rw_cold_rows_count(p->rows);
+    return n > 0 && (p->rows->at[0].object.is_indexed || p->rows->at[n - 1].object.is_indexed);
+}
+
 enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p)
 {
     const struct rw_partition_search *known = &p->search;
@@ -20,9 +27,9 @@ enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p)
         return RW_LOGS_NO;
     if (p->config.search == RW_SEARCH_ON)
         return RW_LOGS_YES;
-    if (known->is_logs || rw_detect_by_name(rw_str(p->topic)))
+    if (known->is_logs || rw_detect_by_name(rw_str(p->topic)) || has_cold_logs(p))
         return RW_LOGS_YES;
-    const bool has_more_to_judge = known->judged_end - p->part.start < RW_DETECT_RECORDS &&
+    const bool has_more_to_judge = known->judged_end - p->part.local_start < RW_DETECT_RECORDS &&
                                    rw_part_last_stable(&p->part) > known->judged_end;
     return has_more_to_judge ? RW_LOGS_UNKNOWN : RW_LOGS_NO;
 }
@@ -32,7 +39,7 @@ void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_
     p->held++;
     *v = (struct rw_log_visit){.partition = p,
                                .source = {p->shard->env, rw_search_engine_of(p->shard)->cache,
-                                          p->log, rw_str(p->topic), p->topic_id, p->index},
+                                          p->log, rw_str(p->topic), p->topic_id, p->index, NULL},
                                .end = rw_part_last_stable(&p->part),
                                .judges = logs == RW_LOGS_UNKNOWN,
                                .is_wanted = logs == RW_LOGS_YES};

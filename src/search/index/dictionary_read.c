@@ -5,7 +5,7 @@
 #include "search/index/precision.h"
 #include "search/pack.h"
 
-enum { BLOCKS_PER_READ = 32 };
+enum { BLOCKS_PER_READ = 32, FEW_WORDS_BYTES = 32 << 10 };
 
 struct places {
     uint16_t by_byte[8][256];
@@ -194,6 +194,18 @@ static void reduce_wanted(struct wanted *w, enum rw_precision precision)
     }
 }
 
+/* Of a cold stripe, each read that misses is a round trip. A part of a number is looked for in all
+ * classes, and the next word of a phrase among the same few blocks. */
+static struct rw_terms_range near_blocks(const struct rw_term_lookup *l, unsigned class,
+                                         struct rw_terms_range of_class,
+                                         struct rw_terms_range of_keys)
+{
+    if (l->open_left && rw_token_class(l->token) != RW_CLASS_WORD)
+        return (struct rw_terms_range){0, l->stripe->header.sizes[RW_SECTION_BLOCKS]};
+    return class == RW_CLASS_WORD && of_class.to - of_class.from <= FEW_WORDS_BYTES ? of_class
+                                                                                    : of_keys;
+}
+
 static void search_class(struct rw_term_lookup *l, struct wanted w)
 {
     const struct rw_slice directory = rw_stripe_section(l->stripe, RW_SECTION_DIRECTORY);
@@ -211,10 +223,15 @@ static void search_class(struct rw_term_lookup *l, struct wanted w)
     const size_t blocks = (directory.n - RW_DIRECTORY_ENTRIES_AT) / RW_DIRECTORY_ENTRY_SIZE;
     if (!rw_stripe_check(l->stripe, from <= to && to <= blocks))
         return;
+    const struct rw_terms_range of_class = {start_of(directory, from), start_of(directory, to)};
     reduce_wanted(&w, directory.p[RW_DIRECTORY_PRECISIONS_AT + w.class]);
     to = first_above(directory, from, to, w.high);
     if (w.low > 0)
         from = first_above(directory, from + 1, to, w.low - 1) - 1;
+    if (from < to)
+        l->stripe->near = near_blocks(
+            l, w.class, of_class,
+            (struct rw_terms_range){start_of(directory, from), start_of(directory, to)});
     struct places table;
     if (w.places && from < to) {
         tabulate_places(&w, &table);

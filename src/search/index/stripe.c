@@ -139,10 +139,24 @@ int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_head
 
 /* ---- reading ---- */
 
+static struct rw_cold_head head_of(struct rw_stripe *s)
+{
+    struct rw_cold_head head = {0};
+    if (!s->code)
+        s->code = rw_fetched_head(s->source, s->object, &head);
+    return head;
+}
+
 static void read_exactly(struct rw_stripe *s, uint64_t at, void *p, size_t n)
 {
     struct rw_path path;
     size_t got = 0;
+    if (s->object) {
+        const struct rw_slice index = head_of(s).index;
+        if (rw_stripe_check(s, index.p && at + n <= index.n))
+            memcpy(p, index.p + at, n);
+        return;
+    }
     if (!s->code && !s->file)
         s->code = rw_stripe_path(&path, rw_log_dir(s->source->log), s->header.from, s->header.to);
     if (!s->code && !s->file)
@@ -165,8 +179,17 @@ static void read_header(struct rw_stripe *s)
 {
     struct rw_stripe_header *h = &s->header;
     uint8_t p[HEADER_SIZE] = {0}, expected[HEADER_SIZE];
+    struct rw_search_source writer = *s->source;
     uint64_t size = 0;
-    rw_stripe_check(s, h->from < h->to && h->to <= rw_log_end(s->source->log));
+    if (s->object) {
+        const struct rw_cold_head head = head_of(s);
+        writer.topic_id = head.object.name.topic_id;
+        writer.partition = head.object.name.partition;
+        size = head.index.n + head.terms_size;
+        rw_stripe_check(s, rw_str_eq(head.topic, writer.topic)); /* labels may come from it */
+    } else {
+        rw_stripe_check(s, h->from < h->to && h->to <= rw_log_end(s->source->log));
+    }
     read_exactly(s, 0, p, sizeof(p));
     h->min_ms = (int64_t)rw_load_be64(p + 48);
     h->max_ms = (int64_t)rw_load_be64(p + 56);
@@ -177,24 +200,20 @@ static void read_header(struct rw_stripe *s)
         h->sizes[i] = rw_load_be32(p + SECTIONS_AT + 8 * i);
         h->crcs[i] = rw_load_be32(p + SECTIONS_AT + 8 * i + 4);
     }
-    if (!s->code)
+    if (!s->code && !s->object)
         s->code = s->file->ops->size(s->file, &size);
-    if (!s->code)
+    if (!s->code && !s->object)
         s->code = read_log_crc(s->source->log, h->to, &h->log_crc);
-    encode_header(s->source, h, expected);
+    encode_header(&writer, h, expected);
     if (!rw_stripe_check(s, memcmp(p, expected, sizeof(p)) == 0 &&
                                 size == start_of(h, RW_SECTIONS) && h->granules > 0 &&
                                 h->granules <= RW_GRANULES_MAX))
         h->granules = 0;
 }
 
-void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, int64_t from,
-                    int64_t to)
+static void load_header(struct rw_stripe *s, struct rw_slice key)
 {
-    struct rw_source_key room;
-    *s = (struct rw_stripe){.source = source, .header = {.from = from, .to = to}};
-    struct rw_slice key = header_key(&room, source, &s->header);
-    struct rw_cached *cached = rw_cache_get(source->cache, key);
+    struct rw_cached *cached = rw_cache_get(s->source->cache, key);
     if (cached) {
         memcpy(&s->header, cached->p, sizeof(s->header));
         rw_cached_release(cached);
@@ -202,7 +221,25 @@ void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, 
     }
     read_header(s);
     if (!s->code)
-        rw_cache_put(source->cache, key, rw_slice(&s->header, sizeof(s->header)), 0);
+        rw_cache_put(s->source->cache, key, rw_slice(&s->header, sizeof(s->header)), 0);
+}
+
+void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, int64_t from,
+                    int64_t to)
+{
+    struct rw_source_key room;
+    *s = (struct rw_stripe){.source = source, .header = {.from = from, .to = to}};
+    load_header(s, header_key(&room, source, &s->header));
+}
+
+void rw_stripe_open_cold(struct rw_stripe *s, const struct rw_search_source *source,
+                         const struct rw_cold_object *object)
+{
+    const int64_t from = object->name.from, to = object->name.to;
+    struct rw_source_key room;
+    *s = (struct rw_stripe){.source = source, .header = {.from = from, .to = to}, .object = object};
+    load_header(s, rw_source_key(&room, source, RW_CACHE_HEADER, from, to,
+                                 (uint64_t)object->head_size << 32 | object->tables_crc));
 }
 
 /* Releases `stored`. */
@@ -254,7 +291,11 @@ struct rw_slice rw_stripe_section(struct rw_stripe *s, enum rw_section which)
 
 void rw_stripe_read_blocks(struct rw_stripe *s, size_t at, void *p, size_t n)
 {
-    read_exactly(s, start_of(&s->header, RW_SECTION_BLOCKS) + at, p, n);
+    if (!s->object)
+        read_exactly(s, start_of(&s->header, RW_SECTION_BLOCKS) + at, p, n);
+    else if (!s->code)
+        s->code = rw_fetched_terms(s->source, s->object, (struct rw_terms_range){at, at + n},
+                                   s->near, s->header.sizes[RW_SECTION_BLOCKS], p);
 }
 
 int rw_stripe_close(struct rw_stripe *s)
@@ -265,7 +306,7 @@ int rw_stripe_close(struct rw_stripe *s)
     rw_file_close(s->file);
     for (size_t i = 0; i < RW_SECTIONS; i++)
         rw_cached_release(s->sections[i]);
-    if ((s->code != RW_E_CORRUPT && s->code != RW_E_IO) ||
+    if (s->object || (s->code != RW_E_CORRUPT && s->code != RW_E_IO) ||
         rw_stripe_path(&path, rw_log_dir(source->log), s->header.from, s->header.to))
         return s->code;
     int removal = rw_file_remove(source->env, path.s);

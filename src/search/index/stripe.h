@@ -5,7 +5,7 @@
 #pragma once
 
 #include "log/path.h"
-#include "search/batches.h"
+#include "search/fetched.h"
 
 #define RW_STRIPE_SUFFIX ".search"
 
@@ -50,11 +50,16 @@ struct rw_stripe {
     const struct rw_search_source *source;
     struct rw_file *file;
     struct rw_cached *sections[RW_SECTIONS];
+    const struct rw_cold_object *object; /* that it lies in; NULL: it is a file */
+    struct rw_terms_range near;          /* of RW_SECTION_BLOCKS: what one GET should bring */
 };
 
 /* To be closed in any case. */
 void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, int64_t from,
                     int64_t to);
+/* The same for the one inside an object, which must outlive it. `code` may become RW_E_AGAIN. */
+void rw_stripe_open_cold(struct rw_stripe *s, const struct rw_search_source *source,
+                         const struct rw_cold_object *object);
 /* Valid until it is closed. */
 struct rw_slice rw_stripe_section(struct rw_stripe *s, enum rw_section which);
 /* Unchecked bytes of RW_SECTION_BLOCKS. */

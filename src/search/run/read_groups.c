@@ -19,12 +19,16 @@ static int count_match(struct rw_task *t)
 static int read_spans(struct rw_task *t, const struct rw_piece *p)
 {
     int rc = RW_OK;
-    t->progress.granules_read += p->stripe_to ? p->n_spans : 0;
-    for (size_t i = 0; !rc && i < p->n_spans; i++) {
-        const int64_t from = p->spans[i].from;
-        while (i + 1 < p->n_spans && p->spans[i + 1].from == p->spans[i].to)
-            i++;
-        rc = rw_task_scan(t, from, p->spans[i].to, count_match);
+    if (!t->is_in_span) {
+        t->progress.granules_read += p->stripe_to ? p->n_spans : 0;
+        t->next_span = 0;
+    }
+    while (!rc && t->next_span < p->n_spans) {
+        size_t last = t->next_span;
+        while (last + 1 < p->n_spans && p->spans[last + 1].from == p->spans[last].to)
+            last++;
+        rc = rw_task_scan(t, p->spans[t->next_span].from, p->spans[last].to, count_match);
+        t->next_span = t->is_in_span ? t->next_span : last + 1;
     }
     if (rc || (rc = t->piece_totals.code) != RW_OK)
         return rc;
@@ -64,10 +68,10 @@ static int read_and_keep(struct rw_task *t, struct rw_piece *p)
     struct rw_result_store *store =
         at_edge || p->n_spans < WORTH_STORING_GRANULES ? NULL : t->run->args.store;
     const struct rw_slice key = rw_packed(&t->key);
-    const bool stored = store && rw_result_store_get(store, key, &t->packed);
+    const bool stored = store && !t->is_in_span && rw_result_store_get(store, key, &t->packed);
     t->progress.stripes_cached += stored;
     const int rc = stored ? RW_OK : read_spans(t, p);
-    if (rc || t->batches.damaged || rw_log_start(t->source.log) > p->from)
+    if (rc || t->batches.damaged || rw_source_start(&t->source) > p->from)
         return rc;
     rw_cache_put(t->source.cache, key, rw_packed(&t->packed), at_edge ? EDGE_TTL_MS : 0);
     if (store && !stored)
@@ -75,15 +79,27 @@ static int read_and_keep(struct rw_task *t, struct rw_piece *p)
     return RW_OK;
 }
 
+bool rw_task_has_result(struct rw_task *t, const struct rw_piece *p)
+{
+    struct rw_cached *cached = t->run->query->kind != RW_QUERY_ROWS && make_key(t, p)
+                                   ? rw_cache_get(t->source.cache, rw_packed(&t->key))
+                                   : NULL;
+    rw_cached_release(cached);
+    return cached != NULL;
+}
+
 int rw_task_read_groups(struct rw_task *t, struct rw_piece *p)
 {
     const bool has_key = make_key(t, p);
-    struct rw_cached *cached = has_key ? rw_cache_get(t->source.cache, rw_packed(&t->key)) : NULL;
+    struct rw_cached *cached =
+        has_key && !t->is_in_span ? rw_cache_get(t->source.cache, rw_packed(&t->key)) : NULL;
     int rc = RW_OK;
     if (cached)
         t->progress.stripes_cached += p->stripe_to > 0;
-    else if ((rc = rw_task_find_spans(t, p)) == RW_OK)
+    else if (t->is_in_span || (rc = rw_task_find_spans(t, p)) == RW_OK)
         rc = has_key ? read_and_keep(t, p) : read_spans(t, p);
+    if (t->is_in_span)
+        return rc;
     rw_totals_clear(&t->piece_totals);
     if (!rc)
         rc = add_result(t, cached ? rw_slice(cached->p, cached->n) : rw_packed(&t->packed));

@@ -1,10 +1,12 @@
 /* Filling a task's page: from the spans of a piece, or from the end of a log that is followed. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include "base/mem.h"
 #include "search/run/read_ahead.h"
 #include "search/run/state.h"
 
 enum { PAGE_IS_FULL = 1, FOLLOW_OFFSETS_PER_TURN = 100000, HIT_BYTES_PER_PACKED = 4 };
+enum { CONTEXT_BLOCKS_BYTES_MAX = 32 << 20 }; /* beyond the memory for its lines */
 
 static struct rw_hit view_of(const struct rw_task *t, const struct rw_record *raw)
 {
@@ -48,9 +50,8 @@ static int collect_in_order(struct rw_task *t)
 }
 
 /* Reads ahead if it has been read before and a later page will need it yet again. */
-static int read_from_log(struct rw_task *t, struct rw_span *span)
+static void begin_span(struct rw_task *t, struct rw_span *span, size_t share)
 {
-    const size_t share = (size_t)(t->run->ahead_bytes_per_offset * (double)(span->to - span->from));
     if (rw_rank_before(span->latest, RW_RANK_LAST) &&
         rw_rank_before(t->page.cutoff, span->latest)) {
         const int64_t bytes =
@@ -60,7 +61,16 @@ static int read_from_log(struct rw_task *t, struct rw_span *span)
     t->span = span;
     span->soonest = RW_RANK_LAST;
     span->latest = RW_RANK_FIRST;
+}
+
+static int read_from_log(struct rw_task *t, struct rw_span *span)
+{
+    const size_t share = (size_t)(t->run->ahead_bytes_per_offset * (double)(span->to - span->from));
+    if (!t->is_in_span)
+        begin_span(t, span, share);
     const int rc = rw_task_scan(t, span->from, span->to, collect_in_order);
+    if (t->is_in_span)
+        return rc;
     rw_page_settle(&t->ahead);
     rw_free(span->ahead);
     span->ahead = rw_read_ahead_new(&t->ahead, share);
@@ -90,7 +100,7 @@ static int read_from_memory(struct rw_task *t, struct rw_span *span)
             span->soonest = hit.rank;
         if (rw_rank_before(t->page.cutoff, hit.rank))
             break;
-        if (raw.offset >= rw_log_start(t->source.log) && !rw_page_add(&t->page, &hit))
+        if (raw.offset >= rw_source_start(&t->source) && !rw_page_add(&t->page, &hit))
             return RW_E_NOMEM;
     }
     return RW_OK;
@@ -121,15 +131,22 @@ int rw_task_read_rows(struct rw_task *t, struct rw_piece *p)
 {
     struct rw_page *page = &t->page;
     int rc = p->has_spans ? RW_OK : rw_task_find_spans(t, p);
-    tidy_spans(p, t->run->cursor);
-    for (size_t i = 0; !rc && i < p->n_spans && !rw_rank_before(page->cutoff, p->spans[i].soonest);
-         i++) {
-        if (is_in_memory(&p->spans[i], page->cutoff)) {
-            rc = read_from_memory(t, &p->spans[i]);
+    if (!t->is_in_span) {
+        tidy_spans(p, t->run->cursor);
+        t->next_span = 0;
+    }
+    for (; !rc && t->next_span < p->n_spans; t->next_span++) {
+        struct rw_span *span = &p->spans[t->next_span];
+        if (!t->is_in_span && rw_rank_before(page->cutoff, span->soonest))
+            break;
+        if (!t->is_in_span && is_in_memory(span, page->cutoff)) {
+            rc = read_from_memory(t, span);
         } else {
-            t->progress.granules_read += p->stripe_to > 0;
-            rc = read_from_log(t, &p->spans[i]);
+            t->progress.granules_read += p->stripe_to > 0 && !t->is_in_span;
+            rc = read_from_log(t, span);
         }
+        if (t->is_in_span)
+            return rc;
         if (page->n >= page->n_max && page->n - page->sorted > page->n_max / 4)
             rw_page_settle(page);
     }
@@ -137,21 +154,38 @@ int rw_task_read_rows(struct rw_task *t, struct rw_piece *p)
     return rc;
 }
 
+/* The blocks of one context have to be at hand together. */
+static int read_context(struct rw_task *t, struct rw_hit *hit, size_t *ret_bytes)
+{
+    const int rc = rw_task_read_context(t, hit, ret_bytes);
+    const size_t held = rw_fetched_bytes(&t->fetched);
+    if (rc == RW_E_AGAIN && held > CONTEXT_BLOCKS_BYTES_MAX + t->run->args.memory_bytes)
+        return rw_err_set(&t->err, RW_E_TOO_BIG,
+                          "the context of offset %" PRId64 " is too large: ask for fewer lines",
+                          hit->row.raw.offset);
+    if (!rc && !rw_fetched_has_room(&t->fetched))
+        rw_fetched_drop(&t->fetched, NULL);
+    return rc;
+}
+
 int rw_task_end_page(struct rw_task *t)
 {
     struct rw_page *page = &t->page;
-    size_t total = 0;
-    int rc = RW_OK;
-    rw_page_settle(page);
-    for (size_t i = 0; !rc && (t->run->query->before || t->run->query->after) && i < page->n; i++) {
+    if (t->next_hit == 0)
+        rw_page_settle(page);
+    for (; (t->run->query->before || t->run->query->after) && t->next_hit < page->n;
+         t->next_hit++) {
+        struct rw_hit *hit = page->hits[t->next_hit];
         size_t bytes = 0;
-        rc = rw_task_read_context(t, page->hits[i], &bytes);
+        const int rc = read_context(t, hit, &bytes);
+        if (rc)
+            return rc;
         page->bytes += bytes;
-        total += page->hits[i]->bytes += bytes;
-        if (total >= page->bytes_max && i + 1 < page->n)
-            rw_page_overflow(page, i + 1);
+        t->hits_bytes += hit->bytes += bytes;
+        if (t->hits_bytes >= page->bytes_max && t->next_hit + 1 < page->n)
+            rw_page_overflow(page, t->next_hit + 1);
     }
-    return rc;
+    return RW_OK;
 }
 
 /* ---- following ---- */
@@ -168,11 +202,16 @@ int rw_task_follow(struct rw_task *t)
 {
     const int64_t from = t->target->followed;
     t->followed = from + rw_min(t->followed - from, FOLLOW_OFFSETS_PER_TURN);
-    int rc = rw_task_scan(t, from, t->followed, collect_by_offset);
-    const bool is_full = rc == PAGE_IS_FULL;
-    if (rc >= 0)
-        rc = rw_task_end_page(t);
-    if (!rc && (is_full || t->page.overflowed))
+    int rc = t->has_read ? RW_OK : rw_task_scan(t, from, t->followed, collect_by_offset);
+    if (rc < 0) {
+        rw_fetched_drop_used_blocks(&t->fetched);
+        return rc;
+    }
+    t->has_read = true;
+    if (rc == PAGE_IS_FULL)
+        t->followed = t->record.raw.offset + 1;
+    rc = rw_task_end_page(t);
+    if (!rc && t->page.overflowed)
         t->followed = t->page.hits[t->page.n - 1]->row.raw.offset + 1;
     return rc;
 }

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "search/run/state.h"
 
-enum { LOOK_AHEAD = 256, CONTEXT_PAGE_ROWS = 256 };
+enum { LOOK_AHEAD = 256, CONTEXT_PAGE_ROWS = 256, COLD_WIDENING = 4 };
 
 static int check_arguments(const struct rw_query *q, const struct rw_run_args *args,
                            struct rw_err *err)
@@ -38,6 +38,7 @@ static int prepare(struct rw_run *run, struct rw_err *err)
         rc = rw_run_read_position(run, args->position, err);
     if (rc)
         return rc;
+    run->cold_reach = rw_run_reads_all(run) ? SIZE_MAX : 1;
     run->tasks = rw_alloc_array(args->tasks_max, sizeof(*run->tasks));
     if (!run->tasks)
         return rw_err_set(err, RW_E_NOMEM, "out of memory");
@@ -183,6 +184,12 @@ bool rw_run_has_pages(const struct rw_run *run)
     return q->kind == RW_QUERY_ROWS && q->sort.n <= 0 && (uint64_t)q->limit > run->args.page_rows;
 }
 
+bool rw_run_reads_all(const struct rw_run *run)
+{
+    const struct rw_query *q = run->query;
+    return q->kind != RW_QUERY_ROWS || q->sort.n > 0 || q->limit < 0;
+}
+
 /* It covers at most twice the time of the page before. Without a cutoff from the start, a task
  * would fill its page with late records that belong to pages far ahead. */
 static void begin_next_page(struct rw_run *run)
@@ -245,25 +252,31 @@ void rw_run_advance(struct rw_run *run)
 /* ---- handing out tasks ---- */
 
 /* A count reads every piece, so the first task must leave some for the other threads. */
-static size_t pieces_for_a_task(const struct rw_run *run)
+static size_t pieces_for_a_task(const struct rw_run *run, size_t most)
 {
     const size_t threads = run->args.tasks_max;
     const size_t share = (run->pieces.n - run->first_open + threads - 1) / threads;
-    return run->query->kind != RW_QUERY_ROWS && share < run->pieces_per_task ? share
-                                                                             : run->pieces_per_task;
+    return run->query->kind != RW_QUERY_ROWS && share < most ? share : most;
 }
 
-/* The soonest piece that is due, and more of its partition: a look-up in a stripe takes less time
- * than handing a task to a thread. */
+/*
+ * The soonest piece that is due, and more of its partition: a look-up in a stripe takes less time
+ * than handing a task to a thread. A task gets the bytes of its cold pieces together, so it takes
+ * many of those. But the newest lines must not depend on the store: under a limit, the first cold
+ * piece waits until all before it are done.
+ */
 static void assign_pieces(struct rw_run *run, struct rw_task *t)
 {
-    const size_t wanted = pieces_for_a_task(run);
+    const size_t wanted = pieces_for_a_task(run, run->pieces_per_task);
+    const size_t wanted_cold = pieces_for_a_task(run, RW_TASK_PIECES_MAX);
     size_t end = run->pieces.n;
-    for (size_t i = run->first_open; i < end && t->n_pieces < wanted; i++) {
+    for (size_t i = run->first_open; i < end && t->n_pieces < RW_TASK_PIECES_MAX; i++) {
         struct rw_piece *p = &run->pieces.at[i];
-        if (rw_rank_before(run->page.cutoff, p->soonest))
+        if (rw_rank_before(run->page.cutoff, p->soonest) ||
+            t->n_pieces >= (p->is_cold ? wanted_cold : wanted))
             break;
-        if (p->state != RW_PIECE_DUE || (t->target && p->target != t->target))
+        if (p->state != RW_PIECE_DUE || (t->target && p->target != t->target) ||
+            (p->is_cold && i - run->first_open >= run->cold_reach))
             continue;
         if (!t->target && end > i + LOOK_AHEAD)
             end = i + LOOK_AHEAD;
@@ -341,6 +354,8 @@ static void take_back_pieces(struct rw_run *run, const struct rw_task *t)
         if (i < done && !p->was_done)
             run->progress.records_done += (uint64_t)(p->to - p->from);
         p->was_done |= i < done;
+        if (i < done && p->is_cold && run->cold_reach < run->pieces.n)
+            run->cold_reach *= COLD_WIDENING;
     }
     if (t->progress.work_us >= RW_TASK_SLICE_US)
         run->pieces_per_task = done;
@@ -364,6 +379,7 @@ static void take_back_page(struct rw_run *run, struct rw_task *t)
 
 void rw_run_task_done(struct rw_run *run, struct rw_task *t)
 {
+    rw_task_end_turn(t);
     t->is_out = false;
     run->tasks_out--;
     rw_search_progress_add(&run->progress, &t->progress);

@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "search/batches.h"
+#include "search/fetched.h"
 #include "search/query.h"
 #include "search/result.h"
 
@@ -54,8 +54,12 @@ struct rw_task *rw_run_next_task(struct rw_run *run);
 const struct rw_run_partition *rw_task_partition(const struct rw_task *task);
 /* It may be left out if all records of its log are earlier than this. INT64_MIN: it may not. */
 int64_t rw_task_earliest_ms(const struct rw_task *task);
-/* Blocks. If it is left out, the partition counts as deleted. True: the index needs repair. */
-bool rw_task_execute(struct rw_task *task, struct rw_log *log);
+/* Blocks. `cold` is NULL where no log has records in a bucket. If it is left out, the partition
+ * counts as deleted. True: the index needs repair. */
+bool rw_task_execute(struct rw_task *task, struct rw_log *log, const struct rw_cold_view *cold);
+/* NULL: it has done its turn. Else it is to be executed again, with a new view, when the wanted
+ * ranges have been got; there may be none. */
+struct rw_fetched *rw_task_waits_for(struct rw_task *task);
 void rw_run_task_done(struct rw_run *run, struct rw_task *task);
 
 /* False: nothing for now. The rows are valid until rw_run_release_rows(), the next call to make. */

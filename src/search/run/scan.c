@@ -77,6 +77,8 @@ int rw_task_scan(struct rw_task *t, int64_t from, int64_t to, int (*visit)(struc
                            t->phase == RW_RUN_READ &&
                            !rw_rank_before(RW_RANK_FIRST, t->run->cursor);
     int rc;
+    if (t->is_in_span)
+        from = t->next_offset;
     rw_batches_seek(&t->batches, &t->source, from, to);
     while ((rc = rw_batches_next(&t->batches)) == 1) {
         if (is_stopped(t))
@@ -88,5 +90,7 @@ int rw_task_scan(struct rw_task *t, int64_t from, int64_t to, int (*visit)(struc
         if (rc || (rc = scan_batch(t, from, to, visit)) != RW_OK)
             break;
     }
+    t->is_in_span = rc == RW_E_AGAIN;
+    t->next_offset = t->batches.at;
     return rc;
 }

@@ -103,11 +103,13 @@ static void sift_granules(struct rw_sieve *s)
         }
         met_damage |= g.damaged;
     }
-    if (s->piece->n_spans >= WORTH_A_SECTION && !met_damage)
+    if (s->piece->n_spans >= WORTH_A_SECTION && !met_damage && !s->stripe.object)
         use_level_bitmaps(s);
 }
 
-static int use_stripe(struct rw_task *t, struct rw_piece *piece)
+/* `object` is NULL for a stripe on the disk. */
+static int use_stripe(struct rw_task *t, struct rw_piece *piece,
+                      const struct rw_cold_object *object)
 {
     struct rw_kind levels[RW_SEARCH_LEVELS] = {0};
     struct rw_sieve s = {t, &t->run->plan, piece,
@@ -115,7 +117,10 @@ static int use_stripe(struct rw_task *t, struct rw_piece *piece)
                          .may_count = t->run->plan.countable && rw_log_is_contiguous(t->source.log),
                          .levels = {RW_SAME_LEVEL, .at = levels},
                          .series = {.extent = RW_SAME_LABELS}};
-    rw_stripe_open(&s.stripe, &t->source, piece->stripe_from, piece->stripe_to);
+    if (object)
+        rw_stripe_open_cold(&s.stripe, &t->source, object);
+    else
+        rw_stripe_open(&s.stripe, &t->source, piece->stripe_from, piece->stripe_to);
     if (!s.stripe.code && !rw_sieve_count_word(&s))
         sift_granules(&s);
     rw_sieve_end_counting(&s);
@@ -125,11 +130,11 @@ static int use_stripe(struct rw_task *t, struct rw_piece *piece)
 /* ---- without an index ---- */
 
 /* Batch headers have the latest time, so the newest rows are found without decompressing all. */
-static int use_batch_headers(struct rw_task *t, struct rw_piece *p)
+static int use_batch_headers(struct rw_task *t, struct rw_piece *p, int64_t from)
 {
     struct rw_batches *batches = &t->batches;
     int rc = RW_OK;
-    rw_batches_seek(batches, &t->source, p->from, p->to);
+    rw_batches_seek(batches, &t->source, from, p->to);
     while (rc >= 0 && batches->at < p->to) {
         struct rw_granule g = {.from = batches->at, .min_ms = INT64_MIN, .max_ms = INT64_MIN};
         while (g.bytes < UNINDEXED_SPAN_BYTES && (rc = rw_batches_next(batches)) == 1) {
@@ -143,22 +148,72 @@ static int use_batch_headers(struct rw_task *t, struct rw_piece *p)
     return rc < 0 ? rc : RW_OK;
 }
 
+/* For the piece's offsets from *at on that one row has; *at moves behind them. */
+static int use_block_table(struct rw_task *t, struct rw_piece *p, int64_t *at)
+{
+    const struct rw_cold_row *row = NULL;
+    struct rw_cold_head head;
+    int rc = rw_fetched_row(&t->source, *at, &row);
+    if (rc || (rc = rw_fetched_head(&t->source, &row->object, &head)) != RW_OK)
+        return rc;
+    for (size_t i = rw_cold_find_offset(&head, *at); !rc && *at < rw_min(row->to, p->to); i++) {
+        const struct rw_cold_block b = rw_cold_head_block(&head, i);
+        const struct rw_granule g = {*at, rw_min(b.to, row->to), .min_ms = b.min_ms,
+                                     .max_ms = b.max_ms};
+        if (g.max_ms >= t->run->plan.min_ms && g.min_ms <= t->run->plan.max_ms)
+            rc = add_span(t, p, &g);
+        *at = g.to;
+    }
+    return rc;
+}
+
+static int do_without_index(struct rw_task *t, struct rw_piece *p)
+{
+    int64_t at = t->source.fetched ? rw_max(p->from, rw_source_start(&t->source)) : p->from;
+    int rc = RW_OK;
+    while (!rc && t->source.fetched && at < rw_min(p->to, rw_log_start(t->source.log)))
+        rc = use_block_table(t, p, &at);
+    if (rc || at >= p->to)
+        return rc;
+    if (t->run->query->kind == RW_QUERY_ROWS && !t->page.by_field)
+        return use_batch_headers(t, p, at);
+    return add_span(t, p,
+                    &(struct rw_granule){at, p->to, .min_ms = p->min_ms, .max_ms = p->max_ms});
+}
+
+/* ---- either ---- */
+
+/* RW_E_NOT_FOUND: its row has gone since the survey. */
+static int use_index(struct rw_task *t, struct rw_piece *p)
+{
+    if (!p->is_cold)
+        return use_stripe(t, p, NULL);
+    const struct rw_cold_row *row =
+        t->source.fetched ? rw_cold_rows_find(t->fetched.view->rows, p->to - 1) : NULL;
+    return row && row->from <= p->from && row->object.tables_crc == p->stripe_crc
+               ? use_stripe(t, p, &row->object)
+               : RW_E_NOT_FOUND;
+}
+
+static void forget(struct rw_task *t, struct rw_piece *p, const struct rw_search_progress *before)
+{
+    t->progress = *before;
+    p->n_spans = 0;
+    rw_totals_clear(&t->piece_totals);
+}
+
 int rw_task_find_spans(struct rw_task *t, struct rw_piece *p)
 {
-    p->has_spans = true;
-    if (p->stripe_to) {
-        const struct rw_search_progress before = t->progress;
-        int rc = use_stripe(t, p);
-        if (!rc || rc == RW_E_NOMEM)
-            return rc;
-        t->progress = before;
+    const struct rw_search_progress before = t->progress;
+    int rc = p->stripe_to ? use_index(t, p) : RW_E_NOT_FOUND;
+    if (rc && rc != RW_E_NOMEM && (rc != RW_E_AGAIN || !p->is_cold)) {
+        forget(t, p, &before);
         t->progress.stripes_damaged += rc == RW_E_CORRUPT;
-        t->index_is_incomplete = true;
-        p->n_spans = 0;
-        rw_totals_clear(&t->piece_totals);
+        t->index_is_incomplete |= p->stripe_to && !p->is_cold;
+        rc = do_without_index(t, p);
     }
-    if (t->run->query->kind == RW_QUERY_ROWS && !t->page.by_field)
-        return use_batch_headers(t, p);
-    return add_span(t, p,
-                    &(struct rw_granule){p->from, p->to, .min_ms = p->min_ms, .max_ms = p->max_ms});
+    p->has_spans = rc != RW_E_AGAIN;
+    if (!p->has_spans)
+        forget(t, p, &before);
+    return rc;
 }

@@ -32,7 +32,7 @@ struct rw_span {
     struct rw_read_ahead *ahead; /* may be NULL */
 };
 
-/* The offsets of one stripe, or a few megabytes without an index. */
+/* The offsets of one stripe or one cold object, or a few megabytes without an index. */
 struct rw_piece {
     struct rw_target *target;
     int64_t from, to;
@@ -41,7 +41,7 @@ struct rw_piece {
     int64_t min_ms, max_ms;
     struct rw_rank soonest;
     enum { RW_PIECE_DUE, RW_PIECE_OUT, RW_PIECE_DONE } state; /* for the current page */
-    bool was_done, has_spans;
+    bool was_done, has_spans, is_cold;
     struct rw_span *spans;
     size_t n_spans, spans_cap;
 };
@@ -93,6 +93,17 @@ struct rw_task {
     struct rw_buf key, packed;
     struct rw_span *span; /* being read */
     struct rw_page ahead; /* its next matches; n_max 0: they are not wanted */
+    /* Where it goes on after it has waited for cold records: */
+    struct rw_fetched fetched;
+    bool has_begun, has_read; /* its pieces */
+    bool is_in_span;
+    size_t next_span;            /* of the first piece that is left */
+    int64_t next_offset;         /* in that span */
+    size_t next_hit, hits_bytes; /* those before have their context, and take so much with it */
+    /* guess.c's: */
+    size_t guessed_spans;
+    bool is_guessed[RW_TASK_PIECES_MAX];
+    struct rw_totals trial_totals;
 };
 
 struct rw_run {
@@ -119,6 +130,7 @@ struct rw_run {
     struct rw_pieces pieces; /* by `soonest` */
     size_t first_open;       /* all pieces before it are done */
     size_t pieces_per_task;
+    size_t cold_reach; /* no cold piece is handed out that lies so far behind first_open */
 
     struct rw_page page;
     uint64_t rows_left;
@@ -137,6 +149,8 @@ struct rw_run {
 /* run.c */
 /* It may have more rows than a page, and keeps its spans. */
 bool rw_run_has_pages(const struct rw_run *run);
+/* No limit can end it before it has been through every piece. */
+bool rw_run_reads_all(const struct rw_run *run);
 void rw_run_out_of_memory(struct rw_run *run);
 /* Goes on to the next page or phase, if it is time. */
 void rw_run_advance(struct rw_run *run);
@@ -154,6 +168,11 @@ void rw_run_sort_targets(struct rw_run *run);
 /* task.c */
 void rw_task_init(struct rw_task *t, struct rw_run *run, uint64_t seed);
 void rw_task_deinit(struct rw_task *t);
+/* Forgets where it was, and what it has of cold objects. */
+void rw_task_end_turn(struct rw_task *t);
+
+/* guess.c. For a task that waits while it has pieces left. */
+void rw_task_guess(struct rw_task *t);
 
 /* survey.c */
 RW_MUST int rw_task_survey(struct rw_task *t);
@@ -163,7 +182,8 @@ RW_MUST int rw_pieces_add(struct rw_pieces *pieces, const struct rw_piece *piece
 RW_MUST int rw_task_find_spans(struct rw_task *t, struct rw_piece *piece);
 void rw_piece_free_spans(struct rw_piece *piece);
 
-/* scan.c. Calls visit() with each match in t->record, until it returns other than 0. */
+/* scan.c. Calls visit() with each match in t->record, until it returns other than 0. After
+ * RW_E_AGAIN, the next call goes on at t->next_offset. */
 RW_MUST int rw_task_scan(struct rw_task *t, int64_t from, int64_t to,
                          int (*visit)(struct rw_task *t));
 /* Sets t->record. 1: it matches; 0: it does not; < 0: an error. */
@@ -180,4 +200,6 @@ RW_MUST int rw_task_read_context(struct rw_task *t, struct rw_hit *hit, size_t *
 
 /* read_groups.c */
 RW_MUST int rw_task_read_groups(struct rw_task *t, struct rw_piece *piece);
+/* Its groups are in the cache. */
+bool rw_task_has_result(struct rw_task *t, const struct rw_piece *piece);
 RW_MUST int rw_task_sum(struct rw_task *t);

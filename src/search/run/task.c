@@ -9,6 +9,8 @@ void rw_task_init(struct rw_task *t, struct rw_run *run, uint64_t seed)
     rw_search_record_init(&t->record);
     rw_totals_init(&t->totals, run->query, run->args.memory_bytes, seed);
     rw_totals_init(&t->piece_totals, run->query, run->args.memory_bytes, seed);
+    rw_totals_init(&t->trial_totals, run->query, run->args.memory_bytes, seed);
+    t->fetched.keeps_blocks = run->query->kind == RW_QUERY_ROWS;
 }
 
 void rw_task_deinit(struct rw_task *t)
@@ -20,12 +22,27 @@ void rw_task_deinit(struct rw_task *t)
     rw_page_deinit(&t->page);
     rw_totals_deinit(&t->totals);
     rw_totals_deinit(&t->piece_totals);
+    rw_totals_deinit(&t->trial_totals);
+    rw_fetched_deinit(&t->fetched);
     rw_batches_deinit(&t->batches);
     rw_search_record_deinit(&t->record);
     rw_candidates_deinit(&t->candidates);
     rw_buf_deinit(&t->offsets.bits);
     rw_buf_deinit(&t->key);
     rw_buf_deinit(&t->packed);
+}
+
+void rw_task_end_turn(struct rw_task *t)
+{
+    if (t->fetched.is_waiting) { /* it was left out, or its run has failed */
+        t->pieces_left = 0;
+        rw_totals_clear(&t->piece_totals);
+    }
+    rw_page_deinit(&t->ahead);
+    rw_fetched_drop(&t->fetched, NULL);
+    t->fetched.is_waiting = t->has_begun = t->has_read = t->is_in_span = false;
+    t->next_hit = t->hits_bytes = t->guessed_spans = 0;
+    memset(t->is_guessed, 0, sizeof(t->is_guessed));
 }
 
 const struct rw_run_partition *rw_task_partition(const struct rw_task *task)
@@ -56,26 +73,56 @@ static void forget_spans(struct rw_piece *p)
     rw_piece_free_spans(p);
 }
 
+static int read_piece(struct rw_task *t, struct rw_piece *p)
+{
+    const int rc =
+        t->run->query->kind == RW_QUERY_ROWS ? rw_task_read_rows(t, p) : rw_task_read_groups(t, p);
+    if (rc == RW_E_AGAIN && t->source.fetched && !t->fetched.err.code) {
+        rw_fetched_drop_used_blocks(&t->fetched);
+        rw_task_guess(t);
+        return rc;
+    }
+    const struct rw_cold_row *row =
+        t->source.fetched ? rw_cold_rows_find(t->fetched.view->rows, p->to - 1) : NULL;
+    if (row)
+        rw_fetched_drop(&t->fetched, &row->object.name);
+    if (!rw_run_has_pages(t->run) || !p->n_spans)
+        forget_spans(p);
+    t->pieces_left--;
+    return rc;
+}
+
 static int read_pieces(struct rw_task *t, int64_t until_us)
 {
-    const struct rw_query *q = t->run->query;
-    int rc;
-    t->pieces_left = t->n_pieces;
-    do {
-        struct rw_piece *p = t->pieces[t->n_pieces - t->pieces_left--];
-        rc = q->kind == RW_QUERY_ROWS ? rw_task_read_rows(t, p) : rw_task_read_groups(t, p);
-        if (!rw_run_has_pages(t->run) || !p->n_spans)
-            forget_spans(p);
-    } while (!rc && t->pieces_left && rw_mono_us(t->source.env->clock) < until_us &&
-             !rw_rank_before(t->page.cutoff, t->pieces[t->n_pieces - t->pieces_left]->soonest));
-    return rc ? rc : rw_task_end_page(t);
+    if (!t->has_begun)
+        t->pieces_left = t->n_pieces;
+    t->has_begun = true;
+    while (!t->has_read) {
+        const int rc = read_piece(t, t->pieces[t->n_pieces - t->pieces_left]);
+        if (rc)
+            return rc;
+        const bool is_late = rw_mono_us(t->source.env->clock) >= until_us;
+        t->has_read =
+            !t->pieces_left || (is_late && !t->fetched.n) ||
+            rw_rank_before(t->page.cutoff, t->pieces[t->n_pieces - t->pieces_left]->soonest);
+        if (is_late && !t->has_read) { /* it keeps the pieces that it has bytes for */
+            t->fetched.is_waiting = true;
+            return RW_E_AGAIN;
+        }
+    }
+    return rw_task_end_page(t);
 }
 
 static int work_on_log(struct rw_task *t, struct rw_log *log, int64_t until_us)
 {
     const struct rw_run_partition *p = &t->target->partition;
-    t->source = (struct rw_search_source){t->run->args.env, t->run->args.cache, log,
-                                          p->topic,         p->topic_id,        p->index};
+    t->source = (struct rw_search_source){t->run->args.env,
+                                          t->run->args.cache,
+                                          log,
+                                          p->topic,
+                                          p->topic_id,
+                                          p->index,
+                                          t->fetched.view ? &t->fetched : NULL};
     if (t->phase == RW_RUN_SURVEY)
         return rw_task_survey(t);
     int rc = compile_once(t);
@@ -100,15 +147,26 @@ static void explain_failure(struct rw_task *t, int rc)
                    t->source.partition, rw_code_text(rc));
 }
 
-bool rw_task_execute(struct rw_task *t, struct rw_log *log)
+bool rw_task_execute(struct rw_task *t, struct rw_log *log, const struct rw_cold_view *cold)
 {
     struct rw_clock *clock = t->run->args.env->clock;
+    struct rw_fetched *f = &t->fetched;
     const int64_t started_us = rw_mono_us(clock);
-    t->index_is_incomplete = false;
+    t->index_is_incomplete = f->is_waiting = false;
     t->offsets.n = 0;
+    f->view = cold;
     int rc = t->target ? work_on_log(t, log, started_us + RW_TASK_SLICE_US) : rw_task_sum(t);
-    if (rc && !t->err.code)
+    f->view = NULL;
+    f->is_waiting &= rc == RW_E_AGAIN && !f->err.code && !t->err.code;
+    if (rc && f->err.code)
+        t->err = f->err;
+    if (rc && !t->err.code && !f->is_waiting)
         explain_failure(t, rc);
-    t->progress.work_us = (uint64_t)(rw_mono_us(clock) - started_us);
+    t->progress.work_us += (uint64_t)(rw_mono_us(clock) - started_us);
     return t->index_is_incomplete;
+}
+
+struct rw_fetched *rw_task_waits_for(struct rw_task *t)
+{
+    return t->fetched.is_waiting ? &t->fetched : NULL;
 }

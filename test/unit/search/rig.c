@@ -28,6 +28,9 @@ void search_rig_close(struct search_rig *r)
     rw_cache_free(r->source.cache);
     rw_builder_deinit(&r->batch);
     rw_buf_deinit(&r->answer);
+    rw_cold_rows_unref(r->rows);
+    for (size_t i = 0; i < r->n_objects; i++)
+        rw_buf_deinit(&r->objects[i]);
 }
 
 void search_rig_add(struct search_rig *r, int64_t ms, struct rw_str line)
@@ -62,6 +65,75 @@ int search_rig_index(struct search_rig *r, struct rw_index_state *ret_state)
     return rc;
 }
 
+int search_rig_upload(struct search_rig *r, int64_t below, enum rw_object_index index)
+{
+    const struct rw_pack_log_args args = {
+        .object = {.name = {.from = r->rows ? rw_cold_rows_end(r->rows) : 0,
+                            .random = r->n_objects},
+                   .topic = r->source.topic,
+                   .block_bytes = 2048},
+        .below = below,
+        .index = index};
+    struct rw_cold_row row = {.from = args.object.name.from};
+    struct rw_cold_rows *rows;
+    RW_ASSERT(r->n_objects < SEARCH_RIG_OBJECTS);
+    int rc = rw_pack_log(r->source.log, &args, &row.object, &r->objects[r->n_objects]);
+    if (rc)
+        return rc;
+    r->n_objects++;
+    row.to = row.object.name.to;
+    rc = rw_cold_rows_merge(r->rows, &row, 1, (struct rw_cold_keep){.end = INT64_MAX}, &rows);
+    if (!rc) {
+        rw_cold_rows_unref(r->rows);
+        r->cold.rows = r->rows = rows;
+    }
+    return rc;
+}
+
+void search_rig_drop(struct search_rig *r, int64_t below)
+{
+    int rc = rw_log_trim(r->source.log, below);
+    if (!rc)
+        rc = rw_catalog_prune(r->source.env, rw_log_dir(r->source.log), below);
+    RW_ASSERT(rc == RW_OK);
+    r->cold.local_start = below;
+}
+
+static void get_ranges(struct search_rig *r, struct rw_fetched *f)
+{
+    const size_t before = r->gets;
+    for (size_t i = 0; i < f->n; i++) {
+        struct rw_fetched_range *range = &f->ranges[i];
+        const struct rw_buf *object = &r->objects[range->name.random];
+        if (!range->is_wanted)
+            continue;
+        RW_ASSERT(range->n > 0 && range->at + range->n <= object->n);
+        rw_buf_add(&range->bytes, object->p + range->at, range->n);
+        range->is_wanted = false;
+        if (range->bytes.failed)
+            rw_err_set(&range->err, RW_E_NOMEM, "out of memory");
+        else if (r->spoil)
+            r->spoil(r, range);
+        r->gets++;
+    }
+    r->rounds += r->gets > before;
+}
+
+/* False: it has to go on later. Its view is older than what happens meanwhile, as that of a job. */
+static bool execute(struct search_rig *r, struct rw_task *task)
+{
+    struct rw_cold_rows *rows = rw_cold_rows_ref(r->rows);
+    const struct rw_cold_view view = r->cold;
+    if (r->meanwhile)
+        r->meanwhile(r);
+    rw_task_execute(task, r->source.log, rows || r->meanwhile ? &view : NULL);
+    rw_cold_rows_unref(rows);
+    struct rw_fetched *f = rw_task_waits_for(task);
+    if (f)
+        get_ranges(r, f);
+    return !f;
+}
+
 static void drive(struct search_rig *r, struct rw_run *run)
 {
     struct rw_task *out[TASKS];
@@ -73,7 +145,8 @@ static void drive(struct search_rig *r, struct rw_run *run)
         RW_ASSERT(n_out > 0);
         r->order = r->order * 6364136223846793005u + 1;
         struct rw_task **chosen = &out[(r->order >> 33) % n_out];
-        rw_task_execute(*chosen, r->source.log);
+        if (!execute(r, *chosen))
+            continue;
         rw_run_task_done(run, *chosen);
         *chosen = out[--n_out];
         for (; rw_run_take_rows(run, &rows, &n); rw_run_release_rows(run))
@@ -84,12 +157,14 @@ static void drive(struct search_rig *r, struct rw_run *run)
 
 int search_rig_search(struct search_rig *r, struct rw_str query)
 {
-    struct rw_run_partition p = {r->source.topic, .start = rw_log_start(r->source.log),
+    struct rw_run_partition p = {r->source.topic,
+                                 .start = r->rows ? r->cold.start : rw_log_start(r->source.log),
                                  .end = rw_log_end(r->source.log)};
     struct rw_query *q;
     struct rw_run *run;
     size_t n;
     rw_buf_clear(&r->answer);
+    r->gets = r->rounds = 0;
     int rc = rw_query_parse(query, 0, &q, NULL);
     if (rc || (rc = rw_run_new(q, &r->run, &run, NULL)) != RW_OK)
         return rc;

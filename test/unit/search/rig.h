@@ -2,13 +2,25 @@
 #pragma once
 
 #include "search/index/catalog.h"
+#include "search/index/of_object.h"
 #include "search/run/run.h"
+
+enum { SEARCH_RIG_OBJECTS = 256 };
 
 struct search_rig {
     struct rw_search_source source;
     struct rw_build_args build;
     struct rw_run_args run;
     struct rw_builder batch;
+    /* Its bucket. */
+    struct rw_cold_view cold;
+    struct rw_cold_rows *rows;
+    struct rw_buf objects[SEARCH_RIG_OBJECTS]; /* by the random part of their names */
+    size_t n_objects;
+    size_t gets, rounds; /* of the last search */
+    /* Before each turn of a task, and for each range that was got. Both may be NULL. */
+    void (*meanwhile)(struct search_rig *r);
+    void (*spoil)(struct search_rig *r, struct rw_fetched_range *range);
     uint64_t order; /* seed of the order in which tasks end */
     /* Of the last search. The answer is "OFFSET " for each row, "VALUE,...COUNT " for each group.
      */
@@ -23,6 +35,10 @@ void search_rig_add(struct search_rig *r, int64_t ms, struct rw_str line);
 void search_rig_end_batch(struct search_rig *r);
 /* Until everything is indexed. */
 int search_rig_index(struct search_rig *r, struct rw_index_state *ret_state);
+/* Puts one object, of the offsets from the last one's end up to `below`, with tiny blocks. */
+int search_rig_upload(struct search_rig *r, int64_t below, enum rw_object_index index);
+/* The log drops what lies below, which the bucket has. */
+void search_rig_drop(struct search_rig *r, int64_t below);
 int search_rig_search(struct search_rig *r, struct rw_str query);
 /* Matches by testing every record, without a plan. < 0: the query is refused. */
 int64_t search_rig_count_plainly(struct search_rig *r, struct rw_str query);
