@@ -28,6 +28,7 @@ cli_sources = files(
   'cold/bucket.c', 'cold/cmd_check.c',
   'server_run.c', 'check_stores.c', 'cmd_server.c', 'cmd_dev.c',
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
+  'log/objects.c', 'log/export_objects.c',
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',
   'log/uncommitted.c', 'log/cmd_export.c', 'log/checkpoints.c', 'backup/manifest.c', 'backup/files.c', 'backup/cmd_backup.c',
   'backup/plan.c', 'backup/origin.c', 'backup/cmd_restore.c', 'backup/restore_ids.c', 'backup/restore_readers.c', 'backup/moment.c',

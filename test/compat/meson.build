@@ -9,3 +9,4 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
   test('compat/0.2.0, cluster', python, args: [files('check.py'), meson.project_build_root(), '0.2.0', 'cluster'],
     depends: rollway_exe, protocol: 'tap', suite: ['plain', 'long'], timeout: 600)
 endif
+test('compat/objects of cold storage', python, args: [files('objects.py'), rollway_exe])

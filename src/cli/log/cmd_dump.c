@@ -2,10 +2,12 @@
 #include "cli/commands.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include "base/bytes.h"
 #include "base/assert.h"
 #include "cli/log/common.h"
+#include "cli/log/objects.h"
 #include "cli/record/record_json.h"
 #include "log/checkpoint.h"
 #include "log/index.h"
@@ -119,11 +121,11 @@ static void record_text(struct dump *d, const struct rw_record *r)
     rw_buf_add_u8(d->out, '\n');
 }
 
-static int dump_records(struct dump *d, struct rw_records *records, struct rw_scan *scan,
-                        const uint8_t *body)
+static int dump_records(struct dump *d, struct rw_records *records, struct rw_slice batch,
+                        uint64_t at)
 {
     struct rw_record r;
-    int rc = rw_records_open(records, body, rw_batch_size(&scan->batch));
+    int rc = rw_records_open(records, batch.p, batch.n);
     while (!rc && (rc = rw_records_next(records, &r)) == 1) {
         if (d->json)
             record_json(d, &r);
@@ -131,9 +133,7 @@ static int dump_records(struct dump *d, struct rw_records *records, struct rw_sc
             record_text(d, &r);
         rc = rw_cli_flush_if_full(d->cli);
     }
-    return rc == RW_E_NOMEM ? rc
-           : rc < 0         ? damaged(d, scan->at, "the records can not be decoded")
-                            : 0;
+    return rc == RW_E_NOMEM ? rc : rc < 0 ? damaged(d, at, "the records can not be decoded") : 0;
 }
 
 static int dump_batch(struct dump *d, struct rw_records *records, struct rw_scan *scan)
@@ -148,7 +148,8 @@ static int dump_batch(struct dump *d, struct rw_records *records, struct rw_scan
         batch_text(d, &scan->batch, scan->at, rc == RW_OK);
     if (rc)
         d->bad = RW_EXIT_UNHEALTHY;
-    else if (d->records && dump_records(d, records, scan, body) == RW_E_NOMEM)
+    else if (d->records && dump_records(d, records, rw_slice(body, rw_batch_size(&scan->batch)),
+                                        scan->at) == RW_E_NOMEM)
         return RW_E_NOMEM;
     return rw_cli_flush_if_full(d->cli);
 }
@@ -310,6 +311,124 @@ static int dump_snapshot(struct dump *d, struct rw_slice v)
         rc = damaged(d, 0, "not an intact producer snapshot of version 1");
     return rc == RW_E_NOMEM ? rc : RW_OK;
 }
+
+/* ---- objects of cold storage ---- */
+
+struct field {
+    const char *name;
+    int64_t value;
+    const char *text; /* in its place, unless NULL */
+};
+
+static void dump_fields(struct dump *d, const char *type, const struct field *fields)
+{
+    struct rw_json j;
+    if (d->json) {
+        j = rw_json_begin_object(d->out, 0);
+        rw_json_cstr(&j, "type", type);
+    } else {
+        rw_buf_add_str(d->out, type);
+    }
+    for (const struct field *f = fields; f->name; f++) {
+        if (d->json && f->text)
+            rw_json_cstr(&j, f->name, f->text);
+        else if (d->json)
+            rw_json_int(&j, f->name, f->value);
+        else if (f->text)
+            rw_buf_printf(d->out, " %s %s", f->name, f->text);
+        else
+            rw_buf_printf(d->out, " %s %" PRId64, f->name, f->value);
+    }
+    if (d->json)
+        rw_json_end(&j);
+    rw_buf_add_u8(d->out, '\n');
+}
+
+static void dump_head(struct dump *d, const struct rw_cold_head *h)
+{
+    const struct rw_cold_object *o = &h->object;
+    char id[RW_UUID_TEXT_SIZE], topic[256];
+    rw_uuid_format(o->name.topic_id, id);
+    snprintf(topic, sizeof(topic), "%.*s", h->topic.n, h->topic.p);
+    dump_fields(d, "object",
+                (struct field[]){{"file", .text = d->path},
+                                 {"topic", .text = topic},
+                                 {"topic_id", .text = id},
+                                 {"partition", .value = o->name.partition},
+                                 {"base_offset", .value = o->name.from},
+                                 {"last_offset", .value = o->name.to - 1},
+                                 {"max_timestamp", .value = o->max_ms},
+                                 {"size", .value = (int64_t)o->size},
+                                 {"index_size", .value = (int64_t)(h->index.n + h->terms_size)},
+                                 {"size_in_log", .value = (int64_t)o->log_bytes},
+                                 {0}});
+    for (size_t i = 0; i < h->n_epochs; i++) {
+        const struct rw_cold_epoch e = rw_cold_head_epoch(h, i);
+        dump_fields(d, "epoch",
+                    (struct field[]){{"leader_epoch", .value = e.epoch},
+                                     {"base_offset", .value = e.start},
+                                     {0}});
+    }
+    for (size_t i = 0; i < h->n_aborted; i++) {
+        const struct rw_cold_aborted a = rw_cold_head_aborted(h, i);
+        dump_fields(d, "aborted",
+                    (struct field[]){{"producer_id", .value = a.producer_id},
+                                     {"first_offset", .value = a.first_offset},
+                                     {"last_offset", .value = a.last_offset},
+                                     {"last_stable_offset", .value = a.last_stable},
+                                     {0}});
+    }
+}
+
+/* Its batches are shown as a consumer gets them, all with the block's position. */
+static int dump_block(struct dump *d, struct rw_object_file *f, size_t i,
+                      struct rw_records *records)
+{
+    const struct rw_cold_block block = rw_cold_head_block(&f->head, i);
+    struct rw_batch b;
+    dump_fields(
+        d, "block",
+        (struct field[]){{"base_offset", .value = block.from},
+                         {"last_offset", .value = block.to - 1},
+                         {"position", .value = (int64_t)block.at},
+                         {"size", .value = block.size},
+                         {"packing", .text = block.packing == RW_COLD_COLUMNS ? "columns" : "none"},
+                         {0}});
+    const int exit_code = rw_object_read_block(f, i, RW_COLD_RECOMPRESSED);
+    const uint8_t *p = f->batches.p;
+    int rc = RW_OK;
+    d->bad = exit_code > d->bad ? exit_code : d->bad;
+    for (size_t left = f->batches.n; !rc && left && !rw_batch_decode(p, left, &b);) {
+        (d->json ? batch_json : batch_text)(d, &b, block.at, true);
+        if (d->records &&
+            dump_records(d, records, rw_slice(p, rw_batch_size(&b)), block.at) == RW_E_NOMEM)
+            return RW_E_NOMEM;
+        rc = rw_cli_flush_if_full(d->cli);
+        p += rw_batch_size(&b);
+        left -= rw_batch_size(&b);
+    }
+    return rc;
+}
+
+static int dump_object(struct rw_object_file *f, void *is_done)
+{
+    struct dump d = {.cli = f->cli,
+                     .out = rw_cli_out(f->cli),
+                     .path = f->path,
+                     .json = rw_cli_json(f->cli),
+                     .records = rw_cli_has(f->cli, "records")};
+    struct rw_records records = {0};
+    int rc = RW_OK;
+    dump_head(&d, &f->head);
+    for (size_t i = 0; !rc && i < f->head.n_blocks && !rw_cli_interrupted(); i++)
+        rc = dump_block(&d, f, i, &records);
+    rw_records_deinit(&records);
+    *(bool *)is_done = rc != RW_OK;
+    return rc < 0 ? rw_cli_fail(d.cli, rw_cli_exit_of(rc), NULL, "%s: %s", d.path, rw_code_text(rc))
+                  : d.bad;
+}
+
+/* ---- any file ---- */
 
 static bool is_text_file(const char *path)
 {
@@ -474,7 +593,11 @@ static int run_dump(struct rw_cli *cli)
         const char *path = rw_cli_operand(cli, i);
         struct rw_stat st;
         bool is_dir = vfs->ops->stat(vfs, path, &st) == RW_OK && st.is_dir;
-        int exit_code = is_dir ? rw_log_each_dir(cli, path, dump_dir, NULL) : dump_file(cli, path);
+        bool is_done = false;
+        int exit_code = rw_objects_are_at(path)
+                            ? rw_objects_each(cli, path, dump_object, &is_done, &is_done)
+                        : is_dir ? rw_log_each_dir(cli, path, dump_dir, NULL)
+                                 : dump_file(cli, path);
         if (exit_code > worst)
             worst = exit_code;
     }
@@ -505,7 +628,9 @@ const struct rw_command rw_cmd_log_dump = {
         "(.snapshot), a checkpoint, a snapshot of Kafka's metadata (.checkpoint), or a directory: "
         "of a log, or of logs. Of a directory all segments are shown, each after a line with its "
         "name. Damage is reported and stepped over; the exit status is 8 then. Zeros up to the end "
-        "of a file, where a writer has put them ahead of what it will append, are no damage.",
+        "of a file, where a writer has put them ahead of what it will append, are no damage. PATH "
+        "may also be an object of cold storage, or a partition's folder of them that was copied "
+        "from the bucket.",
     .options = options,
     .examples = examples,
     .local = true,

@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 #include "cli/log/common.h"
+#include "cli/log/export_objects.h"
+#include "cli/log/objects.h"
 #include "cli/log/uncommitted.h"
 #include "cli/progress_bar.h"
 #include "cli/record/record_json.h"
@@ -87,6 +89,8 @@ static int run_export(struct rw_cli *cli)
     int exit_code;
     if (!json && strcmp(format, "text") != 0)
         return rw_cli_usage(cli, "--format is text or json");
+    if (rw_objects_are_at(rw_cli_operand(cli, 0)))
+        return rw_export_objects(cli, rw_cli_operand(cli, 0), json);
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
@@ -137,9 +141,11 @@ const struct rw_command rw_cmd_log_export = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "print the records of a log",
-    .text = "May run beside a broker. Bytes that are not UTF-8 are {\"base64\":\"...\"} in JSON. "
-            "Damaged "
-            "batches are reported and stepped over; the exit status is 8 then.",
+    .text =
+        "May run beside a broker. Bytes that are not UTF-8 are {\"base64\":\"...\"} in JSON. "
+        "Damaged "
+        "batches are reported and stepped over; the exit status is 8 then. DIR may also be an "
+        "object of cold storage, or a partition's folder of them that was copied from the bucket.",
     .options = options_table,
     .examples = examples,
     .local = true,

@@ -1,0 +1,7 @@
+/* rollway log export for objects of cold storage. */
+#pragma once
+
+#include "cli/command.h"
+
+/* Returns an exit code. */
+int rw_export_objects(struct rw_cli *cli, const char *path, bool json);
