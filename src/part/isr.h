@@ -39,6 +39,7 @@ struct rw_part_follower {
     bool proposed;          /* member of the proposal */
     bool keeps_up;          /* it has reached the leader's end lately */
     int64_t broker_epoch;   /* that it named */
+    int64_t copy_number;    /* likewise; it grows when the follower begins its log anew */
     int64_t proposed_epoch; /* that it had named when it was proposed */
     int64_t start, end;     /* everything below `end` is durable there; -1: it has not fetched */
     int64_t caught_up_ms;   /* when it last had all that the leader had */

@@ -161,6 +161,7 @@ static void take_fetch(struct rw_part *p, const struct rw_part_event *e)
         f->goal = INT64_MAX;
     }
     f->broker_epoch = e->broker_epoch;
+    f->copy_number = e->copy_number;
     f->start = e->start;
     f->end = e->end;
     rw_isr_fetched(f, p->end, e->now_ms);

@@ -81,7 +81,7 @@ enum rw_part_event_kind {
     /* A follower's. */
     RW_PART_TOLD, /* high_watermark, everywhere: by a leader whose log continues this one */
     /* A leader's. */
-    RW_PART_FETCHED,     /* follower, broker_epoch, start, end */
+    RW_PART_FETCHED,     /* follower, broker_epoch, copy_number, start, end */
     RW_PART_LAG_CHECKED, /* lag_max_ms */
     RW_PART_PROPOSAL_SENT,
     RW_PART_PROPOSAL_LOST, /* nobody knows whether it arrived */
@@ -100,7 +100,7 @@ struct rw_part_event {
     bool durable_policy;
     int32_t in_sync_min;
     int32_t follower;
-    int64_t broker_epoch, lag_max_ms;
+    int64_t broker_epoch, copy_number, lag_max_ms;
 };
 
 /* What the step changed; the shell acts on it. */

@@ -45,6 +45,23 @@ def _():
         assert errors(stranger) and not rows_of(stranger)[0]["records"], stranger
 
 
+@scenario("a fetch from before a follower began its log anew vouches for nothing")
+def _():
+    c = Cluster(broker_session_timeout_ms=60000, replica_lag_time_max_ms=60000)
+    c.create("t", [(1, 2, 3)])
+    c[3].pause()
+    c[1].produce("t", 0, ["a"], acks=1)
+
+    def fetch(inner, copy_number, offset):
+        asked = request(c, replica_state={"replica_id": 3, "replica_epoch": 1 << 40})
+        asked["topics"][0]["partitions"][0].update(copy_number=copy_number, fetch_offset=offset)
+        return errors(inner.ask("Fetch", 17, **asked))
+
+    with Client((c[1].host, c[1].listens["INNER"])) as inner:
+        same([], fetch(inner, 1, 0), "the new copy")
+        same(["NOT_LEADER_OR_FOLLOWER"], fetch(inner, 0, 1), "the old one")
+
+
 @scenario("a waiting session learns that the lead has gone, and goes on when it is back")
 def _():
     c = Cluster()

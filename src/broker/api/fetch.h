@@ -26,7 +26,7 @@ struct rw_fetch_item {
     uint64_t turn;                           /* the lowest gets its share of max_bytes first */
 
     /* Asked: */
-    int64_t offset, follower_start;
+    int64_t offset, follower_start, copy_number;
     int32_t max_bytes, last_epoch;
     bool is_named;     /* by a request, since its shard has last checked it */
     bool is_changed;   /* it is among the watch's changes */

@@ -66,8 +66,9 @@ static bool is_beyond_comparing(const struct rw_fetch *f, const struct rw_fetch_
 /* Its log is a prefix of ours, and durable up to the offset that it asks for. */
 static void count_follower(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
-    item->base.error = rw_partition_follower_fetched(
-        item->base.partition, f->follower, f->follower_epoch, item->offset, item->follower_start);
+    item->base.error =
+        rw_partition_follower_fetched(item->base.partition, f->follower, f->follower_epoch,
+                                      item->copy_number, item->offset, item->follower_start);
     note_positions(f, item); /* that may have moved the high watermark */
 }
 

@@ -195,18 +195,22 @@ void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
 }
 
 int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,
-                                      int64_t offset, int64_t log_start)
+                                      int64_t copy_number, int64_t offset, int64_t log_start)
 {
     const struct rw_part_follower *f = rw_isr_follower(&p->part.isr, id);
     if (!f) /* as Kafka says it: this image may be the older one */
         return RW_KERR_UNKNOWN_LEADER_EPOCH;
     if (broker_epoch < f->broker_epoch || broker_epoch < f->live_epoch)
         return RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    /* A fetch of a connection that was given up can arrive late, and vouch for what is gone. */
+    if (broker_epoch == f->broker_epoch && copy_number < f->copy_number)
+        return RW_KERR_NOT_LEADER_OR_FOLLOWER;
     if (offset > p->part.end)
         return RW_KERR_OFFSET_OUT_OF_RANGE;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FETCHED,
                                                 .follower = id,
                                                 .broker_epoch = broker_epoch,
+                                                .copy_number = copy_number,
                                                 .start = log_start,
                                                 .end = offset});
     return RW_KERR_NONE;

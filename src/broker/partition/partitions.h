@@ -284,9 +284,10 @@ void rw_partition_assign(struct rw_partition *p, struct rw_part_event event);
  */
 void rw_partition_excuse(struct rw_partition *p);
 /* On the leader, after the checks of epoch and divergence: a follower has everything below
- * `offset`. A Kafka error when it is no replica, or a process that was replaced. */
+ * `offset`. A Kafka error when it is no replica, or a process or a copy of the log that was
+ * replaced. */
 int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,
-                                      int64_t offset, int64_t log_start);
+                                      int64_t copy_number, int64_t offset, int64_t log_start);
 
 static inline bool rw_partition_has_reached(const struct rw_partition *p, enum rw_mark mark,
                                             int64_t offset)

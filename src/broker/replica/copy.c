@@ -225,10 +225,12 @@ static void take_positions(struct rw_partition *p, const struct rw_fetch_respons
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TOLD,
                                                 .high_watermark = row->high_watermark,
                                                 .everywhere = row->replicated_offset});
-    if (had_hole && !p->part.has_hole) {
+    const bool is_mended = had_hole && !p->part.has_hole, was_renewed = p->replica->is_renewed;
+    p->replica->is_renewed = false;
+    if (is_mended)
         rw_partition_trouble_end(p, RW_TROUBLE_LOG_DAMAGED);
+    if (is_mended || was_renewed)
         rw_directories_check(p->replica);
-    }
 }
 
 static void take_records(struct rw_replica *r, const struct rw_fetch_response_partition *row)

@@ -54,6 +54,9 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
         *ret_id = lost;
         return !is_lost;
     }
+    /* Its leader would take it into the set for what the former log had. */
+    if (is_lost && p->replica->is_renewed && p->part.role == RW_PART_FOLLOWER)
+        return false;
     const bool is_full = rw_partitions_disk_full(s) && !p->is_internal &&
                          (m->leader == self || p->replica->lacks_room) &&
                          m->n_isr > p->part.in_sync_min;

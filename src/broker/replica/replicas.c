@@ -45,6 +45,8 @@ static int add_replica_state(struct rw_partition *p)
     rw_list_init(&r->reporting);
     rw_list_init(&r->for_epochs.link);
     r->source = -1;
+    r->copy_number = p->shard->replicas->copy_number;
+    r->is_renewed = r->copy_number > 0;
     p->replica = r;
     return RW_OK;
 }
@@ -328,6 +330,8 @@ static void partition_cut(struct rw_partition *p)
         return;
     rw_scrubber_forget(rs->scrubber, r);
     r->stored_start = r->storing_start = 0;
+    if (p->work.cut.everything)
+        r->copy_number = ++rs->copy_number;
     r->is_to_renew = p->part.offline && p->work.cut.everything;
     if (r->is_to_renew && !rs->renewal.armed)
         rw_timer_start_in(p->shard->loop, &rs->renewal, RENEW_US);

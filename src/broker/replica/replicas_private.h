@@ -28,12 +28,14 @@ struct rw_replica {
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
     bool is_syncing;
-    bool lacks_room;    /* it has refused the leader's last records */
-    bool is_adding;     /* a reassignment is bringing it in */
-    int32_t source;     /* the leader that has filled its log so far; -1: not known */
-    bool is_to_renew;   /* its log has failed while it began anew */
-    bool begins_anew;   /* what its log has is to go before it fetches */
-    int64_t fetch_from; /* above its end: the leader's log start, inside of the next batch */
+    bool lacks_room;     /* it has refused the leader's last records */
+    bool is_adding;      /* a reassignment is bringing it in */
+    int32_t source;      /* the leader that has filled its log so far; -1: not known */
+    bool is_to_renew;    /* its log has failed while it began anew */
+    bool is_renewed;     /* it may replace such a log, and its leader has not answered it yet */
+    bool begins_anew;    /* what its log has is to go before it fetches */
+    int64_t copy_number; /* orders its fetches from before and after a new beginning */
+    int64_t fetch_from;  /* above its end: the leader's log start, inside of the next batch */
     /* Its offset is out of a leader's range that has not said where it starts. */
     struct rw_link lost; /* among the fetcher's that are to ask */
     int64_t start;       /* the answer, or RW_START_* */
@@ -100,6 +102,7 @@ struct rw_replicas {
     struct rw_link reported; /* replicas, until their next reports are due */
     struct rw_timer next_reports, renewal;
     struct rw_starts *starts;
+    int64_t copy_number; /* the latest; it outlasts a replica that is renewed */
     struct rw_timer lag_check;
     struct rw_watch watch;
     struct rw_isr_log isr_log;
