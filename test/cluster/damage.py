@@ -74,6 +74,20 @@ def _():
     is_healthy(c)
 
 
+@scenario("a repair that finds the other replica down does not wait for the next round")
+def _():
+    c = Cluster(rollway_scrub_bytes_per_second=4000)  # it rests for minutes
+    c.create("t", [(1, 2)], index_interval_bytes=200)  # a start reads only the last batches
+    write_batches(c)
+    c[2].stop()
+    c[1].stop()
+    overwrite(c[1], "batch0-3", 0, 1)
+    c[1].start()
+    is_reported(c, c[1], "log_damaged")
+    c[2].start()
+    c[1].says("repaired damage with the batches of another replica")
+
+
 @scenario("a replica whose directory was deleted is copied anew")
 def _():
     c = Cluster()
