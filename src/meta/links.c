@@ -11,6 +11,8 @@
  */
 #include "meta/links.h"
 
+#include "meta/plan.h"
+
 enum {
     SEEKS_US = 2000000,   /* a broker that starts asks too, but finds the leader at once */
     MISSED_US = 10000000, /* another replica may catch up meanwhile */
@@ -148,24 +150,36 @@ int32_t rw_links_count_seekers(const struct rw_sessions *all, int64_t now_us)
     return n;
 }
 
-static bool is_candidate_anywhere(const struct rw_meta *meta, int32_t id)
+/* A fenced broker stays a candidate only while too few others are in sync. One that has fallen
+ * behind meanwhile is needed too, when another replica fails. */
+static bool is_missed_by(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                         const struct rw_meta_topic *t, int32_t index, int32_t id)
+{
+    const struct rw_meta_partition *m = &t->partitions[index];
+    struct rw_plan plan;
+    if (!rw_meta_has_id(m->replicas, m->n_replicas, id))
+        return false;
+    rw_plan_begin(&plan, meta, policy, t, index);
+    return rw_meta_is_candidate(m, id) || rw_plan_has_too_few(&plan);
+}
+
+static bool is_missed(const struct rw_meta *meta, const struct rw_meta_policy *policy, int32_t id)
 {
     const struct rw_meta_topic *t;
     for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
         for (int32_t i = 0; i < t->n_partitions; i++)
-            if (rw_meta_is_candidate(&t->partitions[i], id))
+            if (is_missed_by(meta, policy, t, i, id))
                 return true;
     return false;
 }
 
-/* A fenced broker stays a candidate only while too few others are in sync. */
 bool rw_links_is_seeker_missed(const struct rw_sessions *all, const struct rw_meta *meta,
-                               int64_t now_us)
+                               const struct rw_meta_policy *policy, int64_t now_us)
 {
     for (size_t i = 0; i < all->n; i++) {
         const struct rw_session *s = &all->items[i];
         if (still_seeks(s, now_us) && s->seeks_us - s->seeks_since_us >= MISSED_US &&
-            is_candidate_anywhere(meta, s->id))
+            is_missed(meta, policy, s->id))
             return true;
     }
     return false;

@@ -12,6 +12,8 @@
 
 #include "meta/sessions.h"
 
+struct rw_meta_policy;
+
 /* What a heartbeat of this broker says. More than RW_UNREACHED_MAX are left out. */
 void rw_links_take(struct rw_session *from, const int32_t *unreached, int32_t n);
 /* Decides anew who is avoided. False: no link is said to be broken, and nobody is avoided. */
@@ -26,4 +28,4 @@ RW_MUST int rw_links_take_seeker(struct rw_sessions *all, const struct rw_meta *
 int32_t rw_links_count_seekers(const struct rw_sessions *all, int64_t now_us);
 /* One has looked for long, and a partition still has too few in sync without it. */
 bool rw_links_is_seeker_missed(const struct rw_sessions *all, const struct rw_meta *meta,
-                               int64_t now_us);
+                               const struct rw_meta_policy *policy, int64_t now_us);

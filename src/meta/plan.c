@@ -144,6 +144,11 @@ static int32_t in_sync_min(const struct rw_plan *p)
     return least < replicas ? (int32_t)least : replicas;
 }
 
+bool rw_plan_has_too_few(const struct rw_plan *p)
+{
+    return p->isr.n < in_sync_min(p);
+}
+
 bool rw_plan_can_spare(const struct rw_plan *p, int32_t broker_id)
 {
     return !rw_ids_have(&p->isr, broker_id) || p->isr.n > in_sync_min(p);

@@ -104,7 +104,8 @@ int rw_seekers_take(struct rw_controller *c, const struct rw_broker_heartbeat_re
     if (now_us - s->resigned_us > FORGOTTEN_US)
         s->resignations = 0;
     const int64_t pause_us = rw_backoff(PAUSE_US, PAUSE_MAX_US, s->resignations - 1);
-    const bool is_to_blame = n >= 2 || rw_links_is_seeker_missed(&c->sessions, &c->image, now_us);
+    const bool is_to_blame =
+        n >= 2 || rw_links_is_seeker_missed(&c->sessions, &c->image, &c->policy, now_us);
     if (!is_to_blame || c->quorum.raft.log.voters.n < 2 ||
         (s->resignations > 0 && now_us - s->resigned_us < pause_us))
         return RW_OK;

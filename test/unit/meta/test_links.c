@@ -123,7 +123,7 @@ static void a_seeker_is_fenced_and_keeps_asking(void **test_state)
 static bool is_missed(struct cluster *c, int seconds_later)
 {
     (void)all_seek(c, seconds_later);
-    return rw_links_is_seeker_missed(&c->sessions, &c->rig.meta, c->now_us);
+    return rw_links_is_seeker_missed(&c->sessions, &c->rig.meta, &c->rig.policy, c->now_us);
 }
 
 static void one_seeker_counts_when_a_partition_waits_for_it(void **test_state)
@@ -140,6 +140,17 @@ static void one_seeker_counts_when_a_partition_waits_for_it(void **test_state)
     assert_true(is_missed(c, 6));
 }
 
+static void also_one_that_has_fallen_behind(void **test_state)
+{
+    struct cluster *c = *test_state;
+    c->rig.policy.in_sync_min = 2;
+    crash(c, 3);
+    for (int i = 0; i < 3; i++)
+        assert_false(is_missed(c, 6));
+    assert_int_equal(alter_isr(c, "1"), 0);
+    assert_true(is_missed(c, 6));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +161,7 @@ int main(void)
         WITH(three_brokers, more_than_half_are_never_avoided),
         WITH(three_brokers, a_seeker_is_fenced_and_keeps_asking),
         WITH(three_brokers, one_seeker_counts_when_a_partition_waits_for_it),
+        WITH(three_brokers, also_one_that_has_fallen_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
