@@ -67,8 +67,8 @@ static bool may_have_damage(void)
     const struct rw_sim_node *n = rw_sim_plan.odd_node ? rw_sim_node(rw_sim_plan.odd_node) : NULL;
     /* Compaction takes a wrong epoch along into its new file. */
     return n && n->has_bad_disk &&
-           (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_WRONG_HEADERS) ||
-            rw_sim_disk_has_rot(n->volume.disk));
+           (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_LOST_FOLDERS) ||
+            rw_sim_has(RW_SIM_WRONG_HEADERS) || rw_sim_disk_has_rot(n->volume.disk));
 }
 
 static void settle_cluster(void)

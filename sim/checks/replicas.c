@@ -138,7 +138,9 @@ static struct rw_log *open_for_reading(const struct rw_sim_history *h, const str
     char dir[64];
     snprintf(dir, sizeof(dir), "/data/%s", h->name);
     struct rw_log *log;
-    struct rw_log_open_args args = {.read_only = true, .start_offset = p->part.start};
+    struct rw_log_open_args args = {.read_only = true,
+                                    .recovery_point = p->found.recovery_point,
+                                    .start_offset = p->part.start};
     int code = rw_log_open(p->shard->env, dir, &p->config.log, &args, &log);
     RW_SIM_CHECK(code == RW_OK, "%s cannot be opened: %s", h->name, rw_code_text(code));
     return log;
