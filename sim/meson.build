@@ -27,7 +27,7 @@ codecs = '-Wl,--whole-archive,-l:libzstd.a,-l:liblz4.a,-l:libdeflate.a,--no-whol
 # What checks/ steps into.
 watched = ['-Wl,--wrap=rw_partition_remove,--wrap=rw_decide_alter_partition,--wrap=rw_resume_store',
   '-Wl,--wrap=rw_log_roll,--wrap=rw_log_roll_at,--wrap=rw_log_roll_with_reserve',
-  '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_gather_write']
+  '-Wl,--wrap=rw_log_save_aborted_of,--wrap=rw_log_check_headers,--wrap=rw_gather_write']
 simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, dependencies: [world, broker],
   link_args: [watched, '-Wl,--wrap=rw_share_acquire', codecs])
 

@@ -1,7 +1,7 @@
 /*
  * A sync on an event loop stops all partitions of its shard, so the volume of a node that serves
  * refuses it. These are the exceptions, which the linker puts in between: the roll to a new
- * segment, and the cut after a write that has failed.
+ * segment, the cut after a write that has failed, and a reader's correction of a wrong epoch.
  */
 #include "log/gather.h"
 #include "log/state.h"
@@ -13,6 +13,7 @@ __typeof__(rw_log_roll_at) __real_rw_log_roll_at, __wrap_rw_log_roll_at;
 __typeof__(rw_log_roll_with_reserve) __real_rw_log_roll_with_reserve,
     __wrap_rw_log_roll_with_reserve;
 __typeof__(rw_log_save_aborted_of) __real_rw_log_save_aborted_of, __wrap_rw_log_save_aborted_of;
+__typeof__(rw_log_check_headers) __real_rw_log_check_headers, __wrap_rw_log_check_headers;
 __typeof__(rw_gather_write) __real_rw_gather_write, __wrap_rw_gather_write;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
@@ -23,6 +24,12 @@ static bool refuse_syncs(bool refuses)
     const bool refused = v->refuses_syncs;
     v->refuses_syncs = refuses;
     return refused;
+}
+
+static bool refuse_syncs_of_sound_disk(void)
+{
+    const struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
+    return refuse_syncs(n->volume.refuses_syncs && !n->was_starved && !n->has_bad_disk);
 }
 
 int __wrap_rw_log_roll(struct rw_log *log)
@@ -52,10 +59,17 @@ int __wrap_rw_log_roll_with_reserve(struct rw_log *log, int64_t base)
 /* A compaction begins with what a roll has left undone on a full disk. */
 int __wrap_rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s)
 {
-    const struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
-    const bool refused =
-        refuse_syncs(n->volume.refuses_syncs && !n->was_starved && !n->has_bad_disk);
+    const bool refused = refuse_syncs_of_sound_disk();
     const int code = __real_rw_log_save_aborted_of(log, s);
+    refuse_syncs(refused);
+    return code;
+}
+
+int __wrap_rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                                int64_t below, struct rw_log_range *range)
+{
+    const bool refused = refuse_syncs_of_sound_disk();
+    const int code = __real_rw_log_check_headers(log, s, size, below, range);
     refuse_syncs(refused);
     return code;
 }
