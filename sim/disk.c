@@ -382,6 +382,14 @@ static void sim_advise(struct rw_file *f, uint64_t at, uint64_t n, bool will_nee
     i->evicted = true;
 }
 
+/* The disk's own cache may lose it as any other write. */
+static int sim_write_direct(struct rw_file *f, uint64_t at, const void *p, size_t n)
+{
+    RW_ASSERT((at | n | (uintptr_t)p) % RW_DIRECT_BLOCK == 0);
+    return disk_of(f->vfs)->options.keeps_cache ? RW_E_UNSUPPORTED
+                                                : sim_write_at(f, at, &(struct rw_iov){p, n}, 1);
+}
+
 static bool sim_is_cached(struct rw_file *f, uint64_t at, uint64_t n)
 {
     (void)at;
@@ -590,6 +598,7 @@ static const struct rw_vfs_ops ops = {
     .close = sim_close,
     .read_at = sim_read_at,
     .write_at = sim_write_at,
+    .write_direct = sim_write_direct,
     .sync_data = sim_sync,
     .sync_full = sim_sync,
     .truncate = sim_truncate,

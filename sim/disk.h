@@ -29,7 +29,7 @@ struct rw_sim_disk;
 
 struct rw_sim_disk_options {
     uint64_t capacity; /* bytes; 0: without limit */
-    bool keeps_cache;  /* advice is ignored, as tmpfs and others do */
+    bool keeps_cache;  /* advice is ignored and direct writes are refused, as on tmpfs */
 };
 
 enum rw_sim_op {

@@ -106,6 +106,14 @@ static void count_sync(struct rw_sim_volume *v)
     v->n_syncs++;
 }
 
+/* It waits for the disk as a sync does, and hangs with it. */
+static int volume_write_direct(struct rw_file *f, uint64_t at, const void *p, size_t n)
+{
+    count_sync(volume_of(f->vfs));
+    struct rw_file *inner = enter_file(f);
+    return leave_disk(f->vfs, inner->ops->write_direct(inner, at, p, n));
+}
+
 static int volume_sync_data(struct rw_file *f)
 {
     count_sync(volume_of(f->vfs));
@@ -193,6 +201,7 @@ static const struct rw_vfs_ops ops = {.open = volume_open,
                                       .list = volume_list,
                                       .read_at = volume_read_at,
                                       .write_at = volume_write_at,
+                                      .write_direct = volume_write_direct,
                                       .sync_data = volume_sync_data,
                                       .truncate = volume_truncate,
                                       .reserve = volume_reserve,

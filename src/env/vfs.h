@@ -27,6 +27,9 @@ enum rw_open_flags {
     RW_OPEN_TRUNC = 8
 };
 
+/* What write_direct wants aligned: position, length and address. */
+#define RW_DIRECT_BLOCK 4096
+
 struct rw_iov {
     const void *p;
     size_t n;
@@ -54,6 +57,9 @@ struct rw_vfs_ops {
     int (*read_at)(struct rw_file *f, uint64_t at, void *p, size_t n, size_t *ret_n);
     /* Writes all of it or fails. After a failure any prefix may have been written. */
     int (*write_at)(struct rw_file *f, uint64_t at, const struct rw_iov *iov, size_t n_iov);
+    /* The same past the page cache (O_DIRECT). It waits for the disk, and still needs a sync.
+     * RW_E_UNSUPPORTED: it cannot be done here or now; write_at has to write all of it. */
+    int (*write_direct)(struct rw_file *f, uint64_t at, const void *p, size_t n);
     /* fdatasync: content and size are on stable storage when it returns RW_OK. */
     int (*sync_data)(struct rw_file *f);
     /* fsync. */

@@ -298,14 +298,16 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
 {
     struct rw_log *log = g->log;
     struct rw_gathered item = {.append = a, .max_timestamp = -1};
-    rw_gather_write(g);
+    if (g->n)
+        rw_gather_write(g);
     if (g->failed)
         return g->failed;
     int64_t next = atomic_load(&log->end), gaps_below = RW_NO_LABEL;
     size_t markers = 0;
     for (size_t at = 0; at < a->n;) {
         struct rw_batch batch;
-        int rc = rw_batch_check(a->bytes + at, a->n - at, &batch);
+        int rc = g->is_written ? rw_batch_decode(a->bytes + at, a->n - at, &batch)
+                               : rw_batch_check(a->bytes + at, a->n - at, &batch);
         if (rc)
             return refuse(&a->info, rc == RW_E_SHORT ? RW_E_CORRUPT : rc,
                           "not a whole intact batch");
@@ -327,7 +329,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         at += rw_batch_size(&batch);
     }
     int rc = gaps_below == RW_NO_LABEL ? RW_OK : admit_gaps(log, gaps_below);
-    if (!rc)
+    if (!rc && !g->is_written)
         rc = make_place(g, a, &item);
     if (!rc && markers)
         rc = rw_log_reserve_markers(log, rw_log_active(log), markers);
@@ -345,6 +347,8 @@ static int gather(struct rw_gather *g, struct rw_append *a)
         return RW_E_OFFLINE;
     if (g->log->read_only)
         return RW_E_PERM;
+    if (g->log->is_appending && !g->is_written)
+        return RW_E_AGAIN;
     if (!a->n)
         return refuse(&a->info, RW_E_INVAL, "no batch");
     return a->args.as_leader ? gather_batch(g, a) : gather_replicated(g, a);
@@ -372,6 +376,16 @@ void rw_log_append_all(struct rw_log *log, struct rw_append *const *appends, siz
             keep_place(appends[i], appends + i + 1, n - i - 1);
     }
     rw_gather_write(&g);
+}
+
+int rw_log_append_written(struct rw_log *log, struct rw_append *a)
+{
+    struct rw_gather g;
+    rw_gather_init(&g, log);
+    g.is_written = true;
+    a->code = gather(&g, a);
+    rw_gather_write(&g);
+    return a->code;
 }
 
 int rw_log_append(struct rw_log *log, uint8_t *bytes, size_t n, const struct rw_append_args *args,

@@ -8,6 +8,7 @@
 #include "log/gather.h"
 
 #include "base/assert.h"
+#include "log/tail.h"
 
 /*
  * Space is reserved in growing steps: small partitions stay small, large ones rarely ask. Writing
@@ -45,7 +46,7 @@ static uint64_t reserve_step(const struct rw_log *log, const struct rw_segment *
     return step > RESERVE_STEP_MAX ? RESERVE_STEP_MAX : step;
 }
 
-static void reserve_space(struct rw_log *log, struct rw_segment *s, size_t n)
+void rw_gather_reserve(struct rw_log *log, struct rw_segment *s, size_t n)
 {
     uint64_t step = reserve_step(log, s);
     if (!step || log->reserve_refused || s->size + n <= s->reserved)
@@ -84,7 +85,7 @@ int rw_log_reserve(struct rw_log *log, uint64_t n)
  * which a crash restores a longer one. The token, because of two syncs of one file that fails only
  * one hears of it.
  */
-static int cut_off(struct rw_log *log, struct rw_segment *s)
+int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s)
 {
     uint64_t size = 0;
     int rc = s->file->ops->size(s->file, &size);
@@ -105,23 +106,26 @@ static int cut_off(struct rw_log *log, struct rw_segment *s)
     return rc;
 }
 
+int rw_gather_write_failed(struct rw_log *log, struct rw_segment *s, int code)
+{
+    if (code != RW_E_FULL)
+        rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
+    if (rw_gather_cut_off(log, s) != RW_OK)
+        return RW_E_IO;
+    return code == RW_E_FULL ? RW_E_FULL : RW_E_IO;
+}
+
 static int write_all(struct rw_gather *g, struct rw_segment *s, size_t zeros)
 {
     struct rw_log *log = g->log;
     if (rw_fault_fires(log->env->fault, "log.append.before_write"))
         return rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
-    reserve_space(log, s, g->bytes);
+    rw_gather_reserve(log, s, g->bytes);
     int rc = rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, zeros);
     /* There may be room for what counts. */
-    if (rc == RW_E_FULL && zeros && cut_off(log, s) == RW_OK)
+    if (rc == RW_E_FULL && zeros && rw_gather_cut_off(log, s) == RW_OK)
         rc = rw_zeros_ahead_write(s, g->iov, g->n, g->bytes, 0);
-    if (rc == RW_OK)
-        return RW_OK;
-    if (rc != RW_E_FULL)
-        rw_log_fail(log, RW_E_IO, "appending", atomic_load(&log->end));
-    if (cut_off(log, s) != RW_OK)
-        return RW_E_IO;
-    return rc == RW_E_FULL ? RW_E_FULL : RW_E_IO;
+    return rc ? rw_gather_write_failed(log, s, rc) : RW_OK;
 }
 
 void rw_log_note_producer(struct rw_log *log, const struct rw_batch *batch, const uint8_t *bytes,
@@ -146,6 +150,7 @@ static void index_written_batch(struct rw_log *log, const struct rw_batch *batch
     rw_log_note_producer(log, batch, bytes, now_ms);
     rw_log_lock(log);
     rw_segment_note(s, batch, s->size + at, log->config.index_interval_bytes);
+    rw_tail_add(log, batch, bytes, s->size + at);
     rw_epochs_assign(&log->epochs, batch->leader_epoch, batch->base_offset);
 }
 
@@ -182,12 +187,18 @@ static int store(struct rw_gather *g)
         if (rc)
             return rc;
     }
-    return write_all(g, s, zeros);
+    if (!g->is_written)
+        return write_all(g, s, zeros);
+    if (s->size + g->bytes > s->file_end)
+        s->file_end = s->size + g->bytes;
+    return RW_OK;
 }
 
 void rw_gather_write(struct rw_gather *g)
 {
     int rc = g->n ? store(g) : RW_OK;
+    if (g->n && !rc)
+        rw_tail_prepare(g->log, g->bytes, g->batches, g->items[0].append->args.now_ms);
     for (size_t i = 0; i < g->n; i++) {
         struct rw_append *a = g->items[i].append;
         a->code = rc;

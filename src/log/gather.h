@@ -23,7 +23,8 @@ struct rw_gather {
     struct rw_log *log;
     size_t n, batches;
     uint64_t bytes;
-    int failed; /* what ended this call's appends: nothing is tried behind it */
+    bool is_written; /* by direct.c */
+    int failed;      /* what ended this call's appends: nothing is tried behind it */
     struct rw_gathered items[RW_GATHER_MAX];
     struct rw_iov iov[RW_GATHER_MAX + RW_ZEROS_AHEAD_PIECES];
 };
@@ -33,6 +34,7 @@ static inline void rw_gather_init(struct rw_gather *g, struct rw_log *log)
     g->log = log;
     g->n = g->batches = 0;
     g->bytes = 0;
+    g->is_written = false;
     g->failed = RW_OK;
 }
 
@@ -49,3 +51,10 @@ void rw_gather_add(struct rw_gather *g, const struct rw_gathered *item);
 /* Writes and publishes all, or none: the result is in each append's code and info, a failure in
  * `failed` too. Empty afterwards. [W] */
 void rw_gather_write(struct rw_gather *g);
+
+/* Reserves disk space for n more bytes and some, if that is due. [W] */
+void rw_gather_reserve(struct rw_log *log, struct rw_segment *s, size_t n);
+/* Durably takes away what was written behind the end. A failure takes the log offline. */
+int rw_gather_cut_off(struct rw_log *log, struct rw_segment *s);
+/* The same after a write that has failed with `code`. Returns the code of the append. */
+RW_MUST int rw_gather_write_failed(struct rw_log *log, struct rw_segment *s, int code);

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/tail.h"
 
 void rw_log_config_init(struct rw_log_config *c)
 {
@@ -107,6 +108,7 @@ static void log_free(struct rw_log *log)
         rw_segment_unref(log->segments[i]);
     for (size_t i = 0; i < log->deleted_n; i++)
         rw_segment_unref(log->deleted[i]);
+    rw_tail_unref(log->tail);
     rw_free(log->segments);
     rw_free(log->deleted);
     rw_epochs_deinit(&log->epochs);

@@ -18,6 +18,7 @@
 #include "env/env.h"
 
 struct rw_log;
+struct rw_tail;
 
 /* File descriptors that each segment of an open log holds. */
 #define RW_LOG_FILES 3
@@ -223,11 +224,13 @@ struct rw_log_range {
     struct rw_file *file;
     uint64_t at;
     size_t n; /* whole batches, except when min_one is false and the first is too large */
+    const uint8_t *bytes; /* the same in memory (tail.h); NULL: they are only in the file */
     /* base offset of the first batch in it; above the one asked for only in a gap */
     int64_t first_offset;
     int64_t empty_below; /* where that batch ends, if compaction left it without records; else 0 */
     bool more; /* behind it, below `below`, lies what max_bytes or the segment's end kept out */
     void *hold;
+    struct rw_tail *tail;
 };
 
 /*
@@ -246,6 +249,8 @@ RW_MUST int rw_log_read_records(struct rw_log *log, int64_t offset, int64_t belo
  * the index that leads there and the bytes themselves are in the page cache. Sending them will not,
  * either. */
 bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes);
+/* Copies the first n bytes of the range, from memory if they are there. As rw_file_read_at(). */
+RW_MUST int rw_log_range_read(const struct rw_log_range *range, void *p, size_t n, size_t *ret_n);
 void rw_log_range_release(struct rw_log_range *range);
 /*
  * For random access: what lies around `offset`, with a single read into `room`. The batch that

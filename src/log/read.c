@@ -10,6 +10,7 @@
 #include "log/state.h"
 
 #include "base/assert.h"
+#include "log/tail.h"
 #include "log/unsent.h"
 
 #define LOOK  4352 /* bytes per look: one index interval and a header */
@@ -281,6 +282,8 @@ int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_by
     struct rw_log_range range = {.first_offset = -1};
     if (offset < atomic_load(&log->start) || offset > atomic_load(&log->end))
         return RW_E_RANGE;
+    if (rw_tail_read(log, offset, below, max_bytes, min_one, ret_range))
+        return RW_OK;
     int rc = RW_OK;
     struct rw_segment *s = NULL;
     while (!rc && !range.n && offset < below) {
@@ -296,6 +299,8 @@ int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_by
         bool bounded = below < next;
         if (size)
             rc = range_of(log, s, size, next, offset, below, bounded, max_bytes, min_one, &range);
+        if (last && range.n)
+            rw_tail_note_miss(log, size - range.at);
         if (bounded || last)
             break;
         range.more |= range.n > 0 && below > next;
@@ -355,6 +360,8 @@ bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
     uint64_t size, at, n = (uint64_t)max_bytes + LOOK;
     int64_t next;
     bool last;
+    if (rw_tail_has(log, offset))
+        return true;
     struct rw_segment *s = rw_log_hold(log, offset, NULL, &size, &next, &last);
     if (!s)
         return false;
@@ -462,8 +469,18 @@ int rw_log_skip_damage(struct rw_log *log, int64_t offset, int64_t *ret_offset)
     return rc;
 }
 
+int rw_log_range_read(const struct rw_log_range *range, void *p, size_t n, size_t *ret_n)
+{
+    if (!range->bytes || n > range->n)
+        return rw_file_read_at(range->file, range->at, p, n, ret_n);
+    memcpy(p, range->bytes, n);
+    *ret_n = n;
+    return RW_OK;
+}
+
 void rw_log_range_release(struct rw_log_range *range)
 {
+    rw_tail_unref(range->tail);
     rw_segment_unref(range->hold);
     *range = (struct rw_log_range){.first_offset = -1};
 }

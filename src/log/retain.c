@@ -224,7 +224,8 @@ static bool may_delete(const struct rw_log *log, size_t i, int64_t below)
 {
     bool last = i + 1 == log->segments_n;
     int64_t upper = last ? atomic_load(&log->end) : log->segments[i + 1]->base;
-    return !log->compacting && upper <= below && !(last && log->segments[i]->size == 0);
+    return !log->compacting && upper <= below &&
+           !(last && (log->segments[i]->size == 0 || log->is_appending));
 }
 
 static size_t above_size(const struct rw_log *log, int64_t below)

@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "log/zeros_ahead.h"
 #include "log/checkpoint.h"
+#include "log/tail.h"
 
 /* What a new segment of a log with `keep_reserved` starts with. */
 #define RESERVE_BYTES (UINT64_C(128) << 10)
@@ -222,6 +223,9 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     struct rw_segment *old = rw_log_active(log), *fresh = spare;
     if (base == old->base)
         return RW_OK;
+    if (log->is_appending)
+        return RW_E_AGAIN;
+    rw_tail_drop(log);
     int rc = must_flush_before_roll(log) ? rw_log_flush_now(log, NULL) : RW_OK;
     if (!rc)
         rc = rw_log_seal(log, old);

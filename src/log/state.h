@@ -91,6 +91,11 @@ struct rw_log {
     atomic_int_least64_t start, end, durable;
     atomic_int state; /* RW_OK, or what took the log offline */
 
+    atomic_bool is_appending; /* see direct.h */
+    atomic_bool is_followed;  /* somebody has read near the end since the last tail was made */
+    struct rw_tail *tail;     /* [L] to change; NULL: none */
+    struct rw_log_pool *pool; /* [W] NULL: it keeps no tail */
+
     /* Of the writer alone. */
     struct rw_producers producers;
     int64_t producers_loaded_at; /* the end of the log then */
@@ -251,6 +256,9 @@ RW_MUST int rw_log_drop_snapshots(struct rw_log *log, int64_t keep_from, int64_t
  * itself. What could not be written holds rw_log_recovery_point() back. */
 RW_MUST int rw_log_write_epochs(struct rw_log *log);
 
+/* append.c: a replica's checked batches, which lie behind the end of the active segment and fit
+ * into it, become part of the log. [W] */
+RW_MUST int rw_log_append_written(struct rw_log *log, struct rw_append *a);
 /* append.c: what a batch in the log means for its producer, whose entry must exist. [W] */
 void rw_log_note_producer(struct rw_log *log, const struct rw_batch *batch, const uint8_t *bytes,
                           int64_t now_ms);

@@ -9,6 +9,7 @@
 #include "log/state.h"
 
 #include "log/checkpoint.h"
+#include "log/tail.h"
 
 /* Gives `to` fresh indexes with the entries of the batches before `size`. */
 static int copy_entries(struct rw_log *log, struct rw_segment *from, struct rw_segment *to,
@@ -189,6 +190,7 @@ static int with_token(struct rw_log *log, int64_t offset,
         return RW_E_INVAL;
     if (log->compacting)
         return RW_E_AGAIN;
+    rw_tail_drop(log);
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);

@@ -9,7 +9,7 @@
  * - A lock belongs to the open file description (F_OFD_SETLK), so two handles of one process
  *   exclude each other, and so does another program that takes a classic POSIX lock on the file.
  *
- * Not here: buffering, O_DIRECT, asynchronous I/O.
+ * Not here: buffering, asynchronous I/O.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -169,6 +169,28 @@ static int file_write_at(struct rw_file *f, uint64_t at, const struct rw_iov *io
         at += (uint64_t)put;
         skip += (size_t)put;
     }
+}
+
+/* O_DIRECT belongs to the open file description, which readers share, so the file is opened once
+ * more: by its descriptor, since its name may have changed. */
+static int file_write_direct(struct rw_file *f, uint64_t at, const void *p, size_t n)
+{
+    char path[40];
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", posix_file_of(f)->fd);
+    const int fd = rw_os_fd_apart(open(path, O_WRONLY | O_DIRECT | O_CLOEXEC));
+    int code = fd < 0 ? RW_E_UNSUPPORTED : RW_OK;
+    for (size_t done = 0; code == RW_OK && done < n;) {
+        const ssize_t put = pwrite(fd, (const char *)p + done, n - done, (off_t)(at + done));
+        if (put > 0)
+            done += (size_t)put;
+        else if (put == 0 || errno == EINVAL || errno == ENOMEM) /* EINVAL: larger blocks */
+            code = RW_E_UNSUPPORTED;
+        else if (errno != EINTR)
+            code = fail_file(posix_file_of(f), "write");
+    }
+    if (fd >= 0)
+        close(fd);
+    return code;
 }
 
 static int sync_with(struct rw_file *f, int (*call)(int fd), const char *op)
@@ -438,6 +460,7 @@ static const struct rw_vfs_ops ops = {
     .close = file_close,
     .read_at = file_read_at,
     .write_at = file_write_at,
+    .write_direct = file_write_direct,
     .sync_data = file_sync_data,
     .sync_full = file_sync_full,
     .truncate = file_truncate,
