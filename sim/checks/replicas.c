@@ -78,6 +78,9 @@ static void compare_range(struct walk *w, const struct rw_log_range *range)
     RW_SIM_CHECK(rw_file_read_at(range->file, range->at, bytes, range->n, &n) == RW_OK &&
                      n == range->n,
                  "%s cannot be read at %" PRId64, w->history->name, w->at);
+    RW_SIM_CHECK(!range->bytes || memcmp(range->bytes, bytes, n) == 0,
+                 "changed: %s has other bytes in memory than in its file at %" PRId64,
+                 w->history->name, w->at);
     struct rw_batch b;
     for (size_t at = 0; at < n && w->at < w->below; at += rw_batch_size(&b)) {
         RW_SIM_CHECK(rw_batch_check(bytes + at, n - at, &b) == RW_OK, "%s is damaged at %" PRId64,

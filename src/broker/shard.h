@@ -1,6 +1,7 @@
 /*
  * A shard: one event loop on one thread, which owns its connections and the partitions hashed to
- * it. Shards share nothing that changes; they talk by messages. Only health/ has a lock.
+ * it. Shards share nothing that changes; they talk by messages. Few things have a lock, such as
+ * health/ and the journal.
  *
  * Shard 0 also has the quorum, the controller and the link to it. The front shard has HTTP, gRPC,
  * syslog and searches. Mostly it is an extra one, the last, with neither partitions nor Kafka's

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The journal of internal topics in the real broker: journal.py ROLLWAY. Speaks TAP."""
+"""The journal in the real broker: journal.py ROLLWAY. Speaks TAP."""
 
 import glob
 import os
@@ -7,7 +7,9 @@ import signal
 import struct
 
 from kit import Broker, main, rollway, same, scenario, try_rollway, until
+from kit.ailments import FAIL, SYNCS, ailing
 from kit.group_requests import commit
+from kit.kwire import crc32c
 
 GROUPS = ["a", "b", "c"]  # one in each partition
 SETTINGS = ("rollway.shards=1", "offsets.topic.num.partitions=3", "rollway.log.idle.ms=3600000",
@@ -31,25 +33,54 @@ def write_together(b):
     same([0, 0, 0], [row["error_code"] for row in got["results"]])
 
 
-def cut_the_power(b):
-    """Kills the broker and takes from the logs what is in the journal. Returns their folders."""
-    b.stop(signal.SIGKILL)
-    with open(journals(b)[0], "rb") as f:
-        entries, folders = f.read(), []
-    while entries:
-        partition, size = struct.unpack_from(">20xi8xi", entries)
+def entries(path):
+    """The partition and the batch of each. The id in the name continues the checksum, which is the
+    same as changing the first four bytes by it."""
+    with open(path, "rb") as f:
+        rest, found, seed = f.read(), [], int(path[-8:], 16)
+    while len(rest) >= 36:
+        checksum, partition, size = struct.unpack_from(">I16xi8xI", rest)
+        seeded = struct.pack("<I", struct.unpack_from("<I", rest, 4)[0] ^ seed) + rest[8:36 + size]
+        if crc32c(seeded) != checksum:
+            break
+        found.append((partition, rest[24:36 + size]))
+        rest = rest[36 + size:]
+    return found
+
+
+def pause_with_entries(b):
+    """Entries are erased after a second. Returns those that the paused broker has."""
+
+    def has_some():
+        b.resume()
+        write_together(b)
+        b.pause()
+        return [entry for path in journals(b) for entry in entries(path)]
+
+    return until(has_some, "the journal has entries")
+
+
+def take_from_logs(b, found):
+    folders = []
+    for partition, batch in found:
         folders.append("%s/__consumer_offsets-%d" % (b.data, partition))
         with open("%s/%020d.log" % (folders[-1], 0), "r+b") as log:
-            log.truncate(log.read().index(entries[24:36 + size]))
-        entries = entries[36 + size:]
+            if (at := log.read().find(batch)) >= 0:
+                log.truncate(at)
     return folders
+
+
+def cut_the_power(b):
+    """Kills the broker and takes from the logs what is in the journal. Returns their folders."""
+    found = pause_with_entries(b)
+    b.kill()
+    return take_from_logs(b, found)
 
 
 @scenario("what only the journal holds is restored, also with other shards; then its file goes")
 def _():
     b = Broker(*SETTINGS)
     b.create("t")
-    write_together(b)
     cut_the_power(b)
     b.start("rollway.shards=3")
     b.says("records restored from the journal")
@@ -61,7 +92,6 @@ def _():
 def _():
     b = Broker(*SETTINGS)
     b.create("t")
-    write_together(b)
     segment = "%s/%020d.log" % (cut_the_power(b)[0], 0)
     os.rename(segment, b.dir + "/segment")
     os.mkdir(segment)
@@ -81,8 +111,8 @@ def _():
     b.create("t")
     write_together(b)
     b.delete("__consumer_offsets")
-    write_together(b)
-    same(1, len(journals(b)))
+    pause_with_entries(b)
+    b.resume()
     b.stop()
     same([], journals(b))
 
@@ -91,19 +121,69 @@ def _():
 def _():
     b = Broker(*SETTINGS)
     b.create("t")
+
+    def fails():
+        write_together(b)
+        with ailing(b, SYNCS, FAIL, journals(b) or [b.dir]):
+            write_together(b)
+        return "cannot write the journal" in b.log()
+
+    until(fails, "it fails")
     write_together(b)
-    path = journals(b)[0]
-    os.unlink(path)
-    os.mkdir(path)
-    until(lambda: write_together(b) or "cannot write the journal" in b.log(), "it fails")
-    write_together(b)
+    until(lambda: not journals(b), "the journal is deleted")
+
+
+@scenario("all shards share two files, which take turns, and go when the writing has ended")
+def _():
+    b = Broker(*SETTINGS, "rollway.shards=4")
+    b.create("t", 16)
+    names = set()
+
+    def has_recycled():
+        b.produce_all("t", {p: ["x"] for p in range(16)})
+        names.update(int(path[-16:], 16) for path in journals(b))
+        return any(name + 1 in names for name in names)
+
+    until(has_recycled, "a file is used again", every=0)
+    b.pause()
+    assert len(journals(b)) <= 2, journals(b)
+    b.resume()
+    until(lambda: not journals(b), "the journal is deleted")
+
+
+@scenario("a log that cannot be synced keeps its entries for the next start, and stops no other")
+def _():
+    b = Broker(*SETTINGS)
+    b.create("t")
+
+    def has_failed_as_member():
+        b.restart()
+        partition, _ = pause_with_entries(b)[-1]
+        with ailing(b, SYNCS, FAIL, b.segments("__consumer_offsets", partition)):
+            b.resume()
+            until(lambda: "partition is offline" in b.log() or not journals(b), "nothing happens")
+        return journals(b) and [partition]
+
+    failed = set(until(has_failed_as_member, "the log fails"))
+
+    def only_its_entries():
+        b.pause()
+        found = [entry for path in journals(b) for entry in entries(path)]
+        b.resume()
+        return {partition for partition, _ in found} == failed and found
+
+    found = until(only_its_entries, "the other entries are erased")
+    b.kill()
+    take_from_logs(b, found)
+    b.start()
+    b.says("records restored from the journal")
+    same([], groups(b))
 
 
 @scenario("rollway log truncate refuses a cut that the journal would undo")
 def _():
     b = Broker(*SETTINGS)
     b.create("t")
-    write_together(b)
     cut = ("log", "truncate", "--yes", "--to", "1", cut_the_power(b)[0])
     assert "journal" in rollway(*cut, status=1)
     path = journals(b)[0]

@@ -148,7 +148,7 @@ static bool copy_records(struct rw_fetch *f, struct rw_fetch_item *item)
     if (n > RANGE_BYTES_MAX || arena->used > ARENA_BYTES_MAX)
         return false;
     uint8_t *bytes = rw_arena_alloc(arena, n);
-    if (!bytes || rw_file_read_at(item->range.file, item->range.at, bytes, n, &got) || got < n)
+    if (!bytes || rw_log_range_read(&item->range, bytes, n, &got) || got < n)
         return false;
     item->row->records = (struct rw_wire_records){.p = bytes, .n = n};
     rw_log_range_release(&item->range);

@@ -164,7 +164,7 @@ static int drop_partial(struct rw_log_range *range, size_t max)
     size_t got = 0;
     if (range->n < max || !range->file)
         return RW_OK; /* whole batches end below the limit */
-    int rc = rw_file_read_at(range->file, range->at, head, sizeof(head), &got);
+    int rc = rw_log_range_read(range, head, sizeof(head), &got);
     bool whole = rc == RW_OK && got == sizeof(head) && range->n >= sizeof(head) &&
                  (size_t)rw_load_be32(head + 8) + sizeof(head) <= range->n;
     if (whole)

@@ -274,7 +274,7 @@ struct rw_broker_config {
     int32_t listen_backlog;
 
     int32_t recovery_threads, io_threads; /* see threads.h */
-    int64_t log_idle_ms;
+    int64_t log_idle_ms, log_pool_bytes, direct_bytes_min;
     int64_t retention_check_ms;
     struct rw_cleaner_config { /* log.cleaner.* */
         bool enable;

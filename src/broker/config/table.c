@@ -216,6 +216,10 @@ static const struct rw_config_key table[] = {
     {"rollway.log.idle.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
      .fallback = "60000", RANGE(1, INT64_MAX), BROKER(log_idle_ms),
      .doc = "Time after which the files of a partition that nobody uses are closed."},
+    {"rollway.log.pool.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+     .fallback = "67108864", RANGE(0, INT64_MAX), BROKER(log_pool_bytes),
+     .doc = "Most memory for the newest records of busy partitions, and for the direct writes of "
+            "followers. What finds no room there goes through the page cache."},
     {"log.retention.check.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
      .fallback = "300000", RANGE(1, INT64_MAX), BROKER(retention_check_ms),
      .doc = "How often retention looks for segments to delete."},

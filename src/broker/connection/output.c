@@ -189,7 +189,7 @@ static bool warm(struct rw_conn *c)
 {
     struct rw_output *o = &c->out;
     struct rw_log_range *range = &o->ranges[o->range];
-    if (o->warm[o->range])
+    if (o->warm[o->range] || range->bytes)
         o->range_warm = range->n;
     if (o->range_sent < o->range_warm)
         return true;
@@ -233,8 +233,11 @@ static int send_range(struct rw_conn *c, size_t *ret_n)
 {
     struct rw_output *o = &c->out;
     struct rw_log_range *range = &o->ranges[o->range];
-    int code = rw_sock_send_file(c->sock, range->file, range->at + o->range_sent,
-                                 o->range_warm - o->range_sent, ret_n);
+    const size_t n = o->range_warm - o->range_sent;
+    int code = range->bytes
+                   ? rw_sock_send(c->sock, &(struct rw_iov){range->bytes + o->range_sent, n}, 1,
+                                  o->sent < o->w.buf.n, ret_n)
+                   : rw_sock_send_file(c->sock, range->file, range->at + o->range_sent, n, ret_n);
     if (code == RW_E_IO)
         rw_log_range_note_unsent(range);
     if (code)

@@ -46,6 +46,7 @@ static void keep_out_of_journal(struct rw_partition *p)
 static void note_written(struct rw_partition *p, bool found_full, bool has_markers)
 {
     p->used = true;
+    rw_tails_sweep_later(p->shard->partitions);
     if (rw_log_state(p->log))
         rw_partition_failed(p, rw_log_state(p->log));
     else if (found_full)
@@ -159,6 +160,12 @@ int rw_partition_append_marker(struct rw_partition *p, int32_t leader_epoch,
     const int rc = rw_log_append_marker(p->log, marker, leader_epoch, rw_shard_wall_ms(p->shard));
     note_written(p, rc == RW_E_FULL, false);
     return rc;
+}
+
+void rw_partition_copied_directly(struct rw_partition *p, int code, bool has_markers)
+{
+    keep_out_of_journal(p);
+    note_written(p, code == RW_E_FULL, has_markers);
 }
 
 int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, struct rw_copied kinds)

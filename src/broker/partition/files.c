@@ -230,8 +230,6 @@ static void begin_close(struct rw_partition *p)
     rw_cleaner_note_closing(p);
     RW_TELL_LISTENERS(p, resting);
     RW_TELL_LISTENERS(p, working);
-    if (rw_journal_may_have(p)) /* or the start after a crash would open it for those entries */
-        rw_journal_empty(&p->shard->partitions->journal);
     rw_partition_hand_over(p);
     p->shard->partitions->closing_now++;
     rw_partition_submit(p, RW_JOB_BACKGROUND, close_work, close_done);
@@ -275,6 +273,8 @@ static void end_work(struct rw_job *job)
         return;
     }
     p->work.code = p->work.log ? rw_log_destroy(p->work.log) : destroy_unopened(p);
+    if (p->work.code == RW_OK)
+        p->work.code = rw_journal_delete_saved(p);
     forget_wide_topic(p);
     if (p->journal.needs_restore) /* or the old journal stays, and no log of it can be cut */
         rw_journal_recovery_release(p->shard->broker->store->journal_recovery);
@@ -345,7 +345,7 @@ void rw_partition_files_step(struct rw_partition *p, enum rw_files_event event)
         rw_partition_begin_prune(p);
         break;
     case RW_FILES_EMPTY_JOURNAL:
-        rw_journal_empty(&p->shard->partitions->journal);
+        rw_journal_erase_entries(p);
         break;
     case RW_FILES_BEGIN_CUT:
         rw_partition_begin_cut(p);

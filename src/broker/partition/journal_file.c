@@ -14,7 +14,7 @@
 
 enum { ID_DIGITS = 16 };
 enum { AT_TOPIC = 4, AT_PARTITION = 20, AT_BATCH = 24 }; /* an entry starts with its checksum */
-enum { FILE_BYTES_MAX = 16 << 20, READ_BYTES = 256 << 10 };
+enum { READ_BYTES = 256 << 10, ZEROS_MIN = 4 << 10, ZEROS_MAX = 256 << 10 };
 
 static int path_of(struct rw_path *path, const char *dir, uint64_t id)
 {
@@ -32,7 +32,46 @@ static uint32_t checksum_entry(uint64_t id, const uint8_t *entry, size_t batch_b
 
 /* ---- writing ---- */
 
-static int read_batches(struct rw_journal_file *f, struct rw_log *log, int64_t offset)
+static int add_entry(struct rw_journal_file *f, struct rw_uuid topic_id, int32_t partition,
+                     const uint8_t *batch, size_t n)
+{
+    uint8_t *entry = rw_buf_extend(&f->entries, AT_BATCH + n);
+    if (!entry)
+        return RW_E_NOMEM;
+    memcpy(entry + AT_TOPIC, &topic_id, sizeof(topic_id));
+    rw_store_be32(entry + AT_PARTITION, (uint32_t)partition);
+    memcpy(entry + AT_BATCH, batch, n);
+    rw_store_be32(entry, checksum_entry(f->id, entry, n));
+    return RW_OK;
+}
+
+/* What comes from the file may have been damaged there. */
+static int add_range(struct rw_journal_file *f, const struct rw_log_range *range,
+                     struct rw_uuid topic_id, int32_t partition, int64_t *offset)
+{
+    struct rw_slice all = {range->bytes, range->n};
+    struct rw_batch b;
+    int rc = RW_OK;
+    if (!range->bytes) {
+        if (!rw_buf_reserve(&f->batches, range->n))
+            return RW_E_NOMEM;
+        all.p = f->batches.p;
+        rc = rw_log_range_read(range, f->batches.p, range->n, &all.n);
+    }
+    for (size_t at = 0; rc == RW_OK && at < all.n; at += rw_batch_size(&b)) {
+        if (range->bytes ? rw_batch_decode(all.p + at, all.n - at, &b)
+                         : rw_batch_check(all.p + at, all.n - at, &b))
+            return RW_E_CORRUPT;
+        if (b.base_offset > *offset) /* a follower has copied a gap meanwhile, and syncs its log */
+            break;
+        rc = add_entry(f, topic_id, partition, all.p + at, rw_batch_size(&b));
+        *offset = rw_batch_last_offset(&b) + 1;
+    }
+    return rc;
+}
+
+int rw_journal_file_add(struct rw_journal_file *f, struct rw_log *log, int32_t partition,
+                        int64_t offset, int64_t *ret_end)
 {
     struct rw_log_range range;
     int rc = rw_log_read(log, offset, INT64_MAX, READ_BYTES, true, &range);
@@ -41,40 +80,14 @@ static int read_batches(struct rw_journal_file *f, struct rw_log *log, int64_t o
     rw_buf_clear(&f->batches);
     if (range.n == 0)
         rc = RW_E_RANGE;
-    else if (f->end + f->entries.n + range.n > FILE_BYTES_MAX)
+    else if (f->end + f->entries.n + range.n > RW_JOURNAL_FILE_BYTES_MAX)
         rc = RW_E_TOO_BIG;
-    else if (!rw_buf_reserve(&f->batches, range.n))
-        rc = RW_E_NOMEM;
     else
-        rc = rw_file_read_at(range.file, range.at, f->batches.p, range.n, &f->batches.n);
+        rc = add_range(f, &range, rw_log_topic_id(log), partition, &offset);
     rw_log_range_release(&range);
+    if (rc == RW_OK)
+        *ret_end = offset;
     return rc;
-}
-
-int rw_journal_file_add(struct rw_journal_file *f, struct rw_log *log, int32_t partition,
-                        int64_t offset, int64_t *ret_end)
-{
-    const struct rw_uuid topic_id = rw_log_topic_id(log);
-    int rc = read_batches(f, log, offset);
-    if (rc)
-        return rc;
-    struct rw_batch b;
-    for (size_t at = 0; at < f->batches.n; at += rw_batch_size(&b)) {
-        if (rw_batch_check(f->batches.p + at, f->batches.n - at, &b))
-            return RW_E_CORRUPT;
-        if (b.base_offset > offset) /* a follower has copied a gap meanwhile, and syncs its log */
-            break;
-        uint8_t *entry = rw_buf_extend(&f->entries, AT_BATCH + rw_batch_size(&b));
-        if (!entry)
-            return RW_E_NOMEM;
-        memcpy(entry + AT_TOPIC, &topic_id, sizeof(topic_id));
-        rw_store_be32(entry + AT_PARTITION, (uint32_t)partition);
-        memcpy(entry + AT_BATCH, f->batches.p + at, rw_batch_size(&b));
-        rw_store_be32(entry, checksum_entry(f->id, entry, rw_batch_size(&b)));
-        offset = rw_batch_last_offset(&b) + 1;
-    }
-    *ret_end = offset;
-    return RW_OK;
 }
 
 static int open_file(struct rw_journal_file *f)
@@ -84,25 +97,57 @@ static int open_file(struct rw_journal_file *f)
     int rc = path_of(&path, f->dir, f->id);
     if (rc == RW_OK)
         rc = rw_vfs_open(vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f->file);
-    return rc ? rc : vfs->ops->sync_dir(vfs, f->dir);
+    if (rc == RW_OK)
+        rc = f->file->ops->size(f->file, &f->size);
+    return rc || (f->is_named && f->size > 0) ? rc : vfs->ops->sync_dir(vfs, f->dir);
+}
+
+/* A file that has to grow grows by more, so that the next syncs have no new size to store. */
+static void add_zeros(struct rw_journal_file *f)
+{
+    const size_t n = f->size < ZEROS_MIN ? ZEROS_MIN : f->size < ZEROS_MAX ? f->size : ZEROS_MAX;
+    uint8_t *zeros = rw_buf_extend(&f->entries, n);
+    if (zeros)
+        memset(zeros, 0, n);
+    f->size = f->end + f->entries.n;
 }
 
 int rw_journal_file_sync(struct rw_journal_file *f)
 {
+    const size_t n = f->entries.n;
     int rc = f->file ? RW_OK : open_file(f);
+    if (f->end + n > f->size)
+        add_zeros(f);
     if (rc == RW_OK)
         rc = rw_file_write_at(f->file, f->end, f->entries.p, f->entries.n);
-    f->end += f->entries.n;
+    f->end += n;
     rw_buf_clear(&f->entries);
     return rc ? rc : f->file->ops->sync_data(f->file);
 }
 
-void rw_journal_file_rewind(struct rw_journal_file *f)
+void rw_journal_file_close(struct rw_journal_file *f)
 {
     rw_file_close(f->file);
     rw_buf_deinit(&f->batches);
     rw_buf_deinit(&f->entries);
     *f = (struct rw_journal_file){.env = f->env, .dir = f->dir, .id = f->id};
+}
+
+int rw_journal_file_recycle(struct rw_journal_file *f)
+{
+    struct rw_vfs *vfs = f->env->vfs;
+    struct rw_path from, to;
+    rw_journal_file_close(f);
+    int rc = path_of(&from, f->dir, f->id);
+    if (rc == RW_OK)
+        rc = path_of(&to, f->dir, f->id + 1);
+    if (rc == RW_OK)
+        rc = vfs->ops->rename(vfs, from.s, to.s);
+    if (rc && rc != RW_E_NOT_FOUND)
+        return rc;
+    f->id++;
+    f->is_named = rc == RW_OK;
+    return vfs->ops->sync_dir(vfs, f->dir);
 }
 
 static int unlink_file(const struct rw_env *env, const char *dir, uint64_t id)
@@ -114,8 +159,9 @@ static int unlink_file(const struct rw_env *env, const char *dir, uint64_t id)
     return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
-int rw_journal_file_delete(const struct rw_journal_file *f)
+int rw_journal_file_delete(struct rw_journal_file *f)
 {
+    rw_journal_file_close(f);
     const int rc = unlink_file(f->env, f->dir, f->id);
     return rc ? rc : f->env->vfs->ops->sync_dir(f->env->vfs, f->dir);
 }
@@ -256,6 +302,8 @@ int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int hold
             rc = rw_file_load(env, path.s, &r->files[i].content);
         if (rc == RW_OK)
             rc = parse_entries(r, &r->files[i]);
+        else if (rc == RW_E_NOT_FOUND) /* a running broker has erased it meanwhile */
+            rc = RW_OK;
     }
     if (rc) {
         rw_journal_recovery_free(r);
@@ -300,6 +348,24 @@ static size_t first_entry_of(const struct rw_journal_recovery *r, const struct e
     while (e && e > r->entries && order_partitions(e - 1, key) == 0)
         e--;
     return e ? (size_t)(e - r->entries) : r->n_entries;
+}
+
+int rw_journal_file_collect(struct rw_journal_file *f, struct rw_uuid topic_id, int32_t partition)
+{
+    const struct entry key = {.topic_id = topic_id, .partition = partition};
+    struct rw_journal_recovery *r;
+    int rc = rw_journal_recovery_load(f->env, f->dir, 1, &r);
+    if (rc)
+        return rc;
+    for (size_t i = first_entry_of(r, &key);
+         rc == RW_OK && i < r->n_entries && order_partitions(&r->entries[i], &key) == 0; i++)
+        if (f->entries.n == 0 || r->entries[i].offset != r->entries[i - 1].offset)
+            rc = add_entry(f, topic_id, partition, r->entries[i].batch, r->entries[i].n);
+    rw_journal_recovery_free(r);
+    if (rc == RW_OK)
+        rc = rw_journal_file_sync(f);
+    rw_journal_file_close(f);
+    return rc;
 }
 
 /* DeleteRecords has moved the log start into this batch, and the log has lost it. */

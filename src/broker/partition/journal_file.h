@@ -2,8 +2,8 @@
  * The files of the journal (journal.h): writing entries, and putting them back into their logs
  * after a crash. Blocking code. The format is in docs/formats/directory.md.
  *
- * An entry is a copy of a batch that a log already had. So an old entry is harmless as long as
- * the log is not cut, and a file can be overwritten from its start without being erased.
+ * An entry's checksum depends on the id in its file's name. So a new name erases all entries, and
+ * the file keeps its blocks: overwriting them needs no sync of the file system's own metadata.
  */
 #pragma once
 
@@ -12,25 +12,35 @@
 
 /* ---- writing ---- */
 
+enum { RW_JOURNAL_FILE_BYTES_MAX = 32 << 20 };
+
 /* Set env, dir and id; the rest starts as zeros. The file is created by the first sync. */
 struct rw_journal_file {
     const struct rw_env *env;
     const char *dir;
     uint64_t id; /* random */
     struct rw_file *file;
-    uint64_t end;
+    uint64_t end, size; /* of the entries, and of the file */
+    bool is_named;      /* it was recycled, so its name is durable */
     struct rw_buf batches, entries;
 };
 
-/* Takes one or more batches from `offset` on, up to *ret_end. RW_E_TOO_BIG: the file is full. */
+/* Takes one or more batches from `offset` on, up to *ret_end. RW_E_TOO_BIG: the file is full.
+ * After an error *ret_end is as it was, and other batches may still be added. */
 RW_MUST int rw_journal_file_add(struct rw_journal_file *f, struct rw_log *log, int32_t partition,
                                 int64_t offset, int64_t *ret_end);
-/* Makes what was added durable. After an error of either function, only rewind is allowed. */
+/* Makes what was added durable. After an error nothing more may be added. */
 RW_MUST int rw_journal_file_sync(struct rw_journal_file *f);
-/* Closes the file and frees the buffers. The next entries overwrite the earlier ones. */
-void rw_journal_file_rewind(struct rw_journal_file *f);
-/* Durably, after a rewind; fine when there is none. */
-RW_MUST int rw_journal_file_delete(const struct rw_journal_file *f);
+/* Gives a new file the entries that the directory's files have of one partition, durably, and
+ * closes it. */
+RW_MUST int rw_journal_file_collect(struct rw_journal_file *f, struct rw_uuid topic_id,
+                                    int32_t partition);
+/* Closes the file and frees the buffers. */
+void rw_journal_file_close(struct rw_journal_file *f);
+/* Both close it and erase its entries durably; fine when there is no file. It may then be used
+ * again. After an error, only deleting is allowed. */
+RW_MUST int rw_journal_file_recycle(struct rw_journal_file *f);
+RW_MUST int rw_journal_file_delete(struct rw_journal_file *f);
 /* Only when every log is durable by itself. */
 void rw_journal_files_remove(const struct rw_env *env, const char *dir);
 

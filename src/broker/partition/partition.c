@@ -46,7 +46,7 @@ int16_t rw_partition_log_error(const struct rw_partition *p)
 
 int16_t rw_partition_error(const struct rw_partition *p)
 {
-    return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part)
+    return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct
                ? rw_partition_log_error(p)
                : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }
@@ -234,12 +234,11 @@ static void flushed(struct rw_flusher *f, int code, int64_t durable)
         rw_partition_files_step(p, RW_FILES_LOOK);
         return;
     }
-    if (code) {
+    rw_journal_log_synced(p);
+    if (code)
         rw_partition_failed(p, code);
-    } else {
-        rw_journal_log_synced(p);
+    else
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FLUSHED, .durable = durable});
-    }
     if (p->files.to_cut)
         rw_partition_files_step(p, RW_FILES_LOOK);
     /* Nobody may be at work on it now: the moment to make room for who waits. */
@@ -300,6 +299,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     configure_log(p); /* changed while a job had it */
+    rw_log_use_pool(p->log, &p->shard->broker->store->pool);
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
     p->flush_timer.fire = flush_due;
     p->synced_to = found.durable;

@@ -103,11 +103,12 @@ int rw_partitions_new(struct rw_shard *s)
     if (!ps)
         return RW_E_NOMEM;
     ps->shard = s;
-    struct rw_link *const lists[] = {&ps->to_recover, &ps->no_room, &ps->to_end,  &ps->appends_due,
-                                     &ps->open_logs,  &ps->tired,   &ps->overdue, &ps->tidy_waits};
+    struct rw_link *const lists[] = {&ps->to_recover,  &ps->no_room,    &ps->to_end,
+                                     &ps->appends_due, &ps->open_logs,  &ps->tired,
+                                     &ps->overdue,     &ps->tidy_waits, &ps->direct_spares};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         rw_list_init(lists[i]);
-    rw_journal_start(&ps->journal, s);
+    rw_journal_start(s);
     s->partitions = ps;
     rw_disk_pressure_start(&ps->disk, s);
     return RW_OK;
@@ -230,9 +231,15 @@ struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_t
                                          .deletion_round = s->partitions->deletion_rounds +
                                                            (s->partitions->deleting > 0)}};
     rw_part_init(&p->part);
-    struct rw_link *const lists[] = {&p->for_log,        &p->readers,      &p->copiers,
-                                     &p->appends,        &p->due,          &p->link,
-                                     &p->journal.member, &p->journal.queue};
+    struct rw_link *const lists[] = {&p->for_log,
+                                     &p->readers,
+                                     &p->copiers,
+                                     &p->appends,
+                                     &p->due,
+                                     &p->link,
+                                     &p->journal.queue,
+                                     &p->journal.in[0].link,
+                                     &p->journal.in[1].link};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
         rw_list_init(lists[i]);
     for (int m = 0; m < RW_MARKS; m++)
@@ -336,7 +343,7 @@ void rw_partitions_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
     size_t at = 0;
     ps->leaving++; /* ours, until all are on their way */
     ps->stopped = stopped;
-    rw_journal_stop(&ps->journal);
+    rw_journal_stop(s);
     rw_cleaner_stop(&ps->cleaner);
     /* Another one may have moved to the place of the one that is gone. */
     for (; (p = rw_map_next(&ps->map, &at)); at--)
@@ -348,15 +355,16 @@ void rw_partitions_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
 
 void rw_partitions_stop_end(struct rw_partitions *ps)
 {
-    if (!ps->stopped || ps->leaving > 0 || ps->disk.busy || ps->journal.is_emptying)
+    if (!ps->stopped || ps->leaving > 0 || ps->disk.busy)
         return;
     void (*stopped)(struct rw_shard *) = ps->stopped;
     struct rw_shard *s = ps->shard;
-    struct rw_timer *const timers[] = {&ps->retention, &ps->disk.timer, &ps->idle,
-                                       &ps->again,     &ps->make_room,  &ps->tidy_poll};
+    struct rw_timer *const timers[] = {&ps->retention, &ps->disk.timer, &ps->idle, &ps->again,
+                                       &ps->make_room, &ps->tidy_poll,  &ps->sweep};
     rw_tidy_update(ps);
     for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
         rw_timer_stop(s->loop, timers[i]);
+    rw_direct_free_spares(ps);
     rw_map_deinit(&ps->map);
     rw_map_deinit(&ps->txn_questions);
     rw_precheck_deinit(&ps->precheck);

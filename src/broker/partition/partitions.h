@@ -22,6 +22,7 @@
 struct rw_topic_metrics;
 struct rw_recompressors;
 struct rw_replica;
+struct rw_direct;
 
 /* What retention does to a log that was opened for it. */
 enum rw_overdue { RW_OVERDUE_NO, RW_OVERDUE_LOOKS, RW_OVERDUE_DELETES };
@@ -41,6 +42,13 @@ struct rw_cut {
     int32_t epoch;   /* else it keeps what it has of epochs up to this one, below `offset` */
     int64_t offset;
     bool keeps_copy; /* of what it takes away, in a directory *-stray */
+};
+
+/* A partition in one generation of the journal (journal.h). */
+struct rw_journal_member {
+    struct rw_link link;
+    struct rw_partition *partition;
+    int64_t end; /* of its entries there */
 };
 
 struct rw_partition {
@@ -94,11 +102,13 @@ struct rw_partition {
     struct {
         bool needs_restore; /* it has a hold on store->journal_recovery */
         bool was_restored;
-        bool is_in_round;
-        struct rw_link member, queue;
-        int64_t end;         /* of what was copied */
+        bool is_in_round, syncs_alone;
+        struct rw_link queue;
+        struct rw_journal_member in[2];
+        int64_t begin, end;  /* of what its last round has copied */
         int64_t alone_until; /* below lies what the log must sync itself */
-        uint64_t file_id;    /* of the last file that got some of it */
+        uint64_t generation; /* the last that got some of it */
+        uint64_t saved_id;   /* of the file with its entries, after its log has failed; or 0 */
     } journal;
     struct {
         struct rw_timer timer;
@@ -106,7 +116,9 @@ struct rw_partition {
         struct rw_unread unread; /* since the crash; replica/recheck.c reads it if it has to */
         bool is_storing, is_rechecking;
     } resume;
-    struct rw_gaps *gaps; /* what this leader has refused, on any connection; NULL: nothing */
+    struct rw_direct *direct; /* an append that a job writes; NULL: none */
+    int direct_code;          /* of the last one */
+    struct rw_gaps *gaps;     /* what this leader has refused, on any connection; NULL: nothing */
     enum rw_overdue overdue;
     struct {
         bool running;
@@ -258,6 +270,11 @@ struct rw_copied {
 /* A follower's append: whole batches of the leader, as they are. Codes of rw_log_append(). */
 RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n,
                               struct rw_copied kinds);
+/* The same for many bytes, which a job writes past the page cache. Those who wait for the log are
+ * woken when p->direct is NULL again, with the result in p->direct_code. False: use the other.
+ * (direct.c) */
+bool rw_partition_copy_directly(struct rw_partition *p, const uint8_t *batches, size_t n,
+                                struct rw_copied kinds);
 /* A follower takes records away. It recovers until that is done. (cut.c) */
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut);
 /* Where the log would end after a cut that does not take everything. The log is open. */

@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "broker/partition/cleaner.h"
 #include "broker/partition/journal.h"
+#include "broker/partition/journal_file.h"
 #include "broker/partition/partitions.h"
 #include "broker/partition/recompress.h"
 #include "broker/partition/store.h"
@@ -59,12 +60,13 @@ struct rw_partitions {
     int overdue_now;
     struct rw_disk_pressure disk;
     struct rw_cleaner cleaner;
-    struct rw_journal journal;
     struct rw_precheck precheck;
     /* appends.c: partitions with batches to be written, and the message that writes them. */
     struct rw_link appends_due;
     struct rw_msg append_turn;
-    struct rw_map txn_questions; /* txn_verify.c: batches that wait for the coordinator */
+    struct rw_link direct_spares; /* direct.c: the one that was used last comes first */
+    struct rw_timer sweep;        /* tails.c */
+    struct rw_map txn_questions;  /* txn_verify.c: batches that wait for the coordinator */
     void (*stopped)(struct rw_shard *s);
 };
 
@@ -82,6 +84,14 @@ void rw_partition_wake_all(struct rw_partition *p);
 
 /* The batches in `appends` are written in the next round of messages. */
 void rw_partition_write_soon(struct rw_partition *p);
+/* An append of direct.c has ended with this code. */
+void rw_partition_copied_directly(struct rw_partition *p, int code, bool has_markers);
+
+/* ---- direct.c, tails.c ---- */
+
+void rw_direct_free_spares(struct rw_partitions *ps);
+/* Memory of the pool may have been taken. */
+void rw_tails_sweep_later(struct rw_partitions *ps);
 
 /* ---- files.c, and its jobs in open.c, cut.c and retention.c ---- */
 

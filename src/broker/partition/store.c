@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include "base/mem.h"
+#include "broker/partition/journal.h"
 #include "broker/partition/journal_file.h"
 
 void rw_store_unclean(struct rw_store *store)
@@ -17,6 +18,7 @@ static void store_free(struct rw_store *store)
     rw_free(store->finals);
     rw_free(store->tidy);
     rw_summaries_free(store->summaries);
+    rw_journal_free(store->journal);
     rw_journal_recovery_free(store->journal_recovery);
     store->broker->store = NULL;
     rw_free(store);
@@ -50,7 +52,9 @@ static int load_dir(struct rw_store *store, struct rw_err *ret_err)
 {
     struct rw_broker *b = store->broker;
     const char *path = rw_log_dir_path(store->dir);
-    int rc = rw_summaries_load(b->env, path, b->n_shards, &store->summaries);
+    store->journal = rw_journal_new(b);
+    int rc = store->journal ? rw_summaries_load(b->env, path, b->n_shards, &store->summaries)
+                            : RW_E_NOMEM;
     if (rc)
         return rw_err_set(ret_err, rc, "out of memory");
     rc = rw_journal_recovery_load(b->env, path, b->n_shards, &store->journal_recovery);
@@ -70,6 +74,7 @@ int rw_store_open(struct rw_broker *b, const struct rw_partition_listener *const
     b->store = store;
     store->broker = b;
     store->listeners = listeners;
+    store->pool.bytes_max = rw_config_broker(b->config)->log_pool_bytes;
     store->finals = rw_alloc_array((size_t)b->n_shards, sizeof(*store->finals));
     for (int i = 0; store->finals && i < b->n_shards; i++) {
         store->finals[i] = (struct rw_checkpoint_set){0};

@@ -7,6 +7,7 @@
 #include "broker/partition/checkpoint.h"
 #include "broker/partition/clocks.h"
 #include "broker/partition/vitals.h"
+#include "log/tail.h"
 
 /* What rooms above hear of every partition, on its shard. Any member may be NULL. */
 struct rw_partition_listener {
@@ -42,6 +43,8 @@ struct rw_store {
     _Atomic int64_t fenced_at;
     _Atomic int64_t isolated_us;    /* since when no other node has answered; else 0 */
     struct rw_summaries *summaries; /* as they were found; read by every shard's start */
+    struct rw_log_pool pool;
+    struct rw_journal *journal;
     struct rw_journal_recovery *journal_recovery; /* each shard holds it during its start */
     /* bits by enum rw_checkpoint: partitions moved since the file was written */
     atomic_uint unsaved;

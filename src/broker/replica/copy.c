@@ -115,6 +115,10 @@ bool rw_copy_is_ready(struct rw_replica *r)
     const struct rw_partition *p = r->partition;
     if (p->part.offline || r->pause.armed || !rw_list_empty(&r->waiter.link))
         return false;
+    if (p->direct) {
+        wait_for_log(r);
+        return false;
+    }
     if (!rw_partition_is_recovering(p))
         consider_beginning_anew(r);
     if (r->begins_anew && !rw_partition_is_recovering(p)) {
@@ -179,6 +183,24 @@ static void begin_anew_later(struct rw_replica *r)
     rw_partition_cut(p, (struct rw_cut){.is_put_off = true});
 }
 
+static void batches_written(struct rw_waiter *w);
+
+/* A throttle has to know at once how far an answer has brought the log. */
+static bool begin_direct_write(struct rw_replica *r, const struct rw_fetch_response_partition *row,
+                               const struct whole_batches *found)
+{
+    struct rw_partition *p = r->partition;
+    if (rw_throttle_applies(p, RW_THROTTLE_FOLLOWER) ||
+        !rw_partition_copy_directly(p, row->records.p, found->bytes, found->kinds))
+        return false;
+    rw_metric_add(p->shard->metrics, RW_METRIC_REPLICATED_BYTES, (int64_t)found->bytes);
+    r->told = (struct rw_told){row->high_watermark, row->replicated_offset, row->log_start_offset};
+    r->waiter.wake = batches_written;
+    rw_fetcher_begin_sync(r);
+    rw_partition_wait_log(p, &r->waiter);
+    return true;
+}
+
 /* False: the replica has something else to do first. */
 static bool append_batches(struct rw_replica *r, const struct rw_fetch_response_partition *row)
 {
@@ -202,6 +224,8 @@ static bool append_batches(struct rw_replica *r, const struct rw_fetch_response_
             return false;
         }
     }
+    if (begin_direct_write(r, row, &found))
+        return false;
     const int rc = found.bytes ? rw_partition_copy(p, (uint8_t *)(uintptr_t)records.p, found.bytes,
                                                    found.kinds)
                                : RW_E_CORRUPT;
@@ -233,6 +257,34 @@ static void take_positions(struct rw_partition *p, const struct rw_fetch_respons
         rw_directories_check(p->replica);
 }
 
+/* The answer's batches are in the log. True: they have to be synced before the next fetch. */
+static bool finish_answer(struct rw_replica *r, const struct rw_fetch_response_partition *row)
+{
+    struct rw_partition *p = r->partition;
+    r->failures = 0;
+    take_positions(p, row);
+    const int rc =
+        start_to_take(p, row) > p->part.start ? rw_partition_trim(p, start_to_take(p, row)) : RW_OK;
+    if (rc)
+        pause_after(r, RW_KERR_NONE, rc);
+    return !rc && !p->part.offline && !rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end);
+}
+
+static void batches_written(struct rw_waiter *w)
+{
+    struct rw_replica *r = RW_CONTAINER(w, struct rw_replica, waiter);
+    const int code = w->error ? RW_E_CANCELED : r->partition->direct_code;
+    const struct rw_fetch_response_partition row = {.high_watermark = r->told.high_watermark,
+                                                    .replicated_offset = r->told.everywhere,
+                                                    .log_start_offset = r->told.log_start};
+    if (code && !w->error)
+        pause_after(r, RW_KERR_NONE, code);
+    if (!code && finish_answer(r, &row))
+        wait_for_sync(r);
+    else
+        wait_ended(w);
+}
+
 static void take_records(struct rw_replica *r, const struct rw_fetch_response_partition *row)
 {
     struct rw_partition *p = r->partition;
@@ -259,13 +311,7 @@ static void take_records(struct rw_replica *r, const struct rw_fetch_response_pa
     }
     if ((has_records && !append_batches(r, row)) || p->part.offline)
         return;
-    r->failures = 0;
-    take_positions(p, row);
-    const int rc =
-        start_to_take(p, row) > p->part.start ? rw_partition_trim(p, start_to_take(p, row)) : RW_OK;
-    if (rc) {
-        pause_after(r, RW_KERR_NONE, rc);
-    } else if (!p->part.offline && !rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end)) {
+    if (finish_answer(r, row)) {
         rw_fetcher_begin_sync(r);
         wait_for_sync(r);
     }

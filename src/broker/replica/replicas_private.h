@@ -13,6 +13,11 @@ struct rw_starts;
 
 enum { RW_START_UNKNOWN = -1, RW_START_ASKED = -2 };
 
+/* A leader's positions, as its answer has them. */
+struct rw_told {
+    int64_t high_watermark, everywhere, log_start;
+};
+
 /* Of a partition that has other replicas too. */
 struct rw_replica {
     struct rw_partition *partition;
@@ -27,6 +32,7 @@ struct rw_replica {
     int32_t told_epoch;      /* the leader epoch and ... */
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
+    struct rw_told told;     /* with the batches that a job is writing */
     bool is_syncing;
     bool lacks_room;     /* it has refused the leader's last records */
     bool is_adding;      /* a reassignment is bringing it in */
@@ -232,5 +238,6 @@ void rw_copy_reset(struct rw_replica *r);
 /* Or the cut waits for a sync. Either may hang, and outlast the replica's time as a follower. */
 static inline bool rw_copy_is_cutting(const struct rw_partition *p)
 {
-    return p->files.to_cut || p->files.state == RW_FILES_CUTTING;
+    return p->files.to_cut || p->files.state == RW_FILES_CUTTING ||
+           (p->direct && p->part.role != RW_PART_FOLLOWER);
 }

@@ -58,8 +58,8 @@ static bool look_at_sync(struct rw_replica *r)
     struct rw_fitness *f = &r->fitness;
     const struct rw_partition *p = r->partition;
     struct rw_vitals *vitals = vitals_of(p->shard);
-    const bool waits =
-        p->log && (p->flusher.running || rw_part_mark(&p->part, RW_MARK_DURABLE) < p->part.end);
+    const bool waits = p->log && (p->flusher.running || p->direct ||
+                                  rw_part_mark(&p->part, RW_MARK_DURABLE) < p->part.end);
     if (f->sync_ms == 0)
         f->was_in_sync = f->is_in_sync;
     f->sync_ms = count_look(f->sync_ms, waits && f->durable == p->part.durable);

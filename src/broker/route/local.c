@@ -39,7 +39,8 @@ static void look_into_cache(struct rw_route_request *r, struct rw_wire_records *
 {
     const struct rw_request_range *in = records->ext;
     (void)at;
-    if (!in->warm && !in->range.file->ops->is_cached(in->range.file, in->range.at, in->range.n))
+    if (!in->warm && !in->range.bytes &&
+        !in->range.file->ops->is_cached(in->range.file, in->range.at, in->range.n))
         r->is_cold = true;
 }
 
@@ -47,7 +48,7 @@ static void read_range(struct rw_route_request *r, struct rw_wire_records *recor
 {
     const struct rw_log_range *range = &((struct rw_request_range *)records->ext)->range;
     size_t got = 0;
-    if (rw_file_read_at(range->file, range->at, r->records + at, range->n, &got) || got < range->n)
+    if (rw_log_range_read(range, r->records + at, range->n, &got) || got < range->n)
         r->base.code = RW_E_IO;
     records->p = r->records + at;
 }

@@ -35,7 +35,7 @@ static void open_logs(struct world *w)
 
 static void close_files(struct world *w)
 {
-    rw_journal_file_rewind(&w->journal);
+    rw_journal_file_close(&w->journal);
     for (int i = 0; i < LOGS; i++)
         (void)rw_log_close(w->logs[i], false);
 }
@@ -91,8 +91,7 @@ static bool drain_journal(struct world *w)
     for (int i = 0; i < LOGS; i++)
         if (rw_log_flush_now(w->logs[i], NULL))
             return false;
-    rw_journal_file_rewind(&w->journal);
-    return true;
+    return rw_journal_file_recycle(&w->journal) == RW_OK;
 }
 
 static void restore_logs(struct world *w)
@@ -148,6 +147,35 @@ static void a_log_that_went_on_without_the_journal_is_left_alone(void **state)
     world_deinit(&w);
 }
 
+static bool has_entries(struct world *w, int32_t partition)
+{
+    struct rw_journal_recovery *r;
+    assert_int_equal(rw_journal_recovery_load(&w->sim.env, "/data", 1, &r), RW_OK);
+    const bool has = rw_journal_recovery_claim(r, topic_id, partition);
+    rw_journal_recovery_free(r);
+    return has;
+}
+
+static void a_recycled_file_has_no_entries_but_those_that_were_collected_stay(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 10; seed++) {
+        struct world w;
+        world_init(&w);
+        struct rw_journal_file saved = {.env = &w.sim.env, .dir = "/data", .id = 99};
+        assert_true(write_round(&w) && write_round(&w));
+        assert_int_equal(rw_journal_file_collect(&saved, topic_id, 1), RW_OK);
+        assert_int_equal(rw_journal_file_recycle(&w.journal), RW_OK);
+        close_files(&w);
+        rw_sim_disk_restart(w.sim.disk, seed);
+        assert_false(has_entries(&w, 0));
+        open_logs(&w);
+        restore_logs(&w);
+        assert_int_equal(rw_log_end(w.logs[1]), 2);
+        world_deinit(&w);
+    }
+}
+
 static void files_stay_until_every_claim_is_released(void **state)
 {
     struct rw_journal_recovery *r;
@@ -193,6 +221,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_at_any_step_loses_nothing_acknowledged),
         cmocka_unit_test(a_log_that_went_on_without_the_journal_is_left_alone),
+        cmocka_unit_test(a_recycled_file_has_no_entries_but_those_that_were_collected_stay),
         cmocka_unit_test(files_stay_until_every_claim_is_released),
         cmocka_unit_test(a_removal_that_has_failed_can_be_tried_again),
     };
