@@ -19,7 +19,7 @@ broker_config_lib = static_library('rw_broker_config',
   'config/topic.c',
   include_directories: inc, pic: true)
 broker_config = declare_dependency(link_with: broker_config_lib, include_directories: inc,
-  dependencies: [base, sasl, tls, log, share, ingest])
+  dependencies: [base, sasl, tls, log, share, ingest, cold])
 
 # llhttp: Debian ships its C sources (package node-llhttp), not a library. Not our code: no warnings.
 llhttp_dir = get_option('llhttp_dir')
@@ -116,6 +116,7 @@ broker_lib = static_library('rw_broker',
   'partition/files.c',
   'partition/open.c',
   'partition/cut.c',
+  'partition/cold.c',
   'partition/idle.c',
   'partition/tidy.c',
   'partition/appends.c',
@@ -179,6 +180,17 @@ broker_lib = static_library('rw_broker',
   'controller_link/publish.c',
   'controller_link/registration.c',
   'controller_link/uplink.c',
+
+  # cold, the write side
+  'cold/tier.c',
+  'cold/backlog.c',
+  'cold/tails.c',
+  'cold/upload.c',
+  'cold/survey.c',
+  'cold/folder.c',
+  'cold/rows_file.c',
+  'cold/follow.c',
+  'cold/purge.c',
 
   # replica
   'replica/survey.c',
@@ -308,6 +320,7 @@ broker_lib = static_library('rw_broker',
   'api/security.c',
   'api/internal_topics.c',
   'api/recent_traffic.c',
+  'api/cold_objects.c',
   'api/search_share.c',
 
   # authorization

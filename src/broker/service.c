@@ -21,6 +21,7 @@
 #include "broker/advertised_address.h"
 #include "broker/api/shared.h"
 #include "broker/balancing/balancing.h"
+#include "broker/cold/tier.h"
 #include "broker/controller/controller.h"
 #include "broker/data_check.h"
 #include "broker/controller_link/link.h"
@@ -42,7 +43,8 @@
 #include "sasl/scram.h"
 
 static const struct rw_partition_listener *const partition_listeners[] = {
-    &rw_indexer_listener, &rw_replicas_listener, &rw_scrubber_listener, &rw_resume_listener, NULL};
+    &rw_indexer_listener, &rw_replicas_listener, &rw_scrubber_listener,
+    &rw_resume_listener,  &rw_tier_listener,     NULL};
 
 static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
@@ -55,6 +57,7 @@ static void free_rooms(struct rw_broker *b)
     rw_audit_topic_free(b);
     rw_api_shared_free(b->api);
     rw_free(b->budgets);
+    rw_free(b->cold);
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
@@ -80,6 +83,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_balancing_start(s);
     if (rc == RW_OK && s->index == 0 && rw_config_broker(s->config)->is_clustered)
         rc = rw_clock_rounds_start(s);
+    if (rc == RW_OK && s->index == 0)
+        rw_cold_resume_purges(s);
     return rc;
 }
 
@@ -118,9 +123,10 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     b->addresses = rw_addresses_new(b);
     b->search = rw_search_engine_new(b);
     b->gauges = rw_gauges_new(b);
+    b->cold = rw_cold_new(b);
     if (config->is_broker)
         rc = rw_link_new(b, &link_hooks);
-    rc = b->api && b->budgets && b->addresses && b->search && b->gauges && rc == RW_OK
+    rc = b->api && b->budgets && b->addresses && b->search && b->gauges && b->cold && rc == RW_OK
              ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
              : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK && config->is_controller) {
@@ -142,6 +148,7 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 
 static int service_start(struct rw_shard *s)
 {
+    rw_cold_start(s);
     int rc = rw_view_start(s);
     if (rc == RW_OK)
         rc = rw_partitions_new(s);
@@ -241,6 +248,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
         rw_standing_stop(s);
         rw_balancing_stop(s);
     }
+    rw_cold_stop(s);
     rw_replicas_stop(s);
     rw_routes_stop(s);
     if (s->index == 0)
@@ -281,6 +289,7 @@ static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each
     if (rc == RW_OK)
         rc = rw_groups_measure(s, sum);
     rw_txn_measure(s, sum);
+    rw_cold_measure(s, sum);
     rw_search_engine_measure(s, sum);
     return rc;
 }

@@ -56,8 +56,8 @@ struct rw_shard {
     struct rw_cells *cells;
     struct rw_routes *routes;
     struct rw_view *view;
-    struct rw_cold_shard *cold;                  /* cold/; NULL: cold storage is off */
-    struct rw_cold_loads *cold_loads;            /* the same */
+    struct rw_cold_shard *cold;                  /* cold/tier.h */
+    struct rw_cold_loads *cold_loads;            /* cold/; NULL: cold storage is off */
     void (*service_stopped)(struct rw_shard *s); /* how the runtime goes on after its stop() */
     /* Flushers that wait for the end of the turn; partition/flusher.c. */
     struct rw_link flushes_due;
@@ -112,7 +112,7 @@ struct rw_broker {
     struct rw_budgets *budgets;       /* authorization/quota.h; shared, changed by atomics */
     struct rw_rpc *rpc;               /* rpc/door.h, the front's */
     struct rw_api_shared *api;        /* api/shared.h */
-    struct rw_cold *cold;             /* cold/; NULL: cold storage is off */
+    struct rw_cold *cold;             /* cold/tier.h */
     struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */
 };
 

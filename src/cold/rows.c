@@ -95,7 +95,7 @@ static struct rw_cold_rows *null_if_empty(struct rw_cold_rows *rows)
     return NULL;
 }
 
-static bool is_void(const struct rw_cold_row *row, int64_t floor)
+bool rw_cold_row_is_void(const struct rw_cold_row *row, int64_t floor)
 {
     return row->is_foreign ? floor > 0 : rw_cold_stamp(&row->object.name) < floor;
 }
@@ -105,7 +105,7 @@ static void add_kept(struct rw_cold_rows *to, struct rw_cold_row row, int64_t fr
 {
     row.from = rw_max(row.from, from);
     row.to = rw_min(row.to, rw_min(below, keep.end));
-    if (row.from < row.to && row.to > keep.start && !is_void(&row, keep.floor))
+    if (row.from < row.to && row.to > keep.start && !rw_cold_row_is_void(&row, keep.floor))
         add_row(to, &row);
 }
 
@@ -125,7 +125,7 @@ int rw_cold_rows_merge(const struct rw_cold_rows *rows, const struct rw_cold_row
     if (!merged)
         return RW_E_NOMEM;
     for (size_t i = 0; i < n_more; i++) {
-        if (is_void(&more[i], keep.floor))
+        if (rw_cold_row_is_void(&more[i], keep.floor))
             continue;
         add_between(merged, rows, at, more[i].from, keep);
         add_kept(merged, more[i], at, INT64_MAX, keep);

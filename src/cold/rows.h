@@ -45,6 +45,9 @@ static inline uint64_t rw_cold_stamped(int64_t stamp, uint64_t random)
     return (uint64_t)stamp << 24 | (random & 0xffffff);
 }
 
+/* Tiering was switched off after its object was put: `floor` is the stamp of that time, or 0. */
+bool rw_cold_row_is_void(const struct rw_cold_row *row, int64_t floor);
+
 /* Everywhere below, NULL is a set without rows. */
 
 struct rw_cold_rows *rw_cold_rows_ref(struct rw_cold_rows *rows);
@@ -70,7 +73,7 @@ int64_t rw_cold_rows_reach(const struct rw_cold_rows *rows, int64_t from);
 struct rw_cold_keep {
     int64_t start; /* rows that end behind it */
     int64_t end;   /* their offsets below it */
-    int64_t floor; /* objects with at least this stamp, and foreign ones if it is 0 */
+    int64_t floor; /* rows that are not void by it */
 };
 
 /* A new set: `more`, which ascend like a set's, and `rows` for the other offsets. RW_E_NOMEM. */

@@ -42,6 +42,7 @@ struct rw_log_dir {
     /* in the mark: Apache Kafka compares it with that of the last registration */
     int64_t broker_epoch;
     bool lacks_recovery_points; /* their checkpoint was missing or damaged at the open */
+    bool was_marked_cold;       /* [L] since the open */
     struct rw_mutex *mutex;
     struct lines checkpoints[RW_COUNT(checkpoint_names)]; /* [L] */
     uint64_t generation;                                  /* [L] */
@@ -544,6 +545,18 @@ int rw_log_dir_open(const struct rw_env *env, const char *path,
 void rw_log_dir_identity(const struct rw_log_dir *d, struct rw_log_dir_identity *ret_identity)
 {
     *ret_identity = d->identity;
+}
+
+int rw_log_dir_mark_cold(struct rw_log_dir *d)
+{
+    struct rw_log_dir_identity marked = d->identity;
+    marked.has_cold_records = true;
+    lock(d);
+    const bool is_marked = d->identity.has_cold_records || d->was_marked_cold;
+    const int rc = is_marked ? RW_OK : rw_identity_write(d->env, d->path, &marked);
+    d->was_marked_cold = rc == RW_OK;
+    unlock(d);
+    return rc;
 }
 
 const char *rw_log_dir_path(const struct rw_log_dir *d)

@@ -56,6 +56,8 @@ RW_MUST int rw_log_dir_open_if(const struct rw_env *env, const char *path,
                                             struct rw_err *ret_err),
                                void *arg, struct rw_log_dir **ret_dir, struct rw_err *ret_err);
 void rw_log_dir_identity(const struct rw_log_dir *d, struct rw_log_dir_identity *ret_identity);
+/* Before a log in it first counts on a bucket: from then on older releases refuse it. Blocks. */
+RW_MUST int rw_log_dir_mark_cold(struct rw_log_dir *d);
 const char *rw_log_dir_path(const struct rw_log_dir *d);
 /* True when the last owner shut down cleanly. The mark is removed by open. */
 bool rw_log_dir_was_clean(const struct rw_log_dir *d);

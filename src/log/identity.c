@@ -11,6 +11,8 @@
 #include "log/path.h"
 
 #define NAMED_MAX 3 /* partitions in a message */
+/* Older releases and Apache Kafka would take the first segment for the start of a log. */
+#define COLD_VERSION "1+cold"
 
 /* Value of "key=value" in a properties text, NUL-terminated into ret. */
 static bool property(const char *text, const char *key, char *ret, size_t ret_size)
@@ -55,7 +57,9 @@ static int parse(const char *dir, const char *text, struct rw_log_dir_identity *
 {
     char version[16] = "", node[16], directory[64];
     struct rw_log_dir_identity id = {.node_id = -1};
-    if (!property(text, "version", version, sizeof(version)) || strcmp(version, "1") != 0)
+    (void)property(text, "version", version, sizeof(version));
+    id.has_cold_records = strcmp(version, COLD_VERSION) == 0;
+    if (strcmp(version, "1") != 0 && !id.has_cold_records)
         return refuse_version(dir, version, err);
     bool whole = property(text, "cluster.id", id.cluster_id, sizeof(id.cluster_id)) &&
                  property(text, "node.id", node, sizeof(node));
@@ -108,8 +112,9 @@ int rw_identity_write(const struct rw_env *env, const char *dir,
     char id[RW_UUID_TEXT_SIZE];
     rw_uuid_format(identity->directory_id, id);
     rw_buf_init(&text);
-    rw_buf_printf(&text, "version=1\ncluster.id=%s\nnode.id=%" PRId32 "\ndirectory.id=%s\n",
-                  identity->cluster_id, identity->node_id, id);
+    rw_buf_printf(&text, "version=%s\ncluster.id=%s\nnode.id=%" PRId32 "\ndirectory.id=%s\n",
+                  identity->has_cold_records ? COLD_VERSION : "1", identity->cluster_id,
+                  identity->node_id, id);
     int rc = rw_path_join(&path, dir, RW_IDENTITY_FILE, NULL);
     if (!rc)
         rc = text.failed ? RW_E_NOMEM : rw_file_replace(env, path.s, text.p, text.n, true);

@@ -27,6 +27,7 @@ struct rw_path {
 #define RW_CONTIGUOUS_NAME   ".rollway-contiguous"
 #define RW_RESUME_NAME       ".rollway-resume"
 #define RW_HOLE_NAME         ".rollway-hole"
+#define RW_ROWS_NAME         "rollway-cold-rows"
 
 /* dir/name followed by suffix (NULL: none). RW_E_TOO_BIG when it does not fit. */
 RW_MUST int rw_path_join(struct rw_path *p, const char *dir, const char *name, const char *suffix);

@@ -797,7 +797,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
     /* The start had moved on when they were written, and a crash brought it back. */
     if (!args->clean && log->epochs.n && log->epochs.at[0].start > atomic_load(&log->start))
         rw_epochs_clear(&log->epochs);
-    rc = rw_log_drop_snapshots(log, 0, known + 1);
+    /* The one before the first segment is all that is known of the producers below. */
+    rc = rw_log_drop_snapshots(log, 0, rw_max(known, log->segments[0]->base) + 1);
     int64_t epochs_from = log->epochs.n && epochs == RW_OK ? epochs_known : 0;
     if (args->clean && epochs == RW_OK)
         epochs_from = INT64_MAX;

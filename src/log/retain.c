@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/tiered.h"
 
 static int reserve_deleted(struct rw_log *log, size_t n)
 {
@@ -364,6 +365,34 @@ int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_de
     if (!rc && ret_deleted)
         *ret_deleted = (int)total;
     return rc;
+}
+
+/* An index's word for the age is enough here: the records are not lost. */
+static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t rest,
+                       int64_t now_ms, const struct rw_log_drop *drop)
+{
+    if (drop->bytes_max >= 0 && rest >= (uint64_t)drop->bytes_max)
+        return true;
+    return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
+}
+
+int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)
+{
+    if (atomic_load(&log->state))
+        return RW_E_OFFLINE;
+    uint64_t rest = log->bytes;
+    size_t n = 0;
+    bool is_due = false;
+    for (; n < log->segments_n; n++) {
+        rest -= log->segments[n]->size;
+        is_due = is_to_drop(log, log->segments[n], rest, now_ms, drop);
+        if (!is_due || !may_delete(log, n, drop->below))
+            break;
+    }
+    const bool rolls = drop->rolls && is_due && n + 1 == log->segments_n;
+    const int rc = delete_first(log, n);
+    *deleted += rc ? 0 : (int)n;
+    return !rc && rolls ? rw_log_roll(log) : rc;
 }
 
 int rw_log_trim(struct rw_log *log, int64_t offset)

@@ -48,6 +48,7 @@ void rw_log_summarize(struct rw_log *log, struct rw_log_summary *ret_summary)
     rw_log_unlock(log);
     /* Segments are the writer's to add and to remove. */
     s.oldest_bytes = log->segments[0]->size;
+    s.oldest_end = rw_log_segment_end(log, 0);
     if (s.oldest_bytes || log->segments_n > 1)
         s.oldest_ms = rw_log_newest_ms(log, log->segments[0]);
     *ret_summary = s;

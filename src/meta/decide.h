@@ -35,6 +35,7 @@ struct rw_meta_policy {
     const int32_t *voters;
     bool has_only_log; /* there is no other voter */
     bool is_broker;    /* its process is a broker too */
+    bool is_a_guess;   /* of a broker, at what a controller elsewhere will say */
     const char *cluster_id;
     int64_t session_us;         /* broker.session.timeout.ms */
     bool grants_short_sessions; /* that is not set: a broker may ask for less */

@@ -8,6 +8,7 @@
 
 #include "base/same.h"
 #include "meta/own_keys.h"
+#include "meta/tiering.h"
 #include "wire/error.h"
 
 enum { OP_SET = 0, OP_DELETE = 1, OP_APPEND = 2, OP_SUBTRACT = 3 };
@@ -23,6 +24,7 @@ struct row {
     enum rw_meta_setting kind;
     const struct rw_pair *configs; /* as they are */
     size_t n_configs;
+    const struct rw_meta *meta; /* a topic's */
 };
 
 struct settings {
@@ -95,6 +97,12 @@ static int commit_settings(struct row *row, int rc, struct rw_str why, const str
     const size_t mark = list->n;
     if (rc == RW_OK)
         rc = policy->check_all(policy->arg, row->kind, s->own, s->n, list->arena, &why);
+    if (rc == RW_OK && row->kind == RW_META_TOPIC_SETTING) {
+        const char *problem = rw_tiering_change_problem(row->meta, policy, row->configs,
+                                                        row->n_configs, s->own, s->n);
+        why = problem ? rw_str(problem) : why;
+        rc = problem ? RW_E_INVAL : RW_OK;
+    }
     if (rc == RW_OK && !validate_only)
         rc = add_difference(row, s, list);
     if (rc == RW_OK)
@@ -129,6 +137,7 @@ static void find_topic(const struct rw_meta *meta, struct row *row)
     }
     row->kind = RW_META_TOPIC_SETTING;
     row->topic_id = found->id;
+    row->meta = meta;
     row->configs = found->configs;
     row->n_configs = found->n_configs;
 }

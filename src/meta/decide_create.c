@@ -6,6 +6,7 @@
 #include "meta/decide_private.h"
 
 #include "base/same.h"
+#include "meta/tiering.h"
 #include "wire/error.h"
 
 #define INTERNAL_PARTITIONS_MAX 10000
@@ -147,8 +148,9 @@ static int tell_configs(const struct rw_pair *own, int32_t n, struct rw_arena *a
 }
 
 /* Checks the settings and, when they are fine, adds their records. */
-static int take_configs(const struct rw_meta_policy *policy, const topic_in *in, topic_out *out,
-                        struct rw_meta_topic *made, struct rw_meta_records *list)
+static int take_configs(const struct rw_meta *meta, const struct rw_meta_policy *policy,
+                        const topic_in *in, topic_out *out, struct rw_meta_topic *made,
+                        struct rw_meta_records *list)
 {
     struct rw_pair *own = rw_arena_array(list->arena, (size_t)in->n_configs + 1, sizeof(*own));
     if (!own)
@@ -168,6 +170,11 @@ static int take_configs(const struct rw_meta_policy *policy, const topic_in *in,
     if (rc == RW_OK)
         rc = policy->check_all(policy->arg, RW_META_TOPIC_SETTING, own, (size_t)in->n_configs,
                                list->arena, &why);
+    if (rc == RW_OK && in->n_configs > 0 && rw_settings_are_tiered(own, (size_t)in->n_configs) &&
+        rw_tiering_obstacle(meta, policy)) {
+        why = rw_str(rw_tiering_obstacle(meta, policy));
+        rc = RW_E_INVAL;
+    }
     if (rc == RW_E_INVAL) {
         out->error_code = RW_KERR_INVALID_CONFIG;
         out->error_message = why;
@@ -243,7 +250,7 @@ static int create_topic(const struct rw_meta *meta, const struct rw_meta_policy 
     r->name = t->name;
     r->topic_id = out->topic_id;
     struct rw_meta_topic made = {.id = out->topic_id};
-    int rc = take_configs(policy, t, out, &made, list);
+    int rc = take_configs(meta, policy, t, out, &made, list);
     if (rc == RW_OK && out->error_code == 0)
         rc = add_partitions(meta, policy, placer, by_index, out, &made, list);
     if (out->error_code || in->validate_only)

@@ -30,7 +30,8 @@ const char *rw_tiering_obstacle(const struct rw_meta *meta, const struct rw_meta
             return "remote.storage.enable cannot be set while a broker of an older release is "
                    "registered: upgrade or remove it";
     }
-    if (!policy || rw_meta_level(meta) >= RW_LEVEL_COLD ||
+    /* Under Apache Kafka's controllers there is no level. */
+    if (policy->is_a_guess || rw_meta_level(meta) >= RW_LEVEL_COLD ||
         (policy->n_voters <= 1 && rw_meta_is_alone(meta, policy, policy->node_id)))
         return NULL;
     return "remote.storage.enable needs " RW_OWN_FEATURE " 2: upgrade all nodes, and run "

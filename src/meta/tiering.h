@@ -6,8 +6,7 @@
 /* Of a topic's own settings. */
 bool rw_settings_are_tiered(const struct rw_pair *own, size_t n_own);
 
-/* Words that say why no topic may become tiered now; NULL: one may. Without a policy, as a broker
- * judges it that cannot tell whose controller it has. */
+/* Words that say why no topic may become tiered now; NULL: one may. */
 const char *rw_tiering_obstacle(const struct rw_meta *meta, const struct rw_meta_policy *policy);
 /* The same for a topic whose own settings are to change. `old` may be NULL. */
 const char *rw_tiering_change_problem(const struct rw_meta *meta,

@@ -4,6 +4,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/partition/disk_room.h"
+#include "broker/cold/tier.h"
 #include "broker/partition/fan_out.h"
 
 typedef struct rw_describe_log_dirs_response_topic topic_out;
@@ -12,6 +13,7 @@ struct size_item {
     struct rw_fan_item base;
     topic_out *out;
     int64_t bytes;
+    struct rw_tier_standing cold;
 };
 
 struct question {
@@ -29,8 +31,11 @@ static const char *log_dir(const struct rw_request *req)
 
 static void log_dirs_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
 {
+    struct size_item *item = RW_CONTAINER(i, struct size_item, base);
     (void)fan;
-    RW_CONTAINER(i, struct size_item, base)->bytes = (int64_t)rw_partition_bytes(i->partition);
+    item->bytes = (int64_t)rw_partition_bytes(i->partition);
+    if (!rw_tier_standing(i->partition, &item->cold))
+        item->cold.bytes = -1;
 }
 
 /* No log is opened for its size. */
@@ -53,6 +58,9 @@ static void log_dirs_fill_row(struct rw_fan *fan, struct rw_fan_item *i)
     rw_describe_log_dirs_response_partition_init(p);
     p->partition_index = i->index;
     p->partition_size = item->bytes;
+    p->cold_bytes = item->cold.bytes;
+    p->cold_lag_bytes = item->cold.lag_bytes;
+    p->cold_lag_ms = item->cold.lag_ms;
 }
 
 /* asked: NULL for all partitions; those that are not there are left out, as in Kafka. */

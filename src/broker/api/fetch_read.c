@@ -58,9 +58,22 @@ static bool is_beyond_comparing(const struct rw_fetch *f, const struct rw_fetch_
 {
     const struct rw_part_follower *follower = rw_isr_follower(&p->part.isr, f->follower);
     return follower && !follower->in_sync && !follower->proposed && item->last_epoch >= 0 &&
-           item->last_epoch < p->part.leader_epoch && item->diverging_end <= p->part.start &&
-           p->part.start > 0 &&
+           item->last_epoch < p->part.leader_epoch && item->diverging_end <= p->part.local_start &&
+           p->part.local_start > 0 &&
            !rw_meta_is_apache(rw_meta_broker(&p->shard->view->meta, f->follower));
+}
+
+/* Replicas do not copy from the bucket: they begin anew behind it (cold/follow.c). */
+static int16_t range_error(const struct rw_fetch *f, const struct rw_fetch_item *item,
+                           const struct rw_partition *p)
+{
+    const bool is_replica = f->follower >= 0 || f->any_replica;
+    if ((item->offset < p->part.start && f->follower < 0) || item->offset > p->part.end)
+        return RW_KERR_OFFSET_OUT_OF_RANGE;
+    if (!is_replica || (item->offset >= p->part.local_start && !is_beyond_comparing(f, item, p)))
+        return RW_KERR_NONE;
+    return p->part.start < p->part.local_start ? RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE
+                                               : RW_KERR_OFFSET_OUT_OF_RANGE;
 }
 
 /* Its log is a prefix of ours, and durable up to the offset that it asks for. */
@@ -110,11 +123,9 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     /* First of all: an offset beyond the end may be one that was cut off, which the epoch tells. */
     if (check_divergence(item, p))
         return false;
-    if (item->offset < p->part.start || item->offset > p->part.end ||
-        is_beyond_comparing(f, item, p)) {
-        item->base.error = RW_KERR_OFFSET_OUT_OF_RANGE;
+    item->base.error = range_error(f, item, p);
+    if (item->base.error)
         return false;
-    }
     if (item->is_named && f->follower >= 0)
         count_follower(f, item);
     item->is_named &= item->base.error != 0;

@@ -1,14 +1,15 @@
 /*
  * ListOffsets: the offset for a timestamp, or for one of the special ones: -1 latest (the
- * last stable offset for read_committed, else the high watermark), -2 and -4 earliest, -3 the
- * record with the largest timestamp, -5 latest tiered and -6 earliest to be tiered (nothing is
- * tiered: -1).
+ * last stable offset for read_committed, else the high watermark), -2 earliest, -3 the record with
+ * the largest timestamp, -4 earliest on the disk, -5 the last that the bucket has, and -6 the first
+ * that it is still to get.
  *
  * Version 0 answers with a descending list of offsets to start from. Kafka listed the starts of
  * segments; here it is the exact offset (the end if no record is that new), then the log start.
  */
 #include "base/same.h"
 #include "broker/api/api.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
 
@@ -54,6 +55,23 @@ static int32_t epoch_at(const struct rw_partition *p, int64_t offset)
     return epoch;
 }
 
+/* Rows know only the epoch of their last batch. */
+static int32_t cold_epoch_at(const struct rw_partition *p, int64_t offset)
+{
+    const struct rw_cold_row *row = rw_cold_rows_find(p->rows, offset);
+    if (!row || row->is_foreign)
+        return row ? 0 : -1;
+    return row->object.name.epoch == 0 || offset == row->object.name.to - 1 ? row->object.name.epoch
+                                                                            : -1;
+}
+
+static struct rw_log_position position_at(const struct rw_partition *p, int64_t offset)
+{
+    const bool is_known = offset == p->part.local_start || (p->log && offset > p->part.local_start);
+    return (struct rw_log_position){offset, -1,
+                                    is_known ? epoch_at(p, offset) : cold_epoch_at(p, offset)};
+}
+
 /* What the positions alone tell; the rest is left to offsets_search_by_time(). */
 static void offsets_from_positions(struct offset_item *item, const struct rw_partition *p)
 {
@@ -64,12 +82,18 @@ static void offsets_from_positions(struct offset_item *item, const struct rw_par
         item->found.leader_epoch = p->part.leader_epoch;
         return;
     case EARLIEST:
+        item->found = position_at(p, p->part.start);
+        return;
     case EARLIEST_LOCAL:
-        item->found.offset = p->part.start;
-        item->found.leader_epoch = epoch_at(p, p->part.start);
+        item->found = position_at(p, p->part.local_start);
         return;
     case LATEST_TIERED:
+        if (rw_partition_uncopied(p) > p->part.start)
+            item->found = position_at(p, rw_partition_uncopied(p) - 1);
+        return;
     case EARLIEST_PENDING:
+        if (p->config.tier.is_enabled)
+            item->found = position_at(p, rw_partition_uncopied(p));
         return;
     default:
         item->base.reads = p->log != NULL; /* else it has no records (rests) */

@@ -103,5 +103,6 @@ const struct rw_handler_row rw_broker_handlers[] = {
     {RW_API_SEARCH_SHARE, rw_handle_search_share, false, rw_needs_cluster_action},
     {RW_API_FIND_GROUP, rw_handle_find_group, false, rw_needs_cluster_action},
     {RW_API_RECENT_TRAFFIC, rw_handle_recent_traffic, false, rw_needs_cluster_action},
+    {RW_API_COLD_OBJECTS, rw_handle_cold_objects, false, rw_needs_cluster_action},
     {0},
 };

@@ -312,6 +312,7 @@ struct rw_tier_config {
     int64_t local_ms, local_bytes; /* local.retention.* */
     int64_t lag_ms, lag_bytes;     /* remote.copy.lag.* */
     bool is_enabled, is_copy_disabled, deletes_on_disable;
+    bool has_sources, takes_over; /* rollway.cold.source, rollway.cold.take.over */
 };
 
 struct rw_topic_config {

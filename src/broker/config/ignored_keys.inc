@@ -105,8 +105,6 @@
     OLD("log.message.downconversion.enable", NULL),
     OLD("log.message.format.version", NULL),
     OLD("log.message.timestamp.difference.max.ms", "log.message.timestamp.before.max.ms"),
-    LIVE("log.remote.copy.lag.bytes", LONG, "-1", RANGE(-1, INT64_MAX)),
-    LIVE("log.remote.copy.lag.ms", LONG, "0", RANGE(-1, INT64_MAX)),
     LIVE("max.connection.creation.rate", INT, "2147483647", RANGE(0, INT32_MAX)),
     LIVE("max.connections.per.ip.overrides", STRING, ""),
     LIVE("max.decompressed.message.bytes", INT, "2147483639", RANGE(1, 2147483639)),

@@ -15,6 +15,7 @@
 #include "base/map.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "cold/survey.h"
 #include "ingest/spread.h"
 
 #define BROKER(f)                                                                                  \
@@ -40,6 +41,12 @@
 static bool check_gzip_level(struct rw_str v)
 {
     return !rw_str_is(v, "0");
+}
+
+static bool check_sources(struct rw_str v)
+{
+    struct rw_cold_sources sources;
+    return rw_cold_sources_parse(v, &sources);
 }
 
 static bool check_levels(struct rw_str v)
@@ -72,11 +79,6 @@ static bool check_spread(struct rw_str v)
 {
     struct rw_spread spread;
     return rw_spread_parse(v, &spread);
-}
-
-static bool check_false(struct rw_str v)
-{
-    return rw_str_is(v, "false");
 }
 
 /* "*", or PARTITION:BROKER of each replica. Apache Kafka does not start with anything else. */
@@ -486,6 +488,12 @@ static const struct rw_config_key table[] = {
     {"log.local.retention.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
      .flags = RW_CONFIG_DYNAMIC, .fallback = "-2", RANGE(-2, INT64_MAX),
      .doc = "Default of local.retention.bytes."},
+    {"log.remote.copy.lag.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(-1, INT64_MAX),
+     .doc = "Default of remote.copy.lag.ms."},
+    {"log.remote.copy.lag.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "-1", RANGE(-1, INT64_MAX),
+     .doc = "Default of remote.copy.lag.bytes."},
 
     /* internal topics */
 #include "broker/config/group_keys.inc"
@@ -651,28 +659,37 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC, .fallback = "", .check = check_throttled,
      .expected = "* or PARTITION:BROKER,...",
      .doc = "The replicas that follower.replication.throttled.rate holds for."},
-    {"remote.storage.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false", .check = check_false,
-     .expected = "false (tiered storage is not served)",
-     .doc = "Accepted and reported."},
-    {"remote.log.copy.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false",
-     .doc = "Accepted and reported."},
-    {"remote.log.delete.on.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "false",
-     .doc = "Accepted and reported."},
+    {"remote.storage.enable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+     .fallback = "false", TOPIC(tier.is_enabled),
+     .doc = "Sealed segments are copied to the bucket. retention.ms and retention.bytes then hold for disk and bucket together."},
+    {"remote.log.copy.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+     .fallback = "false", TOPIC(tier.is_copy_disabled),
+     .doc = "The bucket is still read, but gets nothing new, and no further segment is dropped."},
+    {"remote.log.delete.on.disable", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC,
+     .fallback = "false", TOPIC(tier.deletes_on_disable),
+     .doc = "Must be true to switch remote.storage.enable off, which deletes the topic's objects."},
     {"local.retention.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "-2", RANGE(-2, INT64_MAX),
-     .synonyms = {{"log.local.retention.ms", 1}}, .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "-2", RANGE(-2, INT64_MAX), TOPIC(tier.local_ms),
+     .synonyms = {{"log.local.retention.ms", 1}},
+     .doc = "Segments that the bucket has leave the disk at this age. -2: as retention.ms."},
     {"local.retention.bytes", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "-2", RANGE(-2, INT64_MAX),
-     .synonyms = {{"log.local.retention.bytes", 1}}, .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "-2", RANGE(-2, INT64_MAX), TOPIC(tier.local_bytes),
+     .synonyms = {{"log.local.retention.bytes", 1}},
+     .doc = "Segments that the bucket has leave the disk while a partition keeps so many bytes there. -2: as retention.bytes."},
     {"remote.copy.lag.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "0", RANGE(-1, INT64_MAX),
-     .synonyms = {{"log.remote.copy.lag.ms", 1}}, .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "0", RANGE(-1, INT64_MAX), TOPIC(tier.lag_ms),
+     .synonyms = {{"log.remote.copy.lag.ms", 1}},
+     .doc = "A sealed segment is copied when its newest record is so old, or by remote.copy.lag.bytes. -1: as local.retention.ms."},
     {"remote.copy.lag.bytes", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
-     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT, .fallback = "-1", RANGE(-1, INT64_MAX),
-     .synonyms = {{"log.remote.copy.lag.bytes", 1}}, .doc = "Accepted and reported."},
+     .flags = RW_CONFIG_DYNAMIC, .fallback = "-1", RANGE(-1, INT64_MAX), TOPIC(tier.lag_bytes),
+     .synonyms = {{"log.remote.copy.lag.bytes", 1}},
+     .doc = "A sealed segment is copied when so many bytes follow it, or by remote.copy.lag.ms. -1: as local.retention.bytes."},
+    {"rollway.cold.source", RW_SCOPE_TOPIC, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
+     .fallback = "", .check = check_sources, .expected = "up to 16 topic ids with commas between them",
+     .doc = "Set by rollway cold restore: the ids of the topics whose objects this one begins with, oldest first."},
+    {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
+     .fallback = "false", TOPIC(tier.takes_over),
+     .doc = "Retention and deletion also remove the objects of rollway.cold.source."},
     {"internal.segment.bytes", RW_SCOPE_TOPIC, RW_CONFIG_INT,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_COMPAT | RW_CONFIG_UNLISTED, .fallback = "1073741824",
      .doc = "Kafka's key for its own tests; use segment.bytes."},

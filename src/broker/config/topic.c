@@ -7,6 +7,7 @@
 #include "broker/config/config.h"
 
 #include <stdlib.h>
+#include <strings.h>
 #include "base/assert.h"
 #include "broker/config/config_private.h"
 #include "log/scan.h"
@@ -72,13 +73,15 @@ static void store_special(const char *name, const char *text, struct rw_topic_co
         t->log.log_append_time = strcmp(text, "LogAppendTime") == 0;
     } else if (strcmp(name, "compression.type") == 0) {
         t->compression = compression_of(text);
+    } else if (strcmp(name, "rollway.cold.source") == 0) {
+        t->tier.has_sources = *text != 0;
     } else if (strcmp(name, "rollway.search") == 0 && strcmp(text, "auto") != 0) {
         t->search = strcmp(text, "on") == 0 ? RW_SEARCH_ON : RW_SEARCH_OFF;
     }
 }
 
-int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own, size_t n_own,
-                            struct rw_topic_config *ret_config)
+static int resolve(const struct rw_config *c, const struct rw_pair *own, size_t n_own,
+                   struct rw_topic_config *ret_config)
 {
     size_t n_keys;
     const struct rw_config_key *keys = rw_config_table(&n_keys);
@@ -94,6 +97,10 @@ int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own
         const char *text = rw_topic_config_value(c, &keys[i], own, n_own, &buf, &source);
         if (!text || buf.failed)
             rc = RW_E_NOMEM;
+        else if (keys[i].field &&
+                 keys[i].type == RW_CONFIG_BOOLEAN) /* Kafka's controller keeps TRUE */
+            rw_config_store(&keys[i], strcasecmp(text, "true") == 0 ? "true" : "false",
+                            (char *)&t + (keys[i].field - 1));
         else if (keys[i].field)
             rw_config_store(&keys[i], text, (char *)&t + (keys[i].field - 1));
         else
@@ -111,6 +118,72 @@ int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own
     return rc;
 }
 
+/* ---- tiered storage, by the rules of Kafka's LogConfig ---- */
+
+#define RW_COLD_IS_READABLE false
+enum { NO_LIMIT = -1, AS_RETENTION = -2, AS_LOCAL_RETENTION = -1 };
+
+static void derive_tier_limits(struct rw_topic_config *t)
+{
+    struct rw_tier_config *tier = &t->tier;
+    tier->local_ms = tier->local_ms == AS_RETENTION ? t->log.retention_ms : tier->local_ms;
+    tier->local_bytes =
+        tier->local_bytes == AS_RETENTION ? t->log.retention_bytes : tier->local_bytes;
+    tier->lag_ms = tier->lag_ms == AS_LOCAL_RETENTION ? tier->local_ms : tier->lag_ms;
+    tier->lag_bytes = tier->lag_bytes == AS_LOCAL_RETENTION ? tier->local_bytes : tier->lag_bytes;
+}
+
+int rw_topic_config_resolve(const struct rw_config *c, const struct rw_pair *own, size_t n_own,
+                            struct rw_topic_config *ret_config)
+{
+    const int rc = resolve(c, own, n_own, ret_config);
+    if (rc == RW_OK)
+        derive_tier_limits(ret_config);
+    return rc;
+}
+
+static int check_tier_limits(const char *unit, int64_t total, int64_t local, int64_t lag,
+                             bool is_copy_disabled, struct rw_err *ret_err)
+{
+    if (total >= 0 && (local == NO_LIMIT || local > total))
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "local.retention.%s must not be larger than retention.%s, nor -1 while "
+                          "that has a limit",
+                          unit, unit);
+    if (is_copy_disabled && local != total)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "With remote.log.copy.disable no further segment leaves the disk early: "
+                          "set local.retention.%s to -2, or to the value of retention.%s",
+                          unit, unit);
+    if (local >= 0 && lag > local)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "remote.copy.lag.%s must not be larger than local.retention.%s", unit,
+                          unit);
+    return RW_OK;
+}
+
+static int check_tier(const struct rw_config *c, const struct rw_topic_config *t,
+                      struct rw_err *ret_err)
+{
+    const struct rw_tier_config *tier = &t->tier;
+    if (!RW_COLD_IS_READABLE)
+        return rw_err_set(ret_err, RW_E_INVAL, "remote.storage.enable is not served yet");
+    if (!c->broker.cold.is_enabled ||
+        (c->broker.is_broker && !rw_config_is_set(c, "rollway.cold.bucket")))
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "remote.storage.enable needs remote.log.storage.system.enable=true on "
+                          "all nodes, and rollway.cold.bucket on the brokers");
+    if (t->log.cleanup_compact)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "A compacted topic cannot be tiered: remote.storage.enable needs a "
+                          "cleanup.policy without compact");
+    const int rc = check_tier_limits("ms", t->log.retention_ms, tier->local_ms, tier->lag_ms,
+                                     tier->is_copy_disabled, ret_err);
+    return rc ? rc
+              : check_tier_limits("bytes", t->log.retention_bytes, tier->local_bytes,
+                                  tier->lag_bytes, tier->is_copy_disabled, ret_err);
+}
+
 int rw_topic_config_check(const struct rw_config *c, const struct rw_pair *own, size_t n_own,
                           struct rw_err *ret_err)
 {
@@ -121,5 +194,5 @@ int rw_topic_config_check(const struct rw_config *c, const struct rw_pair *own, 
     if (t.log.min_compaction_lag_ms > t.log.max_compaction_lag_ms)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "min.compaction.lag.ms must not be larger than max.compaction.lag.ms");
-    return RW_OK;
+    return t.tier.is_enabled ? check_tier(c, &t, ret_err) : RW_OK;
 }

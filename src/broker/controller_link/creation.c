@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include "broker/audit/audit.h"
 #include "broker/config/by_name.h"
+#include "broker/config/rules.h"
+#include "meta/tiering.h"
 #include "wire/error.h"
 
 #define REFUSALS_EVERY_US 10000000
@@ -99,11 +101,23 @@ static void own_keys_stored(struct rw_node_request *a)
 static struct rw_str find_wrong_setting(struct rw_creation *c, const topic_in *t)
 {
     struct rw_str why = RW_STR_NULL;
+    struct rw_pair *own = rw_arena_array(c->arena, (size_t)t->n_configs + 1, sizeof(*own));
+    size_t n = 0;
+    if (!own)
+        return RW_STR_LIT("Out of memory");
     for (int32_t i = 0; i < t->n_configs && why.n < 0; i++) {
-        struct rw_str value = t->configs[i].value;
-        why = rw_setting_check(RW_META_TOPIC_SETTING, t->configs[i].name, &value, c->arena);
+        own[n] = (struct rw_pair){t->configs[i].name, t->configs[i].value};
+        why = rw_setting_check(RW_META_TOPIC_SETTING, own[n].name, &own[n].value, c->arena);
+        n += own[n].value.n >= 0;
     }
-    return why;
+    const struct rw_shard *s = c->shard;
+    if (why.n >= 0 || !rw_settings_are_tiered(own, n) ||
+        rw_rules_check_all(s->broker->config, s->config, RW_META_TOPIC_SETTING, own, n, c->arena,
+                           &why))
+        return why;
+    const char *obstacle =
+        rw_tiering_obstacle(&s->view->meta, &(struct rw_meta_policy){.is_a_guess = true});
+    return obstacle ? rw_str(obstacle) : RW_STR_NULL;
 }
 
 static bool add_own_keys(struct rw_creation *c, int32_t asked)
@@ -131,9 +145,11 @@ static bool take_own_keys_out(struct rw_creation *c, const topic_in *asked, topi
 {
     sent->configs = rw_arena_array(c->arena, (size_t)asked->n_configs + 1, sizeof(*sent->configs));
     sent->n_configs = 0;
+    const bool is_wrong = find_wrong_setting(c, asked).n >= 0;
     for (int32_t i = 0; sent->configs && i < asked->n_configs; i++) {
         struct rw_create_topics_request_config one = asked->configs[i];
-        if (rw_setting_check(RW_META_TOPIC_SETTING, one.name, &one.value, c->arena).n >= 0) {
+        if (is_wrong ||
+            rw_setting_check(RW_META_TOPIC_SETTING, one.name, &one.value, c->arena).n >= 0) {
             sent->configs[0] = (struct rw_create_topics_request_config){
                 .name = RW_STR_LIT("rollway.refused"), .value = RW_STR_LIT("")};
             sent->n_configs = 1;

@@ -12,6 +12,7 @@
  * it needs to be scanned after a crash.
  */
 #include "base/mem.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/store.h"
 
 struct rw_checkpointer {
@@ -102,7 +103,9 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
         return;
     offsets_of(p, offsets);
     add_offsets(set, p->topic, p->index, offsets);
-    if (p->found.is_traced) { /* else a job may be writing the traces */
+    /* Only a recovery reads the rows. */
+    const bool has_rows = p->cold.is_kept || rw_partition_has_cold(p) || p->cold.work.reads_file;
+    if (p->found.is_traced && !has_rows) { /* else a job may be writing the traces */
         entry.summary = p->summary;
     } else { /* says only that there are records, should the directory be missing */
         rw_log_summary_init(&entry.summary);

@@ -14,16 +14,18 @@ struct rw_partition_cold {
     int64_t floor, off_seen; /* as in struct rw_cold_file */
     int64_t copied_below;    /* segments below it may go: the bucket is known to have them */
     uint32_t edition;        /* grows when rows change other than at their end */
+    bool has_no_sources;     /* as this replica has found when it led */
     bool is_kept;            /* it has a file of rows, or is to get one */
     bool is_unsaved;         /* that file is behind */
-    bool was_damaged;        /* it was, when the log was recovered */
-    /* Of the job that recovers or cuts the log. */
+    bool was_damaged;        /* that file was, when the log was recovered */
+    /* Of the job that has the files. */
     struct {
-        struct rw_cold_seed *seed; /* with which the log begins anew */
-        struct rw_cold_rows *rows;
+        struct rw_cold_seed *seed; /* with which a cut begins the log anew */
+        struct rw_cold_rows *rows; /* as a recovery has read them */
         int64_t start, floor, off_seen;
-        int code;          /* of reading the file */
-        bool is_tiered;    /* the topic, when the job began */
-        bool removes_file; /* the cut makes it wrong */
+        int code;
+        bool reads_file;   /* a recovery, until the partition has taken up what it found */
+        bool removes_file; /* a cut */
+        bool has_cold;     /* a deletion of old segments */
     } work;
 };

@@ -8,10 +8,12 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/cold.h"
+#include "log/tiered.h"
 
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut)
 {
-    RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
+    RW_ASSERT((p->part.role == RW_PART_FOLLOWER || p->part.end == 0) && !rw_partition_log_error(p));
     p->work.cut = cut;
     p->files.to_cut = true;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_CUTTING});
@@ -54,6 +56,16 @@ static int keep_copy(const struct rw_partition *p, int64_t offset)
     return rw_log_copy_aside(p->work.log, offset, id);
 }
 
+static int take_away(const struct rw_partition *p, struct rw_cut cut)
+{
+    const struct rw_cold_seed *seed = p->cold.work.seed;
+    if (seed)
+        return rw_log_begin_at(p->work.log, cut.offset,
+                               rw_slice(seed->snapshot.p, seed->snapshot.n));
+    return cut.everything ? rw_log_reset(p->work.log, cut.offset)
+                          : rw_log_truncate(p->work.log, cut.offset);
+}
+
 static void cut_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
@@ -63,8 +75,9 @@ static void cut_work(struct rw_job *job)
     if (p->work.code == RW_OK)
         p->work.code = lower_checkpoints(p, cut.offset);
     if (p->work.code == RW_OK)
-        p->work.code = cut.everything ? rw_log_reset(p->work.log, cut.offset)
-                                      : rw_log_truncate(p->work.log, cut.offset);
+        p->work.code = rw_partition_cold_cutting(p);
+    if (p->work.code == RW_OK)
+        p->work.code = take_away(p, cut);
 }
 
 static void note_hole_work(struct rw_job *job)
@@ -128,6 +141,7 @@ void rw_partition_begin_cut(struct rw_partition *p)
     struct rw_cut *cut = &p->work.cut;
     if (!cut->everything)
         cut->offset = cut->is_put_off ? rw_log_end(p->log) : rw_partition_common_end(p, *cut);
+    rw_partition_cold_before_cut(p);
     cut->everything |= cut->offset < rw_log_start(p->log);
     rw_partition_hand_over(p);
     lower(&p->found.recovery_point, cut->offset);

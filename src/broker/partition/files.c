@@ -9,6 +9,7 @@
 
 #include "broker/config/threads.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/cold.h"
 
 #define WIDE_TOPIC 32 /* partitions */
 #define TELL_US    (60 * 1000000ll)
@@ -163,6 +164,7 @@ static void begin_open(struct rw_partition *p)
 {
     p->found.is_traced = false;
     p->work.config = p->config.log;
+    rw_partition_cold_before_open(p);
     if (rw_partition_is_unrecovered(p)) {
         p->shard->partitions->recovering_now++;
         rw_partition_submit(p, RW_JOB_RECOVER, rw_partition_open_work, recovery_done);
@@ -183,7 +185,7 @@ void rw_partition_hand_over(struct rw_partition *p)
     rw_log_summarize(p->log, &p->summary);
     /* Until the job has ended, the next start has to look at what is behind this. */
     p->found.recovery_point = rw_log_recovery_point(p->log);
-    p->found.start = p->summary.start;
+    p->found.start = rw_partition_cold_start(p, p->summary.start);
     if (p->part.recovered || p->part.end > 0)
         p->found.high_watermark = rw_part_checkpoint(&p->part);
     p->found.clean = false;

@@ -2,6 +2,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "broker/connection/conn.h"
+#include "broker/partition/cold.h"
 #include "log/path.h"
 #include "log/segment.h"
 
@@ -96,7 +97,9 @@ void rw_partition_open_work(struct rw_job *job)
         .topic_id = p->topic_id,
         .topic_name = p->topic,
     };
-    p->work.code = rw_log_open(p->shard->env, p->dir, &p->work.config, &args, &p->work.log);
+    p->work.code = rw_partition_cold_read(p, &args.start_offset);
+    if (p->work.code == RW_OK)
+        p->work.code = rw_log_open(p->shard->env, p->dir, &p->work.config, &args, &p->work.log);
     if (p->work.code == RW_E_LIMIT && exceeds_file_limit(p))
         p->work.code = RW_E_TOO_BIG;
     if (p->work.code == RW_OK)

@@ -10,6 +10,8 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
@@ -46,7 +48,8 @@ int16_t rw_partition_log_error(const struct rw_partition *p)
 
 int16_t rw_partition_error(const struct rw_partition *p)
 {
-    return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct
+    return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct &&
+                   !rw_partition_awaits_sources(p)
                ? rw_partition_log_error(p)
                : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }
@@ -289,7 +292,8 @@ static void configure_log(struct rw_partition *p)
 void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
 {
     struct rw_part_event found = {.kind = kind,
-                                  .start = rw_log_start(p->log),
+                                  .start = rw_partition_cold_take_up(p, kind),
+                                  .local_start = rw_log_start(p->log),
                                   .end = rw_log_end(p->log),
                                   .durable = rw_log_durable(p->log),
                                   .first_unstable = first_unstable(p),
@@ -307,6 +311,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     p->used = p->overdue == RW_OVERDUE_NO; /* who had it opened for himself is about to */
     rw_list_push(&p->shard->partitions->open_logs, &p->link);
     rw_partition_step(p, found);
+    rw_partition_cold_review(p);
     if (kind != RW_PART_CUT && p->found.has_replicas && rw_log_has_hole(p->log))
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     if (kind != RW_PART_APPENDED)
@@ -322,12 +327,14 @@ void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config
 {
     p->search.is_surveyed &= p->config.search == config->search;
     p->config = *config;
+    p->config.tier.is_enabled &= !p->is_internal; /* coordinators read only segments */
     p->compaction.next_ms = p->compaction.retry_us = 0;
     if (p->log && !p->part.offline)
         configure_log(p);
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_POLICY,
                                                 .durable_policy = is_durable_policy(config),
                                                 .in_sync_min = config->min_insync_replicas});
+    rw_partition_cold_review(p);
 }
 
 int32_t rw_partition_latest_epoch(const struct rw_partition *p)
@@ -381,8 +388,10 @@ int rw_partition_trim(struct rw_partition *p, int64_t offset)
         rw_partition_failed(p, rc);
         return rc;
     }
-    rw_partition_step(
-        p, (struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
+    const int64_t local_start = rw_log_start(p->log);
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TRIMMED,
+                                                .start = rw_min(offset, local_start),
+                                                .local_start = local_start});
     p->files.to_prune = true;
     rw_partition_files_step(p, RW_FILES_LOOK);
     return rc;

@@ -8,6 +8,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
@@ -92,6 +93,7 @@ static void partition_free(struct rw_partition *p)
     rw_free(p->dir);
     rw_free(p->part.isr.followers);
     rw_partition_forget_gaps(p);
+    rw_partition_cold_free(p);
     rw_free(p);
 }
 
@@ -177,8 +179,9 @@ static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_part
     if (known != RW_SUMMARY_NO_FILES)
         read_checkpoints(p);
     /* Another program may have moved the log start: that changes no file of the log. */
-    return known == RW_SUMMARY_UNTOUCHED && p->found.start > summary->start ? RW_SUMMARY_UNKNOWN
-                                                                            : known;
+    const bool has_other_start = p->config.tier.is_enabled ? p->found.start != summary->start
+                                                           : p->found.start > summary->start;
+    return known == RW_SUMMARY_UNTOUCHED && has_other_start ? RW_SUMMARY_UNKNOWN : known;
 }
 
 /* In service at once, without being opened, when it has no files or their summary holds. */

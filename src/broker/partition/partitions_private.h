@@ -171,8 +171,6 @@ void rw_precheck_deinit(struct rw_precheck *k);
 
 void rw_retention_start(struct rw_partitions *ps);
 void rw_retention_now(struct rw_partitions *ps);
-/* The same for one open log. */
-void rw_retention_apply(struct rw_partition *p);
 /* After an append: old segments go at once when the log is too large. */
 void rw_retention_grown(struct rw_partition *p);
 void rw_disk_pressure_start(struct rw_disk_pressure *w, struct rw_shard *s);

@@ -5,14 +5,22 @@
  *
  * Only a leader decides what goes, and for its age only what is old by another broker's clock too
  * (clocks.h). The other replicas delete what lies below the log start that the leader tells them.
+ *
+ * Of a tiered partition, retention.* gives up rows first and segments after them. Each replica also
+ * drops the segments that the bucket has, by local.retention.*, which leaves the start where it is.
  */
 #include "broker/partition/partitions_private.h"
+
+#include "base/order.h"
+#include "broker/partition/cold.h"
+#include "log/tiered.h"
 
 #define OVERDUE_MAX 8
 
 static void unlink_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
+    rw_partition_cold_pruning(p);
     rw_log_check_times(p->log, rw_wall_ms(p->shard->env->clock));
     rw_log_unlink_deleted(p->log, p->work.hurry ? INT64_MAX : rw_wall_ms(p->shard->env->clock));
     RW_TELL_LISTENERS(p, pruned);
@@ -44,6 +52,7 @@ void rw_partition_begin_prune(struct rw_partition *p)
 {
     /* On a disk that is nearly full file.delete.delay.ms is a luxury. */
     p->work.hurry = p->shard->partitions->disk.throttle_ms > 0;
+    rw_partition_cold_before_prune(p);
     rw_partition_submit(p, RW_JOB_BACKGROUND, unlink_work, unlink_done);
 }
 
@@ -58,18 +67,65 @@ static bool may_retain(const struct rw_partition *p)
     return p->files.state == RW_FILES_OPEN && !rw_partition_log_error(p);
 }
 
-static int64_t deletable_below(const struct rw_partition *p)
+/* Segments wait for the rows that lie before them. */
+static int64_t deletable_below(const struct rw_partition *p, int64_t start)
 {
-    return p->part.role == RW_PART_LEADER ? p->part.high_watermark : p->part.start;
+    if (p->part.role != RW_PART_LEADER)
+        return start;
+    if (start == p->part.local_start)
+        return p->part.high_watermark;
+    const size_t next = rw_cold_rows_seek(p->rows, start);
+    return p->rows && next < p->rows->n && p->rows->at[next].from < p->part.local_start
+               ? start
+               : p->part.high_watermark;
+}
+
+static int64_t start_by_rows(const struct rw_partition *p, int64_t now_ms)
+{
+    const struct rw_log_config *c = &p->config.log;
+    if (p->part.role != RW_PART_LEADER || !c->cleanup_delete || !rw_partition_has_cold(p))
+        return p->part.start;
+    return rw_cold_rows_retain(p->rows,
+                               &(struct rw_cold_retention){.start = p->part.start,
+                                                           .local_start = p->part.local_start,
+                                                           .local_bytes = rw_partition_bytes(p),
+                                                           .bytes_max = c->retention_bytes,
+                                                           .age_max_ms = c->retention_ms,
+                                                           .now_ms = now_ms});
+}
+
+/* A disk that is nearly full keeps nothing that the bucket has. */
+static struct rw_log_drop local_limits(const struct rw_partition *p)
+{
+    const struct rw_disk_pressure *disk = &p->shard->partitions->disk;
+    const bool is_tight = disk->throttle_ms > 0 || disk->refuse;
+    return (struct rw_log_drop){
+        .below = rw_min(p->cold.copied_below, rw_part_last_stable(&p->part)),
+        .age_max_ms = p->config.tier.local_ms,
+        .bytes_max = is_tight ? 1 : p->config.tier.local_bytes,
+        .rolls = p->part.role == RW_PART_LEADER && p->shard->broker->bucket && !disk->refuse};
+}
+
+static int delete_segments(struct rw_partition *p, int64_t *ret_start, int *ret_deleted)
+{
+    const int64_t now_ms = rw_clocks_now(p->shard).passed_ms;
+    const int64_t start = start_by_rows(p, now_ms);
+    int rc = rw_log_retain(p->log, now_ms, deletable_below(p, start), ret_deleted);
+    *ret_start = rw_log_start(p->log) > p->part.local_start ? rw_log_start(p->log) : start;
+    if (rc || !rw_partition_copies(p))
+        return rc;
+    const struct rw_log_drop drop = local_limits(p);
+    return rw_log_drop(p->log, rw_shard_wall_ms(p->shard), &drop, ret_deleted);
 }
 
 /* True: a job is under way for it. */
 static bool retain(struct rw_partition *p)
 {
     int deleted = 0;
+    int64_t start;
     if (!may_retain(p))
         return false;
-    int rc = rw_log_retain(p->log, rw_clocks_now(p->shard).passed_ms, deletable_below(p), &deleted);
+    int rc = delete_segments(p, &start, &deleted);
     if (rc && rw_log_state(p->log)) {
         rw_partition_failed(p, rc);
         return false;
@@ -77,12 +133,13 @@ static bool retain(struct rw_partition *p)
     if (rc)
         rw_diag(p->shard->env->diag, RW_WARN, "retention", "could not delete old segments",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
-    rw_partition_step(
-        p, (struct rw_part_event){.kind = RW_PART_TRIMMED, .start = rw_log_start(p->log)});
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TRIMMED,
+                                                .start = start,
+                                                .local_start = rw_log_start(p->log)});
     if (deleted > 0)
         rw_diag(p->shard->env->diag, RW_INFO, "retention", "deleted old segments",
                 rw_kv_str("dir", p->dir), rw_kv_int("segments", deleted),
-                rw_kv_int("start", p->part.start));
+                rw_kv_int("start", p->part.start), rw_kv_int("local_start", p->part.local_start));
     prune(p);
     return true;
 }
@@ -94,7 +151,7 @@ void rw_retention_apply(struct rw_partition *p)
 
 void rw_retention_grown(struct rw_partition *p)
 {
-    if (may_retain(p) && rw_log_is_too_large(p->log, deletable_below(p)))
+    if (may_retain(p) && rw_log_is_too_large(p->log, deletable_below(p, p->part.start)))
         (void)retain(p);
 }
 
@@ -130,11 +187,30 @@ void rw_retain_woken(struct rw_partition *p)
         rw_overdue_end(p);
 }
 
+static bool has_segment_to_drop(const struct rw_partition *p)
+{
+    const struct rw_log_drop drop = local_limits(p);
+    const struct rw_log_config limits = {
+        .cleanup_delete = true, .retention_ms = drop.age_max_ms, .retention_bytes = drop.bytes_max};
+    const bool is_copied = p->summary.oldest_end > 0 && p->summary.oldest_end <= drop.below;
+    return (is_copied || (drop.rolls && p->summary.oldest_bytes == p->summary.bytes)) &&
+           rw_log_summary_is_due(&p->summary, &limits, rw_shard_wall_ms(p->shard));
+}
+
+static bool is_overdue(const struct rw_partition *p, int64_t now_ms)
+{
+    if (start_by_rows(p, now_ms) > p->part.start ||
+        (rw_partition_copies(p) && has_segment_to_drop(p)))
+        return true;
+    const int64_t below = deletable_below(p, p->part.start);
+    return below > 0 && below >= p->part.local_start &&
+           rw_log_summary_is_due(&p->summary, &p->config.log, now_ms);
+}
+
 static void retain_resting(struct rw_partition *p, int64_t now_ms)
 {
     struct rw_partitions *ps = p->shard->partitions;
-    if (p->files.state == RW_FILES_CLOSED && rw_list_empty(&p->link) && deletable_below(p) > 0 &&
-        rw_log_summary_is_due(&p->summary, &p->config.log, now_ms))
+    if (p->files.state == RW_FILES_CLOSED && rw_list_empty(&p->link) && is_overdue(p, now_ms))
         rw_list_push(&ps->overdue, &p->link);
 }
 

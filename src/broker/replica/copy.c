@@ -4,6 +4,7 @@
  *   the leader says                    the follower
  *   your last epoch ended elsewhere    cuts its log, and asks again (KIP-595)
  *   I have nothing at your offset      begins anew at the leader's log start
+ *   only the bucket has it             begins anew behind what the bucket has (cold/follow.c)
  *   either, for committed records      refuses, unless an unclean election has given them up
  *   another error                      asks again after a pause: one of the two images is behind
  *   batches, or none                   appends and syncs them; takes high watermark and log start
@@ -12,6 +13,7 @@
 #include "broker/replica/replicas_private.h"
 
 #include <inttypes.h>
+#include "broker/cold/tier.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
 #include "wire/error.h"
@@ -106,8 +108,17 @@ static void consider_beginning_anew(struct rw_replica *r)
         r->source = p->part.leader;
     r->begins_anew |= p->part.is_filling && p->config.log.cleanup_compact && r->source >= 0 &&
                       r->source != p->part.leader;
-    r->begins_anew |= p->part.has_hole && p->part.start < p->part.end && has_stepped_back(p);
+    r->begins_anew |= p->part.has_hole && p->part.local_start < p->part.end && has_stepped_back(p);
     r->begins_anew &= p->part.end > 0;
+}
+
+static void begin_from_seed(struct rw_replica *r)
+{
+    struct rw_cut cut;
+    if (rw_tier_take_seed(r->partition, &cut))
+        cut_log(r, cut);
+    else
+        pause_after(r, RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE, RW_OK);
 }
 
 bool rw_copy_is_ready(struct rw_replica *r)
@@ -123,6 +134,10 @@ bool rw_copy_is_ready(struct rw_replica *r)
         consider_beginning_anew(r);
     if (r->begins_anew && !rw_partition_is_recovering(p)) {
         cut_log(r, (struct rw_cut){.everything = true});
+        return false;
+    }
+    if (!rw_partition_is_recovering(p) && rw_tier_needs_seed(p)) {
+        begin_from_seed(r);
         return false;
     }
     if (rw_partition_is_recovering(p))
@@ -413,6 +428,8 @@ void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition
         return;
     }
     rw_fetcher_changed(r);
+    if (row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE)
+        rw_tier_fell_behind(r->partition);
     if (!row->error_code)
         cut_at_divergence(r, (struct rw_cut){.epoch = row->diverging_epoch.epoch,
                                              .offset = row->diverging_epoch.end_offset});

@@ -238,12 +238,12 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     row->current_leader_epoch = r->told_epoch = p->part.leader_epoch;
     r->told_end = p->part.end;
     row->fetch_offset = r->fetch_from > p->part.end ? r->fetch_from : p->part.end;
-    row->last_fetched_epoch = p->part.start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->copy_number = r->copy_number;
+    row->last_fetched_epoch = p->part.local_start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->log_start_offset = rw_starts_stored(r);
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;
-    if (!rw_list_empty(&r->throttled) ||
-        (p->part.start == p->part.end && rw_throttle_applies(r->partition, RW_THROTTLE_FOLLOWER)))
+    if (!rw_list_empty(&r->throttled) || (p->part.local_start == p->part.end &&
+                                          rw_throttle_applies(r->partition, RW_THROTTLE_FOLLOWER)))
         row->partition_max_bytes =
             rw_throttle_portion(p->shard, RW_THROTTLE_FOLLOWER, row->partition_max_bytes);
     r->in_session = true;

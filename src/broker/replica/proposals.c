@@ -129,7 +129,7 @@ static void look_for_stuck_follower(struct rw_replicas *rs, struct rw_partition 
     int64_t slowest = INT64_MAX;
     for (int32_t i = 0; i < p->part.isr.n_followers; i++) {
         const struct rw_part_follower *f = &p->part.isr.followers[i];
-        if (f->live_epoch >= 0 && f->end >= p->part.start && f->end < slowest)
+        if (f->live_epoch >= 0 && f->end >= p->part.local_start && f->end < slowest)
             slowest = f->end;
     }
     if (slowest < p->part.high_watermark && slowest == p->replica->slowest)

@@ -69,7 +69,7 @@ bool rw_recheck_is_due(const struct rw_partition *p)
 {
     const struct rw_unread *u = &p->resume.unread;
     return p->part.role == RW_PART_NONE && !p->part.has_hole && u->below > u->from &&
-           u->below > p->part.start;
+           u->below > p->part.local_start;
 }
 
 void rw_recheck_begin(struct rw_partition *p)
@@ -80,7 +80,8 @@ void rw_recheck_begin(struct rw_partition *p)
         return; /* the next report tries again */
     *c = (struct recheck){.job = {.work = read_some, .done = read_done},
                           .partition = p,
-                          .scrub.offset = u->from > p->part.start ? u->from : p->part.start,
+                          .scrub.offset =
+                              u->from > p->part.local_start ? u->from : p->part.local_start,
                           .below = u->below < p->part.end ? u->below : p->part.end};
     p->held++;
     p->resume.is_rechecking = true;

@@ -98,6 +98,7 @@ static void replica_answered(struct rw_node_request *c)
     /* The damage begins below the log start, so nobody gives all of it. */
     s->is_intact_elsewhere |=
         row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && s->scrub.offset < p->part.start;
+    s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE;
     if (!row || row->error_code || row->records.n == 0 || !p->log || rw_partition_log_error(p)) {
         ask_next_replica(s);
         return;

@@ -131,7 +131,7 @@ static int32_t list_epochs(const struct rw_partition *p,
 {
     int32_t n = 0, epoch = rw_partition_latest_epoch(p);
     int64_t end = p->part.end;
-    while (epoch >= 0 && end > p->part.start && end >= p->part.high_watermark) {
+    while (epoch >= 0 && end > p->part.local_start && end >= p->part.high_watermark) {
         if (to)
             to[n] = (struct rw_assign_replicas_to_dirs_request_epoch_end){epoch, end};
         n++;
@@ -165,7 +165,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
             rw_partition_wait_log(p, &r->for_epochs);
         return false;
     }
-    row->log_start = p->part.start;
+    row->log_start = p->part.local_start; /* below it no epochs are known */
     row->log_end = p->part.end;
     row->log_state = is_unfit(p) ? RW_LOG_UNFIT : RW_LOG_KNOWN;
     if (rw_part_is_short(&p->part))

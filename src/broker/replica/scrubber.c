@@ -102,7 +102,8 @@ static void read_done(struct rw_job *job)
         return;
     rw_metric_add(s->shard->metrics, RW_METRIC_SCRUBBED_BYTES, (int64_t)s->scrub.bytes_read);
     s->round_bytes += s->code == RW_E_CORRUPT ? s->scrub.bytes_read : 0;
-    if (s->code == RW_E_CORRUPT && s->scrub.damage_below <= s->current->partition->part.start) {
+    if (s->code == RW_E_CORRUPT &&
+        s->scrub.damage_below <= s->current->partition->part.local_start) {
         rw_scrub_skip_damage(&s->scrub); /* those records are deleted */
         s->code = 1;
     }
@@ -144,10 +145,10 @@ static bool enter_next_replica(struct rw_scrubber *s)
 {
     struct rw_partition *p;
     while ((p = rw_partitions_next(s->shard, &s->at))) {
-        if (p->part.start >= p->part.high_watermark) {
+        if (p->part.local_start >= p->part.high_watermark) {
             rw_partition_trouble_end(p, RW_TROUBLE_LOG_DAMAGED); /* it went with the records */
         } else if (p->replica && !p->part.offline) {
-            enter_replica(s, p->replica, p->part.start);
+            enter_replica(s, p->replica, p->part.local_start);
             return true;
         }
     }
@@ -217,7 +218,7 @@ static void damage_due(struct rw_timer *t)
     struct rw_replica *r = RW_CONTAINER(t, struct rw_replica, damage.due);
     struct rw_scrubber *s = r->partition->shard->replicas->scrubber;
     if (s->timer.armed && !s->is_suspecting) /* between two steps of the round */
-        interrupt_round(s, r, rw_max(r->damage.from, r->partition->part.start), r->damage.to);
+        interrupt_round(s, r, rw_max(r->damage.from, r->partition->part.local_start), r->damage.to);
     else
         rw_timer_start_in(s->shard->loop, t, BUSY_US);
 }

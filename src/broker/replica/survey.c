@@ -11,9 +11,12 @@
  */
 #include "broker/replica/replicas.h"
 
+#include "broker/cold/tier.h"
+#include "log/checkpoint.h"
 #include "log/path.h"
 
 struct survey {
+    const struct rw_broker *broker;
     const struct rw_env *env;
     const struct rw_broker_config *config;
     const struct rw_meta *meta;
@@ -99,8 +102,11 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
     /* Without an id the directory was just made: opening it writes one. */
     if (rc == RW_E_NOT_FOUND || (rc == RW_OK && is_mine(s, id, partition)))
         return;
-    if ((rc == RW_OK && rw_meta_was_removed(s->meta, id)) ||
-        (in_cluster && rw_meta_partition(s->meta, id, partition)))
+    const bool was_removed = rc == RW_OK && rw_meta_was_removed(s->meta, id);
+    /* Whether it was tiered went with its settings. */
+    if (was_removed && (s->broker->bucket || rw_file_is_in(s->env, path, RW_ROWS_NAME)))
+        rw_cold_note_deleted(s->broker, id);
+    if (was_removed || (in_cluster && rw_meta_partition(s->meta, id, partition)))
         delete_log(s, path);
     else if (in_cluster)
         set_aside(s, path, t, partition);
@@ -126,7 +132,8 @@ static int look_at(void *arg, const char *topic, int32_t partition, const char *
 
 int rw_replicas_survey(struct rw_broker *b, const struct rw_meta *meta)
 {
-    struct survey s = {.env = b->env,
+    struct survey s = {.broker = b,
+                       .env = b->env,
                        .config = rw_config_broker(b->config),
                        .meta = meta,
                        .summaries = b->store->summaries};

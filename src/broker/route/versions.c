@@ -13,8 +13,9 @@ static const struct {
     int16_t api_key, version;
     int16_t level; /* from which on a broker has it */
 } rows[] = {
-    {RW_API_SHARE_EXCHANGE, 0, 0}, {RW_API_SHARE_TASK, 0, 0},     {RW_API_SEARCH_SHARE, 0, 0},
-    {RW_API_FIND_GROUP, 0, 0},     {RW_API_RECENT_TRAFFIC, 0, 0},
+    {RW_API_SHARE_EXCHANGE, 0, 0}, {RW_API_SHARE_TASK, 0, 0},
+    {RW_API_SEARCH_SHARE, 0, 0},   {RW_API_FIND_GROUP, 0, 0},
+    {RW_API_RECENT_TRAFFIC, 0, 0}, {RW_API_COLD_OBJECTS, 0, RW_LEVEL_COLD},
 };
 
 int16_t rw_route_version(const struct rw_meta_broker *b, int16_t api_key)

@@ -122,7 +122,7 @@ static void test_values(void **state)
     assert_null(canonical("min.cleanable.dirty.ratio", "1.5", &b));
     assert_null(canonical("min.cleanable.dirty.ratio", "nan", &b));
     assert_null(canonical("compression.gzip.level", "0", &b));
-    assert_null(canonical("remote.storage.enable", "true", &b));
+    assert_string_equal(canonical("remote.storage.enable", "TRUE", &b), "true");
     assert_string_equal(canonical("leader.replication.throttled.replicas", "0:1, 12:3", &b),
                         "0:1,12:3");
     assert_string_equal(canonical("leader.replication.throttled.replicas", "*", &b), "*");

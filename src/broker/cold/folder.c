@@ -1,0 +1,163 @@
+/* See folder.h. */
+#include "broker/cold/folder.h"
+
+#include "base/mem.h"
+#include "base/text.h"
+
+enum { TIMEOUT_US = 30000000, PAGES_MAX = 1000000 };
+
+static struct rw_folder_call *call_of(struct rw_bucket_call *call)
+{
+    return RW_CONTAINER(call, struct rw_folder_call, call);
+}
+
+static void begin(struct rw_folder *f, void (*done)(struct rw_folder *f))
+{
+    f->done = done;
+    f->err.code = RW_OK;
+    f->next = 0;
+    if (f->is_canceled)
+        (void)rw_err_set(&f->err, RW_E_CANCELED, "canceled");
+}
+
+static void submit(struct rw_folder *f, struct rw_folder_call *c, struct rw_bucket_call call)
+{
+    c->call = call;
+    c->call.key = c->key;
+    c->call.timeout_us = TIMEOUT_US;
+    c->folder = f;
+    f->running++;
+    rw_bucket_submit(f->shard->broker->bucket, f->shard->loop, &c->call);
+}
+
+static struct rw_folder *end_call(struct rw_folder_call *c, bool has_failed)
+{
+    struct rw_folder *f = c->folder;
+    c->folder = NULL;
+    f->running--;
+    if (has_failed && !f->err.code)
+        (void)rw_err_set(&f->err, c->call.code, "%s", c->call.err.text);
+    return f;
+}
+
+void rw_folder_cancel(struct rw_folder *f)
+{
+    f->is_canceled = true;
+    (void)rw_err_set(&f->err, RW_E_CANCELED, "canceled");
+    for (size_t i = 0; i < RW_FOLDER_CALLS; i++)
+        if (f->calls[i].folder)
+            rw_bucket_cancel(f->shard->broker->bucket, &f->calls[i].call);
+}
+
+/* ---- list ---- */
+
+static int take_page(struct rw_folder *f, const char *folder)
+{
+    for (size_t i = 0; i < f->page->n; i++) {
+        const struct rw_str key = rw_str(f->page->entries[i].key);
+        struct rw_cold_name name;
+        if (!rw_text_begins(key, folder) || !rw_cold_name_parse(key, &name))
+            f->listing->is_doubtful |= key.n == 0 || key.p[key.n - 1] != '/';
+        else if (rw_cold_listing_add(f->listing, &name))
+            return RW_E_NOMEM;
+    }
+    return RW_OK;
+}
+
+static void page_came(struct rw_bucket_call *call)
+{
+    struct rw_folder_call *c = call_of(call);
+    struct rw_folder *f = end_call(c, call->code != RW_OK);
+    rw_free(f->page);
+    f->page = call->code ? NULL : call->listing;
+    if (f->page && take_page(f, c->key))
+        (void)rw_err_set(&f->err, RW_E_NOMEM, "out of memory for a listing");
+    if (++f->pages == PAGES_MAX)
+        (void)rw_err_set(&f->err, RW_E_CORRUPT, "the listing of %s has no end", c->key);
+    f->has_more = f->page && f->page->next_page;
+    if (f->has_more && !f->err.code && f->listing->n < f->n) {
+        submit(f, c,
+               (struct rw_bucket_call){
+                   .verb = RW_BUCKET_LIST, .page = f->page->next_page, .done = page_came});
+        return;
+    }
+    rw_free(f->page);
+    f->page = NULL;
+    f->done(f);
+}
+
+void rw_folder_list(struct rw_folder *f, struct rw_uuid topic_id, int32_t partition, size_t most,
+                    struct rw_cold_listing *listing, void (*done)(struct rw_folder *f))
+{
+    begin(f, done);
+    f->listing = listing;
+    f->n = most;
+    f->pages = 0;
+    rw_cold_name_folder(topic_id, partition, f->calls[0].key);
+    if (f->err.code)
+        done(f);
+    else
+        submit(f, f->calls, (struct rw_bucket_call){.verb = RW_BUCKET_LIST, .done = page_came});
+}
+
+/* ---- one call for each object ---- */
+
+static void go_on(struct rw_folder *f);
+
+static void header_came(struct rw_bucket_call *call)
+{
+    struct rw_folder_call *c = call_of(call);
+    struct rw_folder *f =
+        end_call(c, call->code && call->code != RW_E_NOT_FOUND && call->code != RW_E_SHORT);
+    struct rw_cold_object object, *known = &f->rows[c->index].object;
+    if (call->code == RW_OK &&
+        rw_cold_header_read(rw_slice(c->header, sizeof(c->header)), &object) == RW_OK &&
+        rw_cold_name_eq(&object.name, &known->name))
+        *known = object;
+    go_on(f);
+}
+
+static void removed(struct rw_bucket_call *call)
+{
+    go_on(end_call(call_of(call), call->code != RW_OK));
+}
+
+static void go_on(struct rw_folder *f)
+{
+    for (size_t i = 0; i < RW_FOLDER_CALLS && f->next < f->n && !f->err.code; i++) {
+        struct rw_folder_call *c = &f->calls[i];
+        if (c->folder)
+            continue;
+        c->index = f->next++;
+        rw_cold_name_format(f->rows ? &f->rows[c->index].object.name : &f->names[c->index], c->key);
+        if (f->rows)
+            submit(f, c,
+                   (struct rw_bucket_call){.verb = RW_BUCKET_GET,
+                                           .into = c->header,
+                                           .n = sizeof(c->header),
+                                           .done = header_came});
+        else
+            submit(f, c, (struct rw_bucket_call){.verb = RW_BUCKET_REMOVE, .done = removed});
+    }
+    if (f->running == 0)
+        f->done(f);
+}
+
+void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
+                        void (*done)(struct rw_folder *f))
+{
+    begin(f, done);
+    f->rows = rows;
+    f->n = n;
+    go_on(f);
+}
+
+void rw_folder_remove(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
+                      void (*done)(struct rw_folder *f))
+{
+    begin(f, done);
+    f->rows = NULL;
+    f->names = names;
+    f->n = n;
+    go_on(f);
+}

@@ -1,0 +1,44 @@
+/* Calls on many objects of a folder of the bucket: list them, get their headers, remove them. */
+#pragma once
+
+#include "broker/shard.h"
+#include "cold/survey.h"
+#include "env/store.h"
+
+enum { RW_FOLDER_CALLS = 8 }; /* side by side */
+
+/* Zero-initialise, and set `shard`. It does one thing at a time; done() may come at once. */
+struct rw_folder {
+    struct rw_shard *shard;
+    struct rw_err err; /* the first failure; code 0: there was none */
+    int32_t pages;     /* of the last listing */
+    bool has_more;     /* than that was to take */
+
+    /* folder.c's. */
+    bool is_canceled;
+    void (*done)(struct rw_folder *f);
+    struct rw_cold_listing *listing;
+    struct rw_bucket_page *page;
+    const struct rw_cold_name *names;
+    struct rw_cold_row *rows;
+    size_t n, next, running;
+    struct rw_folder_call {
+        struct rw_bucket_call call;
+        struct rw_folder *folder; /* NULL: it is free */
+        size_t index;
+        char key[RW_COLD_NAME_SIZE];
+        uint8_t header[RW_COLD_HEADER_SIZE];
+    } calls[RW_FOLDER_CALLS];
+};
+
+/* Adds the names to the listing, page by page until it has `most`. partition -1: the whole topic.
+ */
+void rw_folder_list(struct rw_folder *f, struct rw_uuid topic_id, int32_t partition, size_t most,
+                    struct rw_cold_listing *listing, void (*done)(struct rw_folder *f));
+/* Completes the objects of rows that have only their names. Where that fails, the size stays 0. */
+void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
+                        void (*done)(struct rw_folder *f));
+void rw_folder_remove(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
+                      void (*done)(struct rw_folder *f));
+/* done() comes soon, with RW_E_CANCELED, and at once for all that follows. */
+void rw_folder_cancel(struct rw_folder *f);

@@ -1,0 +1,330 @@
+/*
+ * SURVEY: lists a partition's folder, and acts on what cold/survey.h concludes.
+ *
+ * 1. Rows whose objects are not there, of records that the segments still have, go. So these are
+ *    copied again.
+ * 2. Holes are filled with the objects that have their offsets.
+ * 3. Garbage is removed.
+ *
+ * A restored partition also lists the folders of its sources. At first its whole log is a hole,
+ * which ends where their objects do; there it begins.
+ */
+#include "broker/cold/tier_private.h"
+
+#include <inttypes.h>
+#include "base/mem.h"
+#include "base/order.h"
+#include "broker/cold/folder.h"
+#include "broker/metadata/view.h"
+#include "broker/partition/troubles.h"
+
+enum { DOUBTS_MAX = 5 };
+enum { SURVEYS_MAX = 8 /* on a shard */, REMOVALS_MAX = 4000 /* before uploads have their turn */ };
+
+struct rw_cold_survey {
+    struct rw_tier *tier;
+    struct rw_link link; /* while it waits for its turn */
+    struct rw_folder folder;
+    struct rw_cold_listing listing, garbage;
+    struct rw_cold_sources sources;
+    size_t n_listed;     /* of them */
+    int64_t sources_end; /* above 0: the log is to begin there */
+    bool takes_over;
+    struct rw_cold_findings findings;
+    struct rw_tiering_event result;
+};
+
+static void begin_some(struct rw_cold_shard *home);
+
+static struct rw_cold_survey *survey_of(struct rw_folder *f)
+{
+    return RW_CONTAINER(f, struct rw_cold_survey, folder);
+}
+
+/* why NULL: it has its result. */
+static void finish(struct rw_cold_survey *v, const char *why)
+{
+    struct rw_tier *t = v->tier;
+    struct rw_cold_shard *home = t->home;
+    home->surveys -= rw_list_empty(&v->link);
+    rw_list_remove(&v->link);
+    t->survey = NULL;
+    if (why)
+        rw_tier_failed(t, why);
+    else
+        rw_tier_done(t, v->result);
+    rw_cold_listing_deinit(&v->listing);
+    rw_cold_listing_deinit(&v->garbage);
+    rw_free(v->findings.found);
+    rw_free(v);
+    begin_some(home);
+}
+
+static struct rw_cold_surveyor surveyor_of(const struct rw_cold_survey *v)
+{
+    struct rw_tier *t = v->tier;
+    const struct rw_partition *p = t->partition;
+    const struct rw_tiering_facts facts = rw_tier_facts(t);
+    return (struct rw_cold_surveyor){.topic_id = p->topic_id,
+                                     .sources = &v->sources,
+                                     .takes_over = v->takes_over,
+                                     .rows = p->rows,
+                                     .start = p->part.start,
+                                     .local_start = rw_max(p->part.local_start, v->sources_end),
+                                     .removable = rw_tiering_removable(&t->machine, &facts),
+                                     .floor = p->cold.floor,
+                                     .stamp = rw_tier_stamp(p)};
+}
+
+/* ---- 3. garbage ---- */
+
+static void garbage_removed(struct rw_folder *f)
+{
+    struct rw_cold_survey *v = survey_of(f);
+    struct rw_tier *t = v->tier;
+    v->result.has_failed_removals = f->err.code != RW_OK;
+    v->result.has_left_garbage |= f->err.code != RW_OK;
+    if (rw_tier_is_current(t) && f->err.code)
+        rw_partition_trouble_begin(t->partition, RW_TROUBLE_COLD_STALLED, "%s", f->err.text);
+    else if (rw_tier_is_current(t) && !t->due_us)
+        rw_partition_trouble_end(t->partition, RW_TROUBLE_COLD_STALLED);
+    finish(v, NULL);
+}
+
+static int sort_out(struct rw_cold_survey *v, const struct rw_cold_surveyor *s,
+                    const struct rw_cold_name *name)
+{
+    struct rw_tier *t = v->tier;
+    if (rw_cold_is_garbage(name, s)) {
+        v->result.has_left_garbage |= v->garbage.n == REMOVALS_MAX;
+        return v->garbage.n < REMOVALS_MAX ? rw_cold_listing_add(&v->garbage, name) : RW_OK;
+    }
+    const bool is_own = rw_uuid_eq(name->topic_id, s->topic_id);
+    if (is_own ? rw_cold_stamp(name) <= s->stamp : s->takes_over)
+        v->result.offset = rw_min(v->result.offset, name->to);
+    if (is_own && name->is_tail)
+        rw_tails_see(t, name);
+    return is_own && rw_cold_is_usable(name, s) && name->from >= s->local_start &&
+                   name->to > rw_partition_uncopied(t->partition)
+               ? rw_cold_listing_add(&t->ahead, name)
+               : RW_OK;
+}
+
+static void remove_garbage(struct rw_cold_survey *v)
+{
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    int rc = RW_OK;
+    v->tier->ahead.n = 0;
+    rw_tails_forget(v->tier);
+    v->result.offset = INT64_MAX;
+    for (size_t i = 0; i < v->listing.n && !rc; i++)
+        rc = sort_out(v, &s, &v->listing.names[i]);
+    if (rc)
+        finish(v, "out of memory");
+    else
+        rw_folder_remove(&v->folder, v->garbage.names, v->garbage.n, garbage_removed);
+}
+
+/* ---- 2. holes ---- */
+
+/* The first records are in no object. They were deleted, and the start has not kept up, if the
+ * replica has lost its rows or has missed what the last leader did. Rows that were merely damaged
+ * prove that there were objects, so then an empty folder means the wrong bucket. */
+static bool were_deleted(const struct rw_cold_survey *v)
+{
+    const struct rw_partition *p = v->tier->partition;
+    const size_t next = rw_cold_rows_seek(p->rows, p->part.start);
+    const bool has_rows =
+        p->rows && next < p->rows->n && p->rows->at[next].from < v->findings.first_present;
+    if (v->listing.is_doubtful)
+        return false;
+    return v->tier->is_unclean || (!has_rows && (v->listing.n > 0 || !p->cold.was_damaged));
+}
+
+/* Moves those of the found rows to the front whose headers have come, and returns how many. */
+static size_t keep_described(struct rw_cold_survey *v)
+{
+    struct rw_cold_row *rows = v->findings.found;
+    size_t n = 0;
+    for (size_t i = 0; i < v->findings.n_found; i++) {
+        rows[i].put_ms = rw_shard_wall_ms(v->folder.shard);
+        if (rows[i].object.size > 0)
+            rows[n++] = rows[i];
+    }
+    return n;
+}
+
+/* False: some of them are still missing. */
+static bool add_found(struct rw_cold_survey *v)
+{
+    struct rw_partition *p = v->tier->partition;
+    struct rw_cold_findings *found = &v->findings;
+    const size_t n = keep_described(v);
+    if (n == 0 || rw_partition_add_rows(p, found->found, n))
+        return found->n_found == 0;
+    rw_diag(p->shard->env->diag, RW_INFO, "cold", "found the objects of lost rows",
+            rw_kv_str("dir", p->dir), rw_kv_uint("objects", n));
+    return n == found->n_found;
+}
+
+/* Damage may come from the way here, so it is believed only when it stays. It leaves a hole. */
+static void begin_behind_sources(struct rw_cold_survey *v)
+{
+    struct rw_partition *p = v->tier->partition;
+    struct rw_cold_findings *found = &v->findings;
+    const struct rw_cold_keep all = {0, INT64_MAX, 0};
+    const size_t n = keep_described(v);
+    if ((n < found->n_found || v->listing.is_doubtful) && v->tier->machine.failures < DOUBTS_MAX) {
+        finish(v, "objects or keys of rollway.cold.source are damaged");
+        return;
+    }
+    struct rw_cold_seed *seed = rw_zalloc(sizeof(*seed));
+    if (!seed || rw_cold_rows_merge(NULL, found->found, n, all, &seed->rows)) {
+        rw_free(seed);
+        finish(v, "out of memory");
+        return;
+    }
+    seed->start = found->first_present;
+    seed->offset = v->sources_end;
+    rw_diag(p->shard->env->diag, RW_INFO, "cold", "a restored partition begins behind its objects",
+            rw_kv_str("dir", p->dir), rw_kv_uint("objects", n), rw_kv_int("start", seed->start),
+            rw_kv_int("end", seed->offset));
+    p->cold.work.seed = seed;
+    rw_partition_cut(p, (struct rw_cut){.everything = true, .offset = seed->offset});
+    finish(v, NULL);
+}
+
+static void headers_came(struct rw_folder *f)
+{
+    struct rw_cold_survey *v = survey_of(f);
+    struct rw_partition *p = v->tier->partition;
+    const int64_t first = v->findings.first_present;
+    if (!rw_tier_is_current(v->tier)) {
+        finish(v, "canceled");
+        return;
+    }
+    const bool is_filled = v->sources_end == 0 && add_found(v);
+    if (f->err.code || (v->sources_end > 0 && !rw_partition_awaits_sources(p))) {
+        finish(v, f->err.code ? f->err.text : "canceled");
+        return;
+    }
+    if (v->sources_end > 0) {
+        begin_behind_sources(v);
+        return;
+    }
+    if (first > p->part.start && were_deleted(v)) {
+        rw_diag(p->shard->env->diag, RW_WARN, "cold",
+                "the log starts later than this replica knew: the bucket has nothing before",
+                rw_kv_str("dir", p->dir), rw_kv_int("old_start", p->part.start),
+                rw_kv_int("start", first));
+        rw_partition_trim_cold(p, first);
+    }
+    v->result.is_missing = !is_filled || v->findings.lacks_more || first > p->part.start;
+    if (v->result.is_missing)
+        rw_partition_trouble_begin(
+            p, RW_TROUBLE_COLD_MISSING,
+            "objects with offsets from %" PRId64 " to below %" PRId64 " are missing or damaged",
+            p->part.start, first > p->part.start ? first : p->part.local_start);
+    else
+        rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
+    remove_garbage(v);
+}
+
+/* ---- 1. the listing ---- */
+
+/* False: it may have objects, although none was listed. */
+static bool find_beginning(struct rw_cold_survey *v)
+{
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    v->sources_end = rw_cold_sources_end(&v->listing, &s);
+    if (v->sources_end == 0 && v->listing.is_doubtful && v->tier->machine.failures < DOUBTS_MAX)
+        return false;
+    v->tier->partition->cold.has_no_sources = v->sources_end == 0;
+    return true;
+}
+
+static void folder_listed(struct rw_folder *f)
+{
+    struct rw_cold_survey *v = survey_of(f);
+    struct rw_partition *p = v->tier->partition;
+    if (f->err.code || !rw_tier_is_current(v->tier)) {
+        finish(v, f->err.text);
+        return;
+    }
+    v->result.pages += f->pages - 1;
+    if (v->n_listed < v->sources.n) {
+        rw_folder_list(f, v->sources.ids[v->n_listed++], p->index, SIZE_MAX, &v->listing,
+                       folder_listed);
+        return;
+    }
+    rw_cold_listing_sort(&v->listing);
+    if (rw_partition_awaits_sources(p) && (v->sources.n == 0 || !find_beginning(v))) {
+        finish(v, "the folders of rollway.cold.source could not be listed");
+        return;
+    }
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    if (rw_cold_survey(&v->listing, &s, &v->findings)) {
+        finish(v, "out of memory");
+        return;
+    }
+    if (v->findings.first_absent < INT64_MAX) {
+        rw_diag(p->shard->env->diag, RW_WARN, "cold",
+                "an object is not in the bucket: its records are copied again",
+                rw_kv_str("dir", p->dir), rw_kv_int("offset", v->findings.first_absent));
+        rw_partition_clip_rows(p, v->findings.first_absent);
+    }
+    rw_folder_describe(f, v->findings.found, v->findings.n_found, headers_came);
+}
+
+/* The folders of the sources are listed only when there is something to find or remove there. A
+ * source that this cluster has is never taken over. */
+static void choose_sources(struct rw_cold_survey *v, const struct rw_partition *p)
+{
+    const struct rw_meta *meta = &p->shard->view->meta;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(meta, p->topic_id);
+    if (!p->config.tier.takes_over && !rw_partition_awaits_sources(p) &&
+        !rw_partition_lacks_rows(p) && !v->tier->machine.is_missing)
+        return;
+    for (size_t i = 0; t && i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, "rollway.cold.source") &&
+            !rw_cold_sources_parse(t->configs[i].value, &v->sources))
+            v->sources.n = 0;
+    v->takes_over = p->config.tier.takes_over;
+    for (size_t i = 0; i < v->sources.n; i++)
+        v->takes_over &= !rw_meta_topic_by_id(meta, v->sources.ids[i]);
+}
+
+static void begin_some(struct rw_cold_shard *home)
+{
+    while (home->surveys < SURVEYS_MAX && !rw_list_empty(&home->to_survey) && !home->is_stopped) {
+        struct rw_cold_survey *v =
+            RW_CONTAINER(rw_list_pop(&home->to_survey), struct rw_cold_survey, link);
+        const struct rw_partition *p = v->tier->partition;
+        home->surveys++;
+        choose_sources(v, p);
+        rw_folder_list(&v->folder, p->topic_id, p->index, SIZE_MAX, &v->listing, folder_listed);
+    }
+}
+
+void rw_tier_survey(struct rw_tier *t)
+{
+    struct rw_shard *s = t->home->shard;
+    struct rw_cold_survey *v = t->survey = s->broker->bucket ? rw_zalloc(sizeof(*v)) : NULL;
+    if (!v) {
+        rw_tier_failed(t, s->broker->bucket ? "out of memory" : RW_COLD_NO_BUCKET);
+        return;
+    }
+    v->tier = t;
+    v->result = (struct rw_tiering_event){.kind = RW_TIERING_DONE, .pages = 1};
+    v->folder.shard = s;
+    rw_list_push(&t->home->to_survey, &v->link);
+    begin_some(t->home);
+}
+
+void rw_tier_cancel_survey(struct rw_tier *t)
+{
+    if (rw_list_empty(&t->survey->link))
+        rw_folder_cancel(&t->survey->folder);
+    else
+        finish(t->survey, "canceled");
+}

@@ -1,0 +1,54 @@
+/*
+ * The write side of cold storage, for the other rooms. Each replica of a tiered partition has a
+ * tier: the shell of its machine (cold/tiering.h). Everything runs on the partition's shard.
+ */
+#pragma once
+
+#include "broker/partition/cold.h"
+#include "broker/partition/store.h"
+
+/* ---- for service.c ---- */
+
+extern const struct rw_partition_listener rw_tier_listener;
+
+/* NULL: no memory. rw_free() ends it, after the shards. */
+struct rw_cold *rw_cold_new(const struct rw_broker *b);
+/* Before the shard has partitions. */
+void rw_cold_start(struct rw_shard *s);
+/* On shard 0, after the survey of the data directory. */
+void rw_cold_resume_purges(struct rw_shard *zero);
+/* Also when the start was not made. */
+void rw_cold_stop(struct rw_shard *s);
+void rw_cold_measure(struct rw_shard *s, struct rw_metrics *sum);
+
+/* ---- any replica ---- */
+
+/* A reader has not found this object of a row. */
+void rw_tier_object_missing(struct rw_partition *p, const struct rw_cold_name *name);
+/* The metadata says that this topic was deleted, and a log of it is about to go: notes on disk that
+ * its objects are to go too. Blocks. */
+void rw_cold_note_deleted(const struct rw_broker *b, struct rw_uuid topic_id);
+
+/* ---- a leader ---- */
+
+struct rw_tier_standing {
+    int64_t bytes, objects;
+    int64_t lag_bytes; /* of its log, which the bucket lacks */
+    int64_t lag_ms;    /* for so long a segment has been due */
+};
+
+/* False: it is not tiered, or does not lead. */
+bool rw_tier_standing(struct rw_partition *p, struct rw_tier_standing *ret_standing);
+/* Objects that it puts now get this stamp. */
+int64_t rw_tier_stamp(const struct rw_partition *p);
+/* Followers may count on its rows below this offset. */
+int64_t rw_tier_vouches_below(const struct rw_partition *p);
+
+/* ---- a follower ---- */
+
+/* Its leader has the records that it needs only in the bucket. */
+void rw_tier_fell_behind(struct rw_partition *p);
+/* It is to begin anew from a seed before it fetches. */
+bool rw_tier_needs_seed(const struct rw_partition *p);
+/* Asks the leader for one. True: it has come, and the caller must make this cut now. */
+bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut);

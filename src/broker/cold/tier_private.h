@@ -1,0 +1,145 @@
+/* What the files of the write side share. */
+#pragma once
+
+#include "broker/cold/tier.h"
+#include "cold/survey.h"
+#include "cold/tiering.h"
+#include "log/tiered.h"
+
+struct rw_cold_ask;
+struct rw_cold_purges;
+struct rw_cold_survey;
+struct rw_cold_upload;
+
+struct rw_cold_shard {
+    struct rw_shard *shard;
+    struct rw_link tiers, stirred; /* all; those to be looked at now */
+    struct rw_timer tick, stir;
+    bool is_stopped;
+    /* upload.c */
+    bool has_ticket, is_packing;
+    unsigned ticket;
+    struct rw_link to_pack;
+    struct rw_timer turn;
+    int64_t turn_pause_us;
+    /* survey.c */
+    struct rw_link to_survey;
+    size_t surveys;
+    /* follow.c */
+    struct rw_link to_ask;
+    struct rw_timer ask;
+    struct rw_cold_purges *purges; /* purge.c, on shard 0; NULL: there are none */
+};
+
+/* Shards pack one object at a time, in the order of their tickets. */
+struct rw_cold {
+    atomic_uint next_ticket, serving;
+    _Atomic int64_t held_bytes; /* of objects on their way */
+    /* Of the last object, for the limit of the rate; the business of whose turn it is. */
+    int64_t packed_us, packed_bytes;
+    struct rw_cold_shard shards[];
+};
+
+/* It outlives its partition until the action under way has ended. */
+struct rw_tier {
+    struct rw_cold_shard *home;
+    struct rw_partition *partition; /* NULL: it has left */
+    struct rw_link link, stirred;
+    struct rw_tiering machine;
+    struct rw_waiter for_log;
+    void (*log_opened)(struct rw_tier *t);
+    /* A leader's. */
+    struct rw_cold_survey *survey;
+    struct rw_cold_upload *upload;
+    struct rw_cold_listing ahead; /* objects that may have what it is to copy next */
+    struct {
+        struct rw_log_backlog found;
+        struct rw_log_lag lag;
+        int64_t from; /* -1: the log has not been seen */
+    } backlog;
+    int64_t due_us, due_below; /* since when the segments below have been due; 0: none is */
+    struct {
+        struct rw_cold_name last; /* the bucket has all below its end; to == 0: there is none */
+        uint64_t last_bytes;      /* in the log; 0: not known */
+        int64_t least_to;         /* of those that are in the bucket; 0: there is none */
+        int64_t since_us, below;  /* what lies below has waited since then; 0: nothing waits */
+    } tails;
+    int32_t mismatches; /* of objects that were read back, in a row */
+    bool was_outside;   /* when it was last seen without the lead */
+    bool is_unclean;    /* it has got the lead without being a candidate */
+    bool lacks_space;   /* its rows could not be saved for that */
+    /* A follower's. */
+    struct rw_link to_ask;
+    const struct rw_cold_ask *ask; /* whose answer counts; NULL: none */
+    struct {
+        int64_t edition, end, copied_below;
+        uint32_t own_edition;
+    } told;
+    struct rw_cold_seed *seed;
+    int32_t ask_epoch, seed_epoch, behind_epoch, seeded_epoch; /* leader epochs; -1: never */
+};
+
+/* ---- tier.c ---- */
+
+/* NULL: no memory, or the partition leaves. */
+struct rw_tier *rw_tier_of(struct rw_partition *p);
+struct rw_tiering_facts rw_tier_facts(struct rw_tier *t);
+/* The action under way still belongs to the replica as it is now. */
+bool rw_tier_is_current(const struct rw_tier *t);
+/* then() follows, perhaps at once, when the log is open or will not be. */
+void rw_tier_open_log(struct rw_tier *t, void (*then)(struct rw_tier *t));
+/* For then(). */
+bool rw_tier_has_log(const struct rw_tier *t);
+/* Ends the action under way. t may be gone afterwards. */
+void rw_tier_done(struct rw_tier *t, struct rw_tiering_event event);
+/* The same; why may be NULL, when nothing is wrong with the bucket. */
+void rw_tier_failed(struct rw_tier *t, const char *why);
+/* After FORGET has ended. */
+void rw_tier_retire(struct rw_tier *t);
+void rw_tier_stir(struct rw_tier *t);
+
+static inline int64_t rw_cold_interval_us(const struct rw_shard *s)
+{
+    const int64_t ms = rw_config_broker(s->config)->cold.task_interval_ms, day_ms = 86400000;
+    return (ms < day_ms ? ms : day_ms) * 1000;
+}
+
+#define RW_COLD_NO_BUCKET                                                                          \
+    "this broker has no bucket: set remote.log.storage.system.enable and rollway.cold.bucket"
+
+/* ---- the actions: rows_file.c, survey.c, upload.c, follow.c ---- */
+
+void rw_tier_save(struct rw_tier *t);
+void rw_tier_forget(struct rw_tier *t);
+void rw_tier_survey(struct rw_tier *t);
+void rw_tier_cancel_survey(struct rw_tier *t);
+void rw_tier_upload(struct rw_tier *t);
+void rw_tier_cancel_upload(struct rw_tier *t);
+void rw_tier_ask(struct rw_tier *t);
+
+/* ---- backlog.c ---- */
+
+/* Reads t->backlog from the log, if that is open. */
+void rw_tier_note_backlog(struct rw_tier *t);
+/* Of a leader. At rest it may say so of a log that turns out to have nothing. */
+bool rw_tier_is_upload_due(struct rw_tier *t);
+
+/* ---- tails.c: a leader's ---- */
+
+/* The first offset that neither rows nor tails have. */
+int64_t rw_tails_end(const struct rw_tier *t);
+bool rw_tails_are_due(struct rw_tier *t);
+/* Where the next one begins. */
+int64_t rw_tails_next(const struct rw_tier *t);
+/* It was put and read back. `below`: where it would have ended had it not been full. */
+void rw_tails_add(struct rw_tier *t, const struct rw_cold_object *tail, int64_t below);
+/* Forgets the tails that it knows; then for each that a listing has, in its order. */
+void rw_tails_forget(struct rw_tier *t);
+void rw_tails_see(struct rw_tier *t, const struct rw_cold_name *tail);
+
+/* ---- purge.c ---- */
+
+/* The partition leaves because its topic was deleted. */
+void rw_purges_add(struct rw_partition *p);
+int64_t rw_purges_count(const struct rw_cold_shard *home);
+void rw_purges_stop(struct rw_cold_shard *home);

@@ -1,0 +1,273 @@
+/* See cold.h. */
+#include "broker/partition/cold.h"
+
+#include "base/assert.h"
+#include "base/mem.h"
+#include "base/order.h"
+#include "broker/metadata/view.h"
+#include "broker/partition/partitions_private.h"
+#include "log/checkpoint.h"
+#include "log/path.h"
+#include "log/tiered.h"
+
+/* ---- rows ---- */
+
+static void replace_rows(struct rw_partition *p, struct rw_cold_rows *take_rows)
+{
+    if (!rw_cold_rows_eq(p->rows, take_rows))
+        p->cold.is_kept = p->cold.is_unsaved = true;
+    rw_cold_rows_unref(p->rows);
+    p->rows = take_rows;
+}
+
+int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_row *rows, size_t n)
+{
+    const struct rw_cold_keep keep = {p->part.start, INT64_MAX, p->cold.floor};
+    struct rw_cold_rows *merged;
+    const int rc = rw_cold_rows_merge(p->rows, rows, n, keep, &merged);
+    if (rc)
+        return rc;
+    p->cold.edition += n > 0 && rows[0].from < rw_cold_rows_end(p->rows);
+    replace_rows(p, merged);
+    return RW_OK;
+}
+
+/* Without memory all rows go, and are found again. */
+static void keep_rows(struct rw_partition *p, int64_t start, int64_t end)
+{
+    const struct rw_cold_keep keep = {start, end, p->cold.floor};
+    const int64_t old_end = rw_cold_rows_end(p->rows);
+    struct rw_cold_rows *kept = NULL;
+    if (p->rows && rw_cold_rows_merge(p->rows, NULL, 0, keep, &kept))
+        kept = NULL;
+    replace_rows(p, kept);
+    if (rw_cold_rows_end(kept) == old_end)
+        return;
+    p->cold.edition++;
+    p->cold.copied_below = 0;
+}
+
+void rw_partition_clip_rows(struct rw_partition *p, int64_t end)
+{
+    keep_rows(p, p->part.start, end);
+}
+
+void rw_partition_trim_cold(struct rw_partition *p, int64_t offset)
+{
+    RW_ASSERT(offset <= p->part.local_start);
+    if (offset <= p->part.start)
+        return;
+    p->cold.is_kept = p->cold.is_unsaved = true;
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TRIMMED, .start = offset});
+}
+
+void rw_cold_seed_free(struct rw_cold_seed *seed)
+{
+    if (!seed)
+        return;
+    rw_cold_rows_unref(seed->rows);
+    rw_buf_deinit(&seed->snapshot);
+    rw_free(seed);
+}
+
+void rw_partition_cold_free(struct rw_partition *p)
+{
+    rw_cold_rows_unref(p->rows);
+    rw_cold_rows_unref(p->cold.work.rows);
+    rw_cold_seed_free(p->cold.work.seed);
+}
+
+/* ---- tiering is switched off ---- */
+
+void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
+{
+    int64_t void_end = 0;
+    if (floor == p->cold.floor)
+        return;
+    for (size_t i = 0; i < rw_cold_rows_count(p->rows); i++)
+        if (rw_cold_row_is_void(&p->rows->at[i], floor))
+            void_end = p->rows->at[i].to;
+    p->cold.floor = floor;
+    p->cold.is_kept = p->cold.is_unsaved = true;
+    p->cold.edition++;
+    p->cold.copied_below = 0;
+    keep_rows(p, p->part.start, INT64_MAX);
+    rw_partition_trim_cold(p, rw_min(void_end, p->part.local_start));
+}
+
+/* A snapshot of the metadata does not tell that tiering was ever on. So where the record is
+ * missing, the key that had to go with it is the evidence: settings that were merely lost delete
+ * nothing. */
+void rw_partition_cold_review(struct rw_partition *p)
+{
+    const struct rw_view *view = p->shard->view;
+    const struct rw_tier_config *c = &p->config.tier;
+    if (!p->part.recovered || (!p->cold.tier && !rw_partition_uses_bucket(p)))
+        return;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&view->meta, p->topic_id);
+    const int64_t off_at = !t                                        ? 0
+                           : t->untiered_at                          ? t->untiered_at + 1
+                           : !c->is_enabled && c->deletes_on_disable ? view->offset
+                                                                     : 0;
+    if (off_at > rw_max(p->cold.floor, p->cold.off_seen)) {
+        p->cold.off_seen = off_at;
+        rw_partition_set_floor(p, off_at);
+    }
+    if (off_at && !c->is_enabled && !p->rows)
+        rw_partition_trim_cold(p, p->part.local_start);
+}
+
+/* ---- recovery ---- */
+
+void rw_partition_cold_before_open(struct rw_partition *p)
+{
+    p->cold.work.reads_file =
+        rw_partition_is_unrecovered(p) &&
+        (p->config.tier.is_enabled || p->shard->broker->store->identity.has_cold_records);
+}
+
+static int load_file(const struct rw_partition *p, struct rw_cold_file *ret_file)
+{
+    struct rw_buf bytes = {0};
+    struct rw_path path;
+    int rc = rw_path_join(&path, p->dir, RW_ROWS_NAME, NULL);
+    if (!rc)
+        rc = rw_file_load(p->shard->env, path.s, &bytes);
+    if (!rc)
+        rc = rw_cold_file_decode(rw_slice(bytes.p, bytes.n), ret_file);
+    rw_buf_deinit(&bytes);
+    if (rc || (rw_uuid_eq(ret_file->topic_id, p->topic_id) && ret_file->partition == p->index))
+        return rc;
+    rw_cold_rows_unref(ret_file->rows);
+    *ret_file = (struct rw_cold_file){0};
+    return RW_E_CORRUPT;
+}
+
+int rw_partition_cold_read(struct rw_partition *p, int64_t *start)
+{
+    struct rw_cold_file file = {0};
+    if (!p->cold.work.reads_file)
+        return RW_OK;
+    const int rc = p->cold.work.code = load_file(p, &file);
+    if (rw_is_shortage(rc))
+        return rc;
+    if (rc && rc != RW_E_NOT_FOUND)
+        rw_diag(p->shard->env->diag, RW_WARN, "cold",
+                "the file of rows cannot be read; they are found again in the bucket",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
+    rw_cold_rows_unref(p->cold.work.rows); /* of an open that found no room */
+    p->cold.work.rows = file.rows;
+    p->cold.work.floor = file.floor;
+    p->cold.work.off_seen = file.off_seen;
+    p->cold.work.start = *start = rw_max(*start, file.start);
+    return RW_OK;
+}
+
+static int64_t take_recovery(struct rw_partition *p, int64_t local_start)
+{
+    struct rw_partition_cold *c = &p->cold;
+    const bool has_file = c->work.code != RW_E_NOT_FOUND;
+    if (!c->work.reads_file)
+        return local_start;
+    c->work.reads_file = false;
+    const struct rw_broker *b = p->shard->broker;
+    /* A topic that Apache Kafka has tiered has left its older records with Kafka's plug-in. */
+    const bool may_have_objects = b->bucket || b->store->identity.has_cold_records;
+    if (!has_file && !(p->config.tier.is_enabled && may_have_objects))
+        return local_start;
+    p->rows = c->work.rows;
+    c->work.rows = NULL;
+    c->floor = c->work.floor;
+    c->off_seen = c->work.off_seen;
+    c->is_kept = has_file;
+    c->was_damaged = has_file && c->work.code != RW_OK;
+    keep_rows(p, 0, rw_log_end(p->log));
+    return rw_min(c->work.start, local_start);
+}
+
+/* ---- cuts ---- */
+
+/* Without the leader's rows, a log that begins anew can have nothing below its segments. */
+void rw_partition_cold_before_cut(struct rw_partition *p)
+{
+    struct rw_cut *cut = &p->work.cut;
+    if (!cut->everything && cut->offset < p->part.local_start)
+        cut->offset = rw_min(cut->offset, p->part.start);
+    p->cold.work.removes_file =
+        p->cold.is_kept && (cut->everything || cut->offset < p->part.local_start ||
+                            cut->offset < rw_cold_rows_end(p->rows) || p->cold.is_unsaved);
+}
+
+/* The file is written again afterwards. To remove it needs no space. */
+int rw_partition_cold_cutting(const struct rw_partition *p)
+{
+    struct rw_log_dir *dir = p->shard->broker->store->dir;
+    const struct rw_cold_seed *seed = p->cold.work.seed;
+    int rc = seed ? rw_log_dir_mark_cold(dir) : RW_OK;
+    if (!rc && seed)
+        rc = rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index,
+                                       seed->start);
+    return !rc && p->cold.work.removes_file ? rw_file_remove_in(p->shard->env, p->dir, RW_ROWS_NAME)
+                                            : rc;
+}
+
+static int64_t take_cut(struct rw_partition *p, int64_t local_start)
+{
+    struct rw_partition_cold *c = &p->cold;
+    const struct rw_cold_seed *seed = c->work.seed;
+    int64_t start = rw_min(rw_partition_cold_start(p, local_start), local_start);
+    if (p->work.cut.everything && p->work.code == RW_OK) {
+        replace_rows(p, seed ? rw_cold_rows_ref(seed->rows) : NULL);
+        start = seed ? seed->start : local_start;
+        c->floor = seed ? seed->floor : c->floor;
+    }
+    c->is_unsaved |= c->work.removes_file;
+    c->copied_below = 0;
+    c->edition++;
+    keep_rows(p, start, rw_log_end(p->log));
+    rw_cold_seed_free(c->work.seed);
+    c->work.seed = NULL;
+    return start;
+}
+
+/* ---- the log start ---- */
+
+int64_t rw_partition_cold_start(const struct rw_partition *p, int64_t local_start)
+{
+    if (p->cold.work.reads_file) /* it leaves before it was taken up */
+        return rw_min(p->cold.work.start, local_start);
+    return rw_partition_has_cold(p) ? p->part.start : local_start;
+}
+
+int64_t rw_partition_cold_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
+{
+    const int64_t local_start = rw_log_start(p->log);
+    if (kind == RW_PART_RECOVERED)
+        return take_recovery(p, local_start);
+    return kind == RW_PART_CUT ? take_cut(p, local_start) : rw_partition_cold_start(p, local_start);
+}
+
+/* Segments that retention deletes before the bucket has them would look like a hole after a crash,
+ * unless the start is stored first. */
+void rw_partition_cold_before_prune(struct rw_partition *p)
+{
+    const bool has_passed_rows = p->cold.is_unsaved || p->part.start > rw_cold_rows_end(p->rows);
+    p->cold.work.has_cold = rw_partition_has_cold(p);
+    p->cold.work.start = rw_partition_uses_bucket(p) && has_passed_rows ? p->part.start : 0;
+}
+
+void rw_partition_cold_pruning(const struct rw_partition *p)
+{
+    struct rw_log_dir *dir = p->shard->broker->store->dir;
+    const int64_t start = p->cold.work.start;
+    if (p->cold.work.has_cold)
+        rw_log_sync_first_snapshot(p->log);
+    if (start == 0 ||
+        rw_log_dir_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index) >= start)
+        return;
+    const int rc =
+        rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index, start);
+    if (rc) /* a full disk needs the segments gone all the same */
+        rw_diag(p->shard->env->diag, RW_WARN, "checkpoint", "could not write a checkpoint",
+                rw_kv_code("error", rc));
+}

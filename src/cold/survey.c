@@ -1,0 +1,229 @@
+/* See survey.h. */
+#include "cold/survey.h"
+
+#include <stdlib.h>
+#include "base/mem.h"
+#include "base/order.h"
+#include "base/text.h"
+
+enum { RIVALS_MAX = 2048 }; /* objects that are compared for one hole */
+
+int rw_cold_listing_add(struct rw_cold_listing *l, const struct rw_cold_name *name)
+{
+    struct rw_cold_name *names = rw_array_grow(l->names, l->n, &l->cap, sizeof(*names));
+    if (!names)
+        return RW_E_NOMEM;
+    l->names = names;
+    names[l->n++] = *name;
+    return RW_OK;
+}
+
+static int order_names(const void *a, const void *b)
+{
+    const struct rw_cold_name *x = a, *y = b;
+    return rw_order_int64(&x->from, &y->from);
+}
+
+void rw_cold_listing_sort(struct rw_cold_listing *l)
+{
+    if (l->n)
+        qsort(l->names, l->n, sizeof(*l->names), order_names);
+}
+
+void rw_cold_listing_deinit(struct rw_cold_listing *l)
+{
+    rw_free(l->names);
+    *l = (struct rw_cold_listing){0};
+}
+
+bool rw_cold_sources_parse(struct rw_str text, struct rw_cold_sources *ret_sources)
+{
+    ret_sources->n = 0;
+    while (text.n > 0)
+        if (ret_sources->n == RW_COLD_SOURCES_MAX ||
+            !rw_uuid_parse(rw_text_cut(&text, ','), &ret_sources->ids[ret_sources->n++]))
+            return false;
+    return true;
+}
+
+static bool is_own(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    return rw_uuid_eq(name->topic_id, s->topic_id);
+}
+
+/* The higher one counts. The topic's own objects have the highest. */
+static size_t rank_of(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    size_t i = 0;
+    while (i < s->sources->n && !rw_uuid_eq(s->sources->ids[i], name->topic_id))
+        i++;
+    return i;
+}
+
+/* How many begin below `offset`. */
+static size_t count_below(const struct rw_cold_listing *l, int64_t offset)
+{
+    size_t low = 0, high = l->n;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (l->names[middle].from < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool is_present(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                       const struct rw_cold_row *row)
+{
+    const struct rw_cold_name *name = &row->object.name;
+    for (size_t i = count_below(l, name->from); i < l->n && l->names[i].from == name->from; i++)
+        if (rw_cold_name_eq(&l->names[i], name))
+            return true;
+    return row->is_foreign && rank_of(name, s) == s->sources->n; /* its folder was not listed */
+}
+
+static bool is_covered_tail(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    return name->is_tail && rw_cold_rows_reach(s->rows, rw_max(name->from, s->start)) >= name->to &&
+           name->to > s->start;
+}
+
+/* After an unclean election the offsets below this leader's start may be given out again. What a
+ * successor has put then has a later stamp. */
+bool rw_cold_is_garbage(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    const int64_t stamp = rw_cold_stamp(name);
+    if (!is_own(name, s))
+        return s->takes_over && (s->floor > 0 || name->to <= s->removable);
+    return stamp < s->floor ||
+           ((name->to <= s->removable || is_covered_tail(name, s)) && stamp <= s->stamp);
+}
+
+bool rw_cold_is_usable(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    return name->to > s->start &&
+           (is_own(name, s) ? !name->is_tail && rw_cold_stamp(name) >= s->floor : s->floor == 0);
+}
+
+/* The latest epoch decides between histories, as it does between logs. */
+int64_t rw_cold_sources_end(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    const struct rw_cold_name *last = NULL;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct rw_cold_name *name = &l->names[i];
+        if (is_own(name, s) || (last && rank_of(name, s) < rank_of(last, s)))
+            continue;
+        if (!last || rank_of(name, s) > rank_of(last, s) || name->epoch > last->epoch ||
+            (name->epoch == last->epoch && name->to > last->to))
+            last = name;
+    }
+    return last ? last->to : 0;
+}
+
+/* A tail may go while its source is still alive. */
+static bool is_better(const struct rw_cold_name *a, const struct rw_cold_name *b,
+                      const struct rw_cold_surveyor *s)
+{
+    if (rank_of(a, s) != rank_of(b, s))
+        return rank_of(a, s) > rank_of(b, s);
+    if (rw_cold_stamp(a) != rw_cold_stamp(b))
+        return rw_cold_stamp(a) > rw_cold_stamp(b);
+    return a->is_tail != b->is_tail ? b->is_tail : a->from < b->from;
+}
+
+/* Of the objects that have the offset before `at`, the one that was put last: where histories
+ * differ, the others were given up. If there is none, *ret_next is where the nearest ends. */
+static const struct rw_cold_name *choose(const struct rw_cold_listing *l,
+                                         const struct rw_cold_surveyor *s, int64_t at,
+                                         int64_t *ret_next)
+{
+    const struct rw_cold_name *best = NULL;
+    size_t rivals = 0;
+    *ret_next = s->start;
+    for (size_t i = count_below(l, at); i-- > 0 && rivals < RIVALS_MAX;) {
+        const struct rw_cold_name *name = &l->names[i];
+        if (!rw_cold_is_usable(name, s))
+            continue;
+        rivals++;
+        if (name->to < at)
+            *ret_next = rw_max(*ret_next, name->to);
+        else if (!best || is_better(name, best, s))
+            best = name;
+    }
+    return best;
+}
+
+struct walk {
+    struct rw_cold_findings findings;
+    size_t cap;
+    int64_t at; /* what lies above was looked at */
+};
+
+static void note_present(struct walk *w, int64_t from)
+{
+    w->findings.lacks_more |= w->at < w->findings.first_present;
+    w->findings.first_present = w->at = from;
+}
+
+static int fill_hole(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                     struct walk *w)
+{
+    const size_t before = rw_cold_rows_seek(s->rows, w->at - 1);
+    const int64_t hole = before > 0 ? s->rows->at[before - 1].to : 0;
+    struct rw_cold_findings *f = &w->findings;
+    int64_t next;
+    const struct rw_cold_name *name = choose(l, s, w->at, &next);
+    if (!name) {
+        w->at = rw_max(next, hole);
+        return RW_OK;
+    }
+    struct rw_cold_row *found = rw_array_grow(f->found, f->n_found, &w->cap, sizeof(*found));
+    if (!found)
+        return RW_E_NOMEM;
+    f->found = found;
+    found[f->n_found++] = (struct rw_cold_row){.object.name = *name,
+                                               .from = rw_max(name->from, hole),
+                                               .to = w->at,
+                                               .is_foreign = !is_own(name, s)};
+    note_present(w, rw_max(name->from, hole));
+    return RW_OK;
+}
+
+static int64_t find_absent(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    for (size_t i = rw_cold_rows_seek(s->rows, s->local_start); s->rows && i < s->rows->n; i++)
+        if (!is_present(l, s, &s->rows->at[i]))
+            return rw_max(s->rows->at[i].from, s->local_start);
+    return INT64_MAX;
+}
+
+/* From the local start down. */
+int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                   struct rw_cold_findings *ret_findings)
+{
+    struct walk w = {
+        .findings = {.first_present = s->local_start, .first_absent = find_absent(l, s)},
+        .at = s->local_start};
+    struct rw_cold_findings *f = &w.findings;
+    while (w.at > s->start) {
+        const struct rw_cold_row *row = rw_cold_rows_find(s->rows, w.at - 1);
+        if (row && is_present(l, s, row)) {
+            note_present(&w, row->from);
+        } else if (row && !row->is_foreign) { /* another object may be of another history */
+            w.at = row->from;
+        } else if (fill_hole(l, s, &w)) {
+            rw_free(f->found);
+            return RW_E_NOMEM;
+        }
+    }
+    for (size_t i = 0; i < f->n_found / 2; i++) {
+        const struct rw_cold_row last = f->found[f->n_found - 1 - i];
+        f->found[f->n_found - 1 - i] = f->found[i];
+        f->found[i] = last;
+    }
+    f->first_present = rw_max(f->first_present, s->start);
+    *ret_findings = *f;
+    return RW_OK;
+}

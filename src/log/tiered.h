@@ -1,0 +1,45 @@
+/* What cold storage asks of a log. The log itself knows nothing of a bucket: its start is the local
+ * start. [W], [R]: log.h */
+#pragma once
+
+#include "base/buf.h"
+#include "log/log.h"
+
+/* A sealed segment is due when its newest record is so old, or so many bytes follow it. -1: not
+ * for that reason. */
+struct rw_log_lag {
+    int64_t ms, bytes;
+};
+
+/* What lies at and above an offset. */
+struct rw_log_backlog {
+    int64_t due_below;    /* the segments below are sealed, due, and lie below `below` */
+    int64_t first_end;    /* of the first segment; INT64_MAX: that is not sealed */
+    int64_t first_due_ms; /* when that is due, unless the log grows; 0: it is */
+    uint64_t bytes;       /* about */
+};
+
+/* [W] */
+void rw_log_backlog(struct rw_log *log, int64_t from, int64_t below, struct rw_log_lag lag,
+                    int64_t now_ms, struct rw_log_backlog *ret_backlog);
+
+struct rw_log_drop {
+    int64_t below;                 /* the bucket has all that lies below */
+    int64_t age_max_ms, bytes_max; /* local.retention.*; -1: no limit */
+    bool rolls;                    /* an active segment that only waits for the bucket is sealed */
+};
+
+/* [W] Deletes segments as rw_log_retain() does, by other limits. Adds to *deleted. (retain.c) */
+RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop,
+                        int *deleted);
+
+/* [R] Before dropped segments lose their files: makes the producer snapshot that follows them
+ * durable, if there is one. */
+void rw_log_sync_first_snapshot(struct rw_log *log);
+
+/* [R] Where a new replica can begin: the last segment that begins at `offset` or below and has an
+ * intact producer snapshot, which is added to `snapshot`; else the log start. RW_E_NOMEM. */
+RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
+                                  int64_t *ret_offset);
+/* [W] rw_log_reset(), with these producers. The snapshot may be empty. */
+RW_MUST int rw_log_begin_at(struct rw_log *log, int64_t offset, struct rw_slice snapshot);
