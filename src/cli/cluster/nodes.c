@@ -148,9 +148,9 @@ static void put_replication(const struct rw_local_nodes *l, struct rw_buf *out)
 
 int rw_local_nodes_open(struct rw_local_nodes *l)
 {
-    const int shards = rw_os_cores() / l->n;
     int rc = lock_folder(l);
     for (int id = 1; !rc && id <= l->n; id++) {
+        const int shards = rw_os_cores() / l->n;
         struct rw_buf text = {0};
         struct rw_path path;
         rw_buf_printf(&text,
