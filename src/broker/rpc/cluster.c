@@ -3,11 +3,13 @@
 #include "admin.pb-c.h"
 #include "broker/health/causes.h"
 #include "broker/health/remarks.h"
+#include "broker/rpc/cold.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/methods.h"
 #include "broker/standing/verdict.h"
 #include "meta/disk.h"
 #include "meta/maintenance.h"
+#include "meta/move_progress.h"
 
 enum { LOG_DIRS_VERSION = 5, DESCRIBE_CLUSTER_VERSION = 2, MOVES_MAX = 1000 };
 
@@ -124,6 +126,33 @@ static void describe_node(struct rw_rpc_call *call, const struct looking *l, Pb_
         RW_PB_SET(node, room_bytes, disk.room > 0 ? disk.room : 0);
 }
 
+static const struct rw_describe_log_dirs_response *disks_of(void *looking, int32_t broker)
+{
+    const struct rw_rpc_round *round = &((const struct looking *)looking)->disks;
+    for (size_t i = 0; i < round->n; i++)
+        if (round->asks[i]->node == broker)
+            return round->asks[i]->response;
+    return NULL;
+}
+
+static void describe_progress(struct rw_rpc_call *call, Pb__Move *m,
+                              const struct rw_meta_partition *p)
+{
+    const struct rw_move move = {.topic = rw_str(m->topic),
+                                 .index = m->partition,
+                                 .leader = p->leader,
+                                 .n_adding = p->n_adding,
+                                 .n_isr = p->n_isr,
+                                 .adding = p->adding,
+                                 .isr = p->isr};
+    const struct rw_move_progress progress = rw_move_progress(&move, disks_of, call->state);
+    if (progress.bytes >= 0)
+        RW_PB_SET(m, bytes, progress.bytes);
+    if (progress.copied >= 0)
+        RW_PB_SET(m, copied_bytes, progress.copied);
+    m->obstacle = rw_rpc_text(call, rw_str(progress.obstacle));
+}
+
 static void add_move(struct rw_rpc_call *call, Pb__GetClusterResponse *out,
                      const struct rw_meta_topic *t, int32_t index)
 {
@@ -136,6 +165,7 @@ static void add_move(struct rw_rpc_call *call, Pb__GetClusterResponse *out,
     m->replicas = rw_rpc_ids(call, p->replicas, p->n_replicas, &m->n_replicas);
     m->adding = rw_rpc_ids(call, p->adding, p->n_adding, &m->n_adding);
     m->removing = rw_rpc_ids(call, p->removing, p->n_removing, &m->n_removing);
+    describe_progress(call, m, p);
     out->moves[out->n_moves++] = m;
 }
 
@@ -204,6 +234,7 @@ static void describe_cluster(struct rw_rpc_call *call)
     describe_troubles(call, &l->troubles);
     name_those_behind(call);
     count_partitions(call, out);
+    out->cold = rw_rpc_cold_of_cluster(call, &l->disks);
     for (size_t i = 0; i < out->n_nodes; i++)
         if (out->nodes[i]->maintenance)
             ADD_TO(notes, call, RW_REMARK_MAINTENANCE, out->nodes[i]->id, out->nodes[i]->leaders);

@@ -61,6 +61,7 @@ rpc_sources = files(
   'maintenance.c',
   'leaders.c',
   'history.c',
+  'cold.c',
   'health.c',
   'reflection.c',
   '../grpc/json.c',

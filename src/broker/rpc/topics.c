@@ -1,6 +1,7 @@
 /* ListTopics and GetTopic: the image, with offsets and sizes from the leaders. */
 #include <stdlib.h>
 #include "admin.pb-c.h"
+#include "broker/rpc/cold.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/methods.h"
 #include "broker/rpc/partition.h"
@@ -53,6 +54,7 @@ static void describe_topic(struct rw_rpc_call *call, struct topic_survey *s,
     topic->name = rw_rpc_text(call, rw_str(t->name));
     topic->internal = rw_topic_is_internal(rw_str(t->name));
     topic->partitions = t->n_partitions;
+    topic->cold = rw_rpc_cold_of(call, t, t->n_partitions);
     if (rw_rpc_may(call, RW_API_DESCRIBE_CONFIGS, RW_ON_TOPIC, t->name))
         describe_retention(call, topic, t);
     for (int32_t i = 0; i < t->n_partitions; i++) {
@@ -105,9 +107,13 @@ static void take_sizes(struct rw_rpc_call *call, struct topic_survey *s, int32_t
     for (int32_t i = 0; found && i < t->n_partitions; i++) {
         const struct rw_describe_log_dirs_response_partition *p = &t->partitions[i];
         const size_t at = s->first_rows[found - s->topics] + (size_t)p->partition_index;
-        if (p->partition_index >= 0 && p->partition_index < (*found)->partitions &&
-            s->offsets.rows[at].leader == node && !p->is_future_key)
-            s->bytes[at] = p->partition_size;
+        if (p->partition_index < 0 || p->partition_index >= (*found)->partitions ||
+            s->offsets.rows[at].leader != node || p->is_future_key)
+            continue;
+        s->bytes[at] = p->partition_size;
+        rw_rpc_cold_add((*found)->cold, p);
+        if (s->partitions)
+            rw_rpc_cold_add(s->partitions[at]->cold, p);
     }
 }
 
@@ -226,7 +232,8 @@ void rw_rpc_get_topic(struct rw_rpc_call *call)
         return;
     s->partitions = rw_rpc_array(call, (size_t)t->n_partitions, sizeof(Pb__Partition *));
     for (int32_t i = 0; s->partitions && i < t->n_partitions; i++)
-        s->partitions[i] = rw_rpc_partition_of(call, t, i);
+        if ((s->partitions[i] = rw_rpc_partition_of(call, t, i)))
+            s->partitions[i]->cold = rw_rpc_cold_of(call, t, 1);
     if (rw_rpc_may(call, RW_API_DESCRIBE_CONFIGS, RW_ON_TOPIC, in->topic))
         s->settings = rw_rpc_ask_settings(call, RW_RPC_OF_TOPIC, in->topic);
     rw_rpc_then(call, answer_topic);
