@@ -5,43 +5,79 @@ import "./style.css";
 import "./pages/pages.css";
 import "./search/search.css";
 import { type Address, Link, useAddress } from "./address";
+import { AccessContext, allows, type Right, Scope, usePolledAccess } from "./api/access";
 import { ClusterContext, type Polled, usePoll } from "./api/poll";
-import type { Cluster } from "./api/types";
+import type { Access, Cluster } from "./api/types";
 import { GroupPage } from "./pages/group";
 import { Groups } from "./pages/groups";
+import { NodePage } from "./pages/node";
 import { Nodes } from "./pages/nodes";
 import { Overview } from "./pages/overview";
+import { Closed, Elsewhere } from "./pages/reach";
 import { Security } from "./pages/security";
 import { TopicPage } from "./pages/topic";
 import { Topics } from "./pages/topics";
 import { SearchPage } from "./search/page";
 import { counted, printable } from "./ui/format";
-import { Badge } from "./ui/page";
+import { Badge, Loaded, Title } from "./ui/page";
 
-const PAGES = {
-  overview: "Overview",
-  topics: "Topics",
-  groups: "Groups",
-  search: "Search",
-  nodes: "Nodes",
-  security: "Security",
+const CONSOLES_PAUSE_MS = 10000;
+
+/** A page is offered to who has one of its rights. */
+const PAGES: Record<string, { name: string; needs?: Right[] }> = {
+  overview: { name: "Overview", needs: ["cluster:describe"] },
+  topics: { name: "Topics" },
+  groups: { name: "Groups", needs: ["group:describe", "cluster:describe"] },
+  search: { name: "Search", needs: ["topic:read"] },
+  nodes: { name: "Nodes", needs: ["cluster:describe"] },
+  security: { name: "Security", needs: ["cluster:describe", "cluster:describe-configs"] },
 };
 
-function Page({ page, topic, group, tab }: Address) {
-  if (page === "topics") return topic ? <TopicPage topic={topic} tab={tab} /> : <Topics />;
-  if (page === "groups")
-    return group ? <GroupPage group={group} tab={tab} /> : <Groups tab={tab} />;
-  if (page === "nodes") return <Nodes />;
+/** Search also works where no other call is let in. */
+function isOffered(page: string, access?: Access) {
+  const needs = PAGES[page]?.needs;
+  return access ? !needs || allows(access, ...needs) : page === "overview" || page === "search";
+}
+
+const waiting = (polled: Polled<Access>) => <Loaded from={polled}>{() => null}</Loaded>;
+
+function Page({ page, topic, group, node, tab }: Address) {
+  if (page === "topics" && topic)
+    return (
+      <Scope topic={topic} meanwhile={waiting}>
+        <TopicPage topic={topic} tab={tab} />
+      </Scope>
+    );
+  if (page === "groups" && group)
+    return (
+      <Scope group={group} meanwhile={waiting}>
+        <GroupPage group={group} tab={tab} />
+      </Scope>
+    );
+  if (page === "topics") return <Topics />;
+  if (page === "groups") return <Groups tab={tab} />;
+  if (page === "nodes") return node ? <NodePage id={Number(node)} tab={tab} /> : <Nodes />;
   return page === "security" ? <Security tab={tab} /> : <Overview />;
 }
 
-function Health({ answer, failure }: Polled<Cluster>) {
-  if (failure?.code === "unavailable") return <Badge tone="bad">Unreachable</Badge>;
-  if (failure || !answer) return null;
-  const { problems, warnings, user } = answer;
+function Content({ address, access }: { address: Address; access: Polled<Access> }) {
+  const { page = "" } = address;
+  const { answer, failure } = access;
+  if (failure && (!answer || failure.code === "unauthenticated"))
+    return <Closed failure={failure} />;
+  if (!answer) return <p class="empty">Loading…</p>;
+  if (isOffered(page, answer)) return <Page {...address} />;
   return (
     <>
-      {user && <span class="dim wide">{printable(user)}</span>}
+      <Title text={PAGES[page]?.name ?? ""} />
+      <p class="empty card">You have no right to see this page.</p>
+    </>
+  );
+}
+
+function Health({ cluster: { problems, warnings } }: { cluster: Cluster }) {
+  return (
+    <>
       <Link to={{ page: "overview" }}>
         <Badge tone={problems.length ? "bad" : "good"}>
           {problems.length ? counted(problems.length, "problem") : "Healthy"}
@@ -56,13 +92,55 @@ function Health({ answer, failure }: Polled<Cluster>) {
   );
 }
 
-const ReadOnly = () => (
+const ReadOnly = ({ why }: { why: string }) => (
   <p class="read-only dim">
-    <span class="tag">read-only</span> Changes need a login or <code>rollway.http.rpc.token</code>,
-    which Compose takes from <code>CONSOLE_PASSWORD</code>. The setting{" "}
-    <code>rollway.http.rpc.read.only</code> must be off.
+    <span class="tag">read-only</span>{" "}
+    {why.includes("rollway.http.rpc.read.only") ? (
+      <>
+        This node refuses all changes, because <code>rollway.http.rpc.read.only</code> is set.
+      </>
+    ) : (
+      <>
+        Changes need a login or <code>rollway.http.rpc.token</code>, which Compose takes from{" "}
+        <code>CONSOLE_PASSWORD</code>.
+      </>
+    )}
   </p>
 );
+
+function Frame(props: { page?: string; access: Polled<Access>; cluster: Polled<Cluster> }) {
+  const { answer: access } = props.access;
+  const { answer: cluster, failure } = props.cluster;
+  const isLost = (failure ?? props.access.failure)?.code === "unavailable";
+  const consoles = usePoll("ListConsoles", access ? {} : null, () => CONSOLES_PAUSE_MS);
+  return (
+    <header class="frame">
+      <span class="brand">Rollway</span>
+      <nav aria-label="Pages">
+        {Object.entries(PAGES)
+          .filter(([page]) => isOffered(page, access))
+          .map(([page, { name }]) => (
+            <Link key={page} to={{ page }} current={page === props.page}>
+              {name}
+            </Link>
+          ))}
+      </nav>
+      <div class="health" aria-live="polite">
+        {access?.user && <span class="dim wide">{printable(access.user)}</span>}
+        {isLost ? (
+          <Badge tone="bad">Unreachable</Badge>
+        ) : (
+          cluster && !failure && <Health cluster={cluster} />
+        )}
+      </div>
+      <div id="notices" aria-live="polite" />
+      {access?.whyNoChanges && <ReadOnly why={access.whyNoChanges} />}
+      {access && isLost && (
+        <Elsewhere node={access.nodeId} consoles={consoles.answer?.consoles ?? []} />
+      )}
+    </header>
+  );
+}
 
 /** "/" goes to the page's filter or query. */
 function onKeyDown(event: KeyboardEvent) {
@@ -73,41 +151,33 @@ function onKeyDown(event: KeyboardEvent) {
 }
 
 function App() {
-  const address = useAddress();
-  const { page, topic, group } = address;
+  const access = usePolledAccess();
+  const mayDescribe = allows(access.answer, "cluster:describe");
+  const wanted = useAddress();
+  const skipsOverview = wanted.page === "overview" && access.answer && !mayDescribe;
+  const address = skipsOverview ? { ...wanted, page: "topics" } : wanted;
+  const { page, topic, group, node } = address;
   const isWatched = page === "overview" || page === "nodes";
-  const cluster = usePoll("GetCluster", {}, () => (isWatched ? 700 : 3000));
-  const place = [page, topic, group].join("/");
+  const cluster = usePoll("GetCluster", mayDescribe ? {} : null, () => (isWatched ? 700 : 3000));
+  const place = [page, topic, group, node].join("/");
   const main = useRef<HTMLElement>(null);
   // A link that was followed is gone with its page, and the keyboard would start at the top again.
   useEffect(() => {
     if (document.activeElement === document.body) main.current?.focus();
   }, [place]);
   return (
-    <ClusterContext.Provider value={cluster}>
-      <header class="frame">
-        <span class="brand">Rollway</span>
-        <nav aria-label="Pages">
-          {Object.entries(PAGES).map(([key, name]) => (
-            <Link to={{ page: key }} current={key === page}>
-              {name}
-            </Link>
-          ))}
-        </nav>
-        <div class="health" aria-live="polite">
-          <Health {...cluster} />
-        </div>
-        <div id="notices" aria-live="polite" />
-        {cluster.answer && !cluster.answer.canChange && <ReadOnly />}
-      </header>
-      {page === "search" ? (
-        <SearchPage />
-      ) : (
-        <main key={place} ref={main} class="page" tabIndex={-1}>
-          <Page {...address} />
-        </main>
-      )}
-    </ClusterContext.Provider>
+    <AccessContext.Provider value={access.answer}>
+      <ClusterContext.Provider value={cluster}>
+        <Frame page={page} access={access} cluster={cluster} />
+        {page === "search" ? (
+          <SearchPage />
+        ) : (
+          <main key={place} ref={main} class="page" tabIndex={-1}>
+            <Content address={address} access={access} />
+          </main>
+        )}
+      </ClusterContext.Provider>
+    </AccessContext.Provider>
   );
 }
 

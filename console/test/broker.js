@@ -66,11 +66,31 @@ test("a read-only broker offers no change", ["rollway.http.rpc.read.only=true"],
   broker.run("topic", "create", "orders");
   await open(page, { page: "topics", topic: "orders" });
   await says(page, "read-only");
-  await page.getByText("Changes need a login").waitFor();
+  await page.getByText("This node refuses all changes").waitFor();
   await says(page, "No records are here.");
   assert.deepEqual(await page.getByRole("button").allTextContents(), ["Show"]);
   await assert.rejects(broker.call("DeleteTopic", { topic: "orders" }), /permission_denied/);
 });
+
+const FROM_AFAR = { extraHTTPHeaders: { "X-Forwarded-For": "192.0.2.1" } };
+const GUESSING = { httpCredentials: { username: "me", password: "wrong" } };
+
+for (const [setting, words, options] of [
+  ["rpc=off", "The node is running, and its console is off"],
+  ["rpc=local", "This console is open only to the node's own machine", FROM_AFAR],
+  ["rpc.token=secret", "This console needs a login", GUESSING],
+  ["rpc=on", "Changes need a login or rollway.http.rpc.token"],
+])
+  test(
+    `the first page says how to get in: ${setting}`,
+    [`rollway.http.${setting}`],
+    async (page) => {
+      await open(page, {});
+      await page.getByText(words).waitFor();
+      await audit(page, `closed-${setting}`);
+    },
+    options,
+  );
 
 test("a page of another site deletes nothing", [], async (page) => {
   broker.run("topic", "create", "orders");
@@ -103,6 +123,28 @@ test("10,000 topics and groups scroll and filter", [], async (page) => {
     await status(page, `11 ${kind}`);
     await page.getByRole("link", { name: "name-777", exact: true }).waitFor();
   }
+});
+
+test("a quota is added, changed and deleted", [], async (page) => {
+  await open(page, { page: "security", tab: "quotas" });
+  await button(page, "Add quota").click();
+  await field(page, "For").selectOption("user,client-id");
+  await field(page, /^User/).fill(MARKUP);
+  await field(page, "Bytes written").fill("10");
+  await submit(page, "Add");
+  await page.getByRole("alert").filter({ hasText: "500 kB" }).waitFor();
+  await field(page, "Bytes written").fill("10 MiB");
+  await field(page, "Per cent").fill("12.5");
+  await audit(page, "quota");
+  await submit(page, "Add");
+  await row(page, "with each client id 10 MiB/s – 12.5 %").waitFor();
+  await audit(page, "quotas");
+  const [{ rates }] = (await broker.call("ListQuotas")).quotas;
+  assert.deepEqual(rates, { producer_byte_rate: "10485760", request_percentage: "12.5" });
+  await button(page, "Change the quota").click();
+  for (const label of ["Bytes written", "Per cent"]) await field(page, label).fill("");
+  await submit(page, "Save");
+  await says(page, "There are no quotas.");
 });
 
 const SECURED = [
@@ -147,18 +189,27 @@ test(
     await audit(page, "acls");
 
     const stranger = await visitor({ username: "ann", password: "wrong" });
-    await stranger.getByRole("alert").waitFor();
+    await says(stranger, "This console needs a login");
     await audit(stranger, "stranger");
     await stranger.close();
     const ann = await visitor({ username: "ann", password: "hers" });
     await status(ann, "1 topic");
+    await open(ann, {});
     await ann.getByRole("link", { name: "shop-orders" }).click();
-    await button(ann, "Write a record").click();
-    await submit(ann, "Write");
-    await ann.getByRole("alert").filter({ hasText: "ann" }).waitFor();
+    await says(ann, "No records are here.");
+    const links = await ann.getByRole("navigation").getByRole("link").allTextContents();
+    assert.deepEqual(links, ["Topics", "Search", "Records", "Partitions", "Traffic"]);
+    assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Show"]);
+    await audit(ann, "reader");
+    const acl = { principal: "User:ann", operation: "write", resourceType: "topic" };
+    await broker.call("CreateAcl", { acl: { ...acl, resource: "shop-orders" } });
+    await button(ann, "Write a record").waitFor();
+    await broker.call("DeleteAcl", { acl: { ...acl, resource: "shop-orders" } });
+    await open(ann, { page: "nodes" });
+    await says(ann, "You have no right to see this page.");
     await ann.close();
 
-    await button(page, /^Delete: allow User:ann/).click();
+    await button(page, /^Delete: allow User:ann read/).click();
     await field(page, "to confirm").fill("User:ann");
     await submit(page, "Delete");
     await says(page, "There are no ACLs.");

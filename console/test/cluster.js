@@ -1,5 +1,6 @@
 // Overview, topics, records, groups and nodes, on a cluster of three.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import {
   audit,
   button,
@@ -53,6 +54,8 @@ test("overview: traffic from before the page was opened; a node dies and returns
   await says(page, "3 of 3");
   await row(page, /busy.*500/).waitFor();
   await page.getByRole("img", { name: "Traffic over time" }).waitFor();
+  const { partitions } = await cluster.call("GetCluster");
+  await page.locator(".facts div", { hasText: `Partitions${partitions}` }).waitFor();
   await audit(page, "overview");
   const victim = (await cluster.call("GetCluster")).controllerId === 3 ? 2 : 3;
   let began = Date.now();
@@ -73,7 +76,8 @@ test("overview: traffic from before the page was opened; a node dies and returns
   console.log(`# the return is seen after ${Date.now() - began} ms`);
   await says(page, "Healthy");
   await link(page, "Nodes").click();
-  await row(page, /^2 .*Up.*east.*free of/).waitFor();
+  await row(page, /^Node 2 .*Up.*east.*free of/).waitFor();
+  await row(page, /^Node . Leader 0/).waitFor();
   await audit(page, "nodes");
 });
 
@@ -90,7 +94,7 @@ test("a move is listed until it is done", async (page) => {
   for (const line of numbered(0, 16)) await cluster.produce("moving", [line.padEnd(9e5)]);
   const slow = alter("1KiB");
   await open(page, { page: "nodes" });
-  await row(page, /^moving 0 [123], [123] [123] –$/).waitFor();
+  await row(page, /^moving-0 [123] [123], [123] \d+ % of 14/).waitFor();
   await page
     .getByRole("region", { name: "Warnings and notes" })
     .filter({ hasText: "1 partition is being moved" })
@@ -101,6 +105,70 @@ test("a move is listed until it is done", async (page) => {
   await says(page, "No partition is being moved.");
 });
 
+test("a node: its disk and settings, whether it may stop, and maintenance", async (page) => {
+  await cluster.create("kept", 3);
+  await cluster.create("lonely", 1, 1);
+  const [{ leader: id }] = (await cluster.call("GetTopic", { topic: "lonely" })).partitions;
+  await open(page, { page: "nodes", filter: "kept" });
+  await link(page, `Node ${id}`).click();
+  await row(page, /free of/).waitFor();
+  await button(page, "May it stop?").click();
+  await says(page, `No, node ${id} may not stop.`);
+  await page.getByRole("listitem").filter({ hasText: "lonely-0" }).waitFor();
+  await button(page, "Begin maintenance").click();
+  await submit(page, "Begin");
+  await says(page, "Maintenance");
+  await until(async () => (await row(page, /^kept-. Follower/).count()) === 3);
+  await audit(page, "node");
+  await link(page, "Settings").click();
+  await row(page, "broker.rack east Node's start").waitFor();
+  await audit(page, "node-settings");
+  await button(page, "End maintenance").click();
+  await submit(page, "End");
+  await says(page, "Up");
+  await cluster.call("DeleteTopic", { topic: "lonely" });
+});
+
+test("a partition is moved, and its preferred replica elected", async (page) => {
+  await cluster.create("placed", 1, 2);
+  const [a, b] = (await cluster.call("GetTopic", { topic: "placed" })).partitions[0].replicas;
+  const other = 6 - a - b;
+  await open(page, { page: "topics", topic: "placed", tab: "partitions" });
+  await button(page, "Move placed-0").click();
+  await field(page, "Nodes").fill(`${other}`);
+  await submit(page, "Move");
+  await page.getByRole("alert").filter({ hasText: "2 replicas" }).waitFor();
+  await audit(page, "move");
+  await field(page, "Nodes").fill(`${other}, ${a}`);
+  await submit(page, "Move");
+  await row(page, new RegExp(`^0 ${a} ${other} ?${a} 0 `)).waitFor();
+  await button(page, "Elect preferred leaders").click();
+  await submit(page, "Elect");
+  await row(page, new RegExp(`^0 ${other} `)).waitFor();
+});
+
+test("rates and lag have a history when their pages open", async (page) => {
+  await cluster.create("past");
+  await cluster.produce("past", numbered(0, 5));
+  await moveGroup("late", "past", { offset: 0 });
+  const remembered = (lag) =>
+    until(async () => {
+      const { groups } = await cluster.call("GetGroupHistory", { group: "late" });
+      return groups[0].lag.at(-1) === lag;
+    });
+  await remembered("5");
+  await cluster.produce("past", numbered(5, 50));
+  await remembered("50");
+  await open(page, { page: "groups", filter: "late" });
+  await row(page, /50 rising/).waitFor();
+  await open(page, { page: "topics", filter: "past" });
+  await row(page, "past").locator(".spark").waitFor();
+  await audit(page, "topics");
+  await open(page, { page: "topics", topic: "past", tab: "traffic" });
+  await page.getByRole("img", { name: "Records written over time" }).waitFor();
+  await audit(page, "traffic");
+});
+
 test("a topic is created, changed, trimmed and deleted", async (page) => {
   await open(page, { page: "topics" });
   await button(page, "Create topic").click();
@@ -109,7 +177,8 @@ test("a topic is created, changed, trimmed and deleted", async (page) => {
   await page.getByRole("dialog").getByRole("alert").waitFor();
   await audit(page, "create");
   await field(page, "Name").fill("orders");
-  await field(page, "Settings").fill("retention.ms=259200000");
+  await field(page, "Retention time").fill("3 d");
+  await field(page, "Other settings").fill("retention.bytes=1000000");
   await submit(page, "Create");
   await says(page, "No records are here.");
   await cluster.produce("orders", numbered(0, 10));
@@ -117,6 +186,15 @@ test("a topic is created, changed, trimmed and deleted", async (page) => {
   await field(page, "Partitions in all").fill("2");
   await submit(page, "Add");
   await says(page, "2 partitions");
+  await button(page, /^Retention/).click();
+  assert.equal(await field(page, "Retention size").inputValue(), "1 MB");
+  await field(page, "Retention size").fill("");
+  await field(page, "Cleanup").selectOption("compact,delete");
+  await audit(page, "retention");
+  await submit(page, "Save");
+  await link(page, "Topics").first().click();
+  await row(page, "orders In sync 2 3 compact, delete 3 d 10").waitFor();
+  await link(page, "orders").click();
   await link(page, "Settings").click();
   await row(page, /^retention.ms 259200000 \(3 d\) This topic/).waitFor();
   await audit(page, "settings");
@@ -204,11 +282,11 @@ test("records as text, JSON and hex; large ones; one written by hand", async (pa
   await parts.first().waitFor();
   assert.deepEqual(await parts.allTextContents(), [MARKUP, '{\n  "id": 9007199254740993\n}', "é"]);
   await audit(page, "records");
-  await button(page, "Hex").click();
+  await field(page, "Show the headers as").selectOption("hex");
   await parts.filter({ hasText: /00000 +c3 a9/ }).waitFor();
   await button(page, "Write a record").click();
   await field(page, /^Value/).fill("über");
-  await field(page, "Headers").fill("a=b=c");
+  await field(page, "Headers, one").fill("a=b=c");
   await submit(page, "Write");
   await status(page, "4 records");
   const { key, value, headers } = (await read("shapes"))[3];
@@ -217,6 +295,65 @@ test("records as text, JSON and hex; large ones; one written by hand", async (pa
   await button(page, "Show").click();
   await status(page, /^14 records$/);
   assert.equal((await values(page))[0].trim(), "line 9");
+});
+
+test("binary records are decoded, copied, downloaded, and written again", async (page) => {
+  const value = Buffer.from("00000000070008960112036162631a020801", "hex");
+  const key = Buffer.from("000000000000002a", "hex");
+  await cluster.create("binary");
+  await cluster.produce("binary", [
+    { key, value, headers: { trace: [0, 255, 1], none: undefined } },
+  ]);
+  await open(page, { page: "topics", topic: "binary", record: "0/0" });
+  await row(page, '42 schema 7: {1: 150, 2: "abc", 3 {1: 1}}').waitFor();
+  await says(page, "Schema id 7, then Protobuf.");
+  await audit(page, "binary");
+  await button(page, "Copy base64 of the value").click();
+  await says(page, "Copied");
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), value.toString("base64"));
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    button(page, "Download value").click(),
+  ]);
+  assert.deepEqual(readFileSync(await file.path()), value);
+  await button(page, "Edit and write again").click();
+  await field(page, /^Key/).fill("43");
+  await audit(page, "again");
+  await submit(page, "Write");
+  await status(page, "2 records");
+  const [first, second] = await read("binary");
+  assert.deepEqual(
+    [second.key, second.value, second.headers],
+    ["AAAAAAAAACs=", first.value, first.headers],
+  );
+});
+
+test("a value of a megabyte is shown in parts, and written again whole", async (page) => {
+  const value = Buffer.from(Array.from({ length: 1e6 }, (_, i) => (i * i) % 251));
+  await cluster.create("large");
+  await cluster.produce("large", [{ value }, JSON.stringify(numbered(0, 75000))]);
+  await page.addInitScript(() => {
+    const note = (list) => list.getEntries().forEach((task) => window.tasks.push(task.duration));
+    window.tasks = [0];
+    new PerformanceObserver(note).observe({ type: "longtask" });
+  });
+  await open(page, { page: "topics", topic: "large", record: "0/1" });
+  for (const format of ["", "text", "hex"]) {
+    await field(page, "Show the value as").selectOption(format);
+    await button(page, "Next").click();
+    await status(page, "Part 2");
+    assert.ok((await page.locator(".record pre").textContent()).length <= 20000);
+  }
+  await button(page, "0/0").click();
+  await status(page, "Part 1");
+  await button(page, "Edit and write again").click();
+  await submit(page, "Write");
+  await status(page, "3 records");
+  const longest = await page.evaluate(() => Math.max(...window.tasks));
+  console.log(`# the longest task of the main thread took ${longest} ms`);
+  await audit(page, "large");
+  const { records } = await cluster.call("Read", { topic: "large", start: { offset: 2 } });
+  assert.equal(records[0].value, value.toString("base64"));
 });
 
 test("a group's lag rises, and is reset after a preview; its members", async (page) => {
@@ -357,6 +494,9 @@ test(
       settings: { ...topic, tab: "settings" },
       groups: { page: "groups" },
       group: { page: "groups", group: "phones" },
+      partitions: { ...topic, tab: "partitions" },
+      nodes: { page: "nodes" },
+      node: { page: "nodes", node: 2 },
     })) {
       await open(page, address);
       await page.locator("tr[aria-rowindex]:visible, .record pre").first().waitFor();
@@ -366,3 +506,20 @@ test(
   },
   { viewport: { width: 360, height: 740 } },
 );
+
+// The last one: the calls of the others go to node 1.
+test("when its node dies, the page leads to the same view at another", async (page) => {
+  await cluster.create("elsewhere");
+  const known = page.waitForResponse(
+    async (answer) =>
+      answer.url().endsWith("ListConsoles") && (await answer.json()).consoles.length === 3,
+  );
+  await open(page, { page: "topics", filter: "elsewhere" });
+  await known;
+  cluster.kill(1);
+  await link(page, "Node 2").waitFor();
+  await audit(page, "lost");
+  await link(page, "Node 2").click();
+  await link(page, "elsewhere").waitFor();
+  assert.notEqual(new URL(page.url()).origin, new URL(cluster.url).origin);
+});

@@ -60,6 +60,12 @@ export async function audit(page, name) {
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), name);
 }
 
+export function report(name, problems) {
+  console.log(`${problems.length ? "not ok" : "ok"} - ${name}`);
+  for (const problem of problems)
+    console.log(String(problem.stack ?? problem).replace(/^/gm, "# "));
+}
+
 async function runTest(browser, { name, body, options }) {
   const context = await browser.newContext({
     viewport: { width: 1440, height: 860 },
@@ -73,13 +79,12 @@ async function runTest(browser, { name, body, options }) {
   page.on("pageerror", (error) => problems.push(error));
   page.on(
     "request",
-    (request) => /^http:\/\/127\.0\.0\.1:/.test(request.url()) || problems.push(request.url()),
+    (request) =>
+      /^(blob:)?http:\/\/127\.0\.0\.1:/.test(request.url()) || problems.push(request.url()),
   );
   await body(page).catch((error) => problems.push(error));
   if (problems.length) await picture(page, "failed");
-  console.log(`${problems.length ? "not ok" : "ok"} - ${name}`);
-  for (const problem of problems)
-    console.log(String(problem.stack ?? problem).replace(/^/gm, "# "));
+  report(name, problems);
   await context.close();
 }
 

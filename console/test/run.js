@@ -1,8 +1,17 @@
 // The page as the real binary serves it, in Chromium: run.js [PATTERN]. script/console runs this.
 import { suite as broker } from "./broker.js";
 import { suite as cluster } from "./cluster.js";
-import { launch } from "./frame.js";
+import { tests as formats } from "./formats.js";
+import { launch, report } from "./frame.js";
 import { suite as search } from "./search.js";
+
+for (const [name, test] of Object.entries(formats).filter(([name]) => name.match(process.argv[2])))
+  try {
+    test();
+    report(name, []);
+  } catch (error) {
+    report(name, [error]);
+  }
 
 const browser = await launch();
 try {

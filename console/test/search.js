@@ -303,6 +303,8 @@ test("360 pixels are wide enough", async (page) => {
   await open(page, { q: "topic:shop" });
   await status(page, "shown");
   await audit(page, "narrow");
+  const line = await page.locator(".row .line").first().boundingBox();
+  assert.ok(line.width > 320, `a message has only ${line.width} pixels`);
   await page.locator(".row").first().click();
   await button(page, "Only this user").click();
   await status(page, /^100 shown/);

@@ -4,7 +4,13 @@ import type { Answers } from "./types";
 export type Method = keyof Answers;
 
 const OF_BROKER_SERVICE = ["Produce", "Read", "Consume"];
-const CODES: Record<number, string> = { 401: "unauthenticated", 403: "permission_denied" };
+const CODES: Record<number, string> = {
+  401: "unauthenticated",
+  403: "permission_denied",
+  502: "unavailable",
+  503: "unavailable",
+  504: "unavailable",
+};
 const UNREACHABLE = "This node cannot be reached.";
 
 /** `code` is the status of the call, such as "not_found". */
@@ -16,6 +22,9 @@ export class Failure extends Error {
     super(message);
   }
 }
+
+/** What was typed cannot be meant. */
+export const mistake = (message: string) => new Failure("invalid_argument", message);
 
 export const failureOf = (error: unknown) =>
   error instanceof Failure ? error : new Failure("unavailable", UNREACHABLE);

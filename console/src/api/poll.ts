@@ -25,10 +25,13 @@ export const refresh = () => wakes.dispatchEvent(new Event("wake"));
 
 document.addEventListener("visibilitychange", refresh);
 
-/** `pause` is given how long the last call took, and says how long to wait before the next. */
+/**
+ * `pause` is given how long the last call took, and says how long to wait before the next. With
+ * null for a request, nothing is asked.
+ */
 export function usePoll<M extends Method>(
   method: M,
-  request: object = {},
+  request: object | null = {},
   pause = (tookMs: number) => Math.max(2000, 4 * tookMs),
 ): Polled<Answers[M]> {
   const id = method + JSON.stringify(request);
@@ -36,6 +39,7 @@ export function usePoll<M extends Method>(
   const pauseNow = useRef(pause);
   pauseNow.current = pause;
   useEffect(() => {
+    if (!request) return;
     let timer = 0;
     let latest = new AbortController();
     const stop = () => {

@@ -9,6 +9,13 @@ export const numberOf = (n?: Int64) => (n === undefined ? undefined : Number(n))
 export const sumOf = (parts: (Int64 | number | undefined)[]) =>
   parts.includes(undefined) ? undefined : parts.reduce<number>((sum, n) => sum + Number(n), 0);
 
+export interface Cold {
+  bytes: Int64;
+  waitingBytes: Int64;
+  dueMs: Int64;
+  unknownPartitions: number;
+}
+
 export interface Node {
   id: number;
   host: string;
@@ -16,6 +23,9 @@ export interface Node {
   rack: string;
   up: boolean;
   fenced: boolean;
+  maintenance: boolean;
+  drained: boolean;
+  roomBytes?: Int64;
   leaders: number;
   replicas: number;
   diskBytes?: Int64;
@@ -29,6 +39,9 @@ export interface Move {
   replicas: number[];
   adding: number[];
   removing: number[];
+  bytes?: Int64;
+  copiedBytes?: Int64;
+  obstacle: string;
 }
 
 export interface Cluster {
@@ -43,8 +56,64 @@ export interface Cluster {
   topics: number;
   partitions: number;
   moves: Move[];
+  cold?: Cold;
   user: string;
-  canChange: boolean;
+}
+
+export interface Access {
+  nodeId: number;
+  user: string;
+  whyNoChanges: string;
+  cluster: string[];
+  topic: string[];
+  group: string[];
+  ingests: boolean;
+  tiers: boolean;
+}
+
+export interface Console {
+  node: number;
+  host: string;
+  url: string;
+}
+
+export interface Voter {
+  id: number;
+  lag?: Int64;
+  silentMs?: Int64;
+}
+
+export interface Disk {
+  path: string;
+  diskBytes?: Int64;
+  freeBytes?: Int64;
+  storedBytes?: Int64;
+  problem: string;
+}
+
+export interface Replica {
+  topic: string;
+  partition: Partition;
+}
+
+export interface Steps {
+  stepMs: number;
+  count: number;
+  endMs: Int64;
+  incomplete: number[];
+}
+
+export interface TopicHistory {
+  name: string;
+  recordsIn: Int64[];
+  bytesIn: Int64[];
+  bytesOut: Int64[];
+}
+
+export interface GroupHistory {
+  name: string;
+  lag: Int64[];
+  lagSeconds: Int64[];
 }
 
 export interface NodeTraffic {
@@ -62,6 +131,10 @@ export interface Topic {
   bytes?: Int64;
   startOffsets?: Int64;
   endOffsets?: Int64;
+  cleanupPolicy?: string;
+  retentionMs?: Int64;
+  retentionBytes?: Int64;
+  cold?: Cold;
 }
 
 export interface Partition {
@@ -69,9 +142,12 @@ export interface Partition {
   leader?: number;
   replicas: number[];
   inSync: number[];
+  adding: number[];
+  removing: number[];
   start?: Int64;
   end?: Int64;
   bytes?: Int64;
+  cold?: Cold;
 }
 
 export interface Setting {
@@ -162,18 +238,35 @@ export interface Acl {
   prefix: boolean;
 }
 
+export interface Quota {
+  entity: { type: string; name?: string }[];
+  rates: Record<string, string>;
+}
+
 /** What each method answers, as far as the pages look at it. */
 export interface Answers {
   GetCluster: Cluster;
+  GetAccess: Access;
+  ListConsoles: { consoles: Console[] };
+  GetQuorum: { leader: number; epoch: number; voters: Voter[] };
+  GetNode: { disks: Disk[]; replicas: Replica[]; hiddenReplicas: number };
+  GetNodeSettings: { settings: Setting[] };
+  MayStop: { mayStop: boolean; reasons: string[]; unavoidable: boolean };
+  SetMaintenance: unknown;
+  ElectLeaders: { elected: number; failed: number; problems: string[] };
+  MovePartition: unknown;
+  CancelMove: unknown;
   GetTraffic: { stepMs: number; nodes: NodeTraffic[]; missing: number[] };
   ListTopics: { topics: Topic[] };
   GetTopic: TopicDetail;
+  GetTopicHistory: { steps: Steps; topics: TopicHistory[] };
   CreateTopic: unknown;
   AlterTopic: unknown;
   TrimTopic: unknown;
   DeleteTopic: unknown;
   ListGroups: { groups: Group[]; problems: string[] };
   GetGroup: GroupDetail;
+  GetGroupHistory: { steps: Steps; groups: GroupHistory[] };
   GetGroupSettings: { settings: Setting[] };
   ResetOffsets: { before: ByPartition; after: ByPartition };
   DeleteGroup: unknown;
@@ -184,6 +277,8 @@ export interface Answers {
   ListAcls: { enforced: boolean; acls: Acl[] };
   CreateAcl: unknown;
   DeleteAcl: unknown;
+  ListQuotas: { quotas: Quota[] };
+  SetQuota: unknown;
   Produce: { partitions: number[]; offsets: Int64[] };
   Read: { records: StoredRecord[]; next: ByPartition; starts: ByPartition; ends: ByPartition };
   Consume: { records: StoredRecord[]; next: ByPartition };

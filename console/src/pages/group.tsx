@@ -1,6 +1,8 @@
 // One group or queue: its lag, offsets and members.
 import { visit } from "../address";
+import { useMay } from "../api/access";
 import { call } from "../api/call";
+import { useEarlierLag } from "../api/history";
 import { usePoll, useSamples } from "../api/poll";
 import { type GroupDetail, type GroupOffset, type Member, numberOf } from "../api/types";
 import { Action } from "../ui/action";
@@ -12,7 +14,7 @@ import { GroupState, kindOf, partitionsText } from "./groups";
 import { ResetOffsets } from "./reset";
 import { Settings } from "./settings";
 
-const TABS = { "": "Offsets", members: "Members", settings: "Settings" };
+const TABS = { "": "Offsets", members: "Members" };
 const SPAN_MS = 60000;
 
 type Count = "committed" | "end" | "lag" | "lagMs";
@@ -55,23 +57,30 @@ function oldestMs({ offsets }: GroupDetail) {
 }
 
 function Lag({ detail }: { detail: GroupDetail }) {
-  const samples = useSamples(detail, (now) => [numberOf(now.group.lag), oldestMs(now)]);
-  const chart = (i: number) => ({
+  const { name } = detail.group;
+  const own = useSamples(detail, (now) => ({
+    records: numberOf(now.group.lag),
+    ms: oldestMs(now),
+  }));
+  const samples = useEarlierLag(name)(name, own);
+  const chart = (unit: "records" | "ms") => ({
     times: samples.map(({ at }) => at),
-    series: [{ name: "", values: samples.map(({ value }) => value[i]) }],
+    series: [{ name: "", values: samples.map(({ value }) => value[unit]) }],
     span: SPAN_MS,
   });
   return (
     <div class="charts">
-      <LineChart title="Lag in records" format={short} {...chart(0)} />
-      <LineChart title="Lag in time" format={duration} {...chart(1)} />
+      <LineChart title="Lag in records" format={short} {...chart("records")} />
+      <LineChart title="Lag in time" format={duration} {...chart("ms")} />
     </div>
   );
 }
 
 function Body({ detail, tab }: { detail: GroupDetail; tab?: string }) {
   const { group, members, offsets } = detail;
-  const settings = usePoll("GetGroupSettings", { group: group.name });
+  const maySeeSettings = useMay("group:describe-configs");
+  const settings = usePoll("GetGroupSettings", maySeeSettings ? { group: group.name } : null);
+  const tabs = maySeeSettings ? { ...TABS, settings: "Settings" } : TABS;
   const letters = settings.answer?.settings.find(
     ({ name }) => name === "errors.deadletterqueue.topic.name",
   )?.value;
@@ -88,8 +97,8 @@ function Body({ detail, tab }: { detail: GroupDetail; tab?: string }) {
         )}
       </p>
       <Lag detail={detail} />
-      <Tabs at={{ page: "groups", group: group.name }} tabs={TABS} tab={tab} />
-      {tab === "settings" ? (
+      <Tabs at={{ page: "groups", group: group.name }} tabs={tabs} tab={tab} />
+      {tab === "settings" && maySeeSettings ? (
         <Loaded from={settings}>{(answer) => <Settings settings={answer.settings} />}</Loaded>
       ) : tab === "members" ? (
         <Table
@@ -115,6 +124,7 @@ function Body({ detail, tab }: { detail: GroupDetail; tab?: string }) {
 export function GroupPage({ group, tab }: { group: string; tab?: string }) {
   const polled = usePoll("GetGroup", { group });
   const found = polled.failure?.code === "not_found" ? undefined : polled.answer;
+  const mayRead = useMay("topic:read");
   const remove = async () => {
     await call("DeleteGroup", { group });
     visit({ page: "groups" });
@@ -123,9 +133,15 @@ export function GroupPage({ group, tab }: { group: string; tab?: string }) {
   return (
     <>
       <Title text={group} up={["Groups", { page: "groups" }]}>
-        {found && found.group.topics.length > 0 && <ResetOffsets detail={found} />}
+        {found && mayRead && found.group.topics.length > 0 && <ResetOffsets detail={found} />}
         {found && (
-          <Action label="Delete" title={`Delete ${group}`} confirm={group} run={remove}>
+          <Action
+            label="Delete"
+            needs="group:delete"
+            title={`Delete ${group}`}
+            confirm={group}
+            run={remove}
+          >
             <p>Its offsets are forgotten. Stop its members first.</p>
           </Action>
         )}

@@ -1,6 +1,7 @@
 // The lists of groups and queues, of topics with dead letters, and of open transactions.
 import { useMemo } from "preact/hooks";
 import { Link } from "../address";
+import { useEarlierLag } from "../api/history";
 import { usePoll, useSamples } from "../api/poll";
 import { type Group, numberOf, type TopicPartitions, type Transaction } from "../api/types";
 import { count, counted, duration, printable } from "../ui/format";
@@ -28,7 +29,12 @@ function List({ groups, topic }: { groups: Group[]; topic?: string }) {
   const link = ({ name }: Group) => (
     <Link to={{ page: "groups", group: name }}>{printable(name)}</Link>
   );
-  const trend = ({ name }: Group) => <Trend values={samples.map(({ value }) => value.get(name))} />;
+  const withEarlier = useEarlierLag();
+  const trend = ({ name }: Group) => {
+    const own = samples.map(({ at, value }) => ({ at, value: { records: value.get(name) } }));
+    const all = withEarlier(name, own).map(({ at, value }) => ({ at, value: value.records }));
+    return <Trend samples={all} />;
+  };
   const columns: Column<Group>[] = [
     { name: "Group", key: ({ name }) => name, cell: link },
     { name: "Kind", class: "wide", width: 140, key: kindOf, cell: kindOf },

@@ -1,56 +1,90 @@
-// The nodes with their racks and disks, and the partitions that move between them.
-import { useCluster } from "../api/poll";
-import { type Cluster, type Move, type Node, numberOf } from "../api/types";
-import { count, printable, size, UNKNOWN } from "../ui/format";
-import { Badge, Loaded, Problems, Title, TopicLink } from "../ui/page";
+// The nodes with their racks and disks, the partitions that move between them, and the controllers.
+import { Link } from "../address";
+import { useCluster, usePoll } from "../api/poll";
+import { type Cluster, type Disk, type Node, numberOf, type Voter } from "../api/types";
+import { count, counted, duration, printable, size, UNKNOWN } from "../ui/format";
+import { Badge, Gauge, Loaded, Problems, Title } from "../ui/page";
 import { type Column, Table } from "../ui/table";
+import { ElectPreferred, Moves } from "./moves";
 
 const FULL_SHARE = 0.8; // where a broker begins to warn
+const SILENT_MS = 5000; // a voter fetches twice a second
 
-function Disk({ node: { diskBytes, freeBytes } }: { node: Node }) {
+export function DiskUse({ of: { diskBytes, freeBytes } }: { of: Node | Disk }) {
   if (!diskBytes || !freeBytes) return <>{UNKNOWN}</>;
   const used = 1 - Number(freeBytes) / Number(diskBytes);
   return (
     <>
-      <span
-        class={`gauge ${used < FULL_SHARE ? "" : "is-bad"}`}
-        style={{ "--share": `${100 * used}%` }}
-      />
+      <Gauge share={used} isBad={used >= FULL_SHARE} />
       {size(Number(freeBytes))} free of {size(Number(diskBytes))}
     </>
   );
 }
 
-const State = ({ node: { up, fenced } }: { node: Node }) => (
-  <Badge tone={up ? "good" : "bad"}>{up ? "Up" : fenced ? "Down" : "Silent"}</Badge>
-);
+export function NodeState({ node: { up, fenced, maintenance, drained } }: { node: Node }) {
+  if (!up) return <Badge tone="bad">{fenced ? "Down" : "Silent"}</Badge>;
+  if (drained && !maintenance) return <Badge tone="warn">Drained</Badge>;
+  return maintenance ? <Badge tone="warn">Maintenance</Badge> : <Badge tone="good">Up</Badge>;
+}
 
 export function NodeTable({ cluster }: { cluster: Cluster }) {
   const name = ({ id }: Node) => (
     <>
-      <b>{id}</b> {id === cluster.controllerId && <span class="tag">controller</span>}
+      <span class="name">
+        <Link to={{ page: "nodes", node: `${id}` }}>Node {id}</Link>
+      </span>{" "}
+      {id === cluster.controllerId && <span class="tag">controller</span>}
     </>
   );
   const columns: Column<Node>[] = [
-    { name: "Node", width: 130, cell: name },
-    { name: "State", width: 90, cell: (node) => <State node={node} /> },
+    { name: "Node", cell: name },
+    { name: "State", width: 120, cell: (node) => <NodeState node={node} /> },
     { name: "Address", class: "wide", cell: ({ host, port }) => `${printable(host)}:${port}` },
-    { name: "Rack", class: "wide", width: 110, cell: ({ rack }) => printable(rack) || UNKNOWN },
+    { name: "Rack", class: "widest", width: 110, cell: ({ rack }) => printable(rack) || UNKNOWN },
     { name: "Leads", class: "number wide", width: 80, cell: ({ leaders }) => count(leaders) },
     { name: "Replicas", class: "number wide", width: 90, cell: ({ replicas }) => count(replicas) },
-    { name: "Stored", class: "number", width: 100, cell: (n) => size(numberOf(n.storedBytes)) },
-    { name: "Disk", class: "wide", width: 290, cell: (node) => <Disk node={node} /> },
+    { name: "Stored", class: "number", width: 90, cell: (n) => size(numberOf(n.storedBytes)) },
+    { name: "Disk", class: "wide", width: 290, cell: (node) => <DiskUse of={node} /> },
   ];
   return <Table label="Nodes" columns={columns} rows={cluster.nodes} idOf={({ id }) => id} />;
 }
 
-const MOVE_COLUMNS: Column<Move>[] = [
-  { name: "Topic", cell: ({ topic }) => <TopicLink topic={topic} /> },
-  { name: "Partition", class: "number", width: 80, cell: ({ partition }) => partition },
-  { name: "Replicas", class: "wide", cell: ({ replicas }) => replicas.join(", ") },
-  { name: "Adding", cell: ({ adding }) => adding.join(", ") || UNKNOWN },
-  { name: "Removing", cell: ({ removing }) => removing.join(", ") || UNKNOWN },
-];
+function VoterState({ voter, leader }: { voter: Voter; leader: number }) {
+  const silentMs = numberOf(voter.silentMs);
+  if (voter.id === leader) return <Badge tone="good">Leader</Badge>;
+  if (silentMs === undefined) return <Badge tone="bad">Not heard of</Badge>;
+  if (silentMs < SILENT_MS) return <Badge tone="good">Follower</Badge>;
+  return <Badge tone="bad">Silent for {duration(silentMs)}</Badge>;
+}
+
+function Quorum() {
+  const columnsFor = (leader: number): Column<Voter>[] => [
+    { name: "Controller", cell: ({ id }) => `Node ${id}` },
+    { name: "State", cell: (voter) => <VoterState voter={voter} leader={leader} /> },
+    { name: "Records behind", class: "number", cell: ({ lag }) => count(numberOf(lag)) },
+  ];
+  return (
+    <section>
+      <h2>Controllers</h2>
+      <Loaded from={usePoll("GetQuorum")}>
+        {({ leader, epoch, voters }) => (
+          <>
+            <Table
+              label="Controllers"
+              columns={columnsFor(leader)}
+              rows={[...voters].sort((a, b) => a.id - b.id)}
+              idOf={({ id }) => id}
+            />
+            <p class="dim">
+              Node {leader} was elected in epoch {epoch}. An election needs{" "}
+              {(voters.length >> 1) + 1} of {counted(voters.length, "vote")}.
+            </p>
+          </>
+        )}
+      </Loaded>
+    </section>
+  );
+}
 
 /** What `rollway cluster health` prints. */
 export const Findings = ({ cluster: { problems, warnings, notes } }: { cluster: Cluster }) => (
@@ -76,22 +110,16 @@ export const Findings = ({ cluster: { problems, warnings, notes } }: { cluster: 
 export function Nodes() {
   return (
     <>
-      <Title text="Nodes" />
+      <Title text="Nodes">
+        <ElectPreferred />
+      </Title>
       <Loaded from={useCluster()}>
         {(cluster) => (
           <>
             <Findings cluster={cluster} />
             <NodeTable cluster={cluster} />
-            <section>
-              <h2>Moves under way{cluster.moves.length >= 1000 && ", the first 1,000"}</h2>
-              <Table
-                label="Moves"
-                columns={MOVE_COLUMNS}
-                rows={cluster.moves}
-                idOf={({ topic, partition }) => `${topic}/${partition}`}
-                empty="No partition is being moved."
-              />
-            </section>
+            <Moves moves={cluster.moves} />
+            <Quorum />
             <p class="dim">
               Node {cluster.nodeId} serves this page. It runs Rollway {cluster.version} in the
               cluster <code>{cluster.clusterId}</code>.

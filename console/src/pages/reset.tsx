@@ -47,6 +47,7 @@ export function ResetOffsets({ detail: { group, members } }: { detail: GroupDeta
   return (
     <Action
       label="Reset offsets"
+      needs="group:read"
       submit={preview ? "Reset" : "Preview"}
       run={run}
       onEdit={() => setPreview(undefined)}

@@ -1,4 +1,5 @@
-// Users, and the ACLs that say what they may do.
+// Users, the ACLs that say what they may do, and their quotas.
+import { allows, useAccess } from "../api/access";
 import { call } from "../api/call";
 import { usePoll } from "../api/poll";
 import type { Acl, Answers, User } from "../api/types";
@@ -6,8 +7,8 @@ import { Action, Choice, Field, type Values } from "../ui/action";
 import { printable } from "../ui/format";
 import { Badge, Loaded, Tabs, Title } from "../ui/page";
 import { type Column, Filter, Table, useFiltered } from "../ui/table";
+import { Quotas } from "./quotas";
 
-const TABS = { "": "Users", acls: "ACLs" };
 const RESOURCE_TYPES = ["topic", "group", "transactional-id", "cluster"];
 const OPERATIONS = [
   "read",
@@ -31,6 +32,7 @@ function SetUser() {
   return (
     <Action
       label="Set user"
+      needs="cluster:alter"
       title="Add a user, or change a password"
       submit="Save"
       primary
@@ -54,7 +56,14 @@ function DeleteUser({ user }: { user: string }) {
     return `Deleted ${user}.`;
   };
   return (
-    <Action label={`Delete ${user}`} text="Delete" submit="Delete" confirm={user} run={remove}>
+    <Action
+      label={`Delete ${user}`}
+      needs="cluster:alter"
+      text="Delete"
+      submit="Delete"
+      confirm={user}
+      run={remove}
+    >
       <p>The user can no longer log in. The ACLs with this name stay.</p>
     </Action>
   );
@@ -95,7 +104,7 @@ function CreateAcl() {
     return `Added: ${sentenceOf(acl)}.`;
   };
   return (
-    <Action label="Add ACL" submit="Add" primary run={create}>
+    <Action label="Add ACL" needs="cluster:alter" submit="Add" primary run={create}>
       <Field label="Principal" name="principal" placeholder="User:alice" required />
       <Choice label="Permission" name="permission" options={["Allow", "Deny"]} />
       <Choice label="Operation" name="operation" options={OPERATIONS} />
@@ -124,6 +133,7 @@ function DeleteAcl({ acl }: { acl: Acl }) {
   return (
     <Action
       label={`Delete: ${sentenceOf(acl)}`}
+      needs="cluster:alter"
       title="Delete this ACL"
       text="Delete"
       submit="Delete"
@@ -178,11 +188,22 @@ function Acls({ enforced, acls }: Answers["ListAcls"]) {
 
 const UsersTab = () => <Loaded from={usePoll("ListUsers")}>{(list) => <Users {...list} />}</Loaded>;
 const AclsTab = () => <Loaded from={usePoll("ListAcls")}>{(list) => <Acls {...list} />}</Loaded>;
-
-export const Security = ({ tab }: { tab?: string }) => (
-  <>
-    <Title text="Security" />
-    <Tabs at={{ page: "security" }} tabs={TABS} tab={tab} />
-    {tab === "acls" ? <AclsTab /> : <UsersTab />}
-  </>
+const QuotasTab = () => (
+  <Loaded from={usePoll("ListQuotas")}>{(list) => <Quotas {...list} />}</Loaded>
 );
+
+export function Security({ tab: wanted = "" }: { tab?: string }) {
+  const access = useAccess();
+  const tabs = {
+    ...(allows(access, "cluster:describe") && { "": "Users", acls: "ACLs" }),
+    ...(allows(access, "cluster:describe-configs") && { quotas: "Quotas" }),
+  };
+  const tab = Object.hasOwn(tabs, wanted) ? wanted : Object.keys(tabs)[0];
+  return (
+    <>
+      <Title text="Security" />
+      <Tabs at={{ page: "security" }} tabs={tabs} tab={tab} />
+      {tab === "quotas" ? <QuotasTab /> : tab === "acls" ? <AclsTab /> : <UsersTab />}
+    </>
+  );
+}

@@ -1,4 +1,4 @@
-// The settings of a topic or group, each with where its value comes from.
+// The settings of a topic, group or node, each with where its value comes from.
 import { useMemo } from "preact/hooks";
 import type { Setting } from "../api/types";
 import { Action, Choice, Field, type Values } from "../ui/action";
@@ -19,6 +19,11 @@ type Change = (name: string, value?: string) => Promise<unknown>;
 
 const isOwn = ({ source }: Setting) => source === "SOURCE_TOPIC" || source === "SOURCE_GROUP";
 
+/** What somebody has set comes first, the narrowest source before the others. */
+const rankOf = ({ source }: Setting) => Object.keys(SOURCES).indexOf(source);
+
+const isSet = ({ source }: Setting) => source !== "SOURCE_DEFAULT";
+
 function inWords({ name, value }: Setting) {
   const n = Number(value);
   if (!(n >= 2000 && Number.isSafeInteger(n))) return "";
@@ -32,7 +37,13 @@ function Edit({ setting, change }: { setting: Setting; change: Change }) {
     return `Changed ${name}.`;
   };
   return (
-    <Action label={`Change ${name}`} text="Change" submit="Save" run={save}>
+    <Action
+      label={`Change ${name}`}
+      needs="topic:alter-configs"
+      text="Change"
+      submit="Save"
+      run={save}
+    >
       <p>{setting.doc}</p>
       <Field label="Value" name="value" defaultValue={setting.value} />
       {isOwn(setting) && (
@@ -44,7 +55,7 @@ function Edit({ setting, change }: { setting: Setting; change: Change }) {
 
 export function Settings({ settings, change }: { settings: Setting[]; change?: Change }) {
   const ownFirst = useMemo(
-    () => [...settings].sort((a, b) => +isOwn(b) - +isOwn(a) || a.name.localeCompare(b.name)),
+    () => [...settings].sort((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name)),
     [settings],
   );
   const columns: Column<Setting>[] = [
@@ -53,8 +64,11 @@ export function Settings({ settings, change }: { settings: Setting[]; change?: C
       name: "Value",
       cell: (setting) => (
         <>
-          <code>{printable(setting.value ?? UNKNOWN)}</code>{" "}
-          <span class="dim">{inWords(setting) && `(${inWords(setting)})`}</span>
+          <code title={setting.value}>
+            {printable(setting.value ?? (isSet(setting) ? "(hidden)" : UNKNOWN))}
+          </code>{" "}
+          <span class="dim">{inWords(setting) && `(${inWords(setting)})`}</span>{" "}
+          {isSet(setting) && <span class="tag narrow">{SOURCES[setting.source]}</span>}
         </>
       ),
     },
@@ -62,7 +76,7 @@ export function Settings({ settings, change }: { settings: Setting[]; change?: C
       name: "Source",
       class: "wide",
       width: 140,
-      cell: (s) => <span class={isOwn(s) ? "tag" : "dim"}>{SOURCES[s.source] ?? UNKNOWN}</span>,
+      cell: (s) => <span class={isSet(s) ? "tag" : "dim"}>{SOURCES[s.source] ?? UNKNOWN}</span>,
     },
   ];
   if (change)
@@ -79,6 +93,7 @@ export function Settings({ settings, change }: { settings: Setting[]; change?: C
       </div>
       <Table
         label="Settings"
+        wraps
         columns={columns}
         rows={useFiltered(ownFirst, ({ name }) => name)}
         idOf={({ name }) => name}

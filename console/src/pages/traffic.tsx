@@ -1,9 +1,11 @@
 // The last ten minutes, as the nodes remember them.
 import { useMemo } from "preact/hooks";
+import { ratesOf, timesOf, useTopicHistory } from "../api/history";
 import { usePoll } from "../api/poll";
 import { type Answers, type NodeTraffic, numberOf } from "../api/types";
 import { LineChart } from "../ui/chart";
 import { short, size, UNKNOWN } from "../ui/format";
+import { Loaded } from "../ui/page";
 
 const SPAN_MS = 60000;
 
@@ -63,5 +65,39 @@ export function Traffic() {
       </div>
       {remarks.length > 0 && <p class="dim">{remarks.join(" ")}</p>}
     </section>
+  );
+}
+
+export function TopicTraffic({ topic }: { topic: string }) {
+  const history = useTopicHistory(topic);
+  const counts = history.byName.get(topic);
+  return (
+    <Loaded from={history}>
+      {({ steps }) => {
+        const common = { times: timesOf(steps), span: SPAN_MS };
+        const records = [{ name: "", values: ratesOf(steps, counts?.recordsIn) }];
+        const bytes = [
+          { name: "in", values: ratesOf(steps, counts?.bytesIn) },
+          { name: "out", values: ratesOf(steps, counts?.bytesOut) },
+        ];
+        return (
+          <section>
+            <div class="charts">
+              <LineChart
+                title="Records written"
+                series={records}
+                format={perSecond(short)}
+                {...common}
+              />
+              <LineChart title="Traffic" series={bytes} format={perSecond(size)} {...common} />
+            </div>
+            <p class="dim">
+              Up to ten minutes, in steps of {steps.stepMs / 1000} seconds.
+              {steps.incomplete.map((id) => ` What node ${id} has served is missing in part.`)}
+            </p>
+          </section>
+        );
+      }}
+    </Loaded>
   );
 }

@@ -1,53 +1,58 @@
 // Keys, values and headers are bytes, which the API writes in base64.
-import { indented, printable } from "../ui/format";
 
-export type Format = "text" | "json" | "hex";
+export type Bytes = Uint8Array<ArrayBuffer>;
 
-const PREVIEW_BYTES = 300; // whole groups of base64
-const SHOWN_BYTES_MAX = 1 << 20;
+const ARGUMENTS_MAX = 8192;
 
-export const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
+/** The characters must be below 256. */
+export function fromLatin1(text: string): Bytes {
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
+}
 
-export const base64Of = (text: string) =>
-  btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
+/** ISO 8859-1; what TextDecoder calls latin1 is Windows-1252. */
+export function latin1Of(bytes: Bytes) {
+  let text = "";
+  for (let at = 0; at < bytes.length; at += ARGUMENTS_MAX)
+    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + ARGUMENTS_MAX));
+  return text;
+}
 
-const hexOf = (bytes: Uint8Array) =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+export const bytesOf = (base64: string) => fromLatin1(atob(base64));
 
-/** Undefined for what is not UTF-8, or has the control characters of a binary format. */
-export function textOf(bytes: Uint8Array, isCut = false) {
-  if (bytes.some((byte) => byte < 9)) return undefined;
+export const base64Of = (content: string | Bytes) =>
+  btoa(latin1Of(typeof content === "string" ? new TextEncoder().encode(content) : content));
+
+const DIGITS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+export const hexOf = (bytes: Bytes) => Array.from(bytes, (byte) => DIGITS[byte]).join(" ");
+
+/** Undefined for what is not UTF-8. A byte order mark stays. */
+export function utf8Of(bytes: Bytes, isCut = false) {
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: isCut });
+    const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+    return decoder.decode(bytes, { stream: isCut });
   } catch {
     return undefined;
   }
 }
 
-/** The beginning, on one line. */
-export function previewOf(base64: string) {
-  const bytes = bytesOf(base64.slice(0, (PREVIEW_BYTES / 3) * 4));
-  return textOf(bytes, bytes.length === PREVIEW_BYTES) ?? hexOf(bytes);
-}
+/** Without the control characters of binary formats; Escape begins a terminal's colours. */
+// eslint-disable-next-line no-control-regex
+export const isPlain = (text: string) => !/[\0-\b\v\f\x0e-\x1a\x1c-\x1f\x7f-\x9f]/.test(text);
 
-export function formatOf(bytes: Uint8Array): Format {
-  const text = textOf(bytes);
-  return text === undefined ? "hex" : /^\s*[{[]/.test(text) && indented(text) ? "json" : "text";
-}
+export const viewOf = (bytes: Bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
-function dumpOf(bytes: Uint8Array) {
-  return Array.from({ length: Math.ceil(bytes.length / 8) }, (_, i) => {
-    const row = bytes.subarray(8 * i, 8 * i + 8);
-    const letters = String.fromCharCode(...row).replace(/[^ -~]/g, ".");
-    return `${(8 * i).toString(16).padStart(5, "0")}  ${hexOf(row).padEnd(23)}  ${letters}`;
-  }).join("\n");
-}
+/** With a sign, the highest byte first, as Kafka's serializers write numbers. */
+export const integerOf = (bytes: Bytes) =>
+  BigInt.asIntN(
+    8 * bytes.length,
+    bytes.reduce((n, byte) => (n << 8n) | BigInt(byte), 0n),
+  );
 
-/** What is not JSON is shown as text. */
-export function shownAs(format: Format, all: Uint8Array) {
-  const bytes = all.subarray(0, SHOWN_BYTES_MAX);
-  const rest = bytes.length < all.length ? `\n… and ${all.length - bytes.length} more bytes` : "";
-  if (format === "hex") return dumpOf(bytes) + rest;
-  const text = new TextDecoder().decode(bytes);
-  return printable((format === "json" && indented(text)) || text) + rest;
+/** The fewest digits that give the same 32 bits again. */
+export function shortFloat(n: number) {
+  const digits = [1, 2, 3, 4, 5, 6, 7, 8, 9].find((d) => Math.fround(+n.toPrecision(d)) === n);
+  return digits ? +n.toPrecision(digits) : n;
 }

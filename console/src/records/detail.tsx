@@ -1,64 +1,148 @@
 // One record, exactly as it is stored.
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useCallback, useEffect, useMemo, useRef } from "preact/hooks";
 import { amend, useAddress } from "../address";
 import { usePoll } from "../api/poll";
 import type { StoredRecord } from "../api/types";
-import { CopyButton } from "../ui/copy";
-import { formatTime, printable, size } from "../ui/format";
+import { CopyButton, download } from "../ui/copy";
+import { beginningOf, formatTime, size } from "../ui/format";
+import { LongText } from "../ui/long";
 import { Loaded } from "../ui/page";
-import { bytesOf, type Format, formatOf, shownAs } from "./bytes";
+import { bytesOf } from "./bytes";
+import { copyOf, FORMATS, formatFor, guessFormat, remarkOn, shownAs } from "./decode";
 import { Replay } from "./letters";
+import { WriteRecord } from "./write";
 
-const FORMATS = { "": "Auto", text: "Text", json: "JSON", hex: "Hex" };
 const HOUR_MS = 3600000; // a record does not change
+const EXTENSIONS: Record<string, string> = { text: "txt", json: "json" };
 
-function Part({ name, base64 }: { name: string; base64?: string }) {
-  const format = useAddress().as as Format | undefined;
+/** Where the address keeps the format of each, which also holds for the list. */
+export const FORMAT_KEYS = { key: "key_as", value: "as", headers: "headers_as" };
+
+function FormatChoice({ of, guess }: { of: keyof typeof FORMAT_KEYS; guess?: string }) {
+  const key = FORMAT_KEYS[of];
+  return (
+    <select
+      aria-label={`Show the ${of} as`}
+      value={useAddress()[key] ?? ""}
+      onChange={(event) => amend({ [key]: event.currentTarget.value })}
+    >
+      <option value="">{guess ? `Auto: ${guess}` : "Auto"}</option>
+      {Object.entries(FORMATS).map(([format, name]) => (
+        <option value={format}>{name}</option>
+      ))}
+    </select>
+  );
+}
+
+function useDecoded(base64: string | undefined, wanted?: string) {
   const bytes = useMemo(() => bytesOf(base64 ?? ""), [base64]);
-  const text = useMemo(() => shownAs(format ?? formatOf(bytes), bytes), [bytes, format]);
+  const guess = useMemo(() => guessFormat(bytes), [bytes]);
+  const [format, remark] = useMemo(() => {
+    const fitting = wanted ? formatFor(bytes, wanted) : guess;
+    const misfit = wanted && wanted !== fitting && bytes.length > 0;
+    const instead = misfit ? `It does not fit, and is shown as ${FORMATS[fitting]}. ` : "";
+    return [fitting, instead + remarkOn(fitting, bytes)] as const;
+  }, [bytes, wanted]);
+  const upTo = useCallback((limit: number) => shownAs(format, bytes, limit), [bytes, format]);
+  const content = (
+    <dd>
+      {remark && <p class="dim">{remark}</p>}
+      <LongText upTo={upTo} />
+    </dd>
+  );
+  return { bytes, guess, format, content };
+}
+
+const sizeOf = (base64: string | undefined, { length }: Uint8Array) => (
+  <span class="dim">{base64 === undefined ? "null" : size(length)}</span>
+);
+
+function Part({ of, file, base64 }: { of: "key" | "value"; file: string; base64?: string }) {
+  const { bytes, guess, format, content } = useDecoded(base64, useAddress()[FORMAT_KEYS[of]]);
+  const copy = useMemo(() => copyOf(format, bytes), [bytes, format]);
+  const save = () => download(`${file}.${of}.${EXTENSIONS[guess] ?? "bin"}`, bytes);
+  return (
+    <>
+      <dt class="tools">
+        <span>
+          {of === "key" ? "Key" : "Value"} {sizeOf(base64, bytes)}
+        </span>
+        {bytes.length > 0 && (
+          <>
+            <FormatChoice of={of} guess={FORMATS[guess]} />
+            <CopyButton
+              label={`Copy ${copy.as}`.trim()}
+              name={copy.as ? `Copy ${copy.as} of the ${of}` : `Copy ${of}`}
+              text={copy.text}
+            />
+            <button aria-label={`Download ${of}`} onClick={save}>
+              Download
+            </button>
+          </>
+        )}
+      </dt>
+      {content}
+    </>
+  );
+}
+
+function HeaderPart({ name, value }: StoredRecord["headers"][number]) {
+  const { bytes, format, content } = useDecoded(value, useAddress()[FORMAT_KEYS.headers]);
   return (
     <>
       <dt>
-        {printable(name)}{" "}
-        <span class="dim">{base64 === undefined ? "null" : size(bytes.length)}</span>
+        {beginningOf(name, 200)} {sizeOf(value, bytes)}{" "}
+        {format !== "text" && <span class="dim">{FORMATS[format]}</span>}
       </dt>
-      <dd>{text && <pre>{text}</pre>}</dd>
+      {content}
     </>
   );
 }
 
-function Body({ topic, record }: { topic: string; record: StoredRecord }) {
-  const { as = "" } = useAddress();
+interface Props {
+  topic: string;
+  /** Only brokers write to it. */
+  internal: boolean;
+}
+
+function Body({ topic, internal, record }: Props & { record: StoredRecord }) {
   const time = Number(record.timeMs);
+  const file = `${topic}-${record.partition}-${record.offset}`;
   return (
     <>
+      {time >= 0 && <time class="dim">{formatTime(time)}</time>}
       <div class="tools">
-        <span class="joined">
-          {Object.entries(FORMATS).map(([format, name]) => (
-            <button aria-pressed={as === format} onClick={() => amend({ as: format })}>
-              {name}
-            </button>
-          ))}
-        </span>
-        <CopyButton
-          label="Copy value"
-          text={() => new TextDecoder().decode(bytesOf(record.value ?? ""))}
-        />
+        {!internal && <WriteRecord topic={topic} record={record} />}
+        <button
+          title="Key, value and headers in base64, as the JSON API has them"
+          onClick={() => download(`${file}.json`, JSON.stringify(record))}
+        >
+          Download record
+        </button>
         <Replay topic={topic} records={[record]} />
       </div>
-      {time >= 0 && <time class="dim">{formatTime(time)}</time>}
       <dl>
-        <Part name="Key" base64={record.key} />
-        <Part name="Value" base64={record.value} />
-        {record.headers.map(({ name, value }) => (
-          <Part name={`Header ${name}`} base64={value} />
-        ))}
+        <Part of="key" file={file} base64={record.key} />
+        <Part of="value" file={file} base64={record.value} />
       </dl>
+      {record.headers.length > 0 && (
+        <>
+          <div class="tools headers">
+            <b>Headers</b>
+            <FormatChoice of="headers" />
+          </div>
+          <dl class="headers">
+            {record.headers.map((header) => (
+              <HeaderPart {...header} />
+            ))}
+          </dl>
+        </>
+      )}
     </>
   );
 }
 
-export function RecordDetail({ topic, id }: { topic: string; id: string }) {
+export function RecordDetail({ topic, internal, id }: Props & { id: string }) {
   const [partition = "", offset] = id.split("/");
   const request = {
     topic,
@@ -90,7 +174,7 @@ export function RecordDetail({ topic, id }: { topic: string; id: string }) {
       <Loaded from={polled}>
         {({ records: [record] }) =>
           record && record.offset === offset ? (
-            <Body topic={topic} record={record} />
+            <Body topic={topic} internal={internal} record={record} />
           ) : (
             <p class="empty">No committed record has this offset.</p>
           )

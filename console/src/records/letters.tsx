@@ -1,5 +1,6 @@
 // Dead letters: records with the headers that docs/dlq.md lists.
 import { useRef } from "preact/hooks";
+import { Scope } from "../api/access";
 import { call, Failure, failureOf } from "../api/call";
 import type { StoredRecord } from "../api/types";
 import { Action } from "../ui/action";
@@ -36,7 +37,8 @@ export function Replay({ topic, records }: { topic: string; records: StoredRecor
   const sent = useRef(new Set<StoredRecord>());
   const letters = records.filter((r) => letterHeader(r, "topic") && !letterHeader(r, "omitted"));
   if (!letters.length) return null;
-  const targets = [...new Set(letters.map((letter) => letterHeader(letter, "topic")))].join(", ");
+  const targets = [...new Set(letters.map((letter) => letterHeader(letter, "topic")))];
+  const names = targets.join(", ");
   const all = counted(letters.length, "dead letter");
   const replay = async () => {
     for (const letter of letters.sort((a, b) => Number(a.offset) - Number(b.offset))) {
@@ -51,16 +53,24 @@ export function Replay({ topic, records }: { topic: string; records: StoredRecor
       sent.current.add(letter);
     }
     sent.current.clear();
-    return `Replayed ${all} to ${targets}.`;
+    return `Replayed ${all} to ${names}.`;
   };
   return (
-    <Action label={records.length > 1 ? `Replay ${all}` : "Replay"} submit="Replay" run={replay}>
-      <p>
-        This writes {all} to {printable(targets)} again. Every consumer of that topic gets them.
-      </p>
-      <p>
-        They also stay in {topic}, so a second replay sends them twice. Trim it when they are done.
-      </p>
-    </Action>
+    <Scope topic={targets.length > 1 ? undefined : targets[0]}>
+      <Action
+        label={records.length > 1 ? `Replay ${all}` : "Replay"}
+        needs="topic:write"
+        submit="Replay"
+        run={replay}
+      >
+        <p>
+          This writes {all} to {printable(names)} again. Every consumer of that topic gets them.
+        </p>
+        <p>
+          They also stay in {topic}, so a second replay sends them twice. Trim it when they are
+          done.
+        </p>
+      </Action>
+    </Scope>
   );
 }

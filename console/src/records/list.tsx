@@ -32,7 +32,7 @@ export function RecordList({ items, empty }: { items: Item[]; empty: ComponentCh
     <time class="dim">{timeMs < 0 ? "" : formatTime(timeMs)}</time>
   );
   const columns: (Column<Item> | false)[] = [
-    { name: "Offset", width: 110, cell: (item) => <Opener item={item} /> },
+    { name: "Offset", class: "offset", cell: (item) => <Opener item={item} /> },
     { name: "Local time", class: "wide", width: 200, cell: time },
     items.some(({ reason }) => reason) && {
       name: "Reason",

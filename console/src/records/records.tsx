@@ -7,8 +7,8 @@ import { useResults } from "../search/results";
 import { withLocalZone } from "../search/zone";
 import { count, counted, formatTime } from "../ui/format";
 import { Problems } from "../ui/page";
-import { previewOf } from "./bytes";
-import { RecordDetail } from "./detail";
+import { previewOf } from "./decode";
+import { FORMAT_KEYS, RecordDetail } from "./detail";
 import { letterHeader, Replay } from "./letters";
 import { type Item, RecordList } from "./list";
 import { eachOf, LIVE_MAX, type Reading, useReading, type Wish } from "./reader";
@@ -112,18 +112,18 @@ function wishOf({ topic, partitions }: Props, { from, start = "0" }: Address): W
   return { ...all, direction: "forth", offsets };
 }
 
-const itemOf = (record: StoredRecord): Item => ({
+const itemOf = (record: StoredRecord, address: Address): Item => ({
   partition: record.partition,
   offset: Number(record.offset),
   timeMs: Number(record.timeMs),
-  key: () => record.key && previewOf(record.key),
-  value: () => record.value && previewOf(record.value),
+  key: () => record.key && previewOf(record.key, address[FORMAT_KEYS.key]),
+  value: () => record.value && previewOf(record.value, address[FORMAT_KEYS.value]),
   reason: letterHeader(record, "reason"),
 });
 
 /** One partition stays in its own order; several are merged by time. */
-function itemsOf(records: StoredRecord[], { direction, partitions }: Wish) {
-  const items = records.map(itemOf);
+function itemsOf(records: StoredRecord[], { direction, partitions }: Wish, address: Address) {
+  const items = records.map((record) => itemOf(record, address));
   const sign = direction === "back" ? -1 : 1;
   const byTime = (a: Item, b: Item) => (partitions.length > 1 ? a.timeMs - b.timeMs : 0);
   return direction === "live"
@@ -150,7 +150,7 @@ function Stretch({ run, ...props }: Props & { run: number }) {
   const wish = useMemo(() => wishOf(props, address), [address.from, address.start, chosen, run]);
   const reading = useReading(wish, run);
   const { state, records, failure, isCut, hasMore, more } = reading;
-  const items = useMemo(() => itemsOf(records, wish), [records]);
+  const items = useMemo(() => itemsOf(records, wish, address), [records, address]);
   const cut = "These records are large, and some were left out. Read from an offset to see all.";
   return (
     <>
@@ -221,7 +221,7 @@ function Found({
   );
 }
 
-export function Records({ topic, partitions }: Props) {
+export function Records({ topic, partitions, internal }: Props & { internal: boolean }) {
   const { q, partition, record } = useAddress();
   const [run, setRun] = useState(0);
   const again = () => setRun((n) => n + 1);
@@ -242,7 +242,7 @@ export function Records({ topic, partitions }: Props) {
           {q && wanted.length > 0 && <Found topic={topic} q={q} partition={partition} run={run} />}
           {!q && led.length > 0 && <Stretch topic={topic} partitions={led} run={run} />}
         </div>
-        {record && <RecordDetail topic={topic} id={record} />}
+        {record && <RecordDetail topic={topic} internal={internal} id={record} />}
       </div>
     </>
   );

@@ -1,7 +1,8 @@
 // One record: the lines of its entry, its key and fields, and its neighbours in the partition.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import { CopyButton } from "../ui/copy";
-import { formatTime, indented, printable } from "../ui/format";
+import { beginningOf, formatTime, indented, printable } from "../ui/format";
+import { LongText } from "../ui/long";
 import type { Row } from "./api";
 import { ColumnButton } from "./columns";
 import { marked } from "./line";
@@ -31,7 +32,7 @@ function Context({ id }: { id: string }) {
             aria-current={!row.context}
             ref={row.context ? undefined : own}
           >
-            {printable(row.line ?? "")}
+            {beginningOf(row.line ?? "")}
           </div>
         ))}
     </div>
@@ -45,7 +46,7 @@ function Fields({ row, view, go, filter }: Props & { row: Row }) {
       {Object.entries({ ...key, ...row.fields, level: row.level }).map(([name, value]) => (
         <tr key={name}>
           <th scope="row">{printable(name)}</th>
-          <td>{printable(value)}</td>
+          <td>{beginningOf(value ?? "")}</td>
           <td>
             <button
               class="icon"
@@ -71,9 +72,18 @@ function Fields({ row, view, go, filter }: Props & { row: Row }) {
   );
 }
 
-/** A line that is not JSON is shown as its fields. */
-const asJson = (entry: string, row: Row) =>
-  indented(entry) ?? JSON.stringify({ _line: entry, ...row.fields }, null, 2);
+/** As JSON, a line that is none is shown as its fields. */
+function Entry({ entry, row, view }: { entry: string; row: Row; view: View }) {
+  const asJson = (limit: number) =>
+    indented(entry, limit) ?? JSON.stringify({ _line: entry, ...row.fields }, null, 2);
+  const upTo = useCallback(
+    (limit: number) => (view.json ? asJson(limit) : entry),
+    [entry, view.json],
+  );
+  return (
+    <LongText upTo={upTo} class={row.level} mark={(text) => marked(text, highlighter(view.q))} />
+  );
+}
 
 export function Detail({ view, go, filter, close }: Props & { close: () => void }) {
   const id = view.at;
@@ -107,9 +117,7 @@ export function Detail({ view, go, filter, close }: Props & { close: () => void 
             {formatTime(row.time, view.utc)}
             {view.utc && " UTC"}
           </time>
-          <pre class={row.level}>
-            {marked(printable(view.json ? asJson(entry, row) : entry), highlighter(view.q))}
-          </pre>
+          <Entry entry={entry} row={row} view={view} />
           <Fields row={row} view={view} go={go} filter={filter} />
         </div>
       )}

@@ -1,4 +1,5 @@
 import { Link } from "../address";
+import { useAccess } from "../api/access";
 
 const SYNTAX = {
   'timeout "connection reset"': "all of these words and phrases",
@@ -50,6 +51,7 @@ export function Help() {
 }
 
 export function NoRecords({ widen }: { widen?: () => void }) {
+  const ingests = useAccess()?.ingests ?? true;
   return (
     <div class="empty">
       <h2>No records match</h2>
@@ -58,8 +60,12 @@ export function NoRecords({ widen }: { widen?: () => void }) {
         Topics that do not look like logs are searched only by name: <code>topic:NAME</code>.{" "}
         <Link to={{ page: "topics" }}>See all topics</Link>
       </p>
-      <p>To send a line:</p>
-      <code>curl -d 'hello, world' {new URL("api/v1/ingest", location.href).href}</code>
+      {ingests && (
+        <>
+          <p>To send a line:</p>
+          <code>curl -d 'hello, world' {new URL("api/v1/ingest", location.href).href}</code>
+        </>
+      )}
     </div>
   );
 }

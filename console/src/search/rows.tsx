@@ -9,7 +9,10 @@ import { highlighter } from "./query";
 import type { Results } from "./results";
 import type { Navigate, View } from "./view";
 
-const HEIGHT = 24; // as in style.css
+// As in search.css: on a phone, a row has its message in lines of their own.
+const PHONE = matchMedia("(max-width: 600px)");
+const heightNow = () => (PHONE.matches ? 70 : 24);
+const linesNow = () => (PHONE.matches ? 3 : 1);
 const CHARACTER_WIDTH = 7.6;
 const MARGIN = 5;
 const STEPS: Record<string, number> = {
@@ -35,8 +38,8 @@ function moved(rows: Row[], from: number, key: string) {
 }
 
 function bringIntoSight(list: HTMLElement, index: number) {
-  const least = (index + 1) * HEIGHT - list.clientHeight;
-  list.scrollTop = Math.min(index * HEIGHT, Math.max(list.scrollTop, least));
+  const least = (index + 1) * heightNow() - list.clientHeight;
+  list.scrollTop = Math.min(index * heightNow(), Math.max(list.scrollTop, least));
 }
 
 /** Keeps what a person reads in place while live rows arrive above it. */
@@ -49,7 +52,7 @@ function useAnchor(
   useLayoutEffect(() => {
     const added = Math.max(0, prepended - seen.current);
     seen.current = prepended;
-    if (list.current?.scrollTop) list.current.scrollTop += added * HEIGHT;
+    if (list.current?.scrollTop) list.current.scrollTop += added * heightNow();
     shift(added);
   }, [prepended]);
 }
@@ -59,7 +62,7 @@ function useColumns(list: RefObject<HTMLElement | null>, layout: string) {
   const [columns, setColumns] = useState(Infinity);
   useLayoutEffect(() => {
     const width = () => list.current?.querySelector(".line")?.clientWidth ?? Infinity;
-    const resize = new ResizeObserver(() => setColumns(width() / CHARACTER_WIDTH));
+    const resize = new ResizeObserver(() => setColumns((linesNow() * width()) / CHARACTER_WIDTH));
     if (list.current) resize.observe(list.current);
     return () => resize.disconnect();
   }, [layout]);
@@ -94,7 +97,7 @@ function Cells({ row, view, hits, columns, widths }: CellsProps) {
         {clock}
       </span>
       <span class="level">{row.level === "unknown" ? "" : row.level}</span>
-      <span class="service wide" title={serviceOf(row)}>
+      <span class="service" title={serviceOf(row)}>
         {printable(serviceOf(row))}
       </span>
       {[...widths].map(([name, width]) => (
@@ -115,7 +118,7 @@ function Heading({ widths }: { widths: Map<string, string> }) {
         {"time".padEnd(12)}
       </span>
       <span class="level" />
-      <span class="service wide" />
+      <span class="service" />
       {[...widths].map(([name, width]) => (
         <span style={{ width }}>{printable(name)}</span>
       ))}
@@ -165,8 +168,9 @@ function List({
   const [top, setTop] = useState(0);
   const [cursor, setCursor] = useState(-1);
   const hits = useMemo(() => highlighter(view.q), [view.q]);
-  const first = Math.max(0, Math.floor(top / HEIGHT) - MARGIN);
-  const room = Math.ceil(Math.max(innerHeight, screen.height) / HEIGHT) + MARGIN;
+  const height = heightNow();
+  const first = Math.max(0, Math.floor(top / height) - MARGIN);
+  const room = Math.ceil(Math.max(innerHeight, screen.height) / height) + MARGIN;
   const shown = rows.slice(first, first + room);
   const columns = useColumns(list, layout);
   useAnchor(list, results.prepended, (added) => {
@@ -200,8 +204,8 @@ function List({
     >
       <div
         style={{
-          height: `${rows.length * HEIGHT}px`,
-          paddingTop: `${Math.min(first, rows.length) * HEIGHT}px`,
+          height: `${rows.length * height}px`,
+          paddingTop: `${Math.min(first, rows.length) * height}px`,
         }}
       >
         {shown.map((row, i) => (

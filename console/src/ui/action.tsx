@@ -1,8 +1,9 @@
 // A button that changes something, after a dialog. It is not there for who may not change.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Failure } from "../api/call";
-import { refresh, useCluster } from "../api/poll";
+import { allows, type Right, useAccess } from "../api/access";
+import { Failure, mistake } from "../api/call";
+import { refresh } from "../api/poll";
 import { printable } from "./format";
 import { Problems } from "./page";
 
@@ -10,11 +11,10 @@ const UNSURE = "No answer came. The change may have been made: look before you t
 
 export type Values = Record<string, string | undefined>;
 
-/** What was typed cannot be meant. */
-export const mistake = (message: string) => new Failure("invalid_argument", message);
-
 interface Props {
   label: string;
+  /** One of them is enough. */
+  needs: Right | Right[];
   title?: string;
   /** The button's text, where that is shorter than its label. */
   text?: string;
@@ -86,9 +86,8 @@ function Dialog({ label, title = label, confirm, close, ...props }: Props & { cl
 
 export function Action(props: Props) {
   const [open, setOpen] = useState(false);
-  const { answer, failure } = useCluster();
-  // Who may not look at the cluster can still have rights on a topic; the broker decides.
-  if (!(answer?.canChange ?? failure?.code === "permission_denied")) return null;
+  const access = useAccess();
+  if (access?.whyNoChanges || !allows(access, ...[props.needs].flat())) return null;
   return (
     <>
       <button
@@ -113,27 +112,36 @@ export const Field = ({ label, ...input }: { label: string } & JSX.IntrinsicElem
   </label>
 );
 
-export const Lines = (props: { label: string; name: string; placeholder?: string }) => (
+export const Lines = ({
+  label,
+  ...area
+}: { label: string } & JSX.IntrinsicElements["textarea"]) => (
   <label>
-    {props.label}
-    <textarea name={props.name} placeholder={props.placeholder} rows={3} spellcheck={false} />
+    {label}
+    <textarea rows={3} spellcheck={false} {...area} />
   </label>
 );
 
-/** `options` has the texts by their values, or is a list of both. */
+/** `options` has the texts by their values, or is a list of both. `first` is chosen at first. */
 export function Choice({
   label,
   options,
+  first,
   ...select
 }: {
   label: string;
   options: string[] | Record<string, string>;
+  first?: string;
 } & JSX.IntrinsicElements["select"]) {
   const entries = Array.isArray(options) ? options.map((o) => [o, o]) : Object.entries(options);
+  const box = useRef<HTMLSelectElement>(null);
+  useLayoutEffect(() => {
+    if (first && box.current) box.current.value = first;
+  }, []);
   return (
     <label>
       {label}
-      <select {...select}>
+      <select ref={box} {...select}>
         {entries.map(([value, text]) => (
           <option value={value}>{text}</option>
         ))}

@@ -43,23 +43,35 @@ export const printable = (text: string) =>
     );
 /* eslint-enable no-control-regex */
 
-const JSON_TOKEN = /"(?:\\.|[^"\\])*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 const INDENT_MAX = 32;
 
-/** JSON with a member on each line, or undefined. Numbers keep their digits, keys their order. */
-export function indented(text: string) {
+export function isJson(text: string) {
   try {
     JSON.parse(text);
+    return true;
   } catch {
-    return undefined;
+    return false;
   }
-  let depth = 0;
-  const newline = (step: number) => `\n${"  ".repeat(Math.min((depth += step), INDENT_MAX))}`;
-  return (text.match(JSON_TOKEN) ?? [])
-    .map((token) => {
-      if (token === "{" || token === "[") return token + newline(1);
-      if (token === "}" || token === "]") return newline(-1) + token;
-      return token === "," ? token + newline(0) : token === ":" ? ": " : token;
-    })
-    .join("");
 }
+
+/**
+ * JSON with a member on each line, or undefined. Numbers keep their digits, keys their order. It
+ * may end once it has `limit` characters.
+ */
+export function indented(text: string, limit = Infinity) {
+  if (!isJson(text)) return undefined;
+  let [depth, out] = [0, ""];
+  const newline = (step: number) => `\n${"  ".repeat(Math.min((depth += step), INDENT_MAX))}`;
+  for (const [token] of text.matchAll(JSON_TOKEN)) {
+    if (token === "{" || token === "[") out += token + newline(1);
+    else if (token === "}" || token === "]") out += newline(-1) + token;
+    else out += token === "," ? token + newline(0) : token === ":" ? ": " : token;
+    if (out.length >= limit) break;
+  }
+  return out;
+}
+
+/** For a place that shows only a part of a text, which may have megabytes. */
+export const beginningOf = (text: string, characters = 2000) =>
+  printable(text.slice(0, characters)) + (text.length > characters ? " …" : "");

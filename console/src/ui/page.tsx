@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { type Address, Link } from "../address";
-import type { Polled } from "../api/poll";
+import type { Polled, Sample } from "../api/poll";
 import { printable } from "./format";
 
 interface Parent {
@@ -47,15 +47,21 @@ export function Tabs(props: { at: Address; tabs: Record<string, string>; tab?: s
   );
 }
 
-export const Facts = ({ facts }: { facts: Record<string, ComponentChildren> }) => (
+/** By name: a value, and perhaps a remark on it. */
+export const Facts = ({ facts }: { facts: Record<string, (string | false | undefined)[]> }) => (
   <dl class="facts">
-    {Object.entries(facts).map(([name, value]) => (
+    {Object.entries(facts).map(([name, [value, remark]]) => (
       <div class="card">
         <dt class="dim">{name}</dt>
         <dd>{value}</dd>
+        {remark && <dd class="dim">{remark}</dd>}
       </div>
     ))}
   </dl>
+);
+
+export const Gauge = ({ share, isBad }: { share: number; isBad?: boolean }) => (
+  <span class={`gauge ${isBad ? "is-bad" : ""}`} style={{ "--share": `${100 * share}%` }} />
 );
 
 export const Problems = ({ problems }: { problems: string[] }) =>
@@ -84,23 +90,37 @@ export const TopicLink = ({ topic }: { topic: string }) => (
   <Link to={{ page: "topics", topic }}>{topic}</Link>
 );
 
-/** Whether a number has risen or fallen of late, as a small line and in words. */
-export function Trend({ values }: { values: (number | undefined)[] }) {
-  const known = values.filter((n) => n !== undefined);
-  if (known.length < 2) return null;
-  const [low, high] = [Math.min(...known), Math.max(...known)];
-  const points = known.map(
-    (n, i) =>
-      `${(60 * i) / (known.length - 1)},${high > low ? 15 - (14 * (n - low)) / (high - low) : 8}`,
+export const PartitionLink = ({ topic, index }: { topic: string; index: number }) => (
+  <Link to={{ page: "topics", topic, tab: "partitions" }}>{`${topic}-${index}`}</Link>
+);
+
+/** A small line. With `low`, its height begins there and not at the least value. */
+export function Spark({ samples, low }: { samples: Sample<number>[]; low?: number }) {
+  const [first, last] = [samples[0], samples.at(-1)];
+  if (!first || !last || first.at >= last.at) return null;
+  const values = samples.map(({ value }) => value);
+  const [bottom, top] = [low ?? Math.min(...values), Math.max(...values)];
+  const level = low === undefined ? 8 : 15;
+  const points = samples.map(({ at, value }) => [
+    (60 * (at - first.at)) / (last.at - first.at),
+    top > bottom ? 15 - (14 * (value - bottom)) / (top - bottom) : level,
+  ]);
+  return (
+    <svg class="spark" width="60" height="16" aria-hidden>
+      <polyline points={points.join(" ")} />
+    </svg>
   );
-  const word = ["falling", "steady", "rising"][
-    Math.sign((known.at(-1) ?? 0) - (known[0] ?? 0)) + 1
-  ];
+}
+
+/** Whether a number has risen or fallen of late, as a small line and in words. */
+export function Trend({ samples }: { samples: Sample<number | undefined>[] }) {
+  const known = samples.filter((sample): sample is Sample<number> => sample.value !== undefined);
+  if (known.length < 2) return null;
+  const change = (known.at(-1)?.value ?? 0) - (known[0]?.value ?? 0);
+  const word = ["falling", "steady", "rising"][Math.sign(change) + 1];
   return (
     <span class={`trend ${word}`}>
-      <svg width="60" height="16" aria-hidden>
-        <polyline points={points.join(" ")} />
-      </svg>
+      <Spark samples={known} />
       {word}
     </span>
   );

@@ -17,7 +17,7 @@ export interface Column<T> {
   key?: (row: T) => Key;
   /** In pixels. Columns without one share the rest. */
   width?: number;
-  /** "number" aligns to the right, and "wide" is left out on narrow screens. */
+  /** "number" aligns to the right. "narrow", "wide" and "widest" are only on such screens. */
   class?: string;
 }
 
@@ -28,6 +28,8 @@ interface Props<T> {
   idOf: (row: T) => string | number;
   /** Shown in place of no rows. */
   empty?: ComponentChildren;
+  /** Its rows are few enough to be all in the document, and grow with their text. */
+  wraps?: boolean;
   /** The id of the row that is marked. */
   chosen?: string;
   /** A click anywhere in a row; a cell has to offer the same to the keyboard. */
@@ -69,11 +71,11 @@ function Heading<T>({ column, sign }: { column: Column<T>; sign: number }) {
   );
 }
 
-export function Table<T>({ label, columns, rows, idOf, empty, chosen, choose }: Props<T>) {
+export function Table<T>({ label, columns, rows, idOf, empty, chosen, choose, wraps }: Props<T>) {
   const { sorted, by, sign } = useSorted(rows, columns);
   const box = useRef<HTMLDivElement>(null);
   const [top, setTop] = useState(0);
-  const isLong = rows.length > ALL_ROWS_MAX;
+  const isLong = !wraps && rows.length > ALL_ROWS_MAX;
   const room = isLong ? Math.ceil(innerHeight / HEIGHT) + 2 * MARGIN : rows.length;
   const first = Math.max(0, Math.min(Math.floor(top / HEIGHT) - MARGIN, rows.length - room));
   const shown = sorted.slice(first, first + room);

@@ -1,0 +1,120 @@
+// Decoders, encoders and units, which need neither a browser nor a broker.
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { runnerImport } from "vite";
+
+const load = async (file) =>
+  (await runnerImport(fileURLToPath(new URL(`../src/${file}.ts`, import.meta.url)))).module;
+const { copyOf, formatFor, guessFormat, previewOf, remarkOn, shownAs } =
+  await load("records/decode");
+const { encoded, encodingFor, headerLine, headersOf, typedAs } = await load("records/encode");
+const { exactly, parsed, SIZE, TIME } = await load("ui/units");
+
+const hex = (digits) => new Uint8Array(Buffer.from(digits.replaceAll(" ", ""), "hex"));
+const utf8 = (text) => new Uint8Array(Buffer.from(text));
+const base64 = (bytes) => Buffer.from(bytes).toString("base64");
+
+/** The same bytes in each run. */
+function* randomBytes(count) {
+  let seed = 1;
+  const next = (below) => (seed = (seed * 48271) % 2147483647) % below;
+  for (let i = 0; i < count; i++)
+    yield Uint8Array.from({ length: next(14) }, () => next(i % 2 ? 256 : 24));
+}
+
+export const tests = {
+  "the format of bytes is guessed"() {
+    for (const [bytes, format, line] of [
+      [utf8("1234"), "text", "1234"],
+      [utf8("\x1b[31mred"), "text", "\x1b[31mred"],
+      [utf8('{"a": 1}'), "json", '{"a": 1}'],
+      [hex("0000002a"), "integer", "42"],
+      [hex("ffffffff fffffffe"), "integer", "-2"],
+      [hex("00200000 00000001"), "integer", "9007199254740993"],
+      [hex("400921fb 54442d18"), "float", "3.141592653589793"],
+      [hex("3dcccccd"), "float", "0.1"],
+      [hex("4d fc 6c 6c 65 72"), "latin1", "Müller"],
+      [hex("08 96 01"), "protobuf", "{1: 150}"],
+      [hex("0a 0b 68656c6c6f20776f726c64"), "protobuf", '{1: "hello world"}'],
+      [hex("00 00000007 00 089601"), "registry", "schema 7: {1: 150}"],
+      [hex("00 00000007 04 02 00 089601"), "registry", "schema 7: {1: 150}"],
+      [hex("00 00000107 7b7d"), "registry", "schema 263: {}"],
+      [hex("00 00000007 06 666f6f"), "registry", "schema 7: 06 66 6f 6f"],
+      [hex("00 ff 41"), "hex", "00 ff 41"],
+    ])
+      assert.deepEqual([guessFormat(bytes), previewOf(base64(bytes))], [format, line]);
+    assert.match(remarkOn("integer", hex("00 00000007 046162")), /schema id 7/);
+    assert.equal(formatFor(hex("089601"), "float"), "protobuf");
+    assert.equal(formatFor(hex("089601"), "constructor"), "protobuf");
+  },
+
+  "Protobuf is shown by its field numbers"() {
+    const message = hex(
+      "08 feffffffffffffffff01 12 02 c3a9 1a 05 0a03616263 25 0000c03f 29 000000000000f83f" +
+        "32 02 ff00 3a 00",
+    );
+    assert.deepEqual(shownAs("protobuf", message, Infinity).split("\n"), [
+      "1: -2",
+      '2: "é"',
+      "3 {",
+      '  1: "abc"',
+      "}",
+      "4: 1069547520 (float 1.5)",
+      "5: 4609434218613702656 (double 1.5)",
+      "6: <ff 00>",
+      '7: ""',
+    ]);
+    for (const broken of ["08", "0a 05 61", "00 01", "0b", "08 ffffffffffffffffffff01", "0d 0000"])
+      assert.notEqual(formatFor(hex(broken), "protobuf"), "protobuf", broken);
+  },
+
+  "of a megabyte, only what is asked for is made"() {
+    const values = {
+      hex: new Uint8Array(1e6),
+      protobuf: hex("0801".repeat(5e5)),
+      json: utf8(`[${"1,".repeat(5e5)}1]`),
+    };
+    for (const [format, bytes] of Object.entries(values)) {
+      const { length } = shownAs(format, bytes, 1000);
+      assert.ok(length >= 1000 && length < 2000, `${format}: ${length}`);
+      assert.ok(previewOf(base64(bytes)).length <= 300);
+    }
+  },
+
+  "what is copied or edited gives the same bytes again"() {
+    const odd = ["\ufeffmarked", "a\r\nb", " x ", "a\0b"].map(utf8);
+    for (const bytes of [...odd, ...randomBytes(4000)]) {
+      const encoding = encodingFor(bytes);
+      assert.deepEqual(encoded(typedAs(bytes, encoding).replace(/\r/g, ""), encoding), bytes);
+      const format = guessFormat(bytes);
+      shownAs(format, bytes, 100);
+      const { as, text } = copyOf(format, bytes);
+      if (format !== "integer" && format !== "float")
+        assert.deepEqual(encoded(text(), as || (format === "latin1" ? format : "text")), bytes);
+      const header = { name: "h", value: base64(bytes) };
+      assert.deepEqual(headersOf(headerLine(header)), [header]);
+    }
+    const headers = [{ name: "a=b\nc:hex", value: "eA==" }, { name: "" }, { name: "" }];
+    assert.deepEqual(headersOf(headers.map(headerLine).join("\n"), headers), headers);
+    assert.equal(encodingFor(new Uint8Array(1e6).fill(65)), undefined);
+  },
+
+  "what cannot be encoded is refused"() {
+    assert.deepEqual(encoded("-2", "int32"), hex("fffffffe"));
+    assert.throws(() => encoded("2147483648", "int32"), /4 bytes/);
+    assert.throws(() => encoded("", "int64"), /8 bytes/);
+    assert.throws(() => encoded("5 €", "latin1"), /no "€"/);
+    assert.throws(() => encoded("abc", "hex"), /two of the digits/);
+    assert.throws(() => encoded("%", "base64"), /not base64/);
+    assert.throws(() => headersOf("=x"), /NAME=VALUE/);
+  },
+
+  "times and sizes are typed with a unit, and shown without loss"() {
+    assert.equal(parsed("1.5 H", TIME), "5400000");
+    assert.equal(parsed("forever", TIME), "-1");
+    for (const typed of ["7", "7 m", "-2 d", "d"]) assert.throws(() => parsed(typed, TIME), /7 d/);
+    for (const value of ["-1", "0", "1000", "1073741824", "86400001", "9223372036854775807"])
+      for (const scale of [TIME, SIZE]) assert.equal(parsed(exactly(value, scale), scale), value);
+    assert.deepEqual([exactly("5400000", TIME), exactly("1073741824", SIZE)], ["90 min", "1 GiB"]);
+  },
+};
