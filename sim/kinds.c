@@ -29,6 +29,7 @@ static const struct {
     [RW_SIM_UNCLEAN_ELECTIONS] = {"unclean-elections", 10},
     [RW_SIM_EAGER_PRODUCERS] = {"eager-producers", 30},
     [RW_SIM_DELETIONS] = {"deletions", 8},
+    [RW_SIM_BALANCING] = {"balancing", 0}, /* plan.c chooses it */
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)
@@ -57,7 +58,7 @@ unsigned rw_sim_kinds_choose(void)
 {
     unsigned kinds = 0;
     for (enum rw_sim_kind kind = 0; kind < RW_SIM_KINDS; kind++)
-        kinds |= (unsigned)rw_sim_chance(table[kind].percent) << kind;
+        kinds |= (unsigned)(table[kind].percent > 0 && rw_sim_chance(table[kind].percent)) << kind;
     return kinds;
 }
 

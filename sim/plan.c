@@ -84,6 +84,9 @@ void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
     choose_odd_node(p);
     p->session_ms = rw_sim_between(300, 1000);
     p->storm_us = rw_sim_between(2 * RW_SIM_SECOND, 6 * RW_SIM_SECOND);
+    /* One seed in sixteen, by a number that is drawn anyway: the others keep their stories. */
+    if (!wishes->names_kinds && p->storm_us % 16 == 0)
+        p->kinds |= 1u << RW_SIM_BALANCING;
     p->fault_every_us = rw_sim_between(300 * RW_SIM_MS, 1500 * RW_SIM_MS);
     p->think_us = rw_sim_between(150 * RW_SIM_MS, 600 * RW_SIM_MS);
     p->has_default_lag = rw_sim_chance(p->kinds & RW_SIM_SICKNESSES ? 50 : 10);

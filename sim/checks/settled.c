@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include "broker/metadata/view.h"
+#include "meta/maintenance.h"
 #include "sim/checks/metadata.h"
 #include "sim/checks/quorum.h"
 #include "sim/checks/replicas.h"
@@ -55,6 +56,15 @@ static const char *why_out_of_sync(const struct rw_sim_history *h,
                    m->n_isr, m->n_replicas);
 }
 
+static bool is_led_in_maintenance(const struct rw_meta_partition *m)
+{
+    const struct rw_meta *meta = &rw_sim_node(1)->shards[0]->view->meta;
+    for (int32_t i = 0; i < m->n_isr && rw_meta_in_maintenance(meta, m->leader); i++)
+        if (!rw_meta_in_maintenance(meta, m->isr[i]))
+            return true;
+    return false;
+}
+
 static const char *why_topic_unsettled(enum rw_sim_topic topic, const struct rw_meta_topic *t)
 {
     for (int32_t i = 0; t && i < t->n_partitions; i++) {
@@ -62,6 +72,8 @@ static const char *why_topic_unsettled(enum rw_sim_topic topic, const struct rw_
         const struct rw_sim_history *h = rw_sim_history(topic, t->id, i);
         if (m->leader < 0 || m->n_isr != m->n_replicas || m->n_adding + m->n_removing > 0)
             return why_out_of_sync(h, m);
+        if (is_led_in_maintenance(m))
+            return BECAUSE("%s is led by %d, which is in maintenance", h->name, m->leader);
         if (h->decided != h->end)
             return BECAUSE("%s has an open transaction at %" PRId64, h->name, h->decided);
         for (int node = 1; node <= rw_sim_plan.n_brokers; node++)

@@ -1,4 +1,5 @@
 /* Makes the topics, and does what operators do meanwhile. */
+#include "meta/maintenance.h"
 #include "sim/checks/replicas.h"
 #include "sim/clients/work.h"
 
@@ -177,6 +178,21 @@ static void reassign_partition(struct rw_sim_client *c)
     }
 }
 
+/* Any number of brokers may be in maintenance, also when the storm is over. */
+static void change_maintenance(struct rw_sim_client *c)
+{
+    const char id[] = {(char)('1' + rw_sim_below(rw_sim_plan.n_brokers)), 0};
+    const char *mode = rw_sim_chance(50) ? "true" : "false";
+    struct rw_incremental_alter_configs_request_config setting = {
+        .name = RW_STR_LIT(RW_MAINTENANCE_KEY), .value = rw_str(mode)};
+    struct rw_incremental_alter_configs_request request = {
+        .n_resources = 1,
+        .resources = &(struct rw_incremental_alter_configs_request_resource){
+            .resource_type = 4, .resource_name = rw_str(id), .n_configs = 1, .configs = &setting}};
+    rw_sim_tell("sets the maintenance of broker %s to %s", id, mode);
+    (void)rw_sim_call(c, rw_sim_any_broker(), RW_API_INCREMENTAL_ALTER_CONFIGS, 1, &request);
+}
+
 static bool administer_step(struct rw_sim_client *c, void *state)
 {
     (void)state;
@@ -189,6 +205,8 @@ static bool administer_step(struct rw_sim_client *c, void *state)
         delete_records(c);
     else if (rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS) && rw_sim_chance(70))
         elect_uncleanly(c);
+    else if (rw_sim_has(RW_SIM_BALANCING) && rw_sim_chance(40))
+        change_maintenance(c);
     else
         tasks[rw_sim_below(sizeof(tasks) / sizeof(tasks[0]))](c);
     return true;

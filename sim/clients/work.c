@@ -59,7 +59,8 @@ static void choose_clients(void)
             add_stream(topic, 0);
     for (int32_t i = 0, n = rw_sim_chance(30) ? 2 : 0; i < n; i++)
         add_client("commit", rw_sim_commit_offsets, RW_SIM_SOURCE, i);
-    if (is_wanted(RW_SIM_TRIMMED) || is_wanted(RW_SIM_SCRATCH) || rw_sim_chance(50))
+    if (is_wanted(RW_SIM_TRIMMED) || is_wanted(RW_SIM_SCRATCH) || rw_sim_has(RW_SIM_BALANCING) ||
+        rw_sim_chance(50))
         add_client("admin", rw_sim_administer, RW_SIM_SCRATCH, 0);
     if (rw_sim_plan.changes_voters)
         add_client("voters", rw_sim_change_voters, RW_SIM_TOPICS, 0);

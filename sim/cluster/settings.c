@@ -95,6 +95,15 @@ static void add_replication(struct rw_buf *text)
     add_number(text, "leader.imbalance.check.interval.seconds", rw_sim_spread(1, 30));
 }
 
+static void add_balancing(struct rw_buf *text)
+{
+    rw_buf_add_str(text, "rollway.balance.enable=true\n");
+    add_number(text, "rollway.balance.interval.ms", rw_sim_spread(100, 1000));
+    add_number(text, "rollway.balance.dead.broker.ms", rw_sim_spread(1, 2000));
+    add_number(text, "rollway.balance.moves.max", rw_sim_spread(1, 20));
+    add_number(text, "rollway.balance.bytes.per.second", rw_sim_spread(100000, 10000000));
+}
+
 static void add_chosen(struct rw_buf *text)
 {
     rw_buf_add_str(text, hurried);
@@ -111,6 +120,8 @@ static void add_chosen(struct rw_buf *text)
     add_number(text, "replica.high.watermark.checkpoint.interval.ms", rw_sim_spread(300, 20000));
     add_number(text, "metadata.log.max.record.bytes.between.snapshots",
                rw_sim_spread(1000, 100000));
+    if (rw_sim_has(RW_SIM_BALANCING))
+        add_balancing(text);
     if (rw_sim_has(RW_SIM_LAZY_FLUSH))
         add_number(text, "log.flush.interval.messages", rw_sim_spread(2, 1000));
     if (rw_sim_has(RW_SIM_LAZY_FLUSH) && rw_sim_chance(50))

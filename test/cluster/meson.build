@@ -9,11 +9,13 @@ foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'qu
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',
     suite: ['plain', 'long'], timeout: 300)
 endforeach
-foreach name : ['failover', 'replicas', 'membership', 'admin', 'rights', 'operating']
+foreach name : ['failover', 'replicas', 'membership', 'admin', 'rights']
   test('cluster/' + name + ', Kafka\'s controller', find_program(name + '.py'), args: [rollway_exe, '--quick', '--controller', 'kafka'],
     protocol: 'tap', suite: ['plain', 'long'], timeout: 400)
 endforeach
 test('cluster/control_plane, Kafka\'s controller', find_program('control_plane.py'), args: [rollway_exe, 'own keys', '--controller', 'kafka'],
+  protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
+test('cluster/operating, Kafka\'s controller', find_program('operating.py'), args: [rollway_exe, 'maintenance', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/sickness, Kafka\'s controller', find_program('sickness.py'), args: [rollway_exe, 'cannot send', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
