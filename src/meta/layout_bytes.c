@@ -295,12 +295,10 @@ static bool exchange_once(struct rw_layout *l, struct rw_placed_topic *topics, i
 {
     struct exchange x = {.layout = l};
     while ((x.heavy = next_by_share(l, x.heavy, 1)))
-        for (x.light = NULL; (x.light = next_by_share(l, x.light, -1));) {
-            if (*searches_left <= 0)
+        for (x.light = NULL; (x.light = next_by_share(l, x.light, -1)) &&
+                             rw_layout_outweighs(l, x.heavy, x.light);) {
+            if (--*searches_left < 0)
                 return false;
-            if (!rw_layout_outweighs(l, x.heavy, x.light))
-                continue;
-            --*searches_left;
             if (exchange(x, topics, n_topics))
                 return true;
         }

@@ -29,13 +29,17 @@ def _():
     c.create("t", SPREAD)
     c.create("single", [(1,)])
     c[1].rollway("cluster", "maintenance", "on", 7, status=5)
-    assert "can: single-0" in c.rollway("cluster", "maintenance", "on", 1)
+    assert "1, such as single-0" in c.rollway("cluster", "maintenance", "on", 1)
     until(lambda: 1 not in leaders(c, "t"), "broker 1 still leads")
     same([[1, 2, 3]] * 3, [sorted(p.isr) for p in c.settled("t")], "the replicas in sync")
     same([1], ask(c, "cluster", "info")["in_maintenance"])
     assert "broker 1 is in maintenance; partitions that it leads: 1" in health(c)["notes"]
-    told = admin_call(c[2], "MayStop", node=1)
-    same((["single-0"], True), ([r.split()[0] for r in told["reasons"]], told["unavoidable"]))
+
+    def only_single_would_stop():
+        told = admin_call(c[2], "MayStop", node=1)
+        return told.get("unavoidable") and [r.split()[0] for r in told["reasons"]] == ["single-0"]
+
+    until(only_single_would_stop, "MayStop does not name just that")
 
     step("it restarts, and so does the controller")
     for node in [c[1]] + [c.controller] * (options.controller == "rollway"):
@@ -48,6 +52,7 @@ def _():
     until(lambda: leaders(c, "single") == [1], "its only replica does not lead")
     rows = ask(c, "cluster", "maintenance", "status")["brokers"]
     same([True, False, False], [row["maintenance"] for row in rows])
+    until(lambda: admin_call(c[1], "MayStop", node=3).get("mayStop"), "broker 3 may not stop")
 
     step("the console's method ends the mode")
     assert admin_call(c[2], "GetCluster")["nodes"][0]["maintenance"]

@@ -36,7 +36,7 @@ struct rw_balancing {
     struct rw_timer timer;
     struct rw_balancer balancer;
     struct rw_balance_rules rules;
-    int64_t looked_us;
+    int64_t looked_us, demotion_due_us;
     bool is_stopped, is_busy;
     bool has_news; /* since a demotion last had nothing to order */
 
@@ -106,10 +106,15 @@ static struct rw_orders *begin_orders(struct rw_balancing *g, const char *purpos
 
 /* ---- maintenance ---- */
 
+/* Neither endless news nor endless refusals may take all looks from the balancer. */
 static void demotion_dispatched(struct rw_dispatch *d)
 {
-    end_round(RW_CONTAINER(d, struct rw_balancing, dispatch),
-              d->has_failed ? AFTER_FAILURE_US : SOON_US);
+    struct rw_balancing *g = RW_CONTAINER(d, struct rw_balancing, dispatch);
+    const int64_t pause_us = d->has_failed                     ? AFTER_FAILURE_US
+                             : rw_orders_are_empty(&d->orders) ? LOOK_US
+                                                               : 0;
+    g->demotion_due_us = rw_shard_now_us(g->zero) + pause_us;
+    end_round(g, SOON_US);
 }
 
 static void review_demotions(struct rw_balancing *g)
@@ -266,7 +271,7 @@ static void look_at_cluster(struct rw_timer *t)
         rw_balancer_start_over(&g->balancer);
         report_what_stays(g);
     }
-    if (is_in_charge(g) && g->has_news &&
+    if (is_in_charge(g) && g->has_news && g->looked_us >= g->demotion_due_us &&
         rw_demotion_is_at_work(image_of(g), rw_link_knows_maintenance(g->zero)))
         review_demotions(g);
     else if (is_in_charge(g) && is_on && rw_balancer_task(&g->balancer) != RW_BALANCE_NOTHING)

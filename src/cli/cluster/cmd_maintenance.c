@@ -87,9 +87,9 @@ static void print_duties(struct rw_cli *cli, int32_t broker, struct duties d)
         rw_buf_printf(out, "broker %d is in maintenance, and leads no partition\n", broker);
     else
         rw_buf_printf(out,
-                      "broker %d is in maintenance, and still leads what no other replica in sync "
-                      "can: %s-%d and %d more\n",
-                      broker, d.kept_topic, d.kept_index, d.kept - 1);
+                      "broker %d is in maintenance; partitions that no other replica in sync can "
+                      "lead: %d, such as %s-%d\n",
+                      broker, d.kept, d.kept_topic, d.kept_index);
 }
 
 static int begin_maintenance(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
