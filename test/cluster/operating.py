@@ -74,8 +74,9 @@ def _():
     c.add(4).keys["rollway.disk.free.bytes.min"] = 1 << 50
     c.start()
     c.create("t", SPREAD + SPREAD[:1])
-    for _ in range(100):
-        c.write("t", ["x" * 8000])
+    with c[1].client() as leader:
+        for _ in range(100):
+            same("NONE", leader.produce("t", 0, ["x" * 8000])[0])
     is_reported(c, c[4], "disk_full")
     same(0, ask(c, "cluster", "rebalance", "--dry")["copies"], "copies")
     done = c[1].try_rollway("cluster", "drain", 3)
