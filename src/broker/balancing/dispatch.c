@@ -47,7 +47,9 @@ static bool judge_answer(struct rw_dispatch *d, const char *request, int16_t err
 static void leaders_elected(struct rw_node_request *a)
 {
     const struct rw_elect_leaders_response *m = a->code ? NULL : a->response;
-    int16_t error = m ? m->error_code : 0;
+    int16_t error = 0;
+    if (m)
+        note_error(&error, m->error_code);
     for (int32_t t = 0; m && t < m->n_replica_election_results; t++)
         for (int32_t i = 0; i < m->replica_election_results[t].n_partition_result; i++)
             note_error(&error, m->replica_election_results[t].partition_result[i].error_code);
@@ -67,7 +69,9 @@ static void elect_leaders(struct rw_dispatch *d)
 static void partitions_reassigned(struct rw_node_request *a)
 {
     const struct rw_alter_partition_reassignments_response *m = a->code ? NULL : a->response;
-    int16_t error = m ? m->error_code : 0;
+    int16_t error = 0;
+    if (m)
+        note_error(&error, m->error_code);
     for (int32_t t = 0; m && t < m->n_responses; t++)
         for (int32_t i = 0; i < m->responses[t].n_partitions; i++)
             note_error(&error, m->responses[t].partitions[i].error_code);
