@@ -85,6 +85,10 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
         p->epoch_start = p->end;
         p->deleted = p->start;
     }
+    /* One that was catching up has been told of records that only others have synced. */
+    if (e->role == RW_PART_LEADER && p->is_outside && p->leader_epoch >= 0)
+        p->high_watermark =
+            rw_max(rw_min(p->high_watermark, rw_part_mark(p, RW_MARK_DURABLE)), p->start);
     p->role = e->role;
     p->leader = e->leader;
     p->leader_epoch = e->leader_epoch;
