@@ -158,6 +158,36 @@ def _():
     same(["old", "new", "without"], values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("a candidate whose old disk lacks a tombstone is copied anew, once it can be spared")
+def _():
+    def table():
+        c.write("t", ["x" * 500], key="filler")
+        return {r.key: r.value for r in c.read("t") if r.key != "filler"}
+
+    c = Cluster(log_cleaner_backoff_ms=50)
+    eager = {"segment_ms": 100, "min_cleanable_dirty_ratio": 0.01, "max_compaction_lag_ms": 100}
+    c.create("t", [(1, 2)], cleanup_policy="compact", delete_retention_ms=100, **eager)
+    c.write("t", ["doomed"], key="deleted")
+    c[2].stop()
+    shutil.copytree(c[2].data, c[2].data + ".old")
+    c[2].start()
+    c.settled("t")
+    c.write("t", [None], key="deleted")
+    until(lambda: table() == {}, "the tombstone stays")
+    step("both are killed; the leader forgets what was committed, and the other is put back")
+    c.kill([c[1], c[2]])
+    for path in glob.glob(c[1].data + "/replication-offset-checkpoint"):
+        os.remove(path)
+    shutil.rmtree(c[2].data)
+    os.rename(c[2].data + ".old", c[2].data)
+    start(c, c[1], c[2])
+    c[2].says("it may lack tombstones")
+    c[2].says("began a log anew")
+    c.settled("t")
+    c.lead("t", {0: 2})
+    same({}, table(), "the table")
+
+
 @scenario("a voter returns with an old disk, and another was stopped before the topic was made")
 def _():
     c = Cluster(voters=3)
