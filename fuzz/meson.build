@@ -31,6 +31,7 @@ fuzz_targets = [
   ['jaas', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JAAS']],
   ['jks', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JKS']],
   ['mapping', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=MAPPING']],
+  ['s3', 'fuzz_s3.c', [s3], []],
   ['entry', 'fuzz_entry.c', [logger], []],
   ['line', 'fuzz_line.c', [pipe], []],
 ]

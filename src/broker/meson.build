@@ -247,6 +247,13 @@ broker_lib = static_library('rw_broker',
   'share/dead_letters.c',
   'share/reader.c',
 
+  # cold: reading
+  'cold/cache.c',
+  'cold/load.c',
+  'cold/loads.c',
+  'cold/view.c',
+  'cold/find_time.c',
+
   # search
   'search/engine.c',
   'search/topics.c',

@@ -21,6 +21,7 @@
 #include "broker/advertised_address.h"
 #include "broker/api/shared.h"
 #include "broker/balancing/balancing.h"
+#include "broker/cold/loads.h"
 #include "broker/cold/tier.h"
 #include "broker/controller/controller.h"
 #include "broker/data_check.h"
@@ -53,6 +54,7 @@ static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
 
 static void free_rooms(struct rw_broker *b)
 {
+    rw_cold_loads_close(b);
     rw_rpc_free(b->rpc);
     rw_audit_topic_free(b);
     rw_api_shared_free(b->api);
@@ -129,6 +131,10 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     rc = b->api && b->budgets && b->addresses && b->search && b->gauges && b->cold && rc == RW_OK
              ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
              : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
+    if (rc == RW_OK && (rc = rw_cold_loads_open(b))) {
+        rw_err_set(ret_err, rc, "out of memory");
+        rw_store_abandon(b);
+    }
     if (rc == RW_OK && config->is_controller) {
         rc = rw_controller_open(b, ret_err);
         if (rc)
@@ -249,6 +255,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
         rw_balancing_stop(s);
     }
     rw_cold_stop(s);
+    rw_cold_loads_stop(s);
     rw_replicas_stop(s);
     rw_routes_stop(s);
     if (s->index == 0)
@@ -259,6 +266,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
 
 static void service_close(struct rw_broker *b, bool clean)
 {
+    rw_cold_loads_close(b); /* while the directory is locked */
     if (b->controller && rw_controller_close(b))
         rw_store_unclean(b->store);
     if (rw_link_has_started(b))
@@ -291,6 +299,7 @@ static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each
     rw_txn_measure(s, sum);
     rw_cold_measure(s, sum);
     rw_search_engine_measure(s, sum);
+    rw_cold_loads_measure(s, sum);
     return rc;
 }
 

@@ -481,7 +481,10 @@ int rw_log_range_read(const struct rw_log_range *range, void *p, size_t n, size_
 void rw_log_range_release(struct rw_log_range *range)
 {
     rw_tail_unref(range->tail);
-    rw_segment_unref(range->hold);
+    if (range->hold)
+        rw_segment_unref(range->hold);
+    else if (range->n)
+        rw_file_close(range->file); /* no segment's: a cold block, opened for this range */
     *range = (struct rw_log_range){.first_offset = -1};
 }
 

@@ -31,7 +31,7 @@ enum rw_share_death { RW_SHARE_ALIVE, RW_SHARE_REJECTED, RW_SHARE_EXHAUSTED };
 enum rw_share_absence {
     RW_SHARE_PRESENT,
     RW_SHARE_GONE,     /* deleted or aborted: it is finished */
-    RW_SHARE_UNDECIDED /* its transaction is open: it comes again */
+    RW_SHARE_UNDECIDED /* its transaction is open, or it is cold: it comes again */
 };
 
 /* An unfinished record. */

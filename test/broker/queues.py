@@ -11,6 +11,7 @@ import time
 import uuid
 
 from kit import NAMES, batch, batches, main, same, scenario, until
+from kit.bucket import Bucket
 from kit.group_requests import enter, join
 from kit.logs import Web
 from kit.relay import Relay
@@ -22,9 +23,9 @@ ACCEPT, RELEASE, REJECT, RENEW = 1, 2, 3, 4
 class Queue(Web):
     """A broker with the topic t, and the settings of the group g."""
 
-    def __init__(self, *settings, records=0):
+    def __init__(self, *settings, records=0, broker=()):
         super().__init__("group.share.min.record.lock.duration.ms=1000",
-                         "log.cleaner.backoff.ms=20", "rollway.log.idle.ms=200")
+                         "log.cleaner.backoff.ms=20", "rollway.log.idle.ms=200", *broker)
         self.topic = self.create("t")
         self.run("group", "config", "g", "share.auto.offset.reset=earliest")
         for setting in settings:
@@ -570,6 +571,44 @@ def _():
     Member(b)
     same(["INCONSISTENT_GROUP_PROTOCOL", "GROUP_ID_NOT_FOUND"], refusals("g"))
     same(["MEMBER_ID_REQUIRED", "NONE"], refusals("other"))
+
+
+@scenario("cold records are delivered and become dead letters, also when the cache has lost them")
+def _():
+    bucket = Bucket()
+    b = Queue("share.isolation.level=read_committed", "errors.deadletterqueue.topic.name=dead",
+              "errors.deadletterqueue.copy.record.enable=true",
+              broker=[*bucket.settings(), "log.retention.check.interval.ms=50"])
+    b.create("dead")
+    b.configure("t", segment_bytes=4096)
+    aborter = Producer(b, "aborter")
+    same("NONE", aborter.init())
+    aborter.write("t", 0, b"aborted")
+    for i in range(1, 9):
+        b.produce("t", 0, batch([b"%d" % i * 1500]))
+    same("NONE", aborter.end(False))
+    b.configure("t", remote_storage_enable="true", local_retention_bytes=1)
+    until(lambda: len(b.segments("t")) == 1, "segments stay on the disk")
+    m, got = Member(b), []
+
+    def without_store():
+        shutil.rmtree(b.data + "/.rollway-cold-cache")
+        return bucket.spoiled("hold")
+
+    def takes_the_rest():
+        for first, last, count in m.fetch(wait=100):
+            got.extend((offset, count) for offset in range(first, last + 1))
+        return len(got) >= 7
+
+    same([(1, 1, 1)], m.fetch(1))
+    with without_store():
+        same("NONE", m.ack((1, 1, REJECT)))
+        until(lambda: bucket.held, "the record is not loaded again")
+        same([], m.fetch(1, wait=0))
+    until(takes_the_rest, lambda: got)
+    same([(offset, 1) for offset in range(2, 9)], sorted(got))
+    same(["1" * 1500], [r.value for r in until(lambda: b.read("dead"), "no letter")])
+    same(0, b.counter("expired_records"))
 
 
 main()

@@ -12,6 +12,9 @@
  * The request waits until its partitions have min_bytes, one has an error, or max_wait_ms is over.
  * The first leg that comes back calls the others back.
  *
+ * Cold records are read from the cache (cold/loads.h). Until they are there, their partition has
+ * nothing to give, and holds no other up.
+ *
  * A partition gives the batch that contains the offset, whole; the first partition with data gives
  * at least one batch whatever the limits (KIP-74).
  */
@@ -53,7 +56,8 @@ static void set_limits(struct rw_fetch *f, const struct rw_request *req)
     int64_t wait_us = in->max_wait_ms > 0 ? in->max_wait_ms * INT64_C(1000) : 0;
     if (wait_us > req->shard->conns->limits->idle_us)
         wait_us = req->shard->conns->limits->idle_us;
-    f->deadline_us = rw_shard_now_us(req->shard) + wait_us;
+    f->began_us = rw_shard_now_us(req->shard);
+    f->deadline_us = f->began_us + wait_us;
 }
 
 /* The answer with what there is instead of the rest of the wait. */
@@ -185,9 +189,36 @@ static void keep_only_sizes(struct rw_fetch *f)
     atomic_store(&f->found, bytes);
 }
 
+static bool has_only_loads(const struct rw_fetch *f)
+{
+    bool any = false;
+    for (int s = 0; s < f->fan.req->shard->broker->n_shards; s++)
+        RW_FETCH_EACH (item, &f->fan.legs[s]) {
+            if (item->range.n > 0)
+                return false;
+            any |= item->is_loading;
+        }
+    return any;
+}
+
+/* A client that does not want to wait expects records that exist all the same (KIP-405). */
+static void wait_for_cold(struct rw_fetch *f)
+{
+    const struct rw_request *req = f->fan.req;
+    const bool was_canceled = f->fan.given_up && rw_shard_now_us(req->shard) < f->deadline_us;
+    if (f->waits_for_cold || was_canceled || time_left_us(f) > 0 || !has_only_loads(f))
+        return;
+    f->waits_for_cold = true;
+    f->fan.given_up = false;
+    f->min_bytes = 1;
+    f->deadline_us = f->began_us + rw_api_config(req)->cold.fetch_wait_ms * 1000;
+}
+
 static void fetch_round_finished(struct rw_fan *fan)
 {
     struct rw_fetch *f = RW_CONTAINER(fan, struct rw_fetch, fan);
+    if (fan->req->shard->broker->bucket)
+        wait_for_cold(f);
     int64_t left_us = time_left_us(f);
     if (left_us > 0 && !is_enough(f)) {
         keep_only_sizes(f);

@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 #include "broker/api/api.h"
+#include "broker/cold/view.h"
 #include "broker/partition/fan_out.h"
 #include "log/txn.h"
 
@@ -41,6 +42,8 @@ struct rw_fetch_item {
     bool diverges;     /* the client's log is no prefix of ours */
     bool is_in_job;    /* a job reads for it */
     bool is_unchecked; /* whether it is could not be said without the log's files */
+    bool is_cold;      /* its offset lies below the segments */
+    bool is_loading;   /* and the cache does not have it yet */
     bool is_throttled; /* a follower that catches up, and may have so many bytes now: */
     int64_t credit;
     int32_t nearer; /* the replica that this consumer should read from; -1: this one */
@@ -51,6 +54,7 @@ struct rw_fetch_item {
     int64_t readable;            /* the first offset that this client may not have */
     struct rw_log_range range;   /* file NULL: nothing */
     struct rw_txn_index aborted; /* read_committed: the transactions to skip in it */
+    struct rw_cold_view cold;    /* while a job reads for it */
     size_t warm;                 /* so many bytes of it are in the page cache */
     /* While the request waits for min_bytes: so many lay below this offset. 0: not measured. */
     int64_t measured_to, measured_bytes;
@@ -88,9 +92,10 @@ struct rw_fetch {
     bool wait;                        /* this round waits for news */
     bool has_errors;                  /* that were known before any shard was asked */
     bool is_hurried;
+    bool waits_for_cold; /* its deadline was set for that */
     int16_t version;
     int32_t max_bytes, min_bytes;
-    int64_t deadline_us;
+    int64_t began_us, deadline_us;
     /* In all partitions. Owners add to it; the one who makes it enough ends the wait. */
     _Atomic int64_t found;
 };

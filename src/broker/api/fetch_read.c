@@ -4,6 +4,7 @@
  * read.
  */
 #include "broker/api/fetch.h"
+#include "broker/cold/loads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
 #include "broker/replica/fitness.h"
@@ -96,10 +97,22 @@ static void check_throttle(const struct rw_fetch *f, struct rw_fetch_item *item)
         item->readable = item->offset;
 }
 
+/* True: the cache has the records. */
+static bool check_cold(struct rw_fetch_item *item)
+{
+    struct rw_partition *p = item->base.partition;
+    item->is_cold = true;
+    item->is_loading = rw_cold_ask(p, item->offset, true) == item->offset;
+    if (item->is_loading && rw_partition_sends_readers_away(p))
+        item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
+    return !item->is_loading;
+}
+
 bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item)
 {
     item->at = (struct rw_fetch_positions){-1, -1, -1, -1};
     item->diverges = item->more = item->is_unchecked = item->is_throttled = false;
+    item->is_cold = item->is_loading = false;
     item->nearer = -1;
     item->warm = 0;
     item->code = RW_OK;
@@ -124,8 +137,12 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
     if (check_divergence(item, p))
         return false;
     item->base.error = range_error(f, item, p);
+    if (f->any_replica) /* tools that compare or repair replicas see only their disks */
+        item->at.log_start = p->part.local_start;
     if (item->base.error)
         return false;
+    if (item->offset < p->part.local_start)
+        return check_cold(item);
     if (item->is_named && f->follower >= 0)
         count_follower(f, item);
     item->is_named &= item->base.error != 0;
@@ -185,6 +202,29 @@ static int drop_partial(struct rw_log_range *range, size_t max)
     return rc;
 }
 
+static void read_local(const struct rw_fetch *f, struct rw_fetch_item *item, size_t max, bool first)
+{
+    item->code = find_range(f, item, max, first, &item->range);
+    if (item->code == RW_OK && rw_log_range_was_unsent(&item->range))
+        item->code = RW_E_IO;
+    item->more = item->code == RW_OK && item->range.more;
+    if (item->range.first_offset > item->offset)
+        item->warm = 0; /* behind a gap: it may be another file */
+    if (item->code == RW_OK && !first)
+        item->code = drop_partial(&item->range, max);
+    if (item->code == RW_OK && item->range.n && f->committed)
+        item->code = rw_log_aborted_in(item->base.partition->log, &item->range, item->readable,
+                                       &item->aborted);
+}
+
+static void read_cold(const struct rw_fetch *f, struct rw_fetch_item *item, size_t max, bool first)
+{
+    item->code = rw_cold_read_range(&item->cold, item->offset, item->readable, max, first,
+                                    f->committed ? &item->aborted : NULL, &item->range);
+    item->more = item->code == RW_OK && item->range.more;
+    item->warm = item->range.n; /* it was read just now */
+}
+
 /* On the owner's shard, or in a job when that may wait for the disk. */
 static void read_items(struct rw_fan_leg *leg)
 {
@@ -201,17 +241,10 @@ static void read_items(struct rw_fan_leg *leg)
         item->more = max == 0 && !first;
         if (item->more)
             continue;
-        item->code = find_range(f, item, max, first, &item->range);
-        if (item->code == RW_OK && rw_log_range_was_unsent(&item->range))
-            item->code = RW_E_IO;
-        item->more = item->code == RW_OK && item->range.more;
-        if (item->range.first_offset > item->offset)
-            item->warm = 0; /* behind a gap: it may be another file */
-        if (item->code == RW_OK && !first)
-            item->code = drop_partial(&item->range, max);
-        if (item->code == RW_OK && item->range.n && f->committed)
-            item->code = rw_log_aborted_in(item->base.partition->log, &item->range, item->readable,
-                                           &item->aborted);
+        if (item->is_cold)
+            read_cold(f, item, max, first);
+        else
+            read_local(f, item, max, first);
         if (item->code)
             rw_fetch_item_drop_range(item);
         budget -= item->range.n < budget ? item->range.n : budget;
@@ -227,6 +260,8 @@ static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item
                                  : rc == RW_E_RANGE ? RW_KERR_OFFSET_OUT_OF_RANGE
                                                     : RW_KERR_KAFKA_STORAGE_ERROR);
     struct rw_partition *p = item->base.partition;
+    if (!p && rc == RW_E_RANGE) /* the records may be where the partition has moved to */
+        item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
     if (rc == RW_E_RANGE || !p)
         return; /* trimmed or deleted meanwhile */
     rw_diag(owner->env->diag, RW_ERROR, "fetch", "cannot read", rw_kv_str("topic", p->topic),
@@ -255,12 +290,30 @@ static void read_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
     rw_fan_leg_done(owner, leg);
 }
 
+/* The job did not find the records where the shard had seen them: they have left the cache, or
+ * their segment the disk; or there is a gap, behind which the item goes on. */
+static bool has_missed(struct rw_fetch_item *item)
+{
+    const struct rw_partition *p = item->base.partition;
+    if (!item->is_cold)
+        return p && rw_cold_has(p, item->offset) &&
+               (item->code || item->range.first_offset > item->offset);
+    if (item->code == RW_OK && !item->more && !item->range.n) {
+        item->offset = item->range.first_offset;
+        return true;
+    }
+    return item->code == RW_E_AGAIN;
+}
+
 /* A replica that has lost the lead while the job read may be about to cut those records off. */
 static void job_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
 {
+    bool any_missed = false;
     RW_FETCH_EACH (item, leg) {
         if (item->is_in_job && item->base.partition)
             rw_fitness_read_ends(item->base.partition);
+        any_missed |= item->is_in_job && has_missed(item);
+        rw_cold_view_deinit(&item->cold);
         item->is_in_job = false;
         if (item->range.n == 0)
             continue;
@@ -270,7 +323,13 @@ static void job_finished(struct rw_shard *owner, struct rw_fan_leg *leg)
         if (item->base.error)
             rw_fetch_item_drop_range(item);
     }
-    read_finished(owner, leg);
+    if (!any_missed) {
+        read_finished(owner, leg);
+        return;
+    }
+    RW_FETCH_EACH (item, leg)
+        rw_fetch_item_drop_range(item);
+    rw_fetch_read(owner, leg);
 }
 
 void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg)
@@ -286,8 +345,13 @@ void rw_fetch_read(struct rw_shard *owner, struct rw_fan_leg *leg)
         const struct rw_fan_item *i = &item->base;
         if (i->reads)
             rw_metric_add(owner->metrics, RW_METRIC_FETCH_READS, 1);
-        else if (i->error == 0 && !i->partition->log) /* too many logs to open at once */
+        else if (i->error == 0 && !i->partition->log &&
+                 !item->is_loading) /* too many logs to open at once */
             item->more = item->offset < item->readable || item->is_unchecked;
+        if (i->reads && item->is_cold) {
+            rw_cold_view_init(&item->cold, i->partition);
+            warm = false;
+        }
         if (!i->reads || !warm)
             continue;
         size_t max = byte_limit(item, budget);

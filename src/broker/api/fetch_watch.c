@@ -133,6 +133,8 @@ static void read_all(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
 /* For an item that has records. Only a partition that has grown is measured again. */
 static bool makes_enough(struct rw_shard *owner, struct rw_fetch *f, struct rw_fetch_item *item)
 {
+    if (item->is_cold)
+        return true;
     if (item->measured_to == item->readable && !item->is_unchecked)
         return false;
     int64_t bytes = f->min_bytes <= 1 ? -1 : rw_fetch_measure(owner, f, item);
@@ -155,7 +157,7 @@ static void look_at_due(struct rw_fetch_watch *w, struct rw_fan_leg *leg)
             return;
         }
         rw_list_remove(&item->link);
-        if (has_records || item->is_throttled || rw_fetch_item_has_news(item))
+        if (has_records || item->is_throttled || item->is_loading || rw_fetch_item_has_news(item))
             rw_list_push(&w->held, &item->link);
         else
             item->measured_to = item->measured_bytes = 0;

@@ -7,9 +7,11 @@
  * Version 0 answers with a descending list of offsets to start from. Kafka listed the starts of
  * segments; here it is the exact offset (the end if no record is that new), then the log start.
  */
+#include "base/order.h"
 #include "base/same.h"
 #include "broker/api/api.h"
 #include "broker/partition/cold.h"
+#include "broker/cold/find_time.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
 
@@ -22,6 +24,8 @@ enum {
     EARLIEST_PENDING = -6
 };
 
+enum { COLD_POLL_US = 10000 };
+
 struct offset_item {
     struct rw_fan_item base;
     struct rw_list_offsets_response_partition *out;
@@ -29,11 +33,17 @@ struct offset_item {
     int64_t readable;
     struct rw_log_position found;
     int64_t list[2]; /* version 0 */
+    struct rw_cold_search search;
+    struct rw_cold_view cold; /* while a job searches */
     int32_t list_max;
+    bool is_pending; /* the search waits for the bucket */
+    bool is_answered;
 };
 
 struct offsets {
     struct rw_fan fan;
+    struct rw_timer poll;
+    int64_t deadline_us; /* for the bucket */
     bool committed;
 };
 
@@ -72,8 +82,16 @@ static struct rw_log_position position_at(const struct rw_partition *p, int64_t 
                                     is_known ? epoch_at(p, offset) : cold_epoch_at(p, offset)};
 }
 
+static void begin_search(struct offset_item *item, struct rw_partition *p)
+{
+    item->is_pending = !rw_cold_search_is_ready(&item->search, p);
+    item->base.reads = !item->is_pending && p->log; /* else it has no records (rests) */
+    if (item->base.reads)
+        rw_cold_view_init(&item->cold, p);
+}
+
 /* What the positions alone tell; the rest is left to offsets_search_by_time(). */
-static void offsets_from_positions(struct offset_item *item, const struct rw_partition *p)
+static void offsets_from_positions(struct offset_item *item, struct rw_partition *p)
 {
     item->found = (struct rw_log_position){-1, -1, -1};
     switch (item->timestamp) {
@@ -96,7 +114,7 @@ static void offsets_from_positions(struct offset_item *item, const struct rw_par
             item->found = position_at(p, rw_partition_uncopied(p));
         return;
     default:
-        item->base.reads = p->log != NULL; /* else it has no records (rests) */
+        begin_search(item, p);
     }
 }
 
@@ -105,7 +123,8 @@ static bool offsets_need_no_log(struct rw_fan *fan, struct rw_fan_item *i)
     (void)fan;
     const struct offset_item *item = RW_CONTAINER(i, struct offset_item, base);
     const struct rw_partition *p = i->partition;
-    return (rw_partition_is_resting(p) && p->summary.bytes == 0) ||
+    return (rw_partition_is_resting(p) && p->summary.bytes == 0 &&
+            p->part.start == p->part.local_start) ||
            (item->timestamp < 0 && item->timestamp != MAX_TIME);
 }
 
@@ -129,11 +148,11 @@ static void offsets_search_by_time(struct rw_fan *fan, struct rw_fan_item *i)
 {
     (void)fan;
     struct offset_item *item = RW_CONTAINER(i, struct offset_item, base);
-    struct rw_log *log = i->partition->log;
-    int rc = item->timestamp == MAX_TIME
-                 ? rw_log_max_time(log, item->readable, &item->found)
-                 : rw_log_find_time(log, item->timestamp, item->readable, &item->found);
-    if (rc)
+    const int rc = rw_cold_search_run(&item->search, &item->cold, i->partition->log, item->readable,
+                                      &item->found);
+    rw_cold_view_deinit(&item->cold);
+    item->is_pending = rc == RW_E_AGAIN;
+    if (rc && !item->is_pending)
         i->error = rw_kerr_from_code(rc);
 }
 
@@ -145,9 +164,26 @@ static void answer_version_0(struct offset_item *item)
         (item->list_max > 0) + (item->list_max > 1 && item->list[1] < item->list[0]);
 }
 
+static bool may_wait_for_cold(const struct offsets *o)
+{
+    return !o->fan.given_up && rw_shard_now_us(o->fan.req->shard) < o->deadline_us;
+}
+
+/* After each round. */
 static void offsets_answer(struct rw_fan *fan, struct rw_fan_item *i)
 {
+    struct offsets *o = RW_CONTAINER(fan, struct offsets, fan);
     struct offset_item *item = RW_CONTAINER(i, struct offset_item, base);
+    if (item->is_answered)
+        return;
+    if (item->is_pending && may_wait_for_cold(o)) {
+        item->is_pending = i->worked = false;
+        rw_timer_start_in(fan->req->shard->loop, &o->poll, COLD_POLL_US);
+        return;
+    }
+    if (item->is_pending)
+        i->error = RW_KERR_REQUEST_TIMED_OUT;
+    item->is_answered = true;
     rw_metric_error(fan->req->shard->metrics, RW_API_LIST_OFFSETS, i->error);
     item->out->error_code = i->error;
     if (i->error)
@@ -157,6 +193,18 @@ static void offsets_answer(struct rw_fan *fan, struct rw_fan_item *i)
     item->out->offset = item->found.offset;
     item->out->timestamp = item->found.timestamp;
     item->out->leader_epoch = item->found.leader_epoch;
+}
+
+static void offsets_poll(struct rw_timer *t)
+{
+    struct offsets *o = RW_CONTAINER(t, struct offsets, poll);
+    rw_fan_each(&o->fan, offsets_on_shard, offsets_search_by_time, offsets_answer);
+}
+
+static void offsets_round_finished(struct rw_fan *fan)
+{
+    if (!RW_CONTAINER(fan, struct offsets, fan)->poll.armed)
+        rw_request_done(fan->req);
 }
 
 /* Special timestamps came one version at a time, and more will come: clients that are told so do
@@ -239,6 +287,8 @@ static bool offsets_add_items(struct rw_request *req, struct offsets *o, const i
         if (!item)
             return false;
         item->timestamp = asked->timestamp;
+        item->search = (struct rw_cold_search){.ms = asked->timestamp,
+                                               .is_newest = asked->timestamp == MAX_TIME};
         item->list_max = asked->max_num_offsets;
         item->out = p;
     }
@@ -261,5 +311,11 @@ void rw_handle_list_offsets(struct rw_request *req)
     }
     o->committed = in->isolation_level == 1;
     o->fan.rests = offsets_need_no_log;
+    o->fan.finish = offsets_round_finished;
+    o->poll.fire = offsets_poll;
+    const int64_t wait_ms =
+        in->timeout_ms > 0 ? in->timeout_ms
+                           : rw_min(rw_api_config(req)->cold.list_offsets_timeout_ms, INT32_MAX);
+    o->deadline_us = rw_shard_now_us(req->shard) + wait_ms * 1000;
     rw_fan_each(&o->fan, offsets_on_shard, offsets_search_by_time, offsets_answer);
 }

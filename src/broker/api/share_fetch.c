@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "broker/api/to_coordinator.h"
+#include "broker/cold/loads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
 #include "broker/partition/fan_out.h"
@@ -28,8 +29,9 @@ struct read_item {
     struct rw_fan_item base;
     struct rw_share_part *part;
     struct rw_buf bytes;
-    int64_t expired;     /* missing records below the start of the log */
-    int64_t last_stable; /* -1: transactions do not matter */
+    struct rw_cold_view cold; /* while a job reads */
+    int64_t expired;          /* missing records below the start of the log */
+    int64_t last_stable;      /* -1: transactions do not matter */
     bool was_read;
 };
 
@@ -176,6 +178,19 @@ void rw_handle_share_acknowledge(struct rw_request *req)
 
 /* ---- to the partitions ---- */
 
+/* The scan has brought them into the cache. What has left it since is loaded again, and its records
+ * go back to the queue meanwhile. */
+static void ask_for_cold(struct rw_partition *p, const struct rw_share_part *part)
+{
+    int64_t has_below = 0;
+    for (size_t i = 0; i < part->n_acquired; i++) {
+        const int64_t offset = part->acquired[i].offset;
+        if (offset >= has_below && rw_cold_has(p, offset) &&
+            (has_below = rw_cold_ask(p, offset, true)) == offset)
+            return;
+    }
+}
+
 static void request_read(struct rw_fan *fan, struct rw_fan_item *base)
 {
     struct read_item *item = RW_CONTAINER(base, struct read_item, base);
@@ -187,6 +202,10 @@ static void request_read(struct rw_fan *fan, struct rw_fan_item *base)
         base->error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
     else
         base->reads = true;
+    if (!base->reads)
+        return;
+    ask_for_cold(base->partition, item->part);
+    rw_cold_view_init(&item->cold, base->partition);
 }
 
 static void read_records(struct rw_fan *fan, struct rw_fan_item *base)
@@ -194,10 +213,11 @@ static void read_records(struct rw_fan *fan, struct rw_fan_item *base)
     struct read_item *item = RW_CONTAINER(base, struct read_item, base);
     const struct rw_partition *p = base->partition;
     (void)fan;
-    int rc = rw_share_read_acquired(p->log, item->last_stable, item->part->acquired,
+    int rc = rw_share_read_acquired(p->log, &item->cold, item->last_stable, item->part->acquired,
                                     item->part->n_acquired, &item->bytes);
     item->was_read = rc == RW_OK;
-    const int64_t start = rw_log_start(p->log);
+    const int64_t start = rw_cold_view_start(&item->cold, p->log);
+    rw_cold_view_deinit(&item->cold);
     for (size_t i = 0; !rc && i < item->part->n_acquired; i++)
         item->expired += item->part->acquired[i].missing && item->part->acquired[i].offset < start;
     if (rc)

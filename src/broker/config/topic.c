@@ -120,7 +120,6 @@ static int resolve(const struct rw_config *c, const struct rw_pair *own, size_t 
 
 /* ---- tiered storage, by the rules of Kafka's LogConfig ---- */
 
-#define RW_COLD_IS_READABLE false
 enum { NO_LIMIT = -1, AS_RETENTION = -2, AS_LOCAL_RETENTION = -1 };
 
 static void derive_tier_limits(struct rw_topic_config *t)
@@ -166,8 +165,6 @@ static int check_tier(const struct rw_config *c, const struct rw_topic_config *t
                       struct rw_err *ret_err)
 {
     const struct rw_tier_config *tier = &t->tier;
-    if (!RW_COLD_IS_READABLE)
-        return rw_err_set(ret_err, RW_E_INVAL, "remote.storage.enable is not served yet");
     if (!c->broker.cold.is_enabled ||
         (c->broker.is_broker && !rw_config_is_set(c, "rollway.cold.bucket")))
         return rw_err_set(ret_err, RW_E_INVAL,

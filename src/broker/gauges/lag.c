@@ -10,6 +10,7 @@
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics_private.h"
 #include "broker/partition/partitions.h"
+#include "cold/rows.h"
 #include "wire/offsets.h"
 
 enum { READ_BUDGET_US = 1000000 }; /* what is left then is read by later scrapes */
@@ -94,6 +95,20 @@ static bool is_in_sync(const struct rw_partition *p)
     return false;
 }
 
+/* A scrape costs no request to the bucket: the time is estimated from those of the object. */
+static void estimate_cold(const struct rw_partition *p, struct rw_backlog *b)
+{
+    const struct rw_cold_row *row = rw_cold_rows_find(p->rows, b->from);
+    if (!row)
+        return;
+    const struct rw_cold_object *o = &row->object;
+    const double part = (double)(b->from - o->name.from) / (double)(o->name.to - o->name.from);
+    b->state = HAS_RECORDS;
+    b->timestamp = o->min_ms < 0 || o->min_ms > o->max_ms
+                       ? o->max_ms
+                       : o->min_ms + (int64_t)(part * (double)(o->max_ms - o->min_ms));
+}
+
 static void measure_commit(struct lag_survey *v, struct rw_position_row *c)
 {
     struct rw_partition *p = rw_partition_find(v->shard, c->topic_id, c->partition);
@@ -113,6 +128,8 @@ static void measure_commit(struct lag_survey *v, struct rw_position_row *c)
     v->backlogs = grown;
     grown[v->n] = (struct rw_backlog){p->topic_id, p->index,       end - c->lag, end,
                                       .commit = c, .partition = p, .log = p->log};
+    if (grown[v->n].from < p->part.local_start)
+        estimate_cold(p, &grown[v->n]);
     reuse_last_result(v->shard, &grown[v->n++]);
     p->held++;
 }

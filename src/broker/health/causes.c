@@ -62,4 +62,7 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_REPLICAS_NOT_REPLACED] = {"replicas_not_replaced", RW_WARN,
                                           "the replicas of dead brokers are not replaced",
                                           "start those brokers or new ones"},
+    [RW_TROUBLE_COLD_UNREADABLE] =
+        {"cold_unreadable", RW_WARN, "cold records cannot be read from the bucket",
+         "run `rollway cold check`; until it is mended, the readers of these records wait"},
 };

@@ -148,6 +148,11 @@ bool rw_partition_sends_readers_away(const struct rw_partition *p)
            (rw_shard_now_us(p->shard) - since_us) % PERIOD_US >= PERIOD_US - AWAY_US;
 }
 
+void rw_partition_wake_readers(struct rw_partition *p)
+{
+    wake_list(&p->readers, RW_KERR_NONE);
+}
+
 void rw_partition_review_readers(struct rw_partition *p)
 {
     if (rw_partition_sends_readers_away(p) || atomic_load(&p->shard->broker->store->fenced_at) > 0)

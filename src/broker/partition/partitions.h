@@ -317,6 +317,8 @@ static inline bool rw_partition_has_reached(const struct rw_partition *p, enum r
 void rw_partition_wait(struct rw_partition *p, enum rw_mark mark, struct rw_waiter *w);
 /* Consumers: woken once, when what they may read, the start, the role or the epoch has changed. */
 void rw_partition_wait_readable(struct rw_partition *p, struct rw_waiter *w);
+/* Cold records that they may be waiting for have arrived. */
+void rw_partition_wake_readers(struct rw_partition *p);
 /* Whether a consumer that finds nothing new here is to ask who leads. */
 bool rw_partition_sends_readers_away(const struct rw_partition *p);
 /* Wakes the consumers if that is so: those in a session would not look again by themselves. */

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "batch/dead_letter.h"
+#include "broker/cold/loads.h"
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
 #include "broker/share/reader.h"
@@ -68,7 +69,7 @@ static int add_letter(const struct rw_share_task *t, const struct rw_partition *
 static int build_letters(struct rw_share_runner *r, const struct rw_partition *p)
 {
     struct rw_share_task *t = r->task;
-    struct rw_share_reader reader = {.log = p->log};
+    struct rw_share_reader reader = {.log = p->log, .cold = &r->cold};
     struct rw_builder batch;
     struct rw_arena arena;
     struct rw_slice bytes;
@@ -77,7 +78,9 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
     rw_builder_init(&batch);
     rw_arena_init(&arena, 0);
     for (; !rc && n < t->n; n++) {
-        if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) != 1)
+        if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) == RW_E_AGAIN)
+            break;
+        if (rc != 1)
             continue;
         const struct rw_record *record = &reader.record;
         rc = RW_OK;
@@ -89,7 +92,9 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
         rc = add_letter(t, p, &t->entries[n], *record, &arena, &batch);
         r->n_letters++;
     }
-    t->n = n;
+    if (rc == RW_E_AGAIN && n > 0)
+        rc = RW_OK; /* the others come with the next task */
+    t->n = rc == RW_E_AGAIN ? t->n : n;
     if (!rc && (rc = rw_builder_finish(&batch, &bytes)) == RW_OK)
         rw_buf_add(&r->found, bytes.p, bytes.n);
     rw_arena_deinit(&arena);
@@ -156,6 +161,7 @@ void rw_share_send_dead_letters(struct rw_share_runner *r, struct rw_partition *
 {
     /* A group that consumes its own dead letters would produce them without end. */
     const bool is_circle = rw_str_is(r->task->target, p->topic);
+    const int64_t first = r->task->entries->offset;
     if (is_circle)
         rw_diag(
             r->shard->env->diag, RW_WARN, "share",
@@ -166,6 +172,8 @@ void rw_share_send_dead_letters(struct rw_share_runner *r, struct rw_partition *
             rw_kv_int("records", (int64_t)r->task->n));
     if (is_circle || r->task->target.n == 0) /* or the setting was removed while they waited */
         rw_share_runner_finish(r, RW_OK);
+    else if (rw_cold_has(p, first) && rw_cold_ask(p, first, false) == first)
+        rw_share_runner_wait(r, p);
     else
         rw_share_runner_read(r, p, build_letters, append_letters);
 }

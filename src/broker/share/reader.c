@@ -1,59 +1,79 @@
 /* Every batch is checked: a consumer rejects a damaged one, and its records would be given up. */
 #include "broker/share/reader.h"
 
+#include "base/order.h"
 #include "log/txn.h"
 
 #define READ_BYTES (64u << 10)
 
 void rw_share_reader_deinit(struct rw_share_reader *r)
 {
-    rw_buf_deinit(&r->bytes);
+    rw_cold_batches_deinit(&r->read);
     rw_records_deinit(&r->records);
+}
+
+static int refill_from_log(struct rw_share_reader *r, int64_t offset)
+{
+    struct rw_buf *bytes = &r->read.bytes;
+    struct rw_log_range range = {0};
+    if (offset >= rw_log_end(r->log))
+        return RW_OK;
+    int rc = rw_log_read(r->log, offset, INT64_MAX, READ_BYTES, true, &range);
+    rw_buf_clear(bytes);
+    if (!rc && range.n)
+        rc = rw_buf_reserve(bytes, range.n)
+                 ? rw_file_read_at(range.file, range.at, bytes->p, range.n, &r->read.end)
+                 : RW_E_NOMEM;
+    if (!rc && r->read.end < range.n)
+        rc = RW_E_CORRUPT;
+    rw_log_range_release(&range);
+    /* Its segment has left the disk meanwhile, which does not mean that it is gone. */
+    return r->cold->is_tiered && offset < rw_log_start(r->log) ? RW_E_AGAIN : rc;
 }
 
 static int refill(struct rw_share_reader *r, int64_t offset)
 {
-    const int64_t start = rw_log_start(r->log);
-    struct rw_log_range range;
-    r->at = r->bytes.n = 0;
-    if (offset >= rw_log_end(r->log))
-        return RW_OK;
-    int rc =
-        rw_log_read(r->log, offset > start ? offset : start, INT64_MAX, READ_BYTES, true, &range);
-    if (rc || !range.n)
-        return rc;
-    rc = rw_buf_reserve(&r->bytes, range.n)
-             ? rw_file_read_at(range.file, range.at, r->bytes.p, range.n, &r->bytes.n)
-             : RW_E_NOMEM;
-    if (!rc && r->bytes.n < range.n)
-        rc = RW_E_CORRUPT;
-    rw_log_range_release(&range);
+    int rc = RW_OK;
+    r->read.at = r->read.end = 0;
+    offset = rw_max(offset, rw_cold_view_start(r->cold, r->log));
+    for (; !rc && r->read.at == r->read.end; offset = r->read.to) {
+        r->missing = offset;
+        if (!(r->is_cold = offset < r->cold->local_start)) {
+            r->read.at = r->read.end = 0;
+            rc = refill_from_log(r, offset);
+            break;
+        }
+        rc = rw_cold_read(r->cold, offset, &r->read);
+    }
+    if (rc)
+        r->read.at = r->read.end = 0;
     return rc;
 }
 
 int rw_share_read_batch(struct rw_share_reader *r, int64_t offset)
 {
+    struct rw_cold_batches *in = &r->read;
     struct rw_batch b;
     if (r->batch.n && rw_batch_last_offset(&r->records.batch) >= offset)
         return 1;
     r->has_record = false;
     r->batch.n = 0;
     do {
-        int rc = r->at < r->bytes.n ? RW_OK : refill(r, offset);
-        if (!rc && r->bytes.n)
-            rc = rw_batch_check(r->bytes.p + r->at, r->bytes.n - r->at, &b);
-        if (rc || !r->bytes.n)
+        int rc = in->at < in->end ? RW_OK : refill(r, offset);
+        if (!rc && in->end)
+            rc = rw_batch_check(in->bytes.p + in->at, in->end - in->at, &b);
+        if (rc || !in->end)
             return rc;
-        r->at += rw_batch_size(&b);
+        in->at += rw_batch_size(&b);
     } while (rw_batch_last_offset(&b) < offset);
-    r->batch = rw_slice(r->bytes.p + r->at - rw_batch_size(&b), rw_batch_size(&b));
+    r->batch = rw_slice(in->bytes.p + in->at - rw_batch_size(&b), rw_batch_size(&b));
     int rc = rw_records_open(&r->records, r->batch.p, r->batch.n);
     return rc ? rc : 1;
 }
 
 int rw_share_read_record(struct rw_share_reader *r, int64_t offset)
 {
-    int rc = offset < rw_log_start(r->log) ? 0 : rw_share_read_batch(r, offset);
+    int rc = offset < rw_cold_view_start(r->cold, r->log) ? 0 : rw_share_read_batch(r, offset);
     while (rc == 1 && (!r->has_record || r->record.offset < offset)) {
         rc = rw_records_next(&r->records, &r->record);
         r->has_record = rc == 1;
@@ -88,12 +108,17 @@ static int copy_from_batch(struct rw_share_reader *r, struct rw_share_entry *ent
     return out->failed ? RW_E_NOMEM : rc;
 }
 
-int rw_share_is_aborted(struct rw_log *log, const struct rw_batch *b)
+int rw_share_is_aborted(const struct rw_share_reader *r)
 {
+    const struct rw_batch *b = &r->records.batch;
     struct rw_txn_index aborted = {0};
     if (!(b->attributes & RW_ATTR_TRANSACTIONAL))
         return 0;
-    int rc = rw_log_aborted(log, b->base_offset, b->base_offset + 1, &aborted);
+    if (r->is_cold)
+        return rw_txn_index_covers(&r->read.aborted, b->producer_id, b->base_offset);
+    int rc = rw_log_aborted(r->log, b->base_offset, b->base_offset + 1, &aborted);
+    if (rc == RW_E_RANGE && r->cold->is_tiered)
+        rc = RW_E_AGAIN;
     if (rc == RW_OK)
         rc = rw_txn_index_covers(&aborted, b->producer_id, b->base_offset);
     rw_txn_index_deinit(&aborted);
@@ -108,14 +133,17 @@ static int absence_of(const struct rw_share_reader *r, int64_t last_stable)
         return RW_SHARE_PRESENT;
     if (b->base_offset >= last_stable)
         return RW_SHARE_UNDECIDED;
-    const int rc = rw_share_is_aborted(r->log, b);
-    return rc < 0 ? rc : rc ? RW_SHARE_GONE : RW_SHARE_PRESENT;
+    const int rc = rw_share_is_aborted(r);
+    return rc == RW_E_AGAIN ? RW_SHARE_UNDECIDED
+           : rc < 0         ? rc
+           : rc             ? RW_SHARE_GONE
+                            : RW_SHARE_PRESENT;
 }
 
-int rw_share_read_acquired(struct rw_log *log, int64_t last_stable, struct rw_share_entry *entries,
-                           size_t n, struct rw_buf *out)
+int rw_share_read_acquired(struct rw_log *log, const struct rw_cold_view *cold, int64_t last_stable,
+                           struct rw_share_entry *entries, size_t n, struct rw_buf *out)
 {
-    struct rw_share_reader r = {.log = log};
+    struct rw_share_reader r = {.log = log, .cold = cold};
     struct rw_builder part;
     int rc = RW_OK;
     rw_builder_init(&part);
@@ -123,6 +151,10 @@ int rw_share_read_acquired(struct rw_log *log, int64_t last_stable, struct rw_sh
         rc = rw_share_read_batch(&r, entries[i].offset);
         entries[i].missing = rc == 0 ? RW_SHARE_GONE : RW_SHARE_PRESENT;
         end = i + 1;
+        if (rc == RW_E_AGAIN) {
+            entries[i].missing = RW_SHARE_UNDECIDED;
+            rc = RW_OK;
+        }
         if (rc != 1)
             continue;
         while (end < n && entries[end].offset <= rw_batch_last_offset(&r.records.batch))
@@ -133,6 +165,9 @@ int rw_share_read_acquired(struct rw_log *log, int64_t last_stable, struct rw_sh
         rc = absence < 0 ? absence
              : absence   ? RW_OK
                          : copy_from_batch(&r, entries + i, end - i, &part, out);
+        if (r.is_cold && r.read.at == r.read.end &&
+            entries[end - 1].offset >= rw_batch_last_offset(&r.records.batch))
+            rw_cold_read_done(cold, entries[end - 1].offset);
     }
     rw_builder_deinit(&part);
     rw_share_reader_deinit(&r);

@@ -43,7 +43,25 @@ static void wait_timed_out(struct rw_timer *t)
 {
     struct rw_share_runner *r = RW_CONTAINER(t, struct rw_share_runner, timeout);
     rw_list_remove(&r->waiter.link);
+    r->task->n = 0; /* no letter was stored */
     rw_share_runner_finish(r, RW_OK);
+}
+
+void rw_share_runner_wait(struct rw_share_runner *r, struct rw_partition *p)
+{
+    if (!r->may_wait) { /* the machine pauses */
+        rw_share_runner_finish(r, r->task->kind == RW_SHARE_SCAN ? RW_OK : RW_E_CANCELED);
+        return;
+    }
+    rw_partition_wait_readable(p, &r->waiter);
+    r->wait_ends_us =
+        r->wait_ends_us ? r->wait_ends_us : rw_shard_now_us(r->shard) + RW_SHARE_TASK_WAIT_US;
+    rw_timer_start_at(r->shard->loop, &r->timeout, r->wait_ends_us);
+}
+
+static rw_share_step *first_step(const struct rw_share_runner *r)
+{
+    return r->task->kind == RW_SHARE_SCAN ? rw_share_scan : rw_share_send_dead_letters;
 }
 
 static void free_runner(struct rw_cell_ask *report)
@@ -115,7 +133,7 @@ static void visit_partition(struct rw_share_runner *r)
 {
     const struct rw_broker *b = r->shard->broker;
     const struct rw_share_id id = r->task->id;
-    r->step = r->task->kind == RW_SHARE_SCAN ? rw_share_scan : rw_share_send_dead_letters;
+    r->step = first_step(r);
     struct hop *hop = rw_alloc(sizeof(*hop));
     if (!hop) {
         rw_share_runner_finish(r, RW_E_NOMEM);
@@ -189,6 +207,7 @@ static void read_on_worker(struct rw_job *job)
 {
     struct rw_share_runner *r = RW_CONTAINER(job, struct rw_share_runner, job);
     r->code = r->read(r, r->held);
+    rw_cold_view_deinit(&r->cold);
 }
 
 /* A producer with a wrong format gets it wrong in every record, so a shard warns once a minute. */
@@ -213,6 +232,11 @@ static void read_finished(struct rw_job *job)
     struct rw_partition *p = r->held;
     if (r->unreadable_delays)
         report_unreadable_delays(r);
+    if (r->code == RW_E_AGAIN) {
+        r->code = RW_OK;
+        r->step = first_step(r);
+        rw_buf_clear(&r->found);
+    }
     if (r->code || !r->step)
         rw_share_runner_finish(r, r->code);
     else
@@ -232,6 +256,7 @@ void rw_share_runner_read(struct rw_share_runner *r, struct rw_partition *p,
     p->held++;
     r->held = p;
     r->read = read;
+    rw_cold_view_init(&r->cold, p);
     r->step = then;
     r->job = (struct rw_job){.work = read_on_worker, .done = read_finished};
     rw_shard_submit(r->shard, RW_JOB_READ, &r->job);

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "broker/cold/find_time.h"
 #include "broker/coordinator/cell.h"
 #include "broker/route/append.h"
 #include "share/share.h"
@@ -29,6 +30,7 @@ struct rw_share_runner {
     rw_share_step *step;
     struct rw_waiter waiter;
     struct rw_timer timeout; /* ends the task without an error */
+    int64_t wait_ends_us;    /* 0: it has not waited */
     struct rw_cell_ask report;
     struct rw_share_guest *guest; /* NULL: the task is of a cell of this broker */
     struct rw_msg way_back;       /* a guest's */
@@ -38,10 +40,12 @@ struct rw_share_runner {
     struct rw_job job;
     struct rw_partition *held;
     int (*read)(struct rw_share_runner *r, const struct rw_partition *p);
+    struct rw_cold_view cold;
     int code;
 
-    struct rw_buf found; /* a scan's entries, or the batch of dead letters */
-    int64_t below;       /* of a scan */
+    struct rw_buf found;         /* a scan's entries, or the batch of dead letters */
+    int64_t below;               /* of a scan */
+    struct rw_cold_search start; /* of a scan by time */
     int64_t unreadable_delays, first_unreadable; /* records that a scan met, and an offset */
     int32_t n_letters;
     struct rw_route_batch batch;
@@ -59,10 +63,13 @@ RW_MUST int rw_share_run_guest(struct rw_shard *s, struct rw_share_task *take_ta
 void rw_share_runner_delegate(struct rw_share_runner *r, int32_t broker);
 
 /* Calls read() in a job, then `then`; NULL finishes the task.
- * If the log has to be opened first, the step runs again. */
+ * If the log has to be opened first, or after RW_E_AGAIN, the first step runs again. */
 void rw_share_runner_read(struct rw_share_runner *r, struct rw_partition *p,
                           int (*read)(struct rw_share_runner *r, const struct rw_partition *p),
                           rw_share_step *then);
+/* The step runs again when the partition has more to read. After a while the task ends instead,
+ * with nothing done. */
+void rw_share_runner_wait(struct rw_share_runner *r, struct rw_partition *p);
 /* Reports to the machine, and frees the runner. */
 void rw_share_runner_finish(struct rw_share_runner *r, int code);
 

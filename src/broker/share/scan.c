@@ -1,4 +1,5 @@
 /* Tells the machine which offsets hold records to deliver: no markers, gaps or aborted records. */
+#include "broker/cold/loads.h"
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"
 
@@ -34,7 +35,7 @@ static int scan_batch(struct rw_share_runner *runner, struct rw_records *records
 static int scan_log(struct rw_share_runner *r, const struct rw_partition *p)
 {
     struct rw_share_task *t = r->task;
-    struct rw_share_reader reader = {.log = p->log};
+    struct rw_share_reader reader = {.log = p->log, .cold = &r->cold};
     t->entries = (void *)rw_buf_extend(&r->found, RW_SHARE_SCAN_MAX * sizeof(*t->entries));
     int rc = t->entries ? RW_OK : RW_E_NOMEM;
     for (size_t bytes = 0;
@@ -48,10 +49,12 @@ static int scan_log(struct rw_share_runner *r, const struct rw_partition *p)
             t->next = r->below;
             break;
         }
-        rc = t->read_committed ? rw_share_is_aborted(p->log, b) : 0;
+        rc = t->read_committed ? rw_share_is_aborted(&reader) : 0;
         if (rc >= 0)
             rc = scan_batch(r, &reader.records, rc == 1);
     }
+    if (rc == RW_E_AGAIN && reader.missing > t->next) /* behind a gap */
+        t->next = reader.missing;
     rw_share_reader_deinit(&reader);
     /* What lies before damage is delivered; the next scan meets the error again. */
     return rc < 0 && t->n == 0 ? rc : RW_OK;
@@ -60,7 +63,7 @@ static int scan_log(struct rw_share_runner *r, const struct rw_partition *p)
 static int find_start_by_time(struct rw_share_runner *r, const struct rw_partition *p)
 {
     struct rw_log_position found;
-    int rc = rw_log_find_time(p->log, r->task->start_ms, r->below, &found);
+    int rc = rw_cold_search_run(&r->start, &r->cold, p->log, r->below, &found);
     if (!rc)
         r->task->next = found.offset < 0 ? r->below : found.offset;
     return rc;
@@ -72,18 +75,20 @@ void rw_share_scan(struct rw_share_runner *r, struct rw_partition *p)
     const int64_t start = p->part.start;
     r->below = rw_part_readable(&p->part, t->read_committed);
     if (t->next < 0 && t->start_ms >= 0 && start < r->below) {
-        rw_share_runner_read(r, p, find_start_by_time, NULL);
+        r->start.ms = t->start_ms;
+        if (rw_cold_search_is_ready(&r->start, p))
+            rw_share_runner_read(r, p, find_start_by_time, NULL);
+        else
+            rw_share_runner_wait(r, p);
     } else if (t->next < start || t->next > p->part.end) {
         const bool at_end = t->next < 0 ? t->start_ms == RW_SHARE_LATEST : t->next > start;
         rw_share_report_expired(r->shard, t->group, t->id, t->next < 0 ? 0 : start - t->next);
         t->next = at_end ? r->below : start;
         rw_share_runner_finish(r, RW_OK);
-    } else if (t->next < r->below) {
+    } else if (t->next < r->below &&
+               (!rw_cold_has(p, t->next) || rw_cold_ask(p, t->next, true) > t->next)) {
         rw_share_runner_read(r, p, scan_log, NULL);
-    } else if (!r->may_wait) {
-        rw_share_runner_finish(r, RW_OK);
     } else {
-        rw_partition_wait_readable(p, &r->waiter);
-        rw_timer_start_in(r->shard->loop, &r->timeout, RW_SHARE_TASK_WAIT_US);
+        rw_share_runner_wait(r, p);
     }
 }

@@ -8,6 +8,7 @@
 #include "wire/error.h"
 
 enum { DEBUGGING_REPLICA = -2, FETCH_BY_NAME = 12, READ_BYTES = 4 << 20, LEADER_TRIES = 30 };
+enum { EARLIEST_LOCAL = -4, COLD_TRIES = 60 };
 
 static int fail_at(const struct rw_replica_reader *r, int code, const char *why,
                    struct rw_client_err *err)
@@ -72,13 +73,38 @@ static int fetch(struct rw_replica_reader *r, int32_t bytes,
     }
 }
 
+/* An empty answer means that compaction has left nothing, unless the offset is cold: then the
+ * leader is still waiting for its bucket. */
+static int fetch_records(struct rw_replica_reader *r, struct rw_fetch_response_partition *ret_row,
+                         struct rw_client_err *err)
+{
+    for (int attempt = 0; attempt < COLD_TRIES; attempt++) {
+        int64_t local_start = -1;
+        int rc = fetch(r, READ_BYTES, ret_row, err);
+        if (rc || ret_row->error_code || (ret_row->records.p && ret_row->records.n > 0) ||
+            r->node != RW_REPLICA_LEADER)
+            return rc;
+        rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, EARLIEST_LOCAL, false,
+                             &local_start, err);
+        if (rc && err->kafka != RW_KERR_UNSUPPORTED_VERSION)
+            return rc;
+        if (r->at >= local_start)
+            return RW_OK;
+        if (rw_cluster_backoff(r->cluster, attempt))
+            break;
+    }
+    return fail_at(r, RW_E_TIMEOUT, "it is cold, and the leader does not get it from its bucket",
+                   err);
+}
+
 static int read_remote(struct rw_replica_reader *r, struct rw_client_err *err)
 {
     struct rw_fetch_response_partition row = {0};
-    const int rc = fetch(r, READ_BYTES, &row, err);
+    const int rc = fetch_records(r, &row, err);
     if (rc)
         return rc;
-    if (row.error_code == RW_KERR_OFFSET_OUT_OF_RANGE)
+    if (row.error_code == RW_KERR_OFFSET_OUT_OF_RANGE ||
+        row.error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE)
         return fail_at(r, RW_E_RANGE, "it was deleted meanwhile", err);
     if (row.error_code)
         return fail_at(r, row.error_code == RW_KERR_CORRUPT_MESSAGE ? RW_E_CORRUPT : RW_E_BROKER,

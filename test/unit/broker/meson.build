@@ -47,3 +47,6 @@ test('broker/health', executable('test_broker_health', 'test_health.c',
 
 test('broker/between nodes', executable('test_broker_between_nodes', 'test_between_nodes.c',
   dependencies: [broker, dep_cmocka]))
+
+test('broker/cold cache', executable('test_broker_cold_cache', 'test_cold_cache.c',
+  dependencies: [broker, sim, dep_cmocka]))
