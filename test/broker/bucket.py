@@ -1,12 +1,13 @@
-"""The way to the bucket: `rollway cold check`, credentials, and the settings of a broker."""
+"""The way to the bucket: `rollway cold check`, credentials, a broker's settings, backups."""
 
+import glob
 import http.server
 import itertools
 import json
 import threading
 
-from kit import Broker, here, main, rollway, same, scenario, try_rollway
-from kit.bucket import KEY, SECRET, Bucket, refusal
+from kit import Broker, here, main, numbered, rollway, same, scenario, try_rollway
+from kit.bucket import KEY, NAME, SECRET, Bucket, refusal
 from kit.certificates import Certificate
 from kit.process import write_file
 
@@ -163,6 +164,44 @@ def _():
     wrong = [*bucket.settings(), "rollway.cold.endpoint=127.0.0.1:1"]
     done = try_rollway("dev", "--check-config", *(w for one in wrong for w in ("--set", one)))
     says(done.stderr, "rollway.cold.endpoint must begin with https://")
+
+
+@scenario("a cluster is backed up into a bucket, only what is new, and restored from there")
+def _():
+    bucket, b, url = Bucket(), Broker(), f"s3://{NAME}/backups/a"
+    sets = [word for one in bucket.settings()[2:] for word in ("--set", one)]
+
+    def backup(source=b, to=url, **how):
+        mark = len(bucket.requests)
+        told = source.rollway("cluster", "backup", to, *sets, env={"TMPDIR": b.dir}, **how)
+        same([], glob.glob(b.dir + "/rollway-backup*"))
+        return told, [r.key for r in bucket.since(mark, "PUT")]
+
+    for topic in "same", "grows", "goes":
+        b.create(topic)
+        b.write(topic, numbered(topic, 100))
+    backup()
+    b.write("grows", ["more"])
+    b.delete("goes")
+    before = dict(bucket.objects)
+    with bucket.spoiled(lambda kind: refusal(403, "AccessDenied") if kind == "GET" else None):
+        says(backup(status=4)[0], "s3:GetObject")
+    says(backup(Broker(), status=6)[0], "another data directory")
+    same(before, bucket.objects)
+    bucket.objects["backups/a/goes-0/notes.txt"] = b"somebody else's"
+    with bucket.spoiled("pages"):
+        sent = backup(to=url + "/")[1]
+    assert sent[-1].endswith(".manifest") and not any("/same-0/" in key for key in sent), sent
+    same(["backups/a/goes-0/notes.txt"], [key for key in bucket.objects if "/goes-0/" in key])
+    same(1, sum("/grows-0/" in key and ".log." in key for key in bucket.objects))
+    rollway("log", "restore", url + "/same-0", here("same-0"), *sets)
+    rollway("log", "restore", url, here("restored"), *sets)
+    restored = Broker(data=here("restored"))
+    same([b.read(t) for t in ("same", "grows")], [restored.read(t) for t in ("same", "grows")])
+    says(rollway("log", "restore", f"s3://{NAME}/none", here("no"), *sets, status=5), "manifest")
+    key = next(key for key in bucket.objects if "/same-0/" in key and ".log." in key)
+    bucket.objects[key] = bytes(len(bucket.objects[key]))
+    says(rollway("log", "restore", url, here("damaged"), *sets, status=1), "same-0")
 
 
 main()

@@ -372,7 +372,8 @@ int rw_cold_cache_keep(struct rw_cold_cache *c, const struct rw_cold_key *key,
     int rc = is_kept ? write_file(c, e->number, bytes) : RW_OK;
     lock(c);
     c->reserved.disk -= space;
-    const bool is_spare = !is_kept || rc || find_entry(c, key, piece.from) || (rc = add_entry(c, key, e));
+    const bool is_spare =
+        !is_kept || rc || find_entry(c, key, piece.from) || (rc = add_entry(c, key, e));
     if (is_spare)
         rw_list_push(&c->doomed, &e->link);
     unlock(c);

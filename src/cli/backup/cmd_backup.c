@@ -13,10 +13,14 @@
  * - Nothing is believed unseen: a segment that is in the backup already is compared byte by byte,
  *   and every batch is checked. Damage is copied as it is, told, and leads to exit status 8.
  *
+ * `cluster backup` also takes a bucket as DEST (in_bucket.h). There a file's name and size stand
+ * for its bytes, since comparing would download the whole backup each time.
+ *
  * Indexes are not copied: rollway log restore makes them again.
  */
 #include "base/json.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +29,7 @@
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/cluster.h"
 #include "cli/backup/files.h"
+#include "cli/backup/in_bucket.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/plan.h"
 #include "cli/commands.h"
@@ -153,7 +158,6 @@ static int copy_log(struct backup *b, const struct rw_backup_plan *p, struct rw_
                     size_t *ret_copied)
 {
     struct rw_path to;
-    struct rw_vfs *vfs = rw_os_env()->vfs;
     snprintf(log->name, sizeof(log->name), "%s", p->beside.name);
     int rc = place_of(b->dest, &b->now, log->name, &to);
     if (!rc)
@@ -165,7 +169,7 @@ static int copy_log(struct backup *b, const struct rw_backup_plan *p, struct rw_
         rc = store_state(b, p, to.s, log, ret_copied);
     if (rc)
         return rc;
-    rc = vfs->ops->sync_dir(vfs, to.s);
+    rc = rw_backup_sync_dir(to.s);
     b->copy.target_failed = rc != RW_OK;
     return rc;
 }
@@ -193,6 +197,9 @@ static int report(struct backup *b, const char *dir, int code)
         return rw_cli_fail(b->cli, RW_EXIT_INTERRUPTED,
                            b->before.n ? "the backup that was there before is as it was" : NULL,
                            "interrupted; done again, the command goes on");
+    if (rw_in_bucket_failure())
+        return rw_cli_fail(b->cli, rw_cli_exit_of(code), NULL, "backup to %s: %s", b->dest,
+                           rw_in_bucket_failure());
     return rw_cli_fail(b->cli, rw_cli_exit_of(code),
                        b->before.n ? "the backup that was there before is as it was" : NULL,
                        "backup of %s: %s %s", dir, rw_code_text(code), rw_os_last_error());
@@ -389,26 +396,17 @@ static int keep_lost_logs(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- the backup as a whole ---- */
 
-static bool is_named(const struct rw_backup_files *files, const char *name)
-{
-    char stored[80];
-    for (size_t i = 0; i < files->n; i++) {
-        rw_backup_stored_name(&files->at[i], stored);
-        if (strcmp(stored, name) == 0)
-            return true;
-    }
-    return false;
-}
-
 static int remove_unnamed(const char *dir, const struct rw_backup_files *files)
 {
     struct log_names names;
+    if (rw_in_bucket(dir))
+        return rw_in_bucket_keep_only(dir, files);
     int rc = rw_log_names(dir, rw_backup_is_stored_name, &names);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     for (size_t i = 0; i < names.n && !rc; i++) {
         struct rw_path path;
-        if (is_named(files, names.at[i]))
+        if (rw_backup_files_have(files, names.at[i]))
             continue;
         rc = rw_path_join(&path, dir, names.at[i], NULL);
         if (!rc)
@@ -436,7 +434,7 @@ static int remove_stale(struct backup *b)
         rc = place_of(b->dest, &b->now, b->before.logs[i].name, &path);
         if (!rc)
             rc = remove_unnamed(path.s, &none);
-        if (!rc)
+        if (!rc && !rw_in_bucket(path.s))
             (void)vfs->ops->rmdir(vfs, path.s); /* somebody else's files in it may stay */
     }
     return rc;
@@ -457,6 +455,8 @@ static int load_before(struct backup *b, const char *dir)
 {
     struct rw_log_beside beside;
     int rc = rw_backup_load(b->dest, &b->before);
+    if (rw_in_bucket_failure())
+        return report(b, dir, rc);
     if (rc == RW_E_NOT_FOUND)
         return RW_EXIT_OK;
     if (rc == RW_E_CORRUPT) {
@@ -483,8 +483,7 @@ static int load_before(struct backup *b, const char *dir)
 
 static int commit_backup(struct backup *b)
 {
-    struct rw_vfs *vfs = rw_os_env()->vfs;
-    int rc = vfs->ops->sync_dir(vfs, b->dest);
+    int rc = rw_backup_sync_dir(b->dest);
     b->now.made_ms = rw_wall_ms(rw_os_env()->clock);
     if (!rc)
         rc = rw_backup_save(b->dest, &b->now);
@@ -539,6 +538,8 @@ static int run_backup(struct rw_cli *cli)
     struct backup b = {.cli = cli, .dest = rw_cli_operand(cli, 1)};
     struct rw_vfs *vfs = rw_os_env()->vfs;
     struct rw_stat st;
+    if (rw_in_bucket(b.dest))
+        return rw_cli_usage(cli, "DEST must be a directory; rollway cluster backup takes a bucket");
     int rc = vfs->ops->stat(vfs, dir, &st);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
@@ -565,15 +566,37 @@ static int take_fetched(void *arg, const char *dir)
     return rc ? report(b, dir, rc) : RW_EXIT_OK;
 }
 
+/* Each log is put together on a disk before it is sent. */
+static int prepare_bucket(struct backup *b, char *stage)
+{
+    if (rw_backup_copy_init(&b->copy, b->cli))
+        return rw_cli_out_of_memory(b->cli);
+    const int exit_code = rw_in_bucket_open(b->cli, b->dest);
+    if (exit_code || mkdtemp(stage))
+        return exit_code;
+    return rw_cli_fail(b->cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
+                       "cannot make %s: %s", stage, strerror(errno));
+}
+
 static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     struct backup b = {.cli = cli, .dest = rw_cli_operand(cli, 0), .now.data = true};
-    const struct rw_cluster_copy copy = {client, rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest),
-                                         take_fetched, &b};
+    const bool is_bucket = rw_in_bucket(b.dest);
+    const char *tmp = getenv("TMPDIR");
+    const int32_t n = (int32_t)strlen(b.dest);
+    if (is_bucket && b.dest[n - 1] == '/' &&
+        !(b.dest = rw_arena_cstr(arena, (struct rw_str){b.dest, n - 1})))
+        return rw_cli_out_of_memory(cli);
+    char *stage = is_bucket ? rw_arena_printf(arena, "%s/rollway-backup.XXXXXX",
+                                              tmp && *tmp ? tmp : "/var/tmp")
+                            : rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest);
+    const struct rw_cluster_copy copy = {client, stage, take_fetched, &b};
     struct rw_file *lock = NULL;
     size_t copied = 0;
-    int rc, exit_code = copy.dir ? prepare_dest(&b) : report(&b, b.dest, RW_E_NOMEM);
-    if (!exit_code)
+    int rc, exit_code = !stage      ? report(&b, b.dest, RW_E_NOMEM)
+                        : is_bucket ? prepare_bucket(&b, stage)
+                                    : prepare_dest(&b);
+    if (!exit_code && !is_bucket)
         exit_code = lock_dest(&b, &lock);
     const bool is_locked = !exit_code;
     if (!exit_code)
@@ -592,12 +615,21 @@ static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, stru
     if (is_locked && rw_backup_remove_dir(copy.dir))
         rw_cli_note(cli, "%s is left over, and may be deleted", copy.dir);
     rw_file_close(lock);
+    rw_in_bucket_close();
     backup_deinit(&b);
     return exit_code;
 }
 
+static const struct rw_option cluster_options[] = {
+    {"config", 'c', RW_OPT_STRING, "FILE", "for s3://: a broker's properties, with rollway.cold.*",
+     "file"},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "for s3://: one such setting", NULL},
+    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
+
 static const struct rw_example cluster_examples[] = {
-    {"rollway cluster backup /backup/rollway", "all topics, groups and settings"}, {NULL, NULL}};
+    {"rollway cluster backup /backup/rollway", "all topics, groups and settings"},
+    {"rollway cluster backup -c server.properties s3://backups/rollway", "into a bucket"},
+    {NULL, NULL}};
 
 const struct rw_command rw_cmd_cluster_backup = {
     .name = "cluster backup",
@@ -612,7 +644,12 @@ const struct rw_command rw_cmd_cluster_backup = {
         "topics, offsets, groups, settings, ACLs and quotas.\n"
         "\n"
         "Everything is fetched each time, and DEST needs room for one more copy of the largest "
-        "partition. If a partition cannot be read, the previous backup stays as it was.",
+        "partition. If a partition cannot be read, the previous backup stays as it was.\n"
+        "\n"
+        "DEST may be s3://BUCKET/PREFIX. The store and its credentials are those of the settings "
+        "rollway.cold.*; the room is then needed in TMPDIR, or in /var/tmp. Only files that the "
+        "bucket lacks are sent. Run one backup at a time: a bucket cannot be locked.",
+    .options = cluster_options,
     .examples = cluster_examples,
     .run_with_client = backup_cluster,
 };

@@ -23,6 +23,7 @@
 #include "broker/quorum/stored_quorum.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/files.h"
+#include "cli/backup/in_bucket.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/restore_ids.h"
 #include "cli/backup/restore_readers.h"
@@ -54,6 +55,9 @@ static int restore_failed(struct restore *r, const char *what, int code)
     if (code == RW_E_CANCELED)
         return rw_cli_fail(r->cli, RW_EXIT_INTERRUPTED, NULL, "interrupted: %s was not restored",
                            what);
+    if (rw_in_bucket_failure())
+        return rw_cli_fail(r->cli, rw_cli_exit_of(code), NULL, "restore of %s: %s", what,
+                           rw_in_bucket_failure());
     return rw_cli_fail(r->cli, rw_cli_exit_of(code), NULL, "restore of %s: %s %s", what,
                        rw_code_text(code), rw_os_last_error());
 }
@@ -65,7 +69,7 @@ static int check_files(struct restore *r, const char *dir, const struct rw_backu
     for (size_t i = 0; i < files->n; i++) {
         char name[80];
         int rc = rw_backup_check_file(&r->copy, dir, &files->at[i]);
-        if (rc == RW_E_CANCELED)
+        if (rc == RW_E_CANCELED || rw_in_bucket_failure())
             return restore_failed(r, r->place.s, rc);
         rw_backup_stored_name(&files->at[i], name);
         if (rc)
@@ -555,11 +559,20 @@ static int restore_all(struct restore *r)
 
 /* ---- where from, and where to ---- */
 
+static int split_url(const char *url, struct rw_log_beside *ret_at)
+{
+    int n = (int)strlen(url);
+    n -= url[n - 1] == '/';
+    snprintf(ret_at->real.s, sizeof(ret_at->real.s), "%.*s", n, url);
+    ret_at->name = strrchr(ret_at->real.s, '/') + 1;
+    return rw_path_parent(&ret_at->parent, ret_at->real.s);
+}
+
 /* The manifest in BACKUP; or BACKUP is the part of a backup that has one log. */
 static int find_backup(struct restore *r, const char *dir, const char **ret_only)
 {
     struct rw_log_beside at;
-    int rc = rw_log_beside_read(dir, &at);
+    int rc = rw_in_bucket(dir) ? split_url(dir, &at) : rw_log_beside_read(dir, &at);
     if (rc)
         return rc;
     *ret_only = NULL;
@@ -625,6 +638,8 @@ static int restore_from(struct restore *r, const char *dir, const char *dest)
 {
     const char *name;
     int rc = find_backup(r, dir, &name);
+    if (rw_in_bucket_failure())
+        return restore_failed(r, dest, rc);
     if (rc)
         return rw_cli_fail(r->cli, rw_cli_exit_of(rc == RW_E_CORRUPT ? RW_E_IO : rc),
                            rc == RW_E_UNSUPPORTED
@@ -648,9 +663,13 @@ static int restore_from(struct restore *r, const char *dir, const char *dest)
 static int run_restore(struct rw_cli *cli)
 {
     struct restore r = {.cli = cli};
-    int exit_code = rw_backup_copy_init(&r.copy, cli)
-                        ? rw_cli_out_of_memory(cli)
-                        : restore_from(&r, rw_cli_operand(cli, 0), rw_cli_operand(cli, 1));
+    const char *from = rw_cli_operand(cli, 0);
+    int exit_code = rw_backup_copy_init(&r.copy, cli) ? rw_cli_out_of_memory(cli)
+                    : rw_in_bucket(from)              ? rw_in_bucket_open(cli, from)
+                                                      : RW_EXIT_OK;
+    if (!exit_code)
+        exit_code = restore_from(&r, from, rw_cli_operand(cli, 1));
+    rw_in_bucket_close();
     rw_backup_copy_deinit(&r.copy);
     rw_backup_deinit(&r.backup);
     return exit_code;
@@ -659,6 +678,9 @@ static int run_restore(struct rw_cli *cli)
 static const struct rw_option restore_options[] = {
     {"alone", 0, RW_OPT_FLAG, NULL,
      "the other controllers are lost: this one becomes the only voter", NULL},
+    {"config", 'c', RW_OPT_STRING, "FILE", "for s3://: a broker's properties, with rollway.cold.*",
+     "file"},
+    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "for s3://: one such setting", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
 
@@ -666,6 +688,8 @@ static const struct rw_example restore_examples[] = {
     {"rollway log restore /backup/events-0 events-0", "verify the backup, then copy it back"},
     {"rollway log restore /backup/rollway /var/lib/rollway", "a data directory"},
     {"rollway log restore /backup/rollway/events-0 events-0", "one of its logs"},
+    {"rollway log restore -c server.properties s3://backups/rollway /var/lib/rollway",
+     "from a bucket"},
     {NULL, NULL},
 };
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "cli/backup/in_bucket.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "os/os.h"
@@ -29,7 +30,9 @@ static int open_in(const char *dir, const char *name, struct rw_file **ret_file)
 {
     struct rw_path path;
     int rc = rw_path_join(&path, dir, name, NULL);
-    return rc ? rc : rw_vfs_open(rw_os_env()->vfs, path.s, RW_OPEN_READ, ret_file);
+    return rc                  ? rc
+           : rw_in_bucket(dir) ? rw_in_bucket_open_file(path.s, ret_file)
+                               : rw_vfs_open(rw_os_env()->vfs, path.s, RW_OPEN_READ, ret_file);
 }
 
 static int read_all(struct rw_file *f, uint64_t at, uint8_t *p, size_t n)
@@ -112,6 +115,36 @@ static int copy_to(struct rw_backup_copy *c, struct rw_file *from, const char *d
     return rc;
 }
 
+static int open_stored(const char *dir, const struct rw_backup_file *file, struct rw_file **ret)
+{
+    char name[80];
+    uint64_t size = 0;
+    struct rw_file *f;
+    rw_backup_stored_name(file, name);
+    int rc = open_in(dir, name, &f);
+    if (rc)
+        return rc;
+    rc = f->ops->size(f, &size);
+    if (!rc && size != file->size)
+        rc = RW_E_CORRUPT;
+    if (rc)
+        rw_file_close(f);
+    else
+        *ret = f;
+    return rc;
+}
+
+static int store_in_bucket(struct rw_file *in, const char *to_dir, const char *name,
+                           const struct rw_backup_file *file, bool *ret_copied)
+{
+    struct rw_file *there = NULL;
+    struct rw_path path;
+    *ret_copied = open_stored(to_dir, file, &there) != RW_OK;
+    rw_file_close(there);
+    const int rc = rw_path_join(&path, to_dir, name, NULL);
+    return rc || !*ret_copied ? rc : rw_in_bucket_put(path.s, in, NULL, file->size);
+}
+
 int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const char *to_dir,
                          struct rw_backup_file *file, bool *ret_copied)
 {
@@ -123,6 +156,8 @@ int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const cha
     if (rc)
         return rc;
     rw_backup_stored_name(file, name);
+    if (rw_in_bucket(to_dir))
+        return store_in_bucket(in, to_dir, name, file, ret_copied);
     if (open_in(to_dir, name, &there) == RW_OK) {
         bool same = same_bytes(c, in, there, file->size);
         rw_file_close(there);
@@ -148,34 +183,16 @@ int rw_backup_store(struct rw_backup_copy *c, const char *from_dir, const char *
     return rc;
 }
 
-static int open_stored(const char *dir, const struct rw_backup_file *file, struct rw_file **ret)
-{
-    char name[80];
-    uint64_t size = 0;
-    struct rw_file *f;
-    rw_backup_stored_name(file, name);
-    int rc = open_in(dir, name, &f);
-    if (rc)
-        return rc;
-    rc = f->ops->size(f, &size);
-    if (!rc && size != file->size)
-        rc = RW_E_CORRUPT;
-    if (rc)
-        rw_file_close(f);
-    else
-        *ret = f;
-    return rc;
-}
-
 int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
                          const struct rw_backup_file *file)
 {
     struct rw_file *in;
-    uint32_t crc = 0;
+    uint32_t crc = file->crc;
     int rc = open_stored(dir, file, &in);
     if (rc)
         return rc;
-    rc = copy_with_checksum(c, in, NULL, file->size, &crc);
+    if (!rw_in_bucket(dir))
+        rc = copy_with_checksum(c, in, NULL, file->size, &crc);
     rw_file_close(in);
     return !rc && crc != file->crc ? RW_E_CORRUPT : rc;
 }
@@ -195,15 +212,27 @@ int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_di
 
 /* ---- manifest ---- */
 
+int rw_backup_load_file(const char *dir, const char *name, struct rw_buf *out)
+{
+    struct rw_file *in;
+    uint64_t size = 0;
+    int rc = open_in(dir, name, &in);
+    if (rc)
+        return rc;
+    if ((rc = in->ops->size(in, &size)) == RW_OK && size > 0) {
+        uint8_t *to = size <= RW_SMALL_FILE_MAX ? rw_buf_extend(out, (size_t)size) : NULL;
+        rc = to ? read_all(in, 0, to, (size_t)size) : out->failed ? RW_E_NOMEM : RW_E_TOO_BIG;
+    }
+    rw_file_close(in);
+    return rc;
+}
+
 int rw_backup_load(const char *dir, struct rw_backup *ret_backup)
 {
-    struct rw_path path;
     struct rw_buf text;
     *ret_backup = (struct rw_backup){0};
     rw_buf_init(&text);
-    int rc = rw_path_join(&path, dir, RW_BACKUP_MANIFEST, NULL);
-    if (!rc)
-        rc = rw_file_load(rw_os_env(), path.s, &text);
+    int rc = rw_backup_load_file(dir, RW_BACKUP_MANIFEST, &text);
     if (!rc)
         rc = rw_backup_parse((const char *)text.p, text.n, ret_backup);
     rw_buf_deinit(&text);
@@ -220,7 +249,9 @@ int rw_backup_save(const char *dir, const struct rw_backup *b)
     rw_backup_print(&text, b);
     int rc = rw_path_join(&path, dir, RW_BACKUP_MANIFEST, NULL);
     if (!rc)
-        rc = text.failed ? RW_E_NOMEM : rw_file_replace(rw_os_env(), path.s, text.p, text.n, true);
+        rc = text.failed         ? RW_E_NOMEM
+             : rw_in_bucket(dir) ? rw_in_bucket_put(path.s, NULL, text.p, text.n)
+                                 : rw_file_replace(rw_os_env(), path.s, text.p, text.n, true);
     rw_buf_deinit(&text);
     return rc;
 }
@@ -232,6 +263,8 @@ int rw_backup_make_dir(const char *dir)
     struct rw_vfs *vfs = rw_os_env()->vfs;
     struct rw_path parent;
     struct rw_stat st;
+    if (rw_in_bucket(dir))
+        return RW_OK;
     int rc = vfs->ops->mkdir(vfs, dir);
     if (rc == RW_E_EXISTS) {
         rc = vfs->ops->stat(vfs, dir, &st);
@@ -240,6 +273,12 @@ int rw_backup_make_dir(const char *dir)
     if (!rc)
         rc = rw_path_parent(&parent, dir);
     return rc ? rc : vfs->ops->sync_dir(vfs, parent.s);
+}
+
+int rw_backup_sync_dir(const char *dir)
+{
+    struct rw_vfs *vfs = rw_os_env()->vfs;
+    return rw_in_bucket(dir) ? RW_OK : vfs->ops->sync_dir(vfs, dir);
 }
 
 static int remove_one(void *arg, const char *name)

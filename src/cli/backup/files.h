@@ -1,5 +1,5 @@
 /* The files of a backup: copied under another name, synced, renamed; compared; loaded and
- * removed. */
+ * removed. The backup's own directories may be in a bucket (in_bucket.h). */
 #pragma once
 
 #include "cli/backup/manifest.h"
@@ -32,17 +32,21 @@ RW_MUST int rw_backup_store(struct rw_backup_copy *c, const char *from_dir, cons
 /* The same from a file that is open. */
 RW_MUST int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const char *to_dir,
                                  struct rw_backup_file *file, bool *ret_copied);
-/* Is the file in the backup as the manifest says? RW_E_CORRUPT: other bytes. */
+/* Is the file in the backup as the manifest says? RW_E_CORRUPT: other bytes. In a bucket only its
+ * size is looked at. */
 RW_MUST int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
                                  const struct rw_backup_file *file);
 /* Copies it out of the backup to to_dir/<name>, synced. RW_E_CORRUPT as above. */
 RW_MUST int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_dir,
                             const struct rw_backup_file *file);
 
+/* As rw_file_load(), of dir/name. */
+RW_MUST int rw_backup_load_file(const char *dir, const char *name, struct rw_buf *out);
 RW_MUST int rw_backup_load(const char *dir, struct rw_backup *ret_backup);
 RW_MUST int rw_backup_save(const char *dir, const struct rw_backup *b);
 
 /* Creates the directory, durably; one that is there is fine. */
 RW_MUST int rw_backup_make_dir(const char *dir);
+RW_MUST int rw_backup_sync_dir(const char *dir);
 /* Removes a directory with the files in it; one that is not there is fine. */
 RW_MUST int rw_backup_remove_dir(const char *dir);

@@ -98,6 +98,17 @@ void rw_backup_stored_name(const struct rw_backup_file *file, char ret_name[80])
     snprintf(ret_name, 80, "%s.%08" PRIx32, file->name, file->crc);
 }
 
+bool rw_backup_files_have(const struct rw_backup_files *files, const char *stored_name)
+{
+    char stored[80];
+    for (size_t i = 0; i < files->n; i++) {
+        rw_backup_stored_name(&files->at[i], stored);
+        if (strcmp(stored, stored_name) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Does it begin with what a backup stores under its own name? *ret_rest: what comes after that. */
 static bool skip_source_name(const char *name, const char **ret_rest)
 {

@@ -72,6 +72,8 @@ bool rw_backup_lacks_snapshot(const struct rw_backup_log *log);
 
 /* <name>.<crc>: what a file is called in the backup. */
 void rw_backup_stored_name(const struct rw_backup_file *file, char ret_name[80]);
+/* Is one of them called so? */
+bool rw_backup_files_have(const struct rw_backup_files *files, const char *stored_name);
 /* Is it a name of that kind, or one of a copy that was not finished? */
 bool rw_backup_is_stored_name(const char *name);
 

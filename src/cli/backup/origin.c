@@ -7,15 +7,13 @@
 #include <string.h>
 #include "base/crc32c.h"
 #include "broker/quorum/stored_quorum.h"
-#include "log/checkpoint.h"
+#include "cli/backup/files.h"
 #include "log/identity.h"
 #include "log/path.h"
-#include "os/os.h"
 
 static void load_or_clear(const char *dir, const char *name, struct rw_buf *text)
 {
-    struct rw_path path;
-    if (rw_path_join(&path, dir, name, NULL) || rw_file_load(rw_os_env(), path.s, text))
+    if (rw_backup_load_file(dir, name, text))
         rw_buf_clear(text);
 }
 

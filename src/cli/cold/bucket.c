@@ -57,7 +57,8 @@ static int take_set(struct rw_config *c, const char *given, struct rw_err *ret_e
     return rc;
 }
 
-static int load_config(struct rw_cli *cli, const char *file, struct rw_config **ret_config)
+static int load_config(struct rw_cli *cli, const char *file, bool needs_name,
+                       struct rw_config **ret_config)
 {
     struct rw_vfs *vfs = rw_os_env()->vfs;
     struct rw_config *c;
@@ -73,7 +74,7 @@ static int load_config(struct rw_cli *cli, const char *file, struct rw_config **
         rc = take_set(c, rw_cli_list(cli, "set", i), &err);
     if (!rc)
         rc = rw_config_finish(c, true, &err);
-    if (!rc && !setting(c, "rollway.cold.bucket"))
+    if (!rc && needs_name && !setting(c, "rollway.cold.bucket"))
         rc = rw_err_set(&err, RW_E_INVAL,
                         "rollway.cold.bucket is not set: give the broker's file with --config, or "
                         "the settings with --set");
@@ -85,17 +86,32 @@ static int load_config(struct rw_cli *cli, const char *file, struct rw_config **
     return RW_EXIT_OK;
 }
 
-int rw_cli_bucket_open(struct rw_cli *cli, const char *file, struct rw_bucket **ret_bucket)
+static int open_bucket(struct rw_cli *cli, const char *file, const char *name,
+                       struct rw_bucket **ret_bucket)
 {
     struct rw_config *c = NULL;
     struct rw_err err;
-    const int exit_code = load_config(cli, file, &c);
+    const int exit_code = load_config(cli, file, !name, &c);
     if (exit_code != RW_EXIT_OK)
         return exit_code;
-    const struct rw_bucket_settings settings = rw_cli_bucket_settings(c);
+    struct rw_bucket_settings settings = rw_cli_bucket_settings(c);
+    if (name) {
+        settings.address.bucket = name;
+        settings.address.prefix = NULL;
+    }
     const int rc = rw_os_bucket_open(&settings, ret_bucket, &err);
     rw_config_free(c);
     return rc ? rw_cli_fail(cli, rc == RW_E_INVAL ? RW_EXIT_USAGE : RW_EXIT_FAILED, NULL, "%s",
                             err.text)
               : RW_EXIT_OK;
+}
+
+int rw_cli_bucket_open(struct rw_cli *cli, const char *file, struct rw_bucket **ret_bucket)
+{
+    return open_bucket(cli, file, NULL, ret_bucket);
+}
+
+int rw_cli_bucket_open_named(struct rw_cli *cli, const char *name, struct rw_bucket **ret_bucket)
+{
+    return open_bucket(cli, NULL, name, ret_bucket);
 }

@@ -14,3 +14,5 @@ bool rw_cli_bucket_is_login_key(const char *name);
  * for rw_os_bucket_close(). file: in the place of --config; may be NULL. Returns an exit code, and
  * has told what is wrong. */
 int rw_cli_bucket_open(struct rw_cli *cli, const char *file, struct rw_bucket **ret_bucket);
+/* The same for any bucket of that store, without a prefix. */
+int rw_cli_bucket_open_named(struct rw_cli *cli, const char *name, struct rw_bucket **ret_bucket);

@@ -1,0 +1,194 @@
+/* See in_bucket.h. */
+#include "cli/backup/in_bucket.h"
+
+#include "base/mem.h"
+#include "base/text.h"
+#include "cli/cold/bucket.h"
+#include "log/path.h"
+
+#define SCHEME "s3://"
+
+enum { READ_BYTES = 16 << 20, TIMEOUT_US = 60000000, TIMEOUT_US_PER_BYTE = 10 };
+
+static struct rw_bucket *bucket;
+static struct rw_err failure;
+
+struct object {
+    struct rw_file file; /* first: the interface */
+    struct rw_path path;
+    uint64_t size;
+    uint64_t at; /* of what was read last */
+    struct rw_buf bytes;
+};
+
+bool rw_in_bucket(const char *path)
+{
+    return rw_text_begins(rw_str(path), SCHEME);
+}
+
+int rw_in_bucket_open(struct rw_cli *cli, const char *url)
+{
+    struct rw_str rest = rw_str(url);
+    (void)rw_text_skip(&rest, SCHEME);
+    const struct rw_str name = rw_text_cut(&rest, '/');
+    char named[128];
+    /* Its root would be listed, with all that else lies in the bucket. */
+    if (name.n == 0 || rest.n <= 0 || rest.p[0] == '/' || strstr(rest.p, "//"))
+        return rw_cli_usage(cli, "a backup in a bucket is at s3://BUCKET/PREFIX, not at %s", url);
+    snprintf(named, sizeof(named), "%.*s", name.n, name.p);
+    return rw_cli_bucket_open_named(cli, named, &bucket);
+}
+
+void rw_in_bucket_close(void)
+{
+    rw_os_bucket_close(bucket);
+    bucket = NULL;
+}
+
+const char *rw_in_bucket_failure(void)
+{
+    return failure.code ? failure.text : NULL;
+}
+
+static const char *key_of(const char *path)
+{
+    return strchr(path + strlen(SCHEME), '/') + 1;
+}
+
+static int run(struct rw_bucket_call *call, const char *path, uint64_t bytes)
+{
+    if (failure.code)
+        return failure.code;
+    call->key = key_of(path);
+    call->timeout_us = TIMEOUT_US + TIMEOUT_US_PER_BYTE * (int64_t)bytes;
+    const int rc = rw_os_bucket_run(bucket, call, rw_cli_should_stop);
+    if (rc && rc != RW_E_NOT_FOUND)
+        failure = call->err;
+    return rc;
+}
+
+/* Calls each() for all objects whose paths begin so, until it fails. */
+static int list(const char *path, int (*each)(void *arg, const struct rw_bucket_entry *e),
+                void *arg)
+{
+    struct rw_bucket_call call = {.verb = RW_BUCKET_LIST};
+    struct rw_bucket_page *last = NULL;
+    int rc;
+    do {
+        rc = run(&call, path, 0);
+        rw_free(last);
+        last = rc ? NULL : call.listing;
+        call.page = last ? last->next_page : NULL;
+        for (size_t i = 0; last && !rc && i < last->n; i++)
+            rc = each(arg, &last->entries[i]);
+    } while (!rc && call.page);
+    rw_free(last);
+    return rc;
+}
+
+/* ---- an object as a file ---- */
+
+static int read_object(struct rw_file *f, uint64_t at, void *p, size_t n, size_t *ret_n)
+{
+    struct object *o = (struct object *)f;
+    n = at >= o->size ? 0 : o->size - at < n ? (size_t)(o->size - at) : n;
+    if (n > 0 && (at < o->at || at + n > o->at + o->bytes.n)) {
+        const uint64_t wanted = n > READ_BYTES ? n : READ_BYTES;
+        struct rw_bucket_call call = {.verb = RW_BUCKET_GET, .at = at};
+        call.n = (size_t)(wanted < o->size - at ? wanted : o->size - at);
+        rw_buf_clear(&o->bytes);
+        call.into = rw_buf_extend(&o->bytes, call.n);
+        const int rc = call.into ? run(&call, o->path.s, call.n) : RW_E_NOMEM;
+        o->at = at;
+        o->bytes.n = rc ? 0 : call.n;
+        if (rc)
+            return rc;
+    }
+    if (n > 0)
+        memcpy(p, o->bytes.p + (at - o->at), n);
+    *ret_n = n;
+    return RW_OK;
+}
+
+static int size_of_object(struct rw_file *f, uint64_t *ret_size)
+{
+    *ret_size = ((struct object *)f)->size;
+    return RW_OK;
+}
+
+static void close_object(struct rw_file *f)
+{
+    rw_buf_deinit(&((struct object *)f)->bytes);
+    rw_free(f);
+}
+
+static int take_size(void *arg, const struct rw_bucket_entry *e)
+{
+    struct object *o = arg;
+    if (strcmp(e->key, key_of(o->path.s)) == 0)
+        o->size = e->bytes;
+    return RW_OK;
+}
+
+int rw_in_bucket_open_file(const char *path, struct rw_file **ret_file)
+{
+    static const struct rw_vfs_ops ops = {
+        .close = close_object, .read_at = read_object, .size = size_of_object};
+    struct object *o = rw_alloc(sizeof(*o));
+    if (!o)
+        return RW_E_NOMEM;
+    *o = (struct object){.file.ops = &ops, .size = UINT64_MAX};
+    snprintf(o->path.s, sizeof(o->path.s), "%s", path);
+    int rc = list(path, take_size, o);
+    if (!rc && o->size == UINT64_MAX)
+        rc = RW_E_NOT_FOUND;
+    if (rc)
+        rw_free(o);
+    else
+        *ret_file = &o->file;
+    return rc;
+}
+
+/* ---- writing ---- */
+
+int rw_in_bucket_put(const char *path, struct rw_file *file, const uint8_t *bytes, uint64_t n)
+{
+    const struct rw_bucket_part all = {.p = bytes, .file = file, .n = n};
+    return run(&(struct rw_bucket_call){.verb = RW_BUCKET_PUT, .parts = &all, .n_parts = 1}, path,
+               n);
+}
+
+struct sifting {
+    const char *dir;
+    const struct rw_backup_files *files;
+    size_t n_found;
+};
+
+static int sift(void *arg, const struct rw_bucket_entry *e)
+{
+    struct sifting *s = arg;
+    const char *name = e->key + strlen(key_of(s->dir)) + 1;
+    struct rw_path path;
+    if (strchr(name, '/') || !rw_backup_is_stored_name(name))
+        return RW_OK;
+    if (rw_backup_files_have(s->files, name)) {
+        s->n_found++;
+        return RW_OK;
+    }
+    const int rc = rw_path_join(&path, s->dir, name, NULL);
+    return rc ? rc : run(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path.s, 0);
+}
+
+/* A bucket has no locks, so a backup beside this one shows only by what it has removed. */
+int rw_in_bucket_keep_only(const char *dir, const struct rw_backup_files *files)
+{
+    struct sifting s = {dir, files, 0};
+    struct rw_path folder;
+    int rc = rw_path_join(&folder, dir, "", NULL);
+    if (rc || (rc = list(folder.s, sift, &s)) || s.n_found >= files->n)
+        return rc;
+    return rw_err_set(&failure, RW_E_IO,
+                      "files of %.200s are gone, so this backup is not whole; did another run at "
+                      "the same time? Make it again",
+                      dir);
+}
