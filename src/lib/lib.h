@@ -54,6 +54,8 @@ struct rollway_log {
     /* What the checkpoints of a log of its own say, durably; -1: not known. Read-only: the start is
      * what was read last, of that file. */
     int64_t saved_point, saved_start;
+    /* Of a tiered partition when it was opened: the records between the two are in the bucket. */
+    int64_t cold_start, local_start;
     uint64_t start_id;
     int64_t start_mtime_ms;
     int64_t unflushed; /* records since the last flush (COUNT) */

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/order.h"
+#include "log/checkpoint.h"
 #include "log/path.h"
 #include "log/scan.h"
 #include "os/os.h"
@@ -159,6 +161,10 @@ static int open_log(struct rollway_log *log)
              : rollway_fail_code(log, rc, log->dir);
     if (rc || args.read_only)
         return rc;
+    if (log->is_partition && rw_file_is_in(log->env, log->dir, RW_ROWS_NAME)) {
+        log->local_start = rw_log_start(log->log);
+        log->cold_start = rw_min(args.start_offset, log->local_start);
+    }
     /* A recovery point above the end would vouch for other records, when the log has grown past
      * it. */
     if (args.recovery_point > rw_log_end(log->log))

@@ -130,11 +130,12 @@ static int save_lines(struct rollway_log *log, int64_t point, int64_t end)
     char topic[512];
     int32_t partition;
     struct rw_log_dir *d = log->parent;
+    const int64_t start = rw_log_start(log->log);
     name_of(log, topic, &partition);
     int rc = rw_log_dir_set_checkpoint(d, RW_CHECKPOINT_RECOVERY_POINT, topic, partition, point);
     if (!rc)
         rc = rw_log_dir_set_checkpoint(d, RW_CHECKPOINT_LOG_START, topic, partition,
-                                       rw_log_start(log->log));
+                                       start == log->local_start ? log->cold_start : start);
     if (!rc && rw_log_dir_checkpoint(d, RW_CHECKPOINT_HIGH_WATERMARK, topic, partition) > end)
         rc = rw_log_dir_set_checkpoint(d, RW_CHECKPOINT_HIGH_WATERMARK, topic, partition, end);
     return rc ? rc : remove_own(log);

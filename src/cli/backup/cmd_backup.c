@@ -228,6 +228,10 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
         return rc;
     }
     print_backed_up(b, dir, &log, copied);
+    if (p->local_start > p->start)
+        rw_cli_note(b->cli,
+                    "%s: offsets below %" PRId64 " are only in cold storage, and not copied", dir,
+                    p->local_start);
     return rw_backup_add_log(&b->now, &log);
 }
 

@@ -142,7 +142,9 @@ static int open_copy(const char *dir, const struct rw_backup_log *want, int64_t 
     int rc = rw_log_open(rw_os_env(), dir, &config, &args, &log);
     if (rc)
         return rc;
-    bool same = rw_log_start(log) == want->start &&
+    int64_t first = 0; /* above the start of a tiered partition */
+    (void)rw_log_segment_file(log, 0, &first);
+    bool same = rw_log_start(log) == (first > want->start ? first : want->start) &&
                 (rw_log_end(log) == want->end ||
                  (want->recovery > want->end && rw_log_end(log) >= want->recovery));
     if (same && goes_on_at > rw_log_end(log))

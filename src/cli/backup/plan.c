@@ -134,7 +134,10 @@ int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
         rc = rw_log_verify(log, &v);
     if (!rc) {
         p->start = rw_log_start(log) > p->beside.start ? rw_log_start(log) : p->beside.start;
-        p->start = p->start > p->end ? p->end : p->start;
+        p->start = p->local_start = p->start > p->end ? p->end : p->start;
+        /* A later start would make the restored broker remove the objects before it. */
+        if (p->beside.start < p->start && rw_file_is_in(rw_os_env(), dir, RW_ROWS_NAME))
+            p->start = p->beside.start;
         p->damaged += v.bad_batches;
         rc = count_damaged_snapshots(p);
     }
@@ -151,7 +154,7 @@ int rw_backup_plan_cut(struct rw_backup_plan *p, const struct rw_moment *moment)
     int rc = rw_moment_cut(moment, p->beside.name, p->log, &end);
     if (rc)
         return rc;
-    end = end > p->start ? end : p->start;
+    end = end > p->local_start ? end : p->local_start;
     p->is_past_moment = end < p->end && end < rw_log_clean_offset(p->log);
     if (end >= p->end || p->is_past_moment)
         return RW_OK;

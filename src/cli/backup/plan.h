@@ -13,6 +13,7 @@ struct rw_backup_plan {
     size_t segments;         /* how many of them count */
     uint64_t last_size;      /* of the last segment: how much of its file counts */
     int64_t start, end;
+    int64_t local_start; /* the records below are only in cold storage */
     uint64_t damaged;
     bool tail;           /* the rest of the last segment can not be read, and counts */
     bool is_past_moment; /* it could not be cut, because later records have replaced older ones */
