@@ -29,6 +29,7 @@ enum rw_sim_kind {
     RW_SIM_EAGER_PRODUCERS,
     RW_SIM_DELETIONS,
     RW_SIM_BALANCING,
+    RW_SIM_TIERED,
     RW_SIM_KINDS
 };
 

@@ -7,7 +7,7 @@ sim = declare_dependency(link_with: sim_lib,
 
 # world/heap.h says why malloc is wrapped.
 world_lib = static_library('rw_world',
-  'world/heap.c', 'world/world.c', 'world/loop.c', 'world/volume.c', 'world/jobs.c', 'world/net.c', 'kinds.c',
+  'world/heap.c', 'world/world.c', 'world/loop.c', 'world/volume.c', 'world/jobs.c', 'world/net.c', 'kinds.c', 'store.c',
   dependencies: sim)
 world = declare_dependency(link_with: world_lib, dependencies: sim,
   link_args: ['-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=free'])
@@ -16,8 +16,8 @@ world = declare_dependency(link_with: world_lib, dependencies: sim,
 simulator_lib = static_library('rw_simulator',
   'plan.c',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
-  'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/sickness.c',
-  'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/journal.c', 'checks/settled.c',
+  'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/sickness.c', 'cluster/bucket.c',
+  'checks/cold.c', 'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/journal.c', 'checks/settled.c',
   'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c',
   'run.c',

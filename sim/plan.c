@@ -87,6 +87,8 @@ void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
     /* One seed in sixteen, by a number that is drawn anyway: the others keep their stories. */
     if (!wishes->names_kinds && p->storm_us % 16 == 0)
         p->kinds |= 1u << RW_SIM_BALANCING;
+    if (!wishes->names_kinds && p->storm_us / 16 % 8 == 0)
+        p->kinds |= 1u << RW_SIM_TIERED;
     p->fault_every_us = rw_sim_between(300 * RW_SIM_MS, 1500 * RW_SIM_MS);
     p->think_us = rw_sim_between(150 * RW_SIM_MS, 600 * RW_SIM_MS);
     p->has_default_lag = rw_sim_chance(p->kinds & RW_SIM_SICKNESSES ? 50 : 10);

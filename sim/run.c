@@ -2,12 +2,14 @@
  * that is cured too, the cluster must settle. */
 #include "sim/run.h"
 
+#include "sim/checks/cold.h"
 #include "sim/checks/metadata.h"
 #include "sim/checks/quorum.h"
 #include "sim/checks/replicas.h"
 #include "sim/checks/settled.h"
 #include "sim/clients/work.h"
 #include "sim/cluster/ambush.h"
+#include "sim/cluster/bucket.h"
 #include "sim/cluster/faults.h"
 #include "sim/cluster/lies.h"
 #include "sim/cluster/outage.h"
@@ -79,6 +81,7 @@ static void settle_cluster(void)
         rw_sim_world_run(LOOK_US);
     await(rw_sim_why_unsettled);
     rw_sim_check_settled();
+    await(rw_sim_why_bucket_unsettled);
 }
 
 static void end_nodes(bool in_order)
@@ -100,6 +103,7 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
     rw_sim_histories_begin();
     rw_sim_quorum_checks_begin();
     rw_sim_nodes_begin(shard_turned);
+    rw_sim_cold_checks_begin();
     rw_sim_work_begin();
     if (rw_sim_plan.odd_node || rw_sim_chance(85))
         await(why_clients_busy);
@@ -110,8 +114,10 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
     rw_sim_storm_begin();
     rw_sim_lies_begin();
     rw_sim_sickness_begin();
+    rw_sim_bucket_storm_begin();
     rw_sim_world_run(rw_sim_plan.storm_us);
     rw_sim_storm_end();
+    rw_sim_bucket_storm_end();
     while (rw_sim_is_outage())
         rw_sim_world_run(LOOK_US);
 

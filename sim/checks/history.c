@@ -33,7 +33,7 @@ static struct rw_sim_history **bucket_of(struct rw_uuid id, int32_t index)
     return &all.buckets[(id.b[15] + index) % BUCKETS];
 }
 
-static struct rw_sim_history *known_history(struct rw_uuid id, int32_t index)
+struct rw_sim_history *rw_sim_history_known(struct rw_uuid id, int32_t index)
 {
     struct rw_sim_history *h = *bucket_of(id, index);
     while (h && (memcmp(&h->topic_id, &id, sizeof(id)) != 0 || h->index != index))
@@ -43,7 +43,7 @@ static struct rw_sim_history *known_history(struct rw_uuid id, int32_t index)
 
 struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id, int32_t index)
 {
-    struct rw_sim_history *h = known_history(id, index);
+    struct rw_sim_history *h = rw_sim_history_known(id, index);
     if (h)
         return h;
     RW_SIM_CHECK(topic == RW_SIM_SCRATCH || !rw_sim_history_find(topic, index),
@@ -61,7 +61,7 @@ struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id
 
 struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id, int32_t index)
 {
-    struct rw_sim_history *h = known_history(id, index);
+    struct rw_sim_history *h = rw_sim_history_known(id, index);
     if (h)
         return h;
     enum rw_sim_topic known = rw_sim_topic_named(rw_str(topic));

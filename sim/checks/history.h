@@ -33,7 +33,8 @@ struct rw_sim_replica {
     int32_t led_epoch, leader_epoch; /* the latest that it has led in, and that it has known */
     int64_t compared;                /* its log is as the history's below this */
     int64_t durable;
-    int64_t start; /* the highest */
+    int64_t start;       /* the highest */
+    int64_t local_start; /* when its rows were last compared with the bucket */
     int64_t end;
     int32_t followed_epoch; /* -1: it did not follow */
     bool was_open;          /* its files, by this incarnation */
@@ -61,15 +62,17 @@ struct rw_sim_history {
     struct rw_sim_entry *entries; /* by offset */
     int64_t end;
     size_t cap;
-    int32_t epoch;                  /* the latest in which something was committed */
-    int32_t first_epoch;            /* of the last unclean election, which began the history anew */
-    int64_t decided;                /* no transaction is open below this */
-    int64_t n_copied;               /* RW_SIM_COPY: committed records below `decided` */
-    int64_t start;                  /* the highest log start of any replica */
-    int64_t deleted_below;          /* by a DeleteRecords that was answered */
-    int32_t deleted_from_epoch;     /* what earlier leaders have answered does not count */
-    struct rw_sim_state state;      /* the latest that a broker has seen */
-    uint64_t states[RW_SIM_EPOCHS]; /* hashes, by partition epoch */
+    int32_t epoch;              /* the latest in which something was committed */
+    int32_t first_epoch;        /* of the last unclean election, which began the history anew */
+    int64_t decided;            /* no transaction is open below this */
+    int64_t n_copied;           /* RW_SIM_COPY: committed records below `decided` */
+    int64_t start;              /* the highest log start of any replica */
+    int64_t deleted_below;      /* by a DeleteRecords that was answered */
+    int32_t deleted_from_epoch; /* what earlier leaders have answered does not count */
+    int64_t floor;             /* the highest of any replica: objects with a lower stamp are void */
+    bool is_doomed;            /* a client has asked for the deletion of its topic */
+    struct rw_sim_state state; /* the latest that a broker has seen */
+    uint64_t states[RW_SIM_EPOCHS];  /* hashes, by partition epoch */
     uint8_t proposed[RW_SIM_EPOCHS]; /* whom leaders wanted in sync, by partition epoch */
     bool is_refused[RW_SIM_EPOCHS];  /* a controller has refused a proposal, by partition epoch */
     int8_t leaders[RW_SIM_EPOCHS];
@@ -81,6 +84,8 @@ void rw_sim_histories_begin(void);
 /* Made when first asked for. */
 struct rw_sim_history *rw_sim_history(enum rw_sim_topic topic, struct rw_uuid id, int32_t index);
 struct rw_sim_history *rw_sim_history_named(const char *topic, struct rw_uuid id, int32_t index);
+/* NULL: nobody has had it. */
+struct rw_sim_history *rw_sim_history_known(struct rw_uuid id, int32_t index);
 /* Of a topic that is made once. NULL: nobody has it yet. */
 struct rw_sim_history *rw_sim_history_find(enum rw_sim_topic topic, int32_t index);
 

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "broker/partition/journal_file.h"
 #include "meta/decide.h"
+#include "sim/checks/cold.h"
 #include "wire/error.h"
 
 static int64_t least(int64_t a, int64_t b)
@@ -90,6 +91,30 @@ static void compare_range(struct walk *w, const struct rw_log_range *range)
     rw_free(bytes);
 }
 
+/* A hole, or an object that has been deleted since, is the business of cold.c. */
+static void compare_cold(struct walk *w, const struct rw_partition *p, int64_t below)
+{
+    const int64_t all_below = w->below;
+    while (w->at < below) {
+        const struct rw_cold_row *row = rw_cold_rows_find(p->rows, w->at);
+        struct rw_buf batches = {0};
+        struct rw_batch b;
+        w->below = row ? least(row->to, below) : w->at + 1;
+        if (!row || !rw_sim_unpack_object(&row->object.name, &batches)) {
+            rw_sim_history_skip(w->history, w->below);
+            w->at = w->below;
+        }
+        for (size_t at = 0; at < batches.n && w->at < w->below; at += rw_batch_size(&b)) {
+            RW_ASSERT(rw_batch_decode(batches.p + at, batches.n - at, &b) == RW_OK);
+            compare_batch(w, batches.p + at, &b);
+        }
+        rw_buf_deinit(&batches);
+        RW_SIM_CHECK(w->at == w->below, "lost: an object of %s ends at %" PRId64, w->history->name,
+                     w->at);
+    }
+    w->below = all_below;
+}
+
 static void compare_log(struct walk *w, struct rw_log *log)
 {
     while (w->at < w->below) {
@@ -143,7 +168,7 @@ static struct rw_log *open_for_reading(const struct rw_sim_history *h, const str
     struct rw_log *log;
     struct rw_log_open_args args = {.read_only = true,
                                     .recovery_point = p->found.recovery_point,
-                                    .start_offset = p->part.start};
+                                    .start_offset = p->part.local_start};
     int code = rw_log_open(p->shard->env, dir, &p->config.log, &args, &log);
     RW_SIM_CHECK(code == RW_OK, "%s cannot be opened: %s", h->name, rw_code_text(code));
     return log;
@@ -153,7 +178,8 @@ static void compare_replica(struct rw_sim_history *h, struct rw_sim_replica *see
                             struct rw_partition *p)
 {
     struct rw_log *log = p->log ? p->log : open_for_reading(h, p);
-    int64_t start = rw_log_start(log);
+    const int64_t local_start = rw_log_start(log);
+    const int64_t start = rw_partition_has_cold(p) ? p->part.start : local_start;
     struct walk w = {.history = h, .at = seen->compared, .below = p->part.high_watermark};
     if (w.at <= start) {
         w.at = start;
@@ -164,6 +190,7 @@ static void compare_replica(struct rw_sim_history *h, struct rw_sim_replica *see
         rw_sim_history_skip(h, start);
     else if (seen->compared < start)
         rw_sim_history_miss(h, seen->compared, start);
+    compare_cold(&w, p, local_start);
     compare_log(&w, log);
     if (log != p->log)
         rw_log_close(log, false);
@@ -203,7 +230,7 @@ static void compare_at_follower(struct rw_sim_history *h, const struct rw_part *
         const struct rw_partition *p = x.partition;
         if (p && p->part.recovered && !p->part.offline &&
             p->part.leader_epoch == leader->leader_epoch && f->end >= x.walk.below &&
-            p->part.end >= x.walk.below && p->part.start <= h->end && h->end < x.walk.below)
+            p->part.end >= x.walk.below && p->part.local_start <= h->end && h->end < x.walk.below)
             rw_sim_process_call(&x.node->process, compare_proxy, &x);
     }
 }
@@ -331,7 +358,7 @@ static void check_copied(const struct rw_sim_history *h, struct rw_sim_replica *
     const struct rw_part *part = &p->part;
     const int32_t epoch = part->role == RW_PART_FOLLOWER ? part->leader_epoch : -1;
     if (epoch >= 0 && epoch == seen->followed_epoch && part->end > seen->end &&
-        part->end > part->start && !part->has_hole) {
+        part->end > part->local_start && !part->has_hole) {
         const bool is_known = epoch < RW_SIM_EPOCHS && h->leaders[epoch];
         RW_SIM_CHECK(h->replicas[part->leader].leader_epoch >= epoch &&
                          (!is_known || rw_partition_latest_epoch(p) == epoch ||
@@ -411,6 +438,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         seen->start = part->start;
     if (part->leader_epoch > seen->leader_epoch)
         seen->leader_epoch = part->leader_epoch;
+    if (p->cold.floor > h->floor)
+        h->floor = p->cold.floor;
     if (!is_of_this_history(h, p))
         return;
     seen->compared = least(seen->compared, part->high_watermark);
@@ -418,6 +447,7 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         check_start(h, part);
     if (part->start > h->start && may_be_trimmed(h))
         h->start = part->start;
+    rw_sim_check_rows(n, h, p);
     if (part->role == RW_PART_LEADER && seen->led_epoch != part->leader_epoch) {
         check_new_leader(h, n->id, part);
         seen->led_epoch = part->leader_epoch;

@@ -6,6 +6,16 @@
 #define SETTING(name, value)                                                                       \
     ((struct rw_create_topics_request_config){RW_STR_LIT(name), RW_STR_LIT(value)})
 
+static int32_t add_tiering(struct rw_create_topics_request_config *ret)
+{
+    ret[0] = SETTING("remote.storage.enable", "true");
+    ret[1] = rw_sim_chance(60) ? SETTING("segment.bytes", "400") : SETTING("segment.bytes", "1024");
+    ret[2] = rw_sim_chance(60)   ? SETTING("local.retention.bytes", "1")
+             : rw_sim_chance(50) ? SETTING("local.retention.bytes", "1200")
+                                 : SETTING("local.retention.ms", "300");
+    return 3;
+}
+
 static int32_t settings_of(enum rw_sim_topic topic, struct rw_create_topics_request_config *ret)
 {
     int32_t n = 0;
@@ -15,8 +25,10 @@ static int32_t settings_of(enum rw_sim_topic topic, struct rw_create_topics_requ
         ret[n++] =
             rw_sim_chance(50) ? SETTING("retention.bytes", "2000") : SETTING("retention.ms", "700");
     /* The scratch topic differs from life to life. */
-    if (topic == RW_SIM_KEYED || topic == RW_SIM_TRIMMED ||
-        (topic == RW_SIM_SCRATCH && rw_sim_chance(50)))
+    if (rw_sim_has(RW_SIM_TIERED) && topic != RW_SIM_KEYED && rw_sim_chance(90))
+        n += add_tiering(ret + n);
+    else if (topic == RW_SIM_KEYED || topic == RW_SIM_TRIMMED ||
+             (topic == RW_SIM_SCRATCH && rw_sim_chance(50)))
         ret[n++] = SETTING("segment.bytes", "1024");
     if (topic == RW_SIM_SCRATCH && rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS) && rw_sim_chance(70))
         ret[n++] = SETTING("unclean.leader.election.enable", "true");
@@ -29,7 +41,7 @@ static int32_t settings_of(enum rw_sim_topic topic, struct rw_create_topics_requ
 static bool make_topics(struct rw_sim_client *c, enum rw_sim_topic first)
 {
     struct rw_create_topics_request_topic topics[RW_SIM_TOPICS];
-    struct rw_create_topics_request_config settings[RW_SIM_TOPICS][3];
+    struct rw_create_topics_request_config settings[RW_SIM_TOPICS][6];
     struct rw_create_topics_request request = {.topics = topics, .timeout_ms = rw_sim_timeout_ms()};
     for (enum rw_sim_topic t = first; t <= RW_SIM_SCRATCH; t++)
         if (rw_sim_is_used(t))
@@ -70,6 +82,7 @@ static void remake_topic(struct rw_sim_client *c)
         .n_topics = 1, .topics = &topic, .timeout_ms = rw_sim_timeout_ms()};
     c->routes[RW_SIM_SCRATCH].leader[0] = 0;
     rw_sim_tell("deletes scratch");
+    rw_sim_history(RW_SIM_SCRATCH, topic.topic_id, 0)->is_doomed = true;
     for (;;) {
         const struct rw_delete_topics_response *r =
             rw_sim_call(c, rw_sim_any_broker(), RW_API_DELETE_TOPICS, 6, &request);
@@ -109,6 +122,33 @@ static void delete_records(struct rw_sim_client *c)
     const struct rw_partition *p = rw_sim_replica_at(leader, h);
     if (p && p->part.role == RW_PART_LEADER && p->part.leader_epoch > h->epoch)
         h->epoch = p->part.leader_epoch; /* a deletion is committed as records are */
+}
+
+static void set_tiering(struct rw_sim_client *c, const char *value)
+{
+    struct rw_incremental_alter_configs_request_config settings[] = {
+        {.name = RW_STR_LIT("remote.storage.enable"), .value = rw_str(value)},
+        {.name = RW_STR_LIT("remote.log.delete.on.disable"), .value = RW_STR_LIT("true")}};
+    struct rw_incremental_alter_configs_request request = {
+        .n_resources = 1,
+        .resources = &(struct rw_incremental_alter_configs_request_resource){
+            .resource_type = 2,
+            .resource_name = rw_str(rw_sim_topics[RW_SIM_TRIMMED].name),
+            .n_configs = 2,
+            .configs = settings}};
+    rw_sim_tell("sets remote.storage.enable=%s", value);
+    const struct rw_incremental_alter_configs_response *r =
+        rw_sim_call(c, rw_sim_any_broker(), RW_API_INCREMENTAL_ALTER_CONFIGS, 1, &request);
+    RW_SIM_ERROR("IncrementalAlterConfigs", r, responses[0].error_code);
+}
+
+/* Mostly on again, while its objects are still being removed. */
+static void switch_tiering(struct rw_sim_client *c)
+{
+    set_tiering(c, "false");
+    rw_sim_sleep(c, rw_sim_spread(RW_SIM_MS, RW_SIM_SECOND));
+    if (rw_sim_chance(80))
+        set_tiering(c, "true");
 }
 
 static void elect_preferred(struct rw_sim_client *c)
@@ -201,7 +241,9 @@ static bool administer_step(struct rw_sim_client *c, void *state)
         reassign_partition, reassign_partition, reassign_partition};
     if (rw_sim_is_finishing())
         return true;
-    if (rw_sim_has(RW_SIM_DELETIONS) && rw_sim_chance(70))
+    if (rw_sim_has(RW_SIM_TIERED) && rw_sim_chance(10))
+        switch_tiering(c);
+    else if (rw_sim_has(RW_SIM_DELETIONS) && rw_sim_chance(70))
         delete_records(c);
     else if (rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS) && rw_sim_chance(70))
         elect_uncleanly(c);

@@ -28,7 +28,8 @@ static void add_client(const char *name, void (*work)(struct rw_sim_client *c),
 
 static bool is_wanted(enum rw_sim_topic topic)
 {
-    return (topic == RW_SIM_TRIMMED && rw_sim_has(RW_SIM_DELETIONS)) ||
+    return (topic == RW_SIM_TRIMMED &&
+            (rw_sim_has(RW_SIM_DELETIONS) || rw_sim_has(RW_SIM_TIERED))) ||
            (topic == RW_SIM_SCRATCH && rw_sim_has(RW_SIM_UNCLEAN_ELECTIONS));
 }
 

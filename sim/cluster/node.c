@@ -164,6 +164,7 @@ static void make_server(struct rw_sim_event *e)
     struct rw_server_args args = {.env = &n->process.env,
                                   .net = &rw_sim_host(n->id)->net,
                                   .jobs = &n->jobs.jobs,
+                                  .bucket = c->cold.is_enabled ? &n->bucket.bucket : NULL,
                                   .loops = n->loop_list,
                                   .n_loops = n->n_shards,
                                   .has_front_loop =
@@ -198,6 +199,7 @@ static void start_process(struct rw_sim_event *e)
     n->process.clock.wall_ms += n->clock_ahead_ms;
     n->process.env.vfs = &n->volume.vfs;
     rw_sim_jobs_init(&n->jobs, &n->process, &n->volume);
+    rw_sim_bucket_init(&n->bucket, &n->process);
     n->incarnation++;
     youngest = n->id;
     memset(n->images_seen, 0, sizeof(n->images_seen));
@@ -232,6 +234,7 @@ void rw_sim_nodes_begin(void (*turned)(struct rw_sim_node *n, struct rw_shard *s
     watched_service.stop = stop_shard;
     stay_down = false;
     youngest = 1;
+    rw_sim_store_init();
     for (int id = 1; id <= rw_sim_plan.n_nodes; id++) {
         struct rw_sim_node *n = nodes[id] = rw_sim_new(sizeof(*n));
         *n = (struct rw_sim_node){.id = id,

@@ -3,6 +3,7 @@
 
 #include "broker/server.h"
 #include "sim/plan.h"
+#include "sim/store.h"
 #include "sim/world/jobs.h"
 #include "sim/world/net.h"
 
@@ -11,6 +12,7 @@ struct rw_sim_node {
     struct rw_sim_process process;
     struct rw_sim_volume volume;
     struct rw_sim_jobs jobs;
+    struct rw_sim_bucket bucket;
     struct rw_sim_loop loops[RW_SIM_SHARDS];
     struct rw_loop *loop_list[RW_SIM_SHARDS];
     int n_shards;

@@ -128,6 +128,17 @@ static void add_chosen(struct rw_buf *text)
         add_number(text, "log.flush.interval.ms", rw_sim_spread(10, 2000));
 }
 
+static void add_bucket(struct rw_buf *text)
+{
+    rw_buf_add_str(text, "remote.log.storage.system.enable=true\n"
+                         "rollway.cold.endpoint=http://10.0.0.100\n"
+                         "rollway.cold.bucket=cold\n");
+    add_number(text, "remote.log.manager.task.interval.ms", rw_sim_spread(100, 400));
+    add_number(text, "rollway.cold.lag.ms", rw_sim_chance(40) ? rw_sim_spread(200, 3000) : 600000);
+    if (rw_sim_chance(30))
+        add_number(text, "rollway.cold.cache.bytes", 65536);
+}
+
 struct rw_config *rw_sim_settings_of(int node)
 {
     struct rw_buf text;
@@ -138,6 +149,8 @@ struct rw_config *rw_sim_settings_of(int node)
         add_quorum(&text, node);
     if (!rw_sim_plan.is_calm)
         add_chosen(&text);
+    if (rw_sim_has(RW_SIM_TIERED))
+        add_bucket(&text);
     if (!rw_sim_plan.is_calm && node <= rw_sim_plan.n_brokers) /* controllers learn it from them */
         add_number(&text, "min.insync.replicas", rw_sim_plan.in_sync_min);
 
