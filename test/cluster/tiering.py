@@ -1,0 +1,73 @@
+#!/usr/bin/python3
+"""Tiered partitions with several replicas: who copies what, and what each of them can show."""
+
+import os
+import random
+
+from kit import Cluster, main, same, scenario, step, until, values
+from kit.bucket import Bucket
+from kit.health import is_healthy
+
+TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1 << 20}
+
+
+def cluster_with(bucket, **keys):
+    settings = dict(line.split("=", 1) for line in bucket.settings())
+    return Cluster(log_retention_check_interval_ms=50, **settings, **keys)
+
+
+def fill(c, nodes):
+    """Three segments, of which these nodes keep only the last."""
+    made = [random.randbytes(2000).hex() for _ in range(600)]
+    for at in range(0, len(made), 50):
+        c.write("t", made[at:at + 50])
+    until(lambda: all(len(c[n].segments("t")) == 1 for n in nodes), "segments stay on a disk")
+    return made
+
+
+@scenario("a new replica, one that was away, an emptied one and one without rows show all records")
+def _():
+    bucket = Bucket()
+    c = cluster_with(bucket)
+    c.create("t", [(1, 2)], min_insync_replicas=1, **TIERED)
+    made = fill(c, [1, 2])
+    step("a new replica needs nothing of the store")
+    with bucket.spoiled("away"):
+        c.reassign("t", {0: [1, 2, 3]})
+        until(lambda: len(c.partitions("t")[0].isr) == 3, "it does not get in sync")
+    assert int(os.path.basename(c[3].segments("t")[0])[:20]) > 0
+    step("one misses segments that leave the disks, and one loses its rows")
+    c[2].stop()
+    made += fill(c, [1, 3])
+    c[3].kill()
+    os.remove(c[3].data + "/t-0/rollway-cold-rows")
+    c[2].start()
+    c[3].start()
+    same(made, values(c.equal_replicas("t")[0]))
+    step("a disk is emptied")
+    c[1].kill()
+    c[1].wipe()
+    c[1].start()
+    c.lead("t", {0: 1})
+    same(made, values(c.read("t")))
+    is_healthy(c)
+    c.rollway("log", "compare", "t")
+    c.delete("t")
+    until(lambda: not bucket.objects, "the objects of a deleted topic stay")
+
+
+@scenario("all replicas of a restored topic begin behind the objects of its source")
+def _():
+    bucket = Bucket()
+    c = cluster_with(bucket, rollway_cold_lag_ms=200)
+    c.create("t", **TIERED)
+    made = fill(c, [1, 2, 3])
+    end = f"-{len(made):020}-"
+    until(lambda: any(end in key for key in list(bucket.objects)), "the last records stay behind")
+    source = next(iter(bucket.objects)).split("/")[1]
+    c.create("again", rollway_cold_source=source, **TIERED)
+    same(len(made), c.write("again", ["new"]))
+    same([*made, "new"], values(c.equal_replicas("again")[0]))
+
+
+main()
