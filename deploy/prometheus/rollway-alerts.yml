@@ -27,9 +27,9 @@ groups:
             out of memory).
 
       - alert: RollwayNodeTrouble
-        # Every cause, also those of later versions, but for four that can wait and what RollwayWritesRefused tells.
+        # Every cause, also those of later versions, but for five that can wait and what RollwayWritesRefused tells.
         expr: >-
-          rollway_node_troubles{rollway_cause!~"leader_unreachable|link_broken|follower_slow|clock_differs"} > 0
+          rollway_node_troubles{rollway_cause!~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled"} > 0
           unless (rollway_node_troubles{rollway_cause="disk_full"} and on (job, instance) rollway_storage_disk_free_space_alert == 2)
         for: 1m
         labels: {severity: critical}
@@ -39,13 +39,20 @@ groups:
             `rollway cluster health` and the node's log (cause={{ $labels.rollway_cause }}) have the details, and say what to do.
 
       - alert: RollwayNodeHindered
-        expr: rollway_node_troubles{rollway_cause=~"leader_unreachable|link_broken|follower_slow|clock_differs"} > 0
+        expr: rollway_node_troubles{rollway_cause=~"leader_unreachable|link_broken|follower_slow|clock_differs|cold_stalled"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.rollway_cause }}'
           description: >-
             `rollway cluster health` and the node's log (cause={{ $labels.rollway_cause }}) have the details, and say what to do.
+
+      - alert: RollwayColdStorageBehind
+        expr: rollway_cold_lag_seconds > 1800
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has segments that have waited half an hour for the bucket'
+          description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
 
       - alert: RollwayPartitionsOffline
         expr: rollway_kafka_partitions_offline > 0

@@ -151,6 +151,22 @@ tests:
               description: >-
                 `rollway cluster health` and the node's log (cause=leader_unreachable) have the details, and say what to do.
 
+  - name: a bucket that takes nothing, and one that keeps up
+    interval: 1m
+    input_series:
+      - {series: 'rollway_cold_lag_seconds{job="r", instance="a"}', values: '0+60x40'}
+      - {series: 'rollway_cold_lag_seconds{job="r", instance="b"}', values: '30x40'}
+      - {series: 'rollway_node_troubles{job="r", instance="a", rollway_cause="cold_stalled"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 40m, alertname: RollwayNodeTrouble, exp_alerts: []}
+      - eval_time: 40m
+        alertname: RollwayColdStorageBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: r, instance: a}
+            exp_annotations:
+              summary: a has segments that have waited half an hour for the bucket
+              description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
+
   - name: a cluster in trouble, and one that had a short election
     interval: 1m
     input_series:
