@@ -119,7 +119,7 @@ static void call_done(struct rw_loop *loop, struct rw_post *p)
     call->done(call);
 }
 
-static void answer(struct rw_sim_event *e)
+static void answer_request(struct rw_sim_event *e)
 {
     struct request *r = RW_CONTAINER(e, struct request, event);
     struct rw_bucket_call *call = r->call;
@@ -189,7 +189,7 @@ static void send_request(struct rw_sim_event *e)
         back_us = r->call->timeout_us;
         r->code = RW_E_TIMEOUT;
     }
-    e->run = answer;
+    e->run = answer_request;
     rw_sim_event_in(e, back_us);
 }
 
@@ -214,7 +214,7 @@ static void cancel(struct rw_bucket *bucket, struct rw_bucket_call *call)
         if (r->call != call)
             continue;
         r->code = RW_E_CANCELED;
-        r->event.run = answer;
+        r->event.run = answer_request;
         rw_sim_event_within(&r->event, rw_sim_spread(10, 500));
     }
 }

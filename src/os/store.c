@@ -81,7 +81,7 @@ static void hand_back(struct rw_bucket_call *call, int code)
     rw_loop_post(call->loop, &call->post);
 }
 
-static void finish(struct transfer *t, int code)
+static void end_transfer(struct transfer *t, int code)
 {
     struct rw_bucket_call *call = t->attempt.call;
     rw_list_remove(&t->link);
@@ -118,7 +118,7 @@ static void request_ended(struct os_bucket *b, struct transfer *t, CURLcode resu
     }
     t->not_before_us = now_us() + pause_us;
     if (!tries_again || t->not_before_us >= t->deadline_us)
-        finish(t, call->code);
+        end_transfer(t, call->code);
 }
 
 static void give_up(struct os_bucket *b, struct transfer *t, bool is_canceled)
@@ -127,9 +127,10 @@ static void give_up(struct os_bucket *b, struct transfer *t, bool is_canceled)
     char time[RW_HUMAN_SIZE];
     if (t->attempt.handle)
         (void)end_attempt(b, t, CURLE_OPERATION_TIMEDOUT);
-    finish(t, is_canceled ? rw_err_set(&call->err, RW_E_CANCELED, "the request was canceled")
-                          : rw_err_set(&call->err, RW_E_TIMEOUT, "%s has not answered within %s",
-                                       b->place.host, rw_human_ms(time, call->timeout_us / 1000)));
+    end_transfer(t, is_canceled
+                        ? rw_err_set(&call->err, RW_E_CANCELED, "the request was canceled")
+                        : rw_err_set(&call->err, RW_E_TIMEOUT, "%s has not answered within %s",
+                                     b->place.host, rw_human_ms(time, call->timeout_us / 1000)));
 }
 
 /* ---- the thread ---- */
@@ -195,7 +196,7 @@ static int64_t advance(struct os_bucket *b, struct transfer *t)
         return t->deadline_us;
     const int rc = t->attempt.is_hashed ? begin_attempt(b, t) : rw_store_attempt_hash(&t->attempt);
     if (rc)
-        finish(t, rc);
+        end_transfer(t, rc);
     return now;
 }
 

@@ -125,8 +125,8 @@ static size_t gather(char *p, size_t size, size_t n, void *arg)
     return text->failed || text->n > TEXT_BYTES_MAX ? 0 : size * n;
 }
 
-static int ask(const char *method, const char *url, const char *header, struct rw_buf *text,
-               struct rw_err *ret_err)
+static int request_text(const char *method, const char *url, const char *header,
+                        struct rw_buf *text, struct rw_err *ret_err)
 {
     char words[CURL_ERROR_SIZE];
     struct curl_slist *headers = rw_curl.slist_append(NULL, header);
@@ -165,17 +165,17 @@ static int ask_service(const char *service, struct rw_buf *text, struct rw_err *
 {
     char url[1024], header[1024];
     snprintf(url, sizeof(url), "%s/latest/api/token", service);
-    int rc = ask("PUT", url, "X-aws-ec2-metadata-token-ttl-seconds: 60", text, ret_err);
+    int rc = request_text("PUT", url, "X-aws-ec2-metadata-token-ttl-seconds: 60", text, ret_err);
     if (rc)
         return rc;
     int n = first_line(text);
     snprintf(header, sizeof(header), "X-aws-ec2-metadata-token: %.*s", n, rw_buf_cstr(text));
     snprintf(url, sizeof(url), "%s" ROLES, service);
-    if ((rc = ask("GET", url, header, text, ret_err)))
+    if ((rc = request_text("GET", url, header, text, ret_err)))
         return rc;
     n = first_line(text);
     snprintf(url, sizeof(url), "%s" ROLES "%.*s", service, n, rw_buf_cstr(text));
-    return ask("GET", url, header, text, ret_err);
+    return request_text("GET", url, header, text, ret_err);
 }
 
 static void read_again(struct rw_store_keys *k)

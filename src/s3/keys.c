@@ -15,7 +15,7 @@ static struct rw_str trimmed(struct rw_str s)
 }
 
 /* Secrets that come from files of their own often end with a line break. */
-static bool take(struct rw_str text, char *to, size_t room)
+static bool copy_trimmed(struct rw_str text, char *to, size_t room)
 {
     text = trimmed(text);
     for (int32_t i = 0; i < text.n; i++)
@@ -30,8 +30,9 @@ int rw_s3_keys_make(struct rw_str id, struct rw_str secret, struct rw_str token,
                     struct rw_s3_keys *ret_keys, struct rw_err *ret_err)
 {
     struct rw_s3_keys k = {0};
-    if (!take(id, k.id, sizeof(k.id)) || !take(secret, k.secret, sizeof(k.secret)) ||
-        !take(token, k.token, sizeof(k.token)))
+    if (!copy_trimmed(id, k.id, sizeof(k.id)) ||
+        !copy_trimmed(secret, k.secret, sizeof(k.secret)) ||
+        !copy_trimmed(token, k.token, sizeof(k.token)))
         return rw_err_set(ret_err, RW_E_INVAL,
                           "a key or the token is too long, or has a control character");
     if (!k.id[0] || !k.secret[0])

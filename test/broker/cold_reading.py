@@ -4,10 +4,14 @@ import json
 import os
 import random
 import shutil
+import signal
 import time
 
-from kit import NAMES, NEWEST, batch, batches, errors, main, same, scenario, stays, until
-from kit.bucket import Bucket, refusal
+from kit import (
+    NAMES, NEWEST, batch, batches, errors, here, main, rollway, same, scenario, stays, until,
+    write_file,
+)
+from kit.bucket import KEY, SECRET, Bucket, refusal
 from kit.group_requests import commit
 from kit.logs import Web
 from kit.requests import fetch_request, records
@@ -21,9 +25,10 @@ TROUBLES = 'rollway_node_troubles{rollway_cause="cold_unreadable"}'
 class Cold(Web):
     """With the topic t, whose segments are not copied before freeze()."""
 
-    def __init__(self, *settings, partitions=1, segment_bytes=32 * KB):
+    def __init__(self, *settings, partitions=1, segment_bytes=32 * KB, keys=True, **how):
         self.bucket, self.partitions_n = Bucket(), partitions
-        super().__init__(*self.bucket.settings(), "log.retention.check.interval.ms=50", *settings)
+        own = *self.bucket.settings(keys), "log.retention.check.interval.ms=50"
+        super().__init__(*own, *settings, **how)
         self.create("t", partitions, segment_bytes=segment_bytes, retention_ms=-1)
         self.cache = self.data + "/.rollway-cold-cache"
 
@@ -99,14 +104,14 @@ def _():
 
 @scenario("a reader that goes on gets many blocks for a request, and a first look only one")
 def _():
-    b = Cold(segment_bytes=12 << 20)
-    made = b.fill(130, 100000)
+    b = Cold(segment_bytes=8 << 20)
+    made = b.fill(90, 100000)
     b.freeze()
     mark = len(b.bucket.requests)
     until(lambda: b.fetch_batches("t", 0, 0, 1)[1], "no records")
-    assert sum(r.bytes for r in b.bucket.since(mark, "GET")) < b.bucket.size() / 4
+    assert sum(r.bytes for r in b.bucket.since(mark, "GET")) < b.bucket.size() / 3
     same(made, b.values())
-    assert len(b.bucket.since(mark, "GET")) <= 5, b.bucket.since(mark)
+    assert len(b.bucket.since(mark, "GET")) <= 4, b.bucket.since(mark)
 
 
 @scenario("read_committed is told of aborted transactions, whose markers lie in later objects")
@@ -202,6 +207,26 @@ def _():
         same(list(range(15, 35)), [int(r["offset"]) for r in page["records"]])
         b.restart()
         same(made, b.rollway("consume", "t", "-e").split())
+        b.restart()
+        b.rollway("cluster", "backup", here("backup"))
+    rollway("log", "restore", here("backup"), here("restored"))
+    same(made, [r.value for r in Web(data=here("restored")).read("t")])
+
+
+@scenario("SIGHUP brings new keys")
+def _():
+    def give(key):
+        text = f"rollway.cold.access.key.id={key}\nrollway.cold.secret.access.key={SECRET}\n"
+        return write_file(here("keys.properties"), text)
+
+    b = Cold(command=["dev", "--config", give(KEY)], keys=False)
+    made = b.fill(100)
+    b.freeze()
+    b.bucket.keys = {"next": (SECRET, None)}
+    until(lambda: not b.fetch_batches("t", 0, 0)[1] and b.metric(TROUBLES), "the old key is taken")
+    give("next")
+    b.process.send_signal(signal.SIGHUP)
+    same(made, b.values())
 
 
 main()

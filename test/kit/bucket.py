@@ -88,7 +88,7 @@ class Bucket:
         "pages"  a listing has two keys a page  "whole"  a range is ignored
         0.3      it takes so many seconds       refusal(503, "SlowDown") or any other answer
         """
-        self.fault = fault if callable(fault) else lambda _: fault
+        self.fault = lambda kind: fault(kind) if callable(fault) else fault
         try:
             yield
         finally:

@@ -12,6 +12,9 @@
 #include "log/unsent.h"
 #include "meta/apache.h"
 
+/* Of one leg. Each costs a descriptor, and time for which the hot partitions beside it wait. */
+enum { COLD_READS_MAX = 16 };
+
 void rw_fetch_item_drop_range(struct rw_fetch_item *item)
 {
     if (item->range.file)
@@ -231,6 +234,7 @@ static void read_items(struct rw_fan_leg *leg)
     const struct rw_fetch *f = rw_fetch_of(leg);
     size_t budget = (size_t)f->max_bytes;
     int64_t throttled = 0;
+    int n_cold = 0;
     bool first = true;
     RW_FETCH_EACH (item, leg) {
         size_t max = byte_limit(item, budget);
@@ -238,7 +242,7 @@ static void read_items(struct rw_fan_leg *leg)
             continue;
         if (item->is_throttled && item->credit - throttled < (int64_t)max)
             max = item->credit > throttled ? (size_t)(item->credit - throttled) : 0;
-        item->more = max == 0 && !first;
+        item->more = (max == 0 && !first) || (item->is_cold && n_cold++ >= COLD_READS_MAX);
         if (item->more)
             continue;
         if (item->is_cold)

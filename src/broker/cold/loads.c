@@ -352,7 +352,7 @@ static struct source *source_of(const struct rw_partition *p)
 }
 
 /* what: `offset` itself, or RW_COLD_HEAD. Returns as rw_cold_cache_find(). */
-static int64_t ask(struct rw_partition *p, int64_t offset, int64_t what, bool goes_on)
+static int64_t ask_cache(struct rw_partition *p, int64_t offset, int64_t what, bool goes_on)
 {
     struct source *s = source_of(p);
     const struct rw_cold_row *row = rw_cold_rows_find(p->rows, offset);
@@ -376,12 +376,12 @@ static int64_t ask(struct rw_partition *p, int64_t offset, int64_t what, bool go
 
 int64_t rw_cold_ask(struct rw_partition *p, int64_t offset, bool goes_on)
 {
-    return ask(p, offset, offset, goes_on);
+    return ask_cache(p, offset, offset, goes_on);
 }
 
 bool rw_cold_ask_head(struct rw_partition *p, int64_t offset)
 {
-    return ask(p, offset, RW_COLD_HEAD, false) > RW_COLD_HEAD;
+    return ask_cache(p, offset, RW_COLD_HEAD, false) > RW_COLD_HEAD;
 }
 
 /* ---- once a second ---- */

@@ -55,7 +55,7 @@ static const char *key_of(const char *path)
     return strchr(path + strlen(SCHEME), '/') + 1;
 }
 
-static int run(struct rw_bucket_call *call, const char *path, uint64_t bytes)
+static int run_call(struct rw_bucket_call *call, const char *path, uint64_t bytes)
 {
     if (failure.code)
         return failure.code;
@@ -75,7 +75,7 @@ static int list(const char *path, int (*each)(void *arg, const struct rw_bucket_
     struct rw_bucket_page *last = NULL;
     int rc;
     do {
-        rc = run(&call, path, 0);
+        rc = run_call(&call, path, 0);
         rw_free(last);
         last = rc ? NULL : call.listing;
         call.page = last ? last->next_page : NULL;
@@ -98,7 +98,7 @@ static int read_object(struct rw_file *f, uint64_t at, void *p, size_t n, size_t
         call.n = (size_t)(wanted < o->size - at ? wanted : o->size - at);
         rw_buf_clear(&o->bytes);
         call.into = rw_buf_extend(&o->bytes, call.n);
-        const int rc = call.into ? run(&call, o->path.s, call.n) : RW_E_NOMEM;
+        const int rc = call.into ? run_call(&call, o->path.s, call.n) : RW_E_NOMEM;
         o->at = at;
         o->bytes.n = rc ? 0 : call.n;
         if (rc)
@@ -154,8 +154,8 @@ int rw_in_bucket_open_file(const char *path, struct rw_file **ret_file)
 int rw_in_bucket_put(const char *path, struct rw_file *file, const uint8_t *bytes, uint64_t n)
 {
     const struct rw_bucket_part all = {.p = bytes, .file = file, .n = n};
-    return run(&(struct rw_bucket_call){.verb = RW_BUCKET_PUT, .parts = &all, .n_parts = 1}, path,
-               n);
+    return run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_PUT, .parts = &all, .n_parts = 1},
+                    path, n);
 }
 
 struct sifting {
@@ -176,7 +176,7 @@ static int sift(void *arg, const struct rw_bucket_entry *e)
         return RW_OK;
     }
     const int rc = rw_path_join(&path, s->dir, name, NULL);
-    return rc ? rc : run(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path.s, 0);
+    return rc ? rc : run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path.s, 0);
 }
 
 /* A bucket has no locks, so a backup beside this one shows only by what it has removed. */
