@@ -18,7 +18,7 @@ simulator_lib = static_library('rw_simulator',
   'cluster/settings.c', 'cluster/node.c', 'cluster/faults.c', 'cluster/ambush.c',
   'cluster/outage.c', 'cluster/lies.c', 'cluster/damage.c', 'cluster/sickness.c', 'cluster/bucket.c',
   'checks/cold.c', 'checks/history.c', 'checks/loops.c', 'checks/metadata.c', 'checks/quorum.c', 'checks/replicas.c', 'checks/resume.c', 'checks/journal.c', 'checks/settled.c',
-  'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c',
+  'clients/client.c', 'clients/routes.c', 'clients/work.c', 'clients/producer.c', 'clients/consumer.c', 'clients/browser.c',
   'clients/offsets.c', 'clients/member.c', 'clients/transactions.c', 'clients/copy.c', 'clients/queue.c', 'clients/admin.c', 'clients/voters.c',
   'run.c',
   dependencies: [sim, broker])

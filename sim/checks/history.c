@@ -131,6 +131,7 @@ static struct rw_sim_entry entry_of(const struct rw_batch *b, const struct rw_re
                                                                            : RW_SIM_COMMITTED,
                              .leader_epoch = b->leader_epoch,
                              .producer_id = b->producer_id,
+                             .timestamp = r->timestamp,
                              .key = hash_more(0, r->key)};
     e.content = hash_more(e.key + (uint64_t)r->timestamp + (uint64_t)b->producer_epoch, r->value);
     struct rw_slice headers = r->headers;

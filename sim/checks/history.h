@@ -22,7 +22,7 @@ struct rw_sim_entry {
     bool is_marker, is_tombstone;
     enum rw_sim_fate fate;
     int32_t leader_epoch;
-    int64_t producer_id;
+    int64_t producer_id, timestamp;
     uint64_t key, content; /* hashes */
     struct rw_sim_tag tag;
 };

@@ -63,6 +63,11 @@ static void choose_clients(void)
     if (is_wanted(RW_SIM_TRIMMED) || is_wanted(RW_SIM_SCRATCH) || rw_sim_has(RW_SIM_BALANCING) ||
         rw_sim_chance(50))
         add_client("admin", rw_sim_administer, RW_SIM_SCRATCH, 0);
+    for (enum rw_sim_topic topic = RW_SIM_SOURCE;
+         rw_sim_has(RW_SIM_TIERED) && topic <= RW_SIM_TRIMMED; topic++)
+        if (topic != RW_SIM_KEYED && rw_sim_is_used(topic) && chosen.n < RW_SIM_CLIENTS - 2 &&
+            rw_sim_chance(60))
+            add_client("browse", rw_sim_browse, topic, 0);
     if (rw_sim_plan.changes_voters)
         add_client("voters", rw_sim_change_voters, RW_SIM_TOPICS, 0);
 }

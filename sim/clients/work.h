@@ -13,6 +13,7 @@ void rw_sim_make_topics(struct rw_sim_client *c);    /* admin.c */
 void rw_sim_administer(struct rw_sim_client *c);     /* admin.c */
 void rw_sim_produce(struct rw_sim_client *c);        /* producer.c */
 void rw_sim_consume(struct rw_sim_client *c);        /* consumer.c */
+void rw_sim_browse(struct rw_sim_client *c);         /* browser.c */
 void rw_sim_commit_offsets(struct rw_sim_client *c); /* offsets.c */
 void rw_sim_transact(struct rw_sim_client *c);       /* transactions.c */
 void rw_sim_copy(struct rw_sim_client *c);           /* copy.c */
