@@ -23,6 +23,7 @@
 #include "broker/balancing/balancing.h"
 #include "broker/cold/loads.h"
 #include "broker/cold/tier.h"
+#include "broker/cold_state/writer.h"
 #include "broker/controller/controller.h"
 #include "broker/data_check.h"
 #include "broker/controller_link/link.h"
@@ -87,6 +88,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_clock_rounds_start(s);
     if (rc == RW_OK && s->index == 0)
         rw_cold_resume_purges(s);
+    if (rc == RW_OK && s->index == 0)
+        rc = rw_state_writer_start(s);
     return rc;
 }
 
@@ -257,6 +260,8 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
     rw_cold_stop(s);
     rw_cold_loads_stop(s);
     rw_replicas_stop(s);
+    if (s->index == 0)
+        rw_state_writer_stop(s);
     rw_routes_stop(s);
     if (s->index == 0)
         rw_clock_rounds_stop(s);

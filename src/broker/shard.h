@@ -114,6 +114,7 @@ struct rw_broker {
     struct rw_api_shared *api;        /* api/shared.h */
     struct rw_cold *cold;             /* cold/tier.h */
     struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */
+    struct rw_state_writer *state_writer; /* cold_state/writer.h; shard 0's */
 };
 
 /* ---- made by server.c, while the loop does not run (shard.c) ---- */

@@ -74,6 +74,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_log_truncate,
     &rw_cmd_log_verify,
     &rw_cmd_cold_check,
+    &rw_cmd_cold_restore,
     &rw_cmd_dlq_list,
     &rw_cmd_dlq_show,
     &rw_cmd_dlq_replay,

@@ -68,6 +68,7 @@ extern const struct rw_command rw_cmd_log_repair;             /* log/cmd_repair.
 extern const struct rw_command rw_cmd_log_truncate;           /* log/cmd_repair.c */
 extern const struct rw_command rw_cmd_log_verify;             /* log/cmd_verify.c */
 extern const struct rw_command rw_cmd_cold_check;             /* cold/cmd_check.c */
+extern const struct rw_command rw_cmd_cold_restore;           /* cold/cmd_restore.c */
 extern const struct rw_command rw_cmd_dlq_list;               /* dlq/cmd_dlq.c */
 extern const struct rw_command rw_cmd_dlq_show;               /* dlq/cmd_dlq.c */
 extern const struct rw_command rw_cmd_dlq_replay;             /* dlq/cmd_replay.c */

@@ -26,6 +26,7 @@ cli_sources = files(
   'access/acls.c', 'access/cmd_acl.c', 'access/cmd_acl_check.c', 'access/cmd_user.c', 'access/cmd_quota.c',
   'secure/settings.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
   'cold/bucket.c', 'cold/cmd_check.c',
+  'cold/cmd_restore.c', 'cold/restore_clients.c', 'cold/restore_state.c', 'cold/restore_topics.c',
   'server_run.c', 'check_stores.c', 'cmd_server.c', 'cmd_dev.c',
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
   'log/objects.c', 'log/export_objects.c',

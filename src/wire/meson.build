@@ -113,6 +113,7 @@ wire_schema = files(
   '../../schema/metadata/unfence_broker_record.txt',
   '../../schema/metadata/unregister_broker_record.txt',
   '../../schema/metadata/user_scram_credential_record.txt',
+  '../../schema/data/cold_state.txt',
   '../../schema/data/consumer_group_current_member_assignment_value.txt',
   '../../schema/data/consumer_group_member_metadata_key.txt',
   '../../schema/data/consumer_group_member_metadata_value.txt',

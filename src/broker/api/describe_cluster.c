@@ -1,6 +1,7 @@
 /* DescribeCluster (KIP-700): cluster id, controller, brokers. Each broker names itself as the
  * controller, since it forwards. */
 #include "broker/api/api.h"
+#include "broker/api/cold_states.h"
 #include "broker/api/troubles.h"
 #include "meta/maintenance.h"
 
@@ -50,6 +51,8 @@ void rw_handle_describe_cluster(struct rw_request *req)
     }
     if (fine && (in->include_report || in->include_controllers_reports))
         rw_api_answer_with_report(req);
+    else if (fine && in->include_cold_states)
+        rw_api_answer_with_cold_states(req);
     else if (fine && in->include_troubles)
         rw_api_answer_with_troubles(req);
     else

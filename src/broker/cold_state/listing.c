@@ -1,0 +1,69 @@
+/* See listing.h. */
+#include "broker/cold_state/listing.h"
+
+#include "base/mem.h"
+#include "broker/metadata/view.h"
+
+const struct rw_meta_topic *rw_state_offsets_topic(const struct rw_shard *s)
+{
+    return rw_meta_topic(&s->view->meta, RW_STR_LIT("__consumer_offsets"));
+}
+
+static bool make_room(struct rw_state_listing *l, size_t more)
+{
+    if (l->n + more <= l->cap)
+        return true;
+    l->cap = 2 * l->n + more;
+    struct rw_cold_state_name *all = rw_arena_array(l->arena, l->cap, sizeof(*all));
+    if (all && l->n > 0)
+        memcpy(all, l->names, l->n * sizeof(*all));
+    l->names = all;
+    return all;
+}
+
+/* A key that makes no sense may be that of the newest state, damaged on its way. */
+static int take_page(struct rw_state_listing *l, const struct rw_bucket_page *page)
+{
+    if (!make_room(l, page->n))
+        return rw_err_set(&l->call.err, RW_E_NOMEM, "out of memory");
+    for (size_t i = 0; i < page->n; i++) {
+        const struct rw_bucket_entry *e = &page->entries[i];
+        if (e->bytes == 0) /* consoles of stores make such objects to stand for folders */
+            continue;
+        if (!rw_cold_state_key_parse(rw_str(e->key), &l->names[l->n]) ||
+            e->bytes > RW_COLD_STATE_BYTES_MAX)
+            return rw_err_set(&l->call.err, RW_E_CORRUPT,
+                              "the store lists %s, which is no state of a cluster", e->key);
+        l->names[l->n++].bytes = (int64_t)e->bytes;
+    }
+    l->call.page = page->next_page ? rw_arena_cstr(l->arena, rw_str(page->next_page)) : NULL;
+    return l->call.page || !page->next_page ? RW_OK
+                                            : rw_err_set(&l->call.err, RW_E_NOMEM, "out of memory");
+}
+
+static void page_listed(struct rw_bucket_call *call)
+{
+    struct rw_state_listing *l = RW_CONTAINER(call, struct rw_state_listing, call);
+    if (!call->code) {
+        call->code = take_page(l, call->listing);
+        rw_free(call->listing);
+    }
+    if (!call->code && call->page && call->is_canceled)
+        call->code = rw_err_set(&call->err, RW_E_CANCELED, "the broker stops");
+    if (!call->code && call->page) {
+        rw_bucket_submit(l->shard->broker->bucket, l->shard->loop, call);
+        return;
+    }
+    if (!call->code)
+        rw_cold_state_names_sort(l->names, l->n);
+    l->done(l);
+}
+
+void rw_state_listing_start(struct rw_state_listing *l)
+{
+    l->call = (struct rw_bucket_call){.verb = RW_BUCKET_LIST,
+                                      .key = RW_COLD_STATES_FOLDER,
+                                      .timeout_us = RW_STATE_CALL_US,
+                                      .done = page_listed};
+    rw_bucket_submit(l->shard->broker->bucket, l->shard->loop, &l->call);
+}

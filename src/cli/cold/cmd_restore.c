@@ -1,0 +1,119 @@
+/* rollway cold restore: brings the tiered topics of another cluster in from the bucket. */
+#include "base/datetime.h"
+#include "base/json.h"
+#include "cli/cold/restore.h"
+#include "cli/commands.h"
+#include "cli/table.h"
+
+enum { TIMEOUT_MS = 600000 };
+
+static const char *status_of(const struct rw_restore *r, const struct rw_restored_topic *t)
+{
+    return !t->is_new ? "kept" : rw_cli_has(r->cli, "dry") ? "planned" : "restored";
+}
+
+static void print_json(const struct rw_restore *r, bool is_done)
+{
+    struct rw_json j = rw_json_begin_array(rw_cli_out(r->cli), 2);
+    for (const struct rw_restored_topic *t = r->topics; t < r->topics + r->n_topics; t++) {
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "topic", t->name);
+        rw_json_cstr(&j, "status", status_of(r, t));
+        rw_json_int(&j, "partitions", t->was->n_partitions);
+        rw_json_int(&j, "replicas", t->replicas);
+        rw_json_known(&j, "records", is_done ? t->records : -1);
+        rw_json_known(&j, "missing", is_done ? t->missing : -1);
+        rw_json_known(&j, "groups", is_done ? t->groups : -1);
+        rw_json_end(&j);
+    }
+    rw_json_finish(&j);
+}
+
+static void print_table(const struct rw_restore *r, bool is_done)
+{
+    static const char *const columns[] = {"TOPIC",    "STATUS",   ">PARTITIONS", ">REPLICAS",
+                                          ">RECORDS", ">MISSING", ">GROUPS",     NULL};
+    struct rw_table table;
+    rw_table_init(&table, columns);
+    for (const struct rw_restored_topic *t = r->topics; t < r->topics + r->n_topics; t++) {
+        rw_table_cell(&table, "%s", t->name);
+        rw_table_cell(&table, "%s", status_of(r, t));
+        rw_table_cell_known(&table, t->was->n_partitions);
+        rw_table_cell_known(&table, t->replicas);
+        rw_table_cell_known(&table, is_done ? t->records : -1);
+        rw_table_cell_known(&table, is_done ? t->missing : -1);
+        rw_table_cell_known(&table, is_done ? t->groups : -1);
+    }
+    rw_cli_print_table(r->cli, &table);
+    rw_table_deinit(&table);
+}
+
+/* ACLs come first, so that no record is readable without them. */
+static int carry_out(struct rw_restore *r)
+{
+    int status = rw_cli_has(r->cli, "no-acls") ? RW_EXIT_OK : rw_restore_acls_and_quotas(r);
+    if (!status)
+        status = rw_restore_topics(r);
+    return status ? status : rw_restore_groups(r);
+}
+
+static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    struct rw_restore r = {.cli = cli, .client = client, .arena = arena};
+    const int64_t replicas = rw_cli_int(cli, "replicas", 1);
+    const bool is_dry = rw_cli_has(cli, "dry");
+    char time[RW_TIME_SIZE];
+    if (replicas < 1 || replicas > INT16_MAX)
+        return rw_cli_usage(cli, "--replicas is 1 or more");
+    if (rw_cli_has(cli, "list"))
+        return rw_restore_list_states(&r);
+    int status = rw_restore_load_state(&r);
+    if (status)
+        return status;
+    rw_cli_note(cli, "the cluster %.*s as of %s, with %d ACLs and %d quotas", r.state.cluster_id.n,
+                r.state.cluster_id.p, rw_time_format(time, r.from.time_ms), r.state.n_acls,
+                r.state.n_quotas);
+    status = rw_restore_plan_topics(&r);
+    if (!status && !is_dry)
+        status = carry_out(&r);
+    if (!status || status == RW_EXIT_PARTLY)
+        (rw_cli_json(cli) ? print_json : print_table)(&r, !is_dry);
+    return status;
+}
+
+static int run_cold_restore(struct rw_cli *cli)
+{
+    return rw_cli_with_client(cli, TIMEOUT_MS, restore);
+}
+
+static const struct rw_option options[] = {
+    {"list", 0, RW_OPT_FLAG, NULL, "only show the clusters that have written to the bucket", NULL},
+    {"from", 0, RW_OPT_STRING, "ID", "which of them to restore", NULL},
+    {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be restored", NULL},
+    {"replicas", 'r', RW_OPT_INT, "N", "default: as before, or one on each broker", NULL},
+    {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
+    {"take-over", 0, RW_OPT_FLAG, NULL,
+     "the old cluster is gone: retention and deletion may remove its objects", NULL},
+    {0}};
+
+static const struct rw_example examples[] = {
+    {"rollway cold restore", "a drill, or the first step after a loss"},
+    {"rollway cold restore --take-over", "when the old cluster will not return"},
+    {0}};
+
+const struct rw_command rw_cmd_cold_restore = {
+    .name = "cold restore",
+    .operands = "[TOPIC...]",
+    .operands_max = -1,
+    .summary = "bring tiered topics back from the bucket",
+    .text = "Creates in a running cluster the tiered topics of another that had the same bucket "
+            "and prefix, with their settings, their records at their offsets, the offsets of their "
+            "consumer groups, and that cluster's ACLs and quotas. No records are downloaded.\n"
+            "\n"
+            "Without --take-over nothing of the old cluster is removed from the bucket, so it may "
+            "still be running. The command can be repeated: topics that it has made, and offsets "
+            "that groups have committed since, are kept.",
+    .options = options,
+    .examples = examples,
+    .run = run_cold_restore,
+};

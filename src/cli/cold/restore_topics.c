@@ -1,0 +1,258 @@
+/*
+ * A restored topic is a new one whose rollway.cold.source names the old one. Its leaders take up
+ * the old objects by themselves, and tell their ends only when they have.
+ */
+#include <inttypes.h>
+#include "base/text.h"
+#include "cli/cold/restore.h"
+#include "client/offsets.h"
+#include "wire/offsets.h"
+
+#define SOURCE_KEY    "rollway.cold.source"
+#define TAKE_OVER_KEY "rollway.cold.take.over"
+enum { RESOURCE_TOPIC = 2, SET = 0, ANSWER_MS = 25000 };
+
+/* The old topic's own sources, and then itself. Null: no memory. */
+static struct rw_str sources_of(struct rw_restore *r, const struct rw_cold_state_topic *t)
+{
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(t->topic_id, id);
+    for (int32_t i = 0; i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, SOURCE_KEY) && t->configs[i].value.n > 0)
+            return rw_str(rw_arena_printf(r->arena, "%.*s,%s", t->configs[i].value.n,
+                                          t->configs[i].value.p, id));
+    return rw_arena_str(r->arena, id);
+}
+
+/* ---- the plan ---- */
+
+static int check_existing(struct rw_restore *r, const struct rw_restored_topic *t)
+{
+    struct rw_str key = RW_STR_LIT(SOURCE_KEY);
+    struct rw_describe_configs_request_resource topic = {.resource_type = RESOURCE_TOPIC,
+                                                         .resource_name = t->was->name,
+                                                         .n_configuration_keys = 1,
+                                                         .configuration_keys = &key};
+    const struct rw_describe_configs_request request = {.n_resources = 1, .resources = &topic};
+    void *response;
+    const int rc = rw_cli_client_call(r->client, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX,
+                                      &request, r->arena, &response);
+    if (rc)
+        return rw_cli_client_fail(r->client, rc);
+    const struct rw_describe_configs_response *m = response;
+    if (m->n_results == 1 && m->results->error_code)
+        return rw_cli_client_fail_kafka(r->client, m->results->error_code,
+                                        m->results->error_message, t->name);
+    if (m->n_results == 1 && m->results->n_configs == 1 &&
+        rw_str_eq(m->results->configs->value, sources_of(r, t->was)))
+        return RW_EXIT_OK;
+    return rw_cli_fail(r->cli, RW_EXIT_EXISTS,
+                       "delete it, and keep producers from creating it again; or name the topics "
+                       "to restore",
+                       "nothing was restored, because this cluster has another topic %s", t->name);
+}
+
+static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *was)
+{
+    struct rw_cluster *cluster = r->client->cluster;
+    struct rw_restored_topic *t = &r->topics[r->n_topics++];
+    const int64_t usual =
+        was->replication_factor < cluster->n_nodes ? was->replication_factor : cluster->n_nodes;
+    *t = (struct rw_restored_topic){
+        .was = was,
+        .name = rw_arena_cstr(r->arena, was->name),
+        .ends = rw_arena_array(r->arena, (size_t)was->n_partitions + 1, sizeof(*t->ends)),
+        .replicas = (int16_t)rw_cli_int(r->cli, "replicas", usual)};
+    if (!t->name || !t->ends)
+        return rw_cli_out_of_memory(r->cli);
+    const struct rw_topic *there = rw_cluster_topic(cluster, t->name);
+    t->is_new = !there || there->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+    if (t->is_new && t->replicas < was->replication_factor)
+        rw_cli_note(r->cli, "%s had %d replicas, and gets %d", t->name, was->replication_factor,
+                    t->replicas);
+    if (!t->is_new && there->n_partitions > 0)
+        t->replicas = (int16_t)there->partitions->n_replicas;
+    return t->is_new ? RW_EXIT_OK : check_existing(r, t);
+}
+
+static bool is_wanted(struct rw_cli *cli, struct rw_str name)
+{
+    for (int i = 0; i < rw_cli_operand_count(cli); i++)
+        if (rw_str_is(name, rw_cli_operand(cli, i)))
+            return true;
+    return rw_cli_operand_count(cli) == 0;
+}
+
+int rw_restore_plan_topics(struct rw_restore *r)
+{
+    for (int i = 0; i < rw_cli_operand_count(r->cli); i++) {
+        int32_t k = 0;
+        while (k < r->state.n_topics &&
+               !rw_str_is(r->state.topics[k].name, rw_cli_operand(r->cli, i)))
+            k++;
+        if (k == r->state.n_topics)
+            return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, "--dry without names shows the topics",
+                               "that cluster had no tiered topic %s", rw_cli_operand(r->cli, i));
+    }
+    if (r->state.n_topics == 0)
+        return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, "rollway cold restore --list shows others",
+                           "that cluster had no tiered topic in the end");
+    const int rc = rw_cluster_refresh(r->client->cluster, NULL, -1, false, &r->client->err);
+    if (rc)
+        return rw_cli_client_fail(r->client, rc);
+    r->topics = rw_arena_array(r->arena, (size_t)r->state.n_topics, sizeof(*r->topics));
+    int status = r->topics ? RW_EXIT_OK : rw_cli_out_of_memory(r->cli);
+    for (int32_t i = 0; r->topics && !status && i < r->state.n_topics; i++)
+        if (is_wanted(r->cli, r->state.topics[i].name))
+            status = plan_topic(r, &r->state.topics[i]);
+    return status;
+}
+
+/* ---- carrying it out ---- */
+
+/* Throttles name brokers of the old cluster. */
+static bool is_carried_over(struct rw_str key)
+{
+    return !rw_str_is(key, SOURCE_KEY) && !rw_str_is(key, TAKE_OVER_KEY) &&
+           !rw_str_is(key, "leader.replication.throttled.replicas") &&
+           !rw_str_is(key, "follower.replication.throttled.replicas");
+}
+
+static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
+{
+    struct rw_create_topics_request_topic topic = {
+        .name = t->was->name,
+        .num_partitions = t->was->n_partitions,
+        .replication_factor = t->replicas,
+        .configs = rw_arena_array(r->arena, (size_t)t->was->n_configs + 1, sizeof(*topic.configs))};
+    const struct rw_create_topics_request request = {
+        .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
+    const struct rw_str sources = sources_of(r, t->was);
+    void *response;
+    if (!topic.configs || !sources.p)
+        return rw_cli_out_of_memory(r->cli);
+    for (const struct rw_cold_state_config *c = t->was->configs;
+         c < t->was->configs + t->was->n_configs; c++)
+        if (is_carried_over(c->name))
+            topic.configs[topic.n_configs++] =
+                (struct rw_create_topics_request_config){c->name, c->value};
+    topic.configs[topic.n_configs++] =
+        (struct rw_create_topics_request_config){RW_STR_LIT(SOURCE_KEY), sources};
+    const int rc = rw_cli_controller_call(r->client, RW_API_CREATE_TOPICS, INT16_MAX, &request,
+                                          r->arena, NULL, &response);
+    if (rc)
+        return rw_cli_client_fail(r->client, rc);
+    const struct rw_create_topics_response *m = response;
+    return m->n_topics == 1 && m->topics->error_code
+               ? rw_cli_client_fail_kafka(r->client, m->topics->error_code,
+                                          m->topics->error_message, t->name)
+               : RW_EXIT_OK;
+}
+
+static int take_over(struct rw_restore *r, const struct rw_restored_topic *t)
+{
+    struct rw_incremental_alter_configs_request_config key = {
+        .name = RW_STR_LIT(TAKE_OVER_KEY), .config_operation = SET, .value = RW_STR_LIT("true")};
+    struct rw_incremental_alter_configs_request_resource topic = {.resource_type = RESOURCE_TOPIC,
+                                                                  .resource_name = t->was->name,
+                                                                  .n_configs = 1,
+                                                                  .configs = &key};
+    const struct rw_incremental_alter_configs_request request = {.n_resources = 1,
+                                                                 .resources = &topic};
+    void *response;
+    const int rc = rw_cli_controller_call(r->client, RW_API_INCREMENTAL_ALTER_CONFIGS, INT16_MAX,
+                                          &request, r->arena, NULL, &response);
+    if (rc)
+        return rw_cli_client_fail(r->client, rc);
+    const struct rw_incremental_alter_configs_response *m = response;
+    return m->n_responses == 1 && m->responses->error_code
+               ? rw_cli_client_fail_kafka(r->client, m->responses->error_code,
+                                          m->responses->error_message, t->name)
+               : RW_EXIT_OK;
+}
+
+/* An object can have records below the start that the old partition had. */
+static int delete_records(struct rw_restore *r, const struct rw_restored_topic *t, int32_t index,
+                          int32_t leader, int64_t start)
+{
+    struct rw_delete_records_request_partition partition = {index, start};
+    struct rw_delete_records_request_topic topic = {
+        .name = t->was->name, .n_partitions = 1, .partitions = &partition};
+    const struct rw_delete_records_request request = {
+        .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
+    void *response;
+    const int rc = rw_cli_client_call(r->client, leader, RW_API_DELETE_RECORDS, INT16_MAX, &request,
+                                      r->arena, &response);
+    if (rc)
+        return rw_cli_client_fail(r->client, rc);
+    const struct rw_delete_records_response *m = response;
+    return m->n_topics == 1 && m->topics->n_partitions == 1 && m->topics->partitions->error_code
+               ? rw_cli_client_fail_kafka(r->client, m->topics->partitions->error_code, RW_STR_NULL,
+                                          t->name)
+               : RW_EXIT_OK;
+}
+
+/* The start of a topic that was there is left alone: it may have new records at those offsets. */
+static int settle_partition(struct rw_restore *r, struct rw_restored_topic *t,
+                            const struct rw_offset_lookup *first)
+{
+    const int32_t i = first->partition;
+    const struct rw_cold_state_partition *was = &t->was->partitions[i];
+    const int64_t end = t->ends[i], wanted = was->start < end ? was->start : end;
+    const int64_t start = t->is_new && wanted > first->offset ? wanted : first->offset;
+    const int64_t last_had = end > was->start ? end : was->start;
+    t->records += end - start;
+    if (was->end > last_had) {
+        t->missing += was->end - last_had;
+        rw_cli_note(r->cli, "%s-%d: the bucket lacks the offsets %" PRId64 " to %" PRId64, t->name,
+                    i, last_had, was->end - 1);
+    }
+    if (was->start >= 0 && first->offset > was->start)
+        rw_cli_note(r->cli, "%s-%d: it began at offset %" PRId64 ", and now begins at %" PRId64,
+                    t->name, i, was->start, first->offset);
+    if (start < wanted)
+        rw_cli_note(r->cli, "%s-%d: the old cluster had deleted the offsets below %" PRId64,
+                    t->name, i, was->start);
+    return start > first->offset
+               ? delete_records(r, t, i, first->topic->partitions[i].leader, start)
+               : RW_EXIT_OK;
+}
+
+static int await_records(struct rw_restore *r, struct rw_restored_topic *t)
+{
+    struct rw_cluster *cluster = r->client->cluster;
+    struct rw_client_err *err = &r->client->err;
+    const int32_t n = t->was->n_partitions;
+    struct rw_offset_lookup *lookups = rw_arena_array(r->arena, (size_t)n + 1, sizeof(*lookups));
+    struct rw_topic *topic = NULL;
+    int rc = lookups ? RW_E_NOT_FOUND : rw_client_no_memory(err);
+    for (int attempt = 0; rc == RW_E_NOT_FOUND; attempt++) { /* the broker asked may be behind */
+        rc = rw_cluster_refresh(cluster, &t->name, 1, false, err);
+        rc = rc ? rc : rw_cluster_get_topic(cluster, t->name, false, &topic, err);
+        if (rc == RW_E_NOT_FOUND && rw_cluster_backoff(cluster, attempt))
+            break;
+    }
+    for (int32_t i = 0; !rc && lookups && i < n; i++)
+        lookups[i] = (struct rw_offset_lookup){topic, i, -1};
+    rc = rc ? rc : rw_look_up_offsets(cluster, lookups, n, RW_OFFSET_LATEST, false, false, err);
+    for (int32_t i = 0; !rc && lookups && i < n; i++)
+        t->ends[i] = lookups[i].offset;
+    rc = rc ? rc : rw_look_up_offsets(cluster, lookups, n, RW_OFFSET_EARLIEST, false, false, err);
+    int status = rc ? rw_cli_client_fail(r->client, rc) : RW_EXIT_OK;
+    for (int32_t i = 0; !status && lookups && i < n; i++)
+        status = settle_partition(r, t, &lookups[i]);
+    return status;
+}
+
+int rw_restore_topics(struct rw_restore *r)
+{
+    int status = RW_EXIT_OK;
+    for (int32_t i = 0; !status && i < r->n_topics; i++)
+        if (r->topics[i].is_new)
+            status = create_topic(r, &r->topics[i]);
+    for (int32_t i = 0; !status && i < r->n_topics; i++)
+        status = await_records(r, &r->topics[i]);
+    for (int32_t i = 0; !status && rw_cli_has(r->cli, "take-over") && i < r->n_topics; i++)
+        status = take_over(r, &r->topics[i]);
+    return status;
+}
