@@ -14,6 +14,7 @@ fuzz_targets = [
   ['log', 'fuzz_log.c', [log, sim], []],
   ['query', ['fuzz_query.c', '../test/unit/search/rig.c'], [search, sim], []],
   ['stripe', ['fuzz_stripe.c', '../test/unit/search/rig.c'], [search, sim], []],
+  ['cold', ['fuzz_cold.c', '../test/unit/cold/samples.c'], [cold], []],
   ['journal', ['fuzz_journal.c', '../src/broker/partition/journal_file.c'], [log, sim], []],
   ['txn_index', 'fuzz_txn_index.c', [log], []],
   ['txn_record', 'fuzz_txn_record.c', [txn], []],
