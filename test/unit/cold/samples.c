@@ -90,7 +90,7 @@ void sample_batch(uint64_t seed, int64_t *offset, struct rw_buf *batches)
 static struct rw_slice take_batch(struct rw_slice *batches)
 {
     struct rw_batch b;
-    RW_ASSERT(rw_batch_check(batches->p, batches->n, &b) == RW_OK);
+    RW_ASSERT(batches->p && rw_batch_check(batches->p, batches->n, &b) == RW_OK);
     const struct rw_slice batch = rw_slice(batches->p, rw_batch_size(&b));
     *batches = rw_slice(batches->p + batch.n, batches->n - batch.n);
     return batch;

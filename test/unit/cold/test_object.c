@@ -105,12 +105,13 @@ static void lines_take_little_more_than_their_entropy(void **state)
     builder.codec = RW_CODEC_ZSTD;
     for (int i = 0; i < 6000; i++) {
         const uint64_t r = rw_hash_int(1, i);
-        const int n = snprintf(line, sizeof(line),
-                               "{\"_time\":%" PRId64 ",\"level\":\"%s\",\"host\":\"web%d\","
-                               "\"_msg\":\"job done id=%016" PRIx64 " user=%d took %d ms\"}",
-                               1766000000000 + 20 * i, r & 1 ? "info" : "error", (int)(r >> 1 & 31),
-                               rw_hash_int(2, i), (int)(r >> 8 & 0xffff), (int)(r >> 32 & 0xfff));
-        add(1766000000000 + 20 * i, line, (size_t)n);
+        const int n =
+            snprintf(line, sizeof(line),
+                     "{\"_time\":%" PRId64 ",\"level\":\"%s\",\"host\":\"web%d\","
+                     "\"_msg\":\"job done id=%016" PRIx64 " user=%d took %d ms\"}",
+                     1766000000000 + 20L * i, r & 1 ? "info" : "error", (int)(r >> 1 & 31),
+                     rw_hash_int(2, i), (int)(r >> 8 & 0xffff), (int)(r >> 32 & 0xfff));
+        add(1766000000000 + 20L * i, line, (size_t)n);
         if (i % 400 == 399)
             end_batch();
     }
