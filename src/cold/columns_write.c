@@ -4,7 +4,7 @@
 #include "cold/columns.h"
 
 enum {
-    OWN_TABLE_BYTES = 256, /* a shorter plane does not pay for a Huffman table of its own */
+    OWN_TABLE_BYTES = 1024, /* shorter planes gain more from their neighbours than from a table */
     PROBES_MAX = 8
 };
 
