@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+"""What log lines cost in cold storage: bytes, requests, and the processor time to read them back.
+
+The lines are those of search.py, and the store is the tests' stand-in. When VICTORIA_LOGS names its
+binary, VictoriaLogs gets the same lines. Each FILE of other log lines adds a row of bytes.
+"""
+
+import json
+import os
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from common import begin, keep, new_parser
+from kit import LATEST, here, options, until
+from kit.bucket import Bucket
+from kit.logs import Web
+from kit.usage import cpu_seconds, memory_kib
+from search import Store, write_lines
+
+LOCAL_START = -4  # for ListOffsets
+TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "retention_ms": -1,
+          "file_delete_delay_ms": 0, "rollway_search": "on"}
+GET_S, IDS, IDLE_S = 0.03, 5, 3
+
+
+class Sent(NamedTuple):
+    lines: int
+    bytes: int  # in the bucket
+    puts: int
+    cpu_s: float  # of packing, indexing and uploading
+
+
+def report(case: str, ours: float, beside: str = "", theirs: float = 0) -> None:
+    ratio = f"{theirs:10.2f}{ours / theirs:9.3f}x  {beside}" if theirs else ""
+    print(f"{case:58}{ours:10.2f}{ratio}", flush=True)
+    keep({"case": case, "rollway": ours, **({beside: theirs} if theirs else {})})
+
+
+def bodies(path: Path) -> Iterator[bytes]:
+    with path.open("rb") as f:
+        while body := f.read(1 << 20) + f.readline():
+            yield body
+
+
+def as_json(body: bytes) -> bytes:
+    """VictoriaLogs takes a plain line as the message of an object."""
+    if body.startswith(b"{"):
+        return body
+    lines = body.decode(errors="replace").splitlines()
+    return "\n".join(json.dumps({"_msg": line}) for line in lines).encode()
+
+
+def peer_bytes(path: Path) -> float:
+    if not os.environ.get("VICTORIA_LOGS"):
+        return 0
+    with Store() as peer:
+        for body in bodies(path):
+            peer.call(peer.ingest, as_json(body))
+        peer.settle()
+    return peer.megabytes("*") * 1e6  # complete only once it has stopped
+
+
+def send(broker: Web, bucket: Bucket, topic: str, path: Path) -> Sent:
+    """The lines fill one segment, which a last line then seals."""
+    broker.create(topic, **TIERED)
+    for body in bodies(path):
+        broker.send(topic, body, _time_field="_time")
+    lines = broker.offset(topic, which=LATEST)[1]
+    until(lambda: broker.sample("rollway_search_index_lag_bytes ") < 70000, "no index", 600)
+    size, mark, cpu_s = bucket.size(), len(bucket.requests), cpu_seconds(broker.process.pid)
+    broker.configure(topic, segment_ms=1)
+    broker.send(topic, json.dumps({"_time": int(time.time() + 1) * 1000}), _time_field="_time")
+    broker.configure(topic, segment_ms=1 << 40)
+    until(lambda: broker.offset(topic, which=LOCAL_START)[1] >= lines, "it stays local", 600)
+    return Sent(lines, bucket.size() - size, len(bucket.since(mark, "PUT")),
+                cpu_seconds(broker.process.pid) - cpu_s)
+
+
+def look_up(broker: Web, bucket: Bucket, line: str) -> tuple[int, float]:
+    """GETs and milliseconds"""
+    mark, began = len(bucket.requests), time.perf_counter()
+    with bucket.spoiled(GET_S):
+        found = broker.search(json.loads(line)["_msg"].split()[2][3:], topic="lines", no_cache=1)
+    assert [row["line"] for row in found if row["type"] == "record"] == [line], found
+    return len(bucket.since(mark, "GET")), (time.perf_counter() - began) * 1000
+
+
+def measure_ids(broker: Web, bucket: Bucket, path: Path, gb: float) -> None:
+    with path.open() as f:
+        wanted = [line[:-1] for i, line in enumerate(f) if i % (options.lines // (IDS + 1)) == 0]
+    first, *later = (look_up(broker, bucket, line) for line in wanted)
+    report("one id: GETs for a GB, GETs", max(gets for gets, _ in later) / gb, "goal", 12)
+    report("one id, 30 ms for each GET, ms", sorted(ms for _, ms in later)[len(later) // 2])
+    report("the first id after a start: GETs for a GB, GETs", first[0] / gb, "goal", 24)
+    report("the first id after a start, ms", first[1])
+    mark = len(bucket.requests)
+    groups = broker.search("* | count by level", topic="lines", no_cache=1)
+    assert sum(row.get("count", 0) for row in groups) == options.lines + 1
+    report("count by level: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb)
+
+
+def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
+    mark, cpu_s, offset = len(bucket.requests), cpu_seconds(broker.process.pid), 0
+    while offset < options.lines:
+        error, data = broker.fetch_batches("lines", 0, offset, 4 << 20, max_wait_ms=5000)
+        assert error == "NONE", error
+        at, data = 0, data or b""
+        while at + 61 <= len(data):
+            size = 12 + int.from_bytes(data[at + 8:at + 12], "big")
+            if at + size <= len(data):
+                assert int.from_bytes(data[at:at + 8], "big") == offset
+                offset += int.from_bytes(data[at + 57:at + 61], "big")
+            at += size
+    cpu_s = cpu_seconds(broker.process.pid) - cpu_s
+    report("reading all, MB/processor s", gb * 1000 / cpu_s, "goal", 200)
+    report("reading all: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb, "goal", 80)
+
+
+def measure() -> None:
+    path = Path(here("lines.jsonl"))
+    write_lines(path, options.lines)
+    gb, bucket = path.stat().st_size / 1e9, Bucket()
+    broker = Web(*bucket.settings(), "log.retention.check.interval.ms=200")
+    print(f"{f'{options.lines} lines, {gb * 1000:.0f} MB':58}{'rollway':>10}{'beside':>10}{'ratio':>10}")
+    sent = send(broker, bucket, "lines", path)
+    report("a line with its index, bytes", sent.bytes / sent.lines, "VictoriaLogs",
+           peer_bytes(path) / sent.lines)
+    report("writing: PUTs for a GB, PUTs", sent.puts / gb, "goal", 12)
+    report("packing, indexing and uploading, MB/processor s", gb * 1000 / sent.cpu_s)
+    report("peak resident memory so far, MB", memory_kib(broker.process.pid, "VmHWM") / 1000)
+    broker.restart()
+    measure_ids(broker, bucket, path, gb)
+    measure_reading(broker, bucket, gb)
+    time.sleep(1)
+    mark = len(bucket.requests)
+    time.sleep(IDLE_S)
+    report(f"idle for {IDLE_S} s, requests", len(bucket.since(mark)))
+    for i, file in enumerate(options.files):
+        sent = send(broker, bucket, f"file-{i}", file)
+        report(f"a line of {file.name}, bytes", sent.bytes / sent.lines, "VictoriaLogs",
+               peer_bytes(file) / sent.lines)
+
+
+if __name__ == "__main__":
+    parser = new_parser("build-bench", lines=5_000_000)
+    parser.add_argument("files", metavar="FILE", nargs="*", type=Path)
+    begin(parser)
+    measure()
