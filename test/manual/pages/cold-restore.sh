@@ -19,5 +19,5 @@ stop KILL "$old"
 run 'cold restore'
 shows 'orders +restored'
 run take-over
-rollway topic describe orders -c --json | grep take.over
+eventually grep rollway.cold.take.over=true /var/log/new.log
 same "$(seq 3)" "$(rollway consume orders -o start -e)"
