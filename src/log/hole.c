@@ -31,9 +31,10 @@ int rw_log_promise_whole_from(struct rw_log *log, int64_t offset)
 /* A log without records waits for room, as it does for its other files. Another must be opened. */
 static int label_whole(struct rw_log *log, int64_t whole_from)
 {
-    const int rc = rw_log_change_label(log, RW_LABEL_WHOLE_FROM, whole_from);
     const bool is_missing = log->is_replica && log->labels[RW_LABEL_WHOLE_FROM] == RW_NO_LABEL;
-    return !rc && is_missing && log->bytes == 0 ? RW_E_FULL : rc;
+    return is_missing && log->bytes == 0
+               ? rw_log_create_label(log, RW_LABEL_WHOLE_FROM, whole_from)
+               : rw_log_change_label(log, RW_LABEL_WHOLE_FROM, whole_from);
 }
 
 /* Compaction keeps the header of a segment's last batch, so its gaps lie inside of segments. */

@@ -68,6 +68,16 @@ int rw_log_set_label(struct rw_log *log, enum rw_label label, int64_t value)
     return rc ? rw_log_fail(log, rc, "removing a label", old) : RW_OK;
 }
 
+int rw_log_create_label(struct rw_log *log, enum rw_label label, int64_t value)
+{
+    const int rc = write_label(log, label, value);
+    if (rc)
+        return rc;
+    log->labels[label] = value;
+    log->dir_changes++;
+    return RW_OK;
+}
+
 int rw_log_change_label(struct rw_log *log, enum rw_label label, int64_t value)
 {
     const int64_t old = log->labels[label];

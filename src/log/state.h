@@ -165,7 +165,9 @@ RW_MUST int rw_log_see_label(struct rw_log *log, int64_t value, const char *suff
 /* A label that cannot be written is removed. If that fails too, the log is offline. The caller
  * holds the token, and syncs the directory if the old value must not come back. */
 RW_MUST int rw_log_set_label(struct rw_log *log, enum rw_label label, int64_t value);
-/* The same, and the next rw_log_sync_directory() makes it durable. */
+/* While opening: a label that the log lacks. Unlike the others, this says why it has failed. */
+RW_MUST int rw_log_create_label(struct rw_log *log, enum rw_label label, int64_t value);
+/* rw_log_set_label(), and the next rw_log_sync_directory() makes it durable. */
 RW_MUST int rw_log_change_label(struct rw_log *log, enum rw_label label, int64_t value);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */
