@@ -262,23 +262,31 @@ static int open_batch(struct rw_rpc_leg *leg, struct rw_fetch_response_partition
 static int hand_on_row(struct rw_rpc_leg *leg, struct rw_fetch_response_partition *row,
                        struct rw_rpc_cursor *c, struct outlet *o)
 {
-    struct rw_record record;
+    /* A stream takes all: room for it at once saves copying it as the buffer doubles. */
+    if (leg->at == 0 && o->records > INT32_MAX && c->room > INT32_MAX &&
+        row->records.n <= LOCAL_FETCH_BYTES)
+        (void)rw_buf_reserve(o->out, row->records.n + row->records.n / 4);
     while (wants_more(c)) {
         if (!has_room(o) || o->out->failed)
             return RW_E_AGAIN;
         int code = leg->is_open ? RW_OK : open_batch(leg, row, c);
-        if (code || (code = rw_records_next(&leg->records, &record)) < 0)
+        if (code)
             return code;
+        struct rw_rpc_run run = {row->partition_index,
+                                 c->next,
+                                 c->stop,
+                                 o->until,
+                                 .most = o->records < c->room ? o->records : c->room,
+                                 .written_end = c->given_end};
+        code = rw_rpc_records_write(o->out, RECORDS, &leg->records, &run);
+        o->records -= run.written;
+        c->given += run.written;
+        c->given_end = run.written_end;
+        c->room -= run.written;
         leg->is_open = code == 1;
-        if (leg->is_open && record.offset >= c->next && record.offset < c->stop) {
-            rw_rpc_record_write(o->out, RECORDS, row->partition_index, &record);
-            o->records--;
-            c->given++;
-            c->given_end = record.offset + 1;
-            c->room--;
-        }
-        move_cursor(c,
-                    (leg->is_open ? record.offset : rw_batch_last_offset(&leg->records.batch)) + 1);
+        move_cursor(c, code ? run.next : rw_batch_last_offset(&leg->records.batch) + 1);
+        if (code < 0)
+            return code;
     }
     return RW_E_SHORT;
 }

@@ -29,12 +29,51 @@ static int read_header(struct rw_slice message, struct rw_rpc_record *r)
     return message.n ? RW_E_INVAL : RW_OK;
 }
 
-int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r)
+/* The varint that begins at p, of eight bytes at most, without a loop. 0: it is longer, or cut. */
+static inline size_t read_varint(const uint8_t *p, const uint8_t *end, uint64_t *ret_value)
+{
+    if (end - p < 8)
+        return rw_uvarint64_get(p, (size_t)(end - p), ret_value);
+    uint64_t v = __builtin_bswap64(rw_load_be64(p));
+    const uint64_t stops = ~v & UINT64_C(0x8080808080808080);
+    if (!stops)
+        return 0;
+    v &= (stops ^ (stops - 1)) & UINT64_C(0x7f7f7f7f7f7f7f7f);
+    v = (v & 0x007f007f007f007f) | (v & 0x7f007f007f007f00) >> 1;
+    v = (v & 0x00003fff00003fff) | (v & 0x3fff00003fff0000) >> 2;
+    *ret_value = (v & 0xfffffff) | (v >> 32 << 28);
+    return (size_t)__builtin_ctzll(stops) / 8 + 1;
+}
+
+/* Each takes its field if that comes next and is whole, and else leaves it to the general loop. */
+static inline void take_bytes(const uint8_t **at, const uint8_t *end, unsigned number,
+                              struct rw_slice *ret_bytes)
+{
+    const uint8_t *p = *at;
+    if (end - p < 2 || p[0] != (number << 3 | RW_PB_BYTES))
+        return;
+    uint64_t size = p[1];
+    const size_t n = size < 0x80 ? 1 : read_varint(p + 1, end, &size);
+    if (n == 0 || size > (size_t)(end - p) - 1 - n)
+        return;
+    *ret_bytes = rw_slice(p + 1 + n, size);
+    *at = p + 1 + n + size;
+}
+
+static inline void take_number(const uint8_t **at, const uint8_t *end, unsigned number,
+                               uint64_t *ret_value)
+{
+    const uint8_t *p = *at;
+    if (end - p < 2 || p[0] != (number << 3 | RW_PB_VARINT))
+        return;
+    const size_t n = read_varint(p + 1, end, ret_value);
+    *at = n ? p + 1 + n : p;
+}
+
+static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
 {
     struct rw_pb_field f;
     int code = RW_OK;
-    r->record = (struct rw_record){0};
-    r->n_headers = 0;
     while (code == RW_OK && rw_pb_next(&message, &f)) {
         if (f.number <= TIME_MS && f.type != (f.number == TIME_MS ? RW_PB_VARINT : RW_PB_BYTES))
             code = RW_E_INVAL;
@@ -48,6 +87,24 @@ int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r)
             code = read_header(f.bytes, r);
     }
     return code == RW_OK && message.n ? RW_E_INVAL : code;
+}
+
+/* Encoders write fields in the order of their numbers, and most records have no headers. */
+int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r)
+{
+    uint64_t time_ms = 0, ignored;
+    r->record = (struct rw_record){0};
+    r->n_headers = 0;
+    if (message.n == 0)
+        return RW_OK;
+    const uint8_t *p = message.p, *const end = p + message.n;
+    take_bytes(&p, end, KEY, &r->record.key);
+    take_bytes(&p, end, VALUE, &r->record.value);
+    take_number(&p, end, TIME_MS, &time_ms);
+    take_number(&p, end, PARTITION, &ignored);
+    take_number(&p, end, OFFSET, &ignored);
+    r->record.timestamp = (int64_t)time_ms;
+    return p == end ? RW_OK : read_other_fields(rw_slice(p, (size_t)(end - p)), r);
 }
 
 /* The size is computed first, so that key and value are copied once. */
@@ -90,30 +147,87 @@ static inline uint8_t *put_bytes(uint8_t *p, unsigned number, struct rw_slice by
     return (uint8_t *)memcpy(p, bytes.p, bytes.n) + bytes.n;
 }
 
-void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
-                         const struct rw_record *r)
+static size_t size_of_headers(struct rw_slice rest)
 {
     struct rw_record_header h;
-    size_t n = size_of_bytes(r->key) + size_of_bytes(r->value) + 3 +
-               rw_uvarint_size((uint64_t)r->timestamp) + rw_uvarint_size((uint64_t)partition) +
-               rw_uvarint_size((uint64_t)r->offset);
-    for (struct rw_slice rest = r->headers; rest.n && rw_record_next_header(&rest, &h) == 1;)
+    size_t n = 0;
+    while (rest.n && rw_record_next_header(&rest, &h) == 1)
         n += 1 + rw_uvarint_size(size_of_header(&h)) + size_of_header(&h);
-    const size_t size = 1 + rw_uvarint_size(n) + n;
-    if (size + SLACK >= out->cap - out->n && !rw_buf_reserve(out, size + SLACK))
-        return;
-    uint8_t *p = out->p + out->n;
-    out->n += size;
-    p = put_head(p, number, RW_PB_BYTES, n);
-    p = put_bytes(p, KEY, r->key);
-    p = put_bytes(p, VALUE, r->value);
-    for (struct rw_slice rest = r->headers; rest.n && rw_record_next_header(&rest, &h) == 1;) {
+    return n;
+}
+
+static uint8_t *put_headers(uint8_t *p, struct rw_slice rest)
+{
+    struct rw_record_header h;
+    while (rest.n && rw_record_next_header(&rest, &h) == 1) {
         p = put_head(p, HEADERS, RW_PB_BYTES, size_of_header(&h));
         p = put_bytes(p, HEADER_NAME, name_of(&h));
         rw_pb_mend_text(p - h.key.n, (size_t)h.key.n);
         p = put_bytes(p, HEADER_VALUE, h.value);
     }
-    p = put_head(p, TIME_MS, RW_PB_VARINT, (uint64_t)r->timestamp);
-    p = put_head(p, PARTITION, RW_PB_VARINT, (uint64_t)partition);
-    put_head(p, OFFSET, RW_PB_VARINT, (uint64_t)r->offset);
+    return p;
+}
+
+/* Time and partition, which neighbours mostly share. */
+struct stamp {
+    int64_t timestamp;
+    size_t n;
+    uint8_t bytes[2 * (1 + RW_VARINT64_MAX) + SLACK];
+};
+
+static inline void make_stamp(struct stamp *s, int64_t timestamp, int32_t partition)
+{
+    uint8_t *p = put_head(s->bytes, TIME_MS, RW_PB_VARINT, (uint64_t)timestamp);
+    s->n = (size_t)(put_head(p, PARTITION, RW_PB_VARINT, (uint64_t)partition) - s->bytes);
+    s->timestamp = timestamp;
+}
+
+static inline __attribute__((always_inline)) void put_record(struct rw_buf *out, unsigned number,
+                                                             const struct stamp *stamp,
+                                                             const struct rw_record *r)
+{
+    const size_t n = size_of_bytes(r->key) + size_of_bytes(r->value) + stamp->n + 1 +
+                     rw_uvarint_size((uint64_t)r->offset) +
+                     (r->headers.n ? size_of_headers(r->headers) : 0);
+    const size_t most = 1 + RW_VARINT64_MAX + n + sizeof(stamp->bytes);
+    if (most >= out->cap - out->n && !rw_buf_reserve(out, most))
+        return;
+    uint8_t *p = put_head(out->p + out->n, number, RW_PB_BYTES, n);
+    p = put_bytes(p, KEY, r->key);
+    p = put_bytes(p, VALUE, r->value);
+    if (r->headers.n)
+        p = put_headers(p, r->headers);
+    memcpy(p, stamp->bytes, sizeof(stamp->bytes));
+    out->n = (size_t)(put_head(p + stamp->n, OFFSET, RW_PB_VARINT, (uint64_t)r->offset) - out->p);
+}
+
+void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
+                         const struct rw_record *r)
+{
+    struct stamp stamp = {0};
+    make_stamp(&stamp, r->timestamp, partition);
+    put_record(out, number, &stamp, r);
+}
+
+int rw_rpc_records_write(struct rw_buf *out, unsigned number, struct rw_records *records,
+                         struct rw_rpc_run *run)
+{
+    struct rw_record r;
+    struct stamp stamp = {0};
+    int code = 1;
+    make_stamp(&stamp, 0, run->partition);
+    while (run->next < run->stop && run->written < run->most && out->n < run->until &&
+           !out->failed && (code = rw_records_next(records, &r)) == 1) {
+        if (r.offset < run->next)
+            continue;
+        run->next = r.offset + 1;
+        if (r.offset >= run->stop)
+            break;
+        if (r.timestamp != stamp.timestamp)
+            make_stamp(&stamp, r.timestamp, run->partition);
+        put_record(out, number, &stamp, &r);
+        run->written++;
+        run->written_end = run->next;
+    }
+    return code;
 }

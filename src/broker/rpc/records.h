@@ -16,3 +16,16 @@ RW_MUST int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r)
 /* As the field of that number, which is below 16. */
 void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,
                          const struct rw_record *r);
+
+/* Which records of a batch are wanted, and how far they have got. */
+struct rw_rpc_run {
+    int32_t partition;
+    int64_t next, stop; /* offsets; `next` moves on */
+    size_t until;       /* it ends when `out` has so many bytes */
+    int64_t most, written, written_end;
+};
+
+/* The same for the next records of an open batch. Returns as rw_records_next(): 0 when it has no
+ * more. */
+int rw_rpc_records_write(struct rw_buf *out, unsigned number, struct rw_records *records,
+                         struct rw_rpc_run *run);
