@@ -219,6 +219,8 @@ static int take_header(nghttp2_session *h2, const nghttp2_frame *frame, const ui
         g->method = rw_rpc_find_method(s->hub->methods, value);
     } else if (rw_str_is(name, ":method")) {
         g->is_post = rw_str_is(value, "POST");
+    } else if ((name.n > 0 && name.p[0] == ':') || rw_str_is(name, "te")) {
+        return 0; /* every call has them, and they say nothing here */
     } else if (rw_str_is(name, "content-type")) {
         g->is_grpc = is_grpc_type(value);
     } else if (rw_str_is(name, "grpc-timeout")) {

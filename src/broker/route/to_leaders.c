@@ -160,7 +160,8 @@ static bool make_requests(struct rw_leader_query *q, const void *body)
 {
     size_t n = 1;
     q->first_partition = q->rows->partition;
-    qsort(q->rows, q->n, sizeof(*q->rows), compare_rows);
+    if (q->n > 1)
+        qsort(q->rows, q->n, sizeof(*q->rows), compare_rows);
     for (size_t i = 1; i < q->n; i++)
         n += q->rows[i].leader != q->rows[i - 1].leader;
     q->requests = rw_arena_alloc(q->arena, n * sizeof(*q->requests));

@@ -20,9 +20,16 @@ enum {
     SCRATCH_BYTES = 256 << 10,
     SMALL_BYTES = 64 << 10,
     MEMORY_BYTES = 64 << 20,
-    LENT_BYTES = 1280,
+    LENT_BYTES = 2816,
     ARENA_BYTES = 128 << 20
 };
+
+/* A call is too large for malloc's fast lists. The sanitizer must see each one go. */
+#ifdef __SANITIZE_ADDRESS__
+#define SPARES_MAX 0
+#else
+#define SPARES_MAX 128
+#endif
 
 /* ---- steps ---- */
 
@@ -179,7 +186,12 @@ static void free_call(struct rw_rpc_call *call)
     rw_buf_deinit(&call->out);
     rw_arena_deinit(&call->arena);
     hub->held -= call->held;
-    rw_free(call);
+    if (hub->n_spares < SPARES_MAX) {
+        rw_list_push(&hub->spares, &call->link);
+        hub->n_spares++;
+    } else {
+        rw_free(call);
+    }
     rw_metric_set(hub->shard->metrics, RW_METRIC_RPC_OPEN, --hub->n_calls);
     report_if_stopped(hub);
 }
@@ -297,12 +309,20 @@ static const char *copy_text(struct rw_rpc_call *call, const char *text)
     return copy ? memcpy(copy, text, strlen(text) + 1) : "";
 }
 
+static struct rw_rpc_call *take_memory(struct rw_rpc *hub)
+{
+    struct rw_link *spare = rw_list_pop(&hub->spares);
+    if (!spare)
+        return rw_alloc(sizeof(struct rw_rpc_call) + LENT_BYTES);
+    hub->n_spares--;
+    return RW_CONTAINER(spare, struct rw_rpc_call, link);
+}
+
 struct rw_rpc_call *rw_rpc_open(struct rw_rpc *hub, const struct rw_rpc_method *method,
                                 const struct rw_rpc_caller *caller, int64_t timeout_us,
                                 const char **ret_why)
 {
-    struct rw_rpc_call *call =
-        hub->n_calls < RW_RPC_CALLS_MAX ? rw_alloc(sizeof(*call) + LENT_BYTES) : NULL;
+    struct rw_rpc_call *call = hub->n_calls < RW_RPC_CALLS_MAX ? take_memory(hub) : NULL;
     if (!call) {
         *ret_why = "the broker serves 4096 calls at a time; try again, or at another broker";
         rw_metric_add(hub->shard->metrics, RW_METRIC_RPC_FAILURES, 1);
@@ -403,6 +423,7 @@ int rw_rpc_start(struct rw_shard *front, const struct rw_rpc_method *methods,
     rw_list_init(&hub->calls);
     rw_list_init(&hub->due);
     rw_list_init(&hub->flushes);
+    rw_list_init(&hub->spares);
     rw_loop_hook_add(front->loop, &hub->hook);
     front->broker->rpc = hub;
     return RW_OK;
@@ -435,5 +456,7 @@ void rw_rpc_free(struct rw_rpc *hub)
     rw_loop_hook_remove(hub->shard->loop, &hub->hook);
     rw_buf_deinit(&hub->scratch);
     rw_buf_deinit(&hub->input);
+    while (hub->n_spares)
+        rw_free(take_memory(hub));
     rw_free(hub);
 }

@@ -23,7 +23,8 @@ struct rw_rpc {
      * input is refused. */
     size_t memory_bytes, held;
     struct rw_link calls, due, flushes;
-    int n_calls;
+    struct rw_link spares; /* the memory of calls that have ended */
+    int n_calls, n_spares;
     uint32_t turn; /* spreads records without a key */
     struct rw_hook hook;
     struct rw_timer sweep, grace;

@@ -37,7 +37,7 @@ void rw_rpc_note_partial(struct rw_rpc_call *call, bool is_partial)
 
 void rw_rpc_put(struct rw_rpc_call *call, struct rw_buf *take_bytes)
 {
-    struct rw_rpc_message *m = call->has_ended ? NULL : rw_zalloc(sizeof(*m));
+    struct rw_rpc_message *m = call->has_ended ? NULL : rw_alloc(sizeof(*m));
     if (!m) {
         rw_buf_deinit(take_bytes);
         rw_rpc_no_memory(call);
@@ -45,7 +45,7 @@ void rw_rpc_put(struct rw_rpc_call *call, struct rw_buf *take_bytes)
     }
     if (!(call->method->flags & RW_RPC_STREAMS_IN) && (call->first || !rw_list_empty(&call->inbox)))
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "this method takes one message");
-    m->bytes = *take_bytes;
+    *m = (struct rw_rpc_message){.bytes = *take_bytes};
     *take_bytes = (struct rw_buf){0};
     rw_rpc_hold(call, &m->held, sizeof(*m) + m->bytes.cap);
     rw_list_push(&call->inbox, &m->link);

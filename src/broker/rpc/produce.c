@@ -73,7 +73,6 @@ struct producing {
     struct rw_leader_query *query;
     struct rw_rpc_lookup *lookup; /* NULL until it is needed */
     int64_t not_before_us;        /* a leader whose disk fills has asked for a pause */
-    uint64_t room[96];            /* lent to the first round's arena */
 };
 
 static rw_rpc_step await_request, begin_round, send_batches, take_answers, check_repeats,
@@ -117,12 +116,21 @@ static void release_producing(struct rw_rpc_call *call)
         rw_rpc_lookup_deinit(p->lookup);
 }
 
+/* As much as a first round of one batch takes: most calls have no other. */
+static void lend_room(struct rw_rpc_call *call, struct rw_arena *to, size_t size)
+{
+    void *room = rw_arena_alloc(&call->arena, size);
+    if (room)
+        rw_arena_lend(to, room, size);
+}
+
 void rw_rpc_produce(struct rw_rpc_call *call)
 {
     struct producing *p = rw_rpc_array(call, 1, sizeof(*p));
     if (!p)
         return;
-    rw_arena_lend(&p->round.arena, p->room, sizeof(p->room));
+    lend_room(call, &p->round.arena, 768);
+    lend_room(call, &p->attempt, 960);
     p->next = call->first;
     call->state = p;
     call->release = release_producing;

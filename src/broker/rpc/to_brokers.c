@@ -97,7 +97,10 @@ static struct rw_rpc_request *send_ask(struct rw_rpc_call *call, int32_t node,
                                        struct rw_node_request r, struct rw_peer **own,
                                        struct rw_leader_request *of_leader)
 {
-    struct rw_rpc_request *a = rw_alloc(sizeof(*a));
+    /* Most calls ask once, and have room for that. */
+    const bool fits = (size_t)(call->arena.end - call->arena.at) >= sizeof(struct rw_rpc_request);
+    struct rw_rpc_request *a =
+        fits ? rw_arena_alloc(&call->arena, sizeof(*a)) : rw_alloc(sizeof(*a));
     if (!a) {
         rw_rpc_no_memory(call);
         return NULL;
@@ -106,6 +109,7 @@ static struct rw_rpc_request *send_ask(struct rw_rpc_call *call, int32_t node,
     r.done = broker_answered;
     *a = (struct rw_rpc_request){.node = node,
                                  .call = call,
+                                 .is_in_calls_arena = fits,
                                  .timeout.fire = handler_timed_out,
                                  .of_leader = of_leader,
                                  .route = {r, node, lane_of(r.api_key), local_connection(call),
@@ -289,7 +293,8 @@ static void free_ask(struct rw_rpc_request *a)
     rw_rpc_hold(a->call, &a->held, 0);
     rw_arena_deinit(&a->arena);
     rw_list_remove(&a->link);
-    rw_free(a);
+    if (!a->is_in_calls_arena)
+        rw_free(a);
 }
 
 void rw_rpc_sweep_asks(struct rw_rpc_call *call)

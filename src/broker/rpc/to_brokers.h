@@ -30,7 +30,7 @@ struct rw_rpc_request {
     /* to_brokers.c's. */
     struct rw_rpc_call *call;
     struct rw_link link;
-    bool is_away, is_dropped;
+    bool is_away, is_dropped, is_in_calls_arena;
     size_t held;
     struct rw_timer timeout;
     struct rw_arena arena;
