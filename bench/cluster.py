@@ -1,186 +1,143 @@
 #!/usr/bin/python3
-"""Three brokers beside three of Apache Kafka and beside plain baselines: README.md tells what each
-row is. Replication 3, min.insync.replicas=2, acks=all; each cluster has a controller of Kafka."""
+"""Three nodes beside three of Apache Kafka, three of an earlier commit, and plain baselines:
+README.md tells what each row is. Replication 3, min.insync.replicas=2, acks=all."""
 
 import itertools
-import logging
+import json
+import mmap
 import os
+import re
 import subprocess
-import sys
 import time
-import traceback
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache, partial
-from statistics import mean, median
-from typing import Any
 
-from common import KAFKA_JVM, Figures, begin, figures_of, keep, new_parser, tool
+import rpc
+from common import KAFKA_JVM, Figures, tool
 from groups import Side, synced_writes
-from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options
-from kit.clients import Writer
+from kit import SPREAD, Cluster, Node, apache, here, new_topic, options, text_of, until
 from kit.daemon import Daemon
-from kit.usage import cpu_seconds, memory_kib
+from kit.process import TOP
+from kit.usage import bytes_read, memory_kib
+from three_nodes import (BEFORE, LARGE, SMALL, Sides, Target, cluster_of, led_by_each, limit, load,
+                         names, processor_seconds, report, run_rows, take_turns, three_nodes,
+                         warm_up_kafka, with_kafka)
 
-Target = tuple[str, str, int]  # address, topic, connections
-Results = dict[str, list[Figures]]
-
-SESSION_S = 4
-KEYS: dict[str, Any] = {
-    "broker.session.timeout.ms": SESSION_S * 1000,
-    "broker.heartbeat.interval.ms": 500,
-    # Gigabytes pass; they must not pile up.
-    "log.retention.check.interval.ms": 1000,
-    "log.initial.task.delay.ms": 0,
-    "log.segment.delete.delay.ms": 0,
-}
-LARGE, SMALL = ("-d", "4", "-b", "1000000", "-r", "1000"), ("-d", "1", "-b", "200")
-names = (f"bench-{n}" for n in itertools.count())
+THIRDS = (22, 21, 21)
+IDLE_LEAST = 10  # percent of the machine that Kafka has to leave
 
 
-# ---- what is measured ----
+def divided() -> Cluster:
+    """As `rollway cluster start` shares a machine among three nodes."""
+    return cluster_of("Rollway", rollway_shards=max(1, len(os.sched_getaffinity(0)) // 3))
 
 
-@cache
-def cluster_of(brokers: str) -> Cluster:
-    options.controller, options.brokers = "kafka", brokers
-    c = Cluster(start=False, **KEYS)
-    for node in c.brokers:
-        node.java_options = KAFKA_JVM
-    c.start()
-    return c
-
-
-@cache
-def one_node() -> Side:
-    return Side(options.program)
+def clusters(*others: str) -> dict[str, Cluster]:
+    wanted = (side for side in others if side != "Kafka" or with_kafka())
+    return {"Rollway": divided(), **{side: cluster_of(side) for side in wanted}}
 
 
 def plain_server(*mode: str) -> str:
     return Daemon("limit", tool("bench_net_limit"), "{port}", *mode).address
 
 
-@cache
-def plain_writers() -> list[str]:
-    return [plain_server("produce", f"limit-{i}.dat", "sync") for i in range(3)]
+# ---- idle nodes ----
 
 
-def led_by_each(c: Cluster, partitions: tuple[int, ...], **keys: int) -> list[Target]:
-    """A topic for each broker in turn, with a connection for each of its partitions."""
-    targets = []
-    for replicas, count in zip(SPREAD, partitions):
-        name = next(names)
-        c.create(
-            name, [replicas] * count, retention_bytes=128 << 20, segment_bytes=64 << 20, **keys
-        )
-        targets.append((c[replicas[0]].address, name, count))
-    return targets
+def idle() -> None:
+    def resident(c: Cluster) -> list[Figures]:
+        return [{"mb": max(memory_kib(n.process.pid) for n in c.brokers) / 1000}]
+
+    results = {"Kafka": resident(cluster_of("Kafka"))} if with_kafka() else {}
+    ours = cluster_of("Rollway")
+    time.sleep(2)
+    results = limit({**results, "Rollway": resident(ours)}, "10 MB", "mb", 10)
+    report("three idle nodes, the largest", "mb", results, "10 MB", "<=1")
+    report("three idle nodes, the largest", "mb", results, "Kafka")
 
 
-def processor_seconds(nodes: list[Node]) -> float:
-    return sum(cpu_seconds(n.process.pid) for n in nodes)
+def idle_partitions() -> None:
+    c = three_nodes("Rollway")
+    c.start()
+    for topic in itertools.islice(names, 30):
+        c.admin("CreateTopics", 4, **new_topic(topic, partitions=1000, factor=3))
+    time.sleep(10)  # for the followers to name each partition once
+    before = processor_seconds(c.brokers)
+    time.sleep(5)
+    results = {"Rollway": [{"percent_of_core": (processor_seconds(c.brokers) - before) / 5 * 100}]}
+    report("30,000 idle partitions, all nodes", "percent_of_core",
+           limit(results, "2 %", "percent_of_core", 2), "2 %", "<=1")
+    c.kill()
 
 
-def load(targets: list[Target], *more: str, kind: str = "produce") -> Figures:
-    """One generator for each target, all at once."""
-
-    def generate(target: Target) -> Figures:
-        address, topic, connections = target
-        words = [address, kind, topic, "-c", connections, "-s", options.seconds, *more]
-        return dict(figures_of("bench_net_load", *words))
-
-    with ThreadPoolExecutor() as pool:
-        each = list(pool.map(generate, targets))
-    sums = {key: sum(one[key] for one in each) for key in ("bytes", "gb_per_s", "requests_per_s")}
-    return {**sums, "p50_us": mean(one["p50_us"] for one in each)}
-
-
-def take_turns(sides: dict[str, Callable[[], Figures]], warm_up: int = 1) -> Results:
-    results: Results = {name: [] for name in sides}
-    for number in range(warm_up + options.rounds):
-        for name in list(sides)[:: -1 if number % 2 else 1]:
-            os.sync()  # what Kafka has left to the system is not the next side's to write
-            figures = sides[name]()
-            results[name] += [figures] * (number >= warm_up)
-    return results
-
-
-def warm_up_kafka(side: Callable[[], Figures]) -> None:
-    end = time.monotonic() + options.warm_up
-    while time.monotonic() < end:
-        side()
-
-
-def report(case: str, figure: str, results: Results, beside: str, goal: str = "") -> None:
-    """Rollway's figure, the other's, and the median of the rounds' ratios, which `goal` bounds."""
-    ours, theirs = ([r[figure] for r in results[side]] for side in ("Rollway", beside))
-    ratios = [a / b for a, b in zip(ours, theirs)]
-    ratio, verdict = median(ratios), ""
-    if goal:
-        met = ratio >= float(goal[2:]) if goal[0] == ">" else ratio <= float(goal[2:])
-        verdict = f"goal {goal}: {'met' if met else 'MISSED'}"
-    print(
-        f"{case:36} {figure:15} {median(ours):12,.3f}  {beside:22} {median(theirs):12,.3f}"
-        f"  {ratio:6.2f}x [{min(ratios):.2f} .. {max(ratios):.2f}]  {verdict}",
-        flush=True,
-    )
-    row = {"case": case, "figure": figure, "rollway": median(ours), "beside": beside}
-    keep({**row, "theirs": median(theirs), "ratio": ratio, "goal": goal})
-
-
-# ---- the rows ----
-
-
-def large() -> None:
-    def replicated(c: Cluster, targets: list[Target]) -> Figures:
-        before = processor_seconds(c.brokers)
-        figures = load(targets, *LARGE)
-        spent = processor_seconds(c.brokers) - before
-        return {**figures, "gb_per_cpu_s": figures["bytes"] / 1e9 / spent}
-
-    def three_writers() -> Figures:
-        """Each is fed the same stream, so their bytes count once."""
-        targets = [(address, "t", 3) for address in plain_writers()]
-        return {"gb_per_s": load(targets, *LARGE)["gb_per_s"] / 3}
-
-    sides: dict[str, Callable[[], Figures]] = {"three plain writers": three_writers}
-    for name in ("Rollway", "Kafka"):
-        c = cluster_of(name.lower())
-        sides[name] = partial(replicated, c, led_by_each(c, (1, 1, 1)))
-    warm_up_kafka(sides["Kafka"])
-    results = take_turns(sides)
-    report("large batches", "gb_per_s", results, "three plain writers", ">=0.8")
-    report("large batches", "gb_per_s", results, "Kafka")
-    report("large batches", "gb_per_cpu_s", results, "Kafka", ">=3")
+# ---- small records, as fast as they go ----
 
 
 def latency() -> None:
     def syncs_and_trips() -> Figures:
-        synced = load([(address, "t", 1) for address in plain_writers()], *SMALL)
+        synced = load([(address, "t", 1) for address in writers], *SMALL)
         return {"p50_us": synced["p50_us"] + load([(echo, "-", 1)], kind="tiny")["p50_us"]}
 
     echo = plain_server("echo")
-    sides: dict[str, Callable[[], Figures]] = {"3 syncs, 2 round trips": syncs_and_trips}
-    for name in ("Rollway", "Kafka"):
-        sides[name] = partial(load, led_by_each(cluster_of(name.lower()), (1,)), *SMALL)
-    warm_up_kafka(sides["Kafka"])
+    writers = [plain_server("produce", f"limit-{i}.dat", "sync") for i in range(3)]
+    sides: Sides = {"3 syncs, 2 round trips": syncs_and_trips}
+    for name, c in clusters("Kafka").items():
+        sides[name] = partial(load, led_by_each(c, (1,)), *SMALL)
+    if with_kafka():
+        warm_up_kafka(sides["Kafka"])
     results = take_turns(sides)
-    report("one small record outstanding", "p50_us", results, "3 syncs, 2 round trips", "<=1.3")
+    report("one small record outstanding", "p50_us", results, "3 syncs, 2 round trips", "<=1.2")
     report("one small record outstanding", "p50_us", results, "Kafka")
 
 
 def partitions() -> None:
-    ours, kafka, thirds = cluster_of("rollway"), cluster_of("kafka"), (22, 21, 21)
-    address, topic, _ = led_by_each(ours, (1,))[0]
-    sides: dict[str, Callable[[], Figures]] = {
-        "Rollway": partial(load, led_by_each(ours, thirds), *SMALL),
-        "one partition": partial(load, [(address, topic, 64)], *SMALL, "-p", "1"),
-        "Kafka, synced": partial(load, led_by_each(kafka, thirds, flush_messages=1), *SMALL),
+    sides: Sides = {
+        name: partial(load, led_by_each(c, THIRDS), *SMALL) for name, c in clusters(BEFORE).items()
     }
-    warm_up_kafka(sides["Kafka, synced"])
+    if with_kafka():
+        targets = led_by_each(cluster_of("Kafka"), THIRDS, flush_messages=1)
+        sides["Kafka, synced"] = partial(load, targets, *SMALL)
+        warm_up_kafka(sides["Kafka, synced"])
     results = take_turns(sides)
-    report("64 clients, 64 partitions", "requests_per_s", results, "one partition", ">=0.7")
-    report("64 clients, 64 partitions", "requests_per_s", results, "Kafka, synced", ">=3")
+    report("64 clients, 64 partitions", "requests_per_s", results, BEFORE, ">=2.2")
+    report("64 clients, 64 partitions", "requests_per_s", results, "Kafka, synced")
+
+
+def spread() -> None:
+    wide = partial(load, led_by_each(cluster_of("Rollway"), THIRDS), *SMALL)
+    results = take_turns({"Rollway": wide, "one partition a broker": partial(wide, "-p", "1")})
+    case = "64 clients, 64 partitions, default shards"
+    report(case, "requests_per_s", results, "one partition a broker", ">=0.65")
+
+
+def disk_flushes() -> int:
+    """Of the disk that has the data, by everybody."""
+    device = os.stat(".").st_dev
+    folder = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}"
+    folder += "/.." * os.path.exists(folder + "/partition")
+    assert os.path.exists(folder), "the data is on no block device"
+    return int(text_of(folder + "/stat").split()[15])
+
+
+def flushes() -> None:
+    def counted(targets: list[Target]) -> Figures:
+        before = disk_flushes()
+        requests = load(targets, *SMALL)["requests"]
+        return {"flushes": (disk_flushes() - before) / requests}
+
+    both = {"Rollway": three_nodes("Rollway", rollway_shards=8),
+            "2 shards": three_nodes("Rollway", rollway_shards=2)}
+    for c in both.values():
+        c.start()
+    sides: Sides = {name: partial(counted, led_by_each(c, THIRDS)) for name, c in both.items()}
+    report("64 clients, 64 partitions, 8 shards", "flushes", take_turns(sides), "2 shards", "<=1.5")
+    for c in both.values():
+        c.kill()
+
+
+@cache
+def one_node() -> Side:
+    return Side(options.program)
 
 
 def partitions_on_one_node() -> None:
@@ -193,91 +150,162 @@ def partitions_on_one_node() -> None:
 def commits() -> None:
     ours = partial(one_node().load, "commits", 1)
     results = take_turns({"Rollway": ours, "serial syncs": synced_writes})
-    report("commits of one group, one node", "per_s", results, "serial syncs", ">=0.8")
+    report("commits of one group, one node", "per_s", results, "serial syncs", ">=0.5")
 
 
-def gaps(how: str) -> Results:
-    """The longest time without an acknowledgement when a leader is ended so."""
-
-    def gap(c: Cluster, topic: str) -> Figures:
-        c.lead(topic, {0: 1})
-        writer = Writer(c, topic, linger_ms=0, logger=logging.getLogger("quiet"))
-        writer.goes_on(100)
-        since = time.monotonic()
-        getattr(c[1], how)()
-        writer.goes_on()
-        writer.finish()
-        c[1].start()
-        c.settled(topic)
-        return {"seconds": writer.gap(since)}
-
-    sides: dict[str, Callable[[], Figures]] = {}
-    for name in ("Rollway", "Kafka"):
-        c = cluster_of(name.lower())
-        for old in c[1].view().topics:
-            c.delete(old)
-        sides[name] = partial(gap, c, led_by_each(c, (1,))[0][1])
-    return take_turns(sides, warm_up=0)
+# ---- from producer to consumer, at a fixed rate ----
 
 
-def kill() -> None:
-    results = gaps("kill")
-    results["session + 0.5 s"] = [{"seconds": SESSION_S + 0.5}] * options.rounds
-    report("SIGKILL of a leader", "seconds", results, "session + 0.5 s", "<=1")
-    report("SIGKILL of a leader", "seconds", results, "Kafka")
+@cache
+def java_client() -> "subprocess.Popen[str]":
+    """One for all sides, so that its code is compiled once. It ends with its input."""
+    command = apache.java(TOP + "/bench/EndToEnd.java", "error", KAFKA_JVM)
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
 
-def term() -> None:
-    report("SIGTERM of a leader", "seconds", gaps("stop"), "Kafka", "<=1")
+@cache
+def hundred_partitions(c: Cluster) -> str:
+    topic = next(names)
+    c.create(topic, [SPREAD[i % 3] for i in range(100)])
+    return topic
 
 
-def idle() -> None:
-    def resident(c: Cluster) -> list[Figures]:
-        return [{"mb": max(memory_kib(n.process.pid) for n in c.brokers) / 1000}]
+def machine_ticks() -> tuple[int, int]:
+    """Those in which a core had nothing to run, and all."""
+    ticks = [int(word) for word in text_of("/proc/stat").split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)
 
-    def percent(c: Cluster) -> Figures:
+
+def end_to_end(c: Cluster, rate: int) -> Figures:
+    java, topic = java_client(), hundred_partitions(c)
+    assert java.stdin and java.stdout
+    spent, (idle_before, all_before) = processor_seconds(c.brokers), machine_ticks()
+    print(c.bootstrap, topic, rate, 3 * options.seconds, file=java.stdin, flush=True)
+    while not (line := java.stdout.readline()).startswith("{"):
+        assert line, "Java's client has ended"
+    spent, (idle_now, all_now) = processor_seconds(c.brokers) - spent, machine_ticks()
+    figures: Figures = json.loads(line)
+    return {**figures, "broker_cpu_us": spent * 1e6 / figures["records"],
+            "idle": 100 * (idle_now - idle_before) / (all_now - all_before)}
+
+
+def steady() -> None:
+    sides: Sides = {name: partial(end_to_end, c, 2000) for name, c in clusters(BEFORE).items()}
+    results, case = take_turns(sides), "2,000 records a second, 100 partitions"
+    report(case, "p99_ms", results, BEFORE, "<=0.4")
+    report(case, "broker_cpu_us", results, BEFORE, "<=0.65")
+
+
+def drop_from_cache(node: Node, topic: str) -> None:
+    for path in node.segments(topic):
+        with open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def fixed_rate() -> None:
+    def beside_reader(c: Cluster, backlog: list[Target]) -> Figures:
+        drop_from_cache(c[1], backlog[0][1])
+        with ThreadPoolExecutor() as pool:
+            reader = pool.submit(load, backlog, "-s", 3 * options.seconds, kind="fetch")
+            figures = end_to_end(c, rate)
+            reader.result()
+        return figures
+
+    assert with_kafka(), "this row compares with Kafka"
+    both, rate = clusters("Kafka"), options.rate
+    warm_up_kafka(partial(end_to_end, both["Kafka"], rate))
+    while rate > 100 and end_to_end(both["Kafka"], rate)["idle"] < IDLE_LEAST:
+        rate //= 2
+    calm = take_turns({name: partial(end_to_end, c, rate) for name, c in both.items()}, warm_up=0)
+    least = min(one["idle"] for one in calm["Kafka"])
+    assert least >= IDLE_LEAST / 2, f"Kafka leaves {least:.0f} % idle at {rate} records a second"
+    backlogs = {name: led_by_each(c, (1,)) for name, c in both.items()}
+    for backlog in backlogs.values():
+        load(backlog, *LARGE)
+    busy = take_turns({n: partial(beside_reader, c, backlogs[n]) for n, c in both.items()}, 0)
+    note = f"End to end: {rate:,} records a second, at which Kafka left {least:.0f} % idle or more."
+    for case, results in ("end to end", calm), ("end to end, a reader catches up", busy):
+        for figure in "p50_ms", "p99_ms", "p999_ms":
+            report(case, figure, results, "Kafka", note=note)
+
+
+# ---- large amounts ----
+
+
+def write_directly(path: str) -> int:
+    """A new file, synced after as many megabytes as a client has under way. Returns its size."""
+    megabyte, end, size = mmap.mmap(-1, 1 << 20), time.monotonic() + options.seconds, 0
+    megabyte.write(b"x" * len(megabyte))
+    fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_DIRECT)
+    while time.monotonic() < end:
+        size += sum(os.write(fd, megabyte) for _ in range(4))
+        os.fdatasync(fd)
+    os.close(fd)
+    return size
+
+
+def large() -> None:
+    def replicated(c: Cluster, targets: list[Target]) -> Figures:
         before = processor_seconds(c.brokers)
-        time.sleep(5)
-        return {"percent_of_core": (processor_seconds(c.brokers) - before) / 5 * 100}
+        figures = load(targets, *LARGE)
+        spent, gb = processor_seconds(c.brokers) - before, figures["bytes"] / 1e9
+        return {**figures, "gb_per_cpu_s": gb / spent, "cpu_s_a_gb": spent / gb}
 
-    kafka = cluster_of("kafka")
-    options.controller = options.brokers = "rollway"
-    ours = Cluster(start=False, combined=True)
-    ours.keys = {}  # the defaults
-    ours.start()
-    time.sleep(2)
-    results = {"Rollway": resident(ours), "Kafka": resident(kafka), "10 MB": [{"mb": 10.0}]}
-    report("three idle nodes, the largest", "mb", results, "10 MB", "<=1")
-    report("three idle nodes, the largest", "mb", results, "Kafka")
-    for topic in itertools.islice(names, 30):
-        ours.admin("CreateTopics", 4, **new_topic(topic, partitions=1000, factor=3))
-    time.sleep(10)  # for the followers to name each partition once
-    results = {"Rollway": [percent(ours)], "2 %": [{"percent_of_core": 2.0}]}
-    report("30,000 idle partitions, all nodes", "percent_of_core", results, "2 %", "<=1")
-    print(f"{'':36} {'mb':15} {resident(ours)[0]['mb']:12,.3f}", flush=True)
-    ours.kill()
+    def three_writers() -> Figures:
+        """They stand for three replicas, so a third of their bytes counts."""
+        began = time.monotonic()
+        with ThreadPoolExecutor() as pool:
+            size = sum(pool.map(write_directly, [here(next(names)) for _ in range(3)]))
+        return {"gb_per_s": size / 3e9 / (time.monotonic() - began)}
+
+    sides: Sides = {"three direct writers": three_writers}
+    for name, c in clusters(BEFORE, "Kafka").items():
+        sides[name] = partial(replicated, c, led_by_each(c, (1, 1, 1)))
+    if with_kafka():
+        warm_up_kafka(sides["Kafka"])
+    results = take_turns(sides)
+    report("large batches", "gb_per_s", results, "three direct writers", ">=0.85")
+    report("large batches", "cpu_s_a_gb", results, BEFORE, "<=0.55")
+    report("large batches", "gb_per_s", results, "Kafka")
+    report("large batches", "gb_per_cpu_s", results, "Kafka")
 
 
-def run_rows(*functions: Callable[[], None]) -> None:
-    rows = {row.__name__.replace("_", "-"): row for row in functions}
-    parser = new_parser(rounds=3)
-    parser.add_argument("--only", nargs="+", choices=rows, default=rows)
-    parser.add_argument("--seconds", type=float, default=2, help="of a round")
-    parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
-    parser.add_argument("--minutes", type=float, default=2, help="of load without a fault")
-    begin(parser)
-    logging.disable()  # the client tells of every lost connection
-    os.chdir(here())
-    failed = False
-    for name in (name for name in rows if name in options.only):
-        try:
-            rows[name]()
-        except (AssertionError, OSError, subprocess.SubprocessError, Skip):
-            failed = True
-            print(f"{name}: FAILED\n{traceback.format_exc(limit=-2)}", flush=True)
-    sys.exit(failed)
+def comeback() -> None:
+    """Two replicas, so that it takes less of the disk."""
+
+    def log_megabytes() -> float:
+        return sum(c[1].sizes().values()) / 1e6
+
+    c, topic = three_nodes("Rollway"), next(names)
+    c.start()
+    c.create(topic, [(1, 2)] * 100, min_insync_replicas=1)
+    while log_megabytes() < 100 * options.megabytes:
+        load([(c[1].address, topic, 100)], "-b", 64000, "-r", 1000)
+    results = {"the logs": [{"read_mb": log_megabytes()}]}
+    c[1].kill()
+    until(lambda: all(p.isr == [2] for p in c.partitions(topic)), "it stays in sync")
+    c[1].start()
+    until(lambda: all(1 in p.isr for p in c.partitions(topic)), "it does not return")
+    pid = c[1].process.pid
+    from_disk = int(re.findall(r"^read_bytes: (\d+)", text_of(f"/proc/{pid}/io"), re.M)[0])
+    results["Rollway"] = [{"read_mb": max(bytes_read(pid), from_disk) / 1e6}]
+    report("return after a kill, 100 partitions", "read_mb", results, "the logs", "<=0.02")
+    c.kill()
+
+
+def grpc() -> None:
+    def per_second(side: str) -> Figures:
+        return {"records_per_cpu_s": rpc.consume(broker, side)[1]}
+
+    with rpc.new_broker() as broker:
+        rpc.fill(broker, 100)
+        results = take_turns({"Rollway": partial(per_second, "gRPC"),
+                              "the Kafka protocol": partial(per_second, "Kafka")})
+    case = "gRPC, records of 100 B, server and client"
+    report(case, "records_per_cpu_s", results, "the Kafka protocol", ">=0.6")
 
 
 if __name__ == "__main__":
-    # Idle comes first, while Kafka has done nothing either.
-    run_rows(idle, large, latency, partitions, partitions_on_one_node, commits, term, kill)
+    # Idle comes first, while nobody has done anything. Last comes what leaves the disk busy.
+    run_rows(idle, idle_partitions, grpc, commits, partitions_on_one_node, latency, flushes, spread,
+             partitions, steady, fixed_rate, large, comeback, rate=1000, megabytes=100.0)

@@ -6,41 +6,28 @@ import itertools
 import json
 import logging
 import os
+import random
 import subprocess
 import threading
 import time
 from collections.abc import Callable
 from functools import cache, partial
 
-from cluster import (LARGE, SMALL, Results, led_by_each, load, names, processor_seconds, report,
-                     run_rows, take_turns)
-from common import KAFKA_JVM, Figures, tool
+import confluent_kafka
+from common import Figures, tool
 from kit import Cluster, Node, apache, new_topic, options, spawn, text_of, until, write_file
 from kit.clients import Writer
 from kit.usage import children_cpu_seconds
+from three_nodes import (LARGE, SMALL, Results, Sides, cluster_of, led_by_each, limit, load, names,
+                         processor_seconds, report, run_rows, take_turns, three_nodes, with_kafka)
 
-SIDES = ("Rollway", "Kafka")
 LINES_PER_S = 1_000_000
+# The kit's Writer comes back sooner than librdkafka does by default.
+STOCK = {"reconnect.backoff.max.ms": 10000, "topic.metadata.refresh.interval.ms": 300000}
 
 
-def three_nodes(side: str) -> Cluster:
-    options.controller = options.brokers = side.lower()
-    c = Cluster(start=False, voters=3)
-    c.keys = {"auto.leader.rebalance.enable": "false"}  # a row says who leads
-    for node in c.nodes:
-        node.java_options = KAFKA_JVM
-    return c
-
-
-@cache
-def cluster_of(side: str) -> Cluster:
-    c = three_nodes(side)
-    c.start()
-    return c
-
-
-def limit(results: Results, name: str, figure: str, value: float) -> Results:
-    return {**results, name: [{figure: value}] * len(results["Rollway"])}
+def sides() -> list[str]:
+    return ["Rollway"] + ["Kafka"] * with_kafka()
 
 
 def seconds_until(holds: Callable[[], object], what: str, since: float) -> float:
@@ -60,10 +47,14 @@ class JavaWriter:
         keys = write_file("java.properties", "enable.idempotence=true\nretries=2147483647\n")
         java = apache.tool("kafka-verifiable-producer")
         self.process = spawn([*java, *words, "--command-config", keys], self.output)
+        self.times: list[float] = []
+        self.lines_seen = 0
 
     def acknowledgements(self) -> list[float]:
-        lines = text_of(self.output).split("\n")[:-1]
-        return [json.loads(one)["timestamp"] / 1000 for one in lines if "send_success" in one]
+        lines = text_of(self.output).split("\n")[self.lines_seen:-1]
+        self.lines_seen += len(lines)
+        self.times += [json.loads(x)["timestamp"] / 1000 for x in lines if "send_success" in x]
+        return self.times
 
     def goes_on(self) -> None:
         since = time.time() + 0.5
@@ -86,46 +77,71 @@ def has_new_leader(asked: Node, topic: str, old: Node) -> bool:
     return asked.view().topics[topic][0].leader not in (old.id, -1)
 
 
-def killed(c: Cluster, topic: str, leads_quorum: bool) -> Figures:
-    leader, other = prepare_leader(c, topic, leads_quorum)
-    java = JavaWriter(c, topic)
-    writer = Writer(c, topic, linger_ms=0, logger=logging.getLogger("quiet"))
+@cache
+def topic_of(c: Cluster) -> str:
+    return led_by_each(c, (1,))[0][1]
+
+
+@cache
+def java_writer(c: Cluster) -> JavaWriter:
+    java = JavaWriter(c, topic_of(c))
     for _ in range(4):  # until its code is compiled
         java.goes_on()
+    return java
+
+
+def ended(c: Cluster, topic: str, leads_quorum: bool, how: str = "kill") -> Figures:
+    leader, other = prepare_leader(c, topic, leads_quorum)
+    java = java_writer(c)
+    writer = Writer(c, topic, logger=logging.getLogger("quiet"), **STOCK)
+    java.goes_on()
+    time.sleep(random.random())  # to anywhere in librdkafka's tick of one second
     since, wall = time.monotonic(), time.time()
-    leader.kill()
+    getattr(leader, how)()
     elected = seconds_until(partial(has_new_leader, other, topic, leader), "no new leader", since)
     writer.goes_on()
     java.goes_on()
     writer.finish()
-    java.process.kill()
     figures = {"leader_s": elected, "librdkafka_s": writer.gap(since), "java_s": java.gap(wall)}
-    os.remove(java.output)
     leader.start()
     c.settled(topic)
     return figures
 
 
-def each_side(measure: Callable[..., Figures], **how: bool) -> Results:
-    sides: dict[str, Callable[[], Figures]] = {}
-    for side in SIDES:
-        c = cluster_of(side)
-        sides[side] = partial(measure, c, led_by_each(c, (1,))[0][1], **how)
-    return take_turns(sides, warm_up=0)
+def each_side(measure: Callable[..., Figures], ours: int, **how: object) -> Results:
+    """Rollway gets so many rounds, and Kafka, which takes half a minute for one, --rounds."""
+    both = {side: cluster_of(side) for side in sides()}
+    turns: Sides = {side: partial(measure, c, topic_of(c), **how) for side, c in both.items()}
+    return take_turns(turns, warm_up=0, rounds={"Rollway": ours})
 
 
-def report_kill(case: str, results: Results) -> None:
-    report(case, "librdkafka_s", results, "Kafka", "<=0.05")
-    report(case, "java_s", results, "Kafka", "<=0.05")
-    report(case, "leader_s", limit(results, "100 ms", "leader_s", 0.1), "100 ms", "<=1")
+def report_pauses(case: str, results: Results, java_goal: str = "") -> None:
+    note = f"librdkafka {confluent_kafka.libversion()[0]}; for each case "
+    note += " and ".join(f"{len(rounds)} signals to {side}" for side, rounds in results.items()) + "."
+    results = limit(limit(results, "1 s", "librdkafka_s", 1), "100 ms", "leader_s", 0.1)
+    worst = {side: [{"worst_" + key: max(one[key] for one in rounds) for key in rounds[0]}]
+             for side, rounds in results.items()}
+    for beside in "Kafka", "1 s":
+        report(case, "librdkafka_s", results, beside, note=note)
+        report(case, "worst_librdkafka_s", worst, beside, note=note)
+    report(case, "java_s", results, "Kafka", java_goal, note)
+    report(case, "worst_java_s", worst, "Kafka", note=note)
+    report(case, "leader_s", results, "100 ms", "<=1" if java_goal else "")
 
 
 def kill() -> None:
-    report_kill("SIGKILL of a leader", each_side(killed, leads_quorum=False))
+    results = each_side(ended, options.kills, leads_quorum=False)
+    report_pauses("SIGKILL of a leader", results, "<=0.05")
 
 
 def kill_both() -> None:
-    report_kill("SIGKILL, it also leads the quorum", each_side(killed, leads_quorum=True))
+    results = each_side(ended, options.kills, leads_quorum=True)
+    report_pauses("SIGKILL, it also leads the quorum", results, "<=0.05")
+
+
+def term() -> None:
+    results = each_side(ended, options.kills, leads_quorum=False, how="stop")
+    report_pauses("SIGTERM of a leader", results)
 
 
 def paused(c: Cluster, topic: str, leads_quorum: bool) -> Figures:
@@ -146,7 +162,8 @@ def paused(c: Cluster, topic: str, leads_quorum: bool) -> Figures:
 
 def silent() -> None:
     for case, both in ("a leader falls silent", False), ("silent, it also leads the quorum", True):
-        report(case, "seconds", each_side(paused, leads_quorum=both), "Kafka", "<=0.15")
+        results = each_side(paused, options.rounds, leads_quorum=both)
+        report(case, "seconds", results, "Kafka", "<=0.15")
 
 
 # ---- start, size and load ----
@@ -165,7 +182,7 @@ def start() -> None:
         c.kill()
         return figures
 
-    results = take_turns({side: partial(first_acknowledgement, side) for side in SIDES}, warm_up=0)
+    results = take_turns({side: partial(first_acknowledgement, side) for side in sides()}, warm_up=0)
     report("three empty nodes to an acknowledgement", "start_s", results, "Kafka", "<=0.1")
 
 
@@ -232,8 +249,8 @@ def calm() -> None:
         rows = (p for _, topic, _ in small + large for p in c.partitions(topic))
         return [c.quorum()["leader_epoch"], *(p.epoch for p in rows)]
 
-    c = three_nodes("Rollway")
-    c.keys |= {"log.retention.check.interval.ms": 1000, "log.segment.delete.delay.ms": 0}
+    c = three_nodes("Rollway", log_retention_check_interval_ms=1000, log_segment_delete_delay_ms=0,
+                    log_retention_bytes=128 << 20, log_segment_bytes=64 << 20)
     c.start()
     small, large = led_by_each(c, (22, 21, 21)), led_by_each(c, (1, 1, 1))
     before, end = epochs(), time.monotonic() + 60 * options.minutes
@@ -247,4 +264,4 @@ def calm() -> None:
 
 
 if __name__ == "__main__":
-    run_rows(many, lines, calm, start, kill, kill_both, silent)
+    run_rows(many, lines, calm, start, kill, kill_both, term, silent, kills=10, minutes=2.0)

@@ -10,7 +10,7 @@ import statistics
 from typing import Callable
 
 from common import LEAVE_TO_OS, begin, figures_of, keep, new_parser, tool
-from kit import Broker
+from kit import Broker, options
 from kit.daemon import Daemon
 from kit.server import Server
 from kit.usage import children_cpu_seconds, exact_cpu_seconds
@@ -24,6 +24,22 @@ def load(server: Server, name: str, *words: object) -> Cost:
     done = figures_of("bench_" + name, *words)
     theirs, ours = children_cpu_seconds() - theirs, exact_cpu_seconds(server.process.pid) - ours
     return done["records"] / ours, done["records"] / (ours + theirs)
+
+
+def new_broker() -> Broker:
+    return Broker("rollway.shards=1", f"log.flush.interval.messages={LEAVE_TO_OS}", http=True)
+
+
+def fill(server: Broker, size: int) -> None:
+    server.create("w")
+    load(server, "net_load", server.address, "produce", "w", "-d", 4, "-b", BATCH_BYTES, "-r", size,
+         "-s", 0.2)
+
+
+def consume(server: Broker, protocol: str) -> Cost:
+    if protocol == "gRPC":
+        return load(server, "rpc_load", "consume", server.http, "w", options.seconds)
+    return load(server, "consume_load", server.address, "w", options.seconds)
 
 
 def write(name: str, *words: object) -> Cost:
@@ -56,13 +72,12 @@ def batches(size: int) -> None:
         "Kafka",
         lambda: write(*kafka, "-s", args.seconds),
     )
-    broker.create("w")
-    load(broker, *kafka, "-s", 0.2)
+    fill(broker, size)
     compare(
         f"consume, records of {size} B",
-        lambda: load(broker, "rpc_load", "consume", broker.http, "w", args.seconds),
+        lambda: consume(broker, "gRPC"),
         "Kafka",
-        lambda: load(broker, "consume_load", broker.address, "w", args.seconds),
+        lambda: consume(broker, "Kafka"),
         2,
     )
     broker.delete("w")
@@ -79,9 +94,10 @@ def single_records(size: int) -> None:
         )
 
 
-args = begin(new_parser(rounds=5, seconds=1.0))
-broker = Broker("rollway.shards=1", f"log.flush.interval.messages={LEAVE_TO_OS}", http=True)
-print(f"{'records per processor second':<44} {'gRPC':>12} {'beside':>21} {'ratio':>6}")
-for size in (100, 1000):
-    batches(size)
-    single_records(size)
+if __name__ == "__main__":
+    args = begin(new_parser(rounds=5, seconds=1.0))
+    broker = new_broker()
+    print(f"{'records per processor second':<44} {'gRPC':>12} {'beside':>21} {'ratio':>6}")
+    for record_bytes in (100, 1000):
+        batches(record_bytes)
+        single_records(record_bytes)

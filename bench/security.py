@@ -80,7 +80,7 @@ def start_subjects(pem: str) -> Iterator[Any]:
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,C:PLAINTEXT "
             f"controller.quorum.voters=1@127.0.0.1:{controller} ssl.keystore.type=PEM "
             "ssl.cipher.suites=TLS_AES_128_GCM_SHA256 log.retention.check.interval.ms=1000 "
-            "log.initial.task.delay.ms=0 log.segment.delete.delay.ms=0"
+            "log.initial.task.delay.ms=0"
         ).split() + ["ssl.keystore.location=" + pem]
         server: Any = (start_kafka(*settings, port=port) if name == "kafka" else
                        Broker(*settings, command="server", port=port))
@@ -104,7 +104,8 @@ def run_tls() -> None:
         frames = {"limit": frames_of("t")}
         for s in subjects:
             topic = make_topic(
-                s, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20, segment_bytes=128 << 20
+                s, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20, segment_bytes=128 << 20,
+                file_delete_delay_ms=0,
             )
             load(root, s, produce_frames(topic), 600, BATCHES)
             frames[s.name] = frames_of(topic)

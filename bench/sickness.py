@@ -8,13 +8,12 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
-from cluster import names, report, run_rows
 from common import Figures
-from failover import limit, three_nodes
 from kit import SPREAD, Cluster, Node, options, until
 from kit.ailments import FAIL, HANG, SYNCS, ailing, full_disk, take
 from kit.clients import Writer
 from kit.requests import produce_request
+from three_nodes import limit, names, report, run_rows, three_nodes
 
 SETTLE_S, MEASURE_S = 10, 5
 

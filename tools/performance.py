@@ -45,6 +45,12 @@ FIGURES = {
     "seconds": ("s", "pause"), "broker_cpu_us": ("µs", "processor time"),
     "percent_of_core": ("% of a core", ""), "start_s": ("s", ""),
     "librdkafka_s": ("s", "pause of librdkafka"), "java_s": ("s", "pause of Java's client"),
+    "worst_librdkafka_s": ("s", "the worst of librdkafka"),
+    "worst_java_s": ("s", "the worst of Java's client"),
+    "p50_ms": ("ms", "p50 latency"), "p999_ms": ("ms", "p99.9 latency"),
+    "flushes": ("", "disk flushes a request"), "read_mb": ("MB", "read"),
+    "cpu_s_a_gb": ("s", "processor time for a GB"),
+    "records_per_cpu_s": ("records/processor s", ""),
 }
 
 
@@ -145,22 +151,29 @@ HEADLINES = (
     ("cluster", "large batches", "large batches, 3 replicas (only Rollway syncs)"),
     ("cluster", "one small record outstanding: median latency",
      "median latency, 3 replicas (only Rollway syncs)"),
+    ("cluster", "end to end: p99 latency", "producer to consumer at a fixed rate, p99"),
     ("failover", "SIGKILL, it also leads the quorum: pause of librdkafka",
      "pause when a node is killed that leads a partition and the quorum"),
+    ("failover", "SIGKILL, it also leads the quorum: the worst of librdkafka",
+     "the longest such pause"),
     ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
 )
 
 
+def results_of(name: str) -> list[Result]:
+    """The first tells of the machine."""
+    return list(map(json.loads, (TOP / "bench/results" / f"{name}.json").read_text().splitlines()))
+
+
 def measurement(name: str) -> tuple[Result, list[Row]]:
-    lines = (TOP / "bench/results" / f"{name}.json").read_text().splitlines()
-    machine, *results = map(json.loads, lines)
+    machine, *results = results_of(name)
     return machine, list(READERS[name](results))
 
 
 def amount(value: float, unit: str) -> str:
     digits = 2 - math.floor(math.log10(value))
-    return f"{round(value, digits):,.{max(digits, 0)}f}{'' if unit == '/s' else ' '}{unit}"
+    return f"{round(value, digits):,.{max(digits, 0)}f}{'' if unit in ('/s', '') else ' '}{unit}"
 
 
 def verdict(row: Row) -> str:
@@ -201,8 +214,32 @@ def chart(rows: list[Row]) -> str:
     return svg + "</svg>\n"
 
 
+def remarks(results: list[Result]) -> str:
+    """What the rows say of themselves, and which of them an earlier run has measured."""
+    earlier: dict[str, dict[str, None]] = {}
+    for r in results:
+        if "commit" in r:
+            earlier.setdefault(r["commit"], {})[r["case"]] = None
+    notes = [*dict.fromkeys(r["note"] for r in results if "note" in r)]
+    notes += [f"From an earlier run, at commit {commit}: {'; '.join(cases)}."
+              for commit, cases in earlier.items()]
+    return "".join(note + "\n" for note in notes)
+
+
+def goals() -> str:
+    results = [r for r in results_of("cluster") if "met" in r]
+    text = "| | Rollway | beside | ratio | goal |\n|---|--:|--:|--:|---|\n"
+    for r in results:
+        row = row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
+        goal = r["goal"].replace(">=", "≥ ").replace("<=", "≤ ")
+        text += (f"| {row.case} | {amount(row.ours, row.unit)} | {amount(row.theirs, row.unit)} "
+                 f"({row.peer}) | {r['ratio']:.3g} | {goal if r['met'] else f'**{goal}: missed**'} |\n")
+    return text + "\n" + remarks(results) if results else "`script/bench cluster` fills this table.\n"
+
+
 def section(name: str) -> str:
     machine, rows = measurement(name)
+    shown = [r for r in results_of(name) if str(r.get("beside")).startswith("Kafka")]
     command = "loggers" if name == "logger-peers" else name
     gib = int(machine["memory"].split()[0]) / 2**20
     return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
@@ -210,7 +247,7 @@ def section(name: str) -> str:
             f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
             f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
             f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
-            f"[All rows](../bench/results/{name}.txt).\n")
+            f"[All rows](../bench/results/{name}.txt).\n{remarks(shown)}")
 
 
 def headlines() -> str:
@@ -223,7 +260,8 @@ def cases_in(text: str) -> set[str]:
 
 
 def renewed(block: re.Match[str]) -> str:
-    text = headlines() if block[2] == "headlines" else section(block[2])
+    special = {"headlines": headlines, "goals": goals}
+    text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "
                  f'their table "{block[2]}", such as "{lost[0]}". Measure without --only and with '

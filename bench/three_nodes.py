@@ -1,0 +1,193 @@
+"""What cluster.py, failover.py and sickness.py share: clusters of three nodes that are brokers and
+controllers, load on them, sides that take turns, and the rows of the result."""
+
+import itertools
+import json
+import logging
+import os
+import subprocess
+import sys
+import time
+import traceback
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import cache
+from statistics import mean, median
+from typing import Any
+
+from common import KAFKA_JVM, Figures, begin, figures_of, new_parser
+from kit import SPREAD, Cluster, Node, Skip, here, options
+from kit.requests import dotted
+from kit.usage import cpu_seconds
+
+Target = tuple[str, str, int]  # address, topic, connections
+Sides = dict[str, Callable[[], Figures]]
+Results = dict[str, list[Figures]]
+Row = dict[str, Any]
+
+BEFORE = "303ae70"
+LARGE, SMALL = ("-d", "4", "-b", "1000000", "-r", "1000"), ("-d", "1", "-b", "200")
+names = (f"bench-{n}" for n in itertools.count())
+rows: list[Row] = []
+
+
+# ---- clusters and load ----
+
+
+def three_nodes(side: str, **keys: Any) -> Cluster:
+    """Not started. docs/performance.md names every setting that is not a default."""
+    options.controller = options.brokers = "kafka" if side == "Kafka" else "rollway"
+    c = Cluster(start=False, voters=3)
+    c.keys = {"auto.leader.rebalance.enable": "false", **dotted(keys)}  # a row says who leads
+    for node in c.nodes:
+        node.java_options = KAFKA_JVM
+    return c
+
+
+@cache
+def cluster_of(side: str, **keys: Any) -> Cluster:
+    """side: "Rollway", "Kafka" or BEFORE. It runs until the end."""
+    c, ours = three_nodes(side, **keys), options.program
+    assert side != BEFORE or options.before, f"--before must name the program of {BEFORE}"
+    options.program = options.before if side == BEFORE else ours
+    try:
+        c.start()
+    finally:
+        options.program = ours
+    return c
+
+
+def led_by_each(c: Cluster, partitions: tuple[int, ...], **keys: int) -> list[Target]:
+    """A topic for each broker in turn, with a connection for each of its partitions."""
+    targets = []
+    for replicas, count in zip(SPREAD, partitions):
+        name = next(names)
+        c.create(name, [replicas] * count, **keys)
+        targets.append((c[replicas[0]].address, name, count))
+    return targets
+
+
+def processor_seconds(nodes: list[Node]) -> float:
+    return sum(cpu_seconds(n.process.pid) for n in nodes)
+
+
+def load(targets: list[Target], *more: object, kind: str = "produce") -> Figures:
+    """One generator for each target, all at once."""
+
+    def generate(target: Target) -> Figures:
+        address, topic, connections = target
+        words = [address, kind, topic, "-c", connections, "-s", options.seconds, *more]
+        return dict(figures_of("bench_net_load", *words))
+
+    with ThreadPoolExecutor() as pool:
+        each = list(pool.map(generate, targets))
+    summed = ("bytes", "gb_per_s", "requests", "requests_per_s")
+    sums = {key: sum(one[key] for one in each) for key in summed}
+    return {**sums, "p50_us": mean(one["p50_us"] for one in each)}
+
+
+# ---- rounds ----
+
+
+def with_kafka() -> bool:
+    return not options.without_kafka
+
+
+def take_turns(sides: Sides, warm_up: int = 1, rounds: dict[str, int] | None = None) -> Results:
+    """rounds: for the sides that do not get --rounds."""
+    results: Results = {name: [] for name in sides}
+    wanted = {name: options.rounds for name in sides} | (rounds or {})
+    for number in range(warm_up + max(wanted.values())):
+        for name in list(sides)[:: -1 if number % 2 else 1]:
+            if number < warm_up + wanted[name]:
+                os.sync()  # what Kafka has left to the system is not the next side's to write
+                figures = sides[name]()
+                results[name] += [figures] * (number >= warm_up)
+    return results
+
+
+def warm_up_kafka(side: Callable[[], Figures]) -> None:
+    end = time.monotonic() + options.warm_up
+    while time.monotonic() < end:
+        side()
+
+
+def limit(results: Results, name: str, figure: str, value: float) -> Results:
+    return {**results, name: [{figure: value}] * len(results["Rollway"])}
+
+
+# ---- the result ----
+
+
+def print_row(r: Row) -> None:
+    verdict = f"goal {r['goal']}: {'met' if r['met'] else 'MISSED'}" if "met" in r else ""
+    spread = "[{:.2f} .. {:.2f}]".format(*r["range"]) if "range" in r else ""
+    remarks = [verdict, r.get("note"), "commit" in r and f"measured at {r['commit']}"]
+    print(
+        f"{r['case']:44} {r['figure']:18} {r['rollway']:12,.3f}  {r['beside']:24}"
+        f" {r['theirs']:12,.3f}  {r['ratio']:6.2f}x {spread}  {'; '.join(filter(None, remarks))}",
+        flush=True,
+    )
+
+
+def report(case: str, figure: str, results: Results, beside: str, goal: str = "",
+           note: str = "") -> None:
+    """Rollway's figure, the other's, and the median of the rounds' ratios, which `goal` bounds.
+    A side that was left out gives no row."""
+    if beside not in results:
+        return
+    ours, theirs = ([r[figure] for r in results[side]] for side in ("Rollway", beside))
+    paired = theirs if len(theirs) == len(ours) else [median(theirs)] * len(ours)
+    ratios = [a / b for a, b in zip(ours, paired)]
+    row: Row = {"case": case, "figure": figure, "rollway": median(ours), "beside": beside}
+    row |= {"theirs": median(theirs), "ratio": median(ratios), "range": [min(ratios), max(ratios)]}
+    if goal:
+        bound = float(goal[2:])
+        met = row["ratio"] >= bound if goal[0] == ">" else row["ratio"] <= bound
+        row |= {"goal": goal, "met": met}
+    rows.append({**row, "note": note} if note else row)
+    print_row(rows[-1])
+
+
+def key_of(row: Row) -> tuple[str, str, str]:
+    return row["case"], row["figure"], row["beside"]
+
+
+def store_rows() -> None:
+    """Rows of --earlier that this run has not measured keep their place, and name their commit."""
+    with open(options.earlier, encoding="utf-8") as file:
+        machine, *earlier = [json.loads(line) for line in file] or [{}]
+    new = {key_of(r): r for r in rows}
+    merged = {key_of(r): {"commit": machine["commit"], **r} for r in earlier} | new
+    with open(options.json, "a", encoding="utf-8") as out:
+        for key, row in merged.items():
+            print(json.dumps(row), file=out)
+            if key not in new:
+                print_row(row)
+
+
+def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
+    """numbers: further options, with their defaults."""
+    parts = {part.__name__.replace("_", "-"): part for part in functions}
+    parser = new_parser("", rounds=3, **numbers)
+    parser.add_argument("--only", nargs="+", choices=parts, default=parts)
+    parser.add_argument("--seconds", type=float, default=2, help="of a round")
+    parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
+    parser.add_argument("--without-kafka", action="store_true")
+    parser.add_argument("--before", type=os.path.abspath, help=f"the program of commit {BEFORE}")
+    parser.add_argument("--earlier", type=os.path.abspath, default=os.devnull,
+                        help="the last run's --json")
+    begin(parser)
+    logging.disable()  # the client tells of every lost connection
+    os.chdir(here())
+    failed = False
+    for name in (name for name in parts if name in options.only):
+        began = time.monotonic()
+        try:
+            parts[name]()
+        except (AssertionError, OSError, ArithmeticError, subprocess.SubprocessError, Skip):
+            failed = True
+            print(f"{name}: FAILED\n{traceback.format_exc(limit=-2)}", flush=True)
+        print(f"({name} took {time.monotonic() - began:.0f} s)", file=sys.stderr)
+    store_rows()
+    sys.exit(failed)
