@@ -92,6 +92,7 @@ static void add_replication(struct rw_buf *text)
     add_number(text, "replica.socket.timeout.ms", 2 * p->session_ms);
     add_number(text, "replica.fetch.backoff.ms", rw_sim_spread(20, 300));
     add_number(text, "replica.fetch.max.bytes", rw_sim_spread(128, 1 << 20));
+    add_number(text, "rollway.replica.direct.min.bytes", rw_sim_spread(64, 8192));
     add_number(text, "leader.imbalance.check.interval.seconds", rw_sim_spread(1, 30));
 }
 
@@ -115,6 +116,8 @@ static void add_chosen(struct rw_buf *text)
     add_number(text, "log.cleaner.backoff.ms", rw_sim_spread(200, 2000));
     add_number(text, "log.retention.check.interval.ms", rw_sim_spread(300, 5000));
     add_number(text, "rollway.log.idle.ms", rw_sim_spread(200, 60000));
+    if (rw_sim_chance(20))
+        add_number(text, "rollway.log.pool.bytes", rw_sim_spread(1000, 100000));
     add_number(text, "log.flush.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
     add_number(text, "log.flush.start.offset.checkpoint.interval.ms", rw_sim_spread(300, 20000));
     add_number(text, "replica.high.watermark.checkpoint.interval.ms", rw_sim_spread(300, 20000));
