@@ -8,7 +8,8 @@ import subprocess
 import yaml
 from machines import SPACE, Kubernetes, Pod, get, helm
 
-from kit import apache, main, same, scenario, spawn, stays, step, text_of, write_file
+from kit import apache, main, same, scenario, spawn, stays, step, text_of, until, write_file
+from kit.bucket import KEY, NAME, SECRET, Bucket
 from kit.certificates import openssl
 from kit.needs import need, need_root
 
@@ -64,6 +65,7 @@ def _():
         "external.host": {"external": {"type": "LoadBalancer", "insecure": True}},
         "set clusterId": {"kafkaControllers": {"servers": ["c:9094"]}},
         "needs auth.secret": {"auth": {"allow": {"a": [["all"]]}}},
+        "name and endpoint": {"bucket": {"name": "logs"}},
         "set by the chart": {"config": {"node.id": 1}},
     }.items():
         done = helm("template", "a", **values)
@@ -118,6 +120,25 @@ def _():
     start([alone])
     alone.run("rollway", "produce", "t", stdin="hello\n")
     same(0, alone.before_stop().wait(60), "the hook")
+
+
+@scenario("bucket: a node puts records there with the keys of a secret")
+def _():
+    k = begin()
+    store = Bucket()
+    ends = ["TCP-LISTEN:9000,bind=10.0.0.254,fork", store.endpoint.replace("http://", "TCP:")]
+    keys = f"[default]\naws_access_key_id={KEY}\naws_secret_access_key={SECRET}\n"
+    k.secret("keys", {"credentials": keys})
+    k.install("cold", replicas=1, voters=1, config={**SMALL, "rollway.cold.lag.ms": 100},
+              bucket={"name": NAME, "endpoint": "http://10.0.0.254:9000", "secret": "keys"})
+    (pod,) = k.pods("cold")
+    k.stop()
+    spawn(["socat", *ends], "socat.log")
+    start([pod])
+    pod.run("rollway", "cold", "check", "/etc/rollway/server.properties")
+    pod.run("rollway", "topic", "create", "t", "-c", "remote.storage.enable=true")
+    pod.run("rollway", "produce", "t", stdin="old\n")
+    until(lambda: any(key.startswith(SPACE + "/cold/") for key in list(store.objects)), "no object")
 
 
 def add_monitors(k):

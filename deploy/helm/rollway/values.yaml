@@ -46,6 +46,17 @@ external:
   # Allows access from outside without TLS or without logins.
   insecure: false
 
+# An S3-compatible bucket for cold storage.
+bucket:
+  name: ""
+  # Such as https://s3.eu-west-1.amazonaws.com.
+  endpoint: ""
+  region: us-east-1
+  # The default is NAMESPACE/RELEASE/.
+  prefix: ""
+  # A secret whose key `credentials` has the form of ~/.aws/credentials. The nodes follow its changes.
+  secret: ""
+
 # Sets broker.rack to the zone of the pod's machine, and spreads the pods over the zones. It needs Kubernetes 1.35.
 racksFromZones: false
 

@@ -456,12 +456,18 @@ static int check_topics(struct rw_config *c, struct rw_err *ret_err)
     return rc || !c->broker.has_syslog ? rc : check_topic(c, "rollway.syslog.topic", ret_err);
 }
 
-int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
+int rw_config_resolve_values(struct rw_config *c, bool strict, struct rw_err *ret_err)
 {
     int rc = rw_config_resolve(c, ret_err);
     for (size_t i = 0; strict && i < c->unknown.n && rc == RW_OK; i++)
         rc = rw_config_mistaken(c, rw_err_set(ret_err, RW_E_INVAL, "%s", c->unknown.items[i]),
                                 ret_err);
+    return rc;
+}
+
+int rw_config_finish(struct rw_config *c, bool strict, struct rw_err *ret_err)
+{
+    int rc = rw_config_resolve_values(c, strict, ret_err);
     if (rc)
         return rc;
     rw_config_fill(c);

@@ -46,6 +46,9 @@ volumes:
   {{- with .Values.auth.secret }}
   - {name: users, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
   {{- end }}
+  {{- with .Values.bucket.secret }}
+  - {name: bucket, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+  {{- end }}
 {{- end }}
 
 {{- define "rollway.container" -}}

@@ -57,6 +57,16 @@ rollway.http.metrics.open={{ .Values.serviceMonitor.enabled }}
 rollway.http.search=local
 rollway.http.rpc=local
 {{- end }}
+{{- if .Values.bucket.name }}
+remote.log.storage.system.enable=true
+rollway.cold.bucket={{ .Values.bucket.name }}
+rollway.cold.endpoint={{ .Values.bucket.endpoint }}
+rollway.cold.region={{ .Values.bucket.region }}
+rollway.cold.prefix={{ .Values.bucket.prefix | default (printf "%s/%s/" .Release.Namespace .Release.Name) }}
+{{- if .Values.bucket.secret }}
+rollway.cold.credentials.file=/etc/rollway-bucket/credentials
+{{- end }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- /* Helm reads numbers as floats, and would print 604800000 as 6.048e+08. */}}
 {{ $key }}={{ if kindIs "string" $value }}{{ $value | replace "\\" "\\\\" | replace "\n" "\\n" }}{{ else }}{{ toJson $value }}{{ end }}

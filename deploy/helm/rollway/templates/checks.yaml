@@ -20,6 +20,9 @@
 {{- if and (eq $v.external.type "LoadBalancer") (not (contains "{node}" $v.external.host)) }}
 {{- fail "external.host must give each node's load balancer a name, such as kafka-{node}.example.org" }}
 {{- end }}
+{{- if and (or $v.bucket.name $v.bucket.endpoint $v.bucket.secret) (not (and $v.bucket.name $v.bucket.endpoint)) }}
+{{- fail "bucket: set both name and endpoint" }}
+{{- end }}
 {{- range list "node.id" "cluster.id" "process.roles" "controller.quorum.voters" "listeners" "advertised.listeners" "log.dirs" }}
 {{- if hasKey $v.config . }}
 {{- fail (printf "config: %s is set by the chart" .) }}

@@ -64,6 +64,9 @@ spec:
         - name: rollway
           {{- include "rollway.container" . | nindent 10 }}
             - {name: data, mountPath: /var/lib/rollway}
+            {{- if .Values.bucket.secret }}
+            - {name: bucket, mountPath: /etc/rollway-bucket}
+            {{- end }}
           command: [bash, /etc/rollway/start.sh]
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
