@@ -285,7 +285,7 @@ struct rw_cold_room rw_cold_cache_share(struct rw_cold_cache *c)
     const int64_t memory = MEMORY_BYTES - (int64_t)c->reserved.memory;
     unlock(c);
     return (struct rw_cold_room){(uint64_t)rw_max(rw_min(disk / 2, all / 4), 0),
-                                 (uint64_t)rw_max(memory / 2, MEMORY_SHARE_MIN)};
+                                 (uint64_t)rw_max(memory - MEMORY_SHARE_MIN, MEMORY_SHARE_MIN)};
 }
 
 bool rw_cold_cache_reserve(struct rw_cold_cache *c, struct rw_cold_room room, bool is_wanted,

@@ -9,7 +9,7 @@
 #include "log/txn_index.h"
 
 enum {
-    SMALL_OBJECT_BYTES = 2 << 20, /* comes whole with its head: a request costs more than that */
+    SMALL_OBJECT_BYTES = 2 << 20,
     FILE_SLACK_BYTES = 4096,
     TIMEOUT_US = 30000000,
     TIMEOUT_US_PER_BYTE = 4
@@ -147,13 +147,24 @@ static void look_for_head(struct rw_job *job)
     l->job_code = rc ? rc : parse_head(l);
 }
 
+/* One GET for the head and all blocks, where a second would cost more than what it leaves out. */
+static bool is_wanted_whole(const struct rw_cold_load *l)
+{
+    const struct rw_cold_object *o = &l->row.object;
+    const struct rw_cold_room most = rw_cold_cache_share(cache_of(l));
+    if (o->size <= SMALL_OBJECT_BYTES)
+        return l->from != RW_COLD_HEAD && o->log_bytes <= 2 * most.disk;
+    return l->from == o->name.from && l->below == o->name.to && !o->is_indexed &&
+           o->log_bytes <= l->window && o->log_bytes <= most.disk && o->size <= most.memory &&
+           (int64_t)o->size <= rate_of(l);
+}
+
 static void looked_for_head(struct rw_job *job)
 {
     struct rw_cold_load *l = RW_CONTAINER(job, struct rw_cold_load, job);
     const struct rw_cold_object *o = &l->row.object;
     const struct rw_cold_room whole = {.memory = o->size};
-    if (l->job_code && l->from != RW_COLD_HEAD && o->size <= SMALL_OBJECT_BYTES &&
-        o->log_bytes <= rw_cold_cache_share(cache_of(l)).disk * 2 &&
+    if (l->job_code && is_wanted_whole(l) &&
         rw_cold_cache_reserve(cache_of(l), whole, true, rate_of(l)))
         l->reserved = whole;
     const size_t n = l->reserved.memory ? o->size : o->head_size;

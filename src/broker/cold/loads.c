@@ -301,6 +301,17 @@ static struct task *add_task(struct source *s, const struct rw_partition *p,
     return t;
 }
 
+/* The next window waits until the last one is in the cache: it can then have all of its memory. */
+static bool is_loading(const struct source *s, const struct run *r)
+{
+    RW_LIST_EACH (it, &s->tasks) {
+        const struct rw_cold_load *l = &RW_CONTAINER(it, struct task, of_source)->load;
+        if (l->to && l->from == r->from)
+            return true;
+    }
+    return false;
+}
+
 static void read_ahead(struct source *s, const struct rw_partition *p, int64_t offset)
 {
     struct rw_cold_cache *cache = p->shard->broker->cold_cache;
@@ -309,7 +320,7 @@ static void read_ahead(struct source *s, const struct rw_partition *p, int64_t o
         r++;
     const struct rw_cold_row *row =
         r < s->runs + RUNS && rw_cold_has(p, r->to) ? rw_cold_rows_find(p->rows, r->to) : NULL;
-    if (!row || task_for(s, row, r->to))
+    if (!row || is_loading(s, r) || task_for(s, row, r->to))
         return;
     const struct rw_cold_key key = key_of(s, row);
     const int64_t cached_to = rw_cold_cache_find(cache, &key, r->to, false);
