@@ -16,7 +16,7 @@ from statistics import mean, median
 from typing import Any
 
 from common import KAFKA_JVM, Figures, begin, figures_of, new_parser
-from kit import SPREAD, Cluster, Node, Skip, here, options
+from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until
 from kit.requests import dotted
 from kit.usage import cpu_seconds
 
@@ -57,14 +57,21 @@ def cluster_of(side: str, **keys: Any) -> Cluster:
     return c
 
 
+def create(c: Cluster, replicas: list[tuple[int, ...]], **keys: int) -> str:
+    """A new topic that takes writes. The kit's way asks for all metadata for each partition."""
+    name = next(names)
+    c.admin("CreateTopics", 4, again=["TOPIC_ALREADY_EXISTS"],
+            **new_topic(name, replicas, **{"min_insync_replicas": 2, **keys}))
+    c.lead(name, {i: leader for i, (leader, *_) in enumerate(replicas)})
+    for i, (leader, *_) in enumerate(replicas):
+        until(lambda: c[leader].offset(name, i)[0] == "NONE", f"{name}-{i} is not served")
+    return name
+
+
 def led_by_each(c: Cluster, partitions: tuple[int, ...], **keys: int) -> list[Target]:
     """A topic for each broker in turn, with a connection for each of its partitions."""
-    targets = []
-    for replicas, count in zip(SPREAD, partitions):
-        name = next(names)
-        c.create(name, [replicas] * count, **keys)
-        targets.append((c[replicas[0]].address, name, count))
-    return targets
+    return [(c[replicas[0]].address, create(c, [replicas] * count, **keys), count)
+            for replicas, count in zip(SPREAD, partitions)]
 
 
 def processor_seconds(nodes: list[Node]) -> float:
