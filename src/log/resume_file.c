@@ -98,7 +98,7 @@ int rw_resume_decode_producers(const struct rw_resume_point *p, struct rw_produc
         struct rw_producer *to = rw_producers_find(ps, (int64_t)rw_load_be64(at));
         const uint8_t n = at[8];
         at += PRODUCER_BYTES;
-        if (n > RW_PRODUCER_BATCHES || end - at < n * BATCH_BYTES)
+        if (n > RW_PRODUCER_BATCHES || end - at < (ptrdiff_t)n * BATCH_BYTES)
             return RW_E_CORRUPT;
         for (int i = 0; to && i < n; i++) {
             const uint8_t *b = at + (ptrdiff_t)i * BATCH_BYTES;
