@@ -6,7 +6,8 @@ import "./pages/pages.css";
 import "./search/search.css";
 import { type Address, Link, useAddress } from "./address";
 import { AccessContext, allows, type Right, Scope, usePolledAccess } from "./api/access";
-import { ClusterContext, type Polled, usePoll } from "./api/poll";
+import { call } from "./api/call";
+import { ClusterContext, type Polled, refresh, usePoll } from "./api/poll";
 import type { Access, Cluster } from "./api/types";
 import { GroupPage } from "./pages/group";
 import { Groups } from "./pages/groups";
@@ -108,6 +109,13 @@ const ReadOnly = ({ why }: { why: string }) => (
   </p>
 );
 
+/** A browser asks for a password only when a call is refused. */
+function Who({ access }: { access: Access }) {
+  const logIn = () => call("GetAccess", { needsLogin: true }).then(refresh, () => undefined);
+  if (access.user) return <span class="dim wide">{printable(access.user)}</span>;
+  return allows(access, "cluster:alter") ? null : <button onClick={logIn}>Log in</button>;
+}
+
 function Frame(props: { page?: string; access: Polled<Access>; cluster: Polled<Cluster> }) {
   const { answer: access } = props.access;
   const { answer: cluster, failure } = props.cluster;
@@ -126,7 +134,7 @@ function Frame(props: { page?: string; access: Polled<Access>; cluster: Polled<C
           ))}
       </nav>
       <div class="health" aria-live="polite">
-        {access?.user && <span class="dim wide">{printable(access.user)}</span>}
+        {access && <Who access={access} />}
         {isLost ? (
           <Badge tone="bad">Unreachable</Badge>
         ) : (

@@ -6,7 +6,9 @@ import {
   audit,
   button,
   field,
+  link,
   MARKUP,
+  numbered,
   row,
   says,
   status,
@@ -14,7 +16,7 @@ import {
   Suite,
   timeFrames,
 } from "./frame.js";
-import { Broker, PATIENCE_MS } from "./servers.js";
+import { Broker, Bucket, PATIENCE_MS } from "./servers.js";
 
 let broker;
 export const suite = new Suite(
@@ -147,6 +149,35 @@ test("a quota is added, changed and deleted", [], async (page) => {
   await says(page, "There are no quotas.");
 });
 
+test("a tiered topic shows what waits for the bucket, and what is in it", [], async (page) => {
+  const bucket = new Bucket();
+  try {
+    await broker.stop("SIGTERM");
+    await broker.start(...(await bucket.settings()), "rollway.cold.lag.ms=500");
+    await open(page, { page: "topics" });
+    await button(page, "Create topic").click();
+    await field(page, "Name").fill("old");
+    await field(page, /^Cold storage/).selectOption("true");
+    await field(page, "Time on disk").fill("1 h");
+    await field(page, "Other settings").fill("segment.ms=1");
+    await audit(page, "tiering");
+    await submit(page, "Create");
+    await link(page, "Partitions").click();
+    await broker.produce("old", numbered(0, 1000));
+    await broker.produce("old", [{ value: "seals the segment", timeMs: Date.now() + 1000 }]);
+    await page.getByText(/^Waits for the bucket: [\d.]+ kB, due for \d+ s/).waitFor();
+    await audit(page, "cold-topic");
+    await link(page, "Overview").click();
+    await page.getByText(/^due for/).waitFor();
+    await audit(page, "cold-overview");
+    bucket.answer();
+    await page.locator(".facts div", { hasText: /In the bucket[1-9]/ }).waitFor();
+    await page.locator(".facts div", { hasText: /Waits for the bucket0 B$/ }).waitFor();
+  } finally {
+    bucket.remove();
+  }
+});
+
 const SECURED = [
   "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users=User:admin",
@@ -208,6 +239,15 @@ test(
     await open(ann, { page: "nodes" });
     await says(ann, "You have no right to see this page.");
     await ann.close();
+
+    const anybody = { principal: "User:ANONYMOUS", operation: "describe", resourceType: "topic" };
+    await broker.call("CreateAcl", { acl: { ...anybody, resource: "salaries" } });
+    const late = await visitor({ username: "ann", password: "hers" });
+    await link(late, "salaries").waitFor();
+    await button(late, "Log in").click();
+    await link(late, "shop-orders").waitFor();
+    await late.close();
+    await broker.call("DeleteAcl", { acl: { ...anybody, resource: "salaries" } });
 
     await button(page, /^Delete: allow User:ann read/).click();
     await field(page, "to confirm").fill("User:ann");

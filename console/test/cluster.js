@@ -5,6 +5,7 @@ import {
   audit,
   button,
   field,
+  link,
   MARKUP,
   numbered,
   row,
@@ -35,7 +36,6 @@ export const suite = new Suite(
 );
 const { test } = suite;
 const open = (page, address) => page.goto(`${cluster.url}?${new URLSearchParams(address)}`);
-const link = (page, name) => page.getByRole("link", { name, exact: true });
 const values = (page) => page.locator("tbody tr[aria-rowindex] td:last-child").allTextContents();
 const read = async (topic) => (await cluster.call("Read", { topic })).records;
 const text = (base64) => Buffer.from(base64, "base64").toString();
@@ -81,7 +81,7 @@ test("overview: traffic from before the page was opened; a node dies and returns
   await audit(page, "nodes");
 });
 
-test("a move is listed until it is done", async (page) => {
+test("a move is listed with its progress, until it is stopped or done", async (page) => {
   const alter = (limit) =>
     cluster.beside(
       process.env.RW_BIN,
@@ -101,7 +101,14 @@ test("a move is listed until it is done", async (page) => {
     .waitFor();
   await audit(page, "moves");
   slow.kill("SIGKILL");
+  await button(page, "Stop the move of moving-0").click();
+  await submit(page, "Stop the move");
+  await says(page, "No partition is being moved.");
+  const replicas = async () =>
+    (await cluster.call("GetTopic", { topic: "moving" })).partitions[0].replicas.length;
+  assert.equal(await replicas(), 1);
   alter("0");
+  await until(async () => (await replicas()) === 2);
   await says(page, "No partition is being moved.");
 });
 
@@ -110,7 +117,7 @@ test("a node: its disk and settings, whether it may stop, and maintenance", asyn
   await cluster.create("lonely", 1, 1);
   const [{ leader: id }] = (await cluster.call("GetTopic", { topic: "lonely" })).partitions;
   await open(page, { page: "nodes", filter: "kept" });
-  await link(page, `Node ${id}`).click();
+  await link(page, `Node ${id}`).first().click();
   await row(page, /free of/).waitFor();
   await button(page, "May it stop?").click();
   await says(page, `No, node ${id} may not stop.`);
@@ -311,6 +318,9 @@ test("binary records are decoded, copied, downloaded, and written again", async 
   await button(page, "Copy base64 of the value").click();
   await says(page, "Copied");
   assert.equal(await page.evaluate(() => navigator.clipboard.readText()), value.toString("base64"));
+  await page.evaluate(() => (navigator.clipboard.writeText = undefined)); // as on plain HTTP
+  await button(page, "Copy key").click();
+  await until(async () => (await page.evaluate(() => navigator.clipboard.readText())) === "42");
   const [file] = await Promise.all([
     page.waitForEvent("download"),
     button(page, "Download value").click(),
@@ -357,7 +367,7 @@ test("a value of a megabyte is shown in parts, and written again whole", async (
 });
 
 test("a group's lag rises, and is reset after a preview; its members", async (page) => {
-  await cluster.create("paid");
+  await cluster.create("paid", 1, 1); // a follower's late high watermark would be in the history
   await cluster.produce(
     "paid",
     numbered(0, 10).map((value) => ({ value, timeMs: Date.now() - 3 * 864e5 })),

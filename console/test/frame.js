@@ -15,6 +15,7 @@ export const launch = () =>
 export const numbered = (from, to) =>
   Array.from({ length: to - from }, (_, i) => `line ${from + i}`);
 export const button = (page, name) => page.getByRole("button", { name });
+export const link = (page, name) => page.getByRole("link", { name, exact: true });
 export const row = (page, name) => page.getByRole("row", { name });
 export const says = (page, text) => page.getByText(text, { exact: true }).first().waitFor();
 export const status = (page, text) => page.getByRole("status").filter({ hasText: text }).waitFor();

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
@@ -152,5 +153,35 @@ export class Cluster extends Server {
 
   revive() {
     this.process.kill("SIGUSR1");
+  }
+}
+
+const BUCKET = `
+import json, sys
+from kit.bucket import Bucket
+bucket = Bucket()
+with bucket.spoiled(lambda kind: "hold" if kind == "PUT" else None):
+    print(json.dumps(bucket.settings()), flush=True)
+    sys.stdin.readline()
+sys.stdin.read()`;
+
+/** The test kit's stand-in for S3. It holds uploads back until it is told to answer. */
+export class Bucket {
+  process = spawn("python3", ["-Bc", BUCKET], {
+    cwd: join(SUPPORT, ".."),
+    stdio: ["pipe", "pipe", "inherit"],
+  });
+
+  async settings() {
+    for await (const line of createInterface(this.process.stdout)) return JSON.parse(line);
+    throw new Error("the bucket has ended");
+  }
+
+  answer() {
+    this.process.stdin.write("\n");
+  }
+
+  remove() {
+    this.process.stdin.end();
   }
 }

@@ -92,6 +92,14 @@ def _():
             fails("NOT_FOUND", "no broker 7", call, node=7)
 
 
+@scenario("a node tells where its console is, and who calls")
+def _():
+    with GrpcBroker("rollway.http.advertised.url=https://example.org/one/") as b:
+        same(["https://example.org/one/"], [c.url for c in b.rpc.ListConsoles().consoles])
+        same("", b.rpc.GetAccess().user)
+        fails("UNAUTHENTICATED", "log in", b.rpc.GetAccess, needs_login=True)
+
+
 @scenario("quotas are set, changed and taken away")
 def _():
     with GrpcBroker() as b:

@@ -20,7 +20,7 @@ export const coldFacts = (cold: Cold) => ({
     coldSize(cold),
     cold.unknownPartitions > 0 && `${counted(cold.unknownPartitions, "partition")} not known`,
   ],
-  "Waits for the bucket": [size(known(cold, "waitingBytes")), dueText(cold) || "nothing is late"],
+  "Waits for the bucket": [size(known(cold, "waitingBytes")), dueText(cold)],
 });
 
 /** For rows of which at least one is tiered; none otherwise. */

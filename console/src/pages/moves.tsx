@@ -159,7 +159,7 @@ const COLUMNS: Column<Move>[] = [
   { name: "From", class: "wide", width: 140, cell: (m) => without(m.replicas, m.adding) },
   { name: "To", class: "wide", width: 140, cell: (m) => without(m.replicas, m.removing) },
   { name: "Copied", cell: (move) => <Progress move={move} /> },
-  { name: "Actions", class: "actions", width: 70, cell: (move) => <CancelMove move={move} /> },
+  { name: "Actions", class: "actions", width: 80, cell: (move) => <CancelMove move={move} /> },
 ];
 
 export const Moves = ({ moves }: { moves: Move[] }) => (

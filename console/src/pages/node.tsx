@@ -187,17 +187,37 @@ const Summary = ({ node, cluster }: { node: Node; cluster: Cluster }) => (
   </p>
 );
 
-export function NodePage({ id, tab }: { id: number; tab?: string }) {
-  const cluster = useCluster().answer;
-  const node = cluster?.nodes.find((one) => one.id === id);
-  const polled = usePoll("GetNode", { node: id });
-  const [verdict, ask] = useVerdict(id);
+function Body({ id, tab, detail }: { id: number; tab?: string; detail: Answers["GetNode"] }) {
   const maySeeSettings = useMay("cluster:describe-configs");
   const tabs = { "": "Partitions", ...(maySeeSettings && { settings: "Settings" }) };
   return (
     <>
+      <Table
+        label="Disks"
+        columns={DISK_COLUMNS}
+        rows={detail.disks}
+        idOf={({ path }) => path}
+        empty="The node does not answer, so its disk and its sizes are not known."
+      />
+      <Tabs at={{ page: "nodes", node: `${id}` }} tabs={tabs} tab={tab} />
+      {tab === "settings" && maySeeSettings ? (
+        <NodeSettings node={id} />
+      ) : (
+        <Partitions node={id} detail={detail} />
+      )}
+    </>
+  );
+}
+
+export function NodePage({ id, tab }: { id: number; tab?: string }) {
+  const cluster = useCluster().answer;
+  const node = cluster?.nodes.find((one) => one.id === id);
+  const polled = usePoll("GetNode", node ? { node: id } : null);
+  const [verdict, ask] = useVerdict(id);
+  return (
+    <>
       <Title text={`Node ${id}`} up={["Nodes", { page: "nodes" }]}>
-        {node && <button onClick={ask}>May it stop?</button>}
+        {cluster && <button onClick={ask}>May it stop?</button>}
         {node && <Maintenance node={node} />}
       </Title>
       {cluster && node && <Summary node={node} cluster={cluster} />}
@@ -205,25 +225,11 @@ export function NodePage({ id, tab }: { id: number; tab?: string }) {
         {verdict && <StopVerdict node={id} verdict={verdict} />}
       </div>
       {cluster && <Findings cluster={findingsOf(cluster, id)} />}
-      <Loaded from={polled}>
-        {(detail) => (
-          <>
-            <Table
-              label="Disks"
-              columns={DISK_COLUMNS}
-              rows={detail.disks}
-              idOf={({ path }) => path}
-              empty="The node does not answer, so its disk and its sizes are not known."
-            />
-            <Tabs at={{ page: "nodes", node: `${id}` }} tabs={tabs} tab={tab} />
-            {tab === "settings" && maySeeSettings ? (
-              <NodeSettings node={id} />
-            ) : (
-              <Partitions node={id} detail={detail} />
-            )}
-          </>
-        )}
-      </Loaded>
+      {cluster && !node ? (
+        <p class="empty card">Node {id} is no broker, so it has no partitions.</p>
+      ) : (
+        <Loaded from={polled}>{(detail) => <Body id={id} tab={tab} detail={detail} />}</Loaded>
+      )}
     </>
   );
 }

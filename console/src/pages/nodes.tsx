@@ -27,13 +27,16 @@ export function NodeState({ node: { up, fenced, maintenance, drained } }: { node
   return maintenance ? <Badge tone="warn">Maintenance</Badge> : <Badge tone="good">Up</Badge>;
 }
 
+const NodeLink = ({ id }: { id: number }) => (
+  <span class="name">
+    <Link to={{ page: "nodes", node: `${id}` }}>Node {id}</Link>
+  </span>
+);
+
 export function NodeTable({ cluster }: { cluster: Cluster }) {
   const name = ({ id }: Node) => (
     <>
-      <span class="name">
-        <Link to={{ page: "nodes", node: `${id}` }}>Node {id}</Link>
-      </span>{" "}
-      {id === cluster.controllerId && <span class="tag">controller</span>}
+      <NodeLink id={id} /> {id === cluster.controllerId && <span class="tag">controller</span>}
     </>
   );
   const columns: Column<Node>[] = [
@@ -59,7 +62,7 @@ function VoterState({ voter, leader }: { voter: Voter; leader: number }) {
 
 function Quorum() {
   const columnsFor = (leader: number): Column<Voter>[] => [
-    { name: "Controller", cell: ({ id }) => `Node ${id}` },
+    { name: "Controller", cell: ({ id }) => <NodeLink id={id} /> },
     { name: "State", cell: (voter) => <VoterState voter={voter} leader={leader} /> },
     { name: "Records behind", class: "number", cell: ({ lag }) => count(numberOf(lag)) },
   ];

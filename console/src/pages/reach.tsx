@@ -32,7 +32,7 @@ const TurnOn = () => (
     <p>To use it from the node's own machine, add these settings and restart the node:</p>
     <pre>{"rollway.http.rpc=local\nrollway.http.search=local"}</pre>
     <p>
-      From other machines it needs <code>on</code> in both, and a login: users, or a password in{" "}
+      Other machines need <code>on</code> in both, and a login: users, or a password in{" "}
       <code>rollway.http.rpc.token</code> and <code>rollway.http.search.token</code>.{" "}
       <Link to={{ page: "search" }}>Search</Link> needs only its own setting.
     </p>
@@ -48,7 +48,7 @@ const ComeLocally = () => (
     </pre>
     <p>
       Or open it to all who have a login: set <code>rollway.http.rpc</code> and{" "}
-      <code>rollway.http.search</code> to <code>on</code>, with users or with a password in their{" "}
+      <code>rollway.http.search</code> to <code>on</code>, with users or a password in their{" "}
       <code>.token</code> settings.
     </p>
   </section>

@@ -34,7 +34,7 @@ const TIERING_KEYS: Key[] = [
     options: { true: "copy records to the bucket", false: "keep records only on disks" },
   },
   { name: "local.retention.ms", label: "Time on disk, with cold storage", scale: TIME },
-  { name: "local.retention.bytes", label: "Size on disk of each partition, likewise", scale: SIZE },
+  { name: "local.retention.bytes", label: "Size on disk, with cold storage", scale: SIZE },
 ];
 
 const policyOf = (value: string) => value.split(",").sort().join();

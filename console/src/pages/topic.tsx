@@ -42,7 +42,7 @@ const numbers = (
 });
 
 const PARTITION_COLUMNS: Column<Partition>[] = [
-  { name: "Partition", width: 84, key: ({ index }) => index, cell: ({ index }) => index },
+  { name: "Partition", width: 96, key: ({ index }) => index, cell: ({ index }) => index },
   {
     name: "Leader",
     width: 72,
@@ -60,7 +60,7 @@ function Partitions({ detail: { topic, partitions } }: { detail: TopicDetail }) 
   const actions: Column<Partition> = {
     name: "Actions",
     class: "actions",
-    width: 72,
+    width: 80,
     cell: (partition) => <PartitionActions topic={topic.name} partition={partition} />,
   };
   return (

@@ -26,6 +26,8 @@ void rw_rpc_get_access(struct rw_rpc_call *call)
 {
     const Pb__GetAccessRequest *in = call->in;
     Pb__GetAccessResponse out = PB__GET_ACCESS_RESPONSE__INIT;
+    if (in->needs_login && !call->caller.who.name)
+        rw_rpc_fail(call, RW_RPC_UNAUTHENTICATED, "log in as a user");
     out.node_id = rw_rpc_here(call);
     out.user = rw_rpc_text(call, rw_str(call->caller.who.name));
     out.why_no_changes = rw_rpc_text(call, rw_str(call->caller.why_no_changes));

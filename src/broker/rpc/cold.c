@@ -1,12 +1,11 @@
 /* See cold.h. */
 #include "broker/rpc/cold.h"
 
+#include "meta/tiering.h"
+
 static bool is_topic_tiered(const struct rw_meta_topic *t)
 {
-    for (size_t i = 0; i < t->n_configs; i++)
-        if (rw_str_is(t->configs[i].name, "remote.storage.enable"))
-            return rw_str_is(t->configs[i].value, "true");
-    return false;
+    return rw_settings_are_tiered(t->configs, t->n_configs);
 }
 
 Pb__Cold *rw_rpc_cold_of(struct rw_rpc_call *call, const struct rw_meta_topic *t,
