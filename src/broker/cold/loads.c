@@ -36,6 +36,7 @@ enum {
     REVIEW_US = 1000000,
     FIRST_PAUSE_US = 100000,
     PAUSE_MAX_US = 2000000,
+    REPLACED_FAILURES = 5,
     SLOW_US = 5000000,
     FORGIVEN_US = 15000000, /* a trouble ends when no reader has met it for so long */
     UNUSED_US = 900000000   /* then the cache gives a partition's blocks up */
@@ -166,7 +167,10 @@ static void task_ended(struct task *t)
     }
     rw_metric_add(l->shard->metrics, RW_METRIC_COLD_READ_ERRORS, 1);
     const bool counts = still_counts(p, l);
-    if (counts)
+    /* The cluster that wrote a tail replaces it while a drill reads it; the row follows soon. */
+    const bool is_replaced =
+        l->code == RW_E_NOT_FOUND && l->key.name.is_tail && s->failures < REPLACED_FAILURES;
+    if (counts && !is_replaced)
         begin_trouble(p, t, l->err.text);
     t->pause.fire = end_pause;
     rw_timer_start_in(l->shard->loop, &t->pause,
