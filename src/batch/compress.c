@@ -19,6 +19,7 @@
 #include <zstd_errors.h>
 #include "base/mem.h"
 #include "batch/deflate.h"
+#include "batch/quickest.h"
 #include "batch/snappy.h"
 
 /* A zstd frame may ask for a window of up to 2^27 bytes, the format's recommended upper bound and
@@ -34,8 +35,10 @@
 #define ZSTD_LEVEL_DEFAULT 3
 
 /* At level 1, a hash table that fits the first-level cache finds as much in a small batch. */
-#define ZSTD_SMALL_BYTES    (64u << 10)
-#define ZSTD_SMALL_HASH_LOG 12
+#define ZSTD_SMALL_BYTES       (64u << 10)
+#define ZSTD_SMALL_HASH_LOG    12
+#define ZSTD_QUICKEST_HASH_LOG 10
+#define ZSTD_QUICKEST_MATCH    7
 
 struct rw_codecs {
     struct libdeflate_compressor *deflate;
@@ -292,8 +295,9 @@ static int lz4_decompress(struct rw_codecs *c, struct rw_slice in, struct output
 
 static int zstd_compress(struct rw_codecs *c, int level, struct rw_slice in, struct rw_buf *out)
 {
-    if (level == RW_LEVEL_DEFAULT)
-        level = ZSTD_LEVEL_DEFAULT;
+    const bool quickest = level == RW_ZSTD_QUICKEST;
+    if (level == RW_LEVEL_DEFAULT || quickest)
+        level = quickest ? 1 : ZSTD_LEVEL_DEFAULT;
     if (level < ZSTD_minCLevel() || level > ZSTD_maxCLevel())
         return RW_E_INVAL;
     if (!c->zstd_out)
@@ -302,10 +306,12 @@ static int zstd_compress(struct rw_codecs *c, int level, struct rw_slice in, str
     if (!c->zstd_out || !rw_buf_reserve(out, bound))
         return RW_E_NOMEM;
     const bool small_table = level == 1 && in.n <= ZSTD_SMALL_BYTES;
+    const int hash_log = quickest ? ZSTD_QUICKEST_HASH_LOG : small_table ? ZSTD_SMALL_HASH_LOG : 0;
     if (ZSTD_isError(ZSTD_CCtx_reset(c->zstd_out, ZSTD_reset_session_and_parameters)) ||
         ZSTD_isError(ZSTD_CCtx_setParameter(c->zstd_out, ZSTD_c_compressionLevel, level)) ||
-        ZSTD_isError(ZSTD_CCtx_setParameter(c->zstd_out, ZSTD_c_hashLog,
-                                            small_table ? ZSTD_SMALL_HASH_LOG : 0)))
+        ZSTD_isError(ZSTD_CCtx_setParameter(c->zstd_out, ZSTD_c_hashLog, hash_log)) ||
+        ZSTD_isError(ZSTD_CCtx_setParameter(c->zstd_out, ZSTD_c_minMatch,
+                                            quickest ? ZSTD_QUICKEST_MATCH : 0)))
         return RW_E_INVAL;
     size_t n = ZSTD_compress2(c->zstd_out, out->p + out->n, bound, in.p, in.n);
     if (ZSTD_isError(n))

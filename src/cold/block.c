@@ -3,9 +3,8 @@
 
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "batch/quickest.h"
 #include "cold/open.h"
-
-enum { QUICK_LEVEL = 1 }; /* of gzip and zstd: the batch is sent once, not kept */
 
 struct rw_cold_unpacker {
     struct rw_joiner joiner;
@@ -59,7 +58,9 @@ static int recompress(struct rw_cold_unpacker *u, const uint8_t *open, struct rw
     const size_t start = out->n, n = size_at(open) - RW_BATCH_HEADER_SIZE;
     /* A batch without records has no compressed block either. */
     const enum rw_codec codec = n ? open[RW_BATCH_CODEC_AT] & RW_ATTR_CODEC_MASK : RW_CODEC_NONE;
-    const int level = codec == RW_CODEC_LZ4 ? RW_LEVEL_DEFAULT : QUICK_LEVEL;
+    const int level = codec == RW_CODEC_ZSTD   ? RW_ZSTD_QUICKEST
+                      : codec == RW_CODEC_GZIP ? 1
+                                               : RW_LEVEL_DEFAULT;
     rw_buf_add(out, open, RW_BATCH_HEADER_SIZE);
     const int rc = rw_compress_with(&u->joiner.codecs, codec, level,
                                     rw_slice(open + RW_BATCH_HEADER_SIZE, n), out);

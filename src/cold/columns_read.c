@@ -51,20 +51,23 @@ static inline uint64_t eight_digits(uint32_t v)
     return (x - 10 * high) << 8 | high;
 }
 
-/* With zeros in front up to `width`, which is at least 1. Writes up to 7 bytes too many. */
-static uint8_t *put_decimal(uint8_t *p, uint64_t v, unsigned width)
+/* With zeros in front up to `width`, 1 to 8. Writes up to 7 bytes too many. */
+static inline uint8_t *put_short_decimal(uint8_t *p, uint32_t v, unsigned width)
 {
-    if (v >= 100000000 || width > 8) {
-        p = put_decimal(p, v / 100000000, width > 8 ? width - 8 : 1);
-        v %= 100000000;
-        width = 8;
-    }
-    uint64_t digits = eight_digits((uint32_t)v);
+    uint64_t digits = eight_digits(v);
     const unsigned left_out =
         (unsigned)__builtin_ctzll(digits | UINT64_C(1) << 8 * (8 - width)) / 8;
     digits = (digits | 0x3030303030303030) >> 8 * left_out;
     memcpy(p, &digits, 8);
     return p + 8 - left_out;
+}
+
+static uint8_t *put_decimal(uint8_t *p, uint64_t v, unsigned width)
+{
+    if (v < 100000000 && width <= 8)
+        return put_short_decimal(p, (uint32_t)v, width);
+    p = put_decimal(p, v / 100000000, width > 8 ? width - 8 : 1);
+    return put_short_decimal(p, (uint32_t)(v % 100000000), 8);
 }
 
 static void read_decimals(struct rw_columns_in *in, uint32_t n, struct rw_span32 *values)
@@ -77,7 +80,9 @@ static void read_decimals(struct rw_columns_in *in, uint32_t n, struct rw_span32
         return;
     for (uint32_t i = 0; i < n && p <= end; i++) {
         const uint8_t *start = p;
-        p = put_decimal(p, rw_numbers_next(&numbers), width);
+        const uint64_t v = rw_numbers_next(&numbers);
+        p = v < 100000000 && width <= 8 ? put_short_decimal(p, (uint32_t)v, width)
+                                        : put_decimal(p, v, width);
         values[i] = (struct rw_span32){(uint32_t)(start - bytes), (uint32_t)(p - start)};
     }
     rw_bytes_read(in, &in->room, (size_t)(p - first));
