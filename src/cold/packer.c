@@ -235,6 +235,8 @@ static int take_batch(struct rw_cold_packer *p, struct rw_slice batch, const str
     p->records_bytes += p->is_opaque ? BATCH_BYTES_MAX : RW_BATCH_HEADER_SIZE + in.records.n;
     if (!p->is_opaque)
         add_open(p, batch, in.records);
+    if (p->bytes.n > BLOCK_BYTES && p->bytes.cap < RW_MAPPED_BYTES)
+        rw_buf_reserve(&p->bytes, RW_MAPPED_BYTES - 1 - p->bytes.n);
     rw_buf_add(&p->bytes, batch.p, batch.n);
     note_epoch(p, b);
     return p->bytes.failed || p->open.failed || p->epochs.failed ? RW_E_NOMEM : RW_OK;

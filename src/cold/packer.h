@@ -10,6 +10,10 @@
 #include "base/buf.h"
 #include "cold/object.h"
 
+/* malloc() maps so many bytes by themselves: only what is written takes memory, and all of it goes
+ * back. An array that doubles its way there leaves as much again in the heap. */
+enum { RW_MAPPED_BYTES = 32 << 20 };
+
 struct rw_cold_packer_args {
     struct rw_cold_name name; /* but for `to` and `epoch` */
     struct rw_str topic;      /* copied */

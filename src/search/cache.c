@@ -166,3 +166,8 @@ struct rw_cache_usage rw_cache_usage(struct rw_cache *c)
     unlock(c);
     return usage;
 }
+
+bool rw_cache_is_half_full(struct rw_cache *c)
+{
+    return rw_cache_usage(c).bytes >= c->bytes_max / 2;
+}

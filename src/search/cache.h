@@ -55,4 +55,5 @@ void rw_cache_insert(struct rw_cache *c, struct rw_cached *entry, int64_t ttl_ms
 void rw_cache_put(struct rw_cache *c, struct rw_slice key, struct rw_slice value, int64_t ttl_ms);
 void rw_cache_remove(struct rw_cache *c, struct rw_slice key);
 void rw_cache_clear(struct rw_cache *c);
+bool rw_cache_is_half_full(struct rw_cache *c);
 struct rw_cache_usage rw_cache_usage(struct rw_cache *c);

@@ -9,7 +9,6 @@
 
 enum {
     GET_BYTES = 4 << 20,
-    SMALL_HEAD_BYTES = 32 << 10,
     GUESSED_BYTES_MAX = 8 << 20,
     GUESSED_RANGES_MAX = 32, /* wanted at a time */
     TERMS_RANGES_MAX = 12    /* of one object; after so many round trips all its terms are got */
@@ -150,8 +149,8 @@ static void keep_head(const struct rw_search_source *source, const struct rw_col
     r->is_kept = true;
 }
 
-/* A large head is kept only once a block is read. Before that, the sections of its index that were
- * used are enough, and the cache has room for those of many more objects. */
+/* Where room is short, a head is kept only once a block is read. The sections of its index that
+ * were used are kept anyway, and are a fraction of it. */
 int rw_fetched_head(const struct rw_search_source *source, const struct rw_cold_object *o,
                     struct rw_cold_head *ret_head)
 {
@@ -172,7 +171,7 @@ int rw_fetched_head(const struct rw_search_source *source, const struct rw_cold_
         return fail_to_read(source, o, rc);
     r->was_used = true;
     *ret_head = r->head;
-    if (o->head_size <= SMALL_HEAD_BYTES)
+    if (!r->is_kept && !rw_cache_is_half_full(source->cache))
         keep_head(source, o);
     return RW_OK;
 }

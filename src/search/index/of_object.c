@@ -4,8 +4,8 @@
 #include "search/detect.h"
 #include "search/index/build.h"
 
-/* Enough for 110 MB of lines that each have an id. An id costs one GET for each object. */
-enum { TERMS_MEMORY_BYTES = 32 << 20 };
+/* Enough for 140 MB of lines that each have an id. An id costs one GET for each object. */
+enum { TERMS_MEMORY_BYTES = 40 << 20 };
 
 struct packing {
     const struct rw_pack_log_args *args;

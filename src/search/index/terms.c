@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include "base/mem.h"
+#include "cold/packer.h"
 #include "search/index/hash.h"
 #include "search/index/precision.h"
 
@@ -97,15 +98,17 @@ static bool resize_list(struct rw_postings *list, size_t cap)
 static void trim_lists(struct rw_terms *t)
 {
     for (struct rw_postings *list = t->classes; list < t->classes + RW_TERM_CLASSES; list++)
-        if (list->cap > LARGE_LIST && list->n < list->cap / 4)
+        if (!t->maps_lists && list->cap > LARGE_LIST && list->n < list->cap / 4)
             t->failed |= !resize_list(list, list->n);
 }
 
 static __attribute__((noinline)) bool grow_list(struct rw_terms *t, struct rw_postings *list)
 {
+    const size_t cap = 2 * list->cap + 16, mapped = RW_MAPPED_BYTES / sizeof(*list->at) + 1;
     if (list->cap >= LARGE_LIST)
         trim_lists(t);
-    t->failed |= !resize_list(list, 2 * list->cap + 16);
+    t->failed |=
+        !resize_list(list, t->maps_lists && list->cap >= LARGE_LIST && cap < mapped ? mapped : cap);
     return !t->failed;
 }
 
