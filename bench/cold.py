@@ -123,7 +123,8 @@ def measure() -> None:
     write_lines(path, options.lines)
     gb, bucket = path.stat().st_size / 1e9, Bucket()
     broker = Web(*bucket.settings(), "log.retention.check.interval.ms=200")
-    print(f"{f'{options.lines} lines, {gb * 1000:.0f} MB':58}{'rollway':>10}{'beside':>10}{'ratio':>10}")
+    title = f"{options.lines} lines, {gb * 1000:.0f} MB"
+    print(f"{title:58}{'rollway':>10}{'beside':>10}{'ratio':>10}")
     sent = send(broker, bucket, "lines", path)
     report("a line with its index, bytes", sent.bytes / sent.lines, "VictoriaLogs",
            peer_bytes(path) / sent.lines)
