@@ -113,6 +113,14 @@ def search(results: list[Result]) -> Iterator[Row]:
             yield Row(case, unit, r["rollway"], "VictoriaLogs", r["VictoriaLogs"])
 
 
+def cold(results: list[Result]) -> Iterator[Row]:
+    for r in results:
+        case, _, unit = r["case"].rpartition(", ")
+        for peer in "VictoriaLogs", "goal":
+            if peer in r:
+                yield Row(case, unit, r["rollway"], peer, r[peer])
+
+
 def scan(results: list[Result]) -> Iterator[Row]:
     for r in results:
         case, _, codec = r["case"].partition("; ")
@@ -145,6 +153,7 @@ READERS = {
     "cluster": cluster, "broker": producer, "groups": groups, "compaction": compaction,
     "failover": cluster, "security": security, "grpc": grpc,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger,
+    "cold": cold,
 }
 HEADLINES = (
     ("cluster", "three idle nodes, the largest: memory", "memory of an idle node"),
