@@ -103,10 +103,9 @@ static void check_throttle(const struct rw_fetch *f, struct rw_fetch_item *item)
 /* True: the cache has the records. */
 static bool check_cold(struct rw_fetch_item *item)
 {
-    struct rw_partition *p = item->base.partition;
     item->is_cold = true;
-    item->is_loading = rw_cold_ask(p, item->offset, true) == item->offset;
-    if (item->is_loading && rw_partition_sends_readers_away(p))
+    item->is_loading = rw_cold_ask(item->base.partition, item->offset, true) == item->offset;
+    if (item->is_loading && rw_partition_sends_readers_away(item->base.partition))
         item->base.error = RW_KERR_NOT_LEADER_OR_FOLLOWER;
     return !item->is_loading;
 }
