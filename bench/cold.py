@@ -10,7 +10,7 @@ import os
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from common import begin, keep, new_parser
 from kit import LATEST, here, options, until
@@ -20,8 +20,10 @@ from kit.usage import cpu_seconds, memory_kib
 from search import Store, write_lines
 
 LOCAL_START = -4  # for ListOffsets
-TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "retention_ms": -1,
-          "file_delete_delay_ms": 0, "rollway_search": "on"}
+TIERED: dict[str, Any] = {
+    "remote_storage_enable": "true", "local_retention_bytes": 1, "retention_ms": -1,
+    "file_delete_delay_ms": 0, "rollway_search": "on",
+}
 GET_S, IDS, IDLE_S = 0.03, 5, 3
 
 

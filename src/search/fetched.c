@@ -83,8 +83,8 @@ static struct rw_fetched_range *want(struct rw_fetched *f, const struct rw_cold_
     return &grown[f->n++];
 }
 
-static int fail(const struct rw_search_source *source, const struct rw_cold_object *o,
-                const char *why)
+static int fail_for_object(const struct rw_search_source *source, const struct rw_cold_object *o,
+                           const char *why)
 {
     char name[RW_COLD_NAME_SIZE];
     rw_cold_name_format(&o->name, name);
@@ -97,10 +97,11 @@ static int fail(const struct rw_search_source *source, const struct rw_cold_obje
 static int fail_to_read(const struct rw_search_source *source, const struct rw_cold_object *o,
                         int code)
 {
-    return code == RW_E_NOMEM ? code
-                              : fail(source, o,
-                                     code == RW_E_UNSUPPORTED ? "a later version wrote the object"
-                                                              : "the store sent damaged bytes");
+    return code == RW_E_NOMEM
+               ? code
+               : fail_for_object(source, o,
+                                 code == RW_E_UNSUPPORTED ? "a later version wrote the object"
+                                                          : "the store sent damaged bytes");
 }
 
 /* RW_OK: its bytes are there. r may be NULL, for lack of memory. */
@@ -110,7 +111,9 @@ static int need(const struct rw_search_source *source, const struct rw_cold_obje
     if (!r)
         return RW_E_NOMEM;
     source->fetched->is_waiting |= r->is_wanted;
-    return r->is_wanted ? RW_E_AGAIN : r->err.code ? fail(source, o, r->err.text) : RW_OK;
+    return r->is_wanted  ? RW_E_AGAIN
+           : r->err.code ? fail_for_object(source, o, r->err.text)
+                         : RW_OK;
 }
 
 int rw_fetched_row(const struct rw_search_source *source, int64_t offset,

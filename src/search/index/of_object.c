@@ -85,8 +85,8 @@ static int add_batches(struct packing *p, int64_t *ret_to)
     return rc == RW_E_CORRUPT ? RW_OK : rc;
 }
 
-static int finish(struct packing *p, int64_t to, struct rw_cold_object *ret_object,
-                  struct rw_buf *ret_bytes)
+static int finish_object(struct packing *p, int64_t to, struct rw_cold_object *ret_object,
+                         struct rw_buf *ret_bytes)
 {
     struct rw_buf front = {0}, terms = {0};
     int rc = RW_OK;
@@ -122,7 +122,7 @@ int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,
     int64_t to = 0;
     int rc = p.packer ? begin_index(&p) : RW_E_NOMEM;
     if (!rc && (rc = add_batches(&p, &to)) == RW_OK)
-        rc = finish(&p, to, ret_object, ret_bytes);
+        rc = finish_object(&p, to, ret_object, ret_bytes);
     rw_stripe_builder_free(p.stripe);
     rw_cold_packer_free(p.packer);
     rw_batches_deinit(&p.reader);
