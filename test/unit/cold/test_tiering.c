@@ -1,0 +1,204 @@
+/* What a replica does next, and what a leader concludes from a listing. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include "base/mem.h"
+#include "cold/survey.h"
+#include "cold/tiering.h"
+
+enum { INTERVAL_US = 1000 };
+
+static struct rw_tiering machine;
+static struct rw_tiering_facts facts;
+static const struct rw_uuid own = {{1}}, source = {{2}};
+static struct rw_cold_listing listing;
+static struct rw_cold_sources sources;
+static struct rw_cold_surveyor surveyor;
+
+static int begin(void **state)
+{
+    (void)state;
+    machine = (struct rw_tiering){0};
+    facts = (struct rw_tiering_facts){.term.role = RW_TIERING_LEADS, .interval_us = INTERVAL_US};
+    sources = (struct rw_cold_sources){.ids = {source}, .n = 1};
+    surveyor = (struct rw_cold_surveyor){.topic_id = own, .sources = &sources, .stamp = 50};
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    rw_cold_listing_deinit(&listing);
+    return 0;
+}
+
+/* ---- the machine ---- */
+
+static enum rw_tiering_action after(enum rw_tiering_event_kind kind, int64_t offset)
+{
+    const struct rw_tiering_event event = {.kind = kind, .pages = 1, .offset = offset};
+    return rw_tiering_step(&machine, &event, &facts);
+}
+
+static void an_idle_leader_asks_the_store_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_WAIT);
+}
+
+static void a_listing_precedes_the_first_upload_and_follows_a_failed_one(void **state)
+{
+    (void)state;
+    facts.is_upload_due = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_UPLOAD);
+    assert_int_equal(after(RW_TIERING_DONE, 10), RW_TIERING_UPLOAD);
+    assert_int_equal(after(RW_TIERING_FAILED, 0), RW_TIERING_WAIT);
+    facts.now_us += INTERVAL_US;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+}
+
+static void a_listing_of_an_earlier_term_does_not_count(void **state)
+{
+    (void)state;
+    facts.is_upload_due = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    facts.term.leader_epoch++;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_CANCEL);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_SURVEY);
+}
+
+static void the_start_is_stored_before_objects_go(void **state)
+{
+    (void)state;
+    facts.trimmed = 20;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SAVE);
+    assert_int_equal(rw_tiering_removable(&machine, &facts), 0);
+    assert_int_equal(after(RW_TIERING_DONE, 30), RW_TIERING_SURVEY);
+    assert_int_equal(rw_tiering_removable(&machine, &facts), 20);
+}
+
+static void switching_off_lists_several_times_and_ends(void **state)
+{
+    (void)state;
+    int surveys = 0;
+    facts.term = (struct rw_tiering_term){.role = RW_TIERING_OFF, .floor = 7};
+    for (; after(RW_TIERING_LOOK, 0) == RW_TIERING_SURVEY; facts.now_us += INT32_MAX, surveys++)
+        (void)after(RW_TIERING_DONE, INT64_MAX);
+    assert_in_range(surveys, 2, 9);
+    assert_int_equal(machine.busy, RW_TIERING_FORGET);
+}
+
+/* ---- listings ---- */
+
+static struct rw_cold_name name_of(struct rw_uuid id, int64_t from, int64_t to, int64_t stamp)
+{
+    return (struct rw_cold_name){id, from, to, .random = rw_cold_stamped(stamp, 0)};
+}
+
+static void list(struct rw_uuid id, int64_t from, int64_t to, int64_t stamp)
+{
+    const struct rw_cold_name name = name_of(id, from, to, stamp);
+    assert_int_equal(rw_cold_listing_add(&listing, &name), RW_OK);
+    rw_cold_listing_sort(&listing);
+}
+
+static bool is_garbage(struct rw_uuid id, int64_t from, int64_t to, int64_t stamp)
+{
+    const struct rw_cold_name name = name_of(id, from, to, stamp);
+    return rw_cold_is_garbage(&name, &surveyor);
+}
+
+static void garbage_is_known_by_its_name(void **state)
+{
+    (void)state;
+    surveyor.start = 30;
+    surveyor.removable = 20;
+    assert_true(is_garbage(own, 0, 20, 50));
+    assert_false(is_garbage(own, 0, 21, 50));
+    assert_false(is_garbage(own, 0, 20, 51));
+    assert_false(is_garbage(source, 0, 20, 1));
+    surveyor.takes_over = true;
+    assert_true(is_garbage(source, 0, 20, 99));
+    surveyor.floor = 10;
+    assert_true(is_garbage(own, 90, 99, 9));
+    assert_false(is_garbage(own, 90, 99, 10));
+}
+
+static void a_hole_gets_the_latest_objects_and_gaps_are_told(void **state)
+{
+    (void)state;
+    struct rw_cold_findings f;
+    surveyor.local_start = 50;
+    list(source, 5, 10, 99);
+    list(own, 20, 50, 1);
+    list(own, 30, 60, 2);
+    assert_int_equal(rw_cold_survey(&listing, &surveyor, &f), RW_OK);
+    assert_int_equal(f.n_found, 3);
+    assert_true(f.found[0].is_foreign && f.lacks_more);
+    assert_true(f.found[1].from == 20 && f.found[1].to == 30);
+    assert_true(f.found[2].from == 30 && f.found[2].to == 50);
+    assert_int_equal(f.first_present, 5);
+    rw_free(f.found);
+}
+
+/* ---- rows ---- */
+
+static struct rw_cold_row row_of(int64_t from, int64_t to, int64_t stamp)
+{
+    return (struct rw_cold_row){
+        .object.name = name_of(own, from, to, stamp), .from = from, .to = to};
+}
+
+static void new_rows_win_and_void_ones_go(void **state)
+{
+    (void)state;
+    const struct rw_cold_row old[] = {row_of(0, 10, 1), row_of(10, 30, 5)}, new = row_of(20, 40, 6);
+    struct rw_cold_rows *before, *rows;
+    assert_int_equal(rw_cold_rows_merge(NULL, old, 2, (struct rw_cold_keep){0, 99, 0}, &before), 0);
+    assert_int_equal(rw_cold_rows_merge(before, &new, 1, (struct rw_cold_keep){0, 35, 5}, &rows),
+                     0);
+    assert_null(rw_cold_rows_find(rows, 9));
+    assert_int_equal(rw_cold_rows_find(rows, 19)->to, 20);
+    assert_int_equal(rw_cold_rows_reach(rows, 10), 35);
+    rw_cold_rows_unref(before);
+    rw_cold_rows_unref(rows);
+}
+
+static void any_change_of_the_file_is_noticed(void **state)
+{
+    (void)state;
+    struct rw_cold_file file = {.topic_id = own, .start = 3, .floor = 4}, read;
+    struct rw_buf bytes = {0};
+    rw_cold_file_encode(&file, &bytes);
+    assert_int_equal(rw_cold_file_decode(rw_slice(bytes.p, bytes.n), &read), RW_OK);
+    assert_true(read.start == 3 && read.floor == 4 && rw_uuid_eq(read.topic_id, own));
+    for (size_t i = 0; i < bytes.n; i++) {
+        assert_int_equal(rw_cold_file_decode(rw_slice(bytes.p, i), &read), RW_E_CORRUPT);
+        bytes.p[i] ^= 1;
+        assert_int_equal(rw_cold_file_decode(rw_slice(bytes.p, bytes.n), &read), RW_E_CORRUPT);
+        bytes.p[i] ^= 1;
+    }
+    rw_buf_deinit(&bytes);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(an_idle_leader_asks_the_store_nothing),
+        TEST(a_listing_precedes_the_first_upload_and_follows_a_failed_one),
+        TEST(a_listing_of_an_earlier_term_does_not_count),
+        TEST(the_start_is_stored_before_objects_go),
+        TEST(switching_off_lists_several_times_and_ends),
+        TEST(garbage_is_known_by_its_name),
+        TEST(a_hole_gets_the_latest_objects_and_gaps_are_told),
+        TEST(new_rows_win_and_void_ones_go),
+        TEST(any_change_of_the_file_is_noticed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
