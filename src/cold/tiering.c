@@ -7,7 +7,7 @@
 
 enum {
     PAUSE_MAX_INTERVALS = 10, /* after failures */
-    PAGE_US = 60000000,       /* a long listing is not repeated for every object that expires */
+    PAGE_INTERVALS = 2,       /* a long listing is not repeated for every object that expires */
     PURGE_PASSES_MAX = 9,
     PURGE_PAUSE_MAX_US = 480000000
 };
@@ -60,7 +60,8 @@ static void take_survey(struct rw_tiering *m, const struct rw_tiering_event *e,
         return;
     }
     m->surveys_in_vain = 0;
-    m->survey_us = f->now_us + (e->has_left_garbage ? 0 : (e->pages - 1) * (int64_t)PAGE_US);
+    m->survey_us =
+        f->now_us + (e->has_left_garbage ? 0 : f->interval_us * PAGE_INTERVALS * (e->pages - 1));
 }
 
 static void take_purge(struct rw_tiering *m, const struct rw_tiering_event *e,

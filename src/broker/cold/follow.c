@@ -45,6 +45,12 @@ bool rw_tier_needs_seed(const struct rw_partition *p)
             (p->config.tier.is_enabled || rw_partition_has_cold(p)));
 }
 
+void rw_tier_keep_log(struct rw_partition *p)
+{
+    if (p->cold.tier)
+        p->cold.tier->seeded_epoch = p->part.leader_epoch;
+}
+
 bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut)
 {
     struct rw_tier *t = p->cold.tier;

@@ -50,5 +50,7 @@ int64_t rw_tier_vouches_below(const struct rw_partition *p);
 void rw_tier_fell_behind(struct rw_partition *p);
 /* It is to begin anew from a seed before it fetches. */
 bool rw_tier_needs_seed(const struct rw_partition *p);
+/* Its leader may count on its end from now on: no seed takes that back, unless it falls behind. */
+void rw_tier_keep_log(struct rw_partition *p);
 /* Asks the leader for one. True: it has come, and the caller must make this cut now. */
 bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut);

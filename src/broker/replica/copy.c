@@ -144,6 +144,8 @@ bool rw_copy_is_ready(struct rw_replica *r)
         wait_for_log(r);
     else if (!rw_partition_has_reached(p, RW_MARK_DURABLE, p->part.end))
         wait_for_sync(r);
+    else if (p->part.local_start == p->part.end)
+        rw_tier_keep_log(r->partition);
     return rw_list_empty(&r->waiter.link);
 }
 
@@ -421,6 +423,7 @@ void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition
 {
     if (!row->error_code && row->diverging_epoch.end_offset < 0) {
         const int64_t old_end = r->partition->part.end;
+        rw_tier_keep_log(r->partition);
         r->start = RW_START_UNKNOWN;
         rw_partition_trouble_end(r->partition, RW_TROUBLE_CUT_REFUSED);
         take_records(r, row);
