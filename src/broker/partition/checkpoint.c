@@ -104,7 +104,8 @@ void rw_checkpoint_add(struct rw_checkpoint_set *set, const struct rw_partition 
     offsets_of(p, offsets);
     add_offsets(set, p->topic, p->index, offsets);
     /* Only a recovery reads the rows. */
-    const bool has_rows = p->cold.is_kept || rw_partition_has_cold(p) || p->cold.work.reads_file;
+    const bool has_rows =
+        p->cold.is_kept || rw_partition_has_cold(p) || p->cold.work.reads_file || p->cold.work.seed;
     if (p->found.is_traced && !has_rows) { /* else a job may be writing the traces */
         entry.summary = p->summary;
     } else { /* says only that there are records, should the directory be missing */

@@ -236,6 +236,8 @@ int64_t rw_partition_cold_start(const struct rw_partition *p, int64_t local_star
 {
     if (p->cold.work.reads_file) /* it leaves before it was taken up */
         return rw_min(p->cold.work.start, local_start);
+    if (p->cold.work.seed && rw_partition_is_leaving(p))
+        return rw_min(p->cold.work.seed->start, local_start);
     return rw_partition_has_cold(p) ? p->part.start : local_start;
 }
 
