@@ -56,11 +56,19 @@ static int32_t latest_epoch(const rw_log_report *log)
     return log->n_epoch_ends > 0 ? log->epoch_ends[0].epoch : -1;
 }
 
+/* A tiered log has cold_offsets more records below log_start, in the bucket. */
+static int64_t deleted_below(const rw_log_report *log)
+{
+    return log->cold_offsets > 0 && log->cold_offsets <= log->log_start
+               ? log->log_start - log->cold_offsets
+               : log->log_start;
+}
+
 static bool ends_later(const rw_log_report *a, const rw_log_report *b)
 {
     if (latest_epoch(a) != latest_epoch(b))
         return latest_epoch(a) > latest_epoch(b);
-    return a->log_end != b->log_end ? a->log_end > b->log_end : a->log_start < b->log_start;
+    return a->log_end != b->log_end ? a->log_end > b->log_end : deleted_below(a) < deleted_below(b);
 }
 
 static bool continues(const rw_log_report *a, const rw_log_report *b)
@@ -122,7 +130,7 @@ static int32_t count_sound_candidates(const struct rw_plan *p)
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
     return !is_unfit(a) && continues(a, b) &&
-           (a->log_start >= b->log_start || count_sound_candidates(p) < 2);
+           (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }
 
 /* ---- waiting ---- */

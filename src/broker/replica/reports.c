@@ -166,6 +166,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
         return false;
     }
     row->log_start = p->part.local_start; /* below it no epochs are known */
+    row->cold_offsets = p->part.local_start - p->part.start;
     row->log_end = p->part.end;
     row->log_state = is_unfit(p) ? RW_LOG_UNFIT : RW_LOG_KNOWN;
     if (rw_part_is_short(&p->part))
