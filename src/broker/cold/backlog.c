@@ -71,16 +71,27 @@ static int64_t lag_bytes(struct rw_tier *t)
     return rw_max((int64_t)((double)bytes * share), 1);
 }
 
+/* How long a sealed segment or a tail has been due. */
+static int64_t lag_ms(const struct rw_tier *t)
+{
+    const struct rw_shard *s = t->partition->shard;
+    const int64_t now_us = rw_shard_now_us(s);
+    const int64_t of_tail =
+        t->tails.below > rw_tails_end(t)
+            ? (now_us - t->tails.since_us) / 1000 - rw_config_broker(s->config)->cold.lag_ms
+            : 0;
+    return rw_max(t->due_us ? (now_us - t->due_us) / 1000 : 0, of_tail);
+}
+
 bool rw_tier_standing(struct rw_partition *p, struct rw_tier_standing *ret_standing)
 {
     struct rw_tier *t = p->cold.tier;
     if (!t || t->machine.term.role != RW_TIERING_LEADS)
         return false;
-    *ret_standing = (struct rw_tier_standing){
-        .bytes = p->rows ? (int64_t)p->rows->bytes : 0,
-        .objects = (int64_t)rw_cold_rows_count(p->rows),
-        .lag_bytes = lag_bytes(t),
-        .lag_ms = t->due_us ? (rw_shard_now_us(p->shard) - t->due_us) / 1000 : 0};
+    *ret_standing = (struct rw_tier_standing){.bytes = p->rows ? (int64_t)p->rows->bytes : 0,
+                                              .objects = (int64_t)rw_cold_rows_count(p->rows),
+                                              .lag_bytes = lag_bytes(t),
+                                              .lag_ms = lag_ms(t)};
     return true;
 }
 
