@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""What log lines cost in cold storage: bytes, requests, and the processor time to read them back.
+"""What log lines cost in cold storage: bytes, requests, and the processor time to read them back;
+and what the bucket means for a new replica, and for producers while it hangs.
 
 The lines are those of search.py, and the store is the tests' stand-in. When VICTORIA_LOGS names its
 binary, VictoriaLogs gets the same lines. Each FILE of other log lines adds a row of bytes.
@@ -13,8 +14,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from common import begin, keep, new_parser
-from kit import LATEST, here, options, until
+from kit import LATEST, Cluster, batch, here, options, until
 from kit.bucket import Bucket
+from kit.clients import fill
 from kit.logs import Web
 from kit.usage import cpu_seconds, memory_kib
 from search import Store, write_lines
@@ -25,6 +27,7 @@ TIERED: dict[str, Any] = {
     "file_delete_delay_ms": 0, "rollway_search": "on",
 }
 GET_S, IDS, IDLE_S = 0.03, 5, 3
+SEGMENT_MB, PARTITIONS = 16, 4
 
 
 class Sent(NamedTuple):
@@ -120,6 +123,49 @@ def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
     report("reading all: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb, "goal", 80)
 
 
+def seconds_to_join(cluster: Cluster, topic: str) -> float:
+    began = time.perf_counter()
+    cluster.reassign(topic, {0: [1, 2]})
+    until(lambda: len(cluster.partitions(topic)[0].isr) == 2, "it does not get in sync", 600)
+    return time.perf_counter() - began
+
+
+def measure_new_replica() -> None:
+    """Beside a topic that is one segment."""
+    settings = dict(line.split("=", 1) for line in Bucket().settings())
+    cluster = Cluster(log_retention_check_interval_ms=200, **settings)
+    cluster.create("segment", [(1,)], min_insync_replicas=1)
+    cluster.create("tiered", [(1,)], min_insync_replicas=1, segment_bytes=SEGMENT_MB << 20, **TIERED)
+    fill(cluster, "segment", SEGMENT_MB)
+    fill(cluster, "tiered", 10 * SEGMENT_MB)
+    until(lambda: len(cluster[1].segments("tiered")) == 1, "it stays local", 600)
+    goal = 5 + seconds_to_join(cluster, "segment")
+    report(f"a new replica of {10 * SEGMENT_MB} MB is in sync, s",
+           seconds_to_join(cluster, "tiered"), "goal", goal)
+    cluster.kill()
+
+
+def measure_hanging_store(path: Path) -> None:
+    """Two brokers get the same writes in turns. The PUTs of one are never answered."""
+    bucket = Bucket()
+    tiered, plain = Web(*bucket.settings()), Web()
+    tiered.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, **TIERED)
+    plain.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, rollway_search="on")
+    clients, times = [tiered.client(), plain.client()], [[], []]
+    with bucket.spoiled(lambda kind: "hang" if kind == "PUT" else None), path.open("rb") as f:
+        for i in range(options.writes):
+            data = batch(f.readlines(32 << 10))
+            for k in (0, 1) if i % 2 else (1, 0):
+                began = time.perf_counter()
+                assert clients[k].produce("t", i // 2 % PARTITIONS, data)[0] == "NONE"
+                times[k].append((time.perf_counter() - began) * 1000)
+        assert bucket.held, "too few writes for an upload"
+        p99 = [sorted(one)[len(one) * 99 // 100] for one in times]
+        peak = [memory_kib(broker.process.pid, "VmHWM") / 1000 for broker in (tiered, plain)]
+    report("producers' p99 while the store hangs, ms", p99[0], "not tiered", p99[1])
+    report("more memory while the store hangs, MB", peak[0] - peak[1], "goal", 96)
+
+
 def measure() -> None:
     path = Path(here("lines.jsonl"))
     write_lines(path, options.lines)
@@ -144,10 +190,13 @@ def measure() -> None:
         sent = send(broker, bucket, f"file-{i}", file)
         report(f"a line of {file.name}, bytes", sent.bytes / sent.lines, "VictoriaLogs",
                peer_bytes(file) / sent.lines)
+    broker.stop()
+    measure_hanging_store(path)
+    measure_new_replica()
 
 
 if __name__ == "__main__":
-    parser = new_parser("build-bench", lines=5_000_000)
+    parser = new_parser("build-bench", lines=5_000_000, writes=5000)
     parser.add_argument("files", metavar="FILE", nargs="*", type=Path)
     begin(parser)
     measure()
