@@ -17,12 +17,13 @@
 #include "base/mem.h"
 #include "wire/error.h"
 
-#define FETCH_BY_NAME 12
-#define FETCH_BY_ID   13
-#define ANSWER_MEMORY (64u << 20)
-#define TRIES_MAX     40      /* in a row; with the backoff about half a minute */
-#define LOOK_US       1000000 /* between two looks for another leader */
-#define SILENT_MAX    2       /* fetches in a row without an answer in time */
+#define EARLIEST_LOCAL (-4) /* of ListOffsets */
+#define FETCH_BY_NAME  12
+#define FETCH_BY_ID    13
+#define ANSWER_MEMORY  (64u << 20)
+#define TRIES_MAX      40      /* in a row; with the backoff about half a minute */
+#define LOOK_US        1000000 /* between two looks for another leader */
+#define SILENT_MAX     2       /* fetches in a row without an answer in time */
 
 struct part {
     struct rw_consumer_partition pub;
@@ -30,7 +31,9 @@ struct part {
     struct rw_uuid topic_id; /* when it was assigned: a new topic of that name has other offsets */
     int64_t fetch_at;
     int64_t empty_at,
-        empty_to; /* the last answer had nothing at empty_at, and the log went to empty_to */
+        empty_to;        /* the last answer had nothing at empty_at, and the log went to empty_to */
+    int64_t gap_to;      /* above fetch_at: there seem to be no records up to here */
+    int64_t local_start; /* as last told: the records below it are in cold storage */
 };
 
 /* The answer of one broker, being handed out. */
@@ -384,17 +387,34 @@ static bool is_empty(const struct rw_fetch_response *r)
  * it looked where the log ends. Hence the end is that of the answer before, which had nothing for
  * that offset either.
  */
-static void step_over_gap(struct rw_consumer *c, struct part *p,
-                          const struct rw_fetch_response_partition *m)
+static void note_gap(struct rw_consumer *c, struct part *p,
+                     const struct rw_fetch_response_partition *m)
 {
     int64_t to = c->options.read_committed ? m->last_stable_offset : m->high_watermark;
-    if (p->empty_at == p->fetch_at && p->empty_to > p->fetch_at && p->empty_to <= to) {
-        p->fetch_at = p->empty_to;
-        if (p->pub.position < p->fetch_at)
-            p->pub.position = p->fetch_at;
-    }
+    if (p->empty_at == p->fetch_at && p->empty_to <= to)
+        p->gap_to = p->empty_to;
     p->empty_at = p->fetch_at;
     p->empty_to = to;
+}
+
+/* A fetch of cold records (KIP-405) gets the same answers while the store is slow or away. So only
+ * what the leader has on its disk is taken for a gap. A broker that does not know the question
+ * takes it for a time, and tells its first record or none. */
+static int step_over_gap(struct rw_consumer *c, struct part *p, struct rw_client_err *err)
+{
+    const int64_t to = p->gap_to;
+    const int32_t leader = leader_of(p);
+    p->gap_to = 0;
+    if (to <= p->fetch_at || p->fetch_at < p->local_start)
+        return RW_OK;
+    const int rc = rw_list_offsets(c->cluster, p->topic, &p->pub.partition, 1, EARLIEST_LOCAL,
+                                   false, &p->local_start, err);
+    if (rc != RW_OK || p->fetch_at < p->local_start || leader_of(p) != leader)
+        return rc;
+    p->fetch_at = to;
+    if (p->pub.position < to)
+        p->pub.position = to;
+    return RW_OK;
 }
 
 static int note_answer(struct rw_consumer *c, struct answer *a, struct rw_client_err *err)
@@ -420,12 +440,16 @@ static int note_answer(struct rw_consumer *c, struct answer *a, struct rw_client
             p->pub.log_start_offset = m->log_start_offset;
             advance(p, m);
             if (empty)
-                step_over_gap(c, p, m);
+                note_gap(c, p, m);
             else
                 p->empty_at = -1;
         }
     }
-    return RW_OK;
+    int rc = RW_OK;
+    a->busy = !empty; /* the connection's buffer may now be used again */
+    for (int i = 0; empty && rc == RW_OK && i < c->n_parts; i++)
+        rc = step_over_gap(c, &c->parts[i], err);
+    return rc;
 }
 
 static int take_answer(struct rw_consumer *c, struct rw_node *node, struct rw_client_err *err)

@@ -213,6 +213,20 @@ def _():
     same(made, [r.value for r in Web(data=here("restored")).read("t")])
 
 
+@scenario("a command waits for a store that is away, and its group skips nothing")
+def _():
+    b = Cold("remote.fetch.max.wait.ms=1")
+    made = b.fill(100)
+    b.freeze()
+    with b.bucket.spoiled("away"):
+        for more in [], ["-g", "g"]:
+            done = b.try_rollway("consume", "t", "-e", "--timeout", "2s", *more)
+            same((3, ""), (done.returncode, done.stdout), done.stderr)
+    b.restart()
+    assert b.committed("g", "t", [0]).get(0, -1) <= 0
+    same(made, b.rollway("consume", "t", "-e").split())
+
+
 @scenario("SIGHUP brings new keys")
 def _():
     def give(key):
