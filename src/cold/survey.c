@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/text.h"
+#include "base/units.h"
 
 enum { RIVALS_MAX = 2048 }; /* objects that are compared for one hole */
 
@@ -43,6 +44,20 @@ bool rw_cold_sources_parse(struct rw_str text, struct rw_cold_sources *ret_sourc
         if (ret_sources->n == RW_COLD_SOURCES_MAX ||
             !rw_uuid_parse(rw_text_cut(&text, ','), &ret_sources->ids[ret_sources->n++]))
             return false;
+    return true;
+}
+
+bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_start)
+{
+    int64_t found = 0;
+    for (int32_t i = 0; text.n > 0; i++) {
+        int64_t start;
+        if (!rw_units_parse_int(rw_text_cut(&text, ','), &start) || start < 0 ||
+            start > INT64_MAX / 2)
+            return false;
+        found = i == partition ? start : found;
+    }
+    *ret_start = found;
     return true;
 }
 

@@ -32,6 +32,10 @@ struct rw_cold_sources {
 /* Ids with commas between them, or nothing. */
 bool rw_cold_sources_parse(struct rw_str text, struct rw_cold_sources *ret_sources);
 
+/* The log starts of the sources' partitions, in their order, with commas between them. A partition
+ * that is left out gets 0. */
+bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_start);
+
 /* The replica that has listed. */
 struct rw_cold_surveyor {
     struct rw_uuid topic_id;

@@ -151,6 +151,46 @@ def _():
     same({0: 3}, new.committed("g", "t", [0]))
 
 
+@scenario("a partition whose records were all deleted goes on at its old offset")
+def _():
+    bucket = Bucket()
+    old = broker_of(bucket)
+    old.create("t", 2, **TIERED)
+    old.write("t", "abc", 1)
+    old.delete_records("t", 1, 3)
+    all_is_in(bucket, old)
+    old.kill()
+    bucket.objects = {key: bucket.objects[key] for key in states(bucket)}
+    new = Cluster(**dict(one.split("=", 1) for one in bucket.settings() + QUICKLY))
+    same(0, restore(new, "--replicas=3")["t"]["records"])
+    same([0, 3], [new.write("t", "x", partition) for partition in (0, 1)], "the next offsets")
+    until(lambda: all(len(p.isr) == 3 for p in new.settled("t")), "replicas stay out of sync")
+
+
+@scenario("a hole between the objects is named, and a topic that has grown since is refused")
+def _():
+    bucket = Bucket()
+    old = broker_of(bucket)
+    old.create("t", segment_bytes=1024, **TIERED)
+
+    def objects():
+        return sorted(k for k in list(bucket.objects) if "/0/" in k and not k.endswith(".tail"))
+
+    for n in range(4):
+        old.write("t", ["x" * 800])
+        until(lambda: len(objects()) == n, "a sealed segment is not copied")
+    all_is_in(bucket, old)
+    del bucket.objects[objects()[1]]
+    new = broker_of(bucket)
+    done = new.try_rollway("cold", "restore")
+    assert done.returncode == 7 and "t-0 (objects with offsets from 1 to below 2" in done.stderr, done
+
+    old.rollway("topic", "add-partitions", "t", "-n", "1")
+    all_is_in(bucket, old)
+    done = new.try_rollway("cold", "restore", "--take-over")
+    assert done.returncode == 6 and "t has got more partitions" in done.stderr, done
+
+
 @scenario("a restore says why it cannot be done, and changes nothing then")
 def _():
     bucket = Bucket()

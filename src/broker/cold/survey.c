@@ -7,7 +7,7 @@
  * 3. Garbage is removed.
  *
  * A restored partition also lists the folders of its sources. At first its whole log is a hole,
- * which ends where their objects do; there it begins.
+ * which ends where their objects do; there it begins, or at the old log start if that is later.
  */
 #include "broker/cold/tier_private.h"
 
@@ -27,8 +27,9 @@ struct rw_cold_survey {
     struct rw_folder folder;
     struct rw_cold_listing listing, garbage;
     struct rw_cold_sources sources;
-    size_t n_listed;     /* of them */
-    int64_t sources_end; /* above 0: the log is to begin there */
+    size_t n_listed;       /* of them */
+    int64_t sources_start; /* their log start, while the partition has yet to begin */
+    int64_t sources_end;   /* above 0: the log is to begin there */
     bool takes_over;
     struct rw_cold_findings findings;
     struct rw_tiering_event result;
@@ -69,7 +70,7 @@ static struct rw_cold_surveyor surveyor_of(const struct rw_cold_survey *v)
                                      .sources = &v->sources,
                                      .takes_over = v->takes_over,
                                      .rows = p->rows,
-                                     .start = p->part.start,
+                                     .start = rw_max(p->part.start, v->sources_start),
                                      .local_start = rw_max(p->part.local_start, v->sources_end),
                                      .removable = rw_tiering_removable(&t->machine, &facts),
                                      .floor = p->cold.floor,
@@ -167,6 +168,26 @@ static bool add_found(struct rw_cold_survey *v)
     return n == found->n_found;
 }
 
+static void tell_missing(const struct rw_partition *p, int64_t from, int64_t to)
+{
+    rw_partition_trouble_begin(p, RW_TROUBLE_COLD_MISSING,
+                               "objects with offsets from %" PRId64 " to below %" PRId64
+                               " are missing or damaged",
+                               from, to);
+}
+
+/* Tells the first offsets from `start` to below `end` that no row has. False: there are none. */
+static bool tell_hole(const struct rw_partition *p, const struct rw_cold_rows *rows, int64_t start,
+                      int64_t end)
+{
+    const int64_t from = rw_cold_rows_reach(rows, start);
+    const size_t next = rw_cold_rows_seek(rows, from);
+    if (from < end)
+        tell_missing(p, from,
+                     next < rw_cold_rows_count(rows) ? rw_min(rows->at[next].from, end) : end);
+    return from < end;
+}
+
 /* Damage may come from the way here, so it is believed only when it stays. It leaves a hole. */
 static void begin_behind_sources(struct rw_cold_survey *v)
 {
@@ -189,6 +210,7 @@ static void begin_behind_sources(struct rw_cold_survey *v)
     rw_diag(p->shard->env->diag, RW_INFO, "cold", "a restored partition begins behind its objects",
             rw_kv_str("dir", p->dir), rw_kv_uint("objects", n), rw_kv_int("start", seed->start),
             rw_kv_int("end", seed->offset));
+    tell_hole(p, seed->rows, seed->start, seed->offset); /* before the restore gets its answer */
     p->cold.work.seed = seed;
     rw_partition_cut(p, (struct rw_cut){.everything = true, .offset = seed->offset});
     finish(v, NULL);
@@ -220,13 +242,12 @@ static void headers_came(struct rw_folder *f)
         rw_partition_trim_cold(p, first);
     }
     v->result.is_missing = !is_filled || v->findings.lacks_more || first > p->part.start;
-    if (v->result.is_missing)
-        rw_partition_trouble_begin(
-            p, RW_TROUBLE_COLD_MISSING,
-            "objects with offsets from %" PRId64 " to below %" PRId64 " are missing or damaged",
-            p->part.start, first > p->part.start ? first : p->part.local_start);
-    else
+    if (!v->result.is_missing)
         rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
+    else if (first > p->part.start)
+        tell_missing(p, p->part.start, first);
+    else if (!tell_hole(p, p->rows, p->part.start, p->part.local_start))
+        tell_missing(p, p->part.start, p->part.local_start);
     remove_garbage(v);
 }
 
@@ -239,6 +260,7 @@ static bool find_beginning(struct rw_cold_survey *v)
     v->sources_end = rw_cold_sources_end(&v->listing, &s);
     if (v->sources_end == 0 && v->listing.is_doubtful && v->tier->machine.failures < DOUBTS_MAX)
         return false;
+    v->sources_end = rw_max(v->sources_end, v->sources_start);
     v->tier->partition->cold.has_no_sources = v->sources_end == 0;
     return true;
 }
@@ -285,10 +307,14 @@ static void choose_sources(struct rw_cold_survey *v, const struct rw_partition *
     if (!p->config.tier.takes_over && !rw_partition_awaits_sources(p) &&
         !rw_partition_lacks_rows(p) && !v->tier->machine.is_missing)
         return;
-    for (size_t i = 0; t && i < t->n_configs; i++)
+    for (size_t i = 0; t && i < t->n_configs; i++) {
         if (rw_str_is(t->configs[i].name, "rollway.cold.source") &&
             !rw_cold_sources_parse(t->configs[i].value, &v->sources))
             v->sources.n = 0;
+        if (rw_str_is(t->configs[i].name, "rollway.cold.source.starts") &&
+            rw_partition_awaits_sources(p))
+            rw_cold_starts_parse(t->configs[i].value, p->index, &v->sources_start);
+    }
     v->takes_over = p->config.tier.takes_over;
     for (size_t i = 0; i < v->sources.n; i++)
         v->takes_over &= !rw_meta_topic_by_id(meta, v->sources.ids[i]);

@@ -118,7 +118,10 @@ static void begin_term(struct rw_tier *t)
     rw_tails_forget(t);
     rw_cold_listing_deinit(&t->ahead);
     rw_partition_trouble_end(p, RW_TROUBLE_COLD_STALLED);
-    rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
+    /* A leader's hole outlasts the cut with which a restored log begins. Its survey will judge. */
+    if (p->part.role != RW_PART_LEADER || !p->config.tier.is_enabled ||
+        !(p->cold.work.seed || rw_partition_lacks_rows(p)))
+        rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
 }
 
 static void cancel(struct rw_tier *t)

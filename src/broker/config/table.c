@@ -49,6 +49,12 @@ static bool check_sources(struct rw_str v)
     return rw_cold_sources_parse(v, &sources);
 }
 
+static bool check_starts(struct rw_str v)
+{
+    int64_t start;
+    return rw_cold_starts_parse(v, 0, &start);
+}
+
 static bool check_levels(struct rw_str v)
 {
     struct rw_levels levels;
@@ -687,6 +693,9 @@ static const struct rw_config_key table[] = {
     {"rollway.cold.source", RW_SCOPE_TOPIC, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "", .check = check_sources, .expected = "up to 16 topic ids with commas between them",
      .doc = "Set by rollway cold restore: the ids of the topics whose objects this one begins with, oldest first."},
+    {"rollway.cold.source.starts", RW_SCOPE_TOPIC, RW_CONFIG_STRING, .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
+     .fallback = "", .check = check_starts, .expected = "offsets with commas between them",
+     .doc = "Set by rollway cold restore: the log start offsets that the old partitions had, in their order."},
     {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN, .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "false", TOPIC(tier.takes_over),
      .doc = "Retention and deletion also remove the objects of rollway.cold.source."},

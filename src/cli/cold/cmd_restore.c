@@ -54,7 +54,12 @@ static int carry_out(struct rw_restore *r)
     int status = rw_cli_has(r->cli, "no-acls") ? RW_EXIT_OK : rw_restore_acls_and_quotas(r);
     if (!status)
         status = rw_restore_topics(r);
-    return status ? status : rw_restore_groups(r);
+    if (!status)
+        status = rw_restore_groups(r);
+    if (status && status != RW_EXIT_PARTLY)
+        return status;
+    const int holes = rw_restore_check_holes(r);
+    return holes ? holes : status;
 }
 
 static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)

@@ -33,6 +33,8 @@ int rw_restore_load_state(struct rw_restore *r);
 /* restore_topics.c: changes nothing, and refuses a topic that is there and is another. */
 int rw_restore_plan_topics(struct rw_restore *r);
 int rw_restore_topics(struct rw_restore *r);
+/* RW_EXIT_PARTLY: the bucket lacks objects between others. */
+int rw_restore_check_holes(struct rw_restore *r);
 
 /* restore_clients.c */
 int rw_restore_acls_and_quotas(struct rw_restore *r);

@@ -9,8 +9,10 @@
 #include "wire/offsets.h"
 
 #define SOURCE_KEY    "rollway.cold.source"
+#define STARTS_KEY    "rollway.cold.source.starts"
 #define TAKE_OVER_KEY "rollway.cold.take.over"
 enum { RESOURCE_TOPIC = 2, SET = 0, ANSWER_MS = 25000 };
+enum { STARTS_BYTES_MAX = 32767 }; /* of any setting's value */
 
 /* The old topic's own sources, and then itself. Null: no memory. */
 static struct rw_str sources_of(struct rw_restore *r, const struct rw_cold_state_topic *t)
@@ -22,6 +24,24 @@ static struct rw_str sources_of(struct rw_restore *r, const struct rw_cold_state
             return rw_str(rw_arena_printf(r->arena, "%.*s,%s", t->configs[i].value.n,
                                           t->configs[i].value.p, id));
     return rw_arena_str(r->arena, id);
+}
+
+/* No object tells where an empty partition was. The starts that do not fit are left to
+ * settle_partition(). Null: no memory. */
+static struct rw_str starts_of(struct rw_restore *r, const struct rw_cold_state_topic *t)
+{
+    struct rw_buf text = {0};
+    size_t needed = 0;
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        const int64_t start = t->partitions[i].start;
+        rw_buf_printf(&text, "%s%" PRId64, i ? "," : "", start > 0 ? start : 0);
+        if (start > 0 && text.n <= STARTS_BYTES_MAX)
+            needed = text.n;
+    }
+    const char *starts =
+        text.failed ? NULL : rw_arena_printf(r->arena, "%.*s", (int)needed, rw_buf_cstr(&text));
+    rw_buf_deinit(&text);
+    return starts ? rw_str(starts) : RW_STR_NULL;
 }
 
 /* ---- the plan ---- */
@@ -72,7 +92,17 @@ static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *wa
                     t->replicas);
     if (!t->is_new && there->n_partitions > 0)
         t->replicas = (int16_t)there->partitions->n_replicas;
-    return t->is_new ? RW_EXIT_OK : check_existing(r, t);
+    if (t->is_new)
+        return RW_EXIT_OK;
+    const int32_t n_partitions = there->n_partitions;
+    const int status = check_existing(r, t);
+    if (status || n_partitions == 0 || n_partitions >= was->n_partitions)
+        return status;
+    return rw_cli_fail(r->cli, RW_EXIT_EXISTS,
+                       "delete it here and restore it again; or name the topics to restore",
+                       "nothing was restored, because %s has got more partitions in the old "
+                       "cluster since it was restored",
+                       t->name);
 }
 
 static bool is_wanted(struct rw_cli *cli, struct rw_str name)
@@ -113,7 +143,8 @@ int rw_restore_plan_topics(struct rw_restore *r)
 /* Throttles name brokers of the old cluster. */
 static bool is_carried_over(struct rw_str key)
 {
-    return !rw_str_is(key, SOURCE_KEY) && !rw_str_is(key, TAKE_OVER_KEY) &&
+    return !rw_str_is(key, SOURCE_KEY) && !rw_str_is(key, STARTS_KEY) &&
+           !rw_str_is(key, TAKE_OVER_KEY) &&
            !rw_str_is(key, "leader.replication.throttled.replicas") &&
            !rw_str_is(key, "follower.replication.throttled.replicas");
 }
@@ -124,12 +155,12 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
         .name = t->was->name,
         .num_partitions = t->was->n_partitions,
         .replication_factor = t->replicas,
-        .configs = rw_arena_array(r->arena, (size_t)t->was->n_configs + 1, sizeof(*topic.configs))};
+        .configs = rw_arena_array(r->arena, (size_t)t->was->n_configs + 2, sizeof(*topic.configs))};
     const struct rw_create_topics_request request = {
         .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
-    const struct rw_str sources = sources_of(r, t->was);
+    const struct rw_str sources = sources_of(r, t->was), starts = starts_of(r, t->was);
     void *response;
-    if (!topic.configs || !sources.p)
+    if (!topic.configs || !sources.p || !starts.p)
         return rw_cli_out_of_memory(r->cli);
     for (const struct rw_cold_state_config *c = t->was->configs;
          c < t->was->configs + t->was->n_configs; c++)
@@ -138,6 +169,9 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
                 (struct rw_create_topics_request_config){c->name, c->value};
     topic.configs[topic.n_configs++] =
         (struct rw_create_topics_request_config){RW_STR_LIT(SOURCE_KEY), sources};
+    if (starts.n > 0)
+        topic.configs[topic.n_configs++] =
+            (struct rw_create_topics_request_config){RW_STR_LIT(STARTS_KEY), starts};
     const int rc = rw_cli_controller_call(r->client, RW_API_CREATE_TOPICS, INT16_MAX, &request,
                                           r->arena, NULL, &response);
     if (rc)
@@ -204,13 +238,13 @@ static int settle_partition(struct rw_restore *r, struct rw_restored_topic *t,
     t->records += end - start;
     if (was->end > last_had) {
         t->missing += was->end - last_had;
-        rw_cli_note(r->cli, "%s-%d: the bucket lacks the offsets %" PRId64 " to %" PRId64, t->name,
-                    i, last_had, was->end - 1);
+        rw_cli_note(r->cli, "%s-%d: %s lacks the offsets %" PRId64 " to %" PRId64, t->name, i,
+                    t->is_new ? "the bucket" : "the earlier restore", last_had, was->end - 1);
     }
     if (was->start >= 0 && first->offset > was->start)
         rw_cli_note(r->cli, "%s-%d: it began at offset %" PRId64 ", and now begins at %" PRId64,
                     t->name, i, was->start, first->offset);
-    if (start < wanted)
+    if (start < was->start)
         rw_cli_note(r->cli, "%s-%d: the old cluster had deleted the offsets below %" PRId64,
                     t->name, i, was->start);
     return start > first->offset
@@ -254,5 +288,27 @@ int rw_restore_topics(struct rw_restore *r)
         status = await_records(r, &r->topics[i]);
     for (int32_t i = 0; !status && rw_cli_has(r->cli, "take-over") && i < r->n_topics; i++)
         status = take_over(r, &r->topics[i]);
+    return status;
+}
+
+/* A leader has this trouble before it tells the end of a partition with a hole. */
+int rw_restore_check_holes(struct rw_restore *r)
+{
+    const struct rw_describe_cluster_request request = {.endpoint_type = 1,
+                                                        .include_troubles = true};
+    struct rw_cluster *cluster = r->client->cluster;
+    int status = RW_EXIT_OK;
+    for (int i = 0; i < cluster->n_nodes; i++) {
+        void *response;
+        const int rc = rw_cli_client_call(r->client, cluster->nodes[i].id, RW_API_DESCRIBE_CLUSTER,
+                                          INT16_MAX, &request, r->arena, &response);
+        if (rc)
+            return rw_cli_client_fail(r->client, rc);
+        const struct rw_describe_cluster_response *m = response;
+        for (int32_t k = 0; k < m->n_troubles; k++)
+            if (rw_str_is(m->troubles[k].cause, "cold_missing"))
+                status = rw_cli_fail(r->cli, RW_EXIT_PARTLY, NULL, "%.*s", m->troubles[k].text.n,
+                                     m->troubles[k].text.p);
+    }
     return status;
 }
