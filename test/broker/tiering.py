@@ -160,7 +160,7 @@ def _():
     bucket, end = old.bucket, f"-{len(made):020}-"
     until(lambda: any(end in key for key in list(bucket.objects)), "the last records stay behind")
     old.kill()
-    objects = set(bucket.objects)
+    objects = {key for key in list(bucket.objects) if "/state/" not in key}
     b = Tiered(bucket=bucket)
     source = base64.urlsafe_b64encode(old.topic_id).rstrip(b"=").decode()
     b.create("t", rollway_cold_source=source, **TIERED)

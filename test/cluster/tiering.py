@@ -64,7 +64,7 @@ def _():
     made = fill(c, [1, 2, 3])
     end = f"-{len(made):020}-"
     until(lambda: any(end in key for key in list(bucket.objects)), "the last records stay behind")
-    source = next(iter(bucket.objects)).split("/")[1]
+    source = next(key for key in list(bucket.objects) if end in key).split("/")[1]
     c.create("again", rollway_cold_source=source, **TIERED)
     same(len(made), c.write("again", ["new"]))
     same([*made, "new"], values(c.equal_replicas("again")[0]))
