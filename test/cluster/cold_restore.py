@@ -183,7 +183,8 @@ def _():
     del bucket.objects[objects()[1]]
     new = broker_of(bucket)
     done = new.try_rollway("cold", "restore")
-    assert done.returncode == 7 and "t-0 (objects with offsets from 1 to below 2" in done.stderr, done
+    same(7, done.returncode, done.stderr)
+    assert "t-0 (objects with offsets from 1 to below 2" in done.stderr, done.stderr
 
     old.rollway("topic", "add-partitions", "t", "-n", "1")
     all_is_in(bucket, old)
