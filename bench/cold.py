@@ -135,7 +135,8 @@ def measure_new_replica() -> None:
     settings = dict(line.split("=", 1) for line in Bucket().settings())
     cluster = Cluster(log_retention_check_interval_ms=200, **settings)
     cluster.create("segment", [(1,)], min_insync_replicas=1)
-    cluster.create("tiered", [(1,)], min_insync_replicas=1, segment_bytes=SEGMENT_MB << 20, **TIERED)
+    cluster.create("tiered", [(1,)], min_insync_replicas=1, segment_bytes=SEGMENT_MB << 20,
+                   **TIERED)
     fill(cluster, "segment", SEGMENT_MB)
     fill(cluster, "tiered", 10 * SEGMENT_MB)
     until(lambda: len(cluster[1].segments("tiered")) == 1, "it stays local", 600)

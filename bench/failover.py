@@ -117,7 +117,7 @@ def each_side(measure: Callable[..., Figures], ours: int, **how: object) -> Resu
 
 def report_pauses(case: str, results: Results, java_goal: str = "") -> None:
     note = f"librdkafka {confluent_kafka.libversion()[0]}; for each case "
-    note += " and ".join(f"{len(rounds)} signals to {side}" for side, rounds in results.items()) + "."
+    note += " and ".join(f"{len(got)} signals to {side}" for side, got in results.items()) + "."
     results = limit(limit(results, "1 s", "librdkafka_s", 1), "100 ms", "leader_s", 0.1)
     worst = {side: [{"worst_" + key: max(one[key] for one in rounds) for key in rounds[0]}]
              for side, rounds in results.items()}
@@ -182,7 +182,8 @@ def start() -> None:
         c.kill()
         return figures
 
-    results = take_turns({side: partial(first_acknowledgement, side) for side in sides()}, warm_up=0)
+    starts = {side: partial(first_acknowledgement, side) for side in sides()}
+    results = take_turns(starts, warm_up=0)
     report("three empty nodes to an acknowledgement", "start_s", results, "Kafka", "<=0.1")
 
 

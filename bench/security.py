@@ -104,7 +104,8 @@ def run_tls() -> None:
         frames = {"limit": frames_of("t")}
         for s in subjects:
             topic = make_topic(
-                s, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20, segment_bytes=128 << 20,
+                s, 1, flush_messages=LEAVE_TO_OS, retention_bytes=256 << 20,
+                segment_bytes=128 << 20,
                 file_delete_delay_ms=0,
             )
             load(root, s, produce_frames(topic), 600, BATCHES)

@@ -129,7 +129,7 @@ def limit(results: Results, name: str, figure: str, value: float) -> Results:
 def print_row(r: Row) -> None:
     verdict = f"goal {r['goal']}: {'met' if r['met'] else 'MISSED'}" if "met" in r else ""
     spread = "[{:.2f} .. {:.2f}]".format(*r["range"]) if "range" in r else ""
-    remarks = [verdict, r.get("note"), "commit" in r and f"measured at {r['commit']}"]
+    remarks = [verdict, r.get("note"), f"measured at {r['commit']}" if "commit" in r else None]
     print(
         f"{r['case']:44} {r['figure']:18} {r['rollway']:12,.3f}  {r['beside']:24}"
         f" {r['theirs']:12,.3f}  {r['ratio']:6.2f}x {spread}  {'; '.join(filter(None, remarks))}",
@@ -181,8 +181,9 @@ def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
     parser.add_argument("--without-kafka", action="store_true")
-    parser.add_argument("--before", type=os.path.abspath, help=f"the program of commit {BEFORE}")
-    parser.add_argument("--earlier", type=os.path.abspath, default=os.devnull,
+    parser.add_argument("--before", type=lambda path: os.path.abspath(path),
+                        help=f"the program of commit {BEFORE}")
+    parser.add_argument("--earlier", type=lambda path: os.path.abspath(path), default=os.devnull,
                         help="the last run's --json")
     begin(parser)
     logging.disable()  # the client tells of every lost connection

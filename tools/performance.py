@@ -241,9 +241,12 @@ def goals() -> str:
     for r in results:
         row = row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
         goal = r["goal"].replace(">=", "≥ ").replace("<=", "≤ ")
+        verdict = goal if r["met"] else f"**{goal}: missed**"
         text += (f"| {row.case} | {amount(row.ours, row.unit)} | {amount(row.theirs, row.unit)} "
-                 f"({row.peer}) | {r['ratio']:.3g} | {goal if r['met'] else f'**{goal}: missed**'} |\n")
-    return text + "\n" + remarks(results) if results else "`script/bench cluster` fills this table.\n"
+                 f"({row.peer}) | {r['ratio']:.3g} | {verdict} |\n")
+    if not results:
+        return "`script/bench cluster` fills this table.\n"
+    return text + "\n" + remarks(results)
 
 
 def section(name: str) -> str:

@@ -3,7 +3,6 @@
 
 import glob
 import os
-import signal
 import struct
 
 from kit import Broker, main, rollway, same, scenario, try_rollway, until

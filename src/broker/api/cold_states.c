@@ -11,7 +11,7 @@ struct states_request {
     char key[RW_COLD_STATE_KEY_SIZE];
 };
 
-static void answer(struct rw_request *req, int16_t error, const char *why)
+static void answer_about_bucket(struct rw_request *req, int16_t error, const char *why)
 {
     struct rw_describe_cluster_response *out = req->out;
     out->cold_error_code = error;
@@ -26,8 +26,8 @@ static void store_answered(struct rw_bucket_call *call)
     struct rw_shard *shard = req->shard;
     if (!call->code && call->verb == RW_BUCKET_GET)
         out->cold_state = rw_slice(call->into, call->n);
-    answer(req, call->code ? RW_KERR_KAFKA_STORAGE_ERROR : RW_KERR_NONE,
-           call->code ? call->err.text : NULL);
+    answer_about_bucket(req, call->code ? RW_KERR_KAFKA_STORAGE_ERROR : RW_KERR_NONE,
+                        call->code ? call->err.text : NULL);
     rw_shard_release(shard);
 }
 
@@ -73,13 +73,15 @@ void rw_api_answer_with_cold_states(struct rw_request *req)
     /* A state has ACLs, and names all groups. Who may change ACLs could allow itself the rest. */
     if (!rw_may_ask(req->shard, req->principal, &rw_needs[RW_API_CREATE_ACLS], RW_ON_CLUSTER,
                     RW_CLUSTER_NAME)) {
-        answer(req, RW_KERR_CLUSTER_AUTHORIZATION_FAILED, "it needs Alter on the cluster");
+        answer_about_bucket(req, RW_KERR_CLUSTER_AUTHORIZATION_FAILED,
+                            "it needs Alter on the cluster");
         return;
     }
     if (!req->shard->broker->bucket) {
-        answer(req, RW_KERR_INVALID_CONFIG,
-               "this broker has no bucket: set remote.log.storage.system.enable=true, and "
-               "rollway.cold.* as the lost cluster had them");
+        answer_about_bucket(
+            req, RW_KERR_INVALID_CONFIG,
+            "this broker has no bucket: set remote.log.storage.system.enable=true, and "
+            "rollway.cold.* as the lost cluster had them");
         return;
     }
     struct states_request *s = req->state = rw_arena_alloc(&req->arena, sizeof(*s));

@@ -11,7 +11,7 @@ static struct rw_folder_call *call_of(struct rw_bucket_call *call)
     return RW_CONTAINER(call, struct rw_folder_call, call);
 }
 
-static void begin(struct rw_folder *f, void (*done)(struct rw_folder *f))
+static void begin_folder_work(struct rw_folder *f, void (*done)(struct rw_folder *f))
 {
     f->done = done;
     f->err.code = RW_OK;
@@ -89,7 +89,7 @@ static void page_came(struct rw_bucket_call *call)
 void rw_folder_list(struct rw_folder *f, struct rw_uuid topic_id, int32_t partition, size_t most,
                     struct rw_cold_listing *listing, void (*done)(struct rw_folder *f))
 {
-    begin(f, done);
+    begin_folder_work(f, done);
     f->listing = listing;
     f->n = most;
     f->pages = 0;
@@ -146,7 +146,7 @@ static void go_on(struct rw_folder *f)
 void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
                         void (*done)(struct rw_folder *f))
 {
-    begin(f, done);
+    begin_folder_work(f, done);
     f->rows = rows;
     f->n = n;
     go_on(f);
@@ -155,7 +155,7 @@ void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
 void rw_folder_remove(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
                       void (*done)(struct rw_folder *f))
 {
-    begin(f, done);
+    begin_folder_work(f, done);
     f->rows = NULL;
     f->names = names;
     f->n = n;

@@ -125,7 +125,7 @@ static void read_back(struct rw_bucket_call *call)
     remove_next(call);
 }
 
-static void put(struct rw_bucket_call *call)
+static void state_was_put(struct rw_bucket_call *call)
 {
     struct rw_state_writer *w = WRITER_OF(call, call);
     if (!goes_on(w, call))
@@ -158,9 +158,9 @@ static void states_listed(struct rw_state_listing *l)
     }
     r->n_old = n_own > 2 ? n_own - 2 : 0;
     r->part = (struct rw_bucket_part){.p = w->bytes.p, .n = w->bytes.n};
-    call_store(
-        w, &r->name,
-        (struct rw_bucket_call){RW_BUCKET_PUT, .parts = &r->part, .n_parts = 1, .done = put});
+    call_store(w, &r->name,
+               (struct rw_bucket_call){RW_BUCKET_PUT, .parts = &r->part, .n_parts = 1,
+                                       .done = state_was_put});
 }
 
 static void gathered(struct rw_state_gathering *g)
