@@ -1,7 +1,11 @@
 # The program on a slim Debian. docs/containers.md tells how to run it.
 ARG BASE=debian:bookworm-slim
+ARG BUILD_BASE=$BASE
 
-FROM $BASE AS build
+# For another platform it is cross-built, which takes a fraction of the time of an emulated compiler.
+FROM --platform=${BUILDPLATFORM:-linux} $BUILD_BASE AS build
+ARG TARGETARCH
+ENV ROLLWAY_ARCH=$TARGETARCH
 WORKDIR /src
 # The compilers have a layer of their own, which a change of the source leaves alone.
 COPY script/bootstrap script/lib.sh script/

@@ -19,6 +19,17 @@ rw_help() { sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"; }
 # rw_jobs: how many compilers to run. ROLLWAY_JOBS overrides.
 rw_jobs() { printf '%s' "${ROLLWAY_JOBS:-$(nproc)}"; }
 
+# rw_is_cross: whether ROLLWAY_ARCH asks for another architecture than this machine's.
+rw_is_cross() { [ -n "${ROLLWAY_ARCH:-}" ] && [ "$ROLLWAY_ARCH" != "$(dpkg --print-architecture)" ]; }
+
+# rw_emulate_arm64: has the kernel start qemu for programs of arm64. Where systemd runs, installing qemu has done that.
+rw_emulate_arm64() {
+    local loader=/lib/ld-linux-aarch64.so.1 formats=/proc/sys/fs/binfmt_misc
+    ! "$loader" --version >/dev/null 2>&1 || return 0
+    { [ -e $formats/register ] || mount -t binfmt_misc none $formats; } && cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register ||
+        rw_die "this machine cannot run programs of arm64; as root, register /usr/lib/binfmt.d/qemu-aarch64.conf in $formats"
+}
+
 # rw_npm_install: the packages of ./package-lock.json, unless they are there.
 rw_npm_install() {
     cmp -s package-lock.json node_modules/.installed ||

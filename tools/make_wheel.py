@@ -19,17 +19,25 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parent.parent
 LIBRARIES = ("src/lib/librollway.so", "src/logger/librollway-logger.so")
 PROMISED = re.compile(r"lib(c|m|z|pthread)\.so|ld-linux")
+MACHINES = {62: "x86_64", 183: "aarch64"}  # by e_machine of the ELF header
 
 
 def output_of(*words: object) -> str:
     return subprocess.check_output([str(word) for word in words], text=True)
 
 
+def machine_of(library: Path) -> str:
+    """The processor that it was built for, which need not be this machine's."""
+    return MACHINES[int.from_bytes(library.read_bytes()[18:20], "little")]
+
+
 def bundle(own: Path, package: Path, licences: Path) -> None:
-    output_of("strip", "--strip-unneeded", own)
-    for name, path in re.findall(r"(\S+) => (\S+)", output_of("ldd", own)):
+    triplet = f"{machine_of(own)}-linux-gnu"
+    output_of(f"{triplet}-strip", "--strip-unneeded", own)
+    for name in output_of("patchelf", "--print-needed", own).split():
         if PROMISED.match(name):
             continue
+        path = Path("/usr/lib", triplet, name)
         copy = Path(shutil.copy(path, package / name.replace(".so", "-rollway.so")))
         output_of("patchelf", "--set-soname", copy.name, copy)
         output_of("patchelf", "--replace-needed", name, copy.name, own)
@@ -39,8 +47,9 @@ def bundle(own: Path, package: Path, licences: Path) -> None:
 
 
 def tag_of(package: Path) -> str:
-    needs = re.findall(r"GLIBC_2\.(\d+)", output_of("readelf", "-V", *package.glob("*.so.*")))
-    return f"py3-none-manylinux_2_{max(map(int, needs))}_{platform.machine()}"
+    libraries = list(package.glob("*.so.*"))
+    needs = re.findall(r"GLIBC_2\.(\d+)", output_of("readelf", "-V", *libraries))
+    return f"py3-none-manylinux_2_{max(map(int, needs))}_{machine_of(libraries[0])}"
 
 
 def metadata(version: str) -> str:

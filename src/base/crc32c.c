@@ -47,8 +47,8 @@ static const struct rw_crc32c_impl impls[] = {
     {"sse4.2 in three places", rw_crc32c_three, rw_crc32c_has_pclmul},
     {"sse4.2 with vpclmulqdq", rw_crc32c_mixed, rw_crc32c_has_vpclmul256},
     {"vpclmulqdq", rw_crc32c_vpclmul, rw_crc32c_has_vpclmul},
-#elif defined(__ARM_FEATURE_CRC32)
-    {"armv8", rw_crc32c_arm, always},
+#elif defined(__aarch64__)
+    {"armv8", rw_crc32c_arm, rw_crc32c_has_armv8},
 #endif
 };
 
@@ -68,8 +68,8 @@ uint32_t rw_crc32c(uint32_t crc, const void *p, size_t n)
     if (rw_crc32c_has_pclmul())
         return rw_crc32c_three(crc, p, n);
     return rw_crc32c_has_sse42() ? rw_crc32c_sse42(crc, p, n) : rw_crc32c_slice8(crc, p, n);
-#elif defined(__ARM_FEATURE_CRC32)
-    return rw_crc32c_arm(crc, p, n);
+#elif defined(__aarch64__)
+    return rw_crc32c_has_armv8() ? rw_crc32c_arm(crc, p, n) : rw_crc32c_slice8(crc, p, n);
 #else
     return rw_crc32c_slice8(crc, p, n);
 #endif
@@ -83,8 +83,8 @@ const char *rw_crc32c_name(void)
            : rw_crc32c_has_pclmul()     ? "sse4.2 in three places"
            : rw_crc32c_has_sse42()      ? "sse4.2"
                                         : "slice-by-8";
-#elif defined(__ARM_FEATURE_CRC32)
-    return "armv8";
+#elif defined(__aarch64__)
+    return rw_crc32c_has_armv8() ? "armv8" : "slice-by-8";
 #else
     return "slice-by-8";
 #endif

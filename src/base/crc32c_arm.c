@@ -1,11 +1,18 @@
-/* CRC32C on ARMv8 with the crc32c instructions, when the compiler targets them (-march=...+crc). */
-#if defined(__ARM_FEATURE_CRC32)
+/* CRC32C by the instructions that are optional in ARMv8.0, so the processor is asked first. */
+#include "base/crc32c_impl.h"
+
+#if defined(__aarch64__)
 
 #include <arm_acle.h>
 #include <string.h>
-#include "base/crc32c_impl.h"
+#include <sys/auxv.h>
 
-uint32_t rw_crc32c_arm(uint32_t crc, const void *data, size_t n)
+bool rw_crc32c_has_armv8(void)
+{
+    return getauxval(AT_HWCAP) & HWCAP_CRC32; /* reads a variable of the C library */
+}
+
+__attribute__((target("+crc"))) uint32_t rw_crc32c_arm(uint32_t crc, const void *data, size_t n)
 {
     const uint8_t *p = data;
     uint32_t c = ~crc;
@@ -19,7 +26,4 @@ uint32_t rw_crc32c_arm(uint32_t crc, const void *data, size_t n)
     return ~c;
 }
 
-#else
-/* Nothing for other CPUs; ISO C wants a declaration. */
-typedef int rw_crc32c_arm_unused;
 #endif

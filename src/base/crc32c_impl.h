@@ -25,6 +25,7 @@ uint32_t rw_crc32c_sse42(uint32_t crc, const void *p, size_t n);
 uint32_t rw_crc32c_three(uint32_t crc, const void *p, size_t n);
 uint32_t rw_crc32c_mixed(uint32_t crc, const void *p, size_t n);
 uint32_t rw_crc32c_vpclmul(uint32_t crc, const void *p, size_t n);
-#elif defined(__ARM_FEATURE_CRC32)
+#elif defined(__aarch64__)
+bool rw_crc32c_has_armv8(void);
 uint32_t rw_crc32c_arm(uint32_t crc, const void *p, size_t n);
 #endif

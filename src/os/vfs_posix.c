@@ -289,7 +289,7 @@ static void file_advise(struct rw_file *f, uint64_t at, uint64_t n, bool will_ne
 /* mincore() on a mapping of one page: for file systems without RWF_NOWAIT. */
 static bool page_in_core(int fd, uint64_t at)
 {
-    const uint64_t page = 4096;
+    const uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
     void *p = mmap(NULL, page, PROT_READ, MAP_SHARED, fd, (off_t)(at / page * page));
     if (p == MAP_FAILED)
         return false;

@@ -2,6 +2,7 @@
 # In a fresh root, for script/try-release: installs, upgrades with data in place, and removes. packages.sh VERSION PORT
 set -euxo pipefail
 version=$1
+arch=$(dpkg --print-architecture)
 broker=127.0.0.1:$2
 config=/etc/rollway/server.properties
 cd /tmp
@@ -19,7 +20,7 @@ start() {
 stop() { kill "$server" && wait "$server"; }
 
 # The same files under an older number, so that the next installation is an upgrade.
-dpkg-deb -R /release/rollway_"$version"_*.deb older
+dpkg-deb -R /release/rollway_"$version"_"$arch".deb older
 sed -i "s/^Version: .*/Version: $version~older/" older/DEBIAN/control
 dpkg-deb -Znone -b older older.deb
 apt update
@@ -31,7 +32,7 @@ seq 100 | rollway produce t -b "$broker"
 rollway consume t -g readers -e -b "$broker" >/dev/null
 stop
 
-apt install /release/{rollway,librollway0,librollway-logger0,librollway-dev}_*.deb
+apt install /release/{rollway,librollway0,librollway-logger0,librollway-dev}_*_"$arch".deb
 [ "$(dpkg-query -W -f '${Version}' rollway)" = "$version" ]
 grep "$broker" $config
 start

@@ -28,7 +28,7 @@ def main() -> None:
             found.add(path, 1, f"the version is {version}, and this lacks {words.strip()!r}")
     needed = re.findall(r"build_packages=\((.*?)\)", common.read(top, "script/bootstrap"), re.S)[0]
     depends = re.findall(r"Build-Depends:(.*?)\n\S", common.read(top, "debian/control"), re.S)[0]
-    for package in sorted(set(needed.split()) - IMPLIED - set(re.split(r"[\s,]+", depends))):
+    for package in sorted(set(needed.split()) - IMPLIED - set(re.split(r"[\s,:]+", depends))):
         found.add("debian/control", 1, f"Build-Depends lacks {package}, which script/bootstrap has")
     if sys.argv[1:] == ["--version"]:
         print(version)

@@ -59,6 +59,7 @@ static bool look_around(const struct rw_os_folder *folder, int64_t since_ns, loo
 
 struct moved {
     uint64_t device, inode;
+    uint64_t folder_device; /* in an overlay file system, folders have another than their files */
     struct rw_os_append file;
     int rc;
 };
@@ -67,7 +68,7 @@ static bool look_for_moved(void *arg, const struct rw_os_folder *folder)
 {
     struct moved *m = arg;
     struct rw_os_listing l;
-    if (folder->device != m->device || rw_os_folder_list(folder, "", false, &l))
+    if (folder->device != m->folder_device || rw_os_folder_list(folder, "", false, &l))
         return false;
     for (size_t i = 0; i < l.n && m->rc == RW_E_NOT_FOUND; i++)
         if (l.files[i].device == m->device && l.files[i].inode == m->inode)
@@ -79,7 +80,7 @@ static bool look_for_moved(void *arg, const struct rw_os_folder *folder)
 int rw_lg_open_moved(const struct rw_os_folder *folder, uint64_t device, uint64_t inode,
                      struct rw_os_append *ret_file)
 {
-    struct moved m = {.device = device, .inode = inode, .rc = RW_E_NOT_FOUND};
+    struct moved m = {device, inode, folder->device, .rc = RW_E_NOT_FOUND};
     (void)look_around(folder, 0, look_for_moved, &m);
     if (!m.rc)
         *ret_file = m.file;
