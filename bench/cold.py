@@ -132,7 +132,7 @@ def seconds_to_join(cluster: Cluster, topic: str) -> float:
 
 def measure_new_replica() -> None:
     """Beside a topic that is one segment."""
-    settings = dict(line.split("=", 1) for line in Bucket().settings())
+    settings: dict[str, Any] = dict(line.split("=", 1) for line in Bucket().settings())
     cluster = Cluster(log_retention_check_interval_ms=200, **settings)
     cluster.create("segment", [(1,)], min_insync_replicas=1)
     cluster.create("tiered", [(1,)], min_insync_replicas=1, segment_bytes=SEGMENT_MB << 20,
@@ -152,7 +152,7 @@ def measure_hanging_store(path: Path) -> None:
     tiered, plain = Web(*bucket.settings()), Web()
     tiered.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, **TIERED)
     plain.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, rollway_search="on")
-    clients, times = [tiered.client(), plain.client()], [[], []]
+    clients, times: dict[Web, list[float]] = [tiered.client(), plain.client()], [[], []]
     with bucket.spoiled(lambda kind: "hang" if kind == "PUT" else None), path.open("rb") as f:
         for i in range(options.writes):
             data = batch(f.readlines(32 << 10))

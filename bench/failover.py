@@ -182,8 +182,8 @@ def start() -> None:
         c.kill()
         return figures
 
-    starts = {side: partial(first_acknowledgement, side) for side in sides()}
-    results = take_turns(starts, warm_up=0)
+    results = take_turns(
+        {side: partial(first_acknowledgement, side) for side in sides()}, warm_up=0)
     report("three empty nodes to an acknowledgement", "start_s", results, "Kafka", "<=0.1")
 
 
