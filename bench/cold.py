@@ -152,7 +152,8 @@ def measure_hanging_store(path: Path) -> None:
     tiered, plain = Web(*bucket.settings()), Web()
     tiered.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, **TIERED)
     plain.create("t", PARTITIONS, segment_bytes=SEGMENT_MB << 19, rollway_search="on")
-    clients, times: dict[Web, list[float]] = [tiered.client(), plain.client()], [[], []]
+    clients = [tiered.client(), plain.client()]
+    times: list[list[float]] = [[], []]
     with bucket.spoiled(lambda kind: "hang" if kind == "PUT" else None), path.open("rb") as f:
         for i in range(options.writes):
             data = batch(f.readlines(32 << 10))
