@@ -43,7 +43,7 @@ static struct rw_cold_survey *survey_of(struct rw_folder *f)
 }
 
 /* why NULL: it has its result. */
-static void finish(struct rw_cold_survey *v, const char *why)
+static void end_survey(struct rw_cold_survey *v, const char *why)
 {
     struct rw_tier *t = v->tier;
     struct rw_cold_shard *home = t->home;
@@ -89,7 +89,7 @@ static void garbage_removed(struct rw_folder *f)
         rw_partition_trouble_begin(t->partition, RW_TROUBLE_COLD_STALLED, "%s", f->err.text);
     else if (rw_tier_is_current(t) && !t->due_us)
         rw_partition_trouble_end(t->partition, RW_TROUBLE_COLD_STALLED);
-    finish(v, NULL);
+    end_survey(v, NULL);
 }
 
 static int sort_out(struct rw_cold_survey *v, const struct rw_cold_surveyor *s,
@@ -121,7 +121,7 @@ static void remove_garbage(struct rw_cold_survey *v)
     for (size_t i = 0; i < v->listing.n && !rc; i++)
         rc = sort_out(v, &s, &v->listing.names[i]);
     if (rc)
-        finish(v, "out of memory");
+        end_survey(v, "out of memory");
     else
         rw_folder_remove(&v->folder, v->garbage.names, v->garbage.n, garbage_removed);
 }
@@ -196,13 +196,13 @@ static void begin_behind_sources(struct rw_cold_survey *v)
     const struct rw_cold_keep all = {0, INT64_MAX, 0};
     const size_t n = keep_described(v);
     if ((n < found->n_found || v->listing.is_doubtful) && v->tier->machine.failures < DOUBTS_MAX) {
-        finish(v, "objects or keys of rollway.cold.source are damaged");
+        end_survey(v, "objects or keys of rollway.cold.source are damaged");
         return;
     }
     struct rw_cold_seed *seed = rw_zalloc(sizeof(*seed));
     if (!seed || rw_cold_rows_merge(NULL, found->found, n, all, &seed->rows)) {
         rw_free(seed);
-        finish(v, "out of memory");
+        end_survey(v, "out of memory");
         return;
     }
     seed->start = found->first_present;
@@ -213,7 +213,7 @@ static void begin_behind_sources(struct rw_cold_survey *v)
     tell_hole(p, seed->rows, seed->start, seed->offset); /* before the restore gets its answer */
     p->cold.work.seed = seed;
     rw_partition_cut(p, (struct rw_cut){.everything = true, .offset = seed->offset});
-    finish(v, NULL);
+    end_survey(v, NULL);
 }
 
 static void headers_came(struct rw_folder *f)
@@ -222,12 +222,12 @@ static void headers_came(struct rw_folder *f)
     struct rw_partition *p = v->tier->partition;
     const int64_t first = v->findings.first_present;
     if (!rw_tier_is_current(v->tier)) {
-        finish(v, "canceled");
+        end_survey(v, "canceled");
         return;
     }
     const bool is_filled = v->sources_end == 0 && add_found(v);
     if (f->err.code || (v->sources_end > 0 && !rw_partition_awaits_sources(p))) {
-        finish(v, f->err.code ? f->err.text : "canceled");
+        end_survey(v, f->err.code ? f->err.text : "canceled");
         return;
     }
     if (v->sources_end > 0) {
@@ -270,7 +270,7 @@ static void folder_listed(struct rw_folder *f)
     struct rw_cold_survey *v = survey_of(f);
     struct rw_partition *p = v->tier->partition;
     if (f->err.code || !rw_tier_is_current(v->tier)) {
-        finish(v, f->err.text);
+        end_survey(v, f->err.text);
         return;
     }
     v->result.pages += f->pages - 1;
@@ -281,12 +281,12 @@ static void folder_listed(struct rw_folder *f)
     }
     rw_cold_listing_sort(&v->listing);
     if (rw_partition_awaits_sources(p) && (v->sources.n == 0 || !find_beginning(v))) {
-        finish(v, "the folders of rollway.cold.source could not be listed");
+        end_survey(v, "the folders of rollway.cold.source could not be listed");
         return;
     }
     const struct rw_cold_surveyor s = surveyor_of(v);
     if (rw_cold_survey(&v->listing, &s, &v->findings)) {
-        finish(v, "out of memory");
+        end_survey(v, "out of memory");
         return;
     }
     if (v->findings.first_absent < INT64_MAX) {
@@ -352,5 +352,5 @@ void rw_tier_cancel_survey(struct rw_tier *t)
     if (rw_list_empty(&t->survey->link))
         rw_folder_cancel(&t->survey->folder);
     else
-        finish(t->survey, "canceled");
+        end_survey(t->survey, "canceled");
 }

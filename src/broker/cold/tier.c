@@ -10,7 +10,7 @@
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
 
-static void step(struct rw_tier *t, struct rw_tiering_event event);
+static void step_tier(struct rw_tier *t, struct rw_tiering_event event);
 
 /* ---- facts ---- */
 
@@ -136,7 +136,7 @@ static void cancel(struct rw_tier *t)
     }
 }
 
-static void step(struct rw_tier *t, struct rw_tiering_event event)
+static void step_tier(struct rw_tier *t, struct rw_tiering_event event)
 {
     if (!is_in_its_term(t))
         begin_term(t);
@@ -179,7 +179,7 @@ static void tier_free(struct rw_tier *t)
 void rw_tier_done(struct rw_tier *t, struct rw_tiering_event event)
 {
     if (t->partition)
-        step(t, event);
+        step_tier(t, event);
     else
         tier_free(t);
 }
@@ -220,8 +220,8 @@ static void look_at_stirred(struct rw_timer *timer)
     rw_list_init(&now);
     rw_list_push_all(&now, &home->stirred);
     while ((it = rw_list_pop(&now)))
-        step(RW_CONTAINER(it, struct rw_tier, stirred),
-             (struct rw_tiering_event){.kind = RW_TIERING_LOOK});
+        step_tier(RW_CONTAINER(it, struct rw_tier, stirred),
+                  (struct rw_tiering_event){.kind = RW_TIERING_LOOK});
 }
 
 /* Never at once: whoever has moved the partition may be in the middle of something. */
@@ -248,7 +248,7 @@ void rw_tier_object_missing(struct rw_partition *p, const struct rw_cold_name *n
     struct rw_tier *t = p->cold.tier;
     if (t && t->machine.term.role == RW_TIERING_LEADS && is_in_its_term(t) &&
         name->to > p->part.start)
-        step(t, (struct rw_tiering_event){.kind = RW_TIERING_MISSING});
+        step_tier(t, (struct rw_tiering_event){.kind = RW_TIERING_MISSING});
 }
 
 /* ---- tiers come and go ---- */
