@@ -8,6 +8,7 @@ import tarfile
 
 from kit import SPREAD, Cluster, here, main, new_topic, options, same, scenario, step, until
 from kit.health import health, is_reported
+from kit.permits import AUTHORIZER
 from kit.secured import Secured, basic
 
 
@@ -58,6 +59,35 @@ def _():
     assert admin_call(c[2], "GetCluster")["nodes"][0]["maintenance"]
     admin_call(c[2], "SetMaintenance", node=1, enabled=False)
     until(lambda: sorted(leaders(c, "t")) == [1, 2, 3], "broker 1 does not lead again")
+
+
+@scenario("a broker that dies while there is no controller is not shown as running")
+def _():
+    c = Cluster()
+    c.controller.kill()
+    c[3].kill()
+    rows = ask(c, "cluster", "maintenance", "status")["brokers"]
+    same({1: True, 2: True, 3: False}, {row["node"]: row["running"] for row in rows})
+
+
+@scenario("topics that the user may not describe are not passed over in silence")
+def _():
+    c = Cluster(authorizer_class_name=AUTHORIZER, allow_everyone_if_no_acl_found="true")
+    c.create("hidden", [(3,)])
+    same("", c[1].try_rollway("cluster", "maintenance", "status").stderr)
+    c.rollway("acl", "allow", "bob", "describe", "--topic", "hidden")
+    for node in c.brokers:
+        until(lambda n=node: "hidden" not in n.rollway("topic", "list"), "the ACL does not hold")
+    for status, words in (
+        (4, ("drain", 3)),
+        (4, ("remove", 3)),
+        (4, ("grow",)),
+        (0, ("rebalance",)),
+        (0, ("maintenance", "on", 3)),
+        (0, ("maintenance", "status")),
+    ):
+        done = c[1].try_rollway("cluster", *words)
+        assert done.returncode == status and "may not describe" in done.stderr, done
 
 
 def set_for_all(c, **keys):

@@ -128,7 +128,7 @@ static int grow(struct rw_survey *s)
         p->plan->wanted = p->plan->n > replicas ? p->plan->n : replicas;
         p->is_awaited = true;
     }
-    int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
+    int exit_code = rw_moves_plan_all(s);
     if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
         return rw_cli_client_fail(s->client, rw_client_no_memory(&s->client->err));
     exit_code = exit_code ? exit_code : rw_moves_check(s);

@@ -3,11 +3,14 @@
 
 #include "base/json.h"
 #include "base/units.h"
+#include "cli/cluster/examination.h"
 #include "cli/move/maintenance.h"
+#include "cli/move/survey.h"
 #include "cli/table.h"
 #include "meta/image.h"
+#include "wire/error.h"
 
-enum { TIMEOUT_MS = 60000, PAUSE_US = 100000 };
+enum { TIMEOUT_MS = 60000, PAUSE_US = 100000, ANSWER_US = 5000000 };
 
 typedef struct rw_describe_cluster_response answer;
 
@@ -53,6 +56,30 @@ static int look_at_cluster(struct rw_cli_client *c, struct rw_arena *arena, cons
     return rw_client_fail(&c->err, RW_E_UNSUPPORTED,
                           "no broker that answers has maintenance mode: they are Apache Kafka's, "
                           "or an older Rollway");
+}
+
+#define HIDDEN_TOPICS "topics that this user may not describe are not counted"
+
+/* The metadata leaves such topics out in silence. Also true if the user may not find that out. */
+static bool has_hidden_topic(struct rw_cli_client *c, int32_t broker, struct rw_arena *arena)
+{
+    const struct rw_describe_log_dirs_request all = {.n_topics = -1};
+    void *response = NULL;
+    c->cluster->options.request_timeout_us = ANSWER_US;
+    if (!rw_cluster_node(c->cluster, broker) ||
+        rw_cluster_call(c->cluster, broker, RW_API_DESCRIBE_LOG_DIRS, INT16_MAX, &all, true, arena,
+                        &response, &c->err))
+        return false;
+    const struct rw_describe_log_dirs_response *m = response;
+    for (int32_t d = 0; d < m->n_results; d++)
+        for (int32_t i = 0; i < m->results[d].n_topics; i++) {
+            const struct rw_str name = m->results[d].topics[i].name;
+            const char *text = rw_arena_cstr(arena, name);
+            if (!(text && rw_cluster_topic(c->cluster, text)) &&
+                rw_cli_topic_is_hidden(c, name, arena))
+                return true;
+        }
+    return m->error_code == RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
 }
 
 /* ---- on and off ---- */
@@ -107,6 +134,8 @@ static int begin_maintenance(struct rw_cli *cli, struct rw_cli_client *c, struct
         const struct duties d = duties_of(c->cluster, told, broker);
         if (d.leads == d.kept) {
             print_duties(cli, broker, d);
+            if (has_hidden_topic(c, broker, arena))
+                rw_cli_note(cli, HIDDEN_TOPICS ", and were not waited for");
             return RW_EXIT_OK;
         }
         if (c->cluster->deadline_us - INT64_C(5) * PAUSE_US <= rw_cluster_now(c->cluster))
@@ -133,8 +162,17 @@ static int end_maintenance(struct rw_cli *cli, struct rw_cli_client *c, struct r
 
 /* ---- status ---- */
 
-static void print_status_json(struct rw_cli_client *c, const answer *told)
+/* Without a controller, a broker that has died is not fenced. */
+static bool is_running(const struct rw_examination *x,
+                       const struct rw_describe_cluster_response_broker *b)
 {
+    const struct rw_patient *p = rw_exam_patient(x, b->broker_id);
+    return !b->is_fenced && (!p || (p->has_answered && !p->is_stranger));
+}
+
+static void print_status_json(const struct rw_examination *x, const answer *told)
+{
+    struct rw_cli_client *c = x->client;
     struct rw_json j = rw_json_begin_object(rw_cli_out(c->cli), 2);
     rw_json_array(&j, "brokers");
     for (int32_t i = 0; i < told->n_brokers; i++) {
@@ -142,7 +180,7 @@ static void print_status_json(struct rw_cli_client *c, const answer *told)
         rw_json_object(&j, NULL);
         rw_json_int(&j, "node", id);
         rw_json_bool(&j, "maintenance", rw_cli_in_maintenance(told, id));
-        rw_json_bool(&j, "running", !told->brokers[i].is_fenced);
+        rw_json_bool(&j, "running", is_running(x, &told->brokers[i]));
         rw_json_int(&j, "leads", duties_of(c->cluster, told, id).leads);
         rw_json_end(&j);
     }
@@ -150,8 +188,9 @@ static void print_status_json(struct rw_cli_client *c, const answer *told)
     rw_json_finish(&j);
 }
 
-static void print_status_table(struct rw_cli_client *c, const answer *told)
+static void print_status_table(const struct rw_examination *x, const answer *told)
 {
+    struct rw_cli_client *c = x->client;
     static const char *const columns[] = {">NODE", "MAINTENANCE", "RUNNING", ">LEADS", NULL};
     struct rw_table t;
     rw_table_init(&t, columns);
@@ -159,7 +198,7 @@ static void print_status_table(struct rw_cli_client *c, const answer *told)
         const int32_t id = told->brokers[i].broker_id;
         rw_table_cell(&t, "%d", id);
         rw_table_cell(&t, "%s", rw_cli_in_maintenance(told, id) ? "yes" : "-");
-        rw_table_cell(&t, "%s", told->brokers[i].is_fenced ? "-" : "yes");
+        rw_table_cell(&t, "%s", is_running(x, &told->brokers[i]) ? "yes" : "-");
         rw_table_cell(&t, "%d", duties_of(c->cluster, told, id).leads);
     }
     rw_cli_print_table(c->cli, &t);
@@ -169,10 +208,20 @@ static void print_status_table(struct rw_cli_client *c, const answer *told)
 static int show_status(struct rw_cli *cli, struct rw_cli_client *c, struct rw_arena *arena)
 {
     const answer *told = NULL;
-    const int rc = look_at_cluster(c, arena, &told);
+    struct rw_examination x = {c, c->cluster, arena, .health = NULL};
+    int rc = rw_exam_call_roll(&x);
+    if (x.fatal)
+        rc = rw_client_fail(&c->err, x.fatal, "%s", rw_code_text(x.fatal));
+    rc = rc ? rc : look_at_cluster(c, arena, &told);
     if (rc)
         return rw_cli_client_fail(c, rc);
-    (rw_cli_json(cli) ? print_status_json : print_status_table)(c, told);
+    (rw_cli_json(cli) ? print_status_json : print_status_table)(&x, told);
+    bool lacks_topics = false;
+    for (int32_t i = 0; i < told->n_brokers && !lacks_topics; i++)
+        lacks_topics = is_running(&x, &told->brokers[i]) &&
+                       has_hidden_topic(c, told->brokers[i].broker_id, arena);
+    if (lacks_topics)
+        rw_cli_note(cli, HIDDEN_TOPICS);
     return RW_EXIT_OK;
 }
 

@@ -33,6 +33,8 @@ static int rebalance(struct rw_survey *s)
     RW_SURVEY_EACH (p, s)
         p->is_awaited = true;
     int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
+    if (s->lacks_topics)
+        rw_cli_note(cli, "topics that this user may not describe are left as they are");
     if (exit_code == RW_EXIT_OK && rw_layout_even(&s->layout, s->topics, s->n_topics, &s->arena))
         return fail_with(s, rw_client_no_memory(&s->client->err));
     exit_code = exit_code ? exit_code : rw_moves_check(s);
@@ -92,7 +94,7 @@ static int empty_brokers(struct rw_survey *s, const struct rw_ids *brokers)
     RW_SURVEY_EACH (p, s)
         for (int32_t i = 0; i < known.n; i++)
             p->is_awaited |= rw_ids_have(&p->holders, known.id[i]);
-    int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
+    int exit_code = rw_moves_plan_all(s);
     exit_code = exit_code ? exit_code : rw_moves_check(s);
     if (exit_code == RW_EXIT_OK && known.n > 0)
         exit_code = fail_with(s, mark_drained(s, &known, true));

@@ -47,6 +47,16 @@ int rw_moves_plan(struct rw_survey *s, struct rw_placed_topic *topics, int32_t n
     return RW_EXIT_OK;
 }
 
+int rw_moves_plan_all(struct rw_survey *s)
+{
+    const int exit_code = rw_moves_plan(s, s->topics, s->n_topics);
+    if (exit_code != RW_EXIT_OK || !s->lacks_topics)
+        return exit_code;
+    return rw_cli_fail(s->client->cli, RW_EXIT_AUTH, "it needs the right Describe on all topics",
+                       "the brokers have topics that this user may not describe, whose replicas "
+                       "would be left as they are");
+}
+
 int rw_moves_plan_replicas(struct rw_survey *s, int64_t replicas)
 {
     struct rw_cli *cli = s->client->cli;

@@ -23,6 +23,8 @@
 
 /* Gives every partition of these topics the replicas that it wants, off the hosts that leave. */
 int rw_moves_plan(struct rw_survey *s, struct rw_placed_topic *topics, int32_t n_topics);
+/* The same for all topics. Refuses if the user does not see them all. */
+int rw_moves_plan_all(struct rw_survey *s);
 /* Awaits, too, what is planned to change; refuses a plan that cannot end. */
 int rw_moves_check(struct rw_survey *s);
 /* After that: shows the plan and, without --dry, makes it so. */

@@ -36,6 +36,17 @@ static int64_t take_sizes(const struct rw_survey *s, struct rw_host *h, const si
     return copied;
 }
 
+static bool has_hidden_topic(struct rw_survey *s, const sizes *told)
+{
+    for (int32_t d = 0; d < told->n_results; d++)
+        for (int32_t t = 0; t < told->results[d].n_topics; t++) {
+            const struct rw_str name = told->results[d].topics[t].name;
+            if (!rw_survey_topic(s, name) && rw_cli_topic_is_hidden(s->client, name, &s->scratch))
+                return true;
+        }
+    return false;
+}
+
 int rw_survey_weigh(struct rw_survey *s)
 {
     if (s->is_weighed)
@@ -50,6 +61,7 @@ int rw_survey_weigh(struct rw_survey *s)
         if (told) {
             h->disk = rw_disk_told(told);
             (void)take_sizes(s, h, told);
+            s->lacks_topics = s->lacks_topics || has_hidden_topic(s, told);
         }
         if (h->state > RW_HOST_RESTS || (told && !rw_disk_is_full(h->disk)))
             continue;

@@ -64,6 +64,17 @@ int rw_cli_list_moves(struct rw_cli_client *c, struct rw_arena *arena, const mov
                          : RW_OK;
 }
 
+bool rw_cli_topic_is_hidden(struct rw_cli_client *c, struct rw_str name, struct rw_arena *arena)
+{
+    struct rw_metadata_request_topic topic = {.name = name};
+    const struct rw_metadata_request request = {.topics = &topic, .n_topics = 1};
+    void *response = NULL;
+    if (rw_cli_client_call(c, RW_ANY_NODE, RW_API_METADATA, 12, &request, arena, &response))
+        return true; /* the safe side */
+    const struct rw_metadata_response *m = response;
+    return m->n_topics != 1 || m->topics->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED;
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp((*(struct rw_topic *const *)a)->name, (*(struct rw_topic *const *)b)->name);

@@ -30,7 +30,8 @@ struct rw_survey {
     const struct rw_describe_cluster_response *registered; /* maintenance.h; may be NULL */
     struct rw_str drained; /* meta/drained.h; null: set, but no broker tells it */
     bool is_weighed;
-    bool has_limit; /* that a command has set */
+    bool lacks_topics; /* that the user may not describe; known once it is weighed */
+    bool has_limit;    /* that a command has set */
 };
 
 /* Runs work() on a survey. Returns an exit code, as work() does. */
@@ -62,6 +63,10 @@ int32_t rw_standing_copies(const struct rw_surveyed_partition *p);
 /* The moves under way. */
 RW_MUST int rw_cli_list_moves(struct rw_cli_client *c, struct rw_arena *arena,
                               const struct rw_list_partition_reassignments_response **ret_moves);
+
+/* Of a topic that a broker has and the metadata does not list: the user may not describe it. Else
+ * it is being created or deleted. */
+bool rw_cli_topic_is_hidden(struct rw_cli_client *c, struct rw_str name, struct rw_arena *arena);
 
 /* sizes.c. RW_E_NOMEM, RW_E_CANCELED. */
 
