@@ -1,9 +1,9 @@
 # The program on a slim Debian. docs/containers.md tells how to run it.
 ARG BASE=debian:bookworm-slim
+# For another platform, an image of this machine's makes it a cross build, which is far quicker than an emulated compiler.
 ARG BUILD_BASE=$BASE
 
-# For another platform it is cross-built, which takes a fraction of the time of an emulated compiler.
-FROM --platform=${BUILDPLATFORM:-linux} $BUILD_BASE AS build
+FROM $BUILD_BASE AS build
 ARG TARGETARCH
 ENV ROLLWAY_ARCH=$TARGETARCH
 WORKDIR /src

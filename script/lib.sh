@@ -26,7 +26,8 @@ rw_is_cross() { [ -n "${ROLLWAY_ARCH:-}" ] && [ "$ROLLWAY_ARCH" != "$(dpkg --pri
 rw_emulate_arm64() {
     local loader=/lib/ld-linux-aarch64.so.1 formats=/proc/sys/fs/binfmt_misc
     ! "$loader" --version >/dev/null 2>&1 || return 0
-    { [ -e $formats/register ] || mount -t binfmt_misc none $formats; } && cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register ||
+    [ -e $formats/register ] || mount -t binfmt_misc none $formats || true # the next step says what to do
+    cat /usr/lib/binfmt.d/qemu-aarch64.conf >$formats/register ||
         rw_die "this machine cannot run programs of arm64; as root, register /usr/lib/binfmt.d/qemu-aarch64.conf in $formats"
 }
 

@@ -69,6 +69,14 @@ struct rw_lg_window {
     uint32_t closes;
 };
 
+/* The fast path reads one cache line of struct rw_lg_self. But dlopen() refuses a library whose
+ * static thread-local data is aligned more strictly than the C library's own, as 64 is on arm64. */
+#if defined(__x86_64__)
+#define RW_LG_SELF_ALIGNMENT 64
+#else
+#define RW_LG_SELF_ALIGNMENT 16
+#endif
+
 /* Field by field what a thread has; in thread-local storage of the first block, so that reaching it
  * is one instruction. */
 struct rw_lg_self {
@@ -83,7 +91,7 @@ struct rw_lg_self {
     uint32_t write_through_calls; /* how many more wait for their line (await.h) */
     struct rw_lg_ring *ring;
     struct rw_lg_context *context; /* NULL: none */
-} __attribute__((aligned(64)));    /* the fast path reads one cache line of it */
+} __attribute__((aligned(RW_LG_SELF_ALIGNMENT)));
 extern __thread struct rw_lg_self rw_lg_self __attribute__((tls_model("initial-exec")));
 
 /* put.c: the call with all that may come its way. */

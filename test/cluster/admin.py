@@ -100,7 +100,7 @@ def _():
     same("604800000", c[1].configs("t")["retention.ms"], "what came with the wrong keys")
     got = c[1].ask("CreateTopics", 4, **new_topic("u", [(1,)], remote_storage_enable="true"))
     same(["INVALID_CONFIG"], errors(got), "a topic with tiered storage")
-    assert "tiered storage is not served" in got["topics"][0]["error_message"], got
+    assert "needs remote.log.storage.system.enable" in got["topics"][0]["error_message"], got
 
 
 def preferred_leaders_return(elect):

@@ -28,7 +28,7 @@ class Network:
         self.hosts, self.ports, self.published = hosts, collections.defaultdict(free_port), {}
 
     def address(self, host, port):
-        if host == "127.0.0.1":
+        if host in ("127.0.0.1", "localhost"):
             host, port = self.published[int(port)]
         assert host in self.hosts, "there is no host " + host
         return "127.0.0.1:%d" % self.ports[host, int(port)]
