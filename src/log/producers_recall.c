@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#include "log/producers_snapshot.h"
+
 #define STEP_FIRST (128u << 10)
 #define STEP_GROW  4
 #define STEP_LAST  (8u << 20) /* five of the largest batches of the usual limit, and some */
@@ -99,6 +101,10 @@ static int see_last(struct recall *r, size_t last, uint64_t to, uint64_t bytes, 
     }
     *ret_all = begin <= left;
     begin = begin > left ? batch_before(r->log, r->log->segments[i], begin - left) : 0;
+    /* Of a tiered log, it has the batches that have left the disk. */
+    const int64_t base = r->log->segments[0]->base;
+    if (*ret_all && base > 0 && rw_log_read_snapshot(r->log, base, &r->seen) == RW_E_NOMEM)
+        return RW_E_NOMEM;
     int rc = RW_OK;
     for (; i <= last && !rc; i++, begin = 0)
         rc = see_range(r, i, begin, i == last ? to : r->log->segments[i]->size);

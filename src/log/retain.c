@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/producers_snapshot.h"
 #include "log/tiered.h"
 
 static int reserve_deleted(struct rw_log *log, size_t n)
@@ -182,19 +183,17 @@ void rw_log_unlink_deleted(struct rw_log *log, int64_t now_ms)
     }
 }
 
-/* Deletes the first n segments. The log always keeps one: the active segment goes only after a new
- * one was started. */
-static int delete_first(struct rw_log *log, size_t n)
+/* The log always keeps one: the active segment goes only after a new one was started. */
+static int keep_one_behind(struct rw_log *log, size_t n)
 {
-    if (!n)
-        return RW_OK;
-    int rc = RW_OK;
-    if (n == log->segments_n)
-        rc = rw_log_roll_at(log, atomic_load(&log->end));
-    if (rc)
-        return rc;
+    return n == log->segments_n ? rw_log_roll_at(log, atomic_load(&log->end)) : RW_OK;
+}
+
+/* The first n segments leave the log; their producer snapshots stay. */
+static int take_out_first(struct rw_log *log, size_t n)
+{
     RW_ASSERT(n < log->segments_n);
-    rc = reserve_deleted(log, n);
+    const int rc = reserve_deleted(log, n);
     if (rc)
         return rc;
     /* The start moves first: no reader may be sent to a segment that is about to go. */
@@ -208,7 +207,17 @@ static int delete_first(struct rw_log *log, size_t n)
     rw_log_unlock(log);
     while (n--)
         move_to_deleted(log, 0, delete_at(log));
-    return rw_log_drop_snapshots(log, start, INT64_MAX);
+    return RW_OK;
+}
+
+static int delete_first(struct rw_log *log, size_t n)
+{
+    if (!n)
+        return RW_OK;
+    int rc = keep_one_behind(log, n);
+    if (!rc)
+        rc = take_out_first(log, n);
+    return rc ? rc : rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
 }
 
 /* How many of the first segments lie wholly below the log start. Never the active one. */
@@ -376,6 +385,21 @@ static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t 
     return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
 }
 
+/* The records still count, and so do their producers. Until the segments have lost their names, a
+ * crash brings them back and may take the new snapshot: the old ones go with the next drop. */
+static int drop_first(struct rw_log *log, size_t n, int64_t now_ms, int *deleted)
+{
+    int rc = keep_one_behind(log, n);
+    while (!rc && n > 0 && !rw_log_keep_producers(log, n, now_ms))
+        n--;
+    if (!rc && n > 0)
+        rc = take_out_first(log, n);
+    if (rc || n == 0)
+        return rc;
+    *deleted += (int)n;
+    return rw_log_drop_snapshots(log, first_named(log)->base, INT64_MAX);
+}
+
 int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop, int *deleted)
 {
     if (atomic_load(&log->state))
@@ -390,8 +414,7 @@ int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *dr
             break;
     }
     const bool rolls = drop->rolls && is_due && n + 1 == log->segments_n;
-    const int rc = delete_first(log, n);
-    *deleted += rc ? 0 : (int)n;
+    const int rc = drop_first(log, n, now_ms, deleted);
     return !rc && rolls ? rw_log_roll(log) : rc;
 }
 

@@ -29,7 +29,8 @@ struct rw_log_drop {
     bool rolls;                    /* an active segment that only waits for the bucket is sealed */
 };
 
-/* [W] Deletes segments as rw_log_retain() does, by other limits. Adds to *deleted. (retain.c) */
+/* [W] Deletes segments as rw_log_retain() does, by other limits, and only if their producers stay
+ * known. Adds to *deleted. (retain.c) */
 RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop,
                         int *deleted);
 
@@ -37,8 +38,8 @@ RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_
  * durable, if there is one. */
 void rw_log_sync_first_snapshot(struct rw_log *log);
 
-/* [R] Where a new replica can begin: the last segment that begins at `offset` or below and has an
- * intact producer snapshot, which is added to `snapshot`; else the log start. RW_E_NOMEM. */
+/* [W] Where a new replica can begin: at the segment that has `offset`, or the log start. A snapshot
+ * of the producers there is added to `snapshot`. RW_E_NOMEM. */
 RW_MUST int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
                                   int64_t *ret_offset);
 /* [W] rw_log_reset(), with these producers. The snapshot may be empty. */

@@ -56,14 +56,8 @@ static void rows_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     item->out->agreed_end = f->end;
     item->out->copied_below = rw_tier_vouches_below(p);
     item->out->first_offset = latest_beginning(p);
-    i->reads = !rows_need_no_log(fan, i) && p->log;
-}
-
-static void find_beginning(struct rw_fan *fan, struct rw_fan_item *i)
-{
-    struct rows_item *item = item_of(i);
-    (void)fan;
-    if (rw_log_find_beginning(i->partition->log, item->out->first_offset, &item->snapshot,
+    if (!rows_need_no_log(fan, i) && p->log &&
+        rw_log_find_beginning(p->log, item->out->first_offset, &item->snapshot,
                               &item->out->first_offset))
         i->error = RW_KERR_KAFKA_STORAGE_ERROR;
 }
@@ -123,5 +117,5 @@ void rw_handle_cold_objects(struct rw_request *req)
         return;
     }
     q->fan.rests = rows_need_no_log;
-    rw_fan_each(&q->fan, rows_on_shard, find_beginning, rows_answer);
+    rw_fan_each(&q->fan, rows_on_shard, NULL, rows_answer);
 }
