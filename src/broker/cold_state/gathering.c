@@ -207,6 +207,13 @@ static void ask_coordinator(struct rw_state_gathering *g, int32_t broker, int16_
 
 static void ask_next_coordinator(struct rw_shard *s, struct rw_msg *next);
 
+/* After the routes, a broker that stops gives up its coordinators and its image. */
+static void note_stop(struct rw_state_gathering *g)
+{
+    if (!g->shard->routes && !g->code)
+        g->code = rw_err_set(&g->problem, RW_E_CANCELED, "the broker stops");
+}
+
 /* A local answer may be released only after its done() has returned. */
 static void go_on_later(struct rw_state_gathering *g,
                         void (*then)(struct rw_shard *s, struct rw_msg *next))
@@ -220,6 +227,7 @@ static void offsets_fetched(struct rw_node_request *r)
     struct rw_state_gathering *g = RW_CONTAINER(r, struct rw_state_gathering, request.base);
     const struct rw_offset_fetch_response *m = r->response;
     const struct rw_cold_state_group *before = g->state.groups;
+    note_stop(g);
     if (r->code)
         note_error(g, rw_route_error(r->code));
     else
@@ -234,8 +242,12 @@ static void offsets_fetched(struct rw_node_request *r)
 
 static void fetch_offsets(struct rw_shard *s, struct rw_msg *next)
 {
-    (void)s;
     struct rw_state_gathering *g = RW_CONTAINER(next, struct rw_state_gathering, next);
+    note_stop(g);
+    if (g->code) {
+        ask_next_coordinator(s, next);
+        return;
+    }
     rw_route_release(&g->request);
     ask_coordinator(g, g->request.broker, RW_API_OFFSET_FETCH, OFFSET_FETCH_VERSION, &g->fetch,
                     offsets_fetched);
@@ -274,11 +286,12 @@ static void ask_next_coordinator(struct rw_shard *s, struct rw_msg *next)
 {
     static const struct rw_list_groups_request all;
     struct rw_state_gathering *g = RW_CONTAINER(next, struct rw_state_gathering, next);
-    const struct rw_meta_topic *t = rw_state_offsets_topic(s);
+    note_stop(g);
+    const struct rw_meta_topic *t = g->code ? NULL : rw_state_offsets_topic(s);
     rw_route_release(&g->request);
     if (!g->code && sum_epochs(t) != g->epochs_sum)
         g->code = rw_err_set(&g->problem, RW_E_AGAIN, "the coordinators of groups are moving");
-    while (!g->code && ++g->partition < t->n_partitions) {
+    while (!g->code && t && ++g->partition < t->n_partitions) {
         if (has_been_asked(t, g->partition))
             continue;
         ask_coordinator(g, t->partitions[g->partition].leader, RW_API_LIST_GROUPS,
