@@ -133,7 +133,7 @@ static enum rw_tiering_action lead(const struct rw_tiering *m, const struct rw_t
         (has_expired || m->has_garbage || f->has_covered_tail || m->is_missing || f->has_hole) &&
         f->now_us >= m->survey_us;
     const bool needs_survey =
-        (f->is_upload_due && !may_upload) || (f->has_rows_ahead && !m->has_surveyed);
+        m->is_unsure || ((f->is_upload_due || f->has_rows_ahead) && !m->has_surveyed);
     if (may_upload && (!wants_survey || m->last == RW_TIERING_SURVEY))
         return RW_TIERING_UPLOAD;
     if (!wants_survey && !needs_survey)

@@ -61,6 +61,20 @@ static void a_listing_precedes_the_first_upload_and_follows_a_failed_one(void **
     assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
 }
 
+/* Retention may delete its records meanwhile, and then nothing else would find the object. */
+static void a_failed_upload_is_looked_for_when_nothing_is_due_any_more(void **state)
+{
+    (void)state;
+    facts.is_upload_due = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_UPLOAD);
+    assert_int_equal(after(RW_TIERING_FAILED, 0), RW_TIERING_WAIT);
+    facts.is_upload_due = false;
+    facts.now_us += INTERVAL_US;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_WAIT);
+}
+
 static void a_listing_of_an_earlier_term_does_not_count(void **state)
 {
     (void)state;
@@ -192,6 +206,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_idle_leader_asks_the_store_nothing),
         TEST(a_listing_precedes_the_first_upload_and_follows_a_failed_one),
+        TEST(a_failed_upload_is_looked_for_when_nothing_is_due_any_more),
         TEST(a_listing_of_an_earlier_term_does_not_count),
         TEST(the_start_is_stored_before_objects_go),
         TEST(switching_off_lists_several_times_and_ends),
