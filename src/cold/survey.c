@@ -51,11 +51,13 @@ bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_st
 {
     int64_t found = 0;
     for (int32_t i = 0; text.n > 0; i++) {
+        const struct rw_str entry = rw_text_cut(&text, ',');
         int64_t start;
-        if (!rw_units_parse_int(rw_text_cut(&text, ','), &start) || start < 0 ||
+        if (!rw_units_parse_int(entry, &start) || start < RW_COLD_NO_SOURCE ||
             start > INT64_MAX / 2)
             return false;
-        found = i == partition ? start : found;
+        if (i <= partition)
+            found = i == partition || start == RW_COLD_NO_SOURCE ? start : 0;
     }
     *ret_start = found;
     return true;

@@ -32,8 +32,10 @@ struct rw_cold_sources {
 /* Ids with commas between them, or nothing. */
 bool rw_cold_sources_parse(struct rw_str text, struct rw_cold_sources *ret_sources);
 
+enum { RW_COLD_NO_SOURCE = -1 }; /* for a start: the restore has found nothing of the partition */
+
 /* The log starts of the sources' partitions, in their order, with commas between them. A partition
- * that is left out gets 0. */
+ * that is left out gets RW_COLD_NO_SOURCE if that is the last entry, and else 0. */
 bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_start);
 
 /* The replica that has listed. */

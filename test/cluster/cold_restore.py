@@ -167,6 +167,22 @@ def _():
     until(lambda: all(len(p.isr) == 3 for p in new.settled("t")), "replicas stay out of sync")
 
 
+@scenario("partitions that the restore found empty, and added ones, take writes without the store")
+def _():
+    bucket = Bucket()
+    old = broker_of(bucket)
+    old.create("t", 3, **TIERED)
+    old.write("t", "a", 1)
+    all_is_in(bucket, old)
+    old.kill()
+    new = broker_of(bucket)
+    restore(new)
+    with bucket.spoiled(refusal(503, "SlowDown")):
+        new.restart()
+        new.rollway("topic", "add-partitions", "t", "-n", "1")
+        same([0, 1, 0, 0], [new.write("t", "x", partition) for partition in range(4)], "offsets")
+
+
 @scenario("a hole between the objects is named, and a topic that has grown since is refused")
 def _():
     bucket = Bucket()

@@ -6,6 +6,7 @@
 #include "base/order.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
+#include "cold/survey.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "log/tiered.h"
@@ -77,7 +78,18 @@ void rw_partition_cold_free(struct rw_partition *p)
     rw_cold_seed_free(p->cold.work.seed);
 }
 
-/* ---- tiering is switched off ---- */
+/* ---- settings ---- */
+
+/* The restore notes which partitions were empty, so that no later leader needs the store for it. */
+static void review_sources(struct rw_partition *p)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    int64_t start;
+    for (size_t i = 0; t && i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, "rollway.cold.source.starts") &&
+            rw_cold_starts_parse(t->configs[i].value, p->index, &start))
+            p->cold.has_no_sources = start == RW_COLD_NO_SOURCE;
+}
 
 void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
 {
@@ -102,6 +114,8 @@ void rw_partition_cold_review(struct rw_partition *p)
 {
     const struct rw_view *view = p->shard->view;
     const struct rw_tier_config *c = &p->config.tier;
+    if (rw_partition_awaits_sources(p))
+        review_sources(p);
     if (!p->part.recovered || (!p->cold.tier && !rw_partition_uses_bucket(p)))
         return;
     const struct rw_meta_topic *t = rw_meta_topic_by_id(&view->meta, p->topic_id);

@@ -3,9 +3,11 @@
  * the old objects by themselves, and tell their ends only when they have.
  */
 #include <inttypes.h>
+#include "base/order.h"
 #include "base/text.h"
 #include "cli/cold/restore.h"
 #include "client/offsets.h"
+#include "cold/survey.h"
 #include "wire/offsets.h"
 
 #define SOURCE_KEY    "rollway.cold.source"
@@ -27,15 +29,19 @@ static struct rw_str sources_of(struct rw_restore *r, const struct rw_cold_state
 }
 
 /* No object tells where an empty partition was. The starts that do not fit are left to
- * settle_partition(). Null: no memory. */
-static struct rw_str starts_of(struct rw_restore *r, const struct rw_cold_state_topic *t)
+ * settle_partition(). With the `ends` that were found, it also marks the partitions that have
+ * nothing to begin with, and last those that may be added. Null: no memory. */
+static struct rw_str starts_of(struct rw_restore *r, const struct rw_cold_state_topic *t,
+                               const int64_t *ends)
 {
     struct rw_buf text = {0};
     size_t needed = 0;
-    for (int32_t i = 0; i < t->n_partitions; i++) {
-        const int64_t start = t->partitions[i].start;
-        rw_buf_printf(&text, "%s%" PRId64, i ? "," : "", start > 0 ? start : 0);
-        if (start > 0 && text.n <= STARTS_BYTES_MAX)
+    for (int32_t i = 0; i < t->n_partitions + (ends != NULL); i++) {
+        const bool is_empty = ends && (i == t->n_partitions || ends[i] == 0);
+        const int64_t start = is_empty ? RW_COLD_NO_SOURCE : rw_max(t->partitions[i].start, 0);
+        rw_buf_printf(&text, "%s%" PRId64, i ? "," : "", start);
+        /* A mark at the end holds for all partitions behind it. */
+        if ((ends ? !is_empty || i == t->n_partitions : start > 0) && text.n <= STARTS_BYTES_MAX)
             needed = text.n;
     }
     const char *starts =
@@ -158,7 +164,7 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
         .configs = rw_arena_array(r->arena, (size_t)t->was->n_configs + 2, sizeof(*topic.configs))};
     const struct rw_create_topics_request request = {
         .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
-    const struct rw_str sources = sources_of(r, t->was), starts = starts_of(r, t->was);
+    const struct rw_str sources = sources_of(r, t->was), starts = starts_of(r, t->was, NULL);
     void *response;
     if (!topic.configs || !sources.p || !starts.p)
         return rw_cli_out_of_memory(r->cli);
@@ -183,10 +189,11 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
                : RW_EXIT_OK;
 }
 
-static int take_over(struct rw_restore *r, const struct rw_restored_topic *t)
+static int set_key(struct rw_restore *r, const struct rw_restored_topic *t, const char *name,
+                   struct rw_str value)
 {
     struct rw_incremental_alter_configs_request_config key = {
-        .name = RW_STR_LIT(TAKE_OVER_KEY), .config_operation = SET, .value = RW_STR_LIT("true")};
+        .name = rw_str(name), .config_operation = SET, .value = value};
     struct rw_incremental_alter_configs_request_resource topic = {.resource_type = RESOURCE_TOPIC,
                                                                   .resource_name = t->was->name,
                                                                   .n_configs = 1,
@@ -275,7 +282,10 @@ static int await_records(struct rw_restore *r, struct rw_restored_topic *t)
     int status = rc ? rw_cli_client_fail(r->client, rc) : RW_EXIT_OK;
     for (int32_t i = 0; !status && lookups && i < n; i++)
         status = settle_partition(r, t, &lookups[i]);
-    return status;
+    if (status)
+        return status;
+    const struct rw_str starts = starts_of(r, t->was, t->ends);
+    return starts.p ? set_key(r, t, STARTS_KEY, starts) : rw_cli_out_of_memory(r->cli);
 }
 
 int rw_restore_topics(struct rw_restore *r)
@@ -287,7 +297,7 @@ int rw_restore_topics(struct rw_restore *r)
     for (int32_t i = 0; !status && i < r->n_topics; i++)
         status = await_records(r, &r->topics[i]);
     for (int32_t i = 0; !status && rw_cli_has(r->cli, "take-over") && i < r->n_topics; i++)
-        status = take_over(r, &r->topics[i]);
+        status = set_key(r, &r->topics[i], TAKE_OVER_KEY, RW_STR_LIT("true"));
     return status;
 }
 
