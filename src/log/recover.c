@@ -804,7 +804,11 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
         epochs_from = INT64_MAX;
     if (!rc)
         rc = rw_log_load_producers(log, epochs_from, &l->point);
-    return rc || !has_lost_epochs ? rc : rw_log_check_read_epochs(log, l->epochs_label);
+    if (rc || !has_lost_epochs)
+        return rc;
+    rc = rw_log_check_read_epochs(log, l->epochs_label);
+    /* It has no label now, so an open before the next flush would believe it. */
+    return rc ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
 }
 
 int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "log/checkpoint.h"
 #include "log/dir.h"
 #include "log/path.h"
 #include "sim/disk.h"
@@ -344,6 +345,24 @@ static void a_damaged_epoch_checkpoint_is_made_again(void **state)
     }
 }
 
+static void a_damaged_checkpoint_is_not_believed_by_the_open_after_next(void **state)
+{
+    (void)state;
+    struct replica r;
+    char path[128];
+    fill(&r, RECORDS);
+    const int32_t latest = rw_log_latest_epoch(r.t.log);
+    log_test_close(&r.t, true);
+    log_test_file(&r.t, RW_EPOCHS_NAME, path, sizeof(path));
+    assert_int_equal(rw_file_replace(&r.t.env, path, "0\n1\n99 0\n", 9, true), RW_OK);
+    for (int i = 0; i < 2; i++) {
+        open_replica(&r, false, end_of(&r));
+        assert_int_equal(rw_log_latest_epoch(r.t.log), latest);
+        log_test_close(&r.t, false);
+    }
+    log_test_deinit(&r.t);
+}
+
 static void a_wrong_epoch_is_noticed_without_the_checkpoint_too(void **state)
 {
     (void)state;
@@ -441,6 +460,7 @@ int main(void)
         cmocka_unit_test(a_clean_stop_vouches_for_nothing_without_recovery_points),
         cmocka_unit_test(epochs_that_go_back_are_not_cut),
         cmocka_unit_test(a_damaged_epoch_checkpoint_is_made_again),
+        cmocka_unit_test(a_damaged_checkpoint_is_not_believed_by_the_open_after_next),
         cmocka_unit_test(a_wrong_epoch_is_noticed_without_the_checkpoint_too),
         cmocka_unit_test(a_full_disk_leaves_no_log_without_its_promise),
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
