@@ -86,6 +86,12 @@ static int apply_topic_config(const struct rw_meta *meta, struct rw_meta_topic *
 {
     if (!t)
         return RW_OK;
+    if (rw_str_is(key, RW_UNTIERED_AT_KEY)) {
+        int64_t at;
+        if (rw_units_parse_int(value, &at) && at > t->untiered_at && at < INT64_MAX)
+            t->untiered_at = at;
+        return RW_OK;
+    }
     const bool was_tiered = rw_settings_are_tiered(t->configs, t->n_configs);
     int rc = set_config(&t->configs, &t->n_configs, key, value);
     if (was_tiered && !rw_settings_are_tiered(t->configs, t->n_configs))

@@ -1,8 +1,10 @@
 /* The image as the records that rebuild it, in an order that Apache Kafka reads too. */
+#include <inttypes.h>
 #include "meta/image_private.h"
 #include "meta/levels.h"
 #include "meta/records.h"
 #include "meta/security.h"
+#include "meta/tiering.h"
 
 static bool knows_directories(const struct rw_meta_partition *p)
 {
@@ -52,7 +54,18 @@ static int snapshot_configs(struct rw_meta_resource of, const struct rw_pair *co
     return RW_OK;
 }
 
-static int snapshot_topic(const struct rw_meta_topic *t, struct rw_meta_records *list)
+/* A broker that was away while tiering was switched off and on must learn that its rows are void.
+ */
+static int snapshot_untiering(const struct rw_meta_resource *of, int64_t at,
+                              struct rw_meta_records *list)
+{
+    const char *value = rw_arena_printf(list->arena, "%" PRId64, at);
+    return value ? rw_meta_add_config(list, of, RW_STR_LIT(RW_UNTIERED_AT_KEY), rw_str(value))
+                 : RW_E_NOMEM;
+}
+
+static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic *t,
+                          struct rw_meta_records *list)
 {
     struct rw_topic_record *r = rw_meta_add(list, RW_TOPIC_RECORD);
     if (!r)
@@ -62,8 +75,11 @@ static int snapshot_topic(const struct rw_meta_topic *t, struct rw_meta_records 
     for (int32_t i = 0; i < t->n_partitions; i++)
         if (snapshot_partition(t, i, list))
             return RW_E_NOMEM;
-    return snapshot_configs((struct rw_meta_resource){RW_RESOURCE_TOPIC, r->name, t->id},
-                            t->configs, t->n_configs, list);
+    const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(t->name), t->id};
+    if (t->untiered_at && rw_meta_level(meta) >= RW_LEVEL_COLD &&
+        snapshot_untiering(&of, t->untiered_at, list))
+        return RW_E_NOMEM;
+    return snapshot_configs(of, t->configs, t->n_configs, list);
 }
 
 static int snapshot_broker_configs(const struct rw_meta_broker_configs *b,
@@ -167,7 +183,7 @@ int rw_meta_snapshot(const struct rw_meta *meta, struct rw_meta_records *list)
                              g->configs, g->n_configs, list))
             return RW_E_NOMEM;
     for (size_t i = 0; i < n; i++)
-        if (snapshot_topic(topics[i], list))
+        if (snapshot_topic(meta, topics[i], list))
             return RW_E_NOMEM;
     for (size_t i = 0; i < meta->n_removed; i++)
         if (snapshot_removed(meta->removed[i], list))

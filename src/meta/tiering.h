@@ -3,6 +3,9 @@
 
 #include "meta/decide.h"
 
+/* Only in snapshots, as if it were a key of the topic: its `untiered_at`. */
+#define RW_UNTIERED_AT_KEY "rollway.cold.untiered.at"
+
 /* Of a topic's own settings. */
 bool rw_settings_are_tiered(const struct rw_pair *own, size_t n_own);
 

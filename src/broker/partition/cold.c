@@ -107,9 +107,9 @@ void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
     rw_partition_trim_cold(p, rw_min(void_end, p->part.local_start));
 }
 
-/* A snapshot of the metadata does not tell that tiering was ever on. So where the record is
- * missing, the key that had to go with it is the evidence: settings that were merely lost delete
- * nothing. */
+/* Apache Kafka's snapshots of the metadata do not tell that tiering was ever on. So where the
+ * record is missing, the key that had to go with it is the evidence: settings that were merely lost
+ * delete nothing. */
 void rw_partition_cold_review(struct rw_partition *p)
 {
     const struct rw_view *view = p->shard->view;

@@ -2,6 +2,7 @@
 #include "meta/own_keys.h"
 #include "cluster.h"
 #include "meta/group_configs.h"
+#include "meta/levels.h"
 
 enum { TOPIC = 2, BROKER = 4, GROUP = 32 };
 
@@ -63,11 +64,25 @@ static void they_and_a_reassignment_outlast_a_snapshot(void **test_state)
     cluster_deinit(&copy);
 }
 
+static void a_snapshot_tells_when_tiering_was_switched_off(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct cluster copy;
+    c->rig.meta.level = RW_LEVEL_COLD;
+    ((struct rw_meta_topic *)(uintptr_t)topic(c))->untiered_at = 60;
+    cluster_init(&copy);
+    commit(&copy, rw_meta_snapshot(&c->rig.meta, &copy.rig.list));
+    assert_int_equal(topic(&copy)->untiered_at, 60);
+    assert_int_equal(topic(&copy)->n_configs, 0);
+    cluster_deinit(&copy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(three_brokers, both_names_mean_the_same),
         WITH(three_brokers, they_and_a_reassignment_outlast_a_snapshot),
+        WITH(three_brokers, a_snapshot_tells_when_tiering_was_switched_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
