@@ -794,6 +794,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
     const int64_t epochs_known = is_cache_true ? atomic_load(&log->end) : known;
     rw_epochs_truncate_end(&log->epochs, epochs_known);
     rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
+    /* The file may not know the epochs of the last batches, and they are gone. */
+    rw_epochs_truncate_end(&log->epochs, atomic_load(&log->end));
     /* The start had moved on when they were written, and a crash brought it back. */
     if (!args->clean && log->epochs.n && log->epochs.at[0].start > atomic_load(&log->start))
         rw_epochs_clear(&log->epochs);

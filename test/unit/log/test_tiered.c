@@ -138,6 +138,30 @@ static void a_crash_in_a_drop_finds_the_snapshot_of_the_drop_before(void **state
     log_test_deinit(&t);
 }
 
+static void an_emptied_log_claims_no_outdated_epoch_after_a_crash(void **state)
+{
+    const struct rw_log_open_args args = {.is_replica = true, .recovery_point = 2};
+    const struct rw_log_drop all = {.below = 4, .age_max_ms = -1, .bytes_max = 0};
+    struct log_test t;
+    int dropped = 0;
+    (void)state;
+    log_test_init_sim(&t, 1, false);
+    t.config.flush_messages = 1;
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config,
+                                 &(struct rw_log_open_args){.is_replica = true}, &t.log),
+                     RW_OK);
+    assert_int_equal(log_test_try_append(&t, 0), RW_OK);
+    assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+    assert_int_equal(log_test_try_append(&t, 4), RW_OK);
+    assert_int_equal(rw_log_drop(t.log, 0, &all, &dropped), RW_OK);
+    prune(&t);
+    log_test_close(&t, false);
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    assert_int_equal(rw_log_start(t.log), 4);
+    assert_int_equal(rw_log_latest_epoch(t.log), -1);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +169,7 @@ int main(void)
         cmocka_unit_test(a_replica_that_begins_behind_the_batches_knows_every_retry),
         cmocka_unit_test(a_full_disk_keeps_the_batches_while_they_may_be_repeated),
         cmocka_unit_test(a_crash_in_a_drop_finds_the_snapshot_of_the_drop_before),
+        cmocka_unit_test(an_emptied_log_claims_no_outdated_epoch_after_a_crash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
