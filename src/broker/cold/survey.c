@@ -128,6 +128,16 @@ static void remove_garbage(struct rw_cold_survey *v)
 
 /* ---- 2. holes ---- */
 
+/* No earlier leader can have removed an object that this one has put. */
+static bool has_missed_removals(const struct rw_cold_survey *v)
+{
+    const struct rw_tier *t = v->tier;
+    const struct rw_cold_row *last =
+        rw_cold_rows_find(t->partition->rows, v->findings.first_present - 1);
+    return t->is_unclean && (!last || last->is_foreign || t->unclean_stamp == 0 ||
+                             rw_cold_stamp(&last->object.name) < t->unclean_stamp);
+}
+
 /* The first records are in no object. They were deleted, and the start has not kept up, if the
  * replica has lost its rows or has missed what the last leader did. Rows that were merely damaged
  * prove that there were objects, so then an empty folder means the wrong bucket. */
@@ -139,7 +149,7 @@ static bool were_deleted(const struct rw_cold_survey *v)
         p->rows && next < p->rows->n && p->rows->at[next].from < v->findings.first_present;
     if (v->listing.is_doubtful)
         return false;
-    return v->tier->is_unclean || (!has_rows && (v->listing.n > 0 || !p->cold.was_damaged));
+    return has_missed_removals(v) || (!has_rows && (v->listing.n > 0 || !p->cold.was_damaged));
 }
 
 /* Moves those of the found rows to the front whose headers have come, and returns how many. */

@@ -114,6 +114,8 @@ static void begin_term(struct rw_tier *t)
     p->cold.copied_below = t->told.copied_below = t->due_us = 0;
     t->told.edition = -1;
     t->mismatches = 0;
+    if (t->is_unclean && t->unclean_stamp == 0)
+        t->unclean_stamp = rw_tier_stamp(p);
     t->tails.below = 0;
     rw_tails_forget(t);
     rw_cold_listing_deinit(&t->ahead);
@@ -300,6 +302,7 @@ static void note_election(struct rw_tier *t)
     const struct rw_part *part = &t->partition->part;
     const bool leads = part->role == RW_PART_LEADER;
     t->is_unclean = leads && (t->is_unclean || t->was_outside || part->isr.recovering);
+    t->unclean_stamp = t->is_unclean ? t->unclean_stamp : 0;
     t->was_outside = !leads && part->is_outside && part->leader_epoch >= 0;
 }
 

@@ -64,10 +64,11 @@ struct rw_tier {
         int64_t least_to;         /* of those that are in the bucket; 0: there is none */
         int64_t since_us, below;  /* what lies below has waited since then; 0: nothing waits */
     } tails;
-    int32_t mismatches; /* of objects that were read back, in a row */
-    bool was_outside;   /* when it was last seen without the lead */
-    bool is_unclean;    /* it has got the lead without being a candidate */
-    bool lacks_space;   /* its rows could not be saved for that */
+    int64_t unclean_stamp; /* its objects have this or a later one since is_unclean; else 0 */
+    int32_t mismatches;    /* of objects that were read back, in a row */
+    bool was_outside;      /* when it was last seen without the lead */
+    bool is_unclean;       /* it has got the lead without being a candidate */
+    bool lacks_space;      /* its rows could not be saved for that */
     /* A follower's. */
     struct rw_link to_ask;
     const struct rw_cold_ask *ask; /* whose answer counts; NULL: none */
