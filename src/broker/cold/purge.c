@@ -1,6 +1,6 @@
 /*
  * The objects of deleted topics. A broker that had a replica, and has seen the record that removes
- * the topic, notes the duty as an empty file in the data directory before the replica's files go.
+ * the topic, notes the duty as a file in the data directory before the replica's files go.
  * Shard 0 then empties the topic's folder, several times (rw_tiering_purge_pause_us), and removes
  * the note. Nothing is removed because the metadata merely lacks a topic.
  */
@@ -49,17 +49,21 @@ static void name_note(struct rw_uuid topic_id, char ret_name[NOTE_SIZE])
     snprintf(ret_name, NOTE_SIZE, NOTE_PREFIX "%s" NOTE_SUFFIX, id);
 }
 
-void rw_cold_note_deleted(const struct rw_broker *b, struct rw_uuid topic_id)
+void rw_cold_note_deleted(const struct rw_broker *b, struct rw_uuid topic_id, const char *log_dir)
 {
     const char *root = rw_log_dir_path(b->store->dir);
     struct rw_file *file = NULL;
-    struct rw_path path;
+    struct rw_path path, rows;
     char name[NOTE_SIZE];
     name_note(topic_id, name);
     int rc = rw_path_join(&path, root, name, NULL);
     if (!rc)
         rc = rw_vfs_open(b->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &file);
     rw_file_close(file);
+    /* A full disk allows a rename, and nobody needs the rows any more. */
+    if (rc == RW_E_FULL && rw_path_join(&rows, log_dir, RW_ROWS_NAME, NULL) == RW_OK &&
+        b->env->vfs->ops->rename(b->env->vfs, rows.s, path.s) == RW_OK)
+        rc = RW_OK;
     if (!rc)
         rc = b->env->vfs->ops->sync_dir(b->env->vfs, root);
     if (rc)
@@ -260,7 +264,7 @@ static void deletion_arrived(struct rw_shard *zero, struct rw_msg *m)
 static void write_note(struct rw_job *job)
 {
     const struct deletion *d = RW_CONTAINER(job, struct deletion, job);
-    rw_cold_note_deleted(d->held->shard->broker, d->topic_id);
+    rw_cold_note_deleted(d->held->shard->broker, d->topic_id, d->held->dir);
 }
 
 static void note_written(struct rw_job *job)

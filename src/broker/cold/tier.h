@@ -27,7 +27,7 @@ void rw_cold_measure(struct rw_shard *s, struct rw_metrics *sum);
 void rw_tier_object_missing(struct rw_partition *p, const struct rw_cold_name *name);
 /* The metadata says that this topic was deleted, and a log of it is about to go: notes on disk that
  * its objects are to go too. Blocks. */
-void rw_cold_note_deleted(const struct rw_broker *b, struct rw_uuid topic_id);
+void rw_cold_note_deleted(const struct rw_broker *b, struct rw_uuid topic_id, const char *log_dir);
 
 /* ---- a leader ---- */
 

@@ -105,7 +105,7 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
     const bool was_removed = rc == RW_OK && rw_meta_was_removed(s->meta, id);
     /* Whether it was tiered went with its settings. */
     if (was_removed && (s->broker->bucket || rw_file_is_in(s->env, path, RW_ROWS_NAME)))
-        rw_cold_note_deleted(s->broker, id);
+        rw_cold_note_deleted(s->broker, id, path);
     if (was_removed || (in_cluster && rw_meta_partition(s->meta, id, partition)))
         delete_log(s, path);
     else if (in_cluster)
