@@ -704,7 +704,8 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "", .check = check_starts, .expected = "offsets with commas between them",
      .doc = "Set by rollway cold restore: the log start offsets that the old partitions had, in "
-            "their order. -1: the partition had no records; as the last entry, nor had later ones."},
+            "their order. -1: the partition had no records; as the last entry, nor had later "
+            "ones."},
     {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "false", TOPIC(tier.takes_over),
