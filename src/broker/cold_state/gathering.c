@@ -56,10 +56,10 @@ static void add_topic(struct rw_state_gathering *g, const struct rw_meta_topic *
         .topic_id = t->id,
         .configs = new_rows(g, t->n_configs, sizeof(*to->configs)),
         .partitions = new_rows(g, (size_t)t->n_partitions, sizeof(*to->partitions))};
-    for (size_t i = 0; !g->code && i < t->n_configs; i++)
+    for (size_t i = 0; to->configs && !g->code && i < t->n_configs; i++)
         to->configs[to->n_configs++] = (struct rw_cold_state_config){
             copy_of(g, t->configs[i].name), copy_of(g, t->configs[i].value)};
-    for (int32_t i = 0; !g->code && i < t->n_partitions; i++) {
+    for (int32_t i = 0; to->partitions && !g->code && i < t->n_partitions; i++) {
         to->replication_factor =
             (int16_t)(t->partitions[i].n_replicas - t->partitions[i].n_removing);
         g->ends.rows[g->ends.n++] = (struct rw_offsets_row){
@@ -172,7 +172,7 @@ static void add_group(struct rw_state_gathering *g, const struct rw_offset_fetch
         n += (size_t)m->topics[t].n_partitions;
     struct rw_cold_state_group to = {.group_id = copy_of(g, m->group_id),
                                      .offsets = new_rows(g, n, sizeof(*to.offsets))};
-    for (int32_t t = 0; !g->code && t < m->n_topics; t++) {
+    for (int32_t t = 0; to.offsets && !g->code && t < m->n_topics; t++) {
         if (!is_tiered(rw_meta_topic(&g->shard->view->meta, m->topics[t].name)))
             continue;
         const struct rw_str name = copy_of(g, m->topics[t].name);
@@ -261,7 +261,8 @@ static void groups_listed(struct rw_node_request *r)
     if (r->code)
         note_error(g, rw_route_error(r->code));
     else
-        note_error(g, m->n_left_out > 0 ? RW_KERR_COORDINATOR_NOT_AVAILABLE : m->error_code);
+        note_error(
+            g, (int16_t)(m->n_left_out > 0 ? RW_KERR_COORDINATOR_NOT_AVAILABLE : m->error_code));
     if (!r->code)
         g->fetch.groups = new_rows(g, (size_t)m->n_groups, sizeof(*g->fetch.groups));
     for (int32_t i = 0; !r->code && !g->code && i < m->n_groups; i++)
