@@ -149,7 +149,9 @@ static bool has_wrong_checksum(const char *text, size_t n)
 static bool is_damaged_checksum_line(const char *line)
 {
     const bool can_begin_topic = line[0] >= '-' && line[0] <= 'z';
-    return line[0] && line[0] != CHECKSUM_LINE[0] && !can_begin_topic &&
+    if (line[0] == CHECKSUM_LINE[0])
+        return strncmp(line, CHECKSUM_LINE, strlen(CHECKSUM_LINE)) != 0;
+    return line[0] && !can_begin_topic &&
            strncmp(line + 1, &CHECKSUM_LINE[1], strlen(CHECKSUM_LINE) - 1) == 0;
 }
 
