@@ -64,7 +64,7 @@ def _():
 
 @scenario("damage that no other replica can repair is reported")
 def _():
-    c = Cluster()
+    c = Cluster(rollway_log_pool_bytes=0)  # a log's tail in memory would be an intact copy
     c.create("t", [(1, 2)])
     write_batches(c)
     for node in (c[1], c[2]):
