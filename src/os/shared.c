@@ -10,11 +10,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 #include "os/os.h"
 
@@ -55,6 +57,14 @@ static bool can_reserve(const struct rw_os_shared *s)
     return madvise(s->p, 0, MADV_POPULATE_WRITE) == 0;
 }
 
+/* In an overlay, as in a container's root, a mapping holds the file below, and not the one that is
+ * locked. Others would take its creator for dead, and remove it. */
+static bool mapping_keeps_lock(int fd)
+{
+    struct statfs fs;
+    return fstatfs(fd, &fs) == 0 && fs.f_type != OVERLAYFS_SUPER_MAGIC;
+}
+
 int rw_os_shared_create(const char *path, size_t n, struct rw_os_shared *ret_shared)
 {
     struct rw_os_shared s = {.fd = -1, .n = n};
@@ -86,7 +96,7 @@ int rw_os_shared_create(const char *path, size_t n, struct rw_os_shared *ret_sha
         return rc;
     }
     s.file = true;
-    if (can_reserve(&s))
+    if (can_reserve(&s) && mapping_keeps_lock(s.fd))
         drop_descriptor(&s);
     *ret_shared = s;
     return RW_OK;

@@ -12,7 +12,7 @@
 #include "base/code.h"
 
 struct rw_os_shared {
-    int fd;    /* -1: none. Only before Linux 5.14 it is needed for longer than to map the file. */
+    int fd;    /* -1: none. It is kept only before Linux 5.14, and in an overlay file system. */
     bool file; /* false: memory of this process alone */
     uint8_t *p;
     size_t n;

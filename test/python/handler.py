@@ -310,6 +310,29 @@ def pool(method, who):
     same(list(range(200)), sorted(map(int, messages())))
 
 
+@scenario("a pool that inherits the handler, with its rings in an overlay as in a container")
+def _():
+    in_overlay = """mkdir layers && mount -t tmpfs none layers && cd layers && mkdir a b c root &&
+        mount -t overlay -o lowerdir=a,upperdir=b,workdir=c none root && cd .. || exit 77
+        XDG_STATE_HOME=$PWD/layers/root exec "$@" """
+    app = program("""
+        import multiprocessing
+        def work(n):
+            log.info("%d", n)
+        start()
+        with multiprocessing.get_context("fork").Pool(2) as pool:
+            pool.map(work, range(200))
+    """)
+    if subprocess.run(["unshare", "-m", "true"], capture_output=True).returncode:
+        raise Skip("this machine allows no mount namespace")
+    done = subprocess.run(["unshare", "-m", "sh", "-c", in_overlay, "-", sys.executable, "-B", app],
+                          env=environment({}), timeout=100)
+    if done.returncode == 77:
+        raise Skip("this machine has no overlay file system")
+    same(0, done.returncode)
+    same(list(range(200)), sorted(map(int, messages())))
+
+
 @scenario("a process with a handler of its own ends by os._exit()")
 def _():
     run("""
