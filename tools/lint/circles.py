@@ -16,6 +16,7 @@ import common
 import layers
 
 TABLE = "tools/lint/layers.txt"
+STAND_INS = "os/codec_libs.c"  # its functions are those of libraries, which it loads when needed
 Graph = dict[str, dict[str, str]]  # who uses whom, with an example
 
 
@@ -61,9 +62,8 @@ def used(top: str, build: str) -> Graph:
         raise FileNotFoundError(build)
     listing = subprocess.run(["nm", "-gAP", *sources], cwd=build, check=True, capture_output=True)
     rows = [line.split()[:3] for line in listing.stdout.decode().splitlines()]
-    # Other names are those of libraries, for which os/ has stand-ins that load them when needed.
-    own = [row for row in rows if row[1].startswith(("rw_", "rollway_"))]
-    home = {symbol: sources[obj[:-1]] for obj, symbol, letter in own if letter not in "Uw"}
+    home = {symbol: sources[obj[:-1]] for obj, symbol, letter in rows if letter not in "Uw"}
+    home = {symbol: source for symbol, source in home.items() if source != STAND_INS}
     cores = " ".join(re.findall(r"(?m)^core (.*)", common.read(top, TABLE))).split()
     uses: Graph = collections.defaultdict(dict)
     for obj, symbol, letter in rows:
