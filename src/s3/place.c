@@ -90,7 +90,7 @@ int rw_s3_place_find(const struct rw_s3_address *a, struct rw_s3_place *ret_plac
                      struct rw_err *ret_err)
 {
     struct rw_s3_place p = {0};
-    struct rw_str name = {0};
+    struct rw_str name = RW_STR_LIT("");
     int64_t port = 0;
     int rc = split_endpoint(a->endpoint, &p.is_secure, &name, &port, ret_err);
     if (rc || (rc = take_prefix(a->prefix, &p, ret_err)))

@@ -391,7 +391,7 @@ static void a_full_disk_leaves_no_log_without_its_promise(void **state)
 {
     (void)state;
     struct replica r;
-    for (uint64_t i = 0; i < 2 * 20; i++) {
+    for (uint64_t i = 0; i < (uint64_t)2 * 20; i++) {
         const struct rw_sim_faults full = {.full_at = 1 + i / 2};
         fill(&r, 4);
         if (i % 2) {

@@ -70,7 +70,7 @@ static void describe(struct log_test *t, struct rw_buf *out)
             rw_buf_printf(out, "producer at %lld\n",
                           (long long)p->batches[p->batches_n - 1].last_offset);
     }
-    for (int64_t ts = 0; ts < 10 * STEPS; ts += 97) {
+    for (int64_t ts = 0; ts < (int64_t)10 * STEPS; ts += 97) {
         struct rw_log_position found;
         assert_int_equal(rw_log_find_time(log, ts, INT64_MAX, &found), RW_OK);
         rw_buf_printf(out, "%lld ", (long long)found.offset);
