@@ -36,8 +36,8 @@ static bool read_entry(const struct rw_s3_place *place, const char *asked, struc
     const struct rw_str size = rw_xml_child(inside, "Size");
     const struct rw_str time = rw_xml_child(inside, "LastModified");
     int64_t bytes;
-    if (!rw_text_skip(&key, place->prefix) || !rw_text_begins(key, asked) || size.n <= 0 ||
-        !rw_units_parse_int(size, &bytes) || bytes < 0)
+    if (!key.p || !rw_text_skip(&key, place->prefix) || !rw_text_begins(key, asked) ||
+        size.n <= 0 || !rw_units_parse_int(size, &bytes) || bytes < 0)
         return false;
     *e = (struct rw_bucket_entry){.key = key.p, .bytes = (uint64_t)bytes};
     if (time.n <= 0 || !rw_time_parse(time, &e->modified_ms))

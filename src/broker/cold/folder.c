@@ -56,8 +56,8 @@ static int take_page(struct rw_folder *f, const char *folder)
     for (size_t i = 0; i < f->page->n; i++) {
         const struct rw_str key = rw_str(f->page->entries[i].key);
         struct rw_cold_name name;
-        if (!rw_text_begins(key, folder) || !rw_cold_name_parse(key, &name))
-            f->listing->is_doubtful |= key.n == 0 || key.p[key.n - 1] != '/';
+        if (!key.p || !rw_text_begins(key, folder) || !rw_cold_name_parse(key, &name))
+            f->listing->is_doubtful |= !key.p || key.n == 0 || key.p[key.n - 1] != '/';
         else if (rw_cold_listing_add(f->listing, &name))
             return RW_E_NOMEM;
     }
