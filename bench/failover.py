@@ -18,8 +18,9 @@ from common import Figures, tool
 from kit import Cluster, Node, apache, new_topic, options, spawn, text_of, until, write_file
 from kit.clients import Writer
 from kit.usage import children_cpu_seconds
-from three_nodes import (LARGE, SMALL, Results, Sides, cluster_of, led_by_each, limit, load, names,
-                         processor_seconds, report, run_rows, take_turns, three_nodes, with_kafka)
+from three_nodes import (LARGE, SMALL, Results, Sides, add_row, cluster_of, led_by_each, limit,
+                         load, names, processor_seconds, report, run_rows, take_turns, three_nodes,
+                         with_kafka)
 
 LINES_PER_S = 1_000_000
 # The kit's Writer comes back sooner than librdkafka does by default.
@@ -239,9 +240,9 @@ def lines() -> None:
     with subprocess.Popen([options.program, *words], stdout=subprocess.PIPE) as records:
         subprocess.run([program, str(count)], stdin=records.stdout, check=True)
     results = limit({"Rollway": [{"per_s": count / seconds}]}, "offered", "per_s", LINES_PER_S)
-    report("log lines, a node is killed", "per_s", results, "offered", ">=0.99")
     each = f"program {program_s / count * 1e6:.3f}, three nodes {sum(brokers_s) / count * 1e6:.3f}"
-    print(f"{'':36} processor seconds for a million lines: {each}", flush=True)
+    report("log lines, a node is killed", "per_s", results, "offered", ">=0.99",
+           f"Processor seconds for a million lines: {each}.")
     c.kill()
 
 
@@ -259,8 +260,9 @@ def calm() -> None:
         load(small, *SMALL)
         load(large, *LARGE)
     elections = sum(epochs()) - sum(before)
-    verdict = "MISSED" if elections else "met"
-    print(f"elections in {options.minutes:g} minutes of full load: {elections}  goal 0: {verdict}")
+    add_row({"case": f"{options.minutes:g} minutes of full load", "figure": "elections",
+             "rollway": elections, "beside": "none", "theirs": 0, "goal": "0",
+             "met": elections == 0})
     c.kill()
 
 

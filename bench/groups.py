@@ -87,7 +87,7 @@ def compare(case: str, beside: str, sides: list[Callable[[], Figures]],
         print(f"{case:28} {figure:13} {median(ours):14,.2f}  {beside:8} {median(theirs):14,.2f}"
               f"  {median(ratios):6.2f}x [{min(ratios):.2f} .. {max(ratios):.2f}]", flush=True)
         keep({"case": case, "figure": figure, "rollway": median(ours), beside: median(theirs),
-              "ratio": median(ratios)})
+              "ratio": median(ratios), "range": [min(ratios), max(ratios)]})
 
 
 def beside_kafka(both: list[Side]) -> None:

@@ -128,13 +128,19 @@ def limit(results: Results, name: str, figure: str, value: float) -> Results:
 
 def print_row(r: Row) -> None:
     verdict = f"goal {r['goal']}: {'met' if r['met'] else 'MISSED'}" if "met" in r else ""
+    ratio = f"{r['ratio']:6.2f}x" if "ratio" in r else ""
     spread = "[{:.2f} .. {:.2f}]".format(*r["range"]) if "range" in r else ""
     remarks = [verdict, r.get("note"), f"measured at {r['commit']}" if "commit" in r else None]
     print(
         f"{r['case']:44} {r['figure']:18} {r['rollway']:12,.3f}  {r['beside']:24}"
-        f" {r['theirs']:12,.3f}  {r['ratio']:6.2f}x {spread}  {'; '.join(filter(None, remarks))}",
+        f" {r['theirs']:12,.3f}  {ratio} {spread}  {'; '.join(filter(None, remarks))}",
         flush=True,
     )
+
+
+def add_row(row: Row) -> None:
+    rows.append(row)
+    print_row(row)
 
 
 def report(case: str, figure: str, results: Results, beside: str, goal: str = "",
@@ -152,8 +158,7 @@ def report(case: str, figure: str, results: Results, beside: str, goal: str = ""
         bound = float(goal[2:])
         met = row["ratio"] >= bound if goal[0] == ">" else row["ratio"] <= bound
         row |= {"goal": goal, "met": met}
-    rows.append({**row, "note": note} if note else row)
-    print_row(rows[-1])
+    add_row({**row, "note": note} if note else row)
 
 
 def key_of(row: Row) -> tuple[str, str, str]:

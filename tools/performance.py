@@ -259,7 +259,7 @@ def section(name: str) -> str:
             f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
             f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
             f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
-            f"[All rows](../bench/results/{name}.txt).\n{remarks(shown)}")
+            f"[All rows](../bench/results/{name}.json).\n{remarks(shown)}")
 
 
 def headlines() -> str:
