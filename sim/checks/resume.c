@@ -9,11 +9,13 @@ __typeof__(rw_resume_store) __real_rw_resume_store, __wrap_rw_resume_store;
 int __wrap_rw_resume_store(struct rw_log *log)
 {
     const struct rw_resume_point *p = &log->resume.noted;
-    struct rw_sim_disk *disk = rw_sim_node(rw_sim_running()->host)->volume.disk;
+    const struct rw_sim_node *n = rw_sim_node(rw_sim_running()->host);
+    struct rw_sim_disk *disk = n->volume.disk;
+    const bool has_rot = n->has_bad_disk && rw_sim_disk_has_rot(disk);
     const struct rw_segment *s = log->segments[rw_log_segment_at(log, p->base)];
     struct rw_path path;
     /* Retention and compaction leave no point to store, and a repair writes below it. */
-    if (s->base == p->base && !s->sealed && !rw_sim_disk_has_rot(disk) && !rw_log_state(log) &&
+    if (s->base == p->base && !s->sealed && !has_rot && !rw_log_state(log) &&
         rw_path_of(&path, log->dir, p->base, RW_SUFFIX_LOG, NULL) == RW_OK)
         RW_SIM_CHECK(rw_sim_disk_is_synced(disk, path.s, p->position),
                      "resumed early: %s is not synced below %" PRId64, log->dir, p->offset);

@@ -56,10 +56,14 @@ struct rw_lookup {
 static struct rw_sim_weather weather;
 static struct rw_sim_host hosts[RW_SIM_HOSTS];
 
+static struct rw_net_peer without_text(int host, uint16_t port)
+{
+    return (struct rw_net_peer){.ip = {[10] = 0xff, 0xff, 10, 0, 0, (uint8_t)host}, .port = port};
+}
+
 static void address_of(int host, uint16_t port, struct rw_net_peer *ret_address)
 {
-    *ret_address =
-        (struct rw_net_peer){.ip = {[10] = 0xff, 0xff, 10, 0, 0, (uint8_t)host}, .port = port};
+    *ret_address = without_text(host, port);
     snprintf(ret_address->text, sizeof(ret_address->text), "10.0.0.%d:%u", host, port);
 }
 
@@ -501,8 +505,7 @@ static int net_look_up(struct rw_net *net, const char *host, struct rw_lookup **
     if (!l)
         return RW_E_NOMEM;
     if (strncmp(host, "10.0.0.", 7) == 0) {
-        struct rw_net_peer address;
-        address_of((int)strtol(host + 7, NULL, 10), 0, &address);
+        const struct rw_net_peer address = without_text((int)strtol(host + 7, NULL, 10), 0);
         memcpy(l->found.ip[l->found.n++], address.ip, sizeof(address.ip));
         snprintf(l->found.name, sizeof(l->found.name), "%s", host);
     }

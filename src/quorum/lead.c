@@ -31,11 +31,14 @@ static int64_t end_of_voter(const struct rw_raft *r, size_t i)
 
 void rw_raft_lead_commit(struct rw_raft *r)
 {
+    int64_t ends[RW_RAFT_VOTERS_MAX];
+    for (size_t i = 0; i < r->n_peers; i++)
+        ends[i] = end_of_voter(r, i);
     for (size_t i = 0; i < r->n_peers; i++) {
-        const int64_t end = end_of_voter(r, i);
+        const int64_t end = ends[i];
         size_t have = 0;
         for (size_t k = 0; k < r->n_peers; k++)
-            have += end_of_voter(r, k) >= end;
+            have += ends[k] >= end;
         /* Paper 5.4.2, figure 8: copies are counted only for records of the leader's own epoch. */
         if (have >= rw_raft_majority(&r->log.voters) && end > r->epoch_start)
             rw_raft_commit(r, end);

@@ -198,7 +198,7 @@ int rw_config_take(struct rw_config *c, struct rw_str name, struct rw_str value,
         slot->wrong = true;
         return rw_config_mistaken(c, rw_err_set(ret_err, rc, "%s: %s", origin, why.text), ret_err);
     }
-    const char *kept = rw_arena_printf(&c->arena, "%s", rw_buf_cstr(&text));
+    const char *kept = rw_arena_cstr(&c->arena, rw_str(rw_buf_cstr(&text)));
     rw_buf_deinit(&text);
     if (kept && rw_str_is(name, key->name))
         *slot = (struct rw_config_slot){.text = kept, .origin = origin, .wrong = false};
@@ -211,7 +211,7 @@ int rw_config_assign(struct rw_config *c, struct rw_str name, struct rw_str valu
                      const char *origin, struct rw_err *ret_err)
 {
     const bool is_providers = rw_config_is_providers(name);
-    const char *at = rw_arena_printf(&c->arena, "%s", origin);
+    const char *at = rw_arena_cstr(&c->arena, rw_str(origin));
     if (!at)
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (!is_providers && !rw_config_key_of(name))

@@ -94,7 +94,9 @@ static int resolve(const struct rw_config *c, const struct rw_pair *own, size_t 
         if (keys[i].scope != RW_SCOPE_TOPIC)
             continue;
         enum rw_config_source source;
-        const char *text = rw_topic_config_value(c, &keys[i], own, n_own, &buf, &source);
+        const char *text = find_own(&keys[i], own, n_own)
+                               ? rw_topic_config_value(c, &keys[i], own, n_own, &buf, &source)
+                               : rw_config_effective(c, &keys[i], &buf);
         if (!text || buf.failed)
             rc = RW_E_NOMEM;
         else if (keys[i].field &&

@@ -102,11 +102,11 @@ static bool prepare_request(struct rw_errand *e)
 {
     struct rw_assign_replicas_to_dirs_request *q = rw_arena_zalloc(&e->arena, sizeof(*q));
     struct rw_assign_replicas_to_dirs_request_directory *dirs =
-        rw_arena_array(&e->arena, TOGETHER, sizeof(*dirs));
+        rw_arena_alloc(&e->arena, TOGETHER * sizeof(*dirs));
     struct rw_assign_replicas_to_dirs_request_topic *topics =
-        rw_arena_array(&e->arena, TOGETHER, sizeof(*topics));
+        rw_arena_alloc(&e->arena, TOGETHER * sizeof(*topics));
     struct rw_assign_replicas_to_dirs_request_partition *rows =
-        rw_arena_array(&e->arena, TOGETHER, sizeof(*rows));
+        rw_arena_alloc(&e->arena, TOGETHER * sizeof(*rows));
     int32_t n = 0;
     if (!q || !dirs || !topics || !rows)
         return false;
@@ -114,6 +114,7 @@ static bool prepare_request(struct rw_errand *e)
         const struct rw_partition *p = RW_CONTAINER(it, struct rw_replica, misplaced)->partition;
         if (n == TOGETHER)
             break;
+        rw_assign_replicas_to_dirs_request_directory_init(&dirs[n]);
         if (!directory_to_tell(p, &dirs[n].id)) {
             rw_list_remove(it);
             continue;
