@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include "base/assert.h"
+#include "base/bisect.h"
 #include "base/mem.h"
 
 static uint64_t hash_of_list(const struct rw_acl *a)
@@ -34,15 +35,7 @@ static struct rw_acl_list *list_of(const struct rw_acls *set, const struct rw_ac
 /* Where it is, or belongs. */
 static size_t place_in(const struct rw_acl_list *list, const struct rw_acl *acl)
 {
-    size_t low = 0, high = list->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (rw_acl_compare(&list->entries[middle]->acl, acl) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, list->n, rw_acl_compare(&list->entries[i]->acl, acl) < 0);
 }
 
 static void list_free(struct rw_acl_list *list)

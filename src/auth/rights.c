@@ -1,6 +1,8 @@
 /* The decision: see rights.h. */
 #include "auth/rights.h"
 
+#include "base/bisect.h"
+
 enum { PREFIX_BYTES = sizeof(RW_USER_PREFIX) - 1 };
 
 /* One question, and what the ACLs seen so far say to it. */
@@ -50,16 +52,9 @@ static bool covers(const struct rw_acl *acl, enum rw_acl_operation operation)
 
 static void hear_entries_of(struct inquiry *q, const struct rw_acl_list *list, struct rw_str user)
 {
-    size_t low = 0, high = list->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (compare_with_user(list->entries[middle]->acl.principal, user) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    for (; low < list->n && !compare_with_user(list->entries[low]->acl.principal, user); low++) {
-        const struct rw_acl_entry *e = list->entries[low];
+    size_t at = RW_BISECT(i, list->n, compare_with_user(list->entries[i]->acl.principal, user) < 0);
+    for (; at < list->n && !compare_with_user(list->entries[at]->acl.principal, user); at++) {
+        const struct rw_acl_entry *e = list->entries[at];
         if (!covers(&e->acl, q->operation) || memcmp(q->ip, e->hosts.first, 16) < 0 ||
             memcmp(q->ip, e->hosts.last, 16) > 0)
             continue;

@@ -3,6 +3,7 @@
 #include "cold/object.h"
 
 #include "base/assert.h"
+#include "base/bisect.h"
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "cold/block.h"
@@ -224,15 +225,7 @@ int rw_cold_head_read(struct rw_slice bytes, const struct rw_cold_object *expect
 
 size_t rw_cold_find_offset(const struct rw_cold_head *h, int64_t offset)
 {
-    size_t low = 0, high = h->n_blocks;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (rw_cold_head_block(h, middle).to > offset)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low;
+    return RW_BISECT(i, h->n_blocks, rw_cold_head_block(h, i).to <= offset);
 }
 
 size_t rw_cold_find_time(const struct rw_cold_head *h, int64_t offset, int64_t ms)

@@ -5,6 +5,7 @@
  */
 #include "cold/packer.h"
 
+#include "base/bisect.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -82,15 +83,7 @@ void rw_cold_packer_free(struct rw_cold_packer *p)
 static size_t aborted_below(const struct rw_cold_packer *p, int64_t offset)
 {
     const struct rw_cold_aborted *all = (const void *)p->aborted.p;
-    size_t low = 0, high = p->aborted.n / sizeof(*all);
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (all[middle].last_offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, p->aborted.n / sizeof(*all), all[i].last_offset < offset);
 }
 
 int rw_cold_packer_abort(struct rw_cold_packer *p, const struct rw_cold_aborted *txn)

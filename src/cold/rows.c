@@ -1,6 +1,7 @@
 /* See rows.h. */
 #include "cold/rows.h"
 
+#include "base/bisect.h"
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
@@ -23,15 +24,7 @@ void rw_cold_rows_unref(struct rw_cold_rows *rows)
 
 size_t rw_cold_rows_seek(const struct rw_cold_rows *rows, int64_t offset)
 {
-    size_t low = 0, high = rw_cold_rows_count(rows);
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (rows->at[middle].to <= offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, rw_cold_rows_count(rows), rows->at[i].to <= offset);
 }
 
 const struct rw_cold_row *rw_cold_rows_find(const struct rw_cold_rows *rows, int64_t offset)

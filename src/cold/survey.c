@@ -2,6 +2,7 @@
 #include "cold/survey.h"
 
 #include <stdlib.h>
+#include "base/bisect.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "base/text.h"
@@ -80,15 +81,7 @@ static size_t rank_of(const struct rw_cold_name *name, const struct rw_cold_surv
 /* How many begin below `offset`. */
 static size_t count_below(const struct rw_cold_listing *l, int64_t offset)
 {
-    size_t low = 0, high = l->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (l->names[middle].from < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, l->n, l->names[i].from < offset);
 }
 
 static bool is_present(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,

@@ -8,6 +8,7 @@
 #include "log/tail.h"
 
 #include "base/assert.h"
+#include "base/bisect.h"
 #include "base/mem.h"
 #include "log/state.h"
 
@@ -217,15 +218,7 @@ bool rw_tail_has(struct rw_log *log, int64_t offset)
 /* The first batch that ends at or after the offset. */
 static size_t find_place(const struct rw_tail *t, int64_t offset)
 {
-    size_t low = 0, high = t->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (t->places[middle].last_offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, t->n, t->places[i].last_offset < offset);
 }
 
 /* [L] */

@@ -1,6 +1,7 @@
 /* A sorted array of aborted transactions and its file format. The files are in txn_files.c. */
 #include "log/txn_index.h"
 
+#include "base/bisect.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 
@@ -33,15 +34,7 @@ int rw_txn_index_add(struct rw_txn_index *x, const struct rw_aborted_txn *txn)
 
 size_t rw_txn_index_find(const struct rw_txn_index *x, int64_t offset)
 {
-    size_t lo = 0, hi = x->n;
-    while (lo < hi) {
-        size_t mid = lo + (hi - lo) / 2;
-        if (x->at[mid].last_offset < offset)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    return lo;
+    return RW_BISECT(i, x->n, x->at[i].last_offset < offset);
 }
 
 bool rw_txn_index_covers(const struct rw_txn_index *x, int64_t producer_id, int64_t offset)

@@ -1,6 +1,7 @@
 /* See checksums.h. */
 #include "broker/quorum/checksums.h"
 
+#include "base/bisect.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
 
@@ -35,15 +36,7 @@ void rw_checksums_add(struct rw_checksums *c, const struct rw_batch *b)
 
 static size_t count_up_to(const struct rw_checksums *c, int64_t offset)
 {
-    size_t low = 0, high = c->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (c->rows[middle].end <= offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, c->n, c->rows[i].end <= offset);
 }
 
 void rw_checksums_trim(struct rw_checksums *c, int64_t offset)

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include "base/bisect.h"
 #include "base/mem.h"
 #include "cli/log/common.h"
 #include "cli/log/replica.h"
@@ -172,15 +173,7 @@ void rw_restore_readers_deinit(struct rw_restore_readers *all)
 
 static size_t first_of(const struct rw_restore_readers *all, const char *partition)
 {
-    size_t low = 0, high = all->n;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (strcmp(all->sorted[middle]->partition, partition) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return RW_BISECT(i, all->n, strcmp(all->sorted[i]->partition, partition) < 0);
 }
 
 int64_t rw_restore_readers_beyond(const struct rw_restore_readers *all, const char *name,

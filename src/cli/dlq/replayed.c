@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include "base/bisect.h"
 #include "base/mem.h"
 #include "cli/dlq/dead_letter.h"
 #include "log/checkpoint.h"
@@ -20,16 +21,9 @@
 /* The first range that ends at or behind the offset, or comes after. */
 static size_t place_of(const struct rw_dead_replayed *p, int32_t partition, int64_t offset)
 {
-    size_t low = 0, high = p->n;
-    while (low < high) {
-        size_t mid = (low + high) / 2;
-        const struct rw_dead_range *r = &p->at[mid];
-        if (r->partition < partition || (r->partition == partition && r->to < offset))
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    return low;
+    return RW_BISECT(i, p->n,
+                     p->at[i].partition < partition ||
+                         (p->at[i].partition == partition && p->at[i].to < offset));
 }
 
 bool rw_dead_replayed_has(const struct rw_dead_replayed *p, int32_t partition, int64_t offset)
