@@ -4,6 +4,7 @@
 #include <strings.h>
 #include "base/mem.h"
 #include "base/properties.h"
+#include "base/trim.h"
 #include "sasl/providers.h"
 #include "tls/web.h"
 
@@ -27,9 +28,7 @@ static int keep_setting(void *arg, const struct rw_property *p)
 {
     struct rw_client_security *s = arg;
     struct rw_client_setting *it = rw_arena_alloc(&s->arena, sizeof(*it));
-    struct rw_str value = p->value;
-    while (value.n > 0 && (value.p[value.n - 1] == ' ' || value.p[value.n - 1] == '\t'))
-        value.n--;
+    const struct rw_str value = rw_trim_end(p->value, " \t");
     if (!it)
         return RW_E_NOMEM;
     *it = (struct rw_client_setting){s->first, rw_arena_cstr(&s->arena, p->key),

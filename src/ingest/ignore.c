@@ -5,6 +5,7 @@
 #include "ingest/ignore.h"
 
 #include "base/json.h"
+#include "base/trim.h"
 #include "line/mend.h"
 #include "line/nested.h"
 #include "line/parse.h"
@@ -47,9 +48,7 @@ bool rw_ingest_ignores_header(const struct rw_ingest *in, struct rw_str name)
 static bool may_have_listed(struct rw_str list, struct rw_str text)
 {
     while (list.n > 0) {
-        struct rw_str item = rw_ingest_take_item(&list, ',');
-        while (item.n > 0 && rw_text_is_among(item.p[item.n - 1], "*."))
-            item.n--;
+        const struct rw_str item = rw_trim_end(rw_ingest_take_item(&list, ','), "*.");
         const char *dot = memrchr(item.p, '.', (size_t)item.n), *leaf = dot ? dot + 1 : item.p;
         if (item.n > 0 && memmem(text.p, (size_t)text.n, leaf, (size_t)(item.p + item.n - leaf)))
             return true;

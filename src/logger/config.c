@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 #include "base/properties.h"
+#include "base/trim.h"
 #include "base/units.h"
 #include "logger/consumers.h"
 #include "logger/config_value.h"
@@ -427,10 +428,9 @@ static int read_one(void *arg, const struct rw_property *p)
 {
     struct reader *r = arg;
     struct rw_lg_config *c = r->config;
-    struct rw_str rest, key = p->key, value = p->value;
+    struct rw_str rest, key = p->key;
+    struct rw_str value = rw_trim_end(p->value, " \t"); /* nobody sees it, so nobody means it */
     r->line = p->line;
-    while (value.n > 0 && (value.p[value.n - 1] == ' ' || value.p[value.n - 1] == '\t'))
-        value.n--; /* nobody sees it, so nobody means it */
     struct rw_err err = {0};
     if (rw_lg_value_take(&value, &r->quote, &err))
         return wrong(r, key, err.text);

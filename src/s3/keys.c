@@ -3,15 +3,11 @@
 
 #include "base/datetime.h"
 #include "base/json_scan.h"
-#include "base/text.h"
+#include "base/trim.h"
 
 static struct rw_str trimmed(struct rw_str s)
 {
-    while (s.n > 0 && rw_text_is_among(s.p[0], " \t\r\n"))
-        s = (struct rw_str){s.p + 1, s.n - 1};
-    while (s.n > 0 && rw_text_is_among(s.p[s.n - 1], " \t\r\n"))
-        s.n--;
-    return s;
+    return rw_trim(s, " \t\r\n");
 }
 
 /* Secrets that come from files of their own often end with a line break. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/properties.h"
-#include "base/text.h"
+#include "base/trim.h"
 #include "sasl/mechanism.h"
 
 #define PREFIX "config.providers."
@@ -24,12 +24,7 @@ static const char *setting_of(const struct placeholder *p, const char *key)
 /* The next of a list with commas, without blanks around it. */
 static struct rw_str next_item(struct rw_str *rest)
 {
-    struct rw_str item = rw_text_cut(rest, ',');
-    while (rw_text_skip(&item, " "))
-        continue;
-    while (item.n > 0 && item.p[item.n - 1] == ' ')
-        item.n--;
-    return item;
+    return rw_trim(rw_text_cut(rest, ','), " ");
 }
 
 static bool is_listed(const struct rw_providers *p, struct rw_str name)

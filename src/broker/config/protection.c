@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <strings.h>
 #include "base/assert.h"
-#include "base/text.h"
+#include "base/trim.h"
 #include "broker/config/config_private.h"
 #include "sasl/mechanism.h"
 
@@ -164,10 +164,7 @@ static const char *lack_of_demand(const struct rw_config *c, const struct rw_lis
     for (struct rw_str map = rw_str(rw_config_text(c, "listener.security.protocol.map"));
          map.n > 0;) {
         struct rw_str entry = rw_text_cut(&map, ',');
-        struct rw_str name = rw_text_cut(&entry, ':');
-        while (name.n > 0 && name.p[name.n - 1] == ' ')
-            name.n--;
-        if (is_demand_of(s, name))
+        if (is_demand_of(s, rw_trim_end(rw_text_cut(&entry, ':'), " ")))
             return NULL;
     }
     if (is_demand_of(s, RW_STR_LIT("http")))

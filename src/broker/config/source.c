@@ -4,6 +4,7 @@
  * The syntax of files is base/properties.h's. A key without '=' and value, which is an empty value
  * to Java, is an error here: it is a typing mistake, and must not pass for an unknown key.
  */
+#include "base/trim.h"
 #include "broker/config/config.h"
 
 #include <errno.h>
@@ -20,14 +21,6 @@ struct source {
     const char *name;
     struct rw_err *err;
 };
-
-/* Trailing blanks of a value are dropped: Java keeps them, which only ever surprises. */
-static struct rw_str without_blanks(struct rw_str s)
-{
-    while (s.n > 0 && (s.p[s.n - 1] == ' ' || s.p[s.n - 1] == '\t' || s.p[s.n - 1] == '\f'))
-        s.n--;
-    return s;
-}
 
 /* A line of PEM text whose line before lacks its backslash: that is a secret, not a key. */
 static bool is_base64(struct rw_str key)
@@ -58,7 +51,8 @@ static int assign_property(void *arg, const struct rw_property *p)
                                              "%s: '%s' without a value; a line is KEY=VALUE",
                                              origin, p->key.p),
                                   s->err);
-    return rw_config_assign(s->c, p->key, without_blanks(p->value), origin, s->err);
+    /* Trailing blanks of a value are dropped: Java keeps them, which only ever surprises. */
+    return rw_config_assign(s->c, p->key, rw_trim_end(p->value, " \t\f"), origin, s->err);
 }
 
 int rw_config_load_text(struct rw_config *c, const char *name, struct rw_str text,

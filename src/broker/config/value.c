@@ -6,7 +6,7 @@
  * broker stores and reports.
  */
 #include "base/edit_distance.h"
-#include "base/text.h"
+#include "base/trim.h"
 #include "broker/config/config.h"
 
 #include <float.h>
@@ -17,19 +17,7 @@
 #include "base/units.h"
 #include "broker/config/config_private.h"
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct rw_str trim(struct rw_str v)
-{
-    while (v.n > 0 && is_blank(v.p[0]))
-        v.p++, v.n--;
-    while (v.n > 0 && is_blank(v.p[v.n - 1]))
-        v.n--;
-    return v;
-}
+#define BLANKS " \t\r\n"
 
 static bool same_ignoring_case(struct rw_str a, struct rw_str b)
 {
@@ -136,7 +124,7 @@ static int canonical_list(const struct rw_config_key *key, struct rw_str v, stru
     struct rw_str rest = v;
     bool first = true;
     while (rest.n > 0) {
-        struct rw_str item = trim(rw_text_cut(&rest, ','));
+        struct rw_str item = rw_trim(rw_text_cut(&rest, ','), BLANKS);
         if (item.n == 0 && !key->one_of)
             continue;
         if (key->one_of) {
@@ -173,7 +161,7 @@ int rw_config_canonical(const struct rw_config_key *key, struct rw_str value, st
 {
     if (value.n < 0)
         return bad(key, value, ret_err, "a value, not null");
-    struct rw_str v = key->type == RW_CONFIG_PASSWORD ? value : trim(value);
+    struct rw_str v = key->type == RW_CONFIG_PASSWORD ? value : rw_trim(value, BLANKS);
     size_t from = out->n;
     int rc = RW_OK;
     switch (key->type) {
