@@ -91,18 +91,11 @@ static void bytes_text(struct rw_buf *out, struct rw_slice v)
 
 static void record_json(struct dump *d, const struct rw_record *r)
 {
-    struct rw_record_header h;
-    struct rw_slice left = r->headers;
     struct rw_json j = rw_json_begin_object(d->out, 0);
     rw_json_cstr(&j, "type", "record");
     rw_json_int(&j, "offset", r->offset);
     rw_json_int(&j, "timestamp", r->timestamp);
-    rw_json_bytes(&j, "key", r->key);
-    rw_json_bytes(&j, "value", r->value);
-    rw_json_array(&j, "headers");
-    for (int32_t i = 0; i < r->headers_count && rw_record_next_header(&left, &h) == 1; i++)
-        rw_header_json(&j, rw_slice(h.key.p, (size_t)h.key.n), h.value);
-    rw_json_end(&j);
+    rw_contents_json(&j, r);
     rw_json_finish(&j);
 }
 

@@ -21,16 +21,9 @@ struct export
 static void print_json(struct rw_buf *out, const struct rw_record *r)
 {
     struct rw_json j = rw_json_begin_object(out, 0);
-    struct rw_slice headers = r->headers;
-    struct rw_record_header h;
     rw_json_int(&j, "offset", r->offset);
     rw_json_int(&j, "timestamp", r->timestamp);
-    rw_json_bytes(&j, "key", r->key);
-    rw_json_bytes(&j, "value", r->value);
-    rw_json_array(&j, "headers");
-    while (rw_record_next_header(&headers, &h) == 1)
-        rw_header_json(&j, rw_slice(h.key.p, (size_t)h.key.n), h.value);
-    rw_json_end(&j);
+    rw_contents_json(&j, r);
     rw_json_finish(&j);
 }
 

@@ -9,9 +9,12 @@ void rw_header_json(struct rw_json *j, struct rw_slice key, struct rw_slice valu
     rw_json_end(j);
 }
 
-static void headers(struct rw_json *j, struct rw_slice encoded)
+void rw_contents_json(struct rw_json *j, const struct rw_record *record)
 {
+    struct rw_slice encoded = record->headers;
     struct rw_record_header h;
+    rw_json_bytes(j, "key", record->key);
+    rw_json_bytes(j, "value", record->value);
     rw_json_array(j, "headers");
     while (rw_record_next_header(&encoded, &h) == 1)
         rw_header_json(j, rw_slice(h.key.p, (size_t)h.key.n), h.value);
@@ -48,9 +51,7 @@ void rw_record_json(struct rw_buf *out, const struct rw_format_record *r, bool m
         rw_json_int(&j, "key_size", record->key.p ? (int64_t)record->key.n : -1);
         rw_json_int(&j, "value_size", record->value.p ? (int64_t)record->value.n : -1);
     } else {
-        rw_json_bytes(&j, "key", record->key);
-        rw_json_bytes(&j, "value", record->value);
-        headers(&j, record->headers);
+        rw_contents_json(&j, record);
     }
     rw_json_finish(&j);
 }

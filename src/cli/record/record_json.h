@@ -8,6 +8,8 @@
 /* meta_only: "key_size" and "value_size" (-1: null) instead of contents. indent 0: one line. */
 void rw_record_json(struct rw_buf *out, const struct rw_format_record *r, bool meta_only,
                     unsigned indent);
+/* "key", "value" and "headers", into an open object. */
+void rw_contents_json(struct rw_json *j, const struct rw_record *record);
 /* An element of "headers". Its key is never null. */
 void rw_header_json(struct rw_json *j, struct rw_slice key, struct rw_slice value);
 
