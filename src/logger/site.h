@@ -37,10 +37,6 @@ static inline const uint8_t *rw_lg_site_types(const struct rw_lg_site *s)
 {
     return (const uint8_t *)s + s->types_at;
 }
-static inline const char *rw_lg_site_text(const struct rw_lg_site *s, uint16_t at)
-{
-    return (const char *)s + at;
-}
 
 /* For each value of an entry four bits: its type when the call must follow it to what it points to,
  * else 0. */

@@ -11,99 +11,91 @@
 
 enum { CALLBACKS = 16 };
 
+/* One of the two functions is set. */
 struct named {
     char name[RW_LG_NAME];
     rollway_callback function;
+    rollway_formatter formatter;
     void *arg;
+};
+
+struct names {
+    struct named at[CALLBACKS];
+    unsigned n;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct named callbacks[CALLBACKS];
-static unsigned n_callbacks;
-
-struct formatter {
-    char name[RW_LG_NAME];
-    rollway_formatter function;
-    void *arg;
-};
-static struct formatter formatters[CALLBACKS];
-static unsigned n_formatters;
+static struct names callbacks, formatters;
 
 struct callback {
     struct rw_lg_sink sink;
     struct named named;
 };
 
-int rollway_logger_add_callback(const char *name, rollway_callback function, void *arg)
+/* names->n: it is not there. With the lock held. */
+static unsigned index_of(const struct names *names, struct rw_str name)
 {
-    if (!name || !*name || strlen(name) >= RW_LG_NAME || !function)
-        return RW_E_INVAL;
-    pthread_mutex_lock(&lock);
     unsigned i = 0;
-    while (i < n_callbacks && strcmp(callbacks[i].name, name) != 0)
+    while (i < names->n && !rw_str_is(name, names->at[i].name))
         i++;
-    int rc = i < CALLBACKS ? RW_OK : RW_E_INVAL;
-    if (!rc) {
-        memcpy(callbacks[i].name, name, strlen(name) + 1);
-        callbacks[i].function = function;
-        callbacks[i].arg = arg;
-        n_callbacks = i == n_callbacks ? i + 1 : n_callbacks;
-    }
-    pthread_mutex_unlock(&lock);
-    return rc;
+    return i;
 }
 
-int rollway_logger_add_formatter(const char *name, rollway_formatter function, void *arg)
+static int add_named(struct names *names, const char *name, struct named named)
 {
-    if (!name || !*name || strlen(name) >= RW_LG_NAME || !function)
+    if (!name || !*name || strlen(name) >= RW_LG_NAME || !(named.function || named.formatter))
         return RW_E_INVAL;
+    memcpy(named.name, name, strlen(name) + 1);
     pthread_mutex_lock(&lock);
-    unsigned i = 0;
-    while (i < n_formatters && strcmp(formatters[i].name, name) != 0)
-        i++;
-    int rc = i < CALLBACKS ? RW_OK : RW_E_INVAL;
-    if (!rc) {
-        memcpy(formatters[i].name, name, strlen(name) + 1);
-        formatters[i].function = function;
-        formatters[i].arg = arg;
-        n_formatters = i == n_formatters ? i + 1 : n_formatters;
+    const unsigned i = index_of(names, rw_str(name));
+    if (i < CALLBACKS) {
+        names->at[i] = named;
+        names->n += i == names->n;
     }
     pthread_mutex_unlock(&lock);
-    return rc;
+    return i < CALLBACKS ? RW_OK : RW_E_INVAL;
 }
 
-bool rw_lg_formatter_find(const char *name, struct rw_lg_format *ret_format)
+static bool find_named(const struct names *names, struct rw_str name, struct named *ret_named)
 {
-    bool found = false;
     pthread_mutex_lock(&lock);
-    for (unsigned i = 0; i < n_formatters && !found; i++) {
-        found = strcmp(formatters[i].name, name) == 0;
-        if (found)
-            *ret_format = (struct rw_lg_format){.kind = RW_LG_CUSTOM,
-                                                .custom = formatters[i].function,
-                                                .custom_arg = formatters[i].arg};
-    }
+    const unsigned i = index_of(names, name);
+    const bool found = i < names->n;
+    if (found)
+        *ret_named = names->at[i];
     pthread_mutex_unlock(&lock);
     return found;
 }
 
+int rollway_logger_add_callback(const char *name, rollway_callback function, void *arg)
+{
+    return add_named(&callbacks, name, (struct named){.function = function, .arg = arg});
+}
+
+int rollway_logger_add_formatter(const char *name, rollway_formatter function, void *arg)
+{
+    return add_named(&formatters, name, (struct named){.formatter = function, .arg = arg});
+}
+
+bool rw_lg_formatter_find(const char *name, struct rw_lg_format *ret_format)
+{
+    struct named f;
+    if (!find_named(&formatters, rw_str(name), &f))
+        return false;
+    *ret_format =
+        (struct rw_lg_format){.kind = RW_LG_CUSTOM, .custom = f.formatter, .custom_arg = f.arg};
+    return true;
+}
+
 static int set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct rw_err *err)
 {
-    struct callback *c = (struct callback *)s;
     if (!rw_str_is(key, "callback"))
         return RW_E_NOT_FOUND;
-    bool found = false;
-    pthread_mutex_lock(&lock);
-    for (unsigned i = 0; i < n_callbacks && !found; i++) {
-        found = rw_str_is(v, callbacks[i].name);
-        if (found)
-            c->named = callbacks[i];
-    }
-    pthread_mutex_unlock(&lock);
-    return found ? RW_OK
-                 : rw_err_set(err, RW_E_INVAL,
-                              "callback: %.*s was not added with rollway_logger_add_callback()",
-                              (int)v.n, v.p);
+    if (find_named(&callbacks, v, &((struct callback *)s)->named))
+        return RW_OK;
+    return rw_err_set(err, RW_E_INVAL,
+                      "callback: %.*s was not added with rollway_logger_add_callback()", (int)v.n,
+                      v.p);
 }
 
 static int is_complete(struct rw_lg_sink *s, struct rw_err *err)
