@@ -4,6 +4,7 @@
 #include "broker/config/by_name.h"
 #include "broker/config/rules.h"
 #include "broker/controller/controller_private.h"
+#include "broker/metadata/view.h"
 
 static const struct rw_config *settings_of(const struct rw_controller *c)
 {
@@ -58,28 +59,6 @@ static bool is_list(void *arg, enum rw_meta_setting kind, struct rw_str name,
     return rw_rules_is_list(c->broker->config, kind, name, ret_value);
 }
 
-static int make_overlay(struct rw_controller *c)
-{
-    static const struct rw_meta_broker_configs none;
-    const struct rw_config *base = c->broker->config;
-    const struct rw_meta_broker_configs *all =
-        rw_meta_broker_configs(&c->image, RW_META_ALL_BROKERS);
-    const struct rw_meta_broker_configs *own =
-        rw_meta_broker_configs(&c->image, rw_config_broker(base)->node_id);
-    struct rw_config *made;
-    if (!all && !own)
-        return RW_OK;
-    all = all ? all : &none;
-    own = own ? own : &none;
-    int rc =
-        rw_config_overlay(base, all->configs, all->n_configs, own->configs, own->n_configs, &made);
-    if (rc)
-        return rc;
-    rw_config_free(c->overlay);
-    c->overlay = made;
-    return RW_OK;
-}
-
 static const char *value_of(const struct rw_controller *c, const char *name)
 {
     return rw_config_text(settings_of(c), name);
@@ -96,7 +75,7 @@ void rw_controller_note_voters(struct rw_controller *c)
 
 int rw_controller_configure(struct rw_controller *c)
 {
-    int rc = make_overlay(c);
+    int rc = rw_view_overlay(c->broker->config, &c->image, &c->overlay);
     const struct rw_broker_config *b = rw_config_broker(settings_of(c));
     c->reports.wait_us = b->recovery_wait_ms * 1000;
     c->policy = (struct rw_meta_policy){

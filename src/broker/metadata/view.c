@@ -89,18 +89,15 @@ void rw_view_stop(struct rw_shard *s)
     s->view = NULL;
 }
 
-/* What the image says of this broker's configuration becomes the shard's. */
-static int configure(struct rw_shard *s)
+int rw_view_overlay(const struct rw_config *base, const struct rw_meta *image,
+                    struct rw_config **overlay)
 {
     static const struct rw_meta_broker_configs none;
-    struct rw_view *v = s->view;
-    const struct rw_config *base = s->broker->config;
-    const struct rw_meta_broker_configs *all =
-        rw_meta_broker_configs(&v->meta, RW_META_ALL_BROKERS);
+    const struct rw_meta_broker_configs *all = rw_meta_broker_configs(image, RW_META_ALL_BROKERS);
     const struct rw_meta_broker_configs *own =
-        rw_meta_broker_configs(&v->meta, rw_config_broker(base)->node_id);
+        rw_meta_broker_configs(image, rw_config_broker(base)->node_id);
     struct rw_config *made;
-    if (!all && !own && !v->config)
+    if (!all && !own && !*overlay)
         return RW_OK;
     all = all ? all : &none;
     own = own ? own : &none;
@@ -108,9 +105,20 @@ static int configure(struct rw_shard *s)
         rw_config_overlay(base, all->configs, all->n_configs, own->configs, own->n_configs, &made);
     if (rc)
         return rc;
-    rw_config_free(v->config);
-    s->config = v->config = made;
-    const struct rw_broker_config *b = rw_config_broker(made);
+    rw_config_free(*overlay);
+    *overlay = made;
+    return RW_OK;
+}
+
+/* What the image says of this broker's configuration becomes the shard's. */
+static int configure(struct rw_shard *s)
+{
+    struct rw_view *v = s->view;
+    int rc = rw_view_overlay(s->broker->config, &v->meta, &v->config);
+    if (rc || !v->config)
+        return rc;
+    s->config = v->config;
+    const struct rw_broker_config *b = rw_config_broker(v->config);
     if (s->index == 0) {
         rw_acceptor_limit(s->broker->acceptor, b->connections_max, b->connections_max_per_ip);
         rw_gates_look_now(s);

@@ -26,6 +26,10 @@ RW_MUST int rw_view_start(struct rw_shard *s);
  * s->config to match. After a failure the broker must stop. */
 RW_MUST int rw_view_apply(struct rw_shard *s, struct rw_slice batches, bool is_snapshot,
                           struct rw_meta_delta *delta, struct rw_err *ret_err);
+/* Replaces *overlay by `base` with what the image sets for this broker and for all brokers. It
+ * stays NULL until something is set. RW_E_NOMEM. */
+RW_MUST int rw_view_overlay(const struct rw_config *base, const struct rw_meta *image,
+                            struct rw_config **overlay);
 /* It has a change of this kind, or a whole new image. */
 bool rw_view_touches(const struct rw_meta_delta *delta, enum rw_meta_change_kind kind);
 void rw_view_stop(struct rw_shard *s);

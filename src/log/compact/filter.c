@@ -20,6 +20,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/order.h"
 
 struct producer {
     int64_t id;
@@ -46,12 +47,6 @@ static int add_producer(struct rw_compact_filter *f, struct producer producer)
     return rc;
 }
 
-static int compare_offsets(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 int rw_filter_set_headers(struct rw_compact_filter *f, const struct rw_producers *live,
                           const struct rw_epochs *epochs)
 {
@@ -68,7 +63,7 @@ int rw_filter_set_headers(struct rw_compact_filter *f, const struct rw_producers
     for (size_t i = 0; i < epochs->n; i++)
         f->headers[f->headers_n++] = epochs->at[i].start;
     f->headers[f->headers_n++] = INT64_MAX;
-    qsort(f->headers, f->headers_n, sizeof(*f->headers), compare_offsets);
+    qsort(f->headers, f->headers_n, sizeof(*f->headers), rw_order_int64);
     return RW_OK;
 }
 
