@@ -240,10 +240,11 @@ static bool may_be_trimmed(const struct rw_sim_history *h)
     return h->topic == RW_SIM_TRIMMED || rw_sim_topics[h->topic].is_compacted;
 }
 
+/* A replica that has not heard of its topic's deletion finds the objects gone. */
 static void check_start(const struct rw_sim_history *h, const struct rw_part *p)
 {
-    RW_SIM_CHECK(p->start == 0 || may_be_trimmed(h), "lost: %s starts at %" PRId64, h->name,
-                 p->start);
+    RW_SIM_CHECK(p->start == 0 || may_be_trimmed(h) || (h->is_doomed && rw_sim_has(RW_SIM_TIERED)),
+                 "lost: %s starts at %" PRId64, h->name, p->start);
 }
 
 void rw_sim_audit_replica(struct rw_sim_node *n, struct rw_partition *p)
