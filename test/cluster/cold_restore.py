@@ -2,11 +2,13 @@
 """A cluster's state in the bucket, and `rollway cold restore`."""
 
 import json
+import struct
 import time
 
 from kit import SPREAD, Broker, Cluster, errors, main, same, scenario, stays, step, until
 from kit.bucket import Bucket, refusal
 from kit.group_requests import commit
+from kit.kwire import crc32c, uvarint
 from kit.permits import set_quota
 from kit.secured import Secured
 
@@ -165,6 +167,28 @@ def _():
     same(0, restore(new, "--replicas=3")["t"]["records"])
     same([0, 3], [new.write("t", "x", partition) for partition in (0, 1)], "the next offsets")
     until(lambda: all(len(p.isr) == 3 for p in new.settled("t")), "replicas stay out of sync")
+
+
+@scenario("a topic with more such partitions than a setting can name is refused")
+def _():
+    def partitions(marks):
+        return uvarint(len(marks) + 1) + b"".join(struct.pack(">qqx", *one) for one in marks)
+
+    bucket = Bucket()
+    old = broker_of(bucket)
+    old.create("t", **TIERED)
+    old.write("t", "abc")
+    all_is_in(bucket, old)
+    old.kill()
+    key, far = states(bucket)[-1], 10 ** 18
+    state, new = bucket.objects[key][:-4], broker_of(bucket)
+    for marks, status, words in (
+        ([(far, far + 1)] * 4000 + [(far, far)] * 1000, 0, "planned"),
+        ([(far, far)] * 1700, 1, "more partitions without records"),
+    ):
+        changed = state.replace(partitions([(0, 3)]), partitions(marks))
+        bucket.objects[key] = changed + struct.pack(">I", crc32c(changed))
+        assert words in new.rollway("cold", "restore", "--dry", status=status)
 
 
 @scenario("partitions that the restore found empty, and added ones, take writes without the store")

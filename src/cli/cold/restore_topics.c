@@ -3,6 +3,7 @@
  * the old objects by themselves, and tell their ends only when they have.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include "base/order.h"
 #include "base/text.h"
 #include "cli/cold/restore.h"
@@ -28,20 +29,48 @@ static struct rw_str sources_of(struct rw_restore *r, const struct rw_cold_state
     return rw_arena_str(r->arena, id);
 }
 
-/* No object tells where an empty partition was. The starts that do not fit are left to
- * settle_partition(). With the `ends` that were found, it also marks the partitions that have
- * nothing to begin with, and last those that may be added. Null: no memory. */
+/* No object tells where such a partition was, so its start must be in the setting. */
+static bool was_emptied(const struct rw_cold_state_partition *p)
+{
+    return p->start > 0 && p->start >= p->end;
+}
+
+static int digits_of(int64_t start)
+{
+    return snprintf(NULL, 0, "%" PRId64, start);
+}
+
+/* The bytes of the setting that those leave over, with a 0 for each other partition before them. */
+static int64_t spare_bytes(const struct rw_cold_state_topic *t)
+{
+    int64_t left = STARTS_BYTES_MAX + 1, spare = left;
+    for (int32_t i = 0; i < t->n_partitions; i++) {
+        const bool counts = was_emptied(&t->partitions[i]);
+        left -= 1 + digits_of(counts ? t->partitions[i].start : 0);
+        spare = counts ? left : spare;
+    }
+    return spare;
+}
+
+/* The other starts that do not fit are left to settle_partition(). With the `ends` that were found,
+ * it also marks the partitions that have nothing to begin with, and last those that may be added.
+ * Null: no memory. */
 static struct rw_str starts_of(struct rw_restore *r, const struct rw_cold_state_topic *t,
                                const int64_t *ends)
 {
     struct rw_buf text = {0};
     size_t needed = 0;
+    int64_t spare = spare_bytes(t);
     for (int32_t i = 0; i < t->n_partitions + (ends != NULL); i++) {
-        const bool is_empty = ends && (i == t->n_partitions || ends[i] == 0);
-        const int64_t start = is_empty ? RW_COLD_NO_SOURCE : rw_max(t->partitions[i].start, 0);
+        const bool is_added = i == t->n_partitions, is_empty = ends && (is_added || ends[i] == 0);
+        int64_t start = is_empty ? RW_COLD_NO_SOURCE : rw_max(t->partitions[i].start, 0);
+        if (!is_added && !was_emptied(&t->partitions[i])) {
+            start = digits_of(start) - 1 <= spare ? start : 0;
+            spare -= digits_of(start) - 1;
+        }
         rw_buf_printf(&text, "%s%" PRId64, i ? "," : "", start);
         /* A mark at the end holds for all partitions behind it. */
-        if ((ends ? !is_empty || i == t->n_partitions : start > 0) && text.n <= STARTS_BYTES_MAX)
+        if ((ends ? !is_empty || is_added : start > 0) && text.n <= STARTS_BYTES_MAX)
             needed = text.n;
     }
     const char *starts =
@@ -91,6 +120,16 @@ static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *wa
         .replicas = (int16_t)rw_cli_int(r->cli, "replicas", usual)};
     if (!t->name || !t->ends)
         return rw_cli_out_of_memory(r->cli);
+    if (spare_bytes(was) < 0) {
+        char id[RW_UUID_TEXT_SIZE];
+        rw_uuid_format(was->topic_id, id);
+        return rw_cli_fail(r->cli, RW_EXIT_FAILED,
+                           "name the other topics, and create this one with " SOURCE_KEY
+                           " set to its old id; its empty partitions then begin at offset 0",
+                           "nothing was restored, because %s (%s) has more partitions without "
+                           "records than " STARTS_KEY " can hold the offsets of",
+                           t->name, id);
+    }
     const struct rw_topic *there = rw_cluster_topic(cluster, t->name);
     t->is_new = !there || there->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
     if (t->is_new && t->replicas < was->replication_factor)
