@@ -5,6 +5,7 @@ import http.server
 import itertools
 import json
 import threading
+import time
 
 from kit import Broker, here, main, numbered, rollway, same, scenario, try_rollway
 from kit.bucket import KEY, NAME, SECRET, Bucket, refusal
@@ -177,10 +178,21 @@ def _():
         same([], glob.glob(b.dir + "/rollway-backup*"))
         return told, [r.key for r in bucket.since(mark, "PUT")]
 
+    def meet_a_second(kind):
+        if kind == "PUT" and killed not in bucket.objects and not met:
+            met.append(None)
+            met[0] = b.try_rollway("cluster", "backup", url, *sets, env={"TMPDIR": b.dir})
+
     for topic in "same", "grows", "goes":
         b.create(topic)
         b.write(topic, numbered(topic, 100))
-    backup()
+    met, killed = [], "backups/a/.rollway-backup.lock.0"
+    bucket.objects[killed], bucket.written[killed] = b"", time.time()
+    says(backup(status=6)[0], "another backup", killed)
+    bucket.written[killed] -= 302
+    with bucket.spoiled(meet_a_second):
+        backup()
+    same((6, []), (met[0].returncode, [key for key in bucket.objects if ".lock." in key]))
     b.write("grows", ["more"])
     b.delete("goes")
     before = dict(bucket.objects)

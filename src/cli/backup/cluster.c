@@ -13,10 +13,11 @@
 #include "cli/backup/rights.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/replica.h"
+#include "client/consumer.h"
 #include "os/os.h"
 #include "wire/error.h"
 
-enum { NODE_ID = 1, SEGMENT_BYTES = 256 << 20, RECORDS_PER_BATCH = 1000 };
+enum { NODE_ID = 1, SEGMENT_BYTES = 256 << 20, RECORDS_PER_BATCH = 1000, EARLIEST_LOCAL = -4 };
 enum { TOPIC = 2, BROKER = 4, GROUP = 32 };                       /* resources */
 enum { OWN_OF_TOPIC = 1, FOR_ALL_BROKERS = 3, OWN_OF_GROUP = 8 }; /* sources of a setting */
 
@@ -35,18 +36,22 @@ static int cannot_write(const struct rw_cluster_copy *c, int code)
                           rw_code_text(code));
 }
 
-int rw_cluster_copy_begin(const struct rw_cluster_copy *c)
+static int write_identity(const struct rw_cluster_copy *c, bool has_cold)
 {
-    struct rw_cluster *cluster = c->client->cluster;
-    struct rw_log_dir_identity identity = {.node_id = NODE_ID};
+    const struct rw_cluster *cluster = c->client->cluster;
+    struct rw_log_dir_identity identity = {.node_id = NODE_ID, .has_cold_records = has_cold};
     uint8_t bytes[16];
-    int rc = rw_cluster_refresh(cluster, NULL, -1, false, &c->client->err);
     snprintf(identity.cluster_id, sizeof(identity.cluster_id), "%s", cluster->cluster_id);
     rw_store_be64(bytes, rw_hash_str(rw_str(cluster->cluster_id)));
     rw_store_be64(bytes + 8, rw_hash(bytes, 8));
     identity.directory_id = rw_uuid_v4(bytes);
-    if (!rc && ((rc = rw_backup_make_dir(c->dir)) ||
-                (rc = rw_identity_write(rw_os_env(), c->dir, &identity))))
+    return rw_identity_write(rw_os_env(), c->dir, &identity);
+}
+
+int rw_cluster_copy_begin(const struct rw_cluster_copy *c)
+{
+    int rc = rw_cluster_refresh(c->client->cluster, NULL, -1, false, &c->client->err);
+    if (!rc && ((rc = rw_backup_make_dir(c->dir)) || (rc = write_identity(c, false))))
         cannot_write(c, rc);
     return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
@@ -119,12 +124,12 @@ static int append_all(const struct rw_cluster_copy *c, struct rw_replica_reader 
 {
     const struct rw_append_args as_follower = {.allow_zstd = true};
     struct rw_append_info info;
+    const int64_t from = r->at;
     int rc = RW_OK, read = 0;
     for (bool is_first = true; !rc && (read = rw_replica_next(r, &c->client->err)) == 1;
          is_first = false) {
         if (is_first)
-            rc = rw_log_reset(log,
-                              r->batch.base_offset < r->start ? r->batch.base_offset : r->start);
+            rc = rw_log_reset(log, r->batch.base_offset < from ? r->batch.base_offset : from);
         if (!rc) /* the bytes are the reader's own */
             rc = rw_log_append(log, (uint8_t *)(uintptr_t)r->bytes.p, r->bytes.n, &as_follower,
                                &info);
@@ -160,15 +165,35 @@ static int fetch_log(const struct rw_cluster_copy *c, struct rw_replica_reader *
     return rc ? rc : noted ? cannot_write(c, noted) : RW_OK;
 }
 
-static int hand_over(const struct rw_cluster_copy *c, const char *dir)
+static int hand_over(const struct rw_cluster_copy *c, const char *dir, bool has_cold)
 {
     struct rw_path starts;
-    const int exit_code = c->take(c->arg, dir);
+    const int exit_code = c->take(c->arg, dir, has_cold);
     int rc = rw_backup_remove_dir(dir);
     if (!rc && !(rc = rw_path_join(&starts, c->dir, RW_START_NAME, NULL)))
         (void)rw_os_env()->vfs->ops->unlink(rw_os_env()->vfs,
                                             starts.s); /* so that it stays short */
     return exit_code || !rc ? exit_code : rw_cli_client_fail(c->client, cannot_write(c, rc));
+}
+
+static int skip_cold(const struct rw_cluster_copy *c, struct rw_replica_reader *r)
+{
+    struct rw_client_err *err = &c->client->err;
+    int64_t local_start, start;
+    int rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, EARLIEST_LOCAL, false,
+                             &local_start, err);
+    if (rc)
+        return err->kafka == RW_KERR_UNSUPPORTED_VERSION ? RW_OK : rc;
+    if (local_start <= r->start)
+        return RW_OK;
+    /* Or retention has just moved both. */
+    rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, RW_OFFSET_EARLIEST, false, &start,
+                         err);
+    if (rc || start >= local_start)
+        return rc;
+    r->at = local_start < r->end ? local_start : r->end;
+    rc = write_identity(c, true);
+    return rc ? cannot_write(c, rc) : RW_OK;
 }
 
 static int copy_partition(const struct rw_cluster_copy *c, struct rw_topic *t, const char *name,
@@ -178,16 +203,20 @@ static int copy_partition(const struct rw_cluster_copy *c, struct rw_topic *t, c
     struct rw_path dir;
     int rc = rw_path_join(&dir, c->dir, name, NULL) ? cannot_write(c, RW_E_TOO_BIG) : RW_E_RANGE;
     int64_t end = 0;
+    bool has_cold = false;
     for (int tries = 0; rc == RW_E_RANGE && tries < 5; tries++) { /* retention overtakes it */
         struct rw_replica_reader r;
         rc = rw_replica_open_remote(&r, c->client->cluster, t, record->partition_id,
                                     RW_REPLICA_LEADER, err);
+        if (!rc && c->skips_cold)
+            rc = skip_cold(c, &r);
+        has_cold = r.at > r.start;
         if (!rc && (end = r.end) > 0)
             rc = fetch_log(c, &r, dir.s, name, &record->leader_epoch);
         rw_replica_close(&r);
     }
     if (!rc)
-        return end > 0 ? hand_over(c, dir.s) : RW_EXIT_OK;
+        return end > 0 ? hand_over(c, dir.s, has_cold) : RW_EXIT_OK;
     const struct rw_client_err why = *err;
     if (rw_backup_remove_dir(dir.s))
         rw_cli_note(c->client->cli, "%s is left over, and may be deleted", dir.s);
@@ -282,7 +311,7 @@ static int write_metadata(const struct rw_cluster_copy *c, const struct rw_meta_
     const int closed = rw_metalog_close(&m);
     rw_buf_deinit(&before);
     return rc || closed ? rw_cli_client_fail(c->client, cannot_write(c, rc ? rc : closed))
-                        : hand_over(c, dir.s);
+                        : hand_over(c, dir.s, false);
 }
 
 static int copy_topic(const struct rw_cluster_copy *c, struct rw_topic *t,

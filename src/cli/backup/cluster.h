@@ -7,9 +7,11 @@
 struct rw_cluster_copy {
     struct rw_cli_client *client;
     const char *dir; /* where the logs are made */
-    /* Each log when it is complete; it is removed afterwards. Returns an exit code. */
-    int (*take)(void *arg, const char *log_dir);
+    /* Each log when it is complete; it is removed afterwards. has_cold: it starts in a bucket.
+     * Returns an exit code. */
+    int (*take)(void *arg, const char *log_dir, bool has_cold);
     void *arg;
+    bool skips_cold;
 };
 
 /* Writes its meta.properties. The ids follow from the cluster's. All return an exit code. */

@@ -198,8 +198,8 @@ static int report(struct backup *b, const char *dir, int code)
                            b->before.n ? "the backup that was there before is as it was" : NULL,
                            "interrupted; done again, the command goes on");
     if (rw_in_bucket_failure())
-        return rw_cli_fail(b->cli, rw_cli_exit_of(code), NULL, "backup to %s: %s", b->dest,
-                           rw_in_bucket_failure());
+        return rw_cli_fail(b->cli, code == RW_E_LOCKED ? RW_EXIT_EXISTS : rw_cli_exit_of(code),
+                           NULL, "backup to %s: %s", b->dest, rw_in_bucket_failure());
     return rw_cli_fail(b->cli, rw_cli_exit_of(code),
                        b->before.n ? "the backup that was there before is as it was" : NULL,
                        "backup of %s: %s %s", dir, rw_code_text(code), rw_os_last_error());
@@ -557,11 +557,13 @@ static int run_backup(struct rw_cli *cli)
 
 /* ---- a running cluster ---- */
 
-static int take_fetched(void *arg, const char *dir)
+static int take_fetched(void *arg, const char *dir, bool has_cold)
 {
     struct backup *b = arg;
     struct rw_backup_plan p;
     int rc = rw_backup_plan_make(dir, &p);
+    if (!rc && has_cold)
+        p.start = p.beside.start;
     if (!rc)
         rc = rw_backup_plan_cut(&p, &b->moment);
     if (!rc)
@@ -576,8 +578,11 @@ static int prepare_bucket(struct backup *b, char *stage)
     if (rw_backup_copy_init(&b->copy, b->cli))
         return rw_cli_out_of_memory(b->cli);
     const int exit_code = rw_in_bucket_open(b->cli, b->dest);
-    if (exit_code || mkdtemp(stage))
+    if (exit_code)
         return exit_code;
+    const int rc = rw_in_bucket_lock(b->dest);
+    if (rc || mkdtemp(stage))
+        return rc ? report(b, b->dest, rc) : RW_EXIT_OK;
     return rw_cli_fail(b->cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
                        "cannot make %s: %s", stage, strerror(errno));
 }
@@ -594,7 +599,8 @@ static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, stru
     char *stage = is_bucket ? rw_arena_printf(arena, "%s/rollway-backup.XXXXXX",
                                               tmp && *tmp ? tmp : "/var/tmp")
                             : rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest);
-    const struct rw_cluster_copy copy = {client, stage, take_fetched, &b};
+    const struct rw_cluster_copy copy = {client, stage, take_fetched, &b,
+                                         rw_cli_has(cli, "no-cold")};
     struct rw_file *lock = NULL;
     size_t copied = 0;
     int rc, exit_code = !stage      ? report(&b, b.dest, RW_E_NOMEM)
@@ -628,6 +634,7 @@ static const struct rw_option cluster_options[] = {
     {"config", 'c', RW_OPT_STRING, "FILE", "for s3://: a broker's properties, with rollway.cold.*",
      "file"},
     {"set", 's', RW_OPT_LIST, "KEY=VALUE", "for s3://: one such setting", NULL},
+    {"no-cold", 0, RW_OPT_FLAG, NULL, "leave out the records that are only in cold storage", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example cluster_examples[] = {
@@ -652,7 +659,10 @@ const struct rw_command rw_cmd_cluster_backup = {
         "\n"
         "DEST may be s3://BUCKET/PREFIX. The store and its credentials are those of the settings "
         "rollway.cold.*; the room is then needed in TMPDIR, or in /var/tmp. Only files that the "
-        "bucket lacks are sent. Run one backup at a time: a bucket cannot be locked.",
+        "bucket lacks are sent.\n"
+        "\n"
+        "The cold records of tiered topics are fetched too, unless --no-cold leaves them to their "
+        "bucket. The restored broker then needs that bucket.",
     .options = cluster_options,
     .examples = cluster_examples,
     .run_with_client = backup_cluster,

@@ -1,17 +1,25 @@
 /* See in_bucket.h. */
 #include "cli/backup/in_bucket.h"
 
+#include <inttypes.h>
 #include "base/mem.h"
 #include "base/text.h"
 #include "cli/cold/bucket.h"
 #include "log/path.h"
+#include "os/os.h"
 
-#define SCHEME "s3://"
+#define SCHEME    "s3://"
+#define LOCK_NAME ".rollway-backup.lock."
 
 enum { READ_BYTES = 16 << 20, TIMEOUT_US = 60000000, TIMEOUT_US_PER_BYTE = 10 };
+enum { LEASE_MS = 300000, RENEW_MS = 60000, UNLOCK_US = 5000000, STALE_MAX = 100 };
 
 static struct rw_bucket *bucket;
 static struct rw_err failure;
+static struct {
+    struct rw_path stem, own; /* own is empty while none was put */
+    int64_t renew_ms;         /* 0: not now */
+} lock;
 
 struct object {
     struct rw_file file; /* first: the interface */
@@ -39,12 +47,6 @@ int rw_in_bucket_open(struct rw_cli *cli, const char *url)
     return rw_cli_bucket_open_named(cli, named, &bucket);
 }
 
-void rw_in_bucket_close(void)
-{
-    rw_os_bucket_close(bucket);
-    bucket = NULL;
-}
-
 const char *rw_in_bucket_failure(void)
 {
     return failure.code ? failure.text : NULL;
@@ -55,9 +57,12 @@ static const char *key_of(const char *path)
     return strchr(path + strlen(SCHEME), '/') + 1;
 }
 
+static int renew_lock(void);
+
 static int run_call(struct rw_bucket_call *call, const char *path, uint64_t bytes)
 {
-    if (failure.code)
+    if (failure.code ||
+        (lock.renew_ms && rw_wall_ms(rw_os_env()->clock) >= lock.renew_ms && renew_lock()))
         return failure.code;
     call->key = key_of(path);
     call->timeout_us = TIMEOUT_US + TIMEOUT_US_PER_BYTE * (int64_t)bytes;
@@ -84,6 +89,104 @@ static int list(const char *path, int (*each)(void *arg, const struct rw_bucket_
     } while (!rc && call.page);
     rw_free(last);
     return rc;
+}
+
+/*
+ * ---- the lock ----
+ *
+ * Not every store has conditional writes, but all list what they have acknowledged. So a backup
+ * puts an empty object of its own, and then looks for those of others: of two, at least one sees
+ * the other. Ages are judged by the store's clock alone.
+ */
+
+struct locks {
+    const char *fresh;
+    int64_t now_ms, old_ms, rival_ms; /* of the fresh, the old and the newest other lock; or -1 */
+    struct rw_path rival;
+};
+
+static int see_lock(void *arg, const struct rw_bucket_entry *e)
+{
+    struct locks *l = arg;
+    if (strcmp(e->key, key_of(l->fresh)) == 0) {
+        l->now_ms = e->modified_ms;
+    } else if (lock.own.s[0] && strcmp(e->key, key_of(lock.own.s)) == 0) {
+        l->old_ms = e->modified_ms;
+    } else if (e->modified_ms > l->rival_ms) {
+        l->rival_ms = e->modified_ms;
+        snprintf(l->rival.s, sizeof(l->rival.s), "%.*s%s", (int)(key_of(l->fresh) - l->fresh),
+                 l->fresh, e->key);
+    }
+    return RW_OK;
+}
+
+/* Also after a failure or an interrupt. One that stays runs out. */
+static void remove_lock(const char *path)
+{
+    struct rw_bucket_call call = {
+        .verb = RW_BUCKET_REMOVE, .key = key_of(path), .timeout_us = UNLOCK_US};
+    (void)rw_os_bucket_run(bucket, &call, NULL);
+}
+
+/* A backup whose lock has run out finds it removed, and gives up before it changes anything. */
+static int judge_locks(const char *fresh)
+{
+    for (int removed = 0;; removed++) {
+        struct locks l = {.fresh = fresh, .now_ms = -1, .old_ms = -1, .rival_ms = -1};
+        int rc = list(lock.stem.s, see_lock, &l);
+        if (rc)
+            return rc;
+        if (l.now_ms < 0)
+            return rw_err_set(&failure, RW_E_IO, "the store does not list what it was given");
+        if (lock.own.s[0] && l.old_ms < 0)
+            return rw_err_set(&failure, RW_E_LOCKED, "another backup has taken over meanwhile");
+        if (l.rival_ms < 0 || (lock.own.s[0] && l.now_ms - l.old_ms < LEASE_MS))
+            return RW_OK;
+        if (l.now_ms - l.rival_ms < LEASE_MS || removed == STALE_MAX)
+            return rw_err_set(&failure, RW_E_LOCKED,
+                              "another backup is running; if it was killed, wait five minutes or "
+                              "remove %.300s",
+                              l.rival.s);
+        if ((rc = run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, l.rival.s, 0)))
+            return rc;
+    }
+}
+
+/* Under a new name each time, so that it cannot bring back a lock that was taken away. */
+static int renew_lock(void)
+{
+    const struct rw_env *env = rw_os_env();
+    const int64_t next_ms = rw_wall_ms(env->clock) + RENEW_MS;
+    struct rw_path fresh;
+    lock.renew_ms = 0;
+    snprintf(fresh.s, sizeof(fresh.s), "%.900s%016" PRIx64, lock.stem.s, rw_rand_u64(env->rand));
+    int rc = rw_in_bucket_put(fresh.s, NULL, (const uint8_t *)"", 0);
+    if (!rc)
+        rc = judge_locks(fresh.s);
+    if (rc) {
+        remove_lock(fresh.s);
+        return failure.code ? rc : rw_err_set(&failure, rc, "the lock cannot be put");
+    }
+    if (lock.own.s[0])
+        remove_lock(lock.own.s);
+    lock.own = fresh;
+    lock.renew_ms = next_ms;
+    return RW_OK;
+}
+
+int rw_in_bucket_lock(const char *dir)
+{
+    const int rc = rw_path_join(&lock.stem, dir, LOCK_NAME, NULL);
+    return rc ? rc : renew_lock();
+}
+
+void rw_in_bucket_close(void)
+{
+    if (lock.own.s[0])
+        remove_lock(lock.own.s);
+    memset(&lock, 0, sizeof(lock));
+    rw_os_bucket_close(bucket);
+    bucket = NULL;
 }
 
 /* ---- an object as a file ---- */
@@ -179,7 +282,7 @@ static int sift(void *arg, const struct rw_bucket_entry *e)
     return rc ? rc : run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path.s, 0);
 }
 
-/* A bucket has no locks, so a backup beside this one shows only by what it has removed. */
+/* An earlier release takes no lock, and shows only by what it has removed. */
 int rw_in_bucket_keep_only(const char *dir, const struct rw_backup_files *files)
 {
     struct sifting s = {dir, files, 0};

@@ -14,6 +14,8 @@
 bool rw_in_bucket(const char *path);
 /* With the options --config and --set. Returns an exit code. */
 int rw_in_bucket_open(struct rw_cli *cli, const char *url);
+/* Until the close. RW_E_LOCKED: another backup has it; later calls fail so if one has taken it. */
+RW_MUST int rw_in_bucket_lock(const char *dir);
 void rw_in_bucket_close(void);
 /* The words of that failure; NULL: there was none. */
 const char *rw_in_bucket_failure(void);
