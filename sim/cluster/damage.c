@@ -204,10 +204,11 @@ static void cut_between_batches(const struct walk *w, uint64_t at)
 void rw_sim_damage(struct rw_sim_node *n, enum rw_sim_kind kind)
 {
     /* Most side files are indexes, which are only hints. */
-    static const char *const parts[] = {"", "offset-checkpoint", "epoch-checkpoint", "cold-rows"};
+    static const char *const parts[] = {"", "offset-checkpoint", "epoch-checkpoint", "cold-rows",
+                                        ".snapshot"};
     struct walk w = {.disk = n->volume.disk, .kind = kind, .part = ""};
     if (kind == RW_SIM_BAD_SIDE_FILES)
-        w.part = parts[rw_sim_below(RW_COUNT(parts) - !rw_sim_has(RW_SIM_TIERED))];
+        w.part = parts[rw_sim_below(RW_COUNT(parts) - (rw_sim_has(RW_SIM_TIERED) ? 0 : 2))];
     walk_folder(&w, "/data");
     if (w.n_found == 0)
         return;

@@ -194,6 +194,7 @@ broker_lib = static_library('rw_broker',
   'cold/rows_file.c',
   'cold/follow.c',
   'cold/purge.c',
+  'cold/recall.c',
 
   # replica
   'replica/survey.c',

@@ -137,6 +137,9 @@ static int check_producer(struct rw_log *log, struct rw_append *a, const struct 
         a->info.log_append_time = log->config.log_append_time ? verdict.timestamp : -1;
         return RW_OK;
     }
+    if (log->awaits_producers && (rc || is_stranger(log, batch->producer_id)))
+        return refuse(&a->info, RW_E_TIMEOUT,
+                      "a producer snapshot was lost, and is being made again from the bucket");
     if (a->args.from_zero && batch->base_sequence > 0 && is_stranger(log, batch->producer_id)) {
         rc = RW_E_SEQUENCE;
         verdict.why = "the first batch of a producer must have sequence 0";

@@ -222,6 +222,8 @@ int rw_log_load_producers(struct rw_log *log, int64_t epochs_from,
             rc = load_snapshot(log, &from);
     }
     int64_t base = log->segments[0]->base;
+    log->has_lost_producers = from < base && base > 0;
+    log->awaits_producers = false;
     if (from < base) {
         /* Batches between the snapshot and the first segment are gone. With that hole the state
          * would refuse what follows; a producer that is not known is let in. */

@@ -53,7 +53,7 @@ void rw_resume_note(struct rw_log *log)
     struct rw_resume_point *p = &log->resume.noted;
     p->base = s->base;
     p->position = (uint32_t)s->size;
-    if (log->has_hole || !are_aborts_known(log))
+    if (log->has_hole || log->awaits_producers || !are_aborts_known(log))
         return;
     rw_log_spill(log, s, true);
     rw_log_lock(log);

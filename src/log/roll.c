@@ -124,7 +124,7 @@ int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s)
 int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable)
 {
     int rc = rw_log_save_aborted(log); /* the next open looks for no aborts below a snapshot */
-    if (rc || log->snapshot_at == offset)
+    if (rc || log->snapshot_at == offset || log->awaits_producers)
         return rc;
     struct rw_path path;
     rc = rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL);

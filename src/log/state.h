@@ -62,8 +62,9 @@ struct rw_log {
     bool read_only;
     bool has_hole;
     bool has_recalled_all; /* also the batches of producers that seemed silent */
-    bool is_suspect;       /* see rw_log_is_suspect() */
-    int64_t loads_from;    /* the log start while it is being opened; else INT64_MAX */
+    bool has_lost_producers, awaits_producers; /* see tiered.h */
+    bool is_suspect;                           /* see rw_log_is_suspect() */
+    int64_t loads_from; /* the log start while it is being opened; else INT64_MAX */
     bool is_replica;
     bool no_cut;            /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */

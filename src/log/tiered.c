@@ -175,8 +175,8 @@ bool rw_log_keep_producers(struct rw_log *log, size_t i, int64_t now_ms)
     struct rw_buf bytes = {0};
     struct rw_path path;
     bool has_file;
-    if (log->producers.n == 0)
-        return true;
+    if (log->awaits_producers)
+        return false;
     int rc = encode_producers_at(log, base, &bytes, &has_file);
     /* What a roll has left undone on a full disk: a crash may bring the segments back. */
     for (size_t k = 0; k < i && !rc; k++)
@@ -189,7 +189,9 @@ bool rw_log_keep_producers(struct rw_log *log, size_t i, int64_t now_ms)
     rw_buf_deinit(&bytes);
     if (!rc) /* or a close would write a poorer one over it */
         log->snapshot_at = rw_max(log->snapshot_at, base);
-    return !rc || has_file || !may_repeat_below(log, i, now_ms);
+    const bool may_go = !rc || has_file || i == 0 || !may_repeat_below(log, i, now_ms);
+    log->has_lost_producers &= !may_go;
+    return may_go;
 }
 
 int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *snapshot,
@@ -198,7 +200,8 @@ int rw_log_find_beginning(struct rw_log *log, int64_t offset, struct rw_buf *sna
     const int64_t at =
         rw_max(log->segments[rw_log_segment_at(log, offset)]->base, atomic_load(&log->start));
     bool has_file;
-    const int rc = encode_producers_at(log, at, snapshot, &has_file);
+    const int rc =
+        log->awaits_producers ? RW_E_AGAIN : encode_producers_at(log, at, snapshot, &has_file);
     if (!rc)
         *ret_offset = at;
     return rc;
@@ -213,4 +216,48 @@ int rw_log_begin_at(struct rw_log *log, int64_t offset, struct rw_slice snapshot
         rc = snapshot.n ? rw_file_replace(log->env, path.s, snapshot.p, snapshot.n, true)
                         : rw_file_remove(log->env, path.s);
     return rc ? rc : rw_log_reset(log, offset);
+}
+
+/* ---- a snapshot that was lost ---- */
+
+bool rw_log_has_lost_producers(const struct rw_log *log)
+{
+    return log->has_lost_producers;
+}
+
+void rw_log_await_producers(struct rw_log *log, bool awaits)
+{
+    log->awaits_producers = awaits;
+}
+
+/* Its transactions need nothing: those that began in the bucket have ended. */
+static int prepend_batches(struct rw_producers *ps, const struct rw_producer *earlier)
+{
+    const int rc = rw_producers_reserve(ps, earlier->id);
+    if (rc)
+        return rc;
+    struct rw_producer *p = rw_producers_find(ps, earlier->id);
+    if (p->epoch == RW_NO_PRODUCER_EPOCH) {
+        p->epoch = earlier->epoch;
+        p->last_seen_ms = earlier->last_seen_ms;
+    }
+    uint8_t n = batches_below(earlier, p->batches_n ? p->batches[0].last_offset : INT64_MAX);
+    for (; p->epoch == earlier->epoch && n > 0 && p->batches_n < RW_PRODUCER_BATCHES; n--) {
+        memmove(p->batches + 1, p->batches, p->batches_n++ * sizeof(*p->batches));
+        p->batches[0] = earlier->batches[n - 1];
+    }
+    return RW_OK;
+}
+
+int rw_log_take_producers(struct rw_log *log, const struct rw_producers *earlier)
+{
+    int rc = RW_OK;
+    for (size_t i = 0; i < earlier->cap && !rc; i++)
+        if (earlier->slots[i])
+            rc = prepend_batches(&log->producers, earlier->slots[i]);
+    if (rc)
+        return rc;
+    log->awaits_producers = false;
+    (void)rw_log_keep_producers(log, 0, 0); /* without the file, the next open asks again */
+    return RW_OK;
 }

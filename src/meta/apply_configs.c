@@ -88,9 +88,10 @@ static int apply_topic_config(const struct rw_meta *meta, struct rw_meta_topic *
         return RW_OK;
     if (rw_str_is(key, RW_UNTIERED_AT_KEY)) {
         int64_t at;
-        if (rw_units_parse_int(value, &at) && at > t->untiered_at && at < INT64_MAX)
-            t->untiered_at = at;
-        return RW_OK;
+        if (!rw_units_parse_int(value, &at) || at <= t->untiered_at || at == INT64_MAX)
+            return RW_OK;
+        t->untiered_at = at;
+        return rw_meta_delta_add(delta, RW_META_TOPIC_CONFIGURED, t->id, -1);
     }
     const bool was_tiered = rw_settings_are_tiered(t->configs, t->n_configs);
     int rc = set_config(&t->configs, &t->n_configs, key, value);

@@ -3,7 +3,8 @@
 
 #include "meta/decide.h"
 
-/* Only in snapshots, as if it were a key of the topic: its `untiered_at`. */
+/* A topic's `untiered_at`, as if it were one of its keys. Our snapshots have it; under Apache
+ * Kafka's controllers, a broker stores it before it removes objects. */
 #define RW_UNTIERED_AT_KEY "rollway.cold.untiered.at"
 
 /* Of a topic's own settings. */

@@ -2,11 +2,12 @@
 """What a broker puts into its bucket and takes out of it, and what it does without its rows."""
 
 import base64
+import glob
 import os
 import random
 import signal
 
-from kit import Broker, main, same, scenario, stays, step, until, values
+from kit import Broker, batch, main, same, scenario, stays, step, until, values
 from kit.bucket import Bucket, refusal
 from kit.requests import OF_TOPIC, SET
 
@@ -99,6 +100,33 @@ def _():
     same(objects, set(b.bucket.objects))
 
 
+@scenario("a retry of a cold batch is known although the producer snapshots are damaged")
+def _():
+    b = Tiered()
+    b.create("t", **TIERED)
+    sent = [batch([b"once"], pid=7, epoch=0, sequence=sequence) for sequence in range(3)]
+    for one in sent:
+        b.produce("t", 0, one)
+    b.fill()
+    b.freeze()
+    end = b.end("t")
+    b.kill()
+    for path in glob.glob(b.data + "/t-0/*.snapshot"):
+        os.truncate(path, 7)
+    with b.bucket.spoiled("away"):
+        for _ in range(2):  # a stop must not store what is known so far
+            b.start()
+            same("REQUEST_TIMED_OUT", b.produce("t", 0, sent[2])[0])
+            b.write("t", ["without a producer id"])
+            b.stop()
+    b.start()
+    until(lambda: b.produce("t", 0, sent[2])[0] == "NONE", "the producer is held back")
+    with b.bucket.spoiled("away"):
+        b.restart(signal.SIGKILL)
+        same([("NONE", 0), ("NONE", 1), ("NONE", 2)], [b.produce("t", 0, one) for one in sent])
+    same(end + 2, b.end("t"))
+
+
 @scenario("DeleteRecords, retention and deleting the topic remove its objects, and nothing else")
 def _():
     b = Tiered()
@@ -151,6 +179,22 @@ def _():
     b.rollway("log", "restore", b.data + ".backup", b.data)
     b.start()
     same([*made, "imported"], values(b.read("t")))
+
+
+@scenario("a cluster's backup without the cold records is restored beside their bucket")
+def _():
+    b = Tiered()
+    made = b.begin()
+    said = b.try_rollway("cluster", "backup", "--no-cold", b.data + ".backup")
+    assert said.returncode == 0 and "only in cold storage" in said.stderr, said
+    same(0, b.metric("rollway_cold_cache_bytes"))
+    b.stop()
+    b.wipe()
+    b.rollway("log", "restore", b.data + ".backup", b.data)
+    b.start()
+    made += b.fill()
+    b.freeze()
+    same(made, values(b.read("t")))
 
 
 @scenario("a topic goes on from the objects and tails of another, and removes none unless it may")

@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 """Tiered partitions with several replicas: who copies what, and what each of them can show."""
 
+import glob
 import os
 import random
+import shutil
+from itertools import count
 
 from kit import Cluster, main, same, scenario, step, until, values
 from kit.bucket import Bucket
@@ -54,6 +57,32 @@ def _():
     c.rollway("log", "compare", "t")
     c.delete("t")
     until(lambda: not bucket.objects, "the objects of a deleted topic stay")
+
+
+@scenario("a leader that was away while tiering was switched off and on misses no objects")
+def _():
+    bucket = Bucket()
+    c = cluster_with(bucket, metadata_log_max_record_bytes_between_snapshots=1000)
+    c.create("t", [(1, 2)], min_insync_replicas=1, **TIERED)
+    made = fill(c, [1, 2])
+    local_start = int(os.path.basename(c[1].segments("t")[0])[:20])
+    c[2].stop()
+    c[1].stop()
+    c[2].start()
+    c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+    until(lambda: not bucket.objects, "the objects stay")
+    c.configure("t", remote_storage_enable="true")
+    step("it learns of both changes only by a snapshot of the metadata")
+    files, numbers = c.controller.data + "/__cluster_metadata-0/*.checkpoint", count(1 << 40)
+    for _ in range(2):  # the first may have been under way
+        last = max(glob.glob(files), default="")
+        until(lambda last=last: c.configure("t", segment_ms=next(numbers))
+              or max(glob.glob(files), default="") > last, "no snapshot is made")
+    shutil.rmtree(c[1].data + "/__cluster_metadata-0", ignore_errors=True)
+    c[1].start()
+    c.settled("t")
+    same(local_start, c.start_of("t"))
+    same(made[local_start:], values(c.read("t")))
 
 
 @scenario("all replicas of a restored topic begin behind the objects of its source")

@@ -4,7 +4,7 @@
  * 1. Rows whose objects are not there, of records that the segments still have, go. So these are
  *    copied again.
  * 2. Holes are filled with the objects that have their offsets.
- * 3. Garbage is removed.
+ * 3. Garbage is removed. If it is void, the metadata must tell that to replicas that are away.
  *
  * A restored partition also lists the folders of its sources. At first its whole log is a hole,
  * which ends where their objects do; there it begins, or at the old log start if that is later.
@@ -15,8 +15,12 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/cold/folder.h"
+#include "broker/controller_link/own_keys.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
+#include "meta/levels.h"
+#include "meta/tiering.h"
+#include "wire/error.h"
 
 enum { DOUBTS_MAX = 5 };
 enum { SURVEYS_MAX = 8 /* on a shard */, REMOVALS_MAX = 4000 /* before uploads have their turn */ };
@@ -33,6 +37,8 @@ struct rw_cold_survey {
     bool takes_over;
     struct rw_cold_findings findings;
     struct rw_tiering_event result;
+    struct rw_own_edits note;
+    struct rw_arena arena;
 };
 
 static void begin_some(struct rw_cold_shard *home);
@@ -56,6 +62,7 @@ static void end_survey(struct rw_cold_survey *v, const char *why)
         rw_tier_done(t, v->result);
     rw_cold_listing_deinit(&v->listing);
     rw_cold_listing_deinit(&v->garbage);
+    rw_arena_deinit(&v->arena);
     rw_free(v->findings.found);
     rw_free(v);
     begin_some(home);
@@ -111,17 +118,60 @@ static int sort_out(struct rw_cold_survey *v, const struct rw_cold_surveyor *s,
                : RW_OK;
 }
 
+/* A controller that refuses the note for good must not keep the objects for good. */
+static void floor_noted(struct rw_node_request *r)
+{
+    struct rw_cold_survey *v = RW_CONTAINER(r, struct rw_cold_survey, note.ask.base);
+    const struct rw_partition *p = v->tier->partition;
+    const int16_t error = rw_own_edits_error(&v->note);
+    if (!rw_tier_is_current(v->tier) || rw_kerr_retriable(error)) {
+        end_survey(v, "no controller has noted that tiering was switched off");
+        return;
+    }
+    if (error)
+        rw_diag(p->shard->env->diag, RW_WARN, "cold", "cannot note that tiering was switched off",
+                rw_kv_str("dir", p->dir), rw_kv_str("error", rw_kerr_name(error)));
+    v->tier->home->noted.topic_id = p->topic_id;
+    v->tier->home->noted.floor = p->cold.floor;
+    rw_folder_remove(&v->folder, v->garbage.names, v->garbage.n, garbage_removed);
+}
+
+/* Apache Kafka's snapshots of the metadata do not tell that tiering was off for a while. */
+static bool needs_note(const struct rw_cold_survey *v, const struct rw_cold_surveyor *s)
+{
+    const struct rw_cold_shard *home = v->tier->home;
+    size_t i = 0;
+    while (i < v->garbage.n && rw_cold_stamp(&v->garbage.names[i]) >= s->floor &&
+           rw_uuid_eq(v->garbage.names[i].topic_id, s->topic_id))
+        i++;
+    return s->floor > 0 && i < v->garbage.n && rw_own_keys_travel_apart(home->shard) &&
+           rw_meta_level(&home->shard->view->meta) < RW_LEVEL_COLD &&
+           !(home->noted.floor == s->floor && rw_uuid_eq(home->noted.topic_id, s->topic_id));
+}
+
+static void note_floor(struct rw_cold_survey *v, const struct rw_cold_surveyor *s)
+{
+    const struct rw_own_key key = {RW_STR_LIT(RW_UNTIERED_AT_KEY), RW_STR_NULL, s->topic_id};
+    const char *at = rw_arena_printf(&v->arena, "%" PRId64, s->floor - 1);
+    if (at && rw_own_edits_add(&v->note, &key, rw_str(at), &v->arena))
+        rw_own_edits_send(v->folder.shard, &v->note, &v->arena, floor_noted);
+    else
+        end_survey(v, "out of memory");
+}
+
 static void remove_garbage(struct rw_cold_survey *v)
 {
     const struct rw_cold_surveyor s = surveyor_of(v);
     int rc = RW_OK;
     v->tier->ahead.n = 0;
     rw_tails_forget(v->tier);
-    v->result.offset = INT64_MAX;
+    v->result.offset = v->tier->doubted_to > s.removable ? s.removable + 1 : INT64_MAX;
     for (size_t i = 0; i < v->listing.n && !rc; i++)
         rc = sort_out(v, &s, &v->listing.names[i]);
     if (rc)
         end_survey(v, "out of memory");
+    else if (needs_note(v, &s))
+        note_floor(v, &s);
     else
         rw_folder_remove(&v->folder, v->garbage.names, v->garbage.n, garbage_removed);
 }
@@ -351,6 +401,7 @@ void rw_tier_survey(struct rw_tier *t)
         return;
     }
     v->tier = t;
+    rw_arena_init(&v->arena, 0);
     v->result = (struct rw_tiering_event){.kind = RW_TIERING_DONE, .pages = 1};
     v->folder.shard = s;
     rw_list_push(&t->home->to_survey, &v->link);

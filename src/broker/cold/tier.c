@@ -283,6 +283,7 @@ struct rw_tier *rw_tier_of(struct rw_partition *p)
 
 static void detach(struct rw_tier *t)
 {
+    rw_tier_cancel_recall(t);
     t->partition->cold.tier = NULL;
     t->partition = NULL;
     rw_list_remove(&t->link);
@@ -312,6 +313,7 @@ static void partition_moved(struct rw_partition *p)
         return;
     struct rw_tier *t = p->cold.tier;
     note_election(t);
+    rw_tier_recall(t);
     if (is_in_its_term(t) && (!p->cold.is_unsaved || t->lacks_space) &&
         !rw_partition_awaits_sources(p))
         return;

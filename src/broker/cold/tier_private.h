@@ -8,6 +8,7 @@
 
 struct rw_cold_ask;
 struct rw_cold_purges;
+struct rw_cold_recall;
 struct rw_cold_survey;
 struct rw_cold_upload;
 
@@ -25,6 +26,10 @@ struct rw_cold_shard {
     /* survey.c */
     struct rw_link to_survey;
     size_t surveys;
+    struct {
+        struct rw_uuid topic_id;
+        int64_t floor;
+    } noted; /* last, in the metadata */
     /* follow.c */
     struct rw_link to_ask;
     struct rw_timer ask;
@@ -48,6 +53,7 @@ struct rw_tier {
     struct rw_tiering machine;
     struct rw_waiter for_log;
     void (*log_opened)(struct rw_tier *t);
+    struct rw_cold_recall *recall;
     /* A leader's. */
     struct rw_cold_survey *survey;
     struct rw_cold_upload *upload;
@@ -64,6 +70,7 @@ struct rw_tier {
         int64_t least_to;         /* of those that are in the bucket; 0: there is none */
         int64_t since_us, below;  /* what lies below has waited since then; 0: nothing waits */
     } tails;
+    int64_t doubted_to;    /* PUTs that have failed, and may yet arrive, end here or below */
     int64_t unclean_stamp; /* its objects have this or a later one since is_unclean; else 0 */
     int32_t mismatches;    /* of objects that were read back, in a row */
     bool was_outside;      /* when it was last seen without the lead */
@@ -117,6 +124,12 @@ void rw_tier_cancel_survey(struct rw_tier *t);
 void rw_tier_upload(struct rw_tier *t);
 void rw_tier_cancel_upload(struct rw_tier *t);
 void rw_tier_ask(struct rw_tier *t);
+
+/* ---- recall.c ---- */
+
+/* Whenever the partition has moved: makes its first producer snapshot again, if that is lost. */
+void rw_tier_recall(struct rw_tier *t);
+void rw_tier_cancel_recall(struct rw_tier *t);
 
 /* ---- backlog.c ---- */
 

@@ -226,6 +226,8 @@ static void object_put(struct rw_bucket_call *call)
 {
     struct rw_cold_upload *u = RW_CONTAINER(call, struct rw_cold_upload, call);
     u->is_calling = false;
+    if (call->code)
+        u->tier->doubted_to = rw_max(u->tier->doubted_to, u->row.object.name.to);
     if (call->code || !rw_tier_is_current(u->tier))
         fail(u, "%s", call->code ? call->err.text : "canceled");
     else

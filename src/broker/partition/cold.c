@@ -10,6 +10,7 @@
 #include "log/checkpoint.h"
 #include "log/path.h"
 #include "log/tiered.h"
+#include "meta/levels.h"
 
 /* ---- rows ---- */
 
@@ -107,9 +108,17 @@ void rw_partition_set_floor(struct rw_partition *p, int64_t floor)
     rw_partition_trim_cold(p, rw_min(void_end, p->part.local_start));
 }
 
-/* Apache Kafka's snapshots of the metadata do not tell that tiering was ever on. So where the
- * record is missing, the key that had to go with it is the evidence: settings that were merely lost
- * delete nothing. */
+static void switch_off(struct rw_partition *p, int64_t at)
+{
+    if (at <= rw_max(p->cold.floor, p->cold.off_seen))
+        return;
+    p->cold.off_seen = at;
+    rw_partition_set_floor(p, at);
+}
+
+/* Apache Kafka's snapshots of the metadata do not tell that tiering was ever on, or tell only of an
+ * earlier time. So where the record is missing, the key that had to go with it is the evidence:
+ * settings that were merely lost delete nothing. */
 void rw_partition_cold_review(struct rw_partition *p)
 {
     const struct rw_view *view = p->shard->view;
@@ -119,15 +128,14 @@ void rw_partition_cold_review(struct rw_partition *p)
     if (!p->part.recovered || (!p->cold.tier && !rw_partition_uses_bucket(p)))
         return;
     const struct rw_meta_topic *t = rw_meta_topic_by_id(&view->meta, p->topic_id);
-    const int64_t off_at = !t                                        ? 0
-                           : t->untiered_at                          ? t->untiered_at + 1
-                           : !c->is_enabled && c->deletes_on_disable ? view->offset
-                                                                     : 0;
-    if (off_at > rw_max(p->cold.floor, p->cold.off_seen)) {
-        p->cold.off_seen = off_at;
-        rw_partition_set_floor(p, off_at);
-    }
-    if (off_at && !c->is_enabled && !p->rows)
+    if (!t)
+        return;
+    const bool is_off = !c->is_enabled && c->deletes_on_disable;
+    if (t->untiered_at)
+        switch_off(p, t->untiered_at + 1);
+    if (is_off && (!t->untiered_at || (p->rows && rw_meta_level(&view->meta) < RW_LEVEL_COLD)))
+        switch_off(p, view->offset);
+    if ((t->untiered_at || is_off) && !c->is_enabled && !p->rows)
         rw_partition_trim_cold(p, p->part.local_start);
 }
 
