@@ -237,13 +237,15 @@ def remarks(results: list[Result]) -> str:
 
 def goals() -> str:
     results = [r for r in results_of("cluster") if "met" in r]
-    text = "| | Rollway | beside | ratio | goal |\n|---|--:|--:|--:|---|\n"
+    text = "| | Rollway | beside | ratio | in the rounds | goal |\n|---|--:|--:|--:|--:|---|\n"
     for r in results:
+        low, high = r.get("range", (0, 0))
+        rounds = f"{low:.2f} to {high:.2f}" if low < high else ""
         row = row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
         goal = r["goal"].replace(">=", "≥ ").replace("<=", "≤ ")
         verdict = goal if r["met"] else f"**{goal}: missed**"
         text += (f"| {row.case} | {amount(row.ours, row.unit)} | {amount(row.theirs, row.unit)} "
-                 f"({row.peer}) | {r['ratio']:.3g} | {verdict} |\n")
+                 f"({row.peer}) | {r['ratio']:.3g} | {rounds} | {verdict} |\n")
     if not results:
         return "`script/bench cluster` fills this table.\n"
     return text + "\n" + remarks(results)
