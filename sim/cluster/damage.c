@@ -173,25 +173,6 @@ static void lose(const struct walk *w, const char *path)
     rw_sim_disk_lose(w->disk, path);
 }
 
-static int see_label(void *whole_from, const char *name)
-{
-    int64_t offset;
-    const char *suffix;
-    if (rw_name_parse(name, &offset, &suffix) && strcmp(suffix, RW_SUFFIX_WHOLE_FROM) == 0)
-        *(int64_t *)whole_from = offset;
-    return RW_OK;
-}
-
-/* A full disk, or a cut inside of a gap, may have left the log without the label that says so. */
-static bool is_promised_whole(const struct walk *w, const char *folder)
-{
-    struct rw_vfs *vfs = rw_sim_disk_vfs(w->disk);
-    int64_t whole_from = INT64_MAX, base;
-    const char *suffix;
-    RW_ASSERT(vfs->ops->list(vfs, folder, see_label, &whole_from) == RW_OK);
-    return rw_name_parse(strrchr(w->found.s, '/') + 1, &base, &suffix) && base >= whole_from;
-}
-
 /* Leaves no trace in the file. */
 static void cut_between_batches(const struct walk *w, uint64_t at)
 {
@@ -217,8 +198,8 @@ void rw_sim_damage(struct rw_sim_node *n, enum rw_sim_kind kind)
     const bool is_any_way = kind == RW_SIM_BAD_METADATA || kind == RW_SIM_BAD_SIDE_FILES;
     struct rw_path folder;
     RW_ASSERT(rw_path_parent(&folder, w.found.s) == RW_OK);
-    const bool is_clean_loss = (kind == RW_SIM_LOST_FOLDERS || kind == RW_SIM_CUT_FILES) &&
-                               rw_sim_chance(50) && is_promised_whole(&w, folder.s);
+    const bool is_clean_loss =
+        (kind == RW_SIM_LOST_FOLDERS || kind == RW_SIM_CUT_FILES) && rw_sim_chance(50);
     if (kind == RW_SIM_LOST_FOLDERS)
         lose(&w, is_clean_loss ? w.found.s : folder.s);
     else if (is_clean_loss)

@@ -228,7 +228,7 @@ static int roll_for(struct rw_log *log, int64_t first, int64_t last)
     rw_log_lock(log);
     rw_log_take_token(log);
     rw_log_unlock(log);
-    int rc = rw_log_change_label(log, RW_LABEL_WHOLE_FROM, RW_NO_LABEL);
+    int rc = rw_log_list_gap(log, end, first);
     if (!rc)
         rc = rw_log_sync_directory(log);
     rw_log_lock(log);

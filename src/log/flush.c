@@ -147,10 +147,15 @@ static bool has_unsynced_deleted(const struct rw_log *log)
 static int flush_with_token(struct rw_log *log, int64_t target)
 {
     write_epochs(log);
+    int rc = log->is_unlabelled ? rw_log_label_new_replica(log) : RW_OK;
+    if (rc)
+        return rc;
     rw_log_lock(log);
     const bool renames = has_unsynced_deleted(log);
     rw_log_unlock(log);
-    int rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
+    rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
+    if (!rc)
+        rc = rw_log_store_agreement(log);
     return rc ? rc : flush_to(log, target);
 }
 
@@ -169,7 +174,8 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         /* A truncation may have taken away what was to be flushed. */
         if (target > atomic_load(&log->end))
             target = atomic_load(&log->end);
-        if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log))
+        if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log) &&
+            log->agreeing <= log->agreed && !log->is_unlabelled)
             break;
         if (atomic_load(&log->state)) {
             rc = RW_E_OFFLINE;

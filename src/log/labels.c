@@ -12,9 +12,9 @@
 #include "log/checkpoint.h"
 
 static const char *const suffixes[RW_LABELS] = {
-    [RW_LABEL_WHOLE_FROM] = RW_SUFFIX_WHOLE_FROM,
-    [RW_LABEL_EPOCHS_CRC] = RW_SUFFIX_EPOCHS_CRC,
-    [RW_LABEL_GAPS_BELOW] = RW_SUFFIX_GAPS_BELOW,
+    [RW_LABEL_WHOLE_FROM] = RW_SUFFIX_WHOLE_FROM, [RW_LABEL_EPOCHS_CRC] = RW_SUFFIX_EPOCHS_CRC,
+    [RW_LABEL_GAPS_BELOW] = RW_SUFFIX_GAPS_BELOW, [RW_LABEL_LISTED_FROM] = RW_SUFFIX_LISTED_FROM,
+    [RW_LABEL_AGREED] = RW_SUFFIX_AGREED,
 };
 
 static int remove_label(struct rw_log *log, enum rw_label label, int64_t value)
@@ -74,7 +74,9 @@ int rw_log_create_label(struct rw_log *log, enum rw_label label, int64_t value)
     if (rc)
         return rc;
     log->labels[label] = value;
+    rw_log_lock(log);
     log->dir_changes++;
+    rw_log_unlock(log);
     return RW_OK;
 }
 
@@ -85,5 +87,32 @@ int rw_log_change_label(struct rw_log *log, enum rw_label label, int64_t value)
     rw_log_lock(log);
     log->dir_changes += log->labels[label] != old;
     rw_log_unlock(log);
+    return rc;
+}
+
+/* ---- the epoch with whose leader it agrees ---- */
+
+void rw_log_agree(struct rw_log *log, int32_t epoch)
+{
+    if (epoch > log->agreeing)
+        log->agreeing = epoch;
+}
+
+int32_t rw_log_agreed_epoch(const struct rw_log *log)
+{
+    return log->agreed;
+}
+
+/* A disk that is too full for the label must not stop the partition. */
+int rw_log_store_agreement(struct rw_log *log)
+{
+    const int32_t epoch = log->agreeing;
+    if (epoch <= log->agreed)
+        return RW_OK;
+    int rc = rw_log_change_label(log, RW_LABEL_AGREED, epoch);
+    if (!rc)
+        rc = rw_log_sync_directory(log);
+    if (!rc)
+        log->agreed = epoch;
     return rc;
 }

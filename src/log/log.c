@@ -137,6 +137,7 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->no_cut = args->no_cut;
     log->is_replica = args->is_replica;
     log->snapshot_at = -1;
+    log->agreeing = log->agreed = -1;
     for (enum rw_label label = 0; label < RW_LABELS; label++)
         log->labels[label] = RW_NO_LABEL;
     log->epochs_writing = INT64_MAX;

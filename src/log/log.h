@@ -209,6 +209,12 @@ size_t rw_log_segments(const struct rw_log *log);
 /* Of a read-only log: the open file of segment i, whatever has become of its name. */
 struct rw_file *rw_log_segment_file(const struct rw_log *log, size_t i, int64_t *ret_base);
 int32_t rw_log_latest_epoch(const struct rw_log *log); /* -1 when none */
+/* [W] Its partition has got other replicas since it was opened. The next flush labels it. */
+void rw_log_become_replica(struct rw_log *log);
+/* A replica's log is a beginning of the log of that epoch's leader, or of a later one. The next
+ * flush stores this, and rw_log_agreed_epoch() then tells it; -1: none. */
+void rw_log_agree(struct rw_log *log, int32_t epoch);
+int32_t rw_log_agreed_epoch(const struct rw_log *log);
 struct rw_uuid rw_log_topic_id(const struct rw_log *log);
 const char *rw_log_dir(const struct rw_log *log);
 /* [W] First offset of the earliest open transaction (bounds the last stable offset); -1: none. */

@@ -510,6 +510,7 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
         rc = RW_E_CORRUPT;
     s->sealed = !last;
     s->lacks_end = !last && !*ret_stop && *ret_next < next_base; /* until the label is known */
+    s->found_end = *ret_next;
     s->from_disk = s->size;
     if (!rc && last && !log->read_only)
         rw_segment_load_first_timestamp(s); /* segment.ms is measured from it */
@@ -725,6 +726,7 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, l);
     for (size_t i = 0; i < l->swaps_n && !rc; i++)
         rc = take_swap(l, l->swaps[i]);
+    log->agreed = (int32_t)rw_min(log->labels[RW_LABEL_AGREED], INT32_MAX);
     l->epochs_label = log->labels[RW_LABEL_EPOCHS_CRC];
     if (!rc)
         rc = load_epochs(log, &l->epochs);

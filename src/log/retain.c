@@ -107,13 +107,10 @@ static struct rw_segment *first_named(struct rw_log *log)
 /* So the next open can tell a segment that was deleted from one that is missing. */
 static int label_deletion(struct rw_log *log)
 {
-    const int64_t whole_from = log->labels[RW_LABEL_WHOLE_FROM];
     rw_log_lock(log);
     const int64_t first = log->segments[0]->base;
     rw_log_unlock(log);
-    return whole_from != RW_NO_LABEL && whole_from < first
-               ? rw_log_change_label(log, RW_LABEL_WHOLE_FROM, first)
-               : RW_OK;
+    return rw_log_promise_whole_from(log, first);
 }
 
 int rw_log_rename_deleted(struct rw_log *log)

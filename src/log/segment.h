@@ -43,6 +43,7 @@ struct rw_segment {
     bool replaced;     /* [L] another segment of the log holds its offsets now */
     bool is_swap;      /* read-only: the file is N.log.swap, and the index files are not its own */
     bool lacks_end;    /* the open found that batches are missing behind its last one */
+    int64_t found_end; /* where that open found its last batch to end */
     /* Bytes below were read from the disk, or will be; this process has written the others. */
     atomic_uint_least64_t from_disk;
     atomic_bool unsent;  /* see unsent.h */

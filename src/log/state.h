@@ -30,6 +30,10 @@ enum rw_label {
     RW_LABEL_EPOCHS_CRC,
     /* No batch that reaches this offset follows a gap. */
     RW_LABEL_GAPS_BELOW,
+    /* From this offset on, a file names each gap between two segments (hole.c). */
+    RW_LABEL_LISTED_FROM,
+    /* See rw_log_agree(). */
+    RW_LABEL_AGREED,
     RW_LABELS
 };
 #define RW_NO_LABEL (-1)
@@ -65,8 +69,9 @@ struct rw_log {
     bool has_lost_producers, awaits_producers; /* see tiered.h */
     bool is_suspect;                           /* see rw_log_is_suspect() */
     int64_t loads_from; /* the log start while it is being opened; else INT64_MAX */
-    bool is_replica;
-    bool no_cut;            /* while opening */
+    atomic_bool is_replica;
+    atomic_bool is_unlabelled; /* it has become a replica since the last flush */
+    bool no_cut;               /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */
     uint64_t cut_bytes;     /* that opening removed */
     atomic_bool contiguous; /* no gaps between offsets: the mark is there. The writer's to set */
@@ -90,7 +95,8 @@ struct rw_log {
 
     atomic_int_least64_t labels[RW_LABELS]; /* to change: with the token */
     atomic_int_least64_t start, end, durable;
-    atomic_int state; /* RW_OK, or what took the log offline */
+    atomic_int agreeing, agreed; /* rw_log_agree(): what is wanted, and what is stored */
+    atomic_int state;            /* RW_OK, or what took the log offline */
 
     atomic_bool is_appending; /* see direct.h */
     atomic_bool is_followed;  /* somebody has read near the end since the last tail was made */
@@ -151,9 +157,19 @@ RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
 void rw_log_suspect(struct rw_log *log, const char *why, int64_t offset);
 /* By its label, no segment is missing from there on. INT64_MAX: it has none. */
 int64_t rw_log_whole_from(const struct rw_log *log, int64_t start);
-/* The segments below `offset` are about to go, or to stop adjoining. The label is renamed, which a
- * full disk allows; a new one it would refuse. */
+/* The segments below `offset` are about to go. The labels are renamed, which a full disk allows;
+ * new ones it would refuse. */
 RW_MUST int rw_log_promise_whole_from(struct rw_log *log, int64_t offset);
+/* A segment is about to end at `from`, and the next to begin at `to`. The caller holds the token,
+ * and syncs the directory first. RW_E_FULL. */
+RW_MUST int rw_log_list_gap(struct rw_log *log, int64_t from, int64_t to);
+/* Where the batches end that lie in the first `size` bytes of s, and below the offset `below`. */
+RW_MUST int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                               int64_t below, int64_t *ret_end);
+/* Does what rw_log_become_replica() has left to do. The caller holds the token. */
+RW_MUST int rw_log_label_new_replica(struct rw_log *log);
+/* Removes the files of gaps that lie outside of the log. */
+RW_MUST int rw_log_forget_gaps(struct rw_log *log);
 /* Holds the loaded segments against their label, and gives them one if they are whole. */
 RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, int64_t start);
 /* After the segments were loaded: makes has_hole and its marker agree. */
@@ -166,10 +182,12 @@ RW_MUST int rw_log_see_label(struct rw_log *log, int64_t value, const char *suff
 /* A label that cannot be written is removed. If that fails too, the log is offline. The caller
  * holds the token, and syncs the directory if the old value must not come back. */
 RW_MUST int rw_log_set_label(struct rw_log *log, enum rw_label label, int64_t value);
-/* While opening: a label that the log lacks. Unlike the others, this says why it has failed. */
+/* For a label that the log cannot do without. Unlike the others, this says why it has failed. */
 RW_MUST int rw_log_create_label(struct rw_log *log, enum rw_label label, int64_t value);
 /* rw_log_set_label(), and the next rw_log_sync_directory() makes it durable. */
 RW_MUST int rw_log_change_label(struct rw_log *log, enum rw_label label, int64_t value);
+/* Makes durable what rw_log_agree() was told. The caller holds the token. */
+RW_MUST int rw_log_store_agreement(struct rw_log *log);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */
 bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);

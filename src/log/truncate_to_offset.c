@@ -82,6 +82,8 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
     /* The last segment may now be one that this replica has compacted. */
     int rc = rw_log_change_label(log, RW_LABEL_GAPS_BELOW, log->contiguous ? RW_NO_LABEL : offset);
     if (!rc)
+        rc = rw_log_forget_gaps(log);
+    if (!rc)
         rc = rw_log_drop_snapshots(log, 0, offset + 1);
     if (!rc)
         rc = rw_log_load_producers(log, INT64_MAX, point);
@@ -144,6 +146,14 @@ static bool lies_in_gap(struct rw_log *log, size_t i, int64_t offset)
     return rc || last.at == s->size || rw_batch_last_offset(&last.batch) != offset - 1;
 }
 
+/* The segment will end at `size`, before the next one begins, and that is no loss. */
+static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t offset)
+{
+    int64_t end;
+    const int rc = rw_log_batches_end(log, s, size, offset, &end);
+    return rc ? rc : rw_log_list_gap(log, end, offset);
+}
+
 static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
 {
     if (offset < log->segments[0]->base)
@@ -155,9 +165,8 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
     /* Inside of a batch: the batch goes as a whole, and the log goes on behind the gap. */
     if (!rc && at.at < s->size && at.batch.base_offset < offset)
         rc = rw_log_unmark_contiguous(log);
-    /* The segment will end before the next one begins, and that is no loss. */
     if (!rc && lies_in_gap(log, i, offset))
-        rc = rw_log_promise_whole_from(log, offset);
+        rc = list_gap(log, s, at.at, offset);
     if (rc)
         return rc;
     const size_t before = log->segments_n;

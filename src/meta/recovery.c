@@ -4,14 +4,16 @@
  *
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
- *    calls itself unfit comes last.
+ *    calls itself unfit comes last. Where two have different records at one offset, an epoch with
+ *    whose leader a log has agreed counts like a record of that epoch (part/part.h).
  * 3. Any other replica that is fit takes its place if its log is known to continue that one. Not so
  *    one that has missed an unclean election, nor one that would bring deleted records back while
  *    two last known replicas show no sign of a loss.
  *
  * "The latest record of all replicas" would lose records without any damage. Broker 1 leads in
  * epoch 1 and writes a; 2 leads in epoch 2, writes b at the same offset and is cut off; 1 leads in
- * epoch 3, and a is committed when 3 has copied it. The latest record is b.
+ * epoch 3, and a is committed when 3 has copied it. The latest record is b. And if it was 2 that
+ * cut b and copied a, its disk can be rolled back to b: then only 1's agreement with epoch 3 tells.
  *
  *   who is not heard of, or does not serve yet       is waited for
  *   nobody                                           not at all
@@ -109,12 +111,26 @@ static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
     return false;
 }
 
+static int32_t agreed_epoch(const rw_log_report *log)
+{
+    return log->agreed_epoch > latest_epoch(log) ? log->agreed_epoch : latest_epoch(log);
+}
+
+/* An agreement says nothing of how much a log has: one that was cut short keeps it. */
+static bool is_later(const rw_log_report *a, const rw_log_report *b)
+{
+    if (a->agreed_epoch >= 0 && b->agreed_epoch >= 0 && agreed_epoch(a) != agreed_epoch(b) &&
+        differs_below(a, b, rw_min(a->log_end, b->log_end)))
+        return agreed_epoch(a) > agreed_epoch(b);
+    return ends_later(a, b);
+}
+
 static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
     const bool a_lacks = lacks_committed(p, a), b_lacks = lacks_committed(p, b);
     if (a_lacks != b_lacks)
         return b_lacks;
-    return is_unfit(a) != is_unfit(b) ? is_unfit(b) : ends_later(a, b);
+    return is_unfit(a) != is_unfit(b) ? is_unfit(b) : is_later(a, b);
 }
 
 static int32_t count_sound_candidates(const struct rw_plan *p)

@@ -13,6 +13,7 @@ void rw_part_init(struct rw_part *p)
                           .leader_epoch = -1,
                           .is_outside = true,
                           .in_sync_min = 1,
+                          .told_epoch = -1,
                           .first_unstable = INT64_MAX};
 }
 
@@ -107,6 +108,7 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
     p->local_start = rw_max(e->start, e->local_start);
     p->end = p->epoch_start = e->end;
     p->durable = e->durable;
+    p->agree_from = e->agree_from;
     p->first_unstable = e->first_unstable;
     p->high_watermark = rw_max(rw_min(high_watermark, p->end), p->local_start);
     p->everywhere = rw_min(p->everywhere, p->end);
@@ -143,6 +145,8 @@ static void take_append(struct rw_part *p, const struct rw_part_event *e)
         hold_last_stable(p, e->end);
     if (e->end > p->end)
         rw_isr_appended(&p->isr, p->end, e->now_ms);
+    if (!p->must_agree) /* a power cut may take these records, and leave the older ones */
+        p->agree_from = e->agree_from;
     p->end = e->end;
     p->first_unstable = e->first_unstable;
 }
@@ -176,6 +180,12 @@ static bool leads(const struct rw_part *p)
     return p->role == RW_PART_LEADER && p->recovered && !p->offline && !rw_part_is_short(p);
 }
 
+bool rw_part_can_agree(const struct rw_part *p)
+{
+    return p->must_agree && p->recovered && !p->offline &&
+           (p->role == RW_PART_FOLLOWER ? p->told_epoch == p->leader_epoch : leads(p));
+}
+
 static void apply_event(struct rw_part *p, const struct rw_part_event *e)
 {
     switch (e->kind) {
@@ -204,6 +214,9 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
     case RW_PART_CUT:
         take_positions(p, e, p->high_watermark);
         break;
+    case RW_PART_AGREED:
+        p->agree_from = e->agree_from;
+        break;
     case RW_PART_HOLE_FOUND:
         p->has_hole = true;
         break;
@@ -212,6 +225,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         break;
     case RW_PART_TOLD:
         RW_ASSERT(p->role == RW_PART_FOLLOWER);
+        p->told_epoch = p->leader_epoch;
         p->has_hole &= p->local_start < p->end; /* the leader knows now that it has begun anew */
         p->high_watermark = rw_max(p->high_watermark, rw_min(e->high_watermark, p->end));
         p->everywhere = rw_max(rw_min(e->everywhere, p->end), 0);
@@ -242,7 +256,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
 static void lead(struct rw_part *p)
 {
     const int64_t own = rw_part_mark(p, RW_MARK_DURABLE);
-    if (!rw_part_too_few_in_sync(p))
+    if (!rw_part_too_few_in_sync(p) && !p->must_agree)
         p->high_watermark = rw_max(p->high_watermark, rw_min(own, rw_isr_least_end(&p->isr)));
     p->everywhere = rw_max(rw_min(p->high_watermark, rw_isr_least_end_of_all(&p->isr)), 0);
     p->deleted = rw_max(p->deleted, rw_part_mark(p, RW_MARK_TRIMMED));
@@ -259,6 +273,13 @@ static void review_log(struct rw_part *p)
     p->had = is_given_up ? 0 : p->had;
     p->has_lost &= !is_given_up && !p->is_doubted;
     p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
+}
+
+/* A high watermark that it is told of does not let it off: that is stored only seconds later. */
+static void review_agreement(struct rw_part *p)
+{
+    p->must_agree = p->agree_from > 0 && p->agree_from <= p->leader_epoch && !is_alone(p) &&
+                    (p->must_agree || p->high_watermark < p->end);
 }
 
 static void release_holds(struct rw_part *p)
@@ -285,6 +306,7 @@ void rw_part_step(struct rw_part *p, const struct rw_part_event *event, struct r
         marks[m] = rw_part_mark(p, (enum rw_mark)m);
     apply_event(p, event);
     review_log(p);
+    review_agreement(p);
     if (leads(p))
         lead(p);
     release_holds(p);

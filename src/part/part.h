@@ -13,6 +13,13 @@
  *   committed  it is durable on every in-sync replica, and there were at least min.insync.replicas
  *              of them. Ends acks=all. This is the high watermark.
  *
+ * A record's epoch says when it was written, not when it was committed. A leader of epoch 3 may
+ * commit a record of epoch 1 in the place of one of epoch 2, and a disk that is rolled back may
+ * bring that one back. So a replica whose uncommitted end is older than the epoch before this one
+ * "must agree": it stores that its log agrees with this epoch's leader, and until then it does not
+ * count for the high watermark. meta/recovery.c compares these epochs, as Viewstamped Replication
+ * does with its last normal view. An ordinary failover skips no epoch, and stores nothing.
+ *
  * Invariants, asserted after every step: start <= local start <= high watermark <= end; last stable
  * offset <= high watermark; durable <= end. The leader epoch never goes back, the high watermark
  * only by a cut.
@@ -45,13 +52,16 @@ struct rw_part {
     bool recovered; /* the positions are those of the log */
     bool offline;   /* its log failed; nothing but a restart helps */
     bool durable_policy;
-    bool is_outside;     /* it is no candidate for the lead: see meta/plan.h */
-    bool is_doubted;     /* it is a last known replica */
-    bool awaits_others;  /* there are candidates that are not in sync */
-    bool is_filling;     /* its log was empty, and it has not been a candidate since */
-    bool has_lost;       /* records that were durable, and the controller does not doubt it yet */
-    bool has_hole;       /* before its end, which only a new copy of the log can mend */
+    bool is_outside;    /* it is no candidate for the lead: see meta/plan.h */
+    bool is_doubted;    /* it is a last known replica */
+    bool awaits_others; /* there are candidates that are not in sync */
+    bool is_filling;    /* its log was empty, and it has not been a candidate since */
+    bool has_lost;      /* records that were durable, and the controller does not doubt it yet */
+    bool has_hole;      /* before its end, which only a new copy of the log can mend */
+    bool must_agree;
     int32_t in_sync_min; /* min.insync.replicas */
+    int32_t agree_from;  /* the first leader epoch in which it may have to agree; 0: none */
+    int32_t told_epoch;  /* the last whose leader has found that its log continues this one */
     int64_t had;         /* above end: the stored high watermark of a log that was found shorter */
     int64_t start, local_start, end, durable;
     int64_t high_watermark;
@@ -68,7 +78,8 @@ enum rw_part_event_kind {
     RW_PART_ASSIGNED, /* role, leader, leader_epoch, is_outside, is_doubted, awaits_others; isr,
                          whose followers it takes over */
     RW_PART_POLICY,   /* durable_policy, in_sync_min */
-    /* From the log. With `start` goes `local_start`, where that is higher. */
+    /* From the log. With `start` goes `local_start`, where that is higher; with `end`,
+       `agree_from`. */
     RW_PART_RECOVERED, /* start, end, durable, first_unstable, has_lost, has_hole; high_watermark:
                           the checkpoint's */
     RW_PART_APPENDED,  /* end, first_unstable, has_markers */
@@ -76,6 +87,7 @@ enum rw_part_event_kind {
     RW_PART_TRIMMED,   /* start: retention or DeleteRecords moved it */
     RW_PART_CUTTING,   /* the positions do not hold until RW_PART_CUT */
     RW_PART_CUT,       /* start, end, durable, first_unstable: records were taken away */
+    RW_PART_AGREED,    /* agree_from: the agreement is stored */
     RW_PART_HOLE_FOUND,
     RW_PART_FAILED,
     /* A follower's. */
@@ -98,7 +110,7 @@ struct rw_part_event {
     bool is_outside, is_doubted, awaits_others;
     const struct rw_isr *isr;
     bool durable_policy;
-    int32_t in_sync_min;
+    int32_t in_sync_min, agree_from;
     int32_t follower;
     int64_t broker_epoch, copy_number, lag_max_ms;
 };
@@ -132,6 +144,8 @@ static inline bool rw_part_is_short(const struct rw_part *p)
     return p->has_lost || p->had > p->end;
 }
 
+/* It must agree, and knows that its log does: that is to be stored now. */
+bool rw_part_can_agree(const struct rw_part *p);
 /* min.insync.replicas as it counts: never more than there are replicas. */
 int32_t rw_part_in_sync_min(const struct rw_part *p);
 /* The leader can commit nothing now. */

@@ -158,6 +158,40 @@ def _():
     same(["old", "new", "without"], values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("an old disk brings back a record in whose place an older one was committed")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+
+    def writes_alone(node, value):
+        for topic in topics:
+            until(lambda: node.produce(topic, 0, [value], acks=1)[0] == "NONE", f"no {value}")
+        node.stop()
+
+    c = Cluster(replica_high_watermark_checkpoint_interval_ms=3600000)
+    topics = {"the-leader-is-honest": (1, 2), "a-follower-is-honest": (1, 2, 3)}
+    for topic, replicas in topics.items():
+        c.create(topic, [replicas])
+    for node in (c[3], c[2]):
+        node.stop()
+    writes_alone(c[1], "committed")
+    c[2].start()
+    writes_alone(c[2], "cut")
+    shutil.copytree(c[2].data, c[2].data + ".old")
+    start(c, c[1])
+    until(lambda: all(c.partitions(t)[0].leader == 1 for t in topics), "node 1 does not lead")
+    start(c, c[2], c[3])
+    for topic in topics:
+        c.settled(topic)
+        same(["committed"], values(c.read(topic)), topic)
+    c.kill(c.brokers)
+    c[2].wipe()
+    shutil.copytree(c[2].data + ".old", c[2].data, dirs_exist_ok=True)
+    start(c)
+    for topic in topics:
+        same(["committed"], values(c.equal_replicas(topic)[0]), topic)
+
+
 @scenario("a candidate whose old disk lacks a tombstone is copied anew, once it can be spared")
 def _():
     def table():

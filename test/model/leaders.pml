@@ -22,7 +22,10 @@
 #define LOG(r, i) logs[(r) * RECORDS + (i)]
 #define LATEST(r) (ends[r] > 0 -> LOG(r, ends[r] - 1) : 0)
 #define AT(r, i)  ((i) < ends[r] -> LOG(r, i) : 0)
-#define IS_LATER(a, b) (LATEST(a) > LATEST(b) || (LATEST(a) == LATEST(b) && ends[a] > ends[b]))
+#define AGREED(r) (agreed[r] > LATEST(r) -> agreed[r] : LATEST(r))
+#define ENDS_LATER(a, b) (LATEST(a) > LATEST(b) || (LATEST(a) == LATEST(b) && ends[a] > ends[b]))
+/* is_later(), after agree(a, b) */
+#define IS_LATER(a, b) (common < MIN(ends[a], ends[b]) && AGREED(a) != AGREED(b) -> AGREED(a) > AGREED(b) : ENDS_LATER(a, b))
 #define FOLLOWED(f, r, n) (!HAS(seen_isr[r], f) || f == r || (acked_in[f] == leads_in[r] && acked[f] >= n))
 #define IN_SYNC_MIN MIN(2, SIZE(replicas & ~adding))
 
@@ -30,7 +33,7 @@
 byte leader = 0, epoch = 1, replicas = 7, adding, isr = 7, eligible, last_known;
 
 /* The disks. */
-byte logs[3 * RECORDS], ends[3];
+byte logs[3 * RECORDS], ends[3], agreed[3];
 
 /* What a broker believes, which may be long out of date. leads_in 0: it does not lead. */
 byte leads_in[3], seen_isr[3];
@@ -39,8 +42,8 @@ bit may_commit[3];
 byte acked_in[3], acked[3]; /* by its last fetch */
 
 byte committed[RECORDS], n_committed;
-bit has_lied, marks_are_stored;
-byte old_of = NONE, old_log[RECORDS], old_end, old_mark; /* a snapshot of one disk */
+bit has_lied;
+byte old_of = NONE, old_log[RECORDS], old_end, old_mark, old_agreed; /* a snapshot of one disk */
 
 hidden byte i, k, common, best, lacking, heard, members;
 
@@ -57,6 +60,23 @@ inline cut(r, to) {
     :: ends[r] > to -> ends[r]--; LOG(r, ends[r]) = 0
     :: else -> break
     od
+}
+
+/* Only a disk that is rolled back needs agreements, so the other variants are spared their states. */
+inline store_agreed(r, e) {
+#ifdef ROLL_BACK
+    agreed[r] = (e > agreed[r] -> e : agreed[r])
+#else
+    skip
+#endif
+}
+
+/* review_agreement() */
+inline review_agreement(r) {
+    if
+    :: marks[r] < ends[r] && LATEST(r) + 1 < epoch -> store_agreed(r, epoch)
+    :: else
+    fi
 }
 
 inline check_has_committed(r) {
@@ -110,7 +130,6 @@ inline register_after_crash(r) {
 /* lacks_committed(), for all that were heard. */
 inline find_lacking() {
     lacking = 0;
-#ifndef MISTAKE_NO_WITNESSES
     for (i : 0 .. 2) {
         for (k : 0 .. 2) {
             agree(i, k);
@@ -120,7 +139,6 @@ inline find_lacking() {
             fi
         }
     }
-#endif
 }
 
 /* rw_recovery_choose() */
@@ -129,6 +147,8 @@ inline recover() {
     find_lacking();
     best = NONE;
     for (i : 0 .. 2) {
+        k = (best == NONE -> i : best);
+        agree(i, k);
         if
 #ifdef MISTAKE_LATEST_OF_ALL
         :: HAS(heard, i) &&
@@ -160,6 +180,12 @@ inline recover() {
 inline learn(r) {
     leads_in[r] = (leader == r -> epoch : 0);
     seen_isr[r] = (leader == r -> isr : 0);
+#ifndef MISTAKE_ONLY_FOLLOWERS_AGREE
+    if
+    :: leader == r -> review_agreement(r)
+    :: else
+    fi;
+#endif
 #ifdef MISTAKE_COMMIT_ALONE
     may_commit[r] = leader == r
 #else
@@ -184,24 +210,19 @@ inline fetch(r) {
     agree(r, leader);
     assert(common >= MIN(marks[r], ends[r])); /* no follower has to refuse a cut */
     if
-    :: common < ends[r] -> cut(r, common)
+    :: common < ends[r] -> k = (common > 0 -> LATEST(r) : 0); store_agreed(r, k); cut(r, common)
     :: common == ends[r] && ends[r] < ends[leader] -> LOG(r, ends[r]) = LOG(leader, ends[r]); ends[r]++
     :: else
     fi;
+#ifndef MISTAKE_ONLY_LEADERS_AGREE
+    review_agreement(r);
+#endif
     acked_in[r] = epoch;
     acked[r] = ends[r];
     marks[r] = (MIN(marks[leader], ends[r]) > marks[r] -> MIN(marks[leader], ends[r]) : marks[r])
 }
 
 #define SERVES (leader != NONE && leads_in[leader] == epoch)
-/*
- * A snapshot may have a record that was cut since, of a later epoch than the one that was committed
- * in its place. Only a high watermark on another disk tells the two apart: see docs/cluster.md.
- */
-#define IS_FORKED_AT(n) (n < old_end && n < n_committed && old_log[n] > committed[n])
-#define IS_WITNESS(w, r) (w != r && HAS(replicas, w) && marks[w] == n_committed)
-#define IS_FORKED (IS_FORKED_AT(0) || IS_FORKED_AT(RECORDS - 1))
-#define MAY_ROLL_BACK(r) (!IS_FORKED || IS_WITNESS(0, r) || IS_WITNESS(1, r) || IS_WITNESS(2, r))
 
 active [3] proctype broker() {
 end:
@@ -217,7 +238,7 @@ end:
     :: d_step { HAS(isr, _pid) -> fence(_pid) }
     :: d_step { register_after_crash(_pid) }
     /* The high watermark is stored every few seconds. */
-    :: d_step { marks[_pid] > 0 && !marks_are_stored -> marks[_pid]--; register_after_crash(_pid) }
+    :: d_step { marks[_pid] > 0 -> marks[_pid]--; register_after_crash(_pid) }
     :: d_step { WAITS && HAS(isr | eligible, _pid) -> elect(_pid) }
     :: d_step { MAY_RECOVER(BIT(_pid)) -> heard = BIT(_pid); recover() }
     :: d_step { MAY_RECOVER(7 & ~BIT(_pid)) -> heard = 7 & ~BIT(_pid); recover() }
@@ -228,11 +249,10 @@ end:
 #endif
 #ifdef ROLL_BACK
     :: d_step { old_of == NONE && !has_lied && ends[_pid] > 0 -> old_of = _pid; old_end = ends[_pid]; old_mark = marks[_pid];
-                old_log[0] = LOG(_pid, 0); old_log[RECORDS - 1] = LOG(_pid, RECORDS - 1) }
-    :: d_step { old_of == _pid && MAY_ROLL_BACK(_pid) -> has_lied = 1; marks_are_stored = IS_FORKED;
-                ends[_pid] = old_end; marks[_pid] = old_mark;
+                old_agreed = agreed[_pid]; old_log[0] = LOG(_pid, 0); old_log[RECORDS - 1] = LOG(_pid, RECORDS - 1) }
+    :: d_step { old_of == _pid -> has_lied = 1; ends[_pid] = old_end; marks[_pid] = old_mark; agreed[_pid] = old_agreed;
                 for (i : 0 .. RECORDS - 1) { LOG(_pid, i) = old_log[i]; old_log[i] = 0 };
-                old_of = NONE; old_end = 0; old_mark = 0; register_after_crash(_pid) }
+                old_of = NONE; old_end = 0; old_mark = 0; old_agreed = 0; register_after_crash(_pid) }
 #endif
 #ifdef MOVE /* from brokers 0 and 1 to brokers 1 and 2 */
     :: d_step { _pid == 2 && epoch == 1 && isr == 7 && !adding && replicas == 7 && !leads_in[0] && !ends[0] -> adding = 4; isr = 3 }

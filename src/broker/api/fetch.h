@@ -29,6 +29,7 @@ struct rw_fetch_item {
     /* Asked: */
     int64_t offset, follower_start, copy_number;
     int32_t max_bytes, last_epoch;
+    bool must_agree;   /* a follower whose offset does not count yet */
     bool is_named;     /* by a request, since its shard has last checked it */
     bool is_changed;   /* it is among the watch's changes */
     bool is_forgotten; /* its shard frees it */
@@ -190,11 +191,13 @@ static inline bool rw_fetch_item_has_news(const struct rw_fetch_item *item)
            item->at.everywhere != item->told.everywhere;
 }
 
-/* It ends a wait, records or not. DeleteRecords waits until followers have moved their start. */
+/* It ends a wait, records or not. DeleteRecords waits until followers have moved their start, and
+ * the high watermark until they have heard that their logs agree. */
 static inline bool rw_fetch_item_is_urgent(const struct rw_fetch *f,
                                            const struct rw_fetch_item *item)
 {
     return item->base.error || item->diverges || item->nearer >= 0 ||
+           (item->must_agree && f->session && !item->is_told) ||
            (f->tells_commits && f->session &&
             item->at.high_watermark != item->told.high_watermark) ||
            (f->follower >= 0 && item->at.log_start > item->follower_start &&

@@ -43,6 +43,7 @@ void rw_fetch_item_ask(struct rw_fetch_item *item, const struct rw_fetch_request
     item->offset = asked->fetch_offset;
     item->follower_start = asked->log_start_offset;
     item->copy_number = asked->copy_number;
+    item->must_agree = asked->must_agree;
     item->max_bytes = asked->partition_max_bytes;
     item->last_epoch = asked->last_fetched_epoch;
 }

@@ -56,6 +56,19 @@ static int keep_copy(const struct rw_partition *p, int64_t offset)
     return rw_log_copy_aside(p->work.log, offset, id);
 }
 
+/* The epoch of the records that go may have spared the log an agreement (part/part.h). */
+static int keep_latest_epoch(const struct rw_partition *p, int64_t offset)
+{
+    struct rw_log *log = p->work.log;
+    int32_t before;
+    int64_t start;
+    rw_log_epoch_end(log, p->summary.latest_epoch - 1, &before, &start);
+    if (start < offset || offset == 0)
+        return RW_OK;
+    rw_log_agree(log, p->summary.latest_epoch);
+    return rw_log_flush_now(log, NULL);
+}
+
 static int take_away(const struct rw_partition *p, struct rw_cut cut)
 {
     const struct rw_cold_seed *seed = p->cold.work.seed;
@@ -72,6 +85,8 @@ static void cut_work(struct rw_job *job)
     const struct rw_cut cut = p->work.cut;
     RW_TELL_LISTENERS(p, cutting);
     p->work.code = cut.keeps_copy ? keep_copy(p, cut.offset) : RW_OK;
+    if (p->work.code == RW_OK && !cut.everything)
+        p->work.code = keep_latest_epoch(p, cut.offset);
     if (p->work.code == RW_OK)
         p->work.code = lower_checkpoints(p, cut.offset);
     if (p->work.code == RW_OK)

@@ -161,6 +161,24 @@ void rw_partition_review_readers(struct rw_partition *p)
 
 /* ---- the state machine ---- */
 
+int32_t rw_partition_agree_from(const struct rw_partition *p)
+{
+    const int64_t agreed = p->log ? rw_log_agreed_epoch(p->log) : -1;
+    const int64_t from = rw_max(agreed + 1, (int64_t)rw_partition_latest_epoch(p) + 2);
+    return p->found.has_replicas ? (int32_t)rw_min(from, INT32_MAX) : 0;
+}
+
+/* By a sync of the log, so that it is noticed when that hangs. It ends in flushed(). */
+static void store_agreement(struct rw_partition *p)
+{
+    if (!p->log) {
+        rw_partition_files_step(p, RW_FILES_LOOK);
+        return;
+    }
+    rw_log_agree(p->log, p->part.leader_epoch);
+    rw_flusher_request(&p->flusher);
+}
+
 void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_out out;
@@ -172,6 +190,8 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         rw_store_moved(p->shard->broker->store);
     if (out.flush_wanted && p->log && !rw_partition_is_leaving(p))
         rw_partition_request_sync(p);
+    if (p->part.must_agree && rw_part_can_agree(&p->part) && !rw_partition_is_leaving(p))
+        store_agreement(p);
     if (out.failed) {
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, 1);
         rw_partition_wake_all(p);
@@ -194,12 +214,24 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         wake_list(&p->readers, RW_KERR_NONE);
 }
 
+/* A log that was opened as the only replica lacks the labels by which a loss is noticed. */
+static void note_new_replicas(struct rw_partition *p)
+{
+    if (!p->gets_replicas || p->found.has_replicas || !p->log || rw_partition_log_error(p))
+        return;
+    p->found.has_replicas = true;
+    rw_log_become_replica(p->log);
+    rw_flusher_request(&p->flusher);
+}
+
 void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_follower *old = p->part.isr.followers;
     event.kind = RW_PART_ASSIGNED;
     rw_partition_step(p, event);
     rw_free(old);
+    p->gets_replicas |= event.role == RW_PART_FOLLOWER || p->part.isr.n_followers > 0;
+    note_new_replicas(p);
 }
 
 int16_t rw_partition_follower_fetched(struct rw_partition *p, int32_t id, int64_t broker_epoch,
@@ -243,6 +275,9 @@ static void flushed(struct rw_flusher *f, int code, int64_t durable)
         return;
     }
     rw_journal_log_synced(p);
+    if (!code && p->part.must_agree && rw_log_agreed_epoch(p->log) >= p->part.leader_epoch)
+        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_AGREED,
+                                                    .agree_from = rw_partition_agree_from(p)});
     if (code)
         rw_partition_failed(p, code);
     else
@@ -302,6 +337,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
                                   .end = rw_log_end(p->log),
                                   .durable = rw_log_durable(p->log),
                                   .first_unstable = first_unstable(p),
+                                  .agree_from = rw_partition_agree_from(p),
                                   .high_watermark = p->found.high_watermark};
     if (kind == RW_PART_RECOVERED && p->found.has_replicas && !p->found.is_new) {
         found.has_hole = rw_log_is_suspect(p->log);
@@ -319,6 +355,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     rw_partition_cold_review(p);
     if (kind != RW_PART_CUT && p->found.has_replicas && rw_log_has_hole(p->log))
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
+    note_new_replicas(p);
     if (kind != RW_PART_APPENDED)
         return;
     /* It was at rest: the files say what the partition says, or more. */
@@ -377,11 +414,15 @@ void rw_partition_appended(struct rw_partition *p, bool has_markers)
     if (p->part.offline || p->part.end == rw_log_end(p->log))
         return;
     const int64_t unstable = first_unstable(p);
-    rw_partition_step(
-        p, (struct rw_part_event){.kind = RW_PART_APPENDED,
-                                  .end = rw_log_end(p->log),
-                                  .first_unstable = unstable,
-                                  .has_markers = has_markers || unstable > p->part.first_unstable});
+    /* Only the first records of an epoch change it, so the others take no lock for it. */
+    const bool is_known = !p->found.has_replicas || p->part.agree_from - 2 >= p->part.leader_epoch;
+    rw_partition_step(p,
+                      (struct rw_part_event){
+                          .kind = RW_PART_APPENDED,
+                          .end = rw_log_end(p->log),
+                          .first_unstable = unstable,
+                          .agree_from = is_known ? p->part.agree_from : rw_partition_agree_from(p),
+                          .has_markers = has_markers || unstable > p->part.first_unstable});
     lazy_flush(p);
     rw_retention_grown(p);
 }

@@ -211,6 +211,7 @@ static void find_positions(struct rw_partition *p, enum rw_partition_origin orig
                                                 .durable = summary.end,
                                                 .first_unstable = INT64_MAX,
                                                 .has_lost = has_lost,
+                                                .agree_from = rw_partition_agree_from(p),
                                                 .high_watermark = p->found.high_watermark});
 }
 

@@ -57,6 +57,7 @@ struct rw_partition {
     int32_t index;
     char *topic, *dir;
     bool is_internal;
+    bool gets_replicas; /* found.has_replicas is to be set as soon as the shard has the log */
     struct rw_topic_config config;
     struct rw_part part;   /* role, positions, in-sync set */
     struct rw_files files; /* which job has the files */
@@ -83,7 +84,7 @@ struct rw_partition {
     struct {
         bool is_new;       /* it never had a log: stale checkpoints do not count */
         bool clean;        /* they were closed cleanly */
-        bool has_replicas; /* other brokers had the partition too when it came here */
+        bool has_replicas; /* other brokers have the partition too */
         bool is_traced;    /* the summary's traces are theirs */
         int64_t recovery_point, start, high_watermark;
         uint64_t removals, deletion_round; /* which must be over before it gets files; tidy.c */

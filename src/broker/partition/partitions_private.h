@@ -110,6 +110,8 @@ static inline bool rw_partition_is_unrecovered(const struct rw_partition *p)
 {
     return rw_partition_is_recovering(p) && !p->files.to_cut && p->files.state != RW_FILES_CUTTING;
 }
+/* For struct rw_part_event, by the log or its summary. */
+int32_t rw_partition_agree_from(const struct rw_partition *p);
 /* Takes the open log from the shard, for a job. */
 void rw_partition_hand_over(struct rw_partition *p);
 /* Up to `most` of those that found no room try again. */

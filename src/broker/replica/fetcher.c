@@ -239,6 +239,7 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     r->told_end = p->part.end;
     row->fetch_offset = r->fetch_from > p->part.end ? r->fetch_from : p->part.end;
     row->copy_number = r->copy_number;
+    row->must_agree = r->told_must_agree = p->part.must_agree;
     row->last_fetched_epoch = p->part.local_start < p->part.end ? rw_partition_latest_epoch(p) : -1;
     row->log_start_offset = rw_starts_stored(r);
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;

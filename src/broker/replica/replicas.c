@@ -295,6 +295,8 @@ static void partition_moved(struct rw_partition *p)
     if (p->part.isr.proposal == RW_PROPOSAL_DUE)
         rw_errand_add(p->shard->replicas->proposals, &p->replica->proposing);
     rw_log_reports_check(p->replica);
+    if (p->replica->told_must_agree && !p->part.must_agree && p->replica->fetcher)
+        rw_fetcher_changed(p->replica);
     if (!p->part.offline && !rw_part_is_short(&p->part) && !p->part.has_hole)
         return;
     excuse_if_failed(p->shard->replicas, p,

@@ -28,7 +28,7 @@ struct rw_replica {
     struct rw_link member;      /* of that fetcher */
     struct rw_link changed;     /* its place in the session is to be told to the leader */
     struct rw_link throttled;   /* among the fetcher's, since an answer that left it behind */
-    bool in_session;
+    bool in_session, told_must_agree;
     int32_t told_epoch;      /* the leader epoch and ... */
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */

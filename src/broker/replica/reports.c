@@ -146,7 +146,8 @@ static int32_t list_epochs(const struct rw_partition *p,
 static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_report *row)
 {
     struct rw_partition *p = r->partition;
-    *row = (rw_log_report){.partition_index = p->index, .leader_epoch = p->part.leader_epoch};
+    *row = (rw_log_report){
+        .partition_index = p->index, .leader_epoch = p->part.leader_epoch, .agreed_epoch = -1};
     const bool is_stuck = r->fitness.ailment == RW_AILMENT_STUCK && (!p->log || p->files.to_cut);
     const bool has_failed = p->part.offline || (is_unfit(p) && is_stuck);
     if (has_failed || rw_partition_is_recovering(p)) {
@@ -168,6 +169,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->log_start = p->part.local_start; /* below it no epochs are known */
     row->cold_offsets = p->part.local_start - p->part.start;
     row->log_end = p->part.end;
+    row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
     row->log_state = is_unfit(p) ? RW_LOG_UNFIT : RW_LOG_KNOWN;
     if (rw_part_is_short(&p->part))
         row->log_state = RW_LOG_SHORT;

@@ -268,6 +268,97 @@ static void what_a_replica_removes_itself_is_not_missed(void **state)
     assert_whole_after_a_power_cut(&r);
 }
 
+enum gap_maker { A_CUT, A_LONG_JUMP, KAFKA, KAFKA_AS_ONLY_REPLICA, GAP_MAKERS };
+
+/* The last two segments do not adjoin. */
+static void fill_with_a_gap(struct replica *r, enum gap_maker maker)
+{
+    fill(r, 4);
+    if (maker == A_CUT)
+        assert_int_equal(rw_log_truncate(r->t.log, end_of(r) - 3), RW_OK);
+    for (int i = 0; i < PER_SEGMENT; i++)
+        copy_batch(r, (maker == A_LONG_JUMP ? INT64_C(1) << 33 : 100) + 4 * i, 9);
+    assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
+    if (maker < KAFKA)
+        return;
+    const int64_t end = rw_log_end(r->t.log);
+    log_test_close(&r->t, true);
+    assert_int_equal(log_test_open(&r->t, true, end), RW_OK); /* which removes the labels */
+    log_test_close(&r->t, true);
+    rw_sim_disk_shorten(r->t.disk, segment_of(r, BATCHES - 1).s, 2 * r->batch_bytes);
+    if (maker == KAFKA) {
+        open_replica(r, true, end);
+    } else {
+        assert_int_equal(log_test_open(&r->t, true, end), RW_OK);
+        rw_log_become_replica(r->t.log);
+    }
+    assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
+}
+
+static void a_segment_below_a_gap_is_missed_too(void **state)
+{
+    (void)state;
+    struct replica r;
+    for (int i = 0; i < GAP_MAKERS * BATCHES; i++) {
+        const int batch = i / GAP_MAKERS;
+        const bool is_damaged = batch < BATCHES - 1;
+        fill_with_a_gap(&r, (enum gap_maker)(i % GAP_MAKERS));
+        const int64_t end = rw_log_end(r.t.log);
+        log_test_power_cut(&r.t, 1);
+        if (batch % PER_SEGMENT == 0)
+            rw_sim_disk_lose(r.t.disk, segment_of(&r, batch).s);
+        else if (is_damaged)
+            rw_sim_disk_shorten(r.t.disk, segment_of(&r, batch).s,
+                                (uint64_t)(batch % PER_SEGMENT) * r.batch_bytes);
+        open_replica(&r, false, end);
+        assert_int_equal(rw_log_is_suspect(r.t.log), is_damaged);
+        assert_int_equal(rw_log_start(r.t.log), 0);
+        log_test_deinit(&r.t);
+    }
+    for (enum gap_maker maker = 0; maker < GAP_MAKERS; maker++) {
+        fill_with_a_gap(&r, maker);
+        assert_int_equal(rw_log_trim(r.t.log, 12), RW_OK);
+        rw_log_unlink_deleted(r.t.log, INT64_MAX);
+        assert_whole_after_a_power_cut(&r);
+    }
+}
+
+static void a_gap_that_was_cut_off_excuses_no_later_loss(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_path path;
+    fill(&r, 4);
+    assert_int_equal(rw_log_truncate(r.t.log, 24), RW_OK); /* nothing lies from 22 to 24 */
+    assert_int_equal(rw_log_truncate(r.t.log, 22), RW_OK);
+    for (int64_t offset = 22; offset <= 24; offset += RECORDS) {
+        assert_int_equal(rw_log_roll(r.t.log), RW_OK);
+        copy_batch(&r, offset, 9);
+    }
+    log_test_close(&r.t, true);
+    assert_int_equal(rw_path_of(&path, r.t.dir, 22, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_lose(r.t.disk, path.s);
+    open_replica(&r, true, 26);
+    assert_true(rw_log_is_suspect(r.t.log));
+    log_test_deinit(&r.t);
+}
+
+static void an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do(void **state)
+{
+    (void)state;
+    struct replica r;
+    fill(&r, RECORDS);
+    rw_log_agree(r.t.log, 9);
+    assert_int_equal(rw_log_agreed_epoch(r.t.log), -1);
+    assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+    log_test_power_cut(&r.t, 1);
+    open_replica(&r, false, end_of(&r));
+    rw_log_agree(r.t.log, 8);
+    assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+    assert_int_equal(rw_log_agreed_epoch(r.t.log), 9);
+    log_test_deinit(&r.t);
+}
+
 static void a_gap_that_was_copied_is_no_wrong_offset(void **state)
 {
     (void)state;
@@ -456,6 +547,9 @@ int main(void)
         cmocka_unit_test(a_hole_that_was_noted_outlasts_a_power_cut),
         cmocka_unit_test(a_segment_that_is_removed_or_cut_between_batches_is_missed),
         cmocka_unit_test(what_a_replica_removes_itself_is_not_missed),
+        cmocka_unit_test(a_segment_below_a_gap_is_missed_too),
+        cmocka_unit_test(a_gap_that_was_cut_off_excuses_no_later_loss),
+        cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
         cmocka_unit_test(a_gap_that_was_copied_is_no_wrong_offset),
         cmocka_unit_test(a_clean_stop_vouches_for_nothing_without_recovery_points),
         cmocka_unit_test(epochs_that_go_back_are_not_cut),

@@ -59,11 +59,14 @@ static void send_report(struct cluster *c, int32_t id, rw_log_report row)
 }
 
 /* "0012" is a log of four records, with their epochs. Returns the leader after the report. */
-static int32_t report(struct cluster *c, int32_t id, const char *log, int64_t high_watermark)
+static int32_t report_agreed(struct cluster *c, int32_t id, const char *log, int64_t high_watermark,
+                             int32_t agreed_epoch)
 {
     struct rw_assign_replicas_to_dirs_request_epoch_end ends[8];
-    rw_log_report row = {
-        .log_end = (int64_t)strlen(log), .high_watermark = high_watermark, .epoch_ends = ends};
+    rw_log_report row = {.log_end = (int64_t)strlen(log),
+                         .high_watermark = high_watermark,
+                         .epoch_ends = ends,
+                         .agreed_epoch = agreed_epoch};
     row.log_state = high_watermark > row.log_end ? RW_LOG_SHORT : RW_LOG_KNOWN;
     for (int64_t end = row.log_end; end > 0; end--)
         if (log[end - 1] != log[end] && (end >= high_watermark || end == row.log_end))
@@ -71,6 +74,11 @@ static int32_t report(struct cluster *c, int32_t id, const char *log, int64_t hi
                 (struct rw_assign_replicas_to_dirs_request_epoch_end){log[end - 1] - '0', end};
     send_report(c, id, row);
     return topic(c)->partitions[0].leader;
+}
+
+static int32_t report(struct cluster *c, int32_t id, const char *log, int64_t high_watermark)
+{
+    return report_agreed(c, id, log, high_watermark, 0);
 }
 
 static void pass(int seconds)
@@ -313,6 +321,23 @@ static void unless_it_has_missed_a_deletion(void **test_state)
     assert_int_equal(report(c, 1, "000", 2), 2);
 }
 
+static void also_one_that_has_the_deleted_records_in_a_bucket(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rw_assign_replicas_to_dirs_request_epoch_end ends[] = {{0, 3}};
+    all_crash(c);
+    report_trimmed(c, 2, 1, 2);
+    report_trimmed(c, 3, 1, 2);
+    send_report(c, 1,
+                (rw_log_report){.log_start = 1,
+                                .cold_offsets = 1,
+                                .log_end = 3,
+                                .high_watermark = 2,
+                                .n_epoch_ends = 1,
+                                .epoch_ends = ends});
+    assert_int_equal(topic(c)->partitions[0].leader, 2);
+}
+
 static void but_one_candidate_alone_may_have_lost_records(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -365,6 +390,34 @@ static void a_high_watermark_refutes_an_old_snapshot_with_a_later_epoch(void **t
     (void)report(c, 1, "0", 0);
     (void)report(c, 2, "011", 1);
     assert_int_equal(report(c, 3, "00", 2), 3);
+}
+
+static void so_does_an_agreement_with_a_later_leader(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 1, "0", 0);
+    (void)report(c, 2, "011", 0);
+    assert_int_equal(report_agreed(c, 3, "00", 0, 2), 3);
+}
+
+static void but_not_against_a_release_that_stores_none(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 1, "0", 0);
+    (void)report_agreed(c, 2, "011", 0, -1);
+    assert_int_equal(report_agreed(c, 3, "00", 0, 2), 2);
+}
+
+/* Broker 1 would continue it with a record that was never committed. */
+static void nor_for_a_log_that_was_cut_short(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 1, "01", 0);
+    (void)report_agreed(c, 2, "0", 0, 2);
+    assert_int_equal(report(c, 3, "00", 0), 3);
 }
 
 /* A wrong offset has stretched the first epoch of broker 1 over the second. */
@@ -497,11 +550,15 @@ int main(void)
         CASE(an_unfit_log_beats_one_that_lacks_committed_records),
         CASE(any_replica_wins_that_continues_the_best),
         CASE(unless_it_has_missed_a_deletion),
+        CASE(also_one_that_has_the_deleted_records_in_a_bucket),
         CASE(but_one_candidate_alone_may_have_lost_records),
         CASE(no_log_continues_another_only_because_that_is_deleted),
         CASE(nor_one_that_an_unclean_election_has_given_up),
         CASE(a_later_epoch_outside_of_the_candidates_does_not),
         CASE(a_high_watermark_refutes_an_old_snapshot_with_a_later_epoch),
+        CASE(so_does_an_agreement_with_a_later_leader),
+        CASE(but_not_against_a_release_that_stores_none),
+        CASE(nor_for_a_log_that_was_cut_short),
         CASE(a_damaged_log_refutes_no_sound_one),
         CASE(a_later_start_does_not_count_against_the_longest_log),
         CASE(a_silent_candidate_is_waited_for_but_not_for_ever),

@@ -262,6 +262,37 @@ static void test_nothing_is_committed_or_deleted_without_an_eligible_replica(voi
     assert_int_equal(rw_part_mark(&p, RW_MARK_TRIMMED), 5);
 }
 
+static void test_a_leader_agrees_before_it_commits_what_is_two_epochs_old(void **state)
+{
+    (void)state;
+    for (int32_t latest = 1; latest <= 2; latest++) {
+        struct rw_part p =
+            restarted((struct rw_part_event){.high_watermark = 10, .agree_from = latest + 2});
+        p.leader_epoch = 2;
+        assign(&p, (struct rw_part_event){.role = RW_PART_LEADER});
+        assert_int_equal(p.high_watermark, latest == 2 ? 20 : 10);
+        step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 21, .agree_from = 5});
+        assert_int_equal(rw_part_can_agree(&p), latest == 1);
+        step(&p, (struct rw_part_event){RW_PART_AGREED, .agree_from = 5});
+        assert_int_equal(p.high_watermark, 20);
+    }
+}
+
+static void test_a_follower_agrees_when_this_epochs_leader_has_answered(void **state)
+{
+    (void)state;
+    struct rw_part p = restarted((struct rw_part_event){.high_watermark = 20, .agree_from = 3});
+    p.leader_epoch = 2;
+    assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER});
+    assert_false(p.must_agree);
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 21, .agree_from = 3});
+    assert_true(p.must_agree && !rw_part_can_agree(&p));
+    step(&p, (struct rw_part_event){RW_PART_TOLD, .high_watermark = 21});
+    assert_true(rw_part_can_agree(&p));
+    assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER});
+    assert_true(p.must_agree && !rw_part_can_agree(&p));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +309,8 @@ int main(void)
         cmocka_unit_test(test_a_log_is_being_filled_across_a_restart),
         cmocka_unit_test(test_one_that_was_catching_up_leads_with_what_it_has_synced),
         cmocka_unit_test(test_nothing_is_committed_or_deleted_without_an_eligible_replica),
+        cmocka_unit_test(test_a_leader_agrees_before_it_commits_what_is_two_epochs_old),
+        cmocka_unit_test(test_a_follower_agrees_when_this_epochs_leader_has_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
