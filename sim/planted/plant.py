@@ -1,14 +1,17 @@
-"""Plants each mistake of mistakes.txt in a copy of the simulator, which must then find it.
+"""Plants each mistake of mistakes.txt in a copy of the simulator or of a test, which must find it.
 
 A changed copy of a source file is compiled as the build compiles the original, and linked before
 the libraries, so that the linker leaves the original in its archive.
 """
 import argparse
 import dataclasses
+import functools
 import json
+import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -16,6 +19,7 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parent.parent
 HINTS = HERE / "seeds.txt"
+PATIENCE_S = "20"  # of a scenario, for what the mistake keeps from happening
 
 
 class Missed(Exception):
@@ -35,10 +39,14 @@ class Mistake:
     changes: list[Change] = dataclasses.field(default_factory=list)
     options: list[str] = dataclasses.field(default_factory=list)  # of the simulator
     words: str = ""  # only a failure that has them counts
+    test: str = ""  # finds it in the simulator's place: a program of the build, or a Python file
+    scenario: str = ""  # of that file
 
     @property
-    def simulator(self) -> str:
-        """The cheaper one that runs the changed code."""
+    def target(self) -> str:
+        """The program to plant it in. Of the simulators, the cheaper one that runs the code."""
+        if self.test:
+            return "rollway" if self.scenario else self.test
         is_quorums = all(c.path.startswith("src/quorum/") for c in self.changes)
         return "sim/simulate-quorum" if is_quorums else "sim/simulate"
 
@@ -53,6 +61,8 @@ def read_mistakes() -> list[Mistake]:
             mistakes[-1].options = ["--with", rest]
         elif word == "finds":
             mistakes[-1].words = rest
+        elif word == "by":
+            mistakes[-1].test, _, mistakes[-1].scenario = rest.partition(" ")
         elif word == "in":
             mistakes[-1].changes.append(Change(rest))
         elif word == "-":
@@ -61,7 +71,7 @@ def read_mistakes() -> list[Mistake]:
             mistakes[-1].changes[-1].new += rest + "\n"
         elif word not in ("", "#"):
             sys.exit(f"mistakes.txt:{number}: a line begins with "
-                     "mistake, with, finds, in, -, + or #")
+                     "mistake, with, finds, by, in, -, + or #")
     return mistakes
 
 
@@ -85,23 +95,35 @@ def run_tool(command: list[str], build: pathlib.Path) -> str:
     return done.stdout
 
 
-def compile_copy(path: str, text: str, build: pathlib.Path, folder: pathlib.Path) -> str:
+@functools.cache
+def compile_commands(build: pathlib.Path) -> dict[pathlib.Path, str]:
     entries = json.loads((build / "compile_commands.json").read_text())
-    entry = next(e for e in entries if (build / e["file"]).resolve() == TOP / path)
-    command = shlex.split(entry["command"])
+    return {(build / e["file"]).resolve(): e["command"] for e in reversed(entries)}
+
+
+@functools.cache
+def link_command(target: str, build: pathlib.Path) -> str:
+    """Builds the target too. Gold needs a third of the time of the default linker."""
+    run_tool(["ninja", target], build)
+    command = run_tool(["ninja", "-t", "commands", "-s", target], build)
+    return command + " -fuse-ld=gold" if shutil.which("ld.gold") else command
+
+
+def compile_copy(path: str, text: str, build: pathlib.Path, folder: pathlib.Path) -> str:
+    command = shlex.split(compile_commands(build)[TOP / path])
     copy = folder / path.replace("/", "_")
     copy.write_text(text)
-    run_tool(command[:command.index("-MD")] + ["-w", "-g0", "-c", str(copy), "-o", f"{copy}.o"],
-             build)
+    run_tool(command[:command.index("-MD")] +
+             ["-w", "-g0", "-Og", "-c", str(copy), "-o", f"{copy}.o"], build)
     return f"{copy}.o"
 
 
 def build_planted(mistake: Mistake, build: pathlib.Path, folder: pathlib.Path) -> str:
+    link = shlex.split(link_command(mistake.target, build))
     objects = [compile_copy(path, text, build, folder)
                for path, text in changed_sources(mistake).items()]
-    link = shlex.split(run_tool(["ninja", "-t", "commands", "-s", mistake.simulator], build))
     at = link.index("-o")
-    link[at + 1:at + 2] = [str(folder / "simulate"), "-Wl,--strip-debug", *objects]
+    link[at + 1:at + 2] = [str(folder / pathlib.Path(mistake.target).name), "-Wl,--strip-debug", *objects]
     run_tool(link, build)
     return link[at + 1]
 
@@ -123,7 +145,7 @@ def run_seeds(program: str | pathlib.Path, mistake: Mistake, first: int,
 
 def caused_by(mistake: Mistake, failures: dict[int, str], build: pathlib.Path) -> dict[int, str]:
     return {seed: line for seed, line in failures.items() if mistake.words in line
-            and not run_seeds(build / mistake.simulator, mistake, seed, seed)[0]}
+            and not run_seeds(build / mistake.target, mistake, seed, seed)[0]}
 
 
 def find_mistake(mistake: Mistake, hint: int | None, args: argparse.Namespace) -> tuple[int, str]:
@@ -145,18 +167,52 @@ def find_mistake(mistake: Mistake, hint: int | None, args: argparse.Namespace) -
     return min(found), f"{len(found)} of {n_seeds} seeds; {found[min(found)]}"
 
 
+@functools.cache
+def run_test(program: str, test: str, scenario: str) -> str:
+    """Words about its failure; none if it passes."""
+    command = [str(TOP / test), program, scenario] if scenario else [program]
+    run = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                         errors="replace", env={**os.environ, "ROLLWAY_PATIENCE": PATIENCE_S})
+    failure = re.search(r"^(?:\[  FAILED  \]|not ok \d+ -) (.*)", run.stdout, re.M)
+    return "" if run.returncode == 0 else failure[1] if failure else f"status {run.returncode}"
+
+
+def find_by_test(mistake: Mistake, build: pathlib.Path) -> str:
+    with tempfile.TemporaryDirectory() as folder:
+        program = build_planted(mistake, build, pathlib.Path(folder))
+        failure = run_test(program, mistake.test, mistake.scenario)
+    if not failure:
+        raise Missed(f"{mistake.test} passes")
+    if run_test(str(build / mistake.target), mistake.test, mistake.scenario):
+        raise Missed(f"{mistake.test} fails without it too")
+    return f"{mistake.test}: {failure}"
+
+
+def count_outdated(mistakes: list[Mistake]) -> int:
+    outdated = 0
+    for mistake in mistakes:
+        try:
+            changed_sources(mistake)
+        except Missed as why:
+            print(f"sim/planted/mistakes.txt: write {mistake.name} for today's code: {why}")
+            outdated += 1
+    return outdated
+
+
 def read_hints() -> dict[str, int]:
     return {name: int(seed) for name, seed in map(str.split, HINTS.read_text().splitlines())}
 
 
 def write_hints(hints: dict[str, int]) -> None:
     HINTS.write_text("".join(f"{m.name} {hints[m.name]}\n"
-                             for m in read_mistakes() if m.name in hints))
+                             for m in read_mistakes() if m.name in hints and not m.test))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="script/simulate --planted")
-    parser.add_argument("--build", type=lambda p: pathlib.Path(p).resolve(), required=True)
+    parser.add_argument("--build", type=lambda p: pathlib.Path(p).resolve(),
+                        default=TOP / "build")
+    parser.add_argument("--check", action="store_true", help="only see that they can be planted")
     parser.add_argument("--jobs", default="1")
     parser.add_argument("--seeds", type=int, default=30000, help="at most, for each mistake")
     parser.add_argument("--failures", type=int, default=1, help="more tell how rare a find is")
@@ -166,13 +222,18 @@ def main() -> int:
     args = parser.parse_args()
     mistakes = [m for m in read_mistakes() if m.name in args.names or not args.names]
     if args.quorum:
-        mistakes = [m for m in mistakes if m.simulator == "sim/simulate-quorum"]
+        mistakes = [m for m in mistakes if m.target == "sim/simulate-quorum"]
     for name in set(args.names) - {m.name for m in mistakes}:
         parser.error(f"sim/planted/mistakes.txt has no mistake {name}")
+    if args.check:
+        return count_outdated(mistakes) != 0
     missed, hints = 0, read_hints()
     for mistake in mistakes:
         try:
-            hints[mistake.name], words = find_mistake(mistake, hints.get(mistake.name), args)
+            if mistake.test:
+                words = find_by_test(mistake, args.build)
+            else:
+                hints[mistake.name], words = find_mistake(mistake, hints.get(mistake.name), args)
             print(f"ok - {mistake.name}: {words}", flush=True)
             if args.remember:
                 write_hints(hints)
