@@ -142,14 +142,39 @@ int rw_links_take_seeker(struct rw_sessions *all, const struct rw_meta *meta, in
     return RW_OK;
 }
 
+static bool is_seeker(const struct rw_session *s, int64_t now_us)
+{
+    return still_seeks(s, now_us) && s->seeks_us - s->seeks_since_us >= SEEKS_US;
+}
+
 int32_t rw_links_count_seekers(const struct rw_sessions *all, int64_t now_us)
 {
     int32_t n = 0;
-    for (size_t i = 0; i < all->n; i++) {
-        const struct rw_session *s = &all->items[i];
-        n += still_seeks(s, now_us) && s->seeks_us - s->seeks_since_us >= SEEKS_US;
-    }
+    for (size_t i = 0; i < all->n; i++)
+        n += is_seeker(&all->items[i], now_us);
     return n;
+}
+
+static bool is_awaited(const struct rw_meta *meta, int32_t id)
+{
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));) {
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            const struct rw_meta_partition *m = &t->partitions[i];
+            if (m->leader < 0 && m->n_last_known > 0 && rw_meta_is_candidate(m, id))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool rw_links_is_seeker_awaited(const struct rw_sessions *all, const struct rw_meta *meta,
+                                int64_t now_us)
+{
+    for (size_t i = 0; i < all->n; i++)
+        if (is_seeker(&all->items[i], now_us) && is_awaited(meta, all->items[i].id))
+            return true;
+    return false;
 }
 
 /* A fenced broker stays a candidate only while too few others are in sync. One that has fallen

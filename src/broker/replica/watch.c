@@ -27,7 +27,8 @@ enum {
     /* No other replica shows how long these may take. */
     OPEN_MAX_MS = 2 * RW_PACE_LIMIT_MS,
     READ_MAX_MS = 5 * RW_PACE_LIMIT_MS,
-    FENCING_MS = 1000, /* from the end of a session until this image shows it */
+    AGREE_MAX_MS = 5 * RW_PACE_LIMIT_MS, /* after a crash, those of all logs come at once */
+    FENCING_MS = 1000,                   /* from the end of a session until this image shows it */
     /* So long a finding lasts. A node stays back until its new leaders have measured it. */
     BRIEF_US = 1000000,
     SUSPECT_US = 2000000,
@@ -70,6 +71,8 @@ static bool look_at_sync(struct rw_replica *r)
     if (f->sync_ms < RW_PACE_LIMIT_MS)
         return waits;
     find_for(p->shard, &vitals->overdue_until_us, BRIEF_US);
+    if (p->part.must_agree && p->part.role == RW_PART_LEADER && f->sync_ms >= AGREE_MAX_MS)
+        rw_fitness_ail(r, RW_AILMENT_STUCK);
     if (f->was_in_sync && !f->is_in_sync)
         find_for(p->shard, &vitals->slow_until_us, BRIEF_US);
     return true;
