@@ -12,25 +12,7 @@
 #include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-struct rw_random {
-    uint64_t s;
-};
-
-/* SplitMix64 (Steele, Lea, Flood). */
-static inline uint64_t rw_random_next(struct rw_random *r)
-{
-    uint64_t z = (r->s += UINT64_C(0x9E3779B97F4A7C15));
-    z = (z ^ z >> 30) * UINT64_C(0xBF58476D1CE4E5B9);
-    z = (z ^ z >> 27) * UINT64_C(0x94D049BB133111EB);
-    return z ^ z >> 31;
-}
-
-/* 0 .. n - 1. */
-static inline uint64_t rw_random_below(struct rw_random *r, uint64_t n)
-{
-    return rw_random_next(r) % n;
-}
+#include "../support/random.h"
 
 static inline uint64_t property_number(const char *name, uint64_t otherwise)
 {

@@ -4,6 +4,7 @@
  * equals the array. A failing run prints its seed.
  */
 #include "log_test.h"
+#include "random.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,7 @@
 
 struct model {
     struct log_test t;
-    uint64_t seed;
+    struct rw_random random;
     int64_t start, end;
     uint64_t *id;  /* per offset; 0: nothing there (cut off) */
     int64_t *base; /* first offset of the batch */
@@ -22,17 +23,9 @@ struct model {
     int64_t now;
 };
 
-static uint64_t draw(struct model *m)
-{
-    m->seed ^= m->seed << 13;
-    m->seed ^= m->seed >> 7;
-    m->seed ^= m->seed << 17;
-    return m->seed;
-}
-
 static uint64_t below(struct model *m, uint64_t n)
 {
-    return draw(m) % n;
+    return rw_random_below(&m->random, n);
 }
 
 static void append(struct model *m)
@@ -49,7 +42,7 @@ static void append(struct model *m)
     assert_int_equal(end, m->end);
     for (int i = 0; i < count; i++) {
         uint8_t value[600];
-        uint64_t id = draw(m) | 1;
+        uint64_t id = rw_random_next(&m->random) | 1;
         memset(value, 'x', sizeof(value));
         memcpy(value, &id, sizeof(id));
         int64_t ts = m->now - (int64_t)below(m, 20);
@@ -257,7 +250,7 @@ static void step(struct model *m)
 
 static void run(uint64_t seed)
 {
-    struct model m = {.seed = seed * 0x9e3779b97f4a7c15u + 1, .now = 100000};
+    struct model m = {.random = {seed}, .now = 100000};
     m.id = calloc(OFFSETS_MAX, sizeof(*m.id));
     m.base = calloc(OFFSETS_MAX, sizeof(*m.base));
     m.ts = calloc(OFFSETS_MAX, sizeof(*m.ts));

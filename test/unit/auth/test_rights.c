@@ -6,6 +6,7 @@
 #include <cmocka.h>
 #include "auth/rights.h"
 #include "base/mem.h"
+#include "random.h"
 
 static struct rw_acls set;
 static struct rw_rules rules;
@@ -125,13 +126,6 @@ static void test_a_right_on_any_topic(void **state)
     assert_false(rw_rights_on_any(&rules, &ann, RW_OP_WRITE, RW_ON_GROUP));
 }
 
-static uint32_t draw(uint32_t below)
-{
-    static uint64_t x = 1;
-    x = x * 6364136223846793005u + 1442695040888963407u;
-    return (uint32_t)(x >> 33) % below;
-}
-
 static void test_the_index_agrees_with_a_scan_through_changes_and_lack_of_memory(void **state)
 {
     enum { PLACES = 24 };
@@ -141,19 +135,20 @@ static void test_the_index_agrees_with_a_scan_through_changes_and_lack_of_memory
     bool is_there[PLACES] = {0};
     (void)state;
     for (int round = 0; round < 20000; round++) {
-        const uint32_t at = draw(PLACES);
+        const uint32_t at = random_below(PLACES);
         if (is_there[at]) {
             rw_acls_remove(&set, id_of(at));
             is_there[at] = false;
         } else {
-            acls[at] = on_topic(draw(5) ? RW_ACL_ALLOW : RW_ACL_DENY, users[draw(4)],
-                                (int8_t)(RW_OP_READ + draw(2)), (int8_t)(RW_ACL_LITERAL + draw(2)),
-                                names[draw(7)], "*");
-            rw_mem_fail_at(draw(12), 0);
+            acls[at] =
+                on_topic(random_below(5) ? RW_ACL_ALLOW : RW_ACL_DENY, users[random_below(4)],
+                         (int8_t)(RW_OP_READ + random_below(2)),
+                         (int8_t)(RW_ACL_LITERAL + random_below(2)), names[random_below(7)], "*");
+            rw_mem_fail_at(random_below(12), 0);
             is_there[at] = rw_acls_add(&set, id_of(at), &acls[at]) == RW_OK;
             rw_mem_fail_at(0, 0);
         }
-        const char *name = names[draw(6)], *user = users[draw(3)];
+        const char *name = names[random_below(6)], *user = users[random_below(3)];
         const struct rw_acl filter = {RW_ON_TOPIC,  RW_ACL_MATCH, RW_OP_READ, RW_ACL_ANY,
                                       rw_str(name), RW_STR_NULL,  RW_STR_NULL};
         bool allows = false, denies = false;

@@ -3,7 +3,7 @@ snappy_oracle = cc.find_library('snappy', has_headers: 'snappy-c.h', required: f
 batch_test_args = snappy_oracle.found() ? ['-DHAVE_SNAPPY'] : []
 foreach name : ['build', 'plain', 'record', 'header', 'control', 'validate', 'compress', 'damage']
   exe = executable('test_batch_' + name, 'test_' + name + '.c', include_directories: inc,
-                   c_args: batch_test_args, dependencies: [batch, dep_cmocka, snappy_oracle])
+                   c_args: batch_test_args, dependencies: [batch, dep_cmocka, test_support, snappy_oracle])
   test('batch/' + name, exe)
 endforeach
 

@@ -1,5 +1,6 @@
 /* compress.c and snappy.c: round trips, limits, bombs, other framings, and the libraries as
  * oracles. */
+#include "random.h"
 #include "sample.h"
 #include <lz4frame.h>
 #include <zlib.h>
@@ -9,22 +10,14 @@
 #endif
 #include "batch/snappy.h"
 
-static uint32_t random_next(uint32_t *x)
-{
-    *x ^= *x << 13;
-    *x ^= *x >> 17;
-    *x ^= *x << 5;
-    return *x;
-}
-
 /* kind 0: one letter, 1: text that repeats, 2: noise, 3: short periods with noise between. */
 static uint8_t *make(int kind, size_t n, uint32_t seed)
 {
     uint8_t *p = malloc(n ? n : 1);
     assert_non_null(p);
-    uint32_t x = seed * 2654435761u + 1;
+    struct rw_random random = {seed};
     for (size_t i = 0; i < n; i++) {
-        uint32_t r = random_next(&x);
+        uint32_t r = (uint32_t)rw_random_next(&random);
         p[i] = kind == 0 ? 'a'
                : kind == 1
                    ? (uint8_t) "the quick brown fox jumps over it; "[(i * 7 + (r < 99)) % 35]

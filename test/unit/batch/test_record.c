@@ -4,12 +4,7 @@
 #include "sample.h"
 #include "base/assert.h"
 #include "batch/record.h"
-
-static uint32_t next(uint64_t *x)
-{
-    *x = *x * UINT64_C(6364136223846793005) + 1442695040888963407;
-    return (uint32_t)(*x >> 33);
-}
+#include "random.h"
 
 static bool same(struct rw_slice a, struct rw_slice b)
 {
@@ -44,21 +39,22 @@ static bool compare(const uint8_t *p, size_t n)
 }
 
 /* One record of random shape behind the header of its batch; the sizes take one to four bytes. */
-static struct rw_slice make(struct rw_builder *b, const uint8_t *bytes, uint64_t *x)
+static struct rw_slice make(struct rw_builder *b, const uint8_t *bytes)
 {
     static const size_t sizes[] = {0, 1, 40, 63, 64, 200, 8191, 8192, 20000};
     static const int64_t deltas[] = {0, 63, 64, 8192, 1 << 20, -1, -8193, INT64_C(1) << 40};
     struct rw_record_header headers[3];
     struct rw_slice out;
-    size_t n = next(x) % 4 ? 0 : next(x) % 4;
+    size_t n = random_below(4) ? 0 : random_below(4);
     for (size_t i = 0; i < n; i++)
-        headers[i] =
-            (struct rw_record_header){RW_STR_LIT("name"), rw_slice(next(x) % 2 ? bytes : NULL, 0)};
-    size_t key = sizes[next(x) % RW_COUNT(sizes)], value = sizes[next(x) % RW_COUNT(sizes)];
-    const struct rw_record record = {.offset = (int64_t)(next(x) % 3) * 9000,
-                                     .timestamp = SAMPLE_TIME + deltas[next(x) % RW_COUNT(deltas)],
-                                     .key = rw_slice(next(x) % 2 ? bytes : NULL, 0),
-                                     .value = rw_slice(next(x) % 8 ? bytes : NULL, 0)};
+        headers[i] = (struct rw_record_header){RW_STR_LIT("name"),
+                                               rw_slice(random_below(2) ? bytes : NULL, 0)};
+    size_t key = sizes[random_below(RW_COUNT(sizes))], value = sizes[random_below(RW_COUNT(sizes))];
+    const struct rw_record record = {.offset = (int64_t)(random_below(3)) * 9000,
+                                     .timestamp =
+                                         SAMPLE_TIME + deltas[random_below(RW_COUNT(deltas))],
+                                     .key = rw_slice(random_below(2) ? bytes : NULL, 0),
+                                     .value = rw_slice(random_below(8) ? bytes : NULL, 0)};
     struct rw_record sized = record;
     sized.key.n = record.key.p ? key : 0;
     sized.value.n = record.value.p ? value : 0;
@@ -75,31 +71,30 @@ static void quick_and_thorough_agree(void **state)
     (void)state;
     struct rw_builder b;
     uint8_t *bytes = malloc(20000);
-    uint64_t x = 7;
     int taken = 0, refused = 0;
     assert_non_null(bytes);
     for (size_t i = 0; i < 20000; i++)
-        bytes[i] = (uint8_t)next(&x);
+        bytes[i] = (uint8_t)random_bits();
     rw_builder_init(&b);
     for (int round = 0; round < 4000; round++) {
-        struct rw_slice r = make(&b, bytes, &x);
-        size_t behind = next(&x) % 3 ? next(&x) % 20 : 0; /* bytes of a next record */
+        struct rw_slice r = make(&b, bytes);
+        size_t behind = random_below(3) ? random_below(20) : 0; /* bytes of a next record */
         uint8_t *p = malloc(r.n + behind);
         assert_non_null(p);
         memcpy(p, r.p, r.n);
         for (size_t i = 0; i < behind; i++)
-            p[r.n + i] = (uint8_t)next(&x);
+            p[r.n + i] = (uint8_t)random_bits();
         bool quick = compare(p, r.n + behind);
         taken += quick;
         refused += !quick;
         for (int k = 0; k < 20; k++) {
-            size_t n = next(&x) % 2 ? r.n + behind : next(&x) % (r.n + behind + 1);
+            size_t n = random_below(2) ? r.n + behind : random_below(r.n + behind + 1);
             uint8_t *exact = copy_of(rw_slice(p, n));
             /* Lengths and deltas are in front: most changes go there. */
-            if (n && next(&x) % 4)
-                exact[next(&x) % (n < 12 ? n : 12)] = (uint8_t)next(&x);
+            if (n && random_below(4))
+                exact[random_below(n < 12 ? n : 12)] = (uint8_t)random_bits();
             else if (n)
-                exact[next(&x) % n] ^= (uint8_t)(1u << next(&x) % 8);
+                exact[random_below(n)] ^= (uint8_t)(1u << random_below(8));
             compare(exact, n);
             free(exact);
         }

@@ -7,26 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include "log_test.h"
-
-static uint64_t seed = 1;
-
-static uint64_t below(uint64_t n)
-{
-    seed = seed * 6364136223846793005u + 1442695040888963407u;
-    return (seed >> 33) % n;
-}
+#include "random.h"
 
 /* n entries that ascend in jumps up to `jump`, in a file. */
 static struct rw_file *make_file(struct log_test *t, int64_t *values, uint32_t n, uint64_t jump)
 {
     struct rw_file *f;
     uint8_t bytes[RW_TIME_ENTRY_SIZE];
-    int64_t value = (int64_t)below(100);
+    int64_t value = (int64_t)random_below(100);
     assert_int_equal(rw_vfs_open(t->env.vfs, "/index", RW_OPEN_WRITE | RW_OPEN_CREATE, &f), RW_OK);
     assert_int_equal(f->ops->truncate(f, 0), RW_OK);
     for (uint32_t i = 0; i < n; i++) {
         values[i] = value;
-        value += 1 + (int64_t)below(below(50) ? jump : jump * 1000);
+        value += 1 + (int64_t)random_below(random_below(50) ? jump : jump * 1000);
         rw_time_entry_encode((struct rw_time_entry){values[i], (int32_t)i}, bytes);
         assert_int_equal(rw_file_write_at(f, i * sizeof(bytes), bytes, sizeof(bytes)), RW_OK);
     }
@@ -42,11 +35,14 @@ static void finds_what_a_walk_finds(void **state)
     struct log_test t;
     log_test_init_sim(&t, 1, false);
     for (size_t k = 0; k < sizeof(sizes) / sizeof(sizes[0]); k++) {
-        struct rw_file *f = make_file(&t, values, sizes[k], 1 + below(1000));
+        struct rw_file *f = make_file(&t, values, sizes[k], 1 + random_below(1000));
         const struct rw_index_view v = {.file = f, .entry_size = RW_TIME_ENTRY_SIZE, .n = sizes[k]};
         uint8_t found[RW_TIME_ENTRY_SIZE];
         for (int round = 0; round < 2000; round++) {
-            int64_t wanted = sizes[k] ? values[below(sizes[k])] + (int64_t)below(3) - 1 : 5, i = -1;
+            int64_t wanted = sizes[k]
+                                 ? values[random_below(sizes[k])] + (int64_t)random_below(3) - 1
+                                 : 5,
+                    i = -1;
             while (i + 1 < sizes[k] && values[i + 1] <= wanted)
                 i++;
             assert_int_equal(rw_index_view_find(&v, RW_TIME_FIELD, wanted, found), i >= 0);

@@ -6,16 +6,7 @@
 #include <time.h>
 #include "base/utf8.h"
 #include "entries.h"
-
-static uint64_t seed = 88172645463325252u;
-
-static uint64_t any(void)
-{
-    seed ^= seed << 13;
-    seed ^= seed >> 7;
-    seed ^= seed << 17;
-    return seed;
-}
+#include "random.h"
 
 static char text[2048];
 static struct rw_lg_out out;
@@ -38,7 +29,7 @@ static void integers(void **state)
     (void)state;
     char want[64];
     for (int i = 0; i < 200000; i++) {
-        uint64_t v = any() >> (any() & 63);
+        uint64_t v = random_bits() >> (random_bits() & 63);
         if (i < 400) /* around the powers of ten */
             v = (uint64_t)powl(10, i / 20) + (uint64_t)(i % 20) - 10;
         begin();
@@ -74,18 +65,18 @@ static void model_double(char *p, size_t n, double v)
 
 static double any_double(int i)
 {
-    uint64_t bits = any();
+    uint64_t bits = random_bits();
     double v;
     memcpy(&v, &bits, 8);
     switch (i % 4) {
     case 0:
         return v;
     case 1:
-        return (double)(int64_t)any() / pow(10, (double)(any() % 20));
+        return (double)(int64_t)random_bits() / pow(10, (double)(random_bits() % 20));
     case 2:
-        return (double)(any() % 100000) / pow(10, (double)(any() % 8));
+        return (double)(random_bits() % 100000) / pow(10, (double)(random_bits() % 8));
     default:
-        return (double)(any() >> (any() & 63));
+        return (double)(random_bits() >> (random_bits() & 63));
     }
 }
 
@@ -202,8 +193,8 @@ static void times(void **state)
         int64_t ns = i == 0   ? INT64_MIN
                      : i == 1 ? INT64_MAX
                      : i < 9  ? (int64_t)i - 5
-                     : i & 1  ? (int64_t)any()
-                              : (int64_t)any() >> 8;
+                     : i & 1  ? (int64_t)random_bits()
+                              : (int64_t)random_bits() >> 8;
         int64_t second = ns / 1000000000 - (ns % 1000000000 < 0),
                 nano = (ns % 1000000000 + 1000000000) % 1000000000;
         struct tm tm;
@@ -324,14 +315,14 @@ static void escapes(void **state)
         "aaaabbbbccc xyz\"\\\n\t\r\x01\x1f\x7f\x80\xc2\x85\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80\xff";
     char want[1024];
     for (int i = 0; i < 200000; i++) {
-        size_t n = any() % 40;
+        size_t n = random_bits() % 40;
         char *p = malloc(n + 1); /* exactly that: what reads beyond it is seen */
         assert_non_null(p);
         char *copy = realloc(p, n ? n : 1);
         assert_non_null(copy);
         unsigned kinds = i % 3 == 0 ? 15 : sizeof(alphabet) - 1;
         for (size_t k = 0; k < n; k++)
-            copy[k] = i % 7 ? alphabet[any() % kinds] : (char)any();
+            copy[k] = i % 7 ? alphabet[random_bits() % kinds] : (char)random_bits();
         for (int quotes = 0; quotes < 2; quotes++) {
             size_t want_n = model_escape(want, copy, n, quotes);
             begin();

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <wchar.h>
 #include "entries.h"
+#include "random.h"
 
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 
@@ -30,13 +31,6 @@ static void put(const char *format, const uint64_t *values)
     entries_put(&entries, &site, values);
 }
 
-static unsigned random_state = 12345;
-static unsigned below(unsigned n)
-{
-    random_state = random_state * 1103515245 + 12345;
-    return (random_state >> 8) % n;
-}
-
 struct spec {
     char format[64];
     bool star_width, star_precision;
@@ -52,22 +46,22 @@ static void any_spec(struct spec *s, const char *conversions)
     static const char *const before[] = {"", "x", "100%% ", "%%", "a%%%%b "};
     static const char *const flags[] = {"", "", "-", "0", "+", " ", "#", "-0", "+#", "0 "};
     char width[16] = "", precision[16] = "";
-    *s = (struct spec){.width = (int)below(30) - 8, .precision = (int)below(20) - 4};
-    s->conversion = conversions[below((unsigned)strlen(conversions))];
-    s->star_width = below(4) == 0;
-    s->star_precision = below(4) == 0;
+    *s = (struct spec){.width = (int)random_below(30) - 8, .precision = (int)random_below(20) - 4};
+    s->conversion = conversions[random_below((unsigned)strlen(conversions))];
+    s->star_width = random_below(4) == 0;
+    s->star_precision = random_below(4) == 0;
     if (s->star_width)
         strcpy(width, "*");
-    else if (below(2))
-        snprintf(width, sizeof(width), "%d", 1 + (int)below(20));
+    else if (random_below(2))
+        snprintf(width, sizeof(width), "%d", 1 + (int)random_below(20));
     if (s->star_precision)
         strcpy(precision, ".*");
-    else if (below(2))
-        snprintf(precision, sizeof(precision), ".%.0u", below(15)); /* "." too */
-    s->length = strchr("diuxXo", s->conversion) ? below(COUNT(lengths)) : 0;
-    snprintf(s->format, sizeof(s->format), "%s%%%s%s%s%s%c%s", before[below(COUNT(before))],
-             flags[below(COUNT(flags))], width, precision, lengths[s->length], s->conversion,
-             before[below(COUNT(before))]);
+    else if (random_below(2))
+        snprintf(precision, sizeof(precision), ".%.0u", random_below(15)); /* "." too */
+    s->length = strchr("diuxXo", s->conversion) ? random_below(COUNT(lengths)) : 0;
+    snprintf(s->format, sizeof(s->format), "%s%%%s%s%s%s%c%s", before[random_below(COUNT(before))],
+             flags[random_below(COUNT(flags))], width, precision, lengths[s->length], s->conversion,
+             before[random_below(COUNT(before))]);
 }
 
 /* With what stars there are. */
@@ -115,9 +109,9 @@ static void integers(void **state)
     for (int i = 0; i < 6000; i++) {
         struct spec s;
         any_spec(&s, "diuxXo");
-        uint64_t v =
-            (uint64_t)below(1u << 24) << 40 | (uint64_t)below(1u << 24) << 20 | below(1u << 20);
-        v = i % 9 == 0 ? 0 : v >> below(64);
+        uint64_t v = (uint64_t)random_below(1u << 24) << 40 |
+                     (uint64_t)random_below(1u << 24) << 20 | random_below(1u << 20);
+        v = i % 9 == 0 ? 0 : v >> random_below(64);
         print_integer(&s, i % 5 ? v : 0 - v);
         if (i % 500 == 0) {
             entries_deinit(&entries); /* each is a call site */
@@ -147,7 +141,8 @@ static void doubles(void **state)
     for (int i = 0; i < 6000; i++) {
         struct spec s;
         any_spec(&s, "ffeEgGaAF");
-        double v = i % 2 ? some[below(COUNT(some))] : (double)((int)below(2000000) - 1000000) / 977;
+        double v = i % 2 ? some[random_below(COUNT(some))]
+                         : (double)((int)random_below(2000000) - 1000000) / 977;
         PRINT(&s, v);
         put_spec(&s, DOUBLE(v));
         if (i % 500 == 0) {
@@ -167,7 +162,7 @@ static void texts(void **state)
         any_spec(&s, i % 4 == 0 ? "c" : i % 4 == 1 ? "p" : "s");
         if (strpbrk(s.format, "+#0 ") && s.conversion != 'p') /* not defined for text */
             continue;
-        const char *text = some[below(COUNT(some))];
+        const char *text = some[random_below(COUNT(some))];
         if (s.conversion == 'c') {
             PRINT(&s, 'c');
             put_spec(&s, 'c');

@@ -7,6 +7,7 @@
 #include "logger/record.h"
 #include "logger/rescue.h"
 #include "files.h"
+#include "random.h"
 
 enum { RINGS = 3, RING_BYTES = 4096 };
 
@@ -182,13 +183,6 @@ static void killed_inside_a_turn(void **state)
     }
 }
 
-static uint64_t random_state = 1;
-static uint32_t below(uint32_t n)
-{
-    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-    return (uint32_t)(random_state >> 33) % n;
-}
-
 /* Whatever lies in rings and their control blocks: it ends, and reads nothing that is not there. */
 static void damaged_rings(void **state)
 {
@@ -198,15 +192,15 @@ static void damaged_rings(void **state)
         struct left t;
         begin(&t);
         uint64_t n = fill(&t, 0, 200);
-        for (unsigned k = 1 + below(4); k > 0; k--) {
-            struct rw_lg_ring *r = rw_lg_ring(&t.map, below(RINGS));
-            uint8_t *control = (uint8_t *)(void *)r, *p = r->data + below(RING_BYTES);
-            if (below(4) == 0)
+        for (unsigned k = 1 + random_below(4); k > 0; k--) {
+            struct rw_lg_ring *r = rw_lg_ring(&t.map, random_below(RINGS));
+            uint8_t *control = (uint8_t *)(void *)r, *p = r->data + random_below(RING_BYTES);
+            if (random_below(4) == 0)
                 p = control +
-                    (below(2) ? offsetof(struct rw_lg_ring, tail)
-                              : offsetof(struct rw_lg_ring, head)) +
-                    below(8);
-            *p ^= (uint8_t)(1u << below(8));
+                    (random_below(2) ? offsetof(struct rw_lg_ring, tail)
+                                     : offsetof(struct rw_lg_ring, head)) +
+                    random_below(8);
+            *p ^= (uint8_t)(1u << random_below(8));
         }
         die(&t);
         struct rw_lg_rescue r;

@@ -1,13 +1,7 @@
 /* format/site_cache.c and format/view.c: entries and dictionaries that are damaged are refused or
  * read inside their bounds. */
 #include "entries.h"
-
-static unsigned random_state = 1;
-static unsigned below(unsigned n)
-{
-    random_state = random_state * 1103515245 + 12345;
-    return (random_state >> 8) % n;
-}
+#include "random.h"
 
 static const struct rollway_site_field fields[] = {{"user", ROLLWAY_T_INT_},
                                                    {"ip", ROLLWAY_T_CSTR_}};
@@ -83,10 +77,11 @@ static void damaged_entries(void **state)
             entries_put(&entries, &sites[1], (uint64_t[]){TEXT("text"), INT(5), INT(7)});
         else
             entries_put(&entries, &sites[0], (uint64_t[]){INT(-1), TEXT("1.2.3.4")});
-        for (unsigned k = 1 + below(3); k > 0; k--) {
-            size_t at = 4 + below(entries.entry.size - 4);
+        for (unsigned k = 1 + random_below(3); k > 0; k--) {
+            size_t at = 4 + random_below(entries.entry.size - 4);
             entries.bytes[at] =
-                (char)(below(2) ? below(256) : (unsigned char)entries.bytes[at] ^ 1u << below(8));
+                (char)(random_below(2) ? random_below(256)
+                                       : (unsigned char)entries.bytes[at] ^ 1u << random_below(8));
         }
         char *copy;
         bool fine = view_alone(entries.bytes, entries.entry.size, &entries.view, &copy);
@@ -123,8 +118,8 @@ static void damaged_dictionary(void **state)
         uint8_t *s = entries.map.mem.p + rw_lg_header(&entries.map)->dictionary_at + (size_t)id * 8;
         uint32_t size;
         memcpy(&size, s, 4);
-        for (unsigned k = 1 + below(2); k > 0; k--)
-            s[below(size)] ^= (uint8_t)(1u << below(8));
+        for (unsigned k = 1 + random_below(2); k > 0; k--)
+            s[random_below(size)] ^= (uint8_t)(1u << random_below(8));
         char entry[128] = "";
         struct rw_lg_entry head = {.size = 128, .site = id, .flags = 1};
         memcpy(entry, &head, sizeof(head));

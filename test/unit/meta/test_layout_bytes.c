@@ -4,9 +4,9 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include "base/hash.h"
 #include "meta/image.h"
 #include "meta/layout.h"
+#include "random.h"
 
 enum { HOSTS_MAX = 8, TOPICS_MAX = 40, PARTITIONS_MAX = 16, ROOM = 4 };
 #define GB INT64_C(1000000000)
@@ -218,12 +218,6 @@ static void a_replica_that_no_disk_can_take_stays(void **state)
     assert_int_equal(rw_layout_replace(&w.layout, w.topics), 1);
     assert_int_equal(fits->ids[1], 2);
     assert_int_equal(other->ids[1], 3);
-}
-
-static uint64_t random_below(uint64_t n)
-{
-    static int32_t count;
-    return rw_hash_int(7, count++) % n;
 }
 
 static void any_cluster_comes_to_rest_within_its_racks(void **state)

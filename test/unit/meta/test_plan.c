@@ -1,32 +1,27 @@
 /* In-sync sets, elections, reassignments and placement. */
 #include "cluster.h"
 #include "meta/plan.h"
-
-static uint32_t pick_below(uint64_t *seed, uint32_t n)
-{
-    *seed = *seed * 6364136223846793005u + 1442695040888963407u;
-    return (uint32_t)(*seed >> 33) % n;
-}
+#include "random.h"
 
 /* Some of the brokers 1 to 5, in any order. */
-static void pick_brokers(uint64_t *seed, char ret_digits[6])
+static void pick_brokers(char ret_digits[6])
 {
     memcpy(ret_digits, "12345", 6);
     for (uint32_t i = 0; i < 4; i++) {
-        const uint32_t k = i + pick_below(seed, 5 - i);
+        const uint32_t k = i + random_below(5 - i);
         const char digit = ret_digits[k];
         ret_digits[k] = ret_digits[i];
         ret_digits[i] = digit;
     }
-    ret_digits[1 + pick_below(seed, 4)] = 0;
+    ret_digits[1 + random_below(4)] = 0;
 }
 
-static void take_random_step(struct cluster *c, uint64_t *seed)
+static void take_random_step(struct cluster *c)
 {
-    const int32_t id = 1 + (int32_t)pick_below(seed, 5);
-    const uint32_t step = pick_below(seed, 16);
+    const int32_t id = 1 + (int32_t)random_below(5);
+    const uint32_t step = random_below(16);
     char digits[6];
-    pick_brokers(seed, digits);
+    pick_brokers(digits);
     if (broker(c, id)->fenced) {
         c->disks[id] = (uint8_t)(c->disks[id] + (step == 0));
         start(c, id);
@@ -239,14 +234,13 @@ static void a_fenced_broker_gets_replicas_only_where_it_must(void **test_state)
 static void invariants_hold_whatever_is_asked(void **test_state)
 {
     struct cluster *c = *test_state;
-    uint64_t seed = 1;
     start(c, 4);
     start(c, 5);
     for (int i = 0; i < 30000; i++) {
         struct rw_plan before;
         rw_plan_begin(&before, &c->rig.meta, &c->rig.policy, topic(c), 0);
         const int32_t epoch = before.was->leader_epoch;
-        take_random_step(c, &seed);
+        take_random_step(c);
         check_invariants(c, &before, epoch);
     }
     assert_true(topic(c)->partitions[0].leader_epoch > 500);
