@@ -16,6 +16,19 @@ static inline void write_file(const char *folder, const char *name, const char *
     assert_int_equal(fclose(f), 0);
 }
 
+/* Its first megabyte, until the next call. Empty: there is no such file. */
+static inline const char *read_file(const char *folder, const char *name)
+{
+    static char text[1 << 20];
+    char path[512];
+    assert_true(snprintf(path, sizeof(path), "%s/%s", folder, name) < (int)sizeof(path));
+    FILE *f = fopen(path, "re");
+    text[f ? fread(text, 1, sizeof(text) - 1, f) : 0] = 0;
+    if (f)
+        fclose(f);
+    return text;
+}
+
 static inline int remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st;

@@ -11,19 +11,6 @@
 
 static const struct rollway_log_options os = {.durability = ROLLWAY_DURABLE_OS};
 
-/* "" when there is no such file. */
-static const char *read_file(const char *dir, const char *name, char text[512])
-{
-    char path[256];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    FILE *f = fopen(path, "r");
-    size_t n = f ? fread(text, 1, 511, f) : 0;
-    text[n] = 0;
-    if (f)
-        fclose(f);
-    return text;
-}
-
 static void flip(const char *dir, long at)
 {
     char path[256], byte;
@@ -87,7 +74,6 @@ static void every_way_to_a_log_meets_the_same_lock(void **state)
 static void a_data_directory_is_no_log(void **state)
 {
     const struct fixture *f = *state;
-    char text[512];
     struct rollway_log *log = NULL;
     make_data_dir(f);
     for (int read_only = 0; read_only < 2; read_only++) {
@@ -95,9 +81,9 @@ static void a_data_directory_is_no_log(void **state)
         assert_int_equal(rollway_log_open(f->root, &o, &log), ROLLWAY_E_INVAL);
         assert_non_null(strstr(rollway_log_error(NULL), "data directory of a broker"));
     }
-    assert_string_equal(read_file(f->root, "recovery-point-offset-checkpoint", text),
+    assert_string_equal(read_file(f->root, "recovery-point-offset-checkpoint"),
                         "0\n2\nother 1 33\nevents 0 10\n");
-    assert_string_equal(read_file(f->root, ".kafka_cleanshutdown", text), "{}");
+    assert_string_equal(read_file(f->root, ".kafka_cleanshutdown"), "{}");
 }
 
 static void must_exist_makes_no_log_of_a_directory(void **state)
@@ -116,7 +102,7 @@ static void must_exist_makes_no_log_of_a_directory(void **state)
 static void damage_below_the_parents_recovery_point_is_kept(void **state)
 {
     const struct fixture *f = *state;
-    char text[512], mark[96];
+    char mark[96];
     make_data_dir(f);
     flip(f->dir, 70);
     snprintf(mark, sizeof(mark), "%s/.kafka_cleanshutdown", f->root);
@@ -124,38 +110,36 @@ static void damage_below_the_parents_recovery_point_is_kept(void **state)
         if (!clean)
             assert_int_equal(unlink(mark), 0);
         struct rollway_log *log = open_with(f, os);
-        assert_string_equal(read_file(f->root, ".kafka_cleanshutdown", text), "");
+        assert_string_equal(read_file(f->root, ".kafka_cleanshutdown"), "");
         assert_int_equal(rollway_log_cut_bytes(log), 0);
         assert_int_equal(rollway_log_end_offset(log), 10);
         assert_int_equal(count_from(log, 1), 9);
         assert_int_equal(rollway_log_close(log), ROLLWAY_OK);
         /* It is put back when it was there. */
-        assert_int_equal(*read_file(f->root, ".kafka_cleanshutdown", text) != 0, clean);
+        assert_int_equal(*read_file(f->root, ".kafka_cleanshutdown") != 0, clean);
     }
 }
 
 static void the_data_directory_hears_of_trim_and_truncate(void **state)
 {
     const struct fixture *f = *state;
-    char text[512];
     make_data_dir(f);
     struct rollway_log *log = open_with(f, os);
     assert_int_equal(rollway_log_trim(log, 4), ROLLWAY_OK);
-    assert_non_null(
-        strstr(read_file(f->root, "log-start-offset-checkpoint", text), "events 0 4\n"));
+    assert_non_null(strstr(read_file(f->root, "log-start-offset-checkpoint"), "events 0 4\n"));
     assert_int_equal(rollway_log_truncate(log, 6), ROLLWAY_OK);
-    assert_non_null(
-        strstr(read_file(f->root, "recovery-point-offset-checkpoint", text), "events 0 6\n"));
+    const char *text = read_file(f->root, "recovery-point-offset-checkpoint");
+    assert_non_null(strstr(text, "events 0 6\n"));
     assert_non_null(strstr(text, "other 1 33\n"));
-    assert_non_null(
-        strstr(read_file(f->root, "replication-offset-checkpoint", text), "events 0 6\n"));
+    text = read_file(f->root, "replication-offset-checkpoint");
+    assert_non_null(strstr(text, "events 0 6\n"));
     assert_non_null(strstr(text, "other 1 30\n"));
     assert_int_equal(rollway_log_close(log), ROLLWAY_OK);
     log = open_with(f, os);
     assert_int_equal(rollway_log_start_offset(log), 4);
     assert_int_equal(rollway_log_end_offset(log), 6);
     assert_int_equal(rollway_log_close(log), ROLLWAY_OK);
-    assert_string_equal(read_file(f->dir, "log-start-offset-checkpoint", text), "");
+    assert_string_equal(read_file(f->dir, "log-start-offset-checkpoint"), "");
 }
 
 /* A start is written at once, a recovery point now and then: one may be there without the other. */

@@ -1,10 +1,6 @@
 /* What a program sees of its own lines, and when: the file right after a call, or soon. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "program.h"
 
-#include <cmocka.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -19,33 +15,13 @@
 #include <unistd.h>
 
 #include "os/ticks.h"
-#include "rollway/logger.h"
-#include "files.h"
-
-static char dir[64], path[96], text[1 << 20];
-
-static int make_dir(void **state)
-{
-    (void)state;
-    snprintf(dir, sizeof(dir), "/tmp/rw_calls_XXXXXX");
-    if (!mkdtemp(dir) || setenv("XDG_STATE_HOME", dir, 1) != 0)
-        return 1;
-    snprintf(path, sizeof(path), "%s/app.log", dir);
-    return 0;
-}
-
-static int remove_dir(void **state)
-{
-    (void)state;
-    return remove_folder(dir);
-}
 
 /* Nothing but a pause of an hour between writes keeps lines back. */
 static void start(const char *more)
 {
     char settings[1024];
     snprintf(settings, sizeof(settings),
-             "appender.f.type=file\nappender.f.path=%s\nappender.f.flush.interval=1h\n%s", path,
+             "appender.f.type=file\nappender.f.path=%s\nappender.f.flush.interval=1h\n%s", app_log,
              more);
     struct rollway_logger_options o = {.size = sizeof(o), .name = "test", .settings = settings};
     if (rollway_logger_start(&o) != 0)
@@ -54,20 +30,12 @@ static void start(const char *more)
 
 static const char *content(void)
 {
-    FILE *f = fopen(path, "re");
-    size_t n = f ? fread(text, 1, sizeof(text) - 1, f) : 0;
-    if (f)
-        fclose(f);
-    text[n] = 0;
-    return text;
+    return read_file(dir, "app.log");
 }
 
 static unsigned lines(void)
 {
-    unsigned n = 0;
-    for (const char *p = content(); (p = strchr(p, '\n')); p++)
-        n++;
-    return n;
+    return (unsigned)count("app.log", "\n");
 }
 
 /* However long it takes on this machine: far less than what is waited for otherwise. */
@@ -75,8 +43,8 @@ static void wait_for(const char *what)
 {
     for (int i = 0; i < 20000 && !strstr(content(), what); i++)
         usleep(1000);
-    if (!strstr(text, what))
-        fail_msg("no <%s> in:\n%s", what, text);
+    if (!strstr(content(), what))
+        fail_msg("no <%s> in:\n%s", what, content());
 }
 
 /* A call waits a second for its line, and no longer. A busy machine may stall the writer for so
@@ -212,7 +180,7 @@ static void last_words_are_in_the_file(void **state)
         int status;
         assert_int_equal(waitpid(child, &status, 0), child);
         assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 3);
-        FILE *f = fopen(path, "re");
+        FILE *f = fopen(app_log, "re");
         char line[256] = "", last[64];
         assert_non_null(f);
         while (fgets(line, sizeof(line), f))
@@ -229,7 +197,7 @@ static void last_words_are_in_the_file(void **state)
 static void a_file_and_nothing_to_set(void **state)
 {
     (void)state;
-    assert_int_equal(rollway_logger_open(path), 0);
+    assert_int_equal(rollway_logger_open(app_log), 0);
     rollway_info("hello", "user", 7);
     assert_int_equal(rollway_logger_close(60000), 0);
     assert_non_null(strstr(content(), "level=info msg=hello user=7\n"));
@@ -259,7 +227,7 @@ static void a_path_relative_to_the_root(void **state)
     char before[4096];
     assert_non_null(getcwd(before, sizeof(before)));
     assert_int_equal(chdir("/"), 0);
-    assert_int_equal(rollway_logger_open(path + 1), 0);
+    assert_int_equal(rollway_logger_open(app_log + 1), 0);
     assert_int_equal(chdir(dir), 0);
     assert_int_equal(rollway_logger_reload(), 0);
     rollway_info("moved");
@@ -300,7 +268,7 @@ static void levels_and_formats_made_at_run_time(void **state)
         rollway_to(quiet, level, "fields", "level_number", level);
     }
     assert_int_equal(rollway_logger_close(60000), 0);
-    (void)content();
+    const char *text = content();
     for (int level = ROLLWAY_TRACE; level <= ROLLWAY_FATAL; level++) {
         char line[96];
         snprintf(line, sizeof(line), "level=%s msg=\"v %s %d No such file or directory\"\n",
@@ -380,7 +348,7 @@ static void reports_are_whole_and_counted_once(void **state)
 {
     (void)state;
     struct rlimit before, low;
-    char want[32], *at = text;
+    char want[32];
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
     signal(SIGXFSZ, SIG_IGN);
     start("rings.dir=none\nlevel.rollway=off\nappender.f.format=%m{raw}\n");
@@ -395,7 +363,7 @@ static void reports_are_whole_and_counted_once(void **state)
     assert_int_equal(rollway_logger_get_appender_stats(0, &s), 0);
     assert_int_equal(s.written, 100);
     assert_int_equal(rollway_logger_close(60000), 0);
-    (void)content();
+    const char *at = content();
     for (int i = 100; i < 200; i++) {
         int n = snprintf(want, sizeof(want), "report %d\n\tone\n\ttwo\n", i);
         assert_memory_equal(at, want, (size_t)n);
@@ -444,8 +412,6 @@ static void close_waits_for_a_call_that_is_under_way(void **state)
     munmap(mapped, MAPPED);
     assert_non_null(strstr(content(), "of=second"));
 }
-
-#define TEST(f) cmocka_unit_test_setup_teardown(f, make_dir, remove_dir)
 
 int main(void)
 {

@@ -1,11 +1,7 @@
 /* The library as a program uses it: calls, policies, levels, fork, close and start again, kill and
  * rescue. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "program.h"
 
-#include <cmocka.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -14,28 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "logger/process.h"
-#include "rollway/logger.h"
-#include "files.h"
 
 enum { THREADS = 4, EACH = 20000 };
-
-static char dir[64], path[96];
-
-static void make_dir(void)
-{
-    snprintf(dir, sizeof(dir), "/tmp/rw_logger_XXXXXX");
-    assert_non_null(mkdtemp(dir));
-    snprintf(path, sizeof(path), "%s/app.log", dir);
-}
-
-static void remove_dir(void)
-{
-    assert_int_equal(remove_folder(dir), 0);
-}
 
 static void start(const char *more)
 {
@@ -43,7 +24,7 @@ static void start(const char *more)
     snprintf(
         settings, sizeof(settings),
         "appender.f.type=file\nappender.f.path=%s\nrings.dir=%s\nappender.f.overflow=block\n%s",
-        path, dir, more);
+        app_log, dir, more);
     struct rollway_logger_options o = {.size = sizeof(o), .name = "test", .settings = settings};
     int rc = rollway_logger_start(&o);
     if (rc)
@@ -55,51 +36,15 @@ static void stop(void)
     assert_int_equal(rollway_logger_close(60000), 0);
 }
 
-/* The file's text; the caller frees. */
-static char *content(void)
-{
-    FILE *f = fopen(path, "re");
-    if (!f)
-        return strdup("");
-    char *text = NULL;
-    size_t n = 0, cap = 0, got;
-    do {
-        cap += 1 << 16;
-        text = realloc(text, cap + 1);
-        assert_non_null(text);
-        got = fread(text + n, 1, cap - n, f);
-        n += got;
-    } while (got);
-    text[n] = 0;
-    fclose(f);
-    return text;
-}
-
-/* Line by line: sanitizers go over all that is given to a search, each time. */
-static size_t count(const char *text, const char *what)
-{
-    size_t n = 0, size = strlen(what);
-    for (const char *end = text + strlen(text), *line = text, *next; line < end; line = next) {
-        const char *nl = memchr(line, '\n', (size_t)(end - line));
-        next = nl ? nl + 1 : end;
-        for (const char *p = line; (p = memmem(p, (size_t)(next - p), what, size)); p += size)
-            n++;
-    }
-    return n;
-}
-
 static void has(const char *what)
 {
-    char *text = content();
-    if (!strstr(text, what))
-        fail_msg("no <%s> in:\n%s", what, text);
-    free(text);
+    if (!count("app.log", what))
+        fail_msg("no <%s> in:\n%s", what, read_file(dir, "app.log"));
 }
 
 static void every_kind_of_value(void **state)
 {
     (void)state;
-    make_dir();
     start("");
     errno = ENOENT;
     char name[] = "gopher";
@@ -114,7 +59,6 @@ static void every_kind_of_value(void **state)
         "bytes=01ff c=x b=true\n");
     has("level=error msg=failed path=/x error=\"No such file or directory\" errno=2\n");
     has("msg=\"it is 90 % of 2.50,    ab|cd   |ef\"\n");
-    remove_dir();
 }
 
 static void *flood(void *arg)
@@ -128,9 +72,10 @@ static void *flood(void *arg)
 /* Each line of each thread once, in its order. */
 static void check_flood(int threads, int each)
 {
-    char *text = content(), *save = NULL;
+    FILE *f = fopen(app_log, "re");
     int next[THREADS] = {0};
-    for (char *line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save)) {
+    assert_non_null(f);
+    for (char line[1024]; fgets(line, sizeof(line), f);) {
         int t, i;
         const char *fields = strstr(line, " t=");
         if (!fields)
@@ -141,13 +86,12 @@ static void check_flood(int threads, int each)
     }
     for (int t = 0; t < threads; t++)
         assert_int_equal(next[t], each);
-    free(text);
+    fclose(f);
 }
 
 static void nothing_is_lost_when_calls_may_wait(void **state)
 {
     (void)state;
-    make_dir();
     start("overflow=block\nring.bytes=256KiB\n");
     pthread_t threads[THREADS];
     for (intptr_t t = 0; t < THREADS; t++)
@@ -161,13 +105,11 @@ static void nothing_is_lost_when_calls_may_wait(void **state)
     assert_int_equal(s.accepted, THREADS * EACH);
     assert_int_equal(s.written, THREADS * EACH);
     stop();
-    remove_dir();
 }
 
 /* The collector is locked out: one ring is all the room there is. */
 static void dropped_by_policy(const char *policy, bool oldest)
 {
-    make_dir();
     char more[128];
     snprintf(more, sizeof(more), "ring.bytes=256KiB\noverflow=%s\nlevel.rollway=off\n", policy);
     start(more);
@@ -179,14 +121,11 @@ static void dropped_by_policy(const char *policy, bool oldest)
     struct rollway_logger_stats s = {.size = sizeof(s)};
     assert_int_equal(rollway_logger_flush(60000), 0);
     rollway_logger_get_stats(&s);
-    char *text = content();
-    size_t lines = count(text, "msg=d ");
+    size_t lines = count("app.log", "msg=d ");
     assert_true(s.dropped[ROLLWAY_INFO] > 0);
     assert_int_equal(lines + s.dropped[ROLLWAY_INFO], EACH);
-    assert_int_equal(strstr(text, " i=19999 ") != NULL, oldest);
-    free(text);
+    assert_int_equal(count("app.log", " i=19999 ") > 0, oldest);
     stop();
-    remove_dir();
 }
 
 static void the_newest_is_dropped(void **state)
@@ -204,7 +143,6 @@ static void the_oldest_is_dropped(void **state)
 static void levels_and_switches(void **state)
 {
     (void)state;
-    make_dir();
     start("level=warn\nlevel.net=debug\n");
     struct rollway_logger *net = rollway_logger_get("net.http");
     assert_ptr_equal(net, rollway_logger_get("net.http"));
@@ -218,36 +156,28 @@ static void levels_and_switches(void **state)
     assert_int_equal(rollway_logger_set_level("", ROLLWAY_INFO), 0);
     rollway_info("now");
     stop();
-    char *text = content();
-    assert_int_equal(count(text, "msg=below"), 1); /* switched on */
-    assert_int_equal(count(text, "logger=net.http msg=named"), 2);
-    assert_int_equal(count(text, "msg=\"too low\""), 1);
-    assert_int_equal(count(text, "msg=now"), 1);
-    free(text);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=below"), 1); /* switched on */
+    assert_int_equal(count("app.log", "logger=net.http msg=named"), 2);
+    assert_int_equal(count("app.log", "msg=\"too low\""), 1);
+    assert_int_equal(count("app.log", "msg=now"), 1);
 }
 
 static void limits_of_a_call_site(void **state)
 {
     (void)state;
-    make_dir();
     start("");
     for (int i = 0; i < 100; i++) {
         rollway_every(60000, ROLLWAY_INFO, "often");
         rollway_sample(10, ROLLWAY_INFO, "sampled");
     }
     stop();
-    char *text = content();
-    assert_int_equal(count(text, "msg=often"), 1);
-    assert_int_equal(count(text, "msg=sampled sample=10"), 10);
-    free(text);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=often"), 1);
+    assert_int_equal(count("app.log", "msg=sampled sample=10"), 10);
 }
 
 static void context_is_the_threads_own(void **state)
 {
     (void)state;
-    make_dir();
     start("");
     assert_int_equal(rollway_context_set("request", "r 1"), 0);
     rollway_info("with", "a", 1);
@@ -259,7 +189,6 @@ static void context_is_the_threads_own(void **state)
     has("level=error logger=bare msg=\"nothing but its head\"\n");
     has("msg=with request=\"r 1\" a=1\n");
     has("msg=without a=1\n");
-    remove_dir();
 }
 
 static void *log_once(void *arg)
@@ -271,7 +200,6 @@ static void *log_once(void *arg)
 static void threads_that_come_and_go_share_rings(void **state)
 {
     (void)state;
-    make_dir();
     start("overflow=block\n");
     for (intptr_t i = 0; i < 2000; i++) {
         pthread_t t;
@@ -282,10 +210,7 @@ static void threads_that_come_and_go_share_rings(void **state)
     rollway_logger_get_stats(&s);
     assert_true(s.rings <= 2);
     stop();
-    char *text = content();
-    assert_int_equal(count(text, "msg=short"), 2000);
-    free(text);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=short"), 2000);
 }
 
 static _Atomic int handled; /* signals that come together are one */
@@ -299,7 +224,6 @@ static void on_signal(int number)
 static void signal_handlers_may_log(void **state)
 {
     (void)state;
-    make_dir();
     start("overflow=block\nring.bytes=256KiB\n");
     signal(SIGPROF, on_signal);
     pthread_t self = pthread_self(), t;
@@ -314,12 +238,9 @@ static void signal_handlers_may_log(void **state)
     struct rollway_logger_stats s = {.size = sizeof(s)};
     rollway_logger_get_stats(&s);
     stop();
-    char *text = content();
-    assert_int_equal(count(text, "msg=between"), 300);
-    assert_int_equal(count(text, "msg=signal number=27") + s.dropped[ROLLWAY_WARN], handled);
+    assert_int_equal(count("app.log", "msg=between"), 300);
+    assert_int_equal(count("app.log", "msg=signal number=27") + s.dropped[ROLLWAY_WARN], handled);
     assert_true(handled > 0);
-    free(text);
-    remove_dir();
 }
 
 static void a_child_has_a_logger_of_its_own(void **state)
@@ -328,7 +249,6 @@ static void a_child_has_a_logger_of_its_own(void **state)
 #ifdef __SANITIZE_THREAD__
     skip(); /* it does not know threads that are started in a child of a process with threads */
 #endif
-    make_dir();
     start("");
     for (int i = 0; i < 50; i++)
         rollway_info("parent", "i", i);
@@ -342,18 +262,14 @@ static void a_child_has_a_logger_of_its_own(void **state)
     assert_int_equal(status, 0);
     rollway_info("after");
     stop();
-    char *text = content();
-    assert_int_equal(count(text, "msg=parent"), 50);
-    assert_int_equal(count(text, "msg=child"), 1);
-    assert_int_equal(count(text, "msg=after"), 1);
-    free(text);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=parent"), 50);
+    assert_int_equal(count("app.log", "msg=child"), 1);
+    assert_int_equal(count("app.log", "msg=after"), 1);
 }
 
 static void closed_and_started_again(void **state)
 {
     (void)state;
-    make_dir();
     for (int i = 0; i < 3; i++) {
         start("");
         rollway_info("round", "i", i);
@@ -361,24 +277,19 @@ static void closed_and_started_again(void **state)
         rollway_info("between rounds");
     }
     assert_int_equal(rollway_logger_close(100), 0);
-    char *text = content();
-    assert_int_equal(count(text, "msg=round"), 3);
-    assert_int_equal(count(text, "between"), 0);
-    free(text);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=round"), 3);
+    assert_int_equal(count("app.log", "between"), 0);
 }
 
 static void each_call_is_written_in_sync_mode(void **state)
 {
     (void)state;
-    make_dir();
     start("mode=sync\n");
     rollway_info("first");
     has("msg=first");
     rollway_infof("second %d", 2);
     has("msg=\"second 2\"");
     stop();
-    remove_dir();
 }
 
 /* Killed at any moment: what was counted after its call had returned is there once. */
@@ -392,7 +303,7 @@ static void a_killed_process_loses_nothing(void **state)
     assert_true(page != MAP_FAILED);
     _Atomic int *done = page;
     for (int round = 0; round < 8; round++) {
-        make_dir();
+        assert_true(remove_folder(dir) == 0 && mkdir(dir, 0700) == 0);
         *done = 0;
         pid_t child = fork();
         if (child == 0) {
@@ -409,13 +320,10 @@ static void a_killed_process_loses_nothing(void **state)
         start("");
         assert_int_equal(rollway_logger_flush(20000), 0);
         stop();
-        char *text = content();
-        int lines = (int)count(text, "msg=k ");
-        free(text);
+        int lines = (int)count("app.log", "msg=k ");
         /* The call that was under way may be there, too. */
         assert_in_range(lines, *done, *done + 1);
         check_flood(1, lines);
-        remove_dir();
     }
     munmap(page, 4096);
 }
@@ -500,14 +408,13 @@ static void settings_with_blanks_and_capitals(void **state)
 static void settings_are_read_again(void **state)
 {
     (void)state;
-    make_dir();
     char file[96], text[512];
     snprintf(file, sizeof(file), "%s/logger.conf", dir);
     for (int round = 0; round < 2; round++) {
         snprintf(text, sizeof(text),
                  "rings.dir=%s\nlevel=%s\nappender.f.type=file\nappender.f.path=%s\nappender.f."
                  "format=%s\n",
-                 dir, round ? "debug" : "info", path, round ? "json" : "logfmt");
+                 dir, round ? "debug" : "info", app_log, round ? "json" : "logfmt");
         write_file(dir, "logger.conf", text);
         struct rollway_logger_options o = {.size = sizeof(o), .name = "test", .file = file};
         assert_int_equal(round ? rollway_logger_reload() : rollway_logger_start(&o), 0);
@@ -518,20 +425,16 @@ static void settings_are_read_again(void **state)
     assert_int_equal(rollway_logger_reload(), -2);
     rollway_info("still");
     stop();
-    char *all = content();
-    assert_int_equal(count(all, "low"), 1);
-    assert_int_equal(count(all, "msg=high round=0"), 1);
-    assert_int_equal(count(all, "\"message\":\"high\",\"round\":1"), 1);
-    assert_int_equal(count(all, "\"message\":\"still\""), 1);
-    free(all);
-    remove_dir();
+    assert_int_equal(count("app.log", "low"), 1);
+    assert_int_equal(count("app.log", "msg=high round=0"), 1);
+    assert_int_equal(count("app.log", "\"message\":\"high\",\"round\":1"), 1);
+    assert_int_equal(count("app.log", "\"message\":\"still\""), 1);
 }
 
 /* While it is away, the journal is written over more than once. */
 static void an_appender_goes_and_comes_back(void **state)
 {
     (void)state;
-    make_dir();
     char file[96], text[512], second[96];
     snprintf(file, sizeof(file), "%s/logger.conf", dir);
     snprintf(second, sizeof(second), "%s/second.log", dir);
@@ -539,7 +442,7 @@ static void an_appender_goes_and_comes_back(void **state)
         snprintf(text, sizeof(text),
                  "rings.dir=%s\njournal.bytes=1MiB\noverflow=block\nappender.f.type=file\nappender."
                  "f.path=%s\nappender.f.overflow=block\n%s%s\n",
-                 dir, path, round == 1 ? "#" : "appender.g.type=file\nappender.g.path=", second);
+                 dir, app_log, round == 1 ? "#" : "appender.g.type=file\nappender.g.path=", second);
         write_file(dir, "logger.conf", text);
         struct rollway_logger_options o = {.size = sizeof(o), .name = "test", .file = file};
         assert_int_equal(round ? rollway_logger_reload() : rollway_logger_start(&o), 0);
@@ -549,40 +452,34 @@ static void an_appender_goes_and_comes_back(void **state)
                          0); /* what is still in a ring, a new appender gets too */
     }
     stop();
-    char *all = content();
-    assert_int_equal(count(all, "msg=line"), 100020);
-    free(all);
-    assert_int_equal(rename(second, path), 0);
-    all = content();
-    assert_int_equal(count(all, "round=0"), 10);
-    assert_int_equal(count(all, "round=1"), 0);
-    assert_int_equal(count(all, "round=2"), 10);
-    free(all);
-    remove_dir();
+    assert_int_equal(count("app.log", "msg=line"), 100020);
+    assert_int_equal(count("second.log", "round=0"), 10);
+    assert_int_equal(count("second.log", "round=1"), 0);
+    assert_int_equal(count("second.log", "round=2"), 10);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_kind_of_value),
-        cmocka_unit_test(nothing_is_lost_when_calls_may_wait),
-        cmocka_unit_test(the_newest_is_dropped),
-        cmocka_unit_test(the_oldest_is_dropped),
-        cmocka_unit_test(levels_and_switches),
-        cmocka_unit_test(limits_of_a_call_site),
-        cmocka_unit_test(context_is_the_threads_own),
-        cmocka_unit_test(threads_that_come_and_go_share_rings),
-        cmocka_unit_test(signal_handlers_may_log),
-        cmocka_unit_test(a_child_has_a_logger_of_its_own),
-        cmocka_unit_test(closed_and_started_again),
-        cmocka_unit_test(each_call_is_written_in_sync_mode),
-        cmocka_unit_test(a_killed_process_loses_nothing),
-        cmocka_unit_test(settings_that_are_wrong_are_named),
-        cmocka_unit_test(options_without_a_size),
-        cmocka_unit_test(settings_with_blanks_and_capitals),
-        cmocka_unit_test(formats_that_others_cut),
-        cmocka_unit_test(settings_are_read_again),
-        cmocka_unit_test(an_appender_goes_and_comes_back),
+        TEST(every_kind_of_value),
+        TEST(nothing_is_lost_when_calls_may_wait),
+        TEST(the_newest_is_dropped),
+        TEST(the_oldest_is_dropped),
+        TEST(levels_and_switches),
+        TEST(limits_of_a_call_site),
+        TEST(context_is_the_threads_own),
+        TEST(threads_that_come_and_go_share_rings),
+        TEST(signal_handlers_may_log),
+        TEST(a_child_has_a_logger_of_its_own),
+        TEST(closed_and_started_again),
+        TEST(each_call_is_written_in_sync_mode),
+        TEST(a_killed_process_loses_nothing),
+        TEST(settings_that_are_wrong_are_named),
+        TEST(options_without_a_size),
+        TEST(settings_with_blanks_and_capitals),
+        TEST(formats_that_others_cut),
+        TEST(settings_are_read_again),
+        TEST(an_appender_goes_and_comes_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* What the settings say about records that are too many, destinations that fail, and what people
  * are told: seen in a program's output. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "program.h"
 
-#include <cmocka.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <pty.h>
@@ -20,23 +16,8 @@
 #include <unistd.h>
 
 #include "logger/process.h"
-#include "rollway/logger.h"
-#include "files.h"
 
 enum { MANY = 40000, WAIT_MS = 20000 };
-
-static char dir[64];
-
-static void make_dir(void)
-{
-    snprintf(dir, sizeof(dir), "/tmp/rw_policy_XXXXXX");
-    assert_non_null(mkdtemp(dir));
-}
-
-static void remove_dir(void)
-{
-    assert_int_equal(remove_folder(dir), 0);
-}
 
 static void nap(int ms)
 {
@@ -72,23 +53,6 @@ static void start(const char *settings)
 static void stop(void)
 {
     assert_int_equal(rollway_logger_close(WAIT_MS), 0);
-}
-
-/* In lines of the file, each read by itself: sanitizers go over the whole text at each search in
- * it. */
-static size_t count(const char *name, const char *what)
-{
-    char path[128], *line = NULL;
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
-    FILE *f = fopen(path, "re");
-    size_t n = 0, cap = 0;
-    while (f && getline(&line, &cap, f) >= 0)
-        for (const char *p = line; (p = strstr(p, what)); p += strlen(what))
-            n++;
-    free(line);
-    if (f)
-        fclose(f);
-    return n;
 }
 
 static struct rollway_logger_appender_stats stats_of(const char *name)
@@ -152,7 +116,6 @@ static void heal(void)
 static void start_bad(const char *overflow)
 {
     char settings[1024], path[192];
-    make_dir();
     snprintf(settings, sizeof(settings),
              "overflow = block\njournal.bytes = 1MiB\n"
              "appender.good.type = file\nappender.good.path = @/good.log\n"
@@ -207,7 +170,6 @@ static void the_oldest_go_first(void **state)
     struct rollway_logger_appender_stats s;
     flood_bad("", &s);
     assert_int_equal(count("sub/bad.log", " i=39999 "), 1);
-    remove_dir();
 }
 
 static void the_first_ones_stay(void **state)
@@ -222,7 +184,6 @@ static void the_first_ones_stay(void **state)
             fail_msg("%d is not there once", i);
         i += 499;
     }
-    remove_dir();
 }
 
 static void an_open_breaker_holds_nobody_up(void **state)
@@ -230,7 +191,6 @@ static void an_open_breaker_holds_nobody_up(void **state)
     (void)state;
     struct rollway_logger_appender_stats s;
     flood_bad("appender.bad.overflow = breaker\n", &s);
-    remove_dir();
 }
 
 static void waiting_has_an_end(void **state)
@@ -238,7 +198,6 @@ static void waiting_has_an_end(void **state)
     (void)state;
     struct rollway_logger_appender_stats s;
     flood_bad("appender.bad.overflow = block 100ms\n", &s);
-    remove_dir();
 }
 
 static void *heal_later(void *unused)
@@ -262,7 +221,6 @@ static void blocked_until_it_writes_again(void **state)
     stop();
     assert_int_equal(count("good.log", "msg=flood"), MANY);
     assert_int_equal(count("sub/bad.log", "msg=flood"), MANY);
-    remove_dir();
 }
 
 /* Errors are kept, the rest makes way for them. */
@@ -284,7 +242,6 @@ static void levels_have_policies_of_their_own(void **state)
     assert_true(s.dropped[ROLLWAY_INFO] > 0);
     stop();
     assert_int_equal(count("sub/bad.log", "msg=rare"), MANY / 100);
-    remove_dir();
 }
 
 /* As if their threads got no processor. */
@@ -300,7 +257,6 @@ static void pause_appenders(bool pause)
 static void an_appender_that_sleeps_through_a_lap_counts_its_drops(void **state)
 {
     (void)state;
-    make_dir();
     start("poll = 1s\njournal.bytes = 1MiB\nring.bytes = 4MiB\nlevel.rollway = off\n"
           "appender.f.type = file\nappender.f.path = @/app.log\n");
     for (int i = 0; i < 2001; i++)
@@ -316,7 +272,6 @@ static void an_appender_that_sleeps_through_a_lap_counts_its_drops(void **state)
     struct rollway_logger_appender_stats s = stats_of("f");
     stop();
     assert_int_equal(count("app.log", "msg=flood") + dropped(&s), MANY);
-    remove_dir();
 }
 
 static int refuse(void *arg, const struct rollway_event *event)
@@ -342,7 +297,6 @@ static void appenders_go_on_after_a_reload_that_timed_out(void **state)
 {
     (void)state;
     static _Atomic int stage;
-    make_dir();
     assert_int_equal(rollway_logger_add_callback("hang", hang_once, &stage), 0);
     start("appender.c.type = callback\nappender.c.callback = hang\n"
           "appender.f.type = file\nappender.f.path = @/app.log\n");
@@ -357,7 +311,6 @@ static void appenders_go_on_after_a_reload_that_timed_out(void **state)
     assert_int_equal(count("app.log", "msg=after"), 1);
     assert_int_equal(rollway_logger_reload(), 0);
     stop();
-    remove_dir();
 }
 
 static int log_another(void *arg, const struct rollway_event *event)
@@ -374,7 +327,6 @@ static void a_flush_ends_although_the_appender_never_catches_up(void **state)
 {
     (void)state;
     static _Atomic bool endless = true;
-    make_dir();
     assert_int_equal(rollway_logger_add_callback("another", log_another, &endless), 0);
     start("appender.c.type = callback\nappender.c.callback = another\n");
     for (int i = 0; i < 50; i++)
@@ -384,14 +336,12 @@ static void a_flush_ends_although_the_appender_never_catches_up(void **state)
     assert_int_equal(rc, 0);
     adds_up();
     stop();
-    remove_dir();
 }
 
 static void what_fails_is_counted(void **state)
 {
     (void)state;
     int calls = 0;
-    make_dir();
     assert_int_equal(rollway_logger_add_callback("refuse", refuse, &calls), 0);
     start("appender.c.type = callback\nappender.c.callback = refuse\n");
     for (int i = 0; i < 400; i++)
@@ -402,7 +352,6 @@ static void what_fails_is_counted(void **state)
     assert_int_equal(s.written, 300);
     assert_string_equal(s.type, "callback");
     stop();
-    remove_dir();
 }
 
 /* ---- settings are read again at a signal ---- */
@@ -425,7 +374,6 @@ static void wait_for(const char *name, const char *what)
 static void read_again_at_a_signal(void **state)
 {
     (void)state;
-    make_dir();
     struct sigaction old = {.sa_handler = hear}, now;
     assert_int_equal(sigaction(SIGHUP, &old, NULL), 0);
 #define FILE_(name)                                                                                \
@@ -451,7 +399,6 @@ static void read_again_at_a_signal(void **state)
     assert_int_equal(count("two.log", "msg=low n=2"), 1);
     assert_int_equal(count("two.log", "msg=low n=3"), 1);
     assert_int_equal(count("two.log", "line 2: level: must be trace"), 1);
-    remove_dir();
 }
 
 static _Atomic bool enough;
@@ -468,7 +415,6 @@ static void *keep_logging(void *arg)
 static void nothing_is_lost_when_read_again(void **state)
 {
     (void)state;
-    make_dir();
     pthread_t thread;
     int n = 0;
     enough = false;
@@ -489,13 +435,11 @@ static void nothing_is_lost_when_read_again(void **state)
     char last[32];
     snprintf(last, sizeof(last), " i=%d\n", n - 1);
     assert_int_equal(count("same.log", last), 1);
-    remove_dir();
 }
 
 static void what_memory_holds_stays(void **state)
 {
     (void)state;
-    make_dir();
     char text[4096];
     size_t n, all;
     start("level.rollway = off\nappender.m.type = memory\nappender.m.format = %m%k\n");
@@ -509,14 +453,12 @@ static void what_memory_holds_stays(void **state)
     assert_int_equal(rollway_logger_memory("m", text, sizeof(text), &n), 20);
     assert_memory_equal(text, "kept i=98\nkept i=99\n", 20);
     stop();
-    remove_dir();
 }
 
 /* And what was had before stays: SIGHUP would end the program otherwise. */
 static void not_every_signal_can_be_had(void **state)
 {
     (void)state;
-    make_dir();
     start(FILE_("x.log"));
     assert_int_equal(rollway_logger_reload_on(SIGHUP), 0);
     assert_int_equal(rollway_logger_reload_on(SIGKILL), -2);
@@ -524,7 +466,6 @@ static void not_every_signal_can_be_had(void **state)
     assert_int_equal(kill(getpid(), SIGHUP), 0);
     wait_for("x.log", "the settings were read again");
     stop();
-    remove_dir();
     assert_int_equal(rollway_logger_reload_on(SIGKILL), -2);
     assert_int_equal(rollway_logger_reload_on(-1), -2);
     assert_int_equal(rollway_logger_reload_on(0), 0);
@@ -535,7 +476,6 @@ static void not_every_signal_can_be_had(void **state)
 static void rates_and_samples(void **state)
 {
     (void)state;
-    make_dir();
     struct rollway_logger *noisy = rollway_logger_get("noisy"),
                           *below = rollway_logger_get("noisy.part"),
                           *sampled = rollway_logger_get("sampled");
@@ -559,13 +499,11 @@ static void rates_and_samples(void **state)
     assert_in_range(count("x.log", "sample=100"), 10, 11);
     assert_int_equal(count("x.log", "msg=free"), 1000);
     assert_in_range(after.suppressed - before.suppressed, 1968, 1970);
-    remove_dir();
 }
 
 static void limits_of_files(void **state)
 {
     (void)state;
-    make_dir();
     start("limit.test_pol*.c = 5/h\nlimit.other.c = 1/h\n" FILE_("x.log"));
     for (int i = 0; i < 100; i++)
         rollway_info("here", "i", i);
@@ -576,7 +514,6 @@ static void limits_of_files(void **state)
     stop();
     assert_in_range(count("x.log", "msg=here"), 5, 6);
     assert_int_equal(count("x.log", "msg=free"), 100);
-    remove_dir();
 }
 
 /* ---- metrics ---- */
@@ -584,7 +521,6 @@ static void limits_of_files(void **state)
 static void metrics_in_a_file(void **state)
 {
     (void)state;
-    make_dir();
     start(
         "level.rollway = off\nmetrics.path = @/m.prom\nmetrics.interval = 100ms\n" FILE_("x.log"));
     for (int i = 0; i < 7; i++)
@@ -610,7 +546,6 @@ static void metrics_in_a_file(void **state)
     snprintf(path, sizeof(path), "%s/m.prom.new", dir);
     stop();
     assert_int_not_equal(access(path, F_OK), 0);
-    remove_dir();
 }
 
 /* ---- colour ---- */
@@ -661,12 +596,10 @@ static void colour_on_terminals(void **state)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char text[512];
-        make_dir();
         say(cases[i].settings, cases[i].variable, cases[i].value, text, sizeof(text));
         assert_non_null(strstr(text, "look"));
         if (!strstr(text, "\x1b[33mwarn\x1b[0m") == cases[i].colour)
             fail_msg("case %zu: %s", i, text);
-        remove_dir();
     }
 }
 
@@ -683,7 +616,6 @@ static size_t shout(void *arg, const struct rollway_event *event, char *out, siz
 static void formatters_of_the_program(void **state)
 {
     (void)state;
-    make_dir();
     char word[] = "HEY";
     assert_int_equal(rollway_logger_add_formatter("shout", shout, word), 0);
     assert_int_equal(rollway_logger_add_formatter("", shout, word), -2);
@@ -691,14 +623,12 @@ static void formatters_of_the_program(void **state)
     rollway_info("you");
     stop();
     assert_int_equal(count("x.log", "HEY you!\n"), 1);
-    remove_dir();
 }
 
 /* A key is there once: the field of the call wins over that of the context. */
 static void keys_are_there_once(void **state)
 {
     (void)state;
-    make_dir();
     start(FILE_("x.log") "appender.f.format = json\n");
     assert_int_equal(rollway_context_set("user", "context"), 0);
     assert_int_equal(rollway_context_set("request", "r1"), 0);
@@ -708,41 +638,32 @@ static void keys_are_there_once(void **state)
     stop();
     assert_int_equal(count("x.log", "\"request\":\"r1\",\"user\":\"field\""), 1);
     assert_int_equal(count("x.log", "\"user\":\"context\""), 1);
-    remove_dir();
-}
-
-/* A test that failed in the middle leaves a logger that runs. */
-static int end(void **state)
-{
-    (void)state;
-    (void)rollway_logger_close(0);
-    return 0;
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(the_oldest_go_first, end),
-        cmocka_unit_test_teardown(the_first_ones_stay, end),
-        cmocka_unit_test_teardown(an_open_breaker_holds_nobody_up, end),
-        cmocka_unit_test_teardown(waiting_has_an_end, end),
-        cmocka_unit_test_teardown(blocked_until_it_writes_again, end),
-        cmocka_unit_test_teardown(levels_have_policies_of_their_own, end),
-        cmocka_unit_test_teardown(an_appender_that_sleeps_through_a_lap_counts_its_drops, end),
-        cmocka_unit_test_teardown(what_fails_is_counted, end),
-        cmocka_unit_test_teardown(appenders_go_on_after_a_reload_that_timed_out, end),
-        cmocka_unit_test_teardown(a_flush_ends_although_the_appender_never_catches_up, end),
-        cmocka_unit_test_teardown(read_again_at_a_signal, end),
-        cmocka_unit_test_teardown(not_every_signal_can_be_had, end),
-        cmocka_unit_test_teardown(what_memory_holds_stays, end),
-        cmocka_unit_test_teardown(rates_and_samples, end),
-        cmocka_unit_test_teardown(limits_of_files, end),
-        cmocka_unit_test_teardown(metrics_in_a_file, end),
-        cmocka_unit_test_teardown(colour_on_terminals, end),
-        cmocka_unit_test_teardown(formatters_of_the_program, end),
-        cmocka_unit_test_teardown(keys_are_there_once, end),
+        TEST(the_oldest_go_first),
+        TEST(the_first_ones_stay),
+        TEST(an_open_breaker_holds_nobody_up),
+        TEST(waiting_has_an_end),
+        TEST(blocked_until_it_writes_again),
+        TEST(levels_have_policies_of_their_own),
+        TEST(an_appender_that_sleeps_through_a_lap_counts_its_drops),
+        TEST(what_fails_is_counted),
+        TEST(appenders_go_on_after_a_reload_that_timed_out),
+        TEST(a_flush_ends_although_the_appender_never_catches_up),
+        TEST(read_again_at_a_signal),
+        TEST(not_every_signal_can_be_had),
+        TEST(what_memory_holds_stays),
+        TEST(rates_and_samples),
+        TEST(limits_of_files),
+        TEST(metrics_in_a_file),
+        TEST(colour_on_terminals),
+        TEST(formatters_of_the_program),
+        TEST(keys_are_there_once),
         /* Last: a signal that is still pending at its close would reload the next logger. */
-        cmocka_unit_test_teardown(nothing_is_lost_when_read_again, end),
+        TEST(nothing_is_lost_when_read_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
