@@ -1,10 +1,6 @@
 /* A log whose records move into a bucket gives the answers that it gave on its disk. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "simulated.h"
 
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/assert.h"
@@ -12,8 +8,6 @@
 #include "base/mem.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
-#include "rig.h"
-#include "sim/env.h"
 
 enum { LINES = 1200, PER_BATCH = 10, PER_OBJECT = 200, OBJECTS = LINES / PER_OBJECT };
 
@@ -31,8 +25,6 @@ static const char *const queries[] = {
     "_time:[1970-01-01T00:00:03Z, 1970-01-01T00:00:04.5Z) level:warn",
     "took:>950 | sort by (took desc) | limit 20"};
 
-static struct rw_sim_env sim;
-static struct search_rig rig;
 static char *answers[RW_COUNT(queries)];
 static const char *frozen_object;
 
@@ -41,17 +33,9 @@ static void id_of(int line, char id[17])
     snprintf(id, 17, "%016" PRIx64, rw_hash_int(2, line));
 }
 
-static const char *answer(const char *query)
-{
-    if (search_rig_search(&rig, rw_str(query)) != RW_OK)
-        fail_msg("%s fails", query);
-    return rw_buf_cstr(&rig.answer);
-}
-
 static void open_empty(void)
 {
-    rw_sim_env_init(&sim, 1, NULL);
-    search_rig_open(&rig, &sim.env, "/logs-0");
+    open_rig(NULL);
     rig.run.no_cache = true;
     rig.run.page_rows = 60;
 }
@@ -82,14 +66,6 @@ static int set_up(void **state)
     for (size_t i = 0; i < RW_COUNT(queries); i++)
         if (!answers[i])
             assert_true(*(answers[i] = rw_strdup(answer(queries[i]))));
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    (void)state;
-    search_rig_close(&rig);
-    rw_sim_env_deinit(&sim);
     return 0;
 }
 
@@ -155,7 +131,7 @@ static void segments_leave_during_a_search(void **state)
         rig.meanwhile = drop_more;
         check(i);
         assert_true(rig.cold.local_start > 0);
-        tear_down(state);
+        close_rig(state);
         set_up(state);
     }
 }
@@ -266,7 +242,7 @@ static void aborted_records_stay_hidden(void **state)
     assert_string_equal(answer("* | count"), "1 ");
     rig.run.no_index = true;
     assert_string_equal(answer("* | count"), "1 ");
-    tear_down(state);
+    close_rig(state);
 }
 
 static void a_batch_too_large_for_columns_is_indexed(void **state)
@@ -287,7 +263,7 @@ static void a_batch_too_large_for_columns_is_indexed(void **state)
     assert_string_equal(answer(line), "69 ");
     assert_string_equal(answer("* | count"), "70 ");
     assert_int_equal(rig.progress.granules_read, 0);
-    tear_down(state);
+    close_rig(state);
 }
 
 /* When the version of stripes changes, this one must still be read, or all old objects would be
@@ -309,21 +285,21 @@ static void the_index_of_a_frozen_object_is_used(void **state)
     assert_string_equal(answer("needle"), "123 ");
     assert_int_equal(rig.progress.granules_read, 1);
     assert_int_equal(rig.progress.stripes_damaged, 0);
-    tear_down(state);
+    close_rig(state);
 }
 
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(answers_are_the_same_wherever_the_disk_begins, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(nothing_depends_on_the_cache, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(segments_leave_during_a_search, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(deleted_records_are_not_found, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_index_spares_requests, set_up, tear_down),
+                                        close_rig),
+        cmocka_unit_test_setup_teardown(nothing_depends_on_the_cache, set_up, close_rig),
+        cmocka_unit_test_setup_teardown(segments_leave_during_a_search, set_up, close_rig),
+        cmocka_unit_test_setup_teardown(deleted_records_are_not_found, set_up, close_rig),
+        cmocka_unit_test_setup_teardown(the_index_spares_requests, set_up, close_rig),
         cmocka_unit_test_setup_teardown(a_wrong_store_gives_an_error_or_the_right_answer, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(offsets_without_a_row_are_an_error, set_up, tear_down),
+                                        close_rig),
+        cmocka_unit_test_setup_teardown(offsets_without_a_row_are_an_error, set_up, close_rig),
         cmocka_unit_test(aborted_records_stay_hidden),
         cmocka_unit_test(a_batch_too_large_for_columns_is_indexed),
         cmocka_unit_test(the_index_of_a_frozen_object_is_used)};

@@ -1,23 +1,14 @@
 /* What a stripe keeps in short form or counts ahead: answers stay exact, and little is read. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "simulated.h"
 
-#include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/hash.h"
-#include "rig.h"
 #include "search/index/dictionary.h"
 #include "search/index/precision.h"
-#include "sim/env.h"
 
 enum { LINES = 3000, LINES_PER_GRANULE = 30, LINE_SIZE = 200 };
-
-static struct rw_sim_env sim;
-static struct search_rig rig;
 
 static uint64_t random_of(int i)
 {
@@ -28,8 +19,7 @@ static void open_with_lines(void (*format)(char *line, int i))
 {
     struct rw_index_state indexed;
     char line[LINE_SIZE];
-    rw_sim_env_init(&sim, 1, NULL);
-    search_rig_open(&rig, &sim.env, "/logs-0");
+    open_rig(NULL);
     rig.build.stripe_bytes = 1 << 20;
     for (int i = 0; i < LINES; i++) {
         format(line, i);
@@ -38,12 +28,6 @@ static void open_with_lines(void (*format)(char *line, int i))
             search_rig_end_batch(&rig);
     }
     assert_int_equal(search_rig_index(&rig, &indexed), RW_OK);
-}
-
-static void close_rig(void)
-{
-    search_rig_close(&rig);
-    rw_sim_env_deinit(&sim);
 }
 
 /* Returns how many granules were read. */
@@ -102,7 +86,7 @@ static void check_numbers(void (*format)(char *line, int i), unsigned class,
             assert_true(read <= 3 || format != span_id || to - from < 8);
         }
     }
-    close_rig();
+    close_rig(NULL);
 }
 
 static void long_numbers_are_found_by_every_part(void **state)
@@ -154,7 +138,7 @@ static void fields_with_few_values_are_counted_without_reading(void **state)
     for (size_t i = 0; i < RW_COUNT(cases); i++)
         if (compare_with_scan(cases[i].query) > cases[i].read_max)
             fail_msg("%s reads %" PRIu64, cases[i].query, rig.progress.granules_read);
-    close_rig();
+    close_rig(NULL);
 }
 
 static void array_in_a_message(char *line, int i)
@@ -168,7 +152,7 @@ static void text_that_is_escaped_twice_is_indexed(void **state)
     (void)state;
     open_with_lines(array_in_a_message);
     assert_int_equal(compare_with_scan("errors.m:zebra"), 1);
-    close_rig();
+    close_rig(NULL);
 }
 
 static void short_decimal(char *line, int i)
@@ -182,7 +166,7 @@ static void short_numbers_are_found_by_their_length(void **state)
     open_with_lines(short_decimal);
     for (const char *number = "90807042"; strlen(number) >= 3; number++)
         assert_int_equal(compare_with_scan(number), 4);
-    close_rig();
+    close_rig(NULL);
 }
 
 static void add_numbers(struct rw_terms *t, int digits, int n)

@@ -1,36 +1,11 @@
 /* Queries as people bring them from other systems or paste them, with and without the index. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "simulated.h"
 
-#include <cmocka.h>
 #include <stdio.h>
 #include "base/datetime.h"
-#include "rig.h"
 #include "search/plan.h"
 #include "search/query_pack.h"
 #include "search/regex.h"
-#include "sim/env.h"
-
-static struct rw_sim_env sim;
-static struct search_rig rig;
-
-static int open_rig(void **state)
-{
-    (void)state;
-    rw_sim_env_init(&sim, 1, NULL);
-    search_rig_open(&rig, &sim.env, "/logs-0");
-    return 0;
-}
-
-static int close_rig(void **state)
-{
-    (void)state;
-    search_rig_close(&rig);
-    rw_sim_env_deinit(&sim);
-    return 0;
-}
 
 static void add_line(const char *line)
 {
@@ -40,11 +15,11 @@ static void add_line(const char *line)
 }
 
 /* `answer` has the offsets, newest first. */
-static void finds(const char *query, const char *answer)
+static void finds(const char *query, const char *wanted)
 {
     for (int no_index = 0; no_index < 2; no_index++) {
         rig.run.no_index = no_index;
-        if (search_rig_search(&rig, rw_str(query)) || strcmp(rw_buf_cstr(&rig.answer), answer))
+        if (strcmp(answer(query), wanted) != 0)
             fail_msg("%s finds %s", query, rw_buf_cstr(&rig.answer));
     }
 }
@@ -437,8 +412,6 @@ static void tenants_travel_to_other_brokers(void **state)
     rw_query_free(q);
     rw_query_free(again);
 }
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, open_rig, close_rig)
 
 int main(void)
 {

@@ -1,10 +1,6 @@
 /* The engine on the simulated disk, with a granule for each batch: a wrong look-up loses a line. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "simulated.h"
 
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/assert.h"
@@ -13,45 +9,17 @@
 #include "base/utf8.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
-#include "rig.h"
 #include "search/needle.h"
-#include "sim/env.h"
-
-#define DIR "/logs-0"
 
 enum { LINES = 1200, LINE_SIZE = 800 };
 
-static struct rw_sim_env sim;
-static struct search_rig rig;
 static struct rw_index_state indexed;
-
-static int open_rig(void **state)
-{
-    (void)state;
-    rw_sim_env_init(&sim, 1, NULL);
-    search_rig_open(&rig, &sim.env, DIR);
-    return 0;
-}
-
-static int close_rig(void **state)
-{
-    (void)state;
-    search_rig_close(&rig);
-    rw_sim_env_deinit(&sim);
-    return 0;
-}
 
 static int below(int n)
 {
     uint32_t v;
     sim.env.rand->fill(sim.env.rand, &v, sizeof(v));
     return (int)(v % (uint32_t)n);
-}
-
-static const char *answer(const char *query)
-{
-    assert_int_equal(search_rig_search(&rig, rw_str(query)), RW_OK);
-    return rw_buf_cstr(&rig.answer);
 }
 
 static void random_line(char *p)
@@ -403,8 +371,6 @@ static void the_cache_drops_the_unused_and_the_expired(void **state)
     assert_true(is_cached(c, 18) && !is_cached(c, 19));
     rw_cache_free(c);
 }
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, open_rig, close_rig)
 
 int main(void)
 {
