@@ -49,11 +49,11 @@ static inline char *sink_dir(char *ret)
 }
 
 /* What a command of the shell prints, without its last line end; %s is the folder. */
-static inline const char *sink_shell(const char *dir, const char *command)
+static inline const char *sink_shell(const char *folder, const char *command)
 {
     static char out[4096];
     char line[1024];
-    snprintf(line, sizeof(line), "cd %s && { %s; } 2>/dev/null", dir, command);
+    snprintf(line, sizeof(line), "cd %s && { %s; } 2>/dev/null", folder, command);
     FILE *f = popen(line, "r");
     assert_non_null(f);
     size_t n = fread(out, 1, sizeof(out) - 1, f);
@@ -64,9 +64,27 @@ static inline const char *sink_shell(const char *dir, const char *command)
     return out;
 }
 
-static inline void sink_remove(const char *dir)
+static inline void sink_remove(const char *folder)
 {
     char top[] = SINK_TOP;
-    memcpy(top, dir, strlen(top));
+    memcpy(top, folder, strlen(top));
     assert_int_equal(remove_folder(top), 0);
 }
+
+static char dir[64];
+
+static inline int sink_setup(void **state)
+{
+    (void)state;
+    return !sink_dir(dir);
+}
+
+static inline int sink_teardown(void **state)
+{
+    (void)state;
+    sink_remove(dir);
+    return 0;
+}
+
+/* It has a new folder `dir`. */
+#define TEST(f) cmocka_unit_test_setup_teardown(f, sink_setup, sink_teardown)

@@ -24,7 +24,6 @@
 enum { LIMIT_S = 100, NOBODY = 65534 };
 #define MS 1000000ll
 
-static char dir[64];
 static _Atomic enum { NEVER, BEFORE_PUBLISH, AFTER_PUBLISH } dies;
 static _Atomic int64_t clock_stops_ns = INT64_MAX;
 static _Atomic bool child_stops, writes_hang, hangs_after_write, write_hangs,

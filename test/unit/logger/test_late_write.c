@@ -11,7 +11,6 @@ struct rotation {
     const char *wanted; /* the rotated file, a bar, the new log */
 };
 
-static char dir[64];
 static struct rotation to_play;
 static unsigned pauses;
 

@@ -61,8 +61,8 @@ static struct rw_lg_sink *opened(struct rw_lg_sink *s)
 static void test_syslog(void **state)
 {
     (void)state;
-    char dir[64], path[100], want[128];
-    snprintf(path, sizeof(path), "%s/log", sink_dir(dir));
+    char path[100], want[128];
+    snprintf(path, sizeof(path), "%s/log", dir);
     struct rw_lg_sink *s = rw_lg_sink_syslog();
     s->ops->named(s, "my shop[1]", "s");
     sink_set(s, "address", path);
@@ -103,7 +103,6 @@ static void test_syslog(void **state)
     assert_int_equal(rc, RW_E_AGAIN);
     close(fd);
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* A daemon that takes structured data at its local socket; and more in a message than a datagram
@@ -111,8 +110,8 @@ static void test_syslog(void **state)
 static void test_syslog_structured(void **state)
 {
     (void)state;
-    char dir[64], path[100], want[128];
-    snprintf(path, sizeof(path), "%s/log", sink_dir(dir));
+    char path[100], want[128];
+    snprintf(path, sizeof(path), "%s/log", dir);
     struct rw_lg_sink *s = rw_lg_sink_syslog();
     struct rw_err err = {0};
     assert_int_equal(s->ops->set(s, RW_STR_LIT("sd_id"), RW_STR_LIT("my data@1"), &err),
@@ -141,7 +140,6 @@ static void test_syslog_structured(void **state)
     free(large);
     close(fd);
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_syslog_tcp(void **state)
@@ -174,8 +172,8 @@ static void test_syslog_tcp(void **state)
 static void test_journald(void **state)
 {
     (void)state;
-    char dir[64], path[100];
-    snprintf(path, sizeof(path), "%s/journal", sink_dir(dir));
+    char path[100];
+    snprintf(path, sizeof(path), "%s/journal", dir);
     struct rw_lg_sink *s = rw_lg_sink_journald();
     sink_set(s, "address", path);
     sink_set(s, "identifier", "shop");
@@ -211,7 +209,6 @@ static void test_journald(void **state)
     free(large);
     close(fd);
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_console(void **state)
@@ -287,10 +284,9 @@ static void test_callback(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_syslog),     cmocka_unit_test(test_syslog_structured),
-        cmocka_unit_test(test_syslog_tcp), cmocka_unit_test(test_journald),
-        cmocka_unit_test(test_console),    cmocka_unit_test(test_memory),
-        cmocka_unit_test(test_callback)};
+    const struct CMUnitTest tests[] = {TEST(test_syslog),     TEST(test_syslog_structured),
+                                       TEST(test_syslog_tcp), TEST(test_journald),
+                                       TEST(test_console),    TEST(test_memory),
+                                       TEST(test_callback)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,11 +12,11 @@
 
 static const struct rw_lg_keep no_limit;
 
-static struct rw_lg_sink *sink_new(const char *dir, const char *name)
+static struct rw_lg_sink *sink_new(const char *folder, const char *name)
 {
     struct rw_lg_sink *s = rw_lg_sink_file();
     char path[256];
-    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    snprintf(path, sizeof(path), "%s/%s", folder, name);
     sink_set(s, "path", path);
     return s;
 }
@@ -55,22 +55,20 @@ static void test_settings(void **state)
 static void test_mode_and_pid(void **state)
 {
     (void)state;
-    char dir[64], want[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "sub/app-%p.log");
+    char want[64];
+    struct rw_lg_sink *s = sink_new(dir, "sub/app-%p.log");
     sink_open(s);
     assert_int_equal(sink_write(s, "one\n"), RW_OK);
     snprintf(want, sizeof(want), "sub/app-%d.log", (int)getpid());
     assert_string_equal(sink_shell(dir, "ls sub/*"), want);
     assert_string_equal(sink_shell(dir, "stat -c %a sub/*; cat sub/*"), "640\none");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_size_and_count(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_set(s, "rotate.size", "10");
     sink_set(s, "rotate.count", "3");
     sink_open(s);
@@ -82,13 +80,11 @@ static void test_size_and_count(void **state)
     rw_lg_tidy_end(&((struct rw_lg_file *)s)->tidy, false);
     assert_string_equal(sink_shell(dir, "cat app.log.* app.log"), "line-2\nline-3\nline-4\nline-5");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void compressed(const char *how, const char *unpack)
 {
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_set(s, "rotate.size", "10");
     sink_set(s, "rotate.compress", how);
     /* Left behind by a process that was killed: without its original, and half of one that
@@ -107,7 +103,6 @@ static void compressed(const char *how, const char *unpack)
     assert_string_equal(sink_shell(dir, unpack), "first\nsecond\nthird");
     assert_string_equal(sink_shell(dir, "ls | wc -l; ls | grep -c tmp"), "3\n0");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_gzip(void **state)
@@ -125,8 +120,6 @@ static void test_zstd(void **state)
 static void test_interval(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     sink_shell(dir, "echo yesterday > app.log; touch -d '25 hours ago' app.log");
     struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_set(s, "rotate.interval", "1d");
@@ -136,14 +129,12 @@ static void test_interval(void **state)
     assert_string_equal(sink_shell(dir, "cat app.log; ls app.log.* | wc -l; cat app.log.*"),
                         "today\ntoo\n1\nyesterday");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_others_move_cut_remove(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "d/app.log");
+    struct rw_lg_sink *s = sink_new(dir, "d/app.log");
     sink_open(s);
     assert_int_equal(sink_write(s, "1\n"), RW_OK);
     sink_shell(dir, "mv d/app.log d/app.log.1");
@@ -167,7 +158,6 @@ static void test_others_move_cut_remove(void **state)
     assert_int_equal(sink_write(s, "5\n"), RW_OK);
     assert_string_equal(sink_shell(dir, "cat d/app.log"), "4\n5");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* Between the look at the name and the write: the moved file is without the line, for it may be
@@ -175,8 +165,7 @@ static void test_others_move_cut_remove(void **state)
 static void test_moved_below_a_write(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     struct rw_lg_chunk chunk = {.p = "2\n", .n = 2, .lines = 1};
     struct rw_lg_mark mark;
     size_t n;
@@ -189,7 +178,6 @@ static void test_moved_below_a_write(void **state)
     assert_int_equal(sink_write(s, "2\n"), RW_OK);
     assert_string_equal(sink_shell(dir, "cat app.log.1; echo; cat app.log"), "1\n\n2");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* copytruncate: what comes between the copy and the cut. */
@@ -208,8 +196,9 @@ static void test_cut_after_a_copy(void **state)
         {"true", "true", "3"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        char dir[64];
-        struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+        sink_remove(dir); /* each case has a new one */
+        sink_dir(dir);
+        struct rw_lg_sink *s = sink_new(dir, "app.log");
         sink_open(s);
         assert_int_equal(sink_write(s, "0\n1\n"), RW_OK);
         usleep(20000); /* a file is not copied in the moment of its birth */
@@ -220,7 +209,6 @@ static void test_cut_after_a_copy(void **state)
         assert_int_equal(sink_write(s, "3\n"), RW_OK);
         assert_string_equal(sink_shell(dir, "cat app.log"), cases[i].wanted);
         s->ops->free(s);
-        sink_remove(dir);
     }
 }
 
@@ -228,8 +216,7 @@ static void test_cut_after_a_copy(void **state)
  * `after` runs before the sink notices the truncation. */
 static void check_copytruncate(const char *after, bool reopen, const char *wanted)
 {
-    char dir[64];
-    sink_shell(sink_dir(dir), "echo 0 > app.log; cat app.log");
+    sink_shell(dir, "echo 0 > app.log; cat app.log");
     struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_open(s);
     assert_int_equal(sink_write(s, "1\n"), RW_OK);
@@ -243,7 +230,6 @@ static void check_copytruncate(const char *after, bool reopen, const char *wante
     assert_int_equal(sink_write(s, "4\n"), RW_OK);
     const char *got = sink_shell(dir, "cat app.log");
     s->ops->free(s);
-    sink_remove(dir);
     assert_string_equal(got, wanted);
 }
 
@@ -293,8 +279,6 @@ static void test_reopen_after_copytruncate(void **state)
 static void test_symbolic_link(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     sink_shell(dir, "mkdir etc disk; ln -s ../disk/app.log etc/app.log");
     struct rw_lg_sink *s = sink_new(dir, "etc/app.log");
     sink_set(s, "rotate.size", "3");
@@ -310,15 +294,12 @@ static void test_symbolic_link(void **state)
     assert_int_equal(sink_write(s, "3\n"), RW_OK);
     assert_string_equal(sink_shell(dir, "cat disk/next.log"), "3");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* New files are as the one before, or as is set. */
 static void test_access(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     const char *was = geteuid() ? "600" : "600 65534:65534",
                *look = geteuid() ? "stat -c %a app.log*" : "stat -c '%a %u:%g' app.log*";
     sink_shell(dir, "echo 0 > app.log; chmod 600 app.log; chown 65534:65534 app.log");
@@ -343,7 +324,6 @@ static void test_access(void **state)
     snprintf(wanted, sizeof(wanted), "660 %s", owner);
     assert_string_equal(sink_shell(dir, "stat -c '%a %u:%g' other.log"), wanted);
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* No thread has had time to tidy up. What one is compressing just now does not count: it notices by
@@ -351,8 +331,7 @@ static void test_access(void **state)
 static void test_count_at_every_moment(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_set(s, "rotate.size", "3");
     sink_set(s, "rotate.count", "2");
     sink_set(s, "rotate.compress", "gzip");
@@ -365,7 +344,6 @@ static void test_count_at_every_moment(void **state)
             2);
     }
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_full(void **state)
@@ -383,8 +361,6 @@ static void test_full(void **state)
 static void test_partial_write(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     pid_t pid = fork();
     if (pid == 0) {
         struct rw_lg_sink *s = sink_new(dir, "app.log");
@@ -402,14 +378,12 @@ static void test_partial_write(void **state)
     assert_int_equal(waitpid(pid, &status, 0), pid);
     assert_int_equal(status, 0);
     assert_string_equal(sink_shell(dir, "cat app.log; stat -c %s app.log"), "aaa\nbbb\n8");
-    sink_remove(dir);
 }
 
 static void test_settled(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_open(s);
     struct rw_lg_mark mark;
     assert_int_equal(sink_write(s, "before\n"), RW_OK);
@@ -429,15 +403,13 @@ static void test_settled(void **state)
     assert_true(s->ops->settled(s, &mark, 8, hash)); /* in the rotated file */
     assert_string_equal(sink_shell(dir, "ls app.log.*"), "app.log.20231114T221320.000Z");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 /* Unlike somebody else's unfinished line, that of a killed writer comes again. */
 static void test_torn_line_in_a_shared_log_at_the_start(void **state)
 {
     (void)state;
-    char dir[64];
-    struct rw_lg_sink *s = sink_new(sink_dir(dir), "app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_shell(dir, "printf 'one\\ntw' > app.log");
     s->ops->named(s, "app", "file");
     sink_set(s, "share", "true");
@@ -447,15 +419,14 @@ static void test_torn_line_in_a_shared_log_at_the_start(void **state)
     assert_int_equal(sink_write(s, "two\n"), RW_OK);
     assert_string_equal(sink_shell(dir, "cat app.log"), "one\ntwo");
     s->ops->free(s);
-    sink_remove(dir);
 }
 
 static void test_clock_back(void **state)
 {
     (void)state;
-    char dir[64], path[128];
+    char path[128];
     struct rw_lg_log log;
-    snprintf(path, sizeof(path), "%s/app.log", sink_dir(dir));
+    snprintf(path, sizeof(path), "%s/app.log", dir);
     assert_int_equal(rw_os_folder_of(path, &log.folder, log.name), RW_OK);
     sink_shell(dir, "echo 1 > app.log");
     assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1700000000000), RW_OK);
@@ -463,10 +434,9 @@ static void test_clock_back(void **state)
     assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1600000000000), RW_OK);
     assert_string_equal(sink_shell(dir, "cat app.log.*"), "1\n2");
     rw_os_folder_close(&log.folder);
-    sink_remove(dir);
 }
 
-static void writer(const char *dir, int who, int lines, bool endless)
+static void writer(int who, int lines, bool endless)
 {
     struct rw_lg_sink *s = sink_new(dir, "app.log");
     sink_set(s, "share", "true");
@@ -485,13 +455,11 @@ static void writer(const char *dir, int who, int lines, bool endless)
 static void test_two_processes(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     pid_t pids[3];
     for (int i = 0; i < 3; i++) {
         pids[i] = fork();
         if (pids[i] == 0)
-            writer(dir, i, 1000, false);
+            writer(i, 1000, false);
     }
     for (int i = 0; i < 3; i++) {
         int status;
@@ -508,7 +476,6 @@ static void test_two_processes(void **state)
             "for w in 0 1 2; do cat app.log.* app.log | grep \"^$w\" | sort -c && echo ok; done"),
         "ok\nok\nok");
     assert_true(atoi(sink_shell(dir, "ls | wc -l")) > 20);
-    sink_remove(dir);
 }
 
 /* Killed at any moment, of rotations too: the lines of each run are there from the first on without
@@ -516,12 +483,10 @@ static void test_two_processes(void **state)
 static void test_kill(void **state)
 {
     (void)state;
-    char dir[64];
-    sink_dir(dir);
     for (int round = 0; round < 20; round++) {
         pid_t pid = fork();
         if (pid == 0)
-            writer(dir, 10 + round, 0, true);
+            writer(10 + round, 0, true);
         char started[64];
         snprintf(started, sizeof(started), "grep -l '^%d 000001' app.log*", 10 + round);
         for (int i = 0; i < 5000 && !*sink_shell(dir, started); i++)
@@ -534,37 +499,35 @@ static void test_kill(void **state)
         "cat app.log.* app.log | awk '{ if ($2 + 0 != n[$1]) bad++; n[$1] = $2 + 1 } "
         "!/^[0-9]+ [0-9]+ abcdefghijklmnopqrstuvwxyz$/ { bad++ } END { print bad + 0, (NR > 20) }'";
     assert_string_equal(sink_shell(dir, holes), "0 1");
-    sink_remove(dir);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_settings),
-        cmocka_unit_test(test_mode_and_pid),
-        cmocka_unit_test(test_size_and_count),
-        cmocka_unit_test(test_gzip),
-        cmocka_unit_test(test_zstd),
-        cmocka_unit_test(test_interval),
-        cmocka_unit_test(test_others_move_cut_remove),
-        cmocka_unit_test(test_moved_below_a_write),
-        cmocka_unit_test(test_cut_after_a_copy),
-        cmocka_unit_test(test_copy_beside_another_log_of_the_same_name),
-        cmocka_unit_test(test_copy_renamed_by_the_next_rotation),
-        cmocka_unit_test(test_older_copy_of_a_fitting_size),
-        cmocka_unit_test(test_copy_that_ends_with_lines_of_another_writer),
-        cmocka_unit_test(test_copy_that_ends_within_a_line),
-        cmocka_unit_test(test_unreadable_compression_loses_nothing),
-        cmocka_unit_test(test_reopen_after_copytruncate),
-        cmocka_unit_test(test_symbolic_link),
-        cmocka_unit_test(test_access),
-        cmocka_unit_test(test_count_at_every_moment),
-        cmocka_unit_test(test_full),
-        cmocka_unit_test(test_partial_write),
-        cmocka_unit_test(test_settled),
-        cmocka_unit_test(test_torn_line_in_a_shared_log_at_the_start),
-        cmocka_unit_test(test_clock_back),
-        cmocka_unit_test(test_two_processes),
-        cmocka_unit_test(test_kill)};
+    const struct CMUnitTest tests[] = {TEST(test_settings),
+                                       TEST(test_mode_and_pid),
+                                       TEST(test_size_and_count),
+                                       TEST(test_gzip),
+                                       TEST(test_zstd),
+                                       TEST(test_interval),
+                                       TEST(test_others_move_cut_remove),
+                                       TEST(test_moved_below_a_write),
+                                       TEST(test_cut_after_a_copy),
+                                       TEST(test_copy_beside_another_log_of_the_same_name),
+                                       TEST(test_copy_renamed_by_the_next_rotation),
+                                       TEST(test_older_copy_of_a_fitting_size),
+                                       TEST(test_copy_that_ends_with_lines_of_another_writer),
+                                       TEST(test_copy_that_ends_within_a_line),
+                                       TEST(test_unreadable_compression_loses_nothing),
+                                       TEST(test_reopen_after_copytruncate),
+                                       TEST(test_symbolic_link),
+                                       TEST(test_access),
+                                       TEST(test_count_at_every_moment),
+                                       TEST(test_full),
+                                       TEST(test_partial_write),
+                                       TEST(test_settled),
+                                       TEST(test_torn_line_in_a_shared_log_at_the_start),
+                                       TEST(test_clock_back),
+                                       TEST(test_two_processes),
+                                       TEST(test_kill)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
