@@ -244,6 +244,11 @@ static inline int16_t elect(struct cluster *c, int8_t type)
     return out.replica_election_results->partition_result->error_code;
 }
 
+static inline void hold_elections(struct cluster *c, bool preferred)
+{
+    commit(c, rw_decide_elections(&c->rig.meta, &c->rig.policy, preferred, SIZE_MAX, &c->rig.list));
+}
+
 static inline int16_t assign(struct cluster *c, int32_t id, struct rw_uuid directory)
 {
     struct rw_assign_replicas_to_dirs_request_partition p = {.leader_epoch = -1};

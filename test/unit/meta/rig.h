@@ -150,3 +150,17 @@ static inline int16_t rig_create(struct rig *r, const char *name, int32_t partit
         return -1;
     return out.topics[0].error_code;
 }
+
+/* A setup and a teardown for cmocka: the state is a rig. */
+static inline int rig_new(void **state)
+{
+    rig_init(*state = malloc(sizeof(struct rig)));
+    return 0;
+}
+
+static inline int rig_free(void **state)
+{
+    rig_deinit(*state);
+    free(*state);
+    return 0;
+}

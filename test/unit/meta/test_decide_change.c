@@ -9,18 +9,10 @@
 
 static int setup(void **state)
 {
-    struct rig *r = malloc(sizeof(*r));
-    rig_init(r);
+    rig_new(state);
+    struct rig *r = *state;
     assert_int_equal(rig_add_broker(r, 1), RW_OK);
     assert_int_equal(rig_create(r, "t", 2, 1), 0);
-    *state = r;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    rig_deinit(*state);
-    free(*state);
     return 0;
 }
 
@@ -345,15 +337,15 @@ static void test_damaged_records_are_errors(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_delete, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_delete_twice_in_one_request, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_alter_twice_in_one_request, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_incremental, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_brokers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_replace, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_removed_topics, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_snapshot_equals_history, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_damaged_records_are_errors, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_delete, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_delete_twice_in_one_request, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_alter_twice_in_one_request, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_incremental, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_brokers, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_replace, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_removed_topics, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_snapshot_equals_history, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_damaged_records_are_errors, setup, rig_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

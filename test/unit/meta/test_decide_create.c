@@ -9,18 +9,10 @@
 
 static int setup(void **state)
 {
-    struct rig *r = malloc(sizeof(*r));
-    rig_init(r);
+    rig_new(state);
+    struct rig *r = *state;
     for (int32_t id = 1; id <= 2; id++)
         assert_int_equal(rig_add_broker(r, id), RW_OK);
-    *state = r;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    rig_deinit(*state);
-    free(*state);
     return 0;
 }
 
@@ -347,15 +339,15 @@ static void test_out_of_memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_defaults, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_budget, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_names, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_numbers, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_configs, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_assignment, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_validate_only_and_duplicates, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_create_partitions, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_very_many, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_defaults, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_budget, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_names, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_numbers, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_configs, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_assignment, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_validate_only_and_duplicates, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_create_partitions, setup, rig_free),
+        cmocka_unit_test_setup_teardown(test_very_many, setup, rig_free),
         cmocka_unit_test(test_out_of_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

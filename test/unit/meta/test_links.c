@@ -17,11 +17,6 @@ static bool cannot_reach(struct cluster *c, int32_t id, const char *others)
     return out.is_avoided;
 }
 
-static void hold_elections(struct cluster *c, bool preferred)
-{
-    commit(c, rw_decide_elections(&c->rig.meta, &c->rig.policy, preferred, SIZE_MAX, &c->rig.list));
-}
-
 /* What the controller does each second. Returns who is avoided. */
 static const char *review(struct cluster *c)
 {

@@ -2,11 +2,6 @@
 #include "meta/demotion.h"
 #include "orders.h"
 
-static void hold_elections(struct cluster *c, bool preferred)
-{
-    commit(c, rw_decide_elections(&c->rig.meta, &c->rig.policy, preferred, SIZE_MAX, &c->rig.list));
-}
-
 static void begin_maintenance(struct cluster *c, int32_t id)
 {
     mark_maintenance(c, id, true);

@@ -13,21 +13,6 @@
 
 enum { ME = 1 };
 
-static int setup(void **state)
-{
-    struct rig *r = malloc(sizeof(*r));
-    rig_init(r);
-    *state = r;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    rig_deinit(*state);
-    free(*state);
-    return 0;
-}
-
 /* Replays what is in the list, as from the log. */
 static int replay(struct rig *r)
 {
@@ -320,17 +305,18 @@ static void deletions_in_a_snapshot(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(leads_what_has_no_leader, setup, teardown),
-        cmocka_unit_test_setup_teardown(eligible_replicas_are_forgotten_with_the_new_leader, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(registrations_of_kafka_change_no_epoch, setup, teardown),
-        cmocka_unit_test_setup_teardown(other_brokers, setup, teardown),
-        cmocka_unit_test_setup_teardown(fenced_brokers_without_replicas_are_forgotten, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(transactions, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_is_not_served_is_kept, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_later_version_of_what_matters_is_named, setup, teardown),
-        cmocka_unit_test_setup_teardown(deletions_in_a_snapshot, setup, teardown),
+        cmocka_unit_test_setup_teardown(leads_what_has_no_leader, rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(eligible_replicas_are_forgotten_with_the_new_leader,
+                                        rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(registrations_of_kafka_change_no_epoch, rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(other_brokers, rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(fenced_brokers_without_replicas_are_forgotten, rig_new,
+                                        rig_free),
+        cmocka_unit_test_setup_teardown(transactions, rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(what_is_not_served_is_kept, rig_new, rig_free),
+        cmocka_unit_test_setup_teardown(a_later_version_of_what_matters_is_named, rig_new,
+                                        rig_free),
+        cmocka_unit_test_setup_teardown(deletions_in_a_snapshot, rig_new, rig_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
