@@ -8,7 +8,6 @@
  *
  * Prints one JSON object in the form of bench_net_load.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -35,24 +34,18 @@ struct task {
     uint32_t *samples;
 };
 
-static _Noreturn void die(const char *what)
-{
-    fprintf(stderr, "bench_disk_limit: %s: %s\n", what, strerror(errno));
-    exit(1);
-}
-
 static void *work(void *arg)
 {
     struct task *t = arg;
     char *p = aligned_alloc(WRITE, WRITE);
     if (!p)
-        die("memory");
+        bench_die("memory");
     memset(p, 'x', WRITE);
     for (off_t at = 0; !atomic_load_explicit(t->stop, memory_order_relaxed); at += WRITE) {
         double start = bench_now();
         if (pwrite(t->fd, p, WRITE, t->from + at % PER_TASK) != WRITE ||
             (t->sync && fdatasync(t->fd)))
-            die("writing");
+            bench_die("writing");
         if (t->done < SAMPLES)
             t->samples[t->done] = (uint32_t)((bench_now() - start) * 1e6);
         t->done++;
@@ -67,13 +60,13 @@ static int prepare(const char *path, bool *ret_sync)
     char *p = calloc(1, PER_TASK);
     int fd = open(path, O_RDWR | O_CREAT | O_TRUNC, 0644);
     if (fd < 0 || !p)
-        die(path);
+        bench_die(path);
     for (off_t i = 0; i < THREADS; i++)
         if (pwrite(fd, p, PER_TASK, i * PER_TASK) != PER_TASK)
-            die(path);
+            bench_die(path);
     free(p);
     if (fsync(fd))
-        die("fsync");
+        bench_die("fsync");
     int direct = open(path, O_RDWR | O_DIRECT | O_DSYNC);
     *ret_sync = direct < 0;
     if (direct < 0)
@@ -94,7 +87,7 @@ int main(int argc, char **argv)
     int fd = prepare(argv[1], &sync);
     uint32_t *samples = calloc(THREADS * SAMPLES, sizeof(*samples));
     if (!samples)
-        die("memory");
+        bench_die("memory");
     double start = bench_now();
     for (int i = 0; i < THREADS; i++) {
         tasks[i] = (struct task){.stop = &stop,
@@ -103,7 +96,7 @@ int main(int argc, char **argv)
                                  .from = (off_t)i * PER_TASK,
                                  .samples = samples + (size_t)i * SAMPLES};
         if (pthread_create(&tasks[i].thread, NULL, work, &tasks[i]))
-            die("pthread_create");
+            bench_die("pthread_create");
     }
     usleep((useconds_t)(atof(argv[2]) * 1e6));
     atomic_store(&stop, true);

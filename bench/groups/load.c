@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "base/order.h"
 #include "os/dial.h"
 #include "os/os.h"
 
@@ -50,19 +51,13 @@ void worker_note_latency(struct worker *w, int64_t since_us)
     rw_buf_add(&w->latencies, &us, sizeof(us));
 }
 
-static int ascending(const void *a, const void *b)
-{
-    int64_t difference = *(const int64_t *)a - *(const int64_t *)b;
-    return (difference > 0) - (difference < 0);
-}
-
 void load_report(struct rw_buf *latencies, int64_t began_us)
 {
     double seconds = (double)(load_now_us() - began_us) / 1e6;
     int64_t *us = (void *)latencies->p;
     size_t n = latencies->n / sizeof(*us);
     load_require(n > 0 && !latencies->failed, "nothing was measured");
-    qsort(us, n, sizeof(*us), ascending);
+    qsort(us, n, sizeof(*us), rw_order_int64);
     printf("{\"count\":%zu,\"per_s\":%.1f,\"p99_ms\":%.3f}\n", n, (double)n / seconds,
            (double)us[n * 99 / 100] / 1e3);
 }
