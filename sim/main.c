@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "sim/plan.h"
@@ -35,7 +36,9 @@ static struct progress {
 
 static void run_seed(uint64_t seed)
 {
-    alarm(SEED_SECONDS_MAX); /* a loop without an end inside of one event */
+    /* For a loop without an end inside of one event. Only processor time counts, since a run may
+     * be stopped for a while, or get only what others leave. */
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = SEED_SECONDS_MAX}, NULL);
     uint64_t trace = rw_sim_run(seed, &options.wishes);
     if (options.twice)
         RW_SIM_CHECK(rw_sim_run(seed, &options.wishes) == trace, "the second run went another way");
