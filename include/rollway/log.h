@@ -171,7 +171,9 @@ ROLLWAY_API const char *rollway_strerror(int code);
  * unless no_cut is set; below it, damage is kept and told when it is read. `options` may be NULL.
  * The caller owns *ret_log and closes it. Errors: LOCKED, PERM, IO, FULL, NOMEM, INVAL (also for a
  * broker's data directory, which is no log but has some), CORRUPT (only read-only or with no_cut),
- * UNSUPPORTED (messages from before record batch v2, that is before Kafka 0.11). */
+ * UNSUPPORTED (messages from before record batch v2, that is before Kafka 0.11), OFFLINE (a power
+ * cut has left the newest records of this partition only in its broker's journal: start the broker
+ * once). */
 ROLLWAY_API int rollway_log_open(const char *dir, const struct rollway_log_options *options,
                                  struct rollway_log **ret_log);
 /* Flushes, writes the clean-shutdown mark, frees. log may be NULL. Returns the flush's error; the
@@ -233,7 +235,8 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
  * contains it is made smaller and stays what it was (producer, transaction); a crash or a full disk
  * while that is done loses nothing below `offset`: the next open for writing completes it
  * (read-only, the rest of that batch is not seen before). FULL: nothing was removed. After another
- * error the log may be OFFLINE, with a part of what was to go: reopen it and do it again. */
+ * error the log may be OFFLINE, with a part of what was to go: reopen it and do it again.
+ * OFFLINE also refuses a cut that the journal of a killed broker would undo. */
 ROLLWAY_API int rollway_log_truncate(struct rollway_log *log, int64_t offset);
 /* Moves the log start to `offset` (DeleteRecords) and deletes segments that fell below it. */
 ROLLWAY_API int rollway_log_trim(struct rollway_log *log, int64_t offset);

@@ -56,6 +56,8 @@ struct rollway_log {
     int64_t saved_point, saved_start;
     /* Of a tiered partition when it was opened: the records between the two are in the bucket. */
     int64_t cold_start, local_start;
+    /* Of a partition: the broker's journal has its batches up to here, and would put them back. */
+    int64_t journal_end;
     uint64_t start_id;
     int64_t start_mtime_ms;
     int64_t unflushed; /* records since the last flush (COUNT) */

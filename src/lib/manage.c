@@ -131,6 +131,11 @@ int rollway_log_truncate(struct rollway_log *log, int64_t offset)
             log, RW_E_RANGE,
             "the log is compacted up to offset %lld: the older values of its keys are gone",
             (long long)rw_log_clean_offset(log->log));
+    else if (!rc && offset < log->journal_end)
+        rc = rollway_fail(log, RW_E_OFFLINE,
+                          "%s: the broker's journal has these records too, and would put them "
+                          "back: start and stop the broker once",
+                          log->dir);
     else if (!rc && offset < rw_log_end(log->log))
         rc = rollway_fail_code(log, cut(log, offset), "truncate");
     if (!rc)

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/checkpoint.h"
+#include "log/journal.h"
 #include "log/path.h"
 #include "log/scan.h"
 #include "os/os.h"
@@ -132,6 +133,55 @@ static int handle_new(const char *dir, struct rollway_log **ret_log)
     return RW_OK;
 }
 
+static int open_files(struct rollway_log *log, const struct rw_log_open_args *args)
+{
+    const int rc = rw_log_open(log->env, log->dir, &log->config, args, &log->log);
+    return rc == RW_E_CORRUPT && args->no_cut
+               ? rollway_fail(
+                     log, rc,
+                     "%s: something is damaged or was left unfinished by a crash, and to go on "
+                     "it would have to be cut off, with all that lies behind it",
+                     log->dir)
+           : rc == RW_E_UNSUPPORTED
+               ? rollway_fail(
+                     log, rc,
+                     "%s: it has messages of the formats before record batch v2 (Kafka before "
+                     "0.11), which are not read; they are left as they are",
+                     log->dir)
+               : rollway_fail_code(log, rc, log->dir);
+}
+
+/* A reader would miss these records without a word. A writer would give their offsets to others,
+ * and the broker would then drop them. */
+static int refuse_if_behind(struct rollway_log *log, const struct rw_journal_entries *journal)
+{
+    char topic[sizeof(struct rw_path)];
+    int32_t partition;
+    if (rw_name_partition(strrchr(log->dir, '/') + 1, topic, &partition))
+        log->journal_end = rw_journal_entries_end(journal, log->log, partition);
+    if (rw_log_end(log->log) >= log->journal_end)
+        return RW_OK;
+    return rollway_fail(log, RW_E_OFFLINE,
+                        "%s: offsets %lld to %lld are missing: a power cut has left them only in "
+                        "the broker's journal; start the broker once, or read a copy of this "
+                        "directory without them",
+                        log->dir, (long long)rw_log_end(log->log), (long long)log->journal_end - 1);
+}
+
+static int open_partition(struct rollway_log *log, const struct rw_log_open_args *args)
+{
+    struct rw_journal_entries journal = {.env = log->env, .dir = log->home};
+    int rc = rw_journal_entries_load(&journal);
+    if (rc == RW_E_PERM && args->read_only) /* a user may have been given this partition alone */
+        rc = RW_OK;
+    rc =
+        rc ? rollway_fail_code(log, rc, "cannot read the broker's journal") : open_files(log, args);
+    if (!rc)
+        rc = refuse_if_behind(log, &journal);
+    rw_journal_entries_deinit(&journal);
+    return rc;
+}
+
 static int open_log(struct rollway_log *log)
 {
     struct rw_log_open_args args = {.read_only = log->options.read_only != 0,
@@ -145,20 +195,7 @@ static int open_log(struct rollway_log *log)
         rc = rollway_load_state(log, &args);
     if (rc)
         return rc;
-    rc = rw_log_open(log->env, log->dir, &log->config, &args, &log->log);
-    rc = rc == RW_E_CORRUPT && args.no_cut
-             ? rollway_fail(
-                   log, rc,
-                   "%s: something is damaged or was left unfinished by a crash, and to go on "
-                   "it would have to be cut off, with all that lies behind it",
-                   log->dir)
-         : rc == RW_E_UNSUPPORTED
-             ? rollway_fail(
-                   log, rc,
-                   "%s: it has messages of the formats before record batch v2 (Kafka before "
-                   "0.11), which are not read; they are left as they are",
-                   log->dir)
-             : rollway_fail_code(log, rc, log->dir);
+    rc = log->is_partition ? open_partition(log, &args) : open_files(log, &args);
     if (rc || args.read_only)
         return rc;
     if (log->is_partition && rw_file_is_in(log->env, log->dir, RW_ROWS_NAME)) {

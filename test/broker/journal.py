@@ -183,8 +183,11 @@ def _():
 def _():
     b = Broker(*SETTINGS)
     b.create("t")
-    cut = ("log", "truncate", "--yes", "--to", "1", cut_the_power(b)[0])
-    assert "journal" in rollway(*cut, status=1)
+    partition, _ = pause_with_entries(b)[0]
+    b.kill()
+    cut = ("log", "truncate", "--yes", "--to", "0",
+           "%s/__consumer_offsets-%d" % (b.data, partition))
+    assert "would put them back" in rollway(*cut, status=1)
     path = journals(b)[0]
     os.rename(path, b.dir + "/journal")
     os.mkdir(path)
@@ -209,6 +212,28 @@ def _():
     b.start()
     until(lambda: not journals(b), "the journal is deleted")
     rollway("log", "backup", b.data, "backup")
+
+
+@scenario("no command takes a log for whole whose end is only in the journal, nor writes to it")
+def _():
+    b = Broker(*SETTINGS)
+    b.create("t")
+    found = pause_with_entries(b)
+    b.kill()
+    folder = "%s/__consumer_offsets-%d" % (b.data, found[0][0])
+    reading = [("export", "--json", folder), ("dump", folder), ("verify", folder),
+               ("verify", b.data), ("backup", folder, "backup")]
+    for command in reading:
+        rollway("log", *command)
+    take_from_logs(b, found)
+    for command in reading + [("import", "--file", __file__, folder), ("repair", "--yes", folder)]:
+        status = 8 if command[0] in ("dump", "verify", "backup") else 1
+        assert "only in the broker's journal" in rollway("log", *command, status=status), command
+    b.start()
+    until(lambda: not journals(b), "the journal is deleted")
+    same([], groups(b))
+    for command in reading:
+        rollway("log", *command)
 
 
 main()

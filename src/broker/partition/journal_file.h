@@ -1,6 +1,6 @@
 /*
  * The files of the journal (journal.h): writing entries, and putting them back into their logs
- * after a crash. Blocking code. The format is in docs/formats/directory.md.
+ * after a crash. Blocking code. log/journal.h has the format, and reads them.
  *
  * An entry's checksum depends on the id in its file's name. So a new name erases all entries, and
  * the file keeps its blocks: overwriting them needs no sync of the file system's own metadata.
@@ -52,10 +52,6 @@ struct rw_journal_recovery;
 /* Starts with `holds` holds. */
 RW_MUST int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int holds,
                                      struct rw_journal_recovery **ret_recovery);
-bool rw_journal_recovery_has_topic(const struct rw_journal_recovery *r, struct rw_uuid topic_id);
-/* Whether it has batches that the log has lost. */
-bool rw_journal_recovery_is_ahead(const struct rw_journal_recovery *r, struct rw_log *log,
-                                  int32_t partition);
 /* True, with one more hold, if it has entries of this partition. The caller must have a hold. */
 bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid topic_id,
                                int32_t partition);

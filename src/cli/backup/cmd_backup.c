@@ -25,7 +25,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/mem.h"
-#include "broker/partition/journal_file.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/cluster.h"
 #include "cli/backup/files.h"
@@ -34,6 +33,7 @@
 #include "cli/backup/plan.h"
 #include "cli/commands.h"
 #include "cli/log/common.h"
+#include "cli/log/journal_check.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
 #include "os/os.h"
@@ -48,8 +48,8 @@ struct backup {
     const char *dest;
     struct rw_backup before, now;
     struct rw_moment moment;
-    struct rw_journal_recovery *journal; /* of a data directory, or NULL */
-    bool lacks_snapshot;                 /* why the last attempt to copy a log failed */
+    struct rw_journal_check journal;
+    bool lacks_snapshot; /* why the last attempt to copy a log failed */
 };
 
 /* ---- one log ---- */
@@ -235,13 +235,6 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     return rw_backup_add_log(&b->now, &log);
 }
 
-static bool is_behind_journal(const struct backup *b, const struct rw_backup_plan *p)
-{
-    const char *dash = strrchr(p->beside.name, '-');
-    return b->journal && dash &&
-           rw_journal_recovery_is_ahead(b->journal, p->log, (int32_t)strtol(dash + 1, NULL, 10));
-}
-
 /* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
 static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
 {
@@ -259,21 +252,17 @@ static bool has_lost_all_records(const struct backup *b, const struct rw_backup_
 static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 {
     struct rw_backup_plan p;
-    bool is_incomplete = false;
+    const int checked = rw_journal_check_log(b->cli, &b->journal, dir);
     int rc = RW_E_AGAIN;
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = b->lacks_snapshot = false;
         rc = rw_backup_plan_make(dir, &p);
         if (!rc && !has_lost_all_records(b, &p) && !(rc = rw_backup_plan_cut(&p, &b->moment)))
             rc = take_plan(b, dir, &p);
-        is_incomplete = !rc && is_behind_journal(b, &p);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
     }
-    if (is_incomplete)
-        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "start the broker once, then back up again",
-                           "%s: copied without its newest records, which a power cut has left "
-                           "only in the broker's journal",
-                           dir);
+    if (!rc && checked)
+        return checked;
     if (!rc && p.is_past_moment)
         return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
                            "back up again, or set min.compaction.lag.ms above a backup's duration",
@@ -306,16 +295,13 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
 {
     struct log_names names;
-    /* Before the logs, so that a running broker's is never ahead. One that stops deletes it. */
-    int rc = rw_journal_recovery_load(rw_os_env(), dir, 1, &b->journal);
     struct rw_client_err err;
     int worst = RW_EXIT_OK;
     if (rw_log_is_data_dir(dir) && rw_moment_fix_in(&b->moment, dir, &err))
         worst = rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
                             "after a restore of it, run rollway txn abort --hanging",
                             "transactions that run now may be copied in part: %s", err.text);
-    if (rc == RW_OK || rc == RW_E_NOT_FOUND)
-        rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
+    int rc = rw_log_names(dir, rw_log_name_may_be_log, &names);
     if (rc)
         return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
     size_t found = 0, copied = 0;
@@ -529,7 +515,7 @@ static int prepare_dest(struct backup *b)
 
 static void backup_deinit(struct backup *b)
 {
-    rw_journal_recovery_free(b->journal);
+    rw_journal_check_deinit(&b->journal);
     rw_moment_deinit(&b->moment);
     rw_backup_copy_deinit(&b->copy);
     rw_backup_deinit(&b->before);

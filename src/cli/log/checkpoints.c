@@ -29,10 +29,8 @@ static void use_parent_of_link(const char *dir, struct rw_log_beside *b)
         b->parent = parent;
 }
 
-int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
+int rw_log_beside_find(const char *dir, struct rw_log_beside *ret)
 {
-    char topic[sizeof(ret->real.s)];
-    int32_t partition = 0;
     static_assert(sizeof(ret->real.s) >= PATH_MAX, "realpath() writes as much");
     if (!realpath(dir, ret->real.s))
         return rw_os_fail(errno, "open", dir);
@@ -42,6 +40,16 @@ int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
     const char *slash = strrchr(ret->real.s, '/');
     ret->name = slash ? slash + 1 : ret->real.s;
     use_parent_of_link(dir, ret);
+    return RW_OK;
+}
+
+int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
+{
+    char topic[sizeof(ret->real.s)];
+    int32_t partition = 0;
+    const int rc = rw_log_beside_find(dir, ret);
+    if (rc)
+        return rc;
     int64_t start = rw_checkpoint_find(rw_os_env(), ret->real.s, RW_START_NAME, "", 0).last;
     int64_t recovery = rw_checkpoint_find(rw_os_env(), ret->real.s, RW_RECOVERY_NAME, "", 0).last;
     ret->high_watermark = -1;

@@ -20,6 +20,8 @@ struct rw_log_beside {
 /* RW_E_NOT_FOUND and what else the path's look-up gives. A checkpoint that can not be used counts
  * as none. */
 RW_MUST int rw_log_beside_read(const char *dir, struct rw_log_beside *ret);
+/* Only `real`, `parent` and `name`, for which no file is read. */
+RW_MUST int rw_log_beside_find(const char *dir, struct rw_log_beside *ret);
 bool rw_log_is_data_dir(const char *dir);
 /*
  * Notes an offset for the log in DATA_DIR/NAME in one of the checkpoint files of DATA_DIR; other

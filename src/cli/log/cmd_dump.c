@@ -1,4 +1,4 @@
-/* rollway log dump: what is in the files of a log, byte for byte, without opening it as a log. */
+/* rollway log dump: what is in the files of a log, byte for byte. */
 #include "cli/commands.h"
 
 #include <inttypes.h>
@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/assert.h"
 #include "cli/log/common.h"
+#include "cli/log/journal_check.h"
 #include "cli/log/objects.h"
 #include "cli/record/record_json.h"
 #include "log/checkpoint.h"
@@ -554,11 +555,10 @@ static void heading(struct rw_cli *cli, const char *path)
 
 /* The segments of a log, in order. One that retention removes meanwhile is reported like any other
  * file that is not there. */
-static int dump_dir(struct rw_cli *cli, const char *dir, void *arg)
+static int dump_dir(struct rw_cli *cli, const char *dir, void *journal)
 {
     struct log_names names;
-    int worst = RW_EXIT_OK;
-    (void)arg;
+    int worst = rw_journal_check_log(cli, journal, dir);
     int rc = rw_log_names(dir, rw_log_name_is_segment, &names);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
@@ -581,6 +581,7 @@ static int dump_dir(struct rw_cli *cli, const char *dir, void *arg)
 static int run_dump(struct rw_cli *cli)
 {
     struct rw_vfs *vfs = rw_os_env()->vfs;
+    struct rw_journal_check journal = {0};
     int worst = RW_EXIT_OK;
     for (int i = 0; i < rw_cli_operand_count(cli) && !rw_cli_interrupted(); i++) {
         const char *path = rw_cli_operand(cli, i);
@@ -589,11 +590,12 @@ static int run_dump(struct rw_cli *cli)
         bool is_done = false;
         int exit_code = rw_objects_are_at(path)
                             ? rw_objects_each(cli, path, dump_object, &is_done, &is_done)
-                        : is_dir ? rw_log_each_dir(cli, path, dump_dir, NULL)
+                        : is_dir ? rw_log_each_dir(cli, path, dump_dir, &journal)
                                  : dump_file(cli, path);
         if (exit_code > worst)
             worst = exit_code;
     }
+    rw_journal_check_deinit(&journal);
     return rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : worst;
 }
 

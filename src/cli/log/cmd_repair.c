@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include "broker/partition/journal_file.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
@@ -147,27 +146,6 @@ static int run_repair(struct rw_cli *cli)
     return RW_EXIT_OK;
 }
 
-/* The broker's next start would append the removed records again. */
-static int refuse_if_journaled(struct rw_cli *cli, const char *dir, const struct rw_log *log)
-{
-    struct rw_journal_recovery *journal;
-    struct rw_path data_dir;
-    if (rw_path_join(&data_dir, dir, "..", NULL) || !rw_log_is_data_dir(data_dir.s))
-        return RW_EXIT_OK;
-    const int rc = rw_journal_recovery_load(rw_os_env(), data_dir.s, 1, &journal);
-    if (rc)
-        return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "cannot read the broker's journal: %s",
-                           rw_os_last_error());
-    const bool is_journaled = rw_journal_recovery_has_topic(journal, rw_log_topic_id(log));
-    rw_journal_recovery_free(journal);
-    if (!is_journaled)
-        return RW_EXIT_OK;
-    return rw_cli_fail(cli, RW_EXIT_FAILED,
-                       "start and stop the broker once; or delete rollway-journal-*, which after a "
-                       "power cut loses the last commits",
-                       "%s: the broker's journal has records of this topic", dir);
-}
-
 static int run_truncate(struct rw_cli *cli)
 {
     const char *dir = rw_cli_operand(cli, 0);
@@ -185,8 +163,7 @@ static int run_truncate(struct rw_cli *cli)
     char question[256];
     snprintf(question, sizeof(question), "Remove offsets %" PRId64 " to %" PRId64 " of %.120s?", to,
              end - 1, dir);
-    exit_code = refuse_if_journaled(cli, dir, log->log);
-    if (exit_code == RW_EXIT_OK && to < end)
+    if (to < end && to >= log->journal_end) /* otherwise nothing is removed */
         exit_code = rw_cli_confirm(cli, question);
     if (exit_code != RW_EXIT_OK) {
         int closed = rollway_log_close(log);

@@ -7,6 +7,7 @@
 #include <time.h>
 #include "base/json.h"
 #include "cli/log/common.h"
+#include "cli/log/journal_check.h"
 #include "log/log.h"
 #include "os/os.h"
 
@@ -55,25 +56,29 @@ static int find_tail(struct rw_log *log, uint64_t *ret_tail)
 }
 
 static void print_result(struct rw_cli *cli, const char *dir, int64_t start, int64_t end,
-                         const struct rw_log_verify *v)
+                         const struct rw_log_verify *v, bool is_incomplete)
 {
     struct rw_buf *out = rw_cli_out(cli);
     bool bad = v->bad_batches || v->bad_index_entries;
     if (!rw_cli_json(cli)) {
-        if (!rw_cli_quiet(cli) || bad)
+        if (!rw_cli_quiet(cli) || bad || is_incomplete)
             rw_buf_printf(out,
                           "%s: %s: offsets %" PRId64 " to %" PRId64 ", %" PRIu64
                           " batches, %" PRIu64 " records, %" PRIu64 " bytes, %" PRIu64
                           " bad batches, %" PRIu64 " bad index entries, checksum %016" PRIx64 "\n",
-                          dir, bad ? "DAMAGED" : "ok", start, end, v->batches, v->records, v->bytes,
-                          v->bad_batches, v->bad_index_entries, v->checksum);
+                          dir,
+                          bad             ? "DAMAGED"
+                          : is_incomplete ? "INCOMPLETE"
+                                          : "ok",
+                          start, end, v->batches, v->records, v->bytes, v->bad_batches,
+                          v->bad_index_entries, v->checksum);
         return;
     }
     char checksum[17];
     snprintf(checksum, sizeof(checksum), "%016" PRIx64, v->checksum);
     struct rw_json j = rw_json_begin_object(out, 0);
     rw_json_cstr(&j, "log", dir);
-    rw_json_bool(&j, "ok", !bad);
+    rw_json_bool(&j, "ok", !bad && !is_incomplete);
     rw_json_int(&j, "start_offset", start);
     rw_json_int(&j, "end_offset", end);
     rw_json_int(&j, "batches", (int64_t)v->batches);
@@ -86,7 +91,8 @@ static void print_result(struct rw_cli *cli, const char *dir, int64_t start, int
     rw_json_finish(&j);
 }
 
-static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
+/* only: as in struct report. */
+static int verify_log(struct rw_cli *cli, const char *dir, const char *only, bool is_incomplete)
 {
     struct rw_log_config config;
     struct rw_log *log;
@@ -97,7 +103,7 @@ static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
     int rc = rw_log_open(rw_os_env(), dir, &config, &args, &log);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
-    struct report report = {.cli = cli, .only = arg};
+    struct report report = {.cli = cli, .only = only};
     struct rw_log_verify v = {.report = print_damage, .stop = rw_cli_should_stop, .arg = &report};
     int64_t start = rw_log_start(log), end = rw_log_end(log);
     rc = rw_log_verify(log, &v);
@@ -121,11 +127,18 @@ static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
     else if (rc)
         exit_code = rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     else
-        print_result(cli, dir, start, end, &v);
-    if (!exit_code && (arg ? report.matching : v.bad_batches + v.bad_index_entries))
+        print_result(cli, dir, start, end, &v, is_incomplete);
+    if (!exit_code && (only ? report.matching : v.bad_batches + v.bad_index_entries))
         exit_code = RW_EXIT_UNHEALTHY;
     rc = rw_log_close(log, false);
     return exit_code ? exit_code : rw_cli_exit_of(rc);
+}
+
+static int verify_dir(struct rw_cli *cli, const char *dir, void *journal)
+{
+    const int checked = rw_journal_check_log(cli, journal, dir);
+    const int verified = verify_log(cli, dir, NULL, checked == RW_EXIT_UNHEALTHY);
+    return verified > checked ? verified : checked;
 }
 
 static int run_verify(struct rw_cli *cli)
@@ -143,9 +156,11 @@ static int run_verify(struct rw_cli *cli)
             if (rw_path_parent(&dir, path) || rw_path_join(&full, dir.s, name, NULL))
                 return rw_cli_fail(cli, RW_EXIT_USAGE, NULL, "the path is too long: %s", path);
             memcpy(file, full.s, sizeof(file));
-            exit_code = verify_dir(cli, dir.s, file);
+            exit_code = verify_log(cli, dir.s, file, false);
         } else {
-            exit_code = rw_log_each_dir(cli, path, verify_dir, NULL);
+            struct rw_journal_check journal = {0};
+            exit_code = rw_log_each_dir(cli, path, verify_dir, &journal);
+            rw_journal_check_deinit(&journal);
         }
         if (exit_code > worst)
             worst = exit_code;
