@@ -125,6 +125,16 @@ def _():
     third = broker_of(bucket)
     restore(third)
     same(records, values(third, "t"))
+    step("that was a drill")
+    all_is_in(bucket, third)
+    third.delete("t")
+    until(lambda: b"remote.storage" not in bucket.objects.get(
+        max(states(bucket), key=lambda key: key.rsplit("/", 1)[1]), b"remote.storage"),
+        "the state keeps the topic")
+    third.kill()
+    fourth = broker_of(bucket)
+    restore(fourth)
+    same(records, values(fourth, "t"))
 
 
 @scenario("records that never reached the bucket are named, and no group is put beyond the end")

@@ -94,13 +94,8 @@ static int load(struct rw_restore *r, struct rw_uuid life)
     return rc ? rw_cli_out_of_memory(r->cli) : RW_EXIT_OK;
 }
 
-int rw_restore_load_state(struct rw_restore *r)
+static int load_chosen(struct rw_restore *r, struct lives all, const char *wanted)
 {
-    const char *wanted = rw_cli_string(r->cli, "from", NULL);
-    struct lives all = {0};
-    const int status = list_lives(r, &all);
-    if (status)
-        return status;
     const struct rw_cold_life *life = wanted ? NULL : rw_cold_latest_life(all.at, all.n);
     for (size_t i = 0; wanted && i < all.n; i++) {
         char id[RW_UUID_TEXT_SIZE];
@@ -120,6 +115,21 @@ int rw_restore_load_state(struct rw_restore *r)
                     "taken; if that was a drill, see --list and --from.",
                     all.n);
     return load(r, life->newest.life);
+}
+
+/* A drill ends without topics, and must not stand in the way of the restore that it was for. */
+int rw_restore_load_state(struct rw_restore *r)
+{
+    const char *wanted = rw_cli_string(r->cli, "from", NULL);
+    struct lives all = {0};
+    int status = list_lives(r, &all);
+    while (!status && !(status = load_chosen(r, all, wanted)) && !wanted && all.n > 1 &&
+           r->state.n_topics == 0) {
+        rw_cli_note(r->cli, "it had no tiered topic in the end, and is passed over");
+        const size_t last = (size_t)(rw_cold_latest_life(all.at, all.n) - all.at);
+        all.at[last] = all.at[--all.n];
+    }
+    return status;
 }
 
 int rw_restore_list_states(struct rw_restore *r)
