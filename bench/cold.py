@@ -10,6 +10,8 @@ import json
 import os
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -22,12 +24,12 @@ from kit.usage import cpu_seconds, memory_kib
 from search import Store, write_lines
 
 LOCAL_START = -4  # for ListOffsets
-TIERED: dict[str, Any] = {
-    "remote_storage_enable": "true", "local_retention_bytes": 1, "retention_ms": -1,
-    "file_delete_delay_ms": 0, "rollway_search": "on",
-}
+PLAIN: dict[str, Any] = {"retention_ms": -1, "file_delete_delay_ms": 0, "rollway_search": "on"}
+TIERED = {**PLAIN, "remote_storage_enable": "true", "local_retention_bytes": 1}
 GET_S, IDS, IDLE_S = 0.03, 5, 3
 SEGMENT_MB, PARTITIONS = 16, 4
+CACHE_MB = 128  # less than the lines take, so that each reader downloads them
+AGAIN_MB = 400  # of lines, which fill two segments and two large objects
 
 
 class Sent(NamedTuple):
@@ -67,13 +69,17 @@ def peer_bytes(path: Path) -> float:
     return peer.megabytes("*") * 1e6  # complete only once it has stopped
 
 
+def ingest(broker: Web, topic: str, path: Path) -> None:
+    for body in bodies(path):
+        broker.send(topic, body, _time_field="_time")
+    until(lambda: broker.sample("rollway_search_index_lag_bytes ") < 70000, "no index", 600)
+
+
 def send(broker: Web, bucket: Bucket, topic: str, path: Path) -> Sent:
     """The lines fill one segment, which a last line then seals."""
     broker.create(topic, **TIERED)
-    for body in bodies(path):
-        broker.send(topic, body, _time_field="_time")
+    ingest(broker, topic, path)
     lines = broker.offset(topic, which=LATEST)[1]
-    until(lambda: broker.sample("rollway_search_index_lag_bytes ") < 70000, "no index", 600)
     size, mark, cpu_s = bucket.size(), len(bucket.requests), cpu_seconds(broker.process.pid)
     broker.configure(topic, segment_ms=1)
     broker.send(topic, json.dumps({"_time": int(time.time() + 1) * 1000}), _time_field="_time")
@@ -106,10 +112,10 @@ def measure_ids(broker: Web, bucket: Bucket, path: Path, gb: float) -> None:
     report("count by level: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb)
 
 
-def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
-    mark, cpu_s, offset = len(bucket.requests), cpu_seconds(broker.process.pid), 0
+def read_all(client: Any) -> None:
+    offset = 0
     while offset < options.lines:
-        error, data = broker.fetch_batches("lines", 0, offset, 4 << 20, max_wait_ms=5000)
+        error, data = client.fetch_batches("lines", 0, offset, 4 << 20, max_wait_ms=5000)
         assert error == "NONE", error
         at, data = 0, data or b""
         while at + 61 <= len(data):
@@ -118,9 +124,48 @@ def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
                 assert int.from_bytes(data[at:at + 8], "big") == offset
                 offset += int.from_bytes(data[at + 57:at + 61], "big")
             at += size
+
+
+def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
+    mark, cpu_s = len(bucket.requests), cpu_seconds(broker.process.pid)
+    read_all(broker.client())
     cpu_s = cpu_seconds(broker.process.pid) - cpu_s
     report("reading all, MB/processor s", gb * 1000 / cpu_s, "goal", 200)
     report("reading all: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb, "goal", 80)
+
+
+def peak_megabytes(broker: Web, path: Path, is_tiered: bool) -> float:
+    """Of a broker that has the lines, while it takes them once more, and others read and search."""
+    def search() -> None:
+        while not writer.done():
+            broker.search('~"took 2[0-9]{2}7 ms" | count', topic="lines", no_cache=1)
+            broker.search("0123456789abcdef", topic="lines", no_cache=1)
+
+    def read() -> None:
+        while not writer.done():
+            read_all(broker.client())
+
+    def write() -> None:
+        for body in islice(bodies(path), AGAIN_MB):
+            broker.send("again", body, _time_field="_time")
+        until(lambda: not is_tiered or len(broker.segments("again")) == 1, "it stays local", 600)
+
+    broker.restart()
+    broker.create("again", segment_bytes=AGAIN_MB << 17, **(TIERED if is_tiered else PLAIN))
+    with ThreadPoolExecutor() as pool:
+        writer = pool.submit(write)
+        for job in writer, pool.submit(search), pool.submit(read):
+            job.result()
+    return memory_kib(broker.process.pid, "VmHWM") / 1000
+
+
+def measure_memory(tiered: Web, path: Path) -> None:
+    with Web() as plain:
+        plain.create("lines", **PLAIN)
+        ingest(plain, "lines", path)
+        usual = peak_megabytes(plain, path, False)
+    report("more memory while it packs, reads and searches, MB",
+           peak_megabytes(tiered, path, True) - usual, "goal", 96)
 
 
 def seconds_to_join(cluster: Cluster, topic: str) -> float:
@@ -172,7 +217,8 @@ def measure() -> None:
     path = Path(here("lines.jsonl"))
     write_lines(path, options.lines)
     gb, bucket = path.stat().st_size / 1e9, Bucket()
-    broker = Web(*bucket.settings(), "log.retention.check.interval.ms=200")
+    broker = Web(*bucket.settings(), "log.retention.check.interval.ms=200",
+                 f"rollway.cold.cache.bytes={CACHE_MB << 20}")
     title = f"{options.lines} lines, {gb * 1000:.0f} MB"
     print(f"{title:58}{'rollway':>10}{'beside':>10}{'ratio':>10}")
     sent = send(broker, bucket, "lines", path)
@@ -192,6 +238,7 @@ def measure() -> None:
         sent = send(broker, bucket, f"file-{i}", file)
         report(f"a line of {file.name}, bytes", sent.bytes / sent.lines, "VictoriaLogs",
                peer_bytes(file) / sent.lines)
+    measure_memory(broker, path)
     broker.stop()
     measure_hanging_store(path)
     measure_new_replica()
