@@ -32,6 +32,7 @@ struct rw_cold_packer {
     struct rw_buf open;
     size_t texts;
     bool is_opaque; /* it has a batch that was not opened */
+    bool has_ended;
     /* Data that gains nothing, such as what is encrypted, is tried less and less often. */
     unsigned rest, next_rest;
     struct rw_buf records, packed, again; /* scratch */
@@ -64,16 +65,24 @@ struct rw_cold_packer *rw_cold_packer_new(const struct rw_cold_packer_args *args
     return p;
 }
 
-void rw_cold_packer_free(struct rw_cold_packer *p)
+static void free_scratch(struct rw_cold_packer *p)
 {
-    if (!p)
-        return;
-    struct rw_buf *const all[] = {&p->bytes,   &p->epochs, &p->aborted, &p->open,
-                                  &p->records, &p->packed, &p->again,   NULL};
+    struct rw_buf *const all[] = {&p->open, &p->records, &p->packed, &p->again, NULL};
     for (struct rw_buf *const *b = all; *b; b++)
         rw_buf_deinit(*b);
     rw_splitter_deinit(&p->splitter);
     rw_joiner_deinit(&p->joiner);
+}
+
+void rw_cold_packer_free(struct rw_cold_packer *p)
+{
+    if (!p)
+        return;
+    if (!p->has_ended)
+        free_scratch(p);
+    rw_buf_deinit(&p->bytes);
+    rw_buf_deinit(&p->epochs);
+    rw_buf_deinit(&p->aborted);
     rw_free(p);
 }
 
@@ -238,12 +247,22 @@ static int take_batch(struct rw_cold_packer *p, struct rw_slice batch, const str
 int rw_cold_packer_add(struct rw_cold_packer *p, struct rw_slice batch)
 {
     struct rw_batch b;
-    if (p->code || p->n_blocks == RW_COLD_BLOCKS_MAX)
+    if (p->code || p->has_ended || p->n_blocks == RW_COLD_BLOCKS_MAX)
         return p->code ? p->code : RW_E_INVAL;
     if (rw_batch_check(batch.p, batch.n, &b) || rw_batch_size(&b) != batch.n ||
         (p->n_blocks ? b.base_offset : rw_batch_last_offset(&b)) < p->end)
         return RW_E_CORRUPT;
     return p->code = take_batch(p, batch, &b);
+}
+
+int rw_cold_packer_end_blocks(struct rw_cold_packer *p)
+{
+    if (p->code || p->has_ended)
+        return p->code;
+    p->code = p->n_blocks ? end_block(p) : RW_E_INVAL;
+    p->has_ended = true;
+    free_scratch(p);
+    return p->code;
 }
 
 bool rw_cold_packer_is_full(const struct rw_cold_packer *p)
@@ -338,18 +357,18 @@ static int check_object(const struct rw_buf *bytes, const struct rw_cold_object 
 int rw_cold_packer_finish(struct rw_cold_packer *p, int64_t to, struct rw_cold_index index,
                           struct rw_cold_object *ret_object, struct rw_buf *ret_bytes)
 {
-    int rc = p->code ? p->code : !p->n_blocks || to < p->end ? RW_E_INVAL : end_block(p);
+    int rc = !p->code && to < p->end ? RW_E_INVAL : rw_cold_packer_end_blocks(p);
     p->code = RW_E_INVAL;
     if (rc)
         return rc;
     p->blocks[p->n_blocks - 1].to = to;
     struct rw_cold_object o = describe(p);
-    struct rw_buf *tables = &p->packed;
+    struct rw_buf tables = {0};
     o.is_indexed = index.in_head.n > 0;
-    rw_buf_clear(tables);
-    write_tables(p, to, index, tables);
-    rc = tables->failed ? RW_E_NOMEM
-                        : put_in_front(&p->bytes, &o, rw_slice(tables->p, tables->n), index.terms);
+    write_tables(p, to, index, &tables);
+    rc = tables.failed ? RW_E_NOMEM
+                       : put_in_front(&p->bytes, &o, rw_slice(tables.p, tables.n), index.terms);
+    rw_buf_deinit(&tables);
     if (rc || (rc = check_object(&p->bytes, &o)) != RW_OK)
         return rc;
     *ret_object = o;

@@ -52,6 +52,9 @@ struct rw_cold_index {
     struct rw_slice in_head, terms;
 };
 
+/* No batch follows: it packs the last block, and frees the memory for that. RW_E_INVAL, RW_E_NOMEM.
+ */
+RW_MUST int rw_cold_packer_end_blocks(struct rw_cold_packer *p);
 /* Once. `to` is rw_cold_packer_end(), or above it if the log has a gap there. The caller frees
  * *ret_bytes, which is the whole object. RW_E_INVAL: no batch was added. RW_E_TOO_BIG: the head
  * would be. RW_E_NOMEM. */

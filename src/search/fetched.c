@@ -9,7 +9,7 @@
 
 enum {
     GET_BYTES = 4 << 20,
-    GUESSED_BYTES_MAX = 8 << 20,
+    GUESSED_BYTES_MAX = 4 << 20,
     GUESSED_RANGES_MAX = 32, /* wanted at a time */
     TERMS_RANGES_MAX = 12    /* of one object; after so many round trips all its terms are got */
 };

@@ -10,6 +10,7 @@
 
 enum {
     SMALL_OBJECT_BYTES = 2 << 20,
+    GET_BLOCKS_MAX = 48, /* of records that pack well, more would save few GETs for their memory */
     FILE_SLACK_BYTES = 4096,
     TIMEOUT_US = 30000000,
     TIMEOUT_US_PER_BYTE = 4
@@ -204,7 +205,8 @@ static struct rw_cold_room choose_blocks(struct rw_cold_load *l, bool is_whole)
         if (l->end > l->next &&
             (b.from >= l->below || more.disk > most.disk || more.memory > most.memory))
             break;
-        if (rw_cold_cache_find(cache_of(l), &l->key, b.from, false) > b.from)
+        if ((!is_whole && l->end - l->next == GET_BLOCKS_MAX) ||
+            rw_cold_cache_find(cache_of(l), &l->key, b.from, false) > b.from)
             break;
         need = more;
     }

@@ -15,6 +15,7 @@
 #include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
+#include "broker/search/hooks.h"
 #include "env/store.h"
 #include "search/index/of_object.h"
 
@@ -341,6 +342,7 @@ static struct rw_pack_log_args args_of(struct rw_cold_upload *u, bool is_tail)
                                                               : u->tier->backlog.found.due_below,
                                      .seed = name.random,
                                      .stop = &u->stop,
+                                     .spare = rw_indexer_spare(p->shard),
                                      .index = p->config.search == RW_SEARCH_OFF ? RW_INDEX_NEVER
                                               : p->config.search == RW_SEARCH_ON
                                                   ? RW_INDEX_ALWAYS

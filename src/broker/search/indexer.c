@@ -22,6 +22,11 @@ static const struct rw_broker_config *settings(const struct rw_indexer *x)
     return rw_config_broker(x->shard->broker->config);
 }
 
+_Atomic(struct rw_terms *) *rw_indexer_spare(const struct rw_shard *s)
+{
+    return &rw_search_engine_of(s)->spare_terms;
+}
+
 /* ---- the job ---- */
 
 static bool note_granule(void *arg, size_t bytes)
@@ -55,7 +60,7 @@ static void index_partition(struct rw_job *job)
                                        note_granule,
                                        x,
                                        x->shard->broker->jobs->ops->give_way,
-                                       .spare = &rw_search_engine_of(x->shard)->spare_terms};
+                                       .spare = rw_indexer_spare(x->shard)};
     x->state = (struct rw_index_state){0};
     x->bytes_read = 0;
     const int64_t began_us = rw_mono_us(v->source.env->clock);
@@ -98,7 +103,7 @@ static void partition_indexed(struct rw_job *job)
 static void free_spare(struct rw_job *job)
 {
     const struct rw_indexer *x = RW_CONTAINER(job, struct rw_indexer, job);
-    rw_stripe_free_spare(&rw_search_engine_of(x->shard)->spare_terms);
+    rw_stripe_free_spare(rw_indexer_spare(x->shard));
 }
 
 static void spare_freed(struct rw_job *job)

@@ -104,7 +104,6 @@ struct rw_stripe_builder *rw_stripe_builder_new(const struct rw_search_source *s
         rw_free(b);
         return NULL;
     }
-    b->terms->maps_lists = args->is_cold;
     b->source = source;
     b->args = args;
     b->header = (struct rw_stripe_header){from, from, .min_ms = INT64_MAX, .max_ms = INT64_MIN};

@@ -4,8 +4,8 @@
 #include "search/detect.h"
 #include "search/index/build.h"
 
-/* Enough for 140 MB of lines that each have an id. An id costs one GET for each object. */
-enum { TERMS_MEMORY_BYTES = 40 << 20 };
+/* Enough for 120 MB of lines that each have an id. An id costs one GET for each object. */
+enum { TERMS_MEMORY_BYTES = 34 << 20 };
 
 struct packing {
     const struct rw_pack_log_args *args;
@@ -14,7 +14,8 @@ struct packing {
     struct rw_batches reader;
     struct rw_cold_packer *packer;
     struct rw_stripe_builder *stripe; /* NULL: no index */
-    int64_t told_at;                  /* the reader's range whose aborted transactions it knows */
+    _Atomic(struct rw_terms *) spare;
+    int64_t told_at; /* the reader's range whose aborted transactions it knows */
 };
 
 static int begin_index(struct packing *p)
@@ -28,6 +29,8 @@ static int begin_index(struct packing *p)
             : RW_OK;
     if (rc || !is_wanted)
         return rc;
+    p->spare = args->spare ? atomic_exchange(args->spare, NULL) : NULL;
+    p->build.spare = &p->spare;
     p->stripe = rw_stripe_builder_new(&p->source, &p->build, args->object.name.from, args->seed);
     return p->stripe ? RW_OK : RW_E_NOMEM;
 }
@@ -89,11 +92,12 @@ static int finish_object(struct packing *p, int64_t to, struct rw_cold_object *r
                          struct rw_buf *ret_bytes)
 {
     struct rw_buf front = {0}, terms = {0};
-    int rc = RW_OK;
-    if (p->stripe) {
+    int rc = rw_cold_packer_end_blocks(p->packer); /* before the terms are sorted */
+    if (!rc && p->stripe) {
         rw_stripe_end_granule(p->stripe, &p->reader, to);
         rc = rw_stripe_finish(p->stripe, &front, &terms);
         rw_stripe_builder_free(p->stripe); /* before the object grows */
+        rw_stripe_free_spare(&p->spare);
         p->stripe = NULL;
     }
     const struct rw_cold_index index = {rw_slice(front.p, front.n), rw_slice(terms.p, terms.n)};
@@ -124,6 +128,7 @@ int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,
     if (!rc && (rc = add_batches(&p, &to)) == RW_OK)
         rc = finish_object(&p, to, ret_object, ret_bytes);
     rw_stripe_builder_free(p.stripe);
+    rw_stripe_free_spare(&p.spare);
     rw_cold_packer_free(p.packer);
     rw_batches_deinit(&p.reader);
     return rc;

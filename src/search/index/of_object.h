@@ -1,11 +1,13 @@
 /* Packing offsets of a log into a cold object (cold/packer.h), together with their index: a stripe
  * with one granule for each block. Blocks; uses the log's [R] functions only.
- * It takes up to 80 MB, the object included, so a broker runs one at a time. */
+ * It takes up to 70 MB, the object included, so a broker runs one at a time. */
 #pragma once
 
 #include <stdatomic.h>
 #include "cold/packer.h"
 #include "log/log.h"
+
+struct rw_terms;
 
 enum rw_object_index {
     RW_INDEX_NEVER,
@@ -15,9 +17,10 @@ enum rw_object_index {
 
 struct rw_pack_log_args {
     struct rw_cold_packer_args object;
-    int64_t below;           /* a batch's end, at most the last stable offset */
-    uint64_t seed;           /* random */
-    const atomic_bool *stop; /* once it is set: RW_E_CANCELED. May be NULL. */
+    int64_t below;                     /* a batch's end, at most the last stable offset */
+    uint64_t seed;                     /* random */
+    const atomic_bool *stop;           /* once it is set: RW_E_CANCELED. May be NULL. */
+    _Atomic(struct rw_terms *) *spare; /* it uses up what the indexer keeps there; may be NULL */
     enum rw_object_index index;
 };
 

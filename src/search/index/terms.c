@@ -80,7 +80,8 @@ void rw_terms_free(struct rw_terms *t)
 void rw_terms_inherit(struct rw_terms *t, struct rw_terms *old)
 {
     for (size_t i = 0; old && i < RW_TERM_CLASSES; i++) {
-        t->classes[i] = (struct rw_postings){.at = old->classes[i].at, .cap = old->classes[i].cap};
+        t->classes[i] = old->classes[i];
+        t->classes[i].n = 0;
         old->classes[i].at = NULL;
     }
     rw_terms_free(old);
@@ -90,7 +91,7 @@ static bool resize_list(struct rw_postings *list, size_t cap)
 {
     struct rw_posting *at = rw_realloc_array(list->at, cap, sizeof(*at));
     if (at)
-        *list = (struct rw_postings){at, list->n, cap};
+        *list = (struct rw_postings){at, list->n, cap, list->n};
     return at;
 }
 
@@ -98,8 +99,10 @@ static bool resize_list(struct rw_postings *list, size_t cap)
 static void trim_lists(struct rw_terms *t)
 {
     for (struct rw_postings *list = t->classes; list < t->classes + RW_TERM_CLASSES; list++)
-        if (!t->maps_lists && list->cap > LARGE_LIST && list->n < list->cap / 4)
+        if (list->most > LARGE_LIST && list->n < list->most / 4)
             t->failed |= !resize_list(list, list->n);
+        else if (list->n > list->most)
+            list->most = list->n;
 }
 
 static __attribute__((noinline)) bool grow_list(struct rw_terms *t, struct rw_postings *list)
@@ -107,8 +110,7 @@ static __attribute__((noinline)) bool grow_list(struct rw_terms *t, struct rw_po
     const size_t cap = 2 * list->cap + 16, mapped = RW_MAPPED_BYTES / sizeof(*list->at) + 1;
     if (list->cap >= LARGE_LIST)
         trim_lists(t);
-    t->failed |=
-        !resize_list(list, t->maps_lists && list->cap >= LARGE_LIST && cap < mapped ? mapped : cap);
+    t->failed |= !resize_list(list, list->cap >= LARGE_LIST && cap < mapped ? mapped : cap);
     return !t->failed;
 }
 

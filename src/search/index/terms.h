@@ -23,6 +23,7 @@ struct __attribute__((packed)) rw_posting {
 struct rw_postings {
     struct rw_posting *at;
     size_t n, cap;
+    size_t most; /* that it has had, in earlier stripes too: so much of it takes memory */
 };
 
 struct rw_word {
@@ -63,7 +64,6 @@ struct rw_terms {
     bool has_three_digits[0x999 + 1];          /* the decimal numbers of this granule */
     struct rw_seen_token seen[1 << RW_TERMS_SEEN_BITS];
     struct rw_word_pair pairs[RW_PAIRS];
-    bool maps_lists; /* long ones; may be set by who does not let them be inherited */
 };
 
 /* NULL: no memory. */
