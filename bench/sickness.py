@@ -13,7 +13,7 @@ from kit import SPREAD, Cluster, Node, options, until
 from kit.ailments import FAIL, HANG, SYNCS, ailing, full_disk, take
 from kit.clients import Writer
 from kit.requests import produce_request
-from three_nodes import limit, names, report, run_rows, three_nodes
+from three_nodes import Results, limit, names, report, run_rows, three_nodes
 
 SETTLE_S, MEASURE_S = 10, 5
 
@@ -45,7 +45,7 @@ def pause_by(case: str, fault: Callable[[Node], AbstractContextManager[None]]) -
                 writer.goes_on()
             return {"seconds": writer.gap(since)}
 
-    for name, both in (case, False), ("the same, it also leads the quorum", True):
+    for name, both in (case, False), (f"{case}, and it leads the quorum", True):
         results = {"Rollway": [pause(both) for _ in range(options.rounds)]}
         report(name, "seconds", limit(results, "5 s", "seconds", 5), "5 s", "<=1")
 
@@ -75,11 +75,13 @@ def p99(node: Node, topic: str, partition: int) -> Figures:
 
 
 def slow_follower() -> None:
-    with written_to() as (c, topic, _):
-        healthy = p99(c[1], topic, 0)
-        with ailing(c[3], SYNCS, take(500)):
-            time.sleep(SETTLE_S)
-            results = {"Rollway": [p99(c[1], topic, 0)], "healthy": [healthy]}
+    results: Results = {"Rollway": [], "healthy": []}
+    for _ in range(options.rounds):
+        with written_to() as (c, topic, _writer):
+            results["healthy"].append(p99(c[1], topic, 0))
+            with ailing(c[3], SYNCS, take(500)):
+                time.sleep(SETTLE_S)
+                results["Rollway"].append(p99(c[1], topic, 0))
     report("a follower's syncs take 500 ms", "p99_ms", results, "healthy", "<=2")
 
 

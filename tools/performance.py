@@ -235,8 +235,8 @@ def remarks(results: list[Result]) -> str:
     return "".join(note + "\n" for note in notes)
 
 
-def goals() -> str:
-    results = [r for r in results_of("cluster") if "met" in r]
+def goals(name: str) -> str:
+    results = [r for r in results_of(name) if "met" in r]
     text = "| | Rollway | beside | ratio | in the rounds | goal |\n|---|--:|--:|--:|--:|---|\n"
     for r in results:
         low, high = r.get("range", (0, 0))
@@ -246,22 +246,23 @@ def goals() -> str:
         verdict = goal if r["met"] else f"**{goal}: missed**"
         text += (f"| {row.case} | {amount(row.ours, row.unit)} | {amount(row.theirs, row.unit)} "
                  f"({row.peer}) | {r['ratio']:.3g} | {rounds} | {verdict} |\n")
-    if not results:
-        return "`script/bench cluster` fills this table.\n"
-    return text + "\n" + remarks(results)
+    return f"{text}\n{origin(name)}{remarks(results)}"
 
 
 def section(name: str) -> str:
-    machine, rows = measurement(name)
     shown = [r for r in results_of(name) if str(r.get("beside")).startswith("Kafka")]
+    return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
+            f"\n\n{table(measurement(name)[1])}\n{origin(name)}{remarks(shown)}")
+
+
+def origin(name: str) -> str:
+    machine = results_of(name)[0]
     command = "loggers" if name == "logger-peers" else name
     gib = int(machine["memory"].split()[0]) / 2**20
-    return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
-            f"\n\n{table(rows)}\n"
-            f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
+    return (f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
             f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
             f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
-            f"[All rows](../bench/results/{name}.json).\n{remarks(shown)}")
+            f"[All rows](../bench/results/{name}.json).\n")
 
 
 def headlines() -> str:
@@ -274,7 +275,8 @@ def cases_in(text: str) -> set[str]:
 
 
 def renewed(block: re.Match[str]) -> str:
-    special = {"headlines": headlines, "goals": goals}
+    special = {"headlines": headlines, "goals": lambda: goals("cluster"),
+               "sickness": lambda: goals("sickness")}
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "
