@@ -1,10 +1,10 @@
 /*
  * Keeps the resume point (log/resume.h) of a growing log close to its end. A point is noted a
- * moment after it has become due, so that a burst gets one at its end and a stream four a second.
+ * moment after it has become due, so that a burst gets one at its end and a stream ten a second.
  */
 #include "broker/partition/partitions_private.h"
 
-enum { NOTE_AFTER_US = 250000 };
+enum { NOTE_AFTER_US = 100000 };
 
 static void partition_moved(struct rw_partition *p);
 
