@@ -15,7 +15,8 @@ struct walk {
     const char *dir;
     int n_found;
     struct rw_path found;
-    uint64_t found_bytes;
+    uint64_t found_bytes; /* without the zeros at its end */
+    uint64_t found_size;
 };
 
 /* RW_SIM_TOPICS: the path is not in the folder of a partition. */
@@ -66,14 +67,16 @@ static int look_at(void *arg, const char *name)
         rw_sim_below(++w->n_found) == 0) {
         w->found = path;
         w->found_bytes = bytes;
+        w->found_size = stat.size;
     }
     return RW_OK;
 }
 
-/* Where the batch with this byte begins. False: there is none. */
+/* Where the batch with this byte begins. False: there is none. The header of a batch that
+ * compaction has emptied ends with zeros. */
 static bool find_batch(const struct walk *w, uint64_t at, size_t *ret_start, struct rw_batch *ret_b)
 {
-    const struct rw_slice file = rw_sim_disk_written(w->disk, w->found.s);
+    const struct rw_slice file = {rw_sim_disk_written(w->disk, w->found.s).p, w->found_size};
     for (*ret_start = 0; rw_batch_decode(file.p + *ret_start, file.n - *ret_start, ret_b) == RW_OK;
          *ret_start += rw_batch_size(ret_b))
         if (*ret_start + rw_batch_size(ret_b) > at)
@@ -115,7 +118,6 @@ static bool has_witness_of_epoch(const struct walk *w, int64_t offset)
 /* The batch would move within the gap that compaction has left around it. */
 static bool stays_in_gap(const struct walk *w, size_t start, const struct rw_batch *b, int64_t to)
 {
-    const struct rw_slice file = rw_sim_disk_written(w->disk, w->found.s);
     struct rw_batch other;
     size_t other_start;
     int64_t lowest;
@@ -123,8 +125,7 @@ static bool stays_in_gap(const struct walk *w, size_t start, const struct rw_bat
     RW_ASSERT(rw_name_parse(strrchr(w->found.s, '/') + 1, &lowest, &suffix));
     if (start > 0 && find_batch(w, start - 1, &other_start, &other))
         lowest = rw_batch_last_offset(&other) + 1;
-    const size_t next = start + rw_batch_size(b);
-    const bool has_next = next < file.n && find_batch(w, next, &other_start, &other);
+    const bool has_next = find_batch(w, start + rw_batch_size(b), &other_start, &other);
     return to >= lowest &&
            (has_next ? to + b->last_offset_delta < other.base_offset : to < b->base_offset);
 }
