@@ -19,7 +19,7 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parent.parent
 HINTS = HERE / "seeds.txt"
-PATIENCE_S = "20"  # of a scenario, for what the mistake keeps from happening
+PATIENCE_S = "30"  # of a scenario, for what the mistake keeps from happening
 
 
 class Missed(Exception):
@@ -103,7 +103,7 @@ def compile_commands(build: pathlib.Path) -> dict[pathlib.Path, str]:
 
 @functools.cache
 def link_command(target: str, build: pathlib.Path) -> str:
-    """Builds the target too. Gold needs a third of the time of the default linker."""
+    """Builds the target too. Gold links faster than the default linker."""
     run_tool(["ninja", target], build)
     command = run_tool(["ninja", "-t", "commands", "-s", target], build)
     return command + " -fuse-ld=gold" if shutil.which("ld.gold") else command
@@ -113,8 +113,8 @@ def compile_copy(path: str, text: str, build: pathlib.Path, folder: pathlib.Path
     command = shlex.split(compile_commands(build)[TOP / path])
     copy = folder / path.replace("/", "_")
     copy.write_text(text)
-    run_tool(command[:command.index("-MD")] +
-             ["-w", "-g0", "-Og", "-c", str(copy), "-o", f"{copy}.o"], build)
+    flags = command[:command.index("-MD")] + ["-w", "-g0", "-Og"]
+    run_tool([*flags, "-c", str(copy), "-o", f"{copy}.o"], build)
     return f"{copy}.o"
 
 
@@ -123,9 +123,10 @@ def build_planted(mistake: Mistake, build: pathlib.Path, folder: pathlib.Path) -
     objects = [compile_copy(path, text, build, folder)
                for path, text in changed_sources(mistake).items()]
     at = link.index("-o")
-    link[at + 1:at + 2] = [str(folder / pathlib.Path(mistake.target).name), "-Wl,--strip-debug", *objects]
+    program = str(folder / pathlib.Path(mistake.target).name)
+    link[at + 1:at + 2] = [program, "-Wl,--strip-debug", *objects]
     run_tool(link, build)
-    return link[at + 1]
+    return program
 
 
 def run_seeds(program: str | pathlib.Path, mistake: Mistake, first: int,

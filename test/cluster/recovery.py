@@ -56,13 +56,20 @@ def remove_the_folder(node, topic):
     shutil.rmtree(os.path.join(node.data, topic + "-0"))
 
 
+def change_the_topic_id(node, topic):
+    path = f"{node.data}/{topic}-0/partition.metadata"
+    os.remove(path)
+    with open(path, "w") as f:
+        f.write("version: 0\ntopic_id: AnotherTopicsIdAAAAAAA\n")
+
+
 DAMAGES = [change_a_byte, cut_the_end, cut_the_middle, remove_a_segment, remove_the_end]
 DAMAGES += [remove_the_start, remove_the_folder, change_an_epoch]
 
 
-def write_segments(c, topic):
+def write_segments(c, topic, **keys):
     policy = "compact" if "compacted" in topic else "delete"
-    c.create(topic, [(1, 2, 3)], segment_bytes=16384, cleanup_policy=policy)
+    c.create(topic, [(1, 2, 3)], segment_bytes=16384, cleanup_policy=policy, **keys)
     written = [v.ljust(3000, ".") for v in numbered("early", 13)] + numbered("late", 2)
     for number, value in enumerate(written):
         c.write(topic, [value], key=str(number))
@@ -105,14 +112,15 @@ def is_whole_everywhere(c, topic, written):
 @scenario("the last replica in sync has lost records while all were stopped")
 def _():
     c = Cluster()
-    damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment]
+    damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment, change_the_topic_id]
     written = {d: write_segments(c, d.__name__) for d in damages}
     stop_in_turn(c)
     for damage in damages:
         damage(c[3], damage.__name__)
     step("node 3 starts first")
     start(c, c[3])
-    until(lambda: c.partitions("cut_the_end")[0].leader < 0, "a short log leads")
+    for topic in ("cut_the_end", "remove_a_compacted_segment", "change_the_topic_id"):
+        until(lambda: c.partitions(topic)[0].leader < 0, f"the short log of {topic} leads")
     is_reported(c, c[3], "log_short")
     start(c, c[1], c[2])
     for damage in damages:
@@ -220,6 +228,33 @@ def _():
     c.settled("t")
     c.lead("t", {0: 2})
     same({}, table(), "the table")
+
+
+@scenario("a log with a hole leads if none is better: it stays, and is not compacted", long=True)
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+
+    def is_compacted(topic):
+        return os.path.exists(f"{c[3].data}/{topic}-0/.rollway-compacted")
+
+    c = Cluster(log_cleaner_backoff_ms=50, rollway_recovery_wait_ms=3600000)
+    topics = ["compacted-with-a-hole", "compacted"]
+    for topic in topics:
+        write_segments(c, topic, min_compaction_lag_ms=3600000)
+    stop_in_turn(c)
+    remove_a_segment(c[3], topics[0])
+    for node in (c[1], c[2]):
+        remove_the_folder(node, topics[0])
+    start(c)
+    until(lambda: c.partitions(topics[0])[0].leader == 3, "it is not elected")
+    epoch = c.partitions(topics[0])[0].epoch
+    same([False, False], [is_compacted(t) for t in topics], "what is compacted")
+    for topic in topics:
+        c.configure(topic, min_compaction_lag_ms=0)
+    until(lambda: is_compacted(topics[1]), "the intact log is not compacted")
+    stays(lambda: not is_compacted(topics[0]), "the hole passes for a gap", 2)
+    same(epoch, c.partitions(topics[0])[0].epoch, "the leader epoch")
 
 
 @scenario("a voter returns with an old disk, and another was stopped before the topic was made")

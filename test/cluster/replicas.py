@@ -173,6 +173,7 @@ def _():
     c.write("t", [None], key="deleted")
     c.write("t", ["new"], key="changed")
     stays(lambda: churn().get("deleted") is None, "the key is back", 3)
+    same(None, table().get("deleted", "gone"), "the tombstone that node 3 lacks")
     step("node 3 comes back and leads")
     c[3].start()
     c.lead("t", {0: 3})

@@ -5,6 +5,7 @@ replica.lag.time.max.ms is either never reached or not what ends the wait."""
 import contextlib
 import glob
 import itertools
+import os
 
 from kit import SPREAD, Cluster, Skip, errors, main, new_topic, options, same, scenario, stays, step
 from kit import until, values
@@ -45,10 +46,11 @@ def has_logged(node, *words):
     until(is_there, f"{node} has no line with {words}")
 
 
-def send(node, topic):
+def send(node, topic, ms=100):
     """A record whose answer nobody waits for."""
     with contextlib.suppress(OSError):
-        node.ask("Produce", 8, seconds=0.5, **produce_request(topic, {0: ["try"]}, ms=100))
+        fields = produce_request(topic, {0: ["try"]}, ms=ms)
+        node.ask("Produce", 8, seconds=ms / 1000 + 0.4, **fields)
 
 
 def commit(c, text=""):
@@ -285,6 +287,55 @@ def _():
     with ailing(sick, SYNCS, HANG):
         c.write("t", ["first"])
         is_reported(c, sick, "sync_overdue")
+    c.settled("t")
+
+
+@scenario("a leader whose log waits behind a deletion that hangs hands over", long=True)
+def _():
+    c = three_nodes(replica_lag_time_max_ms=NEVER_MS)
+    sick = ordinary(c)
+    c.create("t", led_by(c, sick))
+    c.write("t", ["of the old topic"])
+    with ailing(sick, "/^rename", HANG, [sick.data + "/t-0"]):
+        c.delete("t")
+        c.create("t", led_by(c, sick))
+        until(lambda: send(sick, "t", 1000) or c.partitions("t")[0].leader != sick.id, "it stays")
+    c.settled("t")
+
+
+def time_index(node):
+    """Only closing the log writes and syncs it."""
+    return f"{node.data}/t-0/{0:020}.timeindex"
+
+
+@scenario("a leader hangs in closing its log, and producers wait only briefly", long=True)
+def _():
+    def has_handed_over():
+        send(sick, "t", 1000)
+        return c.partitions("t")[0].leader != sick.id
+
+    c = three_nodes(replica_lag_time_max_ms=NEVER_MS, rollway_log_idle_ms=200)
+    sick = ordinary(c)
+    c.create("t", led_by(c, sick))
+    with ailing(sick, SYNCS, HANG, [time_index(sick)]):
+        c.write("t", ["first"])
+        until(lambda: os.path.getsize(time_index(sick)) > 0, "the log is not closed")
+        until(has_handed_over, "it stays", every=0.5)
+    c.settled("t")
+
+
+@scenario("the last one in sync, whose log hangs in closing, gives way to another", long=True)
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller takes no reports")
+    c = Cluster(rollway_log_idle_ms=200, rollway_recovery_wait_ms=1000)
+    c.create("t", [(1, 2)])
+    c[2].stop()
+    with ailing(c[1], SYNCS, HANG, [time_index(c[1])]):
+        same("NONE", c[1].produce("t", 0, ["never committed"], acks=1)[0])
+        until(lambda: os.path.getsize(time_index(c[1])) > 0, "the log is not closed")
+        c[2].start()
+        until(lambda: c.partitions("t")[0].leader == 2, "it stays")
     c.settled("t")
 
 

@@ -13,6 +13,7 @@ enum {
     BATCHES = 9,
     PER_SEGMENT = 3,
     RECORDS = 2,
+    LENGTH_AT = 8,
     EPOCH_AT = 12,
     LAST_OFFSET_DELTA_AT = 23,
     PRODUCER_ID_AT = 43
@@ -183,6 +184,19 @@ static void producers_are_not_read_from_a_damaged_batch_in_silence(void **state)
     open_replica(&r, true, end_of(&r));
     assert_false(rw_log_has_hole(r.t.log));
     assert_int_equal(rw_log_truncate(r.t.log, (PER_SEGMENT + 2) * r.stride), RW_OK);
+    assert_true(rw_log_has_hole(r.t.log));
+    log_test_deinit(&r.t);
+}
+
+/* A wrong length, since reading the producers would show a wrong CRC too. */
+static void damage_that_an_open_passes_over_is_a_hole(void **state)
+{
+    (void)state;
+    struct replica r;
+    fill(&r, RECORDS);
+    log_test_close(&r.t, false);
+    flip(&r, BATCHES - PER_SEGMENT, LENGTH_AT, 6);
+    open_replica(&r, false, end_of(&r) - RECORDS);
     assert_true(rw_log_has_hole(r.t.log));
     log_test_deinit(&r.t);
 }
@@ -536,6 +550,30 @@ static void a_damaged_checkpoint_gives_no_wrong_number(void **state)
     }
 }
 
+static void nor_one_whose_checksum_line_is_damaged_too(void **state)
+{
+    (void)state;
+    const struct rw_log_dir_identity id = {.node_id = 1, .cluster_id = "c"};
+    const struct rw_checkpoint_entry entry = {"logs", 0, 42};
+    const char *const path = "/data/replication-offset-checkpoint";
+    const uint64_t line_at = strlen("0\n2\nlogs 0 42\n");
+    struct rw_log_dir *d;
+    struct log_test t;
+    for (uint64_t at = 0; at < strlen("#checksum"); at++) {
+        log_test_init_sim(&t, 1, false);
+        assert_int_equal(rw_log_dir_open(&t.env, "/data", &id, &d, NULL), RW_OK);
+        assert_int_equal(rw_log_dir_write_checkpoint(d, RW_CHECKPOINT_HIGH_WATERMARK, &entry, 1),
+                         RW_OK);
+        rw_log_dir_close(d, false);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path, line_at - 2, 1), RW_OK);
+        assert_int_equal(rw_sim_disk_rot(t.disk, path, line_at + at, 1), RW_OK);
+        assert_int_equal(rw_log_dir_open(&t.env, "/data", &id, &d, NULL), RW_OK);
+        assert_int_equal(rw_log_dir_checkpoint(d, RW_CHECKPOINT_HIGH_WATERMARK, "logs", 0), -1);
+        rw_log_dir_close(d, false);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -544,6 +582,7 @@ int main(void)
         cmocka_unit_test(a_wrong_offset_is_never_read),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),
         cmocka_unit_test(producers_are_not_read_from_a_damaged_batch_in_silence),
+        cmocka_unit_test(damage_that_an_open_passes_over_is_a_hole),
         cmocka_unit_test(a_hole_that_was_noted_outlasts_a_power_cut),
         cmocka_unit_test(a_segment_that_is_removed_or_cut_between_batches_is_missed),
         cmocka_unit_test(what_a_replica_removes_itself_is_not_missed),
@@ -558,6 +597,7 @@ int main(void)
         cmocka_unit_test(a_wrong_epoch_is_noticed_without_the_checkpoint_too),
         cmocka_unit_test(a_full_disk_leaves_no_log_without_its_promise),
         cmocka_unit_test(a_damaged_checkpoint_gives_no_wrong_number),
+        cmocka_unit_test(nor_one_whose_checksum_line_is_damaged_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -159,8 +159,10 @@ static void but_not_before_the_logs_could_be_compared_without_it(void **test_sta
     start(c, 2);
     crash(c, 1);
     assert_string_equal(state(c), "leader -1 epoch 1 replicas 123 isr 1 last known 2");
+    assert_false(rw_links_is_seeker_awaited(&c->sessions, &c->rig.meta, c->now_us));
     for (int i = 0; i < 4; i++)
         assert_false(is_missed(c, 6));
+    assert_true(rw_links_is_seeker_awaited(&c->sessions, &c->rig.meta, c->now_us));
     assert_true(is_missed(c, 6));
 }
 
