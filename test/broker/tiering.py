@@ -8,6 +8,7 @@ import random
 import signal
 
 from kit import Broker, batch, main, same, scenario, stays, step, until, values
+from kit.ailments import NO_SPACE, ailing
 from kit.bucket import Bucket, refusal
 from kit.requests import OF_TOPIC, SET
 
@@ -150,6 +151,19 @@ def _():
         b.delete("t")
         b.restart()
     until(lambda: list(b.bucket.objects) == [folder + "/notes.txt"], "objects stay")
+
+
+@scenario("a deleted topic's objects go after a restart, though there was no room for a new file")
+def _():
+    b = Tiered()
+    b.begin()
+    name = base64.urlsafe_b64encode(b.topic_id).decode().rstrip("=")
+    with b.bucket.spoiled("away"):
+        with ailing(b, "/^open", NO_SPACE, [f"{b.data}/rollway-cold-{name}.purge"]):
+            b.delete("t")
+            until(lambda: not os.path.exists(b.data + "/t-0"), "the folder stays")
+        b.restart()
+    until(lambda: not b.bucket.objects, "objects stay")
 
 
 @scenario("switching off deletes the cold records for good, also when it is switched on at once")
