@@ -127,10 +127,14 @@ def read_all(client: Any) -> None:
 
 
 def measure_reading(broker: Web, bucket: Bucket, gb: float) -> None:
-    mark, cpu_s = len(bucket.requests), cpu_seconds(broker.process.pid)
-    read_all(broker.client())
-    cpu_s = cpu_seconds(broker.process.pid) - cpu_s
-    report("reading all, MB/processor s", gb * 1000 / cpu_s, "goal", 200)
+    """The median of three, each after a start, which empties the cache."""
+    times = []
+    for _ in range(3):
+        broker.restart()
+        mark, cpu_s = len(bucket.requests), cpu_seconds(broker.process.pid)
+        read_all(broker.client())
+        times.append(cpu_seconds(broker.process.pid) - cpu_s)
+    report("reading all, MB/processor s", gb * 1000 / sorted(times)[1], "goal", 200)
     report("reading all: GETs for a GB, GETs", len(bucket.since(mark, "GET")) / gb, "goal", 80)
 
 
