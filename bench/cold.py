@@ -25,7 +25,7 @@ from search import Store, write_lines
 
 LOCAL_START = -4  # for ListOffsets
 PLAIN: dict[str, Any] = {"retention_ms": -1, "file_delete_delay_ms": 0, "rollway_search": "on"}
-TIERED = {**PLAIN, "remote_storage_enable": "true", "local_retention_bytes": 1}
+TIERED: dict[str, Any] = {**PLAIN, "remote_storage_enable": "true", "local_retention_bytes": 1}
 GET_S, IDS, IDLE_S = 0.03, 5, 3
 SEGMENT_MB, PARTITIONS = 16, 4
 CACHE_MB = 128  # less than the lines take, so that each reader downloads them
