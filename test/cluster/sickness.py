@@ -314,7 +314,8 @@ def _():
         send(sick, "t", 1000)
         return c.partitions("t")[0].leader != sick.id
 
-    c = three_nodes(replica_lag_time_max_ms=NEVER_MS, rollway_log_idle_ms=200)
+    unscrubbed = {"rollway_scrub_bytes_per_second": 0}  # or the scrubber waits all the time
+    c = three_nodes(replica_lag_time_max_ms=NEVER_MS, rollway_log_idle_ms=200, **unscrubbed)
     sick = ordinary(c)
     c.create("t", led_by(c, sick))
     with ailing(sick, SYNCS, HANG, [time_index(sick)]):
