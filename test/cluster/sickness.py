@@ -292,8 +292,8 @@ def _():
 
 @scenario("a leader whose log waits behind a deletion that hangs hands over", long=True)
 def _():
-    c = three_nodes(replica_lag_time_max_ms=NEVER_MS)
-    sick = ordinary(c)
+    c = Cluster(replica_lag_time_max_ms=NEVER_MS)
+    sick = c[3]  # the broker that is asked to delete answers only when its own folder is gone
     c.create("t", led_by(c, sick))
     c.write("t", ["of the old topic"])
     with ailing(sick, "/^rename", HANG, [sick.data + "/t-0"]):
