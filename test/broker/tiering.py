@@ -112,8 +112,9 @@ def _():
     b.freeze()
     end = b.end("t")
     b.kill()
-    for path in glob.glob(b.data + "/t-0/*.snapshot"):
-        os.truncate(path, 7)
+    for name in "*.snapshot", ".rollway-resume":  # a resume point has the producers too
+        for path in glob.glob(f"{b.data}/t-0/{name}"):
+            os.truncate(path, 7)
     with b.bucket.spoiled("away"):
         for _ in range(2):  # a stop must not store what is known so far
             b.start()
