@@ -31,7 +31,7 @@ static int64_t end_of_voter(const struct rw_raft *r, size_t i)
 
 void rw_raft_lead_commit(struct rw_raft *r)
 {
-    int64_t ends[RW_RAFT_VOTERS_MAX];
+    int64_t ends[RW_RAFT_VOTERS_MAX] = {0};
     for (size_t i = 0; i < r->n_peers; i++)
         ends[i] = end_of_voter(r, i);
     for (size_t i = 0; i < r->n_peers; i++) {

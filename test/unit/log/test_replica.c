@@ -291,7 +291,7 @@ static void fill_with_a_gap(struct replica *r, enum gap_maker maker)
     if (maker == A_CUT)
         assert_int_equal(rw_log_truncate(r->t.log, end_of(r) - 3), RW_OK);
     for (int i = 0; i < PER_SEGMENT; i++)
-        copy_batch(r, (maker == A_LONG_JUMP ? INT64_C(1) << 33 : 100) + 4 * i, 9);
+        copy_batch(r, (maker == A_LONG_JUMP ? INT64_C(1) << 33 : 100) + INT64_C(4) * i, 9);
     assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
     if (maker < KAFKA)
         return;
