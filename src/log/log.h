@@ -340,3 +340,5 @@ RW_MUST int rw_log_verify(struct rw_log *log, struct rw_log_verify *v);
  * an append in progress. Zeros behind the end of the last one are none of these and do not
  * count. */
 RW_MUST int rw_log_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes);
+/* [R] The same without the last segment, to which another process may be appending. */
+RW_MUST int rw_log_sealed_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes);

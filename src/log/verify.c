@@ -195,7 +195,7 @@ static int rest_of(struct rw_segment *s, uint64_t size, bool last, uint64_t *ret
     return rc;
 }
 
-int rw_log_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes)
+static int add_up_rests(struct rw_log *log, bool with_last, uint64_t *ret_bytes)
 {
     struct rw_segment *before = NULL;
     uint64_t total = 0;
@@ -208,7 +208,7 @@ int rw_log_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes)
             rw_log_hold(log, atomic_load(&log->start), before, &size, &next, &last);
         rw_segment_unref(before);
         before = s;
-        if (!s)
+        if (!s || (last && !with_last))
             break;
         rc = rest_of(s, size, last, &bytes);
         total += bytes;
@@ -217,4 +217,14 @@ int rw_log_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes)
     if (!rc)
         *ret_bytes = total;
     return rc;
+}
+
+int rw_log_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes)
+{
+    return add_up_rests(log, true, ret_bytes);
+}
+
+int rw_log_sealed_trailing_bytes(struct rw_log *log, uint64_t *ret_bytes)
+{
+    return add_up_rests(log, false, ret_bytes);
 }

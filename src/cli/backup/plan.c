@@ -60,7 +60,7 @@ static int measure(struct rw_backup_plan *p, struct rw_log *log, int64_t *ret_in
 {
     int64_t base;
     struct rw_file *f = rw_log_segment_file(log, rw_log_segments(log) - 1, &base);
-    uint64_t all = 0, rest = 0;
+    uint64_t sealed_rest = 0, rest = 0;
     p->segments = rw_log_segments(log);
     p->end = rw_log_end(log);
     p->damaged = 0;
@@ -68,12 +68,12 @@ static int measure(struct rw_backup_plan *p, struct rw_log *log, int64_t *ret_in
     if (!rc)
         rc = look_behind(p, f, &rest, ret_intact);
     if (!rc)
-        rc = rw_log_trailing_bytes(log, &all);
+        rc = rw_log_sealed_trailing_bytes(log, &sealed_rest);
     p->tail = rest && p->beside.recovery > p->end;
     if (p->tail)
         p->last_size += rest;
     /* Of the other segments everything is copied; what is no batch there is damage. */
-    p->damaged = (p->tail ? 1 : 0) + (all > rest ? 1u : 0u);
+    p->damaged = (p->tail ? 1 : 0) + (sealed_rest ? 1u : 0u);
     return rc;
 }
 
