@@ -246,11 +246,19 @@ void rw_sim_history_meet(struct rw_sim_history *h, const struct rw_batch *b,
                  e.leader_epoch);
 }
 
+/* A single replica may compact before its high watermark has passed a marker, which it syncs first.
+ * Whether it was right shows at the end, when all logs are compared once more. */
+static bool may_be_decided(const struct rw_sim_entry *e)
+{
+    return e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1;
+}
+
 static bool is_superseded(const struct rw_sim_history *h, int64_t offset)
 {
     for (int64_t at = offset + 1; at < h->end; at++) {
         const struct rw_sim_entry *e = &h->entries[at];
-        if (e->key == h->entries[offset].key && e->fate == RW_SIM_COMMITTED && !e->is_marker)
+        if (e->key == h->entries[offset].key && !e->is_marker &&
+            (e->fate == RW_SIM_COMMITTED || may_be_decided(e)))
             return true;
     }
     return false;
@@ -262,8 +270,7 @@ void rw_sim_history_miss(const struct rw_sim_history *h, int64_t from, int64_t t
         const struct rw_sim_entry *e = at < h->end ? &h->entries[at] : NULL;
         RW_SIM_CHECK(e && rw_sim_topics[h->topic].is_compacted &&
                          (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED ||
-                          (e->fate == RW_SIM_OPEN && rw_sim_plan.replicas == 1) ||
-                          is_superseded(h, at)),
+                          may_be_decided(e) || is_superseded(h, at)),
                      "lost: the record of %s at %" PRId64 " is missing", h->name, at);
     }
 }
