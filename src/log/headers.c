@@ -2,7 +2,7 @@
  * A batch's CRC covers neither its base offset nor its leader epoch, so nobody who gets the batch
  * can tell that a bit has flipped there. A replica looks itself before it hands out what came from
  * its disk. The neighbours of a batch vouch for its offset (scan.c), and the epoch cache for its
- * epoch, as long as a label has the checksum of the cache's file.
+ * epoch, once a label has had the checksum of the cache's file.
  */
 #include "log/state.h"
 
@@ -16,8 +16,9 @@ enum { EPOCH_AT = 12, WALK_BYTES = 64 << 10 };
 static int32_t true_epoch(const struct rw_log *log, const struct rw_batch *b)
 {
     const struct rw_epochs *e = &log->epochs;
-    const bool is_known = log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL && !e->went_back &&
-                          b->leader_epoch != -1 &&
+    const bool is_vouched_for =
+        log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL || log->epochs_were_labelled;
+    const bool is_known = is_vouched_for && !e->went_back && b->leader_epoch != -1 &&
                           (e->n == 0 || rw_batch_last_offset(b) >= e->at[0].start);
     return is_known ? rw_epochs_at(e, rw_batch_last_offset(b)) : b->leader_epoch;
 }

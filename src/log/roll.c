@@ -148,6 +148,7 @@ static bool take_epochs(struct rw_log *log, struct rw_buf *text)
         return false;
     rw_epochs_format(&log->epochs, text);
     log->epochs_busy = true;
+    log->epochs_were_labelled |= log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL;
     log->epochs_writing = log->epochs.unsaved;
     log->epochs.unsaved = INT64_MAX;
     log->epochs.dirty = false;

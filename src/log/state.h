@@ -84,14 +84,15 @@ struct rw_log {
     size_t segments_n, segments_cap;
     struct rw_segment **deleted; /* [L] waiting to be renamed, then to be unlinked; oldest first */
     size_t deleted_n, deleted_cap;
-    uint64_t bytes;          /* [L] of all segments */
-    bool flushing;           /* [L] the flush token is taken */
-    uint64_t dir_changes;    /* [L] of names that matter ... */
-    uint64_t dir_synced;     /* [L] ... and how many of them are durable */
-    atomic_uint small_syncs; /* [L] to change. In a row; see zeros_ahead.c */
-    struct rw_epochs epochs; /* [L] */
-    bool epochs_busy;        /* [L] their file is being written ... */
-    int64_t epochs_writing;  /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
+    uint64_t bytes;            /* [L] of all segments */
+    bool flushing;             /* [L] the flush token is taken */
+    uint64_t dir_changes;      /* [L] of names that matter ... */
+    uint64_t dir_synced;       /* [L] ... and how many of them are durable */
+    atomic_uint small_syncs;   /* [L] to change. In a row; see zeros_ahead.c */
+    struct rw_epochs epochs;   /* [L] */
+    bool epochs_were_labelled; /* [L] then they stay true, though their file cannot be written */
+    bool epochs_busy;          /* [L] their file is being written ... */
+    int64_t epochs_writing;    /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
 
     atomic_int_least64_t labels[RW_LABELS]; /* to change: with the token */
     atomic_int_least64_t start, end, durable;
