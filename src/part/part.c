@@ -168,9 +168,13 @@ static void take_fetch(struct rw_part *p, const struct rw_part_event *e)
         f->keeps_up = false;
         f->goal = INT64_MAX;
     }
+    /* A fetch that arrives late has an older start, and an idle follower names its own only once.
+     */
+    const bool is_same_log =
+        e->broker_epoch == f->broker_epoch && e->copy_number == f->copy_number && e->end >= f->end;
     f->broker_epoch = e->broker_epoch;
     f->copy_number = e->copy_number;
-    f->start = e->start;
+    f->start = is_same_log ? rw_max(f->start, e->start) : e->start;
     f->end = e->end;
     rw_isr_fetched(f, p->end, e->now_ms);
 }
