@@ -240,16 +240,22 @@ void rw_plan_complete_reassignment(struct rw_plan *p)
     for (int32_t i = 0; i < p->adding.n; i++)
         if (!rw_ids_have(&isr, p->adding.id[i]))
             return;
+    bool drops_a_candidate = false;
     for (int32_t i = 0; i < p->removing.n; i++) {
         rw_ids_remove(&replicas, p->removing.id[i]);
         rw_ids_remove(&isr, p->removing.id[i]);
+        drops_a_candidate |= rw_meta_is_candidate(p->was, p->removing.id[i]);
     }
     /* Copies that are in sync are not given up for ones that are not. */
     if (isr.n == 0 || (isr.n < p->isr.n - p->adding.n && isr.n < replicas.n))
         return;
-    p->replicas = replicas;
-    p->isr = isr;
-    p->adding.n = p->removing.n = 0;
+    struct rw_plan completed = *p;
+    completed.replicas = replicas;
+    completed.isr = isr;
+    completed.adding.n = completed.removing.n = 0;
+    /* While too few are in sync, a candidate may have the second copy of committed records. */
+    if (!drops_a_candidate || !rw_plan_has_too_few(&completed))
+        *p = completed;
 }
 
 static bool may_lead(const struct rw_plan *p, int32_t id)
