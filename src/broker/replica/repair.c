@@ -23,6 +23,7 @@ static void report(const struct rw_scrubber *s, enum rw_level level, const char 
 
 void rw_repair_end(struct rw_scrubber *s)
 {
+    rw_list_remove(&s->to_patch.link);
     rw_peer_free(s->peer);
     s->peer = NULL;
     rw_arena_deinit(&s->arena);
@@ -84,6 +85,16 @@ static void patch_done(struct rw_job *job)
     rw_scrubber_go_on(s, s->scrub.damage_bytes); /* it reads them again */
 }
 
+static void begin_patch(struct rw_waiter *w)
+{
+    struct rw_scrubber *s = RW_CONTAINER(w, struct rw_scrubber, to_patch);
+    const struct rw_partition *p = s->current->partition;
+    if (p->log && !rw_partition_log_error(p))
+        rw_scrubber_submit(s, patch, patch_done);
+    else
+        ask_next_replica(s);
+}
+
 static void replica_answered(struct rw_node_request *c)
 {
     struct rw_scrubber *s = RW_CONTAINER(c, struct rw_scrubber, call.base);
@@ -92,19 +103,23 @@ static void replica_answered(struct rw_node_request *c)
         !c->code && answer->n_responses == 1 && answer->responses[0].n_partitions == 1
             ? answer->responses[0].partitions
             : NULL;
-    const struct rw_partition *p = s->current->partition;
+    struct rw_partition *p = s->current->partition;
     s->met_election |= row && (row->error_code == RW_KERR_FENCED_LEADER_EPOCH ||
                                row->error_code == RW_KERR_UNKNOWN_LEADER_EPOCH);
     /* The damage begins below the log start, so nobody gives all of it. */
     s->is_intact_elsewhere |=
         row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && s->scrub.offset < p->part.start;
     s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE;
-    if (!row || row->error_code || row->records.n == 0 || !p->log || rw_partition_log_error(p)) {
+    if (!row || row->error_code || row->records.n == 0) {
         ask_next_replica(s);
         return;
     }
     s->batches = rw_slice(row->records.p, row->records.n);
-    rw_scrubber_submit(s, patch, patch_done);
+    s->to_patch.wake = begin_patch;
+    if (rw_partition_is_resting(p)) /* it was closed while a silent replica was waited for */
+        rw_partition_wait_log(p, &s->to_patch);
+    else
+        begin_patch(&s->to_patch);
 }
 
 static void fetch_batches(struct rw_scrubber *s)

@@ -257,6 +257,7 @@ struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard)
         return NULL;
     *s = (struct rw_scrubber){.shard = shard, .timer.fire = take_step, .for_log.wake = log_opened};
     rw_list_init(&s->for_log.link);
+    rw_list_init(&s->to_patch.link);
     rw_arena_init(&s->arena, 0);
     rw_timer_start_in(shard->loop, &s->timer, FIRST_ROUND_US);
     return s;

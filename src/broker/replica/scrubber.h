@@ -38,6 +38,7 @@ struct rw_scrubber {
     struct rw_peer_request call;
     struct rw_arena arena;
     struct rw_slice batches;
+    struct rw_waiter to_patch; /* for the log */
 };
 
 /* Takes the next step when the budget allows it. */
