@@ -100,12 +100,17 @@ static bool has_stepped_back(const struct rw_partition *p)
 }
 
 /* A compacted log must be filled by one leader: another may have dropped the tombstones of keys
- * that the first has sent. */
+ * that the first has sent. A candidate whose disk was emptied waits until it sees a sign of that.
+ */
 static void consider_beginning_anew(struct rw_replica *r)
 {
     const struct rw_partition *p = r->partition;
-    if (p->part.start == p->part.end || r->fitness.is_in_sync)
+    if (p->part.start == p->part.end || r->fitness.is_in_sync) {
         r->source = p->part.leader;
+        r->is_refilled = !r->fitness.is_in_sync;
+    } else if (r->is_refilled && !p->part.is_filling && r->source != p->part.leader) {
+        r->source = -1;
+    }
     r->begins_anew |= p->part.is_filling && p->config.log.cleanup_compact && r->source >= 0 &&
                       r->source != p->part.leader;
     r->begins_anew |= p->part.has_hole && p->part.local_start < p->part.end && has_stepped_back(p);

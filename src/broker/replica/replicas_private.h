@@ -37,6 +37,7 @@ struct rw_replica {
     bool lacks_room;     /* it has refused the leader's last records */
     bool is_adding;      /* a reassignment is bringing it in */
     int32_t source;      /* the leader that has filled its log so far; -1: not known */
+    bool is_refilled;    /* from empty, and it has not been in sync since */
     bool is_to_renew;    /* its log has failed while it began anew */
     bool is_renewed;     /* it may replace such a log, and its leader has not answered it yet */
     bool begins_anew;    /* what its log has is to go before it fetches */
