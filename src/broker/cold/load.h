@@ -57,7 +57,7 @@ struct rw_cold_load {
     struct rw_cold_room reserved;
     struct rw_cold_unpacker *unpacker;
     int job_code;
-    bool is_cache_failing; /* and not the store */
+    bool lacks_space; /* for the cache */
     bool is_getting, is_canceled, is_block_wanted;
 };
 

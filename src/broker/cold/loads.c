@@ -172,8 +172,8 @@ static void task_ended(struct task *t)
         l->code == RW_E_NOT_FOUND && l->key.name.is_tail && s->failures < REPLACED_FAILURES;
     if (counts && !is_replaced)
         begin_trouble(p, t, l->err.text);
-    if (counts && l->is_cache_failing)
-        RW_TELL_LISTENERS(p, cannot_cache);
+    if (counts && l->lacks_space)
+        RW_TELL_LISTENERS(p, found_full); /* another replica can serve the readers */
     t->pause.fire = end_pause;
     rw_timer_start_in(l->shard->loop, &t->pause,
                       rw_backoff(FIRST_PAUSE_US, PAUSE_MAX_US, s->failures++));

@@ -17,8 +17,6 @@ struct rw_partition_listener {
     void (*working)(struct rw_partition *p);
     /* A write to it has found no space, or was refused because the disk is full. */
     void (*found_full)(struct rw_partition *p);
-    /* Its cold records cannot be served, because this broker's disk does not take them. */
-    void (*cannot_cache)(struct rw_partition *p);
     /* Its log is about to go to rest. */
     void (*resting)(struct rw_partition *p);
     /* In the job that cuts its log at p->work.cut.offset, before anything is taken away. */

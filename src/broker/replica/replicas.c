@@ -355,13 +355,7 @@ static void partition_found_full(struct rw_partition *p)
         rw_fitness_ail(p->replica, RW_AILMENT_UNWRITABLE);
 }
 
-static void partition_cannot_cache(struct rw_partition *p)
-{
-    rw_fitness_read_failed(p, p->part.start);
-}
-
 const struct rw_partition_listener rw_replicas_listener = {.working = partition_works,
-                                                           .cannot_cache = partition_cannot_cache,
                                                            .found_full = partition_found_full,
                                                            .moved = partition_moved,
                                                            .cut = partition_cut};
