@@ -4,6 +4,7 @@
 import glob
 import os
 import shutil
+import time
 
 from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, step, until, values
 from kit.group_requests import commit
@@ -86,6 +87,22 @@ def _():
     is_reported(c, c[1], "log_damaged")
     c[2].start()
     c[1].says("repaired damage with the batches of another replica")
+
+
+@scenario("a repair goes on although the log was closed while a replica was silent")
+def _():
+    c = Cluster(rollway_log_idle_ms=200)
+    c.create("t", [(1, 2)], index_interval_bytes=200)
+    write_batches(c)
+    c[1].stop()
+    overwrite(c[1], "batch0-3", 0, 1)
+    c[1].start()
+    c[2].pause()
+    c[1].says("found damage in a log")
+    time.sleep(1.5)  # for the log to be closed
+    c[2].resume()
+    c[1].says("repaired damage with the batches of another replica")
+    assert "no other replica has given" not in c[1].log()
 
 
 @scenario("a replica whose directory was deleted is copied anew")

@@ -199,6 +199,18 @@ def _():
     same(100, len(c.equal_replicas("t")[0]), "records")
 
 
+@scenario("a young compacted log is kept over a restart")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)], cleanup_policy="compact")
+    c.write("t", ["value"], key="key")
+    c[3].kill()
+    until(lambda: 3 not in c.partitions("t")[0].isr, "it stays in sync")
+    c[3].start()
+    c.settled("t")
+    assert "began a log anew" not in c[3].log()
+
+
 @scenario("a topic that was made again while a broker was down has nothing of the old one")
 def _():
     c = Cluster()

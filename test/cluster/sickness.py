@@ -144,6 +144,23 @@ def _():
     same(["before", *large], values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("a follower that is elected while its direct write hangs for good hands over", long=True)
+def _():
+    c = Cluster(
+        replica_lag_time_max_ms=NEVER_MS,
+        rollway_slow_replicas_leave="false",
+        rollway_search_default="off",
+    )
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["before"])
+    copied = c[2].metric("rollway_replica_fetched_bytes_total")
+    with ailing(c[2], "pwrite64", HANG, c[2].segments("t")):
+        same("NONE", c[1].produce("t", 0, ["x" * 400000], acks=1)[0])
+        until(lambda: c[2].metric("rollway_replica_fetched_bytes_total") > copied, "no fetch")
+        c[1].kill()
+        until(lambda: c[3].view().topics["t"][0].leader == 3, "it stays")
+
+
 @scenario("a leader that no follower reaches hands over")
 def _():
     c = Cluster(network=Relays())

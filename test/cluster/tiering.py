@@ -4,12 +4,15 @@
 import glob
 import os
 import random
+import re
 import shutil
 from itertools import count
 
 from kit import Cluster, main, same, scenario, step, until, values
+from kit.ailments import NO_SPACE, ailing, take
 from kit.bucket import Bucket
 from kit.health import is_healthy
+from kit.process import text_of
 
 TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1 << 20}
 
@@ -57,6 +60,36 @@ def _():
     c.rollway("log", "compare", "t")
     c.delete("t")
     until(lambda: not bucket.objects, "the objects of a deleted topic stay")
+
+
+@scenario("a leader that has no space for its cache hands over")
+def _():
+    c = cluster_with(Bucket())
+    c.create("t", [(1, 2, 3)], **TIERED)
+    made = fill(c, [1, 2, 3])
+    with ailing(c[1], "/^mkdir", NO_SPACE):
+        until(lambda: c[1].fetch("t", 0, 0) and c.partitions("t")[0].leader != 1, "it stays")
+        same(made, values(c.read("t")))
+
+
+@scenario("a new replica that is stopped while it begins behind the bucket shows all", long=True)
+def _():
+    def has_begun():
+        return glob.glob(c[3].data + "/t-0/*.snapshot")
+
+    c = cluster_with(Bucket(), rollway_slow_replicas_leave="false")
+    c.create("t", [(1, 2)], **TIERED)
+    made = fill(c, [1, 2])
+    with ailing(c[3], "/^rename|^unlink", take(3000), [f"{c[3].data}/t-0/{0:020}.log"]):
+        c.reassign("t", {0: [1, 2, 3]})
+        until(has_begun, "it does not begin")
+        c[3].stop()
+    assert int(os.path.basename(c[3].segments("t")[0])[:20]) > 0
+    starts = text_of(c[3].data + "/log-start-offset-checkpoint")
+    assert not re.search(r"^t 0 [1-9]", starts, re.M), "it takes the cold records for deleted"
+    c[3].start()
+    c.lead("t", {0: 3})
+    same(made, values(c.read("t")))
 
 
 @scenario("a leader that was away while tiering was switched off and on misses no objects")

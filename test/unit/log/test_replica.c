@@ -125,6 +125,23 @@ static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
     }
 }
 
+static void a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space(void **state)
+{
+    (void)state;
+    struct replica r;
+    fill(&r, RECORDS);
+    log_test_close(&r.t, true);
+    flip(&r, 1, EPOCH_AT + 3, 4);
+    open_replica(&r, true, end_of(&r));
+    copy_batch(&r, end_of(&r), epoch_of(BATCHES));
+    copy_batch(&r, end_of(&r) + RECORDS, epoch_of(BATCHES + 1));
+    rw_sim_disk_set_capacity(r.t.disk, 1);
+    assert_int_equal(rw_log_flush(r.t.log, NULL), RW_OK);
+    rw_sim_disk_set_capacity(r.t.disk, 0);
+    assert_int_equal(read_batches(&r), BATCHES + 2);
+    log_test_deinit(&r.t);
+}
+
 static void a_wrong_epoch_does_not_get_into_the_cache_after_a_crash(void **state)
 {
     (void)state;
@@ -578,6 +595,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_epoch_is_corrected_or_cut_and_never_read),
+        cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
         cmocka_unit_test(a_wrong_offset_is_never_read),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),

@@ -156,6 +156,11 @@ static void readers_beside_the_writer(void **state)
     assert_int_equal(v.records, 10);
     assert_int_equal(rw_log_trailing_bytes(reader.log, &rest), RW_OK);
     assert_int_equal(rest, 0);
+    append_synced(&t, 1);
+    assert_int_equal(rw_log_trailing_bytes(reader.log, &rest), RW_OK);
+    assert_true(rest > 0);
+    assert_int_equal(rw_log_sealed_trailing_bytes(reader.log, &rest), RW_OK);
+    assert_int_equal(rest, 0);
     for (int i = 0; i < 300; i++) {
         append_synced(&t, 1 + i % 2);
         assert_int_equal(rw_log_refresh(reader.log, 0), RW_OK);

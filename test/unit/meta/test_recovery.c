@@ -135,6 +135,19 @@ static void a_new_disk_is_no_candidate(void **test_state)
     assert_string_equal(state(c), "leader -1 epoch 3 replicas 123 isr 3");
 }
 
+static void a_move_keeps_a_candidate_until_enough_are_in_sync(void **test_state)
+{
+    struct cluster *c = *test_state;
+    crash(c, 3);
+    crash(c, 2);
+    assert_int_equal(reassign(c, "13"), 0);
+    assert_int_equal(topic(c)->partitions[0].n_removing, 1);
+    assert_true(rw_meta_is_candidate(&topic(c)->partitions[0], 2));
+    restart(c, 3, true);
+    assert_int_equal(alter_isr(c, "13"), RW_KERR_FENCED_LEADER_EPOCH); /* the move has ended */
+    assert_int_equal(topic(c)->partitions[0].n_replicas, 2);
+}
+
 static void a_lower_minimum_ends_the_wait_for_others(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -540,6 +553,7 @@ int main(void)
         CASE(an_eligible_replica_leads_when_the_last_one_stays_away),
         CASE(below_the_level_there_are_none),
         CASE(a_new_disk_is_no_candidate),
+        CASE(a_move_keeps_a_candidate_until_enough_are_in_sync),
         CASE(a_lower_minimum_ends_the_wait_for_others),
         CASE(replicas_that_are_away_at_the_creation_are_eligible),
         CASE(the_minimum_is_the_leaders_and_not_the_controllers),

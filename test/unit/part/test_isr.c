@@ -152,6 +152,24 @@ static void test_a_follower_joins_only_without_what_was_deleted(void **state)
     assert_int_equal(p.isr.proposal, RW_PROPOSAL_DUE);
 }
 
+static void test_a_late_fetch_does_not_take_a_followers_start_back(void **state)
+{
+    (void)state;
+    struct rw_part_event fetched = {RW_PART_FETCHED, .follower = 2,
+                                    .broker_epoch = EPOCH_OF_BROKERS, .start = 4, .end = 10};
+    begin(true, false);
+    store(10);
+    fetch(2, 10);
+    step((struct rw_part_event){RW_PART_TRIMMED, .start = 4});
+    step(fetched);
+    fetch(2, 10);
+    assert_int_equal(rw_part_mark(&p, RW_MARK_TRIMMED), 4);
+    fetched.start = 0;
+    fetched.copy_number = 1; /* it has begun anew */
+    step(fetched);
+    assert_int_equal(rw_part_mark(&p, RW_MARK_TRIMMED), 0);
+}
+
 static void test_a_new_epoch_forgets_what_followers_had(void **state)
 {
     (void)state;
@@ -206,6 +224,7 @@ int main(void)
         cmocka_unit_test(test_a_proposed_follower_is_waited_for_whatever_becomes_of_the_request),
         cmocka_unit_test(test_who_may_not_join),
         cmocka_unit_test(test_a_follower_joins_only_without_what_was_deleted),
+        cmocka_unit_test(test_a_late_fetch_does_not_take_a_followers_start_back),
         cmocka_unit_test(test_a_new_epoch_forgets_what_followers_had),
         cmocka_unit_test(test_a_transaction_is_stable_when_its_marker_is_committed),
         cmocka_unit_test(test_a_restart_does_not_make_a_marker_committed),
