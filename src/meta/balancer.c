@@ -2,6 +2,7 @@
 #include "meta/balancer.h"
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "meta/decide_private.h"
 #include "meta/maintenance.h"
 
@@ -240,12 +241,15 @@ static bool cannot_end(const struct rw_balancer *b, const struct rw_balance_rule
     return false;
 }
 
-/* A new replica that is in sync may be one of the few that have the latest records. */
+/* A new replica that is in sync may have the second copy of the latest records, and Kafka's
+ * controllers would drop it all the same. */
 static bool is_safe_to_cancel(const struct rw_meta_partition *p)
 {
+    int32_t old_in_sync = p->n_isr;
     for (int32_t i = 0; i < p->n_adding; i++)
-        if (rw_meta_has_id(p->isr, p->n_isr, p->adding[i]) && p->n_isr <= p->n_adding)
-            return false;
+        old_in_sync -= rw_meta_has_id(p->isr, p->n_isr, p->adding[i]);
+    if (old_in_sync < p->n_isr && old_in_sync < rw_min(2, p->n_replicas - p->n_adding))
+        return false;
     return p->leader >= 0 && !rw_meta_has_id(p->adding, p->n_adding, p->leader);
 }
 

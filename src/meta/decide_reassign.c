@@ -36,9 +36,11 @@ static void plan_cancel(struct rw_plan *p, partition_out *out)
         refuse(out, RW_KERR_NO_REASSIGNMENT_IN_PROGRESS, NULL);
         return;
     }
+    bool drops_a_candidate = false;
     for (int32_t i = 0; i < p->adding.n; i++) {
         rw_ids_remove(&p->replicas, p->adding.id[i]);
         rw_ids_remove(&p->isr, p->adding.id[i]);
+        drops_a_candidate |= rw_meta_is_candidate(p->was, p->adding.id[i]);
     }
     p->adding.n = p->removing.n = 0;
     rw_plan_elect(p, RW_ELECT_IF_NEEDED);
@@ -48,6 +50,10 @@ static void plan_cancel(struct rw_plan *p, partition_out *out)
     if (!keeps_a_candidate)
         refuse(out, RW_KERR_INVALID_REPLICA_ASSIGNMENT,
                "Only new replicas are in sync: to cancel would lose records");
+    else if (drops_a_candidate && rw_plan_has_too_few(p))
+        refuse(out, RW_KERR_INVALID_REPLICA_ASSIGNMENT,
+               "Too few old replicas are in sync to do without the new ones: wait for them, or "
+               "move the partition to brokers that run");
 }
 
 static void plan_move(struct rw_plan *p, const partition_in *in, bool may_change_factor,

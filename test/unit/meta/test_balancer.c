@@ -183,6 +183,21 @@ static void a_move_to_a_broker_that_dies_or_fills_up_goes_elsewhere(void **test_
     assert_int_equal(topic(c)->partitions->n_replicas, 3);
 }
 
+static void a_stuck_move_stays_while_a_new_replica_has_the_second_copy(void **test_state)
+{
+    struct cluster *c = *test_state;
+    start(c, 4);
+    start(c, 5);
+    assert_int_equal(reassign(c, "145"), 0);
+    assert_int_equal(alter_isr(c, "14"), 0);
+    is_full[5] = true;
+    pass(c, 30);
+    assert_int_equal(ordered, 0);
+    assert_int_equal(alter_isr(c, "124"), 0);
+    pass(c, 30);
+    assert_int_equal(ordered, 1);
+}
+
 static void a_new_broker_gets_its_share_a_few_at_a_time_and_then_all_rests(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -273,6 +288,7 @@ int main(void)
         T(the_only_replica_is_waited_for),
         T(without_a_disk_to_take_them_they_stay),
         T(a_move_to_a_broker_that_dies_or_fills_up_goes_elsewhere),
+        T(a_stuck_move_stays_while_a_new_replica_has_the_second_copy),
         T(a_new_broker_gets_its_share_a_few_at_a_time_and_then_all_rests),
         T(nothing_is_evened_out_while_a_broker_is_down),
         T(a_step_is_dropped_when_somebody_has_changed_its_partition),

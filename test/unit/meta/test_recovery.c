@@ -148,6 +148,23 @@ static void a_move_keeps_a_candidate_until_enough_are_in_sync(void **test_state)
     assert_int_equal(topic(c)->partitions[0].n_replicas, 2);
 }
 
+static void a_move_is_not_canceled_while_a_new_replica_has_the_second_copy(void **test_state)
+{
+    struct cluster *c = *test_state;
+    start(c, 4);
+    start(c, 5);
+    restart(c, 4, true);
+    restart(c, 5, true);
+    assert_int_equal(reassign(c, "145"), 0);
+    assert_int_equal(alter_isr(c, "14"), 0);
+    assert_int_equal(reassign(c, NULL), RW_KERR_INVALID_REPLICA_ASSIGNMENT);
+    crash(c, 4); /* it stays eligible */
+    assert_int_equal(reassign(c, NULL), RW_KERR_INVALID_REPLICA_ASSIGNMENT);
+    assert_int_equal(alter_isr(c, "12"), 0);
+    assert_int_equal(reassign(c, NULL), 0);
+    assert_int_equal(topic(c)->partitions[0].n_replicas, 3);
+}
+
 static void a_lower_minimum_ends_the_wait_for_others(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -554,6 +571,7 @@ int main(void)
         CASE(below_the_level_there_are_none),
         CASE(a_new_disk_is_no_candidate),
         CASE(a_move_keeps_a_candidate_until_enough_are_in_sync),
+        CASE(a_move_is_not_canceled_while_a_new_replica_has_the_second_copy),
         CASE(a_lower_minimum_ends_the_wait_for_others),
         CASE(replicas_that_are_away_at_the_creation_are_eligible),
         CASE(the_minimum_is_the_leaders_and_not_the_controllers),
