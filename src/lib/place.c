@@ -56,12 +56,22 @@ static int check_exists(struct rollway_log *log)
     return found ? RW_OK : rollway_fail(log, RW_E_NOT_FOUND, "%s holds no log", log->dir);
 }
 
+/* A partition that was moved to another disk belongs to the data directory that has the link. */
+static int find_parent(struct rollway_log *log, const char *real, struct rw_path *ret)
+{
+    struct rw_path named;
+    if (!rw_path_parent(&named, log->dir) && is_data_dir(log, named.s) &&
+        rw_os_leads_to(named.s, real))
+        return rw_os_real_path(named.s, ret->s, sizeof(ret->s));
+    return rw_path_parent(ret, real);
+}
+
 int rollway_find_place(struct rollway_log *log)
 {
     struct rw_path real, parent;
     int rc = rw_os_real_path(log->dir, real.s, sizeof(real.s));
     if (!rc)
-        rc = rw_path_parent(&parent, real.s);
+        rc = find_parent(log, real.s, &parent);
     if (rc)
         return rollway_fail_code(log, rc, log->dir);
     if (is_data_dir(log, real.s))

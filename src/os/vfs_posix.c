@@ -494,6 +494,13 @@ int rw_os_real_path(const char *path, char *ret, size_t n)
     return RW_OK;
 }
 
+bool rw_os_leads_to(const char *dir, const char *real)
+{
+    char entry[PATH_MAX], target[PATH_MAX];
+    return snprintf(entry, sizeof(entry), "%s%s", dir, strrchr(real, '/')) < PATH_MAX &&
+           realpath(entry, target) && strcmp(target, real) == 0;
+}
+
 bool rw_os_is_mounted(const char *path)
 {
     struct statx st;

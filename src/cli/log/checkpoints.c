@@ -22,10 +22,9 @@ bool rw_log_is_data_dir(const char *dir)
 /* A partition that was moved to another disk still has its checkpoints beside the link. */
 static void use_parent_of_link(const char *dir, struct rw_log_beside *b)
 {
-    struct rw_path parent, link, target;
+    struct rw_path parent;
     if (!rw_path_parent(&parent, dir) && rw_log_is_data_dir(parent.s) &&
-        !rw_path_join(&link, parent.s, b->name, NULL) && realpath(link.s, target.s) &&
-        strcmp(target.s, b->real.s) == 0)
+        rw_os_leads_to(parent.s, b->real.s))
         b->parent = parent;
 }
 
