@@ -3,6 +3,7 @@
 
 import glob
 import os
+import shutil
 import struct
 
 from kit import Broker, main, rollway, same, scenario, try_rollway, until
@@ -209,18 +210,24 @@ def _():
     rollway("log", "backup", b.data, "backup")
     cut_the_power(b)
     assert "start the broker once" in rollway("log", "backup", b.data, "other", status=8)
+    assert "was incomplete" in rollway("log", "restore", "other", "partial", status=8)
     b.start()
     until(lambda: not journals(b), "the journal is deleted")
-    rollway("log", "backup", b.data, "backup")
+    rollway("log", "backup", b.data, "other")
+    rollway("log", "restore", "other", "whole")
 
 
-@scenario("no command takes a log for whole whose end is only in the journal, nor writes to it")
-def _():
+@scenario("no command takes a log for whole whose end is only in the journal, nor writes to it",
+          False)
+@scenario("a partition behind a link is compared with the journal too", True)
+def _(is_linked):
     b = Broker(*SETTINGS)
     b.create("t")
     found = pause_with_entries(b)
     b.kill()
     folder = "%s/__consumer_offsets-%d" % (b.data, found[0][0])
+    if is_linked:
+        os.symlink(shutil.move(folder, b.dir), folder)
     reading = [("export", "--json", folder), ("dump", folder), ("verify", folder),
                ("verify", b.data), ("backup", folder, "backup")]
     for command in reading:

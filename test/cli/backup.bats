@@ -395,7 +395,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 8 "snapshot (*.checkpoint) is missing" log backup broker/data saved
 
     mkdir again
-    "$RW_BIN" log restore saved again/data
+    fails 8 "was incomplete" log restore saved again/data
     cmp {broker,again}/data/$meta/quorum-state
     start again
     [ "$("$RW_BIN" consume .t "$long" -e | sort | xargs)" = "dot long" ]

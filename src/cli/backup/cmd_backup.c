@@ -261,6 +261,9 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
             rc = take_plan(b, dir, &p);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
     }
+    if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
+        return RW_EXIT_OK; /* deleted meanwhile */
+    b->now.is_incomplete |= rc || checked || p.is_past_moment;
     if (!rc && checked)
         return checked;
     if (!rc && p.is_past_moment)
@@ -277,8 +280,6 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
                            "%s: copied with its damage, in places: %" PRIu64, dir, p.damaged);
     if (!rc)
         return RW_EXIT_OK;
-    if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
-        return RW_EXIT_OK; /* deleted meanwhile */
     int exit_code =
         b->lacks_snapshot
             ? rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, NULL,

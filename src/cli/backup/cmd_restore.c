@@ -659,7 +659,11 @@ static int restore_from(struct restore *r, const char *dir, const char *dest)
     if (!exit_code)
         exit_code = only ? restore_single(r, only) : restore_all(r);
     rw_progress_end(&r->copy.progress);
-    return exit_code;
+    if (exit_code || !r->backup.is_incomplete)
+        return exit_code;
+    return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY,
+                       "if the source still exists, back it up again; that says what is missing",
+                       "%s is restored, but the backup was incomplete when it was made", dest);
 }
 
 static int run_restore(struct rw_cli *cli)
@@ -715,8 +719,8 @@ const struct rw_command rw_cmd_log_restore = {
         "Logs that other nodes replicate are refused: a node that starts without them copies "
         "them.\n"
         "\n"
-        "The exit status is 8 when the log was damaged when it was backed up: all that was healthy "
-        "is there.",
+        "The exit status is 8 when the log was damaged when it was backed up, or the backup has "
+        "reported records that it lacks: all that it has is restored.",
     .options = restore_options,
     .examples = restore_examples,
     .local = true,

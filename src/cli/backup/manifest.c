@@ -200,6 +200,10 @@ static int parse_line(struct rw_backup *b, char *line)
         b->data = true;
         return RW_OK;
     }
+    if (!rest && strcmp(line, "incomplete") == 0) {
+        b->is_incomplete = true;
+        return RW_OK;
+    }
     if (!rest)
         return RW_E_CORRUPT;
     *rest++ = 0;
@@ -275,7 +279,8 @@ static void print_files(struct rw_buf *out, const struct rw_backup_files *files)
 void rw_backup_print(struct rw_buf *out, const struct rw_backup *b)
 {
     size_t from = out->n;
-    rw_buf_printf(out, HEAD VERSION "made %" PRId64 "\n%s", b->made_ms, b->data ? "data\n" : "");
+    rw_buf_printf(out, HEAD VERSION "made %" PRId64 "\n%s%s", b->made_ms, b->data ? "data\n" : "",
+                  b->is_incomplete ? "incomplete\n" : "");
     print_files(out, &b->files);
     for (size_t i = 0; i < b->n; i++) {
         const struct rw_backup_log *log = &b->logs[i];

@@ -4,6 +4,7 @@
  *     rollway-backup 2
  *     made <Unix ms>
  *     data                                    the logs of a directory; else one log
+ *     incomplete                              the backup has reported records that it lacks
  *     file <name> <bytes> <crc32c in hex>     of the directory itself: meta.properties
  *     log <name>                              the directory's name; what follows is about it
  *     start <offset>                          first record that counts
@@ -50,7 +51,7 @@ struct rw_backup_log {
 };
 
 struct rw_backup {
-    bool data;
+    bool data, is_incomplete;
     int64_t made_ms;
     struct rw_backup_files files;
     struct rw_backup_log *logs;
