@@ -57,21 +57,21 @@ static int check_exists(struct rollway_log *log)
 }
 
 /* A partition that was moved to another disk belongs to the data directory that has the link. */
-static int find_parent(struct rollway_log *log, const char *real, struct rw_path *ret)
+static int resolve(struct rollway_log *log, struct rw_path *ret)
 {
-    struct rw_path named;
-    if (!rw_path_parent(&named, log->dir) && is_data_dir(log, named.s) &&
-        rw_os_leads_to(named.s, real))
-        return rw_os_real_path(named.s, ret->s, sizeof(ret->s));
-    return rw_path_parent(ret, real);
+    struct rw_path parent;
+    if (!rw_os_real_entry(log->dir, ret->s, sizeof(ret->s)) && is_partition_name(ret->s) &&
+        !rw_path_parent(&parent, ret->s) && is_data_dir(log, parent.s))
+        return RW_OK;
+    return rw_os_real_path(log->dir, ret->s, sizeof(ret->s));
 }
 
 int rollway_find_place(struct rollway_log *log)
 {
     struct rw_path real, parent;
-    int rc = rw_os_real_path(log->dir, real.s, sizeof(real.s));
+    int rc = resolve(log, &real);
     if (!rc)
-        rc = find_parent(log, real.s, &parent);
+        rc = rw_path_parent(&parent, real.s);
     if (rc)
         return rollway_fail_code(log, rc, log->dir);
     if (is_data_dir(log, real.s))

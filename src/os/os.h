@@ -34,9 +34,8 @@ RW_MUST int rw_os_working_dir(char *ret, size_t n);
 /* Where `path` really is: absolute, without symbolic links, "." and "..". ret: room for n bytes.
  * RW_E_TOO_BIG when it does not fit, and what the system says. */
 RW_MUST int rw_os_real_path(const char *path, char *ret, size_t n);
-/* True when the directory `dir` has an entry with the last name of `real` that leads to `real`,
- * which is a path from rw_os_real_path(). */
-bool rw_os_leads_to(const char *dir, const char *real);
+/* The same, but the last name stays as it is, also if it is a link. It must lead somewhere. */
+RW_MUST int rw_os_real_entry(const char *path, char *ret, size_t n);
 /* True when something is mounted there: a file system, or (a bind mount) a directory that has
  * another path, too. False also where the system does not tell (Linux before 5.8). */
 bool rw_os_is_mounted(const char *path);

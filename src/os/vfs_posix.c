@@ -494,11 +494,22 @@ int rw_os_real_path(const char *path, char *ret, size_t n)
     return RW_OK;
 }
 
-bool rw_os_leads_to(const char *dir, const char *real)
+int rw_os_real_entry(const char *path, char *ret, size_t n)
 {
-    char entry[PATH_MAX], target[PATH_MAX];
-    return snprintf(entry, sizeof(entry), "%s%s", dir, strrchr(real, '/')) < PATH_MAX &&
-           realpath(entry, target) && strcmp(target, real) == 0;
+    char copy[PATH_MAX], parent[PATH_MAX];
+    size_t size = strlen(path);
+    if (size >= sizeof(copy))
+        return RW_E_TOO_BIG;
+    while (size > 1 && path[size - 1] == '/')
+        size--;
+    snprintf(copy, sizeof(copy), "%.*s", (int)size, path);
+    char *slash = strrchr(copy, '/');
+    if (slash)
+        *slash = 0;
+    if (access(path, F_OK) != 0 || !realpath(!slash ? "." : *copy ? copy : "/", parent))
+        return rw_os_fail(errno, "find", path);
+    const int length = snprintf(ret, n, "%s/%s", parent, slash ? slash + 1 : copy);
+    return (size_t)length < n ? RW_OK : RW_E_TOO_BIG;
 }
 
 bool rw_os_is_mounted(const char *path)

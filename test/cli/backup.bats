@@ -464,3 +464,16 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     "$RW_BIN" log restore saved/t-0 back
     [ "$("$RW_BIN" log export back | wc -l)" -eq 1 ]
 }
+
+@test "a partition behind a link keeps the link's name, and the broker's lock" {
+    start broker
+    echo one | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    mv broker/data/t-0 big
+    ln -s "$PWD/big" broker/data/t-0
+    start broker
+    fails 6 "in use by another process" log truncate broker/data/t-0/ --to 0 --yes
+    "$RW_BIN" log backup broker/data saved
+    "$RW_BIN" log restore saved back
+    [ "$("$RW_BIN" log export back/t-0)" = one ]
+}

@@ -19,26 +19,27 @@ bool rw_log_is_data_dir(const char *dir)
     return rw_file_is_in(rw_os_env(), dir, RW_IDENTITY_FILE);
 }
 
-/* A partition that was moved to another disk still has its checkpoints beside the link. */
-static void use_parent_of_link(const char *dir, struct rw_log_beside *b)
+/* A partition that was moved to another disk has the name and the checkpoints of its link. */
+static bool find_partition(const char *dir, struct rw_path *ret)
 {
     struct rw_path parent;
-    if (!rw_path_parent(&parent, dir) && rw_log_is_data_dir(parent.s) &&
-        rw_os_leads_to(parent.s, b->real.s))
-        b->parent = parent;
+    char topic[sizeof(ret->s)];
+    int32_t partition;
+    return !rw_os_real_entry(dir, ret->s, sizeof(ret->s)) &&
+           rw_name_partition(strrchr(ret->s, '/') + 1, topic, &partition) &&
+           !rw_path_parent(&parent, ret->s) && rw_log_is_data_dir(parent.s);
 }
 
 int rw_log_beside_find(const char *dir, struct rw_log_beside *ret)
 {
     static_assert(sizeof(ret->real.s) >= PATH_MAX, "realpath() writes as much");
-    if (!realpath(dir, ret->real.s))
+    if (!find_partition(dir, &ret->real) && !realpath(dir, ret->real.s))
         return rw_os_fail(errno, "open", dir);
     int rc = rw_path_parent(&ret->parent, ret->real.s);
     if (rc)
         return rc;
     const char *slash = strrchr(ret->real.s, '/');
     ret->name = slash ? slash + 1 : ret->real.s;
-    use_parent_of_link(dir, ret);
     return RW_OK;
 }
 

@@ -9,7 +9,7 @@
 #include "log/path.h"
 
 struct rw_log_beside {
-    struct rw_path real;   /* the log's directory without links and dots */
+    struct rw_path real;   /* the log's directory without dots, and links but a partition's own */
     struct rw_path parent; /* the directory that it lies in */
     const char *name;      /* its own name, in `real` */
     bool partition;        /* it is one of the partitions of a broker's data directory */
