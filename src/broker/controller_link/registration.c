@@ -66,7 +66,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     r->rack = rw_str(u->config->rack);
     r->log_dirs = &store->identity.directory_id;
     r->n_log_dirs = !rw_uuid_is_zero(*r->log_dirs);
-    r->previous_broker_epoch = store->was_clean ? rw_log_dir_broker_epoch(store->dir) : -1;
+    const bool has_all_it_had = store->was_clean && rw_summaries_are_whole(store->summaries);
+    r->previous_broker_epoch = has_all_it_had ? rw_log_dir_broker_epoch(store->dir) : -1;
     r->listeners = m->listeners;
     for (size_t i = 0; i < u->config->n_listeners; i++)
         if (u->config->listeners[i].kind != RW_LISTENER_CONTROLLER &&

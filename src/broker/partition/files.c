@@ -325,12 +325,14 @@ static void begin_end(struct rw_partition *p)
 static struct rw_files_use use_of(const struct rw_partition *p)
 {
     const bool writes = !rw_list_empty(&p->appends) && !rw_partitions_disk_full(p->shard);
-    return (struct rw_files_use){.wanted = !p->part.recovered || !rw_list_empty(&p->for_log) ||
-                                           writes || p->overdue || rw_part_can_agree(&p->part),
-                                 .busy = p->held || !rw_list_empty(&p->due) ||
-                                         (p->log && !rw_flusher_idle(&p->flusher)),
-                                 .in_journal = rw_journal_may_have(p),
-                                 .offline = p->part.offline};
+    /* A close has failed for want of room, and only opening the log syncs what it has left. */
+    const bool is_unsynced = p->part.durable < p->part.end;
+    return (struct rw_files_use){
+        .wanted = !p->part.recovered || !rw_list_empty(&p->for_log) || writes || is_unsynced ||
+                  p->overdue || rw_part_can_agree(&p->part),
+        .busy = p->held || !rw_list_empty(&p->due) || (p->log && !rw_flusher_idle(&p->flusher)),
+        .in_journal = rw_journal_may_have(p),
+        .offline = p->part.offline};
 }
 
 void rw_partition_files_step(struct rw_partition *p, enum rw_files_event event)

@@ -24,6 +24,7 @@ struct rw_summaries {
     struct rw_map map;
     struct rw_arena arena;
     atomic_int users;
+    bool is_partial;
 };
 
 struct key {
@@ -64,8 +65,10 @@ static int see_line(void *arg, char *line)
     int32_t partition;
     struct rw_log_summary summary;
     /* One line that is damaged costs the opening of one log. */
-    if (rw_log_summary_parse(line, &id, &partition, &summary) || find_summary(s, id, partition))
+    if (rw_log_summary_parse(line, &id, &partition, &summary) || find_summary(s, id, partition)) {
+        s->is_partial = true;
         return RW_OK;
+    }
     struct known *known = add_summary(s, id, partition);
     if (!known)
         return RW_E_NOMEM;
@@ -108,8 +111,14 @@ int rw_summaries_load(const struct rw_env *env, const char *root, int users,
     }
     if (rc)
         forget(s);
+    s->is_partial |= rc != RW_OK;
     *ret_summaries = s;
     return RW_OK;
+}
+
+bool rw_summaries_are_whole(const struct rw_summaries *s)
+{
+    return !s->is_partial;
 }
 
 void rw_summaries_free(struct rw_summaries *s)

@@ -28,6 +28,8 @@ struct rw_summary_entry {
  * be released. RW_E_NOMEM. */
 RW_MUST int rw_summaries_load(const struct rw_env *env, const char *root, int users,
                               struct rw_summaries **ret_summaries);
+/* False: the file was missing or damaged, so a log that is gone looks like one that never was. */
+bool rw_summaries_are_whole(const struct rw_summaries *s);
 /* s may be NULL. */
 void rw_summaries_free(struct rw_summaries *s);
 /* Tells that the partition has a directory, before anybody asks. *ret_untouched: the summary holds.
