@@ -500,7 +500,7 @@ int rw_os_real_entry(const char *path, char *ret, size_t n)
     size_t size = strlen(path);
     if (size >= sizeof(copy))
         return RW_E_TOO_BIG;
-    while (size > 1 && path[size - 1] == '/')
+    while (size > 1 && (path[size - 1] == '/' || strncmp(path + size - 2, "/.", 2) == 0))
         size--;
     snprintf(copy, sizeof(copy), "%.*s", (int)size, path);
     char *slash = strrchr(copy, '/');

@@ -472,8 +472,11 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     mv broker/data/t-0 big
     ln -s "$PWD/big" broker/data/t-0
     start broker
-    fails 6 "in use by another process" log truncate broker/data/t-0/ --to 0 --yes
+    fails 6 "in use by another process" log truncate broker/data/t-0/. --to 0 --yes
     "$RW_BIN" log backup broker/data saved
     "$RW_BIN" log restore saved back
     [ "$("$RW_BIN" log export back/t-0)" = one ]
+    rw_broker_stop TERM
+    rm -r big
+    fails 8 "the link leads nowhere" log backup broker/data other
 }

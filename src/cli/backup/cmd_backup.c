@@ -24,6 +24,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "base/mem.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/cluster.h"
@@ -293,6 +294,17 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- which logs ---- */
 
+/* Such as a partition on a disk that is not mounted. */
+static int check_link(struct backup *b, const char *path)
+{
+    struct stat st;
+    if (stat(path, &st) == 0 || lstat(path, &st) != 0)
+        return RW_EXIT_OK;
+    b->now.is_incomplete = true;
+    return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "mount its disk, or remove the link",
+                       "%s: not copied, because the link leads nowhere", path);
+}
+
 static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
 {
     struct log_names names;
@@ -309,11 +321,11 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
     for (int r = 0; r < RW_BACKUP_RANKS; r++)
         for (size_t i = 0; i < names.n && !*ret_fatal; i++) {
             struct rw_path path;
-            if (rw_backup_rank(names.at[i]) != r || rw_path_join(&path, dir, names.at[i], NULL) ||
-                !rw_log_is_log_dir(path.s))
+            if (rw_backup_rank(names.at[i]) != r || rw_path_join(&path, dir, names.at[i], NULL))
                 continue;
-            found++;
-            int exit_code = backup_log(b, path.s, ret_fatal);
+            const bool is_log = rw_log_is_log_dir(path.s);
+            found += is_log;
+            int exit_code = is_log ? backup_log(b, path.s, ret_fatal) : check_link(b, path.s);
             worst = exit_code > worst ? exit_code : worst;
         }
     rw_log_names_free(&names);
