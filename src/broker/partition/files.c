@@ -325,7 +325,7 @@ static void begin_end(struct rw_partition *p)
 static struct rw_files_use use_of(const struct rw_partition *p)
 {
     const bool writes = !rw_list_empty(&p->appends) && !rw_partitions_disk_full(p->shard);
-    /* A close has failed for want of room, and only opening the log syncs what it has left. */
+    /* If a close has failed for want of room, only opening the log syncs what it has left. */
     const bool is_unsynced = p->part.durable < p->part.end;
     return (struct rw_files_use){
         .wanted = !p->part.recovered || !rw_list_empty(&p->for_log) || writes || is_unsynced ||

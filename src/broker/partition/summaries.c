@@ -64,7 +64,7 @@ static int see_line(void *arg, char *line)
     struct rw_uuid id;
     int32_t partition;
     struct rw_log_summary summary;
-    /* One line that is damaged costs the opening of one log. */
+    /* One line that is damaged costs the opening of one log, and the claim to a clean stop. */
     if (rw_log_summary_parse(line, &id, &partition, &summary) || find_summary(s, id, partition)) {
         s->is_partial = true;
         return RW_OK;
