@@ -71,19 +71,15 @@ static void wait_more(struct rw_lg_shipper *s, int64_t us)
     pthread_mutex_unlock(&s->lock);
 }
 
-static bool has_ended(const struct rw_lg_shipper *s, int64_t us)
-{
-    int64_t deadline = atomic_load(&s->deadline_ns);
-    return deadline != INT64_MAX && (us < 0 || rw_os_mono_ns() >= deadline);
-}
-
 static void *shipper_thread(void *arg)
 {
     struct rw_lg_shipper *s = arg;
     rw_os_task_name("rollway-ship");
     for (;;) {
+        /* Read first: the last lines and the stop can both come after the step has found none. */
+        const bool was_stopping = atomic_load(&s->deadline_ns) != INT64_MAX;
         int64_t us = rw_lg_ship_step(&s->ship);
-        if (has_ended(s, us))
+        if ((was_stopping && us < 0) || rw_os_mono_ns() >= atomic_load(&s->deadline_ns))
             break;
         if (us < 0)
             let_go(s, false);
