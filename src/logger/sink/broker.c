@@ -16,6 +16,7 @@
 #include "os/os.h"
 #include "os/task.h"
 #include "os/ticks.h"
+#include "os/word.h"
 
 enum { BATCH_BYTES = 256 * 1024, DRAIN_MS = 2000, TIMEOUT_MS = 30000, FAILURES = 5 };
 #define TELL_EVERY_NS 10000000000ll
@@ -272,6 +273,18 @@ static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
               : RW_OK;
 }
 
+/* The shipper runs on, because later handlers of the exit may still log. */
+static void before_end(struct rw_lg_sink *s, int64_t deadline_ns)
+{
+    struct rw_lg_broker *b = broker_of(s);
+    const int64_t began_ns = rw_os_mono_ns();
+    while (b->shipper && rw_lg_ship_has_unsent(b->spool) && rw_os_mono_ns() < deadline_ns &&
+           (rw_os_mono_ns() - began_ns) / 1000000 < b->drain_ms)
+        rw_os_pause(1000000);
+    const int64_t waited_ms = (rw_os_mono_ns() - began_ns) / 1000000; /* a close may follow */
+    b->drain_ms = waited_ms < b->drain_ms ? b->drain_ms - waited_ms : 0;
+}
+
 static void free_sink(struct rw_lg_sink *s)
 {
     struct rw_lg_broker *b = broker_of(s);
@@ -304,6 +317,7 @@ static const struct rw_lg_sink_ops ops = {.type = "broker",
                                           .breaker = breaker,
                                           .lost = lost,
                                           .counts = counts,
+                                          .before_end = before_end,
                                           .free = free_sink};
 
 struct rw_lg_sink *rw_lg_sink_broker(void)
