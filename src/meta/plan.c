@@ -151,7 +151,7 @@ bool rw_plan_has_too_few(const struct rw_plan *p)
 
 bool rw_plan_can_spare(const struct rw_plan *p, int32_t broker_id)
 {
-    return !rw_ids_have(&p->isr, broker_id) || p->isr.n > in_sync_min(p);
+    return !rw_meta_is_candidate(p->was, broker_id) || p->isr.n > in_sync_min(p);
 }
 
 void rw_plan_leave_isr(struct rw_plan *p, int32_t broker_id)

@@ -72,7 +72,7 @@ bool rw_plan_has_reports(const struct rw_plan *p);
 bool rw_plan_allows_unclean(const struct rw_plan *p);
 /* Fewer than min.insync.replicas are in sync. */
 bool rw_plan_has_too_few(const struct rw_plan *p);
-/* min.insync.replicas are in sync without it, or it is not in sync. */
+/* min.insync.replicas are in sync without it, or it is no candidate for the lead. */
 bool rw_plan_can_spare(const struct rw_plan *p, int32_t broker_id);
 /* Out of the in-sync set, unless it is the last: then it alone has every committed record. */
 void rw_plan_leave_isr(struct rw_plan *p, int32_t broker_id);

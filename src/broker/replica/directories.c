@@ -93,8 +93,10 @@ void rw_directories_check(struct rw_replica *r)
 static bool leaves_as_spare(const struct rw_partition *p)
 {
     const enum rw_ailment ailment = p->replica->fitness.ailment;
+    const bool has_more_than_enough = rw_isr_size(&p->part.isr) > rw_part_in_sync_min(&p->part);
     return !p->part.offline && !p->part.has_hole && !rw_part_is_short(&p->part) &&
-           (p->part.role != RW_PART_LEADER || !ailment || ailment == RW_AILMENT_UNWRITABLE);
+           (p->part.role != RW_PART_LEADER || !ailment || ailment == RW_AILMENT_UNWRITABLE ||
+            (ailment == RW_AILMENT_ALONE && has_more_than_enough));
 }
 
 /* Replicas stay on the list until the image shows what they asked for. */

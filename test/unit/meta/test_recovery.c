@@ -298,6 +298,15 @@ static void an_intact_replica_steps_back_only_while_enough_are_in_sync(void **te
     assert_int_equal(topic(c)->partitions[0].n_isr, 2);
 }
 
+static void an_intact_replica_that_steps_back_late_stays_eligible(void **test_state)
+{
+    struct cluster *c = *test_state;
+    crash(c, 3);
+    crash(c, 2);
+    step_back_as_spare(c, 2);
+    assert_int_equal(topic(c)->partitions[0].n_eligible, 1);
+}
+
 static void an_unfit_leader_gives_way_to_a_shorter_log(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -578,6 +587,7 @@ int main(void)
         CASE(a_log_that_was_cut_does_not_win),
         CASE(an_unfit_leader_with_one_follower_stays_a_candidate),
         CASE(an_intact_replica_steps_back_only_while_enough_are_in_sync),
+        CASE(an_intact_replica_that_steps_back_late_stays_eligible),
         CASE(an_unfit_leader_gives_way_to_a_shorter_log),
         CASE(an_unfit_log_beats_one_that_lacks_committed_records),
         CASE(any_replica_wins_that_continues_the_best),
