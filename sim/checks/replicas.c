@@ -421,15 +421,16 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         return;
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
+    /* Its leader counts on what it had, until it hears of the loss or of the hole. */
+    if (n->id == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES &&
+        (seen->incarnation != n->incarnation || part->has_hole) && seen->durable > seen->promised)
+        seen->promised = seen->durable;
     if (seen->incarnation != n->incarnation) {
         seen->incarnation = n->incarnation;
         seen->led_epoch = seen->followed_epoch = -1;
         seen->compared = 0;
         seen->was_open = false;
         seen->found_end = part->end;
-        if (n->id == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES &&
-            seen->durable > seen->promised)
-            seen->promised = seen->durable;
     }
     seen->was_open |= p->log != NULL;
     seen->found_end = least(seen->found_end, part->end);
