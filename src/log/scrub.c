@@ -80,26 +80,48 @@ int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_
 
 /*
  * Where a log has no gaps, the same batches lie at the same distances in every replica, so any
- * beginning of them fits. Otherwise only all of them together show that: by their size.
+ * beginning of them fits. Otherwise only all of them together show that, by their size: a replica
+ * that has compacted less begins with an outdated batch, which is often as large as the one that
+ * has replaced it.
  */
-int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches)
+static int measure_patch(const struct rw_scrub *s, bool contiguous, struct rw_slice batches,
+                         size_t *ret_bytes, int64_t *ret_next)
 {
-    const bool contiguous = rw_log_is_contiguous(log);
     int64_t next = s->offset;
     size_t n = 0;
+    bool is_followed = false;
     struct rw_batch b;
-    while (n < batches.n && rw_batch_check(batches.p + n, batches.n - n, &b) == RW_OK &&
-           rw_batch_last_offset(&b) < s->damage_below) {
+    while (n < batches.n && rw_batch_check(batches.p + n, batches.n - n, &b) == RW_OK) {
+        if (rw_batch_last_offset(&b) >= s->damage_below) {
+            is_followed = b.base_offset >= s->damage_below;
+            break;
+        }
         if (b.base_offset < next || (contiguous && b.base_offset != next))
             return RW_E_RANGE;
         next = rw_batch_last_offset(&b) + 1;
         n += rw_batch_size(&b);
     }
-    const bool is_beginning = contiguous && n < s->damage_bytes && next < s->damage_below;
-    if (n == 0 || (n != s->damage_bytes && !is_beginning))
+    *ret_bytes = n;
+    *ret_next = next;
+    if (n == 0 || n > s->damage_bytes)
         return RW_E_RANGE;
+    if (contiguous)
+        return n == s->damage_bytes || next < s->damage_below ? RW_OK : RW_E_RANGE;
+    const bool is_all = next == s->damage_below || is_followed;
+    if (is_all)
+        return n == s->damage_bytes ? RW_OK : RW_E_RANGE;
+    return n == batches.n ? RW_E_SHORT : RW_E_RANGE;
+}
+
+int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
+                   int64_t *ret_next)
+{
+    size_t n;
+    int rc = measure_patch(s, rw_log_is_contiguous(log), batches, &n, ret_next);
+    if (rc)
+        return rc;
     struct rw_file *file = s->segment->file;
-    int rc = rw_file_write_at(file, s->at, batches.p, n);
+    rc = rw_file_write_at(file, s->at, batches.p, n);
     if (rc)
         return rc;
     /* This sync may have taken the news of a lost append from the one that is to vouch for it. */

@@ -23,8 +23,10 @@ struct rw_scrub {
  * damage, and finds it again unless that is patched or skipped. */
 RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes);
 /* [R] Durably overwrites the damage, or its beginning, with batches that start at s->offset.
- * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written. */
-RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches);
+ * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written.
+ * RW_E_SHORT: that shows only when the same replica's batches from *ret_next on are added. */
+RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
+                           int64_t *ret_next);
 void rw_scrub_skip_damage(struct rw_scrub *s);
 /* Lets go of the segment; also after the log was closed. */
 void rw_scrub_deinit(struct rw_scrub *s);

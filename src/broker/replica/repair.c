@@ -13,6 +13,7 @@
 enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BYTES_MAX = 16 << 20 };
 
 static void ask_next_replica(struct rw_scrubber *s);
+static void fetch_batches(struct rw_scrubber *s);
 
 static void report(const struct rw_scrubber *s, enum rw_level level, const char *words)
 {
@@ -26,6 +27,7 @@ void rw_repair_end(struct rw_scrubber *s)
     rw_list_remove(&s->to_patch.link);
     rw_peer_free(s->peer);
     s->peer = NULL;
+    rw_buf_deinit(&s->batches);
     rw_arena_deinit(&s->arena);
     rw_arena_init(&s->arena, 0);
 }
@@ -64,7 +66,8 @@ static void report_failure(const struct rw_scrubber *s)
 static void patch(struct rw_job *job)
 {
     struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
-    s->code = rw_scrub_patch(s->held->log, &s->scrub, s->batches);
+    s->code =
+        rw_scrub_patch(s->held->log, &s->scrub, rw_slice(s->batches.p, s->batches.n), &s->next);
 }
 
 static void patch_done(struct rw_job *job)
@@ -72,10 +75,14 @@ static void patch_done(struct rw_job *job)
     struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
     if (!rw_scrubber_job_ended(s))
         return;
+    if (s->code == RW_E_SHORT && s->scrub.damage_bytes <= BYTES_MAX) {
+        fetch_batches(s);
+        return;
+    }
     if (s->code) {
         struct rw_batch first;
-        s->is_intact_elsewhere |=
-            s->code == RW_E_RANGE && rw_batch_check(s->batches.p, s->batches.n, &first) == RW_OK;
+        s->is_intact_elsewhere |= (s->code == RW_E_RANGE || s->code == RW_E_SHORT) &&
+                                  rw_batch_check(s->batches.p, s->batches.n, &first) == RW_OK;
         ask_next_replica(s);
         return;
     }
@@ -110,11 +117,12 @@ static void replica_answered(struct rw_node_request *c)
     s->is_intact_elsewhere |=
         row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && s->scrub.offset < p->part.start;
     s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE;
-    if (!row || row->error_code || row->records.n == 0) {
+    if (!row || row->error_code || row->records.n == 0 ||
+        !rw_buf_reserve(&s->batches, row->records.n)) {
         ask_next_replica(s);
         return;
     }
-    s->batches = rw_slice(row->records.p, row->records.n);
+    rw_buf_add(&s->batches, row->records.p, row->records.n);
     s->to_patch.wake = begin_patch;
     if (rw_partition_is_resting(p)) /* it was closed while a silent replica was waited for */
         rw_partition_wait_log(p, &s->to_patch);
@@ -133,7 +141,7 @@ static void fetch_batches(struct rw_scrubber *s)
     rw_fetch_request_partition_init(&row);
     row.partition = p->index;
     row.current_leader_epoch = p->part.leader_epoch;
-    row.fetch_offset = s->scrub.offset;
+    row.fetch_offset = s->next;
     row.partition_max_bytes =
         s->scrub.damage_bytes < BYTES_MAX ? (int32_t)s->scrub.damage_bytes : BYTES_MAX;
     topic.topic_id = p->topic_id;
@@ -161,6 +169,8 @@ static void ask_next_replica(struct rw_scrubber *s)
             !rw_view_peer_address(s->shard, id, &host, &port))
             continue;
         rw_peer_aim(s->peer, host, port);
+        rw_buf_clear(&s->batches);
+        s->next = s->scrub.offset;
         fetch_batches(s);
         return;
     }

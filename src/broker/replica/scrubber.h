@@ -37,7 +37,8 @@ struct rw_scrubber {
     struct rw_peer *peer;
     struct rw_peer_request call;
     struct rw_arena arena;
-    struct rw_slice batches;
+    struct rw_buf batches;     /* what the replica that is being asked has given so far */
+    int64_t next;              /* the offset behind them */
     struct rw_waiter to_patch; /* for the log */
 };
 

@@ -7,6 +7,7 @@
 #include "log/checkpoint.h"
 #include "log/dir.h"
 #include "log/path.h"
+#include "log/scrub.h"
 #include "sim/disk.h"
 
 enum {
@@ -106,6 +107,41 @@ static int read_batches(struct replica *r)
         }
     }
     return n;
+}
+
+/* Adds the next batch of another replica to those that it has given, and tries them. */
+static int offer(struct replica *r, const struct rw_scrub *s, struct rw_buf *given, int64_t offset)
+{
+    struct rw_buf b = {0};
+    int64_t next;
+    log_test_batch(&b, RECORDS, 1000, 20);
+    rw_batch_set_base_offset(b.p, offset);
+    rw_batch_set_leader_epoch(b.p, epoch_of((int)(offset / r->stride)));
+    rw_buf_add(given, b.p, b.n);
+    rw_buf_deinit(&b);
+    const int rc = rw_scrub_patch(r->t.log, s, rw_slice(given->p, given->n), &next);
+    assert_true(rc != RW_E_SHORT || next == offset + RECORDS);
+    return rc;
+}
+
+static void a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_scrub s = {0};
+    struct rw_buf given = {0};
+    fill(&r, 10);
+    flip(&r, 1, PRODUCER_ID_AT, 0);
+    assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
+    assert_int_equal(offer(&r, &s, &given, 4), RW_E_SHORT);
+    assert_int_equal(offer(&r, &s, &given, 10), RW_E_RANGE);
+    rw_buf_clear(&given);
+    assert_int_equal(offer(&r, &s, &given, 10), RW_E_SHORT);
+    assert_int_equal(offer(&r, &s, &given, 20), RW_OK);
+    assert_int_equal(read_batches(&r), BATCHES);
+    rw_buf_deinit(&given);
+    rw_scrub_deinit(&s);
+    log_test_deinit(&r.t);
 }
 
 static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
@@ -598,6 +634,7 @@ int main(void)
         cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
         cmocka_unit_test(a_wrong_offset_is_never_read),
+        cmocka_unit_test(a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),
         cmocka_unit_test(producers_are_not_read_from_a_damaged_batch_in_silence),
         cmocka_unit_test(damage_that_an_open_passes_over_is_a_hole),
