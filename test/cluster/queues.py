@@ -177,9 +177,11 @@ def _():
     same([(0, 1)], old.fetch(), "before")
     old.acknowledge((0, ACCEPT))
     c.network.cut(deposed, [c.controller])
+    c.network.cuts = c.network.cuts | {(follower, deposed, "INNER") for follower in c.brokers}
+    # At once: when it is fenced, it soon hears of that from the other brokers and takes no more.
+    same("NONE", deposed.produce("t", partition, ["never committed"], acks=1)[0], "a stray write")
     c.away.add(deposed)
     heir = c[c.settled("t")[partition].leader]
-    same("NONE", deposed.produce("t", partition, ["never committed"], acks=1)[0], "a stray write")
     c.write("t", ["b", "c"], partition)
     same(["NOT_LEADER_OR_FOLLOWER"], old.fetch(), "at the old leader")
     same([(1, 1), (2, 1)], Session(heir, partition).fetch(), "at the new one")
