@@ -88,6 +88,28 @@ def _():
     check(c, "t", [writer])
 
 
+@scenario("a voter whose metadata log cannot be synced ends and says why, and the others go on")
+def _():
+    if options.controller != "rollway":
+        raise Skip("the voters are Apache Kafka's")
+    c = three_nodes(replica_lag_time_max_ms=NEVER_MS)
+    sick = ordinary(c)
+    c.create("t", led_by(c, sick))
+    writer = Writer(c, "t")
+    writer.goes_on()
+    sick.may_end = True
+    with ailing(sick, SYNCS, FAIL):
+        c.away.add(sick)
+        until(lambda: sick.process.poll(), "it does not end with an error")
+    has_logged(sick, "level=error", "the metadata log", "input/output error")
+    is_missed(c, sick)
+    writer.goes_on()
+    sick.start()
+    c.away.clear()
+    is_healthy(c)
+    check(c, "t", [writer])
+
+
 @scenario("a follower whose syncs crawl leaves, and stays out until they are quick")
 def _():
     c = three_nodes(replica_lag_time_max_ms=NEVER_MS)

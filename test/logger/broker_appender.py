@@ -120,6 +120,19 @@ def _():
             check(w.lines(), 300)
 
 
+@scenario("a program that exits without a close waits for a broker that is slow to answer")
+def _():
+    with Shipping() as w:
+        w.broker.start()
+        w.broker.rollway("topic", "create", "logs")
+        w.broker.pause()
+        p = w.program(10, 0, LOG_NUMBERS_EXIT="1")
+        time.sleep(0.3)
+        w.broker.resume()
+        same(0, p.wait(90), "its exit status")
+        check(w.lines(), 10)
+
+
 @scenario("the broker is away from the start and comes later")
 def _():
     with Shipping() as w:

@@ -5,7 +5,7 @@
  * behind what it had logged. With LOG_NUMBERS_FORK a child logs as one more thread meanwhile. With
  * LOG_NUMBERS_LIFE a thread ends after so many numbers, and another one goes on; each line says
  * whose it is, every second name in the thread's context. Prints "logged N" and what the statistics
- * say.
+ * say; with LOG_NUMBERS_EXIT it returns at once instead, without a flush or a close.
  */
 #include <fcntl.h>
 #include <pthread.h>
@@ -120,6 +120,8 @@ int main(int argc, char **argv)
         return 1;
     for (int i = 0; i < threads; i++)
         pthread_join(ids[i], NULL);
+    if (getenv("LOG_NUMBERS_EXIT"))
+        return 0;
     int rc = rollway_logger_flush(60000);
     struct rollway_logger_stats s = {.size = sizeof(s)};
     rollway_logger_get_stats(&s);
