@@ -6,6 +6,7 @@
 #include "broker/replica/scrubber.h"
 
 #include <inttypes.h>
+#include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "wire/error.h"
 #include "broker/partition/troubles.h"
@@ -113,9 +114,10 @@ static void replica_answered(struct rw_node_request *c)
     struct rw_partition *p = s->current->partition;
     s->met_election |= row && (row->error_code == RW_KERR_FENCED_LEADER_EPOCH ||
                                row->error_code == RW_KERR_UNKNOWN_LEADER_EPOCH);
-    /* The damage begins below the log start, so nobody gives all of it. */
-    s->is_intact_elsewhere |=
-        row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && s->scrub.offset < p->part.start;
+    /* The damage begins below a log start, so that replica does not give all of it. The other's
+     * start is the higher one when this replica has missed a deletion and has come to lead. */
+    s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE &&
+                              s->scrub.offset < rw_max(p->part.start, row->log_start_offset);
     s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE;
     if (!row || row->error_code || row->records.n == 0 ||
         !rw_buf_reserve(&s->batches, row->records.n)) {
