@@ -148,6 +148,16 @@ static enum rw_tiering_action lead(const struct rw_tiering *m, const struct rw_t
                                                                                 : RW_TIERING_WAIT;
 }
 
+/* If tiering is switched off while the broker is down, only the file of rows tells it that there
+ * may be objects to remove. A disk that has no space for the file needs the upload all the same. */
+static enum rw_tiering_action save_before_upload(const struct rw_tiering *m,
+                                                 const struct rw_tiering_facts *f,
+                                                 enum rw_tiering_action action)
+{
+    return action == RW_TIERING_UPLOAD && f->lacks_file && f->now_us >= m->save_us ? RW_TIERING_SAVE
+                                                                                   : action;
+}
+
 static enum rw_tiering_action choose(const struct rw_tiering *m, const struct rw_tiering_facts *f)
 {
     const enum rw_tiering_role role = m->term.role;
@@ -165,7 +175,7 @@ static enum rw_tiering_action choose(const struct rw_tiering *m, const struct rw
         return f->now_us >= m->survey_us ? RW_TIERING_SURVEY : RW_TIERING_WAIT;
     if (role == RW_TIERING_FOLLOWS)
         return f->has_hole || f->has_uncopied ? RW_TIERING_ASK : RW_TIERING_WAIT;
-    return lead(m, f);
+    return save_before_upload(m, f, lead(m, f));
 }
 
 enum rw_tiering_action rw_tiering_step(struct rw_tiering *m, const struct rw_tiering_event *event,

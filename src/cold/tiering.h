@@ -6,6 +6,7 @@
  *   leads       SURVEY  list, take up rows, remove garbage    before it counts on the bucket, when
  *                                                             the start has passed an object, and
  *                                                             while records are missing
+ *               SAVE    a file without rows                   before its first upload
  *               UPLOAD  pack, put, read back, add a row       a sealed segment is due, or a tail
  *   follows     ASK     the leader for its rows               it has records that no row has
  *   is off      SURVEY  which removes everything              again and again for some minutes,
@@ -53,6 +54,7 @@ struct rw_tiering_facts {
     int64_t now_us, interval_us;
     int64_t trimmed;       /* RW_MARK_TRIMMED */
     bool is_unsaved;       /* its file of rows is behind */
+    bool lacks_file;       /* it has never begun to write that file */
     bool has_hole;         /* no row has some offsets between start and local start */
     bool has_rows_ahead;   /* rows reach into its segments */
     bool has_uncopied;     /* committed records that the bucket is not known to have */

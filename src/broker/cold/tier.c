@@ -58,6 +58,7 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
         .interval_us = rw_cold_interval_us(p->shard),
         .trimmed = rw_part_mark(&p->part, RW_MARK_TRIMMED),
         .is_unsaved = p->cold.is_unsaved && p->part.end > 0,
+        .lacks_file = !p->cold.is_kept,
         .has_hole = rw_partition_lacks_rows(p),
         .has_rows_ahead = rw_cold_rows_end(p->rows) > p->part.local_start,
         .has_uncopied = rw_max(p->cold.copied_below, p->part.local_start) < p->part.high_watermark,

@@ -75,6 +75,27 @@ static void a_failed_upload_is_looked_for_when_nothing_is_due_any_more(void **st
     assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_WAIT);
 }
 
+static void the_file_of_rows_is_written_before_the_first_upload(void **state)
+{
+    (void)state;
+    facts.lacks_file = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_WAIT);
+    facts.is_upload_due = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_SAVE);
+    facts.lacks_file = false;
+    assert_int_equal(after(RW_TIERING_DONE, 0), RW_TIERING_UPLOAD);
+}
+
+static void an_upload_does_not_wait_for_a_file_that_cannot_be_written(void **state)
+{
+    (void)state;
+    facts.lacks_file = facts.is_upload_due = true;
+    assert_int_equal(after(RW_TIERING_LOOK, 0), RW_TIERING_SURVEY);
+    assert_int_equal(after(RW_TIERING_DONE, INT64_MAX), RW_TIERING_SAVE);
+    assert_int_equal(after(RW_TIERING_FAILED, 0), RW_TIERING_UPLOAD);
+}
+
 static void a_listing_of_an_earlier_term_does_not_count(void **state)
 {
     (void)state;
@@ -207,6 +228,8 @@ int main(void)
         TEST(an_idle_leader_asks_the_store_nothing),
         TEST(a_listing_precedes_the_first_upload_and_follows_a_failed_one),
         TEST(a_failed_upload_is_looked_for_when_nothing_is_due_any_more),
+        TEST(the_file_of_rows_is_written_before_the_first_upload),
+        TEST(an_upload_does_not_wait_for_a_file_that_cannot_be_written),
         TEST(a_listing_of_an_earlier_term_does_not_count),
         TEST(the_start_is_stored_before_objects_go),
         TEST(switching_off_lists_several_times_and_ends),
