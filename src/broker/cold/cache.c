@@ -52,6 +52,7 @@ struct rw_cold_cache {
     int64_t now_us, squeezed_until_us;
     int64_t download_us, download_bytes; /* of the last one that began */
     int unpackers_left;
+    bool is_doubted; /* a file could not be read, and no new one has been read back since */
 };
 
 static void lock(struct rw_cold_cache *c)
@@ -269,6 +270,7 @@ int rw_cold_cache_read(struct rw_cold_cache *c, const struct rw_cold_key *key, i
     lock(c);
     if ((e = find_entry(c, key, offset)) && e->number == copy.number)
         doom(c, e);
+    c->is_doubted |= rc != RW_E_NOT_FOUND;
     unlock(c);
     return RW_E_AGAIN;
 }
@@ -350,6 +352,19 @@ static int write_file(const struct rw_cold_cache *c, int64_t number, struct rw_s
     return rc;
 }
 
+/* A reader loads again whatever it cannot read. On a disk that takes writes and fails reads it
+ * would do so without end, so the load has to fail. */
+static int read_back(struct rw_cold_cache *c, const struct entry *e)
+{
+    struct rw_buf bytes = {0};
+    const int rc = read_file(c, e, &bytes, NULL);
+    rw_buf_deinit(&bytes);
+    lock(c);
+    c->is_doubted = rc != RW_OK;
+    unlock(c);
+    return rc;
+}
+
 int rw_cold_cache_keep(struct rw_cold_cache *c, const struct rw_cold_key *key,
                        struct rw_cold_piece piece, struct rw_slice bytes, bool is_wanted,
                        struct rw_cold_room *reserved)
@@ -367,9 +382,12 @@ int rw_cold_cache_keep(struct rw_cold_cache *c, const struct rw_cold_key *key,
     c->reserved.disk += space - covered;
     /* A block has reserved about its size, and is kept even if that was too little. */
     const bool is_kept = make_room(c, 0, true) || is_wanted || piece.from != RW_COLD_HEAD;
+    const bool is_doubted = c->is_doubted;
     unlock(c);
     rw_cold_cache_sweep(c);
     int rc = is_kept ? write_file(c, e->number, bytes) : RW_OK;
+    if (rc == RW_OK && is_kept && is_doubted)
+        rc = read_back(c, e);
     lock(c);
     c->reserved.disk -= space;
     const bool is_spare =

@@ -70,7 +70,8 @@ void rw_cold_cache_release(struct rw_cold_cache *c, struct rw_cold_room room);
 bool rw_cold_cache_begin_unpacking(struct rw_cold_cache *c);
 void rw_cold_cache_end_unpacking(struct rw_cold_cache *c);
 /* [J] Takes its space out of *reserved as far as that goes. A head that nobody wants is kept
- * only if there is room. Errors of files. */
+ * only if there is room. After a read of the cache has failed, the file is read back. Errors of
+ * files; RW_E_CORRUPT, RW_E_NOMEM. */
 RW_MUST int rw_cold_cache_keep(struct rw_cold_cache *c, const struct rw_cold_key *key,
                                struct rw_cold_piece piece, struct rw_slice bytes, bool is_wanted,
                                struct rw_cold_room *reserved);

@@ -90,7 +90,7 @@ static int keep(struct rw_cold_load *l, struct rw_cold_piece piece, struct rw_sl
 {
     const int rc = rw_cold_cache_keep(cache_of(l), &l->key, piece, bytes, is_wanted, &l->reserved);
     l->lacks_space = rc == RW_E_FULL;
-    return rc ? rw_err_set(&l->err, RW_E_IO, "cannot write to " RW_COLD_CACHE_NAME ": %s",
+    return rc ? rw_err_set(&l->err, RW_E_IO, "cannot keep it in " RW_COLD_CACHE_NAME ": %s",
                            rw_code_text(rc))
               : RW_OK;
 }

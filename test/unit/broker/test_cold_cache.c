@@ -94,12 +94,40 @@ static void test_downloads_keep_to_rate_and_memory(void **state)
     assert_true(rw_cold_cache_reserve(cache, room, true, 20 << 20));
 }
 
+static void fail_next_read(void)
+{
+    rw_sim_disk_arm(sim.disk, &(struct rw_sim_faults){.read_at = 1});
+}
+
+static void test_a_load_fails_while_the_disk_cannot_be_read(void **state)
+{
+    (void)state;
+    struct rw_buf bytes = {0};
+    struct rw_cold_piece piece = {0, 1, 1};
+    assert_true(load(0, BLOCK, true));
+    fail_next_read();
+    assert_int_equal(rw_cold_cache_read(cache, &key, 0, &bytes, &piece, NULL), RW_E_AGAIN);
+    for (int i = 0; i < 2; i++) {
+        fail_next_read();
+        assert_int_equal(rw_cold_cache_keep(cache, &key, piece, rw_slice("x", 1), true,
+                                            &(struct rw_cold_room){0}),
+                         RW_E_IO);
+        assert_false(has(0));
+    }
+    assert_true(load(0, BLOCK, true));
+    assert_int_equal(rw_cold_cache_read(cache, &key, 0, &bytes, &piece, NULL), RW_OK);
+    fail_next_read(); /* nothing is read back any more */
+    assert_true(load(1, BLOCK, true));
+    rw_buf_deinit(&bytes);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(test_what_was_read_goes_first_and_heads_last),
                                        TEST(test_a_block_that_is_wanted_stays_for_a_while),
                                        TEST(test_a_block_larger_than_the_cache_is_loaded_alone),
-                                       TEST(test_downloads_keep_to_rate_and_memory)};
+                                       TEST(test_downloads_keep_to_rate_and_memory),
+                                       TEST(test_a_load_fails_while_the_disk_cannot_be_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
