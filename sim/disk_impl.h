@@ -65,7 +65,8 @@ struct sim_name_op {
     struct sim_place from, to;
     struct sim_inode *inode;
     int64_t mtime_ms;
-    bool marked; /* chosen: to be made durable, or dropped */
+    bool marked;                           /* chosen: to be made durable, or dropped */
+    const struct sim_name_op *next_marked; /* while a directory is synced */
 };
 
 struct rw_sim_disk {

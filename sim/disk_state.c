@@ -239,13 +239,15 @@ static bool share_a_name(const struct sim_name_op *a, const struct sim_name_op *
 
 void sim_names_commit(struct rw_sim_disk *d, struct sim_inode *dir)
 {
+    const struct sim_name_op *marked = NULL;
     for (struct rw_link *l = d->name_ops.prev; l != &d->name_ops; l = l->prev) {
         struct sim_name_op *op = RW_CONTAINER(l, struct sim_name_op, link);
         op->marked = (op->from.name && op->from.dir == dir) || (op->to.name && op->to.dir == dir);
-        for (struct rw_link *m = l->next; m != &d->name_ops && !op->marked; m = m->next) {
-            const struct sim_name_op *later = RW_CONTAINER(m, struct sim_name_op, link);
-            op->marked = later->marked && share_a_name(op, later);
-        }
+        for (const struct sim_name_op *later = marked; later && !op->marked;
+             later = later->next_marked)
+            op->marked = share_a_name(op, later);
+        op->next_marked = marked;
+        marked = op->marked ? op : marked;
     }
     RW_LIST_EACH_SAFE (l, tmp, &d->name_ops) {
         struct sim_name_op *op = RW_CONTAINER(l, struct sim_name_op, link);
