@@ -139,6 +139,10 @@ void rw_sim_call_all(struct rw_sim_client *c, int node, struct rw_peer_request *
     }
     if (c->n_calls)
         suspend_work(c);
+    c->silences[node] =
+        calls[0].base.code == RW_E_TIMEOUT
+            ? (struct rw_sim_silence){c->silences[node].timeouts + 1, rw_sim_now_us()}
+            : (struct rw_sim_silence){0};
     for (int i = 0; i < n; i++) {
         int code = calls[i].base.code;
         if (code == RW_OK)

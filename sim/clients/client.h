@@ -41,6 +41,10 @@ struct rw_sim_client {
     struct rw_timer alarm;
     int n_calls;
     unsigned n_unanswered; /* calls that may have been carried out, or may still be */
+    struct rw_sim_silence {
+        int timeouts;    /* in a row */
+        int64_t last_us; /* of them */
+    } silences[RW_SIM_NODES + 1];
     struct rw_sim_route {
         struct rw_uuid id;
         int32_t leader[RW_SIM_PARTITIONS], epoch[RW_SIM_PARTITIONS]; /* leader <= 0: unknown */
