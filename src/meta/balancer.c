@@ -230,15 +230,16 @@ int rw_balancer_plan(struct rw_balancer *b, const struct rw_balance_rules *rules
 
 /* ---- orders ---- */
 
-static bool cannot_end(const struct rw_balancer *b, const struct rw_balance_rules *rules,
-                       const struct rw_layout *l, const struct rw_meta_partition *p)
+/* The new replica that keeps a move from ending. -1: there is none. */
+static int32_t obstacle_of(const struct rw_balancer *b, const struct rw_balance_rules *rules,
+                           const struct rw_layout *l, const struct rw_meta_partition *p)
 {
     for (int32_t i = 0; i < p->n_adding; i++)
         if (!rw_meta_has_id(p->isr, p->n_isr, p->adding[i]) &&
             (presence_of(b, rules, p->adding[i]) == RW_DEAD ||
              rw_disk_is_full(rw_layout_host(l, p->adding[i])->disk)))
-            return true;
-    return false;
+            return p->adding[i];
+    return -1;
 }
 
 /* A new replica that is in sync may have the second copy of the latest records, and Kafka's
@@ -260,11 +261,28 @@ static void cancel_stuck_moves(struct rw_balancer *b, const struct rw_meta *meta
     const struct rw_meta_topic *t;
     for (size_t at = 0; c->n_moving > 0 && (t = rw_map_next(&meta->by_id, &at));)
         for (int32_t i = 0; i < t->n_partitions; i++)
-            if (cannot_end(b, rules, &c->layout, &t->partitions[i]) &&
+            if (obstacle_of(b, rules, &c->layout, &t->partitions[i]) >= 0 &&
                 is_safe_to_cancel(&t->partitions[i])) {
                 rw_orders_move(o, t->name, i, NULL, 0);
                 b->plan_due_us = b->now_us;
             }
+}
+
+struct rw_stuck_moves rw_balancer_find_stuck(const struct rw_balancer *b,
+                                             const struct rw_meta *meta,
+                                             const struct rw_balance_rules *rules,
+                                             const struct rw_census *c)
+{
+    struct rw_stuck_moves stuck = {0};
+    const struct rw_meta_topic *t;
+    for (size_t at = 0; c->n_moving > 0 && (t = rw_map_next(&meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++) {
+            const int32_t id = obstacle_of(b, rules, &c->layout, &t->partitions[i]);
+            if (id >= 0 && !is_safe_to_cancel(&t->partitions[i]))
+                stuck = (struct rw_stuck_moves){stuck.n + 1, t->name, i, id,
+                                                presence_of(b, rules, id) == RW_DEAD};
+        }
+    return stuck;
 }
 
 static bool has_replicas(const struct rw_meta_partition *p, const int32_t *ids, int32_t n)

@@ -84,3 +84,18 @@ RW_MUST int rw_balancer_plan(struct rw_balancer *b, const struct rw_balance_rule
 void rw_balancer_order(struct rw_balancer *b, const struct rw_meta *meta,
                        const struct rw_balance_rules *rules, struct rw_census *census,
                        struct rw_orders *o);
+
+/* Moves that cannot end, and that are not safe to cancel. */
+struct rw_stuck_moves {
+    int32_t n;
+    /* Of one of them: the partition, and the new replica that it waits for. */
+    const char *topic; /* the image's */
+    int32_t index, broker;
+    bool is_dead; /* else its disk is full */
+};
+
+/* The census is one of this image, with sizes, and is not used up. */
+struct rw_stuck_moves rw_balancer_find_stuck(const struct rw_balancer *b,
+                                             const struct rw_meta *meta,
+                                             const struct rw_balance_rules *rules,
+                                             const struct rw_census *census);

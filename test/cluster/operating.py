@@ -7,7 +7,7 @@ import os
 import tarfile
 
 from kit import SPREAD, Cluster, here, main, new_topic, options, same, scenario, step, until
-from kit.health import health, is_reported
+from kit.health import health, is_named, is_reported
 from kit.permits import AUTHORIZER
 from kit.secured import Secured, basic
 
@@ -140,6 +140,28 @@ def _():
     until(lambda: held(c) == dict.fromkeys((1, 2, 3, 4), 3), lambda: f"they are at {held(c)}")
     until(lambda: sorted(leaders(c, "t")) == [1, 2, 3, 4], "the leaders are not even")
     same(100, len(c.read("t")), "records")
+
+
+@scenario("a move that the balancer may not cancel is a trouble, and is logged once")
+def _():
+    c = Cluster(start=False, rollway_balance_interval_ms=200)
+    c.add(4)
+    c.add(5)
+    c.start()
+    c.create("t", [(1, 2)])
+    for number in (2, 4):
+        c[number].stop()
+    c.reassign("t", {0: [1, 3, 4]})
+    until(lambda: sorted(c.partitions("t")[0].isr) == [1, 3], "broker 3 has no second copy")
+    set_for_all(c, rollway_balance_dead_broker_ms=200)
+    is_reported(c, c[1], "moves_stuck")
+    is_named(c, "1, such as t-0, which waits for broker 4, which is dead")
+    same({"t"}, c.moving(), "what moves")
+
+    step("the advice ends it")
+    c.rollway("cluster", "drain", 4)
+    c[1].says("ended=moves_stuck")
+    same(1, c[1].log().count("cause=moves_stuck "), "lines")
 
 
 def report(node, name, status=0, **how):

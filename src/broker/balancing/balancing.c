@@ -162,6 +162,19 @@ static void plan_made(struct rw_job *job)
 
 /* ---- its moves ---- */
 
+static void report_stuck_moves(const struct rw_balancing *g)
+{
+    const struct rw_stuck_moves stuck =
+        rw_balancer_find_stuck(&g->balancer, image_of(g), &g->rules, &g->census);
+    if (stuck.n > 0)
+        rw_trouble_begin(g->zero->broker, RW_TROUBLE_MOVES_STUCK, "",
+                         "%d, such as %s-%d, which waits for broker %d, %s", stuck.n, stuck.topic,
+                         stuck.index, stuck.broker,
+                         stuck.is_dead ? "which is dead" : "whose disk is full");
+    else
+        rw_trouble_end(g->zero->broker, RW_TROUBLE_MOVES_STUCK, "");
+}
+
 /* A step that was not carried out is dropped, and left to the next plan. */
 static void moves_dispatched(struct rw_dispatch *d)
 {
@@ -200,6 +213,7 @@ static void all_sizes_told(struct rw_balancing *g)
     }
     for (int32_t i = 0; i < l->n_hosts; i++)
         rw_census_add_sizes(&g->census, l->hosts[i].id, sizes_of(g, l->hosts[i].id));
+    report_stuck_moves(g);
     if (rw_balancer_task(&g->balancer) == RW_BALANCE_ORDER) {
         order_moves(g);
         return;
@@ -270,6 +284,7 @@ static void look_at_cluster(struct rw_timer *t)
     if (!is_on || !is_in_charge(g)) {
         rw_balancer_start_over(&g->balancer);
         report_what_stays(g);
+        rw_trouble_end(g->zero->broker, RW_TROUBLE_MOVES_STUCK, "");
     }
     if (is_in_charge(g) && g->has_news && g->looked_us >= g->demotion_due_us &&
         rw_demotion_is_at_work(image_of(g), rw_link_knows_maintenance(g->zero)))

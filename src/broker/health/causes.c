@@ -65,4 +65,8 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_COLD_UNREADABLE] =
         {"cold_unreadable", RW_WARN, "cold records cannot be read from the bucket",
          "run `rollway cold check`; until it is mended, the readers of these records wait"},
+    [RW_TROUBLE_MOVES_STUCK] =
+        {"moves_stuck", RW_WARN, "moves can neither end nor be canceled safely",
+         "start the brokers of their replicas, make room on a full disk, or drain the broker that "
+         "they wait for"},
 };

@@ -10,6 +10,7 @@ static struct rw_balancer b;
 static struct rw_balance_rules rules;
 static bool is_full[BROKERS_MAX];
 static int32_t ordered; /* moves and cancellations */
+static struct rw_stuck_moves stuck;
 
 static int set_up(void **test_state)
 {
@@ -46,6 +47,7 @@ static void pass(struct cluster *c, int seconds)
         struct rw_orders o;
         assert_int_equal(rw_balancer_look(&b, &c->rig.meta, &rules, SECOND), RW_OK);
         take_census(c, &arena, &census);
+        stuck = rw_balancer_find_stuck(&b, &c->rig.meta, &rules, &census);
         if (rw_balancer_task(&b) == RW_BALANCE_PLAN) {
             assert_int_equal(rw_balancer_plan(&b, &rules, &census), RW_OK);
         } else if (rw_balancer_task(&b) == RW_BALANCE_ORDER) {
@@ -190,11 +192,18 @@ static void a_stuck_move_stays_while_a_new_replica_has_the_second_copy(void **te
     start(c, 5);
     assert_int_equal(reassign(c, "145"), 0);
     assert_int_equal(alter_isr(c, "14"), 0);
+    pass(c, 1);
+    assert_int_equal(stuck.n, 0);
     is_full[5] = true;
     pass(c, 30);
     assert_int_equal(ordered, 0);
+    assert_int_equal(stuck.n, 1);
+    assert_int_equal(stuck.broker, 5);
+    assert_false(stuck.is_dead);
     assert_int_equal(alter_isr(c, "124"), 0);
-    pass(c, 30);
+    pass(c, 1);
+    assert_int_equal(stuck.n, 0);
+    pass(c, 29);
     assert_int_equal(ordered, 1);
 }
 
