@@ -3,6 +3,7 @@
 
 import collections
 import json
+import os
 import signal
 import time
 
@@ -201,6 +202,50 @@ def _():
     leader = c.settled("t")[0].leader
     c.rollway("topic", "alter", "t", "-r", 1)
     comes_to(c, "t", {leader: 1})
+
+
+@scenario("every cancellation that is refused is named, and the other moves are canceled")
+def _():
+    def cancel(*words):
+        return c[1].try_rollway("cluster", "rebalance", "--cancel", *words)
+
+    c = Cluster(start=False)
+    c.add(4)
+    c.start()
+    c.create("t", [[2], [2], [1]], min_insync_replicas=1)
+    c[4].stop()
+    c.reassign("t", {0: [3, 4], 1: [3, 4], 2: [4]})
+    until(lambda: all(3 in p.isr for p in c.partitions("t")[:2]), "broker 3 is not in sync")
+    c[2].stop()
+    until(lambda: all(p.isr == [3] for p in c.partitions("t")[:2]), "broker 2 is still in sync")
+    same("would ask to cancel: moves 3\n", cancel("--dry").stdout)
+    done = cancel()
+    same((7, "canceled: moves 1, refused 2\n"), (done.returncode, done.stdout), done.stderr)
+    assert "move of t-0" in done.stderr and "move of t-1" in done.stderr, done.stderr
+    done = cancel("--json")
+    rows = [{"topic": "t", "partition": i} for i in (0, 1)]
+    same({"dry": False, "canceled": 0, "refused": rows}, json.loads(done.stdout))
+    same(7, done.returncode, "the exit code")
+
+
+@scenario("the removal of a broker that runs says how to keep it")
+def _():
+    refused(Cluster(), 7, "drain --undo", "cluster", "remove", 3)
+
+
+@scenario("a first backup takes no replica that has moved away for a loss")
+def _():
+    c = Cluster(combined=True)
+    c.create("t", [[1, 2]])
+    fill(c, "t", 1)
+    c[1].stop()
+    c[1].start()
+    c.formed()
+    c.reassign("t", {0: [2, 3]})
+    until(lambda: not os.path.exists(c[1].data + "/t-0"), "broker 1 still has the partition")
+    assert "\nt 0 " in text_of(c[1].data + "/recovery-point-offset-checkpoint")
+    for node in (c[1], c[2]):
+        node.rollway("log", "backup", node.data, node.dir + "/backup")
 
 
 def throttle_holds(side):

@@ -182,9 +182,10 @@ static int remove_brokers(struct rw_survey *s)
     int rc = RW_OK;
     for (int32_t i = 0; i < brokers.n; i++)
         if (rw_survey_is_up(s, brokers.id[i]))
-            return rw_cli_fail(cli, RW_EXIT_PARTLY, "stop it, then run this again",
-                               "broker %d is empty, but it runs and would register again",
-                               brokers.id[i]);
+            return rw_cli_fail(
+                cli, RW_EXIT_PARTLY,
+                "stop it, then run this again; or keep it by `rollway cluster drain --undo NODE`",
+                "broker %d is empty, but it runs and would register again", brokers.id[i]);
     for (int32_t i = 0; i < brokers.n && rc == RW_OK; i++) {
         rc = take_vote(s, brokers.id[i]);
         if (rc == RW_OK &&
@@ -216,7 +217,8 @@ static int run_remove(struct rw_cli *cli)
 static const struct rw_option rebalance_options[] = {
     RW_OPTION_DRY_MOVES,
     RW_OPTION_LIMIT,
-    {"cancel", 0, RW_OPT_FLAG, NULL, "take back all moves that have not ended", NULL},
+    {"cancel", 0, RW_OPT_FLAG, NULL,
+     "take back all moves that have not ended; exit code 7 if any is refused", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example rebalance_examples[] = {

@@ -129,7 +129,22 @@ static bool is_harmless(int16_t error)
            error == RW_KERR_NO_REASSIGNMENT_IN_PROGRESS;
 }
 
-static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignments_request *request)
+/* The controller decides on each cancellation by itself, so the others go on. */
+static void report_refusal(struct rw_survey *s, struct rw_str topic,
+                           const struct rw_alter_partition_reassignments_response_partition *row)
+{
+    struct rw_surveyed_partition *p = rw_survey_partition(s, topic, row->partition_index);
+    char what[300];
+    snprintf(what, sizeof(what), "cancel the move of %.*s-%d", topic.n, topic.p,
+             row->partition_index);
+    (void)rw_cli_client_fail_kafka(s->client, row->error_code, row->error_message, what);
+    if (p)
+        p->is_refused = true;
+    s->n_refused++;
+}
+
+static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignments_request *request,
+                      bool cancel)
 {
     struct rw_client_err *err = &s->client->err;
     void *response;
@@ -148,6 +163,10 @@ static int send_moves(struct rw_survey *s, struct rw_alter_partition_reassignmen
                 &m->responses[t].partitions[i];
             if (is_harmless(p->error_code))
                 continue;
+            if (cancel) {
+                report_refusal(s, m->responses[t].name, p);
+                continue;
+            }
             snprintf(what, sizeof(what), "move %.*s-%d", m->responses[t].name.n,
                      m->responses[t].name.p, p->partition_index);
             return rw_client_fail_kafka(err, p->error_code, p->error_message.p, p->error_message.n,
@@ -193,12 +212,12 @@ static int submit(struct rw_survey *s, bool cancel)
             p->index, .replicas = p->plan->ids, .n_replicas = cancel ? -1 : p->plan->n};
         if (n < PARTITIONS_AT_ONCE)
             continue;
-        const int rc = send_moves(s, &request);
+        const int rc = send_moves(s, &request, cancel);
         if (rc)
             return rc;
         n = request.n_topics = 0;
     }
-    return n ? send_moves(s, &request) : RW_OK;
+    return n ? send_moves(s, &request, cancel) : RW_OK;
 }
 
 /* ---- waiting ---- */
@@ -401,9 +420,10 @@ int rw_moves_cancel(struct rw_survey *s)
     int rc = RW_OK;
     if (!rw_cli_has(s->client->cli, "dry")) {
         rc = submit(s, true);
-        rc = rc ? rc : rw_limit_lift(s);
+        rc = rc || s->n_refused > 0 ? rc : rw_limit_lift(s); /* refused moves keep their limit */
     }
-    if (rc == RW_OK)
-        rw_moves_show_canceled(s);
-    return fail_with(s, rc);
+    if (rc)
+        return fail_with(s, rc);
+    rw_moves_show_canceled(s);
+    return s->n_refused > 0 ? RW_EXIT_PARTLY : RW_EXIT_OK;
 }

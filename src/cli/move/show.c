@@ -135,16 +135,42 @@ void rw_moves_show(const struct rw_survey *s)
     }
 }
 
+/* ---- cancellations ---- */
+
+static void show_canceled_json(const struct rw_survey *s, struct rw_cli *cli, int32_t canceled)
+{
+    struct rw_json j = rw_json_begin_object(rw_cli_out(cli), 0);
+    rw_json_bool(&j, "dry", rw_cli_has(cli, "dry"));
+    rw_json_int(&j, "canceled", canceled);
+    rw_json_array(&j, "refused");
+    RW_SURVEY_EACH (p, s) {
+        if (!p->is_refused)
+            continue;
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "topic", p->topic);
+        rw_json_int(&j, "partition", p->index);
+        rw_json_end(&j);
+    }
+    rw_json_end(&j);
+    rw_json_finish(&j);
+}
+
+/* A dry run cannot foresee refusals: the request has no way to ask only, and the rule depends on
+ * the kind and version of the controller. */
 void rw_moves_show_canceled(const struct rw_survey *s)
 {
     struct rw_cli *cli = s->client->cli;
     const bool is_dry = rw_cli_has(cli, "dry");
     int32_t n = 0;
     RW_SURVEY_EACH (p, s)
-        n += p->is_moving;
+        n += p->is_moving && !p->is_refused;
     if (rw_cli_json(cli))
-        rw_buf_printf(rw_cli_out(cli), "{\"dry\":%s,\"canceled\":%d}\n", is_dry ? "true" : "false",
-                      n);
+        show_canceled_json(s, cli, n);
+    else if (s->n_refused > 0)
+        rw_buf_printf(rw_cli_out(cli), "canceled: moves %d, refused %d\n", n, s->n_refused);
     else
-        rw_buf_printf(rw_cli_out(cli), "%s: moves %d\n", is_dry ? "would cancel" : "canceled", n);
+        rw_buf_printf(rw_cli_out(cli), "%s: moves %d\n",
+                      is_dry ? "would ask to cancel" : "canceled", n);
+    if (is_dry && n > 0)
+        rw_cli_note(cli, "the controller refuses where too few old replicas are in sync");
 }

@@ -14,6 +14,7 @@ struct rw_surveyed_partition {
     struct rw_ids target;  /* its replicas when a move under way has ended */
     bool is_moving;
     bool is_awaited; /* the command waits for it, and has its first replica elected */
+    bool is_refused; /* the controller has not canceled its move */
     struct rw_placed *plan;
 };
 
@@ -27,6 +28,7 @@ struct rw_survey {
     struct rw_placed *plans; /* of all topics, in a row */
     struct rw_surveyed_partition *standings;
     int32_t n_partitions;
+    int32_t n_refused;                                     /* cancellations */
     const struct rw_describe_cluster_response *registered; /* maintenance.h; may be NULL */
     struct rw_str drained; /* meta/drained.h; null: set, but no broker tells it */
     bool is_weighed;
