@@ -14,6 +14,7 @@
 #include "env/env.h"
 #include "log/dir.h"
 #include "log/log.h"
+#include "log/path.h"
 #include "rollway/log.h"
 
 /* One name for an internal code and its public twin: the numbers are the same. */
@@ -83,6 +84,10 @@ int rollway_fail_null(const struct rollway_log *log);
 
 /* ---- beside the segments (state.c) ---- */
 
+/* Does `dir` name a partition of a data directory? *ret_path is then its absolute path there, also
+ * if that is a link: a partition that was moved to another disk has the name, the lock and the
+ * checkpoints of its link. */
+bool rollway_find_partition(const struct rw_env *env, const char *dir, struct rw_path *ret_path);
 /* Finds out what log->dir is and fills in dir, home and is_partition. INVAL: no log, but a data
  * directory. NOT_FOUND: nothing, and it must exist. */
 RW_MUST int rollway_find_place(struct rollway_log *log);

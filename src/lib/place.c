@@ -18,9 +18,9 @@
 #include "log/path.h"
 #include "os/os.h"
 
-static bool is_data_dir(struct rollway_log *log, const char *dir)
+static bool is_data_dir(const struct rw_env *env, const char *dir)
 {
-    return rw_file_is_in(log->env, dir, "meta.properties");
+    return rw_file_is_in(env, dir, RW_IDENTITY_FILE);
 }
 
 /* A bind mount of a partition shows nothing of the data directory: neither the lock that its broker
@@ -56,29 +56,31 @@ static int check_exists(struct rollway_log *log)
     return found ? RW_OK : rollway_fail(log, RW_E_NOT_FOUND, "%s holds no log", log->dir);
 }
 
-/* A partition that was moved to another disk belongs to the data directory that has the link. */
-static int resolve(struct rollway_log *log, struct rw_path *ret)
+bool rollway_find_partition(const struct rw_env *env, const char *dir, struct rw_path *ret_path)
 {
-    struct rw_path parent;
-    if (!rw_os_real_entry(log->dir, ret->s, sizeof(ret->s)) && is_partition_name(ret->s) &&
-        !rw_path_parent(&parent, ret->s) && is_data_dir(log, parent.s))
-        return RW_OK;
-    return rw_os_real_path(log->dir, ret->s, sizeof(ret->s));
+    struct rw_path entry, parent;
+    if (rw_os_real_entry(dir, entry.s, sizeof(entry.s)) || !is_partition_name(entry.s) ||
+        rw_path_parent(&parent, entry.s) || !is_data_dir(env, parent.s))
+        return false;
+    *ret_path = entry;
+    return true;
 }
 
 int rollway_find_place(struct rollway_log *log)
 {
     struct rw_path real, parent;
-    int rc = resolve(log, &real);
+    int rc = rollway_find_partition(log->env, log->dir, &real)
+                 ? RW_OK
+                 : rw_os_real_path(log->dir, real.s, sizeof(real.s));
     if (!rc)
         rc = rw_path_parent(&parent, real.s);
     if (rc)
         return rollway_fail_code(log, rc, log->dir);
-    if (is_data_dir(log, real.s))
+    if (is_data_dir(log->env, real.s))
         return rollway_fail(log, RW_E_INVAL,
                             "%s is the data directory of a broker: name one of the logs in it",
                             log->dir);
-    log->is_partition = is_partition_name(real.s) && is_data_dir(log, parent.s);
+    log->is_partition = is_partition_name(real.s) && is_data_dir(log->env, parent.s);
     if (!log->is_partition && !log->options.read_only && is_mounted_partition(log, real.s))
         return rollway_fail(
             log, RW_E_INVAL,

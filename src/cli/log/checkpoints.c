@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lib/lib.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
 
@@ -19,21 +20,10 @@ bool rw_log_is_data_dir(const char *dir)
     return rw_file_is_in(rw_os_env(), dir, RW_IDENTITY_FILE);
 }
 
-/* A partition that was moved to another disk has the name and the checkpoints of its link. */
-static bool find_partition(const char *dir, struct rw_path *ret)
-{
-    struct rw_path parent;
-    char topic[sizeof(ret->s)];
-    int32_t partition;
-    return !rw_os_real_entry(dir, ret->s, sizeof(ret->s)) &&
-           rw_name_partition(strrchr(ret->s, '/') + 1, topic, &partition) &&
-           !rw_path_parent(&parent, ret->s) && rw_log_is_data_dir(parent.s);
-}
-
 int rw_log_beside_find(const char *dir, struct rw_log_beside *ret)
 {
     static_assert(sizeof(ret->real.s) >= PATH_MAX, "realpath() writes as much");
-    if (!find_partition(dir, &ret->real) && !realpath(dir, ret->real.s))
+    if (!rollway_find_partition(rw_os_env(), dir, &ret->real) && !realpath(dir, ret->real.s))
         return rw_os_fail(errno, "open", dir);
     int rc = rw_path_parent(&ret->parent, ret->real.s);
     if (rc)
