@@ -311,6 +311,10 @@ static int see_name(void *arg, const char *name)
     int rc = rw_path_join(&path, w->d->path, name, NULL);
     if (!rc)
         rc = w->d->env->vfs->ops->stat(w->d->env->vfs, path.s, &st);
+    if (rc == RW_E_NOT_FOUND) /* but it was listed */
+        rw_diag(w->d->env->diag, RW_ERROR, "log",
+                "a partition is a link that leads nowhere: mount its disk, or remove the link",
+                rw_kv_str("link", path.s));
     if (rc || !st.is_dir)
         return rc;
     return doomed ? lines_add(&w->doomed, name, 0, 0) : lines_add(&w->found, topic, partition, 0);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/order.h"
@@ -67,6 +68,12 @@ bool rw_log_is_log_dir(const char *dir)
     return some;
 }
 
+bool rw_log_is_dangling(const char *path)
+{
+    struct stat st;
+    return stat(path, &st) != 0 && lstat(path, &st) == 0;
+}
+
 bool rw_log_name_may_be_log(const char *name)
 {
     char topic[256];
@@ -89,10 +96,15 @@ int rw_log_each_dir(struct rw_cli *cli, const char *dir,
     size_t found = 0;
     for (size_t i = 0; i < names.n && !rw_cli_interrupted(); i++) {
         struct rw_path path;
-        if (rw_path_join(&path, dir, names.at[i], NULL) || !rw_log_is_log_dir(path.s))
+        if (rw_path_join(&path, dir, names.at[i], NULL))
+            continue;
+        const bool is_log = rw_log_is_log_dir(path.s);
+        if (!is_log && !rw_log_is_dangling(path.s))
             continue;
         found++;
-        int exit_code = each(cli, path.s, arg);
+        int exit_code = is_log ? each(cli, path.s, arg)
+                               : rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_DANGLING_HINT,
+                                             "%s: the link leads nowhere", path.s);
         if (exit_code > worst)
             worst = exit_code;
     }

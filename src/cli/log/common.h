@@ -17,8 +17,11 @@ bool rw_log_name_is_segment(const char *name);
 bool rw_log_name_may_be_log(const char *name);
 /* Does the directory hold segments itself? */
 bool rw_log_is_log_dir(const char *dir);
+/* Is it a link that leads nowhere, such as a partition on a disk that is not mounted? */
+bool rw_log_is_dangling(const char *path);
+#define RW_DANGLING_HINT "mount its disk, or remove the link"
 /* Calls each() for dir when it is a log, else for every log right below it. Returns the worst exit
- * code; says so when there is none. */
+ * code; says so when there is none, and of each link that leads nowhere. */
 int rw_log_each_dir(struct rw_cli *cli, const char *dir,
                     int (*each)(struct rw_cli *cli, const char *dir, void *arg), void *arg);
 /* Opens through the library; reports a failure and returns its exit code in *ret_exit. */
