@@ -22,6 +22,7 @@
 #include "broker/server.h"
 #include "cli/check_stores.h"
 #include "cli/cold/bucket.h"
+#include "cli/data_dir.h"
 #include "log/dir.h"
 #include "log/path.h"
 #include "os/dial.h"
@@ -56,6 +57,7 @@ struct running {
     bool has_front_loop;
     struct rw_server *server;
     struct rw_path data; /* for data_dir() */
+    struct rw_link_locks link_locks;
     int64_t began_us;
     struct rw_err err;   /* of broker_opened(); read after the loops have ended */
     atomic_int failed;   /* the code of broker_opened() */
@@ -399,6 +401,7 @@ static void broker_opened(void *arg, int code, const struct rw_err *err)
         rw_os_signals_raise_term();
         return;
     }
+    rw_data_dir_mark(&r->env, r->broker->log_dirs, r->broker->is_controller);
     struct rw_buf kafka;
     rw_buf_init(&kafka);
     addresses(r, &kafka);
@@ -563,6 +566,8 @@ static int serve(struct running *r, struct rw_err *err)
 {
     int code = open_bucket(r, err);
     if (!code)
+        code = rw_data_dir_lock_links(&r->env, r->broker->log_dirs, &r->link_locks, err);
+    if (!code)
         code = make_loops(r, err);
     if (!code)
         code = make_server(r, err);
@@ -583,6 +588,7 @@ static void clean_up(struct running *r)
     rw_server_free(r->server);
     rw_os_bucket_close(r->bucket);
     rw_os_jobs_free(r->jobs);
+    rw_data_dir_unlock_links(&r->link_locks);
     for (int i = 0; i < r->n_loops; i++)
         rw_os_loop_free(r->loops[i]);
     rw_os_diag_free(r->diag);

@@ -436,6 +436,51 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     "$RW_BIN" log backup broker/data saved
 }
 
+@test "a first backup reports a partition or a metadata log that is missing" {
+    start broker
+    for t in lost kept; do echo "$t" | "$RW_BIN" produce "$t"; done
+    "$RW_BIN" topic create empty
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data whole
+    rm -r broker/data/lost-0
+    fails 8 "lost-0 is missing, and its topic still exists" log backup broker/data saved
+    fails 8 "lost-0 is missing" log backup broker/data saved
+    fails 8 "was incomplete" log restore saved back
+    [ "$("$RW_BIN" log export back/kept-0)" = kept ]
+    rm -r broker/data/__cluster_metadata-0
+    fails 8 "metadata log of broker/data is missing" log backup broker/data second
+    rm broker/data/.rollway-controller # as on a node that is only a broker
+    "$RW_BIN" log backup broker/data third 2>&1 | grep "has no metadata log"
+    "$RW_BIN" log backup broker/data third
+    mkdir broker/data/__cluster_metadata-0
+    fails 8 "metadata log of broker/data is missing" log backup broker/data fourth
+
+    # A restored directory has neither summaries nor the mark.
+    "$RW_BIN" log restore whole restored
+    rm -r restored/lost-0
+    fails 8 "lost-0 is missing" log backup restored fifth
+    rm -r restored/__cluster_metadata-0
+    fails 8 "metadata log of restored is missing" log backup restored sixth
+}
+
+@test "a first backup takes no deleted topic for a loss, though the checkpoint lists it" {
+    start broker
+    for t in deleted recreated; do echo "$t" | "$RW_BIN" produce "$t"; done
+    rw_broker_stop TERM
+    mkdir stale
+    cp broker/data/{recovery-point-offset-checkpoint,rollway-partition-summaries} stale
+    start broker
+    "$RW_BIN" topic delete deleted recreated --yes
+    "$RW_BIN" topic create recreated
+    "$RW_BIN" log backup broker/data live
+    rw_broker_stop TERM
+    cp stale/* broker/data
+    [ ! -e broker/data/recreated-0 ]
+    "$RW_BIN" log backup broker/data stopped
+    rm broker/data/rollway-partition-summaries
+    "$RW_BIN" log backup broker/data without-summaries
+}
+
 @test "a log may have more files than the soft limit allows" {
     start broker
     "$RW_BIN" topic create t -c segment.bytes=1024
@@ -479,4 +524,39 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     rw_broker_stop TERM
     rm -r big
     fails 8 "the link leads nowhere" log backup broker/data other
+}
+
+# linked: the one record of t-0 lies in big, and the broker is stopped.
+linked() {
+    start broker
+    echo one | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    mv broker/data/t-0 big
+    ln -s "$PWD/big" broker/data/t-0
+}
+
+@test "the target of a link is locked while the broker runs" {
+    linked
+    start broker
+    fails 6 "is locked" log truncate big --to 0 --yes
+    [ "$("$RW_BIN" log export big)" = one ]
+    [ "$(timeout 60 "$RW_BIN" consume t -e)" = one ]
+    [ ! -e broker/data/__cluster_metadata-0/.lock ]
+    rw_broker_stop TERM
+    "$RW_BIN" log truncate broker/data/t-0 --to 0 --yes
+}
+
+@test "a link that leads nowhere is named by verify" {
+    linked
+    rm -r big
+    fails 8 "t-0: the link leads nowhere" log verify broker/data
+}
+
+@test "a link that leads nowhere is named by the broker" {
+    linked
+    rm -r big
+    run timeout 60 "$RW_BIN" server --data broker/data --set listeners=PLAINTEXT://127.0.0.1:0 \
+        --set rollway.http.listen=127.0.0.1:0
+    [ "$status" -eq 1 ]
+    [[ "$output" == *"leads nowhere"*"broker/data/t-0"* ]]
 }

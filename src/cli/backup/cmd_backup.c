@@ -24,12 +24,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include "base/mem.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/cluster.h"
 #include "cli/backup/files.h"
 #include "cli/backup/in_bucket.h"
+#include "cli/backup/missing.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/plan.h"
 #include "cli/commands.h"
@@ -294,14 +294,12 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- which logs ---- */
 
-/* Such as a partition on a disk that is not mounted. */
 static int check_link(struct backup *b, const char *path)
 {
-    struct stat st;
-    if (stat(path, &st) == 0 || lstat(path, &st) != 0)
+    if (!rw_log_is_dangling(path))
         return RW_EXIT_OK;
     b->now.is_incomplete = true;
-    return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "mount its disk, or remove the link",
+    return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, RW_DANGLING_HINT,
                        "%s: not copied, because the link leads nowhere", path);
 }
 
@@ -395,6 +393,15 @@ static int keep_lost_logs(struct backup *b, const char *dir, bool *ret_fatal)
     }
     rw_stored_topics_free(topics);
     return worst;
+}
+
+/* Those that the backup before has are kept; the data directory may know of others. */
+static int check_for_losses(struct backup *b, const char *dir, bool *ret_fatal)
+{
+    const int kept = keep_lost_logs(b, dir, ret_fatal);
+    const int missing = *ret_fatal ? RW_EXIT_OK : rw_backup_report_missing(b->cli, dir, &b->now);
+    b->now.is_incomplete |= missing != RW_EXIT_OK;
+    return missing > kept ? missing : kept;
 }
 
 /* ---- the backup as a whole ---- */
@@ -506,7 +513,7 @@ static int backup_to(struct backup *b, const char *dir)
         rw_progress_start(&b->copy.progress, b->cli, "bytes", 0);
         exit_code = b->now.data ? backup_data_dir(b, dir, &fatal) : backup_log(b, dir, &fatal);
         rw_progress_end(&b->copy.progress);
-        int lost = fatal || !b->now.files.n ? RW_EXIT_OK : keep_lost_logs(b, dir, &fatal);
+        int lost = fatal || !b->now.files.n ? RW_EXIT_OK : check_for_losses(b, dir, &fatal);
         exit_code = lost > exit_code ? lost : exit_code;
         int last = fatal || !b->now.n ? RW_EXIT_OK : commit_backup(b);
         exit_code = last ? last : exit_code;
@@ -691,7 +698,8 @@ const struct rw_command rw_cmd_log_backup = {
         "\n"
         "Everything is read and checked. What is damaged is copied as it is, with the healthy "
         "records around it; the exit status is 8 then. A log that can not be read is kept as the "
-        "last backup has it, and so is a missing partition of a topic that still exists. A DEST "
+        "last backup has it, and so is a missing partition of a topic that still exists. A "
+        "partition or a metadata log that is missing leads to 8 also in a first backup. A DEST "
         "that holds the backup of another data directory is refused.",
     .examples = backup_examples,
     .local = true,

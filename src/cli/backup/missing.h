@@ -1,0 +1,9 @@
+/* What a data directory is known to have had, and lacks. No earlier backup is needed to tell. */
+#pragma once
+
+#include "cli/backup/manifest.h"
+#include "cli/command.h"
+
+/* After the logs of `dir` were copied: reports each log that is missing and that `backup` has no
+ * copy of. Returns an exit code. */
+int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct rw_backup *backup);

@@ -1,0 +1,23 @@
+/* What a node's process keeps in its data directory for the sake of `rollway log`. */
+#pragma once
+
+#include "env/env.h"
+
+/* An empty file. It tells a controller that has lost its metadata log from a node that is only a
+ * broker, and never had one. */
+#define RW_CONTROLLER_MARK ".rollway-controller"
+
+/* Makes or removes the mark, without a sync: every start does it again. A failure is logged. */
+void rw_data_dir_mark(const struct rw_env *env, const char *dir, bool is_controller);
+
+struct rw_link_locks {
+    struct rw_file **files;
+    size_t n, cap;
+};
+
+/* The target of a partition that is a symbolic link looks like a log of its own, so this takes the
+ * lock that such a log has. RW_E_LOCKED, RW_E_NOMEM; what else is wrong is left to the broker's
+ * start. `locks` begins as zeros, and needs rw_data_dir_unlock_links() in any case. */
+RW_MUST int rw_data_dir_lock_links(const struct rw_env *env, const char *dir,
+                                   struct rw_link_locks *locks, struct rw_err *ret_err);
+void rw_data_dir_unlock_links(struct rw_link_locks *locks);
