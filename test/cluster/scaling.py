@@ -233,7 +233,7 @@ def _():
     refused(Cluster(), 7, "drain --undo", "cluster", "remove", 3)
 
 
-@scenario("a first backup takes no replica that has moved away for a loss")
+@scenario("a first or later backup takes no replica that has moved away for a loss")
 def _():
     c = Cluster(combined=True)
     c.create("t", [[1, 2]])
@@ -241,8 +241,10 @@ def _():
     c[1].stop()
     c[1].start()
     c.formed()
+    c[1].rollway("log", "backup", c[1].data, "earlier")
     c.reassign("t", {0: [2, 3]})
     until(lambda: not os.path.exists(c[1].data + "/t-0"), "broker 1 still has the partition")
+    c[1].rollway("log", "backup", c[1].data, "earlier")
     assert "\nt 0 " in text_of(c[1].data + "/recovery-point-offset-checkpoint")
     for node in (c[1], c[2]):
         node.rollway("log", "backup", node.data, node.dir + "/backup")

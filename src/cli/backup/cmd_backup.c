@@ -343,15 +343,16 @@ static int backup_data_dir(struct backup *b, const char *dir, bool *ret_fatal)
 
 /* ---- logs that are gone ---- */
 
-/* Keeps the last copy of a log that is gone, unless its topic was deleted. topics: NULL if they
- * are unknown. */
+/* Keeps the last copy of a log that is gone, unless its topic was deleted or its replica has moved
+ * away. topics: NULL if they are unknown. */
 static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backup_log *old,
                         const struct rw_stored_topics *topics, bool *ret_fatal)
 {
     struct rw_path stored;
     int rc = place_of(b->dest, &b->before, old->name, &stored);
     if (!rc && topics &&
-        !rw_stored_topics_have(topics, old->name, rw_backup_topic_id(stored.s, old)))
+        (!rw_stored_topics_have(topics, old->name, rw_backup_topic_id(stored.s, old)) ||
+         rw_backup_has_moved_away(topics, dir, old->name)))
         return RW_EXIT_OK;
     if (!rc)
         rc = keep_before(b, old->name);

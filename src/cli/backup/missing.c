@@ -16,7 +16,6 @@
 #include <string.h>
 #include "base/mem.h"
 #include "broker/partition/summaries.h"
-#include "broker/quorum/stored_topics.h"
 #include "cli/data_dir.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
@@ -104,14 +103,35 @@ static void find_absent(struct search *s)
     rw_buf_deinit(&text);
 }
 
+static bool has_whole_replica(const struct rw_meta_partition *p, int32_t node)
+{
+    return rw_meta_has_id(p->replicas, p->n_replicas, node) &&
+           !rw_meta_has_id(p->adding, p->n_adding, node);
+}
+
+bool rw_backup_has_moved_away(const struct rw_stored_topics *topics, const char *dir,
+                              const char *name)
+{
+    const struct rw_meta *meta = rw_stored_topics_image(topics);
+    struct rw_log_dir_identity identity;
+    struct rw_err err;
+    char topic[256];
+    int32_t index;
+    if (strlen(name) >= sizeof(topic) || !rw_name_partition(name, topic, &index) ||
+        rw_identity_read(rw_os_env(), dir, &identity, &err))
+        return false;
+    const struct rw_meta_topic *t = rw_meta_topic(meta, rw_str(topic));
+    const struct rw_meta_partition *p = t ? rw_meta_partition(meta, t->id, index) : NULL;
+    return p && !has_whole_replica(p, identity.node_id);
+}
+
 static bool is_lost(const struct absent *a, const struct rw_meta *meta, int32_t node,
                     const struct rw_summaries *summaries)
 {
     struct rw_log_summary summary = {0};
     const struct rw_meta_topic *t = rw_meta_topic(meta, rw_str(a->topic));
     const struct rw_meta_partition *p = t ? rw_meta_partition(meta, t->id, a->partition) : NULL;
-    if (!p || !rw_meta_has_id(p->replicas, p->n_replicas, node) ||
-        rw_meta_has_id(p->adding, p->n_adding, node))
+    if (!p || !has_whole_replica(p, node))
         return false;
     if (rw_summaries_find(summaries, t->id, a->partition, &summary) == RW_SUMMARY_GONE)
         return true;

@@ -1,8 +1,13 @@
 /* What a data directory is known to have had, and lacks. No earlier backup is needed to tell. */
 #pragma once
 
+#include "broker/quorum/stored_topics.h"
 #include "cli/backup/manifest.h"
 #include "cli/command.h"
+
+/* The partition `name` exists, but its records are on other nodes than that of `dir`. */
+bool rw_backup_has_moved_away(const struct rw_stored_topics *topics, const char *dir,
+                              const char *name);
 
 /* After the logs of `dir` were copied: reports each log that is missing and that `backup` has no
  * copy of. Returns an exit code. */
