@@ -140,7 +140,7 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->agreeing = log->agreed = -1;
     for (enum rw_label label = 0; label < RW_LABELS; label++)
         log->labels[label] = RW_NO_LABEL;
-    log->epochs_writing = INT64_MAX;
+    log->epochs_writing = log->deleted_unsynced.first = INT64_MAX;
     rw_epochs_init(&log->epochs);
     rw_producers_init(&log->producers);
     rw_buf_init(&log->text);
@@ -359,6 +359,8 @@ int64_t rw_log_recovery_point(const struct rw_log *log)
         point = l->epochs.unsaved;
     if (l->epochs_writing < point)
         point = l->epochs_writing;
+    if (l->deleted_unsynced.first < point)
+        point = l->deleted_unsynced.first;
     rw_log_unlock(l);
     return point;
 }

@@ -199,7 +199,8 @@ int64_t rw_log_start(const struct rw_log *log);
 int64_t rw_log_end(const struct rw_log *log);
 int64_t rw_log_durable(const struct rw_log *log);
 /* What to give to the next open as the recovery point: the durable offset, or less while leader
- * epochs below it could not be written and have to be read from the batches again. */
+ * epochs below it could not be written and have to be read from the batches again, or while
+ * segments that were deleted before their sync may come back. */
 int64_t rw_log_recovery_point(const struct rw_log *log);
 uint64_t rw_log_bytes(const struct rw_log *log);
 /* What the open removed: bytes that were not whole batches, and all that lay behind them. Not

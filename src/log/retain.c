@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/producers_snapshot.h"
 #include "log/tiered.h"
@@ -113,11 +114,21 @@ static int label_deletion(struct rw_log *log)
     return rw_log_promise_whole_from(log, first);
 }
 
+/* No crash brings this segment back any more, nor one before it. */
+static void note_gone(struct rw_log *log, int64_t base)
+{
+    rw_log_lock(log);
+    if (base >= log->deleted_unsynced.last)
+        log->deleted_unsynced.first = INT64_MAX;
+    rw_log_unlock(log);
+}
+
 int rw_log_rename_deleted(struct rw_log *log)
 {
     struct rw_segment *s;
     int rc = RW_OK;
     while (!rc && (s = first_named(log)) != NULL) {
+        const int64_t base = s->base;
         rc = label_deletion(log);
         /* What stays must stay: were the name of the new segment lost and those of the old ones
          * gone, the log would start again at an offset that was given before. */
@@ -127,6 +138,8 @@ int rw_log_rename_deleted(struct rw_log *log)
             rc = rename_one(log, s);
         if (!rc)
             rc = rw_log_sync_directory(log);
+        if (!rc)
+            note_gone(log, base);
     }
     return rc;
 }
@@ -200,6 +213,12 @@ static int take_out_first(struct rw_log *log, size_t n)
         atomic_store(&log->start, start);
     if (start > atomic_load(&log->durable))
         atomic_store(&log->durable, start);
+    for (size_t i = 0; i < n; i++)
+        if (log->segments[i]->synced < log->segments[i]->size) {
+            log->deleted_unsynced.first =
+                rw_min(log->deleted_unsynced.first, log->segments[i]->base);
+            log->deleted_unsynced.last = log->segments[i]->base;
+        }
     rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
     rw_log_unlock(log);
     while (n--)

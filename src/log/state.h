@@ -95,6 +95,11 @@ struct rw_log {
     int64_t epochs_writing;    /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
 
     atomic_int_least64_t labels[RW_LABELS]; /* to change: with the token */
+    /* [L] The bases of segments that were deleted before their sync, while a power cut may bring
+     * them back torn. first is INT64_MAX if there are none. */
+    struct {
+        int64_t first, last;
+    } deleted_unsynced;
     atomic_int_least64_t start, end, durable;
     atomic_int agreeing, agreed; /* rw_log_agree(): what is wanted, and what is stored */
     atomic_int state;            /* RW_OK, or what took the log offline */

@@ -384,8 +384,10 @@ static void a_flush_leaves_no_unsynced_file_of_a_deleted_segment(void **state)
     assert_int_equal(rw_log_roll(t.log), RW_OK);
     assert_int_equal(rw_log_trim(t.log, 50), RW_OK);
     assert_true(files_like(&t, "*.log") > 1);
+    assert_int_equal(rw_log_recovery_point(t.log), 0);
     assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
     assert_int_equal(files_like(&t, "*.log"), 1);
+    assert_int_equal(rw_log_recovery_point(t.log), 50);
     log_test_deinit(&t);
 }
 
