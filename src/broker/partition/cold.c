@@ -125,10 +125,13 @@ void rw_partition_cold_review(struct rw_partition *p)
     const struct rw_tier_config *c = &p->config.tier;
     if (rw_partition_awaits_sources(p))
         review_sources(p);
-    if (!p->part.recovered || (!p->cold.tier && !rw_partition_uses_bucket(p)))
+    const bool uses_bucket = p->cold.tier || rw_partition_uses_bucket(p);
+    if (!p->part.recovered || (!uses_bucket && !p->shard->broker->bucket))
         return;
+    /* A full disk may have kept every replica from noting that it has put objects. So a topic that
+     * was tiered once is looked up in the bucket after each start. */
     const struct rw_meta_topic *t = rw_meta_topic_by_id(&view->meta, p->topic_id);
-    if (!t)
+    if (!t || (!uses_bucket && !t->untiered_at))
         return;
     const bool is_off = !c->is_enabled && c->deletes_on_disable;
     if (t->untiered_at)
