@@ -33,7 +33,7 @@ def divided() -> Cluster:
 
 
 def clusters(*others: str) -> dict[str, Cluster]:
-    wanted = (side for side in others if side != "Kafka" or with_kafka())
+    wanted = (side for side in others if (with_kafka() if side == "Kafka" else options.before))
     return {"Rollway": divided(), **{side: cluster_of(side) for side in wanted}}
 
 

@@ -16,7 +16,7 @@ from statistics import mean, median
 from typing import Any
 
 from common import KAFKA_JVM, Figures, begin, figures_of, new_parser
-from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until
+from kit import SPREAD, Cluster, Node, Skip, here, new_topic, options, until, write_file
 from kit.requests import dotted
 from kit.usage import cpu_seconds
 
@@ -29,6 +29,7 @@ BEFORE = "303ae70"
 LARGE, SMALL = ("-d", "4", "-b", "1000000", "-r", "1000"), ("-d", "1", "-b", "200")
 names = (f"bench-{n}" for n in itertools.count())
 rows: list[Row] = []
+own_figures: dict[tuple[str, str], float] = {}  # by case and figure, also without a side beside
 
 
 # ---- clusters and load ----
@@ -48,7 +49,6 @@ def three_nodes(side: str, **keys: Any) -> Cluster:
 def cluster_of(side: str, **keys: Any) -> Cluster:
     """side: "Rollway", "Kafka" or BEFORE. It runs until the end."""
     c, ours = three_nodes(side, **keys), options.program
-    assert side != BEFORE or options.before, f"--before must name the program of {BEFORE}"
     options.program = options.before if side == BEFORE else ours
     try:
         c.start()
@@ -147,6 +147,7 @@ def report(case: str, figure: str, results: Results, beside: str, goal: str = ""
            note: str = "") -> None:
     """Rollway's figure, the other's, and the median of the rounds' ratios, which `goal` bounds.
     A side that was left out gives no row."""
+    own_figures[case, figure] = median(r[figure] for r in results["Rollway"])
     if beside not in results:
         return
     ours, theirs = ([r[figure] for r in results[side]] for side in ("Rollway", beside))
@@ -190,7 +191,10 @@ def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
                         help=f"the program of commit {BEFORE}")
     parser.add_argument("--earlier", type=lambda path: os.path.abspath(path), default=os.devnull,
                         help="the last run's --json")
+    parser.add_argument("--program", dest="instead", help="takes the place of the build's rollway")
+    parser.add_argument("--figures", default=os.devnull, help="gets Rollway's own figures")
     begin(parser)
+    options.program = options.instead or options.program
     logging.disable()  # the client tells of every lost connection
     os.chdir(here())
     failed = False
@@ -203,4 +207,5 @@ def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
             print(f"{name}: FAILED\n{traceback.format_exc(limit=-2)}", flush=True)
         print(f"({name} took {time.monotonic() - began:.0f} s)", file=sys.stderr)
     store_rows()
+    write_file(options.figures, json.dumps([(*key, value) for key, value in own_figures.items()]))
     sys.exit(failed)
