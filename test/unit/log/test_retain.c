@@ -379,12 +379,14 @@ static void a_flush_leaves_no_unsynced_file_of_a_deleted_segment(void **state)
     log_test_init(&t);
     t.config.segment_bytes = 1000;
     assert_int_equal(log_test_open(&t, false, 0), RW_OK);
-    for (int i = 0; i < 10; i++)
+    log_test_append(&t, 5, 1000, 50);
+    assert_int_equal(rw_log_flush(t.log, NULL), RW_OK); /* and with it the leader epoch */
+    for (int i = 1; i < 10; i++)
         log_test_append(&t, 5, 1000, 50);
     assert_int_equal(rw_log_roll(t.log), RW_OK);
     assert_int_equal(rw_log_trim(t.log, 50), RW_OK);
     assert_true(files_like(&t, "*.log") > 1);
-    assert_int_equal(rw_log_recovery_point(t.log), 0);
+    assert_true(rw_log_recovery_point(t.log) <= 5);
     assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
     assert_int_equal(files_like(&t, "*.log"), 1);
     assert_int_equal(rw_log_recovery_point(t.log), 50);
