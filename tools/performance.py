@@ -44,7 +44,6 @@ FIGURES = {
     "requests_per_s": ("requests/s", ""), "messages_per_s": ("records/s", ""), "per_s": ("/s", ""),
     "seconds": ("s", "pause"), "broker_cpu_us": ("µs", "processor time"),
     "percent_of_core": ("% of a core", ""), "start_s": ("s", ""),
-    "leader_s": ("s", "until a new leader is named"),
     "librdkafka_s": ("s", "pause of librdkafka"), "java_s": ("s", "pause of Java's client"),
     "worst_librdkafka_s": ("s", "the worst of librdkafka"),
     "worst_java_s": ("s", "the worst of Java's client"),
@@ -277,7 +276,7 @@ def cases_in(text: str) -> set[str]:
 
 def renewed(block: re.Match[str]) -> str:
     special = {"headlines": headlines, "goals": lambda: goals("cluster"),
-               "sickness": lambda: goals("sickness"), "regressions": lambda: goals("regressions")}
+               "sickness": lambda: goals("sickness")}
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "
