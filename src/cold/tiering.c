@@ -148,8 +148,8 @@ static enum rw_tiering_action lead(const struct rw_tiering *m, const struct rw_t
                                                                                 : RW_TIERING_WAIT;
 }
 
-/* If tiering is switched off while the broker is down, only the file of rows tells it that there
- * may be objects to remove. A disk that has no space for the file needs the upload all the same. */
+/* The file of rows tells a broker that there may be objects to remove, also where the metadata does
+ * not tell that tiering was once on. A disk without space for it needs the upload all the same. */
 static enum rw_tiering_action save_before_upload(const struct rw_tiering *m,
                                                  const struct rw_tiering_facts *f,
                                                  enum rw_tiering_action action)
