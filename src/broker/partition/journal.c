@@ -135,10 +135,11 @@ static uint64_t last_generation_of(const struct rw_partition *p)
     return p->journal.generation > left ? p->journal.generation : left;
 }
 
+/* Also a new replica is, if one that was here before the start has moved away since. */
 static bool is_in_earlier_files(const struct rw_partition *p)
 {
-    return p->journal.was_restored &&
-           !rw_journal_recovery_is_finished(p->shard->broker->store->journal_recovery);
+    return rw_journal_recovery_has(p->shard->broker->store->journal_recovery, p->topic_id,
+                                   p->index);
 }
 
 bool rw_journal_may_have(const struct rw_partition *p)
@@ -153,7 +154,7 @@ void rw_journal_erase_entries(struct rw_partition *p)
     js->has_cuts = true;
     hurry(js, last_generation_of(p));
     /* The files of earlier runs go when the last of their logs has been recovered, on any shard. */
-    if (p->journal.was_restored && !js->removing.timer.armed && !js->removing.is_running)
+    if (is_in_earlier_files(p) && !js->removing.timer.armed && !js->removing.is_running)
         rw_timer_start_in(p->shard->loop, &js->removing.timer, REMOVE_AGAIN_US);
 }
 

@@ -147,6 +147,7 @@ int rw_journal_file_delete(struct rw_journal_file *f)
 
 struct rw_journal_recovery {
     struct rw_journal_entries entries;
+    struct rw_journal_entries owners; /* one for each partition, without a batch; these stay */
     atomic_int holds;
     atomic_bool is_finished;
     atomic_bool is_removal_due; /* it has failed, and nobody is trying again */
@@ -184,6 +185,23 @@ void rw_journal_files_remove(const struct rw_env *env, const char *dir)
 
 /* ---- recovery ---- */
 
+static int note_owners(struct rw_journal_recovery *r)
+{
+    struct rw_journal_entries *owners = &r->owners;
+    for (size_t at = 0; at < r->entries.n;) {
+        const struct rw_journal_entry *e = &r->entries.at[at];
+        struct rw_journal_entry *grown =
+            rw_array_grow(owners->at, owners->n, &owners->cap, sizeof(*grown));
+        if (!grown)
+            return RW_E_NOMEM;
+        owners->at = grown;
+        owners->at[owners->n++] =
+            (struct rw_journal_entry){.topic_id = e->topic_id, .partition = e->partition};
+        at += rw_journal_entries_of(&r->entries, e->topic_id, e->partition, &e);
+    }
+    return RW_OK;
+}
+
 int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int holds,
                              struct rw_journal_recovery **ret_recovery)
 {
@@ -191,7 +209,9 @@ int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int hold
     if (!r)
         return RW_E_NOMEM;
     *r = (struct rw_journal_recovery){.entries = {.env = env, .dir = dir}, .holds = holds};
-    const int rc = rw_journal_entries_load(&r->entries);
+    int rc = rw_journal_entries_load(&r->entries);
+    if (rc == RW_OK)
+        rc = note_owners(r);
     if (rc) {
         rw_journal_recovery_free(r);
         return rc;
@@ -200,11 +220,18 @@ int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int hold
     return RW_OK;
 }
 
+bool rw_journal_recovery_has(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                             int32_t partition)
+{
+    const struct rw_journal_entry *first;
+    return !rw_journal_recovery_is_finished(r) &&
+           rw_journal_entries_of(&r->owners, topic_id, partition, &first) > 0;
+}
+
 bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid topic_id,
                                int32_t partition)
 {
-    const struct rw_journal_entry *first;
-    if (rw_journal_entries_of(&r->entries, topic_id, partition, &first) == 0)
+    if (!rw_journal_recovery_has(r, topic_id, partition))
         return false;
     atomic_fetch_add(&r->holds, 1);
     return true;
@@ -292,5 +319,6 @@ void rw_journal_recovery_free(struct rw_journal_recovery *r)
     if (!r)
         return;
     rw_journal_entries_deinit(&r->entries);
+    rw_journal_entries_deinit(&r->owners);
     rw_free(r);
 }

@@ -52,6 +52,9 @@ struct rw_journal_recovery;
 /* Starts with `holds` holds. */
 RW_MUST int rw_journal_recovery_load(const struct rw_env *env, const char *dir, int holds,
                                      struct rw_journal_recovery **ret_recovery);
+/* Its files are still there, and have entries of this partition. The caller needs no hold. */
+bool rw_journal_recovery_has(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                             int32_t partition);
 /* True, with one more hold, if it has entries of this partition. The caller must have a hold. */
 bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid topic_id,
                                int32_t partition);

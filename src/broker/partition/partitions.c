@@ -172,7 +172,7 @@ static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_part
         known = RW_SUMMARY_NO_FILES;
     }
     /* After a power cut, the files of a log whose end is in the journal can look untouched. */
-    p->journal.needs_restore = p->journal.was_restored =
+    p->journal.needs_restore =
         rw_journal_recovery_claim(store->journal_recovery, p->topic_id, p->index);
     if (p->journal.needs_restore && known != RW_SUMMARY_GONE)
         known = RW_SUMMARY_UNKNOWN;

@@ -102,7 +102,6 @@ struct rw_partition {
     /* The business of one file or room each. */
     struct {
         bool needs_restore; /* it has a hold on store->journal_recovery */
-        bool was_restored;
         bool is_in_round, syncs_alone;
         struct rw_link queue;
         struct rw_journal_member in[2];

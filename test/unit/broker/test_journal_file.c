@@ -197,6 +197,24 @@ static void files_stay_until_every_claim_is_released(void **state)
     world_deinit(&w);
 }
 
+static void a_partition_is_in_the_files_until_they_are_gone(void **state)
+{
+    struct rw_journal_recovery *r;
+    struct world w;
+    (void)state;
+    world_init(&w);
+    assert_true(write_round(&w) && write_round(&w));
+    assert_int_equal(rw_journal_recovery_load(&w.sim.env, "/data", 1, &r), RW_OK);
+    rw_sim_disk_arm(w.sim.disk, &(struct rw_sim_faults){.sync_at = 1});
+    rw_journal_recovery_release(r);
+    for (int i = 0; i <= LOGS; i++)
+        assert_int_equal(rw_journal_recovery_has(r, topic_id, i), i < LOGS);
+    rw_journal_recovery_retry(r);
+    assert_false(rw_journal_recovery_has(r, topic_id, 0));
+    rw_journal_recovery_free(r);
+    world_deinit(&w);
+}
+
 static void a_removal_that_has_failed_can_be_tried_again(void **state)
 {
     struct rw_journal_recovery *r;
@@ -223,6 +241,7 @@ int main(void)
         cmocka_unit_test(a_log_that_went_on_without_the_journal_is_left_alone),
         cmocka_unit_test(a_recycled_file_has_no_entries_but_those_that_were_collected_stay),
         cmocka_unit_test(files_stay_until_every_claim_is_released),
+        cmocka_unit_test(a_partition_is_in_the_files_until_they_are_gone),
         cmocka_unit_test(a_removal_that_has_failed_can_be_tried_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
