@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # rollway log backup and restore: what comes back, and what is left when they are interrupted.
 
+bats_require_minimum_version 1.5.0
 load ../../script/lib.sh
 load log_files
 
@@ -450,8 +451,8 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     rm -r broker/data/__cluster_metadata-0
     fails 8 "metadata log of broker/data is missing" log backup broker/data second
     rm broker/data/.rollway-controller # as on a node that is only a broker
-    "$RW_BIN" log backup broker/data third 2>&1 | grep "has no metadata log"
-    "$RW_BIN" log backup broker/data third
+    fails 8 "lost-0 is missing, and the broker had it" log backup broker/data third
+    grep "has no metadata log" said
     mkdir broker/data/__cluster_metadata-0
     fails 8 "metadata log of broker/data is missing" log backup broker/data fourth
 
@@ -476,9 +477,70 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     rw_broker_stop TERM
     cp stale/* broker/data
     [ ! -e broker/data/recreated-0 ]
-    "$RW_BIN" log backup broker/data stopped
+    run -0 "$RW_BIN" log backup broker/data stopped
+    [[ "$output" != *missing* ]]
     rm broker/data/rollway-partition-summaries
-    "$RW_BIN" log backup broker/data without-summaries
+    run -0 "$RW_BIN" log backup broker/data without-summaries
+    [[ "$output" == *"recreated-0 had records and is missing, which is right only if"* ]]
+    [[ "$output" != *deleted-0* ]]
+}
+
+@test "a first backup reports a missing partition that only the high watermarks list" {
+    start broker --set replica.high.watermark.checkpoint.interval.ms=50
+    for t in lost kept; do echo "$t" | "$RW_BIN" produce "$t"; done
+    timeout 60 sh -c 'until grep -qs "^lost 0 1" broker/data/replication-*; do sleep 0.05; done'
+    rw_broker_stop KILL || [ $? -eq 137 ]
+    run ! grep -qs "^lost" broker/data/recovery-point-offset-checkpoint
+    rm -r broker/data/lost-0
+    fails 8 "lost-0 is missing, and its topic still exists" log backup broker/data saved
+}
+
+@test "a node that is only a broker keeps the last copy of a partition that is missing" {
+    start broker
+    for t in lost kept; do echo "$t" | "$RW_BIN" produce "$t"; done
+    rw_broker_stop TERM
+    rm -r broker/data/{__cluster_metadata-0,.rollway-controller}
+    "$RW_BIN" log backup broker/data saved
+    rm -r broker/data/lost-0
+    fails 8 "the backup keeps its last copy" log backup broker/data saved
+    rm broker/data/.kafka_cleanshutdown # as while it runs
+    run -0 "$RW_BIN" log backup broker/data saved
+    [[ "$output" == *"lost-0 had records and is missing"*"its last copy is kept"* ]]
+    "$RW_BIN" log restore saved back
+    [ "$("$RW_BIN" log export back/lost-0)" = lost ]
+}
+
+@test "a log that has lost whole batches is reported, and its longer copy is kept" {
+    start broker
+    echo one | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    size=$(stat -c %s "broker/data/t-0/$FIRST.log")
+    start broker
+    echo two | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data saved
+    truncate -s "$size" "broker/data/t-0/$FIRST.log"
+    for path in broker/data broker/data/t-0; do
+        fails 8 "offsets 1 to 1 were synced and are missing" log verify "$path"
+        grep "t-0: INCOMPLETE" said
+    done
+    fails 8 "offsets 1 to 1 were synced and are missing" log backup broker/data saved
+    fails 8 "was incomplete" log restore saved back
+    [ "$("$RW_BIN" log export back/t-0 | xargs)" = "one two" ]
+    truncate -s 0 "broker/data/t-0/$FIRST.log"
+    fails 8 "offsets 0 to 1 were synced and are missing" log backup broker/data first
+}
+
+@test "a log of its own that has lost whole batches is reported, and one that was cut is not" {
+    for word in one two; do echo "$word" | "$RW_BIN" log import a; done
+    "$RW_BIN" log backup a saved
+    cp -r a b
+    truncate -s 0 "a/$FIRST.log"
+    fails 8 "offsets 0 to 1 were synced and are missing" log verify a
+    fails 8 "its last copy has more" log backup a saved
+    "$RW_BIN" log truncate b --to 1 --yes
+    "$RW_BIN" log verify b
+    "$RW_BIN" log backup b other
 }
 
 @test "a log may have more files than the soft limit allows" {

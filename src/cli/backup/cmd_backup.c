@@ -175,23 +175,6 @@ static int copy_log(struct backup *b, const struct rw_backup_plan *p, struct rw_
     return rc;
 }
 
-/* Keeps what the backup before has of a log that can not be read. */
-static int keep_before(struct backup *b, const char *name)
-{
-    const struct rw_backup_log *old = rw_backup_find(&b->before, name);
-    if (!old)
-        return RW_OK;
-    struct rw_backup_log copy = *old;
-    copy.files = (struct rw_backup_files){0};
-    int rc = RW_OK;
-    for (size_t i = 0; i < old->files.n && !rc; i++)
-        rc = rw_backup_add_file(&copy.files, &old->files.at[i]);
-    if (!rc)
-        return rw_backup_add_log(&b->now, &copy);
-    rw_backup_log_deinit(&copy);
-    return rc;
-}
-
 static int report(struct backup *b, const char *dir, int code)
 {
     if (code == RW_E_CANCELED)
@@ -236,17 +219,31 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     return rw_backup_add_log(&b->now, &log);
 }
 
-/* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
-static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
+static bool had_more_before(const struct backup *b, const struct rw_backup_plan *p)
 {
     struct rw_path stored;
-    if (p->end > p->start || !b->before.files.n ||
-        !rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG))
-        return false;
     const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
     return old && old->end > old->start && old->end > p->end &&
            !place_of(b->dest, &b->before, old->name, &stored) &&
            rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old));
+}
+
+/* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
+static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
+{
+    return p->end <= p->start && b->before.files.n &&
+           rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG) && had_more_before(b, p);
+}
+
+/* A log that has lost records does not replace the copy that still has them. */
+static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan *p)
+{
+    if (p->is_short && had_more_before(b, p)) {
+        rw_cli_note(b->cli, "%s: its last copy has more, and is kept in %s", dir, b->dest);
+        return rw_backup_keep(&b->now, &b->before, p->beside.name);
+    }
+    const int rc = rw_backup_plan_cut(p, &b->moment);
+    return rc ? rc : take_plan(b, dir, p);
 }
 
 /* *ret_fatal: no more logs are tried, and the backup before stays what counts. */
@@ -255,16 +252,22 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
     struct rw_backup_plan p;
     const int checked = rw_journal_check_log(b->cli, &b->journal, dir);
     int rc = RW_E_AGAIN;
+    int64_t end = 0;
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = b->lacks_snapshot = false;
         rc = rw_backup_plan_make(dir, &p);
-        if (!rc && !has_lost_all_records(b, &p) && !(rc = rw_backup_plan_cut(&p, &b->moment)))
-            rc = take_plan(b, dir, &p);
+        end = p.end;
+        if (!rc && has_lost_all_records(b, &p))
+            p.is_short = false; /* it is told once */
+        else if (!rc)
+            rc = take_or_keep(b, dir, &p);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
     }
     if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
         return RW_EXIT_OK; /* deleted meanwhile */
-    b->now.is_incomplete |= rc || checked || p.is_past_moment;
+    b->now.is_incomplete |= rc || checked || p.is_short || p.is_past_moment;
+    if (!rc && p.is_short)
+        return rw_log_report_short(b->cli, dir, end, p.beside.recovery);
     if (!rc && checked)
         return checked;
     if (!rc && p.is_past_moment)
@@ -287,7 +290,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
                           "%s: not copied, because its snapshot (*.checkpoint) is missing", dir)
             : report(b, dir, rc);
     *ret_fatal = !b->now.data || b->copy.target_failed || rc == RW_E_CANCELED || rc == RW_E_NOMEM;
-    if (!*ret_fatal && keep_before(b, p.beside.name ? p.beside.name : dir))
+    if (!*ret_fatal && rw_backup_keep(&b->now, &b->before, p.beside.name ? p.beside.name : dir))
         *ret_fatal = true;
     return exit_code;
 }
@@ -355,7 +358,7 @@ static int keep_if_lost(struct backup *b, const char *dir, const struct rw_backu
          rw_backup_has_moved_away(topics, dir, old->name)))
         return RW_EXIT_OK;
     if (!rc)
-        rc = keep_before(b, old->name);
+        rc = rw_backup_keep(&b->now, &b->before, old->name);
     *ret_fatal = rc != RW_OK;
     if (rc)
         return report(b, dir, rc);
@@ -400,8 +403,10 @@ static int keep_lost_logs(struct backup *b, const char *dir, bool *ret_fatal)
 static int check_for_losses(struct backup *b, const char *dir, bool *ret_fatal)
 {
     const int kept = keep_lost_logs(b, dir, ret_fatal);
-    const int missing = *ret_fatal ? RW_EXIT_OK : rw_backup_report_missing(b->cli, dir, &b->now);
+    const int missing =
+        *ret_fatal ? RW_EXIT_OK : rw_backup_report_missing(b->cli, dir, &b->before, &b->now);
     b->now.is_incomplete |= missing != RW_EXIT_OK;
+    *ret_fatal |= missing != RW_EXIT_OK && missing != RW_EXIT_UNHEALTHY;
     return missing > kept ? missing : kept;
 }
 

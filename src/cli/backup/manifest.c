@@ -56,6 +56,22 @@ const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char
     return NULL;
 }
 
+int rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name)
+{
+    const struct rw_backup_log *old = rw_backup_find(before, name);
+    if (!old)
+        return RW_OK;
+    struct rw_backup_log copy = *old;
+    copy.files = (struct rw_backup_files){0};
+    int rc = RW_OK;
+    for (size_t i = 0; i < old->files.n && !rc; i++)
+        rc = rw_backup_add_file(&copy.files, &old->files.at[i]);
+    if (!rc)
+        return rw_backup_add_log(now, &copy);
+    rw_backup_log_deinit(&copy);
+    return rc;
+}
+
 void rw_backup_deinit(struct rw_backup *b)
 {
     for (size_t i = 0; i < b->n; i++)

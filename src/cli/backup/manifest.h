@@ -62,6 +62,8 @@ RW_MUST int rw_backup_add_file(struct rw_backup_files *files, const struct rw_ba
 /* Takes over log->files, also on failure. */
 RW_MUST int rw_backup_add_log(struct rw_backup *b, const struct rw_backup_log *log);
 const struct rw_backup_log *rw_backup_find(const struct rw_backup *b, const char *name);
+/* Takes over what the backup before has of that log, if anything. */
+RW_MUST int rw_backup_keep(struct rw_backup *now, const struct rw_backup *before, const char *name);
 void rw_backup_log_deinit(struct rw_backup_log *log);
 void rw_backup_deinit(struct rw_backup *b);
 

@@ -1,40 +1,41 @@
 /*
- * See missing.h. A line in the checkpoint of recovery points proves no loss, since it outlasts its
- * partition until the next checkpoint. A partition that has a line and no log is
+ * See missing.h. A line in a checkpoint proves no loss, since it outlasts its partition until the
+ * next checkpoint. A partition that has a line and no log is
  *
- *   deleted                if the metadata does not have it
- *   moved away             if the metadata gives this node no replica, or one still to be copied
- *   empty, or a namesake   if no summary has records under today's topic id
- *   lost                   otherwise
+ *   deleted      if the metadata does not have it
+ *   moved away   if the metadata gives this node no replica, or one still to be copied
+ *   lost         if a summary has records under today's topic id, or no topic was ever deleted
+ *   empty        if the summaries are as new as the line, which then is a deleted namesake's
+ *   in doubt     otherwise
  *
  * The metadata is read last: a broker records a deletion or a move before it removes the files. A
- * node that is only a broker has no metadata log, so nothing can be said of its partitions.
+ * node that is only a broker has no metadata log. Its checkpoints are final after a clean stop, and
+ * leave doubt at any other time.
  */
 #include "cli/backup/missing.h"
 
-#include <stdio.h>
 #include <string.h>
-#include "base/mem.h"
 #include "broker/partition/summaries.h"
 #include "cli/data_dir.h"
 #include "cli/log/common.h"
+#include "cli/log/listed.h"
 #include "log/checkpoint.h"
 #include "log/dir.h"
 #include "meta/image.h"
 #include "os/os.h"
 
-struct absent {
-    char topic[256];
-    int32_t partition;
-    int64_t recovery;
-};
+enum verdict { NO_LOSS, IN_DOUBT, LOST };
 
 struct search {
+    struct rw_cli *cli;
     const char *dir;
-    const struct rw_backup *backup;
-    struct absent *absent;
-    size_t n, cap;
-    bool is_out_of_memory;
+    const struct rw_backup *before;
+    struct rw_backup *now;
+    struct rw_listed recovery_points, high_watermarks;
+    /* Read when the first absent partition is found. */
+    struct rw_summaries *summaries;
+    struct rw_stored_topics *topics; /* NULL: they cannot be read */
+    int32_t node;
 };
 
 /* A log that could not be copied and a link that leads nowhere were reported already. */
@@ -42,7 +43,7 @@ static bool is_absent(const struct search *s, const char *name)
 {
     struct rw_path path;
     return !rw_path_join(&path, s->dir, name, NULL) && !rw_log_is_log_dir(path.s) &&
-           !rw_log_is_dangling(path.s) && !rw_backup_find(s->backup, name);
+           !rw_log_is_dangling(path.s) && !rw_backup_find(s->now, name);
 }
 
 /* ---- the metadata log ---- */
@@ -56,52 +57,7 @@ static bool had_metadata_log(const char *dir)
            rw_checkpoint_find(env, dir, RW_RECOVERY_NAME, "__cluster_metadata", 0).offset > 0;
 }
 
-static int report_metadata_log(struct rw_cli *cli, const char *dir)
-{
-    if (had_metadata_log(dir))
-        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "restore an earlier backup, if there is one",
-                           "the metadata log of %s is missing: the backup has records, but not "
-                           "their topics",
-                           dir);
-    rw_cli_note(cli, "%s has no metadata log, which is right only for a node that is no controller",
-                dir);
-    return RW_EXIT_OK;
-}
-
 /* ---- partitions ---- */
-
-static int see_line(void *arg, char *line)
-{
-    struct search *s = arg;
-    struct absent a;
-    char name[sizeof(a.topic) + 16];
-    const int rc = rw_checkpoint_line(line, &a.partition, &a.recovery);
-    if (rc || strlen(line) >= sizeof(a.topic))
-        return rc;
-    memcpy(a.topic, line, strlen(line) + 1);
-    snprintf(name, sizeof(name), "%s-%d", a.topic, a.partition);
-    if (!is_absent(s, name))
-        return RW_OK;
-    struct absent *grown = rw_array_grow(s->absent, s->n, &s->cap, sizeof(*grown));
-    s->is_out_of_memory = !grown;
-    if (!grown)
-        return RW_E_NOMEM;
-    s->absent = grown;
-    s->absent[s->n++] = a;
-    return RW_OK;
-}
-
-/* A checkpoint that is missing or damaged says nothing, as it does to a broker. */
-static void find_absent(struct search *s)
-{
-    struct rw_path path;
-    struct rw_buf text = {0};
-    if (rw_path_join(&path, s->dir, RW_RECOVERY_NAME, NULL) ||
-        rw_file_load(rw_os_env(), path.s, &text) ||
-        rw_checkpoint_parse((const char *)text.p, text.n, see_line, s))
-        s->n = 0;
-    rw_buf_deinit(&text);
-}
 
 static bool has_whole_replica(const struct rw_meta_partition *p, int32_t node)
 {
@@ -109,71 +65,133 @@ static bool has_whole_replica(const struct rw_meta_partition *p, int32_t node)
            !rw_meta_has_id(p->adding, p->n_adding, node);
 }
 
+/* NULL: the metadata has no partition with this directory. */
+static const struct rw_meta_partition *partition_named(const struct rw_meta *meta, const char *name,
+                                                       struct rw_uuid *ret_id, int32_t *ret_index)
+{
+    char topic[RW_LISTED_NAME_BYTES];
+    if (strlen(name) >= sizeof(topic) || !rw_name_partition(name, topic, ret_index))
+        return NULL;
+    const struct rw_meta_topic *t = rw_meta_topic(meta, rw_str(topic));
+    if (!t)
+        return NULL;
+    *ret_id = t->id;
+    return rw_meta_partition(meta, t->id, *ret_index);
+}
+
 bool rw_backup_has_moved_away(const struct rw_stored_topics *topics, const char *dir,
                               const char *name)
 {
-    const struct rw_meta *meta = rw_stored_topics_image(topics);
     struct rw_log_dir_identity identity;
     struct rw_err err;
-    char topic[256];
+    struct rw_uuid id;
     int32_t index;
-    if (strlen(name) >= sizeof(topic) || !rw_name_partition(name, topic, &index) ||
-        rw_identity_read(rw_os_env(), dir, &identity, &err))
-        return false;
-    const struct rw_meta_topic *t = rw_meta_topic(meta, rw_str(topic));
-    const struct rw_meta_partition *p = t ? rw_meta_partition(meta, t->id, index) : NULL;
-    return p && !has_whole_replica(p, identity.node_id);
+    const struct rw_meta_partition *p =
+        partition_named(rw_stored_topics_image(topics), name, &id, &index);
+    return p && !rw_identity_read(rw_os_env(), dir, &identity, &err) &&
+           !has_whole_replica(p, identity.node_id);
 }
 
-static bool is_lost(const struct absent *a, const struct rw_meta *meta, int32_t node,
-                    const struct rw_summaries *summaries)
+static int read_metadata(struct search *s)
 {
-    struct rw_log_summary summary = {0};
-    const struct rw_meta_topic *t = rw_meta_topic(meta, rw_str(a->topic));
-    const struct rw_meta_partition *p = t ? rw_meta_partition(meta, t->id, a->partition) : NULL;
-    if (!p || !has_whole_replica(p, node))
-        return false;
-    if (rw_summaries_find(summaries, t->id, a->partition, &summary) == RW_SUMMARY_GONE)
-        return true;
-    /* Without summaries, as after a restore, the line may be that of any deleted topic. */
-    return !rw_summaries_are_whole(summaries) && a->recovery > 0 && meta->n_removed == 0;
-}
-
-static int report_partitions(struct rw_cli *cli, const struct search *s)
-{
-    const struct rw_env *env = rw_os_env();
     struct rw_log_dir_identity identity;
-    struct rw_summaries *summaries;
-    struct rw_stored_topics *topics = NULL;
     struct rw_err err;
-    if (rw_summaries_load(env, s->dir, 1, &summaries))
-        return rw_cli_out_of_memory(cli);
-    const bool is_known = !rw_identity_read(env, s->dir, &identity, &err) &&
-                          !rw_stored_topics_read(env, s->dir, &topics);
-    int exit_code = RW_EXIT_OK;
-    for (const struct absent *a = s->absent; a < s->absent + s->n; a++)
-        if (!is_known || is_lost(a, rw_stored_topics_image(topics), identity.node_id, summaries))
-            exit_code = rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
-                                    "restore it from an earlier backup, or let the broker copy it "
-                                    "from another replica",
-                                    "%s/%s-%d is missing, and %s: the backup has no copy of it",
-                                    s->dir, a->topic, a->partition,
-                                    is_known ? "its topic still exists"
-                                             : "the metadata log cannot be read");
-    rw_stored_topics_free(topics);
-    rw_summaries_free(summaries);
-    return exit_code;
+    if (!rw_identity_read(rw_os_env(), s->dir, &identity, &err) &&
+        !rw_stored_topics_read(rw_os_env(), s->dir, &s->topics))
+        s->node = identity.node_id;
+    return rw_summaries_load(rw_os_env(), s->dir, 1, &s->summaries);
 }
 
-int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct rw_backup *backup)
+static enum verdict judge(const struct search *s, const char *name)
 {
-    struct search s = {.dir = dir, .backup = backup};
-    if (is_absent(&s, RW_BACKUP_METADATA_LOG))
-        return report_metadata_log(cli, dir);
-    find_absent(&s);
-    const int exit_code = s.is_out_of_memory ? rw_cli_out_of_memory(cli)
-                          : s.n > 0          ? report_partitions(cli, &s)
-                                             : RW_EXIT_OK;
-    rw_free(s.absent);
+    const struct rw_meta *meta = rw_stored_topics_image(s->topics);
+    struct rw_log_summary summary = {0};
+    struct rw_uuid id;
+    int32_t index;
+    const struct rw_meta_partition *p = partition_named(meta, name, &id, &index);
+    if (!p || !has_whole_replica(p, s->node))
+        return NO_LOSS;
+    if (rw_summaries_find(s->summaries, id, index, &summary) == RW_SUMMARY_GONE)
+        return LOST;
+    if (rw_summaries_are_whole(s->summaries) && rw_listed_offset(&s->recovery_points, name) > 0)
+        return NO_LOSS;
+    return meta->n_removed == 0 ? LOST : IN_DOUBT;
+}
+
+static int report_loss(const struct search *s, const char *name, const char *why)
+{
+    return rw_cli_fail(s->cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
+                       "%s/%s is missing, and %s: the backup %s", s->dir, name, why,
+                       rw_backup_find(s->now, name) ? "keeps its last copy" : "has no copy of it");
+}
+
+static int report_doubt(const struct search *s, const char *name, const char *unless)
+{
+    rw_cli_note(s->cli, "%s/%s had records and is missing, which is right only if %s%s", s->dir,
+                name, unless, rw_backup_find(s->now, name) ? "; its last copy is kept" : "");
+    return RW_EXIT_OK;
+}
+
+static int report_by_metadata(struct search *s, const char *name)
+{
+    if (!s->summaries && read_metadata(s))
+        return rw_cli_out_of_memory(s->cli);
+    if (!s->topics)
+        return report_loss(s, name, "the metadata log cannot be read");
+    const enum verdict verdict = judge(s, name);
+    return verdict == LOST       ? report_loss(s, name, "its topic still exists")
+           : verdict == IN_DOUBT ? report_doubt(s, name, "its topic was deleted and made again")
+                                 : RW_EXIT_OK;
+}
+
+static int report_without_metadata(struct search *s, const char *name)
+{
+    if (rw_backup_keep(s->now, s->before, name))
+        return rw_cli_out_of_memory(s->cli);
+    return rw_file_is_in(rw_os_env(), s->dir, RW_CLEAN_NAME)
+               ? report_loss(s, name, "the broker had it when it stopped")
+               : report_doubt(s, name, "its topic was deleted or its replica has moved away");
+}
+
+/* High watermarks are written far more often, so they may list what is too new for the other. */
+static int report_partitions(struct search *s, int (*report)(struct search *s, const char *name))
+{
+    struct rw_listed *first = &s->recovery_points, *second = &s->high_watermarks;
+    int worst = RW_EXIT_OK;
+    if (rw_listed_read(first, s->dir, RW_RECOVERY_NAME) ||
+        rw_listed_read(second, s->dir, RW_HIGH_WATERMARK_NAME))
+        return rw_cli_out_of_memory(s->cli);
+    for (size_t i = 0; i < first->n + second->n; i++) {
+        const char *name = i < first->n ? first->at[i].name : second->at[i - first->n].name;
+        if ((i >= first->n && rw_listed_offset(first, name) > 0) || !is_absent(s, name))
+            continue;
+        const int exit_code = report(s, name);
+        if (exit_code != RW_EXIT_OK && exit_code != RW_EXIT_UNHEALTHY)
+            return exit_code;
+        worst = exit_code ? exit_code : worst;
+    }
+    return worst;
+}
+
+int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct rw_backup *before,
+                             struct rw_backup *now)
+{
+    struct search s = {.cli = cli, .dir = dir, .before = before, .now = now};
+    const bool has_metadata = !is_absent(&s, RW_BACKUP_METADATA_LOG);
+    if (!has_metadata && had_metadata_log(dir))
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "restore an earlier backup, if there is one",
+                           "the metadata log of %s is missing: the backup has records, but not "
+                           "their topics",
+                           dir);
+    if (!has_metadata)
+        rw_cli_note(cli,
+                    "%s has no metadata log, which is right only for a node that is no controller",
+                    dir);
+    const int exit_code =
+        report_partitions(&s, has_metadata ? report_by_metadata : report_without_metadata);
+    rw_listed_deinit(&s.recovery_points);
+    rw_listed_deinit(&s.high_watermarks);
+    rw_stored_topics_free(s.topics);
+    rw_summaries_free(s.summaries);
     return exit_code;
 }

@@ -9,6 +9,8 @@
 bool rw_backup_has_moved_away(const struct rw_stored_topics *topics, const char *dir,
                               const char *name);
 
-/* After the logs of `dir` were copied: reports each log that is missing and that `backup` has no
- * copy of. Returns an exit code. */
-int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct rw_backup *backup);
+/* After the logs of `dir` were copied: reports each log that is missing and that `now` has no
+ * copy of. On a node that is only a broker, `now` keeps the copy that `before` has. Returns an exit
+ * code. */
+int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct rw_backup *before,
+                             struct rw_backup *now);

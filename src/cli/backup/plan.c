@@ -139,6 +139,7 @@ int rw_backup_plan_make(const char *dir, struct rw_backup_plan *p)
         if (p->beside.start < p->start && rw_file_is_in(rw_os_env(), dir, RW_ROWS_NAME))
             p->start = p->beside.start;
         p->damaged += v.bad_batches;
+        p->is_short = !p->damaged && rw_log_is_short(dir, p->end, p->beside.recovery);
         rc = count_damaged_snapshots(p);
     }
     p->log = log;

@@ -16,6 +16,7 @@ struct rw_backup_plan {
     int64_t local_start; /* the records below are only in cold storage */
     uint64_t damaged;
     bool tail;           /* the rest of the last segment can not be read, and counts */
+    bool is_short;       /* it ends below its recovery point, and nothing lies behind */
     bool is_past_moment; /* it could not be cut, because later records have replaced older ones */
 };
 

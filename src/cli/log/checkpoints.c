@@ -61,6 +61,12 @@ int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
     return RW_OK;
 }
 
+bool rw_log_is_short(const char *dir, int64_t end, int64_t recovery)
+{
+    struct rw_log_beside now;
+    return end < recovery && rw_log_beside_read(dir, &now) == RW_OK && now.recovery >= recovery;
+}
+
 /* ---- noting ---- */
 
 struct noting {

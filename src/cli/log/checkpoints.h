@@ -22,6 +22,9 @@ struct rw_log_beside {
 RW_MUST int rw_log_beside_read(const char *dir, struct rw_log_beside *ret);
 /* Only `real`, `parent` and `name`, for which no file is read. */
 RW_MUST int rw_log_beside_find(const char *dir, struct rw_log_beside *ret);
+/* Whether a log that ends at `end` has lost records which were synced. `recovery` is its recovery
+ * point from before it was opened; a writer lowers that before it cuts, so it is read again. */
+bool rw_log_is_short(const char *dir, int64_t end, int64_t recovery);
 bool rw_log_is_data_dir(const char *dir);
 /*
  * Notes an offset for the log in DATA_DIR/NAME in one of the checkpoint files of DATA_DIR; other

@@ -6,8 +6,10 @@
 #include <string.h>
 #include <time.h>
 #include "base/json.h"
+#include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
+#include "cli/log/listed.h"
 #include "log/log.h"
 #include "os/os.h"
 
@@ -92,7 +94,8 @@ static void print_result(struct rw_cli *cli, const char *dir, int64_t start, int
 }
 
 /* only: as in struct report. */
-static int verify_log(struct rw_cli *cli, const char *dir, const char *only, bool is_incomplete)
+static int verify_log(struct rw_cli *cli, const char *dir, const char *only, int64_t recovery,
+                      bool is_incomplete)
 {
     struct rw_log_config config;
     struct rw_log *log;
@@ -121,24 +124,56 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only, boo
                           "damage, or an append that does not go on\n",
                           dir, tail);
     }
-    int exit_code = RW_EXIT_OK;
+    const bool is_short = !rc && !v.bad_batches && rw_log_is_short(dir, end, recovery);
+    int exit_code = is_short ? rw_log_report_short(cli, dir, end, recovery) : RW_EXIT_OK;
     if (rc == RW_E_CANCELED)
         exit_code = RW_EXIT_INTERRUPTED;
     else if (rc)
         exit_code = rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     else
-        print_result(cli, dir, start, end, &v, is_incomplete);
+        print_result(cli, dir, start, end, &v, is_incomplete || is_short);
     if (!exit_code && (only ? report.matching : v.bad_batches + v.bad_index_entries))
         exit_code = RW_EXIT_UNHEALTHY;
     rc = rw_log_close(log, false);
     return exit_code ? exit_code : rw_cli_exit_of(rc);
 }
 
-static int verify_dir(struct rw_cli *cli, const char *dir, void *journal)
+/* What the logs of one operand share. */
+struct surroundings {
+    struct rw_journal_check journal;
+    struct rw_listed recovery_points;
+    bool is_data_dir;
+};
+
+static int64_t recovery_point_of(const struct surroundings *s, const char *dir)
 {
-    const int checked = rw_journal_check_log(cli, journal, dir);
-    const int verified = verify_log(cli, dir, NULL, checked == RW_EXIT_UNHEALTHY);
+    struct rw_log_beside beside;
+    if (s->is_data_dir)
+        return rw_log_beside_find(dir, &beside)
+                   ? 0
+                   : rw_listed_offset(&s->recovery_points, beside.name);
+    return rw_log_beside_read(dir, &beside) ? 0 : beside.recovery;
+}
+
+static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
+{
+    struct surroundings *s = arg;
+    const int checked = rw_journal_check_log(cli, &s->journal, dir);
+    const int verified =
+        verify_log(cli, dir, NULL, recovery_point_of(s, dir), checked == RW_EXIT_UNHEALTHY);
     return verified > checked ? verified : checked;
+}
+
+static int verify_all_in(struct rw_cli *cli, const char *path)
+{
+    struct surroundings s = {.is_data_dir = rw_log_is_data_dir(path)};
+    const int exit_code =
+        s.is_data_dir && rw_listed_read(&s.recovery_points, path, RW_RECOVERY_NAME)
+            ? rw_cli_out_of_memory(cli)
+            : rw_log_each_dir(cli, path, verify_dir, &s);
+    rw_listed_deinit(&s.recovery_points);
+    rw_journal_check_deinit(&s.journal);
+    return exit_code;
 }
 
 static int run_verify(struct rw_cli *cli)
@@ -156,11 +191,9 @@ static int run_verify(struct rw_cli *cli)
             if (rw_path_parent(&dir, path) || rw_path_join(&full, dir.s, name, NULL))
                 return rw_cli_fail(cli, RW_EXIT_USAGE, NULL, "the path is too long: %s", path);
             memcpy(file, full.s, sizeof(file));
-            exit_code = verify_log(cli, dir.s, file, false);
+            exit_code = verify_log(cli, dir.s, file, 0, false);
         } else {
-            struct rw_journal_check journal = {0};
-            exit_code = rw_log_each_dir(cli, path, verify_dir, &journal);
-            rw_journal_check_deinit(&journal);
+            exit_code = verify_all_in(cli, path);
         }
         if (exit_code > worst)
             worst = exit_code;

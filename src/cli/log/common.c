@@ -156,3 +156,11 @@ void rw_log_answer(struct rw_cli *cli, const char *dir, const char *name, int64_
     rw_json_int(&j, name, value);
     rw_json_finish(&j);
 }
+
+int rw_log_report_short(struct rw_cli *cli, const char *dir, int64_t end, int64_t recovery)
+{
+    return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
+                       "%s: offsets %" PRId64 " to %" PRId64
+                       " were synced and are missing: its newest files were cut or deleted",
+                       dir, end, recovery - 1);
+}

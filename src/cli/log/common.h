@@ -20,6 +20,10 @@ bool rw_log_is_log_dir(const char *dir);
 /* Is it a link that leads nowhere, such as a partition on a disk that is not mounted? */
 bool rw_log_is_dangling(const char *path);
 #define RW_DANGLING_HINT "mount its disk, or remove the link"
+#define RW_LOST_HINT                                                                               \
+    "restore it from an earlier backup, or let the broker copy it from another replica"
+/* Says that a log ends below its recovery point, and returns the exit code. */
+int rw_log_report_short(struct rw_cli *cli, const char *dir, int64_t end, int64_t recovery);
 /* Calls each() for dir when it is a log, else for every log right below it. Returns the worst exit
  * code; says so when there is none, and of each link that leads nowhere. */
 int rw_log_each_dir(struct rw_cli *cli, const char *dir,
