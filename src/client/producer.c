@@ -23,10 +23,12 @@
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/murmur2.h"
+#include "base/order.h"
 #include "wire/error.h"
 
 #define PRODUCE_CAP   12 /* 13 addresses topics by id */
 #define ANSWER_MEMORY (16u << 20)
+#define LOOK_US       250000 /* between two looks for a leader */
 
 void rw_producer_options_init(struct rw_producer_options *o)
 {
@@ -312,37 +314,33 @@ static void renumber(struct rw_client_producer *p)
     }
 }
 
+/* RW_E_AGAIN: not now, as without a quorum. The batches' time runs meanwhile. */
 static int take_identity(struct rw_client_producer *p, struct rw_client_err *err)
 {
     struct rw_init_producer_id_request request;
     void *response;
-    for (int attempt = 0;; attempt++) {
-        rw_init_producer_id_request_init(&request);
-        request.transactional_id = RW_STR_NULL;
-        request.transaction_timeout_ms = INT32_MAX;
-        rw_arena_reset(&p->arena);
-        int rc = rw_cluster_call(p->cluster, RW_ANY_NODE, RW_API_INIT_PRODUCER_ID, INT16_MAX,
-                                 &request, false, &p->arena, &response, err);
-        if (rc == RW_E_UNSUPPORTED) {
-            p->options.idempotent = p->renew = false;
-            return RW_OK;
-        }
-        if (rc != RW_OK)
-            return rc;
-        const struct rw_init_producer_id_response *m = response;
-        if (m->error_code == 0) {
-            p->producer_id = m->producer_id;
-            p->producer_epoch = m->producer_epoch;
-            p->renew = false;
-            renumber(p);
-            return RW_OK;
-        }
-        if (!rw_kerr_retriable(m->error_code))
-            return rw_client_fail_kafka(err, m->error_code, NULL, 0, "asking for a producer id");
-        rc = rw_cluster_backoff(p->cluster, attempt);
-        if (rc != RW_OK)
-            return rw_client_fail(err, rc, "asking for a producer id: %s", rw_code_text(rc));
+    rw_init_producer_id_request_init(&request);
+    request.transactional_id = RW_STR_NULL;
+    request.transaction_timeout_ms = INT32_MAX;
+    rw_arena_reset(&p->arena);
+    int rc = rw_cluster_call(p->cluster, RW_ANY_NODE, RW_API_INIT_PRODUCER_ID, INT16_MAX, &request,
+                             false, &p->arena, &response, err);
+    if (rc == RW_E_UNSUPPORTED) {
+        p->options.idempotent = p->renew = false;
+        return RW_OK;
     }
+    if (rc != RW_OK)
+        return rc;
+    const struct rw_init_producer_id_response *m = response;
+    if (m->error_code) {
+        rc = rw_client_fail_kafka(err, m->error_code, NULL, 0, "asking for a producer id");
+        return rw_kerr_retriable(m->error_code) ? RW_E_AGAIN : rc;
+    }
+    p->producer_id = m->producer_id;
+    p->producer_epoch = m->producer_epoch;
+    p->renew = false;
+    renumber(p);
+    return RW_OK;
 }
 
 /* ---- sending ---- */
@@ -393,6 +391,11 @@ static int32_t leader_of(const struct part *part)
 {
     return part->index < part->topic->n_partitions ? part->topic->partitions[part->index].leader
                                                    : -1;
+}
+
+static bool has_leader(const struct rw_client_producer *p, const struct part *part)
+{
+    return rw_cluster_node(p->cluster, leader_of(part)) != NULL;
 }
 
 /* The next batch, after it was split when it is known to be too large. There is one. */
@@ -578,12 +581,33 @@ static int refresh(struct rw_client_producer *p, struct rw_client_err *err)
     return rc;
 }
 
+/* Nothing is sent for a partition without a leader, so no answer would tell that it has got one.
+ * The others are not held up. */
+static void look_for_leaders(struct rw_client_producer *p)
+{
+    const int64_t now = rw_producer_now(p);
+    if (now < p->look_at_us)
+        return;
+    p->look_at_us = now + LOOK_US;
+    for (int i = 0; i < p->n_topics; i++) {
+        for (int32_t k = 0; k < p->topics[i].n_parts; k++) {
+            struct part *part = p->topics[i].parts[k];
+            if (!part || rw_list_empty(&part->queue) || has_leader(p, part))
+                continue;
+            (void)rw_client_fail_kafka(&part->why, RW_KERR_LEADER_NOT_AVAILABLE, NULL, 0,
+                                       "the metadata says");
+            p->stale = true;
+        }
+    }
+}
+
 /* Sends what can be sent. Connection troubles are not errors here: they only delay. */
 static int send_ready_batches(struct rw_client_producer *p, struct rw_client_err *err)
 {
     int rc = RW_OK;
     if (p->n_queued == 0 || rw_producer_now(p) < p->retry_at_us)
         return RW_OK;
+    look_for_leaders(p);
     expire(p);
     if (p->stale)
         rc = refresh(p, err);
@@ -602,8 +626,8 @@ static int send_ready_batches(struct rw_client_producer *p, struct rw_client_err
                 break;
         }
     }
-    if (rc == RW_E_CLOSED || rc == RW_E_TIMEOUT || (rw_code_is_connection(rc) && p->acked > 0) ||
-        rw_cluster_may_fail_over(p->cluster, rc)) {
+    if (rc == RW_E_CLOSED || rc == RW_E_TIMEOUT || rc == RW_E_AGAIN ||
+        (rw_code_is_connection(rc) && p->acked > 0) || rw_cluster_may_fail_over(p->cluster, rc)) {
         if (err)
             p->last_err = *err;
         rw_producer_delay_retry(p);
@@ -653,22 +677,25 @@ static int take_answers(struct rw_client_producer *p, int64_t timeout_us, struct
     }
 }
 
+/* INT64_MAX: it has nothing to send. */
+static int64_t due_at_us(const struct rw_client_producer *p, const struct part *part)
+{
+    const int64_t closing_us =
+        part->builder.count > 0 ? part->opened_us + p->options.linger_us : INT64_MAX;
+    if (rw_list_empty(&part->queue))
+        return closing_us;
+    return rw_min(closing_us,
+                  has_leader(p, part) ? p->retry_at_us : rw_max(p->retry_at_us, p->look_at_us));
+}
+
 int64_t rw_producer_due_us(const struct rw_client_producer *p)
 {
-    int64_t due = -1, now = rw_producer_now(p);
-    if (p->n_queued > 0)
-        due = p->retry_at_us > now ? p->retry_at_us - now : 0;
-    for (int i = 0; i < p->n_topics; i++) {
-        for (int32_t k = 0; k < p->topics[i].n_parts; k++) {
-            const struct part *part = p->topics[i].parts[k];
-            if (!part || part->builder.count == 0)
-                continue;
-            int64_t left = part->opened_us + p->options.linger_us - now;
-            left = left < 0 ? 0 : left;
-            due = due < 0 || left < due ? left : due;
-        }
-    }
-    return due;
+    int64_t at_us = INT64_MAX;
+    for (int i = 0; i < p->n_topics; i++)
+        for (int32_t k = 0; k < p->topics[i].n_parts; k++)
+            if (p->topics[i].parts[k])
+                at_us = rw_min(at_us, due_at_us(p, p->topics[i].parts[k]));
+    return at_us == INT64_MAX ? -1 : rw_max(at_us - rw_producer_now(p), 0);
 }
 
 int rw_producer_poll(struct rw_client_producer *p, int64_t timeout_us, struct rw_client_err *err)
@@ -692,7 +719,7 @@ int rw_producer_flush(struct rw_client_producer *p, struct rw_client_err *err)
     int rc = close_due(p, true);
     while (rc == RW_OK && (p->n_queued > 0 || p->n_in_flight > 0)) {
         rc = send_ready_batches(p, err);
-        int64_t wait = p->retry_at_us - rw_producer_now(p);
+        int64_t wait = rw_producer_due_us(p);
         if (p->n_in_flight > 0 || wait < 1000)
             wait = p->n_in_flight > 0 ? 250000 : 1000;
         if (rc == RW_OK && (p->n_queued > 0 || p->n_in_flight > 0))

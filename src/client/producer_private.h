@@ -64,6 +64,7 @@ struct rw_client_producer {
     int n_queued, n_in_flight; /* batches */
     int64_t acked, failed;
     int64_t retry_at_us; /* nothing is sent before */
+    int64_t look_at_us;  /* when partitions without a leader are next asked about */
     int failures;        /* in a row, for the backoff */
     bool stale;          /* refresh metadata before the next send */
     struct rw_buf spare[SPARE_BUFFERS];

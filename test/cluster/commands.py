@@ -120,6 +120,40 @@ def _():
     same([None, None], [reader.poll(), member.poll()], "the readers' status")
 
 
+@scenario("produce waits for a partition that has no leader, and serves the others meanwhile")
+def _():
+    c = Cluster()
+    c.create("t", [(1,), (2,)], min_insync_replicas=1)
+    c[2].stop()
+    until(lambda: c.partitions("t")[1].leader < 0, "it still has a leader")
+    done = c[1].try_rollway("produce", "t", "-p", 1, "--delivery-timeout", "1s", stdin="late\n")
+    assert done.returncode == 3 and "LEADER_NOT_AVAILABLE" in done.stderr, done.stderr
+    command = [options.program, "produce", "t", "-f", "%p:%v\\n", "-b", c[1].address]
+    writer = spawn(command, "written", stdin=subprocess.PIPE, text=True)
+    writer.stdin.write("1:waits\n0:passes\n")
+    writer.stdin.close()
+    until(lambda: values(c.read("t", 0)) == ["passes"], "the other partition is held up")
+    c[2].start()
+    same(0, writer.wait(PATIENCE), "the status of produce")
+    same(["waits"], values(c.read("t", 1)), "the records")
+
+
+@scenario("produce gives up in its time when there is no quorum to give it an id")
+def _():
+    c = Cluster(voters=3)
+    c.create("t", [(1, 2, 3)])
+    c.kill([c[2], c[3]])
+    done = c[1].try_rollway("produce", "t", "--delivery-timeout", "1s", stdin="late\n")
+    assert done.returncode == 3 and "not acknowledged in time" in done.stderr, done.stderr
+
+
+@scenario("health warns of a broker that is down and has no replicas")
+def _():
+    c = Cluster()
+    c[3].stop()
+    until(lambda: "broker 3 is down" in c.rollway("cluster", "health"), "it is not named")
+
+
 @scenario("replicas are compared, on brokers and in folders")
 def _():
     c = Cluster()

@@ -5,6 +5,7 @@
 #include "cli/admin/describe_configs.h"
 #include "cli/cluster/open_listeners.h"
 #include "client/consumer.h"
+#include "meta/image.h"
 #include "meta/levels.h"
 #include "wire/error.h"
 
@@ -85,6 +86,13 @@ static void examine_missing_brokers(struct rw_examination *x)
                     tell_missing(x, told[n++] = id);
             }
     }
+    for (const struct rw_patient *p = x->patients; p && p < x->patients + x->n_patients; p++)
+        if (!p->has_answered && !rw_cluster_node(x->cluster, p->id) &&
+            !rw_meta_has_id(told, n, p->id))
+            rw_exam_warning(x,
+                            "broker %d is down, and has no replicas: start it, or run rollway "
+                            "cluster remove %d",
+                            p->id, p->id);
     x->health->brokers += n;
     x->health->unreachable += n;
 }
