@@ -524,23 +524,59 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
         fails 8 "offsets 1 to 1 were synced and are missing" log verify "$path"
         grep "t-0: INCOMPLETE" said
     done
-    fails 8 "offsets 1 to 1 were synced and are missing" log backup broker/data saved
-    fails 8 "was incomplete" log restore saved back
+    fails 8 "offsets 1 to 1 are missing or damaged" log backup broker/data saved
+    truncate -s "$((size - 1))" "broker/data/t-0/$FIRST.log"
+    fails 8 "t-0" log backup broker/data saved
+    "$RW_BIN" log restore saved back
     [ "$("$RW_BIN" log export back/t-0 | xargs)" = "one two" ]
     truncate -s 0 "broker/data/t-0/$FIRST.log"
     fails 8 "offsets 0 to 1 were synced and are missing" log backup broker/data first
+    fails 8 "was incomplete" log restore first incomplete
+    rm "broker/data/t-0/$FIRST.log"
+    fails 8 "t-0 had records and is missing" log verify broker/data
+}
+
+@test "a cut that only the high watermark shows does not replace the longer copy" {
+    start broker --set replica.high.watermark.checkpoint.interval.ms=50
+    echo one | "$RW_BIN" produce t
+    timeout 60 sh -c 'until grep -qs "^t 0 1" broker/data/replication-*; do sleep 0.05; done'
+    rw_broker_stop KILL || [ $? -eq 137 ]
+    rm -rf broker/data/{__cluster_metadata-0,.rollway-controller,rollway-journal-*}
+    "$RW_BIN" log backup broker/data saved
+    truncate -s 0 "broker/data/t-0/$FIRST.log"
+    fails 8 "its last copy has them" log backup broker/data saved
+}
+
+@test "a metadata log that was cut does not replace its copy" {
+    start broker
+    "$RW_BIN" topic create t
+    echo one | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    cp -r broker/data/__cluster_metadata-0 older
+    start broker
+    "$RW_BIN" topic create u
+    rw_broker_stop TERM
+    "$RW_BIN" log backup broker/data saved
+    cp older/* broker/data/__cluster_metadata-0
+    fails 8 "missing or older than that in saved" log backup broker/data saved
+    truncate -s 0 "broker/data/__cluster_metadata-0/$FIRST.log"
+    fails 8 "metadata log of broker/data is missing" log backup broker/data first
+    rm -r broker/data/__cluster_metadata-0
+    fails 8 "__cluster_metadata-0 had records and is missing" log verify broker/data
 }
 
 @test "a log of its own that has lost whole batches is reported, and one that was cut is not" {
     for word in one two; do echo "$word" | "$RW_BIN" log import a; done
-    "$RW_BIN" log backup a saved
     cp -r a b
+    "$RW_BIN" log backup a saved
+    "$RW_BIN" log backup b other
     truncate -s 0 "a/$FIRST.log"
     fails 8 "offsets 0 to 1 were synced and are missing" log verify a
-    fails 8 "its last copy has more" log backup a saved
+    fails 8 "its last copy has them" log backup a saved
     "$RW_BIN" log truncate b --to 1 --yes
     "$RW_BIN" log verify b
-    "$RW_BIN" log backup b other
+    run -0 "$RW_BIN" log backup b other
+    [[ "$output" == *"b was cut since the last backup"* ]]
 }
 
 @test "a log may have more files than the soft limit allows" {

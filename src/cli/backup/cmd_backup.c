@@ -219,31 +219,55 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     return rw_backup_add_log(&b->now, &log);
 }
 
-static bool had_more_before(const struct backup *b, const struct rw_backup_plan *p)
+/* The copy in the backup before, if that goes further than the log does now. */
+static const struct rw_backup_log *longer_copy_of(const struct backup *b,
+                                                  const struct rw_backup_plan *p)
 {
     struct rw_path stored;
     const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
     return old && old->end > old->start && old->end > p->end &&
-           !place_of(b->dest, &b->before, old->name, &stored) &&
-           rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old));
+                   !place_of(b->dest, &b->before, old->name, &stored) &&
+                   rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old))
+               ? old
+               : NULL;
 }
 
 /* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
 static bool has_lost_all_records(const struct backup *b, const struct rw_backup_plan *p)
 {
     return p->end <= p->start && b->before.files.n &&
-           rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG) && had_more_before(b, p);
+           rw_backup_find(&b->before, RW_BACKUP_METADATA_LOG) && longer_copy_of(b, p);
 }
 
-/* A log that has lost records does not replace the copy that still has them. */
-static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan *p)
+/* Whoever cuts a log on purpose lowers its checkpoints first, and leaves no damage. */
+static bool is_cut_by_accident(const char *dir, const struct rw_backup_plan *p)
 {
-    if (p->is_short && had_more_before(b, p)) {
-        rw_cli_note(b->cli, "%s: its last copy has more, and is kept in %s", dir, b->dest);
+    struct rw_log_beside now;
+    return p->is_short || p->damaged ||
+           (p->beside.high_watermark > p->end && rw_log_beside_read(dir, &now) == RW_OK &&
+            now.high_watermark >= p->beside.high_watermark);
+}
+
+/* A log that has lost records does not replace the copy that still has them. Then *ret_kept is that
+ * copy. keep_lost_logs() judges the metadata log. */
+static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan *p,
+                        const struct rw_backup_log **ret_kept)
+{
+    const struct rw_backup_log *longer =
+        b->now.data && strcmp(p->beside.name, RW_BACKUP_METADATA_LOG) == 0 ? NULL
+                                                                           : longer_copy_of(b, p);
+    if (longer && is_cut_by_accident(dir, p)) {
+        *ret_kept = longer;
         return rw_backup_keep(&b->now, &b->before, p->beside.name);
     }
-    const int rc = rw_backup_plan_cut(p, &b->moment);
-    return rc ? rc : take_plan(b, dir, p);
+    int rc = rw_backup_plan_cut(p, &b->moment);
+    if (!rc)
+        rc = take_plan(b, dir, p);
+    if (!rc && longer)
+        rw_cli_note(b->cli,
+                    "%s was cut since the last backup, whose copy went up to offset %" PRId64, dir,
+                    longer->end);
+    return rc;
 }
 
 /* *ret_fatal: no more logs are tried, and the backup before stays what counts. */
@@ -252,6 +276,7 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
     struct rw_backup_plan p;
     const int checked = rw_journal_check_log(b->cli, &b->journal, dir);
     int rc = RW_E_AGAIN;
+    const struct rw_backup_log *kept = NULL;
     int64_t end = 0;
     for (int i = 0; i < TRIES_MAX && rc == RW_E_AGAIN; i++) {
         b->copy.target_failed = b->lacks_snapshot = false;
@@ -260,11 +285,16 @@ static int backup_log(struct backup *b, const char *dir, bool *ret_fatal)
         if (!rc && has_lost_all_records(b, &p))
             p.is_short = false; /* it is told once */
         else if (!rc)
-            rc = take_or_keep(b, dir, &p);
+            rc = take_or_keep(b, dir, &p, &kept);
         (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
     }
     if (b->now.data && rc == RW_E_NOT_FOUND && !b->copy.target_failed && !rw_log_is_log_dir(dir))
         return RW_EXIT_OK; /* deleted meanwhile */
+    if (!rc && kept && !checked)
+        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY, "rollway log restore brings them back",
+                           "%s: offsets %" PRId64 " to %" PRId64
+                           " are missing or damaged: its last copy has them, and is kept in %s",
+                           dir, end, kept->end - 1, b->dest);
     b->now.is_incomplete |= rc || checked || p.is_short || p.is_past_moment;
     if (!rc && p.is_short)
         return rw_log_report_short(b->cli, dir, end, p.beside.recovery);
@@ -376,22 +406,21 @@ static int keep_lost_logs(struct backup *b, const char *dir, bool *ret_fatal)
     struct rw_stored_topics *topics = NULL;
     if (!before)
         return RW_EXIT_OK;
-    const bool is_metadata_lost = !now || now->end < before->end;
-    if (is_metadata_lost || now->damaged || rw_stored_topics_read(rw_os_env(), dir, &topics))
+    if (!now || now->end < before->end) {
+        *ret_fatal = true;
+        return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
+                           "restore the backup, or give another directory",
+                           "the metadata log of %s is missing or older than that in %s: "
+                           "the previous backup is kept",
+                           dir, b->dest);
+    }
+    if (now->damaged || rw_stored_topics_read(rw_os_env(), dir, &topics))
         topics = NULL;
     int worst = RW_EXIT_OK;
     for (size_t i = 0; i < b->before.n && !*ret_fatal; i++) {
         const struct rw_backup_log *old = &b->before.logs[i];
         if (old->end == 0 || rw_backup_find(&b->now, old->name))
             continue;
-        if (is_metadata_lost) {
-            *ret_fatal = true;
-            return rw_cli_fail(b->cli, RW_EXIT_UNHEALTHY,
-                               "restore the backup, or give another directory",
-                               "the metadata log of %s is missing or older than that in %s: "
-                               "the previous backup is kept",
-                               dir, b->dest);
-        }
         int exit_code = keep_if_lost(b, dir, old, topics, ret_fatal);
         worst = exit_code > worst ? exit_code : worst;
     }
@@ -405,7 +434,6 @@ static int check_for_losses(struct backup *b, const char *dir, bool *ret_fatal)
     const int kept = keep_lost_logs(b, dir, ret_fatal);
     const int missing =
         *ret_fatal ? RW_EXIT_OK : rw_backup_report_missing(b->cli, dir, &b->before, &b->now);
-    b->now.is_incomplete |= missing != RW_EXIT_OK;
     *ret_fatal |= missing != RW_EXIT_OK && missing != RW_EXIT_UNHEALTHY;
     return missing > kept ? missing : kept;
 }

@@ -57,6 +57,15 @@ static bool had_metadata_log(const char *dir)
            rw_checkpoint_find(env, dir, RW_RECOVERY_NAME, "__cluster_metadata", 0).offset > 0;
 }
 
+static bool has_records_but_no_metadata(const struct rw_backup *now)
+{
+    const struct rw_backup_log *metadata = rw_backup_find(now, RW_BACKUP_METADATA_LOG);
+    for (size_t i = 0; metadata && metadata->end == 0 && i < now->n; i++)
+        if (now->logs[i].end > 0)
+            return true;
+    return false;
+}
+
 /* ---- partitions ---- */
 
 static bool has_whole_replica(const struct rw_meta_partition *p, int32_t node)
@@ -120,6 +129,7 @@ static enum verdict judge(const struct search *s, const char *name)
 
 static int report_loss(const struct search *s, const char *name, const char *why)
 {
+    s->now->is_incomplete |= !rw_backup_find(s->now, name);
     return rw_cli_fail(s->cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
                        "%s/%s is missing, and %s: the backup %s", s->dir, name, why,
                        rw_backup_find(s->now, name) ? "keeps its last copy" : "has no copy of it");
@@ -178,11 +188,13 @@ int rw_backup_report_missing(struct rw_cli *cli, const char *dir, const struct r
 {
     struct search s = {.cli = cli, .dir = dir, .before = before, .now = now};
     const bool has_metadata = !is_absent(&s, RW_BACKUP_METADATA_LOG);
-    if (!has_metadata && had_metadata_log(dir))
+    if (has_metadata ? has_records_but_no_metadata(now) : had_metadata_log(dir)) {
+        now->is_incomplete = true;
         return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, "restore an earlier backup, if there is one",
                            "the metadata log of %s is missing: the backup has records, but not "
                            "their topics",
                            dir);
+    }
     if (!has_metadata)
         rw_cli_note(cli,
                     "%s has no metadata log, which is right only for a node that is no controller",

@@ -6,10 +6,13 @@
 #include <string.h>
 #include <time.h>
 #include "base/json.h"
+#include "base/order.h"
+#include "cli/data_dir.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
 #include "cli/log/listed.h"
+#include "log/checkpoint.h"
 #include "log/log.h"
 #include "os/os.h"
 
@@ -164,13 +167,44 @@ static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
     return verified > checked ? verified : checked;
 }
 
+/* A line of the checkpoint outlasts a partition that was deleted or moved, until a clean stop. */
+static int report_absent(struct rw_cli *cli, const char *data_dir, const char *name,
+                         bool is_certain)
+{
+    struct rw_path path;
+    if (rw_path_join(&path, data_dir, name, NULL) || rw_log_is_log_dir(path.s) ||
+        rw_log_is_dangling(path.s))
+        return RW_EXIT_OK;
+    if (is_certain)
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s had records and is missing",
+                           path.s);
+    rw_cli_note(cli,
+                "%s had records and is missing, which is right only if its topic was deleted or "
+                "its replica has moved away",
+                path.s);
+    return RW_EXIT_OK;
+}
+
+static int report_all_absent(struct rw_cli *cli, const char *data_dir,
+                             const struct rw_listed *listed)
+{
+    const bool is_stopped = rw_file_is_in(rw_os_env(), data_dir, RW_CLEAN_NAME);
+    int worst = rw_file_is_in(rw_os_env(), data_dir, RW_CONTROLLER_MARK)
+                    ? report_absent(cli, data_dir, "__cluster_metadata-0", true)
+                    : RW_EXIT_OK;
+    for (size_t i = 0; i < listed->n; i++)
+        worst = (int)rw_max(worst, report_absent(cli, data_dir, listed->at[i].name, is_stopped));
+    return worst;
+}
+
 static int verify_all_in(struct rw_cli *cli, const char *path)
 {
     struct surroundings s = {.is_data_dir = rw_log_is_data_dir(path)};
-    const int exit_code =
-        s.is_data_dir && rw_listed_read(&s.recovery_points, path, RW_RECOVERY_NAME)
-            ? rw_cli_out_of_memory(cli)
-            : rw_log_each_dir(cli, path, verify_dir, &s);
+    int exit_code = s.is_data_dir && rw_listed_read(&s.recovery_points, path, RW_RECOVERY_NAME)
+                        ? rw_cli_out_of_memory(cli)
+                        : rw_log_each_dir(cli, path, verify_dir, &s);
+    if (s.is_data_dir)
+        exit_code = (int)rw_max(exit_code, report_all_absent(cli, path, &s.recovery_points));
     rw_listed_deinit(&s.recovery_points);
     rw_journal_check_deinit(&s.journal);
     return exit_code;
