@@ -80,6 +80,7 @@ int rw_meta_apply_partition(struct rw_meta *meta, const struct rw_partition_reco
                                            .partition_epoch = r->partition_epoch,
                                            .unclean_epoch = r->unclean_epoch >= 0 ? r->unclean_epoch
                                                                                   : r->leader_epoch,
+                                           .unheard_epoch = r->unheard_epoch,
                                            .recovery_state = r->leader_recovery_state,
                                            .n_replicas = r->n_replicas,
                                            .replicas = r->replicas,
@@ -132,6 +133,8 @@ int rw_meta_apply_partition_change(struct rw_meta *meta, const struct rw_partiti
         next.recovery_state = r->leader_recovery_state;
     if (r->leader >= 0 && next.recovery_state == RW_META_RECOVERING)
         next.unclean_epoch = next.leader_epoch;
+    if (r->has_unheard)
+        next.unheard_epoch = next.leader_epoch;
     change_ids(&next.replicas, &next.n_replicas, r->replicas, r->n_replicas);
     change_ids(&next.isr, &next.n_isr, r->isr, r->n_isr);
     change_ids(&next.adding, &next.n_adding, r->adding_replicas, r->n_adding_replicas);

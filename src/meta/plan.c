@@ -299,8 +299,10 @@ bool rw_plan_elect(struct rw_plan *p, enum rw_election how)
     if (may_lead(p, p->leader))
         return true;
     int32_t id = choose_eligible(p);
-    if (id < 0)
+    if (id < 0) {
         id = rw_recovery_choose(p);
+        p->has_unheard = id >= 0 && rw_recovery_has_unheard(p);
+    }
     if (id < 0 && (how == RW_ELECT_UNCLEAN || (id == RW_NO_BROKER && rw_plan_allows_unclean(p)))) {
         id = rw_recovery_choose_unclean(p);
         /* KIP-704: it may lack committed records, and nobody joins it until it says it is ready. */
@@ -392,6 +394,7 @@ int rw_plan_finish(const struct rw_plan *p, struct rw_meta_records *list)
              !r.eligible_leader_replicas && !r.last_known_elr && !r.directories &&
              r.leader_recovery_state < 0)
         return RW_OK;
+    r.has_unheard = p->has_unheard;
     r.topic_id = p->topic->id;
     r.partition_id = p->index;
     struct rw_partition_change_record *added = rw_meta_add(list, RW_PARTITION_CHANGE_RECORD);

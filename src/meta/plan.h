@@ -30,7 +30,8 @@ struct rw_plan {
     struct rw_ids replicas, isr, adding, removing, eligible, last_known;
     int32_t leader;
     int8_t recovery_state;
-    bool new_epoch; /* also if the leader stays */
+    bool new_epoch;   /* also if the leader stays */
+    bool has_unheard; /* recovery has chosen the leader without the report of some replica */
     /* Brokers that this decision makes active and inactive: the image does not say so yet. */
     int32_t coming, going;
     /* A broker whose replica is in `directory` from now on. */

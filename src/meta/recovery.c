@@ -202,6 +202,14 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
     return lacks_committed(p, log_of(p, best)) ? RW_NO_BROKER : best;
 }
 
+bool rw_recovery_has_unheard(const struct rw_plan *p)
+{
+    for (int32_t i = 0; i < p->replicas.n; i++)
+        if (rw_plan_has_its_disk(p, p->replicas.id[i]) && !log_of(p, p->replicas.id[i]))
+            return true;
+    return false;
+}
+
 /* Without reports, a replica that has kept its disk comes before an empty one. */
 static bool loses_less(const struct rw_plan *p, int32_t a, int32_t b)
 {

@@ -11,5 +11,8 @@ enum { RW_RECOVERY_WAITS = -2 }; /* for more reports */
 /* A replica that has every committed record, as far as any report shows; RW_NO_BROKER; or
  * RW_RECOVERY_WAITS. */
 int32_t rw_recovery_choose(const struct rw_plan *p);
+/* A replica has kept its disk, and has not told what is on it: maybe what the chosen one has lost.
+ */
+bool rw_recovery_has_unheard(const struct rw_plan *p);
 /* The replica that loses least; RW_NO_BROKER; or RW_RECOVERY_WAITS. */
 int32_t rw_recovery_choose_unclean(const struct rw_plan *p);

@@ -42,6 +42,7 @@ static int snapshot_partition(const struct rw_meta_topic *t, int32_t i,
     r->leader_epoch = p->leader_epoch;
     r->partition_epoch = p->partition_epoch;
     r->unclean_epoch = p->unclean_epoch < p->leader_epoch ? p->unclean_epoch : -1;
+    r->unheard_epoch = p->unheard_epoch;
     return RW_OK;
 }
 

@@ -342,6 +342,35 @@ def _():
     is_healthy(c)
 
 
+@scenario("a replica that was not heard keeps a copy of what an old disk makes it cut")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+    c = Cluster(rollway_recovery_wait_ms=0, replica_high_watermark_checkpoint_interval_ms=3600000)
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["old"])
+    c[3].pause()
+    shutil.copytree(c[3].data, c[3].data + ".old")
+    c[3].resume()
+    c.settled("t")
+    c.write("t", ["acknowledged"])
+    for node in c.brokers:
+        node.kill()
+        if node != c[3]:
+            until(lambda: node.id not in c.partitions("t")[0].isr, f"{node} stays in sync")
+    c[3].wipe()
+    shutil.copytree(c[3].data + ".old", c[3].data, dirs_exist_ok=True)
+    start(c, c[3])
+    until(lambda: c.partitions("t")[0].leader == 3, "nobody leads")
+    step("the second returns when the partition has no candidates any more")
+    for node in (c[1], c[2]):
+        start(c, node)
+        until(lambda: node.id in c.partitions("t")[0].isr, f"{node} does not follow")
+        node.says("cut records that may have been committed")
+        [aside] = glob.glob(node.data + "/t-0.*-stray")
+        assert "acknowledged" in c.rollway("log", "dump", "--records", aside)
+
+
 @scenario("an unclean election takes the best replica, and what it gives up is put aside")
 def _():
     c = Cluster()

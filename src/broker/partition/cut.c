@@ -107,6 +107,9 @@ static void report_cut(const struct rw_partition *p)
     const int code = p->work.code;
     rw_diag(p->shard->env->diag, code || p->work.cut.keeps_copy ? RW_WARN : RW_INFO, "replica",
             code ? "could not cut a log to follow its leader"
+            : p->work.cut.is_in_doubt
+                ? "cut records that may have been committed, because the leader was elected while "
+                  "a replica was away; a copy is in a directory *-stray"
             : p->work.cut.keeps_copy
                 ? "cut committed records that the leader lacks, after an unclean election or a "
                   "lazy flush; a copy is in a directory *-stray"

@@ -41,7 +41,8 @@ struct rw_cut {
     bool is_put_off; /* it takes nothing yet, and notes on disk that the log has a hole */
     int32_t epoch;   /* else it keeps what it has of epochs up to this one, below `offset` */
     int64_t offset;
-    bool keeps_copy; /* of what it takes away, in a directory *-stray */
+    bool keeps_copy;  /* of what it takes away, in a directory *-stray */
+    bool is_in_doubt; /* whether that was committed */
 };
 
 /* A partition in one generation of the journal (journal.h). */

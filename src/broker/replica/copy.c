@@ -360,6 +360,15 @@ static bool has_missed_unclean_election(const struct rw_partition *p)
     return m && m->unclean_epoch > rw_partition_latest_epoch(p);
 }
 
+/* That leader's disk may have been rolled back. Then it lacks committed records, and the stored
+ * high watermark does not show the newest of them. */
+static bool has_missed_election_with_unheard(const struct rw_partition *p)
+{
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
+    return m && m->unheard_epoch > 0 && m->unheard_epoch > rw_partition_latest_epoch(p);
+}
+
 /* Without a sync for each write, a power cut may take committed records from any leader. */
 static bool may_lose_committed(const struct rw_partition *p)
 {
@@ -400,10 +409,14 @@ static void cut_at_divergence(struct rw_replica *r, struct rw_cut cut)
     const int64_t end =
         p->config.log.cleanup_compact ? cut.offset : rw_partition_common_end(p, cut);
     const int64_t committed = committed_end(p);
-    if (committed > end && committed > p->part.start)
+    if (committed > end && committed > p->part.start) {
         cut_committed(r, cut);
-    else
-        cut_log(r, cut);
+        return;
+    }
+    cut.keeps_copy = cut.is_in_doubt = has_missed_election_with_unheard(p) &&
+                                       rw_partition_common_end(p, cut) < p->part.end &&
+                                       p->part.local_start < p->part.end;
+    cut_log(r, cut);
 }
 
 static void begin_at_leaders_start(struct rw_replica *r,
