@@ -41,9 +41,7 @@ struct search {
 /* A log that could not be copied and a link that leads nowhere were reported already. */
 static bool is_absent(const struct search *s, const char *name)
 {
-    struct rw_path path;
-    return !rw_path_join(&path, s->dir, name, NULL) && !rw_log_is_log_dir(path.s) &&
-           !rw_log_is_dangling(path.s) && !rw_backup_find(s->now, name);
+    return rw_log_is_absent(s->dir, name) && !rw_backup_find(s->now, name);
 }
 
 /* ---- the metadata log ---- */

@@ -171,17 +171,15 @@ static int verify_dir(struct rw_cli *cli, const char *dir, void *arg)
 static int report_absent(struct rw_cli *cli, const char *data_dir, const char *name,
                          bool is_certain)
 {
-    struct rw_path path;
-    if (rw_path_join(&path, data_dir, name, NULL) || rw_log_is_log_dir(path.s) ||
-        rw_log_is_dangling(path.s))
+    if (!rw_log_is_absent(data_dir, name))
         return RW_EXIT_OK;
     if (is_certain)
-        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s had records and is missing",
-                           path.s);
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s/%s had records and is missing",
+                           data_dir, name);
     rw_cli_note(cli,
-                "%s had records and is missing, which is right only if its topic was deleted or "
+                "%s/%s had records and is missing, which is right only if its topic was deleted or "
                 "its replica has moved away",
-                path.s);
+                data_dir, name);
     return RW_EXIT_OK;
 }
 

@@ -83,6 +83,13 @@ bool rw_log_name_may_be_log(const char *name)
     return !rw_name_ends(name, "-delete");
 }
 
+bool rw_log_is_absent(const char *data_dir, const char *name)
+{
+    struct rw_path path;
+    return !rw_path_join(&path, data_dir, name, NULL) && !rw_log_is_log_dir(path.s) &&
+           !rw_log_is_dangling(path.s);
+}
+
 int rw_log_each_dir(struct rw_cli *cli, const char *dir,
                     int (*each)(struct rw_cli *cli, const char *dir, void *arg), void *arg)
 {

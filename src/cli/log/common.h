@@ -19,6 +19,8 @@ bool rw_log_name_may_be_log(const char *name);
 bool rw_log_is_log_dir(const char *dir);
 /* Is it a link that leads nowhere, such as a partition on a disk that is not mounted? */
 bool rw_log_is_dangling(const char *path);
+/* Has the data directory neither a log of that name, nor a link that leads nowhere? */
+bool rw_log_is_absent(const char *data_dir, const char *name);
 #define RW_DANGLING_HINT "mount its disk, or remove the link"
 #define RW_LOST_HINT                                                                               \
     "restore it from an earlier backup, or let the broker copy it from another replica"
