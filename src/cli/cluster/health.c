@@ -90,8 +90,8 @@ static void examine_missing_brokers(struct rw_examination *x)
         if (!p->has_answered && !rw_cluster_node(x->cluster, p->id) &&
             !rw_meta_has_id(told, n, p->id))
             rw_exam_warning(x,
-                            "broker %d is down, and has no replicas: start it, or run rollway "
-                            "cluster remove %d",
+                            "broker %d is down, and has no replica of a topic that you can see: "
+                            "start it, or run rollway cluster remove %d",
                             p->id, p->id);
     x->health->brokers += n;
     x->health->unreachable += n;
