@@ -507,6 +507,31 @@ static void a_silent_candidate_is_waited_for_but_not_for_ever(void **test_state)
     assert_string_equal(state(c), "leader 3 epoch 4 replicas 123 isr 3 eligible 2");
 }
 
+static void an_election_is_not_marked_if_all_have_reported(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    (void)report(c, 1, "0", 0);
+    (void)report(c, 2, "00", 0);
+    assert_int_equal(report(c, 3, "0", 0), 2);
+    assert_int_equal(topic(c)->partitions[0].unheard_epoch, 0);
+}
+
+static void an_election_without_a_report_is_marked_in_snapshots_too(void **test_state)
+{
+    struct cluster *c = *test_state;
+    struct rig copy;
+    all_crash(c);
+    (void)report(c, 3, "0", 0);
+    pass(WAIT_S);
+    assert_int_equal(report(c, 3, "0", 0), 3);
+    rig_init(&copy);
+    assert_int_equal(rw_meta_snapshot(&c->rig.meta, &copy.list), RW_OK);
+    assert_int_equal(rig_commit(&copy), RW_OK);
+    assert_int_equal(rw_meta_partition(&copy.meta, topic(c)->id, 0)->unheard_epoch, 4);
+    rig_deinit(&copy);
+}
+
 static void one_that_still_recovers_is_waited_for_longer(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -604,6 +629,8 @@ int main(void)
         CASE(a_damaged_log_refutes_no_sound_one),
         CASE(a_later_start_does_not_count_against_the_longest_log),
         CASE(a_silent_candidate_is_waited_for_but_not_for_ever),
+        CASE(an_election_is_not_marked_if_all_have_reported),
+        CASE(an_election_without_a_report_is_marked_in_snapshots_too),
         CASE(one_that_still_recovers_is_waited_for_longer),
         CASE(a_report_ends_with_the_process_that_made_it),
         CASE(a_short_log_leads_only_by_an_unclean_election),
