@@ -214,6 +214,22 @@ def _():
     c.lead("idle", {0: 1})
 
 
+@scenario("a broker that was cut off takes no leader from the one that it reaches last")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Apache Kafka's controllers are not told of links")
+    c = Cluster(network=Relays(), broker_session_timeout_ms=6000)
+    c.create("idle", [(3, 2, 1)])
+    c.cut_off(c[1])
+    until(lambda: c[1].log().count("cause=link_broken ") >= 2, "it does not miss the others")
+    step("node 1 reaches all but node 3 again")
+    c.network.cuts = {(c[1], c[3], "INNER")}
+    until(lambda: 1 in c[2].view().brokers, "it stays fenced")
+    stays(lambda: c[2].view().topics["idle"][0].leader == 3, "node 3 is blamed at once", 3.5)
+    step("that link stays broken")
+    until(lambda: c.partitions("idle")[0].leader != 3, "node 3 leads on")
+
+
 @scenario("a leader that reaches no controller sends clients away once others call it fenced")
 def _():
     c = Cluster(network=Relays(), broker_session_timeout_ms=1500)

@@ -5,10 +5,13 @@
  * which it fetches nothing, and a fetch from an idle leader is waited for half a minute.
  *
  * The time is added up from question to question, so that it stands still when the process does.
+ * Only the time in which the controller has answered is held against the other broker. Otherwise a
+ * broker that was cut off itself would, on its return, blame the one whose link comes back last.
  */
 #include "broker/standing/reach.h"
 
 #include <stdio.h>
+#include "base/order.h"
 #include "broker/health/troubles.h"
 #include "broker/controller_link/link.h"
 #include "wire/messages.h"
@@ -80,7 +83,8 @@ static void end_round(struct rw_reach *r)
     for (const struct rw_knock *k = r->knocks; k < r->knocks + r->n; k++) {
         if (k->silent_us < patience_us)
             continue;
-        unreached[n++] = k->ask.broker;
+        if (k->blamed_us >= patience_us)
+            unreached[n++] = k->ask.broker;
         rw_trouble_begin(r->zero->broker, RW_TROUBLE_LINK_BROKEN, subject_of(k, subject), "%s: %s",
                          words, rw_code_text(k->ask.base.code));
     }
@@ -94,7 +98,9 @@ static void knock_answered(struct rw_node_request *a)
     struct rw_reach *r = k->reach;
     const int64_t now_us = rw_shard_now_us(r->zero), passed_us = now_us - k->since_us + 1,
                   most_us = k->silent_us > 0 ? DOUBT_PAUSE_US + ANSWER_US : ANSWER_US;
-    k->silent_us = !a->code ? 0 : k->silent_us + (passed_us < most_us ? passed_us : most_us);
+    const int64_t waited_us = rw_min(passed_us, most_us);
+    k->silent_us = !a->code ? 0 : k->silent_us + waited_us;
+    k->blamed_us = !a->code ? 0 : k->blamed_us + rw_min(waited_us, rw_link_in_touch_us(r->zero));
     k->since_us = now_us;
     if (--r->awaited == 0 && !r->is_stopped)
         end_round(r);

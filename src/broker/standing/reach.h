@@ -18,6 +18,7 @@ struct rw_reach {
         int64_t epoch;     /* of that broker */
         int64_t since_us;  /* what lies before it has been counted */
         int64_t silent_us; /* 0: it has answered */
+        int64_t blamed_us; /* of that, while the controller has answered */
     } knocks[RW_UNREACHED_MAX];
 };
 
