@@ -68,9 +68,13 @@ background() {
 stop() {
     local pid=${2:-$page_latest}
     kill "-${1:-TERM}" -- "-$pid" 2>/dev/null || kill "-${1:-TERM}" "$pid"
-    wait "$pid" || true
-    while pgrep -g "$pid" >/dev/null; do sleep 0.05; done
-    unset "page_running[$pid]"
+    wait_for "$pid"
+}
+
+wait_for() {
+    wait "$1" || true
+    while pgrep -g "$1" >/dev/null; do sleep 0.05; done
+    unset "page_running[$1]"
 }
 
 eventually() {

@@ -10,7 +10,7 @@ background kafka-server-start.sh /etc/kafka/old.properties >/var/log/kafka.log 2
 three_machines
 
 old=(rollway -b k1:9092)
-patience=120 eventually "${old[@]}" topic create orders -p 3 -c retention.ms=7654321 -c flush.messages=1000
+eventually "${old[@]}" topic create orders -p 3 -c retention.ms=7654321 -c flush.messages=1000
 seq 300 | sed 's/.*/key&:&/' | "${old[@]}" produce orders -K :
 # Offsets on Rollway then differ from the old ones.
 /usr/bin/python3 - <<'PYTHON'
@@ -28,8 +28,8 @@ seq 301 400 | sed 's/.*/key&:&/' | "${old[@]}" produce orders -K :
 
 block clusters=old >mirror.properties
 start connect-mirror-maker
-patience=180 repeat diff
+repeat diff
 has_no_lag() { rollway -b m1:9092 group describe billing --json | tee /var/log/billing.log | jq -e '.lag == 0 and ([.partitions[] | select(.committed != null)] | length) == 3'; }
-patience=150 eventually has_no_lag
+eventually has_no_lag
 rollway -b m1:9092 topic describe orders -c --json | grep 7654321
 same orders "$("${old[@]}" topic list --plain | cut -f 1)"

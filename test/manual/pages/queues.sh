@@ -4,5 +4,5 @@ before share-consumer
 rest_is_long
 install_kafka
 start share-consumer
-patience=150 shows ^later
+shows ^later
 same $'now\nlater' "$(printed | grep -x 'now\|later')"
