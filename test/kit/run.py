@@ -75,9 +75,10 @@ def _demand_no_report(folder: str) -> None:
 
 
 def _explain(error: Exception, *folders: str) -> str:
-    """The cause stands first, since a summary shows only the first lines."""
+    """The cause, the steps and what the nodes say stand first, since a summary shows only the first
+    lines."""
     cause = f"{type(error).__name__}: {error}".splitlines()[0]
-    lines = [cause] + _steps[-8:] + traceback.format_exc().splitlines()[-40:]
+    lines = [cause] + _steps[-8:]
     for name, text in _logs(*folders).items():
         told = text.splitlines()
         alarming = [line for line in told if re.search(ALARMING, line) and USUAL not in line]
@@ -85,6 +86,7 @@ def _explain(error: Exception, *folders: str) -> str:
         if report := REPORT.search(text):
             shown = text[report.start():].splitlines()[:60]
         lines += ["%s: %s" % (name, line) for line in shown]
+    lines += traceback.format_exc().splitlines()[-40:]
     return "".join("\n# " + line[:400] for line in lines)
 
 
