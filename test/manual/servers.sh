@@ -65,5 +65,5 @@ install_kafka() {
     done
     ln -s /usr/local/bin/kafka bin/connect-mirror-maker.sh
     PATH+=:$PWD/bin
-    patience=180 # on a busy machine Java takes over a minute to start
+    export patience=180 # on a busy machine Java takes over a minute to start
 }
