@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+import tempfile
 import time
 
 from kit import main, same, scenario
@@ -19,6 +20,20 @@ def send(topic, *lines, **params):
     with b.open("/api/v1/ingest", body, topic=topic, **params) as answer:
         same(204, answer.status, answer.read().decode())
         return answer.getheader("X-Rollway-Untimed")
+
+
+def send_as_batch(topic, codec, values):
+    # From files, since kcat needs quadratic time for a long line on its input.
+    with tempfile.TemporaryDirectory() as folder:
+        paths = [os.path.join(folder, str(n)) for n in range(len(values))]
+        for path, value in zip(paths, values):
+            with open(path, "w") as file:
+                file.write(value)
+        subprocess.run(
+            ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", topic, "-z", codec]
+            + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=99000000", "-Xbatch.size=99000000", *paths],
+            check=True,
+        )
 
 
 def times(topic):
@@ -291,26 +306,16 @@ def _():
 @scenario("a batch that unpacks to much is read in parts")
 def _():
     sizes = [400000] * 9 + [3000000]
-    lines = "".join("%s n%d\n" % ("a " * size, i) for i, size in enumerate(sizes))
+    lines = ["%s n%d" % ("a " * size, i) for i, size in enumerate(sizes)]
     for codec in ("zstd", "gzip", "lz4", "snappy"):
-        subprocess.run(
-            ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", codec, "-z", codec]
-            + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=30000000", "-Xbatch.size=30000000"],
-            input=(lines + "end\n").encode(),
-            check=True,
-        )
+        send_as_batch(codec, codec, [*lines, "end"])
         same([(11,)], groups(codec, "a OR end | count"))
         same([0, 5, 9, 10], found(codec, "n0 OR n5 OR n9 OR end | fields _offset"))
 
 
 @scenario("a record that is too large to unpack is named, and its neighbours are found")
 def _():
-    subprocess.run(
-        ["kcat", "-Pb", "127.0.0.1:%d" % b.port, "-t", "huge", "-z", "zstd"]
-        + ["-Xlinger.ms=1000", "-Xmessage.max.bytes=99000000", "-Xbatch.size=99000000"],
-        input=b"before\n" + b"a" * (33 << 20) + b"\nafter\n",
-        check=True,
-    )
+    send_as_batch("huge", "zstd", ["before", "a" * (33 << 20), "after"])
     for _ in ("read", "perhaps cached"):
         body = b.call("/api/v1/search", topic="huge", query="before OR after")[1].decode()
         assert all(w in body for w in ('"before"', '"after"', "more than 32 MB")), body
