@@ -47,7 +47,10 @@ foreach folder : ['line', 'cold', 'auth', 'part', 'quorum', 'meta', 'machine', '
   subdir('src' / folder)
 endforeach
 # Declared here and not in src/cli, so that it lies at the top of the build directory.
-rollway_exe = executable('rollway', cli_main, dependencies: cli, include_directories: inc, install: true)
+# UBSan's tables need a million relocations, a third of the cost of each of the tests' many starts.
+fixed_address = get_option('b_sanitize').contains('undefined') ? ['-no-pie'] : []
+rollway_exe = executable('rollway', cli_main, dependencies: cli, include_directories: inc, link_args: fixed_address,
+  install: true)
 subdir('man')
 subdir('deploy/system')
 
