@@ -9,7 +9,7 @@
 #include "wire/error.h"
 
 #define MEMORY      (256u << 20)
-#define TRIES       30 /* with the backoff, longer than an election takes */
+#define TRIES       30 /* without a deadline; with the backoff, longer than an election takes */
 #define BRIEF_TRIES 3
 #define PENDING     INT64_MIN
 
@@ -130,7 +130,8 @@ static int ask_until_answered(struct rw_cluster *c, struct query *q, struct rw_a
         const struct rw_offset_lookup *pending = first_pending(q);
         if (rc != RW_OK || !pending || (q->is_brief && attempt + 1 == BRIEF_TRIES))
             return rc;
-        rc = attempt + 1 < TRIES ? rw_cluster_backoff(c, attempt) : RW_E_TIMEOUT;
+        const bool goes_on = c->deadline_us != INT64_MAX || attempt + 1 < TRIES;
+        rc = goes_on ? rw_cluster_backoff(c, attempt) : RW_E_TIMEOUT;
         if (rc != RW_OK) {
             rw_client_fail(err, rc,
                            "topic %s: no leader answers for its offsets (partition %d: %s)",

@@ -1,5 +1,8 @@
-/* Connections with requests under way, and brokers that leave. */
+/* Connections with requests under way, brokers that leave, and partitions without a leader. */
 #include "fake_broker.h"
+
+#include "client/consumer.h"
+#include "client/offsets.h"
 
 static int setup(void **state)
 {
@@ -57,10 +60,35 @@ static void a_busy_broker_leaves(void **state)
     rw_cluster_free(cluster);
 }
 
+static void offsets_wait_for_a_leader_until_the_deadline(void **state)
+{
+    struct fake_broker *broker = *state;
+    struct rw_cluster *cluster = fake_cluster(broker);
+    struct rw_client_err err;
+    const char *name = "t";
+    const int32_t partition = 0;
+    int64_t offset;
+    broker->leaderless = 1;
+    assert_int_equal(rw_cluster_refresh(cluster, &name, 1, false, &err), RW_OK);
+    struct rw_topic *topic = rw_cluster_topic(cluster, name);
+    for (int has_deadline = 0; has_deadline < 2; has_deadline++) {
+        const int64_t later_us = broker->now_us + 300000000;
+        cluster->deadline_us = has_deadline ? later_us : INT64_MAX;
+        assert_int_equal(
+            rw_list_offsets(cluster, topic, &partition, 1, RW_OFFSET_LATEST, false, &offset, &err),
+            RW_E_TIMEOUT);
+        assert_non_null(strstr(err.text, "no leader answers"));
+        assert_int_equal(broker->now_us >= later_us, has_deadline);
+    }
+    rw_cluster_free(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_busy_broker_leaves, setup, teardown),
+        cmocka_unit_test_setup_teardown(offsets_wait_for_a_leader_until_the_deadline, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
