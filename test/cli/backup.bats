@@ -385,7 +385,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     "$RW_BIN" log verify --json broker/data | grep -F /.t-0
 
     # What a backup sees when the snapshot is replaced after it has opened the log.
-    rm broker/data/$meta/*.{log,index,timeindex}
+    rm broker/data/.kafka_cleanshutdown broker/data/$meta/*.{log,index,timeindex}
     cp older/*.log broker/data/$meta
     echo '{}' >broker/data/$meta/quorum-state
     "$RW_BIN" log backup broker/data saved
@@ -563,6 +563,56 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 8 "metadata log of broker/data is missing" log backup broker/data first
     rm -r broker/data/__cluster_metadata-0
     fails 8 "__cluster_metadata-0 had records and is missing" log verify broker/data
+}
+
+@test "a first backup and verify report a metadata log that was cut" {
+    local log=broker/data/__cluster_metadata-0/$FIRST.log
+    start broker
+    echo one | "$RW_BIN" produce t
+    rw_broker_stop TERM
+    cp -r broker/data whole
+    start broker
+    "$RW_BIN" topic create u
+    rw_broker_stop TERM
+    "$RW_BIN" log verify broker/data
+    truncate -s -1 "$log"
+    fails 8 "copied with its damage" log backup broker/data torn
+    cp "whole/__cluster_metadata-0/$FIRST.log" "$log"
+    fails 8 "were synced and are missing" log verify broker/data
+    fails 8 "were synced and are missing" log backup broker/data first
+    fails 8 "was incomplete" log restore first back
+    rm broker/data/.kafka_cleanshutdown
+    truncate -s 0 "$log"
+    fails 8 "is empty, but partitions have records" log verify broker/data
+}
+
+@test "damage does not replace the only intact copy, and new records are copied all the same" {
+    start broker
+    "$RW_BIN" topic create t -c segment.bytes=1024
+    seq -f %0900g 4 | "$RW_BIN" produce t --batch-size 1000
+    "$RW_BIN" log backup broker/data saved
+    seq -f %0900g 5 6 | "$RW_BIN" produce t --batch-size 1000
+    rw_broker_stop TERM
+    rm broker/data/t-0/00000000000000000001.*
+    fails 8 "from before the damage, offsets 0 to 4, is kept in saved/t-0/" log backup broker/data saved
+    fails 8 "copied with its damage" log backup broker/data saved
+    aside=(saved/t-0/before-damage-*)
+    [ ${#aside[@]} -eq 1 ]
+    "$RW_BIN" log restore "${aside[0]}" intact
+    [ "$("$RW_BIN" log export intact | sed 's/^0*//' | xargs)" = "1 2 3 4" ]
+    run -8 "$RW_BIN" log restore saved back
+    [ "$("$RW_BIN" -q log export back/t-0 2>/dev/null | sed 's/^0*//' | xargs)" = "1 3 4 5 6" ]
+}
+
+@test "the copy from before damage is set aside also where hard links are not possible" {
+    command -v strace || skip "strace is missing"
+    for i in 1 2 3 4 5; do echo "rec$i" | "$RW_BIN" -q log import a; done
+    "$RW_BIN" log backup a saved
+    flip "a/$FIRST.log" 214
+    run -8 strace -f -o calls -e trace=/^link -e inject=/^link:error=EPERM "$RW_BIN" log backup a saved
+    grep INJECTED calls
+    "$RW_BIN" log restore saved/before-damage-* intact
+    [ "$("$RW_BIN" log export intact | xargs)" = "rec1 rec2 rec3 rec4 rec5" ]
 }
 
 @test "a log of its own that has lost whole batches is reported, and one that was cut is not" {

@@ -32,6 +32,7 @@
 #include "cli/backup/missing.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/plan.h"
+#include "cli/backup/set_aside.h"
 #include "cli/commands.h"
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
@@ -219,17 +220,42 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
     return rw_backup_add_log(&b->now, &log);
 }
 
-/* The copy in the backup before, if that goes further than the log does now. */
+/* The copy in the backup before, if that has records and is no deleted namesake's. */
+static const struct rw_backup_log *last_copy_of(const struct backup *b,
+                                                const struct rw_backup_plan *p,
+                                                struct rw_path *ret_place)
+{
+    const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
+    return old && old->end > old->start && !place_of(b->dest, &b->before, old->name, ret_place) &&
+                   rw_uuid_eq(p->topic_id, rw_backup_topic_id(ret_place->s, old))
+               ? old
+               : NULL;
+}
+
+/* The same, if it goes further than the log does now. */
 static const struct rw_backup_log *longer_copy_of(const struct backup *b,
                                                   const struct rw_backup_plan *p)
 {
-    struct rw_path stored;
-    const struct rw_backup_log *old = rw_backup_find(&b->before, p->beside.name);
-    return old && old->end > old->start && old->end > p->end &&
-                   !place_of(b->dest, &b->before, old->name, &stored) &&
-                   rw_uuid_eq(p->topic_id, rw_backup_topic_id(stored.s, old))
-               ? old
-               : NULL;
+    struct rw_path place;
+    const struct rw_backup_log *old = last_copy_of(b, p, &place);
+    return old && old->end > p->end ? old : NULL;
+}
+
+static int set_aside_if_less_damaged(struct backup *b, const char *dir,
+                                     const struct rw_backup_plan *p)
+{
+    struct rw_path place, aside;
+    const struct rw_backup_log *old = p->damaged ? last_copy_of(b, p, &place) : NULL;
+    if (!old || old->damaged >= p->damaged)
+        return RW_OK;
+    const int rc = rw_backup_set_aside(&b->copy, &b->before, old, place.s, &aside);
+    b->copy.target_failed = rc != RW_OK;
+    if (!rc)
+        rw_cli_note(b->cli,
+                    "%s: its copy from before the damage, offsets %" PRId64 " to %" PRId64
+                    ", is kept in %s",
+                    dir, old->start, old->end, aside.s);
+    return rc;
 }
 
 /* A broker begins a partition anew when its files are gone. keep_lost_logs() deals with it. */
@@ -260,7 +286,9 @@ static int take_or_keep(struct backup *b, const char *dir, struct rw_backup_plan
         *ret_kept = longer;
         return rw_backup_keep(&b->now, &b->before, p->beside.name);
     }
-    int rc = rw_backup_plan_cut(p, &b->moment);
+    int rc = set_aside_if_less_damaged(b, dir, p);
+    if (!rc)
+        rc = rw_backup_plan_cut(p, &b->moment);
     if (!rc)
         rc = take_plan(b, dir, p);
     if (!rc && longer)
@@ -731,7 +759,8 @@ const struct rw_command rw_cmd_log_backup = {
         "them; DEST/" RW_BACKUP_MANIFEST " says what belongs to the backup, with checksums.\n"
         "\n"
         "Everything is read and checked. What is damaged is copied as it is, with the healthy "
-        "records around it; the exit status is 8 then. A log that can not be read is kept as the "
+        "records around it; the exit status is 8 then, and the copy from before the damage is "
+        "set aside. A log that can not be read is kept as the "
         "last backup has it, and so is a missing partition of a topic that still exists. A "
         "partition or a metadata log that is missing leads to 8 also in a first backup. A DEST "
         "that holds the backup of another data directory is refused.",

@@ -4,7 +4,9 @@
  */
 #include "cli/backup/files.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "cli/backup/in_bucket.h"
@@ -197,17 +199,36 @@ int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
     return !rc && crc != file->crc ? RW_E_CORRUPT : rc;
 }
 
-int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_dir,
-                    const struct rw_backup_file *file)
+static int copy_stored(struct rw_backup_copy *c, const char *dir, const char *to_dir,
+                       const char *to_name, const struct rw_backup_file *file)
 {
     struct rw_file *in;
     c->target_failed = false;
     int rc = open_stored(dir, file, &in);
     if (rc)
         return rc;
-    rc = copy_to(c, in, to_dir, file->name, file);
+    rc = copy_to(c, in, to_dir, to_name, file);
     rw_file_close(in);
     return rc;
+}
+
+int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_dir,
+                    const struct rw_backup_file *file)
+{
+    return copy_stored(c, dir, to_dir, file->name, file);
+}
+
+int rw_backup_duplicate(struct rw_backup_copy *c, const char *dir, const char *to_dir,
+                        const struct rw_backup_file *file)
+{
+    char name[80];
+    struct rw_path from, to;
+    rw_backup_stored_name(file, name);
+    if (rw_path_join(&from, dir, name, NULL) || rw_path_join(&to, to_dir, name, NULL))
+        return RW_E_TOO_BIG;
+    if (link(from.s, to.s) == 0 || errno == EEXIST)
+        return RW_OK;
+    return copy_stored(c, dir, to_dir, name, file);
 }
 
 /* ---- manifest ---- */

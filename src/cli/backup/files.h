@@ -39,6 +39,9 @@ RW_MUST int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
 /* Copies it out of the backup to to_dir/<name>, synced. RW_E_CORRUPT as above. */
 RW_MUST int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_dir,
                             const struct rw_backup_file *file);
+/* Gives it the same name in another directory of the backup: as a hard link, or else as a copy. */
+RW_MUST int rw_backup_duplicate(struct rw_backup_copy *c, const char *dir, const char *to_dir,
+                                const struct rw_backup_file *file);
 
 /* As rw_file_load(), of dir/name. */
 RW_MUST int rw_backup_load_file(const char *dir, const char *name, struct rw_buf *out);

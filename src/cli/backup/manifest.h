@@ -25,9 +25,10 @@
 #include <stdint.h>
 #include "base/buf.h"
 #include "base/code.h"
+#include "cli/log/checkpoints.h"
 
 #define RW_BACKUP_MANIFEST     "rollway-backup.manifest"
-#define RW_BACKUP_METADATA_LOG "__cluster_metadata-0"
+#define RW_BACKUP_METADATA_LOG RW_METADATA_LOG_NAME
 /* Apache Kafka's. Without it, a broker skips the checks that precede a takeover. */
 #define RW_BACKUP_QUORUM_STATE "quorum-state"
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/order.h"
 #include "lib/lib.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
@@ -33,6 +34,27 @@ int rw_log_beside_find(const char *dir, struct rw_log_beside *ret)
     return RW_OK;
 }
 
+static int note_snapshot(void *arg, const char *name)
+{
+    int64_t *highest = arg, offset;
+    const char *suffix;
+    if (rw_name_parse(name, &offset, &suffix) && strcmp(suffix, RW_SUFFIX_SNAPSHOT) == 0)
+        *highest = rw_max(*highest, offset);
+    return RW_OK;
+}
+
+/* The checkpoints do not list the metadata log, but a clean stop leaves a snapshot of producers at
+ * its end. 0: not known. */
+static int64_t metadata_end_at_stop(const struct rw_log_beside *log)
+{
+    struct rw_vfs *vfs = rw_os_env()->vfs;
+    int64_t end = 0;
+    if (strcmp(log->name, RW_METADATA_LOG_NAME) != 0 ||
+        !rw_file_is_in(rw_os_env(), log->parent.s, RW_CLEAN_NAME))
+        return 0;
+    return vfs->ops->list(vfs, log->real.s, note_snapshot, &end) ? 0 : end;
+}
+
 int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
 {
     char topic[sizeof(ret->real.s)];
@@ -52,6 +74,7 @@ int rw_log_beside_read(const char *dir, struct rw_log_beside *ret)
         start = other > start ? other : start;
         recovery =
             rw_checkpoint_find(rw_os_env(), parent, RW_RECOVERY_NAME, topic, partition).offset;
+        recovery = rw_max(recovery, metadata_end_at_stop(ret));
         ret->high_watermark =
             rw_checkpoint_find(rw_os_env(), parent, RW_HIGH_WATERMARK_NAME, topic, partition)
                 .offset;

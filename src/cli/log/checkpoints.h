@@ -8,6 +8,8 @@
 #include "log/dir.h"
 #include "log/path.h"
 
+#define RW_METADATA_LOG_NAME "__cluster_metadata-0"
+
 struct rw_log_beside {
     struct rw_path real;   /* the log's directory without dots, and links but a partition's own */
     struct rw_path parent; /* the directory that it lies in */

@@ -7,6 +7,7 @@
 #include <time.h>
 #include "base/json.h"
 #include "base/order.h"
+#include "broker/quorum/stored_topics.h"
 #include "cli/data_dir.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
@@ -151,10 +152,9 @@ struct surroundings {
 static int64_t recovery_point_of(const struct surroundings *s, const char *dir)
 {
     struct rw_log_beside beside;
-    if (s->is_data_dir)
-        return rw_log_beside_find(dir, &beside)
-                   ? 0
-                   : rw_listed_offset(&s->recovery_points, beside.name);
+    if (s->is_data_dir && !rw_log_beside_find(dir, &beside) &&
+        strcmp(beside.name, RW_METADATA_LOG_NAME) != 0)
+        return rw_listed_offset(&s->recovery_points, beside.name);
     return rw_log_beside_read(dir, &beside) ? 0 : beside.recovery;
 }
 
@@ -188,11 +188,26 @@ static int report_all_absent(struct rw_cli *cli, const char *data_dir,
 {
     const bool is_stopped = rw_file_is_in(rw_os_env(), data_dir, RW_CLEAN_NAME);
     int worst = rw_file_is_in(rw_os_env(), data_dir, RW_CONTROLLER_MARK)
-                    ? report_absent(cli, data_dir, "__cluster_metadata-0", true)
+                    ? report_absent(cli, data_dir, RW_METADATA_LOG_NAME, true)
                     : RW_EXIT_OK;
     for (size_t i = 0; i < listed->n; i++)
         worst = (int)rw_max(worst, report_absent(cli, data_dir, listed->at[i].name, is_stopped));
     return worst;
+}
+
+/* After a kill the metadata log has no recovery point that would tell. */
+static int report_empty_metadata(struct rw_cli *cli, const char *data_dir,
+                                 const struct rw_listed *listed)
+{
+    struct rw_stored_topics *topics = NULL;
+    const bool is_empty = listed->n > 0 && !rw_stored_topics_read(rw_os_env(), data_dir, &topics) &&
+                          rw_stored_topics_end(topics).offset == 0;
+    rw_stored_topics_free(topics);
+    return is_empty
+               ? rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
+                             "%s/" RW_METADATA_LOG_NAME " is empty, but partitions have records",
+                             data_dir)
+               : RW_EXIT_OK;
 }
 
 static int verify_all_in(struct rw_cli *cli, const char *path)
@@ -201,8 +216,10 @@ static int verify_all_in(struct rw_cli *cli, const char *path)
     int exit_code = s.is_data_dir && rw_listed_read(&s.recovery_points, path, RW_RECOVERY_NAME)
                         ? rw_cli_out_of_memory(cli)
                         : rw_log_each_dir(cli, path, verify_dir, &s);
-    if (s.is_data_dir)
+    if (s.is_data_dir) {
         exit_code = (int)rw_max(exit_code, report_all_absent(cli, path, &s.recovery_points));
+        exit_code = (int)rw_max(exit_code, report_empty_metadata(cli, path, &s.recovery_points));
+    }
     rw_listed_deinit(&s.recovery_points);
     rw_journal_check_deinit(&s.journal);
     return exit_code;

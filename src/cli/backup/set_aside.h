@@ -1,0 +1,12 @@
+/* A log that was damaged since the last backup is copied with its damage, for the sake of its new
+ * records. Its previous copy may be the only intact one, so it becomes a backup of its own. */
+#pragma once
+
+#include "cli/backup/files.h"
+#include "log/path.h"
+
+/* `log` is one of `backup`, with its files in `dir`. *ret_path is a directory in `dir`, which no
+ * later backup touches. Doing it again gives the same. */
+RW_MUST int rw_backup_set_aside(struct rw_backup_copy *c, const struct rw_backup *backup,
+                                const struct rw_backup_log *log, const char *dir,
+                                struct rw_path *ret_path);
