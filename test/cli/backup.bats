@@ -390,6 +390,11 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     echo '{}' >broker/data/$meta/quorum-state
     "$RW_BIN" log backup broker/data saved
     [ "$(find saved -name '*.checkpoint.*' | wc -l)" -eq 1 ]
+    truncate -s -75 broker/data/$meta/*.checkpoint # its footer, a whole batch
+    fails 8 damage log backup broker/data cut
+    fails 8 "snapshot (*.checkpoint) is missing or damaged" log verify broker/data
+    cp saved/$meta/*.checkpoint.* broker/data/$meta/*.checkpoint
+    "$RW_BIN" log verify broker/data
     flip broker/data/$meta/*.checkpoint 70
     fails 8 damage log backup broker/data damaged
     rm broker/data/$meta/*.checkpoint
@@ -602,6 +607,8 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     [ "$("$RW_BIN" log export intact | sed 's/^0*//' | xargs)" = "1 2 3 4" ]
     run -8 "$RW_BIN" log restore saved back
     [ "$("$RW_BIN" -q log export back/t-0 2>/dev/null | sed 's/^0*//' | xargs)" = "1 3 4 5 6" ]
+    rm broker/data/t-0/00000000000000000002.* # the gap grows, and is still one
+    fails 8 "from before the damage, offsets 0 to 6" log backup broker/data saved
 }
 
 @test "the copy from before damage is set aside also where hard links are not possible" {

@@ -246,7 +246,7 @@ static int set_aside_if_less_damaged(struct backup *b, const char *dir,
 {
     struct rw_path place, aside;
     const struct rw_backup_log *old = p->damaged ? last_copy_of(b, p, &place) : NULL;
-    if (!old || old->damaged >= p->damaged)
+    if (!old || !rw_backup_is_worse_than(&b->copy, p, old))
         return RW_OK;
     const int rc = rw_backup_set_aside(&b->copy, &b->before, old, place.s, &aside);
     b->copy.target_failed = rc != RW_OK;

@@ -185,6 +185,13 @@ int rw_backup_store(struct rw_backup_copy *c, const char *from_dir, const char *
     return rc;
 }
 
+bool rw_backup_begins_with(struct rw_backup_copy *c, struct rw_file *in,
+                           const struct rw_backup_file *file)
+{
+    uint32_t crc = 0;
+    return !copy_with_checksum(c, in, NULL, file->size, &crc) && crc == file->crc;
+}
+
 int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
                          const struct rw_backup_file *file)
 {

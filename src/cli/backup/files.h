@@ -32,6 +32,9 @@ RW_MUST int rw_backup_store(struct rw_backup_copy *c, const char *from_dir, cons
 /* The same from a file that is open. */
 RW_MUST int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const char *to_dir,
                                  struct rw_backup_file *file, bool *ret_copied);
+/* Whether `in` begins with the bytes that `file` stands for. False if it cannot be read. */
+bool rw_backup_begins_with(struct rw_backup_copy *c, struct rw_file *in,
+                           const struct rw_backup_file *file);
 /* Is the file in the backup as the manifest says? RW_E_CORRUPT: other bytes. In a bucket only its
  * size is looked at. */
 RW_MUST int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,

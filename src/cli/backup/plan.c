@@ -1,6 +1,7 @@
 /* Opens a log read-only, possibly beside its writer, finds its end and checks every batch. */
 #include "cli/backup/plan.h"
 
+#include "broker/quorum/control.h"
 #include "cli/backup/files.h"
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
@@ -77,13 +78,30 @@ static int measure(struct rw_backup_plan *p, struct rw_log *log, int64_t *ret_in
     return rc;
 }
 
-static bool holds_intact_batches(const struct rw_buf *bytes)
+static bool is_footer(const uint8_t *batch, size_t n)
+{
+    struct rw_records records = {0};
+    struct rw_record record;
+    int16_t type = -1;
+    int32_t epoch;
+    const bool is_read = !rw_records_open(&records, batch, n) &&
+                         rw_records_next(&records, &record) == 1 &&
+                         !rw_control_type(&record, &type, &epoch);
+    rw_records_deinit(&records);
+    return is_read && type == RW_QUORUM_SNAPSHOT_FOOTER;
+}
+
+/* Only the footer shows that it was not cut between two batches. */
+static bool is_whole_snapshot(const struct rw_buf *bytes)
 {
     struct rw_batch batch;
-    for (size_t at = 0; at < bytes->n; at += rw_batch_size(&batch))
+    for (size_t at = 0; at < bytes->n; at += rw_batch_size(&batch)) {
         if (rw_batch_check(bytes->p + at, bytes->n - at, &batch))
             return false;
-    return bytes->n > 0;
+        if (at + rw_batch_size(&batch) == bytes->n)
+            return rw_batch_is_control(&batch) && is_footer(bytes->p + at, bytes->n - at);
+    }
+    return false;
 }
 
 static int count_damaged_snapshots(struct rw_backup_plan *p)
@@ -96,7 +114,7 @@ static int count_damaged_snapshots(struct rw_backup_plan *p)
         rc = rw_path_join(&path, p->beside.real.s, names.at[i], NULL);
         if (!rc)
             rc = rw_file_load(rw_os_env(), path.s, &bytes);
-        p->damaged += !rc && !holds_intact_batches(&bytes);
+        p->damaged += !rc && !is_whole_snapshot(&bytes);
         rw_buf_deinit(&bytes);
     }
     rw_log_names_free(&names);

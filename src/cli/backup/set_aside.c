@@ -3,6 +3,43 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include "base/bisect.h"
+
+static int64_t base_of(const struct rw_log *log, size_t segment)
+{
+    int64_t base;
+    (void)rw_log_segment_file(log, segment, &base);
+    return base;
+}
+
+/* Has the log lost or changed bytes of that file? Not so for a segment before its first. */
+static bool is_changed(struct rw_backup_copy *c, const struct rw_backup_plan *p,
+                       const struct rw_backup_file *file)
+{
+    int64_t base, found;
+    const char *suffix;
+    if (!rw_name_parse(file->name, &base, &suffix) || strcmp(suffix, RW_SUFFIX_LOG) != 0 ||
+        base < base_of(p->log, 0))
+        return false;
+    const size_t at = RW_BISECT(i, p->segments, base_of(p->log, i) < base);
+    if (at == p->segments)
+        return true;
+    struct rw_file *in = rw_log_segment_file(p->log, at, &found);
+    return found != base || !rw_backup_begins_with(c, in, file);
+}
+
+bool rw_backup_is_worse_than(struct rw_backup_copy *c, const struct rw_backup_plan *p,
+                             const struct rw_backup_log *old)
+{
+    if (p->damaged > old->damaged)
+        return true;
+    /* The count stays when a gap grows, or when retention has taken the earlier damage. */
+    for (size_t i = 0; p->damaged && i < old->files.n; i++)
+        if (is_changed(c, p, &old->files.at[i]))
+            return true;
+    return false;
+}
 
 int rw_backup_set_aside(struct rw_backup_copy *c, const struct rw_backup *backup,
                         const struct rw_backup_log *log, const char *dir, struct rw_path *ret_path)

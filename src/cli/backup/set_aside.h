@@ -3,7 +3,12 @@
 #pragma once
 
 #include "cli/backup/files.h"
+#include "cli/backup/plan.h"
 #include "log/path.h"
+
+/* Whether the log is damaged, and its copy `old` may have what it lacks. */
+bool rw_backup_is_worse_than(struct rw_backup_copy *c, const struct rw_backup_plan *p,
+                             const struct rw_backup_log *old);
 
 /* `log` is one of `backup`, with its files in `dir`. *ret_path is a directory in `dir`, which no
  * later backup touches. Doing it again gives the same. */

@@ -195,19 +195,20 @@ static int report_all_absent(struct rw_cli *cli, const char *data_dir,
     return worst;
 }
 
-/* After a kill the metadata log has no recovery point that would tell. */
-static int report_empty_metadata(struct rw_cli *cli, const char *data_dir,
-                                 const struct rw_listed *listed)
+/* What its batches cannot show: a snapshot that is of no use, and an empty log after a kill. */
+static int report_lost_metadata(struct rw_cli *cli, const char *data_dir,
+                                const struct rw_listed *listed)
 {
     struct rw_stored_topics *topics = NULL;
-    const bool is_empty = listed->n > 0 && !rw_stored_topics_read(rw_os_env(), data_dir, &topics) &&
-                          rw_stored_topics_end(topics).offset == 0;
+    const int rc = rw_stored_topics_read(rw_os_env(), data_dir, &topics);
+    const bool is_empty = !rc && listed->n > 0 && rw_stored_topics_end(topics).offset == 0;
     rw_stored_topics_free(topics);
-    return is_empty
-               ? rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
-                             "%s/" RW_METADATA_LOG_NAME " is empty, but partitions have records",
-                             data_dir)
-               : RW_EXIT_OK;
+    if (rc != RW_E_RANGE && !is_empty)
+        return RW_EXIT_OK;
+    return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s/" RW_METADATA_LOG_NAME "%s",
+                       data_dir,
+                       is_empty ? " is empty, but partitions have records"
+                                : ": its snapshot (*.checkpoint) is missing or damaged");
 }
 
 static int verify_all_in(struct rw_cli *cli, const char *path)
@@ -218,7 +219,7 @@ static int verify_all_in(struct rw_cli *cli, const char *path)
                         : rw_log_each_dir(cli, path, verify_dir, &s);
     if (s.is_data_dir) {
         exit_code = (int)rw_max(exit_code, report_all_absent(cli, path, &s.recovery_points));
-        exit_code = (int)rw_max(exit_code, report_empty_metadata(cli, path, &s.recovery_points));
+        exit_code = (int)rw_max(exit_code, report_lost_metadata(cli, path, &s.recovery_points));
     }
     rw_listed_deinit(&s.recovery_points);
     rw_journal_check_deinit(&s.journal);
