@@ -1,7 +1,8 @@
 """clang-tidy (.clang-tidy) on every C file that c_unchecked.txt does not name, and on such headers.
 
 Needs a build, for the compiler's options and the generated headers (ROLLWAY_BUILD names another
-folder). ROLLWAY_TIDY="FILE..." looks at these only.
+folder). ROLLWAY_TIDY="FILE..." looks at these only. ROLLWAY_TIDY_NODES is how many states the
+analyzer explores in a function, if not its default of 225000.
 """
 import json
 import os
@@ -24,6 +25,9 @@ def main() -> None:
     checked = set(common.files(top, (".c", ".h"))) - unchecked
     sources = os.environ.get("ROLLWAY_TIDY", "").split() or [p for p in checked if p[-1] == "c"]
 
+    nodes = os.environ.get("ROLLWAY_TIDY_NODES")
+    budget = ["-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={nodes}"] if nodes else []
+
     def name(path: str) -> str:
         return os.path.relpath(os.path.join(build, path), top)
 
@@ -32,6 +36,7 @@ def main() -> None:
     def findings(source: str) -> set[tuple[str, int, str]]:
         # gcc has judged the warnings, and some of its options are unknown here.
         command = ["clang-tidy-14", "--quiet", "--extra-arg=-w", os.path.join(top, source)]
+        command += ["--extra-arg=" + word for word in budget]
         command += ["-p", build] if source in known else OWN_OPTIONS
         done = subprocess.run(command, cwd=build, capture_output=True, text=True)
         rows = {
