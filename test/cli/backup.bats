@@ -611,6 +611,14 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     fails 8 "from before the damage, offsets 0 to 6" log backup broker/data saved
 }
 
+@test "a copy that is set aside without one of its files says so" {
+    for i in 1 2 3 4 5; do echo "rec$i" | "$RW_BIN" -q log import a; done
+    "$RW_BIN" log backup a saved
+    rm saved/"$FIRST".log.*
+    flip "a/$FIRST.log" 214
+    fails 8 "lacks $FIRST.log" log backup a saved
+}
+
 @test "the copy from before damage is set aside also where hard links are not possible" {
     command -v strace || skip "strace is missing"
     for i in 1 2 3 4 5; do echo "rec$i" | "$RW_BIN" -q log import a; done

@@ -51,10 +51,12 @@ int rw_backup_set_aside(struct rw_backup_copy *c, const struct rw_backup *backup
         rc = rw_backup_make_dir(ret_path->s);
     for (size_t i = 0; i < log->files.n && !rc; i++) {
         rc = rw_backup_duplicate(c, dir, ret_path->s, &log->files.at[i]);
-        /* A file that the backup itself has lost must not stop all later backups. A restore of
-         * the copy names it. */
-        if (rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT)
+        /* A file that the backup itself has lost must not stop all later backups. */
+        if (rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT) {
+            rw_cli_note(c->cli, "%s lacks %s, which is missing or damaged in the last backup",
+                        ret_path->s, log->files.at[i].name);
             rc = RW_OK;
+        }
     }
     if (!rc)
         rc = rw_backup_sync_dir(ret_path->s);

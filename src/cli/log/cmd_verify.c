@@ -203,6 +203,9 @@ static int report_lost_metadata(struct rw_cli *cli, const char *data_dir,
     const int rc = rw_stored_topics_read(rw_os_env(), data_dir, &topics);
     const bool is_empty = !rc && listed->n > 0 && rw_stored_topics_end(topics).offset == 0;
     rw_stored_topics_free(topics);
+    if (rc == RW_E_IO || rc == RW_E_NOMEM)
+        return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s/" RW_METADATA_LOG_NAME ": %s",
+                           data_dir, rw_code_text(rc));
     if (rc != RW_E_RANGE && !is_empty)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT, "%s/" RW_METADATA_LOG_NAME "%s",
