@@ -136,6 +136,7 @@ broker_lib = static_library('rw_broker',
   'partition/checkpoint.c',
   'partition/fan_out.c',
   'partition/store.c',
+  'partition/strays.c',
   'partition/troubles.c',
 
   # metadata

@@ -30,6 +30,7 @@
 #include "broker/data_check.h"
 #include "broker/controller_link/link.h"
 #include "broker/partition/store.h"
+#include "broker/partition/strays.h"
 #include "broker/partition/summaries.h"
 #include "broker/replica/replicas.h"
 #include "broker/route/clock_rounds.h"
@@ -92,6 +93,8 @@ static int start_replicas(struct rw_shard *s)
         rw_cold_resume_purges(s);
     if (rc == RW_OK && s->index == 0)
         rc = rw_state_writer_start(s);
+    if (rc == RW_OK && s->index == 0) /* now that the survey has set its finds aside */
+        rc = rw_strays_start(s);
     return rc;
 }
 
@@ -168,6 +171,8 @@ static int service_start(struct rw_shard *s)
                           (size_t)rw_config_memory_share(s->config, RW_MEMORY_HTTP));
     if (rc == RW_OK && s->index == 0)
         rc = rw_audit_topic_start(s);
+    if (rc == RW_OK && s->index == 0 && !s->broker->uplink)
+        rc = rw_strays_start(s);
     if (rc == RW_OK && s->index == 0)
         rw_addresses_start(s->broker->addresses);
     if (rc == RW_OK && s->index == 0 && s->broker->controller)
@@ -259,6 +264,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
     if (s->index == 0) { /* they may have started while the link stopped */
         rw_standing_stop(s);
         rw_balancing_stop(s);
+        rw_strays_stop(s);
     }
     rw_cold_stop(s);
     rw_cold_loads_stop(s);

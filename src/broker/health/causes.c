@@ -26,6 +26,10 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
         {"cut_refused", RW_ERROR, "a follower refuses to cut committed records",
          "keep this replica's files; to get the records back, stop the leader "
          "and run `rollway cluster elect --unclean`"},
+    [RW_TROUBLE_SET_ASIDE] =
+        {"records_set_aside", RW_WARN, "records that may exist nowhere else are set aside",
+         "read the folder with `rollway log dump --records`, produce again what is missed, and "
+         "then delete it or move it out of log.dirs"},
     [RW_TROUBLE_LOG_DAMAGED] = {"log_damaged", RW_ERROR, "a log has damage that is not repaired",
                                 "start the other replicas, from which it is repaired, and check "
                                 "the disk"},

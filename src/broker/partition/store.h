@@ -23,6 +23,8 @@ struct rw_partition_listener {
     void (*cutting)(const struct rw_partition *p);
     /* Its log has been cut: p->part.end is the first offset that may get another record. */
     void (*cut)(struct rw_partition *p);
+    /* Its log had failed, and is in service again. `cut` has been told before. */
+    void (*reopened)(struct rw_partition *p);
     /* A reader has met damage at this offset or behind it. */
     void (*damaged)(struct rw_partition *p, int64_t offset);
     /* In the job that deletes old segments, after them. */
@@ -63,6 +65,7 @@ struct rw_store {
     struct rw_clocks clocks;
     struct rw_clock_rounds *clock_rounds; /* shard 0's */
     struct rw_checkpointer *checkpointer; /* shard 0's */
+    struct rw_strays *strays;             /* shard 0's */
     struct rw_checkpoint_set *finals;     /* per shard: its logs as they were closed */
 };
 
