@@ -54,7 +54,14 @@ static int set_password(const struct rw_alter_user_scram_credentials_request_ups
     if (u->iterations > RW_META_ITERATIONS_MAX)
         return refuse_change(row, RW_KERR_UNACCEPTABLE_CREDENTIAL,
                              "Too many iterations: 4096 to 16384 are allowed");
-    if (u->salted_password.n != rw_scram_size(u->mechanism))
+    const size_t n = rw_scram_size(u->mechanism);
+    const uint8_t *keys = u->salted_password.p;
+    /* A restore has only the stored key and the server key, and sends both in its place. */
+    if (u->salted_password.n == 2 * n)
+        return rw_meta_add_scram(
+            list, &(struct rw_meta_scram){
+                      u->name, u->mechanism, u->iterations, u->salt, {keys, n}, {keys + n, n}});
+    if (u->salted_password.n != n)
         return refuse_change(row, RW_KERR_UNACCEPTABLE_CREDENTIAL,
                              "The salted password is not as long as this mechanism's hash");
     return rw_meta_add_password(list, u->name, u->mechanism, u->iterations, u->salt,

@@ -57,7 +57,9 @@
     F(X509_ATTRIBUTE_get0_object) F(X509_check_purpose) F(X509_get0_notBefore)                     \
     F(X509_get0_pubkey) F(X509_get_signature_info) F(X509_up_ref) F(X509_verify)                   \
     F(SSL_get_ex_data) F(SSL_set_alpn_protos) F(SSL_set_ex_data) F(SSL_set_purpose)                \
-    F(SSL_set_verify) F(SSL_CTX_get_security_level) F(X509_get_extension_flags)
+    F(SSL_set_verify) F(SSL_CTX_get_security_level) F(X509_get_extension_flags)                    \
+    F(EVP_aes_256_gcm) F(EVP_CIPHER_CTX_ctrl) F(EVP_CIPHER_CTX_free) F(EVP_CIPHER_CTX_new)         \
+    F(EVP_CipherFinal_ex) F(EVP_CipherInit_ex) F(EVP_CipherUpdate) F(EVP_PBE_scrypt)
 /* clang-format on */
 
 /* Filled by rw_openssl_load(). */

@@ -8,7 +8,9 @@
 #include <string.h>
 #include "base/assert.h"
 #include "broker/api/logger_levels.h"
+#include "broker/api/scram_keys.h"
 #include "meta/group_configs.h"
+#include "wire/backup.h"
 
 enum { SOURCE_GROUP = 8 };
 
@@ -329,6 +331,8 @@ static bool describe(struct rw_request *req, const struct rw_describe_configs_re
                                          g ? g->n_configs : 0};
         return add_scoped_configs(req, in, &own, out);
     }
+    if (in->resource_type == RW_RESOURCE_SCRAM_KEYS)
+        return rw_api_describe_scram_keys(req, out);
     if (in->resource_type != RW_API_RESOURCE_BROKER &&
         in->resource_type != RW_API_RESOURCE_LOGGERS) {
         refuse(out, RW_KERR_INVALID_REQUEST,

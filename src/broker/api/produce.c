@@ -19,6 +19,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/produce_gaps.h"
+#include "broker/api/produce_restored.h"
 #include "broker/partition/fan_out.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
@@ -44,6 +45,7 @@ struct produce_item {
     const char *why; /* a static error message */
     struct rw_produce_place place;
     bool is_repeat; /* a duplicate, and its producer wants to know */
+    bool is_restored;
 };
 
 struct produce {
@@ -132,7 +134,10 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     struct rw_append *a = &item->in.append;
     struct rw_slice bytes = rw_slice(a->bytes, a->n);
     struct rw_recode recode;
-    if (take_as_own(req, a))
+    item->is_restored = rw_produce_is_restored(req, a);
+    if (item->is_restored)
+        item->why = rw_produce_check_restored(req, a);
+    if (item->is_restored || take_as_own(req, a))
         return true;
     a->args.check =
         rw_partition_precheck(req->shard, topic, bytes, a->args.allow_zstd, &req->arena, &recode);
@@ -351,7 +356,12 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
         item->why = "a produce request must have a record batch for each partition";
         return true;
     }
-    if (produce->transactional_id.n >= 0) {
+    if (item->is_restored) {
+        item->base.error =
+            item->why ? RW_KERR_INVALID_RECORD : rw_produce_admit_restored(p, &item->why);
+        if (item->base.error)
+            return true;
+    } else if (produce->transactional_id.n >= 0) {
         struct rw_append_args *args = &item->in.append.args;
         args->txn_v2 = produce->txn_v2;
         args->txn_verify = produce->txn_v2 || rw_config_broker(owner->config)->txn_verification;
@@ -385,6 +395,10 @@ static void produce_append_begins(struct rw_partition_append *a)
 {
     struct produce_item *item = RW_CONTAINER(a, struct produce_item, in);
     a->append.args.from_zero = rw_produce_place_is_doubted(&item->place, a->written_by);
+    if (item->is_restored && !rw_produce_restored_continues(a->written_by, &a->append)) {
+        item->why = "a restored batch must begin where the log ends";
+        a->append.n = 0; /* the log refuses that */
+    }
 }
 
 /* ---- 4. The batch was written, or refused ---- */
@@ -461,7 +475,7 @@ static void produce_append_finished(struct rw_partition_append *a)
      * it. */
     item->base.error = refused ? refusal_of(&a->append) : rw_partition_error(p);
     if (item->base.error) {
-        item->why = info->why;
+        item->why = item->is_restored && item->why ? item->why : info->why;
         note_refusal(item);
         produce_item_finished(item->leg);
         return;

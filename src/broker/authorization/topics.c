@@ -1,6 +1,7 @@
 /* Requests that make, change and delete topics, and those for settings. */
 #include "broker/authorization/admission.h"
 #include "broker/authorization/settings.h"
+#include "wire/backup.h"
 
 /* Of the configuration requests. */
 enum { TOPIC_SETTINGS = 2, GROUP_SETTINGS = 32 };
@@ -89,6 +90,11 @@ static int16_t judge_settings(struct rw_request *req, int8_t type, struct rw_str
 static int16_t judge_described(struct rw_request *req, void *item)
 {
     const struct rw_describe_configs_request_resource *r = item;
+    /* Who may alter the cluster may also replace every password. */
+    if (r->resource_type == RW_RESOURCE_SCRAM_KEYS)
+        return rw_may(req->shard, req->principal, RW_OP_ALTER, RW_ON_CLUSTER, RW_CLUSTER_NAME)
+                   ? RW_KERR_NONE
+                   : RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
     return judge_settings(req, r->resource_type, r->resource_name);
 }
 

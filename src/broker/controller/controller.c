@@ -6,6 +6,7 @@
  * refused from then on.
  */
 #include "broker/controller/controller_private.h"
+#include "broker/controller/producer_floor.h"
 #include "broker/partition/partitions.h"
 #include "meta/decide_security.h"
 #include "meta/levels.h"
@@ -80,6 +81,16 @@ static void review_level(struct rw_controller *c)
 
 /* ---- requests ---- */
 
+static int allocate_producer_ids(const struct rw_controller *c, struct rw_controller_request *a,
+                                 struct rw_meta_records *list)
+{
+    const int rc = rw_decide_allocate_producer_ids(&c->image, &c->policy, a->base.body,
+                                                   a->base.response, list);
+    if (!rc)
+        rw_producer_floor_apply(c->producer_floor, a->base.response, list);
+    return rc;
+}
+
 static int decide(const struct rw_controller *c, struct rw_controller_request *a,
                   struct rw_meta_records *list)
 {
@@ -108,7 +119,7 @@ static int decide(const struct rw_controller *c, struct rw_controller_request *a
     case RW_API_ASSIGN_REPLICAS_TO_DIRS:
         return rw_decide_assign_directories(meta, policy, a->base.body, a->base.response, list);
     case RW_API_ALLOCATE_PRODUCER_IDS:
-        return rw_decide_allocate_producer_ids(meta, policy, a->base.body, a->base.response, list);
+        return allocate_producer_ids(c, a, list);
     case RW_API_UNREGISTER_BROKER:
         return rw_decide_unregister_broker(meta, policy, a->base.body, a->base.response, list);
     case RW_API_CREATE_ACLS:

@@ -70,6 +70,7 @@ struct rw_controller {
     struct rw_registry registry;
     struct rw_stall stall;
     struct rw_seekers seekers;
+    int64_t producer_floor; /* producer_floor.h */
     bool is_stopping;
     void (*stopped)(struct rw_shard *zero);
 };

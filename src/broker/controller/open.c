@@ -4,6 +4,7 @@
  */
 #include "base/mem.h"
 #include "broker/controller/controller_private.h"
+#include "broker/controller/producer_floor.h"
 #include "meta/takeover.h"
 
 /* There a registration could stand for new leader epochs, which Kafka's replay does not know. */
@@ -102,6 +103,9 @@ int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err)
     rw_meta_init(&c->image);
     c->image.is_shared = rw_config_broker(b->config)->is_clustered;
     int rc = rw_quorum_open(&c->quorum, b, &rw_controller_hooks, ret_err);
+    if (rc == RW_OK)
+        rc = rw_producer_floor_read(b->env, rw_config_broker(b->config)->log_dirs,
+                                    &c->producer_floor, ret_err);
     if (rc == RW_OK)
         rc = prepare_log(c, ret_err);
     if (rc)

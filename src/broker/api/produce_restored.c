@@ -1,0 +1,51 @@
+/* See produce_restored.h. */
+#include "broker/api/produce_restored.h"
+
+#include "wire/backup.h"
+
+bool rw_produce_is_restored(const struct rw_request *req, const struct rw_append *a)
+{
+    const struct rw_produce_request *in = req->in;
+    struct rw_batch batch;
+    return in->unlimited && rw_batch_decode(a->bytes, a->n, &batch) == RW_OK &&
+           batch.leader_epoch == RW_RESTORED_BATCH_EPOCH;
+}
+
+/* The topic's rules for keys and times do not count: they may be newer than the records. */
+const char *rw_produce_check_restored(struct rw_request *req, struct rw_append *a)
+{
+    const struct rw_validate_rules rules = {.timestamp_before_max_ms = INT64_MAX,
+                                            .timestamp_after_max_ms = INT64_MAX,
+                                            .batch_bytes_max = SIZE_MAX,
+                                            .allow_zstd = true};
+    struct rw_validate_result *result = rw_arena_alloc(&req->arena, sizeof(*result));
+    struct rw_records scratch = {0};
+    if (!result)
+        return "out of memory";
+    const int rc = rw_batch_validate(a->bytes, a->n, &rules, &scratch, result);
+    rw_records_deinit(&scratch);
+    if (rc)
+        return result->why ? result->why : rw_code_text(rc);
+    if (result->batch.producer_id != RW_NO_PRODUCER_ID ||
+        (result->batch.attributes &
+         (RW_ATTR_CONTROL | RW_ATTR_TRANSACTIONAL | RW_ATTR_DELETE_HORIZON)))
+        return "a restored batch has only plain records, and no producer";
+    a->args.built = &result->batch;
+    a->args.internal = true;
+    return NULL;
+}
+
+int16_t rw_produce_admit_restored(const struct rw_partition *p, const char **ret_why)
+{
+    if (p->config.log.batch_bytes_max > 0) {
+        *ret_why = "a restore writes only to a topic whose " RW_CLOSING_KEY " is 0";
+        return RW_KERR_POLICY_VIOLATION;
+    }
+    /* Only the first in the queue knows where the log will end. */
+    return rw_list_empty(&p->appends) ? RW_KERR_NONE : RW_KERR_REQUEST_TIMED_OUT;
+}
+
+bool rw_produce_restored_continues(const struct rw_partition *p, const struct rw_append *a)
+{
+    return p->log && a->args.built->base_offset == rw_log_end(p->log);
+}
