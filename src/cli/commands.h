@@ -57,7 +57,10 @@ extern const struct rw_command rw_cmd_quota_list;             /* access/cmd_quot
 extern const struct rw_command rw_cmd_quota_set;              /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_quota_remove;           /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_log_backup;             /* backup/cmd_backup.c */
-extern const struct rw_command rw_cmd_cluster_backup;         /* backup/cmd_backup.c */
+extern const struct rw_command rw_cmd_cluster_backup;         /* backup/cmd_cluster_backup.c */
+extern const struct rw_command rw_cmd_backup_list;            /* backup/cmd_generations.c */
+extern const struct rw_command rw_cmd_backup_verify;          /* backup/cmd_generations.c */
+extern const struct rw_command rw_cmd_backup_prune;           /* backup/cmd_generations.c */
 extern const struct rw_command rw_cmd_log_compare;            /* log/cmd_compare.c */
 extern const struct rw_command rw_cmd_log_dump;               /* log/cmd_dump.c */
 extern const struct rw_command rw_cmd_log_export;             /* log/cmd_export.c */

@@ -200,12 +200,15 @@ def _():
         says(backup(status=4)[0], "s3:GetObject")
     says(backup(Broker(), status=6)[0], "another data directory")
     same(before, bucket.objects)
-    bucket.objects["backups/a/goes-0/notes.txt"] = b"somebody else's"
+    foreign = "backups/a/data/goes-0/notes.txt"
+    bucket.objects[foreign] = b"somebody else's"
     with bucket.spoiled("pages"):
         sent = backup(to=url + "/")[1]
-    assert sent[-1].endswith(".manifest") and not any("/same-0/" in key for key in sent), sent
-    same(["backups/a/goes-0/notes.txt"], [key for key in bucket.objects if "/goes-0/" in key])
-    same(1, sum("/grows-0/" in key and ".log." in key for key in bucket.objects))
+        assert sent[-1].endswith(".manifest") and not any("/same-0/" in key for key in sent), sent
+        assert before.items() <= bucket.objects.items(), "a backup has changed an object"
+        rollway("backup", "prune", url, "--keep-last", 1, *sets)
+    same([foreign], [key for key in bucket.objects if "/goes-0/" in key])
+    same(1, rollway("backup", "verify", url, *sets).count("intact"))
     rollway("log", "restore", url + "/same-0", here("same-0"), *sets)
     rollway("log", "restore", url, here("restored"), *sets)
     restored = Broker(data=here("restored"))
@@ -214,6 +217,7 @@ def _():
     key = next(key for key in bucket.objects if "/same-0/" in key and ".log." in key)
     bucket.objects[key] = bytes(len(bucket.objects[key]))
     says(rollway("log", "restore", url, here("damaged"), *sets, status=1), "same-0")
+    says(rollway("backup", "verify", url, *sets, status=8), key)
 
 
 main()

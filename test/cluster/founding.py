@@ -146,9 +146,8 @@ def _():
     c[2].stop()
     same(0, c[2].try_rollway("log", "backup", c[2].data, "own").returncode, "log backup")
     shutil.rmtree(c[2].data + "/t-0")
-    for source, place in (("own", "new"), ("own/t-0", c[2].data + "/t-0")):
-        refused = c[2].try_rollway("log", "restore", source, place)
-        assert "stay alike" in refused.stderr and not os.path.exists(place), refused.stderr
+    refused = c[2].try_rollway("log", "restore", "own/t-0", c[2].data + "/t-0")
+    assert "stay alike" in refused.stderr and not os.path.exists(c[2].data + "/t-0"), refused.stderr
     step("all disks are lost, and the page is followed")
     c.kill()
     for node in c.nodes:
@@ -167,6 +166,31 @@ def _():
     c[2].start()
     c.formed()
     same(c[2], c.active_controller(), "the leader")
+
+
+@scenario("each node is restored from its own backup, and no producer id comes twice")
+def _():
+    def producer_id():
+        def given():
+            got = c[1].ask("InitProducerId", 1, transactional_id=None, transaction_timeout_ms=1)
+            return got["error_code"] == 0 and [got["producer_id"]]
+
+        return until(given, "no producer id")[0]
+
+    c = with_records()
+    for node in c.nodes:  # each at another time
+        c.write("t", ["before the backup of %d" % node.id])
+        c.settled("t")
+        node.rollway("log", "backup", node.data, "own%d" % node.id)
+    wanted, used = c.read("t"), producer_id()
+    c.kill()
+    for node in c.nodes:
+        node.wipe()
+        assert "--alone" in node.try_rollway("log", "restore", "own%d" % node.id, node.data).stderr
+    c.start()
+    c.settled("t")
+    same(wanted, c.read("t"))
+    assert producer_id() > used + 1000
 
 
 @scenario("a log that has another batch at the same offset and epoch is found")

@@ -13,14 +13,10 @@
  * - Nothing is believed unseen: a segment that is in the backup already is compared byte by byte,
  *   and every batch is checked. Damage is copied as it is, told, and leads to exit status 8.
  *
- * `cluster backup` also takes a bucket as DEST (in_bucket.h). There a file's name and size stand
- * for its bytes, since comparing would download the whole backup each time.
- *
  * Indexes are not copied: rollway log restore makes them again.
  */
-#include "base/json.h"
+#include "cli/commands.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,12 +25,13 @@
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/cluster.h"
 #include "cli/backup/files.h"
+#include "cli/backup/generations.h"
 #include "cli/backup/in_bucket.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/origin.h"
+#include "cli/backup/place.h"
 #include "cli/backup/plan.h"
 #include "cli/backup/set_aside.h"
-#include "cli/commands.h"
 #include "cli/log/absent.h"
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
@@ -42,9 +39,7 @@
 #include "log/log.h"
 #include "os/os.h"
 
-#define LOCK_NAME  ".rollway-backup.lock"
-#define STAGE_NAME ".fetching"
-#define TRIES_MAX  10
+#define TRIES_MAX 10
 
 struct backup {
     struct rw_backup_copy copy;
@@ -139,25 +134,6 @@ static int place_of(const char *dest, const struct rw_backup *b, const char *nam
     return n >= 0 && (size_t)n < sizeof(ret->s) ? RW_OK : RW_E_TOO_BIG;
 }
 
-static void print_backed_up(struct backup *b, const char *dir, const struct rw_backup_log *log,
-                            size_t copied)
-{
-    if (!rw_cli_json(b->cli)) {
-        rw_cli_note(b->cli, "%s: offsets %" PRId64 " to %" PRId64 ", %zu of %zu files copied to %s",
-                    dir, log->start, log->end, copied, log->files.n, b->dest);
-        return;
-    }
-    struct rw_json j = rw_json_begin_object(rw_cli_out(b->cli), 0);
-    rw_json_cstr(&j, "log", dir);
-    rw_json_cstr(&j, "backup", b->dest);
-    rw_json_int(&j, "start_offset", log->start);
-    rw_json_int(&j, "end_offset", log->end);
-    rw_json_int(&j, "files", (int64_t)log->files.n);
-    rw_json_int(&j, "copied", (int64_t)copied);
-    rw_json_int(&j, "damaged", (int64_t)log->damaged);
-    rw_json_finish(&j);
-}
-
 static int copy_log(struct backup *b, const struct rw_backup_plan *p, struct rw_backup_log *log,
                     size_t *ret_copied)
 {
@@ -184,9 +160,6 @@ static int report(struct backup *b, const char *dir, int code)
         return rw_cli_fail(b->cli, RW_EXIT_INTERRUPTED,
                            b->before.n ? "the backup that was there before is as it was" : NULL,
                            "interrupted; done again, the command goes on");
-    if (rw_in_bucket_failure())
-        return rw_cli_fail(b->cli, code == RW_E_LOCKED ? RW_EXIT_EXISTS : rw_cli_exit_of(code),
-                           NULL, "backup to %s: %s", b->dest, rw_in_bucket_failure());
     return rw_cli_fail(b->cli, rw_cli_exit_of(code),
                        b->before.n ? "the backup that was there before is as it was" : NULL,
                        "backup of %s: %s %s", dir, rw_code_text(code), rw_os_last_error());
@@ -214,7 +187,7 @@ static int take_plan(struct backup *b, const char *dir, const struct rw_backup_p
         rw_backup_log_deinit(&log);
         return rc;
     }
-    print_backed_up(b, dir, &log, copied);
+    rw_backup_print_log(b->cli, b->dest, dir, &log, copied);
     if (p->local_start > p->start)
         rw_cli_note(b->cli,
                     "%s: offsets below %" PRId64 " are only in cold storage, and not copied", dir,
@@ -489,8 +462,6 @@ static int check_for_losses(struct backup *b, const char *dir, bool *ret_fatal)
 static int remove_unnamed(const char *dir, const struct rw_backup_files *files)
 {
     struct log_names names;
-    if (rw_in_bucket(dir))
-        return rw_in_bucket_keep_only(dir, files);
     int rc = rw_log_names(dir, rw_backup_is_stored_name, &names);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
@@ -524,29 +495,20 @@ static int remove_stale(struct backup *b)
         rc = place_of(b->dest, &b->now, b->before.logs[i].name, &path);
         if (!rc)
             rc = remove_unnamed(path.s, &none);
-        if (!rc && !rw_in_bucket(path.s))
+        if (!rc)
             (void)vfs->ops->rmdir(vfs, path.s); /* somebody else's files in it may stay */
     }
     return rc;
-}
-
-static int lock_dest(struct backup *b, struct rw_file **ret_lock)
-{
-    int rc = rw_file_lock_in(rw_os_env(), b->dest, LOCK_NAME, ret_lock);
-    if (rc == RW_E_LOCKED)
-        return rw_cli_fail(b->cli, RW_EXIT_EXISTS, "wait for it", "another backup to %s is running",
-                           b->dest);
-    return rc ? rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error())
-              : RW_EXIT_OK;
 }
 
 /* Is there a backup already, and one that this one may follow? */
 static int load_before(struct backup *b, const char *dir)
 {
     struct rw_log_beside beside;
-    int rc = rw_backup_load(b->dest, &b->before);
-    if (rw_in_bucket_failure())
-        return report(b, dir, rc);
+    if (rw_file_is_in(rw_os_env(), b->dest, RW_GENERATIONS_FOLDER))
+        return rw_cli_fail(b->cli, RW_EXIT_EXISTS, "give another directory",
+                           "%s holds the backups of a cluster", b->dest);
+    int rc = rw_backup_load(b->dest, RW_BACKUP_MANIFEST, &b->before);
     if (rc == RW_E_NOT_FOUND)
         return RW_EXIT_OK;
     if (rc == RW_E_CORRUPT) {
@@ -576,7 +538,7 @@ static int commit_backup(struct backup *b)
     int rc = rw_backup_sync_dir(b->dest);
     b->now.made_ms = rw_wall_ms(rw_os_env()->clock);
     if (!rc)
-        rc = rw_backup_save(b->dest, &b->now);
+        rc = rw_backup_save(b->dest, RW_BACKUP_MANIFEST, &b->now);
     if (!rc)
         rc = remove_stale(b);
     return rc ? report(b, b->dest, rc) : RW_EXIT_OK;
@@ -586,7 +548,7 @@ static int backup_to(struct backup *b, const char *dir)
 {
     struct rw_file *lock = NULL;
     bool fatal = false;
-    int exit_code = lock_dest(b, &lock);
+    int exit_code = rw_backup_lock_folder(b->cli, b->dest, &lock);
     if (!exit_code)
         exit_code = load_before(b, dir);
     if (!exit_code) {
@@ -604,12 +566,9 @@ static int backup_to(struct backup *b, const char *dir)
 
 static int prepare_dest(struct backup *b)
 {
-    if (rw_log_is_log_dir(b->dest) || rw_log_is_data_dir(b->dest))
-        return rw_cli_fail(b->cli, RW_EXIT_EXISTS, "give a directory for backups alone",
-                           "%s holds a log", b->dest);
-    const int rc = rw_backup_make_dir(b->dest);
-    if (rc)
-        return rw_cli_fail(b->cli, rw_cli_exit_of(rc), NULL, "%s", rw_os_last_error());
+    const int refused = rw_backup_prepare_folder(b->cli, b->dest);
+    if (refused)
+        return refused;
     return rw_backup_copy_init(&b->copy, b->cli) ? rw_cli_out_of_memory(b->cli) : RW_EXIT_OK;
 }
 
@@ -640,119 +599,6 @@ static int run_backup(struct rw_cli *cli)
     backup_deinit(&b);
     return exit_code;
 }
-
-/* ---- a running cluster ---- */
-
-static int take_fetched(void *arg, const char *dir, bool has_cold)
-{
-    struct backup *b = arg;
-    struct rw_backup_plan p;
-    int rc = rw_backup_plan_make(NULL, dir, &p);
-    if (!rc && has_cold)
-        p.start = p.beside.start;
-    if (!rc)
-        rc = rw_backup_plan_cut(&p, &b->moment);
-    if (!rc)
-        rc = take_plan(b, p.beside.name, &p);
-    (void)rw_log_close(p.log, false); /* read-only: nothing to lose */
-    return rc ? report(b, dir, rc) : RW_EXIT_OK;
-}
-
-/* Each log is put together on a disk before it is sent. */
-static int prepare_bucket(struct backup *b, char *stage)
-{
-    if (rw_backup_copy_init(&b->copy, b->cli))
-        return rw_cli_out_of_memory(b->cli);
-    const int exit_code = rw_in_bucket_open(b->cli, b->dest);
-    if (exit_code)
-        return exit_code;
-    const int rc = rw_in_bucket_lock(b->dest);
-    if (rc || mkdtemp(stage))
-        return rc ? report(b, b->dest, rc) : RW_EXIT_OK;
-    return rw_cli_fail(b->cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
-                       "cannot make %s: %s", stage, strerror(errno));
-}
-
-static int backup_cluster(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
-{
-    struct backup b = {.cli = cli, .dest = rw_cli_operand(cli, 0), .now.data = true};
-    const bool is_bucket = rw_in_bucket(b.dest);
-    const char *tmp = getenv("TMPDIR");
-    const int32_t n = (int32_t)strlen(b.dest);
-    if (is_bucket && b.dest[n - 1] == '/' &&
-        !(b.dest = rw_arena_cstr(arena, (struct rw_str){b.dest, n - 1})))
-        return rw_cli_out_of_memory(cli);
-    char *stage = is_bucket ? rw_arena_printf(arena, "%s/rollway-backup.XXXXXX",
-                                              tmp && *tmp ? tmp : "/var/tmp")
-                            : rw_arena_printf(arena, "%s/" STAGE_NAME, b.dest);
-    const struct rw_cluster_copy copy = {client, stage, take_fetched, &b,
-                                         rw_cli_has(cli, "no-cold")};
-    struct rw_file *lock = NULL;
-    size_t copied = 0;
-    int rc, exit_code = !stage      ? report(&b, b.dest, RW_E_NOMEM)
-                        : is_bucket ? prepare_bucket(&b, stage)
-                                    : prepare_dest(&b);
-    if (!exit_code && !is_bucket)
-        exit_code = lock_dest(&b, &lock);
-    const bool is_locked = !exit_code;
-    if (!exit_code)
-        exit_code = rw_cluster_copy_begin(&copy);
-    if (!exit_code)
-        exit_code = load_before(&b, copy.dir);
-    if (!exit_code)
-        exit_code = rw_cluster_copy_fix_moment(&copy, &b.moment);
-    if (!exit_code)
-        exit_code = rw_cluster_copy_logs(&copy);
-    if (!exit_code && (rc = store(&b, copy.dir, b.dest, RW_IDENTITY_FILE, UINT64_MAX, &b.now.files,
-                                  &copied)) != RW_OK)
-        exit_code = report(&b, b.dest, rc);
-    if (!exit_code)
-        exit_code = commit_backup(&b);
-    if (is_locked && rw_backup_remove_dir(copy.dir))
-        rw_cli_note(cli, "%s is left over, and may be deleted", copy.dir);
-    rw_file_close(lock);
-    rw_in_bucket_close();
-    backup_deinit(&b);
-    return exit_code;
-}
-
-static const struct rw_option cluster_options[] = {
-    {"config", 'c', RW_OPT_STRING, "FILE", "for s3://: a broker's properties, with rollway.cold.*",
-     "file"},
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "for s3://: one such setting", NULL},
-    {"no-cold", 0, RW_OPT_FLAG, NULL, "leave out the records that are only in cold storage", NULL},
-    {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
-
-static const struct rw_example cluster_examples[] = {
-    {"rollway cluster backup /backup/rollway", "all topics, groups and settings"},
-    {"rollway cluster backup -c server.properties s3://backups/rollway", "into a bucket"},
-    {NULL, NULL}};
-
-const struct rw_command rw_cmd_cluster_backup = {
-    .name = "cluster backup",
-    .operands = "DEST",
-    .operands_complete = "dir",
-    .operands_min = 1,
-    .operands_max = 1,
-    .summary = "copy all that a running cluster has committed",
-    .text =
-        "Fetches each partition from its leader, up to the high watermark. `rollway log restore` "
-        "makes of DEST the data directory of one broker, node 1, with the same cluster id, "
-        "topics, offsets, groups, settings, ACLs and quotas.\n"
-        "\n"
-        "Everything is fetched each time, and DEST needs room for one more copy of the largest "
-        "partition. If a partition cannot be read, the previous backup stays as it was.\n"
-        "\n"
-        "DEST may be s3://BUCKET/PREFIX. The store and its credentials are those of the settings "
-        "rollway.cold.*; the room is then needed in TMPDIR, or in /var/tmp. Only files that the "
-        "bucket lacks are sent.\n"
-        "\n"
-        "The cold records of tiered topics are fetched too, unless --no-cold leaves them to their "
-        "bucket. The restored broker then needs that bucket.",
-    .options = cluster_options,
-    .examples = cluster_examples,
-    .run_with_client = backup_cluster,
-};
 
 static const struct rw_example backup_examples[] = {
     {"rollway log backup /var/lib/rollway /backup/rollway", "all logs of a data directory"},

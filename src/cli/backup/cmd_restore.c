@@ -10,6 +10,7 @@
  * - Recovery point and start are known before anybody opens a restored log: damage that was in the
  *   source is kept with what lies behind it, and what was deleted stays deleted.
  * - Nothing is written into a log that other nodes replicate: they could not tell it from theirs.
+ * So a controller gets its metadata log back as it was, unless it is to be the only voter.
  */
 #include "base/crc32c.h"
 
@@ -22,11 +23,14 @@
 #include "base/mem.h"
 #include "broker/quorum/stored_quorum.h"
 #include "broker/quorum/stored_topics.h"
-#include "cli/backup/files.h"
+#include "cli/backup/generations.h"
 #include "cli/backup/in_bucket.h"
 #include "cli/backup/origin.h"
+#include "cli/backup/piece_reader.h"
 #include "cli/backup/restore_ids.h"
+#include "cli/backup/restore_metadata.h"
 #include "cli/backup/restore_readers.h"
+#include "cli/backup/users.h"
 #include "cli/commands.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
@@ -47,7 +51,9 @@ struct restore {
     struct rw_path place; /* of what is restored, without links in what leads there */
     bool broker;          /* the checkpoints belong into the directory above the logs */
     bool begins_alone;    /* the restored node is to be the only voter, whatever its settings say */
-    int64_t goes_on_at;   /* of a single log: its next offset, where that is beyond its end */
+    bool is_member;       /* it shares its metadata log with other controllers */
+    struct rw_meta_records users;
+    int64_t goes_on_at; /* of a single log: its next offset, where that is beyond its end */
 };
 
 static int restore_failed(struct restore *r, const char *what, int code)
@@ -113,19 +119,21 @@ static bool has_quorum_state(const struct rw_backup_log *log)
 }
 
 /* Of a log that goes into a data directory; it may be NULL. */
-static int check_not_shared(struct restore *r, const struct rw_backup_log *log)
+static int check_not_shared(struct restore *r, const struct rw_backup_log *log, bool is_whole_node)
 {
     struct rw_path from;
     if (!log || strcmp(log->name, RW_BACKUP_METADATA_LOG) != 0 || place_of(r, log, &from))
         return RW_EXIT_OK;
-    if (!rw_cli_has(r->cli, "alone") && rw_backup_is_of_member(from.s, log))
+    r->is_member = !rw_cli_has(r->cli, "alone") && !r->backup.is_generation &&
+                   rw_backup_is_of_member(from.s, log);
+    if (r->is_member && !is_whole_node)
         return rw_cli_fail(r->cli, RW_EXIT_FAILED,
                            "start the node with an empty folder: it copies all from the others. If "
-                           "the whole cluster is lost, restore one node with --alone",
+                           "the whole cluster is lost, restore each node's whole data directory",
                            "this is the backup of one of several controllers, whose logs must stay "
                            "alike; nothing was restored");
     /* `cluster backup` makes a metadata log of its own, which has never had voters. */
-    r->begins_alone = rw_cli_has(r->cli, "alone") || !has_quorum_state(log);
+    r->begins_alone = !r->is_member && (rw_cli_has(r->cli, "alone") || !has_quorum_state(log));
     return RW_EXIT_OK;
 }
 
@@ -173,7 +181,9 @@ static int assemble_log(struct restore *r, const struct rw_backup_log *log, cons
         rc = rw_backup_make_dir(dir);
     if (!rc)
         rc = place_of(r, log, &from);
-    for (size_t i = 0; i < log->files.n && !rc; i++)
+    if (!rc && r->backup.is_generation)
+        rc = rw_pieces_replay(&r->copy, from.s, log, dir);
+    for (size_t i = 0; i < log->files.n && !rc && !r->backup.is_generation; i++)
         rc = rw_backup_fetch(&r->copy, from.s, dir, &log->files.at[i]);
     if (!rc)
         rc = open_copy(dir, log, r->goes_on_at);
@@ -305,13 +315,30 @@ static int check_topic(struct restore *r, const struct rw_backup_log *log, const
                               : "there is no such topic or partition");
 }
 
+static int leave_metadata(struct restore *r, const char *data_dir)
+{
+    const int rc = rw_restore_leave_producer_floor(data_dir);
+    if (rc)
+        return restore_failed(r, data_dir, rc);
+    rw_cli_note(r->cli,
+                "this is one of several controllers. Restore the other nodes too, and then start "
+                "all together. If they still run, empty %s instead: the node copies all from them. "
+                "If this backup is all that is left, restore it with --alone",
+                data_dir);
+    return RW_EXIT_OK;
+}
+
 /* A metadata log that is damaged or incomplete has been reported, and no broker starts on it. */
 static int renew_metadata(struct restore *r, const struct rw_backup_log *log, const char *data_dir)
 {
     if (!log || strcmp(log->name, RW_BACKUP_METADATA_LOG) != 0 || log->damaged ||
         rw_backup_lacks_snapshot(log))
         return RW_EXIT_OK;
+    if (r->is_member)
+        return leave_metadata(r, data_dir);
     int rc = r->begins_alone ? rw_stored_quorum_begin_alone(rw_os_env(), data_dir) : RW_OK;
+    if (!rc)
+        rc = rw_restore_add_to_metadata(r->cli, data_dir, &r->backup, &r->users);
     if (!rc)
         rc = rw_restore_skip_producer_ids(data_dir);
     if (!rc && r->begins_alone)
@@ -459,7 +486,7 @@ static int restore_single(struct restore *r, const struct rw_backup_log *log)
     r->broker = rw_log_is_data_dir(parent.s) && rw_name_partition(name, topic, &partition);
     int exit_code = r->broker ? lock_data_dir(r, parent.s, &lock) : RW_EXIT_OK;
     if (!exit_code && r->broker)
-        exit_code = check_not_shared(r, log);
+        exit_code = check_not_shared(r, log, false);
     if (!exit_code && r->broker)
         exit_code = check_topic(r, log, parent.s, name);
     if (!exit_code && r->broker)
@@ -546,7 +573,8 @@ static int restore_all(struct restore *r)
     int worst = RW_EXIT_OK;
     r->broker = r->backup.files.n > 0;
     const int refused =
-        r->broker ? check_not_shared(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG)) : 0;
+        r->broker ? check_not_shared(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG), true)
+                  : 0;
     if (refused)
         return refused;
     int rc = rw_backup_make_dir(r->place.s);
@@ -584,34 +612,72 @@ static int restore_all(struct restore *r)
 
 /* ---- where from, and where to ---- */
 
-static int split_url(const char *url, struct rw_log_beside *ret_at)
+/* A log of a generation has no directory of that name, and so no real path. */
+static int split_path(const char *path, struct rw_log_beside *ret_at)
 {
-    int n = (int)strlen(url);
-    n -= url[n - 1] == '/';
-    snprintf(ret_at->real.s, sizeof(ret_at->real.s), "%.*s", n, url);
-    ret_at->name = strrchr(ret_at->real.s, '/') + 1;
+    int n = (int)strlen(path);
+    if (!rw_in_bucket(path) && rw_log_beside_find(path, ret_at) == RW_OK)
+        return RW_OK;
+    n -= n > 1 && path[n - 1] == '/';
+    snprintf(ret_at->real.s, sizeof(ret_at->real.s), "%.*s", n, path);
+    const char *slash = strrchr(ret_at->real.s, '/');
+    ret_at->name = slash ? slash + 1 : ret_at->real.s;
     return rw_path_parent(&ret_at->parent, ret_at->real.s);
+}
+
+static int no_backup(struct restore *r, const char *dir, int code)
+{
+    if (rw_in_bucket_failure())
+        return restore_failed(r, dir, code);
+    return rw_cli_fail(
+        r->cli, rw_cli_exit_of(code == RW_E_CORRUPT ? RW_E_IO : code),
+        code == RW_E_UNSUPPORTED ? "it was made by another version of rollway"
+        : code == RW_E_CORRUPT
+            ? "rollway backup list shows whether it has other generations"
+            : "only what `rollway log backup` or `cluster backup` made can be restored",
+        "the manifest of %s: %s", dir, rw_code_text(code));
+}
+
+static int load_chosen(struct restore *r, const struct rw_path *dest,
+                       const struct rw_generations *all, bool wants_users)
+{
+    struct rw_loaded_generation g;
+    size_t index = 0;
+    const int refused = rw_generation_choose(r->cli, all, &index);
+    if (refused)
+        return refused;
+    const int rc = rw_generation_load(dest->s, &all->at[index], &g);
+    r->backup = g.manifest;
+    r->from = g.data;
+    if (rc)
+        return no_backup(r, dest->s, rc);
+    if (r->backup.is_generation || all->n > 1)
+        rw_cli_note(r->cli, "generation %s, number %zu of %zu", g.name.id, index + 1, all->n);
+    rw_generation_tell_gaps(r->cli, &r->backup);
+    struct rw_backup_place place = {.copy = r->copy, .path = *dest};
+    return wants_users ? rw_backup_read_users(&place, &g, &r->users) : RW_EXIT_OK;
 }
 
 /* The manifest in BACKUP; or BACKUP is the part of a backup that has one log. */
 static int find_backup(struct restore *r, const char *dir, const char **ret_only)
 {
     struct rw_log_beside at;
-    int rc = rw_in_bucket(dir) ? split_url(dir, &at) : rw_log_beside_find(dir, &at);
-    if (rc)
-        return rc;
-    *ret_only = NULL;
-    r->from = at.real;
-    rc = rw_backup_load(r->from.s, &r->backup);
-    if (rc != RW_E_NOT_FOUND)
-        return rc;
-    r->from = at.parent;
-    rc = rw_backup_load(r->from.s, &r->backup);
-    if (rc)
-        return rc;
+    struct rw_generations all = {0};
+    int rc = split_path(dir, &at);
+    rc = rc ? rc : rw_generations_list(at.real.s, &all);
+    const bool is_part = !rc && all.n == 0;
+    /* The root of a bucket holds no backup. */
+    if (is_part && (!rw_in_bucket(dir) || strchr(at.parent.s + strlen("s3://"), '/')))
+        rc = rw_generations_list(at.parent.s, &all);
+    const int exit_code = rc || all.n == 0
+                              ? no_backup(r, dir, rc ? rc : RW_E_NOT_FOUND)
+                              : load_chosen(r, is_part ? &at.parent : &at.real, &all, !is_part);
+    rw_free(all.at);
+    if (exit_code || !is_part)
+        return exit_code;
     const struct rw_backup_log *log = rw_backup_find(&r->backup, at.name);
     *ret_only = log ? log->name : NULL;
-    return log && r->backup.data ? RW_OK : RW_E_NOT_FOUND;
+    return log && r->backup.data ? RW_EXIT_OK : no_backup(r, dir, RW_E_NOT_FOUND);
 }
 
 static bool is_somebodys(const char *name)
@@ -661,16 +727,10 @@ static int find_place(struct restore *r, const char *dest)
 
 static int restore_from(struct restore *r, const char *dir, const char *dest)
 {
-    const char *name;
-    int rc = find_backup(r, dir, &name);
-    if (rw_in_bucket_failure())
-        return restore_failed(r, dest, rc);
-    if (rc)
-        return rw_cli_fail(r->cli, rw_cli_exit_of(rc == RW_E_CORRUPT ? RW_E_IO : rc),
-                           rc == RW_E_UNSUPPORTED
-                               ? "it was made by another version of rollway"
-                               : "only what `rollway log backup` made can be restored",
-                           "%s/" RW_BACKUP_MANIFEST ": %s", dir, rw_code_text(rc));
+    const char *name = NULL;
+    const int unread = find_backup(r, dir, &name);
+    if (unread)
+        return unread;
     const struct rw_backup_log *only = name              ? rw_backup_find(&r->backup, name)
                                        : !r->backup.data ? &r->backup.logs[0]
                                                          : NULL;
@@ -691,7 +751,9 @@ static int restore_from(struct restore *r, const char *dir, const char *dest)
 
 static int run_restore(struct rw_cli *cli)
 {
-    struct restore r = {.cli = cli};
+    struct rw_arena arena;
+    struct restore r = {.cli = cli, .users.arena = &arena};
+    rw_arena_init(&arena, 0);
     const char *from = rw_cli_operand(cli, 0);
     int exit_code = rw_backup_copy_init(&r.copy, cli) ? rw_cli_out_of_memory(cli)
                     : rw_in_bucket(from)              ? rw_in_bucket_open(cli, from)
@@ -701,15 +763,17 @@ static int run_restore(struct rw_cli *cli)
     rw_in_bucket_close();
     rw_backup_copy_deinit(&r.copy);
     rw_backup_deinit(&r.backup);
+    rw_arena_deinit(&arena);
     return exit_code;
 }
 
 static const struct rw_option restore_options[] = {
     {"alone", 0, RW_OPT_FLAG, NULL,
      "the other controllers are lost: this one becomes the only voter", NULL},
-    {"config", 'c', RW_OPT_STRING, "FILE", "for s3://: a broker's properties, with rollway.cold.*",
-     "file"},
-    {"set", 's', RW_OPT_LIST, "KEY=VALUE", "for s3://: one such setting", NULL},
+    RW_OPTIONS_OF_GENERATION,
+    RW_OPTION_PASSPHRASE,
+    {"no-users", 0, RW_OPT_FLAG, NULL, "leave a generation's encrypted users out", NULL},
+    RW_OPTIONS_OF_BUCKET,
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL},
 };
 
@@ -730,7 +794,8 @@ const struct rw_command rw_cmd_log_restore = {
     .operands_max = 2,
     .summary = "bring logs back from a backup",
     .text =
-        "BACKUP is what rollway log backup made, or the directory of one log in it. Every file is "
+        "BACKUP is what rollway log backup or cluster backup made, or BACKUP/LOG for one log of "
+        "it. Every file is "
         "checked against the manifest before the first is copied. DIR must not exist, or be empty. "
         "Indexes are made again; records that had been deleted stay deleted.\n"
         "\n"
@@ -739,8 +804,8 @@ const struct rw_command rw_cmd_log_restore = {
         "that goes into a data directory is noted in its checkpoints, so its broker must not "
         "run. Its topic must exist there with the same id.\n"
         "\n"
-        "Logs that other nodes replicate are refused: a node that starts without them copies "
-        "them.\n"
+        "A single log that other nodes replicate is refused: a node that starts without it copies "
+        "it. Restore the data directory of a cluster's node only if all nodes have lost theirs.\n"
         "\n"
         "The exit status is 8 when the log was damaged when it was backed up, or the backup has "
         "reported records that it lacks: all that it has is restored.",

@@ -117,7 +117,7 @@ static int copy_to(struct rw_backup_copy *c, struct rw_file *from, const char *d
     return rc;
 }
 
-static int open_stored(const char *dir, const struct rw_backup_file *file, struct rw_file **ret)
+int rw_backup_open_stored(const char *dir, const struct rw_backup_file *file, struct rw_file **ret)
 {
     char name[80];
     uint64_t size = 0;
@@ -141,7 +141,7 @@ static int store_in_bucket(struct rw_file *in, const char *to_dir, const char *n
 {
     struct rw_file *there = NULL;
     struct rw_path path;
-    *ret_copied = open_stored(to_dir, file, &there) != RW_OK;
+    *ret_copied = rw_backup_open_stored(to_dir, file, &there) != RW_OK;
     rw_file_close(there);
     const int rc = rw_path_join(&path, to_dir, name, NULL);
     return rc || !*ret_copied ? rc : rw_in_bucket_put(path.s, in, NULL, file->size);
@@ -192,18 +192,43 @@ bool rw_backup_begins_with(struct rw_backup_copy *c, struct rw_file *in,
     return !copy_with_checksum(c, in, NULL, file->size, &crc) && crc == file->crc;
 }
 
-int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
-                         const struct rw_backup_file *file)
+static int check_file(struct rw_backup_copy *c, const char *dir, const struct rw_backup_file *file,
+                      bool reads)
 {
     struct rw_file *in;
     uint32_t crc = file->crc;
-    int rc = open_stored(dir, file, &in);
+    int rc = rw_backup_open_stored(dir, file, &in);
     if (rc)
         return rc;
-    if (!rw_in_bucket(dir))
+    if (reads)
         rc = copy_with_checksum(c, in, NULL, file->size, &crc);
     rw_file_close(in);
     return !rc && crc != file->crc ? RW_E_CORRUPT : rc;
+}
+
+int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
+                         const struct rw_backup_file *file)
+{
+    return check_file(c, dir, file, !rw_in_bucket(dir));
+}
+
+int rw_backup_read_file(struct rw_backup_copy *c, const char *dir,
+                        const struct rw_backup_file *file)
+{
+    return check_file(c, dir, file, true);
+}
+
+int rw_backup_count_intact(struct rw_backup_copy *c, const char *dir,
+                           const struct rw_backup_file *files, size_t n, size_t *ret_n)
+{
+    if (rw_in_bucket(dir))
+        return rw_in_bucket_count_present(dir, files, n, ret_n);
+    size_t i = 0;
+    int rc = RW_OK;
+    while (i < n && (rc = rw_backup_check_file(c, dir, &files[i])) == RW_OK)
+        i++;
+    *ret_n = i;
+    return rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc;
 }
 
 static int copy_stored(struct rw_backup_copy *c, const char *dir, const char *to_dir,
@@ -211,7 +236,7 @@ static int copy_stored(struct rw_backup_copy *c, const char *dir, const char *to
 {
     struct rw_file *in;
     c->target_failed = false;
-    int rc = open_stored(dir, file, &in);
+    int rc = rw_backup_open_stored(dir, file, &in);
     if (rc)
         return rc;
     rc = copy_to(c, in, to_dir, to_name, file);
@@ -255,12 +280,20 @@ int rw_backup_load_file(const char *dir, const char *name, struct rw_buf *out)
     return rc;
 }
 
-int rw_backup_load(const char *dir, struct rw_backup *ret_backup)
+int rw_backup_load_stored(const char *dir, const struct rw_backup_file *file, struct rw_buf *out)
+{
+    char name[80];
+    rw_backup_stored_name(file, name);
+    const int rc = rw_backup_load_file(dir, name, out);
+    return !rc && rw_crc32c(0, out->p, out->n) != file->crc ? RW_E_CORRUPT : rc;
+}
+
+int rw_backup_load(const char *dir, const char *name, struct rw_backup *ret_backup)
 {
     struct rw_buf text;
     *ret_backup = (struct rw_backup){0};
     rw_buf_init(&text);
-    int rc = rw_backup_load_file(dir, RW_BACKUP_MANIFEST, &text);
+    int rc = rw_backup_load_file(dir, name, &text);
     if (!rc)
         rc = rw_backup_parse((const char *)text.p, text.n, ret_backup);
     rw_buf_deinit(&text);
@@ -269,13 +302,13 @@ int rw_backup_load(const char *dir, struct rw_backup *ret_backup)
     return rc;
 }
 
-int rw_backup_save(const char *dir, const struct rw_backup *b)
+int rw_backup_save(const char *dir, const char *name, const struct rw_backup *b)
 {
     struct rw_path path;
     struct rw_buf text;
     rw_buf_init(&text);
     rw_backup_print(&text, b);
-    int rc = rw_path_join(&path, dir, RW_BACKUP_MANIFEST, NULL);
+    int rc = rw_path_join(&path, dir, name, NULL);
     if (!rc)
         rc = text.failed         ? RW_E_NOMEM
              : rw_in_bucket(dir) ? rw_in_bucket_put(path.s, NULL, text.p, text.n)
@@ -307,6 +340,24 @@ int rw_backup_sync_dir(const char *dir)
 {
     struct rw_vfs *vfs = rw_os_env()->vfs;
     return rw_in_bucket(dir) ? RW_OK : vfs->ops->sync_dir(vfs, dir);
+}
+
+int rw_backup_list(const char *dir, int (*each)(void *arg, const char *name), void *arg)
+{
+    struct rw_vfs *vfs = rw_os_env()->vfs;
+    if (rw_in_bucket(dir))
+        return rw_in_bucket_list(dir, each, arg);
+    const int rc = vfs->ops->list(vfs, dir, each, arg);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+int rw_backup_remove(const char *dir, const char *name)
+{
+    struct rw_path path;
+    const int rc = rw_path_join(&path, dir, name, NULL);
+    return rc                  ? rc
+           : rw_in_bucket(dir) ? rw_in_bucket_remove(path.s)
+                               : rw_file_remove(rw_os_env(), path.s);
 }
 
 static int remove_one(void *arg, const char *name)

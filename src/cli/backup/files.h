@@ -39,6 +39,12 @@ bool rw_backup_begins_with(struct rw_backup_copy *c, struct rw_file *in,
  * size is looked at. */
 RW_MUST int rw_backup_check_file(struct rw_backup_copy *c, const char *dir,
                                  const struct rw_backup_file *file);
+/* The same, but it is also read from a bucket. */
+RW_MUST int rw_backup_read_file(struct rw_backup_copy *c, const char *dir,
+                                const struct rw_backup_file *file);
+/* How many of the files pass that check before one is missing or damaged. */
+RW_MUST int rw_backup_count_intact(struct rw_backup_copy *c, const char *dir,
+                                   const struct rw_backup_file *files, size_t n, size_t *ret_n);
 /* Copies it out of the backup to to_dir/<name>, synced. RW_E_CORRUPT as above. */
 RW_MUST int rw_backup_fetch(struct rw_backup_copy *c, const char *dir, const char *to_dir,
                             const struct rw_backup_file *file);
@@ -48,11 +54,22 @@ RW_MUST int rw_backup_duplicate(struct rw_backup_copy *c, const char *dir, const
 
 /* As rw_file_load(), of dir/name. */
 RW_MUST int rw_backup_load_file(const char *dir, const char *name, struct rw_buf *out);
-RW_MUST int rw_backup_load(const char *dir, struct rw_backup *ret_backup);
-RW_MUST int rw_backup_save(const char *dir, const struct rw_backup *b);
+/* The same of a file that a manifest names, into an empty buffer. RW_E_CORRUPT as above. */
+RW_MUST int rw_backup_load_stored(const char *dir, const struct rw_backup_file *file,
+                                  struct rw_buf *out);
+/* Of these, the checksum is left to who reads it. */
+RW_MUST int rw_backup_open_stored(const char *dir, const struct rw_backup_file *file,
+                                  struct rw_file **ret);
+/* The manifest dir/name. */
+RW_MUST int rw_backup_load(const char *dir, const char *name, struct rw_backup *ret_backup);
+RW_MUST int rw_backup_save(const char *dir, const char *name, const struct rw_backup *b);
 
 /* Creates the directory, durably; one that is there is fine. */
 RW_MUST int rw_backup_make_dir(const char *dir);
 RW_MUST int rw_backup_sync_dir(const char *dir);
+/* The names in a directory, which may be missing. A bucket also gives those further down, with
+ * their slashes, and no names of directories. */
+RW_MUST int rw_backup_list(const char *dir, int (*each)(void *arg, const char *name), void *arg);
+RW_MUST int rw_backup_remove(const char *dir, const char *name);
 /* Removes a directory with the files in it; one that is not there is fine. */
 RW_MUST int rw_backup_remove_dir(const char *dir);

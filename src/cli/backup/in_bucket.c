@@ -261,37 +261,62 @@ int rw_in_bucket_put(const char *path, struct rw_file *file, const uint8_t *byte
                     path, n);
 }
 
-struct sifting {
-    const char *dir;
-    const struct rw_backup_files *files;
-    size_t n_found;
-};
-
-static int sift(void *arg, const struct rw_bucket_entry *e)
+int rw_in_bucket_remove(const char *path)
 {
-    struct sifting *s = arg;
-    const char *name = e->key + strlen(key_of(s->dir)) + 1;
-    struct rw_path path;
-    if (strchr(name, '/') || !rw_backup_is_stored_name(name))
-        return RW_OK;
-    if (rw_backup_files_have(s->files, name)) {
-        s->n_found++;
-        return RW_OK;
-    }
-    const int rc = rw_path_join(&path, s->dir, name, NULL);
-    return rc ? rc : run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path.s, 0);
+    return run_call(&(struct rw_bucket_call){.verb = RW_BUCKET_REMOVE}, path, 0);
 }
 
-/* An earlier release takes no lock, and shows only by what it has removed. */
-int rw_in_bucket_keep_only(const char *dir, const struct rw_backup_files *files)
+/* ---- listing ---- */
+
+struct naming {
+    size_t skipped;
+    int (*each)(void *arg, const char *name);
+    void *arg;
+};
+
+static int give_name(void *arg, const struct rw_bucket_entry *e)
 {
-    struct sifting s = {dir, files, 0};
+    const struct naming *n = arg;
+    return strlen(e->key) > n->skipped ? n->each(n->arg, e->key + n->skipped) : RW_OK;
+}
+
+int rw_in_bucket_list(const char *dir, int (*each)(void *arg, const char *name), void *arg)
+{
     struct rw_path folder;
-    int rc = rw_path_join(&folder, dir, "", NULL);
-    if (rc || (rc = list(folder.s, sift, &s)) || s.n_found >= files->n)
-        return rc;
-    return rw_err_set(&failure, RW_E_IO,
-                      "files of %.200s are gone, so this backup is not whole; did another run at "
-                      "the same time? Make it again",
-                      dir);
+    const int rc = rw_path_join(&folder, dir, "", NULL);
+    return rc ? rc
+              : list(folder.s, give_name, &(struct naming){strlen(key_of(folder.s)), each, arg});
+}
+
+struct presence {
+    const struct rw_backup_file *files;
+    bool *is_there;
+    size_t n;
+};
+
+static int see_file(void *arg, const struct rw_bucket_entry *e)
+{
+    const struct presence *p = arg;
+    const char *slash = strrchr(e->key, '/');
+    char stored[80];
+    for (size_t i = 0; slash && i < p->n; i++)
+        if (p->files[i].size == e->bytes) {
+            rw_backup_stored_name(&p->files[i], stored);
+            p->is_there[i] |= strcmp(stored, slash + 1) == 0;
+        }
+    return RW_OK;
+}
+
+int rw_in_bucket_count_present(const char *dir, const struct rw_backup_file *files, size_t n,
+                               size_t *ret_n)
+{
+    struct presence p = {files, rw_zalloc(n + 1), n};
+    struct rw_path folder;
+    int rc = p.is_there ? rw_path_join(&folder, dir, "", NULL) : RW_E_NOMEM;
+    if (!rc && n > 0)
+        rc = list(folder.s, see_file, &p);
+    for (*ret_n = 0; !rc && p.is_there[*ret_n];)
+        ++*ret_n;
+    rw_free(p.is_there);
+    return rc;
 }

@@ -25,5 +25,8 @@ RW_MUST int rw_in_bucket_open_file(const char *path, struct rw_file **ret_file);
 /* The first n bytes of `file`, or of `bytes` where that is NULL. */
 RW_MUST int rw_in_bucket_put(const char *path, struct rw_file *file, const uint8_t *bytes,
                              uint64_t n);
-/* Removes the stored files directly in `dir` that are none of these. All of these must be there. */
-RW_MUST int rw_in_bucket_keep_only(const char *dir, const struct rw_backup_files *files);
+RW_MUST int rw_in_bucket_remove(const char *path);
+/* As rw_backup_list() and rw_backup_count_intact(). */
+RW_MUST int rw_in_bucket_list(const char *dir, int (*each)(void *arg, const char *name), void *arg);
+RW_MUST int rw_in_bucket_count_present(const char *dir, const struct rw_backup_file *files,
+                                       size_t n, size_t *ret_n);

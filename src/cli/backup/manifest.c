@@ -20,6 +20,56 @@
 #define VERSION  "2\n"
 #define CHECKSUM "checksum "
 
+#define VERSION_OF_GENERATION "3\n"
+
+static const char *const fact_words[RW_FACT_KINDS] = {
+    "topic", "default", "configured", "built-in", "committing", "left-out", "lost"};
+
+int rw_backup_add_fact(struct rw_backup *b, enum rw_backup_fact_kind kind, const char *format, ...)
+{
+    struct rw_backup_fact *all = rw_array_grow(b->facts, b->n_facts, &b->cap_facts, sizeof(*all));
+    if (!all)
+        return RW_E_NOMEM;
+    b->facts = all;
+    struct rw_backup_fact *f = &all[b->n_facts];
+    va_list args;
+    va_start(args, format);
+    const int n = vsnprintf(f->text, sizeof(f->text), format, args);
+    va_end(args);
+    if (n < 0 || n >= RW_FACT_BYTES || strchr(f->text, '\n'))
+        return RW_E_TOO_BIG;
+    f->kind = kind;
+    b->n_facts++;
+    return RW_OK;
+}
+
+const char *rw_backup_next_fact(const struct rw_backup *b, enum rw_backup_fact_kind kind,
+                                size_t *at)
+{
+    while (*at < b->n_facts)
+        if (b->facts[(*at)++].kind == kind)
+            return b->facts[*at - 1].text;
+    return NULL;
+}
+
+const char *rw_backup_fact_of(const struct rw_backup *b, enum rw_backup_fact_kind kind,
+                              struct rw_str word)
+{
+    const char *text;
+    for (size_t at = 0; (text = rw_backup_next_fact(b, kind, &at));)
+        if (strncmp(text, word.p, (size_t)word.n) == 0 && text[word.n] == ' ')
+            return text + word.n + 1;
+    return NULL;
+}
+
+int64_t rw_backup_base_of(const struct rw_backup_file *file)
+{
+    int64_t base;
+    const char *suffix;
+    return rw_name_parse(file->name, &base, &suffix) && strcmp(suffix, RW_SUFFIX_LOG) == 0 ? base
+                                                                                           : -1;
+}
+
 int rw_backup_add_file(struct rw_backup_files *files, const struct rw_backup_file *file)
 {
     struct rw_backup_file *at = rw_array_grow(files->at, files->n, &files->cap, sizeof(*at));
@@ -78,6 +128,7 @@ void rw_backup_deinit(struct rw_backup *b)
         rw_backup_log_deinit(&b->logs[i]);
     rw_free(b->logs);
     rw_free(b->files.at);
+    rw_free(b->facts);
     *b = (struct rw_backup){0};
 }
 
@@ -128,8 +179,9 @@ bool rw_backup_files_have(const struct rw_backup_files *files, const char *store
 /* Does it begin with what a backup stores under its own name? *ret_rest: what comes after that. */
 static bool skip_source_name(const char *name, const char **ret_rest)
 {
-    static const char *const whole[] = {RW_EPOCHS_NAME, RW_METADATA_NAME, RW_CONTIGUOUS_NAME,
-                                        RW_IDENTITY_FILE, RW_BACKUP_QUORUM_STATE};
+    static const char *const whole[] = {RW_EPOCHS_NAME,         RW_METADATA_NAME,
+                                        RW_CONTIGUOUS_NAME,     RW_IDENTITY_FILE,
+                                        RW_BACKUP_QUORUM_STATE, RW_BACKUP_USERS};
     static const char *const suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_SNAPSHOT};
     const char *rest = skip_metadata_snapshot(name);
     if (rest && *rest == '.') {
@@ -170,14 +222,22 @@ static bool name_is_plain(const char *name)
     return name[0] && strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && !strchr(name, '/');
 }
 
-static int parse_file(struct rw_backup_files *files, const char *text)
+static int read_file(const char *text, struct rw_backup_file *ret_file)
 {
     struct rw_backup_file f = {0};
     int used = 0;
     if (sscanf(text, "%63s %" SCNu64 " %" SCNx32 "%n", f.name, &f.size, &f.crc, &used) != 3 ||
         text[used] || !name_is_plain(f.name) || f.size > INT64_MAX)
         return RW_E_CORRUPT;
-    return rw_backup_add_file(files, &f);
+    *ret_file = f;
+    return RW_OK;
+}
+
+static int parse_file(struct rw_backup_files *files, const char *text)
+{
+    struct rw_backup_file f;
+    const int rc = read_file(text, &f);
+    return rc ? rc : rw_backup_add_file(files, &f);
 }
 
 static int parse_number(const char *text, int64_t *ret)
@@ -209,6 +269,19 @@ static int parse_log_line(struct rw_backup_log *log, const char *word, const cha
     return RW_OK;
 }
 
+/* "<topic id> <epoch> <seam in hex> <whether it is compacted>" */
+static int parse_origin(struct rw_backup_log *log, const char *text)
+{
+    char id[RW_UUID_TEXT_SIZE], policy[8];
+    int used = 0;
+    if (sscanf(text, "%22s %" SCNd32 " %" SCNx32 " %7s%n", id, &log->epoch, &log->seam, policy,
+               &used) != 4 ||
+        text[used] || !rw_uuid_parse(rw_str(id), &log->topic_id))
+        return RW_E_CORRUPT;
+    log->is_compacted = strcmp(policy, "compact") == 0;
+    return RW_OK;
+}
+
 static int parse_line(struct rw_backup *b, char *line)
 {
     char *rest = strchr(line, ' ');
@@ -230,8 +303,17 @@ static int parse_line(struct rw_backup *b, char *line)
         memcpy(log.name, rest, strlen(rest) + 1);
         return rw_backup_add_log(b, &log);
     }
+    if (b->n && b->is_generation && strcmp(line, "origin") == 0)
+        return parse_origin(&b->logs[b->n - 1], rest);
     if (b->n)
         return parse_log_line(&b->logs[b->n - 1], line, rest);
+    if (b->is_generation && strcmp(line, "users") == 0)
+        return read_file(rest, &b->users);
+    for (int kind = 0; b->is_generation && kind < RW_FACT_KINDS; kind++)
+        if (strcmp(line, fact_words[kind]) == 0)
+            return strlen(rest) < RW_FACT_BYTES
+                       ? rw_backup_add_fact(b, (enum rw_backup_fact_kind)kind, "%s", rest)
+                       : RW_E_CORRUPT;
     if (strcmp(line, "made") == 0)
         return parse_number(rest, &b->made_ms);
     return strcmp(line, "file") == 0 ? parse_file(&b->files, rest) : RW_E_CORRUPT;
@@ -266,7 +348,10 @@ int rw_backup_parse(const char *text, size_t n, struct rw_backup *ret_backup)
     *ret_backup = (struct rw_backup){0};
     if (n < head || memcmp(text, HEAD, head) != 0)
         return RW_E_CORRUPT;
-    if (n < head + version || memcmp(text + head, VERSION, version) != 0)
+    ret_backup->is_generation =
+        n >= head + version && memcmp(text + head, VERSION_OF_GENERATION, version) == 0;
+    if (n < head + version ||
+        (!ret_backup->is_generation && memcmp(text + head, VERSION, version) != 0))
         return RW_E_UNSUPPORTED;
     int rc = check_sum(text, n, &n);
     for (size_t at = head + version; at < n && !rc;) {
@@ -285,19 +370,36 @@ int rw_backup_parse(const char *text, size_t n, struct rw_backup *ret_backup)
 
 /* ---- to text ---- */
 
+static void print_file(struct rw_buf *out, const char *word, const struct rw_backup_file *f)
+{
+    rw_buf_printf(out, "%s %s %" PRIu64 " %08" PRIx32 "\n", word, f->name, f->size, f->crc);
+}
+
 static void print_files(struct rw_buf *out, const struct rw_backup_files *files)
 {
     for (size_t i = 0; i < files->n; i++)
-        rw_buf_printf(out, "file %s %" PRIu64 " %08" PRIx32 "\n", files->at[i].name,
-                      files->at[i].size, files->at[i].crc);
+        print_file(out, "file", &files->at[i]);
+}
+
+static void print_origin(struct rw_buf *out, const struct rw_backup_log *log)
+{
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(log->topic_id, id);
+    rw_buf_printf(out, "origin %s %" PRId32 " %08" PRIx32 " %s\n", id, log->epoch, log->seam,
+                  log->is_compacted ? "compact" : "delete");
 }
 
 void rw_backup_print(struct rw_buf *out, const struct rw_backup *b)
 {
     size_t from = out->n;
-    rw_buf_printf(out, HEAD VERSION "made %" PRId64 "\n%s%s", b->made_ms, b->data ? "data\n" : "",
-                  b->is_incomplete ? "incomplete\n" : "");
+    rw_buf_printf(out, HEAD "%smade %" PRId64 "\n%s%s",
+                  b->is_generation ? VERSION_OF_GENERATION : VERSION, b->made_ms,
+                  b->data ? "data\n" : "", b->is_incomplete ? "incomplete\n" : "");
     print_files(out, &b->files);
+    if (b->users.name[0])
+        print_file(out, "users", &b->users);
+    for (size_t i = 0; i < b->n_facts; i++)
+        rw_buf_printf(out, "%s %s\n", fact_words[b->facts[i].kind], b->facts[i].text);
     for (size_t i = 0; i < b->n; i++) {
         const struct rw_backup_log *log = &b->logs[i];
         rw_buf_printf(out,
@@ -306,6 +408,8 @@ void rw_backup_print(struct rw_buf *out, const struct rw_backup *b)
                       log->name, log->start, log->end, log->recovery, log->damaged);
         if (log->high_watermark >= 0)
             rw_buf_printf(out, "high-watermark %" PRId64 "\n", log->high_watermark);
+        if (b->is_generation)
+            print_origin(out, log);
         print_files(out, &log->files);
     }
     if (!out->failed)

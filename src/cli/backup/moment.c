@@ -202,6 +202,15 @@ int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
     return rw_client_fail(err, RW_E_AGAIN, "transactions follow each other too fast to tell apart");
 }
 
+int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at)
+{
+    const struct transaction *t;
+    while ((t = rw_map_next(&m->open, at)))
+        if (t->status == PREPARE_COMMIT)
+            return t->producer_id;
+    return -1;
+}
+
 /* ---- in a data directory ---- */
 
 struct survey {

@@ -34,6 +34,9 @@ RW_MUST int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void 
 /* All of these steps for a data directory. */
 RW_MUST int rw_moment_fix_in(struct rw_moment *m, struct rw_log_home *home, const char *data_dir,
                              struct rw_client_err *err);
+/* The next producer from *at on, which begins at 0, whose transaction was decided to commit and may
+ * lack markers. -1: there is no more. */
+int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at);
 /* Where the backup of that log ends. */
 RW_MUST int rw_moment_cut(const struct rw_moment *m, const char *name, struct rw_log *log,
                           int64_t *ret_end);

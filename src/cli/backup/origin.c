@@ -65,6 +65,8 @@ struct rw_uuid rw_backup_topic_id(const char *dir, const struct rw_backup_log *l
 {
     struct rw_buf text = {0};
     struct rw_uuid id;
+    if (!rw_uuid_is_zero(log->topic_id))
+        return log->topic_id;
     load_stored(dir, &log->files, RW_METADATA_NAME, &text);
     bool is_known = rw_uuid_parse(value_of(&text, "topic_id: "), &id);
     rw_buf_deinit(&text);

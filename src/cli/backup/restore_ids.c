@@ -5,12 +5,19 @@
  */
 #include "cli/backup/restore_ids.h"
 
+#include "broker/controller/producer_floor.h"
 #include "broker/quorum/metalog.h"
 #include "meta/replay.h"
 #include "os/os.h"
 #include "wire/messages.h"
 
 enum { IDS_PER_MS = 4096 }; /* they stay below 2^53, which JavaScript counts exactly, until 2039 */
+
+int rw_restore_leave_producer_floor(const char *data_dir)
+{
+    return rw_producer_floor_write(rw_os_env(), data_dir,
+                                   rw_wall_ms(rw_os_env()->clock) * IDS_PER_MS);
+}
 
 int rw_restore_skip_producer_ids(const char *data_dir)
 {

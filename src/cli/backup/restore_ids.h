@@ -8,5 +8,8 @@
     "For a cluster: start it first, then the others with empty folders, and run "                  \
     "'rollway cluster grow'"
 
+/* For a metadata log that must stay as it is: the node skips them once it is the active controller.
+ */
+RW_MUST int rw_restore_leave_producer_floor(const char *data_dir);
 /* In the metadata log of the data directory, which nobody has open. */
 RW_MUST int rw_restore_skip_producer_ids(const char *data_dir);

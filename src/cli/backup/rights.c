@@ -1,6 +1,12 @@
-/* The answers lie in the list's arena, so the records point into them. */
-#include "cli/backup/rights.h"
+/* A cluster's ACLs, quotas and users. The answers lie in the list's arena, so the records point
+ * into them. */
+#include "cli/backup/cluster.h"
 
+#include <inttypes.h>
+#include "cli/backup/users.h"
+#include "log/checkpoint.h"
+#include "os/os.h"
+#include "tls/seal.h"
 #include "wire/error.h"
 
 enum { ANY = 1 }; /* in a filter of ACLs */
@@ -88,29 +94,83 @@ static int add_quotas(struct rw_cli_client *client, struct rw_meta_records *list
     return RW_OK;
 }
 
-static int warn_of_users(struct rw_cli_client *client, struct rw_arena *arena)
+/* A broker leaves out in silence the topics that a caller may not see. Who may see a topic of any
+ * name is told that it does not exist. */
+static int check_sight(struct rw_cluster_copy *c)
 {
-    const struct rw_describe_user_scram_credentials_request all = {.n_users = -1};
-    void *response = NULL;
-    const int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_DESCRIBE_USER_SCRAM_CREDENTIALS,
-                                      INT16_MAX, &all, arena, &response);
-    const struct rw_describe_user_scram_credentials_response *m = response;
-    if (rc)
+    struct rw_cluster *cluster = c->client->cluster;
+    char text[32];
+    const char *name = text;
+    (void)snprintf(text, sizeof(text), "%016" PRIx64, rw_rand_u64(rw_os_env()->rand));
+    const int rc = rw_cluster_refresh(cluster, &name, 1, false, &c->client->err);
+    const struct rw_topic *t = rw_cluster_topic(cluster, name);
+    if (rc || !t || t->error != RW_KERR_TOPIC_AUTHORIZATION_FAILED)
         return rc;
-    if (m->error_code)
-        return rw_client_fail_kafka(&client->err, m->error_code, NULL, 0, "the users");
-    if (m->n_results > 0)
-        rw_cli_note(client->cli,
-                    "SCRAM users (%d) are not in the backup, because brokers keep their "
-                    "credentials to themselves: make them again after a restore",
-                    m->n_results);
-    return RW_OK;
+    return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                                  "any topics that this user may not see; a super user sees all");
 }
 
-int rw_backup_add_rights(struct rw_cli_client *client, struct rw_meta_records *list)
+int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
-    int rc = add_acls(client, list);
+    int rc = add_acls(c->client, list);
+    rc = rc ? rc : add_quotas(c->client, list);
+    return rc ? rc : check_sight(c);
+}
+
+/* ---- users ---- */
+
+static int count_users(struct rw_cli_client *client, int32_t *ret_n)
+{
+    const struct rw_describe_user_scram_credentials_request all = {.n_users = -1};
+    struct rw_arena arena;
+    void *response = NULL;
+    rw_arena_init(&arena, 0);
+    int rc = rw_cli_client_call(client, RW_ANY_NODE, RW_API_DESCRIBE_USER_SCRAM_CREDENTIALS,
+                                INT16_MAX, &all, &arena, &response);
+    const struct rw_describe_user_scram_credentials_response *m = response;
+    if (!rc && m->error_code)
+        rc = rw_client_fail_kafka(&client->err, m->error_code, NULL, 0, "the users");
     if (!rc)
-        rc = add_quotas(client, list);
-    return rc ? rc : warn_of_users(client, list->arena);
+        *ret_n = m->n_results;
+    rw_arena_deinit(&arena);
+    return rc;
+}
+
+static int write_sealed(struct rw_cluster_copy *c, const struct rw_buf *lines)
+{
+    const struct rw_env *env = rw_os_env();
+    struct rw_buf sealed = {0};
+    struct rw_path path;
+    struct rw_err err;
+    int rc = rw_seal(env->rand, rw_str(rw_buf_cstr(&c->passphrase)), rw_slice(lines->p, lines->n),
+                     &sealed, &err);
+    if (rc) {
+        rw_client_fail(&c->client->err, rc, "the users cannot be encrypted: %s", err.text);
+    } else {
+        rc = rw_path_join(&path, c->stage.s, RW_BACKUP_USERS, NULL);
+        rc = rc ? rc : rw_file_replace(env, path.s, sealed.p, sealed.n, true);
+        rc = rc ? rw_cluster_copy_cannot_write(c, rc) : RW_OK;
+    }
+    rw_buf_deinit(&sealed);
+    return rc;
+}
+
+int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
+{
+    struct rw_buf lines = {0};
+    int32_t n = 0;
+    int rc = count_users(c->client, &n);
+    if (rc || n <= 0)
+        return rc;
+    if (c->passphrase.n == 0)
+        return rw_cluster_copy_remark(
+            c, RW_FACT_LEFT_OUT, "SCRAM users (%d), because no --passphrase-file was given", n);
+    rc = rw_backup_fetch_users(c->client, &lines);
+    if (rc == RW_E_UNSUPPORTED)
+        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "SCRAM users (%d), because %s", n,
+                                    c->client->err.text);
+    else if (!rc)
+        *ret_is_written = (rc = write_sealed(c, &lines)) == RW_OK;
+    rw_buf_deinit(&lines);
+    return rc;
 }

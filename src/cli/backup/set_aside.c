@@ -62,5 +62,5 @@ int rw_backup_set_aside(struct rw_backup_copy *c, const struct rw_backup *backup
         rc = rw_backup_sync_dir(ret_path->s);
     struct rw_backup_log only = *log;
     const struct rw_backup alone = {.made_ms = backup->made_ms, .logs = &only, .n = 1};
-    return rc ? rc : rw_backup_save(ret_path->s, &alone);
+    return rc ? rc : rw_backup_save(ret_path->s, RW_BACKUP_MANIFEST, &alone);
 }

@@ -184,6 +184,12 @@ void rw_replica_close(struct rw_replica_reader *r)
     rw_arena_deinit(&r->arena);
 }
 
+void rw_replica_seek(struct rw_replica_reader *r, int64_t offset)
+{
+    r->at = offset;
+    r->left = rw_slice(NULL, 0);
+}
+
 int rw_replica_next(struct rw_replica_reader *r, struct rw_client_err *err)
 {
     for (bool is_fresh = false; r->at < r->end;) {

@@ -37,5 +37,7 @@ RW_MUST int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_ho
                                    const char *dir, struct rw_client_err *err);
 void rw_replica_close(struct rw_replica_reader *r);
 
+/* Also backwards. */
+void rw_replica_seek(struct rw_replica_reader *r, int64_t offset);
 /* 1, or 0 at the end. RW_E_CORRUPT: it is damaged there. RW_E_RANGE: retention came first. */
 int rw_replica_next(struct rw_replica_reader *r, struct rw_client_err *err);

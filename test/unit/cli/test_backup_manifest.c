@@ -134,9 +134,34 @@ static void stored_names(void **state)
     assert_false(rw_backup_is_stored_name("00000000000000000000.index.000000ab"));
 }
 
+static void generation_keeps_its_bytes(void **state)
+{
+    static const char text[] = "rollway-backup 3\nmade 1700000000000\ndata\n"
+                               "users scram-users 200 0000abcd\n"
+                               "topic t AAAAAAAAAAAAAAAAAAAAAg 3\nconfigured retention.ms -1\n"
+                               "left-out a sentence\n"
+                               "log t-0\nstart 5\nend 9\nrecovery 9\ndamaged 0\n"
+                               "origin AAAAAAAAAAAAAAAAAAAAAg 7 00c0ffef compact\n"
+                               "file 00000000000000000004.log 300 12345678\n";
+    struct rw_buf written = {0}, again = {0};
+    struct rw_backup b;
+    (void)state;
+    rw_buf_printf(&written, "%schecksum %08x\n", text, rw_crc32c(0, text, sizeof(text) - 1));
+    assert_int_equal(rw_backup_parse((const char *)written.p, written.n, &b), RW_OK);
+    assert_string_equal(rw_backup_fact_of(&b, RW_FACT_CONFIGURED, rw_str("retention.ms")), "-1");
+    assert_null(rw_backup_fact_of(&b, RW_FACT_CONFIGURED, rw_str("retention")));
+    assert_int_equal(rw_backup_base_of(&b.logs[0].files.at[0]), 4);
+    rw_backup_print(&again, &b);
+    assert_string_equal(rw_buf_cstr(&again), rw_buf_cstr(&written));
+    rw_backup_deinit(&b);
+    rw_buf_deinit(&written);
+    rw_buf_deinit(&again);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(there_and_back), cmocka_unit_test(refused),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(generation_keeps_its_bytes),
+                                       cmocka_unit_test(there_and_back), cmocka_unit_test(refused),
                                        cmocka_unit_test(stored_names)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

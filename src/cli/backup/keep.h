@@ -1,0 +1,24 @@
+/* The rule of which generations to keep. Pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A generation stays if any part says so. 0: that part keeps none. Days, weeks and months are those
+ * of UTC, and weeks begin on Monday. */
+struct rw_keep_rule {
+    int64_t last;      /* so many of the newest */
+    int64_t within_ms; /* before the newest, so that nothing ages out while no backup succeeds */
+    int64_t daily, weekly, monthly; /* the newest of each of so many periods that have one */
+};
+
+struct rw_keep_item {
+    int64_t made_ms;
+    bool reports_loss; /* the one before it has records that the source has lost */
+    const char *why;   /* the result: it stays for this reason; NULL: it goes */
+};
+
+bool rw_keep_rule_is_empty(const struct rw_keep_rule *rule);
+/* Oldest first. The newest always stays, and so do the two on either side of a loss. */
+void rw_keep_decide(const struct rw_keep_rule *rule, struct rw_keep_item *items, size_t n);

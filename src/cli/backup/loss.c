@@ -1,0 +1,108 @@
+/*
+ * Tells a cluster that has deleted topics from one that has lost everything. Nodes that come up
+ * empty may have the old cluster id, and clients create topics with the old names at once. But
+ * topic ids are random, so one that is still there proves that the metadata has survived.
+ *
+ * A cluster without such a proof must have each partition's offsets, as after a restore.
+ */
+#include "cli/backup/cluster.h"
+
+#include <inttypes.h>
+#include "base/text.h"
+#include "cli/backup/origin.h"
+#include "cli/backup/verify.h"
+#include "client/consumer.h"
+
+/* The topic that now has the name of that log's. NULL: none. */
+static struct rw_topic *namesake_of(const struct rw_cluster_copy *c,
+                                    const struct rw_backup_log *log, int32_t *ret_partition)
+{
+    char name[sizeof(log->name)];
+    return rw_name_partition(log->name, name, ret_partition)
+               ? rw_cluster_topic(c->client->cluster, name)
+               : NULL;
+}
+
+static bool has_survived(const struct rw_cluster_copy *c, const struct rw_backup_log *log)
+{
+    struct rw_path dir;
+    int32_t partition = 0;
+    const struct rw_topic *t = namesake_of(c, log, &partition);
+    return t && !rw_generation_dir_of(&c->before, log, &dir) &&
+           rw_uuid_eq(t->id, rw_backup_topic_id(dir.s, log));
+}
+
+static bool is_same_life(const struct rw_cluster_copy *c)
+{
+    const struct rw_backup *before = &c->before.manifest;
+    const struct rw_cluster *cluster = c->client->cluster;
+    for (int i = 0; i < cluster->n_topics; i++) {
+        const char *was =
+            rw_backup_fact_of(before, RW_FACT_TOPIC, rw_str(cluster->topics[i]->name));
+        char id[RW_UUID_TEXT_SIZE];
+        rw_uuid_format(cluster->topics[i]->id, id);
+        if (was && rw_text_begins(rw_str(was), id))
+            return true;
+    }
+    for (size_t i = 0; !before->is_generation && i < before->n; i++)
+        if (has_survived(c, &before->logs[i]))
+            return true;
+    return false;
+}
+
+/* A restore makes the coordinators' logs anew. */
+static bool has_records_of_clients(const struct rw_backup_log *log)
+{
+    return log->end > log->start && rw_backup_rank(log->name) == 1;
+}
+
+static int end_of_namesake(struct rw_cluster_copy *c, const struct rw_backup_log *log,
+                           int64_t *ret_end)
+{
+    int32_t partition = 0;
+    struct rw_topic *t = namesake_of(c, log, &partition);
+    *ret_end = 0;
+    return t && partition < t->n_partitions
+               ? rw_list_offsets(c->client->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
+                                 ret_end, &c->client->err)
+               : RW_OK;
+}
+
+static int check_new_life(struct rw_cluster_copy *c)
+{
+    const struct rw_backup *before = &c->before.manifest;
+    const struct rw_backup_log *first = NULL;
+    size_t n_lost = 0;
+    int rc = RW_OK;
+    for (size_t i = 0; !rc && i < before->n; i++) {
+        int64_t end = 0;
+        if (has_records_of_clients(&before->logs[i]) &&
+            !(rc = end_of_namesake(c, &before->logs[i], &end)) && end < before->logs[i].end &&
+            n_lost++ == 0)
+            first = &before->logs[i];
+    }
+    if (!rc && first && !c->accepts_loss)
+        return rw_cli_fail(c->client->cli, RW_EXIT_UNHEALTHY,
+                           "restore it with rollway cluster restore; if the records are to be "
+                           "gone, back up once with --accept-loss",
+                           "no backup was made: the cluster has begun anew, and lacks the records "
+                           "that generation %s has in %s (partitions in all: %zu)",
+                           c->before.name.id, first->name, n_lost);
+    if (!rc && first)
+        rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
+                                    "the cluster began anew without %s (partitions in all: %zu)",
+                                    first->name, n_lost);
+    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+}
+
+int rw_cluster_copy_check_life(struct rw_cluster_copy *c)
+{
+    const struct rw_backup *before = &c->before.manifest;
+    if (!is_same_life(c))
+        return check_new_life(c);
+    for (size_t i = 0; i < before->n; i++)
+        if (has_records_of_clients(&before->logs[i]) && !has_survived(c, &before->logs[i]))
+            rw_cli_note(c->client->cli, "%s was deleted; generation %s is the last that has it",
+                        before->logs[i].name, c->before.name.id);
+    return RW_EXIT_OK;
+}

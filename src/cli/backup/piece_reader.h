@@ -1,0 +1,38 @@
+/* The batches of one log of a backup, in order and checked. */
+#pragma once
+
+#include "batch/batch.h"
+#include "cli/backup/files.h"
+
+struct rw_piece_reader {
+    /* The batch that rw_piece_reader_next() gave. */
+    struct rw_batch batch;
+    struct rw_slice bytes;
+
+    /* piece_reader.c's. */
+    const char *dir;
+    const struct rw_backup_files *files;
+    size_t index;
+    struct rw_file *file;
+    uint64_t read; /* of the file */
+    uint32_t crc;  /* of that */
+    int64_t from;
+    struct rw_buf buf;
+    size_t used;
+};
+
+/* dir: where the log's files lie. It begins with the batch that has offset `from` or follows it. */
+void rw_piece_reader_init(struct rw_piece_reader *r, const char *dir,
+                          const struct rw_backup_log *log, int64_t from);
+void rw_piece_reader_deinit(struct rw_piece_reader *r);
+/* 1, or 0 at the end. RW_E_CORRUPT, RW_E_NOT_FOUND, RW_E_CANCELED, or a failure to read. */
+int rw_piece_reader_next(struct rw_piece_reader *r);
+
+/* Where its first piece begins, which for a tiered log may be above its start. */
+int64_t rw_pieces_begin(const struct rw_backup_log *log);
+/* Makes the log anew in the empty directory `to`, with its indexes, producers and leader epochs. */
+RW_MUST int rw_pieces_replay(struct rw_backup_copy *c, const char *dir,
+                             const struct rw_backup_log *log, const char *to);
+/* Opens or creates a log that takes batches of any size and age as they are. */
+RW_MUST int rw_pieces_open_log(const char *dir, struct rw_uuid topic_id, struct rw_log **ret_log);
+RW_MUST int rw_pieces_append(struct rw_log *log, struct rw_slice batch);

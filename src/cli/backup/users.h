@@ -1,0 +1,24 @@
+/* The SCRAM users of a backup: one line for each stored key as the broker tells it (wire/backup.h),
+ * all encrypted under the operator's passphrase (tls/seal.h). All return an exit code. */
+#pragma once
+
+#include "cli/backup/generations.h"
+#include "cli/connect.h"
+#include "meta/records.h"
+
+#define RW_OPTION_PASSPHRASE                                                                       \
+    {                                                                                              \
+        "passphrase-file", 0, RW_OPT_STRING, "FILE",                                               \
+            "its first line encrypts the users; default: $ROLLWAY_BACKUP_PASSPHRASE", "file"       \
+    }
+
+/* By that option. `out` stays empty if none was given. */
+int rw_backup_passphrase(struct rw_cli *cli, struct rw_buf *out);
+/* Appends the lines to `out`. RW_E_UNSUPPORTED: the broker tells no keys. A result code, with
+ * client->err. */
+RW_MUST int rw_backup_fetch_users(struct rw_cli_client *client, struct rw_buf *out);
+/* A result code. */
+RW_MUST int rw_backup_parse_users(struct rw_str lines, struct rw_meta_records *list);
+/* Adds a generation's to the list, unless it has none or --no-users was given. */
+int rw_backup_read_users(struct rw_backup_place *place, const struct rw_loaded_generation *g,
+                         struct rw_meta_records *list);
