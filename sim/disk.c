@@ -46,6 +46,11 @@ static bool fault_is_due(uint64_t *seen, uint64_t at)
     return ++*seen == at;
 }
 
+static bool error_is_due(const struct rw_sim_disk *d, uint64_t *seen, uint64_t at)
+{
+    return ++*seen >= at && at > 0 && *seen - at <= d->faults.repeats;
+}
+
 static void trace(struct rw_sim_disk *d, uint64_t v)
 {
     d->stats.trace = (d->stats.trace ^ v) * 1099511628211u;
@@ -65,9 +70,9 @@ static struct step begin_operation(struct rw_sim_disk *d, enum rw_sim_op op, con
     if (op == RW_SIM_OP_WRITE || op == RW_SIM_OP_RESERVE || op == RW_SIM_OP_OPEN)
         if (fault_is_due(&d->seen.full_at, d->faults.full_at))
             s = (struct step){op, op == RW_SIM_OP_WRITE, true, RW_E_FULL};
-    if ((op == RW_SIM_OP_READ && fault_is_due(&d->seen.read_at, d->faults.read_at)) ||
-        (op == RW_SIM_OP_WRITE && fault_is_due(&d->seen.write_at, d->faults.write_at)) ||
-        (is_sync && fault_is_due(&d->seen.sync_at, d->faults.sync_at)))
+    if ((op == RW_SIM_OP_READ && error_is_due(d, &d->seen.read_at, d->faults.read_at)) ||
+        (op == RW_SIM_OP_WRITE && error_is_due(d, &d->seen.write_at, d->faults.write_at)) ||
+        (is_sync && error_is_due(d, &d->seen.sync_at, d->faults.sync_at)))
         s = (struct step){op, op == RW_SIM_OP_WRITE, true, RW_E_IO};
     if (op != RW_SIM_OP_READ) {
         d->stats.changes++;
@@ -231,6 +236,10 @@ static int sim_open(struct rw_vfs *v, const char *path, unsigned flags, struct r
         if (code)
             return code;
     }
+    if (t.inode->is_to_evict && (flags & RW_OPEN_WRITE)) {
+        sim_changes_reread(t.inode);
+        t.inode->is_to_evict = false;
+    }
     size_t n = strlen(path) + 1;
     struct sim_file *f = rw_alloc(sizeof(*f) + n);
     if (!f)
@@ -322,6 +331,7 @@ static int sim_sync(struct rw_file *f)
     if (s.code && !d->cut) {
         sim_changes_gamble(d, i);
         file_of(f)->sync_failed = true;
+        i->is_to_evict = d->faults.evicts;
     } else if (s.run && !d->faults.sync_lies) {
         sim_changes_commit(i);
     }

@@ -54,6 +54,8 @@ struct rw_sim_faults {
     uint64_t read_at; /* the n-th read, write, sync fails with RW_E_IO */
     uint64_t write_at;
     uint64_t sync_at;
+    uint64_t repeats; /* so many of its kind fail after it too */
+    bool evicts; /* the pages of a failed sync leave the cache before the file is written again */
     uint64_t full_at;   /* the n-th write, reserve or creating open fails with RW_E_FULL */
     bool sync_lies;     /* planted bug: file syncs answer RW_OK and do nothing */
     bool sync_dir_lies; /* the same for directories */

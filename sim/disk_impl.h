@@ -35,6 +35,7 @@ struct sim_inode {
     bool is_dir;
     bool marked;                    /* reachable, during the collection of garbage */
     bool evicted;                   /* nobody has read or written since the cache was given up */
+    bool is_to_evict;               /* a sync has failed, and the cache still has its pages */
     struct rw_buf current;          /* what reads see */
     struct rw_buf durable;          /* what survives for sure */
     struct rw_link changes;         /* sim_change, in order */

@@ -61,8 +61,8 @@ groups:
         annotations:
           summary: '{{ $value }} partitions on {{ $labels.instance }} can not be written'
           description: >-
-            Writing to their disk failed. The broker's log and dmesg name the cause. When the disk is sound, restart the
-            broker: it reads what is really there. See docs/operations/durability.md.
+            Writing to their disk failed. The broker's log and dmesg name the cause. They return when the disk is sound,
+            unless `rollway cluster health` asks for a restart. See docs/operations/durability.md.
 
       - alert: RollwayPartitionsLeaderless
         expr: rollway_cluster_unavailable_partitions > rollway_kafka_partitions_offline

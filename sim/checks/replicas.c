@@ -408,13 +408,25 @@ static void pass_over(const struct rw_sim_history *h, struct rw_sim_replica *see
         seen->compared = least(h->end, below);
 }
 
+static void check_offline(struct rw_sim_node *n, const struct rw_partition *p)
+{
+    const unsigned damaging = RW_SIM_LIES & ~(1u << RW_SIM_IO_ERRORS | 1u << RW_SIM_LAZY_FLUSH);
+    history_of(p)->replicas[n->id].incarnation = 0; /* it returns as after a crash */
+    if (!p->reopen.needs_restart)
+        return;
+    RW_SIM_CHECK(rw_sim_plan.kinds & damaging, "%s-%d needs a restart, though its files are whole",
+                 p->topic, p->index);
+    if (n->is_tended && !n->is_starved)
+        rw_sim_node_stop(n); /* as its operator is told to */
+}
+
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
     RW_SIM_CHECK(!part->offline || rw_sim_node_excuse_failure(n), "%s-%d is offline", p->topic,
                  p->index);
-    if (part->offline && n->is_tended && !n->is_starved)
-        rw_sim_node_stop(n); /* as its operator is told to */
+    if (part->offline)
+        check_offline(n, p);
     if (p->files.state == RW_FILES_CUTTING)
         check_cut(n, p);
     if (!part->recovered || part->offline)

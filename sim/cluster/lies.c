@@ -67,7 +67,9 @@ static void lie_before_start(struct rw_sim_node *n)
 
 static void fail_an_operation(struct rw_sim_node *n)
 {
-    struct rw_sim_faults faults = {0};
+    struct rw_sim_faults faults = {.repeats =
+                                       rw_sim_chance(50) ? 0 : (uint64_t)rw_sim_spread(1, 20)};
+    faults.evicts = rw_sim_chance(50);
     uint64_t *const counts[] = {&faults.read_at, &faults.write_at, &faults.sync_at};
     const int which = rw_sim_below(3);
     *counts[which] = (uint64_t)rw_sim_spread(1, 60);

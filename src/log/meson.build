@@ -6,7 +6,7 @@ log_lib = static_library('rw_log',
   'log.c', 'zeros_ahead.c', 'gather.c', 'append.c', 'direct.c', 'tail.c', 'roll.c', 'flush.c', 'read.c', 'headers.c', 'index_repair.c', 'time.c', 'retain.c', 'tiered.c', 'truncate_to_offset.c', 'truncate_batch.c',
   'kafka_cleaner_checkpoint.c', 'contiguous.c', 'hole.c', 'labels.c', 'summary.c', 'recover.c',
   'resume.c',
-  'resume_file.c', 'producers_replay.c', 'producers_recall.c', 'refresh.c', 'verify.c', 'repair.c', 'scrub.c', 'remove.c', 'copy_aside.c', 'identity.c', 'offset_table.c', 'inventory.c', 'judge.c', 'dir.c', 'journal.c', 'pressure.c',
+  'resume_file.c', 'producers_replay.c', 'producers_recall.c', 'refresh.c', 'verify.c', 'repair.c', 'scrub.c', 'remove.c', 'copy_aside.c', 'write_again.c', 'identity.c', 'offset_table.c', 'inventory.c', 'judge.c', 'dir.c', 'journal.c', 'pressure.c',
   'compact/backlog.c', 'compact/pass.c', 'compact/key_map.c', 'compact/copy.c', 'compact/filter.c', 'compact/output.c', 'compact/swap.c', 'compact/swap_recover.c',
   include_directories: inc, dependencies: [base, batch], pic: true)
 log = declare_dependency(link_with: log_lib, include_directories: inc, dependencies: [base, batch])

@@ -58,10 +58,23 @@ static enum rw_files_action when_queued(struct rw_files *f, enum rw_files_event 
     return enter(f, RW_FILES_OPENING, RW_FILES_BEGIN_OPEN);
 }
 
+/* A cut was decided for the log as it was. The follower decides again for the one that is found. */
+static enum rw_files_action retry(struct rw_files *f, struct rw_files_use use)
+{
+    RW_ASSERT(use.offline && f->fate == RW_FATE_STAY);
+    if (use.busy || (f->state != RW_FILES_OPEN && f->state != RW_FILES_CLOSED))
+        return RW_FILES_WAIT;
+    f->to_cut = false;
+    return f->state == RW_FILES_OPEN ? enter(f, RW_FILES_CLOSING, RW_FILES_BEGIN_CLOSE)
+                                     : enter(f, RW_FILES_QUEUED, RW_FILES_QUEUE);
+}
+
 enum rw_files_action rw_files_step(struct rw_files *f, enum rw_files_event event,
                                    struct rw_files_use use)
 {
     const bool done = event == RW_FILES_DONE;
+    if (event == RW_FILES_RETRY)
+        return retry(f, use);
     switch (f->state) {
     case RW_FILES_CLOSED:
         return when_closed(f, use);
@@ -79,6 +92,8 @@ enum rw_files_action rw_files_step(struct rw_files *f, enum rw_files_event event
     case RW_FILES_CUTTING:
         return done ? when_open(f, false, use) : RW_FILES_WAIT;
     case RW_FILES_CLOSING:
+        if (event == RW_FILES_FAILED)
+            return when_open(f, false, use);
         return done ? when_closed(f, use) : RW_FILES_WAIT;
     case RW_FILES_ENDING:
         return done ? RW_FILES_FORGET : RW_FILES_WAIT;

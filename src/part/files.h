@@ -8,6 +8,7 @@
  *     | +--> ENDING <-- the replica leaves -------+ |     +--> CUTTING --+
  *     +------------------- CLOSING <-- idle --------+
  *
+ * A log that has failed moves only by RW_FILES_RETRY: from OPEN to CLOSED, and from there to OPEN.
  * Wishes (to_prune, to_cut, fate) may be set in any state; a step acts on them when it can.
  */
 #pragma once
@@ -39,9 +40,10 @@ enum rw_files_event {
     RW_FILES_TURN,    /* QUEUED: their job may begin */
     RW_FILES_DEQUEUE, /* QUEUED: see whether they are still wanted */
     RW_FILES_IDLE,    /* OPEN: nobody has used them lately */
+    RW_FILES_RETRY,   /* OPEN, CLOSED: the log has failed, and the disk may work again */
     RW_FILES_DONE,    /* the job has ended */
     RW_FILES_NO_ROOM, /* OPENING: no space, descriptors or memory */
-    RW_FILES_FAILED   /* OPENING: for good */
+    RW_FILES_FAILED   /* OPENING: they stay closed. CLOSING: they stay open */
 };
 
 /* What others do with the log at this moment. */

@@ -85,6 +85,7 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
     if (!same_epoch) {
         p->epoch_start = p->end;
         p->deleted = p->start;
+        p->yields = false;
     }
     /* One that was catching up has been told of records that only others have synced. */
     if (e->role == RW_PART_LEADER && p->is_outside && p->leader_epoch >= 0)
@@ -116,14 +117,23 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
         p->holds[i].until = rw_min(p->holds[i].until, p->end);
 }
 
+/* A log that has failed may come back shorter. Its leader counts on what was durable. A leader's
+ * followers may have copied all the rest, so in this epoch no other records may take its place. */
+static bool comes_back_short(const struct rw_part *p, int64_t end)
+{
+    return p->offline && p->recovered &&
+           end < (p->role == RW_PART_LEADER ? p->end : rw_part_mark(p, RW_MARK_DURABLE));
+}
+
 /* Markers above the checkpoint may be on this replica alone. Their transactions begin above it
  * too: see rw_part_checkpoint(). */
 static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
 {
+    p->has_lost |= e->has_lost || comes_back_short(p, e->end);
+    p->has_hole |= e->has_hole;
+    p->offline = false;
     take_positions(p, e, e->high_watermark);
     p->had = p->durable_policy ? e->high_watermark : 0; /* else a power cut may take them */
-    p->has_lost = e->has_lost;
-    p->has_hole = e->has_hole;
     p->is_filling = e->high_watermark <= p->local_start;
     p->holds[0] = (struct rw_part_hold){.floor = p->high_watermark, .until = p->end};
     p->holds[1].until = 0;
@@ -241,6 +251,10 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         if (leads(p))
             rw_isr_consider_shrinking(&p->isr, p->end, e->now_ms - e->lag_max_ms);
         break;
+    case RW_PART_OVERTAKEN:
+        RW_ASSERT(p->role == RW_PART_LEADER);
+        p->yields = true;
+        break;
     case RW_PART_PROPOSAL_SENT:
         p->isr.proposal = RW_PROPOSAL_SENT;
         break;
@@ -318,11 +332,12 @@ void rw_part_step(struct rw_part *p, const struct rw_part_event *event, struct r
 
     struct rw_part_out out = {.role_changed = p->role != before.role || p->leader != before.leader,
                               .failed = p->offline && !before.offline,
+                              .returned = before.offline && !p->offline,
                               .flush_wanted =
                                   !p->offline && p->durable_policy && p->durable < p->end};
     for (int m = 0; m < RW_MARKS; m++)
         out.mark_moved[m] = rw_part_mark(p, (enum rw_mark)m) != marks[m];
-    out.readable_moved = out.role_changed || p->recovered != before.recovered ||
+    out.readable_moved = out.role_changed || out.returned || p->recovered != before.recovered ||
                          p->leader_epoch != before.leader_epoch ||
                          p->high_watermark != before.high_watermark || p->start != before.start ||
                          rw_part_last_stable(p) != rw_part_last_stable(&before);

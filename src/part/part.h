@@ -50,7 +50,7 @@ struct rw_part {
     enum rw_part_role role;
     int32_t leader, leader_epoch;
     bool recovered; /* the positions are those of the log */
-    bool offline;   /* its log failed; nothing but a restart helps */
+    bool offline;   /* its log has failed, and has not been recovered since */
     bool durable_policy;
     bool is_outside;    /* it is no candidate for the lead: see meta/plan.h */
     bool is_doubted;    /* it is a last known replica */
@@ -59,6 +59,7 @@ struct rw_part {
     bool has_lost;      /* records that were durable, and the controller does not doubt it yet */
     bool has_hole;      /* before its end, which only a new copy of the log can mend */
     bool must_agree;
+    bool yields;         /* leader: it takes no more records in this epoch; see handback.h */
     int32_t in_sync_min; /* min.insync.replicas */
     int32_t agree_from;  /* the first leader epoch in which it may have to agree; 0: none */
     int32_t told_epoch;  /* the last whose leader has found that its log continues this one */
@@ -95,6 +96,7 @@ enum rw_part_event_kind {
     /* A leader's. */
     RW_PART_FETCHED,     /* follower, broker_epoch, copy_number, start, end */
     RW_PART_LAG_CHECKED, /* lag_max_ms */
+    RW_PART_OVERTAKEN,   /* a follower has more, and is to get the lead back */
     RW_PART_PROPOSAL_SENT,
     RW_PART_PROPOSAL_LOST, /* nobody knows whether it arrived */
     RW_PART_PROPOSAL_REFUSED
@@ -122,6 +124,7 @@ struct rw_part_out {
     bool copyable_moved; /* parked followers have news */
     bool role_changed;   /* waits for marks are in vain */
     bool failed;         /* answer everything that is parked with an error */
+    bool returned;       /* from being offline */
     bool flush_wanted;   /* acknowledgements or readers wait for a sync */
 };
 

@@ -171,24 +171,25 @@ def _():
     b = Broker(*SETTINGS)
     b.create("t")
 
+    def only_entries_of(failed):
+        b.pause()
+        found = [entry for path in journals(b) for entry in entries(path)]
+        b.resume()
+        return {partition for partition, _ in found} == {failed} and found
+
     def has_failed_as_member():
         b.restart()
         partition, _ = pause_with_entries(b)[-1]
         with ailing(b, SYNCS, FAIL, b.segments("__consumer_offsets", partition)):
             b.resume()
             until(lambda: "partition is offline" in b.log() or not journals(b), "nothing happens")
-        return journals(b) and [partition]
+            if not journals(b):
+                return None
+            kept = until(lambda: only_entries_of(partition), "the other entries are erased")
+            b.kill()
+        return kept
 
-    failed = set(until(has_failed_as_member, "the log fails"))
-
-    def only_its_entries():
-        b.pause()
-        found = [entry for path in journals(b) for entry in entries(path)]
-        b.resume()
-        return {partition for partition, _ in found} == failed and found
-
-    found = until(only_its_entries, "the other entries are erased")
-    b.kill()
+    found = until(has_failed_as_member, "the log fails")
     take_from_logs(b, found)
     b.start()
     b.says("records restored from the journal")

@@ -11,6 +11,7 @@ import time
 import uuid
 
 from kit import NAMES, batch, batches, main, same, scenario, until
+from kit.ailments import FAIL, SYNCS, ailing
 from kit.bucket import Bucket
 from kit.group_requests import enter, join
 from kit.logs import Web
@@ -477,6 +478,21 @@ def _():
     b.delete("t")
     same("UNKNOWN_TOPIC_ID", one.ack((9, 9, ACCEPT)))
     same([], one.heartbeat(1)["assignment"]["topic_partitions"])
+
+
+@scenario("a queue goes on where it was when its disk has failed syncs for a while")
+def _():
+    b = Queue(records=3, broker=["share.coordinator.state.topic.num.partitions=1"])
+    one = Member(b)
+    same([(0, 2, 1)], one.fetch())
+    same("NONE", one.ack((0, 0, ACCEPT)))
+    with ailing(b, SYNCS, FAIL, b.segments("t") + b.segments("__share_group_state")):
+        same("KAFKA_STORAGE_ERROR", b.produce("t", 0, batch())[0])
+        assert one.ack((1, 1, ACCEPT)) != "NONE"
+    until(lambda: b.sample("rollway_kafka_partitions_offline ") == 0, "a log stays offline")
+    two = Member(b)
+    got = until(lambda: two.fetch(wait=100), "nothing is delivered")
+    assert got[0][0] > 0, got
 
 
 @scenario("a record that cannot be read is neither delivered nor given up; a very large one "

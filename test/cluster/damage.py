@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """Replicas whose files are damaged, trimmed or missing."""
 
+import contextlib
 import glob
 import os
 import shutil
 import time
 
 from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, step, until, values
+from kit.ailments import FAIL, SYNCS, ailing
+from kit.clients import Writer, check
 from kit.group_requests import commit
 from kit.health import is_healthy, is_missed, is_reported
 
@@ -116,7 +119,7 @@ def _():
     same(written, values(c.equal_replicas("t")[0]), "the records")
 
 
-@scenario("replicas whose logs fail step back, as leaders and as followers, until a restart")
+@scenario("replicas whose files vanish step back, as leaders and as followers, until a restart")
 def _():
     def goes_on_without(node, partition):
         c[c.partitions("t")[partition].leader].produce("t", partition, ["probe"], ms=200)
@@ -134,6 +137,39 @@ def _():
     c[1].start()
     for records in c.equal_replicas("t").values():
         same(["before", "after"], [v for v in values(records) if v != "probe"], "the records")
+
+
+@scenario("replicas whose syncs fail for a while return by themselves, and lead again")
+def _():
+    c = Cluster(replica_lag_time_max_ms=3600000)
+    c.create("t", [(1, 2, 3), (2, 1, 3)])
+    writer = Writer(c, "t", 2)
+    writer.goes_on()
+    with ailing(c[1], SYNCS, FAIL, c[1].segments("t", 0) + c[1].segments("t", 1)):
+        until(lambda: all(1 not in p.isr for p in c.partitions("t")), "node 1 stays in sync")
+        is_reported(c, c[1], "log_failed")
+        writer.goes_on()
+    c.settled("t")
+    c.lead("t", {0: 1})
+    writer.goes_on()
+    check(c, "t", [writer])
+    is_healthy(c)
+
+
+@scenario("a partition returns by itself when the syncs of all its replicas have failed")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)])
+    writer = Writer(c, "t", 1)
+    writer.goes_on()
+    with contextlib.ExitStack() as stack:
+        for node in c.brokers:
+            stack.enter_context(ailing(node, SYNCS, FAIL, node.segments("t")))
+        until(lambda: len(c.partitions("t")[0].isr) < 2, "the logs do not fail")
+    writer.goes_on()
+    c.settled("t")
+    check(c, "t", [writer])
+    is_healthy(c)
 
 
 @scenario("a broker with a full disk steps back, and returns when there is room")

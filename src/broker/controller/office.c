@@ -79,7 +79,7 @@ static void report_if_failed(struct rw_controller *c)
 {
     const struct rw_err *failure = &c->quorum.failure;
     __typeof__(c->failed) failed = c->failed;
-    if (!failed || !failure->code || c->is_stopping || rw_raft_is_alone(&c->quorum.raft))
+    if (!failed || !failure->code || c->is_stopping)
         return;
     c->failed = NULL;
     failed(c->shard, failure->code, failure);

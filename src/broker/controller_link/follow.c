@@ -91,8 +91,7 @@ static void try_next_voter(struct rw_uplink *u, int trouble)
     struct rw_follower *f = &u->follower;
     const int64_t now = rw_shard_now_us(u->zero);
     forget_snapshot(f);
-    if (rw_uplink_reads_locally(u) && u->config->is_clustered &&
-        trouble == rw_controller_failure(u->zero)->code) {
+    if (rw_uplink_reads_locally(u) && trouble == rw_controller_failure(u->zero)->code) {
         rw_uplink_fail(u, trouble, "%s", rw_controller_failure(u->zero)->text);
         return;
     }

@@ -385,6 +385,8 @@ static void take_turn(struct rw_shard *s, struct rw_msg *msg)
         skip_as_broken(c);
     if (c->state != RW_CELL_LOADING && why_unfit(c, p)) {
         unload(c, why_unfit(c, p));
+        if (p && p->part.offline) /* its deadlines and open transactions must not wait for an ask */
+            rw_timer_start_in(s->loop, &c->wakeup, RELOAD_US);
         return;
     }
     if (c->state == RW_CELL_UNLOADED)

@@ -5,7 +5,7 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_SYNC_OVERDUE] = {"sync_overdue", RW_ERROR, "a sync of the disk is overdue",
                                  "look at the disk or volume of log.dirs"},
     [RW_TROUBLE_LOG_FAILED] = {"log_failed", RW_ERROR, "a log has failed or cannot be read",
-                               "mend or replace the disk, and restart the node"},
+                               "see the node's log and dmesg, and mend or replace the disk"},
     [RW_TROUBLE_DISK_FULL] = {"disk_full", RW_WARN, "the disk is full",
                               "free space, enlarge the disk or shorten retention"},
     [RW_TROUBLE_METADATA_STALLED] = {"metadata_stalled", RW_WARN, "the metadata stands still",

@@ -269,9 +269,11 @@ int64_t rw_partition_cold_start(const struct rw_partition *p, int64_t local_star
 int64_t rw_partition_cold_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
 {
     const int64_t local_start = rw_log_start(p->log);
-    if (kind == RW_PART_RECOVERED)
-        return take_recovery(p, local_start);
-    return kind == RW_PART_CUT ? take_cut(p, local_start) : rw_partition_cold_start(p, local_start);
+    if (kind == RW_PART_APPENDED)
+        return rw_partition_cold_start(p, local_start);
+    /* A log that has failed keeps the rows that are in memory, as one that was cut does. */
+    const bool keeps_rows = kind == RW_PART_CUT || (p->part.offline && !p->cold.work.reads_file);
+    return keeps_rows ? take_cut(p, local_start) : take_recovery(p, local_start);
 }
 
 /* Segments that retention deletes before the bucket has them would look like a hole after a crash,

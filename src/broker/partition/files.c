@@ -1,6 +1,7 @@
 /*
  * Runs the machine of a partition's files (part/files.h): its queues, and the jobs that open, close
- * and delete logs. The jobs that cut and prune are in cut.c and retention.c.
+ * and delete logs. The jobs that cut and prune are in cut.c and retention.c, and those for a log
+ * that has failed in reopen.c.
  *
  * A partition's `link` is in to_recover or no_room while QUEUED, in open_logs or tired while OPEN,
  * in to_end while it waits for its last job, and in overdue while retention has it on its list.
@@ -10,6 +11,7 @@
 #include "broker/config/threads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
+#include "log/write_again.h"
 
 #define WIDE_TOPIC 32 /* partitions */
 #define TELL_US    (60 * 1000000ll)
@@ -94,7 +96,7 @@ static void queue_to_open(struct rw_partition *p)
     struct rw_partitions *ps = p->shard->partitions;
     rw_list_remove(&p->link);
     RW_TELL_LISTENERS(p, working);
-    if (rw_partition_is_unrecovered(p)) {
+    if (rw_partition_is_unrecovered(p) || p->part.offline) {
         rw_list_push(&ps->to_recover, &p->link);
         recover_some(ps);
     } else if (!p->files.exist && !rw_tidy_for(p)) {
@@ -154,16 +156,25 @@ static void open_done(struct rw_job *job)
 
 static void recovery_done(struct rw_job *job)
 {
-    struct rw_partitions *ps = rw_partition_of_job(job)->shard->partitions;
-    ps->recovering_now--;
-    recover_some(ps);
-    open_done(job);
+    struct rw_partition *p = rw_partition_of_job(job);
+    p->shard->partitions->recovering_now--;
+    recover_some(p->shard->partitions);
+    if (p->part.offline)
+        rw_reopen_open_ended(p);
+    else
+        open_done(job);
 }
 
 static void begin_open(struct rw_partition *p)
 {
     p->found.is_traced = false;
     p->work.config = p->config.log;
+    if (p->part.offline) {
+        rw_reopen_before_open(p);
+        p->shard->partitions->recovering_now++;
+        rw_partition_submit(p, RW_JOB_RECOVER, rw_reopen_open_work, recovery_done);
+        return;
+    }
     rw_partition_cold_before_open(p);
     if (rw_partition_is_unrecovered(p)) {
         p->shard->partitions->recovering_now++;
@@ -193,15 +204,31 @@ void rw_partition_hand_over(struct rw_partition *p)
     p->log = NULL;
 }
 
+void rw_partition_take_back(struct rw_partition *p)
+{
+    p->log = p->work.log;
+    p->work.log = NULL;
+    if (!rw_partition_is_leaving(p))
+        rw_list_push(&p->shard->partitions->open_logs, &p->link);
+}
+
+static void close_log(struct rw_partition *p)
+{
+    p->work.code = rw_log_close_traced(p->work.log, &p->summary.traces);
+    p->work.log = NULL;
+}
+
+/* A log that fails to sync stays open, so that its end can be written again. */
 static void close_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
-    p->work.code = rw_log_close_traced(p->work.log, &p->summary.traces);
+    p->work.code = rw_log_flush_now(p->work.log, NULL);
+    if (!rw_log_state(p->work.log))
+        close_log(p);
 }
 
 static void note_closed(struct rw_partition *p)
 {
-    p->work.log = NULL;
     rw_idle_count(p);
     p->found.clean = p->found.is_traced = p->work.code == RW_OK;
     if (p->found.clean)
@@ -212,8 +239,15 @@ static void close_done(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
     struct rw_partitions *ps = p->shard->partitions;
-    note_closed(p);
     ps->closing_now--;
+    if (p->work.log) {
+        rw_partition_take_back(p);
+        rw_partition_failed(p, rw_log_state(p->log));
+        rw_idle_closed(ps);
+        rw_partition_files_step(p, RW_FILES_FAILED);
+        return;
+    }
+    note_closed(p);
     if (rw_is_shortage(p->work.code))
         /* Nothing is lost, but not all of it could be written: it is opened as after a crash. */
         rw_diag(p->shard->env->diag, RW_WARN, "partition", "a log was not closed cleanly",
@@ -229,6 +263,10 @@ static void close_done(struct rw_job *job)
 
 static void begin_close(struct rw_partition *p)
 {
+    if (p->part.offline) {
+        rw_reopen_begin_close(p);
+        return;
+    }
     rw_cleaner_note_closing(p);
     RW_TELL_LISTENERS(p, resting);
     RW_TELL_LISTENERS(p, working);
@@ -271,10 +309,13 @@ static void end_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
     if (p->files.fate == RW_FATE_CLOSE) {
-        close_work(job);
+        const int rc = rw_log_state(p->work.log) ? rw_log_write_again(p->work.log) : RW_OK;
+        close_log(p);
+        p->work.code = rc ? rc : p->work.code;
         return;
     }
     p->work.code = p->work.log ? rw_log_destroy(p->work.log) : destroy_unopened(p);
+    p->work.log = NULL;
     if (p->work.code == RW_OK)
         p->work.code = rw_journal_delete_saved(p);
     forget_wide_topic(p);

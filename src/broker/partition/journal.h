@@ -38,9 +38,10 @@ void rw_journal_stop(struct rw_shard *s);
 void rw_partition_request_sync(struct rw_partition *p);
 /* A sync of the partition's flusher has ended, or has failed. */
 void rw_journal_log_synced(struct rw_partition *p);
-/* The partition is being deleted, or the journal has stopped. */
+/* The partition is being deleted or needs its entries no more, or the journal has stopped. */
 void rw_journal_forget(struct rw_partition *p);
-/* In the job that deletes its log: deletes what the journal has kept for that. */
+/* In the job that deletes its log, or has recovered it: deletes what the journal has kept for that.
+ */
 RW_MUST int rw_journal_delete_saved(const struct rw_partition *p);
 
 /* A file, of this run or an earlier one, may have entries of it. */

@@ -297,6 +297,12 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
     return rc;
 }
 
+int64_t rw_journal_recovery_end(const struct rw_journal_recovery *r, struct rw_log *log,
+                                int32_t partition)
+{
+    return rw_journal_entries_end(&r->entries, log, partition);
+}
+
 void rw_journal_recovery_release(struct rw_journal_recovery *r)
 {
     if (atomic_fetch_sub(&r->holds, 1) == 1)

@@ -61,6 +61,9 @@ bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid top
 /* Appends the batches that the log has lost. Flush the log before releasing its hold. */
 RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                         int32_t partition);
+/* The offset behind the last entry of this log; 0 if it has none. */
+int64_t rw_journal_recovery_end(const struct rw_journal_recovery *r, struct rw_log *log,
+                                int32_t partition);
 /* The last release deletes the files that were loaded. */
 void rw_journal_recovery_release(struct rw_journal_recovery *r);
 /* Deletes them if that has failed before. */

@@ -3,7 +3,7 @@
  * so that the rounds always find the disk and the workers free.
  *
  * A member whose log has failed cannot sync, and may have the only copy of acknowledged records.
- * Its entries are saved in a file of their own for the next start, so that it stops nobody.
+ * Its entries are saved in a file of their own until it is recovered, so that it stops nobody.
  */
 #include "broker/partition/journal_private.h"
 
@@ -65,7 +65,9 @@ static void begin_saving(struct rw_timer *t)
     if (rw_list_empty(failed))
         return;
     struct rw_partition *p = partition_of(failed->next);
-    if (p->journal.is_in_round) {
+    /* A recovery that reads the files must not miss entries that move from one to another. */
+    if (p->journal.is_in_round || p->files.state == RW_FILES_QUEUED ||
+        p->files.state == RW_FILES_OPENING) {
         save_soon(js, SAVE_AFTER_US);
         return;
     }

@@ -2,9 +2,8 @@
  * One partition in service: appends, syncs, and who waits for them. The replica's state machine
  * says what producers and consumers may know; this file feeds it and does what it says.
  *
- * A sync error takes the log offline for good (a failed fsync is never retried): everybody who
- * waits is answered with an error, and so is everybody who comes later, until the broker is
- * restarted.
+ * A sync error takes the log offline (a failed fsync is never retried): everybody who waits is
+ * answered with an error, and so is everybody who comes later, until reopen.c has recovered it.
  */
 #include "broker/partition/partitions_private.h"
 
@@ -14,7 +13,6 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
-#include "broker/partition/troubles.h"
 #include "wire/error.h"
 
 enum { ROLL_FLUSH_MS = 1000 };
@@ -192,6 +190,8 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         rw_partition_request_sync(p);
     if (p->part.must_agree && rw_part_can_agree(&p->part) && !rw_partition_is_leaving(p))
         store_agreement(p);
+    if (out.returned)
+        rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, -1);
     if (out.failed) {
         rw_metric_add(p->shard->metrics, RW_METRIC_PARTITIONS_OFFLINE, 1);
         rw_partition_wake_all(p);
@@ -260,8 +260,7 @@ void rw_partition_failed(struct rw_partition *p, int code)
 {
     if (p->part.offline)
         return;
-    rw_partition_trouble_begin(p, RW_TROUBLE_LOG_FAILED, "partition is offline: %s",
-                               rw_code_text(code));
+    rw_reopen_plan(p, code);
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_FAILED});
 }
 

@@ -285,6 +285,7 @@ static void leave(struct rw_partition *p, enum rw_files_fate fate)
     RW_TELL_LISTENERS(p, leaving);
     rw_partition_wake_all(p);
     rw_timer_stop(p->shard->loop, &p->flush_timer);
+    rw_timer_stop(p->shard->loop, &p->reopen.timer);
     rw_list_remove(&p->link);
     if (p->log)
         rw_flusher_cancel(&p->flusher);

@@ -117,6 +117,15 @@ struct rw_partition {
         struct rw_unread unread; /* since the crash; replica/recheck.c reads it if it has to */
         bool is_storing, is_rechecking;
     } resume;
+    struct {
+        struct rw_timer timer;
+        int64_t pause_us, returned_us;
+        int64_t end;        /* of the log that has failed; 0: it was not open */
+        int64_t cut_at;     /* where it was being cut then; else INT64_MAX */
+        int64_t shown;      /* no offset below it may be given again */
+        bool lacks_shown;   /* the job has found that it ends before that */
+        bool needs_restart; /* its failure does not pass by itself */
+    } reopen;
     struct rw_direct *direct; /* an append that a job writes; NULL: none */
     int direct_code;          /* of the last one */
     struct rw_gaps *gaps;     /* what this leader has refused, on any connection; NULL: nothing */
@@ -326,5 +335,6 @@ bool rw_partition_sends_readers_away(const struct rw_partition *p);
 void rw_partition_review_readers(struct rw_partition *p);
 /* Followers: also when the end or `everywhere` has moved. */
 void rw_partition_wait_copyable(struct rw_partition *p, struct rw_waiter *w);
-/* The log reported a failure: the partition goes offline and everybody who waits is told. */
+/* The log reported a failure: everybody who waits is told, and the partition is offline until
+ * reopen.c has brought it back. */
 void rw_partition_failed(struct rw_partition *p, int code);

@@ -114,6 +114,8 @@ static inline bool rw_partition_is_unrecovered(const struct rw_partition *p)
 int32_t rw_partition_agree_from(const struct rw_partition *p);
 /* Takes the open log from the shard, for a job. */
 void rw_partition_hand_over(struct rw_partition *p);
+/* The job has left it open. */
+void rw_partition_take_back(struct rw_partition *p);
 /* Up to `most` of those that found no room try again. */
 void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
 void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
@@ -123,6 +125,16 @@ void rw_partition_begin_cut(struct rw_partition *p);
 void rw_partition_begin_prune(struct rw_partition *p);
 /* Nothing refers to it any more. (partitions.c) */
 void rw_partition_forget(struct rw_partition *p);
+
+/* ---- reopen.c ---- */
+
+/* The partition is about to go offline. */
+void rw_reopen_plan(struct rw_partition *p, int code);
+void rw_reopen_begin_close(struct rw_partition *p);
+/* Around the job that opens the log of a partition that is offline. */
+void rw_reopen_before_open(struct rw_partition *p);
+void rw_reopen_open_work(struct rw_job *job);
+void rw_reopen_open_ended(struct rw_partition *p);
 
 /* ---- tidy.c ---- */
 

@@ -68,7 +68,7 @@ static void report_written(struct rw_quorum *q, int rc, const struct rw_raft_ent
                            size_t n)
 {
     if (rc && rw_log_state(q->store.log))
-        rw_quorum_fail(q, rc, "the metadata log failed; changes are refused from now on");
+        rw_quorum_fail(q, rc, "the metadata log failed; start the node again when its disk works");
     else if (rc)
         rw_diag(q->broker->env->diag, RW_WARN, "quorum", "records could not be stored",
                 rw_kv_code("error", rc));

@@ -25,14 +25,13 @@ void rw_quorum_fail(struct rw_quorum *q, int code, const char *format, ...)
 
 static bool is_silent(const struct rw_quorum *q)
 {
-    return q->is_stopping || (q->failure.code && !rw_raft_is_alone(&q->raft));
+    return q->is_stopping || q->failure.code;
 }
 
 bool rw_quorum_leads(const struct rw_quorum *q)
 {
     const struct rw_raft *r = &q->raft;
-    return r->role == RW_RAFT_LEADER && rw_raft_end(r) > r->epoch_start &&
-           !(q->failure.code && !rw_raft_is_alone(r));
+    return r->role == RW_RAFT_LEADER && rw_raft_end(r) > r->epoch_start && !q->failure.code;
 }
 
 static void tell_of_leader(const struct rw_quorum *q, int32_t was, int32_t was_epoch)
@@ -263,7 +262,8 @@ static void log_flushed(struct rw_flusher *f, int code, int64_t durable)
     struct rw_quorum *q = RW_CONTAINER(f, struct rw_quorum, flusher);
     (void)durable;
     if (code)
-        rw_quorum_fail(q, code, "the metadata log failed; changes are refused from now on");
+        rw_quorum_fail(q, code,
+                       "the metadata log failed; start the node again when its disk works");
     rw_quorum_run(q);
 }
 
@@ -297,7 +297,7 @@ int rw_quorum_append(struct rw_quorum *q, const struct rw_meta_records *list)
         return q->failure.code ? q->failure.code : RW_E_AGAIN;
     const int rc = rw_metalog_append(&q->store, list, rw_wall_ms(q->broker->env->clock));
     if (rc && rw_log_state(q->store.log))
-        rw_quorum_fail(q, rc, "the metadata log failed; changes are refused from now on");
+        rw_quorum_fail(q, rc, "the metadata log failed; start the node again when its disk works");
     if (rc == RW_OK && q->shard)
         rw_flusher_request(&q->flusher);
     rw_quorum_nudge(q);

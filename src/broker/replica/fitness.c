@@ -41,9 +41,8 @@ void rw_fitness_ail(struct rw_replica *r, enum rw_ailment ailment)
     struct rw_fitness *f = &r->fitness;
     if (r->partition->part.offline || (f->ailment && f->ailment != ailment))
         return;
-    if (!f->ailment)
-        rw_partition_trouble_begin(r->partition, ailments[ailment].trouble, "%s",
-                                   ailments[ailment].words);
+    rw_partition_trouble_begin(r->partition, ailments[ailment].trouble, "%s",
+                               ailments[ailment].words);
     f->ailment = ailment;
     f->until_us = rw_shard_now_us(r->partition->shard) + AILS_US;
     rw_watch_add(r);

@@ -334,6 +334,15 @@ static void partition_cut(struct rw_partition *p)
         rw_timer_start_in(p->shard->loop, &rs->renewal, RENEW_US);
 }
 
+static void partition_reopened(struct rw_partition *p)
+{
+    if (!p->replica)
+        return;
+    rw_directories_check(p->replica);
+    if (p->replica->fetcher)
+        rw_fetcher_changed(p->replica);
+}
+
 static void partition_works(struct rw_partition *p)
 {
     if (p->replica)
@@ -353,7 +362,8 @@ static void partition_found_full(struct rw_partition *p)
 const struct rw_partition_listener rw_replicas_listener = {.working = partition_works,
                                                            .found_full = partition_found_full,
                                                            .moved = partition_moved,
-                                                           .cut = partition_cut};
+                                                           .cut = partition_cut,
+                                                           .reopened = partition_reopened};
 
 /* ---- start and stop ---- */
 

@@ -38,6 +38,29 @@ static void test_a_cut_waits_for_the_journal_and_for_syncs(void **state)
     assert_int_equal(f.state, RW_FILES_OPEN);
 }
 
+static void test_a_failed_log_moves_only_by_retries(void **state)
+{
+    (void)state;
+    struct rw_files f = {.state = RW_FILES_OPEN, .to_cut = true, .to_prune = true};
+    const struct rw_files_use offline = {.offline = true, .wanted = true},
+                              held = {.offline = true, .busy = true};
+    assert_int_equal(rw_files_step(&f, RW_FILES_IDLE, offline), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, held), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, offline), RW_FILES_BEGIN_CLOSE);
+    assert_false(f.to_cut);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, offline), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_FAILED, offline), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, offline), RW_FILES_BEGIN_CLOSE);
+    assert_int_equal(rw_files_step(&f, RW_FILES_DONE, offline), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, held), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, offline), RW_FILES_QUEUE);
+    assert_int_equal(rw_files_step(&f, RW_FILES_TURN, offline), RW_FILES_BEGIN_OPEN);
+    assert_int_equal(rw_files_step(&f, RW_FILES_FAILED, offline), RW_FILES_WAIT);
+    assert_int_equal(rw_files_step(&f, RW_FILES_RETRY, offline), RW_FILES_QUEUE);
+    assert_int_equal(rw_files_step(&f, RW_FILES_TURN, offline), RW_FILES_BEGIN_OPEN);
+    assert_int_equal(rw_files_step(&f, RW_FILES_DONE, unused), RW_FILES_BEGIN_PRUNE);
+}
+
 static void test_leaving(void **state)
 {
     (void)state;
@@ -58,6 +81,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_opened_on_demand_and_closed_when_idle),
         cmocka_unit_test(test_a_cut_waits_for_the_journal_and_for_syncs),
+        cmocka_unit_test(test_a_failed_log_moves_only_by_retries),
         cmocka_unit_test(test_leaving),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

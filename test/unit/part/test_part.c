@@ -60,6 +60,33 @@ static void test_lazy_policy_shows_at_once(void **state)
     assert_false(out.mark_moved[RW_MARK_DURABLE] || out.readable_moved);
 }
 
+/* It has 10 records, of which 7 are durable and none is committed, fails, and comes back. */
+static bool is_short_after_failure(enum rw_part_role role, int64_t end)
+{
+    struct rw_part p = opened(true, 0, 0, 0, -1);
+    struct rw_part_follower other = {.id = 2, .in_sync = true};
+    const struct rw_isr isr = {.followers = &other, .n_followers = role == RW_PART_LEADER};
+    step(&p,
+         (struct rw_part_event){RW_PART_ASSIGNED, .role = role, .leader_epoch = 4, .isr = &isr});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
+    step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 7});
+    assert_true(step(&p, (struct rw_part_event){.kind = RW_PART_FAILED}).failed);
+    const struct rw_part_out out =
+        step(&p, (struct rw_part_event){RW_PART_RECOVERED, .end = end, .durable = end});
+    assert_true(out.returned && out.readable_moved);
+    assert_false(p.offline);
+    return rw_part_is_short(&p);
+}
+
+static void test_a_failed_log_that_comes_back_shorter(void **state)
+{
+    (void)state;
+    assert_false(is_short_after_failure(RW_PART_LEADER, 10));
+    assert_true(is_short_after_failure(RW_PART_LEADER, 9));
+    assert_false(is_short_after_failure(RW_PART_FOLLOWER, 7));
+    assert_true(is_short_after_failure(RW_PART_FOLLOWER, 6));
+}
+
 static void test_policy_change(void **state)
 {
     (void)state;
@@ -298,6 +325,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_durable_policy_waits_for_the_disk),
         cmocka_unit_test(test_lazy_policy_shows_at_once),
+        cmocka_unit_test(test_a_failed_log_that_comes_back_shorter),
         cmocka_unit_test(test_policy_change),
         cmocka_unit_test(test_open_after_crash),
         cmocka_unit_test(test_trim_and_truncate),
