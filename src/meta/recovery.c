@@ -9,6 +9,8 @@
  * 3. Any other replica that is fit takes its place if its log is known to continue that one. Not so
  *    one that has missed an unclean election, nor one that would bring deleted records back while
  *    two last known replicas show no sign of a loss.
+ * 4. After a leader has yielded (part/handback.h), its log may be out. Then any that is not takes
+ *    its place on the same terms, since their reports may name no common epoch.
  *
  * "The latest record of all replicas" would lose records without any damage. Broker 1 leads in
  * epoch 1 and writes a; 2 leads in epoch 2, writes b at the same offset and is cut off; 1 leads in
@@ -20,6 +22,9 @@
  *   a replica that may lack committed records        3 s: it can only help by rule 1 or 3
  *   one that has them all                            rollway.recovery.wait.ms
  *   one that reports, and is still starting          four times as long
+ *
+ * Where the leader may have yielded (rule 4), any replica whose broker runs is waited for like one
+ * that has all, and for 3 s at least: it does not get a second chance.
  */
 #include "meta/recovery.h"
 
@@ -143,15 +148,26 @@ static int32_t count_sound_candidates(const struct rw_plan *p)
     return n;
 }
 
+bool rw_recovery_is_unconfirmed(const struct rw_plan *p, const rw_log_report *log)
+{
+    return p->was->unheard_epoch > 0 && latest_epoch(log) < p->was->unheard_epoch;
+}
+
+static bool overrules(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
+{
+    return rw_recovery_is_unconfirmed(p, b) && a->log_state == RW_LOG_KNOWN &&
+           lacks_committed(p, b) && !lacks_committed(p, a);
+}
+
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
-    return !is_unfit(a) && continues(a, b) &&
+    return !is_unfit(a) && (continues(a, b) || overrules(p, a, b)) &&
            (deleted_below(a) >= deleted_below(b) || count_sound_candidates(p) < 2);
 }
 
 /* ---- waiting ---- */
 
-static int64_t wait_for_us(const struct rw_plan *p, int32_t id)
+static int64_t wait_for_us(const struct rw_plan *p, int32_t id, bool may_have_yielded)
 {
     const struct rw_reports *all = p->policy->reports;
     const struct rw_report *r = report_of(p, id);
@@ -159,18 +175,20 @@ static int64_t wait_for_us(const struct rw_plan *p, int32_t id)
         r && (r->log.log_state == RW_LOG_FAILED || (log_of(p, id) && rw_plan_is_eligible(p, id)));
     if (has_answered || !rw_plan_has_its_disk(p, id))
         return 0;
-    if (!rw_meta_is_candidate(p->was, id))
+    const bool may_have_overtaken = may_have_yielded && rw_plan_is_eligible(p, id);
+    if (!rw_meta_is_candidate(p->was, id) && !may_have_overtaken)
         return all->wait_us < SHORT_WAIT_US ? all->wait_us : SHORT_WAIT_US;
-    return r && all->now_us - r->last_us < SILENT_US ? STARTING_FACTOR * all->wait_us
-                                                     : all->wait_us;
+    const int64_t us = may_have_overtaken ? rw_max(all->wait_us, SHORT_WAIT_US) : all->wait_us;
+    return r && all->now_us - r->last_us < SILENT_US ? STARTING_FACTOR * us : us;
 }
 
 /* The time counts from the report of the one that would be elected. */
 static bool waits_for_others(const struct rw_plan *p, int32_t best)
 {
     const int64_t waited_us = p->policy->reports->now_us - report_of(p, best)->first_us;
+    const bool may_have_yielded = rw_recovery_is_unconfirmed(p, log_of(p, best));
     for (int32_t i = 0; i < p->replicas.n; i++)
-        if (waited_us < wait_for_us(p, p->replicas.id[i]))
+        if (waited_us < wait_for_us(p, p->replicas.id[i], may_have_yielded))
             return true;
     return false;
 }
@@ -185,7 +203,7 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
         const int32_t id = p->replicas.id[i];
         if (!rw_ids_have(&p->last_known, id) || !rw_plan_is_eligible(p, id))
             continue;
-        is_expected |= wait_for_us(p, id) > 0;
+        is_expected |= wait_for_us(p, id, false) > 0;
         if (log_of(p, id) && (best < 0 || is_better(p, log_of(p, id), log_of(p, best))))
             best = id;
     }

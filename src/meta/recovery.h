@@ -5,6 +5,7 @@
 #pragma once
 
 #include "meta/plan.h"
+#include "meta/reports.h"
 
 enum { RW_RECOVERY_WAITS = -2 }; /* for more reports */
 
@@ -14,5 +15,7 @@ int32_t rw_recovery_choose(const struct rw_plan *p);
 /* A replica has kept its disk, and has not told what is on it: maybe what the chosen one has lost.
  */
 bool rw_recovery_has_unheard(const struct rw_plan *p);
+/* This log has no record from after the last election that could not compare all replicas. */
+bool rw_recovery_is_unconfirmed(const struct rw_plan *p, const rw_log_report *log);
 /* The replica that loses least; RW_NO_BROKER; or RW_RECOVERY_WAITS. */
 int32_t rw_recovery_choose_unclean(const struct rw_plan *p);

@@ -314,6 +314,10 @@ def _():
         is_whole_everywhere(c, topic, ["new", "newer", "newest"])
 
 
+def write_alone(leader):
+    until(lambda: leader.produce("t", 0, ["since"], acks=1)[0] == "NONE", "it takes no record")
+
+
 @scenario("a follower keeps committed records that its leader lacks, and can be elected")
 def _():
     c = Cluster(rollway_recovery_wait_ms=0)
@@ -331,6 +335,7 @@ def _():
     step("the old disk leads, since nobody is waited for")
     start(c, c[3])
     until(lambda: c.partitions("t")[0].leader == 3, "nobody leads")
+    write_alone(c[3])
     start(c, c[1])
     is_reported(c, c[1], "cut_refused")
     assert b"new" in log_bytes(c[1], "t")
@@ -342,8 +347,8 @@ def _():
     is_healthy(c)
 
 
-@scenario("a replica that was not heard keeps a copy of what an old disk makes it cut")
-def _():
+def with_an_old_disk_as_leader():
+    """Nodes 1 and 2 are down with a record that no stored high watermark shows."""
     if options.controller != "rollway":
         raise Skip("Kafka's controller compares no logs")
     c = Cluster(rollway_recovery_wait_ms=0, replica_high_watermark_checkpoint_interval_ms=3600000)
@@ -362,6 +367,34 @@ def _():
     shutil.copytree(c[3].data + ".old", c[3].data, dirs_exist_ok=True)
     start(c, c[3])
     until(lambda: c.partitions("t")[0].leader == 3, "nobody leads")
+    return c
+
+
+@scenario("a replica that was not heard gets the lead back from an old disk that wrote nothing")
+def _():
+    c = with_an_old_disk_as_leader()
+    start(c, c[1])
+    until(lambda: c.partitions("t")[0].leader == 1, "the old disk leads on")
+    start(c, c[2])
+    same(["old", "acknowledged"], values(c.equal_replicas("t")[0]), "the records")
+    is_healthy(c)
+
+
+@scenario("it also gets the lead back when a new disk has copied the old one meanwhile")
+def _():
+    c = with_an_old_disk_as_leader()
+    c[2].wipe()
+    start(c, c[2])
+    until(lambda: sorted(c.partitions("t")[0].isr) == [2, 3], "the new disk does not follow")
+    start(c, c[1])
+    same(["old", "acknowledged"], values(c.equal_replicas("t")[0]), "the records")
+    is_healthy(c)
+
+
+@scenario("a replica that was not heard keeps a copy of what an old disk makes it cut")
+def _():
+    c = with_an_old_disk_as_leader()
+    write_alone(c[3])
     step("the second returns when the partition has no candidates any more")
     for node in (c[1], c[2]):
         start(c, node)
@@ -369,6 +402,9 @@ def _():
         node.says("cut records that may have been committed")
         [aside] = glob.glob(node.data + "/t-0.*-stray")
         assert "acknowledged" in c.rollway("log", "dump", "--records", aside)
+        is_named(c, rf"^broker {node.id}: .*\(partition t-0, offsets 1 to 1\).*records_set_aside")
+        shutil.rmtree(aside)
+    is_healthy(c)
 
 
 @scenario("an unclean election takes the best replica, and what it gives up is put aside")

@@ -56,6 +56,7 @@ struct rw_replica {
         bool has_lasted;
     } stranded;
     /* A leader's. */
+    int64_t compared_broker_epoch; /* part/handback.h */
     struct rw_link proposing;
     int64_t slowest;          /* the least end of a live follower at the last check of lag */
     struct rw_link misplaced; /* the controller has another directory on record than it should */
@@ -129,6 +130,8 @@ void rw_directories_check(struct rw_replica *r);
 struct rw_errand *rw_log_reports_new(struct rw_shard *s);
 /* Its role or its log has changed. */
 void rw_log_reports_check(struct rw_replica *r);
+/* The controller takes this replica's reports. The partition is in the image. */
+bool rw_log_reports_are_possible(const struct rw_partition *p);
 /* For a leader, at each check of lag. */
 void rw_log_reports_look_at_followers(struct rw_replica *r);
 

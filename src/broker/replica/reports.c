@@ -77,14 +77,14 @@ static bool has_to_report(const struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
     const bool is_trusted = !part->is_outside && !part->is_doubted;
-    return (part->role == RW_PART_NONE ||
+    return (part->role == RW_PART_NONE || part->yields ||
             (is_trusted && (part->offline || rw_part_is_short(part))) || gives_up_the_lead(p) ||
             rw_fitness_should_hand_over(p->replica)) &&
            metadata_of(p);
 }
 
 /* With another directory on record, Apache Kafka's controller would take the row for a move. */
-static bool may_report(const struct rw_partition *p)
+bool rw_log_reports_are_possible(const struct rw_partition *p)
 {
     const struct rw_shard *s = p->shard;
     const struct rw_meta_partition *m = metadata_of(p);
@@ -171,7 +171,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->log_end = p->part.end;
     row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
     row->log_state = is_unfit(p) ? RW_LOG_UNFIT : RW_LOG_KNOWN;
-    if (rw_part_is_short(&p->part))
+    if (rw_part_is_short(&p->part) || p->part.yields)
         row->log_state = RW_LOG_SHORT;
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
@@ -209,7 +209,7 @@ static bool prepare_request(struct rw_errand *e)
         rw_list_push(&rs->reported, it);
         q->topics[n] = (struct rw_assign_replicas_to_dirs_request_topic){
             .topic_id = r->partition->topic_id, .n_partitions = 1, .partitions = &q->rows[n]};
-        n += may_report(r->partition) && describe_log(r, &e->arena, &q->rows[n]);
+        n += rw_log_reports_are_possible(r->partition) && describe_log(r, &e->arena, &q->rows[n]);
     }
     rs->next_reports.fire = report_again;
     if (!rw_list_empty(&rs->reported) && !rs->next_reports.armed)

@@ -532,6 +532,47 @@ static void an_election_without_a_report_is_marked_in_snapshots_too(void **test_
     rig_deinit(&copy);
 }
 
+/* Broker 3 is elected while 1 is silent, and 2 joins it, which ends the list of candidates. */
+static void lead_without_the_first(struct cluster *c)
+{
+    all_crash(c);
+    (void)report(c, 2, "", 0);
+    (void)report(c, 3, "00", 1);
+    pass(WAIT_S);
+    assert_int_equal(report(c, 3, "00", 1), 3);
+    assert_int_equal(alter_isr(c, "32"), 0);
+}
+
+static void report_short(struct cluster *c, int32_t id, int32_t latest_epoch)
+{
+    struct rw_assign_replicas_to_dirs_request_epoch_end last = {latest_epoch, 2};
+    send_report(
+        c, id,
+        (rw_log_report){
+            .log_state = RW_LOG_SHORT, .log_end = 2, .n_epoch_ends = 1, .epoch_ends = &last});
+}
+
+static void a_leader_that_yields_has_all_logs_compared_again(void **test_state)
+{
+    struct cluster *c = *test_state;
+    lead_without_the_first(c);
+    report_short(c, 3, 0);
+    assert_string_equal(state(c), "leader -1 epoch 5 replicas 123 last known 23");
+    (void)report(c, 3, "00", 1);
+    (void)report(c, 2, "00", 1);
+    pass(WAIT_S - 1);
+    assert_int_equal(report(c, 3, "00", 1), -1);
+    assert_int_equal(report(c, 1, "000122", 6), 1); /* which names only epoch 2 */
+}
+
+static void a_short_leader_that_has_written_is_doubted_alone(void **test_state)
+{
+    struct cluster *c = *test_state;
+    lead_without_the_first(c);
+    report_short(c, 3, 4);
+    assert_int_equal(topic(c)->partitions[0].leader, 2);
+}
+
 static void one_that_still_recovers_is_waited_for_longer(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -631,6 +672,8 @@ int main(void)
         CASE(a_silent_candidate_is_waited_for_but_not_for_ever),
         CASE(an_election_is_not_marked_if_all_have_reported),
         CASE(an_election_without_a_report_is_marked_in_snapshots_too),
+        CASE(a_leader_that_yields_has_all_logs_compared_again),
+        CASE(a_short_leader_that_has_written_is_doubted_alone),
         CASE(one_that_still_recovers_is_waited_for_longer),
         CASE(a_report_ends_with_the_process_that_made_it),
         CASE(a_short_log_leads_only_by_an_unclean_election),

@@ -1,0 +1,52 @@
+/* The shell of part/handback.h. reports.c tells the controller that the leader yields. */
+#include "broker/replica/overtaken.h"
+
+#include "base/order.h"
+#include "broker/replica/replicas_private.h"
+#include "meta/apache.h"
+#include "part/handback.h"
+
+/* Otherwise a leader that yields would wait for ever. */
+static bool are_logs_compared(const struct rw_partition *p, const struct rw_meta_partition *m)
+{
+    for (int32_t i = 0; i < m->n_replicas; i++)
+        if (rw_meta_is_apache(rw_meta_broker(&p->shard->view->meta, m->replicas[i])))
+            return false;
+    return !p->part.isr.recovering && rw_log_reports_are_possible(p);
+}
+
+static void yield_to(struct rw_partition *p, struct rw_follower_log follower)
+{
+    struct rw_replica *r = p->replica;
+    rw_diag(
+        p->shard->env->diag, RW_WARN, "replica",
+        "a replica has returned with records that this leader lacks; the logs are compared again",
+        rw_kv_str("dir", p->dir), rw_kv_int("broker", follower.id),
+        rw_kv_int("its_end", follower.end), rw_kv_int("end", p->part.end));
+    for (int32_t i = 0; i < p->part.isr.n_followers; i++)
+        r->compared_broker_epoch =
+            rw_max(r->compared_broker_epoch, p->part.isr.followers[i].live_epoch);
+    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_OVERTAKEN});
+}
+
+bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
+{
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
+    const struct rw_part_follower *known = rw_isr_follower(&p->part.isr, follower.id);
+    if (!m || !known || !p->replica || !are_logs_compared(p, m))
+        return false;
+    const enum rw_handback_verdict verdict = rw_handback_decide(
+        &(struct rw_handback){.unheard_epoch = m->unheard_epoch,
+                              .unclean_epoch = m->unclean_epoch,
+                              .compared_broker_epoch = p->replica->compared_broker_epoch,
+                              .own_epoch = rw_partition_latest_epoch(p),
+                              .own_end = p->part.end,
+                              .follower_epoch = follower.latest_epoch,
+                              .follower_end = follower.end,
+                              .broker_epoch = follower.broker_epoch,
+                              .is_electable = known->live_epoch == follower.broker_epoch});
+    if (verdict == RW_HANDBACK_NOW)
+        yield_to(p, follower);
+    return verdict != RW_HANDBACK_NO;
+}
