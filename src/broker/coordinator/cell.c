@@ -156,16 +156,15 @@ static void activate(struct rw_cell *c)
     rw_machine_loaded(&c->machine);
 }
 
-static void load_on_worker(struct rw_job *job)
+static void load_on_worker(struct rw_partition_job *job)
 {
     struct rw_cell *c = RW_CONTAINER(job, struct rw_cell, load);
-    replay_log(c, c->loading_from->log);
+    replay_log(c, job->partition->log);
 }
 
-static void load_finished(struct rw_job *job)
+static void load_finished(struct rw_partition_job *job)
 {
     struct rw_cell *c = RW_CONTAINER(job, struct rw_cell, load);
-    rw_partition_release(c->loading_from);
     activate(c);
     schedule_turn(c);
 }
@@ -188,10 +187,7 @@ static void begin_load(struct rw_cell *c, struct rw_partition *p)
         return;
     }
     c->state = RW_CELL_LOADING;
-    c->loading_from = p;
-    p->held++;
-    c->load = (struct rw_job){.work = load_on_worker, .done = load_finished};
-    rw_shard_submit(c->shard, RW_JOB_READ, &c->load);
+    rw_partition_run(p, RW_JOB_READ, &c->load, load_on_worker, load_finished);
 }
 
 /* ---- decide and append ---- */

@@ -31,8 +31,7 @@ struct rw_cell {
     struct rw_timer wakeup;   /* the next deadline; unloaded: the next attempt */
     struct rw_timer patience; /* runs while asks wait for the log */
     struct rw_timer stall;    /* runs while answers wait and nothing is committed */
-    struct rw_job load;
-    struct rw_partition *loading_from;
+    struct rw_partition_job load;
 };
 
 /* The cell holds the shard (rw_cells_hold) until it has retired. NULL: no memory. */

@@ -131,7 +131,7 @@ static void measure_commit(struct lag_survey *v, struct rw_position_row *c)
     if (grown[v->n].from < p->part.local_start)
         estimate_cold(p, &grown[v->n]);
     reuse_last_result(v->shard, &grown[v->n++]);
-    p->held++;
+    rw_partition_hold(p);
 }
 
 /* ---- in the job: timestamps ---- */

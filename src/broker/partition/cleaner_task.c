@@ -49,7 +49,7 @@ int rw_cleaner_task_start(struct rw_partition *p)
     *t = (struct task){
         .partition = p, .opened.wake = log_opened, .timer.fire = begin_pass, .was_idle = !p->log};
     rw_list_init(&t->opened.link);
-    p->held++;
+    rw_partition_hold(p);
     p->compaction.running = true;
     rw_metric_add(p->shard->metrics, RW_METRIC_COMPACTION_RUNNING, 1);
     rw_timer_start_in(p->shard->loop, &t->timer, p->log ? 0 : OPEN_WAIT_US);

@@ -13,24 +13,16 @@
 
 struct rw_direct {
     struct rw_link link; /* in partitions.direct_spares */
-    struct rw_job job;
+    struct rw_partition_job job;
     struct rw_log_direct append;
-    struct rw_partition *partition;
     int32_t leader_epoch;
     bool has_markers;
     int code;
 };
 
-static struct rw_direct *direct_of(struct rw_job *job)
+static struct rw_direct *direct_of(struct rw_partition_job *job)
 {
     return RW_CONTAINER(job, struct rw_direct, job);
-}
-
-static void submit(struct rw_direct *d, void (*work)(struct rw_job *),
-                   void (*done)(struct rw_job *))
-{
-    d->job = (struct rw_job){.work = work, .done = done};
-    rw_shard_submit(d->partition->shard, RW_JOB_SYNC, &d->job);
 }
 
 /* ---- memory: it is used again, because its pages are there already ---- */
@@ -63,10 +55,10 @@ void rw_direct_free_spares(struct rw_partitions *ps)
 
 /* ---- the append ---- */
 
-static void append_ended(struct rw_job *job)
+static void append_ended(struct rw_partition_job *job)
 {
     struct rw_direct *d = direct_of(job);
-    struct rw_partition *p = d->partition;
+    struct rw_partition *p = d->job.partition;
     const bool has_markers = d->has_markers;
     p->direct = NULL;
     p->direct_code = d->code;
@@ -75,34 +67,33 @@ static void append_ended(struct rw_job *job)
         rw_partition_copied_directly(p, p->direct_code, has_markers);
         rw_partition_wake_for_log(p);
     }
-    (void)rw_partition_release(p);
 }
 
-static void undo_batches(struct rw_job *job)
+static void undo_batches(struct rw_partition_job *job)
 {
     rw_log_direct_undo(&direct_of(job)->append);
 }
 
 static bool still_follows(const struct rw_direct *d)
 {
-    const struct rw_partition *p = d->partition;
+    const struct rw_partition *p = d->job.partition;
     return p->part.role == RW_PART_FOLLOWER && p->part.leader_epoch == d->leader_epoch &&
            !rw_partition_log_error(p);
 }
 
-static void batches_written(struct rw_job *job)
+static void batches_written(struct rw_partition_job *job)
 {
     struct rw_direct *d = direct_of(job);
     const bool is_written = d->code == RW_OK;
     if (is_written)
         d->code = still_follows(d) ? rw_log_direct_commit(&d->append) : RW_E_CANCELED;
     if (is_written && d->code)
-        submit(d, undo_batches, append_ended);
+        rw_partition_run(job->partition, RW_JOB_SYNC, job, undo_batches, append_ended);
     else
         append_ended(job);
 }
 
-static void write_batches(struct rw_job *job)
+static void write_batches(struct rw_partition_job *job)
 {
     struct rw_direct *d = direct_of(job);
     d->code = rw_log_direct_write(&d->append);
@@ -127,11 +118,9 @@ bool rw_partition_copy_directly(struct rw_partition *p, const uint8_t *batches, 
         keep_spare(p->shard->partitions, d);
         return false;
     }
-    d->partition = p;
     d->leader_epoch = p->part.leader_epoch;
     d->has_markers = kinds.has_markers;
     p->direct = d;
-    p->held++;
-    submit(d, write_batches, batches_written);
+    rw_partition_run(p, RW_JOB_SYNC, &d->job, write_batches, batches_written);
     return true;
 }

@@ -132,7 +132,7 @@ void rw_fan_leg_read(struct rw_shard *owner, struct rw_fan_leg *leg,
     RW_ASSERT(!leg->reading && !leg->answered);
     for (struct rw_fan_item *i = leg->first; i; i = i->next)
         if (i->reads)
-            i->partition->held++;
+            rw_partition_hold(i->partition);
     leg->read = read;
     leg->then = then;
     leg->reading = true;

@@ -73,7 +73,7 @@ static void begin_saving(struct rw_timer *t)
     }
     if (!p->journal.saved_id)
         p->journal.saved_id = rw_journal_new_file(js->shard->broker).id | 1;
-    p->held++;
+    rw_partition_hold(p);
     js->saved = p;
     rw_journal_job_submit(js, &js->saving);
 }

@@ -42,7 +42,7 @@ static bool begin_round(struct rw_hook *h)
             continue;
         p->journal.begin = p->journal.end = p->part.durable;
         p->journal.is_in_round = true;
-        p->held++;
+        rw_partition_hold(p);
         rw_list_push(&js->in_round, it);
     }
     if (rw_list_empty(&js->in_round))

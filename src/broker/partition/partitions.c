@@ -270,6 +270,43 @@ void rw_partitions_settings_changed(struct rw_shard *s, const struct rw_uuid *id
     rw_cleaner_start(&s->partitions->cleaner, s);
 }
 
+/* ---- a partition is held ---- */
+
+bool rw_partition_release(struct rw_partition *p)
+{
+    const bool is_leaving = rw_partition_is_leaving(p);
+    p->held--;
+    if (is_leaving || p->files.to_cut)
+        rw_partition_files_step(p, RW_FILES_LOOK);
+    return is_leaving;
+}
+
+static void work_while_held(struct rw_job *job)
+{
+    struct rw_partition_job *j = RW_CONTAINER(job, struct rw_partition_job, job);
+    j->work(j);
+}
+
+static void finish_and_release(struct rw_job *job)
+{
+    struct rw_partition_job *j = RW_CONTAINER(job, struct rw_partition_job, job);
+    struct rw_partition *p = j->partition;
+    j->done(j);
+    (void)rw_partition_release(p);
+}
+
+void rw_partition_run(struct rw_partition *p, enum rw_job_class class, struct rw_partition_job *j,
+                      void (*work)(struct rw_partition_job *),
+                      void (*done)(struct rw_partition_job *))
+{
+    *j = (struct rw_partition_job){.job = {.work = work_while_held, .done = finish_and_release},
+                                   .partition = p,
+                                   .work = work,
+                                   .done = done};
+    rw_partition_hold(p);
+    rw_shard_submit(p->shard, class, &j->job);
+}
+
 /* ---- a partition leaves ---- */
 
 static void leave(struct rw_partition *p, enum rw_files_fate fate)
@@ -281,7 +318,7 @@ static void leave(struct rw_partition *p, enum rw_files_fate fate)
     ps->unrecovered -= rw_partition_is_unrecovered(p);
     ps->leaving++;
     p->files.fate = fate;
-    p->held++; /* those who are woken may let go of it */
+    rw_partition_hold(p); /* those who are woken may let go of it */
     RW_TELL_LISTENERS(p, leaving);
     rw_partition_wake_all(p);
     rw_timer_stop(p->shard->loop, &p->flush_timer);
@@ -301,15 +338,6 @@ void rw_partition_remove(struct rw_partition *p)
 {
     p->shard->partitions->deleting++;
     leave(p, RW_FATE_DELETE);
-}
-
-bool rw_partition_release(struct rw_partition *p)
-{
-    const bool is_leaving = rw_partition_is_leaving(p);
-    p->held--;
-    if (is_leaving || p->files.to_cut)
-        rw_partition_files_step(p, RW_FILES_LOOK);
-    return is_leaving;
 }
 
 void rw_partition_forget(struct rw_partition *p)

@@ -52,6 +52,14 @@ struct rw_journal_member {
     int64_t end; /* of its entries there */
 };
 
+/* See rw_partition_run(). */
+struct rw_partition_job {
+    struct rw_job job;
+    struct rw_partition *partition;
+    void (*work)(struct rw_partition_job *j);
+    void (*done)(struct rw_partition_job *j);
+};
+
 struct rw_partition {
     struct rw_shard *shard;
     struct rw_uuid topic_id;
@@ -113,7 +121,7 @@ struct rw_partition {
     } journal;
     struct {
         struct rw_timer timer;
-        struct rw_job job;
+        struct rw_partition_job job;
         struct rw_unread unread; /* since the crash; replica/recheck.c reads it if it has to */
         bool is_storing, is_rechecking;
     } resume;
@@ -210,8 +218,20 @@ int16_t rw_partition_log_error(const struct rw_partition *p);
 /* The same for serving as the leader. */
 int16_t rw_partition_error(const struct rw_partition *p);
 
-/* A job that read the log (held++ before it) has ended. True: the partition was only kept for
- * it. */
+/*
+ * Holds the partition, runs work() on a worker and done() on the shard, and releases it. While it
+ * is held it is not freed, and its log is neither closed nor cut; but it may fail or begin to
+ * leave. done() may free the job, or run it again.
+ */
+void rw_partition_run(struct rw_partition *p, enum rw_job_class class, struct rw_partition_job *j,
+                      void (*work)(struct rw_partition_job *),
+                      void (*done)(struct rw_partition_job *));
+/* For a job on several partitions, and for a task of several jobs. */
+static inline void rw_partition_hold(struct rw_partition *p)
+{
+    p->held++;
+}
+/* True: the partition leaves, and may be gone now. */
 bool rw_partition_release(struct rw_partition *p);
 
 /* The disk is so full that nothing may be added to it: appends and new partitions are refused. */

@@ -8,21 +8,19 @@ enum { NOTE_AFTER_US = 100000 };
 
 static void partition_moved(struct rw_partition *p);
 
-static void store_work(struct rw_job *job)
+static void store_work(struct rw_partition_job *job)
 {
-    struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, resume.job);
+    const struct rw_partition *p = job->partition;
     const int rc = rw_resume_store(p->log);
     if (rc)
         rw_diag(p->shard->env->diag, RW_DEBUG, "partition", "could not store a resume point",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", rc));
 }
 
-static void store_done(struct rw_job *job)
+static void store_done(struct rw_partition_job *job)
 {
-    struct rw_partition *p = RW_CONTAINER(job, struct rw_partition, resume.job);
-    p->resume.is_storing = false;
-    if (!rw_partition_release(p))
-        partition_moved(p);
+    job->partition->resume.is_storing = false;
+    partition_moved(job->partition);
 }
 
 static bool may_go_on(const struct rw_partition *p)
@@ -39,10 +37,8 @@ static void take_step(struct rw_timer *t)
         rw_resume_note(p->log);
     if (!rw_resume_is_ready(p->log))
         return;
-    p->held++;
     p->resume.is_storing = true;
-    p->resume.job = (struct rw_job){.work = store_work, .done = store_done};
-    rw_shard_submit(p->shard, RW_JOB_BACKGROUND, &p->resume.job);
+    rw_partition_run(p, RW_JOB_BACKGROUND, &p->resume.job, store_work, store_done);
 }
 
 static void partition_moved(struct rw_partition *p)

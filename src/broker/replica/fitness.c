@@ -54,21 +54,20 @@ void rw_fitness_ail(struct rw_replica *r, enum rw_ailment ailment)
 /* ---- reading ---- */
 
 struct rw_reread {
-    struct rw_job job;
-    struct rw_partition *partition; /* held */
-    struct rw_replica *replica;     /* NULL: it has gone */
+    struct rw_partition_job job;
+    struct rw_replica *replica; /* NULL: it has gone */
     int64_t offset;
     int code;
 };
 
 /* On a worker. */
-static void reread(struct rw_job *job)
+static void reread(struct rw_partition_job *job)
 {
     struct rw_reread *again = RW_CONTAINER(job, struct rw_reread, job);
     struct rw_log_range range = {0};
     uint8_t *bytes = rw_alloc(REREAD_BYTES);
-    int rc = bytes ? rw_log_read(again->partition->log, again->offset, INT64_MAX, REREAD_BYTES,
-                                 true, &range)
+    int rc = bytes ? rw_log_read(job->partition->log, again->offset, INT64_MAX, REREAD_BYTES, true,
+                                 &range)
                    : RW_E_NOMEM;
     for (size_t done = 0, got = 1; rc == RW_OK && got > 0 && done < range.n; done += got)
         rc = rw_file_read_at(range.file, range.at + done, bytes,
@@ -79,7 +78,7 @@ static void reread(struct rw_job *job)
     again->code = rc;
 }
 
-static void reread_done(struct rw_job *job)
+static void reread_done(struct rw_partition_job *job)
 {
     struct rw_reread *again = RW_CONTAINER(job, struct rw_reread, job);
     struct rw_replica *r = again->replica;
@@ -91,7 +90,6 @@ static void reread_done(struct rw_job *job)
             end_ailment(r);
         rw_directories_check(r);
     }
-    (void)rw_partition_release(again->partition);
     rw_free(again);
 }
 
@@ -100,13 +98,9 @@ static void begin_reread(struct rw_replica *r)
     struct rw_reread *again = rw_alloc(sizeof(*again));
     if (!again)
         return;
-    *again = (struct rw_reread){.job = {.work = reread, .done = reread_done},
-                                .partition = r->partition,
-                                .replica = r,
-                                .offset = r->fitness.unreadable};
+    *again = (struct rw_reread){.replica = r, .offset = r->fitness.unreadable};
     r->fitness.reread = again;
-    r->partition->held++;
-    rw_shard_submit(r->partition->shard, RW_JOB_READ, &again->job);
+    rw_partition_run(r->partition, RW_JOB_READ, &again->job, reread, reread_done);
 }
 
 void rw_fitness_read_failed(struct rw_partition *p, int64_t offset)

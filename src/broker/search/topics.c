@@ -36,7 +36,7 @@ enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p)
 
 void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_holds_logs logs)
 {
-    p->held++;
+    rw_partition_hold(p);
     *v = (struct rw_log_visit){.partition = p,
                                .source = {p->shard->env, rw_search_engine_of(p->shard)->cache,
                                           p->log, rw_str(p->topic), p->topic_id, p->index, NULL},

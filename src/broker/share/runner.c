@@ -203,10 +203,10 @@ int rw_share_run_guest(struct rw_shard *s, struct rw_share_task *take_task,
     return RW_OK;
 }
 
-static void read_on_worker(struct rw_job *job)
+static void read_on_worker(struct rw_partition_job *job)
 {
     struct rw_share_runner *r = RW_CONTAINER(job, struct rw_share_runner, job);
-    r->code = r->read(r, r->held);
+    r->code = r->read(r, job->partition);
     rw_cold_view_deinit(&r->cold);
 }
 
@@ -226,10 +226,9 @@ static void report_unreadable_delays(const struct rw_share_runner *r)
             rw_kv_int("partition", t->id.partition), rw_kv_int("offset", r->first_unreadable));
 }
 
-static void read_finished(struct rw_job *job)
+static void read_finished(struct rw_partition_job *job)
 {
     struct rw_share_runner *r = RW_CONTAINER(job, struct rw_share_runner, job);
-    struct rw_partition *p = r->held;
     if (r->unreadable_delays)
         report_unreadable_delays(r);
     if (r->code == RW_E_AGAIN) {
@@ -241,7 +240,6 @@ static void read_finished(struct rw_job *job)
         rw_share_runner_finish(r, r->code);
     else
         run_step(&r->waiter);
-    rw_partition_release(p);
 }
 
 void rw_share_runner_read(struct rw_share_runner *r, struct rw_partition *p,
@@ -253,13 +251,10 @@ void rw_share_runner_read(struct rw_share_runner *r, struct rw_partition *p,
         return;
     }
     p->used = true;
-    p->held++;
-    r->held = p;
     r->read = read;
     rw_cold_view_init(&r->cold, p);
     r->step = then;
-    r->job = (struct rw_job){.work = read_on_worker, .done = read_finished};
-    rw_shard_submit(r->shard, RW_JOB_READ, &r->job);
+    rw_partition_run(p, RW_JOB_READ, &r->job, read_on_worker, read_finished);
 }
 
 void rw_share_report_expired(struct rw_shard *s, struct rw_str group, struct rw_share_id id,

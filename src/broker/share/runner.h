@@ -37,8 +37,7 @@ struct rw_share_runner {
     bool may_wait;                /* a scan, for records */
 
     /* rw_share_runner_read() */
-    struct rw_job job;
-    struct rw_partition *held;
+    struct rw_partition_job job;
     int (*read)(struct rw_share_runner *r, const struct rw_partition *p);
     struct rw_cold_view cold;
     int code;
