@@ -1,8 +1,9 @@
-/* What a store answers, as a listing and as a refusal, and a file of credentials. */
+/* What a store answers, as a listing and as a refusal, a file of credentials, and what STS answers.
+ */
 #include "base/mem.h"
 #include "fuzz.h"
 #include "s3/answer.h"
-#include "s3/keys.h"
+#include "s3/identity.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -21,5 +22,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     RW_ASSERT(!strpbrk(err.text, "\r\n\033"));
     if (rw_s3_keys_parse(text, "default", &keys, NULL) == RW_OK)
         RW_ASSERT(!strpbrk(keys.id, "\r\n") && !strpbrk(keys.token, "\r\n"));
+    if (rw_s3_assume_role_read(text, &keys, NULL) == RW_OK)
+        RW_ASSERT(!strpbrk(keys.id, "\r\n") && !strpbrk(keys.token, "\r\n"));
+    RW_ASSERT(rw_s3_identity_refusal(400, text, &err) != RW_OK && !strpbrk(err.text, "\r\n\033"));
     return 0;
 }

@@ -3,8 +3,8 @@
  * Implemented by os/store.c (S3, by libcurl, on one thread of its own) and by sim/store.c.
  * (`struct rw_store` is something else: the broker's data directory.)
  *
- * A call ends as a message to a loop, always, and no later than its deadline. Until then it is
- * tried a few times after failures that may pass. What a caller may believe:
+ * A call ends as a message to a loop, always, and no later than its deadline. Meanwhile it is
+ * tried again after failures that may pass (s3/retry.h). What a caller may believe:
  *
  *   - A PUT or REMOVE that failed, or was canceled, may have happened, or may happen much later.
  *   - The bytes of a GET may be damaged although it ended well: check them.

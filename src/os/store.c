@@ -15,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 #include "base/assert.h"
-#include "base/backoff.h"
 #include "base/human.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "os/os.h"
 #include "os/store_attempt.h"
@@ -26,9 +26,8 @@
 enum {
     REQUESTS_MAX = 128, /* at a time; a search alone has 64 */
     CONNECTIONS_KEPT = 64,
-    /* Three seconds of a store that refuses. Then the caller is to know, and to tell. */
-    ATTEMPTS_MAX = 7,
-    FIRST_PAUSE_US = 50000,
+    RECENT_PUTS = 256,
+    LAG_MAX_US = 30000000, /* of a store whose reads do not see a write at once */
     NEW_KEYS_PAUSE_US = 1000000,
     IDLE_MS = 3600000,
     STACK_BYTES = 2 << 20
@@ -38,12 +37,16 @@ struct transfer {
     struct rw_store_attempt attempt; /* first: libcurl hands it back */
     struct rw_link link;
     int64_t deadline_us, not_before_us;
+    int64_t failed_us; /* first */
+    int n_failures;
+    struct rw_err last_failure;
     bool was_refused; /* once, for its keys */
 };
 
 struct os_bucket {
     struct rw_bucket bucket; /* first: the interface */
     struct rw_s3_place place;
+    struct rw_s3_encryption encryption;
     char *ca_file;
     CURLM *multi;
     pthread_t thread;
@@ -58,6 +61,11 @@ struct os_bucket {
     struct rw_link transfers;
     struct rw_store_keys *keys;
     int n_requests;
+    struct {
+        uint64_t key_hash;
+        int64_t at_us;
+    } recent[RECENT_PUTS];
+    size_t n_puts;
 };
 
 static int64_t now_us(void)
@@ -89,36 +97,67 @@ static void end_transfer(struct transfer *t, int code)
     hand_back(call, code);
 }
 
-/* True: another attempt may do better. */
-static bool end_attempt(struct os_bucket *b, struct transfer *t, CURLcode result)
+static enum rw_s3_failure end_attempt(struct os_bucket *b, struct transfer *t, CURLcode result)
 {
     const struct rw_bucket_call *call = t->attempt.call;
     rw_curl.multi_remove_handle(b->multi, t->attempt.handle);
     b->n_requests--;
-    const bool may_pass = rw_store_attempt_end(&t->attempt, result);
+    const enum rw_s3_failure failure = rw_store_attempt_end(&t->attempt, result);
     pthread_mutex_lock(&b->lock);
     b->counts.requests[call->verb]++;
     b->counts.failures[call->verb] += call->code && !call->is_canceled;
     b->counts.bytes_put += call->code ? 0 : t->attempt.at;
     b->counts.bytes_got += call->got;
     pthread_mutex_unlock(&b->lock);
-    return may_pass;
+    return failure;
+}
+
+static void try_again_or_end(struct transfer *t, int code, enum rw_s3_failure failure)
+{
+    const struct rw_bucket_call *call = t->attempt.call;
+    const int64_t now = now_us();
+    t->failed_us = t->n_failures++ ? t->failed_us : now;
+    const struct rw_s3_tries tries = {t->n_failures, now - t->failed_us, call->timeout_us};
+    const int64_t pause_us = rw_s3_retry_pause_us(failure, tries, (uint64_t)now);
+    t->not_before_us = now + pause_us;
+    t->last_failure = call->err;
+    if (pause_us < 0 || t->not_before_us >= t->deadline_us)
+        end_transfer(t, code);
+}
+
+/* Remembers what was put until it is read or removed. True: the call has missed such an object. */
+static bool note_for_lagging_store(struct os_bucket *b, const struct rw_bucket_call *call)
+{
+    const uint64_t hash = rw_hash(call->key, strlen(call->key));
+    const bool has_missed = call->verb == RW_BUCKET_GET && call->code == RW_E_NOT_FOUND;
+    bool is_recent = false;
+    if (call->code && !has_missed)
+        return false;
+    for (size_t i = 0; i < RECENT_PUTS && call->verb != RW_BUCKET_LIST; i++) {
+        if (b->recent[i].key_hash != hash)
+            continue;
+        is_recent |= now_us() - b->recent[i].at_us < LAG_MAX_US;
+        b->recent[i].key_hash = has_missed ? hash : 0;
+    }
+    if (call->verb == RW_BUCKET_PUT) {
+        b->recent[b->n_puts % RECENT_PUTS].key_hash = hash;
+        b->recent[b->n_puts++ % RECENT_PUTS].at_us = now_us();
+    }
+    return has_missed && is_recent;
 }
 
 static void request_ended(struct os_bucket *b, struct transfer *t, CURLcode result)
 {
     const struct rw_bucket_call *call = t->attempt.call;
-    bool tries_again = end_attempt(b, t, result) && t->attempt.n_begun < ATTEMPTS_MAX;
-    /* Between half and all of the pause, so that calls that were refused together part. */
-    int64_t pause_us = rw_backoff(FIRST_PAUSE_US, INT32_MAX, t->attempt.n_begun - 1);
-    pause_us -= now_us() % (pause_us / 2);
-    if (call->code == RW_E_AUTH && rw_store_keys_can_change(b->keys) && !t->was_refused) {
-        tries_again = t->was_refused = b->keys->was_refused = true;
-        pause_us = NEW_KEYS_PAUSE_US;
+    const enum rw_s3_failure failure = end_attempt(b, t, result);
+    const bool lags = note_for_lagging_store(b, call);
+    if (call->code == RW_E_AUTH && rw_store_keys_can_change(b->keys) && !t->was_refused &&
+        now_us() + NEW_KEYS_PAUSE_US < t->deadline_us) {
+        t->was_refused = b->keys->was_refused = true;
+        t->not_before_us = now_us() + NEW_KEYS_PAUSE_US;
+        return;
     }
-    t->not_before_us = now_us() + pause_us;
-    if (!tries_again || t->not_before_us >= t->deadline_us)
-        end_transfer(t, call->code);
+    try_again_or_end(t, call->code, lags ? RW_S3_PASSING : failure);
 }
 
 static void give_up(struct os_bucket *b, struct transfer *t, bool is_canceled)
@@ -129,8 +168,9 @@ static void give_up(struct os_bucket *b, struct transfer *t, bool is_canceled)
         (void)end_attempt(b, t, CURLE_OPERATION_TIMEDOUT);
     end_transfer(t, is_canceled
                         ? rw_err_set(&call->err, RW_E_CANCELED, "the request was canceled")
-                        : rw_err_set(&call->err, RW_E_TIMEOUT, "%s has not answered within %s",
-                                     b->place.host, rw_human_ms(time, call->timeout_us / 1000)));
+                        : rw_err_set(&call->err, RW_E_TIMEOUT, "%s has not answered within %s%s%s",
+                                     b->place.host, rw_human_ms(time, call->timeout_us / 1000),
+                                     t->n_failures ? "; before that, " : "", t->last_failure.text));
 }
 
 /* ---- the thread ---- */
@@ -158,6 +198,7 @@ static bool take_incoming(struct os_bucket *b)
         }
         t->attempt = (struct rw_store_attempt){.call = call,
                                                .place = &b->place,
+                                               .encryption = &b->encryption,
                                                .ca_file = b->ca_file,
                                                .is_hashed = call->verb != RW_BUCKET_PUT};
         t->deadline_us = now_us() + call->timeout_us;
@@ -169,7 +210,7 @@ static bool take_incoming(struct os_bucket *b)
 static int begin_attempt(struct os_bucket *b, struct transfer *t)
 {
     struct rw_bucket_call *call = t->attempt.call;
-    int rc = rw_store_keys_renew(b->keys, &call->err);
+    int rc = rw_store_keys_renew(b->keys, b->ca_file, &call->err);
     if (rc || (rc = rw_store_attempt_begin(&t->attempt, &b->keys->keys)))
         return rc;
     b->n_requests++;
@@ -195,8 +236,8 @@ static int64_t advance(struct os_bucket *b, struct transfer *t)
     if (t->attempt.handle || b->n_requests == REQUESTS_MAX)
         return t->deadline_us;
     const int rc = t->attempt.is_hashed ? begin_attempt(b, t) : rw_store_attempt_hash(&t->attempt);
-    if (rc)
-        end_transfer(t, rc);
+    if (rc) /* the service that has the keys may be busy too */
+        try_again_or_end(t, rc, rc == RW_E_AGAIN ? RW_S3_PASSING : RW_S3_FINAL);
     return now;
 }
 
@@ -275,7 +316,7 @@ int rw_os_bucket_log_in(struct rw_bucket *bucket, const struct rw_bucket_login *
 {
     struct os_bucket *b = (struct os_bucket *)bucket;
     struct rw_store_keys *keys;
-    const int rc = rw_store_keys_new(login, &keys, ret_err);
+    const int rc = rw_store_keys_new(login, b->place.region, &keys, ret_err);
     if (rc)
         return rc;
     pthread_mutex_lock(&b->lock);
@@ -336,7 +377,8 @@ static bool start_thread(struct os_bucket *b)
 static int set_up(struct os_bucket *b, const struct rw_bucket_settings *s, struct rw_err *ret_err)
 {
     int rc = rw_s3_place_find(&s->address, &b->place, ret_err);
-    if (rc || (rc = rw_store_keys_new(&s->login, &b->keys, ret_err)) ||
+    if (rc || (rc = rw_s3_encryption_make(s->encryption, s->kms_key_id, &b->encryption, ret_err)) ||
+        (rc = rw_store_keys_new(&s->login, b->place.region, &b->keys, ret_err)) ||
         (rc = rw_curl_load(ret_err)))
         return rc;
     if (s->ca_file && access(s->ca_file, R_OK) != 0)

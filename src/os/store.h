@@ -5,7 +5,7 @@
 #include "s3/place.h"
 
 /* The settings rollway.cold.* of these names, in the order in which they count. NULL: not set. With
- * none of them the keys are in AWS_ACCESS_KEY_ID and its kin, or in AWS_SHARED_CREDENTIALS_FILE. */
+ * none of them, the variables of Amazon's SDKs say where the keys are. */
 struct rw_bucket_login {
     const char *key_id, *secret, *token;
     const char *file, *profile;
@@ -16,6 +16,7 @@ struct rw_bucket_settings {
     struct rw_s3_address address;
     struct rw_bucket_login login;
     const char *ca_file; /* NULL: the system's authorities */
+    const char *encryption, *kms_key_id;
 };
 
 /* Copies the settings. RW_E_INVAL, RW_E_UNSUPPORTED (no libcurl), RW_E_LIMIT, RW_E_NOMEM. */

@@ -1,6 +1,7 @@
 /* See store_attempt.h. */
 #include "os/store_attempt.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 #include "base/backoff.h"
@@ -86,12 +87,15 @@ static int rewind_body(void *arg, curl_off_t at, int origin)
 
 static size_t take_header(char *p, size_t size, size_t count, void *arg)
 {
-    static const char name[] = "content-range: bytes ";
+    static const char name[] = "content-range: bytes ", location[] = "location: ";
     struct rw_store_attempt *a = arg;
-    char line[64] = "";
+    char line[sizeof(a->location)] = "";
     memcpy(line, p, size * count < sizeof(line) ? size * count : sizeof(line) - 1);
     if (strncasecmp(line, name, sizeof(name) - 1) == 0)
         a->range_at = strtoll(line + sizeof(name) - 1, NULL, 10);
+    if (strncasecmp(line, location, sizeof(location) - 1) == 0)
+        snprintf(a->location, sizeof(a->location), "%.*s",
+                 (int)strcspn(line + sizeof(location) - 1, "\r\n"), line + sizeof(location) - 1);
     return size * count;
 }
 
@@ -179,6 +183,7 @@ int rw_store_attempt_begin(struct rw_store_attempt *a, const struct rw_s3_keys *
                                           .at = call->at,
                                           .n = call->verb == RW_BUCKET_GET ? call->n : 0,
                                           .md5 = call->verb == RW_BUCKET_PUT ? a->md5 : NULL,
+                                          .encryption = a->encryption,
                                           .now_ms = rw_wall_ms(rw_os_env()->clock)};
     struct rw_buf url = {0}, lines = {0};
     bool is_fine = rw_s3_request_write(a->place, keys, &request, &url, &lines) == RW_OK;
@@ -198,6 +203,7 @@ int rw_store_attempt_begin(struct rw_store_attempt *a, const struct rw_s3_keys *
     a->n_begun++;
     a->at = call->got = 0;
     a->range_at = -1;
+    a->location[0] = 0;
     a->own_failure = RW_OK;
     return RW_OK;
 }
@@ -223,10 +229,15 @@ static int judge_failure(const struct rw_store_attempt *a, CURLcode result)
                       a->words[0] ? a->words : rw_curl.easy_strerror(result), hint);
 }
 
+static struct rw_str body_of(const struct rw_store_attempt *a)
+{
+    return (struct rw_str){a->body.n ? (const char *)a->body.p : "", (int32_t)a->body.n};
+}
+
 static int judge_answer(struct rw_store_attempt *a)
 {
     struct rw_bucket_call *call = a->call;
-    const struct rw_str body = {a->body.n ? (const char *)a->body.p : "", (int32_t)a->body.n};
+    const struct rw_str body = body_of(a);
     const int status = status_of(a);
     if (status / 100 != 2 || rw_s3_is_error(body)) {
         const int code = rw_s3_refusal(a->place, call->verb, status, body, &call->err);
@@ -246,13 +257,30 @@ static int judge_answer(struct rw_store_attempt *a)
               : RW_OK;
 }
 
-bool rw_store_attempt_end(struct rw_store_attempt *a, CURLcode result)
+/* Amazon sends the requests for a new bucket on for some hours. They are signed anew for that host.
+ */
+static void follow_redirection(struct rw_store_attempt *a)
 {
-    const int code = a->own_failure       ? a->own_failure
-                     : result != CURLE_OK ? judge_failure(a, result)
-                                          : judge_answer(a);
+    if (rw_s3_place_follow(a->place, a->location, &a->redirected))
+        a->place = &a->redirected;
+}
+
+enum rw_s3_failure rw_store_attempt_end(struct rw_store_attempt *a, CURLcode result)
+{
+    const bool is_answered = !a->own_failure && result == CURLE_OK;
+    const int code = a->own_failure ? a->own_failure
+                     : is_answered  ? judge_answer(a)
+                                    : judge_failure(a, result);
+    const bool is_throttled =
+        is_answered && code == RW_E_AGAIN && rw_s3_refusal_throttles(status_of(a), body_of(a));
+    if (is_answered && status_of(a) == 307)
+        follow_redirection(a);
     a->call->code = code;
     release(a);
+    if (is_throttled)
+        return RW_S3_THROTTLED;
     return code == RW_E_AGAIN || code == RW_E_CLOSED || code == RW_E_REFUSED ||
-           code == RW_E_TIMEOUT || code == RW_E_DNS || code == RW_E_CORRUPT;
+                   code == RW_E_TIMEOUT || code == RW_E_DNS || code == RW_E_CORRUPT
+               ? RW_S3_PASSING
+               : RW_S3_FINAL;
 }

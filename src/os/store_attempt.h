@@ -5,14 +5,15 @@
 #include "base/buf.h"
 #include "env/store.h"
 #include "os/curl.h"
-#include "s3/keys.h"
-#include "s3/place.h"
+#include "s3/request.h"
+#include "s3/retry.h"
 
-/* Zero-initialise, and set the first three. Serves all attempts of its call, one after the other.
+/* Zero-initialise, and set the first four. Serves all attempts of its call, one after the other.
  */
 struct rw_store_attempt {
     struct rw_bucket_call *call;
     const struct rw_s3_place *place;
+    const struct rw_s3_encryption *encryption;
     const char *ca_file;
     CURL *handle; /* from begin to end */
     int n_begun;
@@ -25,8 +26,10 @@ struct rw_store_attempt {
 
     int own_failure; /* why one of our callbacks has ended the request */
     struct curl_slist *headers;
-    struct rw_buf body; /* of any answer but the bytes of a GET */
-    int64_t range_at;   /* Content-Range's; -1: there is none */
+    struct rw_buf body;            /* of any answer but the bytes of a GET */
+    int64_t range_at;              /* Content-Range's; -1: there is none */
+    char location[512];            /* the beginning of that header */
+    struct rw_s3_place redirected; /* `place` points here once the store has sent the call on */
     char words[CURL_ERROR_SIZE];
 };
 
@@ -34,5 +37,5 @@ struct rw_store_attempt {
 RW_MUST int rw_store_attempt_hash(struct rw_store_attempt *a);
 /* Makes the handle. RW_E_NOMEM. */
 RW_MUST int rw_store_attempt_begin(struct rw_store_attempt *a, const struct rw_s3_keys *keys);
-/* Puts the result into the call, and frees the handle. True: another attempt may do better. */
-bool rw_store_attempt_end(struct rw_store_attempt *a, CURLcode result);
+/* Puts the result into the call, and frees the handle. */
+enum rw_s3_failure rw_store_attempt_end(struct rw_store_attempt *a, CURLcode result);

@@ -6,6 +6,7 @@
 #include "base/datetime.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "base/trim.h"
 #include "base/units.h"
 #include "s3/xml.h"
 
@@ -88,6 +89,8 @@ int rw_s3_listing_parse(const struct rw_s3_place *place, const struct rw_bucket_
 
 /* ---- refusals ---- */
 
+enum { QUOTE_BESIDE_ADVICE_MAX = 150 };
+
 #define WRONG_REGION "the bucket is in another region; correct rollway.cold.region and .endpoint"
 #define OLD_TOKEN    "the session token is wrong or has expired; renew the credentials"
 
@@ -116,7 +119,6 @@ static const struct {
     {"InvalidObjectState", RW_E_AUTH,
      "the object was archived; restore it, and keep lifecycle rules off the prefix"},
     {"InvalidRange", RW_E_SHORT, "the object is shorter than it should be"},
-    {"SlowDown", RW_E_AGAIN, "the store asks for fewer requests"},
     {"RequestTimeout", RW_E_AGAIN, "the request came too slowly for the store"},
     {"IncompleteBody", RW_E_AGAIN, "the object was cut off on its way"},
     {"BadDigest", RW_E_AGAIN, "the object was damaged on its way"},
@@ -129,13 +131,30 @@ static const char *const rights[RW_BUCKET_VERBS] = {
     [RW_BUCKET_LIST] = "the keys lack the right s3:ListBucket",
     [RW_BUCKET_REMOVE] = "the keys lack the right s3:DeleteObject, or the object is locked"};
 
-/* A store's words go to logs and terminals. */
-static void quote(struct rw_str text, char *out, size_t size)
+void rw_s3_quote(struct rw_str text, char *out, size_t size)
 {
+    char plain[1024];
     size_t n = 0;
+    text = rw_trim(text, " \t\r\n");
+    if (text.n > 0 && (size_t)text.n < sizeof(plain) && rw_xml_decode(text, plain))
+        text = rw_str(plain);
     for (; (int32_t)n < text.n && n + 1 < size; n++)
         out[n] = (char)(text.p[n] >= ' ' && text.p[n] <= '~' ? text.p[n] : '?');
     out[n] = 0;
+}
+
+/* KMS passes its own limit on with status 400. */
+bool rw_s3_is_throttled(int status, const char *name)
+{
+    return status == 429 || status == 503 || strstr(name, "Throttl") || strstr(name, "SlowDown") ||
+           strstr(name, "TooManyRequests") || strcmp(name, "RequestLimitExceeded") == 0;
+}
+
+bool rw_s3_refusal_throttles(int status, struct rw_str body)
+{
+    char name[48];
+    rw_s3_quote(rw_xml_child(document(body, "Error"), "Code"), name, sizeof(name));
+    return rw_s3_is_throttled(status, name);
 }
 
 bool rw_s3_is_error(struct rw_str body)
@@ -143,36 +162,55 @@ bool rw_s3_is_error(struct rw_str body)
     return document(body, "Error").n >= 0;
 }
 
+static int code_of_status(int status)
+{
+    if ((status >= 500 && status != 501) || status < 300 || status == 307 || status == 408 ||
+        status == 409)
+        return RW_E_AGAIN;
+    return status == 401 || status == 403 ? RW_E_AUTH : status == 416 ? RW_E_SHORT : RW_E_INVAL;
+}
+
+/* A guess at the missing right would mislead where the store names it. */
+static const char *advice_for(enum rw_bucket_verb verb, int status, const char *name,
+                              const char *message)
+{
+    if (strcmp(name, "AccessDenied") == 0)
+        return strlen(message) <= sizeof("Access Denied.") ? rights[verb] : "";
+    if (status / 100 == 3)
+        return "it redirects; " WRONG_REGION;
+    if (name[0])
+        return "";
+    return code_of_status(status) == RW_E_AGAIN
+               ? "the store is busy or has failed"
+               : "that is no answer of an S3 store; check rollway.cold.endpoint";
+}
+
 int rw_s3_refusal(const struct rw_s3_place *place, enum rw_bucket_verb verb, int status,
                   struct rw_str body, struct rw_err *ret_err)
 {
     const struct rw_str error = document(body, "Error");
-    char name[48], message[160], region[32];
-    quote(rw_xml_child(error, "Code"), name, sizeof(name));
-    quote(rw_xml_child(error, "Message"), message, sizeof(message));
-    quote(rw_xml_child(error, "Region"), region, sizeof(region));
+    char name[48], message[sizeof(ret_err->text)], region[32];
+    rw_s3_quote(rw_xml_child(error, "Code"), name, sizeof(name));
+    rw_s3_quote(error.n >= 0 ? rw_xml_child(error, "Message") : body, message, sizeof(message));
+    rw_s3_quote(rw_xml_child(error, "Region"), region, sizeof(region));
     /* Only NoSuchKey says that an object is missing: a 404 may come from any proxy. */
-    const bool may_pass = (status >= 500 && status != 501) || status < 300 || status == 408 ||
-                          status == 409 || status == 429;
-    int code = may_pass                         ? RW_E_AGAIN
-               : status == 401 || status == 403 ? RW_E_AUTH
-               : status == 416                  ? RW_E_SHORT
-                                                : RW_E_INVAL;
-    const char *words = !strcmp(name, "AccessDenied") ? rights[verb]
-                        : status / 100 == 3           ? "it redirects; " WRONG_REGION
-                        : message[0]                  ? message
-                        : may_pass
-                            ? "the store is busy or has failed"
-                            : "that is no answer of an S3 store; check rollway.cold.endpoint";
+    int code = code_of_status(status);
+    const char *advice = advice_for(verb, status, name, message);
+    if (rw_s3_is_throttled(status, name)) {
+        code = RW_E_AGAIN;
+        advice = "the store is busy, or asks for fewer requests";
+    }
     for (size_t i = 0; i < RW_COUNT(known); i++)
         if (!strcmp(name, known[i].name)) {
             code = known[i].code;
-            words = known[i].words;
+            advice = known[i].words;
         }
     if (code == RW_E_NOT_FOUND && verb != RW_BUCKET_GET && verb != RW_BUCKET_REMOVE)
         code = RW_E_INVAL;
     const bool names_region = code == RW_E_INVAL && region[0] && strcmp(region, place->region) != 0;
-    return rw_err_set(ret_err, code, "%.100s answers %d%s%s: %s%s%s", place->host, status,
-                      name[0] ? " " : "", name, words, names_region ? "; it names the region " : "",
-                      names_region ? region : "");
+    const int message_max = advice[0] ? QUOTE_BESIDE_ADVICE_MAX : (int)sizeof(message);
+    return rw_err_set(ret_err, code, "%.100s answers %d%s%s%s%.*s%s%s%s%s%s", place->host, status,
+                      name[0] ? " " : "", name, message[0] ? " (" : "", message_max, message,
+                      message[0] ? ")" : "", advice[0] ? ": " : "", advice,
+                      names_region ? "; it names the region " : "", names_region ? region : "");
 }

@@ -15,3 +15,9 @@ bool rw_s3_is_error(struct rw_str body);
  * RW_E_AGAIN: another attempt may succeed. */
 int rw_s3_refusal(const struct rw_s3_place *place, enum rw_bucket_verb verb, int status,
                   struct rw_str body, struct rw_err *ret_err);
+/* Whether such an answer asks for fewer requests. */
+bool rw_s3_refusal_throttles(int status, struct rw_str body);
+/* The same by the error's name, which may be empty. */
+bool rw_s3_is_throttled(int status, const char *name);
+/* A service's words, as they may go to logs and terminals. */
+void rw_s3_quote(struct rw_str text, char *out, size_t size);

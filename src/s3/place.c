@@ -25,10 +25,9 @@ static bool ends_with(struct rw_str text, const char *end)
 
 /* "https://name:port/". *ret_port is 0 for the usual one. The text is not quoted in an error,
  * because people put passwords into URLs. */
-static int split_endpoint(const char *endpoint, bool *ret_is_secure, struct rw_str *ret_name,
+static int split_endpoint(struct rw_str rest, bool *ret_is_secure, struct rw_str *ret_name,
                           int64_t *ret_port, struct rw_err *ret_err)
 {
-    struct rw_str rest = rw_str(endpoint);
     const bool is_secure = rw_text_skip(&rest, "https://");
     if (!is_secure && !rw_text_skip(&rest, "http://"))
         return rw_err_set(ret_err, RW_E_INVAL,
@@ -86,31 +85,49 @@ static bool is_address(struct rw_str name)
     return name.p[0] == '[' || strspn(name.p, "0123456789.") >= (size_t)name.n;
 }
 
+static bool is_loopback(struct rw_str name)
+{
+    return rw_str_is(name, "localhost") || rw_str_is(name, "[::1]") ||
+           (is_address(name) && rw_text_begins(name, "127."));
+}
+
+/* Ceph names the bucket of another tenant "tenant:bucket". */
+static bool is_bucket_name(const char *text)
+{
+    struct rw_str rest = rw_str(text);
+    const struct rw_str first = rw_text_cut(&rest, ':');
+    return has_only(first, ".-_") && first.p[0] != '.' && (rest.n < 0 || has_only(rest, ".-_"));
+}
+
 int rw_s3_place_find(const struct rw_s3_address *a, struct rw_s3_place *ret_place,
                      struct rw_err *ret_err)
 {
     struct rw_s3_place p = {0};
     struct rw_str name = RW_STR_LIT("");
     int64_t port = 0;
-    int rc = split_endpoint(a->endpoint, &p.is_secure, &name, &port, ret_err);
+    int rc = split_endpoint(rw_str(a->endpoint), &p.is_secure, &name, &port, ret_err);
     if (rc || (rc = take_prefix(a->prefix, &p, ret_err)))
         return rc;
-    if (!has_only(rw_str(a->bucket), ".-_") || a->bucket[0] == '.' ||
-        strlen(a->bucket) >= sizeof(p.bucket))
-        return rw_err_set(ret_err, RW_E_INVAL,
-                          "rollway.cold.bucket must be the bucket's name alone: up to 63 letters, "
-                          "digits, dots and hyphens, without s3:// or a path");
+    if (!a->bucket || !is_bucket_name(a->bucket) || strlen(a->bucket) >= sizeof(p.bucket))
+        return rw_err_set(
+            ret_err, RW_E_INVAL,
+            "rollway.cold.bucket must be the bucket's name alone, or TENANT:NAME: letters, "
+            "digits, dots and hyphens, without s3:// or a path");
     if (!has_only(rw_str(a->region), "-_") || strlen(a->region) >= sizeof(p.region))
         return rw_err_set(ret_err, RW_E_INVAL, "rollway.cold.region must be a word like eu-west-1");
     /* Every store takes paths, and Amazon wants names. Its certificate covers none with a dot. */
-    p.is_path_style = a->path_style ? strcmp(a->path_style, "true") == 0
-                                    : !ends_with(name, ".amazonaws.com") || strchr(a->bucket, '.');
+    p.is_path_style = a->path_style
+                          ? strcmp(a->path_style, "true") == 0
+                          : !ends_with(name, ".amazonaws.com") || strpbrk(a->bucket, ".:");
+    if (!p.is_path_style && strchr(a->bucket, ':'))
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "a bucket with a tenant cannot be part of a host's name: set "
+                          "rollway.cold.path.style=true");
     if (!p.is_path_style && is_address(name))
         return rw_err_set(ret_err, RW_E_INVAL,
                           "rollway.cold.endpoint is an IP address, so the bucket cannot be part "
                           "of its name: set rollway.cold.path.style=true");
-    p.is_loopback = rw_str_is(name, "localhost") || rw_str_is(name, "[::1]") ||
-                    (is_address(name) && rw_text_begins(name, "127."));
+    p.is_loopback = is_loopback(name);
     const int n = snprintf(p.host, sizeof(p.host), "%s%s%.*s", p.is_path_style ? "" : a->bucket,
                            p.is_path_style ? "" : ".", name.n, name.p);
     if (port)
@@ -119,4 +136,52 @@ int rw_s3_place_find(const struct rw_s3_address *a, struct rw_s3_place *ret_plac
     snprintf(p.region, sizeof(p.region), "%s", a->region);
     *ret_place = p;
     return RW_OK;
+}
+
+int rw_s3_origin_of(const char *url, struct rw_s3_origin *ret_origin)
+{
+    struct rw_s3_origin o = {0};
+    const char *slashes = strstr(url, "://");
+    int64_t port = 0;
+    const size_t n = slashes ? (size_t)(slashes + 3 - url) + strcspn(slashes + 3, "/?#") : 0;
+    const int rc =
+        split_endpoint((struct rw_str){url, (int32_t)n}, &o.is_secure, &o.name, &port, NULL);
+    if (rc)
+        return rc;
+    o.is_loopback = is_loopback(o.name);
+    o.port = (int)port;
+    *ret_origin = o;
+    return RW_OK;
+}
+
+/* "amazonaws.com" of "s3.amazonaws.com". An address, or a short name, is its own. */
+static struct rw_str domain_of(struct rw_str name)
+{
+    int32_t at = name.n;
+    for (int dots = 0; at > 0 && (name.p[at - 1] != '.' || ++dots < 2);)
+        at--;
+    return is_address(name) ? name : (struct rw_str){name.p + at, name.n - at};
+}
+
+bool rw_s3_place_follow(const struct rw_s3_place *place, const char *url,
+                        struct rw_s3_place *ret_place)
+{
+    char own_url[sizeof(place->host) + sizeof("http://")];
+    struct rw_s3_origin from, to;
+    snprintf(own_url, sizeof(own_url), "http://%s", place->host);
+    if (rw_s3_origin_of(own_url, &from) || rw_s3_origin_of(url, &to) ||
+        (place->is_secure && !to.is_secure) || !rw_str_eq(domain_of(from.name), domain_of(to.name)))
+        return false;
+    struct rw_s3_place p = *place;
+    struct rw_str rest = to.name;
+    const char *path = strchr(to.name.p, '/');
+    struct rw_str in_path = rw_str(path ? path + 1 : "");
+    const bool is_in_host = rw_text_skip(&rest, p.bucket) && rw_text_begins(rest, ".");
+    p.is_path_style = !is_in_host || (place->is_path_style && rw_text_skip(&in_path, p.bucket));
+    p.is_secure = to.is_secure;
+    const int n = snprintf(p.host, sizeof(p.host), "%.*s", to.name.n, to.name.p);
+    if (to.port)
+        snprintf(p.host + n, sizeof(p.host) - (size_t)n, ":%d", to.port);
+    *ret_place = p;
+    return true;
 }

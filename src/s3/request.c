@@ -20,7 +20,26 @@
 
 enum { HASH_BYTES = 32, HEX_SIZE = 2 * HASH_BYTES + 1, STAMP_SIZE = sizeof("20130524T000000Z") };
 
-static void add_encoded(struct rw_buf *out, const char *text, bool is_path)
+int rw_s3_encryption_make(const char *kind, const char *key_id,
+                          struct rw_s3_encryption *ret_encryption, struct rw_err *ret_err)
+{
+    struct rw_s3_encryption e = {0};
+    kind = kind ? kind : key_id ? "aws:kms" : "";
+    if (key_id && !rw_text_begins(rw_str(kind), "aws:kms"))
+        return rw_err_set(
+            ret_err, RW_E_INVAL,
+            "rollway.cold.kms.key.id needs rollway.cold.server.side.encryption=aws:kms");
+    for (size_t i = 0; key_id && key_id[i]; i++)
+        if (key_id[i] <= ' ' || key_id[i] > '~' || i + 1 == sizeof(e.key_id))
+            return rw_err_set(ret_err, RW_E_INVAL,
+                              "rollway.cold.kms.key.id must be a key's id, ARN or alias");
+    snprintf(e.kind, sizeof(e.kind), "%s", kind);
+    snprintf(e.key_id, sizeof(e.key_id), "%s", key_id ? key_id : "");
+    *ret_encryption = e;
+    return RW_OK;
+}
+
+void rw_s3_add_encoded(struct rw_buf *out, const char *text, bool is_path)
 {
     for (; *text; text++)
         if (rw_text_is_letter(*text) || rw_text_is_digit(*text) ||
@@ -32,14 +51,16 @@ static void add_encoded(struct rw_buf *out, const char *text, bool is_path)
 
 static void add_path(struct rw_buf *out, const struct rw_s3_place *p, const struct rw_s3_request *r)
 {
-    if (p->is_path_style)
-        rw_buf_printf(out, "/%s", p->bucket);
+    if (p->is_path_style) {
+        rw_buf_add_u8(out, '/');
+        rw_s3_add_encoded(out, p->bucket, false);
+    }
     if (!p->is_path_style || !r->is_listing)
         rw_buf_add_u8(out, '/');
     if (r->is_listing)
         return;
-    add_encoded(out, p->prefix, true);
-    add_encoded(out, r->key, true);
+    rw_s3_add_encoded(out, p->prefix, true);
+    rw_s3_add_encoded(out, r->key, true);
 }
 
 static void add_query(struct rw_buf *out, const struct rw_s3_place *p,
@@ -49,12 +70,12 @@ static void add_query(struct rw_buf *out, const struct rw_s3_place *p,
         return;
     if (r->page) {
         rw_buf_add_str(out, "continuation-token=");
-        add_encoded(out, r->page, false);
+        rw_s3_add_encoded(out, r->page, false);
         rw_buf_add_u8(out, '&');
     }
     rw_buf_add_str(out, "list-type=2&prefix=");
-    add_encoded(out, p->prefix, false);
-    add_encoded(out, r->key, false);
+    rw_s3_add_encoded(out, p->prefix, false);
+    rw_s3_add_encoded(out, r->key, false);
 }
 
 static void write_stamp(int64_t now_ms, char ret_stamp[STAMP_SIZE])
@@ -103,12 +124,16 @@ int rw_s3_request_write(const struct rw_s3_place *place, const struct rw_s3_keys
         snprintf(range, sizeof(range), "bytes=%" PRIu64 "-%" PRIu64, r->at, r->at + r->n - 1);
     if (r->md5)
         rw_base64_encode(RW_BASE64_STANDARD, rw_slice(r->md5, 16), &md5);
-    const char *const sorted[][2] = {{"content-md5", rw_buf_cstr(&md5)},
-                                     {"host", place->host},
-                                     {"range", range},
-                                     {"x-amz-content-sha256", payload},
-                                     {"x-amz-date", stamp},
-                                     {"x-amz-security-token", keys->token}};
+    const struct rw_s3_encryption *e = r->md5 ? r->encryption : NULL; /* a GET with it is refused */
+    const char *const sorted[][2] = {
+        {"content-md5", rw_buf_cstr(&md5)},
+        {"host", place->host},
+        {"range", range},
+        {"x-amz-content-sha256", payload},
+        {"x-amz-date", stamp},
+        {"x-amz-security-token", keys->token},
+        {"x-amz-server-side-encryption", e ? e->kind : ""},
+        {"x-amz-server-side-encryption-aws-kms-key-id", e ? e->key_id : ""}};
 
     rw_buf_printf(url, "%s://%s", place->is_secure ? "https" : "http", place->host);
     add_path(url, place, r);

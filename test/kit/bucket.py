@@ -41,9 +41,11 @@ class Bucket:
     objects: {key: bytes}, with the prefix. keys: {id: (secret, session token or None)}."""
 
     def __init__(self, certificate: Any = None):
+        self.name = NAME
         self.objects: dict[str, bytes] = {}
         self.keys: dict[str, tuple[str, str | None]] = {KEY: (SECRET, None)}
         self.requests: list[Request] = []
+        self.headers: list[Any] = []  # of each request
         self.held = 0  # requests that have met "hold" or "hang"
         self.fault: Callable[[str], Fault] | None = None
         self.written: dict[str, float] = {}
@@ -63,13 +65,17 @@ class Bucket:
 
     def settings(self, keys: bool = True) -> list[str]:
         """For a Broker. keys: with the credentials."""
-        own = {"endpoint": self.endpoint, "bucket": NAME, "prefix": PREFIX}
+        own = {"endpoint": self.endpoint, "bucket": self.name, "prefix": PREFIX}
         own |= {"access.key.id": KEY, "secret.access.key": SECRET} if keys else {}
         return [
             "remote.log.storage.system.enable=true",
             "remote.log.manager.task.interval.ms=100",
             *(f"rollway.cold.{key}={value}" for key, value in own.items()),
         ]
+
+    def records(self) -> list[str]:
+        """The keys of the objects that have records, in their order: no states and no notes."""
+        return sorted(key for key in list(self.objects) if re.search(r"/\d{20}-[^/]+$", key))
 
     def size(self) -> int:
         return sum(map(len, list(self.objects.values())))
@@ -184,6 +190,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         size = int(self.headers.get("content-length", 0))
         body, spoil = self.rfile.read(size), bucket.fault
         fault = spoil(kind) if spoil else None
+        bucket.headers.append(self.headers)
         if fault in ("hold", "hang"):
             bucket.held += 1
             while (fault == "hang" or bucket.fault is spoil) and not bucket.ended.wait(0.02):
@@ -196,7 +203,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             answer = fault
         elif refused := bucket.check_signature(self.command, self.path, self.headers):
             answer = refused
-        elif name != NAME:
+        elif name != bucket.name:
             answer = refusal(404, "NoSuchBucket")
         elif kind == "LIST":
             answer = bucket.page(query, 2 if fault == "pages" else 1000)

@@ -11,6 +11,7 @@ from kit.secured import Secured, basic
 KEYS = {
     "rollway.cold.source": "q83vEjRWQHiJq83vEjRWeA",
     "rollway.cold.source.starts": "5",
+    "rollway.cold.restored.ends": "5",
     "rollway.cold.take.over": "true",
 }
 

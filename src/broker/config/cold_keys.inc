@@ -17,9 +17,14 @@
 {"rollway.cold.ssl.ca.location", RW_SCOPE_BROKER, RW_CONFIG_STRING,
  .doc = "A PEM file with the authorities that may sign the store's certificate. Unset: those of "
         "the system."},
+{"rollway.cold.server.side.encryption", RW_SCOPE_BROKER, RW_CONFIG_STRING,
+ .one_of = "AES256|aws:kms|aws:kms:dsse",
+ .doc = "How the store is asked to encrypt each object. Unset: as the bucket's default says."},
+{"rollway.cold.kms.key.id", RW_SCOPE_BROKER, RW_CONFIG_STRING,
+ .doc = "The KMS key for rollway.cold.server.side.encryption, which is then aws:kms unless set."},
 {"rollway.cold.access.key.id", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD,
  .doc = "The access key for the bucket. Read again at SIGHUP. Without any setting for credentials, "
-        "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN are used."},
+        "the variables of Amazon's SDKs count: keys, a web identity or a container's role."},
 {"rollway.cold.secret.access.key", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD,
  .doc = "The secret of rollway.cold.access.key.id."},
 {"rollway.cold.session.token", RW_SCOPE_BROKER, RW_CONFIG_PASSWORD,
@@ -41,6 +46,17 @@
  RANGE(1, INT64_MAX), BROKER(cold.lag_ms),
  .doc = "Committed records of tiered topics reach the bucket after this time, also from a segment "
         "that is still open."},
+{"rollway.cold.stop.timeout.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_MS,
+ .fallback = "5000", RANGE(0, INT32_MAX),
+ .doc = "A broker that stops spends at most this time on uploading what the bucket lacks."},
+{"rollway.cold.restored.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG,
+ .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0", RANGE(0, INT64_MAX / 2),
+ .doc = "Set by a restore that keeps the topic ids: its Unix time. While that is later than "
+        "rollway.cold.taken.over.ms, the cluster only reads the bucket."},
+{"rollway.cold.taken.over.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG,
+ .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "0", RANGE(0, INT64_MAX / 2),
+ .doc = "Set by rollway cold restore --take-over: its Unix time. Of the clusters that have the "
+        "same objects, only the one with the latest may change them."},
 {"remote.log.manager.task.interval.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_MS,
  .fallback = "30000", RANGE(1, INT64_MAX), BROKER(cold.task_interval_ms),
  .doc = "An upload or a deletion that is due begins within this time."},

@@ -724,6 +724,12 @@ static const struct rw_config_key table[] = {
      .doc = "Set by rollway cold restore: the log start offsets that the old partitions had, in "
             "their order. -1: the partition had no records; as the last entry, nor had later "
             "ones."},
+    {"rollway.cold.restored.ends", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
+     .fallback = "", .check = check_starts, .expected = "offsets with commas between them",
+     .needs = RW_RIGHT_ALTER_CLUSTER,
+     .doc = "Set by a restore that keeps the topic ids: where the partitions ended in the backup. "
+            "One that still ends there takes up the bucket's newer records before any write."},
     {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
      .fallback = "false", TOPIC(tier.takes_over),

@@ -11,7 +11,7 @@
 #define SCHEME    "s3://"
 #define LOCK_NAME ".rollway-backup.lock."
 
-enum { READ_BYTES = 16 << 20, TIMEOUT_US = 60000000, TIMEOUT_US_PER_BYTE = 10 };
+enum { READ_BYTES = 16 << 20, TIMEOUT_US = 120000000, TIMEOUT_US_PER_BYTE = 10 };
 enum { LEASE_MS = 300000, RENEW_MS = 60000, UNLOCK_US = 5000000, STALE_MAX = 100 };
 
 static struct rw_bucket *bucket;

@@ -31,7 +31,9 @@ struct rw_bucket_settings rw_cli_bucket_settings(const struct rw_config *c)
                   .profile = setting(c, "rollway.cold.credentials.profile"),
                   .metadata_endpoint =
                       asks_instance ? setting(c, "rollway.cold.instance.metadata.endpoint") : NULL},
-        .ca_file = setting(c, "rollway.cold.ssl.ca.location")};
+        .ca_file = setting(c, "rollway.cold.ssl.ca.location"),
+        .encryption = setting(c, "rollway.cold.server.side.encryption"),
+        .kms_key_id = setting(c, "rollway.cold.kms.key.id")};
 }
 
 bool rw_cli_bucket_is_login_key(const char *name)

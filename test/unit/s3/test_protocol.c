@@ -8,7 +8,9 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "s3/answer.h"
+#include "s3/identity.h"
 #include "s3/request.h"
+#include "s3/retry.h"
 
 static struct rw_s3_place place_of(const char *endpoint, const char *bucket, const char *prefix)
 {
@@ -138,11 +140,50 @@ static void test_only_the_store_says_that_an_object_is_missing(void **state)
                    {"", 404, RW_E_INVAL},
                    {"<html>", 502, RW_E_AGAIN},
                    {"<Error><Code>RequestTimeout</Code></Error>", 400, RW_E_AGAIN},
+                   {"<Error><Code>KMS.ThrottlingException</Code></Error>", 400, RW_E_AGAIN},
                    {"", 403, RW_E_AUTH}};
     for (size_t i = 0; i < RW_COUNT(answers); i++)
         assert_int_equal(
             rw_s3_refusal(&p, RW_BUCKET_GET, answers[i].status, rw_str(answers[i].body), NULL),
             answers[i].code);
+}
+
+static void test_a_signed_request_stays_with_its_store(void **state)
+{
+    (void)state;
+    const struct rw_s3_place p = place_of("https://s3.amazonaws.com", "b", "p");
+    struct rw_s3_place to;
+    assert_true(rw_s3_place_follow(&p, "https://b.s3.eu-central-1.amazonaws.com/p/x", &to));
+    assert_true(!to.is_path_style && !strcmp(to.host, "b.s3.eu-central-1.amazonaws.com"));
+    assert_true(rw_s3_place_follow(&p, "https://s3.eu-central-1.amazonaws.com/b/p/x", &to));
+    assert_true(to.is_path_style);
+    assert_false(rw_s3_place_follow(&p, "http://b.s3.amazonaws.com/p/x", &to));
+    assert_false(rw_s3_place_follow(&p, "https://amazonaws.com.example.org/p/x", &to));
+    assert_false(rw_s3_place_follow(&p, "", &to));
+}
+
+static void test_a_token_crosses_no_network_in_the_clear(void **state)
+{
+    (void)state;
+    assert_true(rw_s3_is_agent_url("http://169.254.170.23/v1/credentials"));
+    assert_true(rw_s3_is_agent_url("http://[fd00:ec2::23]/v1/credentials"));
+    assert_true(rw_s3_is_agent_url("https://example.org/keys"));
+    assert_false(rw_s3_is_agent_url("http://example.org/keys"));
+    assert_false(rw_s3_is_agent_url("http://127.0.0.1.example.org/keys"));
+    assert_false(rw_s3_is_agent_url("http://169.254.170.2@example.org/keys"));
+}
+
+static void test_throttling_is_waited_out_longer_than_a_failure(void **state)
+{
+    (void)state;
+    struct rw_s3_tries tries = {.n = 30, .failing_us = 14000000, .limit_us = 120000000};
+    assert_in_range(rw_s3_retry_pause_us(RW_S3_PASSING, tries, 12345), 1000000, 2000000);
+    assert_int_equal(rw_s3_retry_pause_us(RW_S3_FINAL, tries, 0), -1);
+    tries.failing_us = 59000000;
+    assert_int_equal(rw_s3_retry_pause_us(RW_S3_PASSING, tries, 0), -1);
+    assert_true(rw_s3_retry_pause_us(RW_S3_THROTTLED, tries, 0) > 0);
+    tries.failing_us = 60000000;
+    assert_int_equal(rw_s3_retry_pause_us(RW_S3_THROTTLED, tries, 0), -1);
 }
 
 int main(void)
@@ -151,6 +192,9 @@ int main(void)
         cmocka_unit_test(test_signature),
         cmocka_unit_test(test_addresses),
         cmocka_unit_test(test_keys),
+        cmocka_unit_test(test_a_signed_request_stays_with_its_store),
+        cmocka_unit_test(test_a_token_crosses_no_network_in_the_clear),
+        cmocka_unit_test(test_throttling_is_waited_out_longer_than_a_failure),
         cmocka_unit_test(test_listing),
         cmocka_unit_test(test_damaged_listing),
         cmocka_unit_test(test_only_the_store_says_that_an_object_is_missing)};
