@@ -57,6 +57,14 @@ bucket:
   # A secret whose key `credentials` has the form of ~/.aws/credentials. The nodes follow its changes.
   secret: ""
 
+# The pods' service account. With a role for it, the bucket needs no secret.
+serviceAccount:
+  create: false
+  # The default is the release's name, if the account is created.
+  name: ""
+  # Such as eks.amazonaws.com/role-arn, for a web identity.
+  annotations: {}
+
 # Sets broker.rack to the zone of the pod's machine, and spreads the pods over the zones. It needs Kubernetes 1.35.
 racksFromZones: false
 

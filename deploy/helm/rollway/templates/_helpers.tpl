@@ -20,6 +20,10 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.clusterId | default (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21 | printf "%sA") }}
 {{- end }}
 
+{{- define "rollway.serviceAccountName" -}}
+{{ .Values.serviceAccount.name | default (ternary .Release.Name "default" .Values.serviceAccount.create) }}
+{{- end }}
+
 {{- define "rollway.protocol" -}}
 {{ if .Values.auth.secret }}SASL_{{ end }}{{ if .Values.tls.secret }}SSL{{ else }}PLAINTEXT{{ end }}
 {{- end }}
@@ -28,6 +32,10 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "rollway.pod" -}}
 # Else a service would set ROLLWAY_PORT and the like, which are taken for settings.
 enableServiceLinks: false
+{{- if or .Values.serviceAccount.create .Values.serviceAccount.name }}
+serviceAccountName: {{ include "rollway.serviceAccountName" . | quote }}
+{{- end }}
+# The pods never ask Kubernetes. EKS mounts a token of its own for a role.
 automountServiceAccountToken: false
 securityContext: {{ toJson .Values.podSecurityContext }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
