@@ -105,6 +105,8 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     rw_cells_metadata_changed(s, delta);
     if (s->index == 0)
         rw_balancing_metadata_changed(s);
+    if (s->index == 0)
+        rw_state_writer_metadata_changed(s, delta);
     return rc;
 }
 
@@ -200,12 +202,24 @@ static int service_listen(struct rw_shard *s, struct rw_err *ret_err)
 
 /* ---- stop and close ---- */
 
-static void service_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero))
+static void leave_cluster(struct rw_shard *zero)
 {
     if (zero->broker->uplink)
-        rw_link_leave(zero, left);
+        rw_link_leave(zero, zero->service_stopped);
     else
-        left(zero);
+        zero->service_stopped(zero);
+}
+
+static void flushed_before_leaving(struct rw_shard *zero, int64_t by_us)
+{
+    rw_state_writer_flush(zero, by_us, leave_cluster);
+}
+
+/* The bucket comes first: when all brokers stop together, nobody leads afterwards. */
+static void service_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero))
+{
+    zero->service_stopped = left;
+    rw_cold_flush(zero, flushed_before_leaving);
 }
 
 static void audit_topic_closed(struct rw_shard *zero)
@@ -220,11 +234,22 @@ static void audit_topic_closed(struct rw_shard *zero)
         zero->service_stopped(zero);
 }
 
-/* The last requests have ended, and their lines can still reach a leader. */
+static void close_audit_topic(struct rw_shard *zero)
+{
+    rw_audit_topic_close(zero, audit_topic_closed);
+}
+
+static void flushed_after_clients(struct rw_shard *zero, int64_t by_us)
+{
+    rw_state_writer_flush(zero, by_us, close_audit_topic);
+}
+
+/* The last requests have ended. Their records can still reach the bucket, and their lines a leader.
+ */
 static void service_disconnect(struct rw_shard *zero, void (*done)(struct rw_shard *zero))
 {
     zero->service_stopped = done;
-    rw_audit_topic_close(zero, audit_topic_closed);
+    rw_cold_flush(zero, flushed_after_clients);
 }
 
 static void partitions_stopped(struct rw_shard *s)

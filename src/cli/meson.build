@@ -27,6 +27,7 @@ cli_sources = files(
   'secure/settings.c', 'secure/cmd_secure.c', 'cluster/open_listeners.c',
   'cold/bucket.c', 'cold/cmd_check.c',
   'cold/cmd_restore.c', 'cold/restore_clients.c', 'cold/restore_state.c', 'cold/restore_topics.c',
+  'cold/restore_settings.c', 'cold/take_over.c', 'cold/mark_copy.c',
   'server_run.c', 'data_dir.c', 'data_owner.c', 'check_stores.c', 'cmd_server.c', 'cmd_dev.c',
   'cmd_version.c', 'help/cmd_help.c', 'help/cmd_completion.c',
   'log/objects.c', 'log/export_objects.c',

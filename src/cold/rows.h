@@ -9,7 +9,9 @@
  * into the segments. Offsets below the local start that no row has are a hole: the rows were lost
  * and are being found again, or an object is missing. A hole is an error, never an empty stretch.
  *
- * A set does not change once it is shared, so a job or another shard may keep a reference.
+ * A set does not change once it is shared, so a job or another shard may keep a reference. Sets
+ * that differ only at their ends share an array, so one more row costs the same after millions.
+ * That is why only one thread may derive sets from a set.
  */
 #pragma once
 
@@ -24,11 +26,15 @@ struct rw_cold_row {
     bool is_foreign;  /* another topic has put it: its batches are served with leader epoch 0 */
 };
 
+struct rw_cold_array;
+
 struct rw_cold_rows {
     atomic_uint refs;
     uint64_t bytes; /* of their objects */
     size_t n;
-    struct rw_cold_row at[];
+    struct rw_cold_row *at;
+    struct rw_cold_array *array; /* rows.c's */
+    int64_t floor;               /* none is void by it */
 };
 
 /*
@@ -81,6 +87,12 @@ RW_MUST int rw_cold_rows_merge(const struct rw_cold_rows *rows, const struct rw_
                                size_t n_more, struct rw_cold_keep keep,
                                struct rw_cold_rows **ret_rows);
 bool rw_cold_rows_eq(const struct rw_cold_rows *a, const struct rw_cold_rows *b);
+/* True: `later` is `earlier` without some first rows and with some more at its end. It may say no
+ * although that is so. */
+bool rw_cold_rows_continue(const struct rw_cold_rows *later, const struct rw_cold_rows *earlier);
+/* How many of `more`, from the first on, the set has just so. */
+size_t rw_cold_rows_known(const struct rw_cold_rows *rows, const struct rw_cold_row *more,
+                          size_t n_more);
 
 /* The log start that retention allows, at most `local_start`. */
 struct rw_cold_retention {
@@ -93,8 +105,11 @@ int64_t rw_cold_rows_retain(const struct rw_cold_rows *rows, const struct rw_col
 
 /* ---- as bytes (docs/formats/cold-rows.md) ---- */
 
-/* Appends the rows from index `first` on. */
-void rw_cold_rows_encode(const struct rw_cold_rows *rows, size_t first, struct rw_buf *out);
+enum { RW_COLD_ROW_SIZE = RW_COLD_HEADER_SIZE + 28, RW_COLD_FILE_FRAME_SIZE = 56 };
+
+/* Appends the rows from index `first` on, but at most `most`. */
+void rw_cold_rows_encode(const struct rw_cold_rows *rows, size_t first, size_t most,
+                         struct rw_buf *out);
 /* RW_E_CORRUPT, RW_E_UNSUPPORTED, RW_E_NOMEM. */
 RW_MUST int rw_cold_rows_decode(struct rw_slice bytes, struct rw_cold_rows **ret_rows);
 
@@ -109,5 +124,16 @@ struct rw_cold_file {
 };
 
 void rw_cold_file_encode(const struct rw_cold_file *f, struct rw_buf *out);
+/* The same with only some of its rows, as rw_cold_rows_encode() takes them. */
+void rw_cold_file_encode_some(const struct rw_cold_file *f, size_t first, size_t most,
+                              struct rw_buf *out);
 /* Codes of rw_cold_rows_decode(). */
 RW_MUST int rw_cold_file_decode(struct rw_slice bytes, struct rw_cold_file *ret_file);
+
+/* An addition to the file whose last four bytes are `file_crc`: the start, and the rows from index
+ * `first` on. */
+void rw_cold_addition_encode(const struct rw_cold_file *f, uint32_t file_crc, size_t first,
+                             struct rw_buf *out);
+/* Applies additions up to the first that is torn, damaged or for another file. RW_E_NOMEM. */
+RW_MUST int rw_cold_additions_apply(struct rw_slice bytes, uint32_t file_crc,
+                                    struct rw_cold_file *file);

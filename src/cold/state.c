@@ -11,6 +11,18 @@
 #define MAGIC "RWCS"
 enum { MAGIC_SIZE = 4, VERSION_SIZE = 2, CRC_SIZE = 4, VERSION = 0 };
 
+struct rw_uuid rw_cold_life_of(struct rw_uuid offsets_topic_id, int64_t restored_ms)
+{
+    uint8_t *half = offsets_topic_id.b + sizeof(uint64_t);
+    rw_store_be64(half, rw_load_be64(half) ^ (uint64_t)restored_ms);
+    return offsets_topic_id;
+}
+
+bool rw_cold_lives_are_related(struct rw_uuid a, struct rw_uuid b)
+{
+    return memcmp(a.b, b.b, sizeof(uint64_t)) == 0;
+}
+
 void rw_cold_state_key(const struct rw_cold_state_name *name, char ret_key[RW_COLD_STATE_KEY_SIZE])
 {
     char life[RW_UUID_TEXT_SIZE];

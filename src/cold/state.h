@@ -2,7 +2,8 @@
  * The state of a cluster in its bucket: what a restore needs besides the objects. Pure.
  *
  * Its key is state/LIFE/TIME. A life is the id of the cluster's __consumer_offsets, which a cluster
- * that starts on empty disks gets anew whatever its settings are, so it overwrites nothing.
+ * that starts on empty disks gets anew whatever its settings are, so it overwrites nothing. A
+ * cluster that was restored with that id has the time of the restore mixed into its second half.
  */
 #pragma once
 
@@ -18,6 +19,11 @@ struct rw_cold_state_name {
     int64_t time_ms; /* rises within a life, whatever the clocks say */
     int64_t bytes;   /* of the object, where a listing has told */
 };
+
+/* restored_ms: rollway.cold.restored.ms */
+struct rw_uuid rw_cold_life_of(struct rw_uuid offsets_topic_id, int64_t restored_ms);
+/* Whether both come from the same __consumer_offsets. */
+bool rw_cold_lives_are_related(struct rw_uuid a, struct rw_uuid b);
 
 void rw_cold_state_key(const struct rw_cold_state_name *name, char ret_key[RW_COLD_STATE_KEY_SIZE]);
 /* False for anything that rw_cold_state_key() does not write. */

@@ -7,6 +7,7 @@
 #include "base/order.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "cold/notes.h"
 
 enum { RIVALS_MAX = 2048 }; /* objects that are compared for one hole */
 
@@ -26,10 +27,29 @@ static int order_names(const void *a, const void *b)
     return rw_order_int64(&x->from, &y->from);
 }
 
+static size_t end_of_run(const struct rw_cold_listing *l, size_t at)
+{
+    while (at + 1 < l->n && l->names[at].from <= l->names[at + 1].from)
+        at++;
+    return at + 1;
+}
+
+/* A store lists the notes in order, and then the objects. To merge the two keeps a shard from
+ * sorting millions. */
 void rw_cold_listing_sort(struct rw_cold_listing *l)
 {
-    if (l->n)
+    const size_t n_first = end_of_run(l, 0);
+    if (n_first >= l->n)
+        return;
+    struct rw_cold_name *first =
+        end_of_run(l, n_first) == l->n ? rw_memdup(l->names, n_first * sizeof(*first)) : NULL;
+    if (!first) {
         qsort(l->names, l->n, sizeof(*l->names), order_names);
+        return;
+    }
+    for (size_t i = 0, k = n_first, to = 0; i < n_first; to++)
+        l->names[to] = k < l->n && l->names[k].from < first[i].from ? l->names[k++] : first[i++];
+    rw_free(first);
 }
 
 void rw_cold_listing_deinit(struct rw_cold_listing *l)
@@ -91,13 +111,23 @@ static bool is_present(const struct rw_cold_listing *l, const struct rw_cold_sur
     for (size_t i = count_below(l, name->from); i < l->n && l->names[i].from == name->from; i++)
         if (rw_cold_name_eq(&l->names[i], name))
             return true;
-    return row->is_foreign && rank_of(name, s) == s->sources->n; /* its folder was not listed */
+    return !is_own(name, s) && rank_of(name, s) == s->sources->n; /* its folder was not listed */
+}
+
+/* After the loss of its log, a partition has rows for its own tails. */
+static bool has_row(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
+{
+    for (size_t i = rw_cold_rows_seek(s->rows, name->from);
+         s->rows && i < s->rows->n && s->rows->at[i].from < name->to; i++)
+        if (rw_cold_name_eq(&s->rows->at[i].object.name, name))
+            return true;
+    return false;
 }
 
 static bool is_covered_tail(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
 {
     return name->is_tail && rw_cold_rows_reach(s->rows, rw_max(name->from, s->start)) >= name->to &&
-           name->to > s->start;
+           name->to > s->start && !has_row(name, s);
 }
 
 /* After an unclean election the offsets below this leader's start may be given out again. What a
@@ -105,6 +135,8 @@ static bool is_covered_tail(const struct rw_cold_name *name, const struct rw_col
 bool rw_cold_is_garbage(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
 {
     const int64_t stamp = rw_cold_stamp(name);
+    if (s->only_reads)
+        return false;
     if (!is_own(name, s))
         return s->takes_over && (s->floor > 0 || name->to <= s->removable);
     return stamp < s->floor ||
@@ -113,31 +145,48 @@ bool rw_cold_is_garbage(const struct rw_cold_name *name, const struct rw_cold_su
 
 bool rw_cold_is_usable(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
 {
-    return name->to > s->start &&
-           (is_own(name, s) ? !name->is_tail && rw_cold_stamp(name) >= s->floor : s->floor == 0);
+    return name->note == RW_COLD_RECORDS && name->to > s->start &&
+           (is_own(name, s) ? rw_cold_stamp(name) >= s->floor : s->floor == 0);
 }
 
-/* The latest epoch decides between histories, as it does between logs. */
+/* The latest epoch decides between histories, as it does between logs. A cluster that has claimed
+ * the folder counts its epochs on from those of its backup, so what it has put comes before that.
+ */
+static bool ends_later(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                       const struct rw_cold_name *a, const struct rw_cold_name *b)
+{
+    if (rank_of(a, s) != rank_of(b, s))
+        return rank_of(a, s) > rank_of(b, s);
+    if (rw_cold_stamp(a) != rw_cold_stamp(b)) {
+        const struct rw_cold_name *claim = rw_cold_latest_claim(l, a->topic_id);
+        const int64_t since = claim ? rw_cold_stamp(claim) : 0;
+        if ((rw_cold_stamp(a) >= since) != (rw_cold_stamp(b) >= since))
+            return rw_cold_stamp(a) >= since;
+    }
+    return a->epoch != b->epoch ? a->epoch > b->epoch : a->to > b->to;
+}
+
 int64_t rw_cold_sources_end(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
 {
     const struct rw_cold_name *last = NULL;
     for (size_t i = 0; i < l->n; i++) {
         const struct rw_cold_name *name = &l->names[i];
-        if (is_own(name, s) || (last && rank_of(name, s) < rank_of(last, s)))
-            continue;
-        if (!last || rank_of(name, s) > rank_of(last, s) || name->epoch > last->epoch ||
-            (name->epoch == last->epoch && name->to > last->to))
+        const bool counts = is_own(name, s) ? s->resumes : s->end == 0;
+        if (counts && rw_cold_is_usable(name, s) && (!last || ends_later(l, s, name, last)))
             last = name;
     }
     return last ? last->to : 0;
 }
 
-/* A tail may go while its source is still alive. */
+/* A tail may go while its writer is alive, so one of its own is the last resort of a log that is
+ * whole. */
 static bool is_better(const struct rw_cold_name *a, const struct rw_cold_name *b,
                       const struct rw_cold_surveyor *s)
 {
     if (rank_of(a, s) != rank_of(b, s))
         return rank_of(a, s) > rank_of(b, s);
+    if (is_own(a, s) && !s->resumes && a->is_tail != b->is_tail)
+        return b->is_tail;
     if (rw_cold_stamp(a) != rw_cold_stamp(b))
         return rw_cold_stamp(a) > rw_cold_stamp(b);
     return a->is_tail != b->is_tail ? b->is_tail : a->from < b->from;
@@ -221,8 +270,8 @@ int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyo
         const struct rw_cold_row *row = rw_cold_rows_find(s->rows, w.at - 1);
         if (row && is_present(l, s, row)) {
             note_present(&w, row->from);
-        } else if (row && !row->is_foreign) { /* another object may be of another history */
-            w.at = row->from;
+        } else if (row && !row->is_foreign && !row->object.name.is_tail) {
+            w.at = row->from; /* another object may be of another history */
         } else if (fill_hole(l, s, &w)) {
             rw_free(f->found);
             return RW_E_NOMEM;
@@ -236,4 +285,20 @@ int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyo
     f->first_present = rw_max(f->first_present, s->start);
     *ret_findings = *f;
     return RW_OK;
+}
+
+bool rw_cold_next_gap(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                      int64_t from, int64_t *ret_from, int64_t *ret_to)
+{
+    const size_t n = rw_cold_rows_count(s->rows);
+    size_t i = rw_cold_rows_seek(s->rows, from);
+    for (; i < n && s->rows->at[i].from <= from && is_present(l, s, &s->rows->at[i]); i++)
+        from = s->rows->at[i].to;
+    if (from >= s->local_start)
+        return false;
+    while (i < n && !is_present(l, s, &s->rows->at[i]))
+        i++;
+    *ret_from = from;
+    *ret_to = i < n ? rw_min(s->rows->at[i].from, s->local_start) : s->local_start;
+    return true;
 }

@@ -9,9 +9,9 @@
 #include "cold/rows.h"
 
 struct rw_cold_listing {
-    struct rw_cold_name *names;
+    struct rw_cold_name *names; /* of objects and notes */
     size_t n, cap;
-    bool is_doubtful; /* some keys made no sense, so others may be missing */
+    bool is_doubtful; /* some keys were garbled, so objects may be missing */
 };
 
 /* RW_E_NOMEM. */
@@ -43,16 +43,19 @@ struct rw_cold_surveyor {
     struct rw_uuid topic_id;
     const struct rw_cold_sources *sources; /* whose folders were listed too */
     bool takes_over;                       /* their objects may be removed */
+    bool only_reads;                       /* nothing may be removed */
+    bool resumes;                          /* its own objects may lie behind the end of its log */
     const struct rw_cold_rows *rows;
-    int64_t start, local_start;
+    int64_t start, local_start, end;
     int64_t removable; /* rw_tiering_removable() */
     int64_t floor, stamp;
 };
 
+/* Of objects and catalogs. */
 bool rw_cold_is_garbage(const struct rw_cold_name *name, const struct rw_cold_surveyor *s);
 /* Its records may count. */
 bool rw_cold_is_usable(const struct rw_cold_name *name, const struct rw_cold_surveyor *s);
-/* Where the log of the sources ends; 0: they have no object. */
+/* Where the log in the bucket ends that it is to go on from; 0: there is none. */
 int64_t rw_cold_sources_end(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s);
 
 struct rw_cold_findings {
@@ -68,3 +71,8 @@ struct rw_cold_findings {
 /* RW_E_NOMEM. */
 RW_MUST int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
                            struct rw_cold_findings *ret_findings);
+
+/* The first offsets from `from` on, and below the local start, that have no row or no object.
+ * False: there are none. */
+bool rw_cold_next_gap(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                      int64_t from, int64_t *ret_from, int64_t *ret_to);

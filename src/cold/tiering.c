@@ -34,6 +34,7 @@ static int64_t after_failures(const struct rw_tiering_facts *f, int32_t failures
 bool rw_tiering_is_same_term(const struct rw_tiering_term *a, const struct rw_tiering_term *b)
 {
     return a->role == b->role && a->floor == b->floor && a->takes_over == b->takes_over &&
+           a->taken_over_ms == b->taken_over_ms && a->is_copy == b->is_copy &&
            (a->role == RW_TIERING_OFF || a->leader_epoch == b->leader_epoch);
 }
 
@@ -87,7 +88,7 @@ static void take_success(struct rw_tiering *m, const struct rw_tiering_event *e,
     } else if (m->busy == RW_TIERING_UPLOAD) {
         m->garbage_to = rw_min(m->garbage_to, e->offset);
         m->failures = 0;
-    } else if (m->busy == RW_TIERING_ASK) {
+    } else if (m->busy == RW_TIERING_ASK && !e->has_more) {
         m->retry_us = f->now_us + f->interval_us / 2; /* once for each look */
     }
 }
@@ -132,8 +133,13 @@ static enum rw_tiering_action lead(const struct rw_tiering *m, const struct rw_t
     const bool wants_survey =
         (has_expired || m->has_garbage || f->has_covered_tail || m->is_missing || f->has_hole) &&
         f->now_us >= m->survey_us;
+    const bool may_have_to_claim = m->term.taken_over_ms > 0 && !m->term.is_copy;
     const bool needs_survey =
-        m->is_unsure || ((f->is_upload_due || f->has_rows_ahead) && !m->has_surveyed);
+        m->is_unsure ||
+        ((f->is_upload_due || f->has_rows_ahead || may_have_to_claim) && !m->has_surveyed);
+    if (f->is_catalog_due && m->has_surveyed &&
+        (m->last != RW_TIERING_CATALOG || !(may_upload || wants_survey || needs_survey)))
+        return RW_TIERING_CATALOG;
     if (may_upload && (!wants_survey || m->last == RW_TIERING_SURVEY))
         return RW_TIERING_UPLOAD;
     if (!wants_survey && !needs_survey)
@@ -167,8 +173,8 @@ static enum rw_tiering_action choose(const struct rw_tiering *m, const struct rw
         return f->now_us >= m->save_us ? RW_TIERING_FORGET : RW_TIERING_WAIT;
     if (f->is_unsaved && f->now_us >= m->save_us)
         return RW_TIERING_SAVE;
-    if (role == RW_TIERING_LEADS && f->awaits_sources && f->now_us >= m->retry_us)
-        return RW_TIERING_SURVEY;
+    if (role == RW_TIERING_LEADS && f->awaits_sources)
+        return f->now_us >= m->retry_us ? RW_TIERING_SURVEY : RW_TIERING_WAIT;
     if (f->now_us < m->retry_us || f->was_never_written)
         return RW_TIERING_WAIT;
     if (role == RW_TIERING_OFF)

@@ -8,6 +8,7 @@
  *                                                             while records are missing
  *               SAVE    a file without rows                   before its first upload
  *               UPLOAD  pack, put, read back, add a row       a sealed segment is due, or a tail
+ *               CATALOG put the latest rows, for a restore    enough of them are in no catalog
  *   follows     ASK     the leader for its rows               it has records that no row has
  *   is off      SURVEY  which removes everything              again and again for some minutes,
  *                                                             because a PUT may arrive late
@@ -34,6 +35,7 @@ enum rw_tiering_action {
     RW_TIERING_SAVE,
     RW_TIERING_SURVEY,
     RW_TIERING_UPLOAD,
+    RW_TIERING_CATALOG,
     RW_TIERING_ASK,
     RW_TIERING_FORGET
 };
@@ -43,7 +45,9 @@ struct rw_tiering_term {
     enum rw_tiering_role role;
     int32_t leader_epoch;
     int64_t floor;
-    bool takes_over; /* rollway.cold.take.over */
+    int64_t taken_over_ms; /* rollway.cold.taken.over.ms */
+    bool takes_over;       /* rollway.cold.take.over */
+    bool is_copy; /* it was restored with the ids of another cluster, and has not taken over */
 };
 
 bool rw_tiering_is_same_term(const struct rw_tiering_term *a, const struct rw_tiering_term *b);
@@ -59,8 +63,8 @@ struct rw_tiering_facts {
     bool has_rows_ahead;   /* rows reach into its segments */
     bool has_uncopied;     /* committed records that the bucket is not known to have */
     bool has_covered_tail; /* an object has its records now */
-    bool awaits_sources;   /* it was restored, and has yet to find where it begins */
-    bool is_upload_due;
+    bool awaits_sources;   /* it was restored or lost, and has yet to find where it goes on */
+    bool is_upload_due, is_catalog_due;
     bool was_never_written;
 };
 
@@ -76,6 +80,7 @@ struct rw_tiering_event {
     int32_t pages;   /* SURVEY: of its listing */
     int64_t offset;  /* SAVE: the start. SURVEY, UPLOAD: the least end of the objects it has left */
     bool is_missing; /* SURVEY: records are */
+    bool has_more;   /* ASK: the leader has further rows */
     bool has_left_garbage;    /* SURVEY: for the next one ... */
     bool has_failed_removals; /* ... because the store refused */
 };

@@ -121,6 +121,8 @@ int rw_fetched_row(const struct rw_search_source *source, int64_t offset,
 {
     struct rw_fetched *f = source->fetched;
     const struct rw_cold_row *row = rw_cold_rows_find(f->view->rows, offset);
+    const struct rw_cold_rows *rows = f->view->rows;
+    const size_t next = rw_cold_rows_seek(rows, offset);
     if (row)
         *ret_row = row;
     else if (offset >= f->view->local_start)
@@ -128,9 +130,11 @@ int rw_fetched_row(const struct rw_search_source *source, int64_t offset,
     else
         rw_err_set(
             &f->err, RW_E_IO,
-            "cannot search %.*s-%" PRId32 ": offset %" PRId64
-            " has left the disk, and this broker knows no object in cold storage that has it",
-            source->topic.n, source->topic.p, source->partition, offset);
+            "cannot search %.*s-%" PRId32 ": the offsets from %" PRId64 " to below %" PRId64
+            " have left the disk, and this broker knows no object in cold storage that has them",
+            source->topic.n, source->topic.p, source->partition,
+            next > 0 ? rows->at[next - 1].to : f->view->start,
+            next < rw_cold_rows_count(rows) ? rows->at[next].from : f->view->local_start);
     return row ? RW_OK : RW_E_AGAIN;
 }
 

@@ -43,7 +43,7 @@ class Tiered(Broker):
         return self.metric(f'rollway_node_troubles{{rollway_cause="{cause}"}}') > 0
 
     def first_offsets(self):
-        return sorted(int(key.rsplit("/", 1)[1][:20]) for key in list(self.bucket.objects))
+        return sorted(int(key.rsplit("/", 1)[1][:20]) for key in self.bucket.records())
 
 
 @scenario("settings that contradict each other are refused, and so is tiering without a bucket")
@@ -61,7 +61,8 @@ def _():
     b.create("t", **TIERED)
     error, text = b.alter(OF_TOPIC, "t", ("remote.storage.enable", SET, "false"))
     assert error == "INVALID_CONFIG" and "remote.log.delete.on.disable" in text, text
-    stays(lambda: not b.bucket.requests, "a topic without records makes requests", 0.3)
+    stays(lambda: all("state/" in r.key for r in b.bucket.requests),
+          "a topic without records makes requests", 0.3)
 
 
 @scenario("no segment leaves the disk before its object has come back intact")
@@ -91,14 +92,14 @@ def _():
     b = Tiered()
     made = b.begin()
     b.delete_records("t", 0, 15)
-    objects = set(b.bucket.objects)
+    objects = b.bucket.records()
     for damage in os.remove, lambda path: os.truncate(path, 70):
         b.kill()
         damage(b.rows)
         b.start()
         same(made[15:], values(b.read("t")))
         until(lambda: os.path.exists(b.rows) and os.path.getsize(b.rows) > 70, "none are stored")
-    same(objects, set(b.bucket.objects))
+    same(objects, b.bucket.records())
 
 
 @scenario("a retry of a cold batch is known although the producer snapshots are damaged")
@@ -135,13 +136,13 @@ def _():
     made = b.begin()
     made += b.fill()
     b.freeze()
-    folder, second = next(iter(b.bucket.objects)).rsplit("/", 1)[0], b.first_offsets()[1]
+    folder, second = b.bucket.records()[0].rsplit("/", 1)[0], b.first_offsets()[1]
     b.delete_records("t", 0, second + 1)
     until(lambda: b.first_offsets()[0] == second, "the first object stays")
     b.restart(signal.SIGKILL)
     same(made[second + 1:], values(b.read("t")))
     b.configure("t", retention_bytes=1)
-    until(lambda: not b.bucket.objects, "retention leaves objects")
+    until(lambda: not b.bucket.records(), "retention leaves objects")
     assert b.start_of("t") > second + 1
     b.configure("t", retention_bytes=-1)
     b.fill()
@@ -151,7 +152,8 @@ def _():
     with b.bucket.spoiled("away"):
         b.delete("t")
         b.restart()
-    until(lambda: list(b.bucket.objects) == [folder + "/notes.txt"], "objects stay")
+    until(lambda: [key for key in list(b.bucket.objects) if "/state/" not in key]
+          == [folder + "/notes.txt"], "objects stay")
 
 
 @scenario("a deleted topic's objects go after a restart, though there was no room for a new file")
@@ -164,14 +166,14 @@ def _():
             b.delete("t")
             until(lambda: not os.path.exists(b.data + "/t-0"), "the folder stays")
         b.restart()
-    until(lambda: not b.bucket.objects, "objects stay")
+    until(lambda: not b.bucket.records(), "objects stay")
 
 
 @scenario("switching off deletes the cold records for good, also when it is switched on at once")
 def _():
     b = Tiered()
     made = b.begin()
-    old, local_start = set(b.bucket.objects), b.end("t", 0, LOCAL_START)
+    old, local_start = set(b.bucket.records()), b.end("t", 0, LOCAL_START)
     with b.bucket.spoiled("away"):
         b.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
         b.configure("t", remote_storage_enable="true")
@@ -207,6 +209,7 @@ def _():
     b.wipe()
     b.rollway("log", "restore", b.data + ".backup", b.data)
     b.start()
+    b.rollway("cold", "restore", "--take-over")
     made += b.fill()
     b.freeze()
     same(made, values(b.read("t")))

@@ -59,7 +59,7 @@ def _():
     is_healthy(c)
     c.rollway("log", "compare", "t")
     c.delete("t")
-    until(lambda: not bucket.objects, "the objects of a deleted topic stay")
+    until(lambda: not bucket.records(), "the objects of a deleted topic stay")
 
 
 @scenario("a leader that has no space for its cache hands over")
@@ -103,7 +103,7 @@ def _():
     c[1].stop()
     c[2].start()
     c.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
-    until(lambda: not bucket.objects, "the objects stay")
+    until(lambda: not bucket.records(), "the objects stay")
     c.configure("t", remote_storage_enable="true")
     step("it learns of both changes only by a snapshot of the metadata")
     files, numbers = c.controller.data + "/__cluster_metadata-0/*.checkpoint", count(1 << 40)

@@ -55,6 +55,7 @@ static void rows_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     item->out->log_start = p->part.start;
     item->out->agreed_end = f->end;
     item->out->copied_below = rw_tier_vouches_below(p);
+    item->out->intact_below = rw_tier_vouches_behind_gaps(p, &item->out->missing_below);
     item->out->first_offset = latest_beginning(p);
     if (!rows_need_no_log(fan, i) && p->log &&
         rw_log_find_beginning(p->log, item->out->first_offset, &item->snapshot,
@@ -82,8 +83,11 @@ static void rows_answer(struct rw_fan *fan, struct rw_fan_item *i)
     if (!i->error && q->bytes > ANSWER_BYTES)
         i->error = RW_KERR_THROTTLING_QUOTA_EXCEEDED;
     if (!i->error) {
-        rw_cold_rows_encode(item->rows,
-                            goes_on ? rw_cold_rows_seek(item->rows, item->in->rows_end) : 0, &rows);
+        const struct rw_cold_objects_request *in = fan->req->in;
+        const size_t most = in->rows_max > 0 ? (size_t)in->rows_max : SIZE_MAX;
+        const size_t first = goes_on ? rw_cold_rows_seek(item->rows, item->in->rows_end) : 0;
+        rw_cold_rows_encode(item->rows, first, most, &rows);
+        item->out->has_more = rw_cold_rows_count(item->rows) - first > most;
         if (!copy_bytes(q, &rows, &item->out->rows) ||
             !copy_bytes(q, &item->snapshot, &item->out->snapshot))
             i->error = RW_KERR_KAFKA_STORAGE_ERROR;

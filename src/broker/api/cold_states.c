@@ -4,6 +4,7 @@
 #include "broker/api/api.h"
 #include "broker/authorization/needs.h"
 #include "broker/cold_state/listing.h"
+#include "broker/config/ownership.h"
 
 struct states_request {
     struct rw_request *req;
@@ -69,7 +70,7 @@ static void give_up(struct rw_request *req)
 void rw_api_answer_with_cold_states(struct rw_request *req)
 {
     struct rw_describe_cluster_response *out = req->out;
-    const struct rw_meta_topic *offsets = rw_state_offsets_topic(req->shard);
+    const struct rw_ownership own = rw_config_ownership(req->shard->config);
     /* A state has ACLs, and names all groups. Who may change ACLs could allow itself the rest. */
     if (!rw_may_ask(req->shard, req->principal, &rw_needs[RW_API_CREATE_ACLS], RW_ON_CLUSTER,
                     RW_CLUSTER_NAME)) {
@@ -90,8 +91,9 @@ void rw_api_answer_with_cold_states(struct rw_request *req)
         return;
     }
     *s = (struct states_request){req, .listing = {req->shard, &req->arena, .done = states_listed}};
-    if (offsets)
-        out->cold_life = offsets->id;
+    out->cold_life = rw_state_life(req->shard);
+    out->cold_restored_ms = own.restored_ms;
+    out->cold_taken_over_ms = own.taken_over_ms;
     req->cancel = req->hurry = give_up;
     rw_request_parks(req);
     rw_shard_hold(req->shard);

@@ -1,10 +1,12 @@
 /* See folder.h. */
 #include "broker/cold/folder.h"
 
+#include "base/bisect.h"
 #include "base/mem.h"
 #include "base/text.h"
 
 enum { TIMEOUT_US = 30000000, PAGES_MAX = 1000000 };
+enum { CATALOG_BYTES_MAX = RW_COLD_FILE_FRAME_SIZE + RW_CATALOG_ROWS * RW_COLD_ROW_SIZE };
 
 static struct rw_folder_call *call_of(struct rw_bucket_call *call)
 {
@@ -51,13 +53,19 @@ void rw_folder_cancel(struct rw_folder *f)
 
 /* ---- list ---- */
 
+static bool is_key(struct rw_str key)
+{
+    struct rw_cold_name name;
+    return rw_cold_key_parse(key, &name);
+}
+
 static int take_page(struct rw_folder *f, const char *folder)
 {
     for (size_t i = 0; i < f->page->n; i++) {
         const struct rw_str key = rw_str(f->page->entries[i].key);
         struct rw_cold_name name;
-        if (!key.p || !rw_text_begins(key, folder) || !rw_cold_name_parse(key, &name))
-            f->listing->is_doubtful |= !key.p || key.n == 0 || key.p[key.n - 1] != '/';
+        if (!key.p || !rw_text_begins(key, folder) || !rw_cold_key_parse(key, &name))
+            f->listing->is_doubtful |= !key.p || rw_cold_key_is_garbled(key, is_key);
         else if (rw_cold_listing_add(f->listing, &name))
             return RW_E_NOMEM;
     }
@@ -117,47 +125,142 @@ static void header_came(struct rw_bucket_call *call)
     go_on(f);
 }
 
-static void removed(struct rw_bucket_call *call)
+static void changed(struct rw_bucket_call *call)
 {
     go_on(end_call(call_of(call), call->code != RW_OK));
 }
 
+static void skip_described(struct rw_folder *f)
+{
+    while (f->verb == RW_BUCKET_GET && f->next < f->n && f->rows[f->next].object.size > 0)
+        f->next++;
+}
+
 static void go_on(struct rw_folder *f)
 {
+    skip_described(f);
     for (size_t i = 0; i < RW_FOLDER_CALLS && f->next < f->n && !f->err.code; i++) {
         struct rw_folder_call *c = &f->calls[i];
         if (c->folder)
             continue;
         c->index = f->next++;
-        rw_cold_name_format(f->rows ? &f->rows[c->index].object.name : &f->names[c->index], c->key);
-        if (f->rows)
+        skip_described(f);
+        if (f->verb == RW_BUCKET_GET) {
+            rw_cold_name_format(&f->rows[c->index].object.name, c->key);
             submit(f, c,
                    (struct rw_bucket_call){.verb = RW_BUCKET_GET,
                                            .into = c->header,
                                            .n = sizeof(c->header),
                                            .done = header_came});
-        else
-            submit(f, c, (struct rw_bucket_call){.verb = RW_BUCKET_REMOVE, .done = removed});
+        } else {
+            rw_cold_name_format(&f->names[c->index], c->key);
+            submit(f, c,
+                   (struct rw_bucket_call){.verb = f->verb,
+                                           .parts = &f->body,
+                                           .n_parts = f->verb == RW_BUCKET_PUT,
+                                           .done = changed});
+        }
     }
     if (f->running == 0)
         f->done(f);
 }
 
-void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
-                        void (*done)(struct rw_folder *f))
+static void change_all(struct rw_folder *f, enum rw_bucket_verb verb,
+                       const struct rw_cold_name *names, size_t n,
+                       void (*done)(struct rw_folder *f))
 {
     begin_folder_work(f, done);
-    f->rows = rows;
+    f->verb = verb;
+    f->names = names;
     f->n = n;
     go_on(f);
+}
+
+void rw_folder_put(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
+                   struct rw_slice bytes, void (*done)(struct rw_folder *f))
+{
+    f->body = (struct rw_bucket_part){.p = bytes.p, .n = bytes.n};
+    change_all(f, RW_BUCKET_PUT, names, n, done);
 }
 
 void rw_folder_remove(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
                       void (*done)(struct rw_folder *f))
 {
-    begin_folder_work(f, done);
-    f->rows = NULL;
-    f->names = names;
-    f->n = n;
+    change_all(f, RW_BUCKET_REMOVE, names, n, done);
+}
+
+/* ---- catalogs first ---- */
+
+static size_t first_row_behind(const struct rw_folder *f, int64_t offset)
+{
+    return RW_BISECT(i, f->n, f->rows[i].to <= offset);
+}
+
+/* For one row, its object's header is the smaller GET. */
+static bool is_worth_getting(const struct rw_folder *f, const struct rw_cold_name *name)
+{
+    size_t n = 0;
+    if (name->note != RW_COLD_CATALOG)
+        return false;
+    for (size_t i = first_row_behind(f, name->from); i < f->n && f->rows[i].from < name->to; i++)
+        n += f->rows[i].object.size == 0;
+    return n > 1;
+}
+
+static void take_catalog(struct rw_folder *f, const struct rw_cold_rows *known)
+{
+    for (size_t k = 0; k < rw_cold_rows_count(known); k++) {
+        const struct rw_cold_object *object = &known->at[k].object;
+        for (size_t i = first_row_behind(f, object->name.from);
+             i < f->n && f->rows[i].from < object->name.to; i++)
+            if (rw_cold_name_eq(&f->rows[i].object.name, &object->name))
+                f->rows[i].object = *object;
+    }
+}
+
+static void get_next_catalog(struct rw_folder *f);
+
+/* One that is damaged, or was replaced since the listing, is done without. */
+static void catalog_came(struct rw_bucket_call *call)
+{
+    struct rw_folder *f = end_call(call_of(call), call->code && call->code != RW_E_NOT_FOUND);
+    struct rw_cold_file file;
+    if (!call->code && rw_cold_file_decode(rw_slice(f->catalog, call->got), &file) == RW_OK) {
+        take_catalog(f, file.rows);
+        rw_cold_rows_unref(file.rows);
+    }
+    get_next_catalog(f);
+}
+
+static void get_next_catalog(struct rw_folder *f)
+{
+    const struct rw_cold_listing *l = f->listing;
+    while (f->next < l->n && !is_worth_getting(f, &l->names[f->next]))
+        f->next++;
+    if (f->next < l->n && !f->err.code &&
+        (f->catalog || (f->catalog = rw_alloc(CATALOG_BYTES_MAX)))) {
+        rw_cold_name_format(&l->names[f->next++], f->calls[0].key);
+        submit(f, f->calls,
+               (struct rw_bucket_call){.verb = RW_BUCKET_GET,
+                                       .into = f->catalog,
+                                       .n = CATALOG_BYTES_MAX,
+                                       .may_be_short = true,
+                                       .done = catalog_came});
+        return;
+    }
+    rw_free(f->catalog);
+    f->catalog = NULL;
+    f->next = 0;
     go_on(f);
+}
+
+void rw_folder_describe(struct rw_folder *f, struct rw_cold_listing *listing,
+                        struct rw_cold_row *rows, size_t n, void (*done)(struct rw_folder *f))
+{
+    begin_folder_work(f, done);
+    f->verb = RW_BUCKET_GET;
+    f->listing = listing;
+    f->rows = rows;
+    f->n = n;
+    get_next_catalog(f);
 }

@@ -1,11 +1,12 @@
-/* Calls on many objects of a folder of the bucket: list them, get their headers, remove them. */
+/* Calls on many objects of a folder of the bucket: list them, get their headers, put notes, remove.
+ */
 #pragma once
 
 #include "broker/shard.h"
 #include "cold/survey.h"
 #include "env/store.h"
 
-enum { RW_FOLDER_CALLS = 8 }; /* side by side */
+enum { RW_FOLDER_CALLS = 8 /* side by side */, RW_CATALOG_ROWS = 1024 /* at most, in one */ };
 
 /* Zero-initialise, and set `shard`. It does one thing at a time; done() may come at once. */
 struct rw_folder {
@@ -21,6 +22,9 @@ struct rw_folder {
     struct rw_bucket_page *page;
     const struct rw_cold_name *names;
     struct rw_cold_row *rows;
+    struct rw_bucket_part body; /* of a PUT */
+    uint8_t *catalog;
+    enum rw_bucket_verb verb;
     size_t n, next, running;
     struct rw_folder_call {
         struct rw_bucket_call call;
@@ -35,9 +39,13 @@ struct rw_folder {
  */
 void rw_folder_list(struct rw_folder *f, struct rw_uuid topic_id, int32_t partition, size_t most,
                     struct rw_cold_listing *listing, void (*done)(struct rw_folder *f));
-/* Completes the objects of rows that have only their names. Where that fails, the size stays 0. */
-void rw_folder_describe(struct rw_folder *f, struct rw_cold_row *rows, size_t n,
-                        void (*done)(struct rw_folder *f));
+/* Completes the objects of rows that have only their names, from the listing's catalogs or else
+ * from their headers. Where that fails, the size stays 0. */
+void rw_folder_describe(struct rw_folder *f, struct rw_cold_listing *listing,
+                        struct rw_cold_row *rows, size_t n, void (*done)(struct rw_folder *f));
+/* The same bytes under each name. */
+void rw_folder_put(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
+                   struct rw_slice bytes, void (*done)(struct rw_folder *f));
 void rw_folder_remove(struct rw_folder *f, const struct rw_cold_name *names, size_t n,
                       void (*done)(struct rw_folder *f));
 /* done() comes soon, with RW_E_CANCELED, and at once for all that follows. */

@@ -1,6 +1,7 @@
 /*
  * ASK: followers get their rows from their leaders, by one ColdObjects request for each leader. So
- * they need no bucket to drop segments, or to begin anew behind what the bucket has.
+ * they need no bucket to drop segments, or to begin anew behind what the bucket has. A long history
+ * comes in pages; a new replica begins with the first, and has a hole until the last has come.
  */
 #include "broker/cold/tier_private.h"
 
@@ -10,7 +11,7 @@
 #include "broker/route/route.h"
 #include "wire/messages.h"
 
-enum { PARTITIONS_MAX = 256, TIMEOUT_US = 10000000 };
+enum { PARTITIONS_MAX = 256, ROWS_MAX = 16384 /* of each, in one answer */, TIMEOUT_US = 10000000 };
 
 typedef struct rw_cold_objects_request_partition question;
 typedef struct rw_cold_objects_response_partition answer;
@@ -113,7 +114,11 @@ static bool take_rows(struct rw_tier *t, const question *q, const answer *a,
     t->told.end = n > 0 ? rows->at[n - 1].to : a->edition == q->edition ? t->told.end : 0;
     t->told.edition = a->edition;
     t->told.own_edition = p->cold.edition;
-    t->told.copied_below = rw_min(a->copied_below, t->told.end);
+    t->told.has_more = a->has_more && n == rw_cold_rows_count(rows);
+    t->told.has_same_hole = a->missing_below > 0;
+    /* Segments that have what the bucket lacks are the last copy. */
+    const int64_t intact_below = p->part.local_start >= a->missing_below ? a->intact_below : 0;
+    t->told.copied_below = rw_min(rw_max(a->copied_below, intact_below), t->told.end);
     return true;
 }
 
@@ -136,7 +141,8 @@ static void end_asking(struct rw_tier *t, bool went_well)
     t->ask = NULL;
     if (t->machine.busy == RW_TIERING_ASK)
         rw_tier_done(
-            t, (struct rw_tiering_event){.kind = went_well ? RW_TIERING_DONE : RW_TIERING_FAILED});
+            t, (struct rw_tiering_event){.kind = went_well ? RW_TIERING_DONE : RW_TIERING_FAILED,
+                                         .has_more = went_well && t->told.has_more});
 }
 
 static void leader_answered(struct rw_node_request *r)
@@ -166,8 +172,10 @@ static void add_question(struct rw_cold_ask *ask, struct rw_tier *t)
 {
     const struct rw_partition *p = t->partition;
     const bool begins_anew = rw_tier_needs_seed(p);
-    if (begins_anew || t->told.own_edition != p->cold.edition || rw_partition_lacks_rows(p)) {
+    if (begins_anew || t->told.own_edition != p->cold.edition ||
+        (rw_partition_lacks_rows(p) && !t->told.has_more && !t->told.has_same_hole)) {
         t->told.edition = -1;
+        t->told.has_more = false;
         t->told.copied_below = 0;
     }
     t->told.own_edition = p->cold.edition;
@@ -187,6 +195,7 @@ static void ask_leader(struct rw_cold_shard *home, struct rw_cold_ask *ask, int3
     rw_arena_init(&ask->arena, 0);
     ask->request.replica_id = rw_config_broker(s->config)->node_id;
     ask->request.partitions = ask->questions;
+    ask->request.rows_max = ROWS_MAX;
     RW_LIST_EACH_SAFE (it, next, &home->to_ask) {
         struct rw_tier *t = RW_CONTAINER(it, struct rw_tier, to_ask);
         if (t->partition->part.leader != leader)

@@ -2,7 +2,8 @@
  * The objects of deleted topics. A broker that had a replica, and has seen the record that removes
  * the topic, notes the duty as a file in the data directory before the replica's files go.
  * Shard 0 then empties the topic's folder, several times (rw_tiering_purge_pause_us), and removes
- * the note. Nothing is removed because the metadata merely lacks a topic.
+ * the note. Nothing is removed because the metadata merely lacks a topic, and nothing by a cluster
+ * that does not own the objects.
  */
 #include "broker/cold/tier_private.h"
 
@@ -11,8 +12,10 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "broker/cold/folder.h"
+#include "broker/config/ownership.h"
 #include "broker/health/troubles.h"
 #include "broker/metadata/view.h"
+#include "cold/notes.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 
@@ -149,11 +152,25 @@ static void objects_removed(struct rw_folder *f)
         end_pass(ps);
 }
 
+static void leave_to_owner(struct rw_cold_purges *ps)
+{
+    char id[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(ps->current->topic_id, id);
+    rw_diag(ps->home->shard->env->diag, RW_WARN, "cold",
+            "the objects of a deleted topic stay, because this cluster does not own them",
+            rw_kv_str("topic_id", id));
+    end_purge(ps);
+}
+
 static void folder_listed(struct rw_folder *f)
 {
-    const struct rw_cold_purges *ps = RW_CONTAINER(f, struct rw_cold_purges, folder);
-    if (f->err.code)
+    struct rw_cold_purges *ps = RW_CONTAINER(f, struct rw_cold_purges, folder);
+    rw_cold_listing_sort(&ps->listing);
+    if (f->err.code || ps->home->is_stopped)
         objects_removed(f);
+    else if (rw_cold_is_claimed_by_other(&ps->listing, ps->current->topic_id,
+                                         rw_config_ownership(f->shard->config).taken_over_ms))
+        leave_to_owner(ps);
     else
         rw_folder_remove(f, ps->listing.names, ps->listing.n, objects_removed);
 }
@@ -176,6 +193,8 @@ static void begin_pass(struct rw_timer *timer)
     ps->current = find_earliest(ps);
     if (rw_meta_topic_by_id(&ps->home->shard->view->meta, ps->current->topic_id))
         end_purge(ps);
+    else if (rw_ownership_is_copy(rw_config_ownership(ps->home->shard->config)))
+        leave_to_owner(ps);
     else
         rw_folder_list(&ps->folder, ps->current->topic_id, -1, NAMES_MAX, &ps->listing,
                        folder_listed);

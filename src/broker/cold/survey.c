@@ -4,10 +4,12 @@
  * 1. Rows whose objects are not there, of records that the segments still have, go. So these are
  *    copied again.
  * 2. Holes are filled with the objects that have their offsets.
- * 3. Garbage is removed. If it is void, the metadata must tell that to replicas that are away.
+ * 3. Notes are put (cold/notes.h), and garbage is removed. If it is void, the metadata must tell
+ * that to replicas that are away.
  *
  * A restored partition also lists the folders of its sources. At first its whole log is a hole,
  * which ends where their objects do; there it begins, or at the old log start if that is later.
+ * A log that came from a backup, or was lost, goes on behind its own objects in the same way.
  */
 #include "broker/cold/tier_private.h"
 
@@ -15,9 +17,11 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/cold/folder.h"
+#include "broker/config/ownership.h"
 #include "broker/controller_link/own_keys.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
+#include "cold/notes.h"
 #include "meta/levels.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
@@ -29,12 +33,12 @@ struct rw_cold_survey {
     struct rw_tier *tier;
     struct rw_link link; /* while it waits for its turn */
     struct rw_folder folder;
-    struct rw_cold_listing listing, garbage;
+    struct rw_cold_listing listing, notes, garbage;
     struct rw_cold_sources sources;
     size_t n_listed;       /* of them */
     int64_t sources_start; /* their log start, while the partition has yet to begin */
     int64_t sources_end;   /* above 0: the log is to begin there */
-    bool takes_over;
+    bool takes_over, resumes;
     struct rw_cold_findings findings;
     struct rw_tiering_event result;
     struct rw_own_edits note;
@@ -61,6 +65,7 @@ static void end_survey(struct rw_cold_survey *v, const char *why)
     else
         rw_tier_done(t, v->result);
     rw_cold_listing_deinit(&v->listing);
+    rw_cold_listing_deinit(&v->notes);
     rw_cold_listing_deinit(&v->garbage);
     rw_arena_deinit(&v->arena);
     rw_free(v->findings.found);
@@ -76,6 +81,9 @@ static struct rw_cold_surveyor surveyor_of(const struct rw_cold_survey *v)
     return (struct rw_cold_surveyor){.topic_id = p->topic_id,
                                      .sources = &v->sources,
                                      .takes_over = v->takes_over,
+                                     .only_reads = rw_tier_why_barred(t) != NULL,
+                                     .resumes = v->resumes,
+                                     .end = p->part.end,
                                      .rows = p->rows,
                                      .start = rw_max(p->part.start, v->sources_start),
                                      .local_start = rw_max(p->part.local_start, v->sources_end),
@@ -94,7 +102,7 @@ static void garbage_removed(struct rw_folder *f)
     v->result.has_left_garbage |= f->err.code != RW_OK;
     if (rw_tier_is_current(t) && f->err.code)
         rw_partition_trouble_begin(t->partition, RW_TROUBLE_COLD_STALLED, "%s", f->err.text);
-    else if (rw_tier_is_current(t) && !t->due_us)
+    else if (rw_tier_is_current(t) && !t->due_us && !t->barred)
         rw_partition_trouble_end(t->partition, RW_TROUBLE_COLD_STALLED);
     end_survey(v, NULL);
 }
@@ -103,16 +111,25 @@ static int sort_out(struct rw_cold_survey *v, const struct rw_cold_surveyor *s,
                     const struct rw_cold_name *name)
 {
     struct rw_tier *t = v->tier;
+    const bool is_empty_note = name->note == RW_COLD_START || name->note == RW_COLD_CLAIM;
+    if (s->only_reads)
+        return RW_OK;
+    if (is_empty_note) /* a folder that is given up needs none */
+        return t->machine.term.role == RW_TIERING_OFF && rw_uuid_eq(name->topic_id, s->topic_id)
+                   ? rw_cold_listing_add(&v->garbage, name)
+                   : RW_OK;
     if (rw_cold_is_garbage(name, s)) {
-        v->result.has_left_garbage |= v->garbage.n == REMOVALS_MAX;
+        v->result.has_left_garbage |= v->garbage.n >= REMOVALS_MAX;
         return v->garbage.n < REMOVALS_MAX ? rw_cold_listing_add(&v->garbage, name) : RW_OK;
     }
     const bool is_own = rw_uuid_eq(name->topic_id, s->topic_id);
     if (is_own ? rw_cold_stamp(name) <= s->stamp : s->takes_over)
         v->result.offset = rw_min(v->result.offset, name->to);
-    if (is_own && name->is_tail)
+    if (is_own && name->note == RW_COLD_CATALOG)
+        rw_catalogs_see(t, name);
+    if (is_own && name->is_tail && name->to > rw_partition_uncopied(t->partition))
         rw_tails_see(t, name);
-    return is_own && rw_cold_is_usable(name, s) && name->from >= s->local_start &&
+    return is_own && !name->is_tail && rw_cold_is_usable(name, s) && name->from >= s->local_start &&
                    name->to > rw_partition_uncopied(t->partition)
                ? rw_cold_listing_add(&t->ahead, name)
                : RW_OK;
@@ -159,56 +176,74 @@ static void note_floor(struct rw_cold_survey *v, const struct rw_cold_surveyor *
         end_survey(v, "out of memory");
 }
 
+static void notes_were_put(struct rw_folder *f)
+{
+    struct rw_cold_survey *v = survey_of(f);
+    if (f->err.code || !rw_tier_is_current(v->tier)) {
+        end_survey(v, f->err.code ? f->err.text : "canceled");
+        return;
+    }
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    if (needs_note(v, &s))
+        note_floor(v, &s);
+    else
+        rw_folder_remove(f, v->garbage.names, v->garbage.n, garbage_removed);
+}
+
+static int plan_notes(struct rw_cold_survey *v)
+{
+    struct rw_tier *t = v->tier;
+    const struct rw_partition *p = t->partition;
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    const int rc = t->machine.term.role == RW_TIERING_OFF
+                       ? RW_OK
+                       : rw_cold_notes_plan(&v->listing, &s, p->index, p->cold.taken_over_ms,
+                                            &v->notes, &v->garbage);
+    const struct rw_cold_name *claim = rw_cold_latest_claim(&v->notes, p->topic_id);
+    claim = claim ? claim : rw_cold_latest_claim(&v->listing, p->topic_id);
+    t->least_stamp = claim && !s.only_reads ? rw_cold_stamp(claim) : 0;
+    return rc;
+}
+
 static void remove_garbage(struct rw_cold_survey *v)
 {
+    struct rw_tier *t = v->tier;
+    int rc = plan_notes(v);
     const struct rw_cold_surveyor s = surveyor_of(v);
-    int rc = RW_OK;
-    v->tier->ahead.n = 0;
-    rw_tails_forget(v->tier);
-    v->result.offset = v->tier->doubted_to > s.removable ? s.removable + 1 : INT64_MAX;
+    t->ahead.n = 0;
+    t->catalogs.last = (struct rw_cold_name){0};
+    rw_tails_forget(t);
+    v->result.offset = t->doubted_to > s.removable ? s.removable + 1 : INT64_MAX;
     for (size_t i = 0; i < v->listing.n && !rc; i++)
         rc = sort_out(v, &s, &v->listing.names[i]);
     if (rc)
         end_survey(v, "out of memory");
-    else if (needs_note(v, &s))
-        note_floor(v, &s);
     else
-        rw_folder_remove(&v->folder, v->garbage.names, v->garbage.n, garbage_removed);
+        rw_folder_put(&v->folder, v->notes.names, v->notes.n, rw_slice("", 0), notes_were_put);
 }
 
 /* ---- 2. holes ---- */
 
-/* No earlier leader can have removed an object that this one has put. */
-static bool has_missed_removals(const struct rw_cold_survey *v)
+/* A replica that has lost its rows, was restored or was elected uncleanly may not know that its
+ * first records were deleted. That they are in no object is no proof of it, but a note is. */
+static int64_t proven_start(const struct rw_cold_survey *v)
 {
-    const struct rw_tier *t = v->tier;
-    const struct rw_cold_row *last =
-        rw_cold_rows_find(t->partition->rows, v->findings.first_present - 1);
-    return t->is_unclean && (!last || last->is_foreign || t->unclean_stamp == 0 ||
-                             rw_cold_stamp(&last->object.name) < t->unclean_stamp);
-}
-
-/* The first records are in no object. They were deleted, and the start has not kept up, if the
- * replica has lost its rows or has missed what the last leader did. Rows that were merely damaged
- * prove that there were objects, so then an empty folder means the wrong bucket. */
-static bool were_deleted(const struct rw_cold_survey *v)
-{
-    const struct rw_partition *p = v->tier->partition;
-    const size_t next = rw_cold_rows_seek(p->rows, p->part.start);
-    const bool has_rows =
-        p->rows && next < p->rows->n && p->rows->at[next].from < v->findings.first_present;
-    if (v->listing.is_doubtful)
-        return false;
-    return has_missed_removals(v) || (!has_rows && (v->listing.n > 0 || !p->cold.was_damaged));
+    return v->listing.is_doubtful
+               ? 0
+               : rw_min(v->findings.first_present, rw_cold_deleted_below(&v->listing));
 }
 
 /* Moves those of the found rows to the front whose headers have come, and returns how many. */
 static size_t keep_described(struct rw_cold_survey *v)
 {
+    const struct rw_partition *p = v->tier->partition;
     struct rw_cold_row *rows = v->findings.found;
     size_t n = 0;
     for (size_t i = 0; i < v->findings.n_found; i++) {
         rows[i].put_ms = rw_shard_wall_ms(v->folder.shard);
+        /* The cluster that wrote it went on after the backup. Clients would wait for its epoch. */
+        rows[i].is_foreign |=
+            p->cold.floor == 0 && rows[i].object.name.epoch > p->part.leader_epoch;
         if (rows[i].object.size > 0)
             rows[n++] = rows[i];
     }
@@ -228,49 +263,58 @@ static bool add_found(struct rw_cold_survey *v)
     return n == found->n_found;
 }
 
-static void tell_missing(const struct rw_partition *p, int64_t from, int64_t to)
+/* To go on behind the objects takes the segments away, so the bucket must have all their records.
+ */
+static bool would_lose_records(struct rw_cold_survey *v, const struct rw_cold_seed *seed)
 {
+    const struct rw_partition *p = v->tier->partition;
+    struct rw_cold_surveyor s = surveyor_of(v);
+    int64_t from, to;
+    s.rows = seed->rows;
+    s.local_start = p->part.end;
+    if (!rw_cold_next_gap(&v->listing, &s, p->part.local_start, &from, &to))
+        return false;
     rw_partition_trouble_begin(p, RW_TROUBLE_COLD_MISSING,
-                               "objects with offsets from %" PRId64 " to below %" PRId64
-                               " are missing or damaged",
-                               from, to);
-}
-
-/* Tells the first offsets from `start` to below `end` that no row has. False: there are none. */
-static bool tell_hole(const struct rw_partition *p, const struct rw_cold_rows *rows, int64_t start,
-                      int64_t end)
-{
-    const int64_t from = rw_cold_rows_reach(rows, start);
-    const size_t next = rw_cold_rows_seek(rows, from);
-    if (from < end)
-        tell_missing(p, from,
-                     next < rw_cold_rows_count(rows) ? rw_min(rows->at[next].from, end) : end);
-    return from < end;
+                               "writes wait: the bucket goes on to offset %" PRId64
+                               ", but only the restored log has those from %" PRId64
+                               " to below %" PRId64 "; trim them, or delete " RW_RESTORED_ENDS_KEY,
+                               seed->offset, from, to);
+    return true;
 }
 
 /* Damage may come from the way here, so it is believed only when it stays. It leaves a hole. */
-static void begin_behind_sources(struct rw_cold_survey *v)
+static void begin_behind_objects(struct rw_cold_survey *v)
 {
     struct rw_partition *p = v->tier->partition;
     struct rw_cold_findings *found = &v->findings;
-    const struct rw_cold_keep all = {0, INT64_MAX, 0};
+    struct rw_cold_surveyor s = surveyor_of(v);
     const size_t n = keep_described(v);
     if ((n < found->n_found || v->listing.is_doubtful) && v->tier->machine.failures < DOUBTS_MAX) {
-        end_survey(v, "objects or keys of rollway.cold.source are damaged");
+        end_survey(v, "objects or keys that the partition is to go on from are damaged");
         return;
     }
+    s.start = rw_max(s.start, proven_start(v));
+    const struct rw_cold_keep all = {s.start, INT64_MAX, p->cold.floor};
     struct rw_cold_seed *seed = rw_zalloc(sizeof(*seed));
-    if (!seed || rw_cold_rows_merge(NULL, found->found, n, all, &seed->rows)) {
+    if (!seed || rw_cold_rows_merge(p->rows, found->found, n, all, &seed->rows)) {
         rw_free(seed);
         end_survey(v, "out of memory");
         return;
     }
-    seed->start = found->first_present;
+    seed->start = s.start;
+    seed->floor = p->cold.floor;
     seed->offset = v->sources_end;
+    if (would_lose_records(v, seed)) {
+        rw_cold_seed_free(seed);
+        end_survey(v, "the restored log cannot go on behind the objects");
+        return;
+    }
     rw_diag(p->shard->env->diag, RW_INFO, "cold", "a restored partition begins behind its objects",
             rw_kv_str("dir", p->dir), rw_kv_uint("objects", n), rw_kv_int("start", seed->start),
             rw_kv_int("end", seed->offset));
-    tell_hole(p, seed->rows, seed->start, seed->offset); /* before the restore gets its answer */
+    s.rows = seed->rows;
+    if (!rw_tier_tell_gaps(p, &v->listing, &s)) /* before the restore gets its answer */
+        rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
     p->cold.work.seed = seed;
     rw_partition_cut(p, (struct rw_cut){.everything = true, .offset = seed->offset});
     end_survey(v, NULL);
@@ -279,49 +323,80 @@ static void begin_behind_sources(struct rw_cold_survey *v)
 static void headers_came(struct rw_folder *f)
 {
     struct rw_cold_survey *v = survey_of(f);
-    struct rw_partition *p = v->tier->partition;
-    const int64_t first = v->findings.first_present;
-    if (!rw_tier_is_current(v->tier)) {
+    struct rw_tier *t = v->tier;
+    struct rw_partition *p = t->partition;
+    if (!rw_tier_is_current(t)) {
         end_survey(v, "canceled");
         return;
     }
     const bool is_filled = v->sources_end == 0 && add_found(v);
-    if (f->err.code || (v->sources_end > 0 && !rw_partition_awaits_sources(p))) {
+    if (f->err.code || (v->sources_end > 0 && !rw_partition_awaits_bucket(p))) {
         end_survey(v, f->err.code ? f->err.text : "canceled");
         return;
     }
     if (v->sources_end > 0) {
-        begin_behind_sources(v);
+        begin_behind_objects(v);
         return;
     }
-    if (first > p->part.start && were_deleted(v)) {
+    if (proven_start(v) > p->part.start) {
         rw_diag(p->shard->env->diag, RW_WARN, "cold",
-                "the log starts later than this replica knew: the bucket has nothing before",
+                "the log starts later than this replica knew: the bucket notes a deletion",
                 rw_kv_str("dir", p->dir), rw_kv_int("old_start", p->part.start),
-                rw_kv_int("start", first));
-        rw_partition_trim_cold(p, first);
+                rw_kv_int("start", proven_start(v)));
+        rw_partition_trim_cold(p, proven_start(v));
     }
-    v->result.is_missing = !is_filled || v->findings.lacks_more || first > p->part.start;
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    const bool is_whole =
+        is_filled && !v->findings.lacks_more && v->findings.first_present <= p->part.start;
+    t->missing_below = is_whole ? 0 : rw_tier_tell_gaps(p, &v->listing, &s);
+    v->result.is_missing = t->missing_below > 0;
     if (!v->result.is_missing)
         rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
-    else if (first > p->part.start)
-        tell_missing(p, p->part.start, first);
-    else if (!tell_hole(p, p->rows, p->part.start, p->part.local_start))
-        tell_missing(p, p->part.start, p->part.local_start);
     remove_garbage(v);
 }
 
 /* ---- 1. the listing ---- */
 
+/* With another prefix or bucket than before, the folder has none of the cold records. What was put
+ * there would be missing once the setting is corrected. */
+static bool is_wrong_place(const struct rw_cold_survey *v)
+{
+    const struct rw_cold_surveyor s = surveyor_of(v);
+    int64_t from, to;
+    return v->listing.n == 0 && rw_cold_next_gap(&v->listing, &s, s.start, &from, &to) &&
+           from == s.start && to == s.local_start;
+}
+
+static void judge_ownership(struct rw_cold_survey *v)
+{
+    struct rw_tier *t = v->tier;
+    const struct rw_partition *p = t->partition;
+    for (size_t i = 0; i < v->sources.n; i++)
+        v->takes_over &=
+            !rw_cold_is_claimed_by_other(&v->listing, v->sources.ids[i], p->cold.taken_over_ms);
+    if (rw_cold_is_claimed_by_other(&v->listing, p->topic_id, p->cold.taken_over_ms))
+        t->barred = RW_COLD_IS_CLAIMED;
+    else if (!rw_partition_awaits_sources(p) && is_wrong_place(v))
+        t->barred = "nothing is put while the bucket has none of the partition's cold records; "
+                    "correct rollway.cold.bucket and .prefix, or trim them";
+    else
+        t->barred = NULL;
+}
+
 /* False: it may have objects, although none was listed. */
 static bool find_beginning(struct rw_cold_survey *v)
 {
+    struct rw_partition *p = v->tier->partition;
     const struct rw_cold_surveyor s = surveyor_of(v);
-    v->sources_end = rw_cold_sources_end(&v->listing, &s);
-    if (v->sources_end == 0 && v->listing.is_doubtful && v->tier->machine.failures < DOUBTS_MAX)
+    const int64_t end = rw_cold_sources_end(&v->listing, &s);
+    if (end <= p->part.end && v->listing.is_doubtful && v->tier->machine.failures < DOUBTS_MAX)
         return false;
-    v->sources_end = rw_max(v->sources_end, v->sources_start);
-    v->tier->partition->cold.has_no_sources = v->sources_end == 0;
+    v->sources_end = rw_max(rw_max(end, v->sources_start), rw_cold_deleted_below(&v->listing));
+    if (v->sources_end > p->part.end)
+        return true;
+    v->sources_end = 0;
+    p->cold.has_no_sources |= p->part.end == 0;
+    p->cold.has_resumed = v->resumes;
     return true;
 }
 
@@ -340,8 +415,17 @@ static void folder_listed(struct rw_folder *f)
         return;
     }
     rw_cold_listing_sort(&v->listing);
-    if (rw_partition_awaits_sources(p) && (v->sources.n == 0 || !find_beginning(v))) {
-        end_survey(v, "the folders of rollway.cold.source could not be listed");
+    judge_ownership(v);
+    v->resumes = v->tier->machine.term.role == RW_TIERING_LEADS && rw_partition_awaits_objects(p);
+    if (v->resumes && p->part.end > 0 && is_wrong_place(v)) {
+        const struct rw_cold_surveyor s = surveyor_of(v);
+        (void)rw_tier_tell_gaps(p, &v->listing, &s);
+        end_survey(v, v->tier->barred);
+        return;
+    }
+    if ((rw_partition_awaits_sources(p) && v->sources.n == 0) ||
+        ((v->resumes || rw_partition_awaits_sources(p)) && !find_beginning(v))) {
+        end_survey(v, "the folders that the partition is to go on from could not be listed");
         return;
     }
     const struct rw_cold_surveyor s = surveyor_of(v);
@@ -349,13 +433,13 @@ static void folder_listed(struct rw_folder *f)
         end_survey(v, "out of memory");
         return;
     }
-    if (v->findings.first_absent < INT64_MAX) {
+    if (v->findings.first_absent < INT64_MAX && !s.only_reads) {
         rw_diag(p->shard->env->diag, RW_WARN, "cold",
                 "an object is not in the bucket: its records are copied again",
                 rw_kv_str("dir", p->dir), rw_kv_int("offset", v->findings.first_absent));
         rw_partition_clip_rows(p, v->findings.first_absent);
     }
-    rw_folder_describe(f, v->findings.found, v->findings.n_found, headers_came);
+    rw_folder_describe(f, &v->listing, v->findings.found, v->findings.n_found, headers_came);
 }
 
 /* The folders of the sources are listed only when there is something to find or remove there. A

@@ -1,7 +1,7 @@
 /*
  * Tails: copies of the committed records that no object has yet, so that the bucket is at most
- * rollway.cold.lag.ms behind. Only a restore reads them. No row names one, and a survey removes it
- * when rows have its offsets.
+ * rollway.cold.lag.ms behind. One gets a row only where the log that it was copied from is lost.
+ * A survey removes it when other rows have its offsets.
  */
 #include "broker/cold/tier_private.h"
 
@@ -27,6 +27,8 @@ bool rw_tails_are_due(struct rw_tier *t)
         t->tails.since_us = now_us;
         t->tails.below = stable;
     }
+    if (rw_tails_end(t) < t->flush_below)
+        return true;
     /* The records may have come just after the look before. */
     const int64_t lag_ms = rw_config_broker(p->shard->config)->cold.lag_ms;
     const int64_t waited_us = now_us - t->tails.since_us;
@@ -63,14 +65,14 @@ void rw_tails_forget(struct rw_tier *t)
     t->tails.least_to = 0;
 }
 
-/* One from before an unclean election may have other records. */
+/* One from before an unclean election, or of the folder's former owner, may have other records. */
 void rw_tails_see(struct rw_tier *t, const struct rw_cold_name *tail)
 {
     const struct rw_partition *p = t->partition;
     const struct rw_meta_partition *m =
         rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
     const bool is_of_this_log =
-        m && tail->to <= p->part.end &&
+        m && tail->to <= p->part.end && rw_cold_stamp(tail) >= t->least_stamp &&
         (tail->epoch >= m->unclean_epoch || tail->epoch == rw_partition_latest_epoch(p));
     if (rw_cold_stamp(tail) <= rw_tier_stamp(p))
         note_in_bucket(t, tail);

@@ -30,8 +30,13 @@ static enum rw_tiering_role role_of(const struct rw_tier *t)
 
 static struct rw_tiering_term term_of(const struct rw_tier *t)
 {
-    return (struct rw_tiering_term){role_of(t), t->partition->part.leader_epoch,
-                                    t->partition->cold.floor, t->partition->config.tier.takes_over};
+    const struct rw_partition *p = t->partition;
+    return (struct rw_tiering_term){.role = role_of(t),
+                                    .leader_epoch = p->part.leader_epoch,
+                                    .floor = p->cold.floor,
+                                    .taken_over_ms = p->cold.taken_over_ms,
+                                    .takes_over = p->config.tier.takes_over,
+                                    .is_copy = p->cold.is_copy};
 }
 
 static bool is_in_its_term(const struct rw_tier *t)
@@ -45,6 +50,11 @@ bool rw_tier_is_current(const struct rw_tier *t)
     return t->partition && !t->machine.is_stale && is_in_its_term(t);
 }
 
+const char *rw_tier_why_barred(const struct rw_tier *t)
+{
+    return t->partition->cold.is_copy ? RW_COLD_IS_COPY : t->barred;
+}
+
 struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
 {
     const struct rw_partition *p = t->partition;
@@ -52,6 +62,7 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
     const bool leads = term.role == RW_TIERING_LEADS;
     const bool is_segment_due = leads && rw_tier_is_upload_due(t);
     const bool is_tail_due = leads && rw_tails_are_due(t);
+    const bool may_put = leads && !rw_tier_why_barred(t);
     return (struct rw_tiering_facts){
         .term = term,
         .now_us = rw_shard_now_us(p->shard),
@@ -65,8 +76,9 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
         .has_covered_tail = t->tails.least_to > 0 &&
                             t->tails.least_to <= rw_partition_uncopied(p) &&
                             t->tails.least_to > p->part.start,
-        .awaits_sources = rw_partition_awaits_sources(p),
-        .is_upload_due = is_segment_due || is_tail_due,
+        .awaits_sources = rw_partition_awaits_bucket(p),
+        .is_upload_due = may_put && (is_segment_due || is_tail_due),
+        .is_catalog_due = may_put && t->machine.has_surveyed && rw_catalogs_are_due(t),
         .was_never_written = p->part.end == 0};
 }
 
@@ -74,7 +86,8 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
 int64_t rw_tier_stamp(const struct rw_partition *p)
 {
     const struct rw_cold_row *last = p->rows ? &p->rows->at[p->rows->n - 1] : NULL;
-    return rw_max(rw_max(p->shard->view->offset, p->cold.floor),
+    const int64_t claimed = p->cold.tier ? p->cold.tier->least_stamp : 0;
+    return rw_max(rw_max(rw_max(p->shard->view->offset, p->cold.floor), claimed),
                   last && !last->is_foreign ? rw_cold_stamp(&last->object.name) : 0);
 }
 
@@ -84,7 +97,18 @@ int64_t rw_tier_vouches_below(const struct rw_partition *p)
     const int64_t reach = rw_cold_rows_reach(p->rows, p->part.start);
     if (!t || !is_in_its_term(t) || t->machine.is_missing)
         return p->part.start;
-    return t->machine.has_surveyed ? reach : rw_min(reach, p->part.local_start);
+    return t->machine.has_surveyed && !rw_tier_why_barred(t) ? reach
+                                                             : rw_min(reach, p->part.local_start);
+}
+
+int64_t rw_tier_vouches_behind_gaps(const struct rw_partition *p, int64_t *ret_from)
+{
+    const struct rw_tier *t = p->cold.tier;
+    if (!t || !is_in_its_term(t) || !t->machine.is_missing || !t->machine.has_surveyed ||
+        rw_tier_why_barred(t))
+        return 0;
+    *ret_from = t->missing_below;
+    return rw_partition_uncopied(p);
 }
 
 /* ---- the step ---- */
@@ -98,9 +122,9 @@ static void release_segments(struct rw_tier *t)
     const bool is_saved = !p->cold.is_unsaved && m->busy != RW_TIERING_SAVE;
     const bool is_told =
         m->term.role == RW_TIERING_FOLLOWS && t->told.own_edition == p->cold.edition;
-    const int64_t confirmed = m->term.role == RW_TIERING_LEADS && m->has_surveyed ? INT64_MAX
-                              : is_told ? t->told.copied_below
-                                        : 0;
+    const bool has_seen =
+        m->term.role == RW_TIERING_LEADS && m->has_surveyed && !rw_tier_why_barred(t);
+    const int64_t confirmed = has_seen ? INT64_MAX : is_told ? t->told.copied_below : 0;
     const int64_t below = rw_min(confirmed, rw_partition_uncopied(p)),
                   before = p->cold.copied_below;
     if (below < before || is_saved || t->lacks_space)
@@ -115,8 +139,10 @@ static void begin_term(struct rw_tier *t)
     p->cold.copied_below = t->told.copied_below = t->due_us = 0;
     t->told.edition = -1;
     t->mismatches = 0;
-    if (t->is_unclean && t->unclean_stamp == 0)
-        t->unclean_stamp = rw_tier_stamp(p);
+    t->barred = NULL;
+    t->missing_below = 0;
+    p->cold.has_sought = t->told.has_more = false;
+    rw_partition_wake_readers(p);
     t->tails.below = 0;
     rw_tails_forget(t);
     rw_cold_listing_deinit(&t->ahead);
@@ -133,17 +159,42 @@ static void cancel(struct rw_tier *t)
         rw_tier_cancel_survey(t);
     } else if (t->upload) {
         rw_tier_cancel_upload(t);
+    } else if (t->catalog) {
+        rw_tier_cancel_catalog(t);
     } else if (t->machine.busy == RW_TIERING_ASK) { /* a dead leader does not answer */
         t->ask = NULL;
         rw_tier_failed(t, NULL);
     }
 }
 
+/* Searches have waited for it. After a failure they fail too, and name what is missing. */
+static void note_search_for_rows(struct rw_tier *t, const struct rw_tiering_event *event)
+{
+    const enum rw_tiering_action ended = t->machine.busy;
+    if (t->partition->cold.has_sought || t->machine.is_stale || event->has_more ||
+        (event->kind != RW_TIERING_DONE && event->kind != RW_TIERING_FAILED) ||
+        (ended != RW_TIERING_SURVEY && ended != RW_TIERING_ASK))
+        return;
+    t->partition->cold.has_sought = true;
+    rw_partition_wake_readers(t->partition);
+}
+
+/* A copy that nobody writes to has no trouble. */
+static void tell_if_barred(const struct rw_tier *t, const struct rw_tiering_facts *facts)
+{
+    if (facts->term.role == RW_TIERING_LEADS && (t->barred || (facts->term.is_copy && t->due_us)))
+        rw_partition_trouble_begin(t->partition, RW_TROUBLE_COLD_STALLED, "%s",
+                                   rw_tier_why_barred(t));
+}
+
 static void step_tier(struct rw_tier *t, struct rw_tiering_event event)
 {
-    if (!is_in_its_term(t))
+    if (is_in_its_term(t))
+        note_search_for_rows(t, &event);
+    else
         begin_term(t);
     const struct rw_tiering_facts facts = rw_tier_facts(t);
+    tell_if_barred(t, &facts);
     const enum rw_tiering_action action = rw_tiering_step(&t->machine, &event, &facts);
     release_segments(t);
     switch (action) {
@@ -161,6 +212,9 @@ static void step_tier(struct rw_tier *t, struct rw_tiering_event event)
     case RW_TIERING_UPLOAD:
         rw_tier_upload(t);
         break;
+    case RW_TIERING_CATALOG:
+        rw_tier_put_catalog(t);
+        break;
     case RW_TIERING_ASK:
         rw_tier_ask(t);
         break;
@@ -175,6 +229,7 @@ static void tier_free(struct rw_tier *t)
     struct rw_shard *s = t->home->shard;
     rw_cold_listing_deinit(&t->ahead);
     rw_cold_seed_free(t->seed);
+    rw_cold_rows_unref(t->saved.rows);
     rw_free(t);
     rw_shard_release(s);
 }
@@ -249,9 +304,11 @@ static void tick(struct rw_timer *timer)
 void rw_tier_object_missing(struct rw_partition *p, const struct rw_cold_name *name)
 {
     struct rw_tier *t = p->cold.tier;
-    if (t && t->machine.term.role == RW_TIERING_LEADS && is_in_its_term(t) &&
-        name->to > p->part.start)
-        step_tier(t, (struct rw_tiering_event){.kind = RW_TIERING_MISSING});
+    if (!t || t->machine.term.role != RW_TIERING_LEADS || !is_in_its_term(t) ||
+        name->to <= p->part.start)
+        return;
+    t->missing_below = rw_max(t->missing_below, name->to);
+    step_tier(t, (struct rw_tiering_event){.kind = RW_TIERING_MISSING});
 }
 
 /* ---- tiers come and go ---- */
@@ -299,24 +356,14 @@ void rw_tier_retire(struct rw_tier *t)
     tier_free(t);
 }
 
-static void note_election(struct rw_tier *t)
-{
-    const struct rw_part *part = &t->partition->part;
-    const bool leads = part->role == RW_PART_LEADER;
-    t->is_unclean = leads && (t->is_unclean || t->was_outside || part->isr.recovering);
-    t->unclean_stamp = t->is_unclean ? t->unclean_stamp : 0;
-    t->was_outside = !leads && part->is_outside && part->leader_epoch >= 0;
-}
-
 static void partition_moved(struct rw_partition *p)
 {
     if (!p->cold.tier && (!rw_partition_uses_bucket(p) || !rw_tier_of(p)))
         return;
     struct rw_tier *t = p->cold.tier;
-    note_election(t);
     rw_tier_recall(t);
     if (is_in_its_term(t) && (!p->cold.is_unsaved || t->lacks_space) &&
-        !rw_partition_awaits_sources(p))
+        !rw_partition_awaits_bucket(p))
         return;
     if (!is_in_its_term(t))
         p->cold.copied_below = 0;

@@ -17,6 +17,10 @@ struct rw_cold *rw_cold_new(const struct rw_broker *b);
 void rw_cold_start(struct rw_shard *s);
 /* On shard 0, after the survey of the data directory. */
 void rw_cold_resume_purges(struct rw_shard *zero);
+/* On shard 0, for a stop: done() follows when the bucket has all that is committed now, or cannot
+ * get it. All calls together take at most rollway.cold.stop.timeout.ms, which ends at the time
+ * given. */
+void rw_cold_flush(struct rw_shard *zero, void (*done)(struct rw_shard *zero, int64_t by_us));
 /* Also when the start was not made. */
 void rw_cold_stop(struct rw_shard *s);
 void rw_cold_measure(struct rw_shard *s, struct rw_metrics *sum);
@@ -43,6 +47,8 @@ bool rw_tier_standing(struct rw_partition *p, struct rw_tier_standing *ret_stand
 int64_t rw_tier_stamp(const struct rw_partition *p);
 /* Followers may count on its rows below this offset. */
 int64_t rw_tier_vouches_below(const struct rw_partition *p);
+/* While objects are missing: they may count on its rows from *ret_from to below the result. */
+int64_t rw_tier_vouches_behind_gaps(const struct rw_partition *p, int64_t *ret_from);
 
 /* ---- a follower ---- */
 

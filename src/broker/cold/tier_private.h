@@ -7,6 +7,7 @@
 #include "log/tiered.h"
 
 struct rw_cold_ask;
+struct rw_cold_catalog;
 struct rw_cold_purges;
 struct rw_cold_recall;
 struct rw_cold_survey;
@@ -33,6 +34,9 @@ struct rw_cold_shard {
     /* follow.c */
     struct rw_link to_ask;
     struct rw_timer ask;
+    /* flush.c */
+    struct rw_msg flush;
+    struct rw_timer flush_look;
     struct rw_cold_purges *purges; /* purge.c, on shard 0; NULL: there are none */
 };
 
@@ -42,6 +46,13 @@ struct rw_cold {
     _Atomic int64_t held_bytes; /* of objects on their way */
     /* Of the last object, for the limit of the rate; the business of whose turn it is. */
     int64_t packed_us, packed_bytes;
+    _Atomic int64_t starved_us;  /* when an upload last had to wait for the memory of others */
+    _Atomic int64_t patience_us; /* then one that takes longer than this gives its memory up */
+    struct {
+        int64_t by_us; /* 0: the broker does not stop yet */
+        int waiting;   /* shards */
+        void (*done)(struct rw_shard *zero, int64_t by_us);
+    } flush;
     struct rw_cold_shard shards[];
 };
 
@@ -54,9 +65,16 @@ struct rw_tier {
     struct rw_waiter for_log;
     void (*log_opened)(struct rw_tier *t);
     struct rw_cold_recall *recall;
+    struct {
+        struct rw_cold_rows *rows; /* NULL: the next SAVE writes the whole file */
+        int64_t floor, off_seen;
+        uint64_t file_bytes, more_bytes;
+        uint32_t file_crc, edition;
+    } saved;
     /* A leader's. */
     struct rw_cold_survey *survey;
     struct rw_cold_upload *upload;
+    struct rw_cold_catalog *catalog;
     struct rw_cold_listing ahead; /* objects that may have what it is to copy next */
     struct {
         struct rw_log_backlog found;
@@ -70,11 +88,16 @@ struct rw_tier {
         int64_t least_to;         /* of those that are in the bucket; 0: there is none */
         int64_t since_us, below;  /* what lies below has waited since then; 0: nothing waits */
     } tails;
+    struct {
+        struct rw_cold_name last; /* catalogs have all rows below its end; to == 0: there is none */
+        int64_t since_us;         /* enough rows have waited since then; 0: they have not */
+    } catalogs;
     int64_t doubted_to;    /* PUTs that have failed, and may yet arrive, end here or below */
-    int64_t unclean_stamp; /* its objects have this or a later one since is_unclean; else 0 */
+    int64_t least_stamp;   /* that of its cluster's claim */
+    int64_t missing_below; /* the bucket lacks no offsets from here on */
+    int64_t flush_below;   /* the broker stops, and the bucket is to get what lies below */
+    const char *barred;    /* why it must not change its folder; NULL: it may */
     int32_t mismatches;    /* of objects that were read back, in a row */
-    bool was_outside;      /* when it was last seen without the lead */
-    bool is_unclean;       /* it has got the lead without being a candidate */
     bool lacks_space;      /* its rows could not be saved for that */
     /* A follower's. */
     struct rw_link to_ask;
@@ -82,6 +105,7 @@ struct rw_tier {
     struct {
         int64_t edition, end, copied_below;
         uint32_t own_edition;
+        bool has_more, has_same_hole;
     } told;
     struct rw_cold_seed *seed;
     int32_t ask_epoch, seed_epoch, behind_epoch, seeded_epoch; /* leader epochs; -1: never */
@@ -92,6 +116,8 @@ struct rw_tier {
 /* NULL: no memory, or the partition leaves. */
 struct rw_tier *rw_tier_of(struct rw_partition *p);
 struct rw_tiering_facts rw_tier_facts(struct rw_tier *t);
+/* Why it must not put or remove anything; NULL: it may. */
+const char *rw_tier_why_barred(const struct rw_tier *t);
 /* The action under way still belongs to the replica as it is now. */
 bool rw_tier_is_current(const struct rw_tier *t);
 /* then() follows, perhaps at once, when the log is open or will not be. */
@@ -112,6 +138,11 @@ static inline int64_t rw_cold_interval_us(const struct rw_shard *s)
     return (ms < day_ms ? ms : day_ms) * 1000;
 }
 
+#define RW_COLD_IS_COPY                                                                            \
+    "this cluster was restored from a backup, and only reads the bucket until `rollway cold "      \
+    "restore --take-over` has run"
+#define RW_COLD_IS_CLAIMED                                                                         \
+    "another cluster has taken these objects over, so this one only reads them"
 #define RW_COLD_NO_BUCKET                                                                          \
     "this broker has no bucket: set remote.log.storage.system.enable and rollway.cold.bucket"
 
@@ -124,6 +155,21 @@ void rw_tier_cancel_survey(struct rw_tier *t);
 void rw_tier_upload(struct rw_tier *t);
 void rw_tier_cancel_upload(struct rw_tier *t);
 void rw_tier_ask(struct rw_tier *t);
+
+/* ---- catalogs.c: a leader's ---- */
+
+bool rw_catalogs_are_due(struct rw_tier *t);
+/* For each that a listing has, in its order. */
+void rw_catalogs_see(struct rw_tier *t, const struct rw_cold_name *catalog);
+void rw_tier_put_catalog(struct rw_tier *t);
+void rw_tier_cancel_catalog(struct rw_tier *t);
+
+/* ---- gaps.c: a leader's ---- */
+
+/* Begins the trouble cold_missing with the offsets that the bucket lacks. Returns where the last of
+ * them end; 0: it lacks none. */
+int64_t rw_tier_tell_gaps(const struct rw_partition *p, const struct rw_cold_listing *l,
+                          const struct rw_cold_surveyor *s);
 
 /* ---- recall.c ---- */
 

@@ -5,6 +5,10 @@
  * Where the bucket has an object that goes on from the rows, left by the last leader or by a PUT
  * whose answer was lost, the same offsets are packed under its name and nothing is put. Packing is
  * deterministic, so reading it back shows whether it has these very records.
+ *
+ * Objects on their way share a budget of memory. While others wait for it, an upload that takes far
+ * longer than the last ones did is given up. Each time the patience doubles, for a store that is
+ * slow.
  */
 #include "broker/cold/tier_private.h"
 
@@ -28,6 +32,8 @@ enum {
     SLOWEST_BYTES_PER_S = 256 << 10,
     TURN_FIRST_US = 1000,
     TURN_MAX_US = 50000,
+    PATIENCE_MIN_US = 3000000,
+    WATCH_US = 500000,
     MISMATCHES_MAX = 3 /* then it is not the way back that damages the object */
 };
 
@@ -43,11 +49,13 @@ struct rw_cold_upload {
     int64_t held_bytes;
     struct rw_bucket_call call;
     struct rw_bucket_part part;
+    struct rw_timer watch; /* while it calls */
+    int64_t called_us;
     char key[RW_COLD_NAME_SIZE];
     uint32_t tables_crc, body_crc;
     int code;
     atomic_bool stop;
-    bool is_calling;
+    bool is_calling, has_given_way;
 };
 
 static void hold_bytes(struct rw_cold_upload *u)
@@ -63,6 +71,7 @@ static struct rw_tier *end_upload(struct rw_cold_upload *u)
     rw_buf_deinit(&u->bytes);
     u->bytes = (struct rw_buf){0};
     hold_bytes(u);
+    rw_timer_stop(t->home->shard->loop, &u->watch);
     rw_list_remove(&u->link);
     rw_free(u);
     t->upload = NULL;
@@ -87,6 +96,29 @@ static void succeed(struct rw_cold_upload *u, int64_t to)
     rw_tier_done(end_upload(u), (struct rw_tiering_event){.kind = RW_TIERING_DONE, .offset = to});
 }
 
+static void watch_call(struct rw_timer *timer)
+{
+    struct rw_cold_upload *u = RW_CONTAINER(timer, struct rw_cold_upload, watch);
+    struct rw_shard *s = u->tier->home->shard;
+    struct rw_cold *shared = s->broker->cold;
+    const int64_t now_us = rw_shard_now_us(s), starved_us = shared->starved_us;
+    const int64_t patience_us = rw_max(shared->patience_us, PATIENCE_MIN_US);
+    if (starved_us == 0 || now_us - starved_us > WATCH_US || now_us - u->called_us < patience_us) {
+        rw_timer_start_in(s->loop, timer, WATCH_US);
+        return;
+    }
+    shared->patience_us = 2 * patience_us;
+    u->has_given_way = true;
+    rw_bucket_cancel(s->broker->bucket, &u->call);
+}
+
+static const char *failure_of(const struct rw_cold_upload *u)
+{
+    return u->has_given_way && u->call.code == RW_E_CANCELED
+               ? "an upload hung, and was given up so that others can go on"
+               : u->call.err.text;
+}
+
 static void call_bucket(struct rw_cold_upload *u, struct rw_bucket_call call, uint64_t bytes)
 {
     struct rw_shard *s = u->tier->home->shard;
@@ -94,6 +126,9 @@ static void call_bucket(struct rw_cold_upload *u, struct rw_bucket_call call, ui
     u->call.key = u->key;
     u->call.timeout_us = TIMEOUT_US + (int64_t)(bytes / SLOWEST_BYTES_PER_S) * 1000000;
     u->is_calling = true;
+    u->called_us = rw_shard_now_us(s);
+    u->watch.fire = watch_call;
+    rw_timer_start_in(s->loop, &u->watch, WATCH_US);
     rw_bucket_submit(s->broker->bucket, s->loop, &u->call);
 }
 
@@ -181,7 +216,7 @@ static void chunk_came(struct rw_bucket_call *call)
     } else if (u->adopted.to && (rc == RW_E_EXISTS || rc == RW_E_NOT_FOUND || rc == RW_E_SHORT)) {
         succeed(u, INT64_MAX);
     } else if (call->code) {
-        fail(u, "%s", call->err.text);
+        fail(u, "%s", failure_of(u));
     } else if (rc) {
         mismatch(u);
     } else {
@@ -228,11 +263,14 @@ static void read_back(struct rw_cold_upload *u)
 static void object_put(struct rw_bucket_call *call)
 {
     struct rw_cold_upload *u = RW_CONTAINER(call, struct rw_cold_upload, call);
+    const struct rw_shard *s = u->tier->home->shard;
     u->is_calling = false;
     if (call->code)
         u->tier->doubted_to = rw_max(u->tier->doubted_to, u->row.object.name.to);
+    else
+        s->broker->cold->patience_us = 4 * (rw_shard_now_us(s) - u->called_us);
     if (call->code || !rw_tier_is_current(u->tier))
-        fail(u, "%s", call->code ? call->err.text : "canceled");
+        fail(u, "%s", call->code ? failure_of(u) : "canceled");
     else
         read_back(u);
 }
@@ -392,10 +430,13 @@ static void begin_pack(struct rw_tier *t)
 /* For the shard whose turn it is. */
 static bool must_pause(const struct rw_shard *s)
 {
-    const struct rw_cold *shared = s->broker->cold;
+    struct rw_cold *shared = s->broker->cold;
     const double passed_s = (double)(rw_shard_now_us(s) - shared->packed_us) / 1e6;
     const double rate = (double)rw_config_broker(s->config)->cold.copy_bytes_per_second;
-    return atomic_load(&shared->held_bytes) > (int64_t)scaled(s, HELD_BYTES_MAX) ||
+    const bool lacks_memory = atomic_load(&shared->held_bytes) > (int64_t)scaled(s, HELD_BYTES_MAX);
+    if (lacks_memory)
+        shared->starved_us = rw_shard_now_us(s);
+    return lacks_memory ||
            (shared->packed_bytes > 0 && (passed_s + 1e-6) * rate < (double)shared->packed_bytes);
 }
 

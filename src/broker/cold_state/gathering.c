@@ -6,7 +6,9 @@
 #include "broker/cold_state/gathering.h"
 
 #include <stdlib.h>
+#include "base/order.h"
 #include "broker/cold_state/listing.h"
+#include "broker/config/ownership.h"
 #include "broker/connection/inner.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/store.h"
@@ -14,6 +16,7 @@
 #include "wire/error.h"
 
 enum { ANSWER_US = 15000000, LIST_GROUPS_VERSION = 5, OFFSET_FETCH_VERSION = 8 };
+enum { RENEWAL_MIN_MS = 300000 };
 
 static void *new_rows(struct rw_state_gathering *g, size_t n, size_t size)
 {
@@ -37,13 +40,18 @@ static bool is_tiered(const struct rw_meta_topic *t)
     return t && rw_settings_are_tiered(t->configs, t->n_configs);
 }
 
-bool rw_state_has_tiered_topics(const struct rw_shard *s)
+size_t rw_state_count_tiered_topics(const struct rw_shard *s)
 {
     const struct rw_meta_topic *t;
+    size_t n = 0;
     for (size_t at = 0; (t = rw_map_next(&s->view->meta.by_id, &at));)
-        if (is_tiered(t))
-            return true;
-    return false;
+        n += is_tiered(t);
+    return n;
+}
+
+int64_t rw_state_renewal_ms(const struct rw_shard *s)
+{
+    return rw_max(rw_config_broker(s->config)->cold.lag_ms, RENEWAL_MIN_MS);
 }
 
 /* ---- the image ---- */
@@ -57,8 +65,9 @@ static void add_topic(struct rw_state_gathering *g, const struct rw_meta_topic *
         .configs = new_rows(g, t->n_configs, sizeof(*to->configs)),
         .partitions = new_rows(g, (size_t)t->n_partitions, sizeof(*to->partitions))};
     for (size_t i = 0; to->configs && !g->code && i < t->n_configs; i++)
-        to->configs[to->n_configs++] = (struct rw_cold_state_config){
-            copy_of(g, t->configs[i].name), copy_of(g, t->configs[i].value)};
+        if (!rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY)) /* 0.3.0 would refuse it */
+            to->configs[to->n_configs++] = (struct rw_cold_state_config){
+                copy_of(g, t->configs[i].name), copy_of(g, t->configs[i].value)};
     for (int32_t i = 0; to->partitions && !g->code && i < t->n_partitions; i++) {
         to->replication_factor =
             (int16_t)(t->partitions[i].n_replicas - t->partitions[i].n_removing);
@@ -78,6 +87,49 @@ static void add_topics(struct rw_state_gathering *g, const struct rw_meta *meta)
     for (size_t i = 0; all && !g->code && i < n; i++)
         if (is_tiered(all[i]))
             add_topic(g, all[i]);
+}
+
+/* What decides when records go must not be left to the defaults of another cluster. */
+static bool is_kept_by_restore(const struct rw_config_key *key, enum rw_config_source source)
+{
+    if (key->scope != RW_SCOPE_TOPIC || key->flags & RW_CONFIG_COMPAT)
+        return false;
+    return source != RW_SOURCE_DEFAULT || strcmp(key->name, "cleanup.policy") == 0 ||
+           strncmp(key->name, "retention.", strlen("retention.")) == 0 ||
+           strncmp(key->name, "local.retention.", strlen("local.retention.")) == 0;
+}
+
+static void add_defaults(struct rw_state_gathering *g)
+{
+    struct rw_buf room = {0};
+    size_t n;
+    const struct rw_config_key *keys = rw_config_table(&n);
+    g->state.defaults = new_rows(g, n, sizeof(*g->state.defaults));
+    for (size_t i = 0; !g->code && i < n; i++) {
+        enum rw_config_source source = RW_SOURCE_DEFAULT;
+        const char *value =
+            keys[i].scope == RW_SCOPE_TOPIC
+                ? rw_topic_config_value(g->shard->config, &keys[i], NULL, 0, &room, &source)
+                : NULL;
+        if (room.failed)
+            g->code = rw_err_set(&g->problem, RW_E_NOMEM, "out of memory");
+        else if (value && is_kept_by_restore(&keys[i], source))
+            g->state.defaults[g->state.n_defaults++] =
+                (struct rw_cold_state_config){rw_str(keys[i].name), copy_of(g, rw_str(value))};
+    }
+    rw_buf_deinit(&room);
+}
+
+static void add_addresses(struct rw_state_gathering *g, const struct rw_meta *meta)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < meta->n_brokers; i++)
+        n += (size_t)meta->brokers[i].n_endpoints;
+    g->state.addresses = new_rows(g, n, sizeof(*g->state.addresses));
+    for (const struct rw_meta_broker *b = meta->brokers; b < meta->brokers + meta->n_brokers; b++)
+        for (int32_t i = 0; !g->code && i < b->n_endpoints; i++)
+            g->state.addresses[g->state.n_addresses++] = (struct rw_cold_state_address){
+                b->id, copy_of(g, rw_str(b->endpoints[i].host)), b->endpoints[i].port};
 }
 
 static void add_acls(struct rw_state_gathering *g, const struct rw_meta *meta)
@@ -328,7 +380,11 @@ void rw_state_gathering_start(struct rw_state_gathering *g)
                                        .timeout_us = ANSWER_US,
                                        .done = ends_listed};
     rw_inner_open(&g->local, g->shard, &(struct rw_net_peer){0});
+    g->state.renewal_ms = rw_state_renewal_ms(g->shard);
+    g->state.taken_over_ms = rw_config_ownership(g->shard->config).taken_over_ms;
     add_topics(g, meta);
+    add_defaults(g);
+    add_addresses(g, meta);
     add_acls(g, meta);
     add_quotas(g, meta);
     rw_route_list_offsets(g->shard, &g->ends);

@@ -25,6 +25,8 @@ struct rw_state_gathering {
     struct rw_conn local;
 };
 
-bool rw_state_has_tiered_topics(const struct rw_shard *s);
+size_t rw_state_count_tiered_topics(const struct rw_shard *s);
+/* A state is written again after this time although nothing has changed, as a sign of life. */
+int64_t rw_state_renewal_ms(const struct rw_shard *s);
 /* It ends soon when the shard's routes stop. */
 void rw_state_gathering_start(struct rw_state_gathering *g);

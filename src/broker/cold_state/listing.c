@@ -2,11 +2,26 @@
 #include "broker/cold_state/listing.h"
 
 #include "base/mem.h"
+#include "broker/config/ownership.h"
 #include "broker/metadata/view.h"
+#include "cold/name.h"
 
 const struct rw_meta_topic *rw_state_offsets_topic(const struct rw_shard *s)
 {
     return rw_meta_topic(&s->view->meta, RW_STR_LIT("__consumer_offsets"));
+}
+
+struct rw_uuid rw_state_life(const struct rw_shard *s)
+{
+    const struct rw_meta_topic *t = rw_state_offsets_topic(s);
+    return t ? rw_cold_life_of(t->id, rw_config_ownership(s->config).restored_ms)
+             : (struct rw_uuid){0};
+}
+
+static bool is_state_key(struct rw_str key)
+{
+    struct rw_cold_state_name name;
+    return rw_cold_state_key_parse(key, &name);
 }
 
 static bool make_room(struct rw_state_listing *l, size_t more)
@@ -21,17 +36,17 @@ static bool make_room(struct rw_state_listing *l, size_t more)
     return all;
 }
 
-/* A key that makes no sense may be that of the newest state, damaged on its way. */
+/* A garbled key may be that of the newest state. Other people's files are passed over. */
 static int take_page(struct rw_state_listing *l, const struct rw_bucket_page *page)
 {
     if (!make_room(l, page->n))
         return rw_err_set(&l->call.err, RW_E_NOMEM, "out of memory");
     for (size_t i = 0; i < page->n; i++) {
         const struct rw_bucket_entry *e = &page->entries[i];
-        if (e->bytes == 0) /* consoles of stores make such objects to stand for folders */
+        const bool is_state = rw_cold_state_key_parse(rw_str(e->key), &l->names[l->n]);
+        if (e->bytes == 0 || (!is_state && !rw_cold_key_is_garbled(rw_str(e->key), is_state_key)))
             continue;
-        if (!rw_cold_state_key_parse(rw_str(e->key), &l->names[l->n]) ||
-            e->bytes > RW_COLD_STATE_BYTES_MAX)
+        if (!is_state || e->bytes > RW_COLD_STATE_BYTES_MAX)
             return rw_err_set(&l->call.err, RW_E_CORRUPT,
                               "the store lists %s, which is no state of a cluster", e->key);
         l->names[l->n++].bytes = (int64_t)e->bytes;

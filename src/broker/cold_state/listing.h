@@ -21,5 +21,7 @@ struct rw_state_listing {
 
 void rw_state_listing_start(struct rw_state_listing *l);
 
-/* The internal topic whose id is this cluster's life. NULL: it does not exist yet. */
+/* The internal topic whose id names this cluster's life. NULL: it does not exist yet. */
 const struct rw_meta_topic *rw_state_offsets_topic(const struct rw_shard *s);
+/* Zero until then. */
+struct rw_uuid rw_state_life(const struct rw_shard *s);

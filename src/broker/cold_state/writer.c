@@ -1,21 +1,27 @@
 /*
  * Every rollway.cold.lag.ms the leader of __consumer_offsets-0 gathers the state. If that has
- * changed, it lists the states, puts a new one, reads it back, and removes older ones of this life.
- * The first of a life stays, to tell when the life began, and so does the one before the newest.
+ * changed or is due as a sign of life, it lists the states, puts a new one, reads it back, and
+ * removes older ones of this life. The first of a life stays, to tell when the life began, and so
+ * does the one before the newest.
  *
  * A cluster that has no tiered topic writes nothing, except once after the last one has gone.
+ * Nor does a copy that has not taken over.
  */
 #include "broker/cold_state/writer.h"
 
+#include "base/backoff.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/cold_state/gathering.h"
 #include "broker/cold_state/listing.h"
+#include "broker/config/ownership.h"
 #include "broker/connection/inner.h"
 #include "broker/health/troubles.h"
 #include "broker/metadata/view.h"
 
-enum { RETRY_US = 5000000, FAILURES_TOLD = 3, FIND_COORDINATOR_VERSION = 3 };
+enum { SOON_US = 50000, RETRY_US = 5000000, FIND_COORDINATOR_VERSION = 3 };
+enum { FAILURES_TOLD = 8 /* about ten seconds of them */, FAILURES_OF_FLUSH = 5 };
 #define LAG_MAX_MS ((int64_t)365 * 24 * 3600 * 1000)
 #define SUBJECT    "the cluster's state"
 
@@ -39,8 +45,13 @@ struct rw_state_writer {
     struct state_round round;
     uint32_t written_crc;
     int32_t written_epoch; /* in another leader epoch, another broker may have written */
+    int64_t written_us;
+    size_t n_tiered; /* topics, when the metadata last changed */
     int32_t failures;
     bool had_topics, is_busy, is_stopping;
+    bool is_wanted; /* another round, which begins after the one under way */
+    struct rw_timer flush_limit;
+    void (*flushed)(struct rw_shard *zero); /* NULL: nobody waits */
 };
 
 #define WRITER_OF(p, member) RW_CONTAINER(p, struct rw_state_writer, round.member)
@@ -49,8 +60,21 @@ static void wait_for_next_round(struct rw_state_writer *w)
 {
     const int64_t lag_ms = rw_config_broker(w->zero->config)->cold.lag_ms;
     const int64_t lag_us = (lag_ms < LAG_MAX_MS ? lag_ms : LAG_MAX_MS) * 1000;
-    rw_timer_start_in(w->zero->loop, &w->timer,
-                      w->failures > 0 && lag_us > RETRY_US ? RETRY_US : lag_us);
+    const int64_t pause_us = w->is_wanted      ? SOON_US
+                             : w->failures > 0 ? rw_backoff(SOON_US, RETRY_US, w->failures - 1)
+                                               : lag_us;
+    rw_timer_start_in(w->zero->loop, &w->timer, rw_min(pause_us, lag_us));
+}
+
+static void end_flush(struct rw_timer *limit)
+{
+    struct rw_state_writer *w = RW_CONTAINER(limit, struct rw_state_writer, flush_limit);
+    void (*flushed)(struct rw_shard *) = w->flushed;
+    if (w->failures > 0 || w->is_busy)
+        rw_diag(w->zero->env->diag, RW_WARN, "cold",
+                "the broker stops although the bucket lacks the cluster's latest state");
+    w->flushed = NULL;
+    flushed(w->zero);
 }
 
 static void note_outcome(struct rw_state_writer *w, const char *problem)
@@ -61,6 +85,10 @@ static void note_outcome(struct rw_state_writer *w, const char *problem)
     else if (!problem)
         rw_trouble_end(w->zero->broker, RW_TROUBLE_COLD_STALLED, SUBJECT);
     wait_for_next_round(w);
+    /* Coordinators that are loading pass in a moment. The store has been tried again already. */
+    if (w->flushed && !w->is_wanted &&
+        (!problem || w->round.listing.shard || w->failures >= FAILURES_OF_FLUSH))
+        rw_timer_start_in(w->zero->loop, &w->flush_limit, 0);
 }
 
 /* problem NULL: all went well. */
@@ -120,6 +148,7 @@ static void read_back(struct rw_bucket_call *call)
     if (!call->code) {
         w->written_crc = rw_load_be32(w->bytes.p + w->bytes.n - 4);
         w->written_epoch = w->round.leader_epoch;
+        w->written_us = rw_shard_now_us(w->zero);
         w->had_topics = w->round.gathering.state.n_topics > 0;
     }
     remove_next(call);
@@ -174,7 +203,8 @@ static void gathered(struct rw_state_gathering *g)
     } else if (w->bytes.failed || w->bytes.n > RW_COLD_STATE_BYTES_MAX) {
         end_round(w, w->bytes.failed ? "out of memory" : "it has more than 64 MiB");
     } else if (r->leader_epoch == w->written_epoch &&
-               rw_load_be32(w->bytes.p + w->bytes.n - 4) == w->written_crc) {
+               rw_load_be32(w->bytes.p + w->bytes.n - 4) == w->written_crc &&
+               (rw_shard_now_us(w->zero) - w->written_us) / 1000 < rw_state_renewal_ms(w->zero)) {
         end_round(w, NULL);
     } else {
         r->listing = (struct rw_state_listing){w->zero, &w->arena, .done = states_listed};
@@ -220,12 +250,14 @@ static void begin_round(struct rw_timer *timer)
 {
     struct rw_state_writer *w = RW_CONTAINER(timer, struct rw_state_writer, timer);
     const struct rw_meta_topic *t = rw_state_offsets_topic(w->zero);
-    const bool has_topics = rw_state_has_tiered_topics(w->zero);
+    const bool has_topics = rw_state_count_tiered_topics(w->zero) > 0;
     const bool is_writer =
         !t || (t->n_partitions > 0 &&
                t->partitions->leader == rw_config_broker(w->zero->config)->node_id);
     w->had_topics = has_topics || (w->had_topics && is_writer && t);
-    if (!is_writer || !w->had_topics) {
+    w->is_wanted = false;
+    if (!is_writer || !w->had_topics ||
+        rw_ownership_is_copy(rw_config_ownership(w->zero->config))) {
         note_outcome(w, NULL);
         return;
     }
@@ -238,9 +270,45 @@ static void begin_round(struct rw_timer *timer)
         ask_for_offsets_topic(w);
         return;
     }
-    w->round.name.life = t->id;
+    w->round.name.life = rw_state_life(w->zero);
     w->round.leader_epoch = t->partitions->leader_epoch;
     rw_state_gathering_start(&w->round.gathering);
+}
+
+static void want_round(struct rw_state_writer *w)
+{
+    w->is_wanted = true;
+    if (!w->is_busy)
+        wait_for_next_round(w);
+}
+
+/* Without a state, nobody could restore the topic, or tell that this cluster lives. The same holds
+ * after a take-over. */
+void rw_state_writer_metadata_changed(struct rw_shard *zero, const struct rw_meta_delta *delta)
+{
+    struct rw_state_writer *w = zero->broker->state_writer;
+    if (!w || (!rw_view_touches(delta, RW_META_TOPIC_CONFIGURED) &&
+               !rw_view_touches(delta, RW_META_TOPIC_REMOVED) &&
+               !rw_view_touches(delta, RW_META_BROKERS_CONFIGURED)))
+        return;
+    const size_t n_before = w->n_tiered;
+    w->n_tiered = rw_state_count_tiered_topics(zero);
+    if (w->n_tiered > n_before ||
+        (n_before > 0 && rw_view_touches(delta, RW_META_BROKERS_CONFIGURED)))
+        want_round(w);
+}
+
+void rw_state_writer_flush(struct rw_shard *zero, int64_t by_us,
+                           void (*done)(struct rw_shard *zero))
+{
+    struct rw_state_writer *w = zero->broker->state_writer;
+    if (!w || rw_shard_now_us(zero) >= by_us || (w->n_tiered == 0 && !w->had_topics)) {
+        done(zero);
+        return;
+    }
+    w->flushed = done;
+    rw_timer_start_at(zero->loop, &w->flush_limit, by_us);
+    want_round(w);
 }
 
 int rw_state_writer_start(struct rw_shard *zero)
@@ -250,7 +318,11 @@ int rw_state_writer_start(struct rw_shard *zero)
     struct rw_state_writer *w = zero->broker->state_writer = rw_alloc(sizeof(*w));
     if (!w)
         return RW_E_NOMEM;
-    *w = (struct rw_state_writer){.zero = zero, .timer.fire = begin_round, .written_epoch = -1};
+    *w = (struct rw_state_writer){.zero = zero,
+                                  .timer.fire = begin_round,
+                                  .written_epoch = -1,
+                                  .n_tiered = rw_state_count_tiered_topics(zero),
+                                  .flush_limit.fire = end_flush};
     wait_for_next_round(w);
     return RW_OK;
 }

@@ -58,11 +58,12 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
          "give the senders certificates or set rollway.syslog.user, and let that user write"},
     [RW_TROUBLE_COLD_STALLED] =
         {"cold_stalled", RW_WARN, "objects cannot be put into the bucket, or removed from it",
-         "run `rollway cold check`; until it is mended, records stay on the disks"},
+         "if the store is at fault, run `rollway cold check`; meanwhile records stay on the disks"},
     [RW_TROUBLE_COLD_MISSING] = {"cold_missing", RW_ERROR,
                                  "the bucket lacks records that have left the disk",
                                  "check rollway.cold.bucket and .prefix, and put the objects back; "
-                                 "or give the records up with DeleteRecords"},
+                                 "or move readers past the gap, or give up all before its end with "
+                                 "DeleteRecords"},
     [RW_TROUBLE_REPLICAS_NOT_REPLACED] = {"replicas_not_replaced", RW_WARN,
                                           "the replicas of dead brokers are not replaced",
                                           "start those brokers or new ones"},

@@ -9,6 +9,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/assert.h"
+#include "broker/partition/cold.h"
 
 #define TOGETHER 64
 #define SMALL_BYTES                                                                                \
@@ -85,6 +86,8 @@ static void write_some(struct rw_partition *p)
     size_t n = take_some(p, appends);
     if (rw_partition_error(p)) {
         refuse_all(appends, n, RW_E_OFFLINE);
+    } else if (rw_partition_awaits_objects(p)) {
+        refuse_all(appends, n, RW_E_AGAIN);
     } else if (p->shard->partitions->disk.refuse) {
         refuse_all(appends, n, RW_E_FULL); /* before the disk is full; producers try again */
         RW_TELL_LISTENERS(p, found_full);

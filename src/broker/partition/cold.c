@@ -2,8 +2,10 @@
 #include "broker/partition/cold.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/config/ownership.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions_private.h"
 #include "cold/survey.h"
@@ -25,11 +27,12 @@ static void replace_rows(struct rw_partition *p, struct rw_cold_rows *take_rows)
 int rw_partition_add_rows(struct rw_partition *p, const struct rw_cold_row *rows, size_t n)
 {
     const struct rw_cold_keep keep = {p->part.start, INT64_MAX, p->cold.floor};
+    const size_t known = rw_cold_rows_known(p->rows, rows, n);
     struct rw_cold_rows *merged;
-    const int rc = rw_cold_rows_merge(p->rows, rows, n, keep, &merged);
+    const int rc = rw_cold_rows_merge(p->rows, rows + known, n - known, keep, &merged);
     if (rc)
         return rc;
-    p->cold.edition += n > 0 && rows[0].from < rw_cold_rows_end(p->rows);
+    p->cold.edition += known < n && rows[known].from < rw_cold_rows_end(p->rows);
     replace_rows(p, merged);
     return RW_OK;
 }
@@ -79,7 +82,47 @@ void rw_partition_cold_free(struct rw_partition *p)
     rw_cold_seed_free(p->cold.work.seed);
 }
 
+/* ---- waiting for the bucket ---- */
+
+bool rw_partition_awaits_objects(const struct rw_partition *p)
+{
+    if (!p->config.tier.is_enabled || p->cold.has_resumed || !p->shard->broker->bucket)
+        return false;
+    if (p->part.end > 0)
+        return p->part.end == p->cold.restored_end;
+    const struct rw_meta_partition *m =
+        rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
+    return p->cold.is_copy || (m && m->unclean_epoch > 0);
+}
+
+bool rw_partition_hides_log(const struct rw_partition *p)
+{
+    if (rw_partition_awaits_sources(p))
+        return true;
+    return rw_partition_awaits_objects(p) &&
+           !(p->cold.has_sought && (p->part.end > 0 || p->cold.is_copy));
+}
+
+bool rw_partition_seeks_rows(const struct rw_partition *p)
+{
+    const bool leads = p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part);
+    return p->cold.tier && !p->cold.has_sought && (leads || p->part.role == RW_PART_FOLLOWER) &&
+           (rw_partition_lacks_rows(p) || (leads && rw_partition_awaits_objects(p)));
+}
+
 /* ---- settings ---- */
+
+static void review_ownership(struct rw_partition *p)
+{
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    const struct rw_ownership own = rw_config_ownership(p->shard->config);
+    p->cold.is_copy = rw_ownership_is_copy(own);
+    p->cold.taken_over_ms = own.taken_over_ms;
+    p->cold.restored_end = 0;
+    for (size_t i = 0; t && own.restored_ms > 0 && i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY))
+            (void)rw_cold_starts_parse(t->configs[i].value, p->index, &p->cold.restored_end);
+}
 
 /* The restore notes which partitions were empty, so that no later leader needs the store for it. */
 static void review_sources(struct rw_partition *p)
@@ -123,6 +166,8 @@ void rw_partition_cold_review(struct rw_partition *p)
 {
     const struct rw_view *view = p->shard->view;
     const struct rw_tier_config *c = &p->config.tier;
+    if (p->shard->broker->bucket)
+        review_ownership(p);
     if (rw_partition_awaits_sources(p))
         review_sources(p);
     const bool uses_bucket = p->cold.tier || rw_partition_uses_bucket(p);
@@ -151,21 +196,54 @@ void rw_partition_cold_before_open(struct rw_partition *p)
         (p->config.tier.is_enabled || p->shard->broker->store->identity.has_cold_records);
 }
 
+/* The rows of a long history are more than rw_file_load() takes. */
+static int load_bytes(const struct rw_partition *p, const char *name, struct rw_buf *bytes)
+{
+    struct rw_file *file = NULL;
+    struct rw_path path;
+    uint64_t size = 0;
+    int rc = rw_path_join(&path, p->dir, name, NULL);
+    if (!rc)
+        rc = rw_vfs_open(p->shard->env->vfs, path.s, RW_OPEN_READ, &file);
+    if (!rc)
+        rc = file->ops->size(file, &size);
+    rw_buf_clear(bytes);
+    if (!rc && size > 0)
+        rc = rw_buf_reserve(bytes, (size_t)size)
+                 ? rw_file_read_at(file, 0, bytes->p, (size_t)size, &bytes->n)
+                 : RW_E_NOMEM;
+    rw_file_close(file);
+    return rc;
+}
+
+/* Additions that cannot be read leave a hole, which is filled like any other. */
+static int load_additions(const struct rw_partition *p, struct rw_buf *bytes,
+                          struct rw_cold_file *file)
+{
+    const uint32_t file_crc = rw_load_be32(bytes->p + bytes->n - sizeof(file_crc));
+    const int rc = load_bytes(p, RW_MORE_ROWS_NAME, bytes);
+    if (rc)
+        return rw_is_shortage(rc) ? rc : RW_OK;
+    return rw_cold_additions_apply(rw_slice(bytes->p, bytes->n), file_crc, file);
+}
+
 static int load_file(const struct rw_partition *p, struct rw_cold_file *ret_file)
 {
+    struct rw_cold_file file = {0};
     struct rw_buf bytes = {0};
-    struct rw_path path;
-    int rc = rw_path_join(&path, p->dir, RW_ROWS_NAME, NULL);
+    int rc = load_bytes(p, RW_ROWS_NAME, &bytes);
     if (!rc)
-        rc = rw_file_load(p->shard->env, path.s, &bytes);
+        rc = rw_cold_file_decode(rw_slice(bytes.p, bytes.n), &file);
+    if (!rc && (!rw_uuid_eq(file.topic_id, p->topic_id) || file.partition != p->index))
+        rc = RW_E_CORRUPT;
     if (!rc)
-        rc = rw_cold_file_decode(rw_slice(bytes.p, bytes.n), ret_file);
+        rc = load_additions(p, &bytes, &file);
     rw_buf_deinit(&bytes);
-    if (rc || (rw_uuid_eq(ret_file->topic_id, p->topic_id) && ret_file->partition == p->index))
-        return rc;
-    rw_cold_rows_unref(ret_file->rows);
-    *ret_file = (struct rw_cold_file){0};
-    return RW_E_CORRUPT;
+    if (rc)
+        rw_cold_rows_unref(file.rows);
+    else
+        *ret_file = file;
+    return rc;
 }
 
 int rw_partition_cold_read(struct rw_partition *p, int64_t *start)
@@ -205,12 +283,17 @@ static int64_t take_recovery(struct rw_partition *p, int64_t local_start)
     c->floor = c->work.floor;
     c->off_seen = c->work.off_seen;
     c->is_kept = has_file;
-    c->was_damaged = has_file && c->work.code != RW_OK;
     keep_rows(p, 0, rw_log_end(p->log));
     return rw_min(c->work.start, local_start);
 }
 
 /* ---- cuts ---- */
+
+int rw_partition_remove_rows_files(const struct rw_partition *p)
+{
+    const int rc = rw_file_remove_in(p->shard->env, p->dir, RW_ROWS_NAME);
+    return rc ? rc : rw_file_remove_in(p->shard->env, p->dir, RW_MORE_ROWS_NAME);
+}
 
 /* Without the leader's rows, a log that begins anew can have nothing below its segments. */
 void rw_partition_cold_before_cut(struct rw_partition *p)
@@ -232,8 +315,7 @@ int rw_partition_cold_cutting(const struct rw_partition *p)
     if (!rc && seed)
         rc = rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index,
                                        seed->start);
-    return !rc && p->cold.work.removes_file ? rw_file_remove_in(p->shard->env, p->dir, RW_ROWS_NAME)
-                                            : rc;
+    return !rc && p->cold.work.removes_file ? rw_partition_remove_rows_files(p) : rc;
 }
 
 static int64_t take_cut(struct rw_partition *p, int64_t local_start)

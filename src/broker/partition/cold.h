@@ -34,6 +34,21 @@ static inline bool rw_partition_awaits_sources(const struct rw_partition *p)
            p->cold.floor == 0 && !p->cold.has_no_sources;
 }
 
+/* Its log came from a backup, or was lost with every replica, and has got nothing since. The bucket
+ * may have later records, whose offsets must not be given out again. */
+bool rw_partition_awaits_objects(const struct rw_partition *p);
+
+static inline bool rw_partition_awaits_bucket(const struct rw_partition *p)
+{
+    return rw_partition_awaits_sources(p) || rw_partition_awaits_objects(p);
+}
+
+/* For either reason, readers would be told a wrong end. A backup's records are served once the
+ * store was tried. */
+bool rw_partition_hides_log(const struct rw_partition *p);
+/* Rows that it lacks are being looked for. Its readers are woken when that has ended. */
+bool rw_partition_seeks_rows(const struct rw_partition *p);
+
 /* The first offset of its segments that no row has. */
 static inline int64_t rw_partition_uncopied(const struct rw_partition *p)
 {
@@ -67,6 +82,12 @@ struct rw_cold_seed {
 
 /* seed may be NULL. */
 void rw_cold_seed_free(struct rw_cold_seed *seed);
+
+/* The rows that were stored since the file of rows was last written as a whole. */
+#define RW_MORE_ROWS_NAME "rollway-cold-rows.more"
+
+/* Removes both. Blocks. */
+RW_MUST int rw_partition_remove_rows_files(const struct rw_partition *p);
 
 /* ---- for this room ---- */
 

@@ -13,7 +13,8 @@
 
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut)
 {
-    RW_ASSERT((p->part.role == RW_PART_FOLLOWER || p->part.end == 0) && !rw_partition_log_error(p));
+    RW_ASSERT((p->part.role == RW_PART_FOLLOWER || p->cold.work.seed) &&
+              !rw_partition_log_error(p));
     p->work.cut = cut;
     p->files.to_cut = true;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_CUTTING});

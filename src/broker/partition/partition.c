@@ -47,7 +47,7 @@ int16_t rw_partition_log_error(const struct rw_partition *p)
 int16_t rw_partition_error(const struct rw_partition *p)
 {
     return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct &&
-                   !p->part.yields && !rw_partition_awaits_sources(p)
+                   !p->part.yields && !rw_partition_hides_log(p)
                ? rw_partition_log_error(p)
                : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/partition/cold.h"
 #include "broker/search/engine.h"
 
 static bool is_serving(struct rw_shard *s, struct rw_err *err)
@@ -247,6 +248,8 @@ static void find_log(struct rw_waiter *w)
         send_back(e, RW_E_OFFLINE);
     } else if (!p || rw_partition_log_error(p) || p->part.end < wanted->end) {
         send_back(e, RW_E_AGAIN); /* it was moved away, or cut */
+    } else if (rw_partition_seeks_rows(p)) {
+        rw_partition_wait_readable(p, w);
     } else if (is_too_old(e, p)) {
         send_back(e, RW_OK);
     } else if (rw_partition_is_resting(p)) {

@@ -31,6 +31,7 @@
 #include "cli/backup/restore_metadata.h"
 #include "cli/backup/restore_readers.h"
 #include "cli/backup/users.h"
+#include "cli/cold/mark_copy.h"
 #include "cli/commands.h"
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
@@ -341,6 +342,12 @@ static int renew_metadata(struct restore *r, const struct rw_backup_log *log, co
         rc = rw_restore_add_to_metadata(r->cli, data_dir, &r->backup, &r->users);
     if (!rc)
         rc = rw_restore_skip_producer_ids(data_dir);
+    bool is_tiered = false;
+    if (!rc)
+        rc = rw_restore_mark_copy(data_dir, &is_tiered);
+    if (!rc && is_tiered)
+        rw_cli_note(r->cli, "the restored cluster only reads the bucket of cold storage. When the "
+                            "old one will not return, run 'rollway cold restore --take-over'");
     if (!rc && r->begins_alone)
         rw_cli_note(r->cli, "the restored node is the only voter. " RW_RESTORE_NEXT_STEPS);
     return rc ? restore_failed(r, log->name, rc) : RW_EXIT_OK;

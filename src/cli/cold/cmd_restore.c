@@ -9,7 +9,7 @@ enum { TIMEOUT_MS = 600000 };
 
 static const char *status_of(const struct rw_restore *r, const struct rw_restored_topic *t)
 {
-    return !t->is_new ? "kept" : rw_cli_has(r->cli, "dry") ? "planned" : "restored";
+    return !t->is_new ? "kept" : r->args->is_dry ? "planned" : "restored";
 }
 
 static void print_json(const struct rw_restore *r, bool is_done)
@@ -49,11 +49,13 @@ static void print_table(const struct rw_restore *r, bool is_done)
 }
 
 /* ACLs come first, so that no record is readable without them. */
-static int carry_out(struct rw_restore *r)
+static int carry_out(struct rw_restore *r, int64_t latest_owner_ms)
 {
-    int status = rw_cli_has(r->cli, "no-acls") ? RW_EXIT_OK : rw_restore_acls_and_quotas(r);
+    int status = r->args->no_acls ? RW_EXIT_OK : rw_restore_acls_and_quotas(r);
     if (!status)
         status = rw_restore_topics(r);
+    if (!status && r->args->takes_over)
+        status = rw_restore_take_over(r, latest_owner_ms);
     if (!status)
         status = rw_restore_groups(r);
     if (status && status != RW_EXIT_PARTLY)
@@ -62,28 +64,56 @@ static int carry_out(struct rw_restore *r)
     return holes ? holes : status;
 }
 
-static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+int rw_cold_restore(struct rw_cli_client *client, struct rw_arena *arena,
+                    const struct rw_cold_restore_args *args)
 {
-    struct rw_restore r = {.cli = cli, .client = client, .arena = arena};
-    const int64_t replicas = rw_cli_int(cli, "replicas", 1);
-    const bool is_dry = rw_cli_has(cli, "dry");
+    struct rw_cli *cli = client->cli;
+    struct rw_restore r = {.cli = cli, .client = client, .arena = arena, .args = args};
+    int64_t latest_owner_ms = 0;
     char time[RW_TIME_SIZE];
-    if (replicas < 1 || replicas > INT16_MAX)
-        return rw_cli_usage(cli, "--replicas is 1 or more");
-    if (rw_cli_has(cli, "list"))
-        return rw_restore_list_states(&r);
     int status = rw_restore_load_state(&r);
+    if (status == RW_EXIT_NOT_FOUND && r.n_lives == 0 && args->is_forced &&
+        rw_ownership_is_copy(r.own))
+        return args->is_dry ? RW_EXIT_OK : rw_restore_take_over(&r, 0);
     if (status)
         return status;
     rw_cli_note(cli, "the cluster %.*s as of %s, with %d ACLs and %d quotas", r.state.cluster_id.n,
                 r.state.cluster_id.p, rw_time_format(time, r.from.time_ms), r.state.n_acls,
                 r.state.n_quotas);
     status = rw_restore_plan_topics(&r);
-    if (!status && !is_dry)
-        status = carry_out(&r);
-    if (!status || status == RW_EXIT_PARTLY)
-        (rw_cli_json(cli) ? print_json : print_table)(&r, !is_dry);
+    if (!status && args->takes_over)
+        status = rw_restore_check_owners(&r, &latest_owner_ms);
+    if (!status && !args->is_dry)
+        status = carry_out(&r, latest_owner_ms);
+    if ((!status || status == RW_EXIT_PARTLY) && !(args->is_optional && rw_cli_json(cli)))
+        (rw_cli_json(cli) ? print_json : print_table)(&r, !args->is_dry);
     return status;
+}
+
+static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+{
+    const int64_t replicas = rw_cli_int(cli, "replicas", 1);
+    const int n_topics = rw_cli_operand_count(cli);
+    const char **topics = rw_arena_array(arena, (size_t)n_topics + 1, sizeof(*topics));
+    if (!topics)
+        return rw_cli_out_of_memory(cli);
+    if (replicas < 1 || replicas > INT16_MAX)
+        return rw_cli_usage(cli, "--replicas is 1 or more");
+    if (rw_cli_has(cli, "force") && !rw_cli_has(cli, "take-over"))
+        return rw_cli_usage(cli, "--force goes with --take-over");
+    for (int i = 0; i < n_topics; i++)
+        topics[i] = rw_cli_operand(cli, i);
+    const struct rw_cold_restore_args args = {.from = rw_cli_string(cli, "from", NULL),
+                                              .topics = topics,
+                                              .n_topics = n_topics,
+                                              .replicas = (int)rw_cli_int(cli, "replicas", 0),
+                                              .is_dry = rw_cli_has(cli, "dry"),
+                                              .no_acls = rw_cli_has(cli, "no-acls"),
+                                              .takes_over = rw_cli_has(cli, "take-over"),
+                                              .is_forced = rw_cli_has(cli, "force")};
+    struct rw_restore r = {.cli = cli, .client = client, .arena = arena, .args = &args};
+    return rw_cli_has(cli, "list") ? rw_restore_list_states(&r)
+                                   : rw_cold_restore(client, arena, &args);
 }
 
 static int run_cold_restore(struct rw_cli *cli)
@@ -99,6 +129,7 @@ static const struct rw_option options[] = {
     {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL,
      "the old cluster is gone: retention and deletion may remove its objects", NULL},
+    {"force", 0, RW_OPT_FLAG, NULL, "take over although the old cluster may live", NULL},
     {0}};
 
 static const struct rw_example examples[] = {
@@ -111,13 +142,17 @@ const struct rw_command rw_cmd_cold_restore = {
     .operands = "[TOPIC...]",
     .operands_max = -1,
     .summary = "bring tiered topics back from the bucket",
-    .text = "Creates in a running cluster the tiered topics of another that had the same bucket "
-            "and prefix, with their settings, their records at their offsets, the offsets of their "
-            "consumer groups, and that cluster's ACLs and quotas. No records are downloaded.\n"
-            "\n"
-            "Without --take-over nothing of the old cluster is removed from the bucket, so it may "
-            "still be running. The command can be repeated: topics that it has made, and offsets "
-            "that groups have committed since, are kept.",
+    .text =
+        "Creates in a running cluster the tiered topics of another that had the same bucket "
+        "and prefix, with their settings, their records at their offsets, the offsets of their "
+        "consumer groups, and that cluster's ACLs and quotas. No records are downloaded.\n"
+        "\n"
+        "In a cluster that was restored from a backup, it adds the topics that were made since.\n"
+        "\n"
+        "Without --take-over nothing of the old cluster is removed from the bucket, so it may "
+        "still be running; with it, the command refuses while that cluster lives. "
+        "It can be repeated: topics that it has made, and offsets "
+        "that groups have committed since, are kept.",
     .options = options,
     .examples = examples,
     .run = run_cold_restore,

@@ -60,16 +60,29 @@ static int list_lives(struct rw_restore *r, struct lives *ret)
     int status = ask_broker(r, (struct rw_uuid){0}, &m);
     if (!status && m)
         status = take_lives(r, m, false, ret);
+    if (!status && m)
+        r->own = (struct rw_ownership){m->cold_restored_ms, m->cold_taken_over_ms};
+    r->lives = ret->at;
+    r->n_lives = ret->n;
+    if (!status && ret->n == 0 && r->args->is_optional)
+        return RW_EXIT_NOT_FOUND;
+    if (!status && ret->n == 0 && rw_ownership_is_copy(r->own))
+        return r->args->is_forced
+                   ? RW_EXIT_NOT_FOUND
+                   : rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND,
+                                 "check rollway.cold.bucket and rollway.cold.prefix; if they are "
+                                 "right, and the old cluster is gone, use --take-over --force",
+                                 "the bucket has no state of the cluster that was backed up");
     if (!status && ret->n == 0)
         return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND,
                            "give the brokers the rollway.cold.bucket and rollway.cold.prefix of "
-                           "the lost cluster",
+                           "the lost cluster. A partition of this cluster whose replicas are all "
+                           "lost needs no restore: it takes up its objects when it gets a leader",
                            "the bucket has no state of another cluster");
     return status;
 }
 
-/* Into r->state and r->from. */
-static int load(struct rw_restore *r, struct rw_uuid life)
+int rw_restore_load_life(struct rw_restore *r, struct rw_uuid life)
 {
     int rc = RW_E_CORRUPT;
     for (int attempt = 0; rc == RW_E_CORRUPT && attempt < TRIES; attempt++) {
@@ -114,20 +127,35 @@ static int load_chosen(struct rw_restore *r, struct lives all, const char *wante
                     "%zu clusters have written to the bucket, one after the other. The last is "
                     "taken; if that was a drill, see --list and --from.",
                     all.n);
-    return load(r, life->newest.life);
+    return rw_restore_load_life(r, life->newest.life);
+}
+
+/* The last that came from this __consumer_offsets. */
+static int load_related(struct rw_restore *r, struct lives all)
+{
+    const struct rw_cold_life *life = NULL;
+    for (size_t i = 0; i < all.n; i++)
+        if (rw_cold_lives_are_related(all.at[i].newest.life, r->args->life) &&
+            (!life || all.at[i].first_ms > life->first_ms))
+            life = &all.at[i];
+    return life ? rw_restore_load_life(r, life->newest.life) : RW_EXIT_NOT_FOUND;
 }
 
 /* A drill ends without topics, and must not stand in the way of the restore that it was for. */
 int rw_restore_load_state(struct rw_restore *r)
 {
-    const char *wanted = rw_cli_string(r->cli, "from", NULL);
+    const char *wanted = r->args->from;
     struct lives all = {0};
     int status = list_lives(r, &all);
+    if (!status && !rw_uuid_eq(r->args->life, (struct rw_uuid){0}))
+        return load_related(r, all);
     while (!status && !(status = load_chosen(r, all, wanted)) && !wanted && all.n > 1 &&
            r->state.n_topics == 0) {
         rw_cli_note(r->cli, "it had no tiered topic in the end, and is passed over");
         const size_t last = (size_t)(rw_cold_latest_life(all.at, all.n) - all.at);
+        const struct rw_cold_life passed = all.at[last];
         all.at[last] = all.at[--all.n];
+        all.at[all.n] = passed;
     }
     return status;
 }
@@ -146,7 +174,7 @@ int rw_restore_list_states(struct rw_restore *r)
         j = rw_json_begin_array(rw_cli_out(r->cli), 2);
     for (size_t i = 0; i < all.n; i++) {
         char id[RW_UUID_TEXT_SIZE], time[RW_TIME_SIZE];
-        const int loaded = load(r, all.at[i].newest.life);
+        const int loaded = rw_restore_load_life(r, all.at[i].newest.life);
         status = status ? status : loaded;
         if (loaded)
             continue;

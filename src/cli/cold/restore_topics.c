@@ -1,6 +1,7 @@
 /*
  * A restored topic is a new one whose rollway.cold.source names the old one. Its leaders take up
- * the old objects by themselves, and tell their ends only when they have.
+ * the old objects by themselves, and tell their ends only when they have. So do those of a topic
+ * that came from a backup with its old id.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,10 +12,9 @@
 #include "cold/survey.h"
 #include "wire/offsets.h"
 
-#define SOURCE_KEY    "rollway.cold.source"
-#define STARTS_KEY    "rollway.cold.source.starts"
-#define TAKE_OVER_KEY "rollway.cold.take.over"
-enum { RESOURCE_TOPIC = 2, SET = 0, ANSWER_MS = 25000 };
+#define SOURCE_KEY "rollway.cold.source"
+#define STARTS_KEY "rollway.cold.source.starts"
+enum { ANSWER_MS = 25000 };
 enum { STARTS_BYTES_MAX = 32767 }; /* of any setting's value */
 
 /* The old topic's own sources, and then itself. Null: no memory. */
@@ -83,24 +83,10 @@ static struct rw_str starts_of(struct rw_restore *r, const struct rw_cold_state_
 
 static int check_existing(struct rw_restore *r, const struct rw_restored_topic *t)
 {
-    struct rw_str key = RW_STR_LIT(SOURCE_KEY);
-    struct rw_describe_configs_request_resource topic = {.resource_type = RESOURCE_TOPIC,
-                                                         .resource_name = t->was->name,
-                                                         .n_configuration_keys = 1,
-                                                         .configuration_keys = &key};
-    const struct rw_describe_configs_request request = {.n_resources = 1, .resources = &topic};
-    void *response;
-    const int rc = rw_cli_client_call(r->client, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX,
-                                      &request, r->arena, &response);
-    if (rc)
-        return rw_cli_client_fail(r->client, rc);
-    const struct rw_describe_configs_response *m = response;
-    if (m->n_results == 1 && m->results->error_code)
-        return rw_cli_client_fail_kafka(r->client, m->results->error_code,
-                                        m->results->error_message, t->name);
-    if (m->n_results == 1 && m->results->n_configs == 1 &&
-        rw_str_eq(m->results->configs->value, sources_of(r, t->was)))
-        return RW_EXIT_OK;
+    struct rw_str sources = RW_STR_NULL;
+    const int status = rw_restore_get_key(r, t->name, SOURCE_KEY, &sources);
+    if (status || (sources.p && rw_str_eq(sources, sources_of(r, t->was))))
+        return status;
     return rw_cli_fail(r->cli, RW_EXIT_EXISTS,
                        "delete it, and keep producers from creating it again; or name the topics "
                        "to restore",
@@ -117,10 +103,12 @@ static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *wa
         .was = was,
         .name = rw_arena_cstr(r->arena, was->name),
         .ends = rw_arena_array(r->arena, (size_t)was->n_partitions + 1, sizeof(*t->ends)),
-        .replicas = (int16_t)rw_cli_int(r->cli, "replicas", usual)};
+        .replicas = (int16_t)(r->args->replicas ? r->args->replicas : usual)};
     if (!t->name || !t->ends)
         return rw_cli_out_of_memory(r->cli);
-    if (spare_bytes(was) < 0) {
+    const struct rw_topic *there = rw_cluster_topic(cluster, t->name);
+    t->is_same = there && rw_uuid_eq(there->id, was->topic_id);
+    if (!t->is_same && spare_bytes(was) < 0) {
         char id[RW_UUID_TEXT_SIZE];
         rw_uuid_format(was->topic_id, id);
         return rw_cli_fail(r->cli, RW_EXIT_FAILED,
@@ -130,14 +118,13 @@ static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *wa
                            "records than " STARTS_KEY " can hold the offsets of",
                            t->name, id);
     }
-    const struct rw_topic *there = rw_cluster_topic(cluster, t->name);
     t->is_new = !there || there->error == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
     if (t->is_new && t->replicas < was->replication_factor)
         rw_cli_note(r->cli, "%s had %d replicas, and gets %d", t->name, was->replication_factor,
                     t->replicas);
     if (!t->is_new && there->n_partitions > 0)
         t->replicas = (int16_t)there->partitions->n_replicas;
-    if (t->is_new)
+    if (t->is_new || t->is_same)
         return RW_EXIT_OK;
     const int32_t n_partitions = there->n_partitions;
     const int status = check_existing(r, t);
@@ -150,37 +137,36 @@ static int plan_topic(struct rw_restore *r, const struct rw_cold_state_topic *wa
                        t->name);
 }
 
-static bool is_wanted(struct rw_cli *cli, struct rw_str name)
+static bool is_wanted(const struct rw_cold_restore_args *args, struct rw_str name)
 {
-    for (int i = 0; i < rw_cli_operand_count(cli); i++)
-        if (rw_str_is(name, rw_cli_operand(cli, i)))
+    for (int i = 0; i < args->n_topics; i++)
+        if (rw_str_is(name, args->topics[i]))
             return true;
-    return rw_cli_operand_count(cli) == 0;
+    return args->n_topics == 0;
 }
 
 int rw_restore_plan_topics(struct rw_restore *r)
 {
-    for (int i = 0; i < rw_cli_operand_count(r->cli); i++) {
+    for (int i = 0; i < r->args->n_topics && !r->args->is_optional; i++) {
         int32_t k = 0;
-        while (k < r->state.n_topics &&
-               !rw_str_is(r->state.topics[k].name, rw_cli_operand(r->cli, i)))
+        while (k < r->state.n_topics && !rw_str_is(r->state.topics[k].name, r->args->topics[i]))
             k++;
         if (k == r->state.n_topics)
             return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, "--dry without names shows the topics",
-                               "that cluster had no tiered topic %s", rw_cli_operand(r->cli, i));
+                               "that cluster had no tiered topic %s", r->args->topics[i]);
     }
-    if (r->state.n_topics == 0)
+    if (r->state.n_topics == 0 && !r->args->is_optional)
         return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, "rollway cold restore --list shows others",
                            "that cluster had no tiered topic in the end");
     const int rc = rw_cluster_refresh(r->client->cluster, NULL, -1, false, &r->client->err);
     if (rc)
         return rw_cli_client_fail(r->client, rc);
-    r->topics = rw_arena_array(r->arena, (size_t)r->state.n_topics, sizeof(*r->topics));
+    r->topics = rw_arena_array(r->arena, (size_t)r->state.n_topics + 1, sizeof(*r->topics));
     int status = r->topics ? RW_EXIT_OK : rw_cli_out_of_memory(r->cli);
     for (int32_t i = 0; r->topics && !status && i < r->state.n_topics; i++)
-        if (is_wanted(r->cli, r->state.topics[i].name))
+        if (is_wanted(r->args, r->state.topics[i].name))
             status = plan_topic(r, &r->state.topics[i]);
-    return status;
+    return status || r->n_topics > 0 ? status : RW_EXIT_NOT_FOUND;
 }
 
 /* ---- carrying it out ---- */
@@ -189,7 +175,7 @@ int rw_restore_plan_topics(struct rw_restore *r)
 static bool is_carried_over(struct rw_str key)
 {
     return !rw_str_is(key, SOURCE_KEY) && !rw_str_is(key, STARTS_KEY) &&
-           !rw_str_is(key, TAKE_OVER_KEY) &&
+           !rw_str_is(key, RW_TAKE_OVER_KEY) &&
            !rw_str_is(key, "leader.replication.throttled.replicas") &&
            !rw_str_is(key, "follower.replication.throttled.replicas");
 }
@@ -200,7 +186,10 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
         .name = t->was->name,
         .num_partitions = t->was->n_partitions,
         .replication_factor = t->replicas,
-        .configs = rw_arena_array(r->arena, (size_t)t->was->n_configs + 2, sizeof(*topic.configs))};
+        .configs = rw_arena_array(
+            r->arena,
+            (size_t)(t->was->n_configs + rw_max(r->state.n_defaults, RW_RESTORE_GUARDS)) + 2,
+            sizeof(*topic.configs))};
     const struct rw_create_topics_request request = {
         .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
     const struct rw_str sources = sources_of(r, t->was), starts = starts_of(r, t->was, NULL);
@@ -217,6 +206,9 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
     if (starts.n > 0)
         topic.configs[topic.n_configs++] =
             (struct rw_create_topics_request_config){RW_STR_LIT(STARTS_KEY), starts};
+    const int status = rw_restore_add_defaults(r, &topic);
+    if (status)
+        return status;
     const int rc = rw_cli_controller_call(r->client, RW_API_CREATE_TOPICS, INT16_MAX, &request,
                                           r->arena, NULL, &response);
     if (rc)
@@ -228,26 +220,26 @@ static int create_topic(struct rw_restore *r, const struct rw_restored_topic *t)
                : RW_EXIT_OK;
 }
 
-static int set_key(struct rw_restore *r, const struct rw_restored_topic *t, const char *name,
-                   struct rw_str value)
+/* What has changed since the backup, as far as records depend on it. */
+static int update_topic(struct rw_restore *r, const struct rw_restored_topic *t)
 {
-    struct rw_incremental_alter_configs_request_config key = {
-        .name = rw_str(name), .config_operation = SET, .value = value};
-    struct rw_incremental_alter_configs_request_resource topic = {.resource_type = RESOURCE_TOPIC,
-                                                                  .resource_name = t->was->name,
-                                                                  .n_configs = 1,
-                                                                  .configs = &key};
-    const struct rw_incremental_alter_configs_request request = {.n_resources = 1,
-                                                                 .resources = &topic};
+    const struct rw_topic *there = rw_cluster_topic(r->client->cluster, t->name);
+    struct rw_create_partitions_request_topic topic = {
+        .name = t->was->name, .count = t->was->n_partitions, .n_assignments = -1};
+    const struct rw_create_partitions_request request = {
+        .n_topics = 1, .topics = &topic, .timeout_ms = ANSWER_MS};
     void *response;
-    const int rc = rw_cli_controller_call(r->client, RW_API_INCREMENTAL_ALTER_CONFIGS, INT16_MAX,
-                                          &request, r->arena, NULL, &response);
+    const int status = rw_restore_update_retention(r, t);
+    if (status || there->n_partitions >= topic.count)
+        return status;
+    const int rc = rw_cli_controller_call(r->client, RW_API_CREATE_PARTITIONS, INT16_MAX, &request,
+                                          r->arena, NULL, &response);
     if (rc)
         return rw_cli_client_fail(r->client, rc);
-    const struct rw_incremental_alter_configs_response *m = response;
-    return m->n_responses == 1 && m->responses->error_code
-               ? rw_cli_client_fail_kafka(r->client, m->responses->error_code,
-                                          m->responses->error_message, t->name)
+    const struct rw_create_partitions_response *m = response;
+    return m->n_results == 1 && m->results->error_code
+               ? rw_cli_client_fail_kafka(r->client, m->results->error_code,
+                                          m->results->error_message, t->name)
                : RW_EXIT_OK;
 }
 
@@ -285,7 +277,8 @@ static int settle_partition(struct rw_restore *r, struct rw_restored_topic *t,
     if (was->end > last_had) {
         t->missing += was->end - last_had;
         rw_cli_note(r->cli, "%s-%d: %s lacks the offsets %" PRId64 " to %" PRId64, t->name, i,
-                    t->is_new ? "the bucket" : "the earlier restore", last_had, was->end - 1);
+                    t->is_new || t->is_same ? "the bucket" : "the earlier restore", last_had,
+                    was->end - 1);
     }
     if (was->start >= 0 && first->offset > was->start)
         rw_cli_note(r->cli, "%s-%d: it began at offset %" PRId64 ", and now begins at %" PRId64,
@@ -309,6 +302,8 @@ static int await_records(struct rw_restore *r, struct rw_restored_topic *t)
     for (int attempt = 0; rc == RW_E_NOT_FOUND; attempt++) { /* the broker asked may be behind */
         rc = rw_cluster_refresh(cluster, &t->name, 1, false, err);
         rc = rc ? rc : rw_cluster_get_topic(cluster, t->name, false, &topic, err);
+        if (!rc && topic->n_partitions < n)
+            rc = rw_client_fail(err, RW_E_NOT_FOUND, "%s lacks partitions", t->name);
         if (rc == RW_E_NOT_FOUND && rw_cluster_backoff(cluster, attempt))
             break;
     }
@@ -321,10 +316,11 @@ static int await_records(struct rw_restore *r, struct rw_restored_topic *t)
     int status = rc ? rw_cli_client_fail(r->client, rc) : RW_EXIT_OK;
     for (int32_t i = 0; !status && lookups && i < n; i++)
         status = settle_partition(r, t, &lookups[i]);
-    if (status)
+    if (status || t->is_same)
         return status;
     const struct rw_str starts = starts_of(r, t->was, t->ends);
-    return starts.p ? set_key(r, t, STARTS_KEY, starts) : rw_cli_out_of_memory(r->cli);
+    return starts.p ? rw_restore_set_key(r, t->name, STARTS_KEY, starts)
+                    : rw_cli_out_of_memory(r->cli);
 }
 
 int rw_restore_topics(struct rw_restore *r)
@@ -333,10 +329,10 @@ int rw_restore_topics(struct rw_restore *r)
     for (int32_t i = 0; !status && i < r->n_topics; i++)
         if (r->topics[i].is_new)
             status = create_topic(r, &r->topics[i]);
+        else if (r->topics[i].is_same && rw_ownership_is_copy(r->own))
+            status = update_topic(r, &r->topics[i]);
     for (int32_t i = 0; !status && i < r->n_topics; i++)
         status = await_records(r, &r->topics[i]);
-    for (int32_t i = 0; !status && rw_cli_has(r->cli, "take-over") && i < r->n_topics; i++)
-        status = set_key(r, &r->topics[i], TAKE_OVER_KEY, RW_STR_LIT("true"));
     return status;
 }
 

@@ -252,7 +252,7 @@ static void a_name_has_one_spelling(void **state)
         "AAAAAAAAAAAAAAAAAAAAAA/1/00000000000000000000-00000000000000000005-0-0000000000000000.t"};
     const struct rw_cold_name names[] = {
         {.to = 5, .epoch = -1},
-        {{{0xf8}}, INT64_MAX - 1, INT64_MAX, UINT64_MAX, INT32_MAX, INT32_MAX, true}};
+        {{{0xf8}}, INT64_MAX - 1, INT64_MAX, UINT64_MAX, INT32_MAX, INT32_MAX, true, 0}};
     char text[RW_COLD_NAME_SIZE];
     struct rw_cold_name name;
     (void)state;

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 #include "base/mem.h"
-#include "cold/survey.h"
+#include "cold/notes.h"
 #include "cold/tiering.h"
 
 enum { INTERVAL_US = 1000 };
@@ -180,6 +180,70 @@ static void a_hole_gets_the_latest_objects_and_gaps_are_told(void **state)
     rw_free(f.found);
 }
 
+/* ---- notes ---- */
+
+static void list_note(struct rw_uuid id, enum rw_cold_note note, int64_t to, int64_t stamp)
+{
+    struct rw_cold_name name = name_of(id, 0, to, stamp);
+    name.note = (uint8_t)note;
+    assert_int_equal(rw_cold_listing_add(&listing, &name), RW_OK);
+    rw_cold_listing_sort(&listing);
+}
+
+static bool is_key(struct rw_str key)
+{
+    struct rw_cold_name name;
+    return rw_cold_key_parse(key, &name);
+}
+
+static void a_note_is_no_object_and_a_foreign_file_is_not_garbled(void **state)
+{
+    (void)state;
+    const struct rw_cold_name note = {.to = 7, .note = RW_COLD_CLAIM};
+    char key[RW_COLD_NAME_SIZE];
+    struct rw_cold_name read;
+    rw_cold_name_format(&note, key);
+    assert_string_equal(key,
+                        "AAAAAAAAAAAAAAAAAAAAAA/0/.00000000000000000000-00000000000000000007-0-"
+                        "0000000000000000.owner");
+    assert_true(rw_cold_key_parse(rw_str(key), &read) && rw_cold_name_eq(&read, &note));
+    assert_false(rw_cold_name_parse(rw_str(key), &read));
+    key[30] = 'x';
+    assert_true(rw_cold_key_is_garbled(rw_str(key), is_key));
+    assert_false(rw_cold_key_is_garbled(rw_str("AAAAAAAAAAAAAAAAAAAAAA/0/notes.txt"), is_key));
+}
+
+static void a_start_is_noted_before_the_first_object_goes(void **state)
+{
+    (void)state;
+    struct rw_cold_listing due = {0}, garbage = {0};
+    list(own, 10, 20, 1);
+    list(own, 20, 30, 1);
+    list_note(own, RW_COLD_START, 10, 1);
+    surveyor.end = 40;
+    surveyor.removable = 19;
+    assert_int_equal(rw_cold_notes_plan(&listing, &surveyor, 0, 0, &due, &garbage), RW_OK);
+    assert_true(due.n == 0 && garbage.n == 0);
+    surveyor.removable = 20;
+    assert_int_equal(rw_cold_notes_plan(&listing, &surveyor, 0, 0, &due, &garbage), RW_OK);
+    assert_true(due.n == 1 && due.names->to == 20 && garbage.n == 1 && garbage.names->to == 10);
+    rw_cold_listing_deinit(&due);
+    rw_cold_listing_deinit(&garbage);
+}
+
+static void what_a_new_owner_has_put_outranks_later_epochs_of_the_old_one(void **state)
+{
+    (void)state;
+    list(source, 0, 30, 8);
+    listing.names[0].epoch = 5;
+    list(source, 10, 20, 9);
+    assert_int_equal(rw_cold_sources_end(&listing, &surveyor), 30);
+    list_note(source, RW_COLD_CLAIM, 1000, 9);
+    assert_int_equal(rw_cold_sources_end(&listing, &surveyor), 20);
+    assert_true(rw_cold_is_claimed_by_other(&listing, source, 999));
+    assert_false(rw_cold_is_claimed_by_other(&listing, source, 1000));
+}
+
 /* ---- rows ---- */
 
 static struct rw_cold_row row_of(int64_t from, int64_t to, int64_t stamp)
@@ -201,6 +265,60 @@ static void new_rows_win_and_void_ones_go(void **state)
     assert_int_equal(rw_cold_rows_reach(rows, 10), 35);
     rw_cold_rows_unref(before);
     rw_cold_rows_unref(rows);
+}
+
+static struct rw_cold_rows *with_row(const struct rw_cold_rows *rows, int64_t from, int64_t stamp,
+                                     int64_t start)
+{
+    struct rw_cold_row row = row_of(from, from + 1, stamp);
+    struct rw_cold_rows *more;
+    row.object.size = 1000;
+    row.object.head_size = 500;
+    assert_int_equal(
+        rw_cold_rows_merge(rows, &row, 1, (struct rw_cold_keep){start, INT64_MAX, 0}, &more),
+        RW_OK);
+    return more;
+}
+
+static void a_set_grows_in_place_and_its_earlier_forms_stay(void **state)
+{
+    (void)state;
+    struct rw_cold_rows *rows = NULL;
+    int copies = 0;
+    for (int64_t i = 0; i < 1000; i++) {
+        struct rw_cold_rows *more = with_row(rows, i, 1, i / 10), *other = with_row(rows, i, 2, 0);
+        copies += !rw_cold_rows_continue(more, rows);
+        assert_int_equal(rw_cold_rows_end(rows), i ? i : -1);
+        assert_int_equal(rw_cold_stamp(&rw_cold_rows_find(more, i)->object.name), 1);
+        assert_int_equal(more->bytes, 1000 * (i + 1 - i / 10));
+        rw_cold_rows_unref(rows);
+        rw_cold_rows_unref(other);
+        rows = more;
+    }
+    assert_in_range(copies, 1, 20);
+    rw_cold_rows_unref(rows);
+}
+
+static void additions_count_up_to_a_torn_one_and_only_for_their_file(void **state)
+{
+    (void)state;
+    struct rw_cold_rows *one = with_row(NULL, 0, 1, 0), *two = with_row(one, 1, 1, 0);
+    struct rw_buf bytes = {0};
+    rw_cold_addition_encode(&(struct rw_cold_file){.rows = one}, 7, 0, &bytes);
+    const size_t first_end = bytes.n;
+    rw_cold_addition_encode(&(struct rw_cold_file){.start = 1, .rows = two}, 7, 1, &bytes);
+    for (size_t n = 0; n <= bytes.n; n++) {
+        struct rw_cold_file file = {0};
+        assert_int_equal(rw_cold_additions_apply(rw_slice(bytes.p, n), 8, &file), RW_OK);
+        assert_null(file.rows);
+        assert_int_equal(rw_cold_additions_apply(rw_slice(bytes.p, n), 7, &file), RW_OK);
+        assert_int_equal(rw_cold_rows_end(file.rows), n == bytes.n ? 2 : n >= first_end ? 1 : -1);
+        assert_int_equal(file.start, n == bytes.n);
+        rw_cold_rows_unref(file.rows);
+    }
+    rw_cold_rows_unref(one);
+    rw_cold_rows_unref(two);
+    rw_buf_deinit(&bytes);
 }
 
 static void any_change_of_the_file_is_noticed(void **state)
@@ -235,7 +353,12 @@ int main(void)
         TEST(switching_off_lists_several_times_and_ends),
         TEST(garbage_is_known_by_its_name),
         TEST(a_hole_gets_the_latest_objects_and_gaps_are_told),
+        TEST(a_note_is_no_object_and_a_foreign_file_is_not_garbled),
+        TEST(a_start_is_noted_before_the_first_object_goes),
+        TEST(what_a_new_owner_has_put_outranks_later_epochs_of_the_old_one),
         TEST(new_rows_win_and_void_ones_go),
+        TEST(a_set_grows_in_place_and_its_earlier_forms_stay),
+        TEST(additions_count_up_to_a_torn_one_and_only_for_their_file),
         TEST(any_change_of_the_file_is_noticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,111 @@
+/* See notes.h. Claims and starts begin at offset 0, so they are among the first names. */
+#include "cold/notes.h"
+
+#include "base/order.h"
+
+const struct rw_cold_name *rw_cold_latest_claim(const struct rw_cold_listing *l,
+                                                struct rw_uuid topic_id)
+{
+    const struct rw_cold_name *latest = NULL;
+    for (size_t i = 0; i < l->n && l->names[i].from == 0; i++) {
+        const struct rw_cold_name *name = &l->names[i];
+        if (name->note == RW_COLD_CLAIM && rw_uuid_eq(name->topic_id, topic_id) &&
+            (!latest || name->to > latest->to))
+            latest = name;
+    }
+    return latest;
+}
+
+bool rw_cold_is_claimed_by_other(const struct rw_cold_listing *l, struct rw_uuid topic_id,
+                                 int64_t taken_over_ms)
+{
+    const struct rw_cold_name *claim = rw_cold_latest_claim(l, topic_id);
+    return claim && claim->to > taken_over_ms;
+}
+
+int64_t rw_cold_deleted_below(const struct rw_cold_listing *l)
+{
+    int64_t below = 0;
+    for (size_t i = 0; i < l->n && l->names[i].from == 0; i++)
+        if (l->names[i].note == RW_COLD_START)
+            below = rw_max(below, l->names[i].to);
+    return below;
+}
+
+/* -1: the folder has no object. */
+static int64_t highest_stamp(const struct rw_cold_listing *l, struct rw_uuid topic_id)
+{
+    int64_t stamp = -1;
+    for (size_t i = 0; i < l->n; i++)
+        if (l->names[i].note == RW_COLD_RECORDS && rw_uuid_eq(l->names[i].topic_id, topic_id))
+            stamp = rw_max(stamp, rw_cold_stamp(&l->names[i]));
+    return stamp;
+}
+
+/* Its stamp lies above those of the former owner's objects. */
+static int add_claim(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                     struct rw_cold_name claim, struct rw_cold_listing *due)
+{
+    const struct rw_cold_name *latest = rw_cold_latest_claim(l, claim.topic_id);
+    if (claim.to <= (latest ? latest->to : 0))
+        return RW_OK;
+    const int64_t stamp = highest_stamp(l, claim.topic_id);
+    claim.random = rw_cold_stamped(stamp + 1, 0);
+    return stamp >= 0 || rw_uuid_eq(claim.topic_id, s->topic_id) ? rw_cold_listing_add(due, &claim)
+                                                                 : RW_OK;
+}
+
+/* Once the garbage is gone, no object would begin where the last note says that the records do. */
+static bool is_start_due(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    int64_t noted = 0;
+    for (size_t i = 0; i < l->n && l->names[i].from == 0; i++)
+        if (l->names[i].note == RW_COLD_START && l->names[i].to <= s->end &&
+            rw_uuid_eq(l->names[i].topic_id, s->topic_id))
+            noted = rw_max(noted, l->names[i].to);
+    for (size_t i = 0; i < l->n && l->names[i].from <= noted; i++)
+        if (l->names[i].note == RW_COLD_RECORDS && l->names[i].to > s->removable)
+            return false;
+    return s->removable > noted;
+}
+
+/* A start behind the log's end is of a history that was given up. */
+static bool is_spent(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                     const struct rw_cold_name *note, int64_t new_start)
+{
+    if (!rw_uuid_eq(note->topic_id, s->topic_id))
+        return s->takes_over && highest_stamp(l, note->topic_id) < 0;
+    return note->note == RW_COLD_START && rw_cold_stamp(note) <= s->stamp &&
+           (note->to < new_start || note->to > s->end);
+}
+
+int rw_cold_notes_plan(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                       int32_t partition, int64_t taken_over_ms, struct rw_cold_listing *due,
+                       struct rw_cold_listing *garbage)
+{
+    struct rw_cold_name claim = {.topic_id = s->topic_id,
+                                 .partition = partition,
+                                 .to = taken_over_ms,
+                                 .note = RW_COLD_CLAIM};
+    if (s->only_reads)
+        return RW_OK;
+    int rc = add_claim(l, s, claim, due);
+    for (size_t i = 0; !rc && s->takes_over && i < s->sources->n; i++) {
+        claim.topic_id = s->sources->ids[i];
+        rc = add_claim(l, s, claim, due);
+    }
+    const struct rw_cold_name start = {.topic_id = s->topic_id,
+                                       .partition = partition,
+                                       .to = is_start_due(l, s) ? s->removable : 0,
+                                       .random = rw_cold_stamped(s->stamp, 0),
+                                       .note = RW_COLD_START};
+    if (!rc && start.to > 0)
+        rc = rw_cold_listing_add(due, &start);
+    for (size_t i = 0; !rc && i < l->n && l->names[i].from == 0; i++) {
+        const struct rw_cold_name *name = &l->names[i];
+        if ((name->note == RW_COLD_START || name->note == RW_COLD_CLAIM) &&
+            is_spent(l, s, name, start.to))
+            rc = rw_cold_listing_add(garbage, name);
+    }
+    return rc;
+}
