@@ -467,8 +467,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         seen->led_epoch = part->leader_epoch;
         seen->compared = 0;
     }
-    if (part->role == RW_PART_LEADER && !rw_part_is_short(part)) /* else it serves nobody */
-        check_leader(h, part);
+    if (part->role == RW_PART_LEADER && !rw_part_is_short(part) && !part->yields)
+        check_leader(h, part); /* the others serve nobody */
     /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
      * is checked too. */
     const bool may_have_holes = n->has_bad_disk && (part->has_hole || !seen->was_open);

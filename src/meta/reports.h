@@ -16,7 +16,7 @@ enum rw_log_report_state {
     RW_LOG_KNOWN = 0,
     RW_LOG_PENDING = 1, /* it is being recovered */
     RW_LOG_FAILED = 2,
-    RW_LOG_SHORT = 3, /* known, and it has lost records, or leads and has met a later log */
+    RW_LOG_SHORT = 3, /* known, and it has lost records, or leads and yields */
     RW_LOG_UNFIT = 4  /* known, but it has a hole, or no follower could copy from it */
 };
 

@@ -117,19 +117,24 @@ static void take_positions(struct rw_part *p, const struct rw_part_event *e, int
         p->holds[i].until = rw_min(p->holds[i].until, p->end);
 }
 
-/* A log that has failed may come back shorter. Its leader counts on what was durable. A leader's
- * followers may have copied all the rest, so in this epoch no other records may take its place. */
-static bool comes_back_short(const struct rw_part *p, int64_t end)
+/* A log that has failed may come back shorter. Others count on what it has called durable, unless
+ * it is the last in sync. And followers may have copied all that a leader had, so in this epoch no
+ * other records may take its place. */
+static void compare_with_failed_log(struct rw_part *p, int64_t end)
 {
-    return p->offline && p->recovered &&
-           end < (p->role == RW_PART_LEADER ? p->end : rw_part_mark(p, RW_MARK_DURABLE));
+    const bool is_leader = p->role == RW_PART_LEADER;
+    const bool is_last = is_leader && rw_isr_size(&p->isr) == 1;
+    p->has_lost |= end < (is_last ? p->durable : rw_part_mark(p, RW_MARK_DURABLE));
+    p->yields |= is_leader && !is_alone(p) && end < p->end;
 }
 
 /* Markers above the checkpoint may be on this replica alone. Their transactions begin above it
  * too: see rw_part_checkpoint(). */
 static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
 {
-    p->has_lost |= e->has_lost || comes_back_short(p, e->end);
+    if (p->offline && p->recovered)
+        compare_with_failed_log(p, e->end);
+    p->has_lost |= e->has_lost;
     p->has_hole |= e->has_hole;
     p->offline = false;
     take_positions(p, e, e->high_watermark);

@@ -17,5 +17,7 @@ test('cluster/control_plane, Kafka\'s controller', find_program('control_plane.p
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/operating, Kafka\'s controller', find_program('operating.py'), args: [rollway_exe, 'maintenance', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
+test('cluster/recovery, Kafka\'s controller', find_program('recovery.py'), args: [rollway_exe, 'goes on in a new epoch', '--controller', 'kafka'],
+  protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/sickness, Kafka\'s controller', find_program('sickness.py'), args: [rollway_exe, 'cannot send', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)

@@ -7,7 +7,7 @@ import shutil
 
 from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, stays, step, until
 from kit import values
-from kit.ailments import NO_SPACE, ailing
+from kit.ailments import FAIL, NO_SPACE, SYNCS, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
 
 
@@ -405,6 +405,37 @@ def _():
         is_named(c, rf"^broker {node.id}: .*\(partition t-0, offsets 1 to 1\).*records_set_aside")
         shutil.rmtree(aside)
     is_healthy(c)
+
+
+def last_leader_loses_its_end(**settings):
+    c = Cluster(rollway_recovery_wait_ms=0)
+    c.create("t", [(1, 2)], min_insync_replicas=1, **settings)
+    c.write("t", ["before"])
+    c[2].stop()
+    until(lambda: c.partitions("t")[0].isr == [1], "node 2 stays in sync")
+    epoch = c.partitions("t")[0].epoch
+    with ailing(c[1], SYNCS, FAIL, c[1].segments("t")):
+        c[1].produce("t", 0, ["dropped from the cache"])
+        c[1].says("partition is offline")
+        c[1].pause()
+        with open(c[1].first_segment("t"), "r+b") as f:
+            f.seek(f.read().index(b"dropped"))
+            f.write(bytes(7))
+        c[1].resume()
+    write_alone(c[1])
+    assert c.partitions("t")[0].epoch > epoch, "an offset has two records in one epoch"
+    start(c, c[2])
+    same(["before", "since"], values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("the last one in sync whose failed log comes back shorter goes on in a new epoch")
+def _():
+    last_leader_loses_its_end()
+
+
+@scenario("the same comes back shorter under a lazy flush")
+def _():
+    last_leader_loses_its_end(flush_messages=2)
 
 
 @scenario("an unclean election takes the best replica, and what it gives up is put aside")

@@ -7,7 +7,7 @@
  *      would close it.
  *   2. It is recovered from its synced mark. What the page cache had given up comes from the
  *      journal, if that has it.
- *   3. Records that are gone all the same were never synced. A replica then counts as short
+ *   3. Records that are gone all the same were never synced. A replica then steps back
  *      (part/part.c). A log without replicas goes on behind the offsets that it has shown.
  */
 #include "broker/partition/partitions_private.h"

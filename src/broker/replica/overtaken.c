@@ -3,17 +3,7 @@
 
 #include "base/order.h"
 #include "broker/replica/replicas_private.h"
-#include "meta/apache.h"
 #include "part/handback.h"
-
-/* Otherwise a leader that yields would wait for ever. */
-static bool are_logs_compared(const struct rw_partition *p, const struct rw_meta_partition *m)
-{
-    for (int32_t i = 0; i < m->n_replicas; i++)
-        if (rw_meta_is_apache(rw_meta_broker(&p->shard->view->meta, m->replicas[i])))
-            return false;
-    return !p->part.isr.recovering && rw_log_reports_are_possible(p);
-}
 
 static void yield_to(struct rw_partition *p, struct rw_follower_log follower)
 {
@@ -34,7 +24,7 @@ bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
     const struct rw_meta_partition *m =
         rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
     const struct rw_part_follower *known = rw_isr_follower(&p->part.isr, follower.id);
-    if (!m || !known || !p->replica || !are_logs_compared(p, m))
+    if (!m || !known || !p->replica || p->part.isr.recovering || !rw_log_reports_are_possible(p))
         return false;
     const enum rw_handback_verdict verdict = rw_handback_decide(
         &(struct rw_handback){.unheard_epoch = m->unheard_epoch,

@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 #include "broker/partition/troubles.h"
+#include "meta/apache.h"
 #include "meta/levels.h"
 #include "meta/reports.h"
 
@@ -89,6 +90,9 @@ bool rw_log_reports_are_possible(const struct rw_partition *p)
     const struct rw_shard *s = p->shard;
     const struct rw_meta_partition *m = metadata_of(p);
     const int32_t at = rw_meta_index_of(m->replicas, m->n_replicas, s->replicas->self);
+    for (int32_t i = 0; i < m->n_replicas; i++)
+        if (rw_meta_is_apache(rw_meta_broker(&s->view->meta, m->replicas[i])))
+            return false;
     return rw_meta_level(&s->view->meta) >= RW_LEVEL_TRUST && at >= 0 &&
            (rw_uuid_is_zero(m->directories[at]) ||
             rw_uuid_eq(m->directories[at], s->broker->store->identity.directory_id));

@@ -61,7 +61,7 @@ static void test_lazy_policy_shows_at_once(void **state)
 }
 
 /* It has 10 records, of which 7 are durable and none is committed, fails, and comes back. */
-static bool is_short_after_failure(enum rw_part_role role, int64_t end)
+static struct rw_part after_failure(enum rw_part_role role, int64_t end)
 {
     struct rw_part p = opened(true, 0, 0, 0, -1);
     struct rw_part_follower other = {.id = 2, .in_sync = true};
@@ -75,16 +75,19 @@ static bool is_short_after_failure(enum rw_part_role role, int64_t end)
         step(&p, (struct rw_part_event){RW_PART_RECOVERED, .end = end, .durable = end});
     assert_true(out.returned && out.readable_moved);
     assert_false(p.offline);
-    return rw_part_is_short(&p);
+    return p;
 }
 
 static void test_a_failed_log_that_comes_back_shorter(void **state)
 {
     (void)state;
-    assert_false(is_short_after_failure(RW_PART_LEADER, 10));
-    assert_true(is_short_after_failure(RW_PART_LEADER, 9));
-    assert_false(is_short_after_failure(RW_PART_FOLLOWER, 7));
-    assert_true(is_short_after_failure(RW_PART_FOLLOWER, 6));
+    assert_false(after_failure(RW_PART_LEADER, 10).yields);
+    assert_true(after_failure(RW_PART_LEADER, 9).yields);
+    assert_false(after_failure(RW_PART_FOLLOWER, 9).yields);
+    for (enum rw_part_role role = RW_PART_NONE; role <= RW_PART_FOLLOWER; role++) {
+        assert_false(after_failure(role, 7).has_lost);
+        assert_true(after_failure(role, 6).has_lost);
+    }
 }
 
 static void test_policy_change(void **state)
