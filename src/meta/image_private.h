@@ -28,6 +28,11 @@ static inline void rw_meta_pair_free(struct rw_pair *p)
 /* NUL-terminated copy of a string that is not null; NULL: no memory. */
 char *rw_meta_copy_str(struct rw_str s);
 
+struct rw_meta_records;
+/* Adds the PartitionRecord that rebuilds it. RW_E_NOMEM. (snapshot.c) */
+RW_MUST int rw_meta_snapshot_partition(const struct rw_meta_topic *t, int32_t i,
+                                       struct rw_meta_records *list);
+
 /* The parts of rw_meta_apply(). */
 RW_MUST int rw_meta_apply_partition(struct rw_meta *meta, const struct rw_partition_record *r,
                                     struct rw_meta_delta *delta);

@@ -14,8 +14,8 @@ static bool knows_directories(const struct rw_meta_partition *p)
     return false;
 }
 
-static int snapshot_partition(const struct rw_meta_topic *t, int32_t i,
-                              struct rw_meta_records *list)
+int rw_meta_snapshot_partition(const struct rw_meta_topic *t, int32_t i,
+                               struct rw_meta_records *list)
 {
     const struct rw_meta_partition *p = &t->partitions[i];
     struct rw_partition_record *r = rw_meta_add(list, RW_PARTITION_RECORD);
@@ -74,7 +74,7 @@ static int snapshot_topic(const struct rw_meta *meta, const struct rw_meta_topic
     r->name = rw_str(t->name);
     r->topic_id = t->id;
     for (int32_t i = 0; i < t->n_partitions; i++)
-        if (snapshot_partition(t, i, list))
+        if (rw_meta_snapshot_partition(t, i, list))
             return RW_E_NOMEM;
     const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(t->name), t->id};
     if (t->untiered_at && rw_meta_level(meta) >= RW_LEVEL_COLD &&

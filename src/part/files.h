@@ -31,7 +31,8 @@ enum rw_files_fate { RW_FATE_STAY, RW_FATE_CLOSE, RW_FATE_DELETE };
 struct rw_files {
     enum rw_files_state state;
     enum rw_files_fate fate;
-    bool exist; /* or may */
+    bool exist;   /* or may */
+    bool is_kept; /* with RW_FATE_DELETE: they are set aside instead */
     bool to_prune, to_cut;
 };
 

@@ -6,6 +6,7 @@
 #include "broker/controller/controller_private.h"
 #include "broker/partition/store.h"
 #include "meta/links.h"
+#include "meta/rollback.h"
 
 #define LOOKS_PER_SESSION 8
 #define LOOK_MAX_US       250000
@@ -244,11 +245,25 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_request *a
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
     const bool is_wiped = !is_own && has_another_disk(rw_meta_broker(&c->image, in->broker_id), in);
-    int rc = rw_controller_failed(c)
-                 ? rw_controller_failed(c)
-                 : rw_decide_registration(&r, is_own, in, a->base.response, &list);
+    /* In the registration's batch, so that the broker judges its logs by the new epochs. */
+    const bool has_gone_back =
+        in->applied_offset > r.log_end || c->producer_floor > c->image.next_producer_id;
+    int rc = rw_controller_failed(c);
+    if (rc == RW_OK && has_gone_back)
+        rc = rw_decide_rollback(&c->image, rw_shard_wall_ms(c->shard), &list);
+    const size_t n_before = list.n;
+    if (rc == RW_OK)
+        rc = rw_decide_registration(&r, is_own, in, a->base.response, &list);
+    if (list.n == n_before) /* it is refused, or has asked twice */
+        list.n = 0;
     if (rc == RW_OK)
         rc = write_about(c, in->broker_id, &list);
+    if (rc == RW_OK && list.n > 0 && has_gone_back)
+        rw_diag(c->broker->env->diag, RW_ERROR, "controller",
+                "the metadata has gone back in time, so leader epochs and producer ids leap ahead: "
+                "look for *-stray directories on the brokers",
+                rw_kv_int("broker", in->broker_id), rw_kv_int("seen_below", in->applied_offset),
+                rw_kv_int("log_end", r.log_end));
     if (rc == RW_OK && list.n > 0) {
         tell_of_broker(
             c, is_wiped,

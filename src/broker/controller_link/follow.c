@@ -14,6 +14,7 @@
 #include "broker/health/troubles.h"
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/store.h"
+#include "meta/rollback.h"
 
 enum {
     WAIT_MS = 250,
@@ -325,6 +326,11 @@ static void take_snapshot(struct rw_uplink *u)
     u->news.epoch = snapshot->epoch;
     if (snapshot->end_offset < u->follower.offset)
         fail_as_ahead(u);
+    else if (u->member.stage >= RW_STAGE_STARTING &&
+             snapshot->end_offset - u->follower.offset > RW_ROLLBACK_OFFSET_LEAP / 2)
+        rw_uplink_fail(u, RW_E_FENCED,
+                       "the metadata was recovered or restored while this broker ran: start it "
+                       "again. Its data is kept");
     else if (!is_whole(u->news.batches))
         try_next_voter(u, RW_E_CORRUPT);
     else

@@ -2,25 +2,39 @@
  * A broker that is no controller keeps no metadata log, so it would take a cluster that empty
  * controllers have founded with the same id for its own, and give up its partitions as strays.
  * It therefore remembers the founding that its controllers name (broker/quorum/founding.c).
+ *
+ * Every broker also remembers how far it has applied the metadata, and says so when it registers.
+ * By that a controller learns that its log has gone back in time (meta/rollback.h).
+ *
+ * The file has a line for each. Neither is synced, since shard 0 must not wait: what a power cut
+ * takes is written again.
  */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+#include "base/units.h"
 #include "broker/controller_link/uplink.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 
 #define NAME "rollway-founding"
 
+enum { ID_BYTES = RW_UUID_TEXT_SIZE - 1, OFFSET_DIGITS = 19 };
+
 /* False: there is none, or a crash has left only a part of it. */
-static bool read_origin(const struct rw_env *env, const char *path, struct rw_uuid *ret_origin)
+static bool read_origin(const struct rw_env *env, const char *path, struct rw_follower *f)
 {
     struct rw_buf text = {0};
-    const bool is_known = rw_file_load(env, path, &text) == RW_OK &&
-                          rw_uuid_parse(rw_str(rw_buf_cstr(&text)), ret_origin);
+    const bool is_known = rw_file_load(env, path, &text) == RW_OK && text.n >= ID_BYTES &&
+                          rw_uuid_parse((struct rw_str){(char *)text.p, ID_BYTES}, &f->origin);
+    if (!is_known || text.n <= ID_BYTES + OFFSET_DIGITS ||
+        !rw_units_parse_int((struct rw_str){(char *)text.p + ID_BYTES + 1, OFFSET_DIGITS},
+                            &f->applied_before))
+        f->applied_before = 0;
     rw_buf_deinit(&text);
     return is_known;
 }
 
-/* Without a sync, which shard 0 must not wait for. What is lost is written at the next start. */
 static void write_origin(const struct rw_env *env, const char *path, struct rw_uuid origin)
 {
     char text[RW_UUID_TEXT_SIZE];
@@ -30,25 +44,53 @@ static void write_origin(const struct rw_env *env, const char *path, struct rw_u
         rw_diag(env->diag, RW_WARN, "link", "could not write " NAME, rw_kv_code("error", rc));
 }
 
+/* A recovery from a survivor changes only the second half. */
+static bool is_same_cluster(struct rw_uuid a, struct rw_uuid b)
+{
+    return memcmp(a.b, b.b, sizeof(a.b) / 2) == 0;
+}
+
 bool rw_origin_accept(struct rw_uplink *u, struct rw_uuid founding)
 {
     const struct rw_env *env = u->zero->env;
-    struct rw_uuid *origin = &u->follower.origin;
+    struct rw_follower *f = &u->follower;
     struct rw_path path;
-    if (u->config->is_controller || rw_uuid_is_zero(founding) || rw_uuid_eq(founding, *origin) ||
+    if (rw_uuid_is_zero(founding) || rw_uuid_eq(founding, f->origin) ||
         rw_path_join(&path, u->config->log_dirs, NAME, NULL))
         return true;
-    if (!read_origin(env, path.s, origin))
-        write_origin(env, path.s, *origin = founding);
-    /* A recovery from a survivor changes only the second half. */
-    if (memcmp(origin->b, founding.b, sizeof(founding.b) / 2) == 0) {
-        *origin = founding;
+    const bool is_known = read_origin(env, path.s, f);
+    /* A controller goes by the founding in its own log. */
+    if (!is_known || (u->config->is_controller && !is_same_cluster(f->origin, founding)))
+        write_origin(env, path.s, f->origin = founding);
+    if (is_same_cluster(f->origin, founding)) {
+        f->origin = founding;
         return true;
     }
     rw_uplink_fail(u, RW_E_INVAL,
                    "the controllers, as %s:%d, have founded the cluster anew; the data here is "
                    "kept. Bring their old folders back, or see 'rollway cluster quorum recover'. "
                    "To give the data up, empty %s",
-                   u->follower.at.host, u->follower.at.port, u->config->log_dirs);
+                   f->at.host, f->at.port, u->config->log_dirs);
     return false;
+}
+
+/* In place, so that a power cut cannot take the founding with it. */
+void rw_origin_note_applied(const struct rw_uplink *u)
+{
+    const struct rw_env *env = u->zero->env;
+    struct rw_file *file = NULL;
+    struct rw_path path;
+    char line[OFFSET_DIGITS + sizeof("\n\n")];
+    if (rw_uuid_is_zero(u->follower.origin) || u->member.stage < RW_STAGE_STARTING)
+        return;
+    (void)snprintf(line, sizeof(line), "\n%0*" PRIu64 "\n", OFFSET_DIGITS,
+                   (uint64_t)u->follower.offset & INT64_MAX);
+    int rc = rw_path_join(&path, u->config->log_dirs, NAME, NULL);
+    if (rc == RW_OK)
+        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
+    if (rc == RW_OK)
+        rc = rw_file_write_at(file, ID_BYTES, line, strlen(line));
+    rw_file_close(file);
+    if (rc) /* an earlier offset stays, which only weakens the check */
+        rw_diag(env->diag, RW_DEBUG, "link", "could not write " NAME, rw_kv_code("error", rc));
 }

@@ -45,7 +45,9 @@ static void published(struct rw_uplink *u, const struct rw_err *err)
     u->follower.offset = u->news.offset;
     u->follower.epoch = u->news.epoch;
     rw_asks_image_moved(u);
-    if (rw_member_review(u))
+    const bool goes_on = rw_member_review(u);
+    rw_origin_note_applied(u);
+    if (goes_on)
         rw_follow_on(u);
 }
 

@@ -57,6 +57,7 @@ struct rw_uplink {
         bool is_found;         /* it is the leader */
         int trouble;           /* why the last one did not */
         size_t next_voter;
+        int64_t applied_before; /* `offset` in this broker's last run; 0: not known */
         int32_t leader_epoch;
         bool bypasses_own_log;       /* this node is a controller, and its log stands still */
         int64_t unreadable_until_us; /* that log counts as such */
@@ -160,6 +161,8 @@ RW_MUST int rw_envelope_open(const struct rw_link_attempt *c, void **ret_respons
 
 /* Of each answer to a fetch. False: the data here is of another founding, and the broker ends. */
 bool rw_origin_accept(struct rw_uplink *u, struct rw_uuid founding);
+/* After follower.offset has moved. */
+void rw_origin_note_applied(const struct rw_uplink *u);
 
 /* ---- follow.c ---- */
 

@@ -44,6 +44,14 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_METADATA_FORKED] = {"metadata_forked", RW_ERROR, "the metadata log has forked",
                                     "stop this node and keep its files; find out which voters have "
                                     "the right log"},
+    [RW_TROUBLE_METADATA_DAMAGED] =
+        {"metadata_damaged", RW_ERROR, "the metadata log has damage that is not repaired",
+         "keep this node running, start the other voters, and check the disk; if no voter has the "
+         "records, see `rollway cluster quorum recover`"},
+    [RW_TROUBLE_TOPIC_UNKNOWN] =
+        {"topic_unknown", RW_WARN, "records on the disk belong to no topic that the metadata has",
+         "stop the node; run `rollway cluster quorum recover` to serve them again, or move the "
+         "directory away"},
     [RW_TROUBLE_CUT_OFF] = {"cut_off", RW_WARN, "this node is cut off from the cluster",
                             "look at its network, or start the other nodes"},
     [RW_TROUBLE_LINK_BROKEN] =

@@ -289,7 +289,23 @@ static int destroy_unopened(const struct rw_partition *p)
                 rw_kv_str("dir", p->dir));
         return RW_OK;
     }
-    return rc && rc != RW_E_NOT_FOUND ? rc : rw_log_remove(env, p->dir);
+    if (rc && rc != RW_E_NOT_FOUND)
+        return rc;
+    if (!p->files.is_kept || rc)
+        return rw_log_remove(env, p->dir);
+    rw_diag(env->diag, RW_WARN, "partition",
+            "a log that may have the only copy of records is renamed to *-stray",
+            rw_kv_str("dir", p->dir));
+    return rw_log_set_aside(env, p->dir);
+}
+
+/* Also after a close that has failed, the files hold what could be written. */
+static int destroy(const struct rw_partition *p)
+{
+    if (p->work.log && !p->files.is_kept)
+        return rw_log_destroy(p->work.log);
+    const int closed = rw_log_close(p->work.log, true), rc = destroy_unopened(p);
+    return rc ? rc : closed;
 }
 
 /* A new topic of this name would rewrite the checkpoints once for each partition
@@ -314,7 +330,7 @@ static void end_work(struct rw_job *job)
         p->work.code = rc ? rc : p->work.code;
         return;
     }
-    p->work.code = p->work.log ? rw_log_destroy(p->work.log) : destroy_unopened(p);
+    p->work.code = destroy(p);
     p->work.log = NULL;
     if (p->work.code == RW_OK)
         p->work.code = rw_journal_delete_saved(p);

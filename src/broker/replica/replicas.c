@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
+#include "meta/rollback.h"
 
 enum { RENEW_US = 1000000 };
 
@@ -169,8 +170,10 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
                                                     : RW_OK;
 }
 
-static void remove_partition(struct rw_partition *p)
+/* is_kept: no order that is newer than its records is known, so they are set aside. */
+static void remove_partition(struct rw_partition *p, bool is_kept)
 {
+    p->files.is_kept = is_kept;
     drop_replica_state(p);
     rw_partition_remove(p);
 }
@@ -185,7 +188,7 @@ static int match_partition(struct rw_replicas *rs, const struct rw_meta_topic *t
     struct rw_partition *p = rw_partition_find(s, t->id, index);
     if (!rw_meta_has_id(m->replicas, m->n_replicas, rs->self)) {
         if (p)
-            remove_partition(p);
+            remove_partition(p, !rw_rollback_is_order_newer(m, p->part.leader_epoch));
         return RW_OK;
     }
     if (!p) {
@@ -214,6 +217,8 @@ static void remove_topic(struct rw_shard *s, struct rw_uuid id, int32_t n)
 {
     struct rw_partition *p;
     const char *topic = NULL;
+    /* A snapshot may simply lack the topic. */
+    const bool is_kept = !rw_meta_was_removed(&s->view->meta, id);
     /* First of all nobody counts any more: waking readers below may read their neighbours. */
     for (int32_t i = 0; i < n; i++)
         if ((p = rw_partition_find(s, id, i))) {
@@ -224,7 +229,7 @@ static void remove_topic(struct rw_shard *s, struct rw_uuid id, int32_t n)
         rw_metrics_topic_forget(s->metrics, topic);
     for (int32_t i = 0; i < n; i++)
         if ((p = rw_partition_find(s, id, i)))
-            remove_partition(p);
+            remove_partition(p, is_kept);
     rw_partitions_settings_changed(s, &id);
     rw_partitions_topics_removed(s);
 }
@@ -311,7 +316,7 @@ static void renew_failed_logs(struct rw_timer *t)
             continue;
         is_left |= !p->part.is_outside;
         if (p->part.is_outside) {
-            remove_partition(p);
+            remove_partition(p, false);
             at--; /* another one may have moved to its place */
         }
     }

@@ -3,17 +3,20 @@
  * their replica has moved. Logs are recognised by topic id, so a later topic of the same name never
  * sees old records.
  *
- * A log of a topic that the metadata has never heard of may be somebody's only copy. A node alone
- * leaves it where it is. In a cluster it was most likely deleted long ago, and is renamed to
- * <name>.<id>-stray, as Apache Kafka does.
+ * A log is deleted only on an order that is newer than its records (meta/rollback.h). Any other,
+ * such as one of a topic that the metadata has never heard of, may be somebody's only copy. A node
+ * alone leaves it where it is, and reports it. In a cluster it is renamed to <name>.<id>-stray, as
+ * Apache Kafka does.
  *
  * The same pass finds which partitions have files and whether their summaries are still valid.
  */
 #include "broker/replica/replicas.h"
 
 #include "broker/cold/tier.h"
+#include "broker/health/troubles.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
+#include "meta/rollback.h"
 
 struct survey {
     const struct rw_broker *broker;
@@ -46,9 +49,9 @@ static void set_aside(struct survey *s, const char *path, const struct rw_meta_t
     if (rc == RW_OK && t)
         rw_summaries_lose(s->summaries, t->id, partition);
     rw_diag(s->env->diag, RW_WARN, "broker",
-            rc ? "could not rename the directory of an unknown topic"
-               : "directory of an unknown topic, renamed to *-stray: delete it unless you miss the "
-                 "topic",
+            rc ? "could not rename a directory that the metadata does not account for"
+               : "a directory that the metadata does not account for is renamed to *-stray: delete "
+                 "it unless you miss its records",
             rw_kv_str("dir", path), rw_kv_code("result", rc));
 }
 
@@ -87,6 +90,31 @@ static bool is_mine_without_id(const struct survey *s, const struct rw_meta_topi
     return summary.end > 0 || rw_meta_partition(s->meta, t->id, partition)->n_replicas == 1;
 }
 
+/* m: its partition, which does not list this broker. A log that cannot be read shows no epoch. */
+static bool has_moved_away(const struct survey *s, const char *path,
+                           const struct rw_meta_partition *m)
+{
+    const struct rw_log_open_args how = {.read_only = true};
+    struct rw_log_config config;
+    struct rw_log *log = NULL;
+    int32_t epoch = -1;
+    if (!has_records(s, path))
+        return true;
+    rw_log_config_init(&config);
+    if (rw_log_open(s->env, path, &config, &how, &log) == RW_OK)
+        epoch = rw_log_latest_epoch(log);
+    (void)rw_log_close(log, false); /* read-only: nothing to lose */
+    return rw_rollback_is_order_newer(m, epoch);
+}
+
+static void leave_alone(const struct survey *s, const char *path)
+{
+    rw_diag(s->env->diag, RW_WARN, "broker", "directory of an unknown topic, left alone",
+            rw_kv_str("dir", path));
+    if (has_records(s, path))
+        rw_trouble_begin(s->broker, RW_TROUBLE_TOPIC_UNKNOWN, strrchr(path, '/') + 1, "%s", path);
+}
+
 static void remove_if_foreign(struct survey *s, const char *path, const struct rw_meta_topic *t,
                               int32_t partition)
 {
@@ -106,13 +134,14 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
     /* Whether it was tiered went with its settings. */
     if (was_removed && (s->broker->bucket || rw_file_is_in(s->env, path, RW_ROWS_NAME)))
         rw_cold_note_deleted(s->broker, id, path);
-    if (was_removed || (in_cluster && rw_meta_partition(s->meta, id, partition)))
+    const struct rw_meta_partition *m =
+        in_cluster ? rw_meta_partition(s->meta, id, partition) : NULL;
+    if (was_removed || (m && has_moved_away(s, path, m)))
         delete_log(s, path);
     else if (in_cluster)
         set_aside(s, path, t, partition);
-    else
-        rw_diag(s->env->diag, RW_WARN, "broker", "directory of an unknown topic, left alone",
-                rw_kv_str("dir", path));
+    else if (rc == RW_OK || !t || !is_mine(s, t->id, partition))
+        leave_alone(s, path);
 }
 
 static int look_at(void *arg, const char *topic, int32_t partition, const char *path)

@@ -1,0 +1,69 @@
+/*
+ * See rollback.h. How far the lost history went is not known, and the same backup may be restored
+ * twice. So each counter leaps by more than a cluster counts in years, and at least to a value
+ * that comes from the clock.
+ */
+#include "meta/rollback.h"
+
+#include "base/order.h"
+#include "meta/image_private.h"
+
+#define START_OF_2026_MS INT64_C(1767225600000)
+
+enum {
+    EPOCH_LEAP = 1000000,
+    EPOCH_MAX = INT32_MAX - 100 * EPOCH_LEAP, /* elections need room too */
+    IDS_PER_MS = 4096 /* they stay below 2^53, which JavaScript counts exactly, until 2039 */
+};
+
+static int32_t leap_from(int32_t epoch, int64_t now_ms)
+{
+    const int64_t seconds = rw_min((now_ms - START_OF_2026_MS) / 1000, EPOCH_MAX / 2);
+    const int64_t leapt = rw_max((int64_t)epoch + EPOCH_LEAP, seconds);
+    return leapt <= EPOCH_MAX ? (int32_t)leapt : epoch + 1;
+}
+
+/* A PartitionChangeRecord could only add one. */
+static int add_partition(const struct rw_meta_topic *t, int32_t index, int64_t now_ms,
+                         struct rw_meta_records *list)
+{
+    const struct rw_meta_partition *p = &t->partitions[index];
+    if (rw_meta_snapshot_partition(t, index, list))
+        return RW_E_NOMEM;
+    struct rw_partition_record *r = list->items[list->n - 1].m;
+    r->leader_epoch = leap_from(p->leader_epoch, now_ms);
+    r->partition_epoch = leap_from(p->partition_epoch, now_ms);
+    r->unclean_epoch = p->unclean_epoch;
+    /* No replica was asked what it has, so any of them may hold records that the leader lacks. */
+    r->unheard_epoch = r->leader_epoch;
+    return RW_OK;
+}
+
+int64_t rw_rollback_producer_id(int64_t now_ms)
+{
+    return now_ms * IDS_PER_MS;
+}
+
+int rw_decide_rollback(const struct rw_meta *meta, int64_t now_ms, struct rw_meta_records *list)
+{
+    const struct rw_meta_topic *t = NULL;
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+        for (int32_t i = 0; i < t->n_partitions; i++)
+            if (add_partition(t, i, now_ms, list))
+                return RW_E_NOMEM;
+    struct rw_producer_ids_record *ids = rw_meta_add(list, RW_PRODUCER_IDS_RECORD);
+    if (!ids)
+        return RW_E_NOMEM;
+    ids->broker_id = -1;
+    ids->broker_epoch = -1;
+    ids->next_producer_id =
+        rw_max(rw_rollback_producer_id(now_ms), meta->next_producer_id + INT32_MAX);
+    return RW_OK;
+}
+
+/* The leader epoch grows with every replica that goes (plan.h). A replica that has not seen the
+ * epoch which began without its word may have left with the only copy of committed records. */
+bool rw_rollback_is_order_newer(const struct rw_meta_partition *p, int32_t epoch)
+{
+    return epoch < p->leader_epoch && (p->unheard_epoch <= 0 || epoch >= p->unheard_epoch);
+}

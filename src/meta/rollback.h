@@ -1,0 +1,24 @@
+/*
+ * Metadata that has gone back in time: after `cluster quorum recover`, a restore, or with a disk
+ * that was put back. Brokers, logs and clients may then know a later history than the controller.
+ * docs/decisions/0206-metadata-that-has-gone-back.md has the reasons.
+ */
+#pragma once
+
+#include "meta/records.h"
+
+/* A log that is recovered or restored goes on so many offsets later, because brokers' epochs are
+ * offsets. No broker that follows the log falls half as far behind. */
+#define RW_ROLLBACK_OFFSET_LEAP INT64_C(1000000000)
+
+/* Above every producer id that was given before this time. */
+int64_t rw_rollback_producer_id(int64_t now_ms);
+/* The records that take leader epochs, partition epochs and producer ids beyond any that the lost
+ * history can have reached. RW_E_NOMEM. */
+RW_MUST int rw_decide_rollback(const struct rw_meta *meta, int64_t now_ms,
+                               struct rw_meta_records *list);
+
+/* A broker has a log of a partition that does not list it. Is that an order to delete the log,
+ * given by a controller that knew of its records? `epoch` is the latest leader epoch that the log
+ * or its broker has seen, or -1. */
+bool rw_rollback_is_order_newer(const struct rw_meta_partition *p, int32_t epoch);
