@@ -33,7 +33,7 @@ cli_sources = files(
   'log/objects.c', 'log/export_objects.c',
   'log/common.c', 'log/cmd_dump.c', 'log/cmd_verify.c', 'log/cmd_repair.c', 'log/cmd_import.c',
   'log/uncommitted.c', 'log/cmd_export.c', 'log/home.c', 'log/checkpoints.c', 'log/absent.c', 'log/journal_check.c', 'backup/manifest.c', 'backup/in_bucket.c', 'backup/files.c', 'backup/cmd_backup.c',
-  'backup/plan.c', 'backup/missing.c', 'backup/set_aside.c', 'backup/origin.c', 'backup/cmd_restore.c', 'backup/restore_ids.c', 'backup/restore_readers.c', 'backup/moment.c',
+  'backup/plan.c', 'backup/missing.c', 'backup/set_aside.c', 'backup/origin.c', 'backup/cmd_restore.c', 'backup/restore_readers.c', 'backup/moment.c',
   'log/replica.c', 'log/difference.c', 'log/cmd_compare.c', 'backup/cluster.c', 'backup/rights.c',
   'backup/place.c', 'backup/generations.c', 'backup/piece_reader.c', 'backup/verify.c', 'backup/keep.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cluster_settings.c', 'backup/loss.c', 'backup/pieces.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',

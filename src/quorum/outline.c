@@ -91,3 +91,11 @@ struct rw_raft_mark rw_raft_outline_end_of(const struct rw_raft_outline *o, int3
             return o->epochs[i];
     return RW_RAFT_NO_MARK;
 }
+
+struct rw_raft_mark rw_raft_outline_mark_at(const struct rw_raft_outline *o, int64_t end)
+{
+    size_t i = o->n_epochs - 1;
+    while (i > 0 && o->epochs[i - 1].end >= end)
+        i--;
+    return (struct rw_raft_mark){end, o->epochs[i].epoch};
+}

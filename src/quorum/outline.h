@@ -37,6 +37,8 @@ void rw_raft_outline_cut(struct rw_raft_outline *o, int64_t end);
 void rw_raft_outline_trim(struct rw_raft_outline *o, struct rw_raft_mark snapshot, int64_t start);
 /* KIP-101: the last epoch up to this one, and where it ends. RW_RAFT_NO_MARK: before the start. */
 struct rw_raft_mark rw_raft_outline_end_of(const struct rw_raft_outline *o, int32_t epoch);
+/* With the epoch of the record before `end`, which lies between the log's start and its end. */
+struct rw_raft_mark rw_raft_outline_mark_at(const struct rw_raft_outline *o, int64_t end);
 
 static inline struct rw_raft_mark rw_raft_outline_last(const struct rw_raft_outline *o)
 {

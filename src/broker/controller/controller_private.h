@@ -14,6 +14,8 @@ struct rw_upkeep {
     bool has_snapshot; /* it is captured, and waits for its records or for the job */
     struct rw_snapshot snapshot;
     bool is_trim_due;
+    bool is_repair;         /* the snapshot was captured after damage was found */
+    int64_t next_repair_us; /* not before then again */
 };
 
 /* This controller's registration with the active one (registry.c). */

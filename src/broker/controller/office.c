@@ -24,7 +24,7 @@ static int apply_batches(struct rw_quorum *q, struct rw_slice batches, bool repl
         rw_meta_init(&c->image);
         c->image.is_shared = true;
         rw_buf_deinit(&c->upkeep.snapshot.bytes);
-        c->upkeep.has_snapshot = false;
+        c->upkeep.has_snapshot = c->upkeep.is_repair = false;
     }
     const int rc = rw_meta_replay_batches(&c->image, batches, NULL);
     return rc ? rw_meta_replay_explain(&c->image, rc, ret_err) : RW_OK;
@@ -172,6 +172,8 @@ void rw_controller_unready(const struct rw_shard *zero, struct rw_buf *reasons)
     const struct rw_controller *c = zero->broker->controller;
     if (rw_controller_failed(c))
         rw_buf_add_str(reasons, "the metadata log has failed\n");
+    else if (c->quorum.mending)
+        rw_buf_add_str(reasons, "the metadata log is damaged: waiting for another voter's copy\n");
     else if (c->quorum.raft.leader < 0 && !zero->broker->uplink)
         rw_buf_add_str(reasons, "waiting for the quorum to have a leader\n");
 }

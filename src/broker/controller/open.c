@@ -106,11 +106,26 @@ int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err)
     if (rc == RW_OK)
         rc = rw_producer_floor_read(b->env, rw_config_broker(b->config)->log_dirs,
                                     &c->producer_floor, ret_err);
-    if (rc == RW_OK)
+    if (rc == RW_OK && !c->quorum.mending)
         rc = prepare_log(c, ret_err);
     if (rc)
         (void)rw_controller_close(b);
     return rc;
+}
+
+/* The image is a sole voter's only other copy of the metadata, and is about to be freed. */
+static void repair_log(struct rw_controller *c)
+{
+    struct rw_quorum *q = &c->quorum;
+    if (!c->shard || !rw_raft_is_alone(&q->raft) || q->failure.code || c->image.in_transaction)
+        return;
+    rw_quorum_scrub_now(q);
+    if (!q->has_damage)
+        return;
+    int rc = rw_log_flush(q->store.log, NULL);
+    if (rc == RW_OK)
+        rc = rw_metalog_snapshot(&q->store, &c->image, rw_wall_ms(c->broker->env->clock));
+    rw_upkeep_tell_snapshot(c, rc);
 }
 
 int rw_controller_close(struct rw_broker *b)
@@ -118,6 +133,7 @@ int rw_controller_close(struct rw_broker *b)
     struct rw_controller *c = b->controller;
     if (!c)
         return RW_OK;
+    repair_log(c);
     int rc = rw_quorum_close(&c->quorum);
     rw_buf_deinit(&c->upkeep.snapshot.bytes);
     rw_sessions_deinit(&c->sessions);

@@ -1,11 +1,15 @@
 /*
  * Snapshots, on every voter. Only the encoding of the image happens between two decisions; files
  * are written by jobs while the log goes on. Records stay until the brokers that follow have them.
+ *
+ * A snapshot also repairs damaged files, since the image has all that they held.
  */
 #include "broker/controller/controller_private.h"
 
 /* So many deleted topics stay in snapshots, for a broker that has not removed their files yet. */
 #define REMOVED_KEPT 1000
+
+#define REPAIR_EVERY_US 1000000
 
 #define CHANGE_BYTES       32 /* about one PartitionChangeRecord */
 #define MANY_CHANGES_BYTES (512u << 10)
@@ -50,8 +54,14 @@ void rw_upkeep_tell_snapshot(const struct rw_controller *c, int code)
 static void capture(struct rw_controller *c)
 {
     struct rw_metalog *m = &c->quorum.store;
-    int rc = rw_metalog_capture(m, &c->image, rw_shard_wall_ms(c->shard), &c->upkeep.snapshot);
+    /* A damaged segment would stay if it got records behind the snapshot. */
+    int rc = c->quorum.has_damage ? rw_log_roll(m->log) : RW_OK;
+    if (rc == RW_OK)
+        rc = rw_metalog_capture(m, &c->image, rw_shard_wall_ms(c->shard), &c->upkeep.snapshot);
     c->upkeep.has_snapshot = rc == RW_OK;
+    c->upkeep.is_repair = rc == RW_OK && c->quorum.has_damage;
+    if (c->quorum.has_damage)
+        c->upkeep.next_repair_us = rw_shard_now_us(c->shard) + REPAIR_EVERY_US;
     m->since = 0; /* also after a failure: not again with the next change, but with as many more */
     if (rc)
         rw_upkeep_tell_snapshot(c, rc);
@@ -69,6 +79,7 @@ static void snapshot_stored(struct rw_job *job)
 {
     struct rw_controller *c = controller_of(job);
     c->upkeep.has_snapshot = false;
+    c->upkeep.is_repair &= c->upkeep.code == RW_OK;
     if (c->upkeep.code == RW_OK) {
         rw_metalog_adopt(&c->quorum.store, &c->upkeep.snapshot);
         c->upkeep.is_trim_due = true;
@@ -86,13 +97,17 @@ static bool may_trim(const struct rw_controller *c)
 {
     const int64_t since_ms =
         rw_shard_wall_ms(c->shard) - rw_config_broker(c->broker->config)->session_ms;
-    return c->is_stopping || !rw_quorum_is_needed(&c->quorum, c->quorum.store.snapshot, since_ms);
+    return c->is_stopping || c->quorum.has_damage ||
+           !rw_quorum_is_needed(&c->quorum, c->quorum.store.snapshot, since_ms);
 }
 
 static void trim(struct rw_controller *c)
 {
     int rc = rw_metalog_trim(&c->quorum.store);
     c->upkeep.is_trim_due = false;
+    if (c->upkeep.is_repair && !c->upkeep.has_snapshot && rc == RW_OK)
+        rw_quorum_note_repair(&c->quorum);
+    c->upkeep.is_repair &= c->upkeep.has_snapshot;
     if (rc)
         rw_diag(c->broker->env->diag, RW_WARN, "metadata",
                 "records that are in a snapshot could not be deleted", rw_kv_code("error", rc));
@@ -108,8 +123,9 @@ void rw_upkeep_go_on(struct rw_controller *c)
         return;
     if (u->is_trim_due && may_trim(c))
         trim(c);
+    const bool is_repair_due = q->has_damage && rw_shard_now_us(c->shard) >= u->next_repair_us;
     if (!u->has_snapshot && !c->is_stopping && !c->image.in_transaction &&
-        rw_upkeep_is_snapshot_due(c))
+        (is_repair_due || rw_upkeep_is_snapshot_due(c)))
         capture(c);
     if (!q->is_pinned && u->has_snapshot && u->snapshot.offset <= q->raft.committed &&
         u->snapshot.offset <= q->raft.durable)

@@ -152,6 +152,33 @@ static void write_control(struct rw_quorum *q, const struct rw_raft_action *a)
     report_written(q, rc, &e, 1);
 }
 
+/* ---- the synced mark ---- */
+
+/* The job that writes the whole file says what is wrong with it. */
+static void store_mark(struct rw_quorum *q)
+{
+    if (rw_quorum_state_mark(q->broker->env, q->store.dir, q->state.synced, false) &&
+        !(q->work.is_running && q->work.kind == RW_RAFT_SAVE))
+        q->is_state_due = true;
+}
+
+/* Before any answer that rests on these records, so that the mark outlives a kill. */
+void rw_quorum_note_synced(struct rw_quorum *q)
+{
+    const struct rw_raft *r = &q->raft;
+    if (r->durable != q->state.synced.end) {
+        q->state.synced = rw_raft_outline_mark_at(&r->log, r->durable);
+        store_mark(q);
+    }
+}
+
+/* A mark beyond the log's end would pass for damage, so it is lowered before the log is. */
+static int lower_mark(const struct rw_quorum *q, struct rw_raft_mark mark)
+{
+    const int rc = rw_quorum_state_mark(q->broker->env, q->store.dir, mark, true);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
 /* ---- jobs ---- */
 
 /* On a worker. */
@@ -160,11 +187,14 @@ static void work_on_disk(struct rw_job *job)
     struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, work.job);
     struct rw_quorum_work *w = &q->work;
     const struct rw_raft_mark id = q->raft.download.snapshot;
-    if (w->kind == RW_RAFT_SAVE)
+    if (w->kind == RW_RAFT_SAVE) {
         w->code = rw_quorum_state_write(q->broker->env, q->store.dir, &w->state);
-    else if (w->kind == RW_RAFT_CUT)
+        return;
+    }
+    w->code = lower_mark(q, w->kind == RW_RAFT_CUT ? w->state.synced : (struct rw_raft_mark){0});
+    if (w->code == RW_OK && w->kind == RW_RAFT_CUT)
         w->code = rw_metalog_cut(&q->store, w->offset, &w->batches);
-    else
+    else if (w->code == RW_OK)
         w->code = rw_metalog_install(
             &q->store, &(struct rw_snapshot){id.end, id.epoch, q->download}, &w->batches);
 }
@@ -176,6 +206,8 @@ static void work_ended(struct rw_job *job)
     if (q->work.kind == RW_RAFT_SAVE && q->work.code)
         rw_diag(q->broker->env->diag, RW_WARN, "metadata", "could not write quorum-state",
                 rw_kv_code("error", q->work.code));
+    else if (q->work.kind == RW_RAFT_SAVE && q->work.state.synced.end != q->state.synced.end)
+        store_mark(q);
     rw_quorum_run(q);
 }
 
@@ -184,9 +216,9 @@ static void submit_work(struct rw_quorum *q, enum rw_raft_action_kind kind, bool
     struct rw_quorum_work *w = &q->work;
     if (kind == RW_RAFT_SAVE) {
         rw_quorum_note_state(q);
-        w->state = q->state;
         q->is_state_due = false;
     }
+    w->state = q->state;
     w->kind = kind;
     w->is_running = true;
     w->is_awaited = is_awaited;

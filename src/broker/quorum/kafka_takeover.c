@@ -233,8 +233,8 @@ static int check_empty(const struct look *l)
         rc = rw_err_set(
             l->err, RW_E_INVAL,
             "%s holds records (%s), but no " METADATA_NAME ", which says what topics there "
-            "are: if Kafka had a metadata.log.dir, move " METADATA_NAME " here from there. "
-            "Nothing was changed",
+            "are: if Kafka had a metadata.log.dir, move " METADATA_NAME " here from there; "
+            "if it is lost, see 'rollway cluster quorum recover'. Nothing was changed",
             l->dir, rw_buf_cstr(&names));
     rw_buf_deinit(&names);
     return rc;
@@ -257,9 +257,12 @@ int rw_takeover_inspect(const struct rw_env *env, const struct rw_broker_config 
         return config->founds_cluster ? check_empty(&l) : RW_OK;
     if (rc == RW_OK)
         rc = rw_quorum_state_read(env, metadata.s, l.node_id, &quorum);
-    if (rc)
-        return rw_err_set(ret_err, rc, "cannot read %s/" METADATA_NAME "/quorum-state: %s", l.dir,
-                          rw_code_text(rc));
+    if (rc && !(rc == RW_E_CORRUPT && config->is_clustered))
+        return rw_err_set(ret_err, rc, "cannot read %s/" METADATA_NAME "/quorum-state: %s%s", l.dir,
+                          rw_code_text(rc),
+                          rc == RW_E_CORRUPT ? ". Unless Apache Kafka had the directory last, "
+                                               "remove that file: it holds no topic"
+                                             : "");
     if (quorum.writer != RW_STATE_KAFKAS)
         return RW_OK;
     rw_meta_init(&l.meta);

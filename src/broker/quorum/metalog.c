@@ -7,24 +7,14 @@
  */
 #include "broker/quorum/metalog.h"
 
-#include <stdio.h>
-#include <string.h>
 #include "base/mem.h"
 #include "broker/quorum/control.h"
+#include "broker/quorum/snapshot_file.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 
 #define RESERVE     (1u << 20)
 #define BATCH_BYTES (1u << 20) /* of a snapshot */
-#define SUFFIX      ".checkpoint"
-
-static int snapshot_path(const struct rw_metalog *m, int64_t offset, int32_t epoch,
-                         struct rw_path *path)
-{
-    char name[64];
-    (void)snprintf(name, sizeof(name), "%020lld-%010d" SUFFIX, (long long)offset, epoch);
-    return rw_path_join(path, m->dir, name, NULL);
-}
 
 /* ---- writing ---- */
 
@@ -113,75 +103,13 @@ static int encode_image(const struct rw_metalog *m, const struct rw_meta *meta, 
 
 /* ---- finding ---- */
 
-/* "00000000000000000042-0000000003.checkpoint" is 42 and 3. */
-static bool parse_name(const char *name, int64_t *ret_offset, int32_t *ret_epoch)
-{
-    int64_t offset = 0, epoch = 0;
-    for (int i = 0; i < 20; i++)
-        if (name[i] < '0' || name[i] > '9' || __builtin_mul_overflow(offset, 10, &offset) ||
-            __builtin_add_overflow(offset, name[i] - '0', &offset))
-            return false;
-    if (name[20] != '-' || strspn(name + 21, "0123456789") != 10 || strcmp(name + 31, SUFFIX) != 0)
-        return false;
-    for (int i = 21; i < 31; i++)
-        epoch = epoch * 10 + name[i] - '0';
-    if (epoch > INT32_MAX)
-        return false;
-    *ret_offset = offset;
-    *ret_epoch = (int32_t)epoch;
-    return true;
-}
-
-struct found {
-    int64_t below; /* looks for the newest one below this offset */
-    int64_t offset;
-    int32_t epoch;
-};
-
-static int look_at(void *arg, const char *name)
-{
-    struct found *f = arg;
-    int64_t offset;
-    int32_t epoch;
-    if (parse_name(name, &offset, &epoch) && offset < f->below && offset > f->offset) {
-        f->offset = offset;
-        f->epoch = epoch;
-    }
-    return RW_OK;
-}
-
-/* -1: there is none. */
-static int newest_below(const struct rw_metalog *m, int64_t below, int64_t *ret_offset,
-                        int32_t *ret_epoch)
-{
-    struct found f = {below, -1, 0};
-    int rc = m->env->vfs->ops->list(m->env->vfs, m->dir, look_at, &f);
-    *ret_offset = f.offset;
-    *ret_epoch = f.epoch;
-    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
-}
-
 static void remove_older(const struct rw_metalog *m)
 {
-    int64_t offset;
-    int32_t epoch;
+    struct rw_raft_mark id;
     struct rw_path path;
-    while (newest_below(m, m->snapshot, &offset, &epoch) == RW_OK && offset >= 0)
-        if (snapshot_path(m, offset, epoch, &path) || rw_file_remove(m->env, path.s))
+    while (rw_snapshot_find(m->env, m->dir, m->snapshot, &id) == RW_OK && id.end >= 0)
+        if (rw_snapshot_path(m->dir, id, &path) || rw_file_remove(m->env, path.s))
             return; /* with the next snapshot */
-}
-
-static bool is_control(struct rw_slice batch, const struct rw_batch *b, int16_t want)
-{
-    struct rw_records records = {0};
-    struct rw_record record;
-    int16_t type;
-    int32_t epoch;
-    bool is = rw_batch_is_control(b) && rw_records_open(&records, batch.p, batch.n) == RW_OK &&
-              rw_records_next(&records, &record) == 1 &&
-              rw_control_type(&record, &type, &epoch) == RW_OK && type == want;
-    rw_records_deinit(&records);
-    return is;
 }
 
 /* What a control batch says of the voters. The last word counts. */
@@ -209,48 +137,34 @@ static int note_quorum(struct rw_metalog *m, struct rw_slice batch, const struct
     return rc;
 }
 
-/* Header first, footer last, whole batches with right checksums between. */
-static int check_snapshot(struct rw_metalog *m, struct rw_slice all)
+static int note_all_quorums(struct rw_metalog *m, struct rw_slice rest)
 {
-    bool first = true, ended = false;
-    while (all.n > 0) {
-        struct rw_batch b;
-        int rc = ended ? (int)RW_E_CORRUPT : rw_batch_check(all.p, all.n, &b);
-        if (rc)
-            return rc == RW_E_NOMEM ? rc : RW_E_CORRUPT;
-        struct rw_slice batch = rw_slice(all.p, rw_batch_size(&b));
-        if (first && !is_control(batch, &b, RW_QUORUM_SNAPSHOT_HEADER))
-            return RW_E_CORRUPT;
-        rc = note_quorum(m, batch, &b);
-        if (rc)
-            return rc;
-        ended = is_control(batch, &b, RW_QUORUM_SNAPSHOT_FOOTER);
-        first = false;
-        all = rw_slice(all.p + batch.n, all.n - batch.n);
+    struct rw_batch b;
+    int rc = RW_OK;
+    while (rc == RW_OK && rest.n > 0 && (rc = rw_batch_decode(rest.p, rest.n, &b)) == RW_OK) {
+        rc = note_quorum(m, rw_slice(rest.p, rw_batch_size(&b)), &b);
+        rest = rw_slice(rest.p + rw_batch_size(&b), rest.n - rw_batch_size(&b));
     }
-    return ended ? RW_OK : RW_E_CORRUPT;
+    return rc;
 }
 
 /* The newest one that is whole, into ret. */
 static int load_snapshot(struct rw_metalog *m, struct rw_buf *ret)
 {
-    int64_t offset = INT64_MAX;
+    struct rw_raft_mark id = {.end = INT64_MAX};
     for (;;) {
         struct rw_path path;
-        int32_t epoch;
-        int rc = newest_below(m, offset, &offset, &epoch);
+        int rc = rw_snapshot_find(m->env, m->dir, id.end, &id);
         m->snapshot = m->epoch = 0;
-        if (rc || offset < 0)
+        if (rc || id.end < 0)
             return rc;
-        rc = snapshot_path(m, offset, epoch, &path);
-        if (rc == RW_OK)
-            rc = rw_file_load(m->env, path.s, ret);
-        if (rc == RW_OK)
-            rc = check_snapshot(m, rw_slice(ret->p, ret->n));
-        m->snapshot = offset;
-        m->epoch = epoch;
-        if (rc != RW_E_CORRUPT)
+        rc = rw_snapshot_path(m->dir, id, &path);
+        if (rc || (rc = rw_file_load(m->env, path.s, ret)) != RW_OK)
             return rc;
+        m->snapshot = id.end;
+        m->epoch = id.epoch;
+        if (rw_snapshot_is_whole(rw_slice(ret->p, ret->n)))
+            return note_all_quorums(m, rw_slice(ret->p, ret->n));
         rw_diag(m->env->diag, RW_ERROR, "metadata", "a damaged snapshot is not used",
                 rw_kv_str("file", path.s));
         rw_buf_clear(ret);
@@ -384,7 +298,7 @@ static int locate_metalog(struct rw_metalog *m, const struct rw_env *env, const 
     struct rw_path path;
     *m = (struct rw_metalog){.env = env};
     rw_builder_init(&m->builder);
-    int rc = rw_path_join(&path, root, "__cluster_metadata-0", NULL);
+    int rc = rw_path_join(&path, root, RW_METALOG_NAME, NULL);
     if (rc == RW_OK && !(m->dir = rw_strdup(path.s)))
         rc = RW_E_NOMEM;
     return rc ? rc : load_snapshot(m, ret_batches);
@@ -434,6 +348,15 @@ int rw_metalog_close(struct rw_metalog *m)
 struct rw_uuid rw_metalog_founding(const struct rw_metalog *m)
 {
     return rw_quorum_read_founding(rw_slice(m->quorum[0].p, m->quorum[0].n));
+}
+
+struct rw_uuid rw_metalog_find_founding(struct rw_slice history)
+{
+    struct rw_metalog m = {0};
+    const struct rw_uuid id =
+        note_all_quorums(&m, history) ? (struct rw_uuid){0} : rw_metalog_founding(&m);
+    (void)rw_metalog_close(&m); /* it has no files */
+    return id;
 }
 
 static int32_t latest_epoch(const struct rw_metalog *m)
@@ -521,16 +444,11 @@ int rw_metalog_cut(struct rw_metalog *m, int64_t end, struct rw_buf *ret_batches
 int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s,
                        struct rw_buf *ret_batches)
 {
-    struct rw_metalog scratch = {0};
-    struct rw_path path;
-    int rc = s->bytes.failed ? (int)RW_E_NOMEM
-                             : check_snapshot(&scratch, rw_slice(s->bytes.p, s->bytes.n));
-    rw_buf_deinit(&scratch.quorum[0]);
-    rw_buf_deinit(&scratch.quorum[1]);
-    if (rc == RW_OK)
-        rc = snapshot_path(m, s->offset, s->epoch, &path);
-    if (rc == RW_OK)
-        rc = rw_file_replace(m->env, path.s, s->bytes.p, s->bytes.n, true);
+    const struct rw_slice bytes = rw_slice(s->bytes.p, s->bytes.n);
+    if (s->bytes.failed || !rw_snapshot_is_whole(bytes))
+        return s->bytes.failed ? RW_E_NOMEM : RW_E_CORRUPT;
+    const int rc =
+        rw_snapshot_write(m->env, m->dir, (struct rw_raft_mark){s->offset, s->epoch}, bytes);
     if (rc)
         return rc;
     if (rw_log_reset(m->log, s->offset) || read_again(m, ret_batches) || m->snapshot != s->offset)
@@ -555,10 +473,8 @@ int rw_metalog_capture(struct rw_metalog *m, const struct rw_meta *meta, int64_t
 
 int rw_metalog_store(const struct rw_metalog *m, struct rw_snapshot *s)
 {
-    struct rw_path path;
-    int rc = snapshot_path(m, s->offset, s->epoch, &path);
-    if (rc == RW_OK)
-        rc = rw_file_replace(m->env, path.s, s->bytes.p, s->bytes.n, true);
+    const int rc = rw_snapshot_write(m->env, m->dir, (struct rw_raft_mark){s->offset, s->epoch},
+                                     rw_slice(s->bytes.p, s->bytes.n));
     rw_buf_deinit(&s->bytes);
     return rc;
 }
@@ -590,8 +506,6 @@ void rw_metalog_sweep(const struct rw_metalog *m)
 int rw_metalog_snapshot(struct rw_metalog *m, const struct rw_meta *meta, int64_t now_ms)
 {
     struct rw_snapshot s;
-    if (rw_log_end(m->log) == m->snapshot)
-        return RW_OK;
     int rc = rw_metalog_capture(m, meta, now_ms, &s);
     if (rc == RW_OK)
         rc = rw_metalog_store(m, &s);
@@ -605,9 +519,13 @@ int rw_metalog_snapshot(struct rw_metalog *m, const struct rw_meta *meta, int64_
     return rc;
 }
 
-int rw_metalog_open_snapshot(const struct rw_metalog *m, struct rw_file **ret_file)
+int rw_metalog_encode(struct rw_slice history, const struct rw_meta *meta, int64_t now_ms,
+                      struct rw_snapshot *s)
 {
-    struct rw_path path;
-    int rc = snapshot_path(m, m->snapshot, m->epoch, &path);
-    return rc ? rc : rw_vfs_open(m->env->vfs, path.s, RW_OPEN_READ, ret_file);
+    struct rw_metalog voters = {0};
+    int rc = note_all_quorums(&voters, history);
+    if (rc == RW_OK)
+        rc = encode_image(&voters, meta, now_ms, s);
+    (void)rw_metalog_close(&voters); /* it has no files */
+    return rc;
 }

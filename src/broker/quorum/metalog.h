@@ -15,6 +15,8 @@
 #include "log/log.h"
 #include "meta/records.h"
 
+#define RW_METALOG_NAME "__cluster_metadata-0"
+
 struct rw_metalog {
     const struct rw_env *env;
     char *dir;
@@ -33,8 +35,9 @@ struct rw_metalog {
 
 /* Opens or creates <root>/__cluster_metadata-0. ret_batches: all batches to be applied in order,
  * those of the snapshot (with its control batches) first. What is in them is durable. RW_E_CORRUPT:
- * the log goes on after a snapshot that is damaged or missing. Of `how`, `clean` and `is_replica`
- * count. */
+ * the log goes on after a snapshot that is damaged or missing. Of `how`, `clean`, `is_replica` and
+ * `recovery_point` count. It cuts at the first bad batch above that point, so a log that has been
+ * in use is examined first (stored_log.h). */
 RW_MUST int rw_metalog_open(struct rw_metalog *m, const struct rw_env *env, const char *root,
                             struct rw_log_open_args how, struct rw_buf *ret_batches);
 /* The same batches without writing anything, also while nothing is there. m->log is open, for
@@ -45,6 +48,8 @@ RW_MUST int rw_metalog_inspect(struct rw_metalog *m, const struct rw_env *env, c
 int rw_metalog_close(struct rw_metalog *m);
 /* The id of the log's last founding (founding.c). Zero: it names none. */
 struct rw_uuid rw_metalog_founding(const struct rw_metalog *m);
+/* The same of intact batches. */
+struct rw_uuid rw_metalog_find_founding(struct rw_slice history);
 
 /* Makes one batch of the records and appends it: m->batch, until the next call. It is durable after
  * the next rw_log_flush(m->log). RW_E_FULL: the log goes on; rw_log_state() says otherwise for the
@@ -84,5 +89,6 @@ void rw_metalog_sweep(const struct rw_metalog *m);
  * RW_E_OFFLINE: it is half done. After other errors nothing has changed. */
 RW_MUST int rw_metalog_install(struct rw_metalog *m, const struct rw_snapshot *s,
                                struct rw_buf *ret_batches);
-/* The newest snapshot's file. */
-RW_MUST int rw_metalog_open_snapshot(const struct rw_metalog *m, struct rw_file **ret_file);
+/* s->bytes gets a snapshot of the image, with the voters that these intact batches name last. */
+RW_MUST int rw_metalog_encode(struct rw_slice history, const struct rw_meta *meta, int64_t now_ms,
+                              struct rw_snapshot *s);

@@ -12,6 +12,8 @@
 #include "broker/advertised_address.h"
 #include "broker/partition/store.h"
 #include "broker/quorum/quorum_private.h"
+#include "broker/quorum/stored_log.h"
+#include "log/path.h"
 
 /* Beyond any that the lost voters may have reached, so that who followed them notices. */
 enum { EPOCHS_SKIPPED = 1000 };
@@ -83,7 +85,8 @@ static void read_settings(struct rw_quorum *q, const struct rw_broker_config *b,
         struct rw_raft_voters *into = v->id >= 0 ? voters : &s->seeds;
         into->items[into->n++] = voter_at(v->id, s->self.at.listener, v->host, v->port);
     }
-    const bool is_new = q->state.writer == RW_STATE_NONE && rw_log_end(q->store.log) == 0;
+    const bool is_new =
+        q->state.writer == RW_STATE_NONE && q->store.log && rw_log_end(q->store.log) == 0;
     if (is_new)
         q->state.has_joined = voters->n == 0 && !b->founds_cluster;
     if (voters->n == 0 && !q->state.has_joined) {
@@ -104,7 +107,8 @@ static int check_voters(struct rw_quorum *q, const struct rw_broker_config *b,
     for (size_t i = 0; i < state->n_voters; i++)
         are_same &= rw_raft_voter_of(&log->voters, state->voters[i]) != NULL;
     if (state->n_voters == 0) /* a log without quorum-state is a single node's */
-        are_same = state->has_joined || rw_log_end(q->store.log) == 0 || log->voters.n == 1;
+        are_same = state->has_joined || state->is_damaged || rw_log_end(q->store.log) == 0 ||
+                   log->voters.n == 1;
     if (!are_same && log->voters_end < 0)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "%s belongs to a quorum of other voters (%zu) than the settings name now "
@@ -174,7 +178,8 @@ static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
     if (rc == RW_OK && q->state.begins_alone)
         begin_alone(q, b, &ballot, &log);
     if (rc == RW_OK) {
-        const bool is_new = q->state.is_new || may_have_wrong_epoch(q, &log);
+        const bool is_new = q->state.is_new || may_have_wrong_epoch(q, &log) ||
+                            (q->state.is_damaged && log.voters.n > 2); /* its vote is lost */
         rw_raft_init(&q->raft, &settings, ballot, &log);
         rw_raft_recall(&q->raft, is_new, q->state.committed);
         rw_quorum_note_founding(q);
@@ -184,31 +189,165 @@ static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,
     return rc;
 }
 
-/* Without a store, the directory is only looked at. */
-static int read_log(struct rw_quorum *q, const struct rw_broker_config *b, struct rw_err *ret_err)
+/* ---- a damaged log ---- */
+
+static void find_last_voters(struct rw_slice rest, const char *listener,
+                             struct rw_raft_voters *voters)
+{
+    struct rw_raft_voters named;
+    struct rw_batch b;
+    while (rest.n > 0 && rw_batch_decode(rest.p, rest.n, &b) == RW_OK) {
+        const struct rw_slice batch = rw_slice(rest.p, rw_batch_size(&b));
+        if (rw_batch_is_control(&b) && rw_quorum_read_voters(batch, listener, &named) == RW_OK)
+            *voters = named;
+        rest = rw_slice(rest.p + batch.n, rest.n - batch.n);
+    }
+}
+
+static int refuse_damage(const struct rw_broker_config *b, const struct rw_remains *found,
+                         struct rw_err *ret_err)
+{
+    struct rw_gap gap = {0};
+    (void)rw_remains_find_gap(found, 0, &gap);
+    return rw_err_set(ret_err, RW_E_CORRUPT,
+                      "the metadata log is damaged: offsets %lld to %lld were synced and cannot be "
+                      "read, and no other voter has them. Nothing was changed. Check the disk, "
+                      "then run 'rollway cluster quorum recover %s', which keeps the topics' "
+                      "records",
+                      (long long)gap.from, (long long)gap.below - 1, b->log_dirs);
+}
+
+static int sync_mark(const struct rw_quorum *q, const struct rw_broker_config *b)
+{
+    struct rw_path dir;
+    const int rc = rw_path_join(&dir, b->log_dirs, RW_METALOG_NAME, NULL);
+    return rc || !q->state.has_synced
+               ? rc
+               : rw_quorum_state_mark(q->broker->env, dir.s, q->state.synced, true);
+}
+
+/* Until the log is whole the machine only knows the voters, and tells that it has no vote. */
+static int begin_mending(struct rw_quorum *q, const struct rw_broker_config *b,
+                         struct rw_remains *found, struct rw_err *ret_err)
+{
+    struct rw_quorum_state *state = &q->state;
+    struct rw_raft_settings settings;
+    struct rw_raft_voters voters;
+    struct rw_raft_outline log;
+    read_settings(q, b, &settings, &voters);
+    const char *listener = settings.self.at.listener;
+    find_last_voters(rw_slice(found->snapshot_bytes.p, found->snapshot_bytes.n), listener, &voters);
+    find_last_voters(rw_slice(found->batches.p, found->batches.n), listener, &voters);
+    /* Only a sole voter stores itself as the leader. */
+    const bool was_alone = state->writer == RW_STATE_OURS
+                               ? state->leader_id == b->node_id
+                               : voters.n == 1 && voters.items[0].key.id == b->node_id;
+    if (!b->is_clustered || was_alone || state->begins_alone)
+        return refuse_damage(b, found, ret_err);
+    if (!q->broker->store)
+        return RW_OK;
+    /* A power cut must not make the damage look like a torn end. */
+    int rc = sync_mark(q, b);
+    if (rc)
+        return rw_err_set(ret_err, rc, "cannot write the metadata log in %s: %s", b->log_dirs,
+                          rw_code_text(rc));
+    if (state->writer != RW_STATE_OURS && state->leader_id == b->node_id)
+        state->vote = settings.self.key;
+    state->is_new |= state->writer == RW_STATE_NONE && voters.n > 2; /* its vote is lost */
+    state->leader_id = RW_RAFT_NOBODY;
+    rc = rw_raft_outline_init(&log, &voters);
+    if (rc == RW_OK) {
+        rw_raft_init(&q->raft, &settings, (struct rw_raft_ballot){state->leader_epoch, state->vote},
+                     &log);
+        rw_raft_recall(&q->raft, true, 0);
+        rc = rw_mend_begin(q, found);
+    }
+    return rc ? rw_err_set(ret_err, rc, "out of memory") : RW_OK;
+}
+
+/* ---- the log ---- */
+
+static int examine(struct rw_quorum *q, const struct rw_broker_config *b, struct rw_remains *found)
 {
     const struct rw_env *env = q->broker->env;
     const struct rw_store *store = q->broker->store;
+    const struct rw_examination how = {.state = &q->state, .was_clean = store && store->was_clean};
+    struct rw_path dir;
+    int rc = store ? rw_stored_log_settle(env, b->log_dirs) : RW_OK;
+    if (rc == RW_OK)
+        rc = rw_path_join(&dir, b->log_dirs, RW_METALOG_NAME, NULL);
+    if (rc == RW_OK)
+        rc = rw_quorum_state_read(env, dir.s, b->node_id, &q->state);
+    if (rc && rc != RW_E_CORRUPT) /* kafka_takeover.c has judged that one */
+        return rc;
+    if (q->state.is_damaged)
+        rw_diag(env->diag, RW_ERROR, "quorum", "quorum-state is damaged, and is not used",
+                rw_kv_str("dir", dir.s));
+    return rw_stored_log_examine(env, b->log_dirs, how, found);
+}
+
+/* Damage to what is no longer needed, as to records below the snapshot, may still bar the way to
+ * the others. Then the log is written anew. */
+static int open_store(struct rw_quorum *q, const struct rw_broker_config *b,
+                      const struct rw_remains *whole, struct rw_buf *batches)
+{
+    const struct rw_env *env = q->broker->env;
+    struct rw_log_open_args how = {.clean = q->broker->store->was_clean,
+                                   .is_replica = b->is_clustered,
+                                   .recovery_point = whole->n > 0 ? whole->synced.end : 0};
+    int rc = rw_metalog_open(&q->store, env, b->log_dirs, how, batches);
+    if (rc == RW_OK && rw_log_end(q->store.log) < whole->synced.end)
+        rc = RW_E_CORRUPT;
+    if (rc != RW_E_CORRUPT || q->state.writer != RW_STATE_OURS)
+        return rc;
+    (void)rw_metalog_close(&q->store); /* all of it is in memory */
+    rw_buf_clear(batches);
+    how.clean = false;
+    rc = rw_stored_log_replace(env, b->log_dirs, whole, q->state, false);
+    return rc ? rc : rw_metalog_open(&q->store, env, b->log_dirs, how, batches);
+}
+
+static int take_batches(struct rw_quorum *q, const struct rw_broker_config *b,
+                        struct rw_slice batches, struct rw_err *ret_err)
+{
+    int rc = make_machine(q, b, batches);
+    if (rc)
+        return rw_err_set(ret_err, rc, "cannot read the metadata log in %s: %s", b->log_dirs,
+                          rw_code_text(rc));
+    rc = q->hooks->apply(q, batches, false, ret_err);
+    return rc ? rc : check_voters(q, b, ret_err);
+}
+
+/* Without a store, the directory is only looked at. The log stays closed if it is damaged, or if
+ * the start is yet to begin it. */
+static int read_log(struct rw_quorum *q, const struct rw_broker_config *b, struct rw_err *ret_err)
+{
+    struct rw_remains found = {0};
     struct rw_buf batches = {0};
-    const struct rw_log_open_args how = {.clean = store && store->was_clean,
-                                         .is_replica = b->is_clustered};
-    int rc = store ? rw_metalog_open(&q->store, env, b->log_dirs, how, &batches)
-                   : rw_metalog_inspect(&q->store, env, b->log_dirs, &batches);
-    if (rc == RW_OK && !q->store.log) { /* the start begins it */
-        rw_buf_deinit(&batches);
-        return RW_OK;
-    }
-    if (rc == RW_OK)
-        rc = rw_quorum_state_read(env, q->store.dir, b->node_id, &q->state);
-    if (rc == RW_OK)
-        rc = make_machine(q, b, rw_slice(batches.p, batches.n));
+    int rc = examine(q, b, &found);
+    const bool is_whole = rw_remains_are_whole(&found);
+    if (rc == RW_OK && is_whole)
+        rc = q->broker->store
+                 ? open_store(q, b, &found, &batches)
+                 : rw_metalog_inspect(&q->store, q->broker->env, b->log_dirs, &batches);
     if (rc)
         (void)rw_err_set(ret_err, rc, "cannot read the metadata log in %s: %s", b->log_dirs,
                          rw_code_text(rc));
-    else
-        rc = q->hooks->apply(q, rw_slice(batches.p, batches.n), false, ret_err);
+    else if (!is_whole)
+        rc = begin_mending(q, b, &found, ret_err);
+    else if (q->store.log)
+        rc = take_batches(q, b, rw_slice(batches.p, batches.n), ret_err);
+    rw_remains_deinit(&found);
     rw_buf_deinit(&batches);
     return rc;
+}
+
+int rw_quorum_take_up(struct rw_quorum *q, struct rw_slice batches, struct rw_err *ret_err)
+{
+    rw_raft_deinit(&q->raft);
+    q->state.writer = RW_STATE_OURS;
+    q->is_state_due = true;
+    return take_batches(q, rw_config_broker(q->broker->config), batches, ret_err);
 }
 
 /* It needs nobody's vote. */
@@ -267,9 +406,7 @@ int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b, const struct rw_quo
     rw_list_init(&q->replies);
     rw_list_init(&q->calls);
     int rc = read_log(q, config, ret_err);
-    if (rc == RW_OK)
-        rc = check_voters(q, config, ret_err);
-    if (rc)
+    if (rc || q->mending)
         return rc;
     if (rw_raft_is_alone(&q->raft))
         rc = lead_alone(q);
@@ -287,9 +424,7 @@ int rw_quorum_inspect(struct rw_quorum *q, struct rw_broker *b,
     q->broker = b;
     q->hooks = hooks;
     q->self = self;
-    int rc = read_log(q, config, ret_err);
-    if (rc == RW_OK && q->store.log)
-        rc = check_voters(q, config, ret_err);
+    const int rc = read_log(q, config, ret_err);
     (void)rw_quorum_close(q); /* read-only: nothing to lose */
     return rc;
 }
@@ -297,6 +432,7 @@ int rw_quorum_inspect(struct rw_quorum *q, struct rw_broker *b,
 int rw_quorum_close(struct rw_quorum *q)
 {
     rw_raft_deinit(&q->raft);
+    rw_mend_free(q);
     rw_free(q->fetchers);
     rw_buf_deinit(&q->download);
     rw_buf_deinit(&q->work.batches);

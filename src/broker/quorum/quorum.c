@@ -82,6 +82,7 @@ void rw_quorum_step(struct rw_quorum *q, struct rw_raft_event e)
     rw_quorum_tell_of_founding(q);
     rw_quorum_note_founding(q);
     store_commit_soon(q);
+    rw_quorum_note_synced(q);
 }
 
 /* ---- actions ---- */
@@ -229,6 +230,11 @@ static void set_timer(struct rw_quorum *q)
 
 void rw_quorum_run(struct rw_quorum *q)
 {
+    if (q->mending) {
+        rw_mend_go_on(q);
+        q->hooks->changed(q);
+        return;
+    }
     while (finish_step(q)) {
         if (q->serving)
             rw_quorum_reply(q, q->serving);
@@ -323,14 +329,21 @@ void rw_quorum_save_state(struct rw_quorum *q)
 
 /* ---- start and stop ---- */
 
+void rw_quorum_begin_steps(struct rw_quorum *q)
+{
+    q->timer.fire = timer_fired;
+    q->is_tick_due = true;
+    rw_flusher_init(&q->flusher, q->shard, q->store.log, log_flushed);
+    if (rw_log_durable(q->store.log) < rw_log_end(q->store.log)) /* a sole voter's first records */
+        rw_flusher_request(&q->flusher);
+    rw_quorum_scrub_start(q);
+}
+
 void rw_quorum_start(struct rw_quorum *q, struct rw_shard *zero)
 {
     q->shard = zero;
-    q->timer.fire = timer_fired;
-    q->is_tick_due = true;
-    rw_flusher_init(&q->flusher, zero, q->store.log, log_flushed);
-    if (rw_log_durable(q->store.log) < rw_log_end(q->store.log)) /* a sole voter's first records */
-        rw_flusher_request(&q->flusher);
+    if (!q->mending)
+        rw_quorum_begin_steps(q);
     rw_quorum_run(q);
 }
 
@@ -344,15 +357,18 @@ void rw_quorum_retire(struct rw_quorum *q)
 void rw_quorum_stop(struct rw_quorum *q)
 {
     q->is_stopping = true;
+    rw_timer_stop(q->shard->loop, &q->scrub.timer);
     rw_quorum_run(q);
 }
 
 bool rw_quorum_is_at_rest(const struct rw_quorum *q)
 {
-    return q->n_done == q->out.n && !(q->work.is_running && q->work.kind != RW_RAFT_SAVE);
+    return !q->mending && q->n_done == q->out.n &&
+           !(q->work.is_running && q->work.kind != RW_RAFT_SAVE);
 }
 
 bool rw_quorum_is_idle(const struct rw_quorum *q)
 {
-    return rw_flusher_idle(&q->flusher) && !q->work.is_running && !q->is_nudged;
+    return rw_flusher_idle(&q->flusher) && !q->work.is_running && !q->scrub.is_running &&
+           !q->is_nudged;
 }

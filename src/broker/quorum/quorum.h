@@ -16,6 +16,7 @@
 #define RW_QUORUM_TOPIC "__cluster_metadata"
 
 struct rw_quorum;
+struct rw_mending;
 
 /* News for the controller. */
 struct rw_quorum_hooks {
@@ -103,6 +104,21 @@ struct rw_quorum {
         int64_t since_us;
     } fork;
 
+    /* mend.c. Not NULL: the store is not open, and the machine takes no step. */
+    struct rw_mending *mending;
+
+    /* scrub.c */
+    bool has_damage; /* in the files of the open store; a snapshot of the image replaces them */
+    struct rw_quorum_scrub {
+        struct rw_timer timer;
+        struct rw_job job;
+        bool is_running;
+        struct rw_raft_mark kept; /* the log must be whole up to here */
+        int64_t snapshot, start;  /* of the store, when it began */
+        int64_t damaged_at;       /* -1: nowhere */
+        size_t bytes;
+    } scrub;
+
     /* serve.c, fetchers.c */
     int32_t told_leader, told_epoch; /* to the broker in this process */
     struct rw_quorum_fetcher *fetchers;
@@ -110,6 +126,7 @@ struct rw_quorum {
 };
 
 /* On the starting thread: reads the log, through hooks->apply(). A sole voter leads afterwards.
+ * With a damaged log it is refused, and any other is q->mending.
  * rw_quorum_close() is due also after an error. (open.c) */
 RW_MUST int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b,
                            const struct rw_quorum_hooks *hooks, struct rw_err *ret_err);
@@ -147,6 +164,11 @@ void rw_quorum_save_state(struct rw_quorum *q);
 void rw_quorum_nudge(struct rw_quorum *q);
 void rw_quorum_fail(struct rw_quorum *q, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Reads the store's files now, and sets q->has_damage. For after the stop. (scrub.c) */
+void rw_quorum_scrub_now(struct rw_quorum *q);
+/* A snapshot has replaced the damaged files. */
+void rw_quorum_note_repair(struct rw_quorum *q);
 
 /* q->state gets the ballot. (disk.c) */
 void rw_quorum_note_state(struct rw_quorum *q);

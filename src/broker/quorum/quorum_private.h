@@ -5,6 +5,7 @@
 #include "broker/peer/peer.h"
 #include "broker/quorum/control.h"
 #include "broker/quorum/quorum.h"
+#include "broker/quorum/remains.h"
 #include "wire/api.h"
 #include "wire/error.h"
 
@@ -28,7 +29,34 @@ static inline const char *rw_quorum_listener(const struct rw_quorum *q)
     return q->raft.settings.self.at.listener;
 }
 
+/* ---- open.c ---- */
+
+/* Makes the machine and the image from the batches of a store that was opened after the start. */
+RW_MUST int rw_quorum_take_up(struct rw_quorum *q, struct rw_slice batches, struct rw_err *ret_err);
+
+/* ---- mend.c ---- */
+
+/* Kafka's replica id of a reader that may fetch from followers too. */
+enum { RW_QUORUM_MENDER_ID = -2 };
+
+/* Sets q->mending. RW_E_NOMEM. */
+RW_MUST int rw_mend_begin(struct rw_quorum *q, struct rw_remains *take_own);
+/* In place of the machine's steps. */
+void rw_mend_go_on(struct rw_quorum *q);
+/* What it has to offer to other voters. */
+const struct rw_remains *rw_mend_remains(const struct rw_quorum *q);
+void rw_mend_free(struct rw_quorum *q);
+
+/* ---- scrub.c ---- */
+
+void rw_quorum_scrub_start(struct rw_quorum *q);
+/* A reader has met damage there. */
+void rw_quorum_note_damage(struct rw_quorum *q, int64_t offset);
+
 /* ---- quorum.c ---- */
+
+/* The store is open, and there is a shard. */
+void rw_quorum_begin_steps(struct rw_quorum *q);
 
 /* Replaces q->out, whose actions are all done. */
 void rw_quorum_step(struct rw_quorum *q, struct rw_raft_event e);
@@ -43,6 +71,8 @@ void rw_quorum_run(struct rw_quorum *q);
 bool rw_quorum_store(struct rw_quorum *q, const struct rw_raft_action *a);
 /* quorum-state, while the machine goes on. */
 void rw_quorum_store_state(struct rw_quorum *q);
+/* After each step: the mark in quorum-state follows what is durable. */
+void rw_quorum_note_synced(struct rw_quorum *q);
 /* Notes batches in an outline: those of the snapshot that it has, if any, then those of the log.
  * RW_E_CORRUPT, RW_E_NOMEM, RW_E_LIMIT. */
 RW_MUST int rw_quorum_outline(const struct rw_quorum *q, struct rw_slice batches,

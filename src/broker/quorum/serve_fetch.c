@@ -1,8 +1,12 @@
 /*
  * Fetch and FetchSnapshot of the metadata log. Over the network only the leader serves them. The
- * broker in this process reads this node's own log, and is told at once who leads.
+ * broker in this process reads this node's own log, and is told at once who leads. A
+ * controller that mends its log (mend.c) gets what is intact from any node.
+ *
+ * No byte leaves before the checksum of its batch was verified.
  */
 #include "broker/quorum/quorum_private.h"
+#include "broker/quorum/snapshot_file.h"
 
 enum {
     PIECE_MAX = 1 << 20,      /* of an answer; a larger batch comes whole */
@@ -14,17 +18,15 @@ static size_t piece_size(int32_t max_bytes)
     return max_bytes > 0 && max_bytes < PIECE_MAX ? (size_t)max_bytes : PIECE_MAX;
 }
 
-static int read_piece(struct rw_file *file, uint64_t at, size_t n, struct rw_arena *arena,
-                      struct rw_wire_records *ret_records)
+static int copy_out(struct rw_slice bytes, struct rw_arena *arena,
+                    struct rw_wire_records *ret_records)
 {
-    size_t got = 0;
-    uint8_t *p = rw_arena_alloc(arena, n + 1);
-    int rc = !p ? (int)RW_E_NOMEM : n > 0 ? rw_file_read_at(file, at, p, n, &got) : RW_OK;
-    if (rc == RW_OK && got != n)
-        rc = RW_E_CORRUPT;
-    if (rc == RW_OK)
-        *ret_records = (struct rw_wire_records){.p = p, .n = n};
-    return rc;
+    uint8_t *p = rw_arena_alloc(arena, bytes.n + 1);
+    if (!p)
+        return RW_E_NOMEM;
+    memcpy(p, bytes.p, bytes.n);
+    *ret_records = (struct rw_wire_records){.p = p, .n = bytes.n};
+    return RW_OK;
 }
 
 /* ---- Fetch ---- */
@@ -70,6 +72,25 @@ static void read_own_log(struct rw_quorum *q, struct rw_controller_request *a,
                           has_news || wait_us <= 0 ? 0 : rw_shard_now_us(q->shard) + wait_us);
 }
 
+static int write_fetched(struct rw_quorum *q, struct rw_controller_request *a,
+                         const struct rw_raft_reply *reply);
+
+static void serve_mender(struct rw_quorum *q, struct rw_controller_request *a,
+                         struct rw_raft_mark from)
+{
+    const struct rw_remains *own = q->mending ? rw_mend_remains(q) : NULL;
+    struct rw_raft_reply reply;
+    rw_raft_read(&q->raft, from, &reply);
+    if (own) {
+        reply.snapshot = from.end < own->snapshot.end ? own->snapshot : RW_RAFT_NO_MARK;
+        reply.diverging = RW_RAFT_NO_MARK;
+        reply.below = rw_remains_have(own, from) ? rw_remains_last(own).end : 0;
+    } else if (reply.snapshot.end < 0 && reply.diverging.end < 0) {
+        reply.below = q->raft.durable;
+    }
+    rw_controller_answer(a, write_fetched(q, a, &reply));
+}
+
 bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_request *a)
 {
     const struct rw_fetch_request *in = a->base.body;
@@ -80,6 +101,10 @@ bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_request *a)
         return false;
     }
     const struct rw_fetch_request_partition *p = in->topics->partitions;
+    if (fetcher_of(in).id == RW_QUORUM_MENDER_ID) {
+        serve_mender(q, a, (struct rw_raft_mark){p->fetch_offset, p->last_fetched_epoch});
+        return false;
+    }
     const int64_t wait_ms =
         a->is_remote && in->max_wait_ms > REMOTE_WAIT_MAX_MS ? REMOTE_WAIT_MAX_MS : in->max_wait_ms;
     const struct rw_raft_request request = {.kind = RW_RAFT_FETCH,
@@ -99,19 +124,67 @@ bool rw_quorum_serve_fetch(struct rw_quorum *q, struct rw_controller_request *a)
     return a->is_remote;
 }
 
-static int read_log(const struct rw_quorum *q, int64_t offset, int64_t below, size_t max_bytes,
-                    struct rw_arena *arena, struct rw_wire_records *ret_records)
+/* The length of the batches at the beginning that are intact and follow each other. A reader may
+ * ask for the inside of the first. */
+static size_t count_intact(struct rw_slice bytes, int64_t *offset)
 {
-    struct rw_log_range range;
-    int rc = rw_log_read(q->store.log, offset, below, max_bytes, true, &range);
-    if (rc)
-        return rc;
-    rc = read_piece(range.file, range.at, range.n, arena, ret_records);
-    rw_log_range_release(&range);
-    return rc;
+    struct rw_batch b;
+    size_t n = 0;
+    while (n < bytes.n && rw_batch_check(bytes.p + n, bytes.n - n, &b) == RW_OK &&
+           (b.base_offset == *offset ||
+            (n == 0 && b.base_offset < *offset && *offset <= rw_batch_last_offset(&b)))) {
+        *offset = rw_batch_last_offset(&b) + 1;
+        n += rw_batch_size(&b);
+    }
+    return n;
 }
 
-static int write_fetched(const struct rw_quorum *q, struct rw_controller_request *a,
+/* What lies before damage is served. RW_E_CORRUPT: the first batch is damaged. */
+static int read_log(struct rw_quorum *q, int64_t offset, int64_t below, size_t max_bytes,
+                    struct rw_arena *arena, struct rw_wire_records *ret_records)
+{
+    struct rw_log_range range = {0};
+    size_t n = 0;
+    int rc = rw_log_read(q->store.log, offset, below, max_bytes, true, &range);
+    const size_t wanted = range.n;
+    uint8_t *p = rc ? NULL : rw_arena_alloc(arena, wanted + 1);
+    if (rc == RW_OK) {
+        rc = !p       ? (int)RW_E_NOMEM
+             : wanted ? rw_file_read_at(range.file, range.at, p, wanted, &n)
+                      : 0;
+        rw_log_range_release(&range);
+    }
+    if (rc && rc != RW_E_CORRUPT)
+        return rc;
+    n = rc ? 0 : count_intact(rw_slice(p, n), &offset);
+    if (rc || n < wanted)
+        rw_quorum_note_damage(q, offset);
+    if (n == 0 && (rc || wanted))
+        return RW_E_CORRUPT;
+    *ret_records = (struct rw_wire_records){.p = p, .n = n};
+    return RW_OK;
+}
+
+static int read_records(struct rw_quorum *q, const struct rw_controller_request *a, int64_t below,
+                        struct rw_wire_records *ret_records)
+{
+    const struct rw_fetch_request *in = a->base.body;
+    const size_t max_bytes = piece_size(in->max_bytes);
+    int64_t offset = in->topics->partitions->fetch_offset;
+    if (q->mending)
+        return copy_out(rw_remains_read(rw_mend_remains(q), offset, max_bytes), a->base.arena,
+                        ret_records);
+    for (int64_t next = 0; offset < below; offset = next) {
+        const int rc = read_log(q, offset, below, max_bytes, a->base.arena, ret_records);
+        /* What lies behind the damage may be just what a mender lacks. */
+        if (rc != RW_E_CORRUPT || fetcher_of(in).id != RW_QUORUM_MENDER_ID ||
+            rw_log_skip_damage(q->store.log, offset, &next) || next <= offset)
+            return rc;
+    }
+    return RW_OK;
+}
+
+static int write_fetched(struct rw_quorum *q, struct rw_controller_request *a,
                          const struct rw_raft_reply *reply)
 {
     const struct rw_fetch_request *in = a->base.body;
@@ -149,10 +222,9 @@ static int write_fetched(const struct rw_quorum *q, struct rw_controller_request
     p->snapshot_id.epoch = reply->snapshot.epoch;
     p->snapshot_id.end_offset = reply->snapshot.end;
     p->records.p = (const uint8_t *)"";
-    const int64_t offset = in->topics->partitions->fetch_offset;
-    return reply->below > offset ? read_log(q, offset, reply->below, piece_size(in->max_bytes),
-                                            a->base.arena, &p->records)
-                                 : RW_OK;
+    return reply->below > in->topics->partitions->fetch_offset
+               ? read_records(q, a, reply->below, &p->records)
+               : RW_OK;
 }
 
 void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_request *a,
@@ -169,9 +241,12 @@ void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_request *a,
     if (!hold_us) {
         const int rc = write_fetched(q, a, reply);
         /* Nothing would be committed, and having the longest log it would be elected again. */
-        if (rc == RW_E_IO && a->is_remote && reply->below > reply->committed &&
-            offset >= reply->committed)
-            rw_quorum_fail(q, rc, "the metadata log cannot be read for the other voters");
+        if ((rc == RW_E_IO || rc == RW_E_CORRUPT) && a->is_remote &&
+            reply->below > reply->committed && offset >= reply->committed &&
+            offset >= q->raft.committed)
+            rw_quorum_fail(q, rc,
+                           "the metadata log cannot be read for the other voters: check the disk, "
+                           "and start this node again to copy from them");
         rw_controller_answer(a, rc);
         return;
     }
@@ -182,6 +257,11 @@ void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_request *a,
 }
 
 /* ---- FetchSnapshot ---- */
+
+static int64_t newest_snapshot(const struct rw_quorum *q)
+{
+    return q->mending ? rw_mend_remains(q)->snapshot.end : q->store.snapshot;
+}
 
 bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_request *a)
 {
@@ -204,34 +284,48 @@ bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_request 
     struct rw_raft_reply reply = {.epoch = q->raft.ballot.epoch, .leader = q->raft.leader};
     if (p->partition != 0 || !rw_str_is(in->topics->name, RW_QUORUM_TOPIC)) {
         reply.error = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
-    } else if (a->is_remote) {
+    } else if (a->is_remote && in->replica_id != RW_QUORUM_MENDER_ID) {
         rw_quorum_step(q, (struct rw_raft_event){RW_RAFT_REQUEST, .request = &request});
         return true;
-    } else if (request.mark.end != q->store.snapshot) {
+    } else if (request.mark.end == 0 || request.mark.end != newest_snapshot(q)) {
         reply.error = RW_KERR_SNAPSHOT_NOT_FOUND;
     }
     rw_quorum_reply_snapshot(q, a, &reply);
     return false;
 }
 
-static int read_snapshot(const struct rw_quorum *q, size_t max_bytes, struct rw_arena *arena,
+static int read_piece(struct rw_quorum *q, uint64_t position, size_t max_bytes,
+                      struct rw_arena *arena, struct rw_snapshot_piece *ret_piece)
+{
+    const struct rw_metalog *m = &q->store;
+    struct rw_path path;
+    if (q->mending) {
+        const struct rw_buf *all = &rw_mend_remains(q)->snapshot_bytes;
+        const size_t left = position < all->n ? all->n - (size_t)position : 0;
+        *ret_piece = (struct rw_snapshot_piece){
+            rw_slice(all->p + (all->n - left), left < max_bytes ? left : max_bytes), all->n};
+        return RW_OK;
+    }
+    int rc = rw_snapshot_path(m->dir, (struct rw_raft_mark){m->snapshot, m->epoch}, &path);
+    if (rc == RW_OK)
+        rc = rw_snapshot_read(m->env, &path, position, max_bytes, arena, ret_piece);
+    if (rc == RW_E_CORRUPT)
+        rw_quorum_note_damage(q, 0);
+    return rc;
+}
+
+static int read_snapshot(struct rw_quorum *q, size_t max_bytes, struct rw_arena *arena,
                          struct rw_fetch_snapshot_response_partition *out)
 {
-    struct rw_file *file = NULL;
-    uint64_t size = 0;
-    int rc = rw_metalog_open_snapshot(&q->store, &file);
-    if (rc == RW_OK)
-        rc = file->ops->size(file, &size);
-    out->size = (int64_t)size;
-    if (rc == RW_OK && (out->position < 0 || out->position >= out->size)) {
-        out->error_code = RW_KERR_POSITION_OUT_OF_RANGE;
-    } else if (rc == RW_OK) {
-        const uint64_t left = size - (uint64_t)out->position;
-        rc = read_piece(file, (uint64_t)out->position, left < max_bytes ? (size_t)left : max_bytes,
-                        arena, &out->unaligned_records);
-    }
-    rw_file_close(file);
-    return rc;
+    struct rw_snapshot_piece piece;
+    const int rc = read_piece(q, (uint64_t)out->position, max_bytes, arena, &piece);
+    if (rc)
+        return rc;
+    out->size = (int64_t)piece.file_size;
+    if (piece.bytes.n > 0)
+        return copy_out(piece.bytes, arena, &out->unaligned_records);
+    out->error_code = RW_KERR_POSITION_OUT_OF_RANGE;
+    return RW_OK;
 }
 
 void rw_quorum_reply_snapshot(struct rw_quorum *q, struct rw_controller_request *a,

@@ -1,12 +1,58 @@
 /* Reads and writes quorum-state: see state_file.h. */
 #include "broker/quorum/state_file.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include "base/crc32c.h"
 #include "base/json_scan.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
 
 #define NAME "quorum-state"
+
+/* ---- the head: {"rollwaySynced":"OFFSET EPOCH CRC", ---- */
+
+#define HEAD_START "{\"rollwaySynced\":\""
+
+enum {
+    OFFSET_AT = sizeof(HEAD_START) - 1,
+    EPOCH_AT = OFFSET_AT + 19 + 1,
+    CRC_AT = EPOCH_AT + 10 + 1,
+    HEAD_BYTES = CRC_AT + 8 + 2
+};
+
+/* The checksum covers all other bytes of the file. */
+static void format_head(struct rw_raft_mark synced, const struct rw_buf *text,
+                        char head[2 * HEAD_BYTES])
+{
+    (void)snprintf(head, 2 * HEAD_BYTES, HEAD_START "%019" PRId64 " %010" PRId32 " ", synced.end,
+                   synced.epoch);
+    const uint32_t crc =
+        rw_crc32c(rw_crc32c(0, head, CRC_AT), text->p + HEAD_BYTES, text->n - HEAD_BYTES);
+    (void)snprintf(head + CRC_AT, HEAD_BYTES, "%08" PRIx32 "\",", crc);
+}
+
+/* RW_E_NOT_FOUND: the file has none. RW_E_CORRUPT. */
+static int read_head(struct rw_buf *text, struct rw_raft_mark *ret_synced)
+{
+    const char *line = rw_buf_cstr(text);
+    char head[2 * HEAD_BYTES];
+    if (strncmp(line, HEAD_START, OFFSET_AT) != 0)
+        return RW_E_NOT_FOUND;
+    if (text->n < HEAD_BYTES)
+        return RW_E_CORRUPT;
+    const struct rw_raft_mark synced = {strtoll(line + OFFSET_AT, NULL, 10),
+                                        (int32_t)strtoll(line + EPOCH_AT, NULL, 10)};
+    format_head(synced, text, head);
+    if (memcmp(head, line, HEAD_BYTES) != 0)
+        return RW_E_CORRUPT;
+    *ret_synced = synced;
+    return RW_OK;
+}
+
+/* ---- the members ---- */
 
 static int32_t number_of(const struct rw_json_value *v)
 {
@@ -83,25 +129,75 @@ int rw_quorum_state_parse(struct rw_str text, struct rw_quorum_state *state)
     return read_members(&inside, state) ? RW_E_CORRUPT : RW_OK;
 }
 
+static bool names_rollway(const struct rw_buf *text)
+{
+    static const char word[] = "\"rollway";
+    for (size_t at = 0; at + strlen(word) <= text->n; at++)
+        if (memcmp(text->p + at, word, strlen(word)) == 0)
+            return true;
+    return false;
+}
+
+static int read_text(struct rw_buf *text, struct rw_quorum_state *state)
+{
+    const struct rw_quorum_state none = *state;
+    const char *line = rw_buf_cstr(text);
+    if (text->failed)
+        return RW_E_NOMEM;
+    const int head = read_head(text, &state->synced);
+    state->has_synced = head == RW_OK;
+    if (head != RW_E_CORRUPT && rw_quorum_state_parse(rw_str(line), state) == RW_OK)
+        return RW_OK;
+    *state = none;
+    state->is_damaged = true;
+    return names_rollway(text) ? RW_OK : RW_E_CORRUPT;
+}
+
+/* ---- the file ---- */
+
 int rw_quorum_state_read(const struct rw_env *env, const char *dir, int32_t node_id,
                          struct rw_quorum_state *ret_state)
 {
-    struct rw_quorum_state state = {
-        .leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
     struct rw_buf text = {0};
     struct rw_path path;
+    *ret_state = (struct rw_quorum_state){
+        .leader_id = node_id, .vote.id = -1, .other_voter = -1, .other_broker = -1};
     int rc = rw_path_join(&path, dir, NAME, NULL);
     if (rc == RW_OK)
         rc = rw_file_load(env, path.s, &text);
-    if (rc == RW_OK) {
-        const char *line = rw_buf_cstr(&text);
-        rc = text.failed ? (int)RW_E_NOMEM : rw_quorum_state_parse(rw_str(line), &state);
-    }
+    if (rc == RW_OK)
+        rc = read_text(&text, ret_state);
     rw_buf_deinit(&text);
-    if (rc && rc != RW_E_NOT_FOUND)
-        return rc;
-    *ret_state = state;
-    return RW_OK;
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+/* Through one handle, because a job may replace the file meanwhile. */
+int rw_quorum_state_mark(const struct rw_env *env, const char *dir, struct rw_raft_mark synced,
+                         bool is_durable)
+{
+    enum { FILE_BYTES_MAX = 2048 };
+    struct rw_buf text = {0};
+    struct rw_file *file = NULL;
+    struct rw_raft_mark before;
+    struct rw_path path;
+    char head[2 * HEAD_BYTES];
+    int rc = rw_buf_reserve(&text, FILE_BYTES_MAX + 1) ? rw_path_join(&path, dir, NAME, NULL)
+                                                       : (int)RW_E_NOMEM;
+    if (rc == RW_OK)
+        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
+    if (rc == RW_OK)
+        rc = rw_file_read_at(file, 0, text.p, FILE_BYTES_MAX, &text.n);
+    if (rc == RW_OK && read_head(&text, &before))
+        rc = RW_E_NOT_FOUND;
+    if (rc == RW_OK) {
+        format_head(synced, &text, head);
+        rc = rw_file_write_at(file, 0, head, HEAD_BYTES);
+    }
+    if (rc == RW_OK && is_durable)
+        rc = file->ops->sync_data(file);
+    rw_file_close(file);
+    rw_buf_deinit(&text);
+    return rc;
 }
 
 int rw_quorum_state_write(const struct rw_env *env, const char *dir,
@@ -109,10 +205,10 @@ int rw_quorum_state_write(const struct rw_env *env, const char *dir,
 {
     struct rw_buf text = {0};
     struct rw_path path;
-    char directory[RW_UUID_TEXT_SIZE];
+    char directory[RW_UUID_TEXT_SIZE], head[2 * HEAD_BYTES];
     rw_uuid_format(state->vote.directory, directory);
-    rw_buf_printf(&text, "{\"leaderId\":%d,\"leaderEpoch\":%d,\"votedId\":%d,", state->leader_id,
-                  state->leader_epoch, state->vote.id);
+    rw_buf_printf(&text, "%*s\"leaderId\":%d,\"leaderEpoch\":%d,\"votedId\":%d,", HEAD_BYTES, "",
+                  state->leader_id, state->leader_epoch, state->vote.id);
     if (state->has_voters_record || state->vote.id >= 0)
         rw_buf_printf(&text, "\"votedDirectoryId\":\"%s\",", directory);
     if (!state->has_voters_record || state->n_voters > 0) {
@@ -134,8 +230,11 @@ int rw_quorum_state_write(const struct rw_env *env, const char *dir,
         rw_buf_printf(&text, ",\"voterId\":%d", state->other_broker);
     rw_buf_printf(&text, ",\"rollway\":\"%s\"}\n", state->was_kafkas ? "from-kafka" : "own");
     int rc = text.failed ? (int)RW_E_NOMEM : rw_path_join(&path, dir, NAME, NULL);
-    if (rc == RW_OK)
+    if (rc == RW_OK) {
+        format_head(state->synced, &text, head);
+        memcpy(text.p, head, HEAD_BYTES);
         rc = rw_file_replace(env, path.s, text.p, text.n, true);
+    }
     rw_buf_deinit(&text);
     return rc;
 }

@@ -1,16 +1,16 @@
 /*
  * rollway cluster quorum recover: a quorum from the data directory of one survivor.
  *
- * It only leaves word in quorum-state; the node writes the new voters at its next start
- * (broker/quorum/open.c), when it knows its address.
+ * It writes a snapshot to go on from (broker/quorum/survivor.h), and leaves word in quorum-state;
+ * the node writes the new voters at its next start (broker/quorum/open.c), when it knows its
+ * address.
  */
 #include "base/human.h"
 
 #include <inttypes.h>
 #include "base/json.h"
-#include "broker/quorum/stored_quorum.h"
-#include "broker/quorum/stored_topics.h"
-#include "cli/backup/restore_ids.h"
+#include "broker/quorum/survivor.h"
+#include "cli/backup/next_steps.h"
 #include "cli/commands.h"
 #include "cli/log/checkpoints.h"
 #include "cli/table.h"
@@ -23,7 +23,9 @@ struct survivor {
     struct rw_cli *cli;
     const char *dir;
     int32_t id;
-    struct rw_stored_end end;
+    struct rw_survivor log;
+    struct rw_raft_mark end;
+    int64_t changed_ms; /* of the last record */
     struct rw_meta_topic **topics;
     size_t n_topics;
 };
@@ -39,13 +41,55 @@ static const char *risk_of(const struct survivor *s, const struct rw_meta_partit
     return rw_meta_has_id(p->replicas, p->n_replicas, s->id) ? "behind" : "none";
 }
 
+static const char *next_adopted(const struct survivor *s, const char *name)
+{
+    const struct rw_buf *names = &s->log.adopted;
+    const size_t at = name ? (size_t)(name - (const char *)names->p) + strlen(name) + 1 : 0;
+    return at < names->n ? (const char *)names->p + at : NULL;
+}
+
+static void add_damage(const struct survivor *s, struct rw_json *j)
+{
+    rw_json_int(j, "corrected_bits", s->log.remains.corrected);
+    rw_json_array(j, "damaged");
+    for (struct rw_gap gap = {0}; rw_remains_find_gap(&s->log.remains, gap.below, &gap);) {
+        rw_json_object(j, NULL);
+        rw_json_int(j, "first_offset", gap.from);
+        rw_json_int(j, "last_offset", gap.below - 1);
+        rw_json_end(j);
+    }
+    rw_json_end(j);
+    rw_json_array(j, "from_directories");
+    for (const char *name = NULL; (name = next_adopted(s, name));)
+        rw_json_cstr(j, NULL, name);
+    rw_json_end(j);
+}
+
+static void print_damage(const struct survivor *s, struct rw_buf *out)
+{
+    if (s->log.remains.corrected)
+        rw_buf_printf(out, "Batches with one wrong bit, which their checksums correct: %d.\n",
+                      s->log.remains.corrected);
+    for (struct rw_gap gap = {0}; rw_remains_find_gap(&s->log.remains, gap.below, &gap);)
+        rw_buf_printf(out,
+                      "Offsets %" PRId64 " to %" PRId64 " are damaged: their changes of topics, "
+                      "settings, users and rights are lost.\n",
+                      gap.from, gap.below - 1);
+    for (const char *name = NULL; (name = next_adopted(s, name));)
+        rw_buf_printf(out,
+                      "Topic %s gets partitions back from their directories: check its settings "
+                      "and its number of partitions.\n",
+                      name);
+}
+
 static void print_json(const struct survivor *s)
 {
     struct rw_json j = rw_json_begin_object(rw_cli_out(s->cli), 2);
     rw_json_int(&j, "node", s->id);
     rw_json_int(&j, "last_epoch", s->end.epoch);
-    rw_json_int(&j, "log_end_offset", s->end.offset);
-    rw_json_int(&j, "last_change_ms", s->end.changed_ms);
+    rw_json_int(&j, "log_end_offset", s->end.end);
+    rw_json_int(&j, "last_change_ms", s->changed_ms);
+    add_damage(s, &j);
     rw_json_array(&j, "at_risk");
     for (size_t i = 0; i < s->n_topics; i++)
         for (int32_t k = 0; k < s->topics[i]->n_partitions; k++) {
@@ -81,7 +125,7 @@ static bool add_row(struct rw_table *table, const struct survivor *s, const stru
 static void print_text(const struct survivor *s)
 {
     static const char *const columns[] = {"PARTITION", "COPY-HERE", "IN-SYNC", NULL};
-    const int64_t age_ms = rw_wall_ms(rw_os_env()->clock) - s->end.changed_ms;
+    const int64_t age_ms = rw_wall_ms(rw_os_env()->clock) - s->changed_ms;
     struct rw_buf *out = rw_cli_out(s->cli);
     struct rw_table table;
     char age[RW_HUMAN_SIZE];
@@ -90,12 +134,13 @@ static void print_text(const struct survivor *s)
     for (size_t i = 0; i < s->n_topics; i++)
         for (int32_t k = 0; k < s->topics[i]->n_partitions; k++, all++)
             at_risk += add_row(&table, s, s->topics[i], k);
+    print_damage(s, out);
     rw_buf_printf(out,
                   "The metadata log of node %d ends in epoch %d at offset %" PRId64 ", with a "
                   "change of %s ago.\nLater changes of topics, settings, users and rights are "
                   "lost, and so are records written while this node was away.\n"
                   "It was in sync in %zu of %zu partitions.%s\n",
-                  s->id, s->end.epoch, s->end.offset, rw_human_ms(age, age_ms > 0 ? age_ms : 0),
+                  s->id, s->end.epoch, s->end.end, rw_human_ms(age, age_ms > 0 ? age_ms : 0),
                   all - at_risk, all,
                   at_risk ? " These lose records unless a broker that was in sync returns:" : "");
     if (at_risk)
@@ -103,21 +148,29 @@ static void print_text(const struct survivor *s)
     rw_table_deinit(&table);
 }
 
+static int64_t last_change_ms(const struct rw_remains *r)
+{
+    const struct rw_slice last = r->n > 0 ? rw_remains_read(r, r->rows[r->n - 1].base, 0)
+                                          : rw_slice(r->snapshot_bytes.p, r->snapshot_bytes.n);
+    struct rw_batch b;
+    return last.n > 0 && rw_batch_decode(last.p, last.n, &b) == RW_OK ? b.max_timestamp : 0;
+}
+
 static int preview(struct survivor *s)
 {
-    struct rw_stored_topics *stored;
     struct rw_arena arena;
-    const int rc = rw_stored_topics_read(rw_os_env(), s->dir, &stored);
+    const int rc = rw_survivor_read(&s->log, rw_os_env(), s->dir, s->id);
     if (rc)
         return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "take another voter, or restore a backup",
                            "cannot read the metadata log in %s: %s", s->dir, rw_code_text(rc));
     int exit_code = RW_EXIT_OK;
     rw_arena_init(&arena, 0);
-    s->end = rw_stored_topics_end(stored);
-    s->topics = rw_meta_topics(rw_stored_topics_image(stored), &arena, &s->n_topics);
+    s->end = rw_remains_last(&s->log.remains);
+    s->changed_ms = last_change_ms(&s->log.remains);
+    s->topics = rw_meta_topics(&s->log.image, &arena, &s->n_topics);
     if (!s->topics && s->n_topics > 0)
         exit_code = rw_cli_out_of_memory(s->cli);
-    else if (s->end.offset == 0)
+    else if (rw_remains_reach(&s->log.remains).end == 0 && s->n_topics == 0)
         exit_code =
             rw_cli_fail(s->cli, RW_EXIT_NOT_FOUND, "take another voter, or restore a backup",
                         "the metadata log in %s is empty", s->dir);
@@ -126,7 +179,6 @@ static int preview(struct survivor *s)
     else
         print_text(s);
     rw_arena_deinit(&arena);
-    rw_stored_topics_free(stored);
     return exit_code;
 }
 
@@ -142,18 +194,30 @@ static int lock_dir(const struct survivor *s, struct rw_file **ret_lock)
               : RW_EXIT_OK;
 }
 
-static int recover(const struct survivor *s)
+/* A log that has lost only its end is like one that was behind. */
+static bool needs_salvage(const struct survivor *s)
 {
+    struct rw_gap gap;
+    return s->end.end == 0 ||
+           (rw_remains_find_gap(&s->log.remains, 0, &gap) && gap.from < s->end.end);
+}
+
+static int recover(struct survivor *s)
+{
+    if (needs_salvage(s) && !rw_cli_has(s->cli, "salvage"))
+        return rw_cli_fail(s->cli, RW_EXIT_FAILED,
+                           "take another voter if there is one; else add --salvage to go on with "
+                           "what is left",
+                           "the metadata log in %s has lost records; nothing was changed", s->dir);
     const int refused =
         rw_cli_confirm(s->cli, "Are the other voters stopped, and shall this be the only one?");
     if (refused)
         return refused;
-    /* In this order: with a record of its own the log must never meet the old quorum again. */
-    int rc = rw_stored_quorum_begin_alone(rw_os_env(), s->dir);
+    const int rc = rw_survivor_recover(&s->log);
     if (rc == RW_E_UNSUPPORTED)
         return rw_cli_fail(s->cli, RW_EXIT_FAILED, "take a voter that Rollway has run",
                            "Apache Kafka had %s last", s->dir);
-    if (rc || (rc = rw_restore_skip_producer_ids(s->dir)) != RW_OK)
+    if (rc)
         return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "mend that, and run this command again",
                            "cannot write in %s: %s", s->dir, rw_code_text(rc));
     rw_cli_note(s->cli, "node %d is the only voter from its next start on. " RW_RESTORE_NEXT_STEPS,
@@ -174,17 +238,18 @@ static int run_recover(struct rw_cli *cli)
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s", err.text);
     s.id = identity.node_id;
-    if (rw_cli_has(cli, "dry"))
-        return preview(&s);
-    int exit_code = lock_dir(&s, &lock);
+    const bool is_dry = rw_cli_has(cli, "dry");
+    int exit_code = is_dry ? RW_EXIT_OK : lock_dir(&s, &lock);
     exit_code = exit_code ? exit_code : preview(&s);
-    exit_code = exit_code ? exit_code : recover(&s);
+    exit_code = exit_code || is_dry ? exit_code : recover(&s);
+    rw_survivor_deinit(&s.log);
     rw_file_close(lock);
     return exit_code;
 }
 
 static const struct rw_option options[] = {
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what may be lost; the node may be running", NULL},
+    {"salvage", 0, RW_OPT_FLAG, NULL, "go on though the metadata log has lost records", NULL},
     {"yes", 'y', RW_OPT_FLAG, NULL, "do not ask", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
@@ -204,6 +269,10 @@ const struct rw_command rw_cmd_cluster_quorum_recover = {
             "stopped controller; of several, take the one whose log ends in the latest epoch, and "
             "then at the highest offset. The command shows what may be lost, and asks. From its "
             "next start on the node is the only voter, with the settings that it had.\n"
+            "\n"
+            "It also repairs the damaged metadata log of a single broker. One wrong bit in a batch "
+            "is corrected. Topics whose records in that log are lost are taken from their "
+            "directories, without their settings. The damaged log is kept as *-stray.\n"
             "\n"
             "No other voter may start with its old metadata log again: most of them together "
             "would go on as a second cluster.",

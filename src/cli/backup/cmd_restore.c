@@ -21,13 +21,15 @@
 #include <string.h>
 #include "base/json.h"
 #include "base/mem.h"
+#include "broker/controller/producer_floor.h"
 #include "broker/quorum/stored_quorum.h"
 #include "broker/quorum/stored_topics.h"
+#include "broker/quorum/survivor.h"
 #include "cli/backup/generations.h"
 #include "cli/backup/in_bucket.h"
+#include "cli/backup/next_steps.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/piece_reader.h"
-#include "cli/backup/restore_ids.h"
 #include "cli/backup/restore_metadata.h"
 #include "cli/backup/restore_readers.h"
 #include "cli/backup/users.h"
@@ -37,6 +39,7 @@
 #include "cli/log/common.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
+#include "meta/rollback.h"
 #include "os/os.h"
 
 #define COPY_RECORDS                                                                               \
@@ -318,7 +321,11 @@ static int check_topic(struct restore *r, const struct rw_backup_log *log, const
 
 static int leave_metadata(struct restore *r, const char *data_dir)
 {
-    const int rc = rw_restore_leave_producer_floor(data_dir);
+    const struct rw_env *env = rw_os_env();
+    int rc =
+        rw_producer_floor_write(env, data_dir, rw_rollback_producer_id(rw_wall_ms(env->clock)));
+    if (!rc)
+        rc = rw_survivor_fit_marks(env, data_dir);
     if (rc)
         return restore_failed(r, data_dir, rc);
     rw_cli_note(r->cli,
@@ -340,11 +347,11 @@ static int renew_metadata(struct restore *r, const struct rw_backup_log *log, co
     int rc = r->begins_alone ? rw_stored_quorum_begin_alone(rw_os_env(), data_dir) : RW_OK;
     if (!rc)
         rc = rw_restore_add_to_metadata(r->cli, data_dir, &r->backup, &r->users);
-    if (!rc)
-        rc = rw_restore_skip_producer_ids(data_dir);
     bool is_tiered = false;
     if (!rc)
         rc = rw_restore_mark_copy(data_dir, &is_tiered);
+    if (!rc)
+        rc = rw_survivor_renew(rw_os_env(), data_dir);
     if (!rc && is_tiered)
         rw_cli_note(r->cli, "the restored cluster only reads the bucket of cold storage. When the "
                             "old one will not return, run 'rollway cold restore --take-over'");

@@ -22,6 +22,9 @@ test('broker/metalog', executable('test_broker_metalog', 'test_metalog.c',
 test('broker/quorum', executable('test_broker_quorum', 'test_quorum.c',
   dependencies: [broker, sim, dep_cmocka]))
 
+test('broker/remains', executable('test_broker_remains', 'test_remains.c',
+  dependencies: [broker, sim, dep_cmocka]))
+
 test('broker/journal files', executable('test_broker_journal_file', 'test_journal_file.c',
   dependencies: [broker, sim, dep_cmocka]))
 

@@ -1,0 +1,197 @@
+#!/usr/bin/python3
+"""Voters whose metadata logs are damaged, and brokers whose controllers have gone back in time."""
+
+import glob
+import os
+import shutil
+
+from kit import Cluster, main, numbered, same, scenario, step, text_of, until, values
+from kit import metadata_log as log
+from kit.health import is_healthy, is_reported
+
+RECORDS = numbered("r", 20)
+TOPICS = ["first", "billing", "orders"]
+QUICK = {"controller_quorum_fetch_timeout_ms": 500, "controller_quorum_election_timeout_ms": 200}
+
+
+def with_topics(**keys):
+    c = Cluster(voters=3, **QUICK, **keys)
+    for topic in TOPICS:
+        c.create(topic)
+        c.write(topic, [topic])
+    end = c.quorum()["high_watermark"]
+
+    def all_have_it():
+        return all(v["log_end_offset"] >= end for v in c.quorum()["current_voters"])
+
+    until(all_have_it, "a voter stays behind")
+    return c
+
+
+def is_repaired(c):
+    for topic in TOPICS:
+        same([topic], values(c.read(topic)), topic)
+        for node in c.voters:
+            until(lambda: log.is_intact(node, topic), f"{node} has no intact {topic}")
+    is_healthy(c)
+
+
+@scenario("all voters are killed, and each is damaged in another place: they repair each other")
+def _():
+    c = with_topics()
+    c.kill()
+    log.scramble(c[1], "first")
+    log.scramble(c[2], "billing")
+    log.cut_at(c[3], "orders")
+    step("one alone changes nothing, and tells what it waits for")
+    before = log.contents(c[1])
+    c[1].start()
+    c[1].says("cause=metadata_damaged")
+    until(lambda: "metadata log is damaged" in c[1].get("/readyz")[1], "/readyz does not tell")
+    c[1].stop()
+    same(before, log.contents(c[1]), "its files")
+    c.start()
+    is_repaired(c)
+
+
+@scenario("only one voter has the newest records intact, and two have lost their logs' ends")
+def _():
+    c = with_topics()
+    c.kill()
+    log.cut_at(c[1], "billing")
+    os.remove(c[2].segments("__cluster_metadata")[0])
+    c.start()
+    is_repaired(c)
+
+
+@scenario("a voter whose snapshot or quorum-state is damaged is filled from the others")
+def _():
+    c = with_topics(metadata_log_max_record_bytes_between_snapshots=1)
+    c[1].stop()
+    log.scramble(c[1], "billing")
+    c.create("later", [(2, 3)])
+    c[1].start()
+    c.formed()
+    is_repaired(c)
+    c[2].stop()
+    os.truncate(log.folder(c[2]) + "/quorum-state", 0)
+    c[2].start()
+    c[2].says("this node has no vote")
+    c.formed()
+    is_repaired(c)
+
+
+@scenario("all voters are damaged while they run, and a broker that starts gets good records")
+def _():
+    c = with_topics(rollway_scrub_bytes_per_second=0)
+    for node in c.voters:
+        log.scramble(node, "billing")
+    active = c.active_controller()
+    c.add(4).start()
+    c.formed()
+    same(sorted(TOPICS), sorted(c[4].topics()), "its topics")
+    active.says("ended=metadata_damaged")
+    until(lambda: log.is_intact(active, "billing"), "the damage stays")
+
+
+def strays_of(node):
+    return glob.glob(node.data + "/t-0.*-stray")
+
+
+def move(c, replicas):
+    c.reassign("t", {0: replicas})
+    until(lambda: not c.moving() and c.partitions("t")[0].replicas == replicas, "no move")
+
+
+def gets_records_back(c, node):
+    """As docs/operations/quorum.md says."""
+    is_reported(c, node, "records_set_aside")
+    [stray] = strays_of(node)
+    exported = c.rollway("log", "export", "--read-committed", "-f", "json", stray)
+    c.create("back", [(node.id,)])
+    c.rollway("produce", "-f", "json", "-p", 0, "back", stdin=exported)
+    same(RECORDS, values(c.read("back")), "the records")
+
+
+@scenario("a partition has moved since the survivor left: its only copy is kept, and epochs grow")
+def _():
+    c = Cluster(voters=3, **QUICK)
+    c.add(4).start()
+    c.formed()
+    c.create("t", [(2,)])
+    c.create("led", [(2, 3, 1)])
+    c.write("t", RECORDS)
+    c[1].stop()
+    move(c, [4])
+    for leader in (3, 2) * 3:
+        c.lead("led", {0: leader})
+        c.write("led", ["before"])
+    epoch = c.partitions("led")[0].epoch
+    c.kill()
+    for node in c[2], c[3]:
+        shutil.rmtree(log.folder(node))
+    c[1].rollway("cluster", "quorum", "recover", "--yes", c[1].data)
+    c.start()
+    gets_records_back(c, c[4])
+    c.write("led", ["after"])
+    assert c.partitions("led")[0].epoch > epoch, "the leader epoch has gone back"
+    same(["before"] * 6 + ["after"], values(c.read("led")), "the records")
+
+
+@scenario("the controller's disk is put back, and nobody says so: a moved partition is kept")
+def _():
+    c = Cluster()
+    c.create("t", [(1,)])
+    c.write("t", RECORDS)
+    c.controller.stop()
+    shutil.copytree(c.controller.data, "old")
+    c.controller.start()
+    for replicas in [2], [3], [2], [3]:
+        move(c, replicas)
+    epoch = c.partitions("t")[0].epoch
+    c.kill()
+    shutil.rmtree(c.controller.data)
+    os.rename("old", c.controller.data)
+    c.controller.start()
+    for node in c.brokers:
+        node.start()
+        c.formed()
+    c.controller.says("the metadata has gone back")
+    gets_records_back(c, c[3])
+    assert c.partitions("t")[0].epoch > epoch, "the leader epoch has gone back"
+
+
+@scenario("a broker that runs while the controller is restored stops, and keeps its records")
+def _():
+    c = Cluster()
+    c.controller.stop()
+    c.controller.rollway("log", "backup", c.controller.data, "saved")
+    c.controller.start()
+    c.create("t", [(1,)])
+    c.write("t", RECORDS)
+    for node in c[2], c[3], c.controller:
+        node.kill()
+    shutil.rmtree(log.folder(c.controller))
+    c.controller.rollway("log", "restore", "saved/__cluster_metadata-0", log.folder(c.controller))
+    c.controller.start()
+    c[1].ends()
+    assert "r-19" in text_of(c[1].segments("t")[0]), "the records are gone"
+    for node in c.brokers:
+        node.start()
+    c.formed()
+    gets_records_back(c, c[1])
+
+
+@scenario("a replica that has moved while its broker was down is deleted at the start")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2)])
+    c.write("t", RECORDS)
+    c[1].stop()
+    move(c, [2, 3])
+    c[1].start()
+    c.formed()
+    same([], glob.glob(c[1].data + "/t-0*"), "what is left")
+
+
+main()
