@@ -29,8 +29,9 @@ static const struct {
     [RW_SIM_UNCLEAN_ELECTIONS] = {"unclean-elections", 10},
     [RW_SIM_EAGER_PRODUCERS] = {"eager-producers", 30},
     [RW_SIM_DELETIONS] = {"deletions", 8},
-    [RW_SIM_BALANCING] = {"balancing", 0}, /* plan.c chooses it */
-    [RW_SIM_TIERED] = {"tiered", 0},       /* this too */
+    [RW_SIM_BALANCING] = {"balancing", 0},       /* plan.c chooses it */
+    [RW_SIM_TIERED] = {"tiered", 0},             /* this too */
+    [RW_SIM_METADATA_ROT] = {"metadata-rot", 0}, /* and this */
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)

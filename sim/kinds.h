@@ -30,6 +30,8 @@ enum rw_sim_kind {
     RW_SIM_DELETIONS,
     RW_SIM_BALANCING,
     RW_SIM_TIERED,
+    /* Every voter's disk damages other records. (cluster/metadata_rot.c) */
+    RW_SIM_METADATA_ROT,
     RW_SIM_KINDS
 };
 

@@ -12,6 +12,7 @@
 #include "sim/cluster/bucket.h"
 #include "sim/cluster/faults.h"
 #include "sim/cluster/lies.h"
+#include "sim/cluster/metadata_rot.h"
 #include "sim/cluster/outage.h"
 #include "sim/cluster/sickness.h"
 
@@ -113,6 +114,7 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
     rw_sim_work_add();
     rw_sim_storm_begin();
     rw_sim_lies_begin();
+    rw_sim_metadata_rot_begin();
     rw_sim_sickness_begin();
     rw_sim_bucket_storm_begin();
     rw_sim_world_run(rw_sim_plan.storm_us);

@@ -2,6 +2,7 @@
 #include "sim/checks/quorum.h"
 
 #include <inttypes.h>
+#include "base/order.h"
 #include "broker/controller/controller_private.h"
 
 static struct {
@@ -9,6 +10,7 @@ static struct {
     int32_t epoch;                 /* the highest that had a leader */
     int leader, incarnation;
     struct rw_raft_mark written[RW_SIM_NODES + 1], durable[RW_SIM_NODES + 1]; /* by node */
+    int64_t kept[RW_SIM_NODES + 1]; /* by node: below this, committed and durable */
 } seen;
 
 void rw_sim_quorum_checks_begin(void)
@@ -43,6 +45,12 @@ static void note_log(int node, const struct rw_raft *r)
         seen.written[node] = own;
     if (r->durable == last.end)
         seen.durable[node] = last;
+    seen.kept[node] = rw_max(seen.kept[node], rw_min(r->committed, r->durable));
+}
+
+bool rw_sim_quorum_has_committed(int node, int64_t below)
+{
+    return seen.kept[node] >= below;
 }
 
 bool rw_sim_quorum_can_spare(int node)

@@ -8,5 +8,7 @@ void rw_sim_quorum_checks_begin(void);
 void rw_sim_check_controller(const struct rw_sim_node *n, const struct rw_shard *s);
 /* NULL: one leads, and all controllers know that its whole log is committed. */
 const char *rw_sim_why_quorum_unsettled(void);
+/* The node has these records on its disk, and they are committed. */
+bool rw_sim_quorum_has_committed(int node, int64_t below);
 /* A majority of the voters has on other disks all that this node has of the metadata log. */
 bool rw_sim_quorum_can_spare(int node);
