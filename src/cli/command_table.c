@@ -45,6 +45,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_cluster_quorum_remove,
     &rw_cmd_cluster_quorum_recover,
     &rw_cmd_cluster_backup,
+    &rw_cmd_cluster_restore,
     &rw_cmd_cluster_config_get,
     &rw_cmd_cluster_config_set,
     &rw_cmd_backup_list,

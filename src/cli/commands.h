@@ -58,6 +58,7 @@ extern const struct rw_command rw_cmd_quota_set;              /* access/cmd_quot
 extern const struct rw_command rw_cmd_quota_remove;           /* access/cmd_quota.c */
 extern const struct rw_command rw_cmd_log_backup;             /* backup/cmd_backup.c */
 extern const struct rw_command rw_cmd_cluster_backup;         /* backup/cmd_cluster_backup.c */
+extern const struct rw_command rw_cmd_cluster_restore;        /* backup/cmd_cluster_restore.c */
 extern const struct rw_command rw_cmd_backup_list;            /* backup/cmd_generations.c */
 extern const struct rw_command rw_cmd_backup_verify;          /* backup/cmd_generations.c */
 extern const struct rw_command rw_cmd_backup_prune;           /* backup/cmd_generations.c */

@@ -37,6 +37,8 @@ cli_sources = files(
   'log/replica.c', 'log/difference.c', 'log/cmd_compare.c', 'backup/cluster.c', 'backup/rights.c',
   'backup/place.c', 'backup/generations.c', 'backup/piece_reader.c', 'backup/verify.c', 'backup/keep.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cluster_settings.c', 'backup/loss.c', 'backup/pieces.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',
+  'backup/record_reader.c', 'backup/restore_contents.c', 'backup/restore_plan.c', 'backup/restore_bucket.c', 'backup/restore_access.c', 'backup/restore_settings.c',
+  'backup/restore_records.c', 'backup/restore_positions.c', 'backup/cmd_cluster_restore.c',
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
   'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',

@@ -141,6 +141,10 @@ def _():
     assert "is damaged" in back_up(b, "--keep-last", 1, status=8)
     rollway("backup", "prune", "backup", "--forget", newest)
     same(3, len(generations()))
+    manifests = sorted(glob.glob("backup/generations/*"))
+    shutil.copy(manifests[-1], "backup/generations/29990101T000000.000Z.manifest")
+    assert "in the future" in back_up(b, "--keep-within", "30d", status=8)
+    same(5, len(generations()))
 
 
 @scenario("a run that is killed, or meets another, spoils nothing")

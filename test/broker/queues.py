@@ -657,4 +657,16 @@ def _():
     same(0, b.counter("expired_records"))
 
 
+@scenario("a restored queue goes on at its first unfinished record")
+def _():
+    b = Queue(records=20)
+    member = Member(b)
+    same([(0, 9, 1)], member.fetch(10))
+    same("NONE", member.ack((0, 3, ACCEPT), (5, 9, ACCEPT)))
+    b.run("cluster", "backup", "backup")
+    new = Queue()
+    new.run("cluster", "restore", "backup", "--yes")
+    same((4, 16), new.position())
+
+
 main()

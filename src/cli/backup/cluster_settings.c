@@ -117,8 +117,8 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
         return rw_client_no_memory(&c->client->err);
     int rc = rw_backup_describe_settings(
         c->client, id, (struct rw_meta_resource){BROKER, .name = rw_str(name)}, arena, &all);
-    if (rw_code_is_connection(
-            rc)) /* a broker that is down must not keep the backup from being made */
+    /* A broker that has just gone down must not keep the backup from being made. */
+    if (rc && rc != RW_E_CANCELED)
         return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "any settings of broker %d alone", id);
     for (int32_t i = 0; !rc && all && i < all->n_configs; i++)
         if (all->configs[i].config_source == OF_ONE_BROKER)

@@ -121,7 +121,8 @@ static int write_metrics(const struct rw_cluster_copy *c, const char *path)
                   "ended well began.\n"
                   "# TYPE rollway_backup_last_success_timestamp_seconds gauge\n"
                   "rollway_backup_last_success_timestamp_seconds{cluster_id=\"%s\"} %" PRId64 "\n",
-                  c->client->cluster->cluster_id, c->now.manifest.made_ms / 1000);
+                  c->client->cluster->cluster_id,
+                  rw_min(c->now.manifest.made_ms, rw_wall_ms(rw_os_env()->clock)) / 1000);
     const int rc =
         text.failed ? RW_E_NOMEM : rw_file_replace(rw_os_env(), path, text.p, text.n, true);
     rw_buf_deinit(&text);

@@ -40,6 +40,7 @@
 #include "log/checkpoint.h"
 #include "log/log.h"
 #include "meta/rollback.h"
+#include "meta/tiering.h"
 #include "os/os.h"
 
 #define COPY_RECORDS                                                                               \
@@ -319,6 +320,20 @@ static int check_topic(struct restore *r, const struct rw_backup_log *log, const
                               : "there is no such topic or partition");
 }
 
+/* Also if that cannot be told. */
+static bool has_tiered_topics(const char *data_dir)
+{
+    struct rw_stored_topics *stored = NULL;
+    const struct rw_meta_topic *t = NULL;
+    if (rw_stored_topics_read(rw_os_env(), data_dir, &stored))
+        return true;
+    for (size_t at = 0; (t = rw_map_next(&rw_stored_topics_image(stored)->by_id, &at));)
+        if (rw_settings_are_tiered(t->configs, t->n_configs))
+            break;
+    rw_stored_topics_free(stored);
+    return t != NULL;
+}
+
 static int leave_metadata(struct restore *r, const char *data_dir)
 {
     const struct rw_env *env = rw_os_env();
@@ -333,6 +348,11 @@ static int leave_metadata(struct restore *r, const char *data_dir)
                 "all together. If they still run, empty %s instead: the node copies all from them. "
                 "If this backup is all that is left, restore it with --alone",
                 data_dir);
+    if (has_tiered_topics(data_dir))
+        rw_cli_note(r->cli,
+                    "before they start, give all brokers rollway.cold.restored.ms=%" PRId64
+                    ": then they only read the bucket until 'rollway cold restore --take-over'",
+                    rw_wall_ms(rw_os_env()->clock));
     return RW_EXIT_OK;
 }
 

@@ -3,11 +3,10 @@
  * empty may have the old cluster id, and clients create topics with the old names at once. But
  * topic ids are random, so one that is still there proves that the metadata has survived.
  *
- * A cluster without such a proof must have each partition's offsets, as after a restore.
+ * A cluster without such a proof must have each topic and its offsets, as after a restore.
  */
 #include "cli/backup/cluster.h"
 
-#include <inttypes.h>
 #include "base/text.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/verify.h"
@@ -68,30 +67,42 @@ static int end_of_namesake(struct rw_cluster_copy *c, const struct rw_backup_log
                : RW_OK;
 }
 
+/* One without records has settings, and its cluster may have had users and ACLs. */
+static bool find_missing_topic(const struct rw_cluster_copy *c, char ret_name[RW_FACT_BYTES])
+{
+    const char *text;
+    for (size_t at = 0; (text = rw_backup_next_fact(&c->before.manifest, RW_FACT_TOPIC, &at));) {
+        (void)snprintf(ret_name, RW_FACT_BYTES, "%.*s", (int)strcspn(text, " "), text);
+        if (rw_backup_rank(ret_name) == 1 && !rw_cluster_topic(c->client->cluster, ret_name))
+            return true;
+    }
+    return false;
+}
+
 static int check_new_life(struct rw_cluster_copy *c)
 {
     const struct rw_backup *before = &c->before.manifest;
-    const struct rw_backup_log *first = NULL;
-    size_t n_lost = 0;
+    char topic[RW_FACT_BYTES];
+    const char *first = NULL;
     int rc = RW_OK;
-    for (size_t i = 0; !rc && i < before->n; i++) {
+    for (size_t i = 0; !rc && !first && i < before->n; i++) {
         int64_t end = 0;
         if (has_records_of_clients(&before->logs[i]) &&
-            !(rc = end_of_namesake(c, &before->logs[i], &end)) && end < before->logs[i].end &&
-            n_lost++ == 0)
-            first = &before->logs[i];
+            !(rc = end_of_namesake(c, &before->logs[i], &end)) && end < before->logs[i].end)
+            first = before->logs[i].name;
     }
+    if (!first && find_missing_topic(c, topic))
+        first = topic;
     if (!rc && first && !c->accepts_loss)
         return rw_cli_fail(c->client->cli, RW_EXIT_UNHEALTHY,
                            "restore it with rollway cluster restore; if the records are to be "
                            "gone, back up once with --accept-loss",
-                           "no backup was made: the cluster has begun anew, and lacks the records "
-                           "that generation %s has in %s (partitions in all: %zu)",
-                           c->before.name.id, first->name, n_lost);
+                           "no backup was made: the cluster has begun anew, and lacks what "
+                           "generation %s has, such as %s",
+                           c->before.name.id, first);
     if (!rc && first)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
-                                    "the cluster began anew without %s (partitions in all: %zu)",
-                                    first->name, n_lost);
+        rc = rw_cluster_copy_remark(
+            c, RW_FACT_LOST, "what the cluster lacked when it began anew, such as %s", first);
     return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
 

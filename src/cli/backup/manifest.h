@@ -57,7 +57,7 @@ struct rw_backup_log {
     /* Of a generation. */
     struct rw_uuid topic_id;
     int32_t epoch; /* the latest leader epoch of its batches */
-    uint32_t seam; /* tells its last batch from another at the same offsets; 0: not known */
+    uint32_t seam; /* tells its last record from another at the same offset; 0: not known */
     bool is_compacted;
 };
 

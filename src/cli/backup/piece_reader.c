@@ -1,6 +1,7 @@
 /* See piece_reader.h. */
 #include "cli/backup/piece_reader.h"
 
+#include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/order.h"
 #include "log/log.h"
@@ -74,6 +75,16 @@ int rw_piece_reader_next(struct rw_piece_reader *r)
         if (rw_batch_last_offset(&r->batch) >= r->from)
             return 1;
     }
+}
+
+uint32_t rw_backup_record_crc(const struct rw_record *record)
+{
+    uint8_t numbers[16];
+    rw_store_be64(numbers, (uint64_t)record->offset);
+    rw_store_be64(numbers + 8, (uint64_t)record->timestamp);
+    uint32_t crc = rw_crc32c(0, numbers, sizeof(numbers));
+    crc = record->key.p ? rw_crc32c(crc, record->key.p, record->key.n) : crc;
+    return record->value.p ? rw_crc32c(crc, record->value.p, record->value.n) : crc;
 }
 
 /* ---- into a log ---- */

@@ -28,6 +28,9 @@ void rw_piece_reader_deinit(struct rw_piece_reader *r);
 /* 1, or 0 at the end. RW_E_CORRUPT, RW_E_NOT_FOUND, RW_E_CANCELED, or a failure to read. */
 int rw_piece_reader_next(struct rw_piece_reader *r);
 
+/* Tells it from another record, however its batch is cut and compressed. */
+uint32_t rw_backup_record_crc(const struct rw_record *record);
+
 /* Where its first piece begins, which for a tiered log may be above its start. */
 int64_t rw_pieces_begin(const struct rw_backup_log *log);
 /* Makes the log anew in the empty directory `to`, with its indexes, producers and leader epochs. */

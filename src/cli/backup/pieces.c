@@ -1,19 +1,18 @@
 /*
  * One partition of a generation. Its pieces are those of the generation before, and a new one with
- * what has come since. What is compared is the log's end and its last batch then, the "seam":
+ * what has come since. What is compared is the log's end and its last record then, the "seam":
  *
  *   the partition               pieces                                reported
  *   goes on from the seam       the old ones, and the new records
  *   is compacted                all is fetched, and cut as before,
  *                               so unchanged pieces keep their names
  *   ends below the seam         the old ones alone                    each time, until it is
- * accepted has another batch there     all is fetched                        once, as a loss
+ * accepted has another record there    all is fetched                        once, as a loss
  */
 #include "cli/backup/cluster.h"
 
 #include <inttypes.h>
-#include "base/assert.h"
-#include "base/crc32c.h"
+#include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/piece_reader.h"
@@ -37,15 +36,18 @@ struct taking {
     int64_t fetched_from;
 };
 
-/* Not the checksum: cold storage compresses batches anew. */
-static uint32_t seam_of(const struct rw_batch *b)
+/* Of its last record, and not its own checksum: cold storage compresses batches anew. 0: it has
+ * none that can be read. */
+static uint32_t seam_of(struct rw_slice batch)
 {
-    const int64_t fields[] = {b->base_offset,   b->leader_epoch, b->last_offset_delta,
-                              b->max_timestamp, b->producer_id,  b->base_sequence};
-    uint8_t bytes[sizeof(fields)];
-    for (size_t i = 0; i < RW_COUNT(fields); i++)
-        rw_store_be64(bytes + 8 * i, (uint64_t)fields[i]);
-    return rw_crc32c(0, bytes, sizeof(bytes)) | 1;
+    struct rw_records records = {0};
+    struct rw_record record = {.offset = -1}, next;
+    int rc = rw_records_open(&records, batch.p, batch.n);
+    while (rc >= 0 && (rc = rw_records_next(&records, &next)) == 1)
+        record = next;
+    const uint32_t seam = rc || record.offset < 0 ? 0 : rw_backup_record_crc(&record) | 1;
+    rw_records_deinit(&records);
+    return seam;
 }
 
 /* ---- 1. what is wanted, and what the generation before has of it ---- */
@@ -98,7 +100,7 @@ static int check_seam(struct taking *k, struct rw_replica_reader *r, int64_t wan
         return RW_OK;
     r->at = last;
     const int read = rw_replica_next(r, &k->copy->client->err);
-    if (read < 0 || (read == 1 && seam_of(&r->batch) == k->old->seam))
+    if (read < 0 || (read == 1 && seam_of(r->bytes) == k->old->seam))
         return read < 0 ? read : RW_OK;
     return note_loss(k, "now has another record at offset", last);
 }
@@ -197,17 +199,19 @@ static int fetch_rest(struct taking *k, struct rw_replica_reader *r)
 
 static int read_seam(const struct rw_backup_plan *p, uint32_t *ret_seam)
 {
-    uint8_t header[RW_BATCH_HEADER_SIZE];
     struct rw_log_range range;
-    struct rw_batch batch;
     size_t n = 0;
     int rc = rw_log_read(p->log, p->end - 1, INT64_MAX, 1, true, &range);
     if (rc)
         return rc;
-    rc = range.n ? rw_file_read_at(range.file, range.at, header, sizeof(header), &n) : RW_OK;
+    uint8_t *batch = rw_alloc(range.n + 1);
+    rc = !batch    ? RW_E_NOMEM
+         : range.n ? rw_file_read_at(range.file, range.at, batch, range.n, &n)
+                   : RW_OK;
     rw_log_range_release(&range);
-    if (!rc && rw_batch_decode(header, n, &batch) == RW_OK)
-        *ret_seam = seam_of(&batch);
+    if (!rc && n > 0)
+        *ret_seam = seam_of(rw_slice(batch, n));
+    rw_free(batch);
     return rc;
 }
 

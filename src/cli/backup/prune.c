@@ -11,6 +11,8 @@
 #include "cli/backup/verify.h"
 #include "os/os.h"
 
+enum { CLOCK_SKEW_MS = 3600000 };
+
 struct pruning {
     struct rw_backup_place *place;
     const struct rw_prune_args *args;
@@ -63,6 +65,14 @@ static int decide(struct pruning *p)
     }
     if (status)
         return status;
+    /* All later ones follow it by milliseconds, and the rule would take them for one day's. */
+    const struct rw_generation *newest = &p->all.at[p->all.n - 1];
+    if (!rw_keep_rule_is_empty(rule) &&
+        newest->made_ms > rw_wall_ms(rw_os_env()->clock) + CLOCK_SKEW_MS)
+        return rw_cli_fail(
+            cli, RW_EXIT_UNHEALTHY,
+            "set the clock, or remove such generations with rollway backup prune --forget",
+            "nothing was removed, because generation %s lies in the future", newest->id);
     rw_keep_decide(rw_keep_rule_is_empty(rule) ? &everything : rule, p->items, p->all.n);
     if (forgotten != SIZE_MAX)
         p->items[forgotten].why = NULL;

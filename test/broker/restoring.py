@@ -1,0 +1,190 @@
+"""`rollway cluster restore` into a running broker: restoring.py ROLLWAY"""
+
+import glob
+import json
+import os
+
+from kit import Broker, errors, main, numbered, rollway, same, scenario, until, values
+from kit.bucket import NAME, Bucket, refusal
+from kit.group_requests import commit
+from kit.kwire import batch
+from kit.txn_requests import Producer
+
+FEW = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+
+
+def restore(b, *more, status=0, place="backup"):
+    done = b.try_rollway("cluster", "restore", place, "-y", *more)
+    same(status, done.returncode, done.stderr)
+    return done.stdout + done.stderr
+
+
+def seen(b, topic="t"):
+    return b.rollway("consume", topic, "-o", "start", "-e", "--read-committed", "-f", "json")
+
+
+def backed_up(*settings):
+    b = Broker(*FEW, *settings)
+    b.create("t")
+    b.write("t", numbered("r", 20))
+    b.rollway("cluster", "backup", "backup")
+    return b
+
+
+@scenario("committed records keep their offsets, times and codecs, across gaps")
+def _():
+    old = Broker(*FEW)
+    old.create("t")
+    old.create("stamped", message_timestamp_type="LogAppendTime")
+    for codec in "none", "zstd", "lz4":
+        for topic in "t", "stamped":
+            old.rollway("produce", topic, "-z", codec, "-H", "a=b", stdin=codec * 99 + "\nnext\n")
+    old.delete_records("t", 0, 1)
+    for name, commits in ("committed", True), ("aborted", False), ("open", None):
+        p = Producer(old, name)
+        p.init()
+        p.write("t", 0, name.encode())
+        p.add_offsets("job")
+        same("NONE", p.commit_offset("job", "t", len(name) - 4))
+        if commits is not None:
+            same("NONE", p.end(commits))
+            until(lambda: p.state().startswith("Complete"), "the markers")
+    old.rollway("cluster", "backup", "backup")
+    new = Broker(*FEW, "log.retention.hours=1")
+    plan = json.loads(new.rollway("cluster", "restore", "backup", "--dry", "--json"))
+    same([("stamped", "create", 6), ("t", "create", 10)],
+         [(row["topic"], row["action"], row["offsets"]) for row in plan])
+    same([], new.topics())
+    assert "t gets retention.ms=604800000" in restore(new)
+    for topic in "t", "stamped":
+        same(seen(old, topic), seen(new, topic))
+        same(old.configs(topic), new.configs(topic))
+    same((1, 11), (new.start_of("t"), new.write("t", ["new"])))
+    same({0: 5}, new.committed("job", "t", [0]))
+    same(2, restore(new).count("keep"))
+    new.rollway("log", "verify", new.data)
+
+
+@scenario("a deleted topic comes back into a cluster in use, and no offset is given twice")
+def _():
+    b = backed_up()
+    first = json.loads(rollway("backup", "list", "backup", "--json"))[0]["generation"]
+    b.write("t", ["later"])
+    until(lambda: not errors(b.coordinator("readers").ask(
+        "OffsetCommit", 8, **commit("readers", "t", {0: 7}))), "the offset is not taken")
+    b.create("other")
+    b.rollway("cluster", "backup", "backup")
+    wanted = b.read("t")
+    restore(b, "t", "--suffix", ".old", "-g", first)
+    same((wanted[:20], 21), (b.read("t.old"), b.write("t.old", ["new"])))
+    b.delete("t")
+    assert "t-0 was deleted" in b.try_rollway("cluster", "backup", "backup").stderr
+    hint = restore(b, "t", status=5)
+    generation = hint.split("--generation ")[1].split()[0]
+    b.create("t")
+    b.write("t", ["a stranger"])
+    assert "other records" in restore(b, "t", "-g", generation, status=7)
+    same(["a stranger"], values(b.read("t")))
+    b.delete("t")
+    b.create("t")  # as a client does that asks for it
+    assert "continue" in restore(b, "t", "-g", generation)
+    same({0: 7}, b.committed("readers", "t", [0]))
+    same(wanted, b.read("t"))
+
+
+@scenario("an interrupted restore keeps producers out, and goes on where it was")
+def _():
+    old, bucket, url = backed_up(), Bucket(), f"s3://{NAME}/backup"
+    sets = [word for one in bucket.settings()[2:] for word in ("--set", one)]
+    for _ in range(3):
+        old.write("t", [os.urandom(300000).hex()])
+        old.rollway("cluster", "backup", url, *sets, env={"TMPDIR": old.dir})
+    new = Broker(*FEW)
+
+    def fail_midway(kind):
+        has_begun = kind == "GET" and "t" in new.topics() and new.end("t") > 0
+        return refusal(403, "AccessDenied") if has_begun else None
+
+    old.write("t", ["last"])
+    old.rollway("cluster", "backup", url, *sets, env={"TMPDIR": old.dir})
+    with bucket.spoiled(fail_midway):
+        assert "goes on from here" in restore(new, *sets, place=url, status=4)
+    assert 0 < new.end("t") < old.end("t")
+    same("MESSAGE_TOO_LARGE", new.produce("t", 0, ["too early"])[0])
+    new.restart()
+    assert "continue" in restore(new, *sets, place=url)
+    same(old.read("t"), new.read("t"))
+    same(old.configs("t"), new.configs("t"))
+
+
+@scenario("a compacted topic loses no deletion between two generations, and keeps its gaps")
+def _():
+    old = Broker("log.cleaner.backoff.ms=20")
+    old.create("t", cleanup_policy="compact", segment_ms=1, delete_retention_ms=0,
+               min_cleanable_dirty_ratio=0, min_insync_replicas=2)
+    for key in "stays", "goes":
+        old.write("t", [key], key=key)
+    old.rollway("cluster", "backup", "backup")
+    old.write("t", [None], key="goes")
+
+    def is_clean():
+        old.write("t", ["filler"], key="filler")
+        return all(r.key != "goes" for r in old.read("t"))
+
+    until(is_clean, "the tombstone stays")
+    old.rollway("cluster", "backup", "backup")
+    new = Broker("log.cleaner.enable=false")
+    restore(new)
+    same(["stays"], [v for v in values(new.read("t")) if v != "filler"])
+    same(old.end("t"), new.end("t"))
+
+
+@scenario("damage in the backup is found before anything is changed")
+def _():
+    backed_up()
+    (piece,) = glob.glob("backup/data/t-0/*")
+    with open(piece, "r+b") as f:
+        f.write(b"\1")
+    new = Broker()
+    assert piece in restore(new, status=8)
+    same([], new.topics())
+
+
+@scenario("a batch keeps its offsets only in a closed topic, and only at its end")
+def _():
+    b = Broker()
+    topic_id = b.create("t")
+
+    def write_at(offset):
+        data = batch([b"restored"])
+        data = offset.to_bytes(8, "big") + data[8:12] + b"\xff\xff\xff\xfe" + data[16:]
+        rows = [{"topic_id": topic_id, "partition_data": [{"index": 0, "records": data}]}]
+        got = b.ask("Produce", 13, acks=-1, timeout_ms=60000, topic_data=rows, unlimited=True)
+        return got["responses"][0]["partition_responses"][0]["error_message"]
+
+    assert "max.message.bytes is 0" in write_at(0)
+    b.configure("t", max_message_bytes=0)
+    same(None, write_at(0))
+    for offset in 0, 2:
+        assert "where the log ends" in write_at(offset)
+    same(["restored"], values(b.read("t")))
+
+
+@scenario("offsets that no batch can span are skipped in several")
+def _():
+    old, far = Broker(), 5 << 30
+    old.create("t")
+    old.write("t", ["first"])
+    old.stop()
+    for path in glob.glob(old.data + "/t-0/0*"):
+        os.remove(path)
+    with open(f"{old.data}/t-0/{far:020}.log", "wb") as f:
+        f.write(far.to_bytes(8, "big") + batch([b"far"])[8:])
+    old.start()
+    old.rollway("cluster", "backup", "backup")
+    new = Broker()
+    restore(new, "--keep-expired")
+    same((far, [(far, None, "far")]), (new.start_of("t"), new.read("t")))
+
+
+main()

@@ -1,0 +1,124 @@
+#!/usr/bin/python3
+"""Clusters are lost, and restored as docs/operations/backups.md says."""
+
+import json
+
+from kit import SPREAD, Broker, Cluster, main, numbered, options, same, scenario, step, until
+from kit import values, write_file
+from kit.bucket import Bucket
+from kit.logins import SCRAM_MODULE
+from kit.security import authority
+
+KEY = ("--passphrase-file", "backup.key")
+QUICK = {"controller_quorum_fetch_timeout_ms": 500, "controller_quorum_election_timeout_ms": 200}
+TOPICS = ("orders", "single", "_schemas", "__of_a_later_feature")
+
+
+def as_ann():
+    login = f'{SCRAM_MODULE} username="ann" password="her own";'
+    lines = ["security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-512",
+             "sasl.jaas.config=" + login, "ssl.truststore.type=PEM",
+             "ssl.truststore.location=" + authority().crt]
+    return "--command-config", write_file("ann.properties", "\n".join(lines) + "\n")
+
+
+def what_clients_see(c):
+    def told(*words):
+        return json.loads(c.rollway(*words, "--json"))
+
+    seen = {kind: told(kind, "list") for kind in ("user", "acl", "quota")}
+    seen["for all brokers"] = c[1].describe(4, "")[1]
+    seen["of the queue"] = c.rollway("group", "config", "workers")
+    for group in "billing", "workers":
+        seen[group] = [{**p, "lag_ms": 0} for p in told("group", "describe", group)["partitions"]]
+    for topic in TOPICS:
+        partitions = c.settled(topic)
+        seen[topic] = (
+            [len(p.replicas) for p in partitions], c[1].configs(topic),
+            [(c.start_of(topic, i), c.end(topic, i)) for i in range(len(partitions))],
+            sorted(c.rollway("consume", topic, "-o", "start", "-e", "-f", "json").splitlines()),
+        )
+    seen["ann reads"] = c.rollway("consume", "orders", "-p", 0, "-o", "start", "-e", *as_ann())
+    c.rollway("consume", "single", "-e", *as_ann(), status=4)
+    return seen
+
+
+@scenario("a secured cluster of three is lost, and clients see all as it was")
+def _():
+    options.secured = True
+    keys = {"listener.name.client.sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512"}
+    c = Cluster(voters=3, log_retention_hours=8760, **QUICK, **keys)
+    c.create("orders", SPREAD, max_message_bytes=77777, rollway_search="off")
+    c.create("single", [(2,)], min_insync_replicas=1)
+    c.create("_schemas", [(3, 1)], cleanup_policy="compact")
+    c.create("__of_a_later_feature")
+    for partition in range(3):
+        c.write("orders", numbered("order", 10), partition)
+    for topic in TOPICS[1:]:
+        c.write(topic, ["one"], key="k")
+    for words in (
+        "topic trim orders -p 1 -o 4 -y",
+        "consume orders -g billing -o start -e",
+        "group config workers share.auto.offset.reset=earliest",
+        "group reset workers -t orders --to 5",
+        "cluster config set log.segment.bytes=64MiB",
+        "acl allow ann consumer -t orders -g billing",
+        "quota set user=ann consumer_byte_rate=10MB",
+    ):
+        c.rollway(*words.split())
+    c.rollway("user", "set", "ann", stdin="her own\n")
+    c.write("orders", ["unread"])
+    write_file("backup.key", "open sesame\n")
+    c.rollway("cluster", "backup", *KEY, "--keep-daily", 14, "backup")
+    before = what_clients_see(c)
+
+    step("all disks are lost, and the nodes come up empty, without the retention in their files")
+    c.kill()
+    del c.keys["log.retention.hours"]
+    for node in c.nodes:
+        node.wipe()
+    c.start()
+    c.rollway("cluster", "backup", *KEY, "--keep-daily", 14, "backup", status=8)
+    c.rollway("cluster", "restore", *KEY, "backup", "--yes")
+    for what, seen in what_clients_see(c).items():
+        same(before[what], seen, what)
+    c.rollway("cluster", "backup", *KEY, "--keep-daily", 14, "backup")
+    same(11, c.write("orders", ["new"]))
+
+
+def tiered_broker(bucket):
+    return Broker(*bucket.settings(), "rollway.cold.lag.ms=100", "offsets.topic.num.partitions=1",
+                  "remote.log.manager.task.interval.ms=50", http=True)
+
+
+@scenario("the bucket adds what is newer than the backup, and the backup what the bucket lacks")
+def _():
+    bucket = Bucket()
+    old = tiered_broker(bucket)
+    old.create("plain")
+    for topic in "t", "behind":
+        old.create(topic, remote_storage_enable="true", retention_ms=-1)
+    for topic in "plain", "t", "behind":
+        old.write(topic, numbered(topic, 10))
+    old.rollway("consume", "t", "-g", "readers", "-o", "start", "-e")
+    until(lambda: old.metric("rollway_cold_lag_bytes") == 0, "records wait for the bucket")
+    old.configure("behind", remote_log_copy_disable="true")
+    old.write("behind", ["only in the backup"])
+    old.rollway("cluster", "backup", "backup")
+    old.write("t", ["only in the bucket"])
+    old.create("later", remote_storage_enable="true")
+    old.write("later", ["a later topic"])
+    stored = lambda text: any(text in data for data in list(bucket.objects.values()))  # noqa: E731
+    until(lambda: all(any(f"-{end:020}-" in key for key in list(bucket.objects)) for end in (1, 11))
+          and stored(b"\6later"), "the last records or the state stay behind")
+    wanted = {topic: old.read(topic) for topic in ("plain", "t", "behind", "later")}
+    old.kill()
+    new = tiered_broker(bucket)
+    new.rollway("cluster", "restore", "backup", "--yes")
+    for topic, records in wanted.items():
+        same(values(records), values(new.read(topic)), topic)
+        same(len(records), new.write(topic, ["new"]), topic)
+    same({0: 10}, new.committed("readers", "t", [0]))
+
+
+main()
