@@ -253,6 +253,10 @@ if command -v systemd-analyze >/dev/null; then
     sed "s|^ExecStart=|ExecStart=$work|; /^User=/d; /^Group=/d" "$unit" >"$work/rollway.service"
     told=$(systemd-analyze verify --man=no "$work/rollway.service" 2>&1 | grep rollway || true)
     [ -z "$told" ] || fail "systemd-analyze: $told"
+    cp "${unit%/*}/rollway-backup.timer" "$work"
+    sed "s|^ExecStart=|ExecStart=$work|; /^User=/d; /^Group=/d" "${unit%/*}/rollway-backup.service" >"$work/rollway-backup.service"
+    told=$(systemd-analyze verify --man=no "$work"/rollway-backup.{service,timer} 2>&1 | grep rollway || true)
+    [ -z "$told" ] || fail "systemd-analyze: $told"
 fi
 
 # Completion, as the shells load it.

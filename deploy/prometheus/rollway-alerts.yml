@@ -54,6 +54,17 @@ groups:
           summary: '{{ $labels.instance }} has segments that have waited half an hour for the bucket'
           description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
 
+      - alert: RollwayBackupIsOld
+        # From `rollway cluster backup --metrics-file`, or from kube-state-metrics for the chart's CronJob, which may never have succeeded.
+        expr: >-
+          time() - (rollway_backup_last_success_timestamp_seconds
+            or max by (namespace, cronjob) (kube_cronjob_status_last_successful_time{cronjob=~".*rollway-backup"})
+            or max by (namespace, cronjob) (kube_cronjob_created{cronjob=~".*rollway-backup"})) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: the last good backup is {{ $value | humanizeDuration }} old
+          description: The output of its last run says why. `rollway backup list` shows what can be restored.
+
       - alert: RollwayPartitionsOffline
         expr: rollway_kafka_partitions_offline > 0
         for: 1m

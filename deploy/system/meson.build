@@ -1,8 +1,12 @@
 # The system service: unit, user, configuration file. Their places are those of systemd with the prefixes /usr and /usr/local.
 prefix = get_option('prefix')
 config = prefix / get_option('sysconfdir') / 'rollway' / 'server.properties'
-configure_file(input: 'rollway.service.in', output: 'rollway.service', install_dir: prefix / 'lib/systemd/system',
-  configuration: {'bindir': prefix / get_option('bindir'), 'config': config})
+places = {'bindir': prefix / get_option('bindir'), 'config': config,
+          'backup_config': prefix / get_option('sysconfdir') / 'rollway' / 'backup.env'}
+foreach unit : ['rollway.service', 'rollway-backup.service']
+  configure_file(input: unit + '.in', output: unit, install_dir: prefix / 'lib/systemd/system', configuration: places)
+endforeach
+install_data('rollway-backup.timer', install_dir: prefix / 'lib/systemd/system')
 install_data('rollway.sysusers', rename: 'rollway.conf', install_dir: prefix / 'lib/sysusers.d')
 meson.add_install_script('install.sh', config, files('server.properties'), prefix / 'lib/sysusers.d/rollway.conf')
 

@@ -66,6 +66,8 @@ def _():
         "set clusterId": {"kafkaControllers": {"servers": ["c:9094"]}},
         "needs auth.secret": {"auth": {"allow": {"a": [["all"]]}}},
         "name and endpoint": {"bucket": {"name": "logs"}},
+        "either claim or url": {"backup": {"schedule": "@daily"}},
+        "needs bucket.endpoint": {"backup": {"schedule": "@daily", "url": "s3://b/p"}},
         "set by the chart": {"config": {"node.id": 1}},
     }.items():
         done = helm("template", "a", **values)
@@ -129,9 +131,14 @@ def _():
     ends = ["TCP-LISTEN:9000,bind=10.0.0.254,fork", store.endpoint.replace("http://", "TCP:")]
     keys = f"[default]\naws_access_key_id={KEY}\naws_secret_access_key={SECRET}\n"
     k.secret("keys", {"credentials": keys})
+    k.secret("phrase", {"passphrase": "open sesame"})
+    backup = {"schedule": "@daily", "url": f"s3://{NAME}/backup", "passphraseSecret": "phrase"}
     k.install("cold", replicas=1, voters=1, config={**SMALL, "rollway.cold.lag.ms": 100},
-              bucket={"name": NAME, "endpoint": "http://10.0.0.254:9000", "secret": "keys"})
+              bucket={"name": NAME, "endpoint": "http://10.0.0.254:9000", "secret": "keys"},
+              backup=backup)
     (pod,) = k.pods("cold")
+    nightly = k.api("/apis/batch/v1/~/cronjobs/cold-rollway-backup")["spec"]["jobTemplate"]
+    job = Pod(k, "cold-backup", nightly["spec"]["template"]["spec"])
     k.stop()
     spawn(["socat", *ends], "socat.log")
     start([pod])
@@ -139,6 +146,8 @@ def _():
     pod.run("rollway", "topic", "create", "t", "-c", "remote.storage.enable=true")
     pod.run("rollway", "produce", "t", stdin="old\n")
     until(lambda: any(key.startswith(SPACE + "/cold/") for key in list(store.objects)), "no object")
+    job.run(*job.container["command"])
+    assert any(key.startswith("backup/generations/") for key in list(store.objects))
 
 
 def add_monitors(k):

@@ -130,7 +130,7 @@ class Pod:
         self._lay_out(root)
         for mount in self.container["volumeMounts"]:
             os.makedirs(folder := root + mount["mountPath"], exist_ok=True)
-            if mount["name"] not in volumes:
+            if mount["name"] not in volumes or "emptyDir" in volumes[mount["name"]]:
                 os.chown(folder, 10001, 10001)
                 continue
             for name, text in kubernetes.files(volumes[mount["name"]]).items():

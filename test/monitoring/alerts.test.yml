@@ -167,6 +167,27 @@ tests:
               summary: a has segments that have waited half an hour for the bucket
               description: They stay on the disk meanwhile. `rollway cold check` tries the bucket.
 
+  - name: backups that are old, that have never succeeded, and that are fresh
+    interval: 1h
+    input_series:
+      - {series: 'rollway_backup_last_success_timestamp_seconds{instance="old"}', values: '0x30'}
+      - {series: 'rollway_backup_last_success_timestamp_seconds{instance="fresh"}', values: '0+3600x30'}
+      - {series: 'kube_cronjob_created{namespace="n", cronjob="never-rollway-backup"}', values: '0x30'}
+      - {series: 'kube_cronjob_created{namespace="n", cronjob="fresh-rollway-backup"}', values: '0x30'}
+      - {series: 'kube_cronjob_status_last_successful_time{namespace="n", cronjob="fresh-rollway-backup"}', values: '0+3600x30'}
+      - {series: 'kube_cronjob_created{namespace="n", cronjob="database-backup"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 25h, alertname: RollwayBackupIsOld, exp_alerts: []}
+      - eval_time: 27h
+        alertname: RollwayBackupIsOld
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: old}
+            exp_annotations: &old_backup
+              summary: the last good backup is 1d 3h 0m 0s old
+              description: The output of its last run says why. `rollway backup list` shows what can be restored.
+          - exp_labels: {severity: warning, namespace: "n", cronjob: never-rollway-backup}
+            exp_annotations: *old_backup
+
   - name: a cluster in trouble, and one that had a short election
     interval: 1m
     input_series:

@@ -141,6 +141,7 @@ def _():
                 if not prometheus.api("/api/v1/label/%s/values" % label, **{"match[]": match}):
                     wrong.append("variable %s has no values" % v["name"])
     there = set(prometheus.api("/api/v1/label/__name__/values"))
+    there.add("rollway_backup_last_success_timestamp_seconds")  # a command writes it to a file
     for group in prometheus.api("/api/v1/rules")["groups"]:
         for rule in group["rules"]:
             missing = stack.names_in(rule["query"]) - there

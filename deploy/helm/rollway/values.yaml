@@ -74,6 +74,18 @@ serviceMonitor:
   labels: {}
   interval: 15s
 
+# A CronJob that runs `rollway cluster backup`, into a volume or into a bucket.
+backup:
+  # Such as "17 3 * * *". Without it there is no backup.
+  schedule: ""
+  # An existing PersistentVolumeClaim.
+  claim: ""
+  # s3://BUCKET/PREFIX, at bucket.endpoint and with the credentials of the nodes.
+  url: ""
+  # A secret with the key `passphrase`. Without it the users are left out.
+  passphraseSecret: ""
+  options: [--keep-daily=14, --keep-weekly=8]
+
 # How long a pod that is to end waits for a yes from `rollway cluster may-stop`.
 mayStopWaitSeconds: 1800
 

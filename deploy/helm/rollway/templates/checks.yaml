@@ -20,7 +20,13 @@
 {{- if and (eq $v.external.type "LoadBalancer") (not (contains "{node}" $v.external.host)) }}
 {{- fail "external.host must give each node's load balancer a name, such as kafka-{node}.example.org" }}
 {{- end }}
-{{- if and (or $v.bucket.name $v.bucket.endpoint $v.bucket.secret) (not (and $v.bucket.name $v.bucket.endpoint)) }}
+{{- if and $v.backup.schedule (eq (empty $v.backup.claim) (empty $v.backup.url)) }}
+{{- fail "backup: set either claim or url" }}
+{{- end }}
+{{- if and $v.backup.url (not $v.bucket.endpoint) }}
+{{- fail "backup.url needs bucket.endpoint" }}
+{{- end }}
+{{- if and (or $v.bucket.name (and (not $v.backup.url) (or $v.bucket.endpoint $v.bucket.secret))) (not (and $v.bucket.name $v.bucket.endpoint)) }}
 {{- fail "bucket: set both name and endpoint" }}
 {{- end }}
 {{- range list "node.id" "cluster.id" "process.roles" "controller.quorum.voters" "listeners" "advertised.listeners" "log.dirs" }}
