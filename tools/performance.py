@@ -262,6 +262,13 @@ def memory() -> str:
     return f"{text}\n{origin('memory')}"
 
 
+def backup() -> str:
+    text = "| | Rollway | goal |\n|---|--:|--:|\n"
+    for r in results_of("backup")[1:]:
+        text += f"| {r['case']} | {r['rollway']:.3g} | {r.get('goal', '')} |\n"
+    return f"{text}\n{origin('backup')}"
+
+
 def section(name: str) -> str:
     shown = [r for r in results_of(name) if str(r.get("beside")).startswith("Kafka")]
     return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
@@ -289,7 +296,7 @@ def cases_in(text: str) -> set[str]:
 
 def renewed(block: re.Match[str]) -> str:
     special = {"headlines": headlines, "goals": lambda: goals("cluster"),
-               "sickness": lambda: goals("sickness"), "memory": memory}
+               "sickness": lambda: goals("sickness"), "memory": memory, "backup": backup}
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "

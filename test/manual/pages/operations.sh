@@ -2,8 +2,7 @@
 mkdir /backup
 broker
 seq 3 | rollway produce t
-before 'log restore'
+before 'cluster restore'
 rollway topic delete t --yes
-rollway topic create t
-run 'log export'
+confirm 'cluster restore'
 same "$(seq 3)" "$(rollway consume t -o start -e)"

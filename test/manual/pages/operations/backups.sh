@@ -1,13 +1,46 @@
 # shellcheck shell=bash
-has_records() { same "$(seq 3)" "$(rollway consume t -o start -e)"; }
+has_records() { same "$(seq 3)" "$(rollway consume "${1:-t}" -o start -e)"; }
+lose_all() {
+    serve stop m3 m2 m1
+    rm -r /machines/*/var/lib/rollway
+}
 
 mkdir /backup
+echo 'open sesame' >backup.key
+three_machines
+export ROLLWAY_BROKERS=m1:9092
+seq 3 | rollway produce t
+run 'cluster backup'
+lose_all
+serve start m1 m2 m3
+healthy
+confirm 'cluster restore'
+has_records
+
+before 'was deleted'
+rollway topic delete t --yes
+confirm 'was deleted'
+confirm '--suffix'
+has_records
+has_records t.old
+
+lose_all
+run 'log restore'
+serve start m1
+eventually rollway topic describe t
+serve start m2 m3
+healthy
+run 'cluster grow'
+has_records
+lose_all
+
+unset ROLLWAY_BROKERS
 broker
 seq 3 | rollway produce t
-before 'log restore'
+before 'into an empty'
 stop
 rm -r /var/lib/rollway
-run 'log restore'
+run 'into an empty'
 mv /var/lib/rollway/t-0 old-t-0
 run /var/lib/rollway/t-0
 broker
@@ -16,20 +49,4 @@ has_records
 rollway topic delete t --yes
 rollway topic create t
 run 'log export'
-has_records
-stop
-
-rm -r /backup/rollway
-three_machines
-export ROLLWAY_BROKERS=m1:9092
-seq 3 | rollway produce t
-run 'cluster backup'
-serve stop m3 m2 m1
-rm -r /machines/*/var/lib/rollway
-run 'log restore'
-serve start m1
-eventually rollway topic describe t
-serve start m2 m3
-healthy
-run 'cluster grow'
 has_records
