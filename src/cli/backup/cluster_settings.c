@@ -43,9 +43,9 @@ int rw_backup_describe_settings(struct rw_cli_client *client, int32_t node,
     if (rc)
         return rc;
     if (m->n_results != 1 || m->results->error_code)
-        return rw_client_fail(&client->err, RW_E_BROKER, "the settings of '%.*s' are not told: %s",
-                              of.name.n, of.name.p,
-                              rw_kerr_name(m->n_results == 1 ? m->results->error_code : -1));
+        return rw_client_fail(
+            &client->err, RW_E_BROKER, "the settings of '%.*s' are not told: %s", of.name.n,
+            of.name.p, m->n_results == 1 ? rw_kerr_name(m->results->error_code) : "no answer");
     *ret_settings = m->results;
     return RW_OK;
 }

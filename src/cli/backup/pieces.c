@@ -313,11 +313,11 @@ static int stage(struct taking *k, struct rw_replica_reader *r, int *ret_code)
             return keep_old(k, r->end);
         rc = note_loss(k, "now ends at", r->end);
     }
-    if (!rc && k->can_share)
+    if (!rc && k->old && k->can_share)
         rc = check_seam(k, r, wanted);
     if (rc || r->end == 0)
         return rc;
-    if (k->can_share && (*ret_code = share_pieces(k, wanted)) != RW_OK)
+    if (k->old && k->can_share && (*ret_code = share_pieces(k, wanted)) != RW_OK)
         return NOT_SHARED;
     rc = fetch_rest(k, r);
     if (!rc && wanted > r->start && (k->log.files.n == 0 || rw_pieces_begin(&k->log) > r->start)) {
