@@ -108,6 +108,13 @@ class DiskFaults:
 
     # ---- recovery ----
 
+    def remove_strays(self):
+        """The history's checker tells if any of their records was acknowledged."""
+        for node in self.cluster.nodes:
+            for folder in glob.glob(node.data + "/*-stray"):
+                step(f"{folder} is removed")
+                shutil.rmtree(folder)
+
     def recover(self, node):
         """A node may refuse to run on what it finds. It then gets a new disk, once."""
         said, replaced = [""], []
@@ -125,6 +132,8 @@ class DiskFaults:
                 if all(n.get("/readyz")[0] == 200 for n in self.cluster.nodes):
                     done = node.try_rollway("cluster", "health", "-e")
                     said[0] = done.stdout + done.stderr
+                    if "[records_set_aside]" in said[0]:
+                        self.remove_strays()
                     return done.returncode == 0
             said[0] = "a node is not ready"
             return False
