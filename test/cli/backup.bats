@@ -119,7 +119,7 @@ refused() {
         [ "$status" -eq 1 ]
         [ ! -e back ]
     done
-    sed -i 's/^rollway-backup 2/rollway-backup 3/' saved/rollway-backup.manifest
+    sed -i 's/^rollway-backup 2/rollway-backup 9/' saved/rollway-backup.manifest
     run "$RW_BIN" log restore saved back
     [ "$status" -eq 1 ]
     [[ "$output" == *"another version"* ]]
