@@ -94,6 +94,21 @@ def _():
     until(lambda: log.is_intact(active, "billing"), "the damage stays")
 
 
+@scenario("the only controller refuses its damaged log, and the cluster goes on after the repair")
+def _():
+    c = Cluster()
+    c.create("billing")
+    c.write("billing", RECORDS)
+    c.kill()
+    log.flip_bit(c.controller, "billing")
+    c.controller.start()
+    c.controller.ends_saying("cluster quorum recover")
+    c.controller.rollway("cluster", "quorum", "recover", "--yes", c.controller.data)
+    c.start()
+    same(20, c.write("billing", ["next"]), "the next offset")
+    same(RECORDS + ["next"], values(c.equal_replicas("billing")[0]), "the records")
+
+
 def strays_of(node):
     return glob.glob(node.data + "/t-0.*-stray")
 
@@ -179,6 +194,21 @@ def _():
     for node in c.brokers:
         node.start()
     c.formed()
+    gets_records_back(c, c[1])
+
+
+@scenario("a running broker keeps a replica that was taken from it after an election without it")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=0)
+    c.create("t", [(2, 1)], min_insync_replicas=1)
+    c.write("t", RECORDS)
+    c[1].pause()
+    until(lambda: c.partitions("t")[0].isr == [2], "it stays in sync")
+    c[2].kill()
+    c[2].start()
+    until(lambda: c[2].offset("t")[0] == "NONE", "node 2 does not lead")
+    move(c, [2, 3])
+    c[1].resume()
     gets_records_back(c, c[1])
 
 

@@ -381,12 +381,14 @@ static int settle_state(struct rw_quorum *q)
         replace_lost_state(q);
         return RW_OK;
     }
-    rw_diag(env->diag, RW_WARN, "quorum",
-            is_short ? "the metadata log has lost committed records: this node has no vote until "
-                       "it has copied them from a leader"
-                     : "this node begins the quorum anew as its only voter: start the others with "
-                       "empty folders, and run 'rollway cluster grow'",
-            rw_kv_int("log_end", rw_raft_end(&q->raft)));
+    if (is_short || q->former.n > 1)
+        rw_diag(env->diag, RW_WARN, "quorum",
+                is_short
+                    ? "the metadata log has lost committed records: this node has no vote until "
+                      "it has copied them from a leader"
+                    : "this node begins the quorum anew as its only voter: start the others "
+                      "without their old metadata logs, and run 'rollway cluster grow'",
+                rw_kv_int("log_end", rw_raft_end(&q->raft)));
     const int rc = rw_log_flush(q->store.log, NULL);
     q->state.begins_alone = false;
     rw_quorum_note_state(q);

@@ -11,23 +11,11 @@
 
 struct rw_stored_topics {
     struct rw_meta meta;
-    struct rw_stored_end end;
+    int64_t end;
 };
 
-static struct rw_stored_end end_of(const struct rw_metalog *store, struct rw_slice batches)
-{
-    struct rw_stored_end end = {.offset = rw_log_end(store->log)};
-    struct rw_batch b;
-    while (batches.n > 0 && rw_batch_check(batches.p, batches.n, &b) == RW_OK) {
-        end.epoch = b.leader_epoch;
-        end.changed_ms = b.max_timestamp;
-        batches = rw_slice(batches.p + rw_batch_size(&b), batches.n - rw_batch_size(&b));
-    }
-    return end;
-}
-
 static int read_batches(const struct rw_env *env, const char *data_dir, struct rw_buf *batches,
-                        struct rw_stored_end *ret_end)
+                        int64_t *ret_end)
 {
     struct rw_metalog store;
     rw_buf_clear(batches);
@@ -35,7 +23,7 @@ static int read_batches(const struct rw_env *env, const char *data_dir, struct r
     if (!rc && !store.log)
         rc = RW_E_NOT_FOUND;
     if (!rc)
-        *ret_end = end_of(&store, rw_slice(batches->p, batches->n));
+        *ret_end = rw_log_end(store.log);
     (void)rw_metalog_close(&store); /* read-only: nothing to lose */
     return rc;
 }
@@ -92,7 +80,7 @@ const struct rw_meta *rw_stored_topics_image(const struct rw_stored_topics *topi
     return &topics->meta;
 }
 
-struct rw_stored_end rw_stored_topics_end(const struct rw_stored_topics *topics)
+int64_t rw_stored_topics_end(const struct rw_stored_topics *topics)
 {
     return topics->end;
 }

@@ -7,13 +7,6 @@
 struct rw_meta;
 struct rw_stored_topics;
 
-/* Where the log ended that they were read from. */
-struct rw_stored_end {
-    int64_t offset;
-    int32_t epoch;
-    int64_t changed_ms; /* of its last record */
-};
-
 /* Writes nothing, and may run beside the broker. RW_E_NOT_FOUND: there is no metadata log. */
 RW_MUST int rw_stored_topics_read(const struct rw_env *env, const char *data_dir,
                                   struct rw_stored_topics **ret_topics);
@@ -25,5 +18,6 @@ int32_t rw_stored_topics_replicas(const struct rw_stored_topics *topics, const c
 /* Is it the metadata of a broker that has no others beside it? */
 bool rw_stored_topics_are_of_one_broker(const struct rw_stored_topics *topics);
 const struct rw_meta *rw_stored_topics_image(const struct rw_stored_topics *topics);
-struct rw_stored_end rw_stored_topics_end(const struct rw_stored_topics *topics);
+/* Where the log ended that they were read from. */
+int64_t rw_stored_topics_end(const struct rw_stored_topics *topics);
 void rw_stored_topics_free(struct rw_stored_topics *topics);

@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include "base/json.h"
 #include "broker/quorum/survivor.h"
-#include "cli/backup/next_steps.h"
 #include "cli/commands.h"
 #include "cli/log/checkpoints.h"
 #include "cli/table.h"
@@ -220,7 +219,10 @@ static int recover(struct survivor *s)
     if (rc)
         return rw_cli_fail(s->cli, rw_cli_exit_of(rc), "mend that, and run this command again",
                            "cannot write in %s: %s", s->dir, rw_code_text(rc));
-    rw_cli_note(s->cli, "node %d is the only voter from its next start on. " RW_RESTORE_NEXT_STEPS,
+    rw_cli_note(s->cli,
+                "node %d is the only voter from its next start on. Start it first. If there were "
+                "other voters, move their __cluster_metadata-0 away, start them, and run 'rollway "
+                "cluster grow'. All nodes keep their partitions",
                 s->id);
     return RW_EXIT_OK;
 }

@@ -27,7 +27,6 @@
 #include "broker/quorum/survivor.h"
 #include "cli/backup/generations.h"
 #include "cli/backup/in_bucket.h"
-#include "cli/backup/next_steps.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/piece_reader.h"
 #include "cli/backup/restore_metadata.h"
@@ -376,7 +375,8 @@ static int renew_metadata(struct restore *r, const struct rw_backup_log *log, co
         rw_cli_note(r->cli, "the restored cluster only reads the bucket of cold storage. When the "
                             "old one will not return, run 'rollway cold restore --take-over'");
     if (!rc && r->begins_alone)
-        rw_cli_note(r->cli, "the restored node is the only voter. " RW_RESTORE_NEXT_STEPS);
+        rw_cli_note(r->cli, "the restored node is the only voter. For a cluster: start it first, "
+                            "then the others with empty folders, and run 'rollway cluster grow'");
     return rc ? restore_failed(r, log->name, rc) : RW_EXIT_OK;
 }
 

@@ -197,7 +197,7 @@ static int report_lost_metadata(struct rw_cli *cli, const char *data_dir,
 {
     struct rw_stored_topics *topics = NULL;
     const int rc = rw_stored_topics_read(rw_os_env(), data_dir, &topics);
-    const bool is_empty = !rc && lists_records(inv) && rw_stored_topics_end(topics).offset == 0;
+    const bool is_empty = !rc && lists_records(inv) && rw_stored_topics_end(topics) == 0;
     rw_stored_topics_free(topics);
     if (rc == RW_E_IO || rc == RW_E_NOMEM)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s/" RW_METADATA_LOG_NAME ": %s",
