@@ -1,3 +1,4 @@
+#!/usr/bin/python3
 """A single broker whose metadata log is damaged, or has gone back: metadata_damage.py ROLLWAY"""
 
 import glob
