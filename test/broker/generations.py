@@ -9,7 +9,7 @@ import shutil
 from kit import Broker, here, main, numbered, options, rollway, same, scenario, spawn, try_rollway
 from kit import text_of, until, values
 from kit.bucket import NAME, Bucket
-from kit.logins import connect, is_served, scram
+from kit.logins import PLAIN_MODULE, connect, is_served, scram
 from kit.process import write_file
 from kit.secured import Secured
 
@@ -192,6 +192,12 @@ def _():
     ask = {"resources": [{"resource_type": 100, "resource_name": "", "configuration_keys": None}]}
     (refused,) = b.log_in("viewer").ask("DescribeConfigs", 4, **ask)["results"]
     same((31, []), (refused["error_code"], refused["configs"]))
+    login = f'{PLAIN_MODULE} username="viewer" password="viewer-secret";'
+    viewer = write_file(here("viewer.properties"), "security.protocol=SASL_PLAINTEXT\n"
+                        f"sasl.mechanism=PLAIN\nsasl.jaas.config={login}\n")
+    as_viewer = ("cluster", "backup", "partial", "-b", b.address, "--command-config", viewer)
+    assert "topics that this user may not see" in b.try_rollway(*as_viewer).stderr
+    assert "need Alter" in b.rollway(*as_viewer, env={"ROLLWAY_BACKUP_PASSPHRASE": "x"}, status=4)
     back_up(b, "--passphrase-file", write_file(here("phrase"), "open sesame\n"))
     keys = b.ask("DescribeConfigs", 4, **ask)["results"][0]["configs"][0]["value"].encode()
     assert not any(keys in data or b"ann" in data for path, data in files().items()

@@ -3,13 +3,15 @@
 import glob
 import json
 import os
+import tarfile
 
-from kit import Broker, errors, main, numbered, rollway, same, scenario, until, values
+from kit import Broker, errors, here, main, numbered, rollway, same, scenario, until, values
 from kit.bucket import NAME, Bucket, refusal
 from kit.group_requests import commit
 from kit.kwire import batch
 from kit.txn_requests import Producer
 
+OLD_BACKUP = os.path.dirname(os.path.realpath(__file__)) + "/../compat/0.3.0/cluster/backup.tar.xz"
 FEW = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
 
 
@@ -137,6 +139,22 @@ def _():
     restore(new)
     same(["stays"], [v for v in values(new.read("t")) if v != "filler"])
     same(old.end("t"), new.end("t"))
+
+
+@scenario("a backup of 0.3.0 is restored, goes on as generations, and is pruned like one")
+def _():
+    with tarfile.open(OLD_BACKUP) as archive:
+        archive.extractall()
+    rollway("log", "restore", "backup", here("whole"))
+    whole = Broker("log.retention.check.interval.ms=1d", data=here("whole"))
+    new = Broker("log.retention.check.interval.ms=1d", *FEW)
+    assert "gets retention.ms=-1" in restore(new, "--no-acls")
+    same(seen(whole, "orders"), seen(new, "orders"))
+    whole.rollway("cluster", "backup", "backup")
+    same("single", json.loads(rollway("backup", "list", "backup", "--json"))[0]["generation"])
+    whole.rollway("cluster", "backup", "backup", "--keep-last", 1)
+    same([], glob.glob("backup/*-0/*") + glob.glob("backup/*.manifest"))
+    rollway("backup", "verify", "backup")
 
 
 @scenario("damage in the backup is found before anything is changed")

@@ -2,15 +2,17 @@
 """Clusters are lost, and restored as docs/operations/backups.md says."""
 
 import json
+import os
 
 from kit import SPREAD, Broker, Cluster, main, numbered, options, same, scenario, step, until
-from kit import values, write_file
+from kit import spawn, text_of, values, write_file
 from kit.bucket import Bucket
 from kit.logins import SCRAM_MODULE
 from kit.security import authority
 
 KEY = ("--passphrase-file", "backup.key")
 QUICK = {"controller_quorum_fetch_timeout_ms": 500, "controller_quorum_election_timeout_ms": 200}
+LOCAL_START = -4  # for ListOffsets
 TOPICS = ("orders", "single", "_schemas", "__of_a_later_feature")
 
 
@@ -31,12 +33,13 @@ def what_clients_see(c):
     seen["of the queue"] = c.rollway("group", "config", "workers")
     for group in "billing", "workers":
         seen[group] = [{**p, "lag_ms": 0} for p in told("group", "describe", group)["partitions"]]
-    for topic in TOPICS:
-        partitions = c.settled(topic)
-        seen[topic] = (
-            [len(p.replicas) for p in partitions], c[1].configs(topic),
-            [(c.start_of(topic, i), c.end(topic, i)) for i in range(len(partitions))],
-            sorted(c.rollway("consume", topic, "-o", "start", "-e", "-f", "json").splitlines()),
+    for topic in told("topic", "describe", "--all", *TOPICS):
+        name = topic["topic"]
+        seen[name] = (
+            [(len(p["replicas"]), p["log_start_offset"], p["high_watermark"])
+             for p in topic["partitions"]],
+            c[1].configs(name),
+            sorted(c.rollway("consume", name, "-o", "start", "-e", "-f", "json").splitlines()),
         )
     seen["ann reads"] = c.rollway("consume", "orders", "-p", 0, "-o", "start", "-e", *as_ann())
     c.rollway("consume", "single", "-e", *as_ann(), status=4)
@@ -53,9 +56,9 @@ def _():
     c.create("_schemas", [(3, 1)], cleanup_policy="compact")
     c.create("__of_a_later_feature")
     for partition in range(3):
-        c.write("orders", numbered("order", 10), partition)
+        c.rollway("produce", "orders", "-p", partition, stdin="order\n" * 10)
     for topic in TOPICS[1:]:
-        c.write(topic, ["one"], key="k")
+        c.rollway("produce", topic, "-f", "%k:%v\n", stdin="key:value\n")
     for words in (
         "topic trim orders -p 1 -o 4 -y",
         "consume orders -g billing -o start -e",
@@ -86,9 +89,30 @@ def _():
     same(11, c.write("orders", ["new"]))
 
 
-def tiered_broker(bucket):
+@scenario("a leader dies during a restore, and each record comes back once")
+def _():
+    c = Cluster()
+    c.create("t")
+    for _ in range(3):
+        c.write("t", [os.urandom(300000).hex()])  # no two fit into one batch
+    wanted = c.read("t")
+    c.rollway("cluster", "backup", "backup")
+    c.delete("t")
+    c.create("t")
+    c[3].pause()  # so the first batch is written, and not acknowledged
+    words = [options.program, "cluster", "restore", "backup", "--yes", "-b", c[2].address]
+    run = spawn(words, "restore.out")
+    until(lambda: c[2].sizes().get(("t", 0)), lambda: text_of("restore.out"))
+    c[1].kill()
+    c[3].resume()
+    same(0, run.wait(), text_of("restore.out"))
+    same(wanted, c.read("t"))
+    same(3, c.write("t", ["new"]))
+
+
+def tiered_broker(bucket, *more):
     return Broker(*bucket.settings(), "rollway.cold.lag.ms=100", "offsets.topic.num.partitions=1",
-                  "remote.log.manager.task.interval.ms=50", http=True)
+                  "remote.log.manager.task.interval.ms=50", *more, http=True)
 
 
 @scenario("the bucket adds what is newer than the backup, and the backup what the bucket lacks")
@@ -119,6 +143,26 @@ def _():
         same(values(records), values(new.read(topic)), topic)
         same(len(records), new.write(topic, ["new"]), topic)
     same({0: 10}, new.committed("readers", "t", [0]))
+    assert "only in the bucket" in new.rollway("search", "bucket", "-t", "t")
+
+
+@scenario("a backup without the cold records needs their bucket, and says what another lacks")
+def _():
+    bucket = Bucket()
+    old = tiered_broker(bucket, "log.retention.check.interval.ms=50")
+    old.create("t", remote_storage_enable="true", segment_bytes=1024, local_retention_bytes=1)
+    for i in range(4):
+        old.write("t", [str(i) * 600])
+    until(lambda: old.end("t", 0, LOCAL_START) == 3, "the segments stay")
+    old.rollway("cluster", "backup", "backup", "--no-cold")
+    wanted = old.read("t")
+    old.rollway("cluster", "restore", "backup", "t", "--suffix", ".copy", "--yes")
+    same(wanted, old.read("t.copy"))
+    other = tiered_broker(Bucket())
+    said = other.rollway("cluster", "restore", "backup", "--yes", status=7)
+    assert "from 0 to below 3 are neither" in said, said
+    other.rollway("cluster", "restore", "backup", "--yes", "--no-cold")
+    same((3, wanted[3:]), (other.start_of("t"), other.read("t")))
 
 
 main()

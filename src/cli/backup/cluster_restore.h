@@ -88,7 +88,9 @@ int rw_cluster_restore_access(struct rw_cluster_restore *r);
 
 /* restore_settings.c: creates or closes a topic, with the settings that it had; opens it. */
 int rw_cluster_restore_close(struct rw_cluster_restore *r, struct rw_wanted_topic *t);
-int rw_cluster_restore_open(struct rw_cluster_restore *r, const struct rw_wanted_topic *t);
+/* After the last one it waits until the brokers know. */
+int rw_cluster_restore_open(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
+                            bool is_last);
 /* Its own or inherited value in the backup. Null: not known. */
 struct rw_str rw_cluster_restore_setting(const struct rw_cluster_restore *r,
                                          const struct rw_wanted_topic *t, const char *key);

@@ -154,15 +154,18 @@ static int write_records(struct rw_cluster_restore *r)
 
 static int write_topics(struct rw_cluster_restore *r)
 {
+    struct rw_wanted_topic *last = NULL;
     int status = RW_EXIT_OK;
     for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
-        if (!status && rw_topic_is_written(t))
+        if (!status && rw_topic_is_written(t)) {
             status = rw_cluster_restore_close(r, t);
+            last = t;
+        }
     status = status ? status : write_records(r);
     status = status ? status : rw_cluster_restore_positions(r);
     for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
         if (!status && rw_topic_is_written(t))
-            status = rw_cluster_restore_open(r, t);
+            status = rw_cluster_restore_open(r, t, t == last);
     if (status)
         rw_cli_note(r->cli, "unfinished topics take no writes; the same command goes on from here");
     return status;

@@ -179,9 +179,8 @@ static int send_all(struct filling *f)
     rc = rc ? rc : send_up_to(f, f->topic->goals[f->partition]);
     if (rc || !log)
         return rc;
-    const int64_t start = rw_cli_has(f->restore->cli, "no-cold") && !f->topic->keeps_settings
-                              ? rw_max(log->start, rw_pieces_begin(log))
-                              : log->start;
+    /* A partition that had nothing also begins behind the cold records that were given up. */
+    const int64_t start = end <= log->start ? rw_max(log->start, rw_pieces_begin(log)) : log->start;
     return start > 0 ? trim_start(f, start) : RW_OK;
 }
 

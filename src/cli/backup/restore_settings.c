@@ -2,16 +2,17 @@
  * inherited becomes its own setting where this cluster would give it another value. */
 #include "cli/backup/cluster_restore.h"
 
-#include <stdlib.h>
 #include "base/text.h"
 #include "broker/config/config.h"
 #include "cli/admin/describe_configs.h"
+#include "cli/backup/cluster.h"
+#include "cli/move/settings.h"
 #include "wire/backup.h"
 #include "wire/error.h"
 
 #define SOURCE_KEY "rollway.cold.source"
 
-enum { SET = 0, DELETE = 1, ANSWER_MS = 25000 };
+enum { SET = 0, DELETE = 1, ANSWER_MS = 25000, OPENING_TRIES_MAX = 20 };
 
 struct settings {
     struct rw_pair *at;
@@ -213,8 +214,33 @@ int rw_cluster_restore_close(struct rw_cluster_restore *r, struct rw_wanted_topi
                              : rw_cluster_restore_alter(r, resource_of(t), settings.at, settings.n);
 }
 
-int rw_cluster_restore_open(struct rw_cluster_restore *r, const struct rw_wanted_topic *t)
+/* Producers do not repeat a write that is refused for its size. A broker that does not answer
+ * learns the change before it leads anything. */
+static void await_opening(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
+                          int32_t node)
+{
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    for (int attempt = 0; attempt < OPENING_TRIES_MAX; attempt++) {
+        const struct rw_describe_configs_response_resource *all = NULL;
+        rw_arena_reset(&arena);
+        if (rw_backup_describe_settings(r->client, node, resource_of(t), &arena, &all) ||
+            rw_settings_number(all, RW_CLOSING_KEY, 1) > 0 ||
+            rw_cluster_backoff(r->client->cluster, attempt))
+            break;
+    }
+    rw_arena_deinit(&arena);
+}
+
+int rw_cluster_restore_open(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
+                            bool is_last)
 {
     const struct rw_pair opening = {RW_STR_LIT(RW_CLOSING_KEY), t->largest_batch};
-    return rw_cluster_restore_alter(r, resource_of(t), &opening, 1);
+    const struct rw_cluster *cluster = r->client->cluster;
+    const int status = rw_cluster_restore_alter(r, resource_of(t), &opening, 1);
+    /* Brokers learn changes in their order. */
+    for (int i = 0; !status && is_last && !rw_str_is(opening.value, "0") && i < cluster->n_nodes;
+         i++)
+        await_opening(r, t, cluster->nodes[i].id);
+    return status;
 }
