@@ -45,10 +45,8 @@ const struct rw_cold_row *rw_cold_rows_find(const struct rw_cold_rows *rows, int
 
 int64_t rw_cold_rows_reach(const struct rw_cold_rows *rows, int64_t from)
 {
-    for (size_t i = rw_cold_rows_seek(rows, from); rows && i < rows->n && rows->at[i].from <= from;
-         i++)
-        from = rows->at[i].to;
-    return from;
+    const struct rw_cold_row *row = rw_cold_rows_find(rows, from);
+    return row ? rows->at[RW_BISECT(i, rows->n, rows->at[i].gaps <= row->gaps) - 1].to : from;
 }
 
 static bool has_same_object(const struct rw_cold_row *a, const struct rw_cold_row *b)
@@ -121,7 +119,8 @@ static void add_row(struct rw_cold_rows *rows, const struct rw_cold_row *row)
         last->to = row->to;
         return;
     }
-    rows->at[rows->n++] = *row;
+    rows->at[rows->n] = *row;
+    rows->at[rows->n++].gaps = last ? last->gaps + (last->to < row->from) : 0;
     rows->array->used++;
     rows->bytes += row->object.size;
 }

@@ -23,6 +23,7 @@ struct rw_cold_row {
     struct rw_cold_object object;
     int64_t from, to; /* it counts for these offsets only; the object may have more on both sides */
     int64_t put_ms;   /* about when it was put: the age of records that have no time */
+    uint32_t gaps;    /* between the rows before it in its set; rows.c's */
     bool is_foreign;  /* another topic has put it: its batches are served with leader epoch 0 */
 };
 

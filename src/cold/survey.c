@@ -9,8 +9,6 @@
 #include "base/units.h"
 #include "cold/notes.h"
 
-enum { RIVALS_MAX = 2048 }; /* objects that are compared for one hole */
-
 int rw_cold_listing_add(struct rw_cold_listing *l, const struct rw_cold_name *name)
 {
     struct rw_cold_name *names = rw_array_grow(l->names, l->n, &l->cap, sizeof(*names));
@@ -192,33 +190,41 @@ static bool is_better(const struct rw_cold_name *a, const struct rw_cold_name *b
     return a->is_tail != b->is_tail ? b->is_tail : a->from < b->from;
 }
 
-/* Of the objects that have the offset before `at`, the one that was put last: where histories
+struct walk {
+    struct rw_cold_findings findings;
+    size_t cap;
+    int64_t at;     /* what lies above was looked at */
+    int64_t *reach; /* for each name, the highest end of a usable one up to it; made for a hole */
+};
+
+static int find_reaches(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
+                        struct walk *w)
+{
+    int64_t reach = s->start;
+    if (!(w->reach = rw_alloc_array(l->n + 1, sizeof(*w->reach))))
+        return RW_E_NOMEM;
+    for (size_t i = 0; i < l->n; i++)
+        w->reach[i] = reach =
+            rw_cold_is_usable(&l->names[i], s) ? rw_max(reach, l->names[i].to) : reach;
+    return RW_OK;
+}
+
+/* Of the objects that have the offset before w->at, the one that was put last: where histories
  * differ, the others were given up. If there is none, *ret_next is where the nearest ends. */
 static const struct rw_cold_name *choose(const struct rw_cold_listing *l,
-                                         const struct rw_cold_surveyor *s, int64_t at,
+                                         const struct rw_cold_surveyor *s, const struct walk *w,
                                          int64_t *ret_next)
 {
     const struct rw_cold_name *best = NULL;
-    size_t rivals = 0;
-    *ret_next = s->start;
-    for (size_t i = count_below(l, at); i-- > 0 && rivals < RIVALS_MAX;) {
+    const size_t n = count_below(l, w->at);
+    *ret_next = n > 0 ? w->reach[n - 1] : s->start;
+    for (size_t i = n; i-- > 0 && w->reach[i] >= w->at;) {
         const struct rw_cold_name *name = &l->names[i];
-        if (!rw_cold_is_usable(name, s))
-            continue;
-        rivals++;
-        if (name->to < at)
-            *ret_next = rw_max(*ret_next, name->to);
-        else if (!best || is_better(name, best, s))
+        if (name->to >= w->at && rw_cold_is_usable(name, s) && (!best || is_better(name, best, s)))
             best = name;
     }
     return best;
 }
-
-struct walk {
-    struct rw_cold_findings findings;
-    size_t cap;
-    int64_t at; /* what lies above was looked at */
-};
 
 static void note_present(struct walk *w, int64_t from)
 {
@@ -233,7 +239,9 @@ static int fill_hole(const struct rw_cold_listing *l, const struct rw_cold_surve
     const int64_t hole = before > 0 ? s->rows->at[before - 1].to : 0;
     struct rw_cold_findings *f = &w->findings;
     int64_t next;
-    const struct rw_cold_name *name = choose(l, s, w->at, &next);
+    if (!w->reach && find_reaches(l, s, w))
+        return RW_E_NOMEM;
+    const struct rw_cold_name *name = choose(l, s, w, &next);
     if (!name) {
         w->at = rw_max(next, hole);
         return RW_OK;
@@ -274,6 +282,7 @@ int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyo
             w.at = row->from; /* another object may be of another history */
         } else if (fill_hole(l, s, &w)) {
             rw_free(f->found);
+            rw_free(w.reach);
             return RW_E_NOMEM;
         }
     }
@@ -282,6 +291,7 @@ int rw_cold_survey(const struct rw_cold_listing *l, const struct rw_cold_surveyo
         f->found[f->n_found - 1 - i] = f->found[i];
         f->found[i] = last;
     }
+    rw_free(w.reach);
     f->first_present = rw_max(f->first_present, s->start);
     *ret_findings = *f;
     return RW_OK;

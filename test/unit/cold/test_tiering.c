@@ -296,6 +296,11 @@ static void a_set_grows_in_place_and_its_earlier_forms_stay(void **state)
         rows = more;
     }
     assert_in_range(copies, 1, 20);
+    struct rw_cold_rows *with_gap = with_row(rows, 1001, 1, 0);
+    assert_int_equal(rw_cold_rows_reach(with_gap, 500), 1000);
+    assert_int_equal(rw_cold_rows_reach(with_gap, 1000), 1000);
+    assert_int_equal(rw_cold_rows_reach(with_gap, 1001), 1002);
+    rw_cold_rows_unref(with_gap);
     rw_cold_rows_unref(rows);
 }
 
