@@ -186,6 +186,7 @@ broker_lib = static_library('rw_broker',
   'controller/refusal.c',
   'controller/policy.c',
   'controller/producer_floor.c',
+  'controller/restored.c',
   'controller/upkeep.c',
   'controller/open.c',
 

@@ -23,8 +23,9 @@ def broker_of(bucket, *more, **how):
     return Broker(*bucket.settings(), *QUICKLY, *more, http=True, **how)
 
 
-def cluster_of(bucket, *more):
-    return Cluster(**dict(one.split("=", 1) for one in [*bucket.settings(), *QUICKLY, *more]))
+def cluster_of(bucket, *more, **how):
+    keys = dict(one.split("=", 1) for one in [*bucket.settings(), *QUICKLY, *more])
+    return Cluster(**keys, **how)
 
 
 def fill(servers, n, topic="t"):
@@ -85,6 +86,33 @@ def _():
     copy.stop()
     same(before, set(bucket.objects))
     same(made, values(live.read("t")))
+
+
+@scenario("a cluster whose nodes were each restored from their own backup is a copy too")
+def _():
+    bucket = Bucket()
+    c = cluster_of(bucket, voters=3)
+    c.create("t", [(1, 2, 3)], **TIERED)
+    made = fill(c, 3)
+    until(lambda: states(bucket), "there is no state")
+    for node in c.nodes:
+        node.rollway("log", "backup", node.data, here(f"own{node.id}"))
+    c.kill()
+    for node in c.nodes:
+        node.wipe()
+        node.rollway("log", "restore", here(f"own{node.id}"), node.data)
+    c.start()
+    for value in "xy":
+        made.append(value * 800)
+        c.write("t", made[-1:])
+    health_says(c, "only reads the bucket")
+    c.rollway("cold", "restore", "--take-over")
+    step("a later election does not make it one again")
+    active = c.active_controller()
+    active.stop()
+    active.start()
+    made += fill(c, 2)
+    same(made, values(c.read("t")))
 
 
 @scenario("a copy takes up what came after its backup before it gives out an offset")
@@ -199,6 +227,7 @@ def _():
 def _():
     bucket = Bucket()
     b, made = begun(bucket)
+    until(lambda: len(b.segments("t")) == 1, "segments stay on the disk")
     b.kill()
     os.remove(b.data + "/t-0/rollway-cold-rows")
     b.start("rollway.cold.prefix=two/")

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/controller/controller.h"
+#include "broker/controller/restored.h"
 #include "broker/peer/peer.h"
 #include "broker/quorum/quorum.h"
 #include "meta/brokers.h"
@@ -73,6 +74,7 @@ struct rw_controller {
     struct rw_stall stall;
     struct rw_seekers seekers;
     int64_t producer_floor; /* producer_floor.h */
+    struct rw_restored restored;
     bool is_stopping;
     void (*stopped)(struct rw_shard *zero);
 };

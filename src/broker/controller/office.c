@@ -53,6 +53,8 @@ static void take_office(struct rw_controller *c)
     rw_arena_init(&arena, 0);
     int rc = rw_controller_decide_first(c, &list, NULL);
     if (rc == RW_OK)
+        rc = rw_restored_decide(c->restored, &c->image, &list);
+    if (rc == RW_OK)
         rc = rw_controller_write(c, &list);
     rw_arena_deinit(&arena);
     if (rc == RW_E_FULL) /* it resigns */

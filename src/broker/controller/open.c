@@ -106,6 +106,8 @@ int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err)
     if (rc == RW_OK)
         rc = rw_producer_floor_read(b->env, rw_config_broker(b->config)->log_dirs,
                                     &c->producer_floor, ret_err);
+    if (rc == RW_OK)
+        rc = rw_restored_read(b->env, rw_config_broker(b->config)->log_dirs, &c->restored, ret_err);
     if (rc == RW_OK && !c->quorum.mending)
         rc = prepare_log(c, ret_err);
     if (rc)

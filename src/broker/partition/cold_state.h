@@ -22,7 +22,6 @@ struct rw_partition_cold {
     bool has_sought;         /* it has tried to find the rows that it lacks, in this term */
     bool is_kept;            /* it has a file of rows, or is to get one */
     bool is_unsaved;         /* that file is behind */
-    bool was_damaged;        /* that file was, when the log was recovered */
     /* Of the job that has the files. */
     struct {
         struct rw_cold_seed *seed; /* with which a cut begins the log anew */

@@ -340,6 +340,8 @@ static int leave_metadata(struct restore *r, const char *data_dir)
         rw_producer_floor_write(env, data_dir, rw_rollback_producer_id(rw_wall_ms(env->clock)));
     if (!rc)
         rc = rw_survivor_fit_marks(env, data_dir);
+    if (!rc)
+        rc = rw_restore_mark_member(data_dir);
     if (rc)
         return restore_failed(r, data_dir, rc);
     rw_cli_note(r->cli,

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include "base/order.h"
 #include "broker/config/ownership.h"
+#include "broker/controller/restored.h"
 #include "broker/quorum/metalog.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
@@ -12,7 +12,7 @@
 #include "meta/tiering.h"
 #include "os/os.h"
 
-enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4, VALUE_BYTES_MAX = 32767 };
+enum { RESOURCE_TOPIC = 2, VALUE_BYTES_MAX = 32767 };
 
 /* A partition that has never had a record has no folder. */
 static int find_end(const char *data_dir, const char *name, int64_t *ret_end)
@@ -57,40 +57,22 @@ static int add_ends(const char *data_dir, const struct rw_meta_topic *t,
     return rc;
 }
 
-static int add_time(struct rw_meta_records *list, const char *key, int64_t ms)
-{
-    const struct rw_meta_resource all_brokers = {RESOURCE_BROKER, .name = RW_STR_LIT("")};
-    const char *value = rw_arena_printf(list->arena, "%" PRId64, ms);
-    return value ? rw_meta_add_config(list, &all_brokers, rw_str(key), rw_str(value)) : RW_E_NOMEM;
-}
-
-/* Later than what the backup says, whatever the clock does. */
-static int64_t time_of_restore(const struct rw_meta *meta)
-{
-    const struct rw_meta_broker_configs *all = rw_meta_broker_configs(meta, RW_META_ALL_BROKERS);
-    int64_t ms = rw_wall_ms(rw_os_env()->clock), earlier;
-    for (size_t i = 0; all && i < all->n_configs; i++)
-        if ((rw_str_is(all->configs[i].name, RW_RESTORED_KEY) ||
-             rw_str_is(all->configs[i].name, RW_TAKEN_OVER_KEY)) &&
-            rw_units_parse_int(all->configs[i].value, &earlier))
-            ms = rw_max(ms, earlier + 1);
-    return ms;
-}
-
-/* Without a tiered topic there is nothing to take over, and topics that it makes are its own. */
 static int decide(const char *data_dir, const struct rw_meta *meta, struct rw_meta_records *list,
                   bool *ret_is_tiered)
 {
-    const int64_t ms = time_of_restore(meta);
     const struct rw_meta_topic *t;
-    int rc = add_time(list, RW_RESTORED_KEY, ms);
-    *ret_is_tiered = false;
+    int rc = rw_restored_add_records(meta, rw_wall_ms(rw_os_env()->clock), list, ret_is_tiered);
     for (size_t at = 0; !rc && (t = rw_map_next(&meta->by_id, &at));)
-        if (rw_settings_are_tiered(t->configs, t->n_configs)) {
-            *ret_is_tiered = true;
+        if (rw_settings_are_tiered(t->configs, t->n_configs))
             rc = add_ends(data_dir, t, list);
-        }
-    return rc || *ret_is_tiered ? rc : add_time(list, RW_TAKEN_OVER_KEY, ms);
+    return rc;
+}
+
+int rw_restore_mark_member(const char *data_dir)
+{
+    struct rw_restored restored = {.time_ms = rw_wall_ms(rw_os_env()->clock)};
+    const int rc = find_end(data_dir, "__cluster_metadata-0", &restored.end);
+    return rc ? rc : rw_restored_write(rw_os_env(), data_dir, restored);
 }
 
 int rw_restore_mark_copy(const char *data_dir, bool *ret_is_tiered)

@@ -8,3 +8,6 @@
  * partitions end. Their logs are in place, and nobody has them open. *ret_is_tiered: it has some.
  */
 RW_MUST int rw_restore_mark_copy(const char *data_dir, bool *ret_is_tiered);
+/* The same for one of several controllers, but without the ends: its brokers' logs lie elsewhere.
+ */
+RW_MUST int rw_restore_mark_member(const char *data_dir);
