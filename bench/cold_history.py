@@ -68,10 +68,12 @@ def written(pid: int) -> int:
 
 
 def add_objects(servers: Any, n: int) -> None:
+    def is_copied() -> bool:
+        return bool(servers.end("t", 0, LAST_COPIED) >= at - 1)
+
     for _ in range(n):
         at = servers.write("t", ["x" * 600])
-        until(lambda at=at: servers.end("t", 0, LAST_COPIED) >= at - 1, "nothing is copied",
-              PATIENCE_S, every=0.002)
+        until(is_copied, "nothing is copied", PATIENCE_S, every=0.002)
 
 
 def broker_with(bucket: History, n: int) -> Broker:
@@ -107,7 +109,8 @@ def measure_uploads_and_restore(n: int) -> None:
 
 def measure_new_replica(n: int) -> None:
     bucket = History()
-    c = Cluster(**dict(one.split("=", 1) for one in bucket.settings()))
+    keys: dict[str, Any] = dict(one.split("=", 1) for one in bucket.settings())
+    c = Cluster(**keys)
     c.create("t", [(1,)], min_insync_replicas=1, **TIERED)
     c.write("t", ["first"])
     give_history(c[1], bucket, n)

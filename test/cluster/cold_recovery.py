@@ -277,15 +277,17 @@ def _():
     until(lambda: len(c[2].segments("t")) == 1, "the follower keeps its segments")
 
 
-@scenario("a search waits for rows that are being found again")
+@scenario("a search waits for rows that are being found again, also right after a restore")
 def _():
     bucket = Bucket()
     b, made = begun(bucket)
-    b.kill()
+    data = backup_of(b, "--no-cold")
+    made += fill(b, 1)
+    b.stop()
     os.remove(b.data + "/t-0/rollway-cold-rows")
     with bucket.spoiled(lambda kind: 1.0 if kind == "LIST" else None):
-        b.start()
-        same(str(len(made)), b.rollway("search", "-t", "t", "-c", "*").strip())
+        for start in lambda: b.start() or b, lambda: broker_of(bucket, data=data):
+            same(str(len(made)), start().rollway("search", "-t", "t", "-c", "*").strip())
 
 
 @scenario("a partition whose replicas are all lost goes on behind its objects and tails")

@@ -142,7 +142,6 @@ static void begin_term(struct rw_tier *t)
     t->barred = NULL;
     t->missing_below = 0;
     p->cold.has_sought = t->told.has_more = false;
-    rw_partition_wake_readers(p);
     t->tails.below = 0;
     rw_tails_forget(t);
     rw_cold_listing_deinit(&t->ahead);
@@ -167,18 +166,6 @@ static void cancel(struct rw_tier *t)
     }
 }
 
-/* Searches have waited for it. After a failure they fail too, and name what is missing. */
-static void note_search_for_rows(struct rw_tier *t, const struct rw_tiering_event *event)
-{
-    const enum rw_tiering_action ended = t->machine.busy;
-    if (t->partition->cold.has_sought || t->machine.is_stale || event->has_more ||
-        (event->kind != RW_TIERING_DONE && event->kind != RW_TIERING_FAILED) ||
-        (ended != RW_TIERING_SURVEY && ended != RW_TIERING_ASK))
-        return;
-    t->partition->cold.has_sought = true;
-    rw_partition_wake_readers(t->partition);
-}
-
 /* A copy that nobody writes to has no trouble. */
 static void tell_if_barred(const struct rw_tier *t, const struct rw_tiering_facts *facts)
 {
@@ -189,10 +176,11 @@ static void tell_if_barred(const struct rw_tier *t, const struct rw_tiering_fact
 
 static void step_tier(struct rw_tier *t, struct rw_tiering_event event)
 {
-    if (is_in_its_term(t))
-        note_search_for_rows(t, &event);
-    else
+    const bool has_ended = event.kind == RW_TIERING_DONE || event.kind == RW_TIERING_FAILED;
+    if (!is_in_its_term(t))
         begin_term(t);
+    else if (has_ended && t->machine.busy == RW_TIERING_SURVEY && !t->machine.is_stale)
+        t->partition->cold.has_sought = true; /* after a failure too: searches then fail */
     const struct rw_tiering_facts facts = rw_tier_facts(t);
     tell_if_barred(t, &facts);
     const enum rw_tiering_action action = rw_tiering_step(&t->machine, &event, &facts);

@@ -105,9 +105,8 @@ bool rw_partition_hides_log(const struct rw_partition *p)
 
 bool rw_partition_seeks_rows(const struct rw_partition *p)
 {
-    const bool leads = p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part);
-    return p->cold.tier && !p->cold.has_sought && (leads || p->part.role == RW_PART_FOLLOWER) &&
-           (rw_partition_lacks_rows(p) || (leads && rw_partition_awaits_objects(p)));
+    return p->cold.tier && p->part.role == RW_PART_LEADER && !rw_partition_log_error(p) &&
+           (rw_partition_hides_log(p) || (!p->cold.has_sought && rw_partition_lacks_rows(p)));
 }
 
 /* ---- settings ---- */

@@ -46,7 +46,7 @@ static inline bool rw_partition_awaits_bucket(const struct rw_partition *p)
 /* For either reason, readers would be told a wrong end. A backup's records are served once the
  * store was tried. */
 bool rw_partition_hides_log(const struct rw_partition *p);
-/* Rows that it lacks are being looked for. Its readers are woken when that has ended. */
+/* A leader is looking for its end, or for rows that it lacks: a search has to wait. */
 bool rw_partition_seeks_rows(const struct rw_partition *p);
 
 /* The first offset of its segments that no row has. */

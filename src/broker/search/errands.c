@@ -25,8 +25,8 @@ static void offer_partition(struct rw_search *search, const struct rw_partition 
                                        p->part.start,
                                        rw_part_last_stable(&p->part),
                                        false};
-    const bool is_opening = rw_partition_is_recovering(p);
-    const bool is_empty = !rw_partition_log_error(p) && offered.start == offered.end;
+    const bool is_opening = rw_partition_is_recovering(p) || rw_partition_seeks_rows(p);
+    const bool is_empty = !is_opening && !rw_partition_log_error(p) && offered.start == offered.end;
     const int64_t held_back =
         rw_max(p->part.high_watermark - rw_max(offered.start, offered.end), 0);
     if (!rw_partition_is_searchable(p) || (is_empty && !held_back) ||
@@ -248,8 +248,6 @@ static void find_log(struct rw_waiter *w)
         send_back(e, RW_E_OFFLINE);
     } else if (!p || rw_partition_log_error(p) || p->part.end < wanted->end) {
         send_back(e, RW_E_AGAIN); /* it was moved away, or cut */
-    } else if (rw_partition_seeks_rows(p)) {
-        rw_partition_wait_readable(p, w);
     } else if (is_too_old(e, p)) {
         send_back(e, RW_OK);
     } else if (rw_partition_is_resting(p)) {
