@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Voters whose metadata logs are damaged, and brokers whose controllers have gone back in time."""
 
+import contextlib
 import glob
 import os
 import shutil
@@ -86,12 +87,29 @@ def _():
     c = with_topics(rollway_scrub_bytes_per_second=0)
     for node in c.voters:
         log.scramble(node, "billing")
-    active = c.active_controller()
     c.add(4).start()
     c.formed()
     same(sorted(TOPICS), sorted(c[4].topics()), "its topics")
-    active.says("ended=metadata_damaged")
-    until(lambda: log.is_intact(active, "billing"), "the damage stays")
+    until(lambda: any(log.is_intact(n, "billing") for n in c.voters), "the damage stays")
+
+
+@scenario("an active controller that cannot repair its log gives way, and health names it")
+def _():
+    c = with_topics()
+    active, told = c.active_controller(), c.quorum()
+    step("no snapshot can be written, since directories have their names")
+    name = log.folder(active) + "/%020d-%010d.checkpoint.tmp"
+    for offset in range(told["high_watermark"], told["high_watermark"] + 50):
+        for epoch in range(told["leader_epoch"], told["leader_epoch"] + 5):
+            os.mkdir(name % (offset, epoch))
+    log.scramble(active, "billing")
+    c.add(4).start()
+    c.formed()
+    is_reported(c, active, "metadata_damaged")
+    for blocked in glob.glob(log.folder(active) + "/*.checkpoint.tmp"):
+        with contextlib.suppress(NotADirectoryError, FileNotFoundError):  # the node's own
+            os.rmdir(blocked)
+    is_repaired(c)
 
 
 @scenario("the only controller refuses its damaged log, and the cluster goes on after the repair")

@@ -51,6 +51,13 @@ void rw_upkeep_tell_snapshot(const struct rw_controller *c, int code)
             rw_kv_int("offset", c->quorum.store.snapshot), rw_kv_code("result", code));
 }
 
+/* Brokers that start need a leader whose log can be read, and another voter's may be. */
+static void give_way_if_damaged(struct rw_controller *c, int code)
+{
+    if (code && c->quorum.has_damage && c->active_epoch >= 0)
+        rw_quorum_resign(&c->quorum);
+}
+
 static void capture(struct rw_controller *c)
 {
     struct rw_metalog *m = &c->quorum.store;
@@ -63,6 +70,7 @@ static void capture(struct rw_controller *c)
     if (c->quorum.has_damage)
         c->upkeep.next_repair_us = rw_shard_now_us(c->shard) + REPAIR_EVERY_US;
     m->since = 0; /* also after a failure: not again with the next change, but with as many more */
+    give_way_if_damaged(c, rc);
     if (rc)
         rw_upkeep_tell_snapshot(c, rc);
     else
@@ -84,6 +92,7 @@ static void snapshot_stored(struct rw_job *job)
         rw_metalog_adopt(&c->quorum.store, &c->upkeep.snapshot);
         c->upkeep.is_trim_due = true;
     }
+    give_way_if_damaged(c, c->upkeep.code);
     rw_upkeep_tell_snapshot(c, c->upkeep.code);
     job_done(job);
 }
