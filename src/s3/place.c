@@ -116,9 +116,9 @@ int rw_s3_place_find(const struct rw_s3_address *a, struct rw_s3_place *ret_plac
     if (!has_only(rw_str(a->region), "-_") || strlen(a->region) >= sizeof(p.region))
         return rw_err_set(ret_err, RW_E_INVAL, "rollway.cold.region must be a word like eu-west-1");
     /* Every store takes paths, and Amazon wants names. Its certificate covers none with a dot. */
-    p.is_path_style = a->path_style
-                          ? strcmp(a->path_style, "true") == 0
-                          : !ends_with(name, ".amazonaws.com") || strpbrk(a->bucket, ".:");
+    p.is_path_style = a->path_style ? strcmp(a->path_style, "true") == 0
+                                    : !ends_with(name, ".amazonaws.com") ||
+                                          strchr(a->bucket, '.') || strchr(a->bucket, ':');
     if (!p.is_path_style && strchr(a->bucket, ':'))
         return rw_err_set(ret_err, RW_E_INVAL,
                           "a bucket with a tenant cannot be part of a host's name: set "

@@ -145,7 +145,7 @@ def _():
     pod.run("rollway", "cold", "check", "/etc/rollway/server.properties")
     pod.run("rollway", "topic", "create", "t", "-c", "remote.storage.enable=true")
     pod.run("rollway", "produce", "t", stdin="old\n")
-    until(lambda: any(key.startswith(SPACE + "/cold/") for key in list(store.objects)), "no object")
+    until(lambda: any(key.startswith(SPACE + "/cold/") for key in store.records()), "no object")
     job.run(*job.container["command"])
     assert any(key.startswith("backup/generations/") for key in list(store.objects))
 

@@ -105,7 +105,8 @@ struct rw_tier {
     struct {
         int64_t edition, end, copied_below;
         uint32_t own_edition;
-        bool has_more, has_same_hole;
+        bool has_more;      /* of its rows, which come in pages */
+        bool has_same_hole; /* so to ask for all rows again would not fill it */
     } told;
     struct rw_cold_seed *seed;
     int32_t ask_epoch, seed_epoch, behind_epoch, seeded_epoch; /* leader epochs; -1: never */
