@@ -16,6 +16,7 @@ fuzz_targets = [
   ['stripe', ['fuzz_stripe.c', '../test/unit/search/rig.c'], [search, sim], []],
   ['cold', ['fuzz_cold.c', '../test/unit/cold/samples.c'], [cold], []],
   ['journal', ['fuzz_journal.c', '../src/broker/partition/journal_file.c'], [log, sim], []],
+  ['manifest', 'fuzz_manifest.c', [log], []],
   ['txn_index', 'fuzz_txn_index.c', [log], []],
   ['txn_record', 'fuzz_txn_record.c', [txn], []],
   ['http', 'fuzz_http.c', [broker_runtime], []],

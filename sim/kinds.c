@@ -32,6 +32,8 @@ static const struct {
     [RW_SIM_BALANCING] = {"balancing", 0},       /* plan.c chooses it */
     [RW_SIM_TIERED] = {"tiered", 0},             /* this too */
     [RW_SIM_METADATA_ROT] = {"metadata-rot", 0}, /* and this */
+    [RW_SIM_ALL_DISKS] = {"all-disks", 12},
+    [RW_SIM_LONE_DISK] = {"lone-disk", 5},
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)

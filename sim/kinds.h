@@ -32,6 +32,9 @@ enum rw_sim_kind {
     RW_SIM_TIERED,
     /* Every voter's disk damages other records. (cluster/metadata_rot.c) */
     RW_SIM_METADATA_ROT,
+    /* Several disks lie, or the only one. (cluster/decay.c) */
+    RW_SIM_ALL_DISKS,
+    RW_SIM_LONE_DISK,
     RW_SIM_KINDS
 };
 

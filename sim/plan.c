@@ -42,7 +42,9 @@ int rw_sim_any_controller(void)
 static void choose_nodes(struct rw_sim_plan *p, int n_brokers, int n_voters)
 {
     const bool has_odd_node = p->kinds & (RW_SIM_LIES | RW_SIM_SICKNESSES);
-    const int brokers = !has_odd_node && rw_sim_chance(8) ? 1 : 3 + rw_sim_chance(35);
+    const bool is_alone = rw_sim_has(RW_SIM_LONE_DISK) ||
+                          (!has_odd_node && !rw_sim_has(RW_SIM_ALL_DISKS) && rw_sim_chance(8));
+    const int brokers = is_alone ? 1 : 3 + rw_sim_chance(35);
     const int voters = rw_sim_chance(25) ? 1 : rw_sim_chance(75) ? 3 : 5;
     p->n_brokers = n_brokers ? n_brokers : brokers;
     p->n_voters = n_voters ? n_voters : p->n_brokers == 1 ? 1 : voters;
@@ -73,15 +75,32 @@ static void choose_odd_node(struct rw_sim_plan *p)
     rw_sim_tell("node %d is the odd one", p->odd_node);
 }
 
+/* Their budget has no room for an odd node, or for an election that gives records up. */
+static void admit_decay(struct rw_sim_plan *p, int n_brokers)
+{
+    const unsigned all = 1u << RW_SIM_ALL_DISKS, lone = 1u << RW_SIM_LONE_DISK;
+    if (p->kinds & (RW_SIM_LIES | RW_SIM_SICKNESSES) || n_brokers)
+        p->kinds &= ~(all | lone);
+    if (p->kinds & all)
+        p->kinds &= ~lone;
+    if (p->kinds & (all | lone))
+        p->kinds &= ~(1u << RW_SIM_UNCLEAN_ELECTIONS);
+}
+
 void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
 {
     struct rw_sim_plan *p = &rw_sim_plan;
     const unsigned chosen = rw_sim_kinds_choose();
     p->kinds = wishes->names_kinds ? wishes->kinds : chosen;
+    admit_decay(p, wishes->n_brokers);
     choose_nodes(p, wishes->n_brokers, wishes->n_voters);
     p->replicas = p->n_brokers < 3 ? p->n_brokers : 2 + rw_sim_chance(85);
     p->in_sync_min = 1 + (rw_sim_chance(70) && p->replicas > 1);
     choose_odd_node(p);
+    if (rw_sim_has(RW_SIM_ALL_DISKS)) {
+        p->replicas = 3;
+        p->in_sync_min = 2;
+    }
     p->session_ms = rw_sim_between(300, 1000);
     p->storm_us = rw_sim_between(2 * RW_SIM_SECOND, 6 * RW_SIM_SECOND);
     /* One seed in sixteen, by a number that is drawn anyway: the others keep their stories. */

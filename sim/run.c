@@ -10,6 +10,7 @@
 #include "sim/clients/work.h"
 #include "sim/cluster/ambush.h"
 #include "sim/cluster/bucket.h"
+#include "sim/cluster/decay.h"
 #include "sim/cluster/faults.h"
 #include "sim/cluster/lies.h"
 #include "sim/cluster/metadata_rot.h"
@@ -69,9 +70,10 @@ static bool may_have_damage(void)
 {
     const struct rw_sim_node *n = rw_sim_plan.odd_node ? rw_sim_node(rw_sim_plan.odd_node) : NULL;
     /* Compaction takes a wrong epoch along into its new file. */
-    return n && n->has_bad_disk &&
-           (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_LOST_FOLDERS) ||
-            rw_sim_has(RW_SIM_WRONG_HEADERS) || rw_sim_disk_has_rot(n->volume.disk));
+    return rw_sim_has_decay() ||
+           (n && n->has_bad_disk &&
+            (rw_sim_has(RW_SIM_CUT_FILES) || rw_sim_has(RW_SIM_LOST_FOLDERS) ||
+             rw_sim_has(RW_SIM_WRONG_HEADERS) || rw_sim_disk_has_rot(n->volume.disk)));
 }
 
 static void settle_cluster(void)
@@ -115,6 +117,7 @@ uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)
     rw_sim_storm_begin();
     rw_sim_lies_begin();
     rw_sim_metadata_rot_begin();
+    rw_sim_decay_begin();
     rw_sim_sickness_begin();
     rw_sim_bucket_storm_begin();
     rw_sim_world_run(rw_sim_plan.storm_us);

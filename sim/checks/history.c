@@ -156,7 +156,7 @@ static void check_producers_order(const struct rw_sim_history *h, const struct r
         return;
     for (int64_t at = h->end - 1; at >= h->start; at--) {
         const struct rw_sim_entry *before = &h->entries[at];
-        if (before->producer_id != e->producer_id || !before->tag.serial)
+        if (before->producer_id != e->producer_id || !before->tag.serial || before->is_damaged)
             continue;
         RW_SIM_CHECK(before->tag.serial < e->tag.serial,
                      "doubled: %s has record %d at %" PRId64 " and %d at %" PRId64, h->name,
@@ -268,6 +268,8 @@ void rw_sim_history_miss(const struct rw_sim_history *h, int64_t from, int64_t t
 {
     for (int64_t at = from; at < to; at++) {
         const struct rw_sim_entry *e = at < h->end ? &h->entries[at] : NULL;
+        if (e && e->is_given_up)
+            continue;
         RW_SIM_CHECK(e && rw_sim_topics[h->topic].is_compacted &&
                          (e->is_marker || e->is_tombstone || e->fate == RW_SIM_ABORTED ||
                           may_be_decided(e) || is_superseded(h, at)),

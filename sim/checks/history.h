@@ -20,6 +20,7 @@ enum rw_sim_fate { RW_SIM_OPEN, RW_SIM_COMMITTED, RW_SIM_ABORTED };
 struct rw_sim_entry {
     bool is_known; /* false: it was trimmed in the turn that committed it */
     bool is_marker, is_tombstone;
+    bool is_damaged, is_given_up; /* on a lone broker; after that has reported it */
     enum rw_sim_fate fate;
     int32_t leader_epoch;
     int64_t producer_id, timestamp;

@@ -13,7 +13,7 @@ __typeof__(rw_log_roll_at) __real_rw_log_roll_at, __wrap_rw_log_roll_at;
 __typeof__(rw_log_roll_with_reserve) __real_rw_log_roll_with_reserve,
     __wrap_rw_log_roll_with_reserve;
 __typeof__(rw_log_save_aborted_of) __real_rw_log_save_aborted_of, __wrap_rw_log_save_aborted_of;
-__typeof__(rw_log_check_headers) __real_rw_log_check_headers, __wrap_rw_log_check_headers;
+__typeof__(rw_log_check_range) __real_rw_log_check_range, __wrap_rw_log_check_range;
 __typeof__(rw_gather_write) __real_rw_gather_write, __wrap_rw_gather_write;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
@@ -65,11 +65,11 @@ int __wrap_rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s)
     return code;
 }
 
-int __wrap_rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size,
-                                int64_t below, struct rw_log_range *range)
+int __wrap_rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                              int64_t below, struct rw_log_range *range)
 {
     const bool refused = refuse_syncs_of_sound_disk();
-    const int code = __real_rw_log_check_headers(log, s, size, below, range);
+    const int code = __real_rw_log_check_range(log, s, size, below, range);
     refuse_syncs(refused);
     return code;
 }

@@ -11,6 +11,7 @@
 #include "broker/partition/journal_file.h"
 #include "meta/decide.h"
 #include "sim/checks/cold.h"
+#include "sim/cluster/decay.h"
 #include "wire/error.h"
 
 static int64_t least(int64_t a, int64_t b)
@@ -119,7 +120,7 @@ static void compare_log(struct walk *w, struct rw_log *log)
 {
     while (w->at < w->below) {
         struct rw_log_range range;
-        int code = rw_log_read(log, w->at, INT64_MAX, 1 << 16, true, &range);
+        int code = rw_log_read_unchecked(log, w->at, INT64_MAX, 1 << 16, true, &range);
         RW_SIM_CHECK(code == RW_OK, "%s cannot be read at %" PRId64 ": %s", w->history->name, w->at,
                      rw_code_text(code));
         if (range.n) {
@@ -139,7 +140,7 @@ static void check_removals(const struct walk *w, int64_t start)
     const struct rw_sim_entry *entries = w->history->entries;
     for (int64_t gone = start; gone < w->below; gone++) {
         const struct rw_sim_entry *e = &entries[gone];
-        if (w->is_present[gone] ||
+        if (w->is_present[gone] || e->is_given_up ||
             !(e->is_marker || (e->is_tombstone && e->fate == RW_SIM_COMMITTED)))
             continue;
         bool has_later = false;
@@ -252,8 +253,7 @@ void rw_sim_audit_replica(struct rw_sim_node *n, struct rw_partition *p)
     struct rw_sim_history *h = history_of(p);
     check_start(h, &p->part);
     h->replicas[n->id].compared = 0;
-    /* A compacted log is repaired only while another replica is compacted equally. */
-    n->volume.reads = rw_sim_topics[h->topic].is_compacted ? RW_SIM_AS_WRITTEN : RW_SIM_AS_STORED;
+    n->volume.reads = RW_SIM_AS_STORED;
     if (p->part.high_watermark > p->part.start)
         compare_replica(h, &h->replicas[n->id], p);
     n->volume.reads = RW_SIM_AS_PROCESS;
@@ -420,6 +420,11 @@ static void check_offline(struct rw_sim_node *n, const struct rw_partition *p)
         rw_sim_node_stop(n); /* as its operator is told to */
 }
 
+static bool disk_may_lie(const struct rw_sim_node *n)
+{
+    return (n->id == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES) || rw_sim_has_decay();
+}
+
 static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
 {
     const struct rw_part *part = &p->part;
@@ -434,8 +439,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
     struct rw_sim_history *h = history_of(p);
     struct rw_sim_replica *seen = &h->replicas[n->id];
     /* Its leader counts on what it had, until it hears of the loss or of the hole. */
-    if (n->id == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES &&
-        (seen->incarnation != n->incarnation || part->has_hole) && seen->durable > seen->promised)
+    if (disk_may_lie(n) && (seen->incarnation != n->incarnation || part->has_hole) &&
+        seen->durable > seen->promised)
         seen->promised = seen->durable;
     if (seen->incarnation != n->incarnation) {
         seen->incarnation = n->incarnation;
@@ -471,7 +476,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         check_leader(h, part); /* the others serve nobody */
     /* What it has found on such a disk may have holes until the audit. Who reads from it meanwhile
      * is checked too. */
-    const bool may_have_holes = n->has_bad_disk && (part->has_hole || !seen->was_open);
+    const bool may_have_holes =
+        n->has_bad_disk && (part->has_hole || p->damage.repair || !seen->was_open);
     if (n->has_bad_disk)
         pass_over(h, seen,
                   may_have_holes ? part->high_watermark
@@ -497,8 +503,10 @@ void rw_sim_check_replicas(struct rw_sim_node *n, struct rw_shard *s)
 {
     struct rw_partition *p;
     n->volume.reads = RW_SIM_AS_WRITTEN;
-    for (size_t at = 0; s->partitions && (p = rw_partitions_each(s, &at));)
+    for (size_t at = 0; s->partitions && (p = rw_partitions_each(s, &at));) {
         check_replica(n, p);
+        rw_sim_decay_tend(n, p);
+    }
     n->volume.reads = RW_SIM_AS_PROCESS;
 }
 

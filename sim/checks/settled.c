@@ -31,6 +31,8 @@ static const char *why_replica_unsettled(const struct rw_sim_history *h,
     if ((part->offline) || part->leader_epoch != m->leader_epoch)
         return BECAUSE("%s on node %d is %s", h->name, node,
                        (part->offline) ? "offline" : "in an old epoch");
+    if (p->damage.repair || p->damage.has_former)
+        return BECAUSE("%s on node %d is not repaired, or keeps its former copy", h->name, node);
     if (part->end != part->high_watermark || part->end < h->end ||
         rw_part_last_stable(part) != part->end)
         return BECAUSE("%s on node %d ends at %" PRId64 ", with the high watermark at %" PRId64

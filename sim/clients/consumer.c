@@ -76,7 +76,7 @@ static bool read_partition(struct rw_sim_reader *reader, struct rw_sim_history *
         if (code == RW_E_SHORT && at > 0)
             break;
         if (code && may_be_damaged)
-            return false; /* a consumer may meet damage before its repair */
+            return false; /* bytes that were just checked have changed in the cache */
         RW_SIM_CHECK(code == RW_OK, "a damaged batch of %s", h->name);
         read_batch(reader, h, p, p->records.p + at, &b);
     }
@@ -120,8 +120,9 @@ bool rw_sim_read(struct rw_sim_client *c, struct rw_sim_reader *reader)
     reader->first_epoch = h->first_epoch;
     bool is_fine =
         !is_overtaken && !RW_SIM_ERROR("Fetch", r, error_code) &&
-        (r->n_responses == 0 || read_partition(reader, h, &r->responses[0].partitions[0], is_true,
-                                               rw_sim_node(leader)->has_bad_disk));
+        (r->n_responses == 0 ||
+         read_partition(reader, h, &r->responses[0].partitions[0], is_true,
+                        rw_sim_has(RW_SIM_SCRUBBING) && rw_sim_node(leader)->has_bad_disk));
     reader->session_id = is_fine ? r->session_id : 0;
     reader->session_epoch = reader->session_id ? reader->session_epoch + 1 : 0;
     return is_fine;

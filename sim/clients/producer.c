@@ -128,7 +128,7 @@ static void make_batches(struct rw_sim_client *c, struct producer *p)
 /* Where records are removed, a replica that came later may not know the producer's last ones. */
 static void judge_refusal(struct rw_sim_client *c, struct producer *p, int16_t error)
 {
-    bool may_forget = c->role.topic >= RW_SIM_KEYED;
+    bool may_forget = c->role.topic >= RW_SIM_KEYED || rw_sim_has(RW_SIM_LONE_DISK);
     if (rw_kerr_retriable(error) && p->who.id >= 0 && error != RW_KERR_UNKNOWN_TOPIC_ID)
         return;
     RW_SIM_CHECK(rw_kerr_retriable(error) ||

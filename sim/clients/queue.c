@@ -164,7 +164,7 @@ static bool is_all_done(void)
     const struct rw_sim_history *h = rw_sim_history_find(RW_SIM_MIXED, 0);
     for (int64_t at = queue.first; at < h->end; at++) {
         const struct job *job = &queue.jobs[at];
-        if (!h->entries[at].is_marker && !job->may_be_accepted &&
+        if (!h->entries[at].is_marker && !h->entries[at].is_given_up && !job->may_be_accepted &&
             job->deliveries + queue.n_unanswered < RW_SIM_DELIVERIES_MAX)
             return false;
     }

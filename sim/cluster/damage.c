@@ -6,9 +6,12 @@
 #include "base/crc32c.h"
 #include "batch/batch.h"
 #include "log/epochs.h"
+#include "log/manifest.h"
 #include "log/path.h"
+#include "sim/cluster/decay.h"
 
 struct walk {
+    const struct rw_sim_node *node;
     struct rw_sim_disk *disk;
     enum rw_sim_kind kind;
     const char *part; /* of the names that are wanted */
@@ -93,8 +96,8 @@ static bool is_unprotected(const struct walk *w, uint64_t at)
     return at - start < 8 || (at - start >= 12 && at - start < 16);
 }
 
-/* The epoch checkpoint has its label, and tells of that offset. Otherwise a full disk or a crash
- * has kept it from being written, or the record was being deleted. */
+/* The manifest vouches for the epoch checkpoint, which tells of that offset. Otherwise a full disk
+ * or a crash has kept it from being written, or the record was being deleted. */
 static bool has_witness_of_epoch(const struct walk *w, int64_t offset)
 {
     struct rw_vfs *vfs = rw_sim_disk_vfs(w->disk);
@@ -106,13 +109,18 @@ static bool has_witness_of_epoch(const struct walk *w, int64_t offset)
     RW_ASSERT(rw_path_join(&path, folder.s, RW_EPOCHS_NAME, NULL) == RW_OK);
     if (vfs->ops->stat(vfs, path.s, &stat) == RW_OK)
         text = rw_sim_disk_written(w->disk, path.s);
-    RW_ASSERT(rw_path_of(&path, folder.s, rw_crc32c(0, text.p, text.n), RW_SUFFIX_EPOCHS_CRC,
-                         NULL) == RW_OK);
+    struct rw_manifest manifest;
+    uint64_t sequence;
+    RW_ASSERT(rw_path_join(&path, folder.s, RW_MANIFEST_NAME, NULL) == RW_OK);
+    if (vfs->ops->stat(vfs, path.s, &stat) ||
+        !rw_manifest_decode(rw_sim_disk_written(w->disk, path.s).p, stat.size, &manifest,
+                            &sequence))
+        return false;
     rw_epochs_init(&epochs);
     const bool covers = rw_epochs_parse(&epochs, (const char *)text.p, text.n) || epochs.n == 0 ||
                         epochs.at[0].start <= offset;
     rw_epochs_deinit(&epochs);
-    return covers && vfs->ops->stat(vfs, path.s, &stat) == RW_OK;
+    return covers && manifest.epochs_crc == rw_crc32c(0, text.p, text.n);
 }
 
 /* The batch would move within the gap that compaction has left around it. */
@@ -143,6 +151,11 @@ static bool can_be_noticed(const struct walk *w, uint64_t at, uint8_t mask)
     return !stays_in_gap(w, start, &b, (int64_t)((uint64_t)b.base_offset ^ bits));
 }
 
+static bool is_in_budget(const struct walk *w, const char *path, uint64_t from, uint64_t to)
+{
+    return !rw_sim_has_decay() || rw_sim_decay_admits(w->node, path, from, to);
+}
+
 static void flip_bit(const struct walk *w, uint64_t at)
 {
     const bool has_batches = rw_name_ends(w->found.s, ".log");
@@ -155,7 +168,7 @@ static void flip_bit(const struct walk *w, uint64_t at)
     if (is_header && rw_sim_chance(50) && at >= 8 && is_unprotected(w, at - 8))
         at -= 8; /* from the lowest byte of the epoch to that of the offset */
     const uint8_t mask = (uint8_t)(1 << rw_sim_below(8));
-    if (is_header && !can_be_noticed(w, at, mask))
+    if ((is_header && !can_be_noticed(w, at, mask)) || !is_in_budget(w, w->found.s, at, at + 1))
         return;
     rw_sim_tell("byte %" PRIu64 " of %" PRIu64 " in %s is wrong by %#x", at, w->found_bytes,
                 w->found.s, mask);
@@ -164,12 +177,16 @@ static void flip_bit(const struct walk *w, uint64_t at)
 
 static void cut_file(const struct walk *w, uint64_t at)
 {
+    if (!is_in_budget(w, w->found.s, at, UINT64_MAX))
+        return;
     rw_sim_tell("%s is cut from %" PRIu64 " to %" PRIu64 " bytes", w->found.s, w->found_bytes, at);
     rw_sim_disk_shorten(w->disk, w->found.s, at);
 }
 
 static void lose(const struct walk *w, const char *path)
 {
+    if (!is_in_budget(w, path, 0, UINT64_MAX))
+        return;
     rw_sim_tell("%s is lost", path);
     rw_sim_disk_lose(w->disk, path);
 }
@@ -186,9 +203,9 @@ static void cut_between_batches(const struct walk *w, uint64_t at)
 void rw_sim_damage(struct rw_sim_node *n, enum rw_sim_kind kind)
 {
     /* Most side files are indexes, which are only hints. */
-    static const char *const parts[] = {"", "offset-checkpoint", "epoch-checkpoint", "cold-rows",
-                                        ".snapshot"};
-    struct walk w = {.disk = n->volume.disk, .kind = kind, .part = ""};
+    static const char *const parts[] = {"",         "offset-checkpoint", "epoch-checkpoint",
+                                        "manifest", "cold-rows",         ".snapshot"};
+    struct walk w = {.node = n, .disk = n->volume.disk, .kind = kind, .part = ""};
     if (kind == RW_SIM_BAD_SIDE_FILES)
         w.part = parts[rw_sim_below(RW_COUNT(parts) - (rw_sim_has(RW_SIM_TIERED) ? 0 : 2))];
     walk_folder(&w, "/data");

@@ -47,9 +47,13 @@
 #include "meta/security.h"
 #include "sasl/scram.h"
 
-static const struct rw_partition_listener *const partition_listeners[] = {
-    &rw_indexer_listener, &rw_replicas_listener, &rw_scrubber_listener,
-    &rw_resume_listener,  &rw_tier_listener,     NULL};
+static const struct rw_partition_listener *const partition_listeners[] = {&rw_indexer_listener,
+                                                                          &rw_replicas_listener,
+                                                                          &rw_scrubber_listener,
+                                                                          &rw_repair_listener,
+                                                                          &rw_resume_listener,
+                                                                          &rw_tier_listener,
+                                                                          NULL};
 
 static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},

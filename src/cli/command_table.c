@@ -20,6 +20,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_topic_add_partitions,
     &rw_cmd_topic_delete,
     &rw_cmd_topic_trim,
+    &rw_cmd_topic_give_up,
     &rw_cmd_group_list,
     &rw_cmd_group_describe,
     &rw_cmd_group_reset,

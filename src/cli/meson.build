@@ -7,6 +7,7 @@ cli_sources = files(
   'cli.c', 'progress_bar.c', 'connect.c',
   'record/record_json.c', 'record/record_read.c', 'ranges.c', 'admin/results.c', 'admin/describe_configs.c', 'admin/alter_configs.c',
   'cmd_produce.c', 'cmd_consume.c', 'admin/cmd_topic.c', 'admin/cmd_topic_describe.c', 'admin/cmd_topic_change.c',
+  'admin/cmd_topic_give_up.c',
   'admin/cmd_cluster.c',
   'move/settings.c', 'move/survey.c', 'move/sizes.c', 'move/show.c', 'move/limit.c', 'move/moves.c',
   'move/maintenance.c', 'move/progress.c', 'cluster/cmd_maintenance.c', 'cluster/cmd_moves.c',

@@ -21,6 +21,7 @@
 #define FETCH_BY_NAME  12
 #define FETCH_BY_ID    13
 #define ANSWER_MEMORY  (64u << 20)
+#define REPAIR_US      3000000 /* for another replica to fill damage */
 #define TRIES_MAX      40      /* in a row; with the backoff about half a minute */
 #define LOOK_US        1000000 /* between two looks for another leader */
 #define SILENT_MAX     2       /* fetches in a row without an answer in time */
@@ -34,6 +35,7 @@ struct part {
         empty_to;        /* the last answer had nothing at empty_at, and the log went to empty_to */
     int64_t gap_to;      /* above fetch_at: there seem to be no records up to here */
     int64_t local_start; /* as last told: the records below it are in cold storage */
+    int64_t damaged_since_us; /* the broker has found damage at fetch_at; 0: it has not */
 };
 
 /* The answer of one broker, being handed out. */
@@ -360,6 +362,12 @@ static int partition_error(struct rw_consumer *c, struct part *p,
         rw_client_hint(err, "-o start begins with the oldest record");
         return RW_E_RANGE;
     }
+    if (p->damaged_since_us && now_us(c) - p->damaged_since_us > REPAIR_US) {
+        rw_client_fail(err, RW_E_CORRUPT, "%s, partition %d, is damaged at offset %lld",
+                       p->pub.topic, p->pub.partition, (long long)p->fetch_at);
+        rw_client_hint(err, "`rollway cluster health` says how far, and what can be done");
+        return RW_E_CORRUPT;
+    }
     if (rw_cluster_note_leader(c->cluster, p->topic, p->pub.partition, m->current_leader.leader_id,
                                m->current_leader.leader_epoch))
         return RW_OK;
@@ -428,6 +436,10 @@ static int note_answer(struct rw_consumer *c, struct answer *a, struct rw_client
             if (!p || p->pub.paused)
                 continue;
             p->pub.error = m->error_code;
+            if (m->error_code != RW_KERR_CORRUPT_MESSAGE)
+                p->damaged_since_us = 0;
+            else if (!p->damaged_since_us)
+                p->damaged_since_us = now_us(c);
             if (m->error_code != 0) {
                 int rc = partition_error(c, p, m, err);
                 if (rc != RW_OK)

@@ -171,11 +171,23 @@ static int refuse_if_behind(struct rollway_log *log, const struct rw_journal_ent
                         verdict.reason);
 }
 
-static int open_partition(struct rollway_log *log, const struct rw_log_open_args *args)
+static int64_t committed_in_files(struct rollway_log *log, int64_t high_watermark)
+{
+    char topic[sizeof(struct rw_path)];
+    struct rw_uuid id;
+    int32_t partition;
+    return rw_name_partition(strrchr(log->dir, '/') + 1, topic, &partition) &&
+                   rw_log_dir_topic_id(log->env, log->dir, &id) == RW_OK
+               ? rw_journal_entries_cover(&log->inventory.journal, id, partition, high_watermark)
+               : 0;
+}
+
+static int open_partition(struct rollway_log *log, struct rw_log_open_args *args)
 {
     int rc = rw_inventory_read_journal(&log->inventory);
     if (rc == RW_E_PERM && args->read_only) /* a user may have been given this partition alone */
         rc = RW_OK;
+    args->committed = committed_in_files(log, args->committed);
     rc =
         rc ? rollway_fail_code(log, rc, "cannot read the broker's journal") : open_files(log, args);
     if (!rc)

@@ -256,6 +256,8 @@ int rollway_load_state(struct rollway_log *log, struct rw_log_open_args *args)
     if (rc)
         return rollway_fail_code(log, rc, "reading the checkpoints");
     args->recovery_point = facts.recovery_point < 0 ? 0 : facts.recovery_point;
+    args->synced = args->recovery_point;
+    args->committed = facts.high_watermark;
     args->start_offset = facts.start < 0 ? 0 : facts.start;
     if (log->options.read_only)
         log->saved_start = args->start_offset;

@@ -225,15 +225,7 @@ static int roll_for(struct rw_log *log, int64_t first, int64_t last)
     const int64_t end = atomic_load(&log->end);
     if (first == end || last - end <= INT32_MAX)
         return rw_log_roll_with_reserve(log, end);
-    rw_log_lock(log);
-    rw_log_take_token(log);
-    rw_log_unlock(log);
-    int rc = rw_log_list_gap(log, end, first);
-    if (!rc)
-        rc = rw_log_sync_directory(log);
-    rw_log_lock(log);
-    rw_log_give_token(log);
-    rw_log_unlock(log);
+    const int rc = rw_log_list_gap(log, (struct rw_range){end, first});
     return rc ? rc : rw_log_roll_with_reserve(log, first);
 }
 
@@ -291,8 +283,8 @@ static int gather_batch(struct rw_gather *g, struct rw_append *a)
 /* So that recovery takes the leader's gaps neither for a torn end nor for a wrong offset. */
 static int admit_gaps(struct rw_log *log, int64_t below)
 {
-    const int rc = rw_log_unmark_contiguous(log);
-    return rc ? rc : rw_log_change_label(log, RW_LABEL_GAPS_BELOW, below);
+    rw_log_note_number(log, &log->manifest.gaps_below, below);
+    return rw_log_unmark_contiguous(log);
 }
 
 /* As a replica: whole intact batches with ascending offsets that continue ours. Makes the room that
@@ -305,7 +297,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         rw_gather_write(g);
     if (g->failed)
         return g->failed;
-    int64_t next = atomic_load(&log->end), gaps_below = RW_NO_LABEL;
+    int64_t next = atomic_load(&log->end), gaps_below = 0;
     size_t markers = 0;
     for (size_t at = 0; at < a->n;) {
         struct rw_batch batch;
@@ -331,7 +323,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         item.last = batch;
         at += rw_batch_size(&batch);
     }
-    int rc = gaps_below == RW_NO_LABEL ? RW_OK : admit_gaps(log, gaps_below);
+    int rc = gaps_below ? admit_gaps(log, gaps_below) : RW_OK;
     if (!rc && !g->is_written)
         rc = make_place(g, a, &item);
     if (!rc && markers)

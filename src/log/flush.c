@@ -67,15 +67,26 @@ static bool is_shortage(int code)
     return code == RW_E_LIMIT || code == RW_E_NOMEM;
 }
 
+int rw_log_sync_manifest(struct rw_log *log)
+{
+    const int rc = rw_log_store_manifest(log);
+    return !rc || is_shortage(rc)
+               ? rc
+               : rw_log_fail(log, rc, "writing the manifest", atomic_load(&log->durable));
+}
+
 int rw_log_sync_directory(struct rw_log *log)
 {
+    int rc = rw_log_sync_manifest(log);
+    if (rc)
+        return rc;
     rw_log_lock(log);
     uint64_t changes = log->dir_changes;
     bool dirty = log->dir_synced != changes;
     rw_log_unlock(log);
     if (!dirty)
         return RW_OK;
-    int rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
+    rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     if (rc)
         return is_shortage(rc)
                    ? rc
@@ -147,13 +158,10 @@ static bool has_unsynced_deleted(const struct rw_log *log)
 static int flush_with_token(struct rw_log *log, int64_t target)
 {
     write_epochs(log);
-    int rc = log->is_unlabelled ? rw_log_label_new_replica(log) : RW_OK;
-    if (rc)
-        return rc;
     rw_log_lock(log);
     const bool renames = has_unsynced_deleted(log);
     rw_log_unlock(log);
-    rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
+    int rc = renames ? rw_log_rename_deleted(log) : rw_log_sync_directory(log);
     if (!rc)
         rc = rw_log_store_agreement(log);
     return rc ? rc : flush_to(log, target);
@@ -175,7 +183,7 @@ static int flush(struct rw_log *log, int waits, int64_t *ret_durable)
         if (target > atomic_load(&log->end))
             target = atomic_load(&log->end);
         if (atomic_load(&log->durable) >= target && !has_unsynced_deleted(log) &&
-            log->agreeing <= log->agreed && !log->is_unlabelled)
+            log->agreeing <= log->agreed)
             break;
         if (atomic_load(&log->state)) {
             rc = RW_E_OFFLINE;

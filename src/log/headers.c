@@ -1,8 +1,8 @@
 /*
  * A batch's CRC covers neither its base offset nor its leader epoch, so nobody who gets the batch
- * can tell that a bit has flipped there. A replica looks itself before it hands out what came from
- * its disk. The neighbours of a batch vouch for its offset (scan.c), and the epoch cache for its
- * epoch, once a label has had the checksum of the cache's file.
+ * can tell that a bit has flipped there. A broker looks itself before it hands out what came from
+ * its disk (read_check.c). The neighbours of a batch vouch for its offset (scan.c), and the epoch
+ * cache for its epoch, once the manifest has had the checksum of the cache's file.
  */
 #include "log/state.h"
 
@@ -10,17 +10,31 @@
 #include "base/crc32c.h"
 #include "log/checkpoint.h"
 
-enum { EPOCH_AT = 12, WALK_BYTES = 64 << 10 };
+enum { EPOCH_AT = 12 };
+
+/* [L] */
+static bool is_vouched_for(const struct rw_log *log, const struct rw_batch *b)
+{
+    const struct rw_epochs *e = &log->epochs;
+    return (log->manifest.epochs_crc != RW_NO_EPOCHS_CRC || log->epochs_were_vouched) &&
+           !e->went_back && b->leader_epoch != -1 &&
+           (e->n == 0 || rw_batch_last_offset(b) >= e->at[0].start);
+}
 
 /* [L] The batch's own where the cache does not know better. */
 static int32_t true_epoch(const struct rw_log *log, const struct rw_batch *b)
 {
-    const struct rw_epochs *e = &log->epochs;
-    const bool is_vouched_for =
-        log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL || log->epochs_were_labelled;
-    const bool is_known = is_vouched_for && !e->went_back && b->leader_epoch != -1 &&
-                          (e->n == 0 || rw_batch_last_offset(b) >= e->at[0].start);
-    return is_known ? rw_epochs_at(e, rw_batch_last_offset(b)) : b->leader_epoch;
+    return is_vouched_for(log, b) && !log->read_only
+               ? rw_epochs_at(&log->epochs, rw_batch_last_offset(b))
+               : b->leader_epoch;
+}
+
+bool rw_log_epoch_is_vouched(struct rw_log *log, const struct rw_batch *b)
+{
+    rw_log_lock(log);
+    const bool is_vouched = is_vouched_for(log, b) && true_epoch(log, b) == b->leader_epoch;
+    rw_log_unlock(log);
+    return is_vouched;
 }
 
 bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b)
@@ -60,25 +74,6 @@ int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s, const struct 
     return rc ? RW_E_IO : RW_OK;
 }
 
-int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t below,
-                         struct rw_log_range *range)
-{
-    const uint64_t end = range->at + range->n;
-    struct rw_scan scan;
-    int rc = RW_OK;
-    if (!log->is_replica || range->at >= s->from_disk)
-        return RW_OK;
-    rw_log_scan(log, s, range->at, size, below, NULL, WALK_BYTES, &scan);
-    while (!rc && scan.next < end && (rc = rw_scan_next(&scan)) == 1)
-        rc = rw_log_correct_epoch(log, s, &scan);
-    rw_scan_deinit(&scan);
-    if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
-        return rc;
-    range->n = (size_t)(scan.next - range->at); /* the damage is reported when it is asked for */
-    range->more = true;
-    return range->n ? RW_OK : RW_E_CORRUPT;
-}
-
 /* ---- without a cache that vouches ---- */
 
 static bool agrees_with_file(const struct rw_log *log, const struct rw_epochs *file)
@@ -106,25 +101,27 @@ static int compare_with_file(const struct rw_log *log, struct rw_buf *text, bool
     return rc == RW_E_NOMEM || rc == RW_E_IO ? rc : RW_OK;
 }
 
-/* A crash between the renames of file and label leaves one of them right. An epoch that neither
+/* A crash between the writes of file and manifest leaves one of them right. An epoch that neither
  * knows may have a wrong bit, and one that is too high would win an election. */
-int rw_log_check_read_epochs(struct rw_log *log, int64_t label)
+int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
 {
-    if (!rw_log_is_synced_always(log) || atomic_load(&log->start) == atomic_load(&log->end))
+    if (!log->is_replica || !rw_log_is_synced_always(log) ||
+        atomic_load(&log->start) == atomic_load(&log->end))
         return RW_OK;
     struct rw_buf text = {0};
     rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
     rw_epochs_format(&log->epochs, &text);
-    bool agrees = label == rw_crc32c(0, text.p, text.n);
+    bool agrees = crc == rw_crc32c(0, text.p, text.n);
     int rc = text.failed ? RW_E_NOMEM : RW_OK;
     rw_buf_clear(&text);
     if (!rc && !agrees)
         rc = compare_with_file(log, &text, &agrees);
     rw_buf_deinit(&text);
-    if (!rc && (!agrees || log->epochs.went_back)) {
-        rw_log_suspect(log, "nothing confirms the leader epochs of the batches below this offset",
-                       atomic_load(&log->end));
-        rw_log_note_hole(log);
-    }
-    return rc;
+    if (rc || (agrees && !log->epochs.went_back))
+        return rc;
+    rw_diag(log->env->diag, RW_ERROR, "log",
+            "nothing confirms the leader epochs of the batches below this offset",
+            rw_kv_str("dir", log->dir), rw_kv_int("offset", atomic_load(&log->end)));
+    log->is_suspect = true;
+    return rw_log_demand_copy(log);
 }

@@ -140,6 +140,17 @@ int64_t rw_journal_entries_end(const struct rw_journal_entries *j, struct rw_log
     return !first || is_erased(j, &first[n - 1]) ? 0 : first[n - 1].last_offset + 1;
 }
 
+int64_t rw_journal_entries_cover(const struct rw_journal_entries *j, struct rw_uuid topic_id,
+                                 int32_t partition, int64_t high_watermark)
+{
+    const struct rw_journal_entry *e;
+    int64_t from = high_watermark;
+    for (size_t i = rw_journal_entries_of(j, topic_id, partition, &e); i-- > 0;)
+        if (e[i].offset < from && e[i].last_offset + 1 >= from)
+            from = e[i].offset;
+    return from;
+}
+
 void rw_journal_entries_forget(struct rw_journal_entries *j)
 {
     for (size_t i = 0; i < j->n_files; i++)

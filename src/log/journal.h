@@ -50,6 +50,10 @@ size_t rw_journal_entries_of(const struct rw_journal_entries *j, struct rw_uuid 
  * records. Beside a running broker that holds only if the log was opened after the load. */
 int64_t rw_journal_entries_end(const struct rw_journal_entries *j, struct rw_log *log,
                                int32_t partition);
+/* The high watermark vouches for the log's own files only below this offset: from here on up to it
+ * all records are among the entries. */
+int64_t rw_journal_entries_cover(const struct rw_journal_entries *j, struct rw_uuid topic_id,
+                                 int32_t partition, int64_t high_watermark);
 /* Frees the entries, and keeps the ids of the files. */
 void rw_journal_entries_forget(struct rw_journal_entries *j);
 void rw_journal_entries_deinit(struct rw_journal_entries *j);

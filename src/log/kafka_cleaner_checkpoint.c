@@ -5,21 +5,24 @@
  */
 #include "log/state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/order.h"
 #include "log/checkpoint.h"
 
 #define CLEANER_NAME "cleaner-offset-checkpoint"
 
 struct search {
     char want[256]; /* "topic 3 ", as such a line begins */
-    bool found;
+    int64_t offset; /* -1: there is no such line */
 };
 
 static int match_partition_line(void *arg, char *line)
 {
     struct search *s = arg;
-    s->found |= strncmp(line, s->want, strlen(s->want)) == 0;
+    if (strncmp(line, s->want, strlen(s->want)) == 0)
+        s->offset = rw_max(strtoll(line + strlen(s->want), NULL, 10), 0);
     return RW_OK;
 }
 
@@ -37,12 +40,12 @@ static const char *split(const struct rw_log *log, struct rw_path *ret_dir)
     return slash ? slash + 1 : ret_dir->s;
 }
 
-int rw_log_was_cleaned(const struct rw_log *log, bool *ret_cleaned)
+int rw_log_kafka_cleaned(const struct rw_log *log, int64_t *ret_offset)
 {
     struct rw_path dir, parent, path;
-    struct search s = {.found = false};
+    struct search s = {.offset = -1};
     struct rw_buf text;
-    *ret_cleaned = false;
+    *ret_offset = -1;
     const char *name = split(log, &dir);
     const char *dash = name ? strrchr(name, '-') : NULL;
     if (!dash || strlen(name) + 2 > sizeof(s.want))
@@ -60,6 +63,6 @@ int rw_log_was_cleaned(const struct rw_log *log, bool *ret_cleaned)
         rc = rw_checkpoint_parse((const char *)text.p, text.n, match_partition_line, &s);
     rw_buf_deinit(&text);
     /* There is one, and nobody knows what it says: it may be this partition. */
-    *ret_cleaned = s.found || (rc && rc != RW_E_NOT_FOUND);
+    *ret_offset = rc && rc != RW_E_NOT_FOUND ? INT64_MAX : s.offset;
     return rc == RW_E_NOMEM ? rc : RW_OK;
 }

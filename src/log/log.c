@@ -136,10 +136,11 @@ static int log_new(const struct rw_env *env, const char *dir, const struct rw_lo
     log->read_only = args->read_only;
     log->no_cut = args->no_cut;
     log->is_replica = args->is_replica;
+    log->resumes = args->resumes;
+    log->is_served = (args->resumes || args->is_replica) && !args->read_only;
     log->snapshot_at = -1;
     log->agreeing = log->agreed = -1;
-    for (enum rw_label label = 0; label < RW_LABELS; label++)
-        log->labels[label] = RW_NO_LABEL;
+    rw_manifest_init(&log->manifest);
     log->epochs_writing = log->deleted_unsynced.first = INT64_MAX;
     rw_epochs_init(&log->epochs);
     rw_producers_init(&log->producers);
@@ -179,7 +180,11 @@ static int sync_new_dir(struct rw_log *log)
 {
     const struct rw_vfs_ops *ops = log->env->vfs->ops;
     struct rw_path parent;
-    int rc = rw_path_parent(&parent, log->dir);
+    int rc = rw_log_sync_manifest(log);
+    if (!rc && log->manifest_file.is_dirty && log->is_new)
+        rc = RW_E_FULL; /* a log without records waits for room, as it does for its other files */
+    if (!rc)
+        rc = rw_path_parent(&parent, log->dir);
     if (!rc)
         rc = ops->sync_dir(log->env->vfs, log->dir);
     if (!rc)
@@ -230,8 +235,8 @@ static int open_once(const struct rw_env *env, const char *dir, const struct rw_
     if (!rc)
         rc = rw_log_load(log, args);
     const bool as_closed = args->clean || log->is_new;
-    if (!rc && !log->read_only && rw_log_bytes(log) == 0)
-        rc = sync_new_dir(log);
+    if (!rc && !log->read_only)
+        rc = rw_log_bytes(log) == 0 ? sync_new_dir(log) : rw_log_sync_manifest(log);
     if (rc) {
         log_free(log);
         return rc;
@@ -271,7 +276,7 @@ static int close_cleanly(struct rw_log *log)
         (void)active->file->ops->reserve(active->file, reserved);
     if (!rc && log->closed_end == atomic_load(&log->end) &&
         log->closed_changes == log->dir_changes && !log->epochs.dirty && !active->cut)
-        return RW_OK; /* as it was found */
+        return rw_log_sync_manifest(log); /* the rest is as it was found */
     if (!rc)
         rc = rw_log_flush_all(log);
     if (!rc)
@@ -301,6 +306,19 @@ int rw_log_close(struct rw_log *log, bool clean)
     return rc;
 }
 
+int rw_log_settle(struct rw_log *log)
+{
+    rw_log_lock(log);
+    rw_log_take_token(log);
+    rw_log_unlock(log);
+    const int rc = atomic_load(&log->state) ? RW_E_OFFLINE : close_cleanly(log);
+    rw_log_lock(log);
+    rw_log_give_token(log);
+    rw_log_unlock(log);
+    rw_log_unlink_deleted(log, INT64_MAX);
+    return rc;
+}
+
 int rw_log_destroy(struct rw_log *log)
 {
     const struct rw_env *env = log->env;
@@ -320,9 +338,9 @@ int64_t rw_log_end(const struct rw_log *log)
     return atomic_load(&log->end);
 }
 
-bool rw_log_has_hole(const struct rw_log *log)
+void rw_log_become_replica(struct rw_log *log)
 {
-    return log->has_hole;
+    log->is_replica = true;
 }
 
 bool rw_log_is_suspect(const struct rw_log *log)
@@ -434,5 +452,6 @@ void rw_log_configure(struct rw_log *log, const struct rw_log_config *config)
 {
     rw_log_lock(log);
     log->config = *config;
+    rw_log_note_policy(log);
     rw_log_unlock(log);
 }

@@ -31,28 +31,30 @@ struct rw_log_open_args {
     bool read_only;  /* no repair, no writing */
     bool no_cut;     /* RW_E_CORRUPT instead of cutting off what is not whole */
     bool is_replica; /* what its end has lost is copied again, not skipped */
-    bool resumes;    /* keeps a resume point (resume.h), and scans from there; else it is removed */
-    int64_t recovery_point;  /* offset from recovery-point-offset-checkpoint; 0 scans everything */
+    /* Keeps a resume point (resume.h), and scans from there; else it is removed. With this or
+     * is_replica the log is a broker's: it gets a manifest, and checks what it reads. */
+    bool resumes;
+    int64_t recovery_point; /* offset from recovery-point-offset-checkpoint; 0 scans everything */
+    /* The synced mark is the highest of the recovery point and these two. No intact batch below it
+     * is cut. Unlike the recovery point, they also keep offsets below them from being given again.
+     */
+    int64_t synced;
+    int64_t committed;       /* counts only if the log was synced before each acknowledgement */
     int64_t start_offset;    /* from log-start-offset-checkpoint; 0 when unknown */
     struct rw_uuid topic_id; /* zero: keep what partition.metadata says, or have none */
     const char *topic_name;  /* for diagnostics; may be NULL */
 };
 
-/* Opens or creates. After a crash: scans from the recovery point, truncates at the first bad batch,
- * rebuilds what is missing or wrong. RW_E_CORRUPT only when read_only or no_cut. RW_E_UNSUPPORTED:
- * there are messages from before record batch v2. */
+/* Opens or creates. After a crash: scans from the recovery point, truncates at the first bad batch
+ * above the synced mark, rebuilds what is missing or wrong. RW_E_CORRUPT only when read_only or
+ * no_cut. RW_E_UNSUPPORTED: there are messages from before record batch v2. */
 RW_MUST int rw_log_open(const struct rw_env *env, const char *dir,
                         const struct rw_log_config *config, const struct rw_log_open_args *args,
                         struct rw_log **ret_log);
 /* Offsets have no gaps but where something is damaged. */
 bool rw_log_is_contiguous(const struct rw_log *log);
-/* An open of this replica has kept damage that it found, or a segment before the last has lost all
- * its bytes. What it knows of producers and transactions may then be wrong, also after a repair. */
-bool rw_log_has_hole(const struct rw_log *log);
-/* [W] The caller knows of one, and later opens are to know too. Syncs. */
-void rw_log_note_hole(struct rw_log *log);
-/* The open has found a hole that may mislead others: segments are missing or cut, or the offset of
- * the last batch may be wrong. The replica must not lead before its log was compared. */
+/* The open has found nothing that confirms the leader epochs of this replica's batches. It must not
+ * lead before its log was compared. */
 bool rw_log_is_suspect(const struct rw_log *log);
 /* [W] clean: flush, write index tails and the producer snapshot first. log may be NULL. The handle
  * is gone in any case; the code says whether everything is on disk. */
@@ -181,7 +183,7 @@ size_t rw_log_segments(const struct rw_log *log);
 /* Of a read-only log: the open file of segment i, whatever has become of its name. */
 struct rw_file *rw_log_segment_file(const struct rw_log *log, size_t i, int64_t *ret_base);
 int32_t rw_log_latest_epoch(const struct rw_log *log); /* -1 when none */
-/* [W] Its partition has got other replicas since it was opened. The next flush labels it. */
+/* [W] Its partition has got other replicas since it was opened. */
 void rw_log_become_replica(struct rw_log *log);
 /* A replica's log is a beginning of the log of that epoch's leader, or of a later one. The next
  * flush stores this, and rw_log_agreed_epoch() then tells it; -1: none. */
@@ -204,13 +206,16 @@ int rw_log_state(const struct rw_log *log);
  */
 RW_MUST int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
                         bool min_one, struct rw_log_range *ret_range);
-/* The same for consumers: starts behind batches without records, unless nothing follows them. Some
- * clients (KafkaJS, kafka-python 2.0) never get past an answer that holds no record. */
+/* The same for a caller that checks the CRCs itself. A broker's log checks them otherwise. */
+RW_MUST int rw_log_read_unchecked(struct rw_log *log, int64_t offset, int64_t below,
+                                  size_t max_bytes, bool min_one, struct rw_log_range *ret_range);
+/* rw_log_read() for consumers: starts behind batches without records, unless nothing follows them.
+ * Some clients (KafkaJS, kafka-python 2.0) never get past an answer that holds no record. */
 RW_MUST int rw_log_read_records(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
                                 bool min_one, struct rw_log_range *ret_range);
 /* True when reading max_bytes at `offset` (start <= offset < end) will hardly wait for the disk:
- * the index that leads there and the bytes themselves are in the page cache. Sending them will not,
- * either. */
+ * the index that leads there and the bytes themselves are in the page cache, and few of them are
+ * still to be checked. Sending them will not wait, either. */
 bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes);
 /* Copies the first n bytes of the range, from memory if they are there. As rw_file_read_at(). */
 RW_MUST int rw_log_range_read(const struct rw_log_range *range, void *p, size_t n, size_t *ret_n);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "log/checkpoint.h"
 
 struct search {
@@ -127,20 +128,18 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct r
 
 /* A wrong bit in a header could open a transaction that nobody ends, or hide one that was aborted.
  * Above the recovery point, recovery has checked the batches already. */
-static int check_batch(struct rw_log *log, const struct rw_segment *s, struct rw_scan *scan,
-                       const struct replay *r)
+static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r)
 {
     const uint8_t *body;
     const int64_t last = rw_batch_last_offset(&scan->batch);
-    if (!log->is_replica || scan->at >= s->from_disk || last < r->producers_from ||
-        last < atomic_load(&log->start) || scan->batch.base_offset >= atomic_load(&log->durable))
+    if (!log->is_served || last < r->producers_from || last < atomic_load(&log->start) ||
+        scan->batch.base_offset >= atomic_load(&log->durable))
         return RW_OK;
     const int rc = rw_scan_check(scan, &body);
     if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
         return rc;
-    rw_diag(log->env->diag, RW_ERROR, "log", "a batch is damaged, so its producer is not known",
-            rw_kv_str("dir", log->dir), rw_kv_int("offset", scan->batch.base_offset));
-    rw_log_note_hole(log);
+    rw_log_note_damage(log,
+                       (struct rw_range){scan->batch.base_offset, scan->batch.base_offset + 1});
     return RW_OK;
 }
 
@@ -159,7 +158,9 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
     for (;;) {
         rc = rw_scan_next(&scan);
         if (rc == RW_E_CORRUPT || rc == RW_E_SHORT) {
+            const int64_t lost = rw_max(scan.offset, from);
             rc = rw_scan_resync(&scan);
+            rw_log_note_damage(log, (struct rw_range){lost, rc == 1 ? scan.offset : end});
             if (rc == 1)
                 continue;
         }
@@ -167,7 +168,7 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
             break;
         if (rw_batch_last_offset(&scan.batch) < from)
             continue;
-        rc = check_batch(log, s, &scan, r);
+        rc = check_batch(log, &scan, r);
         if (!rc)
             rc = replay_batch(log, &scan, r);
         if (rc)
@@ -186,6 +187,10 @@ static int replay_from(struct rw_log *log, int64_t from, const struct replay *r)
             rc = replay_segment(log, i, from, r);
     if (rc)
         return rc;
+    const int64_t first = rw_max(r->producers_from, atomic_load(&log->start));
+    const struct rw_range *passed = rw_ranges_from(&log->manifest.damage, first);
+    if (passed && log->manifest_file.is_kept)
+        rw_log_note_unread_producers(log, rw_max(passed->from, first));
     rc = rw_log_save_aborted(log);
     if (rc) /* a full disk must not keep the log closed; the next snapshot tries again */
         rw_diag(log->env->diag, RW_WARN, "log", "cannot write a transaction index",

@@ -1,7 +1,7 @@
 /*
  * Reading: from an offset to a range of a file. The index leads near the place, a few headers lead
  * to it; where the range ends comes from the index as well, so that a large read does not walk over
- * everything it returns. Nothing is copied and no record is looked at.
+ * everything it returns. No record is looked at; read_check.c sees to the CRCs.
  *
  * The index is a hint and is never believed: what it points at must be a batch that lies before the
  * wanted offset, or the segment is scanned from its start. Damage between the hint and the offset
@@ -16,7 +16,8 @@
 #define LOOK  4352 /* bytes per look: one index interval and a header */
 #define SHORT (64u << 10)
 
-enum { SKIPPED_BATCHES_MAX = 1000 }; /* bounds the time of one read */
+enum { CHECKED_AT_ONCE = 256 << 10 }; /* costs about as much as the way to a job */
+enum { SKIPPED_BATCHES_MAX = 1000 };  /* bounds the time of one read */
 
 int rw_log_hint(struct rw_log *log, const struct rw_index *x, struct rw_index_field field,
                 int64_t value, uint8_t *ret_entry)
@@ -218,7 +219,7 @@ static int extend(struct rw_log *log, struct rw_segment *s, const struct rw_loca
 
 static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t next,
                     int64_t offset, int64_t below, bool bounded, size_t max_bytes, bool min_one,
-                    struct rw_log_range *ret_range)
+                    bool checks, struct rw_log_range *ret_range)
 {
     struct rw_locate found;
     int rc = rw_log_locate(log, s, size, next, offset, &found);
@@ -253,7 +254,8 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     ret_range->first_offset = found.batch.base_offset;
     ret_range->empty_below = found.batch.records_count ? 0 : rw_batch_last_offset(&found.batch) + 1;
     ret_range->more = more;
-    return rw_log_check_headers(log, s, size, next, ret_range);
+    return checks && ret_range->n >= first ? rw_log_check_range(log, s, size, next, ret_range)
+                                           : RW_OK;
 }
 
 struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct rw_segment *after,
@@ -276,8 +278,8 @@ struct rw_segment *rw_log_hold(struct rw_log *log, int64_t offset, const struct 
     return s;
 }
 
-int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes, bool min_one,
-                struct rw_log_range *ret_range)
+static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
+                      bool min_one, bool checks, struct rw_log_range *ret_range)
 {
     struct rw_log_range range = {.first_offset = -1};
     if (offset < atomic_load(&log->start) || offset > atomic_load(&log->end))
@@ -298,14 +300,17 @@ int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_by
             break;
         bool bounded = below < next;
         if (size)
-            rc = range_of(log, s, size, next, offset, below, bounded, max_bytes, min_one, &range);
+            rc = range_of(log, s, size, next, offset, below, bounded, max_bytes, min_one, checks,
+                          &range);
         if (last && range.n)
             rw_tail_note_miss(log, size - range.at);
         if (bounded || last)
             break;
         range.more |= range.n > 0 && below > next;
         /* Compaction leaves gaps, but not in a log that has the mark. */
-        if (!rc && !range.n && offset < next && (atomic_load(&log->contiguous) || s->lacks_end))
+        if (!rc && !range.n && offset < next &&
+            (atomic_load(&log->contiguous) ||
+             rw_log_has_damage_in(log, (struct rw_range){next - 1, next})))
             rc = RW_E_CORRUPT;
     }
     if (rc || !range.n)
@@ -315,6 +320,18 @@ int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_by
     if (!rc)
         *ret_range = range;
     return rc;
+}
+
+int rw_log_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes, bool min_one,
+                struct rw_log_range *ret_range)
+{
+    return read_range(log, offset, below, max_bytes, min_one, log->is_served, ret_range);
+}
+
+int rw_log_read_unchecked(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
+                          bool min_one, struct rw_log_range *ret_range)
+{
+    return read_range(log, offset, below, max_bytes, min_one, false, ret_range);
 }
 
 int rw_log_read_records(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes,
@@ -357,7 +374,7 @@ static bool warm_hint(struct rw_log *log, struct rw_segment *s, uint64_t size, i
 
 bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
 {
-    uint64_t size, at, n = (uint64_t)max_bytes + LOOK;
+    uint64_t size, at = 0, n = (uint64_t)max_bytes + LOOK;
     int64_t next;
     bool last;
     if (rw_tail_has(log, offset))
@@ -365,10 +382,13 @@ bool rw_log_is_warm(struct rw_log *log, int64_t offset, size_t max_bytes)
     struct rw_segment *s = rw_log_hold(log, offset, NULL, &size, &next, &last);
     if (!s)
         return false;
-    bool warm = warm_hint(log, s, size, offset, &at) &&
-                s->file->ops->is_cached(s->file, at, n < size - at ? n : size - at);
-    if (!warm)
-        s->from_disk = size;
+    const bool is_located = warm_hint(log, s, size, offset, &at);
+    const uint64_t end = is_located && n < size - at ? at + n : size;
+    bool warm = is_located && s->file->ops->is_cached(s->file, at, end - at);
+    if (warm)
+        warm = rw_log_unchecked_bytes(log, s, at, end) <= CHECKED_AT_ONCE;
+    else
+        rw_log_forget_checked(log, s, is_located ? at : 0, end);
     rw_segment_unref(s);
     return warm;
 }

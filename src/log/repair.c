@@ -7,6 +7,7 @@
 
 #include "log/checkpoint.h"
 #include "log/state.h"
+#include "log/substitute.h"
 
 #define SCAN_BYTES (1u << 20)
 
@@ -23,7 +24,7 @@ struct rewrite {
     int64_t end;
     bool contiguous; /* the log was, before the repair */
     bool is_damaged;
-    struct output kept, removed; /* no files: the segment is only checked */
+    struct output kept; /* no file: the segment is only checked */
 };
 
 /* A place between two batches. */
@@ -38,65 +39,22 @@ static int append_bytes(struct output *out, const void *p, size_t n)
     return rw_file_write_at(out->file, out->size - n, p, n);
 }
 
-static int save_removed_bytes(struct rewrite *w, uint64_t at, uint64_t end)
-{
-    uint8_t room[8 << 10];
-    int rc = RW_OK;
-    for (size_t n = 0; at < end && !rc; at += n) {
-        rc = rw_file_read_at(w->segment->file, at, room,
-                             end - at < sizeof(room) ? end - at : sizeof(room), &n);
-        if (!rc)
-            rc = n ? append_bytes(&w->removed, room, n) : RW_E_SHORT;
-    }
-    return rc;
-}
-
-/* The marker of `aborted`; when that is NULL, an empty batch. */
-static int write_substitute(struct rewrite *w, int64_t from, int64_t below,
-                            const struct rw_aborted_txn *aborted)
-{
-    struct rw_builder b;
-    struct rw_slice batch;
-    int rc = RW_OK;
-    rw_builder_init(&b);
-    rw_builder_reset(&b, from);
-    b.leader_epoch = rw_epochs_at(&w->log->epochs, from);
-    if (aborted) {
-        const struct rw_producer *p = rw_producers_find(&w->log->producers, aborted->producer_id);
-        rc = rw_control_build(&b, RW_CONTROL_ABORT, -1, aborted->producer_id, p ? p->epoch : 0, 0);
-    }
-    b.last_offset = below - 1;
-    if (!rc)
-        rc = rw_builder_finish(&b, &batch);
-    if (!rc)
-        rc = append_bytes(&w->kept, batch.p, batch.n);
-    rw_builder_deinit(&b);
-    return rc;
-}
-
-/* Without its abort marker, consumers would also skip the producer's later transactions. */
-static int cover_lost_offsets(struct rewrite *w, int64_t from, int64_t below)
-{
-    const struct rw_txn_index *aborted = &w->segment->aborted;
-    int rc = RW_OK;
-    for (int64_t next; from < below && !rc; from = next) {
-        const size_t i = rw_txn_index_find(aborted, from);
-        const int64_t marker = i < aborted->n ? aborted->at[i].last_offset : below;
-        next = marker == from ? from + 1 : marker < below ? marker : below;
-        rc = write_substitute(w, from, next, marker == from ? &aborted->at[i] : NULL);
-    }
-    return rc;
-}
-
 static int handle_damage(struct rewrite *w, struct position from, struct position to)
 {
+    struct rw_buf batches = {0};
     w->is_damaged = true;
     if (w->report)
         w->report(w->arg, from.offset, to.offset, to.at - from.at);
     if (!w->kept.file)
         return RW_OK;
-    int rc = save_removed_bytes(w, from.at, to.at);
-    return rc ? rc : cover_lost_offsets(w, from.offset, to.offset);
+    int rc = rw_save_removed(w->log, w->segment, from.at, to.at);
+    if (!rc)
+        rc = rw_substitute_lost(w->log, w->segment, (struct rw_range){from.offset, to.offset},
+                                &batches);
+    if (!rc && batches.n)
+        rc = append_bytes(&w->kept, batches.p, batches.n);
+    rw_buf_deinit(&batches);
+    return rc;
 }
 
 /* No checksum covers a base offset. One that damage has raised shows in the next batch, which lies
@@ -156,35 +114,25 @@ static int walk_segment(struct rewrite *w, uint64_t size)
         skipped = false;
     }
     rw_scan_deinit(&scan);
-    if (!rc && (skipped || (w->contiguous && intact.offset < w->end)))
+    if (!rc &&
+        (skipped || ((w->contiguous && intact.offset < w->end) ||
+                     rw_log_has_damage_in(w->log, (struct rw_range){intact.offset, w->end}))))
         rc = handle_damage(w, intact, (struct position){size, w->end});
     return rc;
 }
 
-static int open_output(const struct rewrite *w, const char *suffix, unsigned flags,
-                       struct output *out)
+static int write_output(struct rewrite *w, uint64_t size)
 {
     struct rw_path path;
-    int rc = rw_path_of(&path, w->log->dir, w->segment->base, RW_SUFFIX_LOG, suffix);
+    int rc = rw_path_of(&path, w->log->dir, w->segment->base, RW_SUFFIX_LOG, RW_SUFFIX_CLEANED);
     if (!rc)
-        rc = rw_vfs_open(w->log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE | flags,
-                         &out->file);
-    return rc ? rc : out->file->ops->size(out->file, &out->size);
-}
-
-static int write_outputs(struct rewrite *w, uint64_t size)
-{
-    int rc = open_output(w, RW_SUFFIX_CLEANED, RW_OPEN_TRUNC, &w->kept);
-    if (!rc)
-        rc = open_output(w, ".removed", 0, &w->removed);
+        rc = rw_vfs_open(w->log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE | RW_OPEN_TRUNC,
+                         &w->kept.file);
     if (!rc)
         rc = walk_segment(w, size);
     if (!rc)
         rc = w->kept.file->ops->sync_data(w->kept.file);
-    if (!rc)
-        rc = w->removed.file->ops->sync_data(w->removed.file);
     rw_file_close(w->kept.file);
-    rw_file_close(w->removed.file);
     return rc;
 }
 
@@ -222,7 +170,7 @@ static int repair_segment(struct rewrite *w)
     if (!rc)
         rc = rw_log_flush(w->log, NULL);
     if (!rc)
-        rc = write_outputs(w, size);
+        rc = write_output(w, size);
     return rc ? rc : replace_segment(w->log, s->base);
 }
 
@@ -247,5 +195,8 @@ int rw_log_find_damage(struct rw_log *log, rw_log_damage_report *report, void *a
 
 int rw_log_repair(struct rw_log *log)
 {
-    return visit_segments(log, NULL, NULL);
+    const int rc = visit_segments(log, NULL, NULL);
+    if (!rc)
+        rw_log_forget_damage(log, (struct rw_range){0, INT64_MAX});
+    return rc;
 }

@@ -53,7 +53,7 @@ void rw_resume_note(struct rw_log *log)
     struct rw_resume_point *p = &log->resume.noted;
     p->base = s->base;
     p->position = (uint32_t)s->size;
-    if (log->has_hole || log->awaits_producers || !are_aborts_known(log))
+    if (rw_log_has_unread_producers(log) || log->awaits_producers || !are_aborts_known(log))
         return;
     rw_log_spill(log, s, true);
     rw_log_lock(log);
@@ -164,11 +164,6 @@ int rw_resume_find(struct rw_log *log, int64_t limit, struct rw_resume_point *re
     const int rc = rw_file_remove_in(log->env, log->dir, RW_RESUME_NAME);
     log->resume.has_file = rc != RW_OK;
     return rc;
-}
-
-struct rw_unread rw_resume_unread(const struct rw_log *log)
-{
-    return log->resume.unread;
 }
 
 /* ---- going on from it ---- */

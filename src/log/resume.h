@@ -18,9 +18,3 @@ bool rw_resume_is_ready(const struct rw_log *log);
 /* Then, on any thread: not beside the three above, a truncation or the close. It does not sync. A
  * failure only means a longer scan. */
 RW_MUST int rw_resume_store(struct rw_log *log);
-
-/* The offsets that the open has not read because of the point. */
-struct rw_unread {
-    int64_t from, below;
-};
-struct rw_unread rw_resume_unread(const struct rw_log *log);

@@ -106,12 +106,13 @@ static struct rw_segment *first_named(struct rw_log *log)
 }
 
 /* So the next open can tell a segment that was deleted from one that is missing. */
-static int label_deletion(struct rw_log *log)
+static void note_deletion(struct rw_log *log)
 {
     rw_log_lock(log);
     const int64_t first = log->segments[0]->base;
     rw_log_unlock(log);
-    return rw_log_promise_whole_from(log, first);
+    if (log->manifest.first < first)
+        rw_log_note_number(log, &log->manifest.first, first);
 }
 
 /* No crash brings this segment back any more, nor one before it. */
@@ -129,11 +130,10 @@ int rw_log_rename_deleted(struct rw_log *log)
     int rc = RW_OK;
     while (!rc && (s = first_named(log)) != NULL) {
         const int64_t base = s->base;
-        rc = label_deletion(log);
+        note_deletion(log);
         /* What stays must stay: were the name of the new segment lost and those of the old ones
          * gone, the log would start again at an offset that was given before. */
-        if (!rc)
-            rc = rw_log_sync_directory(log);
+        rc = rw_log_sync_directory(log);
         if (!rc)
             rc = rename_one(log, s);
         if (!rc)
@@ -221,6 +221,7 @@ static int take_out_first(struct rw_log *log, size_t n)
         }
     rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));
     rw_log_unlock(log);
+    rw_log_forget_damage(log, (struct rw_range){0, start});
     while (n--)
         move_to_deleted(log, 0, delete_at(log));
     return RW_OK;
@@ -448,5 +449,6 @@ int rw_log_trim(struct rw_log *log, int64_t offset)
     atomic_store(&log->start, offset);
     rw_epochs_truncate_start(&log->epochs, offset);
     rw_log_unlock(log);
+    rw_log_forget_damage(log, (struct rw_range){0, offset});
     return delete_first(log, below_start(log));
 }

@@ -148,32 +148,29 @@ static bool take_epochs(struct rw_log *log, struct rw_buf *text)
         return false;
     rw_epochs_format(&log->epochs, text);
     log->epochs_busy = true;
-    log->epochs_were_labelled |= log->labels[RW_LABEL_EPOCHS_CRC] != RW_NO_LABEL;
+    log->epochs_were_vouched |= log->manifest.epochs_crc != RW_NO_EPOCHS_CRC;
     log->epochs_writing = log->epochs.unsaved;
     log->epochs.unsaved = INT64_MAX;
     log->epochs.dirty = false;
     return true;
 }
 
-/* A crash between the two renames leaves a label that does not fit, and the next open reads the
+/* A crash between the two writes leaves a manifest that does not fit, and the next open reads the
  * epochs from the batches. */
 static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_complete)
 {
-    const int64_t label =
-        is_complete && !text->failed ? (int64_t)rw_crc32c(0, text->p, text->n) : RW_NO_LABEL;
+    const int64_t crc = is_complete && !text->failed && log->manifest_file.is_kept
+                            ? (int64_t)rw_crc32c(0, text->p, text->n)
+                            : RW_NO_EPOCHS_CRC;
     struct rw_path path;
-    if (label != RW_NO_LABEL && label == log->labels[RW_LABEL_EPOCHS_CRC])
+    if (crc != RW_NO_EPOCHS_CRC && crc == log->manifest.epochs_crc)
         return RW_OK; /* recovery has found in the batches what the file says */
     int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
     if (!rc)
-        rc = text->failed ? RW_E_NOMEM : rw_file_place(log->env, path.s, text->p, text->n);
-    if (!rc)
-        rc = rw_log_set_label(log, RW_LABEL_EPOCHS_CRC, label);
-    if (!rc)
-        rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-    /* Batches will be synced that the file does not know. */
-    const int unlabelled = rc ? rw_log_change_label(log, RW_LABEL_EPOCHS_CRC, RW_NO_LABEL) : RW_OK;
-    return unlabelled ? unlabelled : rc;
+        rc = text->failed ? RW_E_NOMEM : rw_file_replace(log->env, path.s, text->p, text->n, true);
+    /* After a failure, batches will be synced that the file does not know. */
+    rw_log_note_number(log, &log->manifest.epochs_crc, rc ? RW_NO_EPOCHS_CRC : crc);
+    return rc ? rc : rw_log_sync_manifest(log);
 }
 
 int rw_log_write_epochs(struct rw_log *log)

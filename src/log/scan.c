@@ -25,7 +25,7 @@ void rw_scan_init(struct rw_scan *s, struct rw_file *file, uint64_t at, uint64_t
 void rw_scan_expect(struct rw_scan *s, int64_t offset, int64_t below, bool contiguous)
 {
     s->offset = offset;
-    s->below = below;
+    s->below = s->known_end = below;
     s->contiguous = contiguous;
     s->placed = s->next == 0;
 }
@@ -107,6 +107,33 @@ static int check_batch_crc(struct rw_scan *s, uint64_t at, const struct rw_batch
     return RW_OK;
 }
 
+/* Decodes the header at `at` without giving up the bytes in memory. RW_E_CORRUPT: there is none. */
+static int peek_header(struct rw_scan *s, uint64_t at, struct rw_batch *ret_batch)
+{
+    uint8_t header[RW_BATCH_HEADER_SIZE];
+    size_t got = sizeof(header);
+    int rc = RW_OK;
+    if (at + sizeof(header) > s->limit)
+        return RW_E_CORRUPT;
+    if (at >= s->p_at && at + sizeof(header) <= s->p_at + s->p_n)
+        memcpy(header, s->p + (at - s->p_at), sizeof(header));
+    else
+        rc = rw_file_read_at(s->file, at, header, sizeof(header), &got);
+    return rc ? rc : rw_batch_decode(header, got, ret_batch) ? RW_E_CORRUPT : RW_OK;
+}
+
+/* Damage before a batch says nothing of its offset, which may have a wrong bit too. Where offsets
+ * have no gaps, what follows the batch confirms it. */
+static int confirm_offset(struct rw_scan *s, uint64_t at, const struct rw_batch *b)
+{
+    struct rw_batch next;
+    const int64_t end = rw_batch_last_offset(b) + 1;
+    if (end == s->known_end || b->base_offset == s->known_end)
+        return RW_OK;
+    const int rc = peek_header(s, at + rw_batch_size(b), &next);
+    return rc ? rc : next.base_offset == end ? RW_OK : RW_E_CORRUPT;
+}
+
 /* The batch does not go on where the one before it ends. When that one is damaged, its last offset
  * (inside of the CRC) is worth nothing, and this one is right if it is intact and comes after
  * it. */
@@ -119,26 +146,18 @@ static int out_of_order(struct rw_scan *s, const struct rw_batch *b)
     int rc = check_batch_crc(s, s->at, &s->batch, &p);
     if (rc != RW_E_CORRUPT)
         return rc ? rc : RW_E_CORRUPT;
-    return check_batch_crc(s, s->next, b, &p);
+    rc = check_batch_crc(s, s->next, b, &p);
+    return rc ? rc : confirm_offset(s, s->next, b);
 }
 
 /* The batch at s->next lies behind a gap, so any higher offset would be in order too. It is wrong
  * if the next one begins before its end, and it would fit between its neighbours. */
 static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
 {
-    const uint64_t at = s->next + rw_batch_size(b);
-    uint8_t header[RW_BATCH_HEADER_SIZE];
-    size_t got = sizeof(header);
     struct rw_batch next;
-    int rc = RW_OK;
-    if (at + sizeof(header) > s->limit)
-        return RW_OK;
-    if (at >= s->p_at && at + sizeof(header) <= s->p_at + s->p_n)
-        memcpy(header, s->p + (at - s->p_at), sizeof(header));
-    else
-        rc = rw_file_read_at(s->file, at, header, sizeof(header), &got);
-    if (rc || rw_batch_decode(header, got, &next))
-        return rc;
+    const int rc = peek_header(s, s->next + rw_batch_size(b), &next);
+    if (rc)
+        return rc == RW_E_CORRUPT ? RW_OK : rc;
     const bool would_fit = next.base_offset > s->offset + b->last_offset_delta;
     return would_fit && next.base_offset <= rw_batch_last_offset(b) ? RW_E_CORRUPT : RW_OK;
 }
@@ -252,12 +271,14 @@ static bool plausible(const struct rw_scan *s, const uint8_t *p)
     return offset >= s->offset && offset < s->below;
 }
 
-/* RW_OK: an intact batch starts there, and is the next one. */
-static int try_at(struct rw_scan *s, uint64_t at)
+/* RW_OK: an intact batch starts there, and is the next one. It needs no confirmation if it has the
+ * offset `expected`. */
+static int try_at(struct rw_scan *s, uint64_t at, int64_t expected)
 {
     const uint8_t *p;
     s->next = at;
     const bool contiguous = s->contiguous;
+    const int64_t lowest = s->offset;
     s->placed = true;
     s->contiguous = s->has_batch = false; /* the damage is a gap */
     int rc = rw_scan_next(s);
@@ -266,12 +287,25 @@ static int try_at(struct rw_scan *s, uint64_t at)
         return rc ? rc : RW_E_SHORT;
     rc = rw_scan_check(s, &p);
     s->has_batch = false;
+    /* Among gaps any offset may be true, but one that leaves none to the damage is suspect. */
+    if (!rc && s->batch.base_offset != expected && (contiguous || s->batch.base_offset == lowest))
+        rc = confirm_offset(s, at, &s->batch);
     if (rc)
         return rc;
     s->next = at;
     s->offset = s->batch.base_offset;
     s->placed = true;
     return RW_OK;
+}
+
+/* Where the damaged batch at `at` ends, if it is only one and its count of offsets is intact. */
+static int64_t expected_behind(struct rw_scan *s, uint64_t at, int64_t offset)
+{
+    enum { AT_LAST_OFFSET_DELTA = 23 };
+    const uint8_t *p;
+    return need(s, at, RW_BATCH_HEADER_SIZE, &p) || offset > INT64_MAX - UINT32_MAX - 1
+               ? -1
+               : offset + rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
 }
 
 int rw_scan_resync(struct rw_scan *s)
@@ -287,6 +321,7 @@ int rw_scan_resync(struct rw_scan *s)
         at = s->at + 1;
         lowest = s->batch.base_offset;
     }
+    const int64_t expected = expected_behind(s, at - 1, lowest);
     for (rc = RW_OK; at + RW_BATCH_HEADER_SIZE <= s->limit; at++) {
         s->offset = lowest;
         rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
@@ -294,7 +329,7 @@ int rw_scan_resync(struct rw_scan *s)
             break;
         if (!plausible(s, p))
             continue;
-        rc = try_at(s, at);
+        rc = try_at(s, at, expected);
         if (rc == RW_OK)
             return 1;
         if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)

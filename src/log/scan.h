@@ -20,12 +20,13 @@ struct rw_scan {
     struct rw_batch batch; /* the current one */
     int64_t offset;        /* lowest base offset that may come next */
     int64_t below;         /* no batch ends at or above it */
-    bool contiguous;       /* offsets have no gaps */
-    bool placed;           /* `offset` is where the next batch must start, when contiguous */
-    bool has_batch;        /* at and batch are set, and `next` is its end */
-    size_t chunk;          /* bytes per read */
-    size_t batch_bytes;    /* of the last batch seen; 0: unknown */
-    uint8_t *p;            /* what was read: [p_at, p_at + p_n) of the file */
+    int64_t known_end; /* some batch is known to end there; `below`, unless the caller knows more */
+    bool contiguous;   /* offsets have no gaps */
+    bool placed;       /* `offset` is where the next batch must start, when contiguous */
+    bool has_batch;    /* at and batch are set, and `next` is its end */
+    size_t chunk;      /* bytes per read */
+    size_t batch_bytes; /* of the last batch seen; 0: unknown */
+    uint8_t *p;         /* what was read: [p_at, p_at + p_n) of the file */
     size_t p_cap, p_n;
     uint64_t p_at;
     bool p_owned;
@@ -44,6 +45,12 @@ void rw_scan_deinit(struct rw_scan *s);
  * known but that they ascend.
  */
 void rw_scan_expect(struct rw_scan *s, int64_t offset, int64_t below, bool contiguous);
+/* The batch before `at` has ended there. */
+static inline void rw_scan_continue(struct rw_scan *s, int64_t offset)
+{
+    s->offset = offset;
+    s->placed = true;
+}
 /*
  * Moves to the next batch: 1 and s->at, s->batch are set. 0: exactly at the limit. RW_E_SHORT: the
  * bytes up to the limit are not a whole batch. RW_E_CORRUPT: not a batch, or one whose offsets can

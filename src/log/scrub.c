@@ -1,9 +1,12 @@
 /* See scrub.h. */
 #include "log/scrub.h"
 
+#include "base/bytes.h"
 #include "log/state.h"
 
 #define SCAN_BYTES (256u << 10)
+
+enum { AT_LENGTH = 8, AT_MAGIC = 16, AT_LAST_OFFSET_DELTA = 23 };
 
 void rw_scrub_deinit(struct rw_scrub *s)
 {
@@ -19,10 +22,9 @@ void rw_scrub_skip_damage(struct rw_scrub *s)
 
 /* The segment may be another one than at the last step, after a compaction too. */
 static bool find_segment(struct rw_log *log, struct rw_scrub *s, uint64_t *ret_size,
-                         int64_t *ret_end)
+                         int64_t *ret_end, bool *ret_is_last)
 {
-    bool is_last;
-    struct rw_segment *now = rw_log_hold(log, s->offset, NULL, ret_size, ret_end, &is_last);
+    struct rw_segment *now = rw_log_hold(log, s->offset, NULL, ret_size, ret_end, ret_is_last);
     if (now != s->segment) {
         s->at = 0;
         s->offset = now ? now->base : s->offset;
@@ -30,6 +32,42 @@ static bool find_segment(struct rw_log *log, struct rw_scrub *s, uint64_t *ret_s
     rw_segment_unref(s->segment);
     s->segment = now;
     return now != NULL;
+}
+
+/* The intact batch that ends just below the offset, or below the batch that has it. */
+static bool find_predecessor(struct rw_log *log, const struct rw_scrub *s, uint64_t size,
+                             int64_t end, int64_t offset, struct rw_locate *ret_found)
+{
+    struct rw_scan scan;
+    const uint8_t *bytes;
+    for (int tries = 0; tries < 2; tries++, offset = ret_found->batch.base_offset) {
+        if (offset <= s->segment->base ||
+            rw_log_locate(log, s->segment, size, end, offset - 1, ret_found) ||
+            ret_found->at == size)
+            return false;
+        if (rw_batch_last_offset(&ret_found->batch) != offset - 1)
+            continue;
+        rw_scan_init(&scan, s->segment->file, ret_found->at, size, NULL, RW_BATCH_HEADER_SIZE);
+        const bool is_intact = rw_scan_next(&scan) == 1 && rw_scan_check(&scan, &bytes) == RW_OK;
+        rw_scan_deinit(&scan);
+        return is_intact;
+    }
+    return false;
+}
+
+void rw_scrub_seek(struct rw_log *log, struct rw_scrub *s, int64_t offset)
+{
+    struct rw_locate before;
+    uint64_t size;
+    int64_t end;
+    bool is_last;
+    rw_scrub_deinit(s);
+    s->offset = offset;
+    if (!find_segment(log, s, &size, &end, &is_last) ||
+        !find_predecessor(log, s, size, end, offset, &before))
+        return;
+    s->at = before.at + rw_batch_size(&before.batch);
+    s->offset = rw_batch_last_offset(&before.batch) + 1;
 }
 
 static int note_damage(struct rw_scrub *s, uint64_t intact_at, int64_t intact_offset)
@@ -58,24 +96,86 @@ static int read_batches(struct rw_log *log, struct rw_scrub *s, struct rw_scan *
     return rc == 0 && skipped ? note_damage(s, scan->limit, scan->below) : rc;
 }
 
+/* The bytes of deleted records do not count, and neither do stray ones between two batches. */
+static int conclude(struct rw_log *log, struct rw_scrub *s, int rc)
+{
+    if (rc != RW_E_CORRUPT)
+        return rc;
+    rw_log_forget_checked(log, s->segment, s->at, s->at + s->damage_bytes);
+    if (s->damage_below <= s->offset || s->damage_below <= rw_log_start(log)) {
+        rw_scrub_skip_damage(s);
+        return 1;
+    }
+    rw_log_note_damage(log, (struct rw_range){s->offset, s->damage_below});
+    return RW_E_CORRUPT;
+}
+
 int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes)
 {
     uint64_t size;
     int64_t end;
+    bool is_last;
     struct rw_scan scan;
-    if (s->offset >= below || !find_segment(log, s, &size, &end))
+    if (s->offset >= below || !find_segment(log, s, &size, &end, &is_last))
         return 0;
-    rw_scan_init(&scan, s->segment->file, s->at, size, NULL, SCAN_BYTES);
-    rw_scan_expect(&scan, s->offset, end, rw_log_is_contiguous(log));
-    const int rc = read_batches(log, s, &scan, below, s->at + bytes);
+    const int64_t from = s->offset;
+    rw_log_scan(log, s->segment, s->at, size, end, NULL, SCAN_BYTES, &scan);
+    rw_scan_continue(&scan, s->offset);
+    int rc = read_batches(log, s, &scan, below, s->at + bytes);
     rw_scan_deinit(&scan);
-    if (rc < 0)
-        return rc;
-    if (rc == 0 && s->offset < end && end > rw_log_start(log) && rw_log_is_contiguous(log))
-        return note_damage(s, s->at, end); /* the file was cut, or the next one is gone */
-    if (rc == 0)                           /* compaction may have left nothing at its end */
+    /* The file was cut, or the next one is gone. Else compaction has left nothing at its end. */
+    if (rc == 0 && (!is_last || log->contiguous) &&
+        rw_log_lacks(log, (struct rw_range){s->offset, end}))
+        rc = note_damage(s, s->at, end);
+    else if (rc == 0)
         s->offset = end;
-    return s->offset < below;
+    rw_log_forget_damage(log, (struct rw_range){from, s->offset});
+    rc = conclude(log, s, rc);
+    return rc < 0 ? rc : s->offset < below && !(is_last && s->offset >= end);
+}
+
+static bool is_batch_of(const struct rw_scrub *s, uint8_t *p, size_t n)
+{
+    struct rw_batch b;
+    rw_batch_set_base_offset(p, s->offset);
+    rw_store_be32(p + AT_LENGTH, (uint32_t)(n - RW_BATCH_PREFIX_SIZE));
+    p[AT_MAGIC] = RW_BATCH_MAGIC;
+    return rw_batch_check(p, n, &b) == RW_OK;
+}
+
+/* Zeros may follow a segment's last batch, and an open hides what it cannot read there. */
+int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
+{
+    uint8_t header[RW_BATCH_HEADER_SIZE];
+    size_t got = 0;
+    int rc = rw_file_read_at(s->segment->file, s->at, header, sizeof(header), &got);
+    if (rc || got < sizeof(header) ||
+        rw_load_be32(header + AT_LAST_OFFSET_DELTA) != s->damage_below - 1 - s->offset)
+        return rc;
+    const uint64_t sizes[] = {s->damage_bytes,
+                              (uint64_t)rw_load_be32(header + AT_LENGTH) + RW_BATCH_PREFIX_SIZE};
+    for (size_t i = 0; i < 2 && !rc && out->n == 0; i++) {
+        if (sizes[i] < sizeof(header) || sizes[i] > RW_SCAN_BATCH_MAX)
+            continue;
+        rc = rw_buf_reserve(out, sizes[i])
+                 ? rw_file_read_at(s->segment->file, s->at, out->p, sizes[i], &got)
+                 : RW_E_NOMEM;
+        if (!rc && got == sizes[i] && is_batch_of(s, out->p, got))
+            out->n = got;
+    }
+    return rc;
+}
+
+struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,
+                                 struct rw_slice batches, int64_t committed)
+{
+    struct rw_batch b;
+    size_t n = 0;
+    while (n < batches.n && rw_batch_check(batches.p + n, batches.n - n, &b) == RW_OK &&
+           (b.base_offset >= s->damage_below || rw_batch_last_offset(&b) < committed ||
+            rw_log_epoch_is_vouched(log, &b)))
+        n += rw_batch_size(&b);
+    return rw_slice(batches.p, n);
 }
 
 /*

@@ -1,10 +1,13 @@
 /*
  * Reads a log piece by piece to find damage before a reader does, and overwrites damage with the
- * same batches from another replica. [R] as in log.h; not beside a truncation.
+ * same batches from another copy. It keeps the set of damage.h true for what it has read.
+ * [R] as in log.h; not beside a truncation.
  */
 #pragma once
 
+#include "base/buf.h"
 #include "log/log.h"
+#include "log/ranges.h"
 
 struct rw_segment;
 
@@ -19,9 +22,18 @@ struct rw_scrub {
     int64_t damage_below;
 };
 
+/* [R] Moves it to the batch that has `offset`, or to an earlier one. */
+void rw_scrub_seek(struct rw_log *log, struct rw_scrub *s, int64_t offset);
 /* [R] Reads about `bytes`. 1: there is more below `below`. 0: done. RW_E_CORRUPT: it stands before
  * damage, and finds it again unless that is patched or skipped. */
 RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes);
+/* [R] If the damage is one batch with a wrong offset, length or version, which its CRC does not
+ * cover, adds that batch to `out` as it was written. */
+RW_MUST int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out);
+/* [R] The first of another replica's batches, as far as they are known to be this log's: they have
+ * the leader epoch that it has at their offsets, or lie below what both know to be committed. */
+struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,
+                                 struct rw_slice batches, int64_t committed);
 /* [R] Durably overwrites the damage, or its beginning, with batches that start at s->offset.
  * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written.
  * RW_E_SHORT: that shows only when the same replica's batches from *ret_next on are added. */

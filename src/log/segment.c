@@ -26,6 +26,7 @@ static int segment_new(const struct rw_env *env, int64_t base, const struct rw_l
     s->aborted_lost_from = INT64_MAX;
     s->max_timestamp = s->max_timestamp_offset = s->first_timestamp = s->noted_timestamp = -1;
     s->created_ms = rw_wall_ms(env->clock);
+    rw_checked_init(&s->checked, 0, rw_mono_us(env->clock));
     if (config->segment_jitter_ms > 0)
         s->jitter_ms = (int64_t)(rw_rand_u64(env->rand) % (uint64_t)config->segment_jitter_ms);
     rw_index_init(&s->offsets, RW_OFFSET_ENTRY_SIZE, (uint64_t)config->index_bytes_max);

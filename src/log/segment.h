@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include "batch/batch.h"
 #include "env/env.h"
+#include "log/checked.h"
 #include "log/index.h"
 #include "log/log.h"
 #include "log/txn_index.h"
@@ -42,12 +43,10 @@ struct rw_segment {
     bool renamed;      /* [L] deleted: the files are called so, too */
     bool replaced;     /* [L] another segment of the log holds its offsets now */
     bool is_swap;      /* read-only: the file is N.log.swap, and the index files are not its own */
-    bool lacks_end;    /* the open found that batches are missing behind its last one */
-    int64_t found_end; /* where that open found its last batch to end */
-    /* Bytes below were read from the disk, or will be; this process has written the others. */
-    atomic_uint_least64_t from_disk;
-    atomic_bool unsent;  /* see unsent.h */
-    atomic_bool mending; /* somebody makes the indexes again */
+    int64_t found_end; /* where the open found its last batch to end */
+    struct rw_checked checked; /* [L] */
+    atomic_bool unsent;        /* see unsent.h */
+    atomic_bool mending;       /* somebody makes the indexes again */
 
     struct rw_txn_index aborted; /* [L] transactions whose abort markers lie in this segment */
     bool aborted_unsaved;        /* [W] the .txnindex file is behind */

@@ -9,8 +9,10 @@
 
 #include <stdatomic.h>
 #include "base/buf.h"
+#include "log/damage.h"
 #include "log/epochs.h"
 #include "log/log.h"
+#include "log/manifest.h"
 #include "log/path.h"
 #include "log/producers.h"
 #include "log/resume.h"
@@ -22,21 +24,10 @@ struct rw_log_compacted {
     int64_t due_ms; /* a pass is needed then even without new records; INT64_MAX: never */
 };
 
-/* What a replica notes beside Kafka's files (labels.c). */
-enum rw_label {
-    /* From this offset on no segment is missing, and each ends where the next one begins. */
-    RW_LABEL_WHOLE_FROM,
-    /* The CRC of leader-epoch-checkpoint, which has the epoch of every batch that was synced. */
-    RW_LABEL_EPOCHS_CRC,
-    /* No batch that reaches this offset follows a gap. */
-    RW_LABEL_GAPS_BELOW,
-    /* From this offset on, a file names each gap between two segments (hole.c). */
-    RW_LABEL_LISTED_FROM,
-    /* See rw_log_agree(). */
-    RW_LABEL_AGREED,
-    RW_LABELS
+struct rw_manifest_file {
+    uint64_t sequence; /* of the newest slot */
+    bool is_kept, exists, is_dirty, is_busy;
 };
-#define RW_NO_LABEL (-1)
 
 /* What the file of a resume point says (resume_file.c). */
 struct rw_resume_point {
@@ -54,7 +45,6 @@ struct rw_resume_point {
 struct rw_resume {
     struct rw_resume_point noted; /* its base and position stay when it has been stored */
     size_t file_bytes;            /* of the last one */
-    struct rw_unread unread;
     bool has_file;
 };
 
@@ -64,14 +54,13 @@ struct rw_log {
     char *topic_name;
     struct rw_uuid topic_id;
     bool read_only;
-    bool has_hole;
+    bool is_served; /* by a broker */
+    bool resumes;
     bool has_recalled_all; /* also the batches of producers that seemed silent */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
     bool is_suspect;                           /* see rw_log_is_suspect() */
-    int64_t loads_from; /* the log start while it is being opened; else INT64_MAX */
     atomic_bool is_replica;
-    atomic_bool is_unlabelled; /* it has become a replica since the last flush */
-    bool no_cut;               /* while opening */
+    bool no_cut;            /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */
     uint64_t cut_bytes;     /* that opening removed */
     atomic_bool contiguous; /* no gaps between offsets: the mark is there. The writer's to set */
@@ -84,17 +73,18 @@ struct rw_log {
     size_t segments_n, segments_cap;
     struct rw_segment **deleted; /* [L] waiting to be renamed, then to be unlinked; oldest first */
     size_t deleted_n, deleted_cap;
-    uint64_t bytes;            /* [L] of all segments */
-    bool flushing;             /* [L] the flush token is taken */
-    uint64_t dir_changes;      /* [L] of names that matter ... */
-    uint64_t dir_synced;       /* [L] ... and how many of them are durable */
-    atomic_uint small_syncs;   /* [L] to change. In a row; see zeros_ahead.c */
-    struct rw_epochs epochs;   /* [L] */
-    bool epochs_were_labelled; /* [L] then they stay true, though their file cannot be written */
-    bool epochs_busy;          /* [L] their file is being written ... */
-    int64_t epochs_writing;    /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
+    uint64_t bytes;           /* [L] of all segments */
+    bool flushing;            /* [L] the flush token is taken */
+    uint64_t dir_changes;     /* [L] of names that matter ... */
+    uint64_t dir_synced;      /* [L] ... and how many of them are durable */
+    atomic_uint small_syncs;  /* [L] to change. In a row; see zeros_ahead.c */
+    struct rw_epochs epochs;  /* [L] */
+    bool epochs_were_vouched; /* [L] then they stay true, though their file cannot be written */
+    bool epochs_busy;         /* [L] their file is being written ... */
+    int64_t epochs_writing;   /* [L] ... and this was `unsaved`; INT64_MAX: it is not */
 
-    atomic_int_least64_t labels[RW_LABELS]; /* to change: with the token */
+    struct rw_manifest manifest;           /* [L] */
+    struct rw_manifest_file manifest_file; /* [L] */
     /* [L] The bases of segments that were deleted before their sync, while a power cut may bring
      * them back torn. first is INT64_MAX if there are none. */
     struct {
@@ -114,8 +104,7 @@ struct rw_log {
     int64_t producers_loaded_at; /* the end of the log then */
     struct rw_records scratch;
     struct rw_buf text;
-    int64_t snapshot_at;    /* offset of the newest snapshot file, -1: none */
-    int64_t recovery_point; /* while opening: everything below is durable */
+    int64_t snapshot_at; /* offset of the newest snapshot file, -1: none */
     struct rw_resume resume;
     bool reserve_refused;
     struct rw_log_compacted compacted;
@@ -155,45 +144,57 @@ static inline struct rw_segment *rw_log_active(const struct rw_log *log)
  * what a crash left.
  */
 RW_MUST int rw_log_mark_contiguous(struct rw_log *log);
-/* Has Kafka compacted this partition (as far as one can know)? Then a mark does not count.
- * RW_E_NOMEM. (kafka_cleaner_checkpoint.c) */
-RW_MUST int rw_log_was_cleaned(const struct rw_log *log, bool *ret_cleaned);
 RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
-/* hole.c. While a replica is opened: see rw_log_is_suspect(). */
-void rw_log_suspect(struct rw_log *log, const char *why, int64_t offset);
-/* By its label, no segment is missing from there on. INT64_MAX: it has none. */
-int64_t rw_log_whole_from(const struct rw_log *log, int64_t start);
-/* The segments below `offset` are about to go. The labels are renamed, which a full disk allows;
- * new ones it would refuse. */
-RW_MUST int rw_log_promise_whole_from(struct rw_log *log, int64_t offset);
-/* A segment is about to end at `from`, and the next to begin at `to`. The caller holds the token,
- * and syncs the directory first. RW_E_FULL. */
-RW_MUST int rw_log_list_gap(struct rw_log *log, int64_t from, int64_t to);
-/* Where the batches end that lie in the first `size` bytes of s, and below the offset `below`. */
-RW_MUST int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size,
-                               int64_t below, int64_t *ret_end);
-/* Does what rw_log_become_replica() has left to do. The caller holds the token. */
-RW_MUST int rw_log_label_new_replica(struct rw_log *log);
-/* Removes the files of gaps that lie outside of the log. */
-RW_MUST int rw_log_forget_gaps(struct rw_log *log);
-/* Holds the loaded segments against their label, and gives them one if they are whole. */
-RW_MUST int rw_log_look_for_missing_segments(struct rw_log *log, int64_t start);
-/* After the segments were loaded: makes has_hole and its marker agree. */
-void rw_log_recall_hole(struct rw_log *log);
-RW_MUST int rw_log_forget_hole(struct rw_log *log);
 bool rw_log_is_marked_contiguous(const struct rw_log *log);
+/* Up to where Kafka has compacted this partition; -1: not at all. Otherwise a mark does not count.
+ * RW_E_NOMEM. (kafka_cleaner_checkpoint.c) */
+RW_MUST int rw_log_kafka_cleaned(const struct rw_log *log, int64_t *ret_offset);
 
-/* labels.c. While opening: a name in the directory, which may be a label. */
-RW_MUST int rw_log_see_label(struct rw_log *log, int64_t value, const char *suffix);
-/* A label that cannot be written is removed. If that fails too, the log is offline. The caller
- * holds the token, and syncs the directory if the old value must not come back. */
-RW_MUST int rw_log_set_label(struct rw_log *log, enum rw_label label, int64_t value);
-/* For a label that the log cannot do without. Unlike the others, this says why it has failed. */
-RW_MUST int rw_log_create_label(struct rw_log *log, enum rw_label label, int64_t value);
-/* rw_log_set_label(), and the next rw_log_sync_directory() makes it durable. */
-RW_MUST int rw_log_change_label(struct rw_log *log, enum rw_label label, int64_t value);
+/* manifest_file.c. While opening. */
+RW_MUST int rw_log_load_manifest(struct rw_log *log);
+/* Changes a number of the manifest. */
+void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value);
+/* For rw_log_sync_manifest(). On a full disk the file may go instead. */
+RW_MUST int rw_log_store_manifest(struct rw_log *log);
 /* Makes durable what rw_log_agree() was told. The caller holds the token. */
 RW_MUST int rw_log_store_agreement(struct rw_log *log);
+
+/* old_labels.c. While opening, after the manifest was loaded. */
+bool rw_is_old_label(const char *name);
+RW_MUST int rw_log_convert_old_labels(struct rw_log *log);
+
+/* damage.c. What lies below the log start is left out. */
+void rw_log_note_damage(struct rw_log *log, struct rw_range range);
+bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range);
+void rw_log_note_unread_producers(struct rw_log *log, int64_t from);
+
+/* missing.c. Where the batches end that lie in the first `size` bytes of s, and below `below`. */
+RW_MUST int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                               int64_t below, int64_t *ret_end);
+/* A segment is about to end where the gap begins, and the next to begin at its end. Syncs. */
+RW_MUST int rw_log_list_gap(struct rw_log *log, struct rw_range gap);
+/* They are no longer the log's, and neither are their gaps and damage. */
+void rw_log_forget_offsets(struct rw_log *log, struct rw_range range);
+/* For the offsets behind a segment's last batch and before the next segment: are they lost? */
+bool rw_log_lacks(struct rw_log *log, struct rw_range between);
+/* While opening: notes what is missing as damage, and the gaps that nothing forbids as gaps. */
+void rw_log_look_for_missing_segments(struct rw_log *log);
+
+/* read_check.c. Ends the range before a damaged batch, and corrects wrong epochs in the file.
+ * RW_E_CORRUPT: nothing is left of it. `size` and `below` are the segment's. */
+RW_MUST int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size,
+                               int64_t below, struct rw_log_range *range);
+/* How many of these bytes that would read. */
+uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64_t from,
+                                uint64_t to);
+void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t from, uint64_t to);
+
+/* torn.c. For a scan that stands at a bad batch: an intact one follows at once. */
+bool rw_scan_is_continued(const struct rw_scan *scan);
+/* Could that bad batch be a write that has not reached the disk as a whole? */
+bool rw_scan_may_be_torn(const struct rw_scan *scan);
+/* The cache vouches for the epoch of some batch behind it. */
+bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */
 bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);
@@ -201,13 +202,14 @@ bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);
 RW_MUST int rw_log_correct_epoch(struct rw_log *log, struct rw_segment *s,
                                  const struct rw_scan *scan);
 /* While opening, after the epochs were read from the batches because the file does not have the
- * checksum `label`. The log is suspect unless one of these two agrees with the batches. */
-RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t label);
-/* Ends the range before a batch with a wrong offset, and corrects wrong epochs in the file.
- * RW_E_CORRUPT: nothing is left of it. `size` and `below` are the segment's. */
-RW_MUST int rw_log_check_headers(struct rw_log *log, struct rw_segment *s, uint64_t size,
-                                 int64_t below, struct rw_log_range *range);
+ * checksum `crc`. A replica is suspect unless one of these two agrees with the batches. */
+RW_MUST int rw_log_check_read_epochs(struct rw_log *log, int64_t crc);
+/* The cache vouches for this batch's epoch at its offset, so it is the one that the log has there.
+ */
+bool rw_log_epoch_is_vouched(struct rw_log *log, const struct rw_batch *b);
 
+/* [W] Leaves the files as a clean close does. */
+RW_MUST int rw_log_settle(struct rw_log *log);
 /* Takes the log offline (the first failure wins) and returns `code`, for RW_E_FULL RW_E_IO. */
 int rw_log_fail(struct rw_log *log, int code, const char *what, int64_t offset);
 /* Waits for the flush token and takes it. The mutex must be held. */
@@ -256,14 +258,24 @@ RW_MUST int rw_log_roll_at(struct rw_log *log, int64_t base);
 /* The same, but RW_E_FULL if a log with `keep_reserved` would be left without a reserve. [W] */
 RW_MUST int rw_log_roll_with_reserve(struct rw_log *log, int64_t base);
 
-/* Makes the changes of names durable that were made before the call. A failure takes the log
- * offline, but for a shortage of descriptors or memory (RW_E_LIMIT, RW_E_NOMEM): then it is still
- * to be done. */
+/* Makes the changes of names and of the manifest durable that were made before the call. A failure
+ * takes the log offline, but for a shortage of descriptors or memory (RW_E_LIMIT, RW_E_NOMEM): then
+ * it is still to be done. */
 RW_MUST int rw_log_sync_directory(struct rw_log *log);
+/* The same for the manifest alone. */
+RW_MUST int rw_log_sync_manifest(struct rw_log *log);
 /* Every append is synced, or in the broker's journal, before it is acknowledged. */
 static inline bool rw_log_is_synced_always(const struct rw_log *log)
 {
     return log->config.flush_messages == 1 || log->config.flush_ms == 0;
+}
+/* [L] Another program that opens the log does not know the broker's settings. */
+static inline void rw_log_note_policy(struct rw_log *log)
+{
+    if (!log->is_served || log->manifest.is_synced_always == rw_log_is_synced_always(log))
+        return;
+    log->manifest.is_synced_always = rw_log_is_synced_always(log);
+    log->manifest_file.is_dirty = true;
 }
 /* Producer snapshot at `offset`, which must be the end. [W] */
 RW_MUST int rw_log_write_snapshot(struct rw_log *log, int64_t offset, bool durable);

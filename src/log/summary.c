@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/order.h"
 #include "log/state.h"
 
 void rw_log_summary_init(struct rw_log_summary *s)
@@ -58,16 +59,21 @@ static int trace(const struct rw_env *env, const char *dir, int64_t base,
                  struct rw_log_traces *ret_traces)
 {
     struct rw_path path;
-    struct rw_stat names, log;
+    struct rw_stat names, log, manifest;
     int rc = env->vfs->ops->stat(env->vfs, dir, &names);
     if (!rc)
         rc = rw_path_of(&path, dir, base, RW_SUFFIX_LOG, NULL);
     if (!rc)
         rc = env->vfs->ops->stat(env->vfs, path.s, &log);
     if (!rc)
-        *ret_traces =
-            (struct rw_log_traces){names.id, names.mtime_ms, base, log.id, log.size, log.mtime_ms};
-    return rc;
+        rc = rw_path_join(&path, dir, RW_MANIFEST_NAME, NULL);
+    if (rc)
+        return rc;
+    if (env->vfs->ops->stat(env->vfs, path.s, &manifest) == RW_OK) /* it changes in place */
+        names.mtime_ms = rw_max(names.mtime_ms, manifest.mtime_ms);
+    *ret_traces =
+        (struct rw_log_traces){names.id, names.mtime_ms, base, log.id, log.size, log.mtime_ms};
+    return RW_OK;
 }
 
 int rw_log_close_traced(struct rw_log *log, struct rw_log_traces *ret_traces)
@@ -75,7 +81,8 @@ int rw_log_close_traced(struct rw_log *log, struct rw_log_traces *ret_traces)
     const struct rw_env *env = log->env;
     const int64_t base = rw_log_active(log)->base;
     const uint64_t size = rw_log_active(log)->size;
-    const bool has_open_txn = rw_log_first_txn(log) >= 0;
+    const bool is_to_open =
+        rw_log_first_txn(log) >= 0 || rw_log_is_damaged(log) || rw_log_must_be_copied(log);
     struct rw_path dir;
     int n = snprintf(dir.s, sizeof(dir.s), "%s", log->dir);
     int rc = rw_log_close(log, true);
@@ -84,8 +91,8 @@ int rw_log_close_traced(struct rw_log *log, struct rw_log_traces *ret_traces)
     if (!rc)
         rc = trace(env, dir.s, base, ret_traces);
     /* Without traces the next start opens the log. It has to when somebody cut the file, and to
-     * learn the last stable offset, which a summary does not hold. */
-    if (!rc && (ret_traces->log_bytes < size || has_open_txn))
+     * learn the last stable offset or the damage, which a summary does not hold. */
+    if (!rc && (ret_traces->log_bytes < size || is_to_open))
         *ret_traces = (struct rw_log_traces){0};
     return rc;
 }

@@ -47,7 +47,7 @@ static int shorten(struct rw_log *log, size_t i, uint64_t size, const struct rw_
         return rw_log_fail(log, rc, "cutting a segment", old->base);
     }
     fresh->size = fresh->reserved = fresh->file_end = size;
-    fresh->from_disk = old->from_disk < size ? old->from_disk : size;
+    rw_checked_init(&fresh->checked, size, rw_mono_us(log->env->clock));
     /* Not more than before, although the file was synced just now: the segments that a flush looks
      * at are those from the first unsynced one on, and an earlier one may be unsynced still. */
     fresh->synced = old->synced < size ? old->synced : size;
@@ -80,13 +80,15 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
     rw_epochs_truncate_end(&log->epochs, offset);
     rw_log_unlock(log);
     /* The last segment may now be one that this replica has compacted. */
-    int rc = rw_log_change_label(log, RW_LABEL_GAPS_BELOW, log->contiguous ? RW_NO_LABEL : offset);
-    if (!rc)
-        rc = rw_log_forget_gaps(log);
-    if (!rc)
-        rc = rw_log_drop_snapshots(log, 0, offset + 1);
+    rw_log_note_number(log, &log->manifest.gaps_below, log->contiguous ? 0 : offset);
+    rw_log_forget_offsets(log, (struct rw_range){offset, INT64_MAX});
+    if (log->manifest.replay_from >= offset)
+        rw_log_note_number(log, &log->manifest.replay_from, INT64_MAX);
+    int rc = rw_log_drop_snapshots(log, 0, offset + 1);
     if (!rc)
         rc = rw_log_load_producers(log, INT64_MAX, point);
+    if (!rc)
+        rc = rw_log_sync_manifest(log);
     if (rc)
         return rw_log_fail(log, rc, "reading what is left of a log that was cut", offset);
     rc = rw_log_write_epochs(log);
@@ -109,18 +111,16 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
         rc = rw_segment_create_spare(log->env, log->dir, offset, &log->config, 0, &fresh);
     if (rc)
         return rc;
-    rc = rw_log_promise_whole_from(log, INT64_MAX);
-    if (!rc)
-        rc = rw_log_delete_behind(log, 0);
+    rw_log_note_number(log, &log->manifest.first, INT64_MAX);
+    rc = rw_log_delete_behind(log, 0);
     if (log->segments_n > 0) {
+        rw_log_note_number(log, &log->manifest.first, log->segments[0]->base);
         rw_segment_discard_spare(fresh, log->dir);
         return log->segments_n < before ? rw_log_fail(log, rc, "deleting all segments", offset)
                                         : rc;
     }
     if (!rc)
         rc = rw_segment_use_spare(fresh, log->dir, &log->config);
-    if (!rc)
-        rc = rw_log_set_label(log, RW_LABEL_WHOLE_FROM, offset);
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
     rw_log_lock(log);
@@ -130,17 +130,22 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
     atomic_store(&log->end, offset);
     atomic_store(&log->durable, offset);
     rw_epochs_clear(&log->epochs);
+    log->manifest.first = offset;
+    log->manifest.replay_from = INT64_MAX;
+    log->manifest.gaps.n = log->manifest.damage.n = 0;
+    log->manifest.must_be_copied = log->is_suspect = false;
+    log->manifest_file.is_dirty = true;
     rw_log_unlock(log);
     return rc ? rw_log_fail(log, rc, "starting a new first segment", offset)
               : reload_after_truncation(log, offset, point);
 }
 
-/* No batch of this segment of a replica ends there, and the segment does not begin there. */
+/* No batch of this segment ends there, and the segment does not begin there. */
 static bool lies_in_gap(struct rw_log *log, size_t i, int64_t offset)
 {
     struct rw_segment *s = log->segments[i];
     struct rw_locate last = {.at = s->size};
-    if (!log->is_replica || log->contiguous || offset == s->base)
+    if (!log->manifest_file.is_kept || log->contiguous || offset == s->base)
         return false;
     const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, &last);
     return rc || last.at == s->size || rw_batch_last_offset(&last.batch) != offset - 1;
@@ -151,7 +156,7 @@ static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int
 {
     int64_t end;
     const int rc = rw_log_batches_end(log, s, size, offset, &end);
-    return rc ? rc : rw_log_list_gap(log, end, offset);
+    return rc ? rc : rw_log_list_gap(log, (struct rw_range){end, offset});
 }
 
 static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point *point)
@@ -244,7 +249,5 @@ int rw_log_truncate(struct rw_log *log, int64_t offset)
 
 int rw_log_reset(struct rw_log *log, int64_t offset)
 {
-    const int rc = with_token(log, offset, restart_at);
-    log->is_suspect &= rc != RW_OK;
-    return rc ? rc : rw_log_forget_hole(log);
+    return with_token(log, offset, restart_at);
 }

@@ -93,7 +93,7 @@ static int check_batch(struct check *c, struct rw_scan *scan)
 static int check_log(struct check *c)
 {
     struct rw_scan scan;
-    bool hole = atomic_load(&c->log->contiguous); /* at the end it would be damage */
+    bool hole = true; /* at the end it is still to be told */
     rw_log_scan(c->log, c->s, 0, c->size, c->end, NULL, CHUNK, &scan);
     int rc;
     while ((rc = rw_scan_next(&scan)) != 0) {
@@ -118,7 +118,8 @@ static int check_log(struct check *c)
     }
     rw_scan_deinit(&scan);
     /* What lies below the start is not missed: an empty log may end behind its last batch. */
-    if (!rc && hole && c->next < c->end && atomic_load(&c->log->start) < c->end)
+    if (!rc && hole && rw_log_lacks(c->log, (struct rw_range){c->next, c->end}) &&
+        atomic_load(&c->log->start) < c->end)
         damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
                "batches between this segment and the next are missing");
     return rc;

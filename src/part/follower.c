@@ -252,7 +252,7 @@ static void begin_at_leaders_start(const struct step *s)
     else if (has_committed_above(s, rw_max(start, told.high_watermark)))
         cut_committed(s, (struct rw_follower_cut){.everything = true, .offset = start});
     else
-        begin_anew(s, start, RW_CUT_OUT_OF_RANGE);
+        begin_anew(s, start, has_committed_above(s, start) ? RW_CUT_ANEW : RW_CUT_OUT_OF_RANGE);
 }
 
 /* ---- the step ---- */
@@ -297,16 +297,20 @@ static bool reason_holds(const struct step *s, struct rw_follower_cut cut)
     case RW_CUT_GIVEN_UP:
         return may_lose_committed(s);
     case RW_CUT_OUT_OF_RANGE:
-        return !has_committed_above(s, rw_max(cut.offset, s->event->told.high_watermark));
+        return !has_committed_above(s, cut.offset);
     case RW_CUT_EMPTY:
         return s->part->start == s->part->end;
     case RW_CUT_TOMBSTONES:
         return is_dispensable(s);
     case RW_CUT_ANEW:
-        return s->f->begins_anew;
+        return s->f->begins_anew ||
+               !has_committed_above(s, rw_max(cut.offset, s->event->told.high_watermark));
     case RW_CUT_IN_BUCKET:
         return s->event->kind == RW_FOLLOWER_SEEDED;
     case RW_CUT_NONE:
+    case RW_CUT_PUT_OFF:
+    case RW_CUT_MENDING:
+    case RW_CUT_REASONS:
         break;
     }
     return false;

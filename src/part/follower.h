@@ -24,6 +24,7 @@
 #pragma once
 
 #include "part/part.h"
+#include "part/removal.h"
 
 enum rw_follower_state {
     RW_FOLLOWER_FETCHING, /* or free to */
@@ -125,19 +126,6 @@ enum rw_follower_action {
     RW_FOLLOWER_REFUSE,
     RW_FOLLOWER_ASK_START,
     RW_FOLLOWER_REPORT_FULL
-};
-
-enum rw_cut_reason {
-    RW_CUT_NONE,
-    RW_CUT_UNCOMMITTED,
-    RW_CUT_IN_DOUBT,     /* they may have been committed; a copy is kept */
-    RW_CUT_GIVEN_UP,     /* by an unclean election or a lazy flush; a copy is kept */
-    RW_CUT_OUT_OF_RANGE, /* what is committed, the leader has deleted or will send again */
-    RW_CUT_EMPTY,        /* no record goes */
-    /* Committed records go before their replacement is here. */
-    RW_CUT_TOMBSTONES, /* it may have missed some */
-    RW_CUT_ANEW,       /* the same, known before a fetch; or the log has a hole */
-    RW_CUT_IN_BUCKET
 };
 
 struct rw_follower_cut {

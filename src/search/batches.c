@@ -91,9 +91,10 @@ static int find_range(struct rw_batches *r)
     if (r->source->fetched && r->at < rw_log_start(log))
         return find_block(r);
     rw_batches_release(r);
-    int rc = rw_log_read(log, r->at, r->to, RANGE_BYTES, true, &r->unread);
+    __typeof__(rw_log_read) *const read = r->is_copying ? rw_log_read : rw_log_read_unchecked;
+    int rc = read(log, r->at, r->to, RANGE_BYTES, true, &r->unread);
     if (!rc && !r->unread.n) /* `to` may lie inside the next batch */
-        rc = rw_log_read(log, r->at, INT64_MAX, 1, true, &r->unread);
+        rc = read(log, r->at, INT64_MAX, 1, true, &r->unread);
     if (rc)
         return rc;
     if (r->unread.n && r->unread.first_offset < r->to)

@@ -38,6 +38,7 @@ struct rw_batches {
     bool was_too_large;          /* that one is intact, but takes too much memory */
     struct rw_log_range unread;  /* the rest of the range that the batch is in */
     struct rw_txn_index aborted; /* those that overlap that range */
+    bool is_copying;             /* set by the caller: the log is to check the headers too */
     /* The rest is private. */
     const struct rw_search_source *source;
     int64_t to;

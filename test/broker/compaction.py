@@ -138,7 +138,7 @@ def _():
         f.seek(5000)
         f.write(b"!")
     b.configure("bad", cleanup_policy="compact")
-    b.says("could not compact.*log repair.*bad-0")
+    b.says("could not compact.*cluster health.*bad-0")
     until(lambda: metric(b, "failing") == 1, "the metric")
     b.create("good", **EAGER)
     write(b, "good", "a:1 a:2")

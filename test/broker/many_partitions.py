@@ -155,8 +155,8 @@ def _():
     os.mkdir(b.data + "/t-2")
     b.start()
     until(lambda: of_each(b, "t", range(4), -1) == [("NONE", 1), ("NONE", 2),
-                                                    ("NONE", 0), ("NONE", 0)], "all are back")
-    same([("NONE", 2), ("NONE", 0)], to_each(b, "t", [1, 2]))
+                                                    ("NONE", 1), ("NONE", 0)], "all are back")
+    same([("NONE", 2), ("NONE", 1)], to_each(b, "t", [1, 2]))
 
 
 @scenario("records that vanish from a log while the broker is stopped are told")

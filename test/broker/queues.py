@@ -343,7 +343,7 @@ def _():
         os.pwrite(f.fileno(), b"!", f.read().index(b"harm"))
     one = Member(b)
     same([(0, 0, 1)], one.fetch())
-    b.says("damaged batch stops a queue.*log repair")
+    b.says("damaged batch stops a queue.*cluster health")
     assert b.counter("errors") > 0
     assert "in use" in b.run("log", "repair", "-y", b.data + "/t-0", fails=True)
     b.stop()

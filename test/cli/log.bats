@@ -383,8 +383,8 @@ PY
     export ROLLWAY_BROKERS=$RW_BROKER
     seq 10 | "$RW_BIN" produce t
     rw_broker_stop TERM
-    # As compaction leaves it, or a log that was reset: an empty segment far behind the last record.
-    rm -f broker/data/t-0/.rollway-contiguous
+    # As Kafka's compaction leaves it: an empty segment far behind the last record.
+    rm -f broker/data/t-0/.rollway-{contiguous,manifest}
     : >"broker/data/t-0/00000000000000000100.log"
     sed -i 's/^t 0 10$/t 0 100/' broker/data/*checkpoint
     rw_broker_start broker

@@ -45,6 +45,48 @@ def _():
     same(written, values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("replicas that are all damaged, each in another place, repair each other")
+def _():
+    c = Cluster()
+    topics = {"t": "delete", "compacted": "compact"}
+    written = [v.ljust(3000, ".") for v in numbered("v", 21)]
+    for topic, policy in topics.items():
+        c.create(topic, [(1, 2, 3)], segment_bytes=16384, cleanup_policy=policy)
+        for number, value in enumerate(written):
+            c.write(topic, [value], key=str(number))
+    c.kill()
+    for node in c.brokers:
+        overwrite(node, f"v-{node.id}.", 0, 1)
+        for topic in topics:
+            os.remove(node.segments(topic)[node.id])
+    c.start()
+    for topic in topics:
+        for node in c.brokers:
+            verify = ("log", "verify", f"{node.data}/{topic}-0")
+            until(lambda: node.try_rollway(*verify).returncode == 0, f"{topic} of {node}")
+    is_healthy(c)
+    for topic in topics:
+        same(written, values(c.equal_replicas(topic)[0]), topic)
+
+
+@scenario("damage is not given up while a replica that may have the records is away")
+def _():
+    c = Cluster(rollway_log_pool_bytes=0)
+    c.create("t", [(1, 2, 3)])
+    written = write_batches(c)
+    c[3].stop()
+    for node in c.brokers:
+        overwrite(node, "batch2-3", 0, 1)
+    is_reported(c, c[1], "log_damaged")
+    order = ("topic", "give-up", "t", "-p", 0, "--offsets", "10-14", "--yes")
+    assert "broker 3 may have" in c[1].try_rollway(*order).stderr
+    c[3].start()
+    c.settled("t")
+    c.rollway(*order)
+    is_healthy(c)
+    same(written[:10] + written[15:], values(c.equal_replicas("t")[0]), "the records")
+
+
 @scenario("a coordinator that meets damage goes on when it is repaired")
 def _():
     c = Cluster(offsets_topic_num_partitions=1)

@@ -119,7 +119,7 @@ def _():
         damage(c[3], damage.__name__)
     step("node 3 starts first")
     start(c, c[3])
-    for topic in ("cut_the_end", "remove_a_compacted_segment", "change_the_topic_id"):
+    for topic in ("cut_the_end", "change_the_topic_id"):
         until(lambda: c.partitions(topic)[0].leader < 0, f"the short log of {topic} leads")
     is_reported(c, c[3], "log_short")
     start(c, c[1], c[2])
@@ -489,11 +489,11 @@ def _():
     is_healthy(c)
 
 
-@scenario("all are killed, and one log is damaged below its resume point: an intact one leads")
+@scenario("all are killed, and one log is damaged below its resume point: it is repaired")
 def _():
     if options.controller != "rollway":
         raise Skip("Kafka's controller compares no logs")
-    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c = Cluster()
     c.create("t", [(1, 2, 3)], segment_bytes=1 << 20)
     written = [v.ljust(30000, ".") for v in numbered("late", 6)]
     for value in written:
@@ -502,8 +502,7 @@ def _():
     c.kill()
     change_a_byte(c[1], "t")
     c.start()
-    until(lambda: c.partitions("t")[0].leader in (2, 3), lambda: f"{c.partitions('t')}")
-    same(written, values(c.equal_replicas("t")[0]))
+    is_whole_everywhere(c, "t", written)
 
 
 main()

@@ -2,14 +2,20 @@
  * DeleteRecords (KIP-107): moves the log start offset; -1 stands for the high watermark. Nothing
  * above the high watermark can be deleted, and topics that are only compacted refuse. The
  * answer waits until the followers have the new log starts, and they are on disk here.
+ *
+ * A row with a range of damage, which is our own, gives that up instead (replica/replicas.h).
  */
 #include "broker/api/api.h"
 #include "broker/partition/fan_out.h"
+#include "broker/replica/replicas.h"
 
 struct delete_item {
     struct rw_fan_item base;
     struct rw_delete_records_response_partition *out;
     int64_t offset, low_watermark;
+    struct rw_range damage;
+    int64_t damaged_offsets;
+    struct rw_buf why;
     struct rw_waiter for_followers;
 };
 
@@ -36,6 +42,12 @@ static void deletion_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
 {
     (void)fan;
     struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+    if (item->damage.below > 0) {
+        item->damaged_offsets = rw_repair_give_up(i->partition, item->damage, &item->why);
+        item->low_watermark = 0;
+        i->error = (int16_t)(item->why.n ? RW_KERR_POLICY_VIOLATION : RW_KERR_NONE);
+        return;
+    }
     i->error = advance_log_start(i->partition, item->offset);
     if (i->error == 0)
         item->low_watermark = i->partition->part.start;
@@ -90,8 +102,11 @@ static void followers_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
 
 static void deletion_fill_row(struct rw_fan *fan, struct rw_fan_item *i)
 {
-    (void)fan;
-    const struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+    struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+    if (item->why.n && !item->why.failed)
+        item->out->message = rw_arena_str(&fan->req->arena, rw_buf_cstr(&item->why));
+    rw_buf_deinit(&item->why);
+    item->out->damaged_offsets = item->damaged_offsets;
     item->out->error_code = i->error;
     item->out->low_watermark = i->error ? -1 : item->low_watermark;
 }
@@ -134,7 +149,9 @@ static bool deletion_add_items(struct rw_request *req, struct rw_fan *fan,
                                const struct rw_delete_records_request_topic *in,
                                struct rw_delete_records_response_topic *out)
 {
-    struct rw_api_topic topic = rw_api_find_writable_topic(req, in->name, NULL);
+    const bool gives_up = in->n_partitions == 1 && in->partitions->damage_below > 0;
+    struct rw_api_topic topic = gives_up ? rw_api_find_topic(req, in->name, NULL)
+                                         : rw_api_find_writable_topic(req, in->name, NULL);
     rw_delete_records_response_topic_init(out);
     out->name = in->name;
     out->partitions = rw_api_array(req, in->n_partitions, sizeof(*out->partitions));
@@ -153,7 +170,9 @@ static bool deletion_add_items(struct rw_request *req, struct rw_fan *fan,
         if (!item)
             return false;
         item->offset = in->partitions[i].offset;
-        item->low_watermark = -1;
+        item->damage =
+            (struct rw_range){in->partitions[i].damage_from, in->partitions[i].damage_below};
+        item->low_watermark = item->damaged_offsets = -1;
         item->out = p;
     }
     return true;

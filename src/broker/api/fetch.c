@@ -32,14 +32,25 @@ static void fetch_round_finished(struct rw_fan *fan);
 
 /* Only a broker may read what is not committed, and move the high watermark. An authorizer has
  * demanded ClusterAction for a replica id; without one, a client's replica id means nothing. */
+static bool may_be_broker(const struct rw_request *req)
+{
+    const struct rw_broker_config *config = rw_api_config(req);
+    return rw_conn_kind(req->conn) == RW_LISTENER_BROKERS ||
+           (config->is_clustered && config->access.has_authorizer);
+}
+
+static bool is_repair(const struct rw_request *req)
+{
+    const struct rw_fetch_request *in = req->in;
+    return in->is_repair && in->n_topics == 1 && in->topics->n_partitions == 1 &&
+           may_be_broker(req);
+}
+
 static void identify_follower(struct rw_fetch *f, const struct rw_request *req)
 {
     const struct rw_fetch_request *in = req->in;
     int32_t id = f->version >= 15 ? in->replica_state.replica_id : in->replica_id;
-    const struct rw_broker_config *config = rw_api_config(req);
-    const bool is_broker = rw_conn_kind(req->conn) == RW_LISTENER_BROKERS ||
-                           (config->is_clustered && config->access.has_authorizer);
-    f->follower = id >= 0 && is_broker ? id : -1;
+    f->follower = id >= 0 && may_be_broker(req) ? id : -1;
     f->any_replica = id == DEBUGGING_CONSUMER;
     f->is_own_reader = !f->any_replica && rw_is_own_reader(req->header.client_id);
     f->follower_epoch = f->version >= 15 ? in->replica_state.replica_epoch : -1;
@@ -78,6 +89,10 @@ static bool is_nudge(const struct rw_fetch *f, const struct rw_fetch_request *in
 
 void rw_handle_fetch(struct rw_request *req)
 {
+    if (is_repair(req)) {
+        rw_fetch_for_repair(req);
+        return;
+    }
     struct rw_fetch *f = rw_arena_zalloc(&req->arena, sizeof(*f));
     if (!f || rw_fan_init(&f->fan, req) != RW_OK) {
         rw_api_no_memory(req);

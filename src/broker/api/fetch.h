@@ -204,3 +204,8 @@ static inline bool rw_fetch_item_is_urgent(const struct rw_fetch *f,
            (f->follower >= 0 && item->at.log_start > item->follower_start &&
             item->follower_start >= 0 && item->at.log_start != item->told.log_start);
 }
+
+/* ---- fetch_repair.c ---- */
+
+/* For one partition. */
+void rw_fetch_for_repair(struct rw_request *req);

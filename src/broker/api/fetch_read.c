@@ -286,6 +286,8 @@ static void report_read_error(struct rw_shard *owner, struct rw_fetch_item *item
     rw_diag(owner->env->diag, RW_ERROR, "fetch", "cannot read", rw_kv_str("topic", p->topic),
             rw_kv_int("partition", p->index), rw_kv_int("offset", item->offset),
             rw_kv_code("error", rc));
+    if (rc == RW_E_CORRUPT && !item->is_cold)
+        rw_tell_damage(p, item->offset);
     if (rc == RW_E_IO)
         rw_fitness_read_failed(p, item->offset);
 }

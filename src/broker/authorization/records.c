@@ -28,7 +28,7 @@ bool rw_needs_for_fetch(struct rw_request *req)
 {
     struct rw_fetch_request *in = req->in;
     struct rw_fetch_response *out = req->out;
-    if (in->replica_id >= 0 || in->replica_state.replica_id >= 0) {
+    if (in->replica_id >= 0 || in->replica_state.replica_id >= 0 || in->is_repair) {
         if (rw_may(req->shard, req->principal, RW_OP_CLUSTER_ACTION, RW_ON_CLUSTER,
                    RW_CLUSTER_NAME))
             return true;

@@ -316,7 +316,8 @@ static void begin_behind_objects(struct rw_cold_survey *v)
     if (!rw_tier_tell_gaps(p, &v->listing, &s)) /* before the restore gets its answer */
         rw_partition_trouble_end(p, RW_TROUBLE_COLD_MISSING);
     p->cold.work.seed = seed;
-    rw_partition_cut(p, (struct rw_cut){.everything = true, .offset = seed->offset});
+    rw_partition_cut(
+        p, (struct rw_cut){.reason = RW_CUT_IN_BUCKET, .everything = true, .offset = seed->offset});
     end_survey(v, NULL);
 }
 

@@ -131,7 +131,7 @@
         "command sees the reassignments finish removes it."},
 {"rollway.scrub.bytes.per.second", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
  .fallback = "8388608", RANGE(0, INT64_MAX), BROKER(scrub_bytes_per_second),
- .doc = "How fast a broker of a cluster may read its replicas to find damage; 0 turns this off."},
+ .doc = "How fast a broker may read its logs to find damage; 0 turns this off."},
 {"replica.socket.timeout.ms", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_MS,
  .fallback = "30000", RANGE(1, INT32_MAX), BROKER(replica_socket_timeout_ms),
  .doc = "How long a follower waits for its leader's answer before it connects again."},

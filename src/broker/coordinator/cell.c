@@ -64,11 +64,11 @@ static void unload(struct rw_cell *c, int16_t error)
     rw_timer_stop(c->shard->loop, &c->stall);
 }
 
-/* In a cluster another replica repairs damage, as a rule within moments. */
+/* Another replica repairs damage, as a rule within moments; or the operator gives it up. */
 static int64_t await_repair(struct rw_cell *c)
 {
     struct rw_partition *p = rw_partition_find(c->shard, c->topic_id, c->index);
-    if (!p || !rw_config_broker(c->shard->config)->is_clustered)
+    if (!p)
         return RELOAD_DAMAGED_US;
     rw_tell_damage(p, c->machine.end);
     return rw_backoff_after(RELOAD_US, RELOAD_DAMAGED_US, c->reload_us);
@@ -409,7 +409,12 @@ static void commit_moved(struct rw_waiter *w)
 
 static void wakeup_fired(struct rw_timer *t)
 {
-    schedule_turn(RW_CONTAINER(t, struct rw_cell, wakeup));
+    struct rw_cell *c = RW_CONTAINER(t, struct rw_cell, wakeup);
+    const struct rw_partition *p = rw_partition_find(c->shard, c->topic_id, c->index);
+    if (c->damaged && c->state == RW_CELL_UNLOADED && p && p->damage.below > p->part.start)
+        rw_timer_start_in(c->shard->loop, t, RELOAD_US); /* loading it would fail again */
+    else
+        schedule_turn(c);
 }
 
 static void patience_ended(struct rw_timer *t)

@@ -23,8 +23,8 @@ struct rw_cleaner_candidate {
 bool rw_cleaner_covers(const struct rw_partition *p)
 {
     const struct rw_cleaner_config *settings = rw_cleaner_settings(p->shard);
-    return !rw_partition_log_error(p) && !p->part.has_hole && p->config.log.cleanup_compact &&
-           settings->enable && settings->threads > 0;
+    return !rw_partition_log_error(p) && !p->part.has_hole && !p->damage.repair &&
+           p->config.log.cleanup_compact && settings->enable && settings->threads > 0;
 }
 
 struct rw_compaction_backlog rw_cleaner_backlog(struct rw_partition *p)

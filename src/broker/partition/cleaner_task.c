@@ -188,12 +188,14 @@ static void postpone_after_failure(const struct task *t, int code)
     p->compaction.retry_us = rw_shard_now_us(p->shard) + pause_us;
     rw_metric_add(p->shard->metrics, RW_METRIC_COMPACTION_ERRORS, 1);
     rw_diag(p->shard->env->diag, RW_ERROR, "cleaner",
-            code == RW_E_CORRUPT ? "could not compact a damaged log; see rollway log repair"
+            code == RW_E_CORRUPT ? "could not compact a damaged log; see rollway cluster health"
                                  : "could not compact a log",
             rw_kv_str("dir", p->dir), rw_kv_int("offset", t->counted.offset),
             rw_kv_code("error", code), rw_kv_int("retry_in_s", pause_us / 1000000));
     if (rw_log_state(p->log) && rw_cleaner_covers(p))
         rw_partition_failed(p, rw_log_state(p->log));
+    if (code == RW_E_CORRUPT)
+        rw_tell_damage(p, t->counted.offset);
 }
 
 static void end_task(struct task *t, int code)

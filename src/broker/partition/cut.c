@@ -1,7 +1,7 @@
 /*
- * A follower takes away the end of its log, or all of it. The replica counts as recovering from the
- * wish until the job has ended, so nothing is read, written or promised in between; part/files.c
- * says what the job waits for.
+ * A follower takes away the end of its log, or all of it. A repair has the log to itself
+ * in the same way. The replica counts as recovering from the wish until the job has ended, so
+ * nothing is read, written or promised in between; part/files.c says what the job waits for.
  */
 #include "broker/partition/partitions_private.h"
 
@@ -9,16 +9,27 @@
 #include "base/bytes.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
+#include "log/damage.h"
+#include "log/reopen.h"
+#include "log/splice.h"
 #include "log/tiered.h"
 
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut)
 {
-    RW_ASSERT((p->part.role == RW_PART_FOLLOWER || p->cold.work.seed) &&
-              !rw_partition_log_error(p));
+    RW_ASSERT(p->part.role == RW_PART_FOLLOWER || p->cold.work.seed ||
+              rw_cut_rule(cut.reason).keeps == RW_KEEPS_ALL);
+    RW_ASSERT(!rw_partition_log_error(p));
     p->work.cut = cut;
     p->files.to_cut = true;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_CUTTING});
     rw_partition_files_step(p, RW_FILES_LOOK);
+}
+
+void rw_partition_mend(struct rw_partition *p, struct rw_splice *take_splice, int64_t offset)
+{
+    rw_splice_free(p->work.splice); /* of a job that a failure has kept from running */
+    p->work.splice = take_splice;
+    rw_partition_cut(p, (struct rw_cut){.reason = RW_CUT_MENDING, .offset = offset});
 }
 
 /* KIP-101, KIP-279: up to where the epoch ends in both logs, they are equal or will be found to
@@ -70,12 +81,14 @@ static int keep_latest_epoch(const struct rw_partition *p, int64_t offset)
     return rw_log_flush_now(log, NULL);
 }
 
-static int take_away(const struct rw_partition *p, struct rw_cut cut)
+static int take_away(struct rw_partition *p, struct rw_cut cut)
 {
     const struct rw_cold_seed *seed = p->cold.work.seed;
     if (seed)
         return rw_log_begin_at(p->work.log, cut.offset,
                                rw_slice(seed->snapshot.p, seed->snapshot.n));
+    if (rw_cut_rule(cut.reason).keeps == RW_KEEPS_FORMER_COPY)
+        return rw_log_reset_aside(&p->work.log, cut.offset);
     return cut.everything ? rw_log_reset(p->work.log, cut.offset)
                           : rw_log_truncate(p->work.log, cut.offset);
 }
@@ -85,7 +98,8 @@ static void cut_work(struct rw_job *job)
     struct rw_partition *p = rw_partition_of_job(job);
     const struct rw_cut cut = p->work.cut;
     RW_TELL_LISTENERS(p, cutting);
-    p->work.code = cut.keeps_copy ? keep_copy(p, cut.offset) : RW_OK;
+    p->work.code =
+        rw_cut_rule(cut.reason).keeps == RW_KEEPS_A_COPY ? keep_copy(p, cut.offset) : RW_OK;
     if (p->work.code == RW_OK && !cut.everything)
         p->work.code = keep_latest_epoch(p, cut.offset);
     if (p->work.code == RW_OK)
@@ -94,28 +108,36 @@ static void cut_work(struct rw_job *job)
         p->work.code = rw_partition_cold_cutting(p);
     if (p->work.code == RW_OK)
         p->work.code = take_away(p, cut);
+    p->work.has_former =
+        cut.everything ? rw_log_has_former(p->shard->env, p->dir, p->topic_id) : p->work.has_former;
 }
 
-static void note_hole_work(struct rw_job *job)
+static void put_off_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
-    rw_log_note_hole(p->work.log);
-    p->work.code = RW_OK;
+    p->work.code = rw_log_demand_copy(p->work.log);
+}
+
+static void mend_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    RW_TELL_LISTENERS(p, cutting);
+    p->work.code = rw_log_mend(&p->work.log, p->work.splice);
+    rw_splice_free(p->work.splice);
+    p->work.splice = NULL;
 }
 
 static void report_cut(const struct rw_partition *p)
 {
     const int code = p->work.code;
-    rw_diag(p->shard->env->diag, code || p->work.cut.keeps_copy ? RW_WARN : RW_INFO, "replica",
-            code ? "could not cut a log to follow its leader"
-            : p->work.cut.is_in_doubt
-                ? "cut records that may have been committed, because the leader was elected while "
-                  "a replica was away; a copy is in a directory *-stray"
-            : p->work.cut.keeps_copy
-                ? "cut committed records that the leader lacks, after an unclean election or a "
-                  "lazy flush; a copy is in a directory *-stray"
-            : p->work.cut.everything ? "began a log anew to follow its leader"
-                                     : "cut a log to follow its leader",
+    const struct rw_cut_rule rule = rw_cut_rule(p->work.cut.reason);
+    if (code && !rule.words)
+        rw_diag(p->shard->env->diag, RW_WARN, "replica", "could not mend a log",
+                rw_kv_str("dir", p->dir), rw_kv_code("error", code));
+    if (!rule.words)
+        return;
+    rw_diag(p->shard->env->diag, code || rule.keeps == RW_KEEPS_A_COPY ? RW_WARN : RW_INFO,
+            "replica", code ? "could not cut a log to follow its leader" : rule.words,
             rw_kv_str("dir", p->dir), rw_kv_int("old_end", p->part.end),
             rw_kv_int("end", p->summary.end), rw_kv_code("result", code));
     rw_metric_add(p->shard->metrics, RW_METRIC_TRUNCATIONS, 1);
@@ -132,8 +154,7 @@ static void cut_done(struct rw_job *job)
     rw_log_summarize(p->log, &p->summary);
     rw_idle_count(p);
     p->journal.alone_until = 0;
-    if (!p->work.cut.is_put_off)
-        report_cut(p);
+    report_cut(p);
     if (rw_partition_is_leaving(p)) {
         rw_partition_files_step(p, RW_FILES_DONE);
         return;
@@ -142,8 +163,8 @@ static void cut_done(struct rw_job *job)
         rw_partition_failed(p, rw_log_state(p->log));
     else
         rw_partition_take_up(p, RW_PART_CUT);
-    /* Nobody repairs damage in records that the leader lacks. And what is left was read again. */
-    if (code == RW_E_CORRUPT || (!p->work.cut.everything && rw_log_has_hole(p->log)))
+    /* Nobody repairs damage in records that the leader lacks. */
+    if (code == RW_E_CORRUPT && p->replica)
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     RW_TELL_LISTENERS(p, cut);
     rw_partition_files_step(p, RW_FILES_DONE);
@@ -158,8 +179,15 @@ static void lower(int64_t *number, int64_t to)
 void rw_partition_begin_cut(struct rw_partition *p)
 {
     struct rw_cut *cut = &p->work.cut;
+    if (rw_cut_rule(cut->reason).keeps == RW_KEEPS_ALL) {
+        p->cold.work.removes_file = false;
+        rw_partition_hand_over(p);
+        rw_partition_submit(p, RW_JOB_SYNC,
+                            cut->reason == RW_CUT_MENDING ? mend_work : put_off_work, cut_done);
+        return;
+    }
     if (!cut->everything)
-        cut->offset = cut->is_put_off ? rw_log_end(p->log) : rw_partition_common_end(p, *cut);
+        cut->offset = rw_partition_common_end(p, *cut);
     rw_partition_cold_before_cut(p);
     cut->everything |= cut->offset < rw_log_start(p->log);
     rw_partition_hand_over(p);
@@ -167,5 +195,5 @@ void rw_partition_begin_cut(struct rw_partition *p)
     lower(&p->found.start, cut->offset);
     lower(&p->found.high_watermark, cut->offset);
     lower(&p->summary.end, cut->offset);
-    rw_partition_submit(p, RW_JOB_SYNC, cut->is_put_off ? note_hole_work : cut_work, cut_done);
+    rw_partition_submit(p, RW_JOB_SYNC, cut_work, cut_done);
 }

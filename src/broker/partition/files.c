@@ -11,6 +11,7 @@
 #include "broker/config/threads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
+#include "log/reopen.h"
 #include "log/write_again.h"
 
 #define WIDE_TOPIC 32 /* partitions */
@@ -122,8 +123,6 @@ static void open_done(struct rw_job *job)
                                                              : RW_FILES_FAILED;
     p->log = p->work.log;
     p->work.log = NULL;
-    if (was_unrecovered && p->log)
-        p->resume.unread = rw_resume_unread(p->log);
     if (was_unrecovered && p->found.is_new) /* not in the job: checkpoints read it meanwhile */
         p->found.high_watermark = -1;
     rw_idle_count(p);
@@ -332,6 +331,8 @@ static void end_work(struct rw_job *job)
     }
     p->work.code = destroy(p);
     p->work.log = NULL;
+    if (p->work.code == RW_OK && p->damage.has_former)
+        p->work.code = rw_log_remove_former(p->shard->env, p->dir, p->topic_id, 0);
     if (p->work.code == RW_OK)
         p->work.code = rw_journal_delete_saved(p);
     forget_wide_topic(p);

@@ -237,6 +237,12 @@ bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid top
     return true;
 }
 
+int64_t rw_journal_recovery_cover(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                                  int32_t partition, int64_t high_watermark)
+{
+    return rw_journal_entries_cover(&r->entries, topic_id, partition, high_watermark);
+}
+
 int rw_journal_file_collect(struct rw_journal_file *f, struct rw_uuid topic_id, int32_t partition)
 {
     struct rw_journal_entries all = {.env = f->env, .dir = f->dir};

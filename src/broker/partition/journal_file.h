@@ -58,6 +58,9 @@ bool rw_journal_recovery_has(const struct rw_journal_recovery *r, struct rw_uuid
 /* True, with one more hold, if it has entries of this partition. The caller must have a hold. */
 bool rw_journal_recovery_claim(struct rw_journal_recovery *r, struct rw_uuid topic_id,
                                int32_t partition);
+/* rw_journal_entries_cover(). The caller must have a hold. */
+int64_t rw_journal_recovery_cover(const struct rw_journal_recovery *r, struct rw_uuid topic_id,
+                                  int32_t partition, int64_t high_watermark);
 /* Appends the batches that the log has lost. Flush the log before releasing its hold. */
 RW_MUST int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                         int32_t partition);

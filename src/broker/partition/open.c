@@ -5,6 +5,7 @@
 #include "broker/partition/cold.h"
 #include "log/judge.h"
 #include "log/path.h"
+#include "log/reopen.h"
 #include "log/segment.h"
 
 /* What the checkpoints say of this name may be about an earlier topic: its log start would delete
@@ -14,8 +15,10 @@ static int forget_namesake(struct rw_partition *p)
 {
     const struct rw_store *store = p->shard->broker->store;
     struct rw_uuid id;
-    /* Made by a change, and the broker died before the directory was there. */
-    if (!p->found.is_new && rw_log_dir_topic_id(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND)
+    /* Made by a change, and the broker died before the directory was there. A summary is of this
+     * very topic, so with one it is only the file that is lost. */
+    if (!p->found.is_new && !p->found.is_summarized &&
+        rw_log_dir_topic_id(p->shard->env, p->dir, &id) == RW_E_NOT_FOUND)
         p->found.is_new = true;
     int rc = RW_OK;
     for (int i = 0; p->found.is_new && i < RW_CHECKPOINTS && rc == RW_OK; i++)
@@ -23,20 +26,19 @@ static int forget_namesake(struct rw_partition *p)
     return rc;
 }
 
-/* A log that was closed has what its summary says, or more; but not by a wrong offset. */
+/* A log that was closed has what its summary says, or more. A replica that has less is opened
+ * again as after a crash (reopen.c), and copies the rest. */
 static int check_end(const struct rw_partition *p, const struct rw_log *log)
 {
     const int64_t end = rw_log_end(log);
     const struct rw_log_verdict verdict = rw_log_judge(
-        &(struct rw_log_facts){.closed_end = p->summary.end},
-        &(struct rw_log_found){.end = end, .has_jump = p->found.clean && rw_log_is_suspect(log)});
-    if (verdict.kind == RW_LOG_IS_WHOLE)
+        &(struct rw_log_facts){.closed_end = p->summary.end}, &(struct rw_log_found){.end = end});
+    if (verdict.kind == RW_LOG_IS_WHOLE || (p->part.offline && p->found.has_replicas))
         return RW_OK;
     rw_diag(p->shard->env->diag, RW_ERROR, "partition",
-            verdict.kind == RW_LOG_IS_DAMAGED ? verdict.reason
-                                              : "records are missing from a log that was closed",
-            rw_kv_str("dir", p->dir), rw_kv_int("end", end), rw_kv_int("expected", p->summary.end));
-    return RW_E_CORRUPT;
+            "records are missing from a log that was closed", rw_kv_str("dir", p->dir),
+            rw_kv_int("end", end), rw_kv_int("expected", p->summary.end));
+    return p->found.has_replicas ? RW_E_OFFLINE : RW_E_CORRUPT;
 }
 
 /* Opening would make new files where somebody took them away, and then they could not be put
@@ -56,7 +58,7 @@ static int check_files(const struct rw_partition *p)
         return RW_OK; /* opening it will tell more */
     rw_diag(p->shard->env->diag, RW_ERROR, "partition",
             "the directory of a partition is missing, or the newest of its files: put them back, "
-            "or make an empty directory to begin anew, and start the broker again",
+            "or make an empty directory to go on without them, and start the broker again",
             rw_kv_str("dir", p->dir), rw_kv_int("end", p->summary.end));
     return RW_E_NOT_FOUND;
 }
@@ -83,10 +85,23 @@ static bool exceeds_file_limit(const struct rw_partition *p)
     return true;
 }
 
+/* Some committed records may be durable in the journal only. */
+static int64_t committed_in_files(const struct rw_partition *p)
+{
+    if (p->part.offline) /* it has failed in this process, which knows what it had synced */
+        return 0;
+    const struct rw_journal_recovery *journal = p->shard->broker->store->journal_recovery;
+    return p->journal.needs_restore
+               ? rw_journal_recovery_cover(journal, p->topic_id, p->index, p->found.high_watermark)
+               : p->found.high_watermark;
+}
+
 void rw_partition_open_work(struct rw_job *job)
 {
     struct rw_partition *p = rw_partition_of_job(job);
     const struct rw_store *store = p->shard->broker->store;
+    p->work.has_former =
+        p->found.has_replicas && rw_log_has_former(p->shard->env, p->dir, p->topic_id);
     p->work.code = check_files(p);
     if (p->work.code == RW_OK)
         p->work.code = forget_namesake(p);
@@ -95,6 +110,8 @@ void rw_partition_open_work(struct rw_job *job)
     struct rw_log_open_args args = {
         .clean = p->found.clean && !p->found.is_new,
         .recovery_point = p->found.is_new ? 0 : p->found.recovery_point,
+        .synced = p->found.is_new ? 0 : p->found.recovery_point,
+        .committed = p->found.is_new ? 0 : committed_in_files(p),
         .start_offset = p->found.is_new ? 0 : p->found.start,
         .is_replica = p->found.has_replicas,
         .resumes = true,

@@ -13,6 +13,8 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/troubles.h"
+#include "log/damage.h"
 #include "wire/error.h"
 
 enum { ROLL_FLUSH_MS = 1000 };
@@ -47,7 +49,7 @@ int16_t rw_partition_log_error(const struct rw_partition *p)
 int16_t rw_partition_error(const struct rw_partition *p)
 {
     return p->part.role == RW_PART_LEADER && !rw_part_is_short(&p->part) && !p->direct &&
-                   !p->part.yields && !rw_partition_hides_log(p)
+                   !p->part.yields && !p->damage.is_awaited && !rw_partition_hides_log(p)
                ? rw_partition_log_error(p)
                : (int16_t)RW_KERR_NOT_LEADER_OR_FOLLOWER;
 }
@@ -214,14 +216,12 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
         wake_list(&p->readers, RW_KERR_NONE);
 }
 
-/* A log that was opened as the only replica lacks the labels by which a loss is noticed. */
 static void note_new_replicas(struct rw_partition *p)
 {
     if (!p->gets_replicas || p->found.has_replicas || !p->log || rw_partition_log_error(p))
         return;
     p->found.has_replicas = true;
     rw_log_become_replica(p->log);
-    rw_flusher_request(&p->flusher);
 }
 
 void rw_partition_assign(struct rw_partition *p, struct rw_part_event event)
@@ -350,9 +350,12 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     p->found.is_new = false;
     p->used = p->overdue == RW_OVERDUE_NO; /* who had it opened for himself is about to */
     rw_list_push(&p->shard->partitions->open_logs, &p->link);
+    p->damage.has_former = p->work.has_former;
+    if (rw_log_is_damaged(p->log))
+        rw_tell_damage(p, -1);
     rw_partition_step(p, found);
     rw_partition_cold_review(p);
-    if (kind != RW_PART_CUT && p->found.has_replicas && rw_log_has_hole(p->log))
+    if (p->found.has_replicas && rw_log_must_be_copied(p->log))
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     note_new_replicas(p);
     if (kind != RW_PART_APPENDED)

@@ -12,6 +12,7 @@
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
+#include "log/splice.h"
 #include "meta/decide.h"
 #include "wire/error.h"
 
@@ -94,6 +95,7 @@ static void partition_free(struct rw_partition *p)
     rw_free(p->part.isr.followers);
     rw_partition_forget_gaps(p);
     rw_partition_cold_free(p);
+    rw_splice_free(p->work.splice);
     rw_free(p);
 }
 
@@ -191,6 +193,7 @@ static void find_positions(struct rw_partition *p, enum rw_partition_origin orig
     rw_log_summary_init(&summary);
     const enum rw_summary_state known = look_for_files(p, origin, &summary);
     p->files.exist = known != RW_SUMMARY_NO_FILES;
+    p->found.is_summarized = p->files.exist && summary.end > 0;
     if (known == RW_SUMMARY_UNKNOWN || known == RW_SUMMARY_GONE) {
         p->summary.end =
             known == RW_SUMMARY_GONE ? summary.end : 0; /* open.c says what is missing */

@@ -18,11 +18,14 @@
 #include "meta/image.h"
 #include "part/files.h"
 #include "part/part.h"
+#include "part/removal.h"
 
 struct rw_topic_metrics;
 struct rw_recompressors;
 struct rw_replica;
 struct rw_direct;
+struct rw_repair;
+struct rw_splice;
 
 /* What retention does to a log that was opened for it. */
 enum rw_overdue { RW_OVERDUE_NO, RW_OVERDUE_LOOKS, RW_OVERDUE_DELETES };
@@ -37,12 +40,10 @@ struct rw_waiter {
 
 /* What a follower takes away so that its log continues the leader's. */
 struct rw_cut {
-    bool everything; /* the log begins anew at `offset` */
-    bool is_put_off; /* it takes nothing yet, and notes on disk that the log has a hole */
-    int32_t epoch;   /* else it keeps what it has of epochs up to this one, below `offset` */
+    enum rw_cut_reason reason; /* which also says what is kept of it */
+    bool everything;           /* the log begins anew at `offset` */
+    int32_t epoch; /* else it keeps what it has of epochs up to this one, below `offset` */
     int64_t offset;
-    bool keeps_copy;  /* of what it takes away, in a directory *-stray */
-    bool is_in_doubt; /* whether that was committed */
 };
 
 /* A partition in one generation of the journal (journal.h). */
@@ -91,10 +92,11 @@ struct rw_partition {
 
     /* How the files are to be found when they are opened next. */
     struct {
-        bool is_new;       /* it never had a log: stale checkpoints do not count */
-        bool clean;        /* they were closed cleanly */
-        bool has_replicas; /* other brokers have the partition too */
-        bool is_traced;    /* the summary's traces are theirs */
+        bool is_new;        /* it never had a log: stale checkpoints do not count */
+        bool clean;         /* they were closed cleanly */
+        bool has_replicas;  /* other brokers have the partition too */
+        bool is_summarized; /* at the start, a summary said that it has had records */
+        bool is_traced;     /* the summary's traces are theirs */
         int64_t recovery_point, start, high_watermark;
         uint64_t removals, deletion_round; /* which must be over before it gets files; tidy.c */
     } found;
@@ -104,6 +106,8 @@ struct rw_partition {
         struct rw_log *log;          /* while the shard may not use it */
         struct rw_log_config config; /* the settings may change meanwhile */
         struct rw_cut cut;
+        struct rw_splice *splice; /* of rw_partition_mend() */
+        bool has_former;
         bool hurry; /* pruning: all deleted segments now */
         int code;
     } work;
@@ -122,8 +126,7 @@ struct rw_partition {
     struct {
         struct rw_timer timer;
         struct rw_partition_job job;
-        struct rw_unread unread; /* since the crash; replica/recheck.c reads it if it has to */
-        bool is_storing, is_rechecking;
+        bool is_storing;
     } resume;
     struct {
         struct rw_timer timer;
@@ -134,6 +137,12 @@ struct rw_partition {
         bool lacks_shown;   /* the job has found that it ends before that */
         bool needs_restart; /* its failure does not pass by itself */
     } reopen;
+    struct {
+        struct rw_repair *repair; /* replica/; NULL: no damage is known or suspected */
+        int64_t below;            /* the last damaged range ends there; 0: there is none */
+        bool is_awaited;          /* as a leader it serves nobody until the repair was tried */
+        bool has_former;          /* log/reopen.h */
+    } damage;
     struct rw_direct *direct; /* an append that a job writes; NULL: none */
     int direct_code;          /* of the last one */
     struct rw_gaps *gaps;     /* what this leader has refused, on any connection; NULL: nothing */
@@ -305,8 +314,10 @@ RW_MUST int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n
  * (direct.c) */
 bool rw_partition_copy_directly(struct rw_partition *p, const uint8_t *batches, size_t n,
                                 struct rw_copied kinds);
-/* A follower takes records away. It recovers until that is done. (cut.c) */
+/* The only way in which a replica's log is truncated. It recovers until that is done. (cut.c) */
 void rw_partition_cut(struct rw_partition *p, struct rw_cut cut);
+/* rw_log_mend(), in any role, and likewise. Records from `offset` on may have become readable. */
+void rw_partition_mend(struct rw_partition *p, struct rw_splice *take_splice, int64_t offset);
 /* Where the log would end after a cut that does not take everything. The log is open. */
 int64_t rw_partition_common_end(const struct rw_partition *p, struct rw_cut cut);
 /* Whether a write that must be committed has to be refused. */

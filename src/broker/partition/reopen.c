@@ -167,8 +167,6 @@ static void return_to_service(struct rw_partition *p)
     p->journal.alone_until = 0;
     p->work.cut = (struct rw_cut){0};
     p->reopen.returned_us = rw_shard_now_us(p->shard);
-    if (p->resume.unread.below == 0)
-        p->resume.unread = rw_resume_unread(p->log);
     rw_partition_trouble_end(p, RW_TROUBLE_LOG_FAILED);
     rw_partition_take_up(p, RW_PART_RECOVERED);
     RW_TELL_LISTENERS(p, cut); /* offsets may get other records, as after a cut */

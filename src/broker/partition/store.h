@@ -25,7 +25,7 @@ struct rw_partition_listener {
     void (*cut)(struct rw_partition *p);
     /* Its log had failed, and is in service again. `cut` has been told before. */
     void (*reopened)(struct rw_partition *p);
-    /* A reader has met damage at this offset or behind it. */
+    /* A reader has met damage at this offset or behind it; -1: the log knows where. */
     void (*damaged)(struct rw_partition *p, int64_t offset);
     /* In the job that deletes old segments, after them. */
     void (*pruned)(const struct rw_partition *p);

@@ -54,7 +54,7 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
         .pause_max_us = rw_config_broker(p->shard->config)->replica_fetch_backoff_ms * 1000,
         .compacts = p->config.log.cleanup_compact,
         .is_in_sync = r->fitness.is_in_sync,
-        .is_open = p->log != NULL,
+        .is_open = p->log && !rw_partition_is_recovering(p),
         .is_recovering = rw_partition_is_recovering(p),
         .is_being_written = p->direct != NULL,
         .is_held = r->pause.armed,
@@ -139,6 +139,7 @@ static enum rw_follower_event_kind take_seed(struct rw_replica *r, struct turn *
 static void take_positions(struct rw_partition *p, struct rw_told told)
 {
     const bool had_hole = p->part.has_hole;
+    p->replica->leaders_high_watermark = told.high_watermark;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TOLD,
                                                 .high_watermark = told.high_watermark,
                                                 .everywhere = told.everywhere});
@@ -176,12 +177,10 @@ static enum rw_follower_event_kind finish_answer(struct rw_partition *p, struct 
 
 static void cut_log(struct rw_partition *p, struct rw_follower_cut cut)
 {
-    const bool is_in_doubt = cut.reason == RW_CUT_IN_DOUBT;
-    rw_partition_cut(p, (struct rw_cut){.everything = cut.everything,
+    rw_partition_cut(p, (struct rw_cut){.reason = cut.reason,
+                                        .everything = cut.everything,
                                         .epoch = cut.epoch,
-                                        .offset = cut.offset,
-                                        .keeps_copy = is_in_doubt || cut.reason == RW_CUT_GIVEN_UP,
-                                        .is_in_doubt = is_in_doubt});
+                                        .offset = cut.offset});
 }
 
 static void note_hole(struct rw_partition *p)
@@ -190,7 +189,7 @@ static void note_hole(struct rw_partition *p)
                                "it may lack tombstones from offset %" PRId64 " on; the log is "
                                "copied anew when the other replicas can do without it",
                                p->part.end);
-    rw_partition_cut(p, (struct rw_cut){.is_put_off = true});
+    rw_partition_cut(p, (struct rw_cut){.reason = RW_CUT_PUT_OFF});
 }
 
 /* True: the turn has the next event. */
@@ -349,7 +348,7 @@ void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition
         t.event.epoch = cut.epoch;
         t.event.offset = cut.offset;
         t.event.common_end = p->log ? rw_partition_common_end(p, cut) : -1;
-    } else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE) {
+    } else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && !rw_partition_is_recovering(p)) {
         t.event.kind = RW_FOLLOWER_OUT_OF_RANGE;
     } else {
         t.event.kind = RW_FOLLOWER_FAILED;

@@ -66,8 +66,8 @@ static void reread(struct rw_partition_job *job)
     struct rw_reread *again = RW_CONTAINER(job, struct rw_reread, job);
     struct rw_log_range range = {0};
     uint8_t *bytes = rw_alloc(REREAD_BYTES);
-    int rc = bytes ? rw_log_read(job->partition->log, again->offset, INT64_MAX, REREAD_BYTES, true,
-                                 &range)
+    int rc = bytes ? rw_log_read_unchecked(job->partition->log, again->offset, INT64_MAX,
+                                           REREAD_BYTES, true, &range)
                    : RW_E_NOMEM;
     for (size_t done = 0, got = 1; rc == RW_OK && got > 0 && done < range.n; done += got)
         rc = rw_file_read_at(range.file, range.at + done, bytes,

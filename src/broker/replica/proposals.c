@@ -124,7 +124,7 @@ struct rw_errand *rw_proposals_new(struct rw_shard *s)
 /* ---- looking for followers that lag ---- */
 
 /* A follower refuses a damaged batch, and cannot say so: it only stays where it is. */
-static void look_for_stuck_follower(struct rw_replicas *rs, struct rw_partition *p)
+static void look_for_stuck_follower(struct rw_partition *p)
 {
     int64_t slowest = INT64_MAX;
     for (int32_t i = 0; i < p->part.isr.n_followers; i++) {
@@ -133,7 +133,7 @@ static void look_for_stuck_follower(struct rw_replicas *rs, struct rw_partition 
             slowest = f->end;
     }
     if (slowest < p->part.high_watermark && slowest == p->replica->slowest)
-        rw_scrubber_suspect(rs->scrubber, p->replica, slowest);
+        rw_tell_damage(p, slowest);
     p->replica->slowest = slowest;
 }
 
@@ -161,7 +161,7 @@ static void check_lag(struct rw_timer *t)
         if (rw_isr_least_end(&p->part.isr) < p->part.end)
             rw_partition_step(
                 p, (struct rw_part_event){.kind = RW_PART_LAG_CHECKED, .lag_max_ms = lag_max_ms});
-        look_for_stuck_follower(rs, p);
+        look_for_stuck_follower(p);
         rw_log_reports_look_at_followers(p->replica);
     }
     rs->was_full = is_full;

@@ -1,198 +1,398 @@
-/*
- * Fetches the batches that damage has taken from the other replicas, one after the other, and
- * writes them over it. A replica shows only committed records, so whichever answers has the right
- * ones, and no role changes.
- */
-#include "broker/replica/scrubber.h"
+/* When a partition's repair makes an attempt, and what that reads. See repair.h. */
+#include "broker/replica/repair.h"
 
-#include <inttypes.h>
+#include "base/backoff.h"
+#include "base/mem.h"
 #include "base/order.h"
-#include "broker/metrics/metrics.h"
-#include "wire/error.h"
 #include "broker/partition/troubles.h"
+#include "log/damage.h"
 
-enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BYTES_MAX = 16 << 20 };
+enum { RUNNING_MAX = 4, STEP_BYTES = 16 << 20, RETRY_MIN_US = 1000000, RETRY_MAX_US = 300000000 };
 
-static void ask_next_replica(struct rw_scrubber *s);
-static void fetch_batches(struct rw_scrubber *s);
+static void begin_attempt(struct rw_repair *r);
+static void read_next_range(struct rw_repair *r);
 
-static void report(const struct rw_scrubber *s, enum rw_level level, const char *words)
+/* ---- turns ---- */
+
+static void attempt_due(struct rw_timer *t)
 {
-    rw_diag(s->shard->env->diag, level, "scrubber", words,
-            rw_kv_str("dir", s->current->partition->dir), rw_kv_int("offset", s->scrub.offset),
-            rw_kv_int("below", s->scrub.damage_below), rw_kv_uint("bytes", s->scrub.damage_bytes));
-}
-
-void rw_repair_end(struct rw_scrubber *s)
-{
-    rw_list_remove(&s->to_patch.link);
-    rw_peer_free(s->peer);
-    s->peer = NULL;
-    rw_buf_deinit(&s->batches);
-    rw_arena_deinit(&s->arena);
-    rw_arena_init(&s->arena, 0);
-}
-
-/* What the others have does not fit in: bytes are missing here, or they have compacted further. */
-static void copy_anew(struct rw_scrubber *s)
-{
-    struct rw_partition *p = s->current->partition;
-    rw_partition_trouble_begin(p, RW_TROUBLE_LOG_DAMAGED,
-                               "the damage at offset %" PRId64 " cannot be repaired in place; the "
-                               "log is copied anew when the other replicas can do without it",
-                               s->scrub.offset);
-    rw_repair_end(s);
-    rw_scrubber_leave_damage(s);
-    rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
-    if (p->replica->fetcher)
-        rw_fetcher_changed(p->replica);
-}
-
-static void try_later(struct rw_scrubber *s)
-{
-    rw_repair_end(s);
-    rw_scrubber_put_off_damage(s);
-}
-
-static void report_failure(const struct rw_scrubber *s)
-{
-    rw_partition_trouble_begin(
-        s->current->partition, RW_TROUBLE_LOG_DAMAGED,
-        "no other replica has given the batches from offset %" PRId64
-        " on; trying on. If it stays so while others are in sync, stop this broker and move the "
-        "directory away: it is copied anew",
-        s->scrub.offset);
-}
-
-static void patch(struct rw_job *job)
-{
-    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
-    s->code =
-        rw_scrub_patch(s->held->log, &s->scrub, rw_slice(s->batches.p, s->batches.n), &s->next);
-}
-
-static void patch_done(struct rw_job *job)
-{
-    struct rw_scrubber *s = RW_CONTAINER(job, struct rw_scrubber, job);
-    if (!rw_scrubber_job_ended(s))
-        return;
-    if (s->code == RW_E_SHORT && s->scrub.damage_bytes <= BYTES_MAX) {
-        fetch_batches(s);
+    struct rw_repair *r = RW_CONTAINER(t, struct rw_repair, due);
+    struct rw_replicas *rs = r->shard->replicas;
+    if (rs->repairs_running >= RUNNING_MAX) {
+        rw_list_push(&rs->repairs_waiting, &r->queue);
         return;
     }
-    if (s->code) {
-        struct rw_batch first;
-        s->is_intact_elsewhere |= (s->code == RW_E_RANGE || s->code == RW_E_SHORT) &&
-                                  rw_batch_check(s->batches.p, s->batches.n, &first) == RW_OK;
-        ask_next_replica(s);
+    rs->repairs_running++;
+    r->is_running = true;
+    rw_repair_run(r, NULL, begin_attempt);
+}
+
+static void try_in(struct rw_repair *r, int64_t us)
+{
+    if (!r->is_running && rw_list_empty(&r->queue) &&
+        (!r->due.armed || r->due.at_us > rw_shard_now_us(r->shard) + us))
+        rw_timer_start_in(r->shard->loop, &r->due, us);
+}
+
+static void end_attempt(struct rw_repair *r)
+{
+    struct rw_replicas *rs = r->shard->replicas;
+    rw_list_remove(&r->for_log.link);
+    rw_repair_end_stretch(r);
+    rw_scrub_deinit(&r->scrub);
+    r->is_void = false;
+    r->ended_us = rw_shard_now_us(r->shard);
+    if (!r->is_running)
         return;
-    }
-    rw_metric_add(s->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
-    report(s, RW_WARN, "repaired damage with the batches of another replica");
-    rw_repair_end(s);
-    rw_scrubber_go_on(s, s->scrub.damage_bytes); /* it reads them again */
+    r->is_running = false;
+    struct rw_link *next = rs ? rw_list_pop(&rs->repairs_waiting) : NULL;
+    if (rs)
+        rs->repairs_running--;
+    if (next)
+        try_in(RW_CONTAINER(next, struct rw_repair, queue), 0);
 }
 
-static void begin_patch(struct rw_waiter *w)
+static void fail_attempt(struct rw_repair *r)
 {
-    struct rw_scrubber *s = RW_CONTAINER(w, struct rw_scrubber, to_patch);
-    const struct rw_partition *p = s->current->partition;
-    if (p->log && !rw_partition_log_error(p))
-        rw_scrubber_submit(s, patch, patch_done);
-    else
-        ask_next_replica(s);
+    end_attempt(r);
+    try_in(r, rw_backoff(RETRY_MIN_US, RETRY_MAX_US, r->failures));
+    r->failures += r->failures < INT16_MAX;
 }
 
-static void replica_answered(struct rw_node_request *c)
+void rw_repair_forget(struct rw_partition *p)
 {
-    struct rw_scrubber *s = RW_CONTAINER(c, struct rw_scrubber, call.base);
-    const struct rw_fetch_response *answer = c->response;
-    const struct rw_fetch_response_partition *row =
-        !c->code && answer->n_responses == 1 && answer->responses[0].n_partitions == 1
-            ? answer->responses[0].partitions
-            : NULL;
-    struct rw_partition *p = s->current->partition;
-    s->met_election |= row && (row->error_code == RW_KERR_FENCED_LEADER_EPOCH ||
-                               row->error_code == RW_KERR_UNKNOWN_LEADER_EPOCH);
-    /* The damage begins below a log start, so that replica does not give all of it. The other's
-     * start is the higher one when this replica has missed a deletion and has come to lead. */
-    s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE &&
-                              s->scrub.offset < rw_max(p->part.start, row->log_start_offset);
-    s->is_intact_elsewhere |= row && row->error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE;
-    if (!row || row->error_code || row->records.n == 0 ||
-        !rw_buf_reserve(&s->batches, row->records.n)) {
-        ask_next_replica(s);
+    struct rw_repair *r = p->damage.repair;
+    if (!r)
         return;
-    }
-    rw_buf_add(&s->batches, row->records.p, row->records.n);
-    s->to_patch.wake = begin_patch;
-    if (rw_partition_is_resting(p)) /* it was closed while a silent replica was waited for */
-        rw_partition_wait_log(p, &s->to_patch);
-    else
-        begin_patch(&s->to_patch);
-}
-
-static void fetch_batches(struct rw_scrubber *s)
-{
-    const struct rw_partition *p = s->current->partition;
-    struct rw_fetch_request q;
-    struct rw_fetch_request_topic topic;
-    struct rw_fetch_request_partition row;
-    rw_fetch_request_init(&q);
-    rw_fetch_request_topic_init(&topic);
-    rw_fetch_request_partition_init(&row);
-    row.partition = p->index;
-    row.current_leader_epoch = p->part.leader_epoch;
-    row.fetch_offset = s->next;
-    row.partition_max_bytes =
-        s->scrub.damage_bytes < BYTES_MAX ? (int32_t)s->scrub.damage_bytes : BYTES_MAX;
-    topic.topic_id = p->topic_id;
-    topic.n_partitions = q.n_topics = 1;
-    topic.partitions = &row;
-    q.topics = &topic;
-    q.replica_state.replica_id = ANY_REPLICA;
-    s->call = (struct rw_peer_request){
-        .base = {RW_API_FETCH, FETCH_VERSION, &q, &s->arena, TIMEOUT_US, .done = replica_answered}};
-    rw_peer_call(s->peer, &s->call);
-}
-
-/* After an unclean election, one that is no candidate may still have what was replaced. */
-static void ask_next_replica(struct rw_scrubber *s)
-{
-    const struct rw_partition *p = s->current->partition;
-    const struct rw_meta_partition *m =
-        rw_meta_partition(&s->shard->view->meta, p->topic_id, p->index);
-    const char *host;
-    uint16_t port;
-    while (s->peer && m && s->asked < m->n_replicas) {
-        const int32_t id = m->replicas[s->asked++];
-        if (id == s->shard->replicas->self ||
-            (m->unclean_epoch > 0 && !rw_meta_is_candidate(m, id)) ||
-            !rw_view_peer_address(s->shard, id, &host, &port))
-            continue;
-        rw_peer_aim(s->peer, host, port);
-        rw_buf_clear(&s->batches);
-        s->next = s->scrub.offset;
-        fetch_batches(s);
+    p->damage.repair = NULL;
+    p->damage.below = 0;
+    p->damage.is_awaited = false;
+    r->partition = NULL;
+    rw_list_remove(&r->queue);
+    rw_timer_stop(r->shard->loop, &r->due);
+    if (r->has_job)
         return;
-    }
-    if (s->met_election && s->current->damage.failed_repairs == 0) {
-        try_later(s);
-    } else if (s->is_intact_elsewhere) {
-        copy_anew(s);
+    end_attempt(r);
+    rw_arena_deinit(&r->arena);
+    rw_free(r);
+}
+
+/* ---- steps that need the log ---- */
+
+static void run_work(struct rw_partition_job *job)
+{
+    struct rw_repair *r = RW_CONTAINER(job, struct rw_repair, job);
+    r->work(r, job->partition->log);
+}
+
+static void work_done(struct rw_partition_job *job)
+{
+    struct rw_repair *r = RW_CONTAINER(job, struct rw_repair, job);
+    struct rw_partition *p = job->partition;
+    if (r->partition && rw_log_state(p->log))
+        rw_partition_failed(p, rw_log_state(p->log));
+    r->has_job = false;
+    if (!r->partition) {
+        end_attempt(r);
+        rw_arena_deinit(&r->arena);
+        rw_free(r);
+    } else if (r->is_void || rw_partition_log_error(p)) {
+        fail_attempt(r);
     } else {
-        report_failure(s);
-        try_later(s);
+        r->then(r);
     }
 }
 
-void rw_repair_begin(struct rw_scrubber *s)
+static void log_opened(struct rw_waiter *w)
 {
-    rw_metric_add(s->shard->metrics, RW_METRIC_DAMAGED_BATCHES, 1);
-    report(s, RW_ERROR, "found damage in a log");
-    rw_repair_end(s);
-    s->peer = rw_peer_new(s->shard, "repair");
-    s->asked = 0;
-    s->is_intact_elsewhere = s->met_election = false;
-    ask_next_replica(s);
+    struct rw_repair *r = RW_CONTAINER(w, struct rw_repair, for_log);
+    rw_repair_run(r, r->work, r->then);
+}
+
+void rw_repair_run(struct rw_repair *r, void (*work)(struct rw_repair *, struct rw_log *),
+                   void (*then)(struct rw_repair *))
+{
+    struct rw_partition *p = r->partition;
+    r->work = work;
+    r->then = then;
+    p->used = true;
+    if (rw_partition_is_resting(p)) {
+        rw_partition_wait_log(p, &r->for_log);
+    } else if (rw_partition_log_error(p)) {
+        fail_attempt(r);
+    } else if (!work) {
+        then(r);
+    } else {
+        r->has_job = true;
+        rw_partition_run(p, RW_JOB_READ, &r->job, run_work, work_done);
+    }
+}
+
+/* ---- the end of an attempt ---- */
+
+/* It may take a retry for a new batch, or show an aborted transaction. That lasts moments if
+ * another replica has what is damaged; if none does, it is better than no leader. */
+static void review_service(struct rw_repair *r)
+{
+    struct rw_partition *p = r->partition;
+    const bool was_awaited = p->damage.is_awaited;
+    p->damage.is_awaited =
+        r->has_unread_producers && p->found.has_replicas && r->tried_epoch != p->part.leader_epoch;
+    if (was_awaited && !p->damage.is_awaited)
+        rw_partition_wake_readers(p);
+}
+
+static void note_damage(struct rw_repair *r, struct rw_ranges *ret_damage)
+{
+    struct rw_partition *p = r->partition;
+    rw_log_damage(p->log, ret_damage);
+    p->damage.below = rw_ranges_end(ret_damage);
+    r->has_unread_producers = rw_log_has_unread_producers(p->log);
+    review_service(r);
+}
+
+static void end_repair(struct rw_partition *p)
+{
+    rw_repair_forget(p);
+    p->compaction.next_ms = p->compaction.retry_us = 0;
+    if (!p->part.has_hole)
+        rw_partition_trouble_end(p, RW_TROUBLE_LOG_DAMAGED);
+}
+
+static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
+{
+    struct rw_partition *p = r->partition;
+    const bool has_news = r->suspect >= 0 || r->leader_epoch != p->part.leader_epoch ||
+                          r->start != p->part.local_start;
+    if (r->is_ordered && r->given_up.from < r->given_up.below) {
+        r->refusal = (struct rw_repair_refusal){true, r->silent, r->last_error};
+        r->given_up = (struct rw_range){0};
+    }
+    r->tried_epoch = r->leader_epoch;
+    review_service(r);
+    rw_repair_report(r, damage);
+    if (p->replica && p->part.role == RW_PART_LEADER && (r->steps_back || r->has_unread_producers))
+        rw_fitness_read_failed(p, damage->at[0].from);
+    if (p->replica)
+        rw_log_reports_check(p->replica);
+    fail_attempt(r);
+    if (has_news || r->given_up.from < r->given_up.below)
+        try_in(r, 0);
+}
+
+static void store_damage(struct rw_repair *r, struct rw_log *log)
+{
+    r->code = rw_log_store_damage(log);
+}
+
+static void conclude(struct rw_repair *r)
+{
+    struct rw_partition *p = r->partition;
+    struct rw_ranges damage;
+    note_damage(r, &damage);
+    if (r->has_unread_producers && (r->has_patched || damage.n == 0)) {
+        end_attempt(r);
+        rw_partition_mend(p, NULL, p->part.end);
+    } else if (damage.n) {
+        leave_damage(r, &damage);
+    } else if (r->code || r->last_error) {
+        fail_attempt(r);
+    } else if (r->suspect >= 0) {
+        end_attempt(r);
+        try_in(r, 0);
+    } else {
+        end_repair(p);
+    }
+}
+
+/* ---- reading the ranges ---- */
+
+static void read_some(struct rw_repair *r, struct rw_log *log)
+{
+    if (!r->scrub.segment)
+        rw_scrub_seek(log, &r->scrub, r->range.from);
+    r->code = rw_scrub_step(log, &r->scrub, r->range.below, STEP_BYTES);
+    if (r->code != RW_E_CORRUPT)
+        return;
+    if (r->only_looks || r->scrub.offset < r->at) {
+        rw_scrub_skip_damage(&r->scrub);
+        r->code = 1;
+        return;
+    }
+    const int rc = rw_scrub_rebuild(&r->scrub, &r->batches);
+    r->code = rc ? rc : RW_E_CORRUPT;
+}
+
+static void read_done(struct rw_repair *r)
+{
+    if (r->code == RW_E_CORRUPT) {
+        rw_repair_fill(r);
+        return;
+    }
+    if (r->code == 1) {
+        rw_repair_run(r, read_some, read_done);
+        return;
+    }
+    if (r->code == RW_E_IO)
+        rw_fitness_read_failed(r->partition, r->scrub.offset);
+    r->last_error = r->code ? r->code : r->last_error;
+    r->done_below = r->only_looks ? 0 : r->range.below;
+    read_next_range(r);
+}
+
+static void read_range(struct rw_repair *r, struct rw_range range, bool only_looks)
+{
+    rw_scrub_deinit(&r->scrub);
+    r->range = range;
+    r->only_looks = only_looks;
+    rw_repair_run(r, read_some, read_done);
+}
+
+static void read_next_range(struct rw_repair *r)
+{
+    const int64_t from = rw_max(r->done_below, r->partition->part.local_start);
+    struct rw_ranges damage;
+    note_damage(r, &damage);
+    const struct rw_range *next = rw_ranges_from(&damage, from);
+    if (next)
+        read_range(r, (struct rw_range){rw_max(next->from, from), next->below}, false);
+    else
+        rw_repair_run(r, store_damage, conclude);
+}
+
+/* Offsets below the segments have nothing to fill. Cold storage sees to those that it has. */
+static void forget_below_segments(const struct rw_repair *r)
+{
+    const struct rw_partition *p = r->partition;
+    const int64_t first = p->part.local_start;
+    rw_log_forget_damage(p->log, (struct rw_range){p->part.start, first});
+    rw_log_forget_damage(p->log,
+                         (struct rw_range){r->given_up.from, rw_min(r->given_up.below, first)});
+}
+
+static void begin_attempt(struct rw_repair *r)
+{
+    const struct rw_part *part = &r->partition->part;
+    const int64_t suspect = r->suspect;
+    r->start = part->local_start;
+    r->leader_epoch = part->leader_epoch;
+    r->is_ordered = r->given_up.from < r->given_up.below;
+    r->suspect = r->silent = -1;
+    r->at = r->done_below = 0;
+    r->last_error = RW_OK;
+    r->has_patched = r->steps_back = false;
+    forget_below_segments(r);
+    if (suspect >= 0)
+        read_range(r, (struct rw_range){suspect, suspect + 1}, true);
+    else
+        read_next_range(r);
+}
+
+/* The batches are read again. Should the disk not have kept them, they are not tried twice. */
+void rw_repair_patched(struct rw_repair *r)
+{
+    r->has_patched = true;
+    r->at = r->scrub.offset + 1;
+    r->range.below = rw_max(r->range.below, r->scrub.damage_below);
+    rw_repair_end_stretch(r);
+    rw_repair_run(r, read_some, read_done);
+}
+
+void rw_repair_spliced(struct rw_repair *r)
+{
+    struct rw_splice *splice = r->splice;
+    r->splice = NULL;
+    end_attempt(r);
+    rw_partition_mend(r->partition, splice, splice->damage.from);
+}
+
+void rw_repair_left(struct rw_repair *r)
+{
+    r->last_error = r->code ? r->code : r->last_error;
+    rw_repair_end_stretch(r);
+    r->at = r->scrub.damage_below;
+    rw_scrub_skip_damage(&r->scrub);
+    rw_repair_run(r, read_some, read_done);
+}
+
+/* ---- news of the partition ---- */
+
+static struct rw_repair *repair_of(struct rw_partition *p)
+{
+    struct rw_repair *r = p->damage.repair;
+    if (r || !p->shard->replicas || rw_partition_is_leaving(p) || !(r = rw_alloc(sizeof(*r))))
+        return r;
+    *r = (struct rw_repair){.shard = p->shard,
+                            .partition = p,
+                            .due.fire = attempt_due,
+                            .for_log.wake = log_opened,
+                            .suspect = -1,
+                            .tried_epoch = -2};
+    rw_list_init(&r->queue);
+    rw_list_init(&r->for_log.link);
+    rw_arena_init(&r->arena, 0);
+    p->damage.repair = r;
+    return r;
+}
+
+/* Readers come back again and again. Only where another replica may have come up is that news. */
+static void damage_met(struct rw_partition *p, int64_t offset)
+{
+    const bool is_new = !p->damage.repair;
+    struct rw_repair *r = repair_of(p);
+    struct rw_ranges damage = {0};
+    if (!r)
+        return;
+    if (p->log)
+        note_damage(r, &damage);
+    const struct rw_range met = {offset, offset + 1};
+    const bool is_unknown = offset >= 0 && !rw_ranges_contain(&damage, met);
+    if (is_unknown)
+        r->suspect = offset;
+    if (is_new || is_unknown || p->replica || !rw_ranges_contain(&r->counted, met))
+        try_in(r, is_new ? 0 : rw_max(r->ended_us + RETRY_MIN_US - rw_shard_now_us(p->shard), 0));
+}
+
+static void partition_moved(struct rw_partition *p)
+{
+    struct rw_repair *r = p->damage.repair;
+    if (!r)
+        return;
+    review_service(r);
+    if (p->part.offline && r->has_job)
+        r->is_void = true;
+    else if (p->part.offline && r->is_running)
+        fail_attempt(r);
+    else if (r->leader_epoch != p->part.leader_epoch || r->start != p->part.local_start)
+        try_in(r, rw_partition_log_error(p) ? RETRY_MIN_US : 0);
+}
+
+static void partition_cut(struct rw_partition *p)
+{
+    struct rw_repair *r = p->damage.repair;
+    if (!r)
+        return;
+    r->last_error = p->work.code;
+    if (p->work.code) {
+        fail_attempt(r);
+        return;
+    }
+    end_attempt(r);
+    r->suspect = -1;
+    try_in(r, 0);
+}
+
+const struct rw_partition_listener rw_repair_listener = {.damaged = damage_met,
+                                                         .moved = partition_moved,
+                                                         .cut = partition_cut,
+                                                         .leaving = rw_repair_forget};
+
+void rw_repair_order(struct rw_partition *p, struct rw_range range)
+{
+    struct rw_repair *r = repair_of(p);
+    if (!r || r->given_up.from < r->given_up.below)
+        return;
+    r->given_up = range;
+    r->is_ordered = false;
+    try_in(r, 0);
 }

@@ -57,8 +57,6 @@ static void drop_replica_state(struct rw_partition *p)
     if (!r)
         return;
     rw_fetcher_leave(r);
-    rw_scrubber_forget(p->shard->replicas->scrubber, r);
-    rw_timer_stop(p->shard->loop, &r->damage.due);
     rw_list_remove(&r->proposing);
     rw_list_remove(&r->misplaced);
     rw_fitness_forget(r);
@@ -162,6 +160,7 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
     rw_fitness_take_state(p->replica, m);
     excuse_if_failed(rs, p, m);
     rw_directories_check(p->replica);
+    rw_former_check(p->replica);
     if (role != RW_PART_FOLLOWER)
         rw_fetcher_leave(p->replica);
     else if (p->replica->fetcher && !rw_meta_has_id(m->isr, m->n_isr, rs->self))
@@ -295,6 +294,7 @@ static void partition_moved(struct rw_partition *p)
     if (p->part.isr.proposal == RW_PROPOSAL_DUE)
         rw_errand_add(p->shard->replicas->proposals, &p->replica->proposing);
     rw_log_reports_check(p->replica);
+    rw_former_check(p->replica);
     if (p->replica->told_must_agree && !p->part.must_agree && p->replica->fetcher)
         rw_fetcher_changed(p->replica);
     if (!p->part.offline && !p->part.yields && !rw_part_is_short(&p->part) && !p->part.has_hole)
@@ -330,7 +330,6 @@ static void partition_cut(struct rw_partition *p)
     struct rw_replica *r = p->replica;
     if (!r)
         return;
-    rw_scrubber_forget(rs->scrubber, r);
     r->stored_start = r->storing_start = 0;
     if (p->work.cut.everything)
         r->copy_number = ++rs->copy_number;
@@ -385,6 +384,7 @@ int rw_replicas_start(struct rw_shard *s)
     rs->shard = s;
     rs->self = rw_config_broker(s->config)->node_id;
     rw_list_init(&rs->fetchers);
+    rw_list_init(&rs->repairs_waiting);
     rw_watch_init(rs);
     rw_throttle_refresh(s);
     rs->proposals = rw_proposals_new(s);
@@ -399,9 +399,8 @@ int rw_replicas_start(struct rw_shard *s)
     if (rc)
         return rc;
     rw_partitions_start(s, is_in_image);
-    if (!rw_config_broker(s->config)->is_clustered)
-        return RW_OK;
-    rw_proposals_watch_lag(rs);
+    if (rw_config_broker(s->config)->is_clustered)
+        rw_proposals_watch_lag(rs);
     if (rw_config_broker(s->config)->scrub_bytes_per_second == 0)
         return RW_OK;
     rs->scrubber = rw_scrubber_new(s);
@@ -415,6 +414,7 @@ void rw_replicas_stop(struct rw_shard *s)
     if (!rs)
         return;
     for (size_t at = 0; (p = rw_partitions_each(s, &at));) {
+        rw_repair_forget(p);
         if (!p->replica)
             continue;
         drop_replica_state(p);

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "log/ranges.h"
 #include "broker/partition/store.h"
 
 /* Once, before any shard starts its replicas: deletes the logs that are not this broker's any more,
@@ -18,4 +19,9 @@ RW_MUST int rw_replicas_apply(struct rw_shard *s, const struct rw_meta_delta *de
 /* Nothing is copied or proposed any more. Also fine without a start. */
 void rw_replicas_stop(struct rw_shard *s);
 
-extern const struct rw_partition_listener rw_replicas_listener, rw_scrubber_listener;
+extern const struct rw_partition_listener rw_replicas_listener, rw_scrubber_listener,
+    rw_repair_listener;
+
+/* The operator gives up the damage in this range of an open log. Returns how many damaged offsets
+ * it has now, so the caller asks until that is 0. Text in ret_why: it cannot be done. */
+int64_t rw_repair_give_up(struct rw_partition *p, struct rw_range order, struct rw_buf *ret_why);

@@ -28,10 +28,11 @@ struct rw_replica {
     int64_t told_end;        /* ... the offset that the session has of it */
     struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
     struct rw_told told;     /* with the batches that a job is writing */
-    bool is_syncing;         /* the fetcher's round waits for it */
-    bool is_to_renew;        /* its log has failed while it began anew */
-    bool is_renewed;         /* it may replace such a log, and its leader has not answered it yet */
-    int64_t copy_number;     /* orders its fetches from before and after a new beginning */
+    int64_t leaders_high_watermark;
+    bool is_syncing;     /* the fetcher's round waits for it */
+    bool is_to_renew;    /* its log has failed while it began anew */
+    bool is_renewed;     /* it may replace such a log, and its leader has not answered it yet */
+    int64_t copy_number; /* orders its fetches from before and after a new beginning */
     /* Its offset is out of a leader's range that has not said where it starts. */
     struct rw_link lost; /* among the fetcher's that are to ask */
     struct rw_timer pause;
@@ -42,12 +43,6 @@ struct rw_replica {
     struct rw_waiter for_epochs;
     bool is_short;        /* as a trouble says */
     int32_t unfit_choice; /* if it leads in this epoch, it was elected although it is unfit */
-    /* Damage at these offsets does not wait for the scrubber's round. */
-    struct {
-        struct rw_timer due;
-        int64_t from, to;
-        int failed_repairs; /* passes in a row that have left damage */
-    } damage;
     /* It leads alone, and no follower gets on. */
     struct {
         int32_t leader_epoch;
@@ -102,6 +97,8 @@ struct rw_replicas {
     struct rw_watch watch;
     struct rw_isr_log isr_log;
     bool was_full; /* the disk, since the last of them: replicas may have stepped back */
+    struct rw_link repairs_waiting;
+    int repairs_running;
     struct rw_scrubber *scrubber; /* NULL: it is turned off */
 };
 
@@ -135,12 +132,11 @@ bool rw_log_reports_are_possible(const struct rw_partition *p);
 /* For a leader, at each check of lag. */
 void rw_log_reports_look_at_followers(struct rw_replica *r);
 
-/* ---- recheck.c ---- */
+/* ---- repair.c, former.c ---- */
 
-/* It has no leader, and part of its log has not been read since a crash. */
-bool rw_recheck_is_due(const struct rw_partition *p);
-/* The log is open. rw_log_reports_check() follows. */
-void rw_recheck_begin(struct rw_partition *p);
+void rw_repair_forget(struct rw_partition *p);
+/* It may have become whole. */
+void rw_former_check(struct rw_replica *r);
 
 /* ---- stored_starts.c ---- */
 
@@ -187,10 +183,6 @@ void rw_isr_log_stop(struct rw_replicas *rs);
 
 /* NULL: no memory. */
 struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard);
-/* The replica is about to go, or its log was cut. */
-void rw_scrubber_forget(struct rw_scrubber *s, const struct rw_replica *r);
-/* Has it read this place next, unless it is at work. */
-void rw_scrubber_suspect(struct rw_scrubber *s, struct rw_replica *r, int64_t offset);
 void rw_scrubber_free(struct rw_scrubber *s);
 
 /* ---- fetcher.c: the session with one leader ---- */

@@ -33,12 +33,15 @@ static bool could_hand_over(const struct rw_partition *p)
     return false;
 }
 
-/* Also in the leader epoch after it has given up, in which the controller compares. */
+/* Also in the leader epoch after it has given up, in which the controller compares. Damage among
+ * committed records is repaired whoever leads; above them, no other replica may have the batches.
+ */
 static bool is_unfit(const struct rw_partition *p)
 {
     const struct rw_replica *r = p->replica;
     const int32_t epoch = p->part.leader_epoch - (p->part.role == RW_PART_NONE);
-    return p->part.has_hole || rw_fitness_should_hand_over(r) ||
+    return p->part.has_hole || p->damage.below > p->part.high_watermark ||
+           rw_fitness_should_hand_over(r) ||
            (r->stranded.has_lasted && r->stranded.leader_epoch == epoch);
 }
 
@@ -158,13 +161,7 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
         row->log_state = has_failed ? RW_LOG_FAILED : RW_LOG_PENDING;
         return true;
     }
-    if (p->log && rw_recheck_is_due(p)) {
-        rw_recheck_begin(p);
-        row->log_state = RW_LOG_PENDING;
-        return true;
-    }
-    /* Its epochs have to be read, or its batches. */
-    if (!p->log && (p->part.high_watermark < p->part.end || rw_recheck_is_due(p))) {
+    if (!p->log && p->part.high_watermark < p->part.end) { /* its epochs have to be read */
         r->for_epochs.wake = log_opened;
         if (rw_list_empty(&r->for_epochs.link))
             rw_partition_wait_log(p, &r->for_epochs);

@@ -176,6 +176,6 @@ int rw_share_read_acquired(struct rw_log *log, const struct rw_cold_view *cold, 
 
 const char *rw_share_read_failure(int code)
 {
-    return code == RW_E_CORRUPT ? "a damaged batch stops a queue; see rollway log repair"
+    return code == RW_E_CORRUPT ? "a damaged batch stops a queue; see rollway cluster health"
                                 : "cannot read records of a queue";
 }

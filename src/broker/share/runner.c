@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/store.h"
 #include "broker/share/reader.h"
 
 /* Goes there and back, so that the sending shard does not stop while the runner is in a mailbox. */
@@ -231,6 +232,9 @@ static void read_finished(struct rw_partition_job *job)
     struct rw_share_runner *r = RW_CONTAINER(job, struct rw_share_runner, job);
     if (r->unreadable_delays)
         report_unreadable_delays(r);
+    if (r->code == RW_E_CORRUPT)
+        rw_tell_damage(job->partition,
+                       r->task->kind == RW_SHARE_SCAN ? r->task->next : r->task->entries->offset);
     if (r->code == RW_E_AGAIN) {
         r->code = RW_OK;
         r->step = first_step(r);

@@ -150,7 +150,8 @@ static int send_records(struct filling *f, const struct rw_backup_log *log)
 static int trim_start(struct filling *f, int64_t start)
 {
     struct rw_cli_client *client = f->restore->client;
-    struct rw_delete_records_request_partition row = {f->partition, start};
+    struct rw_delete_records_request_partition row = {.partition_index = f->partition,
+                                                      .offset = start};
     struct rw_delete_records_request_topic topic = {
         .name = rw_str(f->topic->name), .n_partitions = 1, .partitions = &row};
     const struct rw_delete_records_request request = {

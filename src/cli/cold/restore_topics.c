@@ -247,7 +247,8 @@ static int update_topic(struct rw_restore *r, const struct rw_restored_topic *t)
 static int delete_records(struct rw_restore *r, const struct rw_restored_topic *t, int32_t index,
                           int32_t leader, int64_t start)
 {
-    struct rw_delete_records_request_partition partition = {index, start};
+    struct rw_delete_records_request_partition partition = {.partition_index = index,
+                                                            .offset = start};
     struct rw_delete_records_request_topic topic = {
         .name = t->was->name, .n_partitions = 1, .partitions = &partition};
     const struct rw_delete_records_request request = {

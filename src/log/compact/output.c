@@ -98,7 +98,8 @@ int rw_pass_commit_output(struct rw_compaction *c)
     struct rw_log *log = c->log;
     struct rw_segment *s = c->group.output;
     s->sealed = true;
-    s->from_disk = s->size; /* its headers are those of its sources */
+    /* Its headers are those of its sources. */
+    rw_checked_init(&s->checked, s->size, rw_mono_us(log->env->clock));
     int rc = write_buffer(c, true);
     if (!rc)
         rc = rw_log_unmark_contiguous(log);

@@ -74,6 +74,7 @@ static int add_batches(struct packing *p, int64_t *ret_to)
 {
     const struct rw_pack_log_args *args = p->args;
     int rc;
+    p->reader.is_copying = true;
     rw_batches_seek(&p->reader, &p->source, args->object.name.from, args->below);
     while ((rc = rw_batches_next_stored(&p->reader)) == 1) {
         rc = args->stop && atomic_load(args->stop) ? RW_E_CANCELED : add_batch(p);

@@ -40,7 +40,7 @@ static int read_log_crc(struct rw_log *log, int64_t to, uint32_t *ret_crc)
     struct rw_log_range range = {0};
     uint8_t crc[4] = {0};
     size_t n;
-    int rc = rw_log_read(log, to - 1, to, 1, true, &range);
+    int rc = rw_log_read_unchecked(log, to - 1, to, 1, true, &range);
     if (!rc && range.n)
         rc = rw_file_read_at(range.file, range.at + RW_BATCH_CRC_FROM - sizeof(crc), crc,
                              sizeof(crc), &n);

@@ -4,7 +4,8 @@ log_test = declare_dependency(link_with: log_test_lib,
   include_directories: [inc, include_directories('.')],
   dependencies: [log, os_files, sim, dep_cmocka, test_support])
 foreach name : ['log', 'producers', 'txn', 'epochs', 'recover', 'dir', 'inventory', 'retain', 'pressure', 'zeros_ahead', 'append', 'truncate_batch', 'scan',
-                'power', 'rot', 'replica', 'summary', 'index', 'index_repair', 'resume', 'tail', 'direct', 'tiered', 'write_again']
+                'power', 'rot', 'replica', 'summary', 'index', 'index_repair', 'resume', 'tail', 'direct', 'tiered', 'write_again',
+                'manifest', 'mark']
   test('log/' + name, executable('test_log_' + name, 'test_' + name + '.c',
     dependencies: log_test))
 endforeach

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "log/damage.h"
 #include "log/path.h"
 
 static void flip(const struct log_test *t, const char *name, off_t at)
@@ -70,18 +71,18 @@ static void a_replica_remembers_its_hole_until_it_begins_anew(void **state)
         log_test_append(&t, 10, 1000, 20);
     log_test_close(&t, false);
     open_replica(&t, false, 30);
-    assert_false(rw_log_has_hole(t.log));
+    assert_false(rw_log_is_damaged(t.log));
     log_test_close(&t, false);
     flip(&t, "00000000000000000000.log", 80);
     open_replica(&t, false, 30);
-    assert_true(rw_log_has_hole(t.log));
+    assert_true(rw_log_is_damaged(t.log));
     log_test_close(&t, true);
     open_replica(&t, true, 30);
-    assert_true(rw_log_has_hole(t.log));
+    assert_true(rw_log_is_damaged(t.log));
     assert_int_equal(rw_log_reset(t.log, 0), RW_OK);
     log_test_close(&t, true);
     open_replica(&t, true, 0);
-    assert_false(rw_log_has_hole(t.log));
+    assert_false(rw_log_is_damaged(t.log));
     log_test_deinit(&t);
 }
 

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "log/damage.h"
 #include "log/checkpoint.h"
 #include "log/dir.h"
 #include "log/path.h"
@@ -155,7 +156,8 @@ static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
         log_test_close(&r.t, clean);
         flip(&r, batch, EPOCH_AT + (bit == 7 ? 0 : 3), bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        assert_int_equal(read_batches(&r), clean ? BATCHES : batch);
+        assert_int_equal(read_batches(&r),
+                         clean || batch % PER_SEGMENT < PER_SEGMENT - 1 ? BATCHES : batch);
         assert_true(rw_log_latest_epoch(r.t.log) <= epoch_of(BATCHES - 1));
         log_test_deinit(&r.t);
     }
@@ -205,10 +207,8 @@ static void a_wrong_offset_is_never_read(void **state)
         log_test_close(&r.t, clean);
         flip(&r, batch, 7, bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        if (rw_log_end(r.t.log) > end_of(&r))
-            assert_true(rw_log_is_suspect(r.t.log));
-        else
-            assert_int_equal(read_batches(&r), batch);
+        assert_true(rw_log_end(r.t.log) <= end_of(&r));
+        assert_int_equal(read_batches(&r), batch);
         log_test_deinit(&r.t);
     }
 }
@@ -235,9 +235,9 @@ static void producers_are_not_read_from_a_damaged_batch_in_silence(void **state)
     log_test_close(&r.t, true);
     flip(&r, PER_SEGMENT, PRODUCER_ID_AT, 7);
     open_replica(&r, true, end_of(&r));
-    assert_false(rw_log_has_hole(r.t.log));
+    assert_false(rw_log_is_damaged(r.t.log));
     assert_int_equal(rw_log_truncate(r.t.log, (PER_SEGMENT + 2) * r.stride), RW_OK);
-    assert_true(rw_log_has_hole(r.t.log));
+    assert_true(rw_log_is_damaged(r.t.log));
     log_test_deinit(&r.t);
 }
 
@@ -250,7 +250,7 @@ static void damage_that_an_open_passes_over_is_a_hole(void **state)
     log_test_close(&r.t, false);
     flip(&r, BATCHES - PER_SEGMENT, LENGTH_AT, 6);
     open_replica(&r, false, end_of(&r) - RECORDS);
-    assert_true(rw_log_has_hole(r.t.log));
+    assert_true(rw_log_is_damaged(r.t.log));
     log_test_deinit(&r.t);
 }
 
@@ -259,10 +259,10 @@ static void a_hole_that_was_noted_outlasts_a_power_cut(void **state)
     (void)state;
     struct replica r;
     fill(&r, 4);
-    rw_log_note_hole(r.t.log);
+    assert_int_equal(rw_log_demand_copy(r.t.log), RW_OK);
     log_test_power_cut(&r.t, 1);
     open_replica(&r, false, end_of(&r));
-    assert_true(rw_log_has_hole(r.t.log));
+    assert_true(rw_log_must_be_copied(r.t.log));
     log_test_deinit(&r.t);
 }
 
@@ -282,7 +282,7 @@ static void a_segment_that_is_removed_or_cut_between_batches_is_missed(void **st
                                 (uint64_t)(batch % PER_SEGMENT) * r.batch_bytes);
         for (int opens = 0; opens < 2; opens++) {
             open_replica(&r, clean, end_of(&r));
-            assert_true(rw_log_is_suspect(r.t.log) && rw_log_has_hole(r.t.log));
+            assert_true(rw_log_is_damaged(r.t.log));
             assert_int_equal(rw_log_start(r.t.log), 0);
             assert_int_equal(read_batches(&r), batch);
             log_test_close(&r.t, clean);
@@ -297,7 +297,7 @@ static void assert_whole_after_a_power_cut(struct replica *r)
     const int64_t end = rw_log_end(r->t.log);
     log_test_power_cut(&r->t, 1);
     open_replica(r, false, end);
-    assert_false(rw_log_has_hole(r->t.log));
+    assert_false(rw_log_is_damaged(r->t.log));
     assert_int_equal(rw_log_end(r->t.log), end);
     log_test_deinit(&r->t);
 }
@@ -327,7 +327,7 @@ static void what_a_replica_removes_itself_is_not_missed(void **state)
     copy_batch(&r, INT64_C(1) << 33, 9);
     assert_whole_after_a_power_cut(&r);
 
-    fill(&r, RECORDS); /* by a program that keeps no labels */
+    fill(&r, RECORDS); /* by a program that is no broker */
     log_test_close(&r.t, true);
     assert_int_equal(log_test_open(&r.t, true, end_of(&r)), RW_OK);
     assert_int_equal(rw_log_trim(r.t.log, 12), RW_OK);
@@ -350,13 +350,16 @@ static void fill_with_a_gap(struct replica *r, enum gap_maker maker)
         return;
     const int64_t end = rw_log_end(r->t.log);
     log_test_close(&r->t, true);
-    assert_int_equal(log_test_open(&r->t, true, end), RW_OK); /* which removes the labels */
-    log_test_close(&r->t, true);
+    char manifest[128];
+    log_test_file(&r->t, RW_MANIFEST_NAME, manifest, sizeof(manifest));
+    rw_sim_disk_lose(r->t.disk, manifest);
     rw_sim_disk_shorten(r->t.disk, segment_of(r, BATCHES - 1).s, 2 * r->batch_bytes);
     if (maker == KAFKA) {
         open_replica(r, true, end);
     } else {
-        assert_int_equal(log_test_open(&r->t, true, end), RW_OK);
+        const struct rw_log_open_args alone = {
+            .clean = true, .recovery_point = end, .resumes = true};
+        assert_int_equal(rw_log_open(&r->t.env, r->t.dir, &r->t.config, &alone, &r->t.log), RW_OK);
         rw_log_become_replica(r->t.log);
     }
     assert_int_equal(rw_log_flush(r->t.log, NULL), RW_OK);
@@ -378,7 +381,7 @@ static void a_segment_below_a_gap_is_missed_too(void **state)
             rw_sim_disk_shorten(r.t.disk, segment_of(&r, batch).s,
                                 (uint64_t)(batch % PER_SEGMENT) * r.batch_bytes);
         open_replica(&r, false, end);
-        assert_int_equal(rw_log_is_suspect(r.t.log), is_damaged);
+        assert_int_equal(rw_log_is_damaged(r.t.log), is_damaged);
         assert_int_equal(rw_log_start(r.t.log), 0);
         log_test_deinit(&r.t);
     }
@@ -406,7 +409,7 @@ static void a_gap_that_was_cut_off_excuses_no_later_loss(void **state)
     assert_int_equal(rw_path_of(&path, r.t.dir, 22, RW_SUFFIX_LOG, NULL), RW_OK);
     rw_sim_disk_lose(r.t.disk, path.s);
     open_replica(&r, true, 26);
-    assert_true(rw_log_is_suspect(r.t.log));
+    assert_true(rw_log_is_damaged(r.t.log));
     log_test_deinit(&r.t);
 }
 
@@ -436,7 +439,7 @@ static void a_gap_that_was_copied_is_no_wrong_offset(void **state)
         if (is_damaged)
             flip(&r, BATCHES - 1, 7, 0);
         open_replica(&r, false, 0);
-        assert_int_equal(rw_log_is_suspect(r.t.log), is_damaged);
+        assert_int_equal(rw_log_end(r.t.log), end_of(&r) - (is_damaged ? r.stride : 0));
         log_test_deinit(&r.t);
     }
 }
@@ -498,7 +501,7 @@ static void a_damaged_epoch_checkpoint_is_made_again(void **state)
             assert_int_equal(end, (batch + 2) * RECORDS);
         }
         assert_int_equal(read_batches(&r), BATCHES);
-        assert_false(rw_log_has_hole(r.t.log));
+        assert_false(rw_log_is_damaged(r.t.log));
         log_test_deinit(&r.t);
     }
 }
@@ -570,7 +573,7 @@ static void a_full_disk_leaves_no_log_without_its_promise(void **state)
             log_test_close(&r.t, true);
             rw_sim_disk_lose(r.t.disk, segment_of(&r, PER_SEGMENT).s);
             open_replica(&r, true, end_of(&r));
-            assert_true(rw_log_is_suspect(r.t.log));
+            assert_true(rw_log_is_damaged(r.t.log));
         }
         log_test_deinit(&r.t);
     }

@@ -1,6 +1,7 @@
 /* Resume points: an open from one must find what a scan of everything finds, and read little. */
 #include "log_test.h"
 
+#include "log/damage.h"
 #include "log/state.h"
 #include "log/txn.h"
 #include "sim/disk.h"
@@ -56,7 +57,7 @@ static void describe(struct log_test *t, struct rw_buf *out)
     int64_t records;
     assert_int_equal(log_test_read_all(t, 0, &records), rw_log_end(log));
     rw_buf_printf(out, "end %lld, open %lld, hole %d\n", (long long)rw_log_end(log),
-                  (long long)rw_log_first_txn(log), rw_log_has_hole(log));
+                  (long long)rw_log_first_txn(log), rw_log_is_damaged(log));
     for (size_t i = 0; i < log->segments_n; i++) {
         const struct rw_segment *s = log->segments[i];
         rw_buf_printf(out, "newest %lld\n", (long long)s->max_timestamp);
@@ -96,7 +97,7 @@ static bool crash_and_compare(struct log_test *t, uint64_t seed)
     rw_buf_deinit(&whole);
     rw_buf_deinit(&resumed);
     rw_sim_disk_free(copy);
-    return rw_resume_unread(t->log).below > 0;
+    return t->log->resume.has_file;
 }
 
 static void an_open_from_a_point_equals_a_whole_scan(void **state)
@@ -151,13 +152,12 @@ static void what_lies_below_the_point_is_not_read(void **state)
     assert_int_equal(rw_sim_disk_rot(t.disk, first_segment(&t).s, RW_BATCH_HEADER_SIZE + 2, 1),
                      RW_OK);
     open_log(&t, true);
-    assert_false(rw_log_has_hole(t.log));
+    assert_false(rw_log_is_damaged(t.log));
     assert_int_equal(rw_log_end(t.log), 101);
-    assert_int_equal(rw_resume_unread(t.log).below, 100);
     assert_int_equal(log_test_produce(&t, 7, 0, 100 - RW_PRODUCER_BATCHES, 1, &info), RW_OK);
     assert_int_equal(rw_log_end(t.log), 101); /* it was known for a repeat */
     assert_int_equal(rw_log_truncate(t.log, 100), RW_OK);
-    assert_false(rw_log_has_hole(t.log));
+    assert_false(rw_log_is_damaged(t.log));
     log_test_deinit(&t);
 }
 
@@ -192,7 +192,7 @@ static void a_point_in_other_batches_is_not_believed(void **state)
         log_test_append(&t, 1, 2000, VALUE_BYTES);
     log_test_close(&t, false);
     open_log(&t, true);
-    assert_int_equal(rw_resume_unread(t.log).below, 0);
+    assert_false(t.log->resume.has_file);
     log_test_deinit(&t);
 }
 

@@ -1,0 +1,122 @@
+/*
+ * The repair of one partition. It exists from the first sign of damage until none is left, and
+ * works in attempts:
+ *
+ *   repair.c            begins an attempt, and reads the damaged ranges
+ *   repair_fill.c       puts batches in the place of one damaged stretch
+ *   repair_fetch.c      asks the other replicas for them
+ *   repair_operator.c   says what is left, and takes the order to give it up
+ */
+#pragma once
+
+#include "broker/peer/peer.h"
+#include "broker/replica/replicas_private.h"
+#include "log/splice.h"
+
+enum { RW_REPAIR_BYTES = 8 << 20 /* in one answer */ };
+
+enum rw_repair_source {
+    RW_FROM_ITSELF, /* only a header was wrong */
+    RW_FROM_REPLICA,
+    RW_FROM_FORMER_COPY, /* of a replica that is being copied anew */
+    RW_FROM_SUBSTITUTES
+};
+
+/* Why the other replicas have not filled a stretch. */
+struct rw_repair_obstacles {
+    int32_t silent;      /* one that may have the batches; -1: all have answered */
+    int64_t intact_from; /* one has the batches from here on */
+    bool do_not_fit;     /* one has compacted them differently, or left them to the bucket */
+    bool were_deleted;   /* at one of them */
+};
+
+/* Why an attempt has not given up what it was to. */
+struct rw_repair_refusal {
+    bool is_new; /* the operator has not heard it */
+    int32_t silent;
+    int code;
+};
+
+struct rw_repair {
+    struct rw_shard *shard;
+    struct rw_partition *partition; /* NULL: it has gone, and a job is still to end */
+    struct rw_link queue;           /* among the shard's that wait for their turn */
+    struct rw_timer due;
+    bool is_running;
+    int failures; /* attempts in a row that have left damage */
+    int64_t ended_us;
+    int64_t suspect;          /* a reader has met damage there; -1: none has */
+    struct rw_ranges counted; /* in the metric and the log */
+    struct rw_range given_up; /* by the operator, for the next attempt */
+    struct rw_repair_refusal refusal;
+    bool has_unread_producers; /* log/damage.h */
+    int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
+    /* The partition, when the last attempt began. */
+    int64_t start;
+    int32_t leader_epoch;
+
+    /* One attempt. */
+    int64_t at;            /* stretches that begin below have been tried */
+    int64_t done_below;    /* ranges below have been read */
+    struct rw_range range; /* that is being read */
+    bool only_looks;       /* at a suspect */
+    bool is_ordered;       /* it began after the operator's order */
+    bool has_patched, steps_back;
+    int32_t silent; /* a replica that has not answered; or -1 */
+    int last_error;
+    struct rw_scrub scrub;
+    struct rw_waiter for_log;
+    struct rw_partition_job job;
+    void (*work)(struct rw_repair *r, struct rw_log *log);
+    void (*then)(struct rw_repair *r);
+    bool has_job;
+    bool is_void; /* the attempt ends with the job */
+    int code;
+
+    /* One stretch. */
+    enum rw_repair_source source;
+    struct rw_buf batches;
+    size_t received_at; /* in them: where the last answer begins */
+    int64_t next;       /* the offset to ask for */
+    int64_t committed;  /* here, and at the source */
+    struct rw_splice *splice;
+    int32_t asked; /* the place in the partition's list of replicas */
+    struct rw_repair_obstacles obstacles;
+    struct rw_peer *peer;
+    struct rw_peer_request call;
+    struct rw_arena arena;
+};
+
+/* ---- repair.c ---- */
+
+/* When the log is open: work() in a job, unless it is NULL, and then() on the shard. The attempt
+ * ends instead if the log cannot be used. */
+void rw_repair_run(struct rw_repair *r, void (*work)(struct rw_repair *, struct rw_log *),
+                   void (*then)(struct rw_repair *));
+/* The three ends of a stretch. The log is open. */
+void rw_repair_patched(struct rw_repair *r);
+void rw_repair_spliced(struct rw_repair *r);
+void rw_repair_left(struct rw_repair *r);
+/* The next attempt gives up the damage in this range, unless another order is being carried out. */
+void rw_repair_order(struct rw_partition *p, struct rw_range range);
+
+/* ---- repair_operator.c ---- */
+
+void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage);
+
+/* ---- repair_fill.c ---- */
+
+/* `scrub` stands before damage, and `batches` has what could be rebuilt of it. */
+void rw_repair_fill(struct rw_repair *r);
+/* `batches` has more, from `source`. */
+void rw_repair_take(struct rw_repair *r);
+/* No replica is left to ask. */
+void rw_repair_exhausted(struct rw_repair *r);
+void rw_repair_end_stretch(struct rw_repair *r);
+
+/* ---- repair_fetch.c ---- */
+
+/* Asks the replica at `asked`, or a later one, for the batches from `next` on. */
+void rw_repair_ask(struct rw_repair *r);
+/* Forgets what that one has given, and asks the next. */
+void rw_repair_ask_another(struct rw_repair *r);

@@ -1,0 +1,219 @@
+/*
+ * Puts batches in the place of one damaged stretch.
+ *
+ *   the batches                                     what happens
+ *   have the size of the damaged bytes              they are written over these
+ *   have another size, and nothing was compacted    they are spliced in (log/splice.h)
+ *   may have been compacted differently             the log is copied anew
+ *   the same, and only a former copy has them       they are spliced in
+ *   are nowhere, and the operator gives them up     empty batches are spliced in
+ *
+ * Two replicas that have compacted differently must not be mixed: one may have the value of a key
+ * whose tombstone the other has dropped. It is done only where the records would be lost otherwise.
+ */
+#include "broker/replica/repair.h"
+
+#include "base/order.h"
+#include "broker/metrics/metrics.h"
+#include "log/compact/compact.h"
+#include "log/substitute.h"
+
+static void report(const struct rw_repair *r, enum rw_level level, const char *words)
+{
+    rw_diag(r->shard->env->diag, level, "scrubber", words, rw_kv_str("dir", r->partition->dir),
+            rw_kv_int("offset", r->scrub.offset), rw_kv_int("below", r->scrub.damage_below),
+            rw_kv_uint("bytes", r->scrub.damage_bytes));
+}
+
+static void report_success(const struct rw_repair *r)
+{
+    if (r->splice && r->splice->loses_records) {
+        report(r, RW_WARN, "gave up damaged records; their bytes are in *.log.removed");
+        return;
+    }
+    rw_metric_add(r->shard->metrics, RW_METRIC_REPAIRED_BATCHES, 1);
+    report(r, RW_WARN,
+           r->source == RW_FROM_ITSELF ? "repaired the header of a batch"
+                                       : "repaired damage with the batches of another replica");
+}
+
+void rw_repair_end_stretch(struct rw_repair *r)
+{
+    rw_peer_free(r->peer);
+    r->peer = NULL;
+    rw_splice_free(r->splice);
+    r->splice = NULL;
+    rw_buf_deinit(&r->batches);
+    rw_arena_deinit(&r->arena);
+    rw_arena_init(&r->arena, 0);
+}
+
+static bool is_from_elsewhere(const struct rw_repair *r)
+{
+    return r->source == RW_FROM_REPLICA || r->source == RW_FROM_FORMER_COPY;
+}
+
+static bool is_given_up(const struct rw_repair *r)
+{
+    return r->given_up.from <= rw_max(r->scrub.offset, r->partition->part.local_start) &&
+           r->given_up.below >= r->scrub.damage_below;
+}
+
+/* On a worker. */
+static struct rw_slice usable_batches(struct rw_repair *r, struct rw_log *log)
+{
+    const struct rw_slice last = {r->batches.p + r->received_at, r->batches.n - r->received_at};
+    if (is_from_elsewhere(r))
+        r->batches.n = r->received_at + rw_scrub_vouched(log, &r->scrub, last, r->committed).n;
+    return rw_slice(r->batches.p, r->batches.n);
+}
+
+/* ---- splicing ---- */
+
+static void finish_splice(struct rw_repair *r, struct rw_log *log)
+{
+    r->code = rw_splice_finish(log, r->splice);
+}
+
+static void splice_finished(struct rw_repair *r)
+{
+    if (r->code) {
+        rw_repair_left(r);
+        return;
+    }
+    report_success(r);
+    rw_repair_spliced(r);
+}
+
+static void add_to_splice(struct rw_repair *r, struct rw_log *log)
+{
+    r->code = rw_splice_add(log, r->splice, usable_batches(r, log));
+}
+
+static void added_to_splice(struct rw_repair *r)
+{
+    if (r->code == RW_E_RANGE && is_from_elsewhere(r)) {
+        rw_repair_ask_another(r);
+    } else if (r->code) {
+        rw_repair_left(r);
+    } else if (r->splice->is_full || r->splice->next == r->splice->damage.below) {
+        rw_repair_run(r, finish_splice, splice_finished);
+    } else { /* those that have refused may have what follows */
+        r->obstacles = (struct rw_repair_obstacles){.silent = -1, .intact_from = INT64_MAX};
+        r->asked = -1;
+        rw_repair_ask_another(r);
+    }
+}
+
+static void splice_batches(struct rw_repair *r)
+{
+    struct rw_partition *p = r->partition;
+    r->code = r->splice ? RW_OK : rw_splice_begin(p->log, &r->scrub, &r->splice);
+    if (r->code) {
+        rw_repair_left(r);
+        return;
+    }
+    r->splice->loses_records |= r->source == RW_FROM_SUBSTITUTES;
+    rw_repair_run(r, add_to_splice, added_to_splice);
+}
+
+static bool may_splice(const struct rw_repair *r)
+{
+    const struct rw_partition *p = r->partition;
+    const bool was_never_compacted = !p->config.log.cleanup_compact &&
+                                     (rw_log_is_contiguous(p->log) || !rw_log_clean_offset(p->log));
+    /* A follower need not mix: its leader has to get the batches anyway. */
+    return was_never_compacted || r->source == RW_FROM_ITSELF || is_given_up(r) ||
+           (r->source == RW_FROM_FORMER_COPY && p->part.role == RW_PART_LEADER);
+}
+
+/* ---- writing over the damage ---- */
+
+static void patch(struct rw_repair *r, struct rw_log *log)
+{
+    const struct rw_slice batches = usable_batches(r, log);
+    r->code = batches.n > r->received_at ? rw_scrub_patch(log, &r->scrub, batches, &r->next)
+                                         : RW_E_NOT_FOUND;
+}
+
+static void patched(struct rw_repair *r)
+{
+    const bool does_not_fit = r->code == RW_E_RANGE || r->code == RW_E_SHORT;
+    if (r->code == RW_OK) {
+        report_success(r);
+        rw_repair_patched(r);
+    } else if (r->code == RW_E_SHORT && is_from_elsewhere(r) && r->batches.n < RW_REPAIR_BYTES) {
+        rw_repair_ask(r);
+    } else if (does_not_fit && may_splice(r)) {
+        splice_batches(r);
+    } else if (does_not_fit || r->code == RW_E_NOT_FOUND) {
+        r->obstacles.do_not_fit |= does_not_fit;
+        rw_repair_ask_another(r);
+    } else {
+        rw_repair_left(r);
+    }
+}
+
+void rw_repair_take(struct rw_repair *r)
+{
+    if (r->splice)
+        splice_batches(r);
+    else
+        rw_repair_run(r, patch, patched);
+}
+
+/* ---- beginning and end ---- */
+
+void rw_repair_fill(struct rw_repair *r)
+{
+    const struct rw_range stretch = {r->scrub.offset, r->scrub.damage_below};
+    if (rw_ranges_add(&r->counted, stretch)) {
+        rw_metric_add(r->shard->metrics, RW_METRIC_DAMAGED_BATCHES, 1);
+        report(r, RW_ERROR, "found damage in a log");
+    }
+    r->obstacles = (struct rw_repair_obstacles){.silent = -1, .intact_from = INT64_MAX};
+    r->source = RW_FROM_ITSELF;
+    r->received_at = 0;
+    r->asked = -1;
+    if (r->batches.n)
+        rw_repair_take(r);
+    else
+        rw_repair_ask_another(r);
+}
+
+/* Only up to where some replica has intact batches again. */
+static void give_up(struct rw_repair *r)
+{
+    const struct rw_range lost = {r->next, rw_min(r->obstacles.intact_from, r->scrub.damage_below)};
+    r->source = RW_FROM_SUBSTITUTES;
+    r->received_at = 0;
+    r->code = rw_substitute_lost(r->partition->log, r->scrub.segment, lost, &r->batches);
+    if (r->code)
+        rw_repair_left(r);
+    else
+        splice_batches(r);
+}
+
+void rw_repair_exhausted(struct rw_repair *r)
+{
+    struct rw_partition *p = r->partition;
+    const struct rw_repair_obstacles *o = &r->obstacles;
+    r->code = RW_OK;
+    r->silent = o->silent >= 0 ? o->silent : r->silent;
+    if (is_given_up(r) && o->silent < 0 && !o->do_not_fit) {
+        give_up(r);
+        return;
+    }
+    if (r->splice && rw_splice_is_usable(r->splice)) {
+        rw_repair_run(r, finish_splice, splice_finished);
+        return;
+    }
+    /* A successor has deleted them too; or it has all that is committed, and this one will cut. */
+    r->steps_back |= o->were_deleted || r->scrub.damage_below > p->part.high_watermark;
+    if (o->do_not_fit && p->replica) {
+        rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
+        if (p->replica->fetcher)
+            rw_fetcher_changed(p->replica);
+    }
+    rw_repair_left(r);
+}

@@ -1,0 +1,87 @@
+/* What the operator is told of damage that stays, and the order to give it up. */
+#include "broker/replica/repair.h"
+
+#include <inttypes.h>
+#include "base/order.h"
+#include "broker/partition/troubles.h"
+#include "log/damage.h"
+
+enum { NAMED_MAX = 3 };
+
+static void print_ranges(const struct rw_ranges *damage, struct rw_buf *out)
+{
+    for (uint32_t i = 0; i < damage->n && i < NAMED_MAX; i++)
+        rw_buf_printf(out, "%s%" PRId64 "-%" PRId64, i ? ", " : "offsets ", damage->at[i].from,
+                      damage->at[i].below - 1);
+    if (damage->n > NAMED_MAX)
+        rw_buf_printf(out, " and %u more ranges", damage->n - NAMED_MAX);
+}
+
+static void print_outlook(const struct rw_repair *r, const struct rw_ranges *damage,
+                          struct rw_buf *out)
+{
+    const struct rw_partition *p = r->partition;
+    if (r->last_error)
+        rw_buf_printf(out, "the repair has failed: %s", rw_code_text(r->last_error));
+    else if (p->part.has_hole)
+        rw_buf_add_str(out, "they cannot be repaired in place, so the log is copied anew when the "
+                            "other replicas can do without it");
+    else if (r->silent >= 0)
+        rw_buf_printf(out, "broker %d may have them, and does not answer", r->silent);
+    else
+        rw_buf_printf(out,
+                      "%s. To go on without them: rollway topic give-up %s -p %d --offsets %" PRId64
+                      "-%" PRId64,
+                      p->found.has_replicas ? "no replica has them" : "there is no other replica",
+                      p->topic, p->index, damage->at[0].from, rw_ranges_end(damage) - 1);
+}
+
+void rw_repair_report(const struct rw_repair *r, const struct rw_ranges *damage)
+{
+    struct rw_buf words = {0};
+    print_ranges(damage, &words);
+    rw_buf_add_str(&words, " are damaged or missing; ");
+    print_outlook(r, damage, &words);
+    rw_partition_trouble_begin(r->partition, RW_TROUBLE_LOG_DAMAGED, "%s",
+                               words.failed ? "" : rw_buf_cstr(&words));
+    rw_buf_deinit(&words);
+}
+
+static void print_refusal(struct rw_repair_refusal refusal, struct rw_buf *why)
+{
+    if (refusal.code)
+        rw_buf_printf(why, "the segment cannot be rewritten: %s", rw_code_text(refusal.code));
+    else if (refusal.silent >= 0)
+        rw_buf_printf(why,
+                      "broker %d may have these records, and does not answer; start it, or take "
+                      "its replica away with `rollway cluster move`",
+                      refusal.silent);
+    else
+        rw_buf_add_str(why, "another copy has these records, or the damage reaches further; "
+                            "`rollway cluster health` says what is left");
+}
+
+int64_t rw_repair_give_up(struct rw_partition *p, struct rw_range order, struct rw_buf *ret_why)
+{
+    struct rw_repair *r = p->damage.repair;
+    struct rw_ranges damage;
+    int64_t offsets = 0;
+    rw_log_damage(p->log, &damage);
+    for (const struct rw_range *d = damage.at; d < damage.at + damage.n; d++) {
+        if (d->below <= order.from || d->from >= order.below)
+            continue;
+        offsets += d->below - d->from;
+        if (ret_why->n == 0 && (d->from < order.from || d->below > order.below))
+            rw_buf_printf(ret_why,
+                          "the damage reaches from offset %" PRId64 " to %" PRId64
+                          ", and can be given up only as a whole",
+                          d->from, d->below - 1);
+    }
+    if (offsets && ret_why->n == 0 && r && r->refusal.is_new)
+        print_refusal(r->refusal, ret_why);
+    if (r)
+        r->refusal.is_new = false;
+    if (offsets && ret_why->n == 0)
+        rw_repair_order(p, order);
+    return offsets;
+}

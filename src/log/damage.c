@@ -1,0 +1,74 @@
+/* See damage.h. */
+#include "log/damage.h"
+
+#include "base/order.h"
+#include "log/state.h"
+
+void rw_log_damage(struct rw_log *log, struct rw_ranges *ret_damage)
+{
+    rw_log_lock(log);
+    *ret_damage = log->manifest.damage;
+    rw_log_unlock(log);
+}
+
+bool rw_log_has_damage_in(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    const bool has = rw_ranges_overlap(&log->manifest.damage, range);
+    rw_log_unlock(log);
+    return has;
+}
+
+bool rw_log_is_damaged(struct rw_log *log)
+{
+    return rw_log_has_damage_in(log, (struct rw_range){0, INT64_MAX});
+}
+
+void rw_log_note_damage(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    range.from = rw_max(range.from, atomic_load(&log->start));
+    log->manifest_file.is_dirty |= rw_ranges_add(&log->manifest.damage, range);
+    rw_log_unlock(log);
+}
+
+void rw_log_forget_damage(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= rw_ranges_remove(&log->manifest.damage, range);
+    rw_log_unlock(log);
+}
+
+int rw_log_store_damage(struct rw_log *log)
+{
+    return rw_log_state(log) ? RW_E_OFFLINE : rw_log_sync_directory(log);
+}
+
+bool rw_log_has_unread_producers(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool has = log->manifest.replay_from != INT64_MAX;
+    rw_log_unlock(log);
+    return has;
+}
+
+void rw_log_note_unread_producers(struct rw_log *log, int64_t from)
+{
+    rw_log_note_number(log, &log->manifest.replay_from, rw_min(log->manifest.replay_from, from));
+}
+
+bool rw_log_must_be_copied(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool must = log->manifest.must_be_copied;
+    rw_log_unlock(log);
+    return must;
+}
+
+int rw_log_demand_copy(struct rw_log *log)
+{
+    rw_log_lock(log);
+    log->manifest.must_be_copied = log->manifest_file.is_dirty = true;
+    rw_log_unlock(log);
+    return rw_log_store_damage(log);
+}

@@ -1,0 +1,27 @@
+/*
+ * Damage is a set of offset ranges. Recovery and scrub.h add to it, and scrub.h takes out what it
+ * finds intact again. The records before and behind a range stay readable. [R], [W]: log.h.
+ */
+#pragma once
+
+#include "log/log.h"
+#include "log/ranges.h"
+
+/* [R] A range below the log start is of first segments that are missing. */
+void rw_log_damage(struct rw_log *log, struct rw_ranges *ret_damage);
+/* [R] */
+bool rw_log_is_damaged(struct rw_log *log);
+/* [R] Nobody is to look for these offsets any more. */
+void rw_log_forget_damage(struct rw_log *log, struct rw_range range);
+/* [R] Makes the set durable. */
+RW_MUST int rw_log_store_damage(struct rw_log *log);
+
+/* [R] What it knows of producers and transactions was read past damage, and may be wrong. Each open
+ * reads that again. */
+bool rw_log_has_unread_producers(struct rw_log *log);
+
+/* [R] A replica whose batches may all be intact, but which only a new copy can mend: it may lack
+ * tombstones, or nothing confirms its leader epochs. This lasts until it begins anew. */
+bool rw_log_must_be_copied(struct rw_log *log);
+/* [R] Durably. */
+RW_MUST int rw_log_demand_copy(struct rw_log *log);

@@ -1,0 +1,39 @@
+/*
+ * What Kafka's files have no field for: which segments a log must have, which of its offsets are
+ * damaged, and what vouches for the two header fields that no CRC covers. docs/formats/partition.md
+ * has the bytes. Pure.
+ */
+#pragma once
+
+#include <stddef.h>
+#include "log/ranges.h"
+
+/* The file has two slots, which are overwritten in turn: that needs no space, and a torn write
+ * leaves the other. */
+enum { RW_MANIFEST_SLOT_BYTES = 4096, RW_MANIFEST_BYTES = 2 * RW_MANIFEST_SLOT_BYTES };
+
+#define RW_NO_EPOCHS_CRC (-1)
+
+struct rw_manifest {
+    /* From here on no segment is missing, and each ends where the next begins, but for `gaps`.
+     * INT64_MAX: nothing is known. */
+    int64_t first;
+    struct rw_ranges gaps, damage;
+    int64_t gaps_below; /* no batch that reaches this offset follows a gap */
+    /* Of leader-epoch-checkpoint, which then has the epoch of every batch that was synced. */
+    int64_t epochs_crc;
+    int64_t agreed_epoch;  /* see rw_log_agree(); -1: none */
+    int64_t kafka_cleaned; /* up to where Apache Kafka had compacted the log; -1: never */
+    /* What is known of producers from here on was read past damage. INT64_MAX: nothing was. */
+    int64_t replay_from;
+    bool is_synced_always; /* so all below its high watermark is synced, or in the journal */
+    bool must_be_copied;   /* see damage.h */
+};
+
+/* One that promises nothing. */
+void rw_manifest_init(struct rw_manifest *m);
+/* Fills a whole slot. The version with sequence n belongs into slot n % 2. */
+void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t *ret_slot);
+/* The newest intact slot of the file. False: it has none. */
+bool rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_manifest,
+                        uint64_t *ret_sequence);

@@ -1,0 +1,89 @@
+/*
+ * Tells segments that are missing or cut from those that were deleted or compacted.
+ *
+ * Each segment begins where the one before it ends: our compaction keeps the header of a segment's
+ * last batch, so its gaps lie inside of segments. Apache Kafka's does not, and neither does a
+ * truncation inside of a gap. The manifest lists those gaps and the first segment. So it names all
+ * segments, and need not be written at a roll.
+ */
+#include "log/state.h"
+
+#include "base/order.h"
+
+/* ---- keeping the manifest true ---- */
+
+int rw_log_batches_end(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t below,
+                       int64_t *ret_end)
+{
+    struct rw_locate last;
+    struct rw_scan scan;
+    int rc = rw_log_locate(log, s, size, below, below - 1, &last);
+    if (!rc && last.at < size) {
+        *ret_end = below;
+        return RW_OK;
+    }
+    int64_t end = s->base;
+    rw_log_scan(log, s, 0, size, below, NULL, 64U << 10U, &scan);
+    while ((rc = rw_scan_next(&scan)) == 1)
+        end = rw_batch_last_offset(&scan.batch) + 1;
+    rw_scan_deinit(&scan);
+    if (rc == RW_E_IO || rc == RW_E_NOMEM) /* damage is for readers to report */
+        return rc;
+    *ret_end = end;
+    return RW_OK;
+}
+
+int rw_log_list_gap(struct rw_log *log, struct rw_range gap)
+{
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= rw_ranges_add(&log->manifest.gaps, gap);
+    rw_log_unlock(log);
+    return rw_log_sync_directory(log);
+}
+
+void rw_log_forget_offsets(struct rw_log *log, struct rw_range range)
+{
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= rw_ranges_remove(&log->manifest.gaps, range);
+    rw_log_unlock(log);
+    rw_log_forget_damage(log, range);
+}
+
+/* ---- holding a log against it ---- */
+
+bool rw_log_lacks(struct rw_log *log, struct rw_range between)
+{
+    rw_log_lock(log);
+    const struct rw_manifest *m = &log->manifest;
+    const bool is_promised = log->manifest_file.is_kept && between.below > m->first &&
+                             !rw_ranges_contain(&m->gaps, between);
+    rw_log_unlock(log);
+    return between.from < between.below && (log->contiguous || is_promised);
+}
+
+static void report_missing(struct rw_log *log, struct rw_range range)
+{
+    rw_diag(log->env->diag, RW_ERROR, "log", "a segment is missing, or has lost its end",
+            rw_kv_str("dir", log->dir), rw_kv_int("from", range.from),
+            rw_kv_int("below", range.below));
+    rw_log_note_damage(log, range);
+    if (log->is_replica) /* its aborted transactions may have gone with it */
+        rw_log_note_unread_producers(log, range.from);
+}
+
+void rw_log_look_for_missing_segments(struct rw_log *log)
+{
+    struct rw_manifest *m = &log->manifest;
+    const int64_t start = atomic_load(&log->start), first = log->segments[0]->base;
+    if (rw_max(m->first, start) < first)
+        report_missing(log, (struct rw_range){rw_max(m->first, start), first});
+    for (size_t i = 0; i + 1 < log->segments_n; i++) {
+        const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
+        if (between.below > start && rw_log_lacks(log, between))
+            report_missing(log, between);
+        else
+            log->manifest_file.is_dirty |= rw_ranges_add(&m->gaps, between);
+    }
+    log->manifest_file.is_dirty |= rw_ranges_remove(&m->gaps, (struct rw_range){0, first});
+    rw_log_note_number(log, &m->first, first);
+}

@@ -1,0 +1,16 @@
+/* What recover.c asks of one segment. *ret_next: the offset behind its last intact batch. */
+#pragma once
+
+#include "log/state.h"
+
+/* The highest witness of what was on the disk. */
+int64_t rw_log_synced_mark(const struct rw_log *log, const struct rw_log_open_args *args);
+/* For a segment that is trusted: reads from its last index entry on. */
+RW_MUST int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base,
+                            int64_t mark, int64_t *ret_next, bool *ret_torn);
+/* Checks CRCs, makes new indexes and ends it where it is torn. *ret_stop: later segments must go.
+ */
+RW_MUST int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t next_base,
+                                   const struct rw_log_open_args *args,
+                                   const struct rw_resume_point *point, int64_t *ret_next,
+                                   bool *ret_stop);

@@ -1,0 +1,26 @@
+/*
+ * Changes that give a broker's log a new handle. Nobody else may use the log meanwhile. After an
+ * error *log is the old handle, and may have gone offline.
+ *
+ * A replica that is copied anew keeps its *former copy* in a directory *-stray until the new one is
+ * whole. Another replica may need batches that only the former copy has.
+ */
+#pragma once
+
+#include "log/log.h"
+
+struct rw_splice;
+
+/* Installs the splice, which may be NULL, and reads again what was read past damage. */
+RW_MUST int rw_log_mend(struct rw_log **log, const struct rw_splice *splice);
+
+/* rw_log_reset(), but the log becomes the former copy, unless there is one already. */
+RW_MUST int rw_log_reset_aside(struct rw_log **log, int64_t offset);
+bool rw_log_has_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id);
+/* [R] As rw_log_read_unchecked(). RW_E_NOT_FOUND: there is no former copy. */
+RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
+                               struct rw_log_range *ret_range);
+/* Deletes it. One whose last record is older than `unclean_epoch` may have what that election has
+ * lost, and only gets another name. */
+RW_MUST int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,
+                                 int32_t unclean_epoch);

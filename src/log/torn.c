@@ -1,0 +1,49 @@
+/*
+ * The newest acknowledged records lie above every witness of a sync, for some seconds. A wrong bit
+ * among them must not cost the intact batches behind it, so recovery asks whether a crash can have
+ * left such a batch at all.
+ *
+ * No segment is ever written over. So where a write has not reached a sector, its part of that
+ * sector is zeros. A batch without such a part was written as a whole.
+ */
+#include "log/state.h"
+
+enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10 };
+
+bool rw_scan_is_continued(const struct rw_scan *scan)
+{
+    struct rw_scan behind;
+    const uint8_t *bytes;
+    rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, RW_BATCH_HEADER_SIZE);
+    const bool is_intact = rw_scan_next(&behind) == 1 && rw_scan_check(&behind, &bytes) == RW_OK;
+    rw_scan_deinit(&behind);
+    return is_intact && behind.batch.base_offset == rw_batch_last_offset(&scan->batch) + 1;
+}
+
+bool rw_scan_may_be_torn(const struct rw_scan *scan)
+{
+    bool is_zero = false;
+    for (uint64_t at = scan->at, end; at < scan->next && !is_zero; at = end) {
+        end = (at / SECTOR_BYTES + 1) * SECTOR_BYTES;
+        end = end < scan->next ? end : scan->next;
+        if (rw_scan_is_zero(scan->file, at, end, &is_zero))
+            return true;
+    }
+    return is_zero;
+}
+
+bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan)
+{
+    struct rw_scan behind;
+    bool is_known = false;
+    int rc = 1;
+    rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, WALK_BYTES);
+    while (rc == 1 && !is_known) {
+        rc = rw_scan_next(&behind);
+        is_known = rc == 1 && rw_log_epoch_is_vouched(log, &behind.batch);
+        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
+            rc = rw_scan_resync(&behind);
+    }
+    rw_scan_deinit(&behind);
+    return is_known;
+}

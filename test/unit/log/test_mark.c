@@ -1,0 +1,228 @@
+/* The log of a broker without replicas: nothing below the synced mark is cut, served wrong or given
+ * again, and damage there can be filled or given up. */
+#include "log_test.h"
+
+#include "log/checked.h"
+#include "log/damage.h"
+#include "log/path.h"
+#include "log/reopen.h"
+#include "log/splice.h"
+#include "log/substitute.h"
+#include "sim/disk.h"
+
+enum { BATCHES = 6, RECORDS = 2, END = BATCHES * RECORDS, VALUE_AT = 70 };
+
+struct lone {
+    struct log_test t;
+    struct rw_path segment;
+    uint64_t batch_bytes;
+};
+
+static void open_log(struct lone *l, struct rw_log_open_args args)
+{
+    args.resumes = true;
+    assert_int_equal(rw_log_open(&l->t.env, l->t.dir, &l->t.config, &args, &l->t.log), RW_OK);
+}
+
+/* It is synced, and then killed. */
+static void fill(struct lone *l, int64_t flush_messages)
+{
+    log_test_init_sim(&l->t, 1, false);
+    l->t.config.flush_messages = flush_messages;
+    open_log(l, (struct rw_log_open_args){0});
+    for (int i = 0; i < BATCHES; i++)
+        log_test_append(&l->t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_flush_now(l->t.log, NULL), RW_OK);
+    l->batch_bytes = (uint64_t)rw_log_bytes(l->t.log) / BATCHES;
+    assert_int_equal(rw_path_of(&l->segment, l->t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    log_test_close(&l->t, false);
+}
+
+static void flip(const struct lone *l, int batch, uint64_t at)
+{
+    at += (uint64_t)batch * l->batch_bytes;
+    assert_int_equal(rw_sim_disk_rot(l->t.disk, l->segment.s, at, 4), RW_OK);
+}
+
+static int read_at(const struct lone *l, int64_t offset)
+{
+    struct rw_log_range range;
+    const int rc = rw_log_read(l->t.log, offset, INT64_MAX, 1, true, &range);
+    if (rc == RW_OK)
+        rw_log_range_release(&range);
+    return rc;
+}
+
+static void assert_only_damage(const struct lone *l, int batch)
+{
+    struct rw_ranges damage;
+    rw_log_damage(l->t.log, &damage);
+    assert_int_equal(rw_log_end(l->t.log), END);
+    assert_int_equal(damage.n, 1);
+    assert_int_equal(damage.at[0].from, batch * RECORDS);
+    assert_int_equal(damage.at[0].below, (batch + 1) * RECORDS);
+    for (int64_t offset = 0; offset < END; offset++)
+        assert_int_equal(read_at(l, offset), offset / RECORDS == batch ? RW_E_CORRUPT : RW_OK);
+}
+
+static void a_wrong_bit_below_the_high_watermark_costs_only_its_batch(void **state)
+{
+    (void)state;
+    struct lone l;
+    const uint64_t places[] = {7, 10, 16, 18, 26, VALUE_AT};
+    for (size_t i = 0; i < BATCHES * sizeof(places) / sizeof(*places); i++) {
+        const int batch = (int)(i % BATCHES);
+        fill(&l, 1);
+        flip(&l, batch, places[i / BATCHES]);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        assert_only_damage(&l, batch);
+        log_test_power_cut(&l.t, i);
+        open_log(&l, (struct rw_log_open_args){0}); /* now the manifest is the only witness */
+        assert_only_damage(&l, batch);
+        log_test_deinit(&l.t);
+    }
+}
+
+static void so_does_one_above_every_witness_that_no_crash_can_have_left(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    flip(&l, 2, VALUE_AT);
+    open_log(&l, (struct rw_log_open_args){0});
+    assert_only_damage(&l, 2);
+    log_test_deinit(&l.t);
+}
+
+static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1000);
+    rw_sim_disk_shorten(l.t.disk, l.segment.s, 3 * l.batch_bytes + VALUE_AT);
+    open_log(&l, (struct rw_log_open_args){.committed = END});
+    assert_false(rw_log_is_damaged(l.t.log));
+    assert_int_equal(rw_log_end(l.t.log), 3 * RECORDS);
+    log_test_deinit(&l.t);
+}
+
+static void offsets_of_a_lost_end_are_not_given_again(void **state)
+{
+    (void)state;
+    struct lone l;
+    for (uint64_t batches = 0; batches < BATCHES; batches++) {
+        fill(&l, 1);
+        rw_sim_disk_shorten(l.t.disk, l.segment.s, batches * l.batch_bytes);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        assert_true(rw_log_is_damaged(l.t.log));
+        assert_int_equal(log_test_append(&l.t, RECORDS, 1000, 20), END);
+        log_test_deinit(&l.t);
+    }
+}
+
+static int give_up_damage(struct lone *l)
+{
+    struct rw_scrub scrub = {0};
+    struct rw_splice *splice = NULL;
+    struct rw_buf empty = {0};
+    int rc = rw_scrub_step(l->t.log, &scrub, END, UINT32_MAX);
+    const struct rw_range lost = {scrub.offset, scrub.damage_below};
+    if (rc == RW_E_CORRUPT)
+        rc = rw_substitute_lost(l->t.log, scrub.segment, lost, &empty);
+    if (rc == RW_OK && empty.n)
+        rc = rw_splice_begin(l->t.log, &scrub, &splice);
+    if (splice) {
+        splice->loses_records = true;
+        rc = rw_splice_add(l->t.log, splice, rw_slice(empty.p, empty.n));
+        rc = rc ? rc : rw_splice_finish(l->t.log, splice);
+        rc = rc ? rc : rw_log_mend(&l->t.log, splice);
+    }
+    rw_splice_free(splice);
+    rw_scrub_deinit(&scrub);
+    rw_buf_deinit(&empty);
+    return rc;
+}
+
+static void giving_up_loses_nothing_else_wherever_the_power_fails(void **state)
+{
+    (void)state;
+    struct lone l;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        int64_t records = 0;
+        fill(&l, 1);
+        flip(&l, 2, VALUE_AT);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 4});
+        const int rc = give_up_damage(&l);
+        was_cut = rw_sim_disk_is_cut(l.t.disk);
+        assert_true(rc == RW_OK || was_cut);
+        log_test_power_cut(&l.t, i);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        assert_int_equal(give_up_damage(&l), RW_OK);
+        assert_int_equal(give_up_damage(&l), RW_OK); /* finds none, and says so */
+        assert_int_equal(log_test_read_all(&l.t, 0, &records), END);
+        assert_int_equal(records, END - RECORDS);
+        assert_false(rw_log_is_damaged(l.t.log));
+        log_test_deinit(&l.t);
+    }
+}
+
+static void a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fails(void **state)
+{
+    (void)state;
+    struct lone l;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        struct rw_log_range range;
+        fill(&l, 1);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){.cut_at = 1 + i / 4});
+        const int rc = rw_log_reset_aside(&l.t.log, 0);
+        was_cut = rw_sim_disk_is_cut(l.t.disk);
+        assert_true(rc == RW_OK || was_cut);
+        log_test_power_cut(&l.t, i);
+        open_log(&l, (struct rw_log_open_args){.is_replica = true});
+        if (rw_log_end(l.t.log) < END || !was_cut) {
+            assert_int_equal(rw_log_read_former(l.t.log, 0, UINT32_MAX, &range), RW_OK);
+            assert_int_equal(range.n, BATCHES * l.batch_bytes);
+            rw_log_range_release(&range);
+        }
+        log_test_deinit(&l.t);
+    }
+}
+
+static uint64_t unchecked(struct rw_checked *c, uint64_t from, uint64_t to, int64_t now_us)
+{
+    const struct rw_stretch rest = rw_checked_rest(c, from, to, 2000, now_us);
+    return rest.to - rest.from;
+}
+
+static void readers_share_a_check_until_it_is_old_or_its_pages_are_gone(void **state)
+{
+    (void)state;
+    struct rw_checked c;
+    rw_checked_init(&c, 1000, 0);
+    assert_int_equal(unchecked(&c, 0, 2000, 1), 1000); /* the rest has just been written */
+    rw_checked_add(&c, (struct rw_stretch){0, 400, -1, 1});
+    assert_int_equal(unchecked(&c, 100, 400, 2), 0);
+    assert_int_equal(unchecked(&c, 100, 500, 2), 100);
+    rw_checked_forget(&c, 300, 301, 2000);
+    assert_int_equal(unchecked(&c, 100, 400, 2), 300);
+    rw_checked_add(&c, (struct rw_stretch){0, 1000, -1, 2});
+    assert_int_equal(unchecked(&c, 0, 2000, 2 + RW_CHECKED_US), 2000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
+        cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
+        cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
+        cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
+        cmocka_unit_test(giving_up_loses_nothing_else_wherever_the_power_fails),
+        cmocka_unit_test(a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fails),
+        cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
