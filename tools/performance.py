@@ -50,6 +50,7 @@ FIGURES = {
     "p50_ms": ("ms", "p50 latency"), "p999_ms": ("ms", "p99.9 latency"),
     "flushes": ("", "disk flushes a request"), "read_mb": ("MB", "read"),
     "cpu_s_a_gb": ("s", "processor time for a GB"),
+    "mb_per_s": ("MB/s", ""), "written_mb": ("MB", "written"),
     "records_per_cpu_s": ("records/processor s", ""),
 }
 
@@ -296,7 +297,8 @@ def cases_in(text: str) -> set[str]:
 
 def renewed(block: re.Match[str]) -> str:
     special = {"headlines": headlines, "goals": lambda: goals("cluster"),
-               "sickness": lambda: goals("sickness"), "memory": memory, "backup": backup}
+               "sickness": lambda: goals("sickness"), "memory": memory, "backup": backup,
+               "damage": lambda: goals("damage")}
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "

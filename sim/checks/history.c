@@ -281,6 +281,8 @@ void rw_sim_history_acked(const struct rw_sim_history *h, int64_t offset, int32_
 {
     if (h->topic == RW_SIM_SCRATCH && offset >= h->end)
         return; /* deleted in the turn that committed it */
+    if (offset >= h->end && offset < h->mended_below)
+        return;
     RW_SIM_CHECK(offset >= 0 && offset < h->end,
                  "acknowledged early: %s is committed below %" PRId64 ", not at %" PRId64, h->name,
                  h->end, offset);

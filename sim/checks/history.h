@@ -62,6 +62,7 @@ struct rw_sim_history {
     char name[32];
     struct rw_sim_entry *entries; /* by offset */
     int64_t end;
+    int64_t mended_below; /* committed in the turn in which a repair took the log away */
     size_t cap;
     int32_t epoch;              /* the latest in which something was committed */
     int32_t first_epoch;        /* of the last unclean election, which began the history anew */

@@ -393,11 +393,14 @@ int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_de
     return rc;
 }
 
-/* An index's word for the age is enough here: the records are not lost. */
+/* An index's word for the age is enough here: the records are not lost. Damage is filled by
+ * leaving its segment, and those before it, to the bucket. */
 static bool is_to_drop(struct rw_log *log, const struct rw_segment *s, uint64_t rest,
                        int64_t now_ms, const struct rw_log_drop *drop)
 {
     if (drop->bytes_max >= 0 && rest >= (uint64_t)drop->bytes_max)
+        return true;
+    if (s->base < drop->below && rw_log_has_damage_in(log, (struct rw_range){s->base, drop->below}))
         return true;
     return drop->age_max_ms >= 0 && now_ms - rw_log_newest_ms(log, s) > drop->age_max_ms;
 }

@@ -87,6 +87,21 @@ def _():
     same(made, values(b.read("t")))
 
 
+@scenario("damage in a segment that the bucket has is filled from there")
+def _():
+    b = Tiered("log.retention.check.interval.ms=3600000")
+    b.create("t", **{**TIERED, "local_retention_bytes": 1 << 30}, remote_copy_lag_ms=0)
+    made = b.fill()
+    until(lambda: b.end("t", 0, LAST_COPIED) > 100, "nothing is uploaded")
+    b.stop()
+    with open(b.segments("t")[1], "r+b") as f:
+        os.pwrite(f.fileno(), b"damage", 200)
+    b.start()
+    until(lambda: b.end("t", 0, LOCAL_START) > 0, "the damaged segment stays")
+    same(made, values(b.read("t")))
+    until(lambda: not b.has_trouble("log_damaged"), "the trouble stays")
+
+
 @scenario("rows that are lost or damaged are found again, and no object goes meanwhile")
 def _():
     b = Tiered()

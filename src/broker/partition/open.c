@@ -26,6 +26,16 @@ static int forget_namesake(struct rw_partition *p)
     return rc;
 }
 
+/* The disk may have failed the deletion of an earlier topic's directory. */
+static int set_namesake_aside(const struct rw_partition *p)
+{
+    struct rw_uuid id;
+    if (!p->found.is_new || rw_log_dir_topic_id(p->shard->env, p->dir, &id) ||
+        rw_uuid_eq(id, p->topic_id))
+        return RW_OK;
+    return rw_log_set_aside(p->shard->env, p->dir);
+}
+
 /* A log that was closed has what its summary says, or more. A replica that has less is opened
  * again as after a crash (reopen.c), and copies the rest. */
 static int check_end(const struct rw_partition *p, const struct rw_log *log)
@@ -103,6 +113,8 @@ void rw_partition_open_work(struct rw_job *job)
     p->work.has_former =
         p->found.has_replicas && rw_log_has_former(p->shard->env, p->dir, p->topic_id);
     p->work.code = check_files(p);
+    if (p->work.code == RW_OK)
+        p->work.code = set_namesake_aside(p);
     if (p->work.code == RW_OK)
         p->work.code = forget_namesake(p);
     if (p->work.code)

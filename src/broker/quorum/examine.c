@@ -177,10 +177,11 @@ static void read_epochs(const struct walk *w)
     struct rw_buf text = {0};
     struct rw_path path;
     rw_epochs_init(&epochs);
-    if (rw_path_join(&path, w->dir.s, RW_EPOCHS_NAME, NULL) == RW_OK &&
-        rw_file_load(w->env, path.s, &text) == RW_OK &&
-        rw_epochs_parse(&epochs, (const char *)text.p, text.n) == RW_OK && epochs.n > 1 &&
-        fit_all_batches(&epochs, r))
+    const bool is_read = rw_path_join(&path, w->dir.s, RW_EPOCHS_NAME, NULL) == RW_OK &&
+                         rw_file_load(w->env, path.s, &text) == RW_OK &&
+                         rw_epochs_parse(&epochs, (const char *)text.p, text.n) == RW_OK;
+    r->has_stale_epochs = is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
+    if (is_read && !rw_remains_are_whole(r) && epochs.n > 1 && fit_all_batches(&epochs, r))
         r->epoch_ends = rw_alloc_array(epochs.n, sizeof(*r->epoch_ends));
     for (size_t i = 1; r->epoch_ends && i < epochs.n; i++)
         if (epochs.at[i].start <= rw_remains_reach(r).end)
@@ -207,7 +208,7 @@ int rw_stored_log_examine(const struct rw_env *env, const char *root, struct rw_
     if (how.was_clean || (has_file && !state->has_synced))
         rw_remains_witness(ret_remains, rw_remains_last(ret_remains));
     rw_remains_drop_torn_end(ret_remains);
-    if (rc == RW_OK && !rw_remains_are_whole(ret_remains))
+    if (rc == RW_OK)
         read_epochs(&w);
     return rc;
 }

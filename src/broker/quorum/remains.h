@@ -26,6 +26,7 @@ struct rw_remains {
     /* Where epochs ended, as far as that is known also of batches that are gone. */
     struct rw_raft_mark *epoch_ends;
     size_t n_epoch_ends;
+    bool has_stale_epochs; /* the checkpoint lacks the last one, as a full disk leaves it */
     int corrected; /* batches that had one wrong bit */
 };
 

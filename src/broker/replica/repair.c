@@ -4,6 +4,7 @@
 #include "base/backoff.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/partition/cold.h"
 #include "broker/partition/troubles.h"
 #include "log/damage.h"
 
@@ -178,6 +179,8 @@ static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
     fail_attempt(r);
     if (has_news || r->given_up.from < r->given_up.below)
         try_in(r, 0);
+    if (damage->at[0].from < p->cold.copied_below) /* the bucket has these records */
+        rw_retention_apply(p);
 }
 
 static void store_damage(struct rw_repair *r, struct rw_log *log)
