@@ -180,7 +180,8 @@ static void read_epochs(const struct walk *w)
     const bool is_read = rw_path_join(&path, w->dir.s, RW_EPOCHS_NAME, NULL) == RW_OK &&
                          rw_file_load(w->env, path.s, &text) == RW_OK &&
                          rw_epochs_parse(&epochs, (const char *)text.p, text.n) == RW_OK;
-    r->has_stale_epochs = is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
+    r->has_stale_epochs =
+        is_read && r->n > 0 && rw_epochs_latest(&epochs) < rw_remains_last(r).epoch;
     if (is_read && !rw_remains_are_whole(r) && epochs.n > 1 && fit_all_batches(&epochs, r))
         r->epoch_ends = rw_alloc_array(epochs.n, sizeof(*r->epoch_ends));
     for (size_t i = 1; r->epoch_ends && i < epochs.n; i++)

@@ -296,7 +296,8 @@ static int open_store(struct rw_quorum *q, const struct rw_broker_config *b,
     /* Below a recovery point the epoch checkpoint is believed. */
     struct rw_log_open_args how = {.clean = q->broker->store->was_clean && !whole->has_stale_epochs,
                                    .is_replica = b->is_clustered,
-                                   .recovery_point = whole->has_stale_epochs ? 0 : synced, .synced = synced};
+                                   .recovery_point = whole->has_stale_epochs ? 0 : synced,
+                                   .synced = synced};
     int rc = rw_metalog_open(&q->store, env, b->log_dirs, how, batches);
     if (rc == RW_OK && rw_log_end(q->store.log) < whole->synced.end)
         rc = RW_E_CORRUPT;

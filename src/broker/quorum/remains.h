@@ -27,7 +27,7 @@ struct rw_remains {
     struct rw_raft_mark *epoch_ends;
     size_t n_epoch_ends;
     bool has_stale_epochs; /* the checkpoint lacks the last one, as a full disk leaves it */
-    int corrected; /* batches that had one wrong bit */
+    int corrected;         /* batches that had one wrong bit */
 };
 
 struct rw_gap {
