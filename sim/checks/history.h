@@ -62,7 +62,7 @@ struct rw_sim_history {
     char name[32];
     struct rw_sim_entry *entries; /* by offset */
     int64_t end;
-    int64_t mended_below; /* committed in the turn in which a repair took the log away */
+    int64_t mended_below; /* synced while a repair had the log, so it could not be read */
     size_t cap;
     int32_t epoch;              /* the latest in which something was committed */
     int32_t first_epoch;        /* of the last unclean election, which began the history anew */

@@ -375,9 +375,7 @@ static void check_copied(const struct rw_sim_history *h, struct rw_sim_replica *
 /* The last guard, which is needed only when a leader lacks committed records. */
 static void check_cut(const struct rw_sim_node *n, const struct rw_partition *p)
 {
-    struct rw_sim_history *h = history_of(p);
-    if (p->work.cut.reason == RW_CUT_MENDING && p->part.role == RW_PART_LEADER)
-        h->mended_below = p->part.high_watermark;
+    const struct rw_sim_history *h = history_of(p);
     const bool may_lose = n->has_bad_disk || rw_sim_has(RW_SIM_LAZY_FLUSH) || h->first_epoch ||
                           rw_sim_topics[h->topic].is_compacted;
     RW_SIM_CHECK(may_lose || p->work.cut.everything ||
@@ -436,6 +434,8 @@ static void check_replica(struct rw_sim_node *n, struct rw_partition *p)
         check_offline(n, p);
     if (p->files.state == RW_FILES_CUTTING)
         check_cut(n, p);
+    if (!part->recovered && p->work.cut.reason == RW_CUT_MENDING && part->role == RW_PART_LEADER)
+        history_of(p)->mended_below = part->durable;
     if (!part->recovered || part->offline)
         return;
     struct rw_sim_history *h = history_of(p);

@@ -80,7 +80,8 @@ static int look_at(void *arg, const char *name)
 static bool find_batch(const struct walk *w, uint64_t at, size_t *ret_start, struct rw_batch *ret_b)
 {
     const struct rw_slice file = {rw_sim_disk_written(w->disk, w->found.s).p, w->found_size};
-    for (*ret_start = 0; rw_batch_decode(file.p + *ret_start, file.n - *ret_start, ret_b) == RW_OK;
+    for (*ret_start = 0; *ret_start < file.n &&
+                         rw_batch_decode(file.p + *ret_start, file.n - *ret_start, ret_b) == RW_OK;
          *ret_start += rw_batch_size(ret_b))
         if (*ret_start + rw_batch_size(ret_b) > at)
             return true;

@@ -97,14 +97,20 @@ static int drop_cached_pages(struct pass *p, uint64_t from)
     return RW_OK;
 }
 
+/* A follower's high watermark may be ahead of its syncs. */
+static int64_t epochs_known_below(const struct pass *p)
+{
+    return p->log->is_replica ? p->trust : p->mark;
+}
+
 /* The cache is written before a batch is synced. One that it denies was never acknowledged, or is
  * in the broker's journal too; unless the cache knows a later batch, and this one has a wrong bit.
- * A follower's high watermark may be ahead of its syncs. */
+ */
 static bool has_unsynced_epoch(const struct pass *p)
 {
     const int64_t offset = p->damage.from < p->damage.below ? p->scan.batch.base_offset : p->next;
-    return p->note && offset >= (p->log->is_replica ? p->trust : p->mark) &&
-           rw_log_is_synced_always(p->log) && !rw_log_epoch_is_true(p->log, &p->scan.batch) &&
+    return p->note && offset >= epochs_known_below(p) && rw_log_is_synced_always(p->log) &&
+           !rw_log_epoch_is_true(p->log, &p->scan.batch) &&
            !rw_log_knows_later_epoch(p->log, &p->scan);
 }
 
@@ -138,16 +144,18 @@ static int check_one(struct pass *p)
         return rc == RW_E_SHORT ? RW_E_CORRUPT : rc;
     const struct rw_batch *b = &p->scan.batch;
     rc = p->check ? rw_scan_check(&p->scan, &body) : RW_OK;
-    if (rc == RW_E_CORRUPT && is_damaged_not_torn(p)) {
-        begin_damage(p, "a batch is damaged (CRC); it is kept", p->scan.at);
-        return 1;
-    }
-    if (rc == RW_OK && has_unsynced_epoch(p)) {
-        if (p->damage.from < p->damage.below) { /* the journal continues the log from here */
-            p->next = b->base_offset;
+    const bool is_damaged = rc == RW_E_CORRUPT && is_damaged_not_torn(p);
+    if ((rc == RW_OK || is_damaged) && has_unsynced_epoch(p)) {
+        /* Damage before it stays as far as its epochs are known. The journal goes on from there. */
+        if (p->next < epochs_known_below(p)) {
+            p->next = epochs_known_below(p);
             p->good = p->scan.at;
         }
         return 0;
+    }
+    if (is_damaged) {
+        begin_damage(p, "a batch is damaged (CRC); it is kept", p->scan.at);
+        return 1;
     }
     if (rc == RW_OK && follows_unknown_gap(p))
         rc = RW_E_CORRUPT;
@@ -189,6 +197,8 @@ static int walk_segment(struct pass *p, uint64_t from)
         accept_batch(p);
     }
     rw_scan_deinit(&p->scan);
+    /* With a wrong length, the rest of a damaged batch looks like a torn one. */
+    p->lost |= rc == RW_E_CORRUPT && p->damage.from < p->damage.below;
     end_damage(p, p->lost && p->below < INT64_MAX ? p->below : p->next);
     return rc == RW_E_CORRUPT || rc == 1 ? RW_OK : rc;
 }

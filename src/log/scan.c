@@ -128,7 +128,7 @@ static int confirm_offset(struct rw_scan *s, uint64_t at, const struct rw_batch 
 {
     struct rw_batch next;
     const int64_t end = rw_batch_last_offset(b) + 1;
-    if (end == s->known_end || b->base_offset == s->known_end)
+    if (end == s->known_end)
         return RW_OK;
     const int rc = peek_header(s, at + rw_batch_size(b), &next);
     return rc ? rc : next.base_offset == end ? RW_OK : RW_E_CORRUPT;
@@ -321,7 +321,7 @@ int rw_scan_resync(struct rw_scan *s)
         at = s->at + 1;
         lowest = s->batch.base_offset;
     }
-    const int64_t expected = expected_behind(s, at - 1, lowest);
+    int64_t expected = expected_behind(s, at - 1, lowest);
     for (rc = RW_OK; at + RW_BATCH_HEADER_SIZE <= s->limit; at++) {
         s->offset = lowest;
         rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
@@ -334,6 +334,8 @@ int rw_scan_resync(struct rw_scan *s)
             return 1;
         if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
             break;
+        if (rc == RW_E_CORRUPT)
+            expected = -1; /* that was this batch's offset */
     }
     s->next = before.next;
     s->offset = before.offset;

@@ -146,16 +146,23 @@ static bool is_batch_of(const struct rw_scrub *s, uint8_t *p, size_t n)
 /* Zeros may follow a segment's last batch, and an open hides what it cannot read there. */
 int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
 {
+    enum { LENGTH_BITS = 32 };
     uint8_t header[RW_BATCH_HEADER_SIZE];
     size_t got = 0;
     int rc = rw_file_read_at(s->segment->file, s->at, header, sizeof(header), &got);
     if (rc || got < sizeof(header) ||
         rw_load_be32(header + AT_LAST_OFFSET_DELTA) != s->damage_below - 1 - s->offset)
         return rc;
-    const uint64_t sizes[] = {s->damage_bytes,
-                              (uint64_t)rw_load_be32(header + AT_LENGTH) + RW_BATCH_PREFIX_SIZE};
-    for (size_t i = 0; i < 2 && !rc && out->n == 0; i++) {
-        if (sizes[i] < sizeof(header) || sizes[i] > RW_SCAN_BATCH_MAX)
+    /* The last batch of a segment has no neighbour that shows where it ends. */
+    const uint32_t length = rw_load_be32(header + AT_LENGTH);
+    uint64_t sizes[2 + LENGTH_BITS] = {s->damage_bytes, (uint64_t)length + RW_BATCH_PREFIX_SIZE};
+    for (unsigned bit = 0; bit < LENGTH_BITS; bit++)
+        sizes[2 + bit] = (uint64_t)(length ^ 1U << bit) + RW_BATCH_PREFIX_SIZE;
+    uint64_t file_size = 0;
+    rc = s->segment->file->ops->size(s->segment->file, &file_size);
+    for (size_t i = 0; i < 2 + LENGTH_BITS && !rc && out->n == 0; i++) {
+        if (sizes[i] < sizeof(header) || sizes[i] > RW_SCAN_BATCH_MAX ||
+            s->at + sizes[i] > file_size)
             continue;
         rc = rw_buf_reserve(out, sizes[i])
                  ? rw_file_read_at(s->segment->file, s->at, out->p, sizes[i], &got)

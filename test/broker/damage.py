@@ -6,7 +6,7 @@ import json
 import os
 import signal
 
-from kit import PATIENCE, Broker, errors, main, same, scenario, stays, step, until, values
+from kit import PATIENCE, Broker, errors, main, same, scenario, stays, step, text_of, until, values
 from kit.group_requests import commit
 
 OFFSETS = "__consumer_offsets"
@@ -148,6 +148,34 @@ def _():
     b.says("repaired the header of a batch")
     same(WRITTEN, values(b.read("t")))
     is_healthy(b)
+
+
+@scenario("so is a wrong length of the last batch, which has no neighbour")
+def _():
+    for how, at, bit in (signal.SIGTERM, 10, 8), (signal.SIGTERM, 10, 4), (signal.SIGKILL, 11, 1):
+        step(f"{bit} in byte {at} after {how.name}")
+        with with_records() as b:
+            b.restart()
+            b.stop(how)
+            with open(b.segments("t")[-1], "r+b") as f:
+                data = f.read()
+                at += len(data) // 2
+                os.pwrite(f.fileno(), bytes([data[at] ^ bit]), at)
+            b.start()
+            b.says("repaired the header of a batch")
+            same(WRITTEN, values(b.read("t")))
+            is_healthy(b)
+
+
+@scenario("the directory of a young partition is missed after a kill")
+def _():
+    b = with_records("replica.high.watermark.checkpoint.interval.ms=50")
+    summaries = b.data + "/rollway-partition-summaries"
+    until(lambda: os.path.exists(summaries) and text_of(summaries).count("\n") > 2, "none", 30)
+    b.stop(signal.SIGKILL)
+    os.rename(b.data + "/t-0", b.dir + "/away")
+    b.start()
+    b.says("directory of a partition is missing")
 
 
 @scenario("what retention, trimming and compaction take is no damage")

@@ -77,7 +77,8 @@ static void a_wrong_bit_below_the_high_watermark_costs_only_its_batch(void **sta
         open_log(&l, (struct rw_log_open_args){.committed = END});
         assert_only_damage(&l, batch);
         log_test_power_cut(&l.t, i);
-        open_log(&l, (struct rw_log_open_args){0}); /* now the manifest is the only witness */
+        /* The manifest is witness enough, but not for the offset of a last batch behind damage. */
+        open_log(&l, (struct rw_log_open_args){.committed = batch == BATCHES - 2 ? END : 0});
         assert_only_damage(&l, batch);
         log_test_deinit(&l.t);
     }
