@@ -109,7 +109,8 @@ def tools() -> None:
 
 def main() -> None:
     parser = new_parser("", rounds=5, mb=1000)
-    parser.add_argument("--before", type=os.path.realpath, required=True, help="the earlier program")
+    parser.add_argument("--before", type=lambda path: os.path.abspath(path), required=True,
+                        help="the earlier program")
     begin(parser)
     reads()
     tools()

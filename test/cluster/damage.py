@@ -7,7 +7,8 @@ import os
 import shutil
 import time
 
-from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, step, until, values
+from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, stays, step, until
+from kit import values
 from kit.ailments import FAIL, SYNCS, ailing
 from kit.clients import Writer, check
 from kit.group_requests import commit
@@ -85,6 +86,23 @@ def _():
     c.rollway(*order)
     is_healthy(c)
     same(written[:10] + written[15:], values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("the lead does not wander when all replicas lack the same segment")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)], segment_bytes=16384)
+    for value in numbered("v", 12):
+        c.write("t", [value.ljust(3000, ".")])
+    for node in c.brokers:
+        node.stop()
+    for node in c.brokers:
+        os.remove(node.segments("t")[0])
+        node.start()
+    c.formed()
+    before = c.settled("t")
+    is_reported(c, c[before[0].leader], "log_damaged")
+    stays(lambda: c.partitions("t") == before, "the partition changes", 3)
 
 
 @scenario("a coordinator that meets damage goes on when it is repaired")

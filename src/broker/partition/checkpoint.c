@@ -11,6 +11,7 @@
  * A recovery point is the durable offset (rw_log_recovery_point() has the exception): nothing below
  * it needs to be scanned after a crash.
  */
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/store.h"
@@ -18,6 +19,7 @@
 struct rw_checkpointer {
     struct rw_shard *home;
     struct rw_timer timer;
+    uint64_t written; /* see sum_up_written() */
     struct rw_msg tour;
     struct rw_job job;
     int at;
@@ -237,6 +239,17 @@ static void write_done(struct rw_job *job)
     round_end(RW_CONTAINER(job, struct rw_checkpointer, job));
 }
 
+/* Changes when a log gets its first records. */
+static uint64_t sum_up_written(const struct rw_checkpoint_set *set)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < set->summaries_n; i++)
+        if (set->summaries[i].summary.end > 0)
+            sum +=
+                rw_load_be64(set->summaries[i].topic_id.b) + (uint64_t)set->summaries[i].partition;
+    return sum;
+}
+
 static void tour_end(struct rw_shard *self, struct rw_msg *m)
 {
     struct rw_checkpointer *c = RW_CONTAINER(m, struct rw_checkpointer, tour);
@@ -245,6 +258,12 @@ static void tour_end(struct rw_shard *self, struct rw_msg *m)
         round_end(c);
         return;
     }
+    /* Only a summary tells that a directory is missing, so a new log does not wait for its minute.
+     */
+    const uint64_t written = sum_up_written(&c->set);
+    if (written != c->written)
+        c->wanted |= 1U << (unsigned)RW_CHECKPOINT_RECOVERY_POINT;
+    c->written = written;
     c->job = (struct rw_job){.work = write_work, .done = write_done};
     rw_shard_submit(self, RW_JOB_BACKGROUND, &c->job);
 }

@@ -172,7 +172,8 @@ static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
     r->tried_epoch = r->leader_epoch;
     review_service(r);
     rw_repair_report(r, damage);
-    if (p->replica && p->part.role == RW_PART_LEADER && (r->steps_back || r->has_unread_producers))
+    if (p->replica && p->part.role == RW_PART_LEADER &&
+        (r->steps_back || (r->has_unread_producers && r->last_error)))
         rw_fitness_read_failed(p, damage->at[0].from);
     if (p->replica)
         rw_log_reports_check(p->replica);

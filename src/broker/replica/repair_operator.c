@@ -54,7 +54,7 @@ static void print_refusal(struct rw_repair_refusal refusal, struct rw_buf *why)
     else if (refusal.silent >= 0)
         rw_buf_printf(why,
                       "broker %d may have these records, and does not answer; start it, or take "
-                      "its replica away with `rollway cluster move`",
+                      "it out with `rollway cluster remove`",
                       refusal.silent);
     else
         rw_buf_add_str(why, "another copy has these records, or the damage reaches further; "

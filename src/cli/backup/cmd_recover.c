@@ -77,8 +77,11 @@ static void print_damage(const struct survivor *s, struct rw_buf *out)
     for (const char *name = NULL; (name = next_adopted(s, name));)
         rw_buf_printf(out,
                       "Topic %s gets partitions back from their directories: check its settings "
-                      "and its number of partitions.\n",
-                      name);
+                      "and its number of partitions.%s\n",
+                      name,
+                      strcmp(name, "__consumer_offsets") != 0
+                          ? ""
+                          : " If it had other than 50, groups lose their positions.");
 }
 
 static void print_json(const struct survivor *s)
