@@ -5,6 +5,7 @@ import glob
 import json
 import os
 import shutil
+import threading
 
 from kit import Broker, here, main, numbered, options, rollway, same, scenario, spawn, try_rollway
 from kit import text_of, until, values
@@ -35,6 +36,17 @@ def restored(*more, settings=()):
     folder = here("restored%d" % len(glob.glob(here("restored*"))))
     rollway("log", "restore", "backup", folder, *more)
     return Broker(*settings, data=folder)
+
+
+def in_bucket(bucket):
+    """The words that name a backup there."""
+    return [f"s3://{NAME}/backup", *(w for one in bucket.settings()[2:] for w in ("--set", one))]
+
+
+def login_of(user):
+    login = f'{PLAIN_MODULE} username="{user}" password="{user}-secret";'
+    return write_file(here(user + ".properties"), "security.protocol=SASL_PLAINTEXT\n"
+                      f"sasl.mechanism=PLAIN\nsasl.jaas.config={login}\n")
 
 
 def with_records(*settings):
@@ -149,8 +161,8 @@ def _():
 
 @scenario("a run that is killed, or meets another, spoils nothing")
 def _():
-    b, bucket, url = with_records(), Bucket(), f"s3://{NAME}/backup"
-    sets = [word for one in bucket.settings()[2:] for word in ("--set", one)]
+    b, bucket = with_records(), Bucket()
+    url, *sets = in_bucket(bucket)
     back_up(b)
     with open("backup/.rollway-backup.lock", "w") as lock:
         fcntl.lockf(lock, fcntl.LOCK_EX)
@@ -192,9 +204,7 @@ def _():
     ask = {"resources": [{"resource_type": 100, "resource_name": "", "configuration_keys": None}]}
     (refused,) = b.log_in("viewer").ask("DescribeConfigs", 4, **ask)["results"]
     same((31, []), (refused["error_code"], refused["configs"]))
-    login = f'{PLAIN_MODULE} username="viewer" password="viewer-secret";'
-    viewer = write_file(here("viewer.properties"), "security.protocol=SASL_PLAINTEXT\n"
-                        f"sasl.mechanism=PLAIN\nsasl.jaas.config={login}\n")
+    viewer = login_of("viewer")
     as_viewer = ("cluster", "backup", "partial", "-b", b.address, "--command-config", viewer)
     assert "topics that this user may not see" in b.try_rollway(*as_viewer).stderr
     assert "need Alter" in b.rollway(*as_viewer, env={"ROLLWAY_BACKUP_PASSPHRASE": "x"}, status=4)
@@ -211,6 +221,113 @@ def _():
     rollway("log", "restore", "backup", b.data, env={"ROLLWAY_BACKUP_PASSPHRASE": "open sesame"})
     b.start()
     assert is_served(scram(connect(b.port), "ann", "ann's own"))
+
+
+@scenario("a cluster that clients have filled anew is told from one that was restored")
+def _():
+    b = with_records(SAME_ID)
+    back_up(b)
+    refilled, other = Broker(SAME_ID), Broker()
+    for new in refilled, other:
+        new.create("t")
+        new.write("t", numbered("new", 60))
+    assert "begun anew" in back_up(refilled, "--keep-last", 1, status=8)
+    again = Broker(SAME_ID)
+    again.rollway("cluster", "restore", "backup", "-y")
+    back_up(again, "--keep-last", 1)
+    same(["complete"], [g["status"] for g in generations()])
+    back_up(other, "--accept-loss", "--keep-last", 1)
+    same(["complete", "after a loss"], [g["status"] for g in generations()])
+    same(b.read("t"), restored("-g", generations()[0]["generation"]).read("t"))
+
+
+@scenario("a new cluster whose records cannot be compared costs no generation")
+def _():
+    back_up(with_records(SAME_ID))
+    new = Broker(SAME_ID)
+    new.create("t")
+    new.write("t", numbered("new", 60))
+    new.delete_records("t", 0, 55)
+    assert "only in earlier generations" in back_up(new, "--keep-last", 1)
+    same(2, len(generations()))
+
+
+@scenario("the last copy of what a run could not see stays until another run makes up for it")
+def _():
+    b = Secured(anonymous_admin=True, users=["viewer"])
+    for topic in "t", "secret":
+        b.create(topic)
+        b.write(topic, ["one"])
+    b.rollway("acl", "allow", "viewer", "describe", "describe-configs", "--cluster")
+    b.rollway("acl", "allow", "viewer", "read", "describe-configs", "-t", "t")
+
+    def keeps_oldest(*more):
+        oldest = generations()[0]
+        said = back_up(b, "--keep-last", 1, *more)
+        assert "was deleted" not in said, said
+        same(oldest in generations(), "last copy" in said, said)
+        return oldest in generations()
+
+    back_up(b)
+    for _ in range(3):
+        assert keeps_oldest("-b", b.address, "--command-config", login_of("viewer"))
+    same(3, len(generations()))
+    b.rollway("user", "set", "ann", stdin="ann's own\n")
+    key = ("--passphrase-file", write_file(here("phrase"), "open sesame\n"))
+    assert not keeps_oldest(*key)
+    for _ in range(2):
+        assert keeps_oldest()
+    assert not keeps_oldest(*key)
+    same(1, len(generations()))
+
+
+@scenario("in a bucket, no intact generation goes in favour of a damaged one")
+def _():
+    b, bucket = with_records(), Bucket()
+    place = in_bucket(bucket)
+    b.create("keyed", cleanup_policy="compact")
+
+    def run(*more, status=0):
+        return b.rollway("cluster", "backup", *place, *more, env={"TMPDIR": b.dir}, status=status)
+
+    def write_and_damage(topic):
+        b.write(topic, ["fresh" + topic], key="k")
+        run()
+        (key,) = [key for key, data in bucket.objects.items() if b"fresh" + topic.encode() in data]
+        bucket.objects[key] = bucket.objects[key].replace(b"fresh", b"flesh")
+        return key
+
+    run()
+    write_and_damage("keyed")
+    run("--keep-last", 1)
+    same(1, rollway("backup", "verify", *place).count("intact"))
+    key = write_and_damage("t")
+    assert key in run("--keep-last", 1, status=8)
+    assert key in rollway("backup", "prune", *place, "--keep-last", 1, status=8)
+    rollway("backup", "verify", *place, "-g", generations(*place)[0]["generation"])
+    del bucket.objects[key]
+    run("--keep-last", 1)
+    same(1, rollway("backup", "verify", *place).count("intact"))
+
+
+@scenario("of three backups that begin at once in a bucket, one is made")
+def _():
+    b, bucket = with_records(), Bucket()
+    words = [options.program, "cluster", "backup", "-b", b.address, *in_bucket(bucket)]
+    all_listed, held = threading.Barrier(3), []
+
+    def let_all_see_each_other(kind):
+        if kind == "LIST" and len(held) < 3:
+            held.append(kind)
+            all_listed.wait()
+        elif kind == "DELETE":
+            until(lambda: len(bucket.since(0, "LIST")) >= 3, "one has not listed the locks")
+
+    with bucket.spoiled(let_all_see_each_other):
+        runs = [spawn(words, f"run{i}.out", env={"TMPDIR": b.dir}) for i in range(3)]
+        until(lambda: all(run.poll() is not None for run in runs), "a backup does not end")
+    same([0, 6, 6], sorted(run.poll() for run in runs))
+    same(1, len(generations(*in_bucket(bucket))))
 
 
 main()

@@ -94,6 +94,46 @@ def _():
     same(wanted, b.read("t"))
 
 
+@scenario("no restore gives an offset again that any later generation has")
+def _():
+    b = Broker(*FEW)
+    for topic in "t", "unwritten", "keyed":
+        b.create(topic, cleanup_policy="compact" if topic == "keyed" else "delete")
+    b.write("t", numbered("r", 20))
+    b.write("keyed", ["first"], key="k")
+    b.rollway("cluster", "backup", "backup")
+    first = json.loads(rollway("backup", "list", "backup", "--json"))[0]["generation"]
+    for topic in "t", "unwritten", "keyed":
+        b.write(topic, numbered("later", 5), key="k")
+    b.rollway("cluster", "backup", "backup")
+    b.delete("t")
+    b.rollway("cluster", "backup", "backup")
+    restore(b, "t", "-g", first)
+    same(25, b.write("t", ["new"]))
+    b.rollway("cluster", "backup", "backup")
+    rollway("log", "restore", "backup", here("whole"), "-g", first)
+    whole = Broker(*FEW, data=here("whole"))
+    same([26, 5, 6], [whole.write(t, ["new"], key="k") for t in ("t", "unwritten", "keyed")])
+    same(numbered("r", 20) + ["new"], values(whole.read("t")))
+    said = whole.rollway("cluster", "backup", "backup", status=8)
+    assert "keyed-0 was restored" in said and "unwritten-0 went up to" in said, said
+
+
+@scenario("a topic that is damaged in a bucket costs no other")
+def _():
+    old, bucket, url = backed_up(), Bucket(), f"s3://{NAME}/backup"
+    sets = [word for one in bucket.settings()[2:] for word in ("--set", one)]
+    old.create("a")
+    old.write("a", ["fresh"])
+    old.rollway("cluster", "backup", url, *sets, env={"TMPDIR": old.dir})
+    (key,) = [key for key in bucket.objects if "/a-0/" in key]
+    bucket.objects[key] = bucket.objects[key].replace(b"fresh", b"flesh")
+    new = Broker(*FEW)
+    assert "a is not restored" in restore(new, *sets, place=url, status=8)
+    same((old.read("t"), 20), (new.read("t"), new.write("t", ["new"])))
+    same("MESSAGE_TOO_LARGE", new.produce("a", 0, ["too early"])[0])
+
+
 @scenario("an interrupted restore keeps producers out, and goes on where it was")
 def _():
     old, bucket, url = backed_up(), Bucket(), f"s3://{NAME}/backup"

@@ -33,8 +33,10 @@ int rw_backup_rank(const char *name);
 enum { RW_BACKUP_RANKS = 3 };
 
 /* loss.c. Before anything is written: refuses a cluster that has begun anew without the records of
- * `before`, and notes the topics that were deleted. */
+ * `before`. */
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c);
+/* When `now` is filled: notes the topics that only `before` has. */
+void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c);
 
 /* pieces.c. *epoch is raised to the latest leader epoch of the partition's batches. */
 int rw_cluster_copy_partition(struct rw_cluster_copy *c, struct rw_topic *t, int32_t partition,

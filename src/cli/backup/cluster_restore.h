@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "cli/backup/generations.h"
+#include "cli/backup/record_reader.h"
 #include "cli/connect.h"
 #include "meta/records.h"
 
@@ -74,7 +74,6 @@ int rw_cluster_restore_plan(struct rw_cluster_restore *r);
 RW_MUST int rw_cluster_restore_find(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
                                     struct rw_topic **ret_topic);
 
-enum rw_likeness { RW_RECORD_IS_UNKNOWN, RW_RECORD_IS_SAME, RW_RECORD_DIFFERS };
 /* Compares the backup's last record below t->ends[partition] with the cluster's at its offset. */
 int rw_cluster_restore_compare(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
                                struct rw_topic *there, int32_t partition, enum rw_likeness *ret);

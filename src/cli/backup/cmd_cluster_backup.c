@@ -103,6 +103,7 @@ static int add_generation(struct rw_cluster_copy *c)
         return rw_backup_place_fail(&c->place, "the new manifest", rc);
     if (!rw_cli_json(cli))
         rw_cli_note(cli, "generation %s is in %s", c->now.name.id, c->place.path.s);
+    rw_cluster_copy_tell_missing(c);
     rw_generation_tell_gaps(cli, now);
     if (!c->reports_loss)
         return RW_EXIT_OK;
@@ -136,6 +137,8 @@ static void tell_removed(void *arg, const struct rw_generation *g, const char *w
 {
     if (!why)
         rw_cli_note(arg, "generation %s was removed by the rule of what to keep", g->id);
+    else if (strcmp(why, RW_KEEP_LAST_COPY) == 0)
+        rw_cli_note(arg, "generation %s stays: it is the last copy of some topics or users", g->id);
 }
 
 static int back_up(struct rw_cluster_copy *c)

@@ -132,7 +132,8 @@ static int check_files(struct rw_cluster_restore *r)
     return status;
 }
 
-static int write_records(struct rw_cluster_restore *r)
+/* A topic whose files turn out to be damaged stays closed, and costs no other. */
+static int write_records(struct rw_cluster_restore *r, bool *ret_has_damage)
 {
     struct rw_backup_copy *copy = &r->place.copy;
     int64_t total = 0;
@@ -142,26 +143,32 @@ static int write_records(struct rw_cluster_restore *r)
     copy->done = 0;
     rw_progress_start(&copy->progress, r->cli, "offsets", total);
     for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++) {
-        if (status || !rw_topic_is_written(t) || (status = rw_cluster_restore_records(r, t)))
+        if (status || !rw_topic_is_written(t))
             continue;
+        status = rw_cluster_restore_records(r, t);
         rw_progress_end(&copy->progress);
-        if (!rw_cli_json(r->cli))
+        if (status == RW_EXIT_UNHEALTHY) {
+            t->fate = RW_TOPIC_REFUSED;
+            t->why = "its files in the backup are damaged, and it takes no writes";
+            *ret_has_damage = true;
+            status = RW_EXIT_OK;
+        } else if (!status && !rw_cli_json(r->cli))
             rw_cli_note(r->cli, "%s: its records are back", t->name);
     }
     rw_progress_end(&copy->progress);
     return status;
 }
 
-static int write_topics(struct rw_cluster_restore *r)
+static int write_topics(struct rw_cluster_restore *r, bool *ret_has_damage)
 {
     struct rw_wanted_topic *last = NULL;
     int status = RW_EXIT_OK;
     for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
-        if (!status && rw_topic_is_written(t)) {
+        if (!status && rw_topic_is_written(t))
             status = rw_cluster_restore_close(r, t);
-            last = t;
-        }
-    status = status ? status : write_records(r);
+    status = status ? status : write_records(r, ret_has_damage);
+    for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
+        last = rw_topic_is_written(t) ? t : last;
     status = status ? status : rw_cluster_restore_positions(r);
     for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
         if (!status && rw_topic_is_written(t))
@@ -173,14 +180,19 @@ static int write_topics(struct rw_cluster_restore *r)
 
 static int carry_out(struct rw_cluster_restore *r)
 {
+    bool has_damage = false;
     int status = wants_everything(r) ? rw_cluster_restore_access(r) : RW_EXIT_OK;
     status = status ? status : rw_cluster_restore_from_bucket(r, false);
     const int partly = status == RW_EXIT_PARTLY ? status : RW_EXIT_OK; /* the bucket has holes */
     if (status && !partly)
         return status;
     status = r->has_cold_storage ? rw_cluster_restore_plan(r) : RW_EXIT_OK;
-    status = status ? status : write_topics(r);
-    status = status ? status : report_refused(r);
+    status = status ? status : write_topics(r, &has_damage);
+    if (status)
+        return status;
+    status = report_refused(r);
+    if (has_damage)
+        return RW_EXIT_UNHEALTHY;
     return status ? status : partly;
 }
 

@@ -298,11 +298,13 @@ const struct rw_command rw_cmd_backup_prune = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "remove the generations that a rule does not keep",
-    .text = "A generation stays if any --keep option keeps it; without one, all stay. The newest "
-            "always stays, and so do the two on either side of a loss of records. Then the files "
-            "that no generation needs are removed, also those of killed runs.\n"
-            "\n"
-            "Nothing is removed unless the newest generation that stays has all its files.",
+    .text =
+        "A generation stays if any --keep option keeps it; without one, all stay. The newest "
+        "always stays, and so do the two on either side of a loss of records, and the last copy "
+        "of topics or users that later runs could not see. Then the files "
+        "that no generation needs are removed, also those of killed runs.\n"
+        "\n"
+        "Nothing is removed unless the newest generation that stays has all its files.",
     .options = prune_options,
     .examples = prune_examples,
     .local = true,

@@ -21,6 +21,7 @@
 #include <string.h>
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/controller/producer_floor.h"
 #include "broker/quorum/stored_quorum.h"
 #include "broker/quorum/stored_topics.h"
@@ -51,11 +52,12 @@ struct restore {
     struct rw_backup_copy copy;
     struct rw_cli *cli;
     struct rw_backup backup;
-    struct rw_path from;  /* the directory of the manifest */
-    struct rw_path place; /* of what is restored, without links in what leads there */
-    bool broker;          /* the checkpoints belong into the directory above the logs */
-    bool begins_alone;    /* the restored node is to be the only voter, whatever its settings say */
-    bool is_member;       /* it shares its metadata log with other controllers */
+    struct rw_backup later_ends; /* rw_generations_later_ends() */
+    struct rw_path from;         /* the directory of the manifest */
+    struct rw_path place;        /* of what is restored, without links in what leads there */
+    bool broker;                 /* the checkpoints belong into the directory above the logs */
+    bool begins_alone; /* the restored node is to be the only voter, whatever its settings say */
+    bool is_member;    /* it shares its metadata log with other controllers */
     struct rw_meta_records users;
     int64_t goes_on_at; /* of a single log: its next offset, where that is beyond its end */
 };
@@ -174,6 +176,14 @@ static int write_checkpoints(const char *dir, const char *name, const struct rw_
                                           log->start);
 }
 
+/* Where new records begin: clients may know the offsets that later generations have. */
+static int64_t next_offset(const struct restore *r, const struct rw_backup_log *log)
+{
+    const struct rw_backup_log *later = rw_backup_find(&r->later_ends, log->name);
+    const bool is_of_clients = strncmp(log->name, "__", 2) != 0;
+    return rw_max(rw_max(log->end, r->goes_on_at), later && is_of_clients ? later->end : 0);
+}
+
 /* Puts the log together in `dir`, which nobody knows of yet. */
 static int assemble_log(struct restore *r, const struct rw_backup_log *log, const char *dir,
                         const char *name)
@@ -190,7 +200,7 @@ static int assemble_log(struct restore *r, const struct rw_backup_log *log, cons
     for (size_t i = 0; i < log->files.n && !rc && !r->backup.is_generation; i++)
         rc = rw_backup_fetch(&r->copy, from.s, dir, &log->files.at[i]);
     if (!rc)
-        rc = open_copy(dir, log, r->goes_on_at);
+        rc = open_copy(dir, log, next_offset(r, log));
     if (!rc && !r->broker)
         rc = write_checkpoints(dir, name, log);
     return rc ? rc : vfs->ops->sync_dir(vfs, dir);
@@ -238,6 +248,10 @@ static int restore_log(struct restore *r, const struct rw_backup_log *log, const
     if (exit_code)
         return exit_code;
     print_restored(r, log, dest.s);
+    if (next_offset(r, log) > rw_max(log->end, r->goes_on_at))
+        rw_cli_note(r->cli,
+                    "%s: new records begin at offset %" PRId64 ", above those of later generations",
+                    name, next_offset(r, log));
     if (rw_backup_lacks_snapshot(log))
         return rw_cli_fail(r->cli, RW_EXIT_UNHEALTHY,
                            "back up again if the source still exists; otherwise copy each "
@@ -603,6 +617,38 @@ static int end_data_dir(struct restore *r)
     return rc ? rc : env->vfs->ops->sync_dir(env->vfs, r->place.s);
 }
 
+/* A generation has no log of a partition that got its first record later. */
+static int restore_unwritten(struct restore *r)
+{
+    struct rw_stored_topics *topics = NULL;
+    if (!r->backup.is_generation || r->later_ends.n == 0)
+        return RW_EXIT_OK;
+    int rc = rw_stored_topics_read(rw_os_env(), r->place.s, &topics);
+    int exit_code = rc ? restore_failed(r, RW_BACKUP_METADATA_LOG, rc) : RW_EXIT_OK;
+    for (size_t i = 0; i < r->later_ends.n && !exit_code; i++) {
+        struct rw_backup_log log = r->later_ends.logs[i];
+        struct rw_path dest;
+        char topic[sizeof(log.name)];
+        int32_t partition;
+        log.end = 0;
+        if (rw_backup_find(&r->backup, log.name) || next_offset(r, &log) == 0 ||
+            !rw_name_partition(log.name, topic, &partition))
+            continue;
+        const struct rw_meta_topic *t =
+            rw_meta_topic(rw_stored_topics_image(topics), rw_str(topic));
+        if (!t || partition >= t->n_partitions)
+            continue;
+        log.topic_id = t->id;
+        rc = rw_path_join(&dest, r->place.s, log.name, NULL);
+        rc = rc ? rc : rw_backup_remove_dir(dest.s); /* from a restore that was interrupted */
+        exit_code =
+            rc ? restore_failed(r, log.name, rc) : restore_log(r, &log, r->place.s, log.name);
+    }
+    if (topics)
+        rw_stored_topics_free(topics);
+    return exit_code;
+}
+
 static int restore_all(struct restore *r)
 {
     struct rw_file *lock = NULL;
@@ -633,6 +679,8 @@ static int restore_all(struct restore *r)
             exit_code = RW_EXIT_OK;
         }
     }
+    if (!exit_code && r->broker)
+        exit_code = restore_unwritten(r);
     if (!exit_code && r->broker)
         exit_code =
             renew_metadata(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG), r->place.s);
@@ -690,6 +738,8 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
     if (r->backup.is_generation || all->n > 1)
         rw_cli_note(r->cli, "generation %s, number %zu of %zu", g.name.id, index + 1, all->n);
     rw_generation_tell_gaps(r->cli, &r->backup);
+    if (rw_generations_later_ends(r->cli, dest->s, all, &g.name, &r->later_ends))
+        return rw_cli_out_of_memory(r->cli);
     struct rw_backup_place place = {.copy = r->copy, .path = *dest};
     return wants_users ? rw_backup_read_users(&place, &g, &r->users) : RW_EXIT_OK;
 }
@@ -799,6 +849,7 @@ static int run_restore(struct rw_cli *cli)
     rw_in_bucket_close();
     rw_backup_copy_deinit(&r.copy);
     rw_backup_deinit(&r.backup);
+    rw_backup_deinit(&r.later_ends);
     rw_arena_deinit(&arena);
     return exit_code;
 }

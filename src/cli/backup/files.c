@@ -136,17 +136,6 @@ int rw_backup_open_stored(const char *dir, const struct rw_backup_file *file, st
     return rc;
 }
 
-static int store_in_bucket(struct rw_file *in, const char *to_dir, const char *name,
-                           const struct rw_backup_file *file, bool *ret_copied)
-{
-    struct rw_file *there = NULL;
-    struct rw_path path;
-    *ret_copied = rw_backup_open_stored(to_dir, file, &there) != RW_OK;
-    rw_file_close(there);
-    const int rc = rw_path_join(&path, to_dir, name, NULL);
-    return rc || !*ret_copied ? rc : rw_in_bucket_put(path.s, in, NULL, file->size);
-}
-
 int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const char *to_dir,
                          struct rw_backup_file *file, bool *ret_copied)
 {
@@ -158,8 +147,6 @@ int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const cha
     if (rc)
         return rc;
     rw_backup_stored_name(file, name);
-    if (rw_in_bucket(to_dir))
-        return store_in_bucket(in, to_dir, name, file, ret_copied);
     if (open_in(to_dir, name, &there) == RW_OK) {
         bool same = same_bytes(c, in, there, file->size);
         rw_file_close(there);
@@ -168,6 +155,11 @@ int rw_backup_store_open(struct rw_backup_copy *c, struct rw_file *in, const cha
             return RW_OK;
     }
     *ret_copied = true;
+    if (rw_in_bucket(to_dir)) {
+        struct rw_path path;
+        rc = rw_path_join(&path, to_dir, name, NULL);
+        return rc ? rc : rw_in_bucket_put(path.s, in, NULL, file->size);
+    }
     rc = copy_to(c, in, to_dir, name, file);
     return rc == RW_E_CORRUPT ? RW_E_AGAIN : rc;
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include "base/datetime.h"
 #include "base/mem.h"
+#include "base/order.h"
+#include "base/text.h"
 #include "cli/time_parse.h"
 #include "os/os.h"
 
@@ -130,7 +132,46 @@ int rw_generation_remove(const char *dest, const struct rw_generation *name)
     return rc ? rc : rw_backup_sync_dir(path.dir.s);
 }
 
+bool rw_generation_leaves_out(const struct rw_backup *manifest, const char *beginning)
+{
+    const char *text;
+    for (size_t at = 0; (text = rw_backup_next_fact(manifest, RW_FACT_LEFT_OUT, &at));)
+        if (rw_text_begins(rw_str(text), beginning))
+            return true;
+    return false;
+}
+
 /* ---- for commands ---- */
+
+static int raise_end(struct rw_backup *ends, const struct rw_backup_log *log)
+{
+    const struct rw_backup_log *known = rw_backup_find(ends, log->name);
+    struct rw_backup_log added = {.end = log->end, .high_watermark = -1};
+    if (known) {
+        ends->logs[known - ends->logs].end = rw_max(known->end, log->end);
+        return RW_OK;
+    }
+    memcpy(added.name, log->name, sizeof(added.name));
+    return rw_backup_add_log(ends, &added);
+}
+
+int rw_generations_later_ends(struct rw_cli *cli, const char *dest,
+                              const struct rw_generations *all, const struct rw_generation *chosen,
+                              struct rw_backup *ret_ends)
+{
+    int rc = RW_OK;
+    *ret_ends = (struct rw_backup){0};
+    for (size_t i = all->n; !rc && i-- > 0 && all->at[i].made_ms > chosen->made_ms;) {
+        struct rw_loaded_generation g;
+        if (rw_generation_load(dest, &all->at[i], &g))
+            rw_cli_note(cli, "generation %s cannot be read: new records may get its offsets",
+                        g.name.id);
+        for (size_t k = 0; !rc && k < g.manifest.n; k++)
+            rc = raise_end(ret_ends, &g.manifest.logs[k]);
+        rw_backup_deinit(&g.manifest);
+    }
+    return rc;
+}
 
 int rw_generations_find(const struct rw_backup_place *place, struct rw_generations *ret_all)
 {

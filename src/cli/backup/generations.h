@@ -14,6 +14,10 @@
 #define RW_GENERATIONS_FOLDER      "generations"
 #define RW_GENERATIONS_DATA_FOLDER "data"
 
+/* How two of the sentences of RW_FACT_LEFT_OUT begin. Pruning reads them, so they are format. */
+#define RW_LEFT_OUT_HIDDEN "any topics that this user may not see"
+#define RW_LEFT_OUT_USERS  "SCRAM users"
+
 #define RW_OPTIONS_OF_GENERATION                                                                   \
     {"generation", 'g', RW_OPT_STRING, "ID", "which generation; default: the newest", NULL},       \
     {                                                                                              \
@@ -46,6 +50,14 @@ RW_MUST int rw_generation_save(const char *dest, struct rw_loaded_generation *g)
 /* Only its manifest, durably. */
 RW_MUST int rw_generation_remove(const char *dest, const struct rw_generation *name);
 bool rw_generation_is_single(const struct rw_generation *name);
+bool rw_generation_leaves_out(const struct rw_backup *manifest, const char *beginning);
+/* The offsets that a restore of `chosen` must not give to new records: *ret_ends gets the name and
+ * the highest end of each log of the later generations. Names count, because a restore changes the
+ * ids. It needs rw_backup_deinit() in any case. Notes a generation that cannot be read. */
+RW_MUST int rw_generations_later_ends(struct rw_cli *cli, const char *dest,
+                                      const struct rw_generations *all,
+                                      const struct rw_generation *chosen,
+                                      struct rw_backup *ret_ends);
 
 /* These return an exit code. This one fails if there is no generation. */
 int rw_generations_find(const struct rw_backup_place *place, struct rw_generations *ret_all);

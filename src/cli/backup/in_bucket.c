@@ -2,6 +2,7 @@
 #include "cli/backup/in_bucket.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 #include "base/mem.h"
 #include "base/text.h"
 #include "cli/cold/bucket.h"
@@ -13,6 +14,7 @@
 
 enum { READ_BYTES = 16 << 20, TIMEOUT_US = 120000000, TIMEOUT_US_PER_BYTE = 10 };
 enum { LEASE_MS = 300000, RENEW_MS = 60000, UNLOCK_US = 5000000, STALE_MAX = 100 };
+enum { WAIT_US = 100000, WAITS_MAX = 50 };
 
 static struct rw_bucket *bucket;
 static struct rw_err failure;
@@ -96,18 +98,22 @@ static int list(const char *path, int (*each)(void *arg, const struct rw_bucket_
  *
  * Not every store has conditional writes, but all list what they have acknowledged. So a backup
  * puts an empty object of its own, and then looks for those of others: of two, at least one sees
- * the other. Ages are judged by the store's clock alone.
+ * the other. If several see each other, the one with the lowest name waits a moment for the others
+ * to give up. Ages are judged by the store's clock alone.
  */
 
 struct locks {
     const char *fresh;
     int64_t now_ms, old_ms, rival_ms; /* of the fresh, the old and the newest other lock; or -1 */
+    int64_t lower_ms; /* of the newest other one with a lower name than the fresh one; or -1 */
     struct rw_path rival;
 };
 
 static int see_lock(void *arg, const struct rw_bucket_entry *e)
 {
     struct locks *l = arg;
+    if (strcmp(e->key, key_of(l->fresh)) < 0 && e->modified_ms > l->lower_ms)
+        l->lower_ms = e->modified_ms;
     if (strcmp(e->key, key_of(l->fresh)) == 0) {
         l->now_ms = e->modified_ms;
     } else if (lock.own.s[0] && strcmp(e->key, key_of(lock.own.s)) == 0) {
@@ -131,8 +137,9 @@ static void remove_lock(const char *path)
 /* A backup whose lock has run out finds it removed, and gives up before it changes anything. */
 static int judge_locks(const char *fresh)
 {
-    for (int removed = 0;; removed++) {
-        struct locks l = {.fresh = fresh, .now_ms = -1, .old_ms = -1, .rival_ms = -1};
+    for (int removed = 0, waits = 0;;) {
+        struct locks l = {
+            .fresh = fresh, .now_ms = -1, .old_ms = -1, .rival_ms = -1, .lower_ms = -1};
         int rc = list(lock.stem.s, see_lock, &l);
         if (rc)
             return rc;
@@ -142,7 +149,13 @@ static int judge_locks(const char *fresh)
             return rw_err_set(&failure, RW_E_LOCKED, "another backup has taken over meanwhile");
         if (l.rival_ms < 0 || (lock.own.s[0] && l.now_ms - l.old_ms < LEASE_MS))
             return RW_OK;
-        if (l.now_ms - l.rival_ms < LEASE_MS || removed == STALE_MAX)
+        const bool is_held = l.now_ms - l.rival_ms < LEASE_MS;
+        const bool is_lowest = l.lower_ms < 0 || l.now_ms - l.lower_ms >= LEASE_MS;
+        if (is_held && is_lowest && !lock.own.s[0] && waits++ < WAITS_MAX) {
+            (void)usleep(WAIT_US); /* a signal ends the next listing */
+            continue;
+        }
+        if (is_held || removed++ == STALE_MAX)
             return rw_err_set(&failure, RW_E_LOCKED,
                               "another backup is running; if it was killed, wait five minutes or "
                               "remove %.300s",

@@ -54,6 +54,10 @@ void rw_keep_decide(const struct rw_keep_rule *rule, struct rw_keep_item *items,
         /* Without it, the next decision would not know of the loss. */
         if (i > 0 && items[i].reports_loss)
             keep(&items[i], "after a loss");
+        if (items[i].is_last_copy)
+            keep(&items[i], RW_KEEP_LAST_COPY);
+        if (i > 0 && items[i - 1].is_last_copy)
+            keep(&items[i], "after a last copy");
         if ((int64_t)(n - i) <= rule->last)
             keep(&items[i], "last");
         if (items[n - 1].made_ms - items[i].made_ms < rule->within_ms)

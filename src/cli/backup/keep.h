@@ -13,12 +13,16 @@ struct rw_keep_rule {
     int64_t daily, weekly, monthly; /* the newest of each of so many periods that have one */
 };
 
+#define RW_KEEP_LAST_COPY "last copy"
+
 struct rw_keep_item {
     int64_t made_ms;
     bool reports_loss; /* the one before it has records that the source has lost */
+    bool is_last_copy; /* of what the next one leaves out, and no later one makes up for */
     const char *why;   /* the result: it stays for this reason; NULL: it goes */
 };
 
 bool rw_keep_rule_is_empty(const struct rw_keep_rule *rule);
-/* Oldest first. The newest always stays, and so do the two on either side of a loss. */
+/* Oldest first. The newest always stays, and so do the two on either side of a loss, and a last
+ * copy with the one after it. */
 void rw_keep_decide(const struct rw_keep_rule *rule, struct rw_keep_item *items, size_t n);

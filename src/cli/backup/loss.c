@@ -3,12 +3,19 @@
  * empty may have the old cluster id, and clients create topics with the old names at once. But
  * topic ids are random, so one that is still there proves that the metadata has survived.
  *
- * A cluster without such a proof must have each topic and its offsets, as after a restore.
+ * A cluster without such a proof must have each topic and its records, as after a restore. Each
+ * partition is judged by the last committed record that the generation before has of it:
+ *
+ *   the partition in the cluster            the backup
+ *   has that record                         goes on
+ *   ends earlier, or has another there      is refused, or with --accept-loss marks the loss
+ *   has none there, as after retention      goes on, and marks a loss
  */
 #include "cli/backup/cluster.h"
 
 #include "base/text.h"
 #include "cli/backup/origin.h"
+#include "cli/backup/record_reader.h"
 #include "cli/backup/verify.h"
 #include "client/consumer.h"
 
@@ -55,16 +62,32 @@ static bool has_records_of_clients(const struct rw_backup_log *log)
     return log->end > log->start && rw_backup_rank(log->name) == 1;
 }
 
-static int end_of_namesake(struct rw_cluster_copy *c, const struct rw_backup_log *log,
-                           int64_t *ret_end)
+static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_log *log,
+                            enum rw_likeness *ret)
 {
+    struct rw_record_sample saved;
     int32_t partition = 0;
+    int64_t end = 0;
     struct rw_topic *t = namesake_of(c, log, &partition);
-    *ret_end = 0;
-    return t && partition < t->n_partitions
-               ? rw_list_offsets(c->client->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
-                                 ret_end, &c->client->err)
-               : RW_OK;
+    int rc = t && partition < t->n_partitions
+                 ? rw_list_offsets(c->client->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
+                                   &end, &c->client->err)
+                 : RW_OK;
+    if (rc)
+        return rw_cli_client_fail(c->client, rc);
+    *ret = end < log->end ? RW_RECORD_DIFFERS : RW_RECORD_IS_UNKNOWN;
+    if (end < log->end)
+        return RW_EXIT_OK;
+    rc = rw_record_sample_take(&c->before, log, log->end, &saved);
+    if (rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND) /* damage must not prevent a new backup */
+        return RW_EXIT_OK;
+    if (rc)
+        return rw_backup_place_fail(&c->place, log->name, rc);
+    if (saved.offset < 0)
+        *ret = RW_RECORD_IS_SAME;
+    else
+        rc = rw_record_sample_compare(saved, c->client, t, partition, ret);
+    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
 
 /* One without records has settings, and its cluster may have had users and ACLs. */
@@ -83,37 +106,48 @@ static int check_new_life(struct rw_cluster_copy *c)
 {
     const struct rw_backup *before = &c->before.manifest;
     char topic[RW_FACT_BYTES];
-    const char *first = NULL;
+    const char *first = NULL, *unproven = NULL;
     int rc = RW_OK;
-    for (size_t i = 0; !rc && !first && i < before->n; i++) {
-        int64_t end = 0;
-        if (has_records_of_clients(&before->logs[i]) &&
-            !(rc = end_of_namesake(c, &before->logs[i], &end)) && end < before->logs[i].end)
-            first = before->logs[i].name;
+    for (size_t i = 0; !first && i < before->n; i++) {
+        const struct rw_backup_log *log = &before->logs[i];
+        enum rw_likeness likeness = RW_RECORD_IS_SAME;
+        const int status = has_records_of_clients(log) ? compare_namesake(c, log, &likeness) : 0;
+        if (status)
+            return status;
+        first = likeness == RW_RECORD_DIFFERS ? log->name : NULL;
+        unproven = likeness == RW_RECORD_IS_UNKNOWN ? log->name : unproven;
     }
     if (!first && find_missing_topic(c, topic))
         first = topic;
-    if (!rc && first && !c->accepts_loss)
+    if (first && !c->accepts_loss)
         return rw_cli_fail(c->client->cli, RW_EXIT_UNHEALTHY,
                            "restore it with rollway cluster restore; if the records are to be "
                            "gone, back up once with --accept-loss",
                            "no backup was made: the cluster has begun anew, and lacks what "
                            "generation %s has, such as %s",
                            c->before.name.id, first);
-    if (!rc && first)
-        rc = rw_cluster_copy_remark(
-            c, RW_FACT_LOST, "what the cluster lacked when it began anew, such as %s", first);
+    if (first || unproven)
+        rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
+                                    "what the cluster lacked when it began anew, such as %s",
+                                    first ? first : unproven);
     return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
 
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c)
 {
+    return is_same_life(c) ? RW_EXIT_OK : check_new_life(c);
+}
+
+void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c)
+{
     const struct rw_backup *before = &c->before.manifest;
+    const char *fate = rw_generation_leaves_out(&c->now.manifest, RW_LEFT_OUT_HIDDEN)
+                           ? "is hidden from this user, or gone"
+                           : "was deleted";
     if (!is_same_life(c))
-        return check_new_life(c);
+        return;
     for (size_t i = 0; i < before->n; i++)
         if (has_records_of_clients(&before->logs[i]) && !has_survived(c, &before->logs[i]))
-            rw_cli_note(c->client->cli, "%s was deleted; generation %s is the last that has it",
-                        before->logs[i].name, c->before.name.id);
-    return RW_EXIT_OK;
+            rw_cli_note(c->client->cli, "%s %s; generation %s is the last that has it",
+                        before->logs[i].name, fate, c->before.name.id);
 }

@@ -23,6 +23,7 @@
 #include "wire/error.h"
 
 enum { EARLIEST_LOCAL = -4, TRIES_MAX = 5 };
+enum { ELECTIONS_MAX = 1000 }; /* between two batches, without a restore */
 /* So many small pieces in a row are fetched again as one, which bounds the manifest. */
 enum { SMALL_PIECES_MAX = 32, SMALL_BYTES = 4 << 20 };
 
@@ -92,16 +93,30 @@ static int note_loss(struct taking *k, const char *what, int64_t offset)
                                   had, what, offset);
 }
 
+/* The seam is gone, and `found` was read in its place. Compaction explains that, unless there was a
+ * restore: its skipped offsets have no time, and its leader epochs leap (meta/rollback.h). */
+static int check_compacted_seam(struct taking *k, const struct rw_batch *found)
+{
+    const bool is_skip = found->records_count == 0 && found->max_timestamp == RW_NO_TIMESTAMP;
+    if (!is_skip && (int64_t)found->leader_epoch - k->old->epoch < ELECTIONS_MAX)
+        return RW_OK;
+    return rw_cluster_copy_remark(k->copy, RW_FACT_LOST,
+                                  "%s was restored, and lacks the record at offset %" PRId64,
+                                  k->log.name, k->old->end - 1);
+}
+
 /* The reader is left where it was, or behind the seam with what it has read ahead. */
 static int check_seam(struct taking *k, struct rw_replica_reader *r, int64_t wanted)
 {
     const int64_t last = k->old->end - 1;
-    if (!k->old->seam || k->old->is_compacted || k->log.is_compacted || last < wanted)
+    if (!k->old->seam || last < wanted)
         return RW_OK;
     r->at = last;
     const int read = rw_replica_next(r, &k->copy->client->err);
     if (read < 0 || (read == 1 && seam_of(r->bytes) == k->old->seam))
         return read < 0 ? read : RW_OK;
+    if (k->old->is_compacted || k->log.is_compacted)
+        return read == 1 ? check_compacted_seam(k, &r->batch) : RW_OK;
     return note_loss(k, "now has another record at offset", last);
 }
 

@@ -2,6 +2,15 @@
  * Nothing is removed unless every manifest that is not forgotten can be read, and the newest
  * generation that stays has all its files. Manifests go before files, so a run that is killed
  * leaves only files that the next one removes.
+ *
+ * No rule removes a last copy. What the source has lost, the backup has marked (loss.c, pieces.c).
+ * What a run could not see is judged here, because a later run may make up for it:
+ *
+ *   the next generation lacks                   it is a last copy until a later one
+ *   a topic, and may not have seen all          has the topic's id, or saw all of the same life
+ *   the users, left out or in another life      has users, or found none in the same life
+ *
+ * Two generations are of the same life if they share a topic id.
  */
 #include "cli/backup/prune.h"
 
@@ -18,6 +27,7 @@ struct pruning {
     const struct rw_prune_args *args;
     struct rw_generations all;
     struct rw_keep_item *items;
+    size_t forgotten; /* SIZE_MAX: none */
     struct rw_file_set needed;
 };
 
@@ -47,22 +57,94 @@ static int load(const struct pruning *p, size_t i, struct rw_loaded_generation *
         "nothing was removed, because the manifest of generation %s is damaged", p->all.at[i].id);
 }
 
+/* fact: "<name> <id> <replicas>" of another generation. Returns what follows the name in this. */
+static const char *find_namesake(const struct rw_backup *m, const char *fact)
+{
+    return rw_backup_fact_of(m, RW_FACT_TOPIC, (struct rw_str){fact, (int32_t)strcspn(fact, " ")});
+}
+
+static bool has_topic_id(const struct rw_backup *m, const char *fact)
+{
+    const char *own = find_namesake(m, fact), *id = strchr(fact, ' ');
+    return own && id && strncmp(own, id + 1, strcspn(own, " ")) == 0;
+}
+
+static bool is_same_life(const struct rw_backup *a, const struct rw_backup *b)
+{
+    const char *fact;
+    for (size_t at = 0; (fact = rw_backup_next_fact(a, RW_FACT_TOPIC, &at));)
+        if (has_topic_id(b, fact))
+            return true;
+    return false;
+}
+
+/* `later` may be `next`. */
+static bool accounts_for_topics(const struct rw_backup *old, const struct rw_backup *next,
+                                const struct rw_backup *later)
+{
+    const char *fact;
+    const bool saw_all = !rw_generation_leaves_out(later, RW_LEFT_OUT_HIDDEN);
+    if (saw_all && (later == next || !old->is_generation || is_same_life(old, later)))
+        return true;
+    for (size_t at = 0; (fact = rw_backup_next_fact(old, RW_FACT_TOPIC, &at));)
+        if (!find_namesake(next, fact) && !has_topic_id(later, fact))
+            return false;
+    return old->is_generation; /* "single" does not list its topics */
+}
+
+static bool accounts_for_users(const struct rw_backup *old, const struct rw_backup *later)
+{
+    return !old->users.name[0] || later->users.name[0] ||
+           (!rw_generation_leaves_out(later, RW_LEFT_OUT_USERS) && is_same_life(old, later));
+}
+
+/* Of generation i, whose manifest is `old`. */
+static int find_last_copy(struct pruning *p, size_t i, const struct rw_backup *old,
+                          const struct rw_backup *next)
+{
+    bool has_topics = accounts_for_topics(old, next, next);
+    bool has_users = accounts_for_users(old, next);
+    int status = RW_EXIT_OK;
+    for (size_t k = p->all.n; !status && !(has_topics && has_users) && --k > i;) {
+        struct rw_loaded_generation later = {0};
+        if (k != p->forgotten && !(status = load(p, k, &later))) {
+            has_topics = has_topics || accounts_for_topics(old, next, &later.manifest);
+            has_users = has_users || accounts_for_users(old, &later.manifest);
+        }
+        rw_backup_deinit(&later.manifest);
+    }
+    p->items[i].is_last_copy = !has_topics || !has_users;
+    return status;
+}
+
+static int read_items(struct pruning *p)
+{
+    struct rw_loaded_generation next = {0};
+    int status = RW_EXIT_OK;
+    for (size_t i = p->all.n; !status && i-- > 0;) {
+        struct rw_loaded_generation g = {0};
+        p->items[i] = (struct rw_keep_item){.made_ms = p->all.at[i].made_ms};
+        if (i == p->forgotten)
+            continue;
+        status = load(p, i, &g);
+        p->items[i].reports_loss = rw_backup_next_fact(&g.manifest, RW_FACT_LOST, &(size_t){0});
+        if (!status && next.name.id[0])
+            status = find_last_copy(p, i, &g.manifest, &next.manifest);
+        rw_backup_deinit(&next.manifest);
+        next = g;
+    }
+    rw_backup_deinit(&next.manifest);
+    return status;
+}
+
 static int decide(struct pruning *p)
 {
     struct rw_cli *cli = p->place->copy.cli;
     const struct rw_keep_rule everything = {.last = INT64_MAX}, *rule = &p->args->rule;
-    size_t forgotten = SIZE_MAX;
     int status = p->args->forgotten
-                     ? rw_generation_find(cli, &p->all, p->args->forgotten, &forgotten)
+                     ? rw_generation_find(cli, &p->all, p->args->forgotten, &p->forgotten)
                      : RW_EXIT_OK;
-    for (size_t i = 0; !status && i < p->all.n; i++) {
-        struct rw_loaded_generation g = {0};
-        status = i == forgotten ? RW_EXIT_OK : load(p, i, &g);
-        p->items[i] = (struct rw_keep_item){
-            p->all.at[i].made_ms, rw_backup_next_fact(&g.manifest, RW_FACT_LOST, &(size_t){0}),
-            NULL};
-        rw_backup_deinit(&g.manifest);
-    }
+    status = status ? status : read_items(p);
     if (status)
         return status;
     /* All later ones follow it by milliseconds, and the rule would take them for one day's. */
@@ -74,8 +156,8 @@ static int decide(struct pruning *p)
             "set the clock, or remove such generations with rollway backup prune --forget",
             "nothing was removed, because generation %s lies in the future", newest->id);
     rw_keep_decide(rw_keep_rule_is_empty(rule) ? &everything : rule, p->items, p->all.n);
-    if (forgotten != SIZE_MAX)
-        p->items[forgotten].why = NULL;
+    if (p->forgotten != SIZE_MAX)
+        p->items[p->forgotten].why = NULL;
     return RW_EXIT_OK;
 }
 
@@ -99,12 +181,54 @@ static int check_newest(struct pruning *p)
                        p->all.at[n - 1].id);
 }
 
-/* ---- 2. which files they need ---- */
-
-static int note_needed(void *arg, const char *dir, const struct rw_backup_file *file)
+static int note_file(void *arg, const char *dir, const struct rw_backup_file *file)
 {
     return rw_file_set_add(arg, dir, file) < 0 ? RW_E_NOMEM : RW_OK;
 }
+
+/* Looks for a later generation that stays, and is intact wherever it differs from generation i.
+ * The files that both have are not read: damage there is no reason to prefer either. */
+static int check_successor(struct pruning *p, size_t i)
+{
+    struct rw_cli *cli = p->place->copy.cli;
+    struct rw_verified so_far = {0};
+    struct rw_loaded_generation g;
+    int status = load(p, i, &g);
+    if (!status && rw_generation_each_file(&g, note_file, &so_far.seen))
+        status = rw_cli_out_of_memory(cli);
+    rw_backup_deinit(&g.manifest);
+    bool is_found = false;
+    for (size_t k = i + 1; !status && !is_found && k < p->all.n; k++) {
+        if (!p->items[k].why)
+            continue;
+        status = load(p, k, &g);
+        status = status ? status : rw_verify_contents(p->place, &g, &so_far);
+        rw_backup_deinit(&g.manifest);
+        is_found = status == RW_EXIT_OK;
+        status = status == RW_EXIT_UNHEALTHY ? RW_EXIT_OK : status;
+    }
+    rw_file_set_deinit(&so_far.seen);
+    rw_file_set_deinit(&so_far.bad);
+    if (status || is_found)
+        return status;
+    return rw_cli_fail(
+        cli, RW_EXIT_UNHEALTHY,
+        "delete the damaged objects, and the next backup fetches them again",
+        "nothing was removed, because what would stay after generation %s is damaged",
+        p->all.at[i].id);
+}
+
+/* In a bucket, check_newest() has seen only sizes. */
+static int check_successors(struct pruning *p)
+{
+    int status = RW_EXIT_OK;
+    for (size_t i = 0; !status && rw_in_bucket(p->place->path.s) && i < p->all.n; i++)
+        if (!p->items[i].why && i != p->forgotten)
+            status = check_successor(p, i);
+    return status;
+}
+
+/* ---- 2. which files they need ---- */
 
 static int gather_needed(struct pruning *p)
 {
@@ -112,7 +236,7 @@ static int gather_needed(struct pruning *p)
     for (size_t i = 0; !status && i < p->all.n; i++) {
         struct rw_loaded_generation g = {0};
         if (p->items[i].why && !(status = load(p, i, &g)) &&
-            rw_generation_each_file(&g, note_needed, &p->needed))
+            rw_generation_each_file(&g, note_file, &p->needed))
             status = rw_cli_out_of_memory(p->place->copy.cli);
         rw_backup_deinit(&g.manifest);
     }
@@ -182,6 +306,7 @@ static int prune_all(struct pruning *p)
 {
     int status = decide(p);
     status = status ? status : check_newest(p);
+    status = status ? status : check_successors(p);
     if (!status && !p->args->is_dry && !(status = gather_needed(p)))
         status = carry_out(p);
     for (size_t i = 0; !status && i < p->all.n; i++)
@@ -191,7 +316,7 @@ static int prune_all(struct pruning *p)
 
 int rw_prune(struct rw_backup_place *place, const struct rw_prune_args *args)
 {
-    struct pruning p = {.place = place, .args = args};
+    struct pruning p = {.place = place, .args = args, .forgotten = SIZE_MAX};
     int status = rw_generations_find(place, &p.all);
     if (!status) {
         p.items = rw_alloc_array(p.all.n, sizeof(*p.items));

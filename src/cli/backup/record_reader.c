@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/verify.h"
+#include "cli/log/replica.h"
 
 int rw_record_reader_open(struct rw_record_reader *r, const struct rw_loaded_generation *g,
                           const struct rw_backup_log *log, int64_t from)
@@ -104,4 +105,55 @@ int rw_record_reader_next(struct rw_record_reader *r)
         if ((rc = rw_piece_reader_next(&r->pieces)) != 1 || (rc = enter_batch(r)) != RW_OK)
             return rc;
     }
+}
+
+/* ---- comparing one record ---- */
+
+int rw_record_sample_take(const struct rw_loaded_generation *g, const struct rw_backup_log *log,
+                          int64_t below, struct rw_record_sample *ret)
+{
+    struct rw_record_sample last = {.offset = -1};
+    int rc = RW_OK;
+    for (size_t i = log->files.n; rc >= 0 && last.offset < 0 && i-- > 0;) {
+        const int64_t base = rw_backup_base_of(&log->files.at[i]);
+        struct rw_record_reader reader;
+        if (base < 0 || base >= below)
+            continue;
+        rc = rw_record_reader_open(&reader, g, log, base);
+        while (rc >= 0 && (rc = rw_record_reader_next(&reader)) == 1 &&
+               reader.record.offset < below)
+            last = (struct rw_record_sample){reader.record.offset,
+                                             rw_backup_record_crc(&reader.record)};
+        rw_record_reader_close(&reader);
+        below = base;
+    }
+    *ret = last;
+    return rc < 0 ? rc : RW_OK;
+}
+
+int rw_record_sample_compare(struct rw_record_sample saved, struct rw_cli_client *client,
+                             struct rw_topic *there, int32_t partition, enum rw_likeness *ret)
+{
+    struct rw_client_err *err = &client->err;
+    struct rw_replica_reader reader;
+    struct rw_records records = {0};
+    struct rw_record record;
+    *ret = RW_RECORD_IS_UNKNOWN;
+    if (saved.offset < 0)
+        return RW_OK;
+    int rc =
+        rw_replica_open_remote(&reader, client->cluster, there, partition, RW_REPLICA_LEADER, err);
+    if (!rc && saved.offset >= reader.start) {
+        rw_replica_seek(&reader, saved.offset);
+        rc = rw_replica_next(&reader, err);
+    }
+    if (rc == 1 && rw_records_open(&records, reader.bytes.p, reader.bytes.n))
+        rc = rw_client_fail(err, RW_E_CORRUPT, "a batch of %s cannot be read", there->name);
+    while (rc == 1 && rw_records_next(&records, &record) == 1)
+        if (record.offset == saved.offset)
+            *ret =
+                rw_backup_record_crc(&record) == saved.crc ? RW_RECORD_IS_SAME : RW_RECORD_DIFFERS;
+    rw_records_deinit(&records);
+    rw_replica_close(&reader);
+    return rc < 0 && rc != RW_E_RANGE ? rc : RW_OK;
 }

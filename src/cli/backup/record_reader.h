@@ -4,6 +4,7 @@
 
 #include "cli/backup/generations.h"
 #include "cli/backup/piece_reader.h"
+#include "cli/connect.h"
 
 struct rw_backup_marker {
     int64_t producer_id, offset;
@@ -32,3 +33,20 @@ RW_MUST int rw_record_reader_open(struct rw_record_reader *r, const struct rw_lo
 void rw_record_reader_close(struct rw_record_reader *r);
 /* As rw_piece_reader_next(). */
 int rw_record_reader_next(struct rw_record_reader *r);
+
+/* One record, by which a partition of a cluster is compared with a log of a backup. */
+struct rw_record_sample {
+    int64_t offset; /* -1: there is none */
+    uint32_t crc;
+};
+
+enum rw_likeness { RW_RECORD_IS_UNKNOWN, RW_RECORD_IS_SAME, RW_RECORD_DIFFERS };
+
+/* The log's last record below that offset. */
+RW_MUST int rw_record_sample_take(const struct rw_loaded_generation *g,
+                                  const struct rw_backup_log *log, int64_t below,
+                                  struct rw_record_sample *ret);
+/* With the cluster's record at its offset; unknown if either is missing. Sets client->err. */
+RW_MUST int rw_record_sample_compare(struct rw_record_sample saved, struct rw_cli_client *client,
+                                     struct rw_topic *there, int32_t partition,
+                                     enum rw_likeness *ret);

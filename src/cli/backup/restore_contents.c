@@ -86,7 +86,8 @@ static int32_t replicas_of(const struct rw_backup *manifest, const char *topic)
     return rest.n > 0 ? (int32_t)strtol(rest.p, NULL, 10) : -1;
 }
 
-static bool add_topic(struct rw_cluster_restore *r, const struct rw_meta_topic *was)
+static bool add_topic(struct rw_cluster_restore *r, const struct rw_meta_topic *was,
+                      const struct rw_backup *later_ends)
 {
     const size_t n = (size_t)was->n_partitions;
     struct rw_wanted_topic *t = &r->topics[r->n_topics++];
@@ -103,32 +104,11 @@ static bool add_topic(struct rw_cluster_restore *r, const struct rw_meta_topic *
         char name[300];
         (void)snprintf(name, sizeof(name), "%s-%zu", was->name, i);
         t->logs[i] = rw_backup_find(&r->generation.manifest, name);
-        t->goals[i] = t->logs[i] ? t->logs[i]->end : 0;
+        const struct rw_backup_log *later = rw_backup_find(later_ends, name);
+        t->goals[i] = rw_max(t->logs[i] ? t->logs[i]->end : 0, later ? later->end : 0);
         t->lacks_cold |= t->logs[i] && rw_pieces_begin(t->logs[i]) > t->logs[i]->start;
     }
     return true;
-}
-
-/* The offsets that the newest generation knows are not given to new records. */
-static void raise_goals(struct rw_cluster_restore *r)
-{
-    struct rw_loaded_generation newest;
-    const struct rw_generation *name = &r->all.at[r->all.n - 1];
-    if (name->made_ms == r->generation.name.made_ms)
-        return;
-    if (rw_generation_load(r->place.path.s, name, &newest))
-        rw_cli_note(r->cli, "generation %s cannot be read: new records may get its offsets",
-                    name->id);
-    for (const struct rw_backup_log *log = newest.manifest.logs;
-         log && log < newest.manifest.logs + newest.manifest.n; log++)
-        for (struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++) {
-            char topic[sizeof(log->name)];
-            int32_t i = 0;
-            if (rw_uuid_eq(log->topic_id, t->was->id) && rw_name_partition(log->name, topic, &i) &&
-                i < t->was->n_partitions)
-                t->goals[i] = rw_max(t->goals[i], log->end);
-        }
-    rw_backup_deinit(&newest.manifest);
 }
 
 static int choose_topics(struct rw_cluster_restore *r)
@@ -138,11 +118,14 @@ static int choose_topics(struct rw_cluster_restore *r)
     r->topics = rw_arena_array(r->arena, n + 1, sizeof(*r->topics));
     if (!r->topics || (n > 0 && !all))
         return rw_cli_out_of_memory(r->cli);
-    for (size_t i = 0; i < n; i++)
-        if (is_wanted(r->cli, all[i]->name) && !add_topic(r, all[i]))
-            return rw_cli_out_of_memory(r->cli);
-    raise_goals(r);
-    return RW_EXIT_OK;
+    struct rw_backup later_ends;
+    int rc = rw_generations_later_ends(r->cli, r->place.path.s, &r->all, &r->generation.name,
+                                       &later_ends);
+    for (size_t i = 0; !rc && i < n; i++)
+        if (is_wanted(r->cli, all[i]->name) && !add_topic(r, all[i], &later_ends))
+            rc = RW_E_NOMEM;
+    rw_backup_deinit(&later_ends);
+    return rc ? rw_cli_out_of_memory(r->cli) : RW_EXIT_OK;
 }
 
 int rw_cluster_restore_load(struct rw_cluster_restore *r)

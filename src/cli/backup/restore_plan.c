@@ -38,74 +38,19 @@ int rw_cluster_restore_find(struct rw_cluster_restore *r, const struct rw_wanted
 
 /* ---- comparing one record ---- */
 
-struct sample {
-    int64_t offset; /* -1: there is none */
-    uint32_t crc;
-};
-
-static struct sample sample_of(const struct rw_record *record)
-{
-    return (struct sample){record->offset, rw_backup_record_crc(record)};
-}
-
-static int last_in_backup(const struct rw_cluster_restore *r, const struct rw_backup_log *log,
-                          int64_t below, struct sample *ret)
-{
-    int rc = RW_OK;
-    for (size_t i = log->files.n; rc >= 0 && ret->offset < 0 && i-- > 0;) {
-        const int64_t base = rw_backup_base_of(&log->files.at[i]);
-        struct rw_record_reader reader;
-        if (base < 0 || base >= below)
-            continue;
-        rc = rw_record_reader_open(&reader, &r->generation, log, base);
-        while (rc >= 0 && (rc = rw_record_reader_next(&reader)) == 1 &&
-               reader.record.offset < below)
-            *ret = sample_of(&reader.record);
-        rw_record_reader_close(&reader);
-        below = base;
-    }
-    return rc < 0 ? rc : RW_OK;
-}
-
-static int find_in_cluster(struct rw_cluster_restore *r, struct rw_topic *there, int32_t partition,
-                           int64_t offset, struct sample *ret)
-{
-    struct rw_client_err *err = &r->client->err;
-    struct rw_replica_reader reader;
-    struct rw_records records = {0};
-    struct rw_record record;
-    int rc = rw_replica_open_remote(&reader, r->client->cluster, there, partition,
-                                    RW_REPLICA_LEADER, err);
-    if (!rc && offset >= reader.start) {
-        rw_replica_seek(&reader, offset);
-        rc = rw_replica_next(&reader, err);
-    }
-    if (rc == 1 && rw_records_open(&records, reader.bytes.p, reader.bytes.n))
-        rc = rw_client_fail(err, RW_E_CORRUPT, "a batch of %s cannot be read", there->name);
-    while (rc == 1 && rw_records_next(&records, &record) == 1)
-        *ret = record.offset == offset ? sample_of(&record) : *ret;
-    rw_records_deinit(&records);
-    rw_replica_close(&reader);
-    return rc < 0 && rc != RW_E_RANGE ? rc : RW_OK;
-}
-
 int rw_cluster_restore_compare(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
                                struct rw_topic *there, int32_t partition, enum rw_likeness *ret)
 {
     const struct rw_backup_log *log = t->logs[partition];
-    struct sample saved = {.offset = -1}, present = {.offset = -1};
+    struct rw_record_sample saved;
     *ret = RW_RECORD_IS_SAME;
     if (!log || log->start == log->end || t->ends[partition] == 0)
         return RW_EXIT_OK;
-    int rc = last_in_backup(r, log, t->ends[partition], &saved);
+    int rc = rw_record_sample_take(&r->generation, log, t->ends[partition], &saved);
     if (rc)
         return rw_backup_place_fail(&r->place, log->name, rc);
-    if (saved.offset >= 0 && (rc = find_in_cluster(r, there, partition, saved.offset, &present)))
-        return rw_cli_client_fail(r->client, rc);
-    *ret = present.offset < 0         ? RW_RECORD_IS_UNKNOWN
-           : present.crc == saved.crc ? RW_RECORD_IS_SAME
-                                      : RW_RECORD_DIFFERS;
-    return RW_EXIT_OK;
+    rc = rw_record_sample_compare(saved, r->client, there, partition, ret);
+    return rc ? rw_cli_client_fail(r->client, rc) : RW_EXIT_OK;
 }
 
 /* ---- a topic that the cluster has ---- */

@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include "base/bisect.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "cli/log/common.h"
 #include "cli/log/replica.h"
 #include "os/os.h"
 #include "wire/messages.h"
 
-enum { OFFSET_KEY_LAST = 1, QUEUE_POSITION = 1001, NAME_BYTES = 300 };
+enum { OFFSET_KEY_LAST = 1, QUEUE_POSITION = 1001, NAME_BYTES = 300, SPAN_MAX = 1 << 30 };
 
 struct position {
     struct rw_str group;
@@ -196,7 +197,7 @@ int64_t rw_restore_readers_beyond(const struct rw_restore_readers *all, const ch
     return furthest;
 }
 
-int rw_restore_skip_offsets(struct rw_log *log, int64_t offset)
+static int append_empty_batch(struct rw_log *log, int64_t offset)
 {
     struct rw_builder b;
     struct rw_slice batch;
@@ -210,5 +211,13 @@ int rw_restore_skip_offsets(struct rw_log *log, int64_t offset)
         rc = rw_log_append(log, (uint8_t *)(uintptr_t)batch.p, batch.n, &(struct rw_append_args){0},
                            &info);
     rw_builder_deinit(&b);
+    return rc;
+}
+
+int rw_restore_skip_offsets(struct rw_log *log, int64_t offset)
+{
+    int rc = RW_OK;
+    while (!rc && rw_log_end(log) < offset)
+        rc = append_empty_batch(log, rw_min(offset, rw_log_end(log) + SPAN_MAX));
     return rc;
 }

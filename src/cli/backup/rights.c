@@ -107,7 +107,7 @@ static int check_sight(struct rw_cluster_copy *c)
     if (rc || !t || t->error != RW_KERR_TOPIC_AUTHORIZATION_FAILED)
         return rc;
     return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                                  "any topics that this user may not see; a super user sees all");
+                                  RW_LEFT_OUT_HIDDEN "; a super user sees all");
 }
 
 int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *list)
@@ -164,10 +164,11 @@ int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
         return rc;
     if (c->passphrase.n == 0)
         return rw_cluster_copy_remark(
-            c, RW_FACT_LEFT_OUT, "SCRAM users (%d), because no --passphrase-file was given", n);
+            c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because no --passphrase-file was given",
+            n);
     rc = rw_backup_fetch_users(c->client, &lines);
     if (rc == RW_E_UNSUPPORTED)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "SCRAM users (%d), because %s", n,
+        rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because %s", n,
                                     c->client->err.text);
     else if (!rc)
         *ret_is_written = (rc = write_sealed(c, &lines)) == RW_OK;
