@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -25,6 +26,7 @@
 #define RECORD_MAX  (128u << 20) /* one record of input */
 #define HEADERS_MAX 64           /* from -H */
 #define WAKE_MS     20           /* look after answers this often while input is slow */
+#define GRACE_US    5000000      /* after a signal, for each next acknowledgement */
 
 struct produce {
     struct rw_cli *cli;
@@ -45,6 +47,7 @@ struct produce {
     int64_t records, bytes, answered, reported;
     int64_t input_bytes,
         input_used; /* of all files: their size, 0: not known; what records were made of */
+    int64_t grace_acked, grace_until_us; /* 0: no signal has been seen */
     int exit_code;
 };
 
@@ -502,6 +505,20 @@ static int64_t size_of_input(const struct rw_cli *cli)
     return sum;
 }
 
+/* After a signal, delivery goes on only while it gets somewhere. */
+static bool has_waited_enough(void *arg)
+{
+    struct produce *p = arg;
+    if (!rw_cli_interrupted())
+        return false;
+    const int64_t now_us = rw_progress_now(), acked = rw_producer_acked(p->producer);
+    if (p->grace_until_us == 0 || acked != p->grace_acked) {
+        p->grace_acked = acked;
+        p->grace_until_us = now_us + GRACE_US;
+    }
+    return now_us >= p->grace_until_us;
+}
+
 static int transfer(struct produce *p)
 {
     struct rw_topic *topic;
@@ -514,9 +531,14 @@ static int transfer(struct produce *p)
         rc = rw_cli_has(p->cli, "whole-files") ? produce_whole_file(p, "-") : produce_file(p, "-");
     /* What was read before a mistake or a signal is still delivered. */
     struct rw_client_err first = p->client.err;
-    p->client.dialer.canceled = NULL;
+    p->client.dialer.canceled = has_waited_enough;
+    p->client.dialer.canceled_arg = p;
     int flushed = p->records ? rw_producer_flush(p->producer, &p->client.err) : RW_OK;
     rw_progress_end(&p->progress);
+    if (flushed == RW_E_CANCELED)
+        (void)rw_cli_fail(p->cli, RW_EXIT_INTERRUPTED, NULL,
+                          "interrupted: %" PRId64 " of %" PRId64 " records were not acknowledged",
+                          p->records - rw_producer_acked(p->producer), p->records);
     if (rc != RW_OK) {
         p->client.err = first;
         return rw_cli_client_fail(&p->client, rc);
@@ -615,7 +637,8 @@ const struct rw_command rw_cmd_produce = {
         "when the "
         "broker does so. Records are written idempotently: a retry neither loses, repeats nor "
         "reorders "
-        "them. The exit code is 0 only when every record was acknowledged.\n"
+        "them. The exit code is 0 only when every record was acknowledged. After a signal, what "
+        "was read is still delivered, until nothing has been acknowledged for 5 s.\n"
         "\n"
         "The format of -f holds fields and the text between them: %k key, %v value, %t topic, %p "
         "partition, "

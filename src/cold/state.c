@@ -23,6 +23,11 @@ bool rw_cold_lives_are_related(struct rw_uuid a, struct rw_uuid b)
     return memcmp(a.b, b.b, sizeof(uint64_t)) == 0;
 }
 
+bool rw_cold_life_may_be_origin(struct rw_uuid life, struct rw_uuid of_backup)
+{
+    return rw_uuid_eq(of_backup, (struct rw_uuid){0}) || rw_cold_lives_are_related(life, of_backup);
+}
+
 void rw_cold_state_key(const struct rw_cold_state_name *name, char ret_key[RW_COLD_STATE_KEY_SIZE])
 {
     char life[RW_UUID_TEXT_SIZE];

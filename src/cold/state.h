@@ -24,6 +24,9 @@ struct rw_cold_state_name {
 struct rw_uuid rw_cold_life_of(struct rw_uuid offsets_topic_id, int64_t restored_ms);
 /* Whether both come from the same __consumer_offsets. */
 bool rw_cold_lives_are_related(struct rw_uuid a, struct rw_uuid b);
+/* Whether a state of `life` shows that the cluster of a backup has used this prefix. of_backup
+ * zero: that had no __consumer_offsets yet, so any state does. */
+bool rw_cold_life_may_be_origin(struct rw_uuid life, struct rw_uuid of_backup);
 
 void rw_cold_state_key(const struct rw_cold_state_name *name, char ret_key[RW_COLD_STATE_KEY_SIZE]);
 /* False for anything that rw_cold_state_key() does not write. */

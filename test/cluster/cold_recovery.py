@@ -6,8 +6,12 @@ import json
 import os
 import re
 import socket
+import subprocess
 
-from kit import Broker, Cluster, here, main, rollway, same, scenario, stays, step, until, values
+from kit import (
+    Broker, Cluster, adopt, here, main, options, rollway, same, scenario, stays, step, until,
+    values,
+)
 from kit.bucket import Bucket
 from kit.kwire import crc32c
 from kit.requests import OF_BROKER, SET
@@ -17,6 +21,7 @@ QUICKLY = ["remote.log.manager.task.interval.ms=20", "log.retention.check.interv
 TAILS = "rollway.cold.lag.ms=50"
 TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1024}
 LOCAL_START = -4
+NOT_FOUND = 5
 
 
 def broker_of(bucket, *more, **how):
@@ -141,6 +146,77 @@ def _():
     third = broker_of(bucket)
     third.rollway("cold", "restore")
     same([made, ["in a new partition"]], [values(third.read("t", p)) for p in (0, 1)])
+
+
+def outrun_backup(bucket):
+    """Of a cluster that wrote on after it. Under two/ lies the state of a stranger."""
+    old, made = begun(bucket, TAILS)
+    old.create("idle", **TIERED)
+    data = backup_of(old)
+    made += fill(old, 2)
+    old.stop()
+    bucket.objects[f"two/state/{'Q' * 22}/1"] = bucket.objects[states(bucket)[-1]]
+    return data, made
+
+
+@scenario("under a wrong prefix a copy gives out no offset, and does not take over")
+def _():
+    bucket = Bucket()
+    data, made = outrun_backup(bucket)
+    for prefix in "typo/", "two/":
+        new = broker_of(bucket, "rollway.cold.prefix=" + prefix, data=data)
+        health_says(new, f'writes wait: .*"{prefix}".*--take-over --force.*cold_missing')
+        assert f'"{prefix}"' in new.rollway("cold", "restore", "--take-over", status=NOT_FOUND)
+        for topic in "t", "idle":
+            same("REQUEST_TIMED_OUT", new.produce(topic, 0, ["too early"])[0])
+        same(made[:4], values(new.read("t")))
+        new.stop()
+    step("the prefix is corrected")
+    new = broker_of(bucket, data=data)
+    same([len(made), 0], [new.write(topic, ["new"]) for topic in ("t", "idle")])
+    new.rollway("cold", "restore", "--take-over")
+    same([*made, "new"], values(new.read("t")))
+
+
+@scenario("a copy whose bucket is gone goes on from its backup when the operator says so")
+def _():
+    bucket = Bucket()
+    data, made = outrun_backup(bucket)
+    new = broker_of(bucket, "rollway.cold.prefix=two/", data=data)
+    health_says(new, "writes wait")
+    new.create("later", **TIERED)
+    same(0, new.write("later", ["it was in no backup"]))
+    new.rollway("cold", "restore", "--take-over", "--force")
+    same(made[:4] + fill(new, 2), values(new.read("t")))
+    health_says(new, "^healthy")
+
+
+@scenario("a signal ends rollway produce while its partition waits")
+def _():
+    bucket = Bucket()
+    data, _ = outrun_backup(bucket)
+    new = broker_of(bucket, "rollway.cold.prefix=typo/", data=data)
+    producer = adopt(subprocess.Popen(
+        [options.program, "-b", f"127.0.0.1:{new.port}", "produce", "t"], text=True,
+        stdin=subprocess.PIPE, stderr=subprocess.PIPE))
+    producer.stdin.write(("x" * 999 + "\n") * 300)  # it has taken records when this returns
+    producer.stdin.flush()
+    producer.terminate()
+    assert "records were not acknowledged" in producer.communicate(timeout=30)[1]
+
+
+@scenario("cluster restore does not take a wrong prefix for a bucket with nothing newer")
+def _():
+    bucket = Bucket()
+    _, made = outrun_backup(bucket)
+    restore = "cluster", "restore", "--yes", here("backup")
+    for prefix in "typo/", "two/":
+        new = broker_of(bucket, "rollway.cold.prefix=" + prefix)
+        said = new.rollway(*restore, "--take-over", status=NOT_FOUND)
+        assert f'"{prefix}"' in said and "--no-cold" in said, said
+        assert "t" not in new.topics()
+    new.rollway(*restore, "--no-cold")
+    same(made[:4], values(new.read("t")))
 
 
 @scenario("a backup's records that the bucket no longer has do not make way for newer ones")

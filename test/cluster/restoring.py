@@ -154,12 +154,14 @@ def _():
     for i in range(4):
         old.write("t", [str(i) * 600])
     until(lambda: old.end("t", 0, LOCAL_START) == 3, "the segments stay")
+    until(lambda: any("/state/" in key for key in list(bucket.objects)), "there is no state")
     old.rollway("cluster", "backup", "backup", "--no-cold")
     wanted = old.read("t")
     old.rollway("cluster", "restore", "backup", "t", "--suffix", ".copy", "--yes")
     same(wanted, old.read("t.copy"))
     other = tiered_broker(Bucket())
-    said = other.rollway("cluster", "restore", "backup", "--yes", status=7)
+    assert "has no state" in other.rollway("cluster", "restore", "backup", "--yes", status=5)
+    said = other.rollway("cluster", "restore", "backup", "t", "--suffix", ".x", "--yes", status=7)
     assert "from 0 to below 3 are neither" in said, said
     other.rollway("cluster", "restore", "backup", "--yes", "--no-cold")
     same((3, wanted[3:]), (other.start_of("t"), other.read("t")))

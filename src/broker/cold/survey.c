@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/cold/folder.h"
+#include "broker/cold_state/listing.h"
 #include "broker/config/ownership.h"
 #include "broker/controller_link/own_keys.h"
 #include "broker/metadata/view.h"
@@ -34,11 +35,12 @@ struct rw_cold_survey {
     struct rw_link link; /* while it waits for its turn */
     struct rw_folder folder;
     struct rw_cold_listing listing, notes, garbage;
+    struct rw_state_listing states;
     struct rw_cold_sources sources;
     size_t n_listed;       /* of them */
     int64_t sources_start; /* their log start, while the partition has yet to begin */
     int64_t sources_end;   /* above 0: the log is to begin there */
-    bool takes_over, resumes;
+    bool takes_over, resumes, is_listing_states;
     struct rw_cold_findings findings;
     struct rw_tiering_event result;
     struct rw_own_edits note;
@@ -401,20 +403,9 @@ static bool find_beginning(struct rw_cold_survey *v)
     return true;
 }
 
-static void folder_listed(struct rw_folder *f)
+static void judge_listing(struct rw_cold_survey *v)
 {
-    struct rw_cold_survey *v = survey_of(f);
     struct rw_partition *p = v->tier->partition;
-    if (f->err.code || !rw_tier_is_current(v->tier)) {
-        end_survey(v, f->err.text);
-        return;
-    }
-    v->result.pages += f->pages - 1;
-    if (v->n_listed < v->sources.n) {
-        rw_folder_list(f, v->sources.ids[v->n_listed++], p->index, SIZE_MAX, &v->listing,
-                       folder_listed);
-        return;
-    }
     rw_cold_listing_sort(&v->listing);
     judge_ownership(v);
     v->resumes = v->tier->machine.term.role == RW_TIERING_LEADS && rw_partition_awaits_objects(p);
@@ -440,7 +431,69 @@ static void folder_listed(struct rw_folder *f)
                 rw_kv_str("dir", p->dir), rw_kv_int("offset", v->findings.first_absent));
         rw_partition_clip_rows(p, v->findings.first_absent);
     }
-    rw_folder_describe(f, &v->listing, v->findings.found, v->findings.n_found, headers_came);
+    rw_folder_describe(&v->folder, &v->listing, v->findings.found, v->findings.n_found,
+                       headers_came);
+}
+
+/* To a partition from a backup, an empty folder means "nothing newer" only under the prefix of the
+ * cluster that was backed up, and a state of that cluster shows which that is. A take-over ends the
+ * doubt: without such a state it must be forced. */
+static bool needs_state_of_origin(const struct rw_cold_survey *v)
+{
+    const struct rw_partition *p = v->tier->partition;
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    if (v->listing.n > 0 || !p->cold.is_copy || v->tier->machine.term.role != RW_TIERING_LEADS ||
+        !rw_partition_awaits_objects(p))
+        return false;
+    for (size_t i = 0; t && i < t->n_configs; i++)
+        if (rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY))
+            return true;
+    return false;
+}
+
+static void origin_sought(struct rw_state_listing *l)
+{
+    struct rw_cold_survey *v = RW_CONTAINER(l, struct rw_cold_survey, states);
+    v->is_listing_states = false;
+    if (l->call.code || !rw_tier_is_current(v->tier)) {
+        end_survey(v, l->call.code ? l->call.err.text : "canceled");
+        return;
+    }
+    const struct rw_uuid own = rw_state_life(l->shard);
+    bool is_found = !needs_state_of_origin(v);
+    for (size_t i = 0; i < l->n; i++)
+        is_found |= rw_cold_life_may_be_origin(l->names[i].life, own);
+    if (is_found) {
+        judge_listing(v);
+        return;
+    }
+    const char *prefix = rw_config_text(l->shard->config, "rollway.cold.prefix");
+    rw_partition_trouble_begin(v->tier->partition, RW_TROUBLE_COLD_MISSING,
+                               "writes wait: the bucket has nothing of the backup's cluster under "
+                               "the prefix \"%s\"; correct that, or if its objects are gone, run "
+                               "`rollway cold restore --take-over --force`",
+                               prefix ? prefix : "");
+    end_survey(v, "the restored log cannot tell whether the bucket has newer records");
+}
+
+static void folder_listed(struct rw_folder *f)
+{
+    struct rw_cold_survey *v = survey_of(f);
+    if (f->err.code || !rw_tier_is_current(v->tier)) {
+        end_survey(v, f->err.text);
+        return;
+    }
+    v->result.pages += f->pages - 1;
+    if (v->n_listed < v->sources.n) {
+        rw_folder_list(f, v->sources.ids[v->n_listed++], v->tier->partition->index, SIZE_MAX,
+                       &v->listing, folder_listed);
+    } else if (needs_state_of_origin(v)) {
+        v->states = (struct rw_state_listing){f->shard, &v->arena, .done = origin_sought};
+        v->is_listing_states = true;
+        rw_state_listing_start(&v->states);
+    } else {
+        judge_listing(v);
+    }
 }
 
 /* The folders of the sources are listed only when there is something to find or remove there. A
@@ -495,8 +548,12 @@ void rw_tier_survey(struct rw_tier *t)
 
 void rw_tier_cancel_survey(struct rw_tier *t)
 {
-    if (rw_list_empty(&t->survey->link))
-        rw_folder_cancel(&t->survey->folder);
-    else
-        end_survey(t->survey, "canceled");
+    struct rw_cold_survey *v = t->survey;
+    if (!rw_list_empty(&v->link)) {
+        end_survey(v, "canceled");
+        return;
+    }
+    rw_folder_cancel(&v->folder);
+    if (v->is_listing_states)
+        rw_bucket_cancel(v->folder.shard->broker->bucket, &v->states.call);
 }

@@ -4,6 +4,7 @@
 
 #include "cli/cold/restore.h"
 #include "cli/move/settings.h"
+#include "meta/tiering.h"
 
 int rw_cluster_restore_find_cold_storage(struct rw_cluster_restore *r)
 {
@@ -21,6 +22,15 @@ int rw_cluster_restore_find_cold_storage(struct rw_cluster_restore *r)
     return RW_EXIT_OK;
 }
 
+/* Such a topic may have gone on in the bucket, and would give those offsets out again. */
+static bool writes_tiered_topic(const struct rw_cluster_restore *r)
+{
+    for (const struct rw_wanted_topic *t = r->topics; t < r->topics + r->n_topics; t++)
+        if (rw_topic_is_written(t) && rw_settings_are_tiered(t->was->configs, t->was->n_configs))
+            return true;
+    return false;
+}
+
 int rw_cluster_restore_from_bucket(struct rw_cluster_restore *r, bool is_dry)
 {
     const struct rw_meta_topic *life = rw_meta_topic(&r->meta, RW_STR_LIT("__consumer_offsets"));
@@ -29,6 +39,14 @@ int rw_cluster_restore_from_bucket(struct rw_cluster_restore *r, bool is_dry)
     if (!r->has_cold_storage || rw_cli_has(r->cli, "no-cold") || rw_cli_has(r->cli, "suffix") ||
         !life || (own && rw_uuid_eq(own->id, life->id)))
         return RW_EXIT_OK;
+    if (is_dry && writes_tiered_topic(r)) {
+        const int status = rw_cold_restore_check_origin(
+            r->client, r->arena, life->id,
+            "check rollway.cold.bucket and rollway.cold.prefix; if that cluster's objects are gone "
+            "or not wanted, use --no-cold");
+        if (status)
+            return status;
+    }
     const char **topics = rw_arena_array(r->arena, (size_t)n + 1, sizeof(*topics));
     if (!topics)
         return rw_cli_out_of_memory(r->cli);

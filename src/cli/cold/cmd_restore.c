@@ -72,8 +72,7 @@ int rw_cold_restore(struct rw_cli_client *client, struct rw_arena *arena,
     int64_t latest_owner_ms = 0;
     char time[RW_TIME_SIZE];
     int status = rw_restore_load_state(&r);
-    if (status == RW_EXIT_NOT_FOUND && r.n_lives == 0 && args->is_forced &&
-        rw_ownership_is_copy(r.own))
+    if (status == RW_EXIT_NOT_FOUND && r.lacks_origin && args->is_forced)
         return args->is_dry ? RW_EXIT_OK : rw_restore_take_over(&r, 0);
     if (status)
         return status;
@@ -129,7 +128,8 @@ static const struct rw_option options[] = {
     {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL,
      "the old cluster is gone: retention and deletion may remove its objects", NULL},
-    {"force", 0, RW_OPT_FLAG, NULL, "take over although the old cluster may live", NULL},
+    {"force", 0, RW_OPT_FLAG, NULL,
+     "take over although the old cluster may live, or the bucket has nothing of it", NULL},
     {0}};
 
 static const struct rw_example examples[] = {

@@ -24,6 +24,11 @@ struct rw_cold_restore_args {
 int rw_cold_restore(struct rw_cli_client *client, struct rw_arena *arena,
                     const struct rw_cold_restore_args *args);
 
+/* For a backup with tiered topics: fails with RW_EXIT_NOT_FOUND and the hint, and names the prefix,
+ * unless the bucket has a state of the cluster whose __consumer_offsets had the id `life`. */
+int rw_cold_restore_check_origin(struct rw_cli_client *client, struct rw_arena *arena,
+                                 struct rw_uuid life, const char *hint);
+
 struct rw_restored_topic {
     const struct rw_cold_state_topic *was;
     const char *name;
@@ -42,8 +47,10 @@ struct rw_restore {
     struct rw_arena *arena;
     const struct rw_cold_restore_args *args;
     struct rw_ownership own;    /* this cluster's */
+    struct rw_uuid own_life;    /* zero: it has none yet */
     struct rw_cold_life *lives; /* all others */
     size_t n_lives;
+    bool lacks_origin; /* it is a copy, and the bucket has no state of what it is a copy of */
     struct rw_cold_state state;
     struct rw_cold_state_name from;
     struct rw_restored_topic *topics; /* those that are wanted */

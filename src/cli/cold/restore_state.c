@@ -2,7 +2,10 @@
 #include "base/datetime.h"
 #include "base/json.h"
 #include "cli/cold/restore.h"
+#include "cli/move/settings.h"
 #include "cli/table.h"
+
+#define NO_ORIGIN "the bucket has no state of the cluster that was backed up"
 
 enum {
     TRIES = 4
@@ -54,32 +57,74 @@ static int take_lives(struct rw_restore *r, const struct rw_describe_cluster_res
     return RW_EXIT_OK;
 }
 
-static int list_lives(struct rw_restore *r, struct lives *ret)
+static int ask_for_lives(struct rw_restore *r, struct lives *ret)
 {
     const struct rw_describe_cluster_response *m = NULL;
     int status = ask_broker(r, (struct rw_uuid){0}, &m);
-    if (!status && m)
-        status = take_lives(r, m, false, ret);
-    if (!status && m)
-        r->own = (struct rw_ownership){m->cold_restored_ms, m->cold_taken_over_ms};
+    if (status || !m || (status = take_lives(r, m, false, ret)))
+        return status;
+    r->own = (struct rw_ownership){m->cold_restored_ms, m->cold_taken_over_ms};
+    r->own_life = m->cold_life;
     r->lives = ret->at;
     r->n_lives = ret->n;
-    if (!status && ret->n == 0 && r->args->is_optional)
+    return RW_EXIT_OK;
+}
+
+static bool has_origin(struct lives all, struct rw_uuid of_backup)
+{
+    for (size_t i = 0; i < all.n; i++)
+        if (rw_cold_life_may_be_origin(all.at[i].newest.life, of_backup))
+            return true;
+    return false;
+}
+
+/* The caller may lack the right to read a broker's settings. */
+static int fail_without_origin(struct rw_restore *r, const char *hint)
+{
+    struct rw_cluster *cluster = r->client->cluster;
+    const struct rw_describe_configs_response_resource *all = NULL;
+    const struct rw_describe_configs_response_config *prefix = NULL;
+    if (!rw_cluster_refresh(cluster, NULL, 0, false, &r->client->err) && cluster->n_nodes > 0 &&
+        !rw_settings_of_broker(r->client, cluster->nodes[0].id, r->arena, &all))
+        prefix = rw_settings_find(all, "rollway.cold.prefix");
+    if (!prefix || !prefix->value.p)
+        return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, hint, NO_ORIGIN);
+    return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND, hint, NO_ORIGIN " under the prefix \"%.*s\"",
+                       prefix->value.n, prefix->value.p);
+}
+
+int rw_cold_restore_check_origin(struct rw_cli_client *client, struct rw_arena *arena,
+                                 struct rw_uuid life, const char *hint)
+{
+    struct rw_restore r = {.cli = client->cli, .client = client, .arena = arena};
+    struct lives all = {0};
+    const int status = ask_for_lives(&r, &all);
+    return status || has_origin(all, life) ? status : fail_without_origin(&r, hint);
+}
+
+/* A take-over lets the producers of a copy go on, so the state of a stranger must not do for it. */
+static int list_lives(struct rw_restore *r, struct lives *ret)
+{
+    const struct rw_cold_restore_args *args = r->args;
+    const int status = ask_for_lives(r, ret);
+    if (status || args->is_optional)
+        return status || ret->n > 0 ? status : RW_EXIT_NOT_FOUND;
+    r->lacks_origin = rw_ownership_is_copy(r->own) && !has_origin(*ret, r->own_life) &&
+                      (ret->n == 0 || (args->takes_over && !args->from));
+    if (r->lacks_origin && args->is_forced) {
+        rw_cli_note(r->cli, NO_ORIGIN ", so its topics go on from where the backup ends");
         return RW_EXIT_NOT_FOUND;
-    if (!status && ret->n == 0 && rw_ownership_is_copy(r->own))
-        return r->args->is_forced
-                   ? RW_EXIT_NOT_FOUND
-                   : rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND,
-                                 "check rollway.cold.bucket and rollway.cold.prefix; if they are "
-                                 "right, and the old cluster is gone, use --take-over --force",
-                                 "the bucket has no state of the cluster that was backed up");
-    if (!status && ret->n == 0)
+    }
+    if (r->lacks_origin)
+        return fail_without_origin(r, "check rollway.cold.bucket and rollway.cold.prefix; if that "
+                                      "cluster and its objects are gone, use --take-over --force");
+    if (ret->n == 0)
         return rw_cli_fail(r->cli, RW_EXIT_NOT_FOUND,
                            "give the brokers the rollway.cold.bucket and rollway.cold.prefix of "
                            "the lost cluster. A partition of this cluster whose replicas are all "
                            "lost needs no restore: it takes up its objects when it gets a leader",
                            "the bucket has no state of another cluster");
-    return status;
+    return RW_EXIT_OK;
 }
 
 int rw_restore_load_life(struct rw_restore *r, struct rw_uuid life)
