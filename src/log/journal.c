@@ -145,7 +145,7 @@ int64_t rw_journal_entries_cover(const struct rw_journal_entries *j, struct rw_u
 {
     const struct rw_journal_entry *e;
     int64_t from = high_watermark;
-    for (size_t i = rw_journal_entries_of(j, topic_id, partition, &e); i-- > 0;)
+    for (size_t i = rw_journal_entries_of(j, topic_id, partition, &e); e && i-- > 0;)
         if (e[i].offset < from && e[i].last_offset + 1 >= from)
             from = e[i].offset;
     return from;

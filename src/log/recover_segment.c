@@ -138,7 +138,7 @@ static bool is_damaged_not_torn(const struct pass *p)
 
 static int check_one(struct pass *p)
 {
-    const uint8_t *body;
+    const uint8_t *body = NULL;
     int rc = rw_scan_next(&p->scan);
     if (rc != 1)
         return rc == RW_E_SHORT ? RW_E_CORRUPT : rc;

@@ -109,7 +109,7 @@ static void splice_batches(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     r->code = r->splice ? RW_OK : rw_splice_begin(p->log, &r->scrub, &r->splice);
-    if (r->code) {
+    if (r->code || !r->splice) {
         rw_repair_left(r);
         return;
     }
