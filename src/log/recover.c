@@ -383,8 +383,12 @@ static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *
     int rc = log->manifest_file.is_kept ? RW_OK : rw_log_unmark_contiguous(log);
     if (log->manifest_file.is_kept)
         rw_log_note_damage(log, (struct rw_range){end, rw_max(base, active->base + 1)});
+    /* The producers are not loaded yet, so the roll must not write a snapshot of them. */
+    const int64_t snapshot_at = log->snapshot_at;
+    log->snapshot_at = rw_max(base, active->base + 1);
     if (!rc)
-        rc = rw_log_roll_at(log, rw_max(base, active->base + 1));
+        rc = rw_log_roll_at(log, log->snapshot_at);
+    log->snapshot_at = snapshot_at;
     atomic_store(&log->end, rw_log_active(log)->base);
     return rc;
 }
@@ -489,6 +493,8 @@ static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
     /* Only a log without other replicas keeps its missing first segments as damage. */
     if (log->is_replica)
         rw_log_forget_damage(log, (struct rw_range){0, args->start_offset});
+    else /* damaged offsets have been given */
+        args->synced = rw_max(args->synced, rw_ranges_end(&log->manifest.damage));
     return rc;
 }
 

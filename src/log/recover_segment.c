@@ -47,6 +47,7 @@ static void begin_damage(struct pass *p, const char *what, uint64_t at)
             rw_kv_int("segment", p->s->base), rw_kv_uint("position", at),
             rw_kv_int("offset", p->next));
     p->bad++;
+    p->s->times_trusted = true; /* retention reads its timestamps again before it believes them */
     if (p->damage.from == p->damage.below)
         p->damage = (struct rw_range){p->next, p->next + 1};
 }
@@ -214,6 +215,7 @@ int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t nex
                      .below = next_base,
                      .trust = INT64_MAX,
                      .mark = INT64_MAX,
+                     .check = true,
                      .note = true};
     int rc = walk_segment(&p, 0);
     rw_log_spill(log, s, false);

@@ -328,6 +328,8 @@ static int see_times(struct rw_log *log, struct rw_segment *s, uint64_t size, in
     struct rw_scan scan;
     int64_t newest = -1, at = -1;
     int rc;
+    if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
+        return RW_E_CORRUPT; /* the others would delete their intact batches too */
     rw_log_scan(log, s, 0, size, end, NULL, 64u << 10, &scan);
     while ((rc = rw_scan_next(&scan)) != 0) {
         if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)

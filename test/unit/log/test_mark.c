@@ -121,6 +121,22 @@ static void offsets_of_a_lost_end_are_not_given_again(void **state)
     }
 }
 
+static void a_lost_end_leaves_the_producers_before_it_known(void **state)
+{
+    (void)state;
+    struct lone l;
+    struct rw_append_info info;
+    fill(&l, 1);
+    open_log(&l, (struct rw_log_open_args){0});
+    assert_int_equal(log_test_produce(&l.t, 7, 0, 0, 1, &info), RW_OK);
+    assert_int_equal(rw_log_flush_now(l.t.log, NULL), RW_OK);
+    log_test_close(&l.t, false);
+    open_log(&l, (struct rw_log_open_args){.recovery_point = END + 5, .synced = END + 5});
+    assert_int_equal(log_test_produce(&l.t, 7, 0, 0, 1, &info), RW_OK);
+    assert_int_equal(info.first_offset, END);
+    log_test_deinit(&l.t);
+}
+
 static int give_up_damage(struct lone *l)
 {
     struct rw_scrub scrub = {0};
@@ -221,6 +237,7 @@ int main(void)
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
+        cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),
         cmocka_unit_test(giving_up_loses_nothing_else_wherever_the_power_fails),
         cmocka_unit_test(a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fails),
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),

@@ -18,6 +18,7 @@ enum {
     LENGTH_AT = 8,
     EPOCH_AT = 12,
     LAST_OFFSET_DELTA_AT = 23,
+    MAX_TIMESTAMP_AT = 35,
     PRODUCER_ID_AT = 43
 };
 
@@ -238,6 +239,26 @@ static void producers_are_not_read_from_a_damaged_batch_in_silence(void **state)
     assert_false(rw_log_is_damaged(r.t.log));
     assert_int_equal(rw_log_truncate(r.t.log, (PER_SEGMENT + 2) * r.stride), RW_OK);
     assert_true(rw_log_is_damaged(r.t.log));
+    log_test_deinit(&r.t);
+}
+
+static void a_damaged_timestamp_makes_no_segment_old(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_path index;
+    int deleted = 0;
+    fill(&r, RECORDS);
+    log_test_close(&r.t, true);
+    assert_int_equal(rw_path_of(&index, r.t.dir, 0, RW_SUFFIX_TIMEINDEX, NULL), RW_OK);
+    rw_sim_disk_lose(r.t.disk, index.s);
+    for (int batch = 0; batch < PER_SEGMENT; batch++)
+        flip(&r, batch, MAX_TIMESTAMP_AT + 6, 1);
+    r.t.config.retention_ms = 100;
+    open_replica(&r, true, end_of(&r));
+    rw_log_check_times(r.t.log, 1000);
+    assert_int_equal(rw_log_retain(r.t.log, 1000, end_of(&r), &deleted), RW_OK);
+    assert_int_equal(deleted, 0);
     log_test_deinit(&r.t);
 }
 
@@ -640,6 +661,7 @@ int main(void)
         cmocka_unit_test(a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_size),
         cmocka_unit_test(a_damaged_last_batch_does_not_move_the_end),
         cmocka_unit_test(producers_are_not_read_from_a_damaged_batch_in_silence),
+        cmocka_unit_test(a_damaged_timestamp_makes_no_segment_old),
         cmocka_unit_test(damage_that_an_open_passes_over_is_a_hole),
         cmocka_unit_test(a_hole_that_was_noted_outlasts_a_power_cut),
         cmocka_unit_test(a_segment_that_is_removed_or_cut_between_batches_is_missed),
