@@ -4,9 +4,10 @@
 import contextlib
 import glob
 import os
+import re
 import shutil
 
-from kit import Cluster, main, numbered, same, scenario, step, text_of, until, values
+from kit import Cluster, main, numbered, same, scenario, step, text_of, until, values, write_file
 from kit import metadata_log as log
 from kit.health import is_healthy, is_reported
 
@@ -29,11 +30,33 @@ def with_topics(**keys):
     return c
 
 
+def synced_mark(node):
+    return int(re.findall(r"\d{19}", text_of(log.folder(node) + "/quorum-state"))[0])
+
+
 def is_repaired(c):
     for topic in TOPICS:
         same([topic], values(c.read(topic)), topic)
         for node in c.voters:
             until(lambda: log.is_intact(node, topic), f"{node} has no intact {topic}")
+    is_healthy(c)
+
+
+@scenario("an epoch checkpoint that a full disk has left behind changes no batch")
+def _():
+    c = with_topics()
+    epochs = log.folder(c[1]) + "/leader-epoch-checkpoint"
+    stale = text_of(epochs)
+    for number in range(3):
+        c.kill()
+        if number == 1:
+            write_file(epochs, stale)
+            os.remove(log.folder(c[1]) + "/.rollway-manifest")
+        c.start()
+        c.create(f"later-{number}")
+        end = c.quorum()["high_watermark"]
+        until(lambda: synced_mark(c[1]) >= end, "the mark stays behind")
+    assert "corrected the damaged" not in c[1].log()
     is_healthy(c)
 
 
