@@ -24,8 +24,6 @@ static struct rw_log_verdict judge_present(const struct rw_log_facts *facts,
         return verdict(RW_LOG_IS_SHORT, "a power cut has left them only in the broker's journal");
     if (found->has_bad_batches || (found->has_bad_tail && lacks_synced))
         return verdict(RW_LOG_IS_DAMAGED, "records cannot be read");
-    if (found->has_jump && facts->closed_end > 0 && found->end > facts->closed_end)
-        return verdict(RW_LOG_IS_DAMAGED, "the end of a log that was closed is damaged");
     if (lacks_synced)
         return verdict(RW_LOG_IS_SHORT, "its newest files were cut or deleted");
     if (found->has_bad_tail)

@@ -46,7 +46,6 @@ struct rw_log_found {
     int64_t end;
     bool has_bad_batches;
     bool has_bad_tail; /* bytes behind the end that are neither batches nor zeros */
-    bool has_jump;     /* in its offsets, which no CRC covers */
     bool is_absent;    /* then only the following count */
     enum rw_log_claim claim;
     bool may_have_namesake; /* some topic was deleted */

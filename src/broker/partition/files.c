@@ -331,7 +331,7 @@ static void end_work(struct rw_job *job)
     }
     p->work.code = destroy(p);
     p->work.log = NULL;
-    if (p->work.code == RW_OK && p->damage.has_former)
+    if (p->work.code == RW_OK && p->damage.has_former && !p->files.is_kept)
         p->work.code = rw_log_remove_former(p->shard->env, p->dir, p->topic_id, 0);
     if (p->work.code == RW_OK)
         p->work.code = rw_journal_delete_saved(p);

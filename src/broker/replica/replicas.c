@@ -304,8 +304,8 @@ static void partition_moved(struct rw_partition *p)
     rw_directories_check(p->replica);
 }
 
-/* A log that failed while it began anew, as on a full disk, has nothing to lose. It is deleted,
- * and the replica starts again as a new one, which waits for room. */
+/* A log that failed while it began anew, as on a full disk, is deleted, or set aside if its records
+ * were to be kept. The replica starts again as a new one, which waits for room. */
 static void renew_failed_logs(struct rw_timer *t)
 {
     struct rw_replicas *rs = RW_CONTAINER(t, struct rw_replicas, renewal);
@@ -316,7 +316,8 @@ static void renew_failed_logs(struct rw_timer *t)
             continue;
         is_left |= !p->part.is_outside;
         if (p->part.is_outside) {
-            remove_partition(p, false);
+            remove_partition(p, p->damage.has_former ||
+                                    rw_cut_rule(p->work.cut.reason).keeps != RW_KEEPS_NOTHING);
             at--; /* another one may have moved to its place */
         }
     }

@@ -56,7 +56,6 @@ static const struct {
     {{.journal_end = 5}, {.end = 4, .has_bad_tail = true}, RW_LOG_IS_SHORT},
     {{.closed_end = 5}, {.end = 4}, RW_LOG_IS_SHORT},
     {{.closed_end = 5}, {.end = 6}, RW_LOG_IS_WHOLE},
-    {{.closed_end = 5}, {.end = 6, .has_jump = true}, RW_LOG_IS_DAMAGED},
     {{.summary_end = 5}, {.end = 4}, RW_LOG_IS_WHOLE},
     {{.recovery_point = -1, .high_watermark = 5}, {.end = 4}, RW_LOG_IS_WHOLE},
     {{.recovery_point = -1, .high_watermark = 5, .is_stopped = true}, {.end = 4}, RW_LOG_IS_SHORT},
