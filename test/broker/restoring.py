@@ -115,6 +115,7 @@ def _():
     whole = Broker(*FEW, data=here("whole"))
     same([26, 5, 6], [whole.write(t, ["new"], key="k") for t in ("t", "unwritten", "keyed")])
     same(numbered("r", 20) + ["new"], values(whole.read("t")))
+    same(("NONE", 0, -1), whole.offset("unwritten", 0, -2), "a start that no epoch has written")
     said = whole.rollway("cluster", "backup", "backup", status=8)
     assert "keyed-0 was restored" in said and "unwritten-0 went up to" in said, said
 

@@ -54,12 +54,13 @@ static int32_t epoch_at(const struct rw_partition *p, int64_t offset)
     if (!p->log)
         return p->summary.start_epoch;
     int32_t epoch = rw_log_latest_epoch(p->log);
-    while (epoch > 0) {
+    for (int64_t start = INT64_MAX, end; epoch > 0; start = end) {
         int32_t before;
-        int64_t end;
         rw_log_epoch_end(p->log, epoch - 1, &before, &end);
         if (before < 0 || offset >= end)
             break;
+        if (end == start) /* below the first epoch, which may be in the millions */
+            return -1;
         epoch = before;
     }
     return epoch;

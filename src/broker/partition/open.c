@@ -60,8 +60,10 @@ static int check_files(const struct rw_partition *p)
     struct rw_stat st;
     if (p->summary.end == 0)
         return RW_OK;
-    int rc = traces->log_id ? rw_segment_stat(env, p->dir, traces->base, &st)
-                            : env->vfs->ops->stat(env->vfs, p->dir, &st);
+    /* The open that has found a replica short may have replaced that segment. */
+    int rc = traces->log_id && !(p->part.offline && p->found.has_replicas)
+                 ? rw_segment_stat(env, p->dir, traces->base, &st)
+                 : env->vfs->ops->stat(env->vfs, p->dir, &st);
     const struct rw_log_facts facts = {.summary_end = p->summary.end};
     const struct rw_log_found found = {.is_absent = rc == RW_E_NOT_FOUND, .claim = RW_CLAIM_HERE};
     if (rw_log_judge(&facts, &found).kind != RW_LOG_IS_MISSING)

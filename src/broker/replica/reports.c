@@ -144,7 +144,10 @@ static int32_t list_epochs(const struct rw_partition *p,
         n++;
         if (end == p->part.high_watermark)
             break;
+        const int64_t later_end = end;
         rw_log_epoch_end(p->log, epoch - 1, &epoch, &end);
+        if (end == later_end && n > 1) /* below the first epoch, which may be in the millions */
+            break;
     }
     return n;
 }
