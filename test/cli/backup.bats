@@ -496,7 +496,7 @@ open(sys.argv[2], 'w').write(text + 'checksum %08x\n' % segment.crc32c(text.enco
     timeout 60 sh -c 'until grep -qs "^lost 0 1" broker/data/replication-*; do sleep 0.05; done'
     rw_broker_stop KILL || [ $? -eq 137 ]
     run ! grep -qs "^lost" broker/data/recovery-point-offset-checkpoint
-    rm -r broker/data/lost-0
+    rm -rf broker/data/{lost-0,rollway-partition-summaries}
     fails 8 "lost-0 is missing, and its topic still exists" log backup broker/data saved
 }
 

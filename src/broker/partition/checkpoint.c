@@ -16,6 +16,8 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/store.h"
 
+enum { SUMMARIES = 1 << RW_CHECKPOINTS }; /* among what is wanted: without the recovery points */
+
 struct rw_checkpointer {
     struct rw_shard *home;
     struct rw_timer timer;
@@ -158,7 +160,7 @@ int rw_checkpoint_write(struct rw_broker *b, const struct rw_checkpoint_set *set
                     rw_kv_code("error", rc));
         first = first ? first : rc;
     }
-    if (!(wanted & 1u << RW_CHECKPOINT_RECOVERY_POINT))
+    if (!(wanted & (SUMMARIES | 1u << RW_CHECKPOINT_RECOVERY_POINT)))
         return first;
     int rc =
         rw_summaries_write(b->env, rw_log_dir_path(store->dir), set->summaries, set->summaries_n);
@@ -262,7 +264,7 @@ static void tour_end(struct rw_shard *self, struct rw_msg *m)
      */
     const uint64_t written = sum_up_written(&c->set);
     if (written != c->written)
-        c->wanted |= 1U << (unsigned)RW_CHECKPOINT_RECOVERY_POINT;
+        c->wanted |= SUMMARIES;
     c->written = written;
     c->job = (struct rw_job){.work = write_work, .done = write_done};
     rw_shard_submit(self, RW_JOB_BACKGROUND, &c->job);
