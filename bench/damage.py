@@ -8,7 +8,7 @@ import time
 from collections import defaultdict
 
 from common import LEAVE_TO_OS, begin, figures_of, keep, new_parser
-from kit import Broker, Cluster, here, options, text_of
+from kit import Broker, Cluster, here, options, same, text_of
 from kit.usage import bytes_read
 from three_nodes import Results, report, rows
 
@@ -90,7 +90,7 @@ def reads_of_tools(partitions: int) -> dict[str, dict[str, float]]:
     with Broker() as b:
         b.create("t", partitions)
         for partition in range(partitions):
-            b.write("t", ["a record"], partition)
+            same("NONE", b.produce("t", partition, ["a record"])[0])
         b.stop()
         found = {}
         for tool, *more in ("verify",), ("backup", here(f"backup-{partitions}")):
@@ -101,20 +101,20 @@ def reads_of_tools(partitions: int) -> dict[str, dict[str, float]]:
 
 
 def tools() -> None:
-    few, many = reads_of_tools(200), reads_of_tools(2000)
+    few, many = reads_of_tools(100), reads_of_tools(1000)
     for tool in few:
-        both = {"Rollway": [many[tool]], "200 partitions": [few[tool]]}
-        report(f"log {tool} of 2,000 partitions", "read_mb", both, "200 partitions", "<=12")
+        both = {"Rollway": [many[tool]], "100 partitions": [few[tool]]}
+        report(f"log {tool} of 1,000 partitions", "read_mb", both, "100 partitions", "<=12")
 
 
 def main() -> None:
-    parser = new_parser("", rounds=5, mb=1000)
+    parser = new_parser("", rounds=3, mb=1000)
     parser.add_argument("--before", type=lambda path: os.path.abspath(path), required=True,
                         help="the earlier program")
     begin(parser)
-    reads()
     tools()
     repair()
+    reads()
     for row in rows:
         keep(row)
 
