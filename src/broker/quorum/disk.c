@@ -74,7 +74,8 @@ static void report_written(struct rw_quorum *q, int rc, const struct rw_raft_ent
                 rw_kv_code("error", rc));
     else if (q->shard)
         rw_flusher_request(&q->flusher);
-    q->work.code = rc;
+    if (!q->work.is_running) /* one that nobody awaits may be storing quorum-state */
+        q->work.code = rc;
     rw_quorum_step(
         q, (struct rw_raft_event){RW_RAFT_WRITTEN, .entries = entries, .n_entries = rc ? 0 : n});
 }
@@ -186,11 +187,11 @@ static void work_on_disk(struct rw_job *job)
 {
     struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, work.job);
     struct rw_quorum_work *w = &q->work;
-    const struct rw_raft_mark id = q->raft.download.snapshot;
     if (w->kind == RW_RAFT_SAVE) {
         w->code = rw_quorum_state_write(q->broker->env, q->store.dir, &w->state);
         return;
     }
+    const struct rw_raft_mark id = q->raft.download.snapshot; /* the machine waits for this job */
     w->code = lower_mark(q, w->kind == RW_RAFT_CUT ? w->state.synced : (struct rw_raft_mark){0});
     if (w->code == RW_OK && w->kind == RW_RAFT_CUT)
         w->code = rw_metalog_cut(&q->store, w->offset, &w->batches);
