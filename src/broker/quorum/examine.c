@@ -11,6 +11,7 @@
  *   a quorum-state without a mark             the same, since a wrong guess here loses nothing
  */
 #include <stdlib.h>
+#include "base/bytes.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/quorum/metalog.h"
@@ -27,6 +28,7 @@ struct walk {
     struct rw_remains *remains;
     int64_t *bases; /* of the segments */
     size_t n_bases, cap_bases;
+    int64_t known_end; /* a batch of the segment that is being read ends there */
 };
 
 /* Past the page cache, which may hide what has happened to the disk. */
@@ -114,16 +116,33 @@ static int see_name(void *arg, const char *name)
     return RW_OK;
 }
 
-/* The position of the first intact batch behind `at` that starts above `base`, or the end. No
- * checksum covers an offset, so a batch that starts elsewhere than expected is not believed. */
-static size_t skip_damage(const struct rw_buf *bytes, size_t at, int64_t base,
+/* No checksum covers an offset, and a wrong one would hide all batches up to it. So behind damage
+ * the next header must confirm it, or what is known of the segment's end. */
+static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_t at,
+                         const struct rw_batch *b)
+{
+    const int64_t end = rw_batch_last_offset(b) + 1;
+    const size_t next = at + rw_batch_size(b);
+    return end == w->known_end ||
+           (bytes->n - next >= sizeof(uint64_t) && rw_load_be64(bytes->p + next) == (uint64_t)end);
+}
+
+/* The position of the first intact batch behind the damaged one at `at`, or the end. One that
+ * starts where the damaged headers say needs no other confirmation. */
+static size_t skip_damage(const struct walk *w, const struct rw_buf *bytes, size_t at, int64_t base,
                           struct rw_batch *ret_batch)
 {
-    for (at++; at < bytes->n; at++)
-        if (rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
-            ret_batch->base_offset > base)
-            break;
-    return at;
+    enum { LAST_OFFSET_DELTA_AT = 23 };
+    int64_t expected = base;
+    for (const size_t first = at; bytes->n - at >= RW_BATCH_HEADER_SIZE; at++) {
+        if (at > first && rw_batch_check(bytes->p + at, bytes->n - at, ret_batch) == RW_OK &&
+            ret_batch->base_offset > base &&
+            (ret_batch->base_offset == expected || is_confirmed(w, bytes, at, ret_batch)))
+            return at;
+        if (at == first || rw_load_be64(bytes->p + at) == (uint64_t)expected)
+            expected += (int64_t)rw_load_be32(bytes->p + at + LAST_OFFSET_DELTA_AT) + 1;
+    }
+    return bytes->n;
 }
 
 static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes)
@@ -135,7 +154,7 @@ static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes
         rc = load_file(w->env, path.s, bytes);
     for (size_t at = 0; rc == RW_OK && at < bytes->n; at += rw_batch_size(&b)) {
         if (!has_batch(w, bytes, at, base, &b))
-            at = skip_damage(bytes, at, base, &b);
+            at = skip_damage(w, bytes, at, base, &b);
         if (at == bytes->n)
             break;
         rc = rw_remains_add(w->remains, bytes->p + at, &b);
@@ -144,7 +163,7 @@ static int read_segment(const struct walk *w, int64_t base, struct rw_buf *bytes
     return rc;
 }
 
-static int read_segments(struct walk *w)
+static int read_segments(struct walk *w, int64_t synced)
 {
     struct rw_buf bytes = {0};
     int rc = w->env->vfs->ops->list(w->env->vfs, w->dir.s, see_name, w);
@@ -152,8 +171,10 @@ static int read_segments(struct walk *w)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     qsort(w->bases, w->n_bases, sizeof(*w->bases), rw_order_int64);
     rw_remains_witness(w->remains, (struct rw_raft_mark){w->bases[0], -1});
-    for (size_t i = 0; i < w->n_bases && rc == RW_OK; i++)
+    for (size_t i = 0; i < w->n_bases && rc == RW_OK; i++) {
+        w->known_end = i + 1 < w->n_bases ? w->bases[i + 1] : synced;
         rc = read_segment(w, w->bases[i], &bytes);
+    }
     rw_buf_deinit(&bytes);
     return rc;
 }
@@ -201,7 +222,7 @@ int rw_stored_log_examine(const struct rw_env *env, const char *root, struct rw_
     if (rc == RW_OK)
         rc = read_snapshot(&w);
     if (rc == RW_OK)
-        rc = read_segments(&w);
+        rc = read_segments(&w, state->synced.end);
     rw_free(w.bases);
     rw_remains_witness(ret_remains, state->synced);
     rw_remains_witness(ret_remains, (struct rw_raft_mark){state->committed, -1});

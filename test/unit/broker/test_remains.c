@@ -148,6 +148,21 @@ static void each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it(void
     rw_sim_env_deinit(&sim);
 }
 
+static void a_wrong_offset_behind_damage_hides_no_other_batch(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 7, 0x40), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_true(damaged.n == 1 && damaged.rows[0].base == 2);
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
 static void no_wrong_bit_of_the_state_gives_a_wrong_value(void **state)
 {
     const struct rw_quorum_state written = {.leader_id = -1, .leader_epoch = 7, .committed = 2};
@@ -199,6 +214,7 @@ int main(void)
         cmocka_unit_test(gaps_are_filled_only_from_the_same_history),
         cmocka_unit_test(only_a_whole_log_that_is_as_new_takes_the_place),
         cmocka_unit_test(each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it),
+        cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
     };
