@@ -52,7 +52,7 @@ static int see_file(void *arg, const char *name)
     return RW_OK;
 }
 
-/* Damage above the mark cannot be told from a torn write. A node that runs has yet to sync its
+/* Damage above the mark cannot be told from a torn write. A node that runs may have yet to sync its
  * mark, but not the committed offset beside it, unless it is writing that just now. */
 static int64_t lasting_mark(const struct rw_sim_node *n)
 {
@@ -63,7 +63,10 @@ static int64_t lasting_mark(const struct rw_sim_node *n)
         return 0;
     if (!n->process.is_alive)
         return state.synced.end;
-    return zero && !zero->broker->controller->quorum.work.is_running ? state.committed : 0;
+    const struct rw_quorum *q = zero ? &zero->broker->controller->quorum : NULL;
+    if (!q || q->work.is_running || q->is_state_due)
+        return 0;
+    return q->mark.is_running ? state.committed : state.synced.end;
 }
 
 static void damage_one_batch(struct rw_sim_node *n)

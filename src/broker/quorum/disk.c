@@ -155,11 +155,42 @@ static void write_control(struct rw_quorum *q, const struct rw_raft_action *a)
 
 /* ---- the synced mark ---- */
 
-/* The job that writes the whole file says what is wrong with it. */
+static void sync_mark_soon(struct rw_quorum *q);
+
+/* On a worker. */
+static void sync_mark(struct rw_job *job)
+{
+    struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, mark.job);
+    q->mark.code = rw_quorum_state_sync(q->broker->env, q->store.dir);
+}
+
+/* After a failure the file is written anew, by a job that says what is wrong with it. */
+static void mark_synced(struct rw_job *job)
+{
+    struct rw_quorum *q = RW_CONTAINER(job, struct rw_quorum, mark.job);
+    q->mark.is_running = false;
+    q->is_state_due |= q->mark.code != RW_OK;
+    if (q->mark.is_due)
+        sync_mark_soon(q);
+    rw_quorum_run(q);
+}
+
+/* No answer waits for it, since that would double the time of each change. */
+static void sync_mark_soon(struct rw_quorum *q)
+{
+    q->mark.is_due = q->mark.is_running;
+    if (q->mark.is_running || !q->shard)
+        return;
+    q->mark.is_running = true;
+    q->mark.job = (struct rw_job){.work = sync_mark, .done = mark_synced};
+    rw_shard_submit(q->shard, RW_JOB_BACKGROUND, &q->mark.job);
+}
+
 static void store_mark(struct rw_quorum *q)
 {
-    if (rw_quorum_state_mark(q->broker->env, q->store.dir, q->state.synced, false) &&
-        !(q->work.is_running && q->work.kind == RW_RAFT_SAVE))
+    if (rw_quorum_state_mark(q->broker->env, q->store.dir, q->state.synced, false) == RW_OK)
+        sync_mark_soon(q);
+    else if (!(q->work.is_running && q->work.kind == RW_RAFT_SAVE))
         q->is_state_due = true;
 }
 

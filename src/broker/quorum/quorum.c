@@ -370,5 +370,5 @@ bool rw_quorum_is_at_rest(const struct rw_quorum *q)
 bool rw_quorum_is_idle(const struct rw_quorum *q)
 {
     return rw_flusher_idle(&q->flusher) && !q->work.is_running && !q->scrub.is_running &&
-           !q->is_nudged;
+           !q->mark.is_running && !q->is_nudged;
 }

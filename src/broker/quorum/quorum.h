@@ -83,7 +83,13 @@ struct rw_quorum {
     int64_t store_commit_us; /* not before then again */
     bool is_nudged, is_tick_due, is_resign_due, is_pin_due, is_state_due, ends_waits, is_stopping;
 
+    /* disk.c */
     struct rw_quorum_work work;
+    struct {
+        struct rw_job job;
+        bool is_running, is_due;
+        int code;
+    } mark; /* the sync of the synced mark */
     struct rw_buf download;
 
     /* calls.c */

@@ -20,14 +20,14 @@ enum {
     OFFSET_AT = sizeof(HEAD_START) - 1,
     EPOCH_AT = OFFSET_AT + 19 + 1,
     CRC_AT = EPOCH_AT + 10 + 1,
-    HEAD_BYTES = CRC_AT + 8 + 2
+    HEAD_BYTES = CRC_AT + 8 + 2,
+    HEAD_ROOM = 2 * HEAD_BYTES /* for numbers that are longer than they can be */
 };
 
 /* The checksum covers all other bytes of the file. */
-static void format_head(struct rw_raft_mark synced, const struct rw_buf *text,
-                        char head[2 * HEAD_BYTES])
+static void format_head(struct rw_raft_mark synced, const struct rw_buf *text, char head[HEAD_ROOM])
 {
-    (void)snprintf(head, 2 * HEAD_BYTES, HEAD_START "%019" PRId64 " %010" PRId32 " ", synced.end,
+    (void)snprintf(head, HEAD_ROOM, HEAD_START "%019" PRId64 " %010" PRId32 " ", synced.end,
                    synced.epoch);
     const uint32_t crc =
         rw_crc32c(rw_crc32c(0, head, CRC_AT), text->p + HEAD_BYTES, text->n - HEAD_BYTES);
@@ -38,7 +38,7 @@ static void format_head(struct rw_raft_mark synced, const struct rw_buf *text,
 static int read_head(struct rw_buf *text, struct rw_raft_mark *ret_synced)
 {
     const char *line = rw_buf_cstr(text);
-    char head[2 * HEAD_BYTES];
+    char head[HEAD_ROOM];
     if (strncmp(line, HEAD_START, OFFSET_AT) != 0)
         return RW_E_NOT_FOUND;
     if (text->n < HEAD_BYTES)
@@ -180,7 +180,7 @@ int rw_quorum_state_mark(const struct rw_env *env, const char *dir, struct rw_ra
     struct rw_file *file = NULL;
     struct rw_raft_mark before;
     struct rw_path path;
-    char head[2 * HEAD_BYTES];
+    char head[HEAD_ROOM];
     int rc = rw_buf_reserve(&text, FILE_BYTES_MAX + 1) ? rw_path_join(&path, dir, NAME, NULL)
                                                        : (int)RW_E_NOMEM;
     if (rc == RW_OK)
@@ -200,12 +200,25 @@ int rw_quorum_state_mark(const struct rw_env *env, const char *dir, struct rw_ra
     return rc;
 }
 
+int rw_quorum_state_sync(const struct rw_env *env, const char *dir)
+{
+    struct rw_file *file = NULL;
+    struct rw_path path;
+    int rc = rw_path_join(&path, dir, NAME, NULL);
+    if (rc == RW_OK)
+        rc = rw_vfs_open(env->vfs, path.s, RW_OPEN_WRITE, &file);
+    if (rc == RW_OK)
+        rc = file->ops->sync_data(file);
+    rw_file_close(file);
+    return rc;
+}
+
 int rw_quorum_state_write(const struct rw_env *env, const char *dir,
                           const struct rw_quorum_state *state)
 {
     struct rw_buf text = {0};
     struct rw_path path;
-    char directory[RW_UUID_TEXT_SIZE], head[2 * HEAD_BYTES];
+    char directory[RW_UUID_TEXT_SIZE], head[HEAD_ROOM];
     rw_uuid_format(state->vote.directory, directory);
     rw_buf_printf(&text, "%*s\"leaderId\":%d,\"leaderEpoch\":%d,\"votedId\":%d,", HEAD_BYTES, "",
                   state->leader_id, state->leader_epoch, state->vote.id);

@@ -45,3 +45,5 @@ RW_MUST int rw_quorum_state_write(const struct rw_env *env, const char *dir,
  * earlier mark back. RW_E_NOT_FOUND: there is no intact file with a mark. */
 RW_MUST int rw_quorum_state_mark(const struct rw_env *env, const char *dir,
                                  struct rw_raft_mark synced, bool is_durable);
+/* Makes a mark durable that was not. */
+RW_MUST int rw_quorum_state_sync(const struct rw_env *env, const char *dir);
