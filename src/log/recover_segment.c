@@ -38,6 +38,7 @@ struct pass {
     uint64_t good; /* end of the last good batch */
     uint64_t bad;  /* batches or stretches that are damaged and kept */
     struct rw_range damage; /* since the last intact batch; empty: there is none */
+    bool is_next_sure;      /* the damaged batch before has a record for each of its offsets */
     bool lost;              /* the rest of the file can not be read, and is kept */
 };
 
@@ -47,6 +48,7 @@ static void begin_damage(struct pass *p, const char *what, uint64_t at)
             rw_kv_int("segment", p->s->base), rw_kv_uint("position", at),
             rw_kv_int("offset", p->next));
     p->bad++;
+    p->is_next_sure = false;
     p->s->times_trusted = true; /* retention reads its timestamps again before it believes them */
     if (p->damage.from == p->damage.below)
         p->damage = (struct rw_range){p->next, p->next + 1};
@@ -119,12 +121,15 @@ static bool has_unsynced_epoch(const struct pass *p)
 static bool follows_unknown_gap(const struct pass *p)
 {
     const struct rw_batch *b = &p->scan.batch;
-    if (!p->note || p->below < INT64_MAX || b->base_offset == p->next ||
-        rw_batch_last_offset(b) < rw_max(p->trust, p->log->manifest.gaps_below))
+    const int64_t last = rw_batch_last_offset(b), gaps_below = p->log->manifest.gaps_below;
+    if (!p->note || p->below < INT64_MAX || b->base_offset == p->next || last < p->trust)
         return false;
+    if (p->damage.from == p->damage.below)
+        return last >= gaps_below;
     /* Damage explains a gap, but not its size. */
-    return p->damage.from == p->damage.below ||
-           (!p->log->contiguous && b->base_offset > p->mark && !rw_scan_is_continued(&p->scan));
+    const bool is_known = last < p->mark || (last < gaps_below && gaps_below < INT64_MAX) ||
+                          (b->base_offset <= p->mark && !p->is_next_sure);
+    return !is_known && !p->log->contiguous && !rw_scan_is_continued(&p->scan);
 }
 
 /* Its header is in order, so the chain goes on behind it. But one that claims to reach past the
@@ -156,6 +161,7 @@ static int check_one(struct pass *p)
     }
     if (is_damaged) {
         begin_damage(p, "a batch is damaged (CRC); it is kept", p->scan.at);
+        p->is_next_sure = b->records_count - 1 == b->last_offset_delta;
         return 1;
     }
     if (rc == RW_OK && follows_unknown_gap(p))

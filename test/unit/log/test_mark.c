@@ -3,6 +3,7 @@
 #include "log_test.h"
 
 #include "log/checked.h"
+#include "log/checkpoint.h"
 #include "log/damage.h"
 #include "log/path.h"
 #include "log/reopen.h"
@@ -93,6 +94,23 @@ static void so_does_one_above_every_witness_that_no_crash_can_have_left(void **s
     open_log(&l, (struct rw_log_open_args){0});
     assert_only_damage(&l, 2);
     log_test_deinit(&l.t);
+}
+
+static void a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log(void **state)
+{
+    (void)state;
+    struct lone l;
+    for (unsigned bit = 0; bit < 8; bit++) {
+        fill(&l, 1);
+        l.t.config.cleanup_compact = true;
+        flip(&l, BATCHES - 2, VALUE_AT);
+        const uint64_t at = (BATCHES - 1) * l.batch_bytes + 7;
+        assert_int_equal(rw_sim_disk_rot(l.t.disk, l.segment.s, at, (uint8_t)(1U << bit)), RW_OK);
+        assert_int_equal(rw_file_remove_in(&l.t.env, l.t.dir, RW_MANIFEST_NAME), RW_OK);
+        open_log(&l, (struct rw_log_open_args){.committed = END});
+        assert_int_equal(rw_log_end(l.t.log), END);
+        log_test_deinit(&l.t);
+    }
 }
 
 static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
@@ -235,6 +253,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
+        cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
         cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),
