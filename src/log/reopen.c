@@ -1,6 +1,9 @@
 /* See reopen.h. */
 #include "log/reopen.h"
 
+#include "base/bytes.h"
+#include "log/checkpoint.h"
+#include "log/damage.h"
 #include "log/splice.h"
 #include "log/state.h"
 
@@ -33,6 +36,32 @@ int rw_log_mend(struct rw_log **log, const struct rw_splice *splice)
         rc = open_in_place_of(log, args);
     return rc ? rw_log_fail(*log, rc, "opening it again after a repair", args.recovery_point)
               : rw_log_flush_now(*log, NULL);
+}
+
+int64_t rw_log_base_before(struct rw_log *log, int64_t offset)
+{
+    return log->segments[rw_log_segment_at(log, offset - 1)]->base;
+}
+
+int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
+{
+    struct rw_range range = {(int64_t)rw_load_be64(batches.p), 0};
+    struct rw_path path;
+    struct rw_batch b;
+    for (size_t at = 0; at < batches.n; at += rw_batch_size(&b)) {
+        if (rw_batch_decode(batches.p + at, batches.n - at, &b) || !rw_log_epoch_is_true(*log, &b))
+            return RW_E_RANGE;
+        range.below = rw_batch_last_offset(&b) + 1;
+    }
+    if (rw_log_base_before(*log, range.below + 1) != range.below)
+        return RW_E_RANGE;
+    int rc = rw_path_of(&path, (*log)->dir, range.from, RW_SUFFIX_LOG, NULL);
+    if (!rc)
+        rc = rw_file_replace((*log)->env, path.s, batches.p, batches.n, true);
+    if (rc)
+        return rc;
+    rw_log_forget_damage(*log, range);
+    return rw_log_mend(log, NULL);
 }
 
 /* ---- the former copy ---- */

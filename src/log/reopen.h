@@ -13,6 +13,11 @@ struct rw_splice;
 
 /* Installs the splice, which may be NULL, and reads again what was read past damage. */
 RW_MUST int rw_log_mend(struct rw_log **log, const struct rw_splice *splice);
+/* Of the last segment that begins below the offset, or else of the first. */
+int64_t rw_log_base_before(struct rw_log *log, int64_t offset);
+/* Makes a segment of intact batches that lie in damage. RW_E_RANGE: they do not end where another
+ * segment begins, or are not of this log's leader epochs. */
+RW_MUST int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches);
 
 /* rw_log_reset(), but the log becomes the former copy, unless there is one already. */
 RW_MUST int rw_log_reset_aside(struct rw_log **log, int64_t offset);

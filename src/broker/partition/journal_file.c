@@ -3,7 +3,10 @@
 
 #include <stdatomic.h>
 #include "base/mem.h"
+#include "base/order.h"
+#include "log/damage.h"
 #include "log/journal.h"
+#include "log/reopen.h"
 
 enum { READ_BYTES = 256 << 10, ZEROS_MIN = 4 << 10, ZEROS_MAX = 256 << 10 };
 
@@ -300,6 +303,42 @@ int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_l
     if (rw_log_end(log) > old_end)
         rw_diag(r->entries.env->diag, RW_INFO, "partition", "records restored from the journal",
                 rw_kv_str("dir", rw_log_dir(log)), rw_kv_int("records", rw_log_end(log) - old_end));
+    return rc;
+}
+
+/* Adds the entries that lie at the end of this damage as a segment, if one begins behind it. */
+static int fill_segment_end(struct rw_log **log, struct rw_range damage,
+                            const struct rw_journal_entry *first, size_t n)
+{
+    struct rw_buf batches = {0};
+    int64_t from = damage.below;
+    const int64_t least = rw_max(damage.from, rw_log_base_before(*log, damage.below) + 1);
+    for (size_t i = n; i-- > 0;)
+        if (first[i].last_offset + 1 == from && first[i].offset >= least)
+            from = first[i].offset;
+    for (size_t i = 0; i < n && from < damage.below; i++) {
+        if (first[i].offset != from)
+            continue;
+        rw_buf_add(&batches, first[i].batch, first[i].n);
+        from = first[i].last_offset + 1;
+    }
+    int rc = batches.failed ? RW_E_NOMEM : RW_OK;
+    if (rc == RW_OK && batches.n > 0)
+        rc = rw_log_insert_segment(log, rw_slice(batches.p, batches.n));
+    rw_buf_deinit(&batches);
+    return rc == RW_E_RANGE ? RW_OK : rc;
+}
+
+int rw_journal_recovery_fill(const struct rw_journal_recovery *r, struct rw_log **log,
+                             int32_t partition)
+{
+    const struct rw_journal_entry *first;
+    const size_t n = rw_journal_entries_of(&r->entries, rw_log_topic_id(*log), partition, &first);
+    struct rw_ranges damage;
+    int rc = RW_OK;
+    rw_log_damage(*log, &damage);
+    for (size_t i = 0; rc == RW_OK && i < damage.n; i++)
+        rc = fill_segment_end(log, damage.at[i], first, n);
     return rc;
 }
 

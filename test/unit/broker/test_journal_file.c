@@ -147,6 +147,38 @@ static void a_log_that_went_on_without_the_journal_is_left_alone(void **state)
     world_deinit(&w);
 }
 
+static void batches_behind_damage_at_the_end_of_a_segment_come_back(void **state)
+{
+    struct rw_journal_recovery *r;
+    struct rw_log_config config;
+    struct rw_log_range range;
+    struct world w;
+    int64_t next_base = 0;
+    (void)state;
+    world_init(&w);
+    assert_true(write_round(&w) && write_round(&w) && drain_journal(&w));
+    while (rw_log_segments(w.logs[0]) == 1)
+        assert_true(write_round(&w));
+    (void)rw_log_segment_file(w.logs[0], 1, &next_base);
+    close_files(&w);
+    rw_sim_disk_shorten(w.sim.disk, "/data/t-0/00000000000000000000.log", 100);
+    rw_log_config_init(&config);
+    const struct rw_log_open_args args = {.topic_id = topic_id, .resumes = true, .synced = 2};
+    w.logs[1] = NULL;
+    assert_int_equal(rw_log_open(&w.sim.env, "/data/t-0", &config, &args, &w.logs[0]), RW_OK);
+    assert_int_equal(rw_journal_recovery_load(&w.sim.env, "/data", 1, &r), RW_OK);
+    assert_int_equal(rw_journal_recovery_fill(r, &w.logs[0], 0), RW_OK);
+    assert_true(next_base > 2);
+    for (int64_t offset = 0; offset <= next_base; offset++) {
+        const int rc = rw_log_read(w.logs[0], offset, INT64_MAX, 1, true, &range);
+        assert_int_equal(rc, offset == 1 ? RW_E_CORRUPT : RW_OK);
+        if (rc == RW_OK)
+            rw_log_range_release(&range);
+    }
+    rw_journal_recovery_free(r);
+    world_deinit(&w);
+}
+
 static bool has_entries(struct world *w, int32_t partition)
 {
     struct rw_journal_recovery *r;
@@ -239,6 +271,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_at_any_step_loses_nothing_acknowledged),
         cmocka_unit_test(a_log_that_went_on_without_the_journal_is_left_alone),
+        cmocka_unit_test(batches_behind_damage_at_the_end_of_a_segment_come_back),
         cmocka_unit_test(a_recycled_file_has_no_entries_but_those_that_were_collected_stay),
         cmocka_unit_test(files_stay_until_every_claim_is_released),
         cmocka_unit_test(a_partition_is_in_the_files_until_they_are_gone),
