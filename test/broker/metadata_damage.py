@@ -83,6 +83,7 @@ def _():
         with with_topics(*[SNAPSHOTS] * (damage is remove_the_snapshot)) as b:
             b.stop(signal.SIGTERM if damage is remove_the_snapshot else signal.SIGKILL)
             damage(b)
+            b.rollway("log", "verify", b.data, status=8)
             assert "cluster quorum recover" in b.try_start().stderr, "it is not refused"
             if damage is not cut:
                 done = b.try_rollway("cluster", "quorum", "recover", "--yes", b.data)
@@ -92,6 +93,17 @@ def _():
             has_all_records(b)
             same("-1", b.configs("billing")["retention.ms"], "the retention")
             same(1, b.write("billing", ["next"], 1), "the next offset")
+
+
+@scenario("log verify misses the newest changes of the metadata, also after a kill")
+def _():
+    b = with_topics()
+    (segment,) = b.segments("__cluster_metadata")
+    with open(segment, "rb") as f:
+        first_batch = 12 + int.from_bytes(f.read(12)[8:], "big")
+    b.stop(signal.SIGKILL)
+    os.truncate(segment, first_batch)
+    assert "INCOMPLETE" in b.try_rollway("log", "verify", b.data).stdout
 
 
 @scenario("a wrong bit in the snapshot is corrected too")

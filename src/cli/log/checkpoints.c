@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/order.h"
+#include "broker/quorum/state_file.h"
 #include "cli/log/common.h"
 #include "lib/lib.h"
 #include "log/checkpoint.h"
@@ -33,6 +34,13 @@ int rw_log_beside_find(const char *dir, struct rw_log_beside *ret)
     return RW_OK;
 }
 
+/* 0: not known. A controller says what is wrong with the file when it starts. */
+static int64_t metadata_mark(const char *dir)
+{
+    struct rw_quorum_state state;
+    return rw_quorum_state_read(rw_os_env(), dir, -1, &state) ? 0 : state.synced.end;
+}
+
 int rw_log_beside_read(struct rw_log_home *home, const char *dir, struct rw_log_beside *ret)
 {
     struct rw_log_home once = {0};
@@ -49,6 +57,8 @@ int rw_log_beside_read(struct rw_log_home *home, const char *dir, struct rw_log_
     rw_log_home_deinit(&once);
     if (rc)
         return rc;
+    if (ret->partition && strcmp(ret->name, RW_METADATA_LOG_NAME) == 0)
+        ret->facts.closed_end = rw_max(ret->facts.closed_end, metadata_mark(ret->real.s));
     ret->start = rw_max(ret->facts.start, 0);
     ret->recovery = rw_log_synced_end(&ret->facts);
     return RW_OK;
