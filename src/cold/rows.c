@@ -1,6 +1,7 @@
 /* See rows.h. */
 #include "cold/rows.h"
 
+#include "base/assert.h"
 #include "base/bisect.h"
 #include "base/bytes.h"
 #include "base/crc32c.h"
@@ -114,6 +115,7 @@ static struct rw_cold_rows *rows_new(size_t needed, int64_t floor)
 
 static void add_row(struct rw_cold_rows *rows, const struct rw_cold_row *row)
 {
+    RW_ASSERT(rows->at);
     struct rw_cold_row *last = rows->n ? &rows->at[rows->n - 1] : NULL;
     if (last && last->to == row->from && has_same_object(last, row)) {
         last->to = row->to;

@@ -82,7 +82,7 @@ static int take_prefix(const char *given, struct rw_s3_place *p, struct rw_err *
 
 static bool is_address(struct rw_str name)
 {
-    return name.p[0] == '[' || strspn(name.p, "0123456789.") >= (size_t)name.n;
+    return name.n > 0 && (name.p[0] == '[' || strspn(name.p, "0123456789.") >= (size_t)name.n);
 }
 
 static bool is_loopback(struct rw_str name)
