@@ -75,7 +75,8 @@ def consume_queue(broker):
 
 def damage_a_batch():
     broker = new_broker("log.cleaner.backoff.ms=100")
-    fault(broker.http, "a damaged batch", "RollwayCompactionFails", "RollwayQueueStuck")
+    stuck = "RollwayCompactionFails", "RollwayQueueStuck", "RollwayNodeTrouble"
+    fault(broker.http, "a damaged batch", *stuck)
     same("NONE", broker.produce("load", 0, batch(key=b"k"))[0])
     with open(broker.segments("load")[0], "r+b") as f:
         f.seek(66)
