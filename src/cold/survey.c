@@ -82,6 +82,17 @@ bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_st
     return true;
 }
 
+bool rw_cold_ends_parse(struct rw_str text, int32_t partition, struct rw_cold_backup_end *ret_end)
+{
+    int64_t epoch;
+    if (!rw_text_skip(&text, RW_COLD_ENDS_BY_EPOCH))
+        return rw_cold_starts_parse(text, partition, &ret_end->offset);
+    if (!rw_units_parse_int(text, &epoch) || epoch <= 0 || epoch > INT32_MAX)
+        return false;
+    ret_end->epoch = (int32_t)epoch;
+    return true;
+}
+
 static bool is_own(const struct rw_cold_name *name, const struct rw_cold_surveyor *s)
 {
     return rw_uuid_eq(name->topic_id, s->topic_id);

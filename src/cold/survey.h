@@ -38,6 +38,17 @@ enum { RW_COLD_NO_SOURCE = -1 }; /* for a start: the restore has found nothing o
  * that is left out gets RW_COLD_NO_SOURCE if that is the last entry, and else 0. */
 bool rw_cold_starts_parse(struct rw_str text, int32_t partition, int64_t *ret_start);
 
+/* Where a partition ended in its backup. All zero: it was in none. */
+struct rw_cold_backup_end {
+    int64_t offset;
+    int32_t epoch; /* above 0: where its batches of lower leader epochs end */
+};
+
+#define RW_COLD_ENDS_BY_EPOCH "epoch:"
+
+/* Offsets as for rw_cold_starts_parse(), or RW_COLD_ENDS_BY_EPOCH and a number. */
+bool rw_cold_ends_parse(struct rw_str text, int32_t partition, struct rw_cold_backup_end *ret_end);
+
 /* The replica that has listed. */
 struct rw_cold_surveyor {
     struct rw_uuid topic_id;

@@ -23,15 +23,28 @@ static int32_t leap_from(int32_t epoch, int64_t now_ms)
     return leapt <= EPOCH_MAX ? (int32_t)leapt : epoch + 1;
 }
 
+static int32_t latest_epoch(const struct rw_meta_topic *t)
+{
+    int32_t epoch = 0;
+    for (int32_t i = 0; i < t->n_partitions; i++)
+        epoch = (int32_t)rw_max(epoch, t->partitions[i].leader_epoch);
+    return epoch;
+}
+
+int32_t rw_rollback_dividing_epoch(const struct rw_meta_topic *t)
+{
+    return leap_from(latest_epoch(t), START_OF_2026_MS);
+}
+
 /* A PartitionChangeRecord could only add one. */
-static int add_partition(const struct rw_meta_topic *t, int32_t index, int64_t now_ms,
-                         struct rw_meta_records *list)
+static int add_partition(const struct rw_meta_topic *t, int32_t index, int32_t leader_epoch,
+                         int64_t now_ms, struct rw_meta_records *list)
 {
     const struct rw_meta_partition *p = &t->partitions[index];
     if (rw_meta_snapshot_partition(t, index, list))
         return RW_E_NOMEM;
     struct rw_partition_record *r = list->items[list->n - 1].m;
-    r->leader_epoch = leap_from(p->leader_epoch, now_ms);
+    r->leader_epoch = leader_epoch;
     r->partition_epoch = leap_from(p->partition_epoch, now_ms);
     r->unclean_epoch = p->unclean_epoch;
     /* No replica was asked what it has, so any of them may hold records that the leader lacks. */
@@ -47,10 +60,12 @@ int64_t rw_rollback_producer_id(int64_t now_ms)
 int rw_decide_rollback(const struct rw_meta *meta, int64_t now_ms, struct rw_meta_records *list)
 {
     const struct rw_meta_topic *t = NULL;
-    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));)
+    for (size_t at = 0; (t = rw_map_next(&meta->by_id, &at));) {
+        const int32_t leader_epoch = leap_from(latest_epoch(t), now_ms);
         for (int32_t i = 0; i < t->n_partitions; i++)
-            if (add_partition(t, i, now_ms, list))
+            if (add_partition(t, i, leader_epoch, now_ms, list))
                 return RW_E_NOMEM;
+    }
     struct rw_producer_ids_record *ids = rw_meta_add(list, RW_PRODUCER_IDS_RECORD);
     if (!ids)
         return RW_E_NOMEM;

@@ -17,6 +17,9 @@ int64_t rw_rollback_producer_id(int64_t now_ms);
  * history can have reached. RW_E_NOMEM. */
 RW_MUST int rw_decide_rollback(const struct rw_meta *meta, int64_t now_ms,
                                struct rw_meta_records *list);
+/* Before the leap: all batches of the topic that come after it have at least this leader epoch, and
+ * all of the lost history a lower one. */
+int32_t rw_rollback_dividing_epoch(const struct rw_meta_topic *t);
 
 /* A broker has a log of a partition that does not list it. Is that an order to delete the log,
  * given by a controller that knew of its records? `epoch` is the latest leader epoch that the log

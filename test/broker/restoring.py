@@ -1,5 +1,6 @@
 """`rollway cluster restore` into a running broker: restoring.py ROLLWAY"""
 
+import datetime
 import glob
 import json
 import os
@@ -72,6 +73,7 @@ def _():
     b = backed_up()
     first = json.loads(rollway("backup", "list", "backup", "--json"))[0]["generation"]
     b.write("t", ["later"])
+    between = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
     until(lambda: not errors(b.coordinator("readers").ask(
         "OffsetCommit", 8, **commit("readers", "t", {0: 7}))), "the offset is not taken")
     b.create("other")
@@ -79,6 +81,8 @@ def _():
     wanted = b.read("t")
     restore(b, "t", "--suffix", ".old", "-g", first)
     same((wanted[:20], 21), (b.read("t.old"), b.write("t.old", ["new"])))
+    restore(b, "t", "--suffix", ".then", "--at", between)
+    same(wanted[:20], b.read("t.then"))
     b.delete("t")
     assert "t-0 was deleted" in b.try_rollway("cluster", "backup", "backup").stderr
     hint = restore(b, "t", status=5)

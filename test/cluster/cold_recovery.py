@@ -93,23 +93,25 @@ def _():
     same(made, values(live.read("t")))
 
 
-@scenario("a cluster whose nodes were each restored from their own backup is a copy too")
+@scenario("a cluster whose nodes were each restored from their own backup is a copy, and goes on alike")
 def _():
     bucket = Bucket()
-    c = cluster_of(bucket, voters=3)
+    c = cluster_of(bucket, TAILS, voters=3)
     c.create("t", [(1, 2, 3)], **TIERED)
     made = fill(c, 3)
     until(lambda: states(bucket), "there is no state")
     for node in c.nodes:
         node.rollway("log", "backup", node.data, here(f"own{node.id}"))
+    made += fill(c, 3)
+    has_up_to(bucket, len(made))
     c.kill()
     for node in c.nodes:
         node.wipe()
         node.rollway("log", "restore", here(f"own{node.id}"), node.data)
     c.start()
     for value in "xy":
+        same(len(made), c.write("t", [value * 800]), "the offset behind the bucket's records")
         made.append(value * 800)
-        c.write("t", made[-1:])
     health_says(c, "only reads the bucket")
     c.rollway("cold", "restore", "--take-over")
     step("a later election does not make it one again")

@@ -55,6 +55,12 @@ static bool check_starts(struct rw_str v)
     return rw_cold_starts_parse(v, 0, &start);
 }
 
+static bool check_ends(struct rw_str v)
+{
+    struct rw_cold_backup_end end;
+    return rw_cold_ends_parse(v, 0, &end);
+}
+
 static bool check_levels(struct rw_str v)
 {
     struct rw_levels levels;
@@ -726,9 +732,11 @@ static const struct rw_config_key table[] = {
             "ones."},
     {"rollway.cold.restored.ends", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,
-     .fallback = "", .check = check_starts, .expected = "offsets with commas between them",
+     .fallback = "", .check = check_ends,
+     .expected = "offsets with commas between them, or epoch:N",
      .needs = RW_RIGHT_ALTER_CLUSTER,
-     .doc = "Set by a restore that keeps the topic ids: where the partitions ended in the backup. "
+     .doc = "Set by a restore that keeps the topic ids: where the partitions ended in the backup, "
+            "as offsets or as the first leader epoch after it. "
             "One that still ends there takes up the bucket's newer records before any write."},
     {"rollway.cold.take.over", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED,

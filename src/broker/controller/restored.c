@@ -6,13 +6,15 @@
 #include "base/order.h"
 #include "base/text.h"
 #include "broker/config/ownership.h"
+#include "cold/survey.h"
 #include "log/checkpoint.h"
 #include "log/path.h"
+#include "meta/rollback.h"
 #include "meta/tiering.h"
 
 #define FILE_NAME "rollway-restored"
 
-enum { RESOURCE_BROKER = 4 };
+enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4 };
 
 static int add_time(struct rw_meta_records *list, const char *key, int64_t ms)
 {
@@ -82,11 +84,28 @@ int rw_restored_read(const struct rw_env *env, const char *data_dir,
     return RW_OK;
 }
 
+/* The controller has not seen the logs, so their leader epochs tell where the backups end. */
+static int add_ends(const struct rw_meta_topic *t, struct rw_meta_records *list)
+{
+    const struct rw_meta_resource topic = {RESOURCE_TOPIC, rw_str(t->name), t->id};
+    const char *value = rw_arena_printf(list->arena, RW_COLD_ENDS_BY_EPOCH "%" PRId32,
+                                        rw_rollback_dividing_epoch(t));
+    return value ? rw_meta_add_config(list, &topic, RW_STR_LIT(RW_RESTORED_ENDS_KEY), rw_str(value))
+                 : RW_E_NOMEM;
+}
+
 int rw_restored_decide(struct rw_restored r, const struct rw_meta *meta,
                        struct rw_meta_records *list)
 {
     bool is_due = r.time_ms > 0, is_copy;
     for (size_t i = 0; i < meta->n_brokers; i++)
         is_due &= meta->brokers[i].epoch < r.end;
-    return is_due ? rw_restored_add_records(meta, r.time_ms, list, &is_copy) : RW_OK;
+    if (!is_due)
+        return RW_OK;
+    const struct rw_meta_topic *t;
+    int rc = rw_restored_add_records(meta, r.time_ms, list, &is_copy);
+    for (size_t at = 0; !rc && (t = rw_map_next(&meta->by_id, &at));)
+        if (rw_settings_are_tiered(t->configs, t->n_configs))
+            rc = add_ends(t, list);
+    return rc;
 }

@@ -84,12 +84,21 @@ void rw_partition_cold_free(struct rw_partition *p)
 
 /* ---- waiting for the bucket ---- */
 
+/* A log whose segments are empty has no epoch. Only in a copy can that be the backup's doing. */
+static bool ends_as_in_backup(const struct rw_partition *p)
+{
+    if (p->cold.restored_epoch == 0)
+        return p->part.end == p->cold.restored_end;
+    const int32_t epoch = rw_partition_latest_epoch(p);
+    return epoch < 0 ? p->cold.is_copy : epoch < p->cold.restored_epoch;
+}
+
 bool rw_partition_awaits_objects(const struct rw_partition *p)
 {
     if (!p->config.tier.is_enabled || p->cold.has_resumed || !p->shard->broker->bucket)
         return false;
     if (p->part.end > 0)
-        return p->part.end == p->cold.restored_end;
+        return ends_as_in_backup(p);
     const struct rw_meta_partition *m =
         rw_meta_partition(&p->shard->view->meta, p->topic_id, p->index);
     return p->cold.is_copy || (m && m->unclean_epoch > 0);
@@ -117,10 +126,12 @@ static void review_ownership(struct rw_partition *p)
     const struct rw_ownership own = rw_config_ownership(p->shard->config);
     p->cold.is_copy = rw_ownership_is_copy(own);
     p->cold.taken_over_ms = own.taken_over_ms;
-    p->cold.restored_end = 0;
+    struct rw_cold_backup_end end = {0};
     for (size_t i = 0; t && own.restored_ms > 0 && i < t->n_configs; i++)
         if (rw_str_is(t->configs[i].name, RW_RESTORED_ENDS_KEY))
-            (void)rw_cold_starts_parse(t->configs[i].value, p->index, &p->cold.restored_end);
+            (void)rw_cold_ends_parse(t->configs[i].value, p->index, &end);
+    p->cold.restored_end = end.offset;
+    p->cold.restored_epoch = end.epoch;
 }
 
 /* The restore notes which partitions were empty, so that no later leader needs the store for it. */

@@ -13,8 +13,9 @@ struct rw_partition_cold {
     struct rw_tier *tier;    /* broker/cold/ */
     int64_t floor, off_seen; /* as in struct rw_cold_file */
     int64_t copied_below;    /* segments below it may go: the bucket is known to have them */
-    int64_t restored_end;    /* its entry of rollway.cold.restored.ends */
     int64_t taken_over_ms;   /* rollway.cold.taken.over.ms */
+    int64_t restored_end;    /* its entry of rollway.cold.restored.ends */
+    int32_t restored_epoch;  /* or what that setting has for all partitions */
     uint32_t edition;        /* grows when rows change other than at their end */
     bool is_copy;            /* its cluster was restored from a backup, and has not taken over */
     bool has_no_sources;     /* as this replica has found when it led */

@@ -43,6 +43,9 @@
 #include "meta/tiering.h"
 #include "os/os.h"
 
+#define ONLY_READS                                                                                 \
+    "the restored cluster only reads the bucket of cold storage. When the old one will not "       \
+    "return, run 'rollway cold restore --take-over'"
 #define COPY_RECORDS                                                                               \
     "rollway log export --read-committed -f json DIR | rollway produce -f json -p PARTITION TOPIC"
 #define UNFINISHED                                                                                 \
@@ -364,10 +367,7 @@ static int leave_metadata(struct restore *r, const char *data_dir)
                 "If this backup is all that is left, restore it with --alone",
                 data_dir);
     if (has_tiered_topics(data_dir))
-        rw_cli_note(r->cli,
-                    "before they start, give all brokers rollway.cold.restored.ms=%" PRId64
-                    ": then they only read the bucket until 'rollway cold restore --take-over'",
-                    rw_wall_ms(rw_os_env()->clock));
+        rw_cli_note(r->cli, ONLY_READS);
     return RW_EXIT_OK;
 }
 
@@ -388,8 +388,7 @@ static int renew_metadata(struct restore *r, const struct rw_backup_log *log, co
     if (!rc)
         rc = rw_survivor_renew(rw_os_env(), data_dir);
     if (!rc && is_tiered)
-        rw_cli_note(r->cli, "the restored cluster only reads the bucket of cold storage. When the "
-                            "old one will not return, run 'rollway cold restore --take-over'");
+        rw_cli_note(r->cli, ONLY_READS);
     if (!rc && r->begins_alone)
         rw_cli_note(r->cli, "the restored node is the only voter. For a cluster: start it first, "
                             "then the others with empty folders, and run 'rollway cluster grow'");
