@@ -66,12 +66,15 @@ static bool has_batch(const struct walk *w, struct rw_buf *bytes, size_t at, int
 
 /* ---- the snapshot ---- */
 
-static void correct_snapshot(const struct walk *w, struct rw_buf *bytes)
+/* Corrects them on the way, if that is asked for. */
+static struct rw_slice first_intact_batches(const struct walk *w, struct rw_buf *bytes)
 {
     struct rw_batch b;
-    int64_t next = 0;
-    for (size_t at = 0; at < bytes->n && has_batch(w, bytes, at, next, &b); at += rw_batch_size(&b))
+    size_t at = 0;
+    for (int64_t next = 0; at < bytes->n && has_batch(w, bytes, at, next, &b);
+         at += rw_batch_size(&b))
         next = rw_batch_last_offset(&b) + 1;
+    return rw_slice(bytes->p, at);
 }
 
 static int read_snapshot(const struct walk *w)
@@ -90,8 +93,9 @@ static int read_snapshot(const struct walk *w)
             rc = load_file(w->env, path.s, bytes);
         if (rc)
             return rc;
-        if (w->corrects)
-            correct_snapshot(w, bytes);
+        const struct rw_slice intact = first_intact_batches(w, bytes);
+        if (rw_uuid_is_zero(w->remains->founding))
+            w->remains->founding = rw_metalog_find_founding(intact);
         if (rw_snapshot_is_whole(rw_slice(bytes->p, bytes->n))) {
             w->remains->snapshot = id;
             return RW_OK;

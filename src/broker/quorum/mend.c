@@ -205,9 +205,7 @@ static struct rw_uuid committed_founding(const struct rw_quorum *q, const struct
     for (size_t i = 0; i < own->n && own->rows[i].mark.end <= q->state.committed; i++)
         bytes += own->rows[i].size;
     const struct rw_uuid in_log = rw_metalog_find_founding(rw_slice(own->batches.p, bytes));
-    return rw_uuid_is_zero(in_log)
-               ? rw_metalog_find_founding(rw_slice(own->snapshot_bytes.p, own->snapshot_bytes.n))
-               : in_log;
+    return rw_uuid_is_zero(in_log) ? own->founding : in_log;
 }
 
 int rw_mend_begin(struct rw_quorum *q, struct rw_remains *take_own)

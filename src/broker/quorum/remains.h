@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/uuid.h"
 #include "batch/batch.h"
 #include "quorum/outline.h"
 
@@ -18,6 +19,7 @@ struct rw_remains_row {
 struct rw_remains {
     struct rw_raft_mark snapshot; /* {0, 0}: there is none */
     struct rw_buf snapshot_bytes;
+    struct rw_uuid founding; /* of the newest snapshot that tells it, even a damaged one */
     struct rw_buf batches;
     struct rw_remains_row *rows; /* one for each batch, by offset */
     size_t n, cap;
