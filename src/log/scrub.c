@@ -173,6 +173,17 @@ int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out)
     return rc;
 }
 
+int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s)
+{
+    uint8_t bytes[sizeof(int64_t)];
+    size_t got = 0;
+    if (rw_log_is_contiguous(log) || s->damage_bytes < sizeof(bytes) ||
+        rw_file_read_at(s->segment->file, s->at, bytes, sizeof(bytes), &got) || got < sizeof(bytes))
+        return s->offset;
+    const int64_t claimed = (int64_t)rw_load_be64(bytes);
+    return claimed > s->offset && claimed < s->damage_below ? claimed : s->offset;
+}
+
 struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,
                                  struct rw_slice batches, int64_t committed)
 {

@@ -30,6 +30,8 @@ RW_MUST int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below,
 /* [R] If the damage is one batch with a wrong offset, length or version, which its CRC does not
  * cover, adds that batch to `out` as it was written. */
 RW_MUST int rw_scrub_rebuild(const struct rw_scrub *s, struct rw_buf *out);
+/* [R] The base offset in the first damaged header, if a gap may lie before it. Else s->offset. */
+int64_t rw_scrub_claimed_offset(struct rw_log *log, const struct rw_scrub *s);
 /* [R] The first of another replica's batches, as far as they are known to be this log's: they have
  * the leader epoch that it has at their offsets, or lie below what both know to be committed. */
 struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,

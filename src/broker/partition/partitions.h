@@ -140,8 +140,9 @@ struct rw_partition {
     struct {
         struct rw_repair *repair; /* replica/; NULL: no damage is known or suspected */
         int64_t below;            /* the last damaged range ends there; 0: there is none */
-        bool is_awaited;          /* as a leader it serves nobody until the repair was tried */
-        bool has_former;          /* log/reopen.h */
+        int64_t lacked_below; /* the end of the last damage that a candidate would have to copy */
+        bool is_awaited;      /* as a leader it serves nobody until the repair was tried */
+        bool has_former;      /* log/reopen.h */
     } damage;
     struct rw_direct *direct; /* an append that a job writes; NULL: none */
     int direct_code;          /* of the last one */

@@ -1,7 +1,6 @@
 /* When a partition's repair makes an attempt, and what that reads. See repair.h. */
 #include "broker/replica/repair.h"
 
-#include "base/backoff.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/partition/cold.h"
@@ -53,11 +52,12 @@ static void end_attempt(struct rw_repair *r)
         try_in(RW_CONTAINER(next, struct rw_repair, queue), 0);
 }
 
+/* The pause is as long as it has been failing: readers cause attempts too, so those do not count.
+ */
 static void fail_attempt(struct rw_repair *r)
 {
     end_attempt(r);
-    try_in(r, rw_backoff(RETRY_MIN_US, RETRY_MAX_US, r->failures));
-    r->failures += r->failures < INT16_MAX;
+    try_in(r, rw_min(rw_max(r->ended_us - r->began_us, RETRY_MIN_US), RETRY_MAX_US));
 }
 
 void rw_repair_forget(struct rw_partition *p)
@@ -66,7 +66,7 @@ void rw_repair_forget(struct rw_partition *p)
     if (!r)
         return;
     p->damage.repair = NULL;
-    p->damage.below = 0;
+    p->damage.below = p->damage.lacked_below = 0;
     p->damage.is_awaited = false;
     r->partition = NULL;
     rw_list_remove(&r->queue);
@@ -170,6 +170,7 @@ static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
         r->given_up = (struct rw_range){0};
     }
     r->tried_epoch = r->leader_epoch;
+    p->damage.lacked_below = r->lacked_below;
     review_service(r);
     rw_repair_report(r, damage);
     if (p->replica && p->part.role == RW_PART_LEADER &&
@@ -223,6 +224,7 @@ static void read_some(struct rw_repair *r, struct rw_log *log)
         r->code = 1;
         return;
     }
+    r->claimed = rw_scrub_claimed_offset(log, &r->scrub);
     const int rc = rw_scrub_rebuild(&r->scrub, &r->batches);
     r->code = rc ? rc : RW_E_CORRUPT;
 }
@@ -282,7 +284,7 @@ static void begin_attempt(struct rw_repair *r)
     r->leader_epoch = part->leader_epoch;
     r->is_ordered = r->given_up.from < r->given_up.below;
     r->suspect = r->silent = -1;
-    r->at = r->done_below = 0;
+    r->at = r->done_below = r->lacked_below = 0;
     r->last_error = RW_OK;
     r->has_patched = r->steps_back = false;
     forget_below_segments(r);
@@ -330,6 +332,7 @@ static struct rw_repair *repair_of(struct rw_partition *p)
                             .partition = p,
                             .due.fire = attempt_due,
                             .for_log.wake = log_opened,
+                            .began_us = rw_shard_now_us(p->shard),
                             .suspect = -1,
                             .tried_epoch = -2};
     rw_list_init(&r->queue);

@@ -28,6 +28,7 @@ struct rw_repair_obstacles {
     int64_t intact_from; /* one has the batches from here on */
     bool do_not_fit;     /* one has compacted them differently, or left them to the bucket */
     bool were_deleted;   /* at one of them */
+    bool are_lacked;     /* by a candidate for the lead, whose log ends before or has others */
 };
 
 /* Why an attempt has not given up what it was to. */
@@ -43,11 +44,10 @@ struct rw_repair {
     struct rw_link queue;           /* among the shard's that wait for their turn */
     struct rw_timer due;
     bool is_running;
-    int failures; /* attempts in a row that have left damage */
-    int64_t ended_us;
-    int64_t suspect;          /* a reader has met damage there; -1: none has */
-    struct rw_ranges counted; /* in the metric and the log */
-    struct rw_range given_up; /* by the operator, for the next attempt */
+    int64_t began_us, ended_us; /* the repair; its last attempt */
+    int64_t suspect;            /* a reader has met damage there; -1: none has */
+    struct rw_ranges counted;   /* in the metric and the log */
+    struct rw_range given_up;   /* by the operator, for the next attempt */
     struct rw_repair_refusal refusal;
     bool has_unread_producers; /* log/damage.h */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
@@ -62,7 +62,8 @@ struct rw_repair {
     bool only_looks;       /* at a suspect */
     bool is_ordered;       /* it began after the operator's order */
     bool has_patched, steps_back;
-    int32_t silent; /* a replica that has not answered; or -1 */
+    int64_t lacked_below; /* see struct rw_partition */
+    int32_t silent;       /* a replica that has not answered; or -1 */
     int last_error;
     struct rw_scrub scrub;
     struct rw_waiter for_log;
@@ -78,6 +79,8 @@ struct rw_repair {
     struct rw_buf batches;
     size_t received_at; /* in them: where the last answer begins */
     int64_t next;       /* the offset to ask for */
+    int64_t claimed;    /* rw_scrub_claimed_offset() */
+    bool asks_by_claim; /* in a second round */
     int64_t committed;  /* here, and at the source */
     struct rw_splice *splice;
     int32_t asked; /* the place in the partition's list of replicas */

@@ -58,8 +58,13 @@ static const struct rw_fetch_response_partition *row_of(const struct rw_node_req
 static void take_answer(struct rw_repair *r)
 {
     const struct rw_fetch_response_partition *row = row_of(&r->call.base);
+    const struct rw_meta_partition *m = metadata_of(r);
     struct rw_batch first;
-    if (!row || row->error_code || rw_batch_check(row->records.p, row->records.n, &first)) {
+    /* That matters only if the stretch is left, and then this answer was of no use. */
+    r->obstacles.are_lacked |= row && !row->error_code && m && r->asked < m->n_replicas &&
+                               rw_meta_is_candidate(m, m->replicas[r->asked]);
+    if (!row || row->error_code || rw_batch_check(row->records.p, row->records.n, &first) ||
+        (r->asks_by_claim && r->batches.n == 0 && first.base_offset != r->claimed)) {
         note_refusal(r, row);
         rw_repair_ask_another(r);
         return;
@@ -138,7 +143,7 @@ void rw_repair_ask(struct rw_repair *r)
 void rw_repair_ask_another(struct rw_repair *r)
 {
     rw_buf_clear(&r->batches);
-    r->next = r->splice ? r->splice->next : r->scrub.offset;
+    r->next = r->splice ? r->splice->next : r->asks_by_claim ? r->claimed : r->scrub.offset;
     r->asked++;
     rw_repair_ask(r);
 }

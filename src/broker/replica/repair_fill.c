@@ -8,6 +8,10 @@
  *   the same, and only a former copy has them       they are spliced in
  *   are nowhere, and the operator gives them up     empty batches are spliced in
  *
+ * In a compacted log the stretch may begin with a gap, in which the others have damage of their
+ * own. So a second round asks for the offset that the damaged header names, and only writes over
+ * it.
+ *
  * Two replicas that have compacted differently must not be mixed: one may have the value of a key
  * whose tombstone the other has dropped. It is done only where the records would be lost otherwise.
  */
@@ -144,6 +148,8 @@ static void patched(struct rw_repair *r)
         rw_repair_patched(r);
     } else if (r->code == RW_E_SHORT && is_from_elsewhere(r) && r->batches.n < RW_REPAIR_BYTES) {
         rw_repair_ask(r);
+    } else if (does_not_fit && r->asks_by_claim) {
+        rw_repair_ask_another(r);
     } else if (does_not_fit && may_splice(r)) {
         splice_batches(r);
     } else if (does_not_fit || r->code == RW_E_NOT_FOUND) {
@@ -175,6 +181,7 @@ void rw_repair_fill(struct rw_repair *r)
     r->source = RW_FROM_ITSELF;
     r->received_at = 0;
     r->asked = -1;
+    r->asks_by_claim = false;
     if (r->batches.n)
         rw_repair_take(r);
     else
@@ -198,6 +205,14 @@ void rw_repair_exhausted(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
     const struct rw_repair_obstacles *o = &r->obstacles;
+    if (!r->splice && !r->asks_by_claim && r->claimed > r->scrub.offset) {
+        r->asks_by_claim = true;
+        r->asked = -1;
+        rw_repair_ask_another(r);
+        return;
+    }
+    r->asks_by_claim = false;
+    r->next = r->splice ? r->splice->next : r->scrub.offset;
     r->code = RW_OK;
     r->silent = o->silent >= 0 ? o->silent : r->silent;
     if (is_given_up(r) && o->silent < 0 && !o->do_not_fit) {
@@ -209,7 +224,8 @@ void rw_repair_exhausted(struct rw_repair *r)
         return;
     }
     /* A successor has deleted them too; or it has all that is committed, and this one will cut. */
-    r->steps_back |= o->were_deleted || r->scrub.damage_below > p->part.high_watermark;
+    r->lacked_below = o->are_lacked ? r->scrub.damage_below : r->lacked_below;
+    r->steps_back |= o->were_deleted || r->lacked_below > p->part.high_watermark;
     if (o->do_not_fit && p->replica) {
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
         if (p->replica->fetcher)

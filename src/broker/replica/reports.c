@@ -33,14 +33,14 @@ static bool could_hand_over(const struct rw_partition *p)
     return false;
 }
 
-/* Also in the leader epoch after it has given up, in which the controller compares. Damage among
- * committed records is repaired whoever leads; above them, no other replica may have the batches.
+/* Also in the leader epoch after it has given up, in which the controller compares. Damage is
+ * repaired whoever leads, unless it lies among uncommitted records that the others lack.
  */
 static bool is_unfit(const struct rw_partition *p)
 {
     const struct rw_replica *r = p->replica;
     const int32_t epoch = p->part.leader_epoch - (p->part.role == RW_PART_NONE);
-    return p->part.has_hole || p->damage.below > p->part.high_watermark ||
+    return p->part.has_hole || p->damage.lacked_below > p->part.high_watermark ||
            rw_fitness_should_hand_over(r) ||
            (r->stranded.has_lasted && r->stranded.leader_epoch == epoch);
 }
