@@ -180,14 +180,15 @@ static int trust_segment(struct rw_log *log, struct rw_segment *s,
     bool torn = false;
     int rc = RW_OK;
     bool indexed = !s->is_swap && rw_segment_load_indexes(s, log->dir, log->read_only, next_base);
+    /* Damage becomes a witness of the mark, so none is noted that reaches above it. */
+    const int64_t mark = last ? rw_log_synced_mark(log, args) : INT64_MAX;
     if (!indexed && !log->read_only && s->size)
-        rc = rw_log_rebuild_indexes(log, s, next_base);
+        rc = rw_log_rebuild_indexes(log, s, next_base, log->is_served ? mark : INT64_MAX);
     else if (!indexed && !log->read_only)
         rw_segment_new_indexes(s, log->dir, &log->config);
     const bool finds_end = last || (log->manifest_file.is_kept && !log->read_only);
     if (!rc && (finds_end || (!indexed && log->read_only)))
-        rc = rw_log_find_end(log, s, next_base, last ? rw_log_synced_mark(log, args) : INT64_MAX,
-                             ret_next, &torn);
+        rc = rw_log_find_end(log, s, next_base, mark, ret_next, &torn);
     /* The mark said clean, the file does not: believe the file. */
     torn |= log->is_served && !log->contiguous && *ret_next > args->recovery_point;
     if (!rc && torn && last && !log->read_only)

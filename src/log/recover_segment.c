@@ -132,12 +132,12 @@ static bool follows_unknown_gap(const struct pass *p)
     return !is_known && !p->log->contiguous && !rw_scan_is_continued(&p->scan);
 }
 
-/* Its header is in order, so the chain goes on behind it. But one that claims to reach past the
- * mark may be wrong itself, and would move the end of the log. */
+/* Its header is in order and leads to another, so the chain goes on behind it. But one that claims
+ * to reach past the mark may be wrong itself, and would move the end of the log. */
 static bool is_damaged_not_torn(const struct pass *p)
 {
     if (rw_batch_last_offset(&p->scan.batch) < p->mark)
-        return true;
+        return rw_scan_leads_on(&p->scan);
     return p->log->is_served && (p->is_clean || rw_log_is_synced_always(p->log)) &&
            rw_scan_is_continued(&p->scan) && (p->is_clean || !rw_scan_may_be_torn(&p->scan));
 }
@@ -210,7 +210,8 @@ static int walk_segment(struct pass *p, uint64_t from)
     return rc == RW_E_CORRUPT || rc == 1 ? RW_OK : rc;
 }
 
-int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base)
+int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base,
+                           int64_t mark)
 {
     rw_diag(log->env->diag, RW_WARN, "log", "rebuilding the indexes of a segment",
             rw_kv_str("dir", log->dir), rw_kv_int("segment", s->base));
@@ -219,8 +220,9 @@ int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t nex
                      .s = s,
                      .next = s->base,
                      .below = next_base,
-                     .trust = INT64_MAX,
-                     .mark = INT64_MAX,
+                     .trust = mark,
+                     .mark = mark,
+                     .is_clean = true,
                      .check = true,
                      .note = true};
     int rc = walk_segment(&p, 0);
@@ -280,7 +282,9 @@ int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base,
     }
     *ret_next = p.next;
     *ret_torn = p.good != s->size;
-    if (log->read_only)
+    /* With all its offsets there, the rest of a segment is rubbish, as a repair may leave it. */
+    s->keep_tail |= *ret_torn && p.next == next_base;
+    if (log->read_only || p.next == next_base)
         s->size = p.good;
     return rc;
 }

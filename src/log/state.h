@@ -189,7 +189,9 @@ uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64
                                 uint64_t to);
 void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t from, uint64_t to);
 
-/* torn.c. For a scan that stands at a bad batch: an intact one follows at once. */
+/* torn.c. For a scan that stands at a bad batch: its length leads to a header, or to the end. */
+bool rw_scan_leads_on(const struct rw_scan *scan);
+/* An intact one follows at once. */
 bool rw_scan_is_continued(const struct rw_scan *scan);
 /* Could that bad batch be a write that has not reached the disk as a whole? */
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
@@ -346,8 +348,9 @@ RW_MUST int rw_resume_state(struct rw_log *log, const struct rw_resume_point *p)
 RW_MUST int rw_log_finish_truncate_batch(struct rw_log *log);
 /* recover.c: loads (and where needed and allowed repairs) all segments. */
 RW_MUST int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args);
-/* Scans headers and writes new index files. */
-RW_MUST int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base);
+/* Scans batches and writes new index files. It ends at bad bytes that reach above the mark. */
+RW_MUST int rw_log_rebuild_indexes(struct rw_log *log, struct rw_segment *s, int64_t next_base,
+                                   int64_t mark);
 
 /* For a truncation: deletes all segments behind the first `keep`, the last one first, so that a
  * crash leaves a prefix. The caller holds the token. [W] */

@@ -10,6 +10,15 @@
 
 enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10 };
 
+bool rw_scan_leads_on(const struct rw_scan *scan)
+{
+    struct rw_scan behind;
+    rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, RW_BATCH_HEADER_SIZE);
+    const int rc = rw_scan_next(&behind);
+    rw_scan_deinit(&behind);
+    return rc != RW_E_CORRUPT && rc != RW_E_SHORT;
+}
+
 bool rw_scan_is_continued(const struct rw_scan *scan)
 {
     struct rw_scan behind;

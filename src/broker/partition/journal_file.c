@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include "base/mem.h"
 #include "base/order.h"
+#include "log/compact/compact.h"
 #include "log/damage.h"
 #include "log/journal.h"
 #include "log/reopen.h"
@@ -312,7 +313,9 @@ static int fill_segment_end(struct rw_log **log, struct rw_range damage,
 {
     struct rw_buf batches = {0};
     int64_t from = damage.below;
-    const int64_t least = rw_max(damage.from, rw_log_base_before(*log, damage.below) + 1);
+    /* Among compacted records, a value could come back whose tombstone has gone. */
+    const int64_t least = rw_max(rw_max(damage.from, rw_log_clean_offset(*log)),
+                                 rw_log_base_before(*log, damage.below) + 1);
     for (size_t i = n; i-- > 0;)
         if (first[i].last_offset + 1 == from && first[i].offset >= least)
             from = first[i].offset;

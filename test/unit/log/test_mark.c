@@ -113,6 +113,20 @@ static void a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_lo
     }
 }
 
+static void a_wrong_length_at_the_mark_costs_no_batch_behind_it(void **state)
+{
+    (void)state;
+    struct lone l;
+    for (unsigned bit = 0; bit < 8; bit++) {
+        fill(&l, 1);
+        const uint64_t at = l.batch_bytes + 11;
+        assert_int_equal(rw_sim_disk_rot(l.t.disk, l.segment.s, at, (uint8_t)(1U << bit)), RW_OK);
+        open_log(&l, (struct rw_log_open_args){.is_replica = true, .committed = 2L * RECORDS});
+        assert_only_damage(&l, 1);
+        log_test_deinit(&l.t);
+    }
+}
+
 static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
 {
     (void)state;
@@ -254,6 +268,7 @@ int main(void)
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
         cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
+        cmocka_unit_test(a_wrong_length_at_the_mark_costs_no_batch_behind_it),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
         cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),
