@@ -18,6 +18,7 @@ struct rw_manifest {
     /* From here on no segment is missing, and each ends where the next begins, but for `gaps`.
      * INT64_MAX: nothing is known. */
     int64_t first;
+    int64_t deleted_below; /* by retention or an order, and not left to a bucket */
     struct rw_ranges gaps, damage;
     int64_t gaps_below; /* no batch that reaches this offset follows a gap */
     /* Of leader-epoch-checkpoint, which then has the epoch of every batch that was synced. */

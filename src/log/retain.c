@@ -234,7 +234,15 @@ static int delete_first(struct rw_log *log, size_t n)
     int rc = keep_one_behind(log, n);
     if (!rc)
         rc = take_out_first(log, n);
-    return rc ? rc : rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
+    if (rc)
+        return rc;
+    rw_log_note_number(log, &log->manifest.deleted_below, log->segments[0]->base);
+    return rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
+}
+
+int64_t rw_log_deleted_below(const struct rw_log *log)
+{
+    return log->manifest.deleted_below;
 }
 
 /* How many of the first segments lie wholly below the log start. Never the active one. */

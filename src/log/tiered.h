@@ -36,6 +36,9 @@ struct rw_log_drop {
 RW_MUST int rw_log_drop(struct rw_log *log, int64_t now_ms, const struct rw_log_drop *drop,
                         int *deleted);
 
+/* [W] The segments below were deleted, not dropped. That is durable before their files go. */
+int64_t rw_log_deleted_below(const struct rw_log *log);
+
 /* [R] Before dropped segments lose their files: makes the producer snapshot that follows them
  * durable, if there is one. */
 void rw_log_sync_first_snapshot(struct rw_log *log);

@@ -294,7 +294,7 @@ static int64_t take_recovery(struct rw_partition *p, int64_t local_start)
     c->off_seen = c->work.off_seen;
     c->is_kept = has_file;
     keep_rows(p, 0, rw_log_end(p->log));
-    return rw_min(c->work.start, local_start);
+    return rw_min(rw_max(c->work.start, rw_log_deleted_below(p->log)), local_start);
 }
 
 /* ---- cuts ---- */

@@ -55,6 +55,7 @@ static void a_slot_has_the_documented_bytes(void **state)
                                   .agreed_epoch = 4,
                                   .kafka_cleaned = 5,
                                   .replay_from = 6,
+                                  .deleted_below = 7,
                                   .gaps = {1, {{10, 20}}},
                                   .damage = {1, {{30, 40}}},
                                   .must_be_copied = true};
@@ -62,6 +63,7 @@ static void a_slot_has_the_documented_bytes(void **state)
     uint8_t expected[4096] = {0, 0, 0, 0, 1, 2, 1, 1};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
         rw_store_be64(expected + 8 + 8 * i, (uint64_t)numbers[i]);
+    expected[sizeof(expected) - 1] = 7;
     rw_store_be32(expected, rw_crc32c(0, expected + 4, sizeof(expected) - 4));
     rw_manifest_encode(&m, 9, slot);
     assert_memory_equal(slot, expected, sizeof(expected));
