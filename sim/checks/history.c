@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "sim/cluster/node.h"
 
 enum { TXNS_MAX = 1 << 14, PRODUCER_IDS_MAX = 1 << 12, BUCKETS = 256 };
 
@@ -238,9 +239,11 @@ void rw_sim_history_meet(struct rw_sim_history *h, const struct rw_batch *b,
         return;
     }
     const struct rw_sim_entry *was = &h->entries[r->offset];
-    RW_SIM_CHECK(!was->is_known ||
-                     (was->content == e.content && was->tag.serial == e.tag.serial &&
-                      was->leader_epoch == e.leader_epoch && was->producer_id == e.producer_id),
+    /* docs/cluster.md: a full disk can cost a lone broker the witness of a damaged epoch. */
+    const bool may_have_wrong_epoch = was->is_damaged && rw_sim_node(1)->was_ever_starved;
+    RW_SIM_CHECK(!was->is_known || (was->content == e.content && was->tag.serial == e.tag.serial &&
+                                    (was->leader_epoch == e.leader_epoch || may_have_wrong_epoch) &&
+                                    was->producer_id == e.producer_id),
                  "changed: %s had record %d of epoch %d at %" PRId64 ", and here is %d of epoch %d",
                  h->name, was->tag.serial, was->leader_epoch, r->offset, e.tag.serial,
                  e.leader_epoch);

@@ -1,6 +1,7 @@
 /* Makes the topics, and does what operators do meanwhile. */
 #include "meta/maintenance.h"
 #include "sim/checks/replicas.h"
+#include "sim/cluster/decay.h"
 #include "sim/clients/work.h"
 
 #define SETTING(name, value)                                                                       \
@@ -209,8 +210,9 @@ static void reassign_partition(struct rw_sim_client *c)
         rw_sim_chance(50) ? RW_SIM_MIXED : (enum rw_sim_topic)rw_sim_below(RW_SIM_TOPICS);
     const int32_t partition = rw_sim_chance(70) ? 0 : rw_sim_topics[topic].n_partitions - 1;
     const int32_t most = rw_sim_plan.replicas;
-    const int32_t n =
-        rw_sim_chance(15) ? -1 : most - (rw_sim_chance(50) && most > 2 && !rw_sim_plan.odd_node);
+    /* Where disks lie, a replica that goes without a successor may have the one intact copy. */
+    const bool may_shrink = most > 2 && !rw_sim_plan.odd_node && !rw_sim_has_decay();
+    const int32_t n = rw_sim_chance(15) ? -1 : most - (rw_sim_chance(50) && may_shrink);
     move_partition(c, topic, partition, brokers, n);
     if (n < most && rw_sim_chance(50)) {
         rw_sim_sleep(c, rw_sim_spread(5 * RW_SIM_MS, 100 * RW_SIM_MS));

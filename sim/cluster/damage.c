@@ -19,7 +19,6 @@ struct walk {
     int n_found;
     struct rw_path found;
     uint64_t found_bytes; /* without the zeros at its end */
-    uint64_t found_size;
 };
 
 /* RW_SIM_TOPICS: the path is not in the folder of a partition. */
@@ -70,7 +69,6 @@ static int look_at(void *arg, const char *name)
         rw_sim_below(++w->n_found) == 0) {
         w->found = path;
         w->found_bytes = bytes;
-        w->found_size = stat.size;
     }
     return RW_OK;
 }
@@ -79,7 +77,7 @@ static int look_at(void *arg, const char *name)
  * compaction has emptied ends with zeros. */
 static bool find_batch(const struct walk *w, uint64_t at, size_t *ret_start, struct rw_batch *ret_b)
 {
-    const struct rw_slice file = {rw_sim_disk_written(w->disk, w->found.s).p, w->found_size};
+    const struct rw_slice file = rw_sim_disk_without_rot(w->disk, w->found.s);
     for (*ret_start = 0; *ret_start < file.n &&
                          rw_batch_decode(file.p + *ret_start, file.n - *ret_start, ret_b) == RW_OK;
          *ret_start += rw_batch_size(ret_b))
@@ -173,6 +171,11 @@ static void flip_bit(const struct walk *w, uint64_t at)
         return;
     rw_sim_tell("byte %" PRIu64 " of %" PRIu64 " in %s is wrong by %#x", at, w->found_bytes,
                 w->found.s, mask);
+    struct rw_batch b;
+    size_t start;
+    if (has_batches && find_batch(w, at, &start, &b))
+        rw_sim_tell("that is byte %" PRIu64 " of the batch from %" PRId64 " to %" PRId64,
+                    at - start, b.base_offset, rw_batch_last_offset(&b));
     RW_ASSERT(rw_sim_disk_rot(w->disk, w->found.s, at, mask) == RW_OK);
 }
 

@@ -171,7 +171,9 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
         if (rw_batch_check(batch.p, batch.n, &b) || rw_batch_last_offset(&b) >= mark ||
             !(is_alone ? may_be_lost(h, &b) : has_twin(n, h, dir.s, batch)))
             return false;
-        hit = (struct rw_range){rw_min(hit.from, b.base_offset), rw_batch_last_offset(&b) + 1};
+        /* An offset may be wrong already. */
+        hit.from = rw_min(hit.from, b.base_offset);
+        hit.below = rw_max(hit.below, rw_batch_last_offset(&b) + 1);
     }
     for (int64_t offset = hit.from; is_alone && offset < hit.below; offset++)
         h->entries[offset].is_damaged = true;

@@ -208,7 +208,7 @@ void rw_sim_fill_disk(struct rw_sim_node *n)
     rw_sim_disk_stats(n->volume.disk, &stats);
     rw_sim_tell("the disk of node %d is full", n->id);
     rw_sim_disk_set_capacity(n->volume.disk, stats.used + (uint64_t)rw_sim_spread(1, 16384));
-    n->is_starved = n->was_starved = true;
+    n->is_starved = n->was_starved = n->was_ever_starved = true;
 }
 
 static void heal_full_disk(struct rw_sim_event *e)

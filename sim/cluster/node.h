@@ -27,6 +27,7 @@ struct rw_sim_node {
     bool has_ended_in_start;      /* an earlier process did, whose registration may be on its way */
     bool dies_by_power;           /* when its disk cuts it off */
     bool is_starved, was_starved; /* its disk is full; it was since the process began */
+    bool was_ever_starved;
     bool stays_full;
     bool has_bad_disk; /* it has lied or failed, so the node may refuse to work */
     bool has_failed;   /* this process could not start, has ended by itself, or has a failed log */
