@@ -4,8 +4,9 @@
  *
  * 1. A log is out if another one's high watermark proves that it lacks a committed record.
  * 2. Of the last known replicas that are left, the one with the latest record is taken. One that
- *    calls itself unfit comes last. Where two have different records at one offset, an epoch with
- *    whose leader a log has agreed counts like a record of that epoch (part/part.h).
+ *    calls itself unfit comes last, unless it continues a log that has lost records. Where two have
+ * different records at one offset, an epoch with whose leader a log has agreed counts like a record
+ * of that epoch (part/part.h).
  * 3. Any other replica that is fit takes its place if its log is known to continue that one. Not so
  *    one that has missed an unclean election, nor one that would bring deleted records back while
  *    two last known replicas show no sign of a loss.
@@ -130,12 +131,19 @@ static bool is_later(const rw_log_report *a, const rw_log_report *b)
     return ends_later(a, b);
 }
 
+static bool has_what_it_lost(const rw_log_report *a, const rw_log_report *b)
+{
+    return b->log_state == RW_LOG_SHORT && continues(a, b);
+}
+
 static bool is_better(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
     const bool a_lacks = lacks_committed(p, a), b_lacks = lacks_committed(p, b);
     if (a_lacks != b_lacks)
         return b_lacks;
-    return is_unfit(a) != is_unfit(b) ? is_unfit(b) : is_later(a, b);
+    if (is_unfit(a) == is_unfit(b))
+        return is_later(a, b);
+    return is_unfit(a) ? has_what_it_lost(a, b) : !has_what_it_lost(b, a);
 }
 
 static int32_t count_sound_candidates(const struct rw_plan *p)

@@ -294,6 +294,8 @@ static void review_log(struct rw_part *p)
     const bool is_given_up =
         is_alone(p) || p->isr.recovering || (p->is_outside && p->role != RW_PART_NONE);
     p->had = is_given_up ? 0 : p->had;
+    p->was_short = (p->was_short || p->has_lost) && p->role != RW_PART_LEADER &&
+                   p->told_epoch != p->leader_epoch;
     p->has_lost &= !is_given_up && !p->is_doubted;
     p->is_filling = p->is_outside && (p->is_filling || (p->recovered && p->local_start == p->end));
 }

@@ -57,6 +57,7 @@ struct rw_part {
     bool awaits_others; /* there are candidates that are not in sync */
     bool is_filling;    /* its log was empty, and it has not been a candidate since */
     bool has_lost;      /* records that were durable, and the controller does not doubt it yet */
+    bool was_short;     /* it had lost some, and has neither led nor followed since */
     bool has_hole;      /* before its end, which only a new copy of the log can mend */
     bool must_agree;
     bool yields;         /* leader: it takes no more records in this epoch; see handback.h */
