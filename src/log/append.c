@@ -280,13 +280,6 @@ static int gather_batch(struct rw_gather *g, struct rw_append *a)
     return RW_OK;
 }
 
-/* So that recovery takes the leader's gaps neither for a torn end nor for a wrong offset. */
-static int admit_gaps(struct rw_log *log, int64_t below)
-{
-    rw_log_note_number(log, &log->manifest.gaps_below, below);
-    return rw_log_unmark_contiguous(log);
-}
-
 /* As a replica: whole intact batches with ascending offsets that continue ours. Makes the room that
  * publishing needs. */
 static int gather_replicated(struct rw_gather *g, struct rw_append *a)
@@ -323,7 +316,7 @@ static int gather_replicated(struct rw_gather *g, struct rw_append *a)
         item.last = batch;
         at += rw_batch_size(&batch);
     }
-    int rc = gaps_below ? admit_gaps(log, gaps_below) : RW_OK;
+    int rc = gaps_below ? rw_log_admit_gaps(log, gaps_below) : RW_OK;
     if (!rc && !g->is_written)
         rc = make_place(g, a, &item);
     if (!rc && markers)

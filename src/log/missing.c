@@ -79,10 +79,12 @@ void rw_log_look_for_missing_segments(struct rw_log *log)
         report_missing(log, (struct rw_range){rw_max(m->first, start), first});
     for (size_t i = 0; i + 1 < log->segments_n; i++) {
         const struct rw_range between = {log->segments[i]->found_end, log->segments[i + 1]->base};
-        if (between.below > start && rw_log_lacks(log, between))
+        if (between.below > start && rw_log_lacks(log, between)) {
+            log->segments[i]->times_trusted = true; /* its newest records are not there to tell */
             report_missing(log, between);
-        else
+        } else {
             log->manifest_file.is_dirty |= rw_ranges_add(&m->gaps, between);
+        }
     }
     log->manifest_file.is_dirty |= rw_ranges_remove(&m->gaps, (struct rw_range){0, first});
     rw_log_note_number(log, &m->first, first);

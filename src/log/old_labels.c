@@ -66,10 +66,9 @@ static void take_labels(struct rw_manifest *m, const struct found *f)
         m->first = rw_min(v[WHOLE_FROM] < 0 ? INT64_MAX : v[WHOLE_FROM],
                           v[LISTED_FROM] < 0 ? INT64_MAX : v[LISTED_FROM]);
         m->gaps = f->gaps;
-        m->gaps_below = INT64_MAX;
     }
+    m->gaps_below = INT64_MAX; /* its label does not cover the gaps of compaction */
     m->epochs_crc = v[EPOCHS_CRC] < 0 ? m->epochs_crc : v[EPOCHS_CRC];
-    m->gaps_below = v[GAPS_BELOW] < 0 ? m->gaps_below : v[GAPS_BELOW];
     m->agreed_epoch = rw_max(m->agreed_epoch, v[AGREED]);
     m->must_be_copied |= v[HOLE] >= 0;
 }

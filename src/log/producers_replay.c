@@ -127,7 +127,7 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct r
 }
 
 /* A wrong bit in a header could open a transaction that nobody ends, or hide one that was aborted.
- * Above the recovery point, recovery has checked the batches already. */
+ * Above the recovery point, recovery has checked the batches already. 1: it is damaged. */
 static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r)
 {
     const uint8_t *body;
@@ -140,7 +140,16 @@ static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct re
         return rc;
     rw_log_note_damage(log,
                        (struct rw_range){scan->batch.base_offset, scan->batch.base_offset + 1});
-    return RW_OK;
+    return 1;
+}
+
+/* A damaged header is mostly right, and better than none. But a wrong epoch would end its producer.
+ */
+static bool would_fence(const struct rw_log *log, const struct rw_batch *b)
+{
+    const struct rw_producer *p = rw_producers_find(&log->producers, b->producer_id);
+    return !(b->attributes & (unsigned)RW_ATTR_TRANSACTIONAL) &&
+           b->producer_epoch > (p ? p->epoch : 0);
 }
 
 static int replay_segment(struct rw_log *log, size_t i, int64_t from, const struct replay *r)
@@ -169,7 +178,9 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
         if (rw_batch_last_offset(&scan.batch) < from)
             continue;
         rc = check_batch(log, &scan, r);
-        if (!rc)
+        if (rc == 1 && would_fence(log, &scan.batch))
+            scan.batch.producer_id = -1;
+        if (rc >= 0)
             rc = replay_batch(log, &scan, r);
         if (rc)
             break;

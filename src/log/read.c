@@ -43,7 +43,8 @@ void rw_log_scan(const struct rw_log *log, const struct rw_segment *s, uint64_t 
                  int64_t below, void *room, size_t chunk, struct rw_scan *ret_scan)
 {
     rw_scan_init(ret_scan, s->file, at, size, room, chunk);
-    rw_scan_expect(ret_scan, s->base, below, atomic_load(&log->contiguous));
+    rw_scan_expect(ret_scan, s->base, below,
+                   atomic_load(&log->contiguous) || s->base >= atomic_load(&log->gapless_from));
 }
 
 static int scan_next_whole(struct rw_scan *scan)

@@ -429,9 +429,9 @@ static int set_positions(struct rw_log *log, const struct rw_log_open_args *args
 static int replace_missing_first(struct listing *l, int64_t start)
 {
     struct rw_log *log = l->log;
-    const int64_t base = rw_max(log->manifest.first, start);
+    const int64_t base = log->manifest.first; /* the log start may lie inside of a batch */
     struct rw_segment *s;
-    if (!log->is_replica || l->bases_n == 0 || l->bases[0] <= base)
+    if (!log->is_replica || l->bases_n == 0 || l->bases[0] <= rw_max(base, start))
         return RW_OK;
     int rc = rw_segment_create(log->env, log->dir, base, &log->config, &s);
     if (rc)
@@ -499,6 +499,12 @@ static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
     return rc;
 }
 
+/* Another program's handle does not learn of the gaps that the broker makes meanwhile. */
+static void trust_gaps_below(struct rw_log *log)
+{
+    atomic_store(&log->gapless_from, log->is_served ? log->manifest.gaps_below : INT64_MAX);
+}
+
 static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
 {
     bool cleaned = false;
@@ -514,6 +520,7 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         return rc;
     sort_bases(l);
     rc = allow_for_kafka(log, &cleaned);
+    trust_gaps_below(log);
     if (!rc)
         rc = raise_recovery_point(l, args);
     if (!rc)
@@ -544,6 +551,7 @@ static int drop_outdated_snapshots(struct rw_log *log, int64_t known)
 
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
 {
+    atomic_store(&log->gapless_from, INT64_MAX);
     atomic_store(&log->start, args->start_offset); /* damage below it does not count */
     int rc = load_listing(log, args, l);
     const int epochs = l->epochs;
@@ -565,8 +573,9 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
         rc = rw_resume_find(log, 0, &l->point);
     }
     rw_log_forget_offsets(log, (struct rw_range){log->last_end, INT64_MAX});
-    if (log->manifest.gaps_below > log->last_end)
-        rw_log_note_number(log, &log->manifest.gaps_below, log->last_end);
+    const int64_t gaps_below = rw_max(log->manifest.gaps_below, log->compacted.clean_offset);
+    rw_log_note_number(log, &log->manifest.gaps_below, rw_min(gaps_below, log->last_end));
+    trust_gaps_below(log);
     if (rc || log->read_only)
         return rc;
     /* What epochs and snapshots say about offsets above the recovery point may come from before an

@@ -43,6 +43,28 @@ int64_t rw_log_base_before(struct rw_log *log, int64_t offset)
     return log->segments[rw_log_segment_at(log, offset - 1)]->base;
 }
 
+/* If the batches from `offset` on are all that its segment lacks, what is left of them goes. */
+static int cut_replaced_end(struct rw_log *log, int64_t offset)
+{
+    struct rw_scrub scrub = {0};
+    rw_scrub_seek(log, &scrub, offset);
+    int rc = 1;
+    while (rc == 1) {
+        rc = rw_scrub_step(log, &scrub, offset + 1, UINT32_MAX);
+        if (rc == RW_E_CORRUPT && scrub.damage_below <= offset) {
+            rw_scrub_skip_damage(&scrub);
+            rc = 1;
+        }
+    }
+    struct rw_file *f = rc == RW_E_CORRUPT && scrub.offset == offset ? scrub.segment->file : NULL;
+    if (f && scrub.at + scrub.damage_bytes < scrub.segment->size)
+        rc = RW_E_RANGE;
+    else if (f && (rc = f->ops->truncate(f, scrub.at)) == RW_OK)
+        rc = f->ops->sync_full(f);
+    rw_scrub_deinit(&scrub);
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
 int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
 {
     struct rw_range range = {(int64_t)rw_load_be64(batches.p), 0};
@@ -55,7 +77,9 @@ int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
     }
     if (rw_log_base_before(*log, range.below + 1) != range.below)
         return RW_E_RANGE;
-    int rc = rw_path_of(&path, (*log)->dir, range.from, RW_SUFFIX_LOG, NULL);
+    int rc = cut_replaced_end(*log, range.from);
+    if (!rc)
+        rc = rw_path_of(&path, (*log)->dir, range.from, RW_SUFFIX_LOG, NULL);
     if (!rc)
         rc = rw_file_replace((*log)->env, path.s, batches.p, batches.n, true);
     if (rc)

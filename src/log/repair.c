@@ -141,7 +141,7 @@ static int replace_segment(struct rw_log *log, int64_t base)
 {
     struct rw_vfs *vfs = log->env->vfs;
     struct rw_path index;
-    int rc = rw_log_unmark_contiguous(log);
+    int rc = rw_log_admit_gaps_durably(log, atomic_load(&log->end));
     if (!rc)
         rc = rw_path_of(&index, log->dir, base, RW_SUFFIX_INDEX, NULL);
     if (!rc)

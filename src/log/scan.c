@@ -150,16 +150,33 @@ static int out_of_order(struct rw_scan *s, const struct rw_batch *b)
     return rc ? rc : confirm_offset(s, s->next, b);
 }
 
+/* `next`, at `at`, overlaps b. What follows shows that it belongs right behind b. */
+static bool is_misplaced(struct rw_scan *s, const struct rw_batch *b, uint64_t at,
+                         struct rw_batch next)
+{
+    next.base_offset = rw_batch_last_offset(b) + 1;
+    return next.base_offset < INT64_MAX - INT32_MAX && confirm_offset(s, at, &next) == RW_OK;
+}
+
 /* The batch at s->next lies behind a gap, so any higher offset would be in order too. It is wrong
- * if the next one begins before its end, and it would fit between its neighbours. */
+ * if the next one begins before its end, and it would fit between its neighbours. A next one whose
+ * own offset cannot be right says nothing, and the one after it is asked. */
 static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
 {
-    struct rw_batch next;
-    const int rc = peek_header(s, s->next + rw_batch_size(b), &next);
-    if (rc)
-        return rc == RW_E_CORRUPT ? RW_OK : rc;
-    const bool would_fit = next.base_offset > s->offset + b->last_offset_delta;
-    return would_fit && next.base_offset <= rw_batch_last_offset(b) ? RW_E_CORRUPT : RW_OK;
+    enum { WITNESSES_MAX = 4 };
+    struct rw_batch next = *b;
+    uint64_t at = s->next;
+    for (int i = 0; i < WITNESSES_MAX; i++) {
+        at += rw_batch_size(&next);
+        const int rc = peek_header(s, at, &next);
+        if (rc)
+            return rc == RW_E_CORRUPT ? RW_OK : rc;
+        if (next.base_offset > s->offset + b->last_offset_delta && next.base_offset < s->below)
+            return next.base_offset <= rw_batch_last_offset(b) && !is_misplaced(s, b, at, next)
+                       ? RW_E_CORRUPT
+                       : RW_OK;
+    }
+    return RW_OK;
 }
 
 int rw_scan_next(struct rw_scan *s)
@@ -271,9 +288,9 @@ static bool plausible(const struct rw_scan *s, const uint8_t *p)
     return offset >= s->offset && offset < s->below;
 }
 
-/* RW_OK: an intact batch starts there, and is the next one. It needs no confirmation if it has the
- * offset `expected`. */
-static int try_at(struct rw_scan *s, uint64_t at, int64_t expected)
+/* RW_OK: an intact batch starts there, and is the next one. It needs no confirmation if its offset
+ * is the expected one, and then a wrong one behind it does not count against it. */
+static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expected)
 {
     const uint8_t *p;
     s->next = at;
@@ -281,6 +298,8 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t expected)
     const int64_t lowest = s->offset;
     s->placed = true;
     s->contiguous = s->has_batch = false; /* the damage is a gap */
+    if (is_expected)
+        s->offset = offset;
     int rc = rw_scan_next(s);
     s->contiguous = contiguous;
     if (rc != 1)
@@ -288,7 +307,7 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t expected)
     rc = rw_scan_check(s, &p);
     s->has_batch = false;
     /* Among gaps any offset may be true, but one that leaves none to the damage is suspect. */
-    if (!rc && s->batch.base_offset != expected && (contiguous || s->batch.base_offset == lowest))
+    if (!rc && !is_expected && (contiguous || offset == lowest))
         rc = confirm_offset(s, at, &s->batch);
     if (rc)
         return rc;
@@ -298,45 +317,58 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t expected)
     return RW_OK;
 }
 
-/* Where the damaged batch at `at` ends, if it is only one and its count of offsets is intact. */
-static int64_t expected_behind(struct rw_scan *s, uint64_t at, int64_t offset)
+/* The headers of damaged batches mostly still tell where the next one starts, and at which offset.
+ */
+struct trail {
+    uint64_t at;
+    int64_t offset;
+};
+
+/* p: the header of a batch that should have started at t->offset. */
+static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
 {
-    enum { AT_LAST_OFFSET_DELTA = 23 };
+    enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23 };
+    t->at = at + RW_BATCH_PREFIX_SIZE + rw_load_be32(p + AT_LENGTH);
+    if (t->offset < INT64_MAX - UINT32_MAX - 1)
+        t->offset += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+}
+
+/* Looks at one position behind damage. 1: the scan stands before an intact batch there. */
+static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
+{
     const uint8_t *p;
-    return need(s, at, RW_BATCH_HEADER_SIZE, &p) || offset > INT64_MAX - UINT32_MAX - 1
-               ? -1
-               : offset + rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+    int rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
+    if (rc)
+        return rc;
+    const int64_t offset = (int64_t)rw_load_be64(p);
+    const bool is_candidate = plausible(s, p), is_expected = offset == t->offset;
+    if (at == t->at || (is_candidate && is_expected))
+        follow_trail(t, at, p);
+    rc = is_candidate ? try_at(s, at, offset, is_expected) : RW_E_CORRUPT;
+    return rc == RW_OK ? 1 : rc == RW_E_CORRUPT || rc == RW_E_SHORT ? 0 : rc;
 }
 
 int rw_scan_resync(struct rw_scan *s)
 {
     const struct rw_scan before = *s;
     const uint8_t *p;
-    uint64_t at = s->next + 1;
-    int64_t lowest = s->offset;
+    struct trail t = {s->next, s->offset};
     int rc = s->has_batch ? check_batch_crc(s, s->at, &s->batch, &p) : RW_OK;
     if (rc == RW_E_NOMEM || rc == RW_E_IO)
         return rc;
-    if (rc) { /* then its length led astray, perhaps */
-        at = s->at + 1;
-        lowest = s->batch.base_offset;
-    }
-    int64_t expected = expected_behind(s, at - 1, lowest);
-    for (rc = RW_OK; at + RW_BATCH_HEADER_SIZE <= s->limit; at++) {
+    if (rc) /* then its length led astray, perhaps */
+        t = (struct trail){s->at, s->batch.base_offset};
+    const int64_t lowest = t.offset;
+    uint64_t at = t.at;
+    rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
+    if (rc == RW_OK)
+        follow_trail(&t, at, p);
+    while (rc == 0 && ++at + RW_BATCH_HEADER_SIZE <= s->limit) {
         s->offset = lowest;
-        rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
-        if (rc)
-            break;
-        if (!plausible(s, p))
-            continue;
-        rc = try_at(s, at, expected);
-        if (rc == RW_OK)
-            return 1;
-        if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
-            break;
-        if (rc == RW_E_CORRUPT)
-            expected = -1; /* that was this batch's offset */
+        rc = look_at(s, at, &t);
     }
+    if (rc == 1)
+        return 1;
     s->next = before.next;
     s->offset = before.offset;
     s->placed = before.placed;

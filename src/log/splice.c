@@ -149,7 +149,7 @@ int rw_splice_install(struct rw_log *log, const struct rw_splice *splice)
     struct rw_path path;
     if (log->segments[rw_log_segment_at(log, splice->segment->base)] != splice->segment)
         return RW_E_AGAIN;
-    int rc = splice->has_gaps ? rw_log_unmark_contiguous(log) : RW_OK;
+    int rc = splice->has_gaps ? rw_log_admit_gaps_durably(log, splice->damage.below) : RW_OK;
     if (!rc)
         rc = remove_index(log, splice->segment->base);
     if (!rc)

@@ -64,6 +64,7 @@ struct rw_log {
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */
     uint64_t cut_bytes;     /* that opening removed */
     atomic_bool contiguous; /* no gaps between offsets: the mark is there. The writer's to set */
+    _Atomic int64_t gapless_from; /* nor within the segments from here on: see the manifest */
 
     struct rw_mutex *mutex;
     struct rw_cond *flushed;
@@ -145,6 +146,10 @@ static inline struct rw_segment *rw_log_active(const struct rw_log *log)
  */
 RW_MUST int rw_log_mark_contiguous(struct rw_log *log);
 RW_MUST int rw_log_unmark_contiguous(struct rw_log *log);
+/* The same before batches below this offset come to follow gaps, which are then taken neither for a
+ * torn end nor for wrong offsets. The first is durable with the next flush. */
+RW_MUST int rw_log_admit_gaps(struct rw_log *log, int64_t below);
+RW_MUST int rw_log_admit_gaps_durably(struct rw_log *log, int64_t below);
 bool rw_log_is_marked_contiguous(const struct rw_log *log);
 /* Up to where Kafka has compacted this partition; -1: not at all. Otherwise a mark does not count.
  * RW_E_NOMEM. (kafka_cleaner_checkpoint.c) */
@@ -195,7 +200,7 @@ bool rw_scan_leads_on(const struct rw_scan *scan);
 bool rw_scan_is_continued(const struct rw_scan *scan);
 /* Could that bad batch be a write that has not reached the disk as a whole? */
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
-/* The cache vouches for the epoch of some batch behind it. */
+/* The cache vouches for the epoch of some batch behind it, or in the next segment. */
 bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */

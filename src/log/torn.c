@@ -41,18 +41,33 @@ bool rw_scan_may_be_torn(const struct rw_scan *scan)
     return is_zero;
 }
 
+static bool has_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t at, uint64_t limit)
+{
+    struct rw_scan scan;
+    bool has = false;
+    int rc = 1;
+    rw_scan_init(&scan, file, at, limit, NULL, WALK_BYTES);
+    while (rc == 1 && !has) {
+        rc = rw_scan_next(&scan);
+        has = rc == 1 && rw_log_epoch_is_vouched(log, &scan.batch);
+        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
+            rc = rw_scan_resync(&scan);
+    }
+    rw_scan_deinit(&scan);
+    return has;
+}
+
 bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan)
 {
-    struct rw_scan behind;
-    bool is_known = false;
-    int rc = 1;
-    rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, WALK_BYTES);
-    while (rc == 1 && !is_known) {
-        rc = rw_scan_next(&behind);
-        is_known = rc == 1 && rw_log_epoch_is_vouched(log, &behind.batch);
-        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
-            rc = rw_scan_resync(&behind);
-    }
-    rw_scan_deinit(&behind);
+    struct rw_file *next = NULL;
+    struct rw_path path;
+    uint64_t size = 0;
+    if (has_vouched_batch(log, scan->file, scan->next, scan->limit))
+        return true;
+    const bool is_known = rw_path_of(&path, log->dir, scan->below, RW_SUFFIX_LOG, NULL) == RW_OK &&
+                          rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &next) == RW_OK &&
+                          next->ops->size(next, &size) == RW_OK &&
+                          has_vouched_batch(log, next, 0, size);
+    rw_file_close(next);
     return is_known;
 }

@@ -102,7 +102,7 @@ int rw_pass_commit_output(struct rw_compaction *c)
     rw_checked_init(&s->checked, s->size, rw_mono_us(log->env->clock));
     int rc = write_buffer(c, true);
     if (!rc)
-        rc = rw_log_unmark_contiguous(log);
+        rc = rw_log_admit_gaps_durably(log, c->sources[c->current].end);
     if (rc)
         return rc;
     rc = rw_swap_commit(log, s->base);

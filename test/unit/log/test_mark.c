@@ -127,6 +127,18 @@ static void a_wrong_length_at_the_mark_costs_no_batch_behind_it(void **state)
     }
 }
 
+static void an_intact_batch_between_two_wrong_offsets_is_served(void **state)
+{
+    (void)state;
+    struct lone l;
+    fill(&l, 1);
+    flip(&l, 1, 7);
+    assert_int_equal(rw_sim_disk_rot(l.t.disk, l.segment.s, 3 * l.batch_bytes + 7, 2), RW_OK);
+    open_log(&l, (struct rw_log_open_args){.committed = END});
+    assert_int_equal(read_at(&l, 2L * RECORDS), RW_OK);
+    log_test_deinit(&l.t);
+}
+
 static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
 {
     (void)state;
@@ -269,6 +281,7 @@ int main(void)
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
         cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
         cmocka_unit_test(a_wrong_length_at_the_mark_costs_no_batch_behind_it),
+        cmocka_unit_test(an_intact_batch_between_two_wrong_offsets_is_served),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
         cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),

@@ -157,8 +157,7 @@ static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
         log_test_close(&r.t, clean);
         flip(&r, batch, EPOCH_AT + (bit == 7 ? 0 : 3), bit);
         open_replica(&r, clean, clean ? end_of(&r) : 0);
-        assert_int_equal(read_batches(&r),
-                         clean || batch % PER_SEGMENT < PER_SEGMENT - 1 ? BATCHES : batch);
+        assert_int_equal(read_batches(&r), clean || batch < BATCHES - 1 ? BATCHES : batch);
         assert_true(rw_log_latest_epoch(r.t.log) <= epoch_of(BATCHES - 1));
         log_test_deinit(&r.t);
     }
