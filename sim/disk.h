@@ -19,6 +19,7 @@
  */
 #pragma once
 
+#include "base/buf.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -95,9 +96,8 @@ struct rw_slice rw_sim_disk_written(struct rw_sim_disk *d, const char *path);
 bool rw_sim_disk_is_synced(struct rw_sim_disk *d, const char *path, uint64_t n);
 /* Whether a file has a byte that rw_sim_disk_rot() has changed, and nobody has written since. */
 bool rw_sim_disk_has_rot(const struct rw_sim_disk *d);
-/* The whole file without the bytes that rw_sim_disk_rot() has changed. Valid until the next call.
- */
-struct rw_slice rw_sim_disk_without_rot(struct rw_sim_disk *d, const char *path);
+/* The whole file as it was before rw_sim_disk_rot(). The caller frees it. */
+void rw_sim_disk_copy_without_rot(struct rw_sim_disk *d, const char *path, struct rw_buf *ret_copy);
 /* Reads as read_at, but never fails. With `undoes_rot` it shows the bytes that were written. */
 size_t rw_sim_disk_peek(struct rw_file *f, uint64_t at, void *p, size_t n, bool undoes_rot);
 

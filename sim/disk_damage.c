@@ -1,7 +1,6 @@
 /* What happens to the simulated disk without its user's doing: damage, and snapshots. */
 #include "sim/disk_impl.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -55,17 +54,15 @@ size_t rw_sim_disk_peek(struct rw_file *f, uint64_t at, void *p, size_t n, bool 
     return n;
 }
 
-struct rw_slice rw_sim_disk_without_rot(struct rw_sim_disk *d, const char *path)
+void rw_sim_disk_copy_without_rot(struct rw_sim_disk *d, const char *path, struct rw_buf *ret_copy)
 {
-    static uint8_t *copy; /* not of rw_alloc(), whose blocks are counted */
     const struct sim_inode *i = sim_inode_at(d, path);
-    free(copy);
-    copy = malloc(i->current.n + 1);
-    RW_ASSERT(copy);
-    memcpy(copy, i->current.p, i->current.n);
+    *ret_copy = (struct rw_buf){0};
+    rw_buf_add(ret_copy, i->current.p, i->current.n);
+    RW_ASSERT(!ret_copy->failed);
     for (unsigned k = 0; k < i->n_rots; k++)
-        copy[i->rots[k].at] ^= i->rots[k].mask;
-    return rw_slice(copy, i->current.n);
+        if (i->rots[k].at < ret_copy->n)
+            ret_copy->p[i->rots[k].at] ^= i->rots[k].mask;
 }
 
 struct rw_slice rw_sim_disk_written(struct rw_sim_disk *d, const char *path)

@@ -77,13 +77,16 @@ static int look_at(void *arg, const char *name)
  * compaction has emptied ends with zeros. */
 static bool find_batch(const struct walk *w, uint64_t at, size_t *ret_start, struct rw_batch *ret_b)
 {
-    const struct rw_slice file = rw_sim_disk_without_rot(w->disk, w->found.s);
+    struct rw_buf file;
+    bool is_found = false;
+    rw_sim_disk_copy_without_rot(w->disk, w->found.s, &file);
     for (*ret_start = 0; *ret_start < file.n &&
                          rw_batch_decode(file.p + *ret_start, file.n - *ret_start, ret_b) == RW_OK;
          *ret_start += rw_batch_size(ret_b))
-        if (*ret_start + rw_batch_size(ret_b) > at)
-            return true;
-    return false;
+        if ((is_found = *ret_start + rw_batch_size(ret_b) > at))
+            break;
+    rw_buf_deinit(&file);
+    return is_found;
 }
 
 /* Kafka's format leaves a batch's base offset and leader epoch out of its CRC. */
@@ -167,13 +170,18 @@ static void flip_bit(const struct walk *w, uint64_t at)
     if (is_header && rw_sim_chance(50) && at >= 8 && is_unprotected(w, at - 8))
         at -= 8; /* from the lowest byte of the epoch to that of the offset */
     const uint8_t mask = (uint8_t)(1 << rw_sim_below(8));
-    if ((is_header && !can_be_noticed(w, at, mask)) || !is_in_budget(w, w->found.s, at, at + 1))
+    struct rw_batch b;
+    size_t start;
+    const bool is_in_batch = has_batches && find_batch(w, at, &start, &b);
+    /* Among gaps, an overlap may leave open which of two batches has the wrong offset. */
+    const bool casts_doubt = is_in_batch && at - start < 8 && topic_of(w->found.s) == RW_SIM_KEYED;
+    const uint64_t from = casts_doubt && start > 0 ? start - 1 : at;
+    const uint64_t to = casts_doubt ? start + rw_batch_size(&b) + 1 : at + 1;
+    if ((is_header && !can_be_noticed(w, at, mask)) || !is_in_budget(w, w->found.s, from, to))
         return;
     rw_sim_tell("byte %" PRIu64 " of %" PRIu64 " in %s is wrong by %#x", at, w->found_bytes,
                 w->found.s, mask);
-    struct rw_batch b;
-    size_t start;
-    if (has_batches && find_batch(w, at, &start, &b))
+    if (is_in_batch)
         rw_sim_tell("that is byte %" PRIu64 " of the batch from %" PRId64 " to %" PRId64,
                     at - start, b.base_offset, rw_batch_last_offset(&b));
     RW_ASSERT(rw_sim_disk_rot(w->disk, w->found.s, at, mask) == RW_OK);

@@ -34,6 +34,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/damage.h"
 #include "log/recover_segment.h"
 
 #define NO_FILE_CRC 0 /* of no bytes: there is no file yet */
@@ -257,7 +258,7 @@ static int cut_torn_end(struct rw_log *log, bool cut)
 {
     struct rw_segment *s = rw_log_active(log);
     int rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-    if (!rc && cut)
+    if (!rc && cut && !s->keep_tail)
         rc = s->file->ops->truncate(s->file, s->size);
     if (!rc)
         rc = s->file->ops->sync_full(s->file);
@@ -549,6 +550,18 @@ static int drop_outdated_snapshots(struct rw_log *log, int64_t known)
     return rw_log_drop_snapshots(log, 0, rw_max(known, log->segments[0]->base) + 1);
 }
 
+/* Of epochs that were read from the batches from this offset on. Nothing tells where in such damage
+ * one begins, and the cache would overwrite the right ones after a repair. */
+static bool has_damage_between_epochs(const struct rw_log *log, int64_t from)
+{
+    const struct rw_ranges *damage = &log->manifest.damage;
+    for (const struct rw_range *d = rw_ranges_from(damage, from); d && d < damage->at + damage->n;
+         d++)
+        if (rw_epochs_at(&log->epochs, d->from - 1) != rw_epochs_at(&log->epochs, d->below))
+            return true;
+    return false;
+}
+
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
 {
     atomic_store(&log->gapless_from, INT64_MAX);
@@ -598,6 +611,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
         epochs_from = INT64_MAX;
     if (!rc)
         rc = rw_log_load_producers(log, epochs_from, &l->point);
+    if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
+        rc = rw_log_demand_copy(log);
     if (rc || !has_lost_epochs)
         return rc;
     rc = rw_log_check_read_epochs(log, l->epochs_crc);

@@ -176,6 +176,19 @@ static int check_one(struct pass *p)
     return rc ? rc : 1;
 }
 
+/* 1: the scan stands before an intact batch. Damage does not reach above the mark where a torn
+ * write would look the same: what lies there was never synced, or is in the broker's journal. */
+static int skip_damage(struct pass *p)
+{
+    const uint64_t from = p->scan.next;
+    const int rc = rw_scan_resync(&p->scan);
+    const bool reaches_above = rc == 1 && p->scan.offset > p->mark && !p->is_clean;
+    if (!reaches_above || !rw_scan_may_have_torn(&p->scan, from))
+        return rc;
+    p->below = INT64_MAX; /* the log ends in this segment */
+    return 0;
+}
+
 /* Walks over the segment from `from`. Stops at the end, or at the place to cut (p->good). */
 static int walk_segment(struct pass *p, uint64_t from)
 {
@@ -191,7 +204,7 @@ static int walk_segment(struct pass *p, uint64_t from)
     while ((rc = check_one(p)) != 0) {
         if (rc == RW_E_CORRUPT && p->next < p->mark) {
             begin_damage(p, "a stretch of the segment is damaged; it is kept", p->scan.next);
-            rc = rw_scan_resync(&p->scan);
+            rc = skip_damage(p);
             if (rc == 1)
                 continue;
             if (rc == 0) {
@@ -318,8 +331,8 @@ int rw_log_recover_segment(struct rw_log *log, struct rw_segment *s, int64_t nex
     if (rc)
         return rc;
     *ret_next = p.next;
-    *ret_stop = false;
-    const bool may_skip = !log->is_replica || next_base < INT64_MAX;
+    *ret_stop = p.below != next_base;
+    const bool may_skip = !log->is_replica || p.below < INT64_MAX;
     if (p.lost && may_skip) {
         s->keep_tail = true;
         s->size = p.good;

@@ -43,26 +43,40 @@ int64_t rw_log_base_before(struct rw_log *log, int64_t offset)
     return log->segments[rw_log_segment_at(log, offset - 1)]->base;
 }
 
-/* If the batches from `offset` on are all that its segment lacks, what is left of them goes. */
+/* What is left of the batches from `offset` on goes, if a header tells where they began. */
 static int cut_replaced_end(struct rw_log *log, int64_t offset)
 {
-    struct rw_scrub scrub = {0};
-    rw_scrub_seek(log, &scrub, offset);
-    int rc = 1;
-    while (rc == 1) {
-        rc = rw_scrub_step(log, &scrub, offset + 1, UINT32_MAX);
-        if (rc == RW_E_CORRUPT && scrub.damage_below <= offset) {
-            rw_scrub_skip_damage(&scrub);
-            rc = 1;
-        }
-    }
-    struct rw_file *f = rc == RW_E_CORRUPT && scrub.offset == offset ? scrub.segment->file : NULL;
-    if (f && scrub.at + scrub.damage_bytes < scrub.segment->size)
-        rc = RW_E_RANGE;
-    else if (f && (rc = f->ops->truncate(f, scrub.at)) == RW_OK)
-        rc = f->ops->sync_full(f);
-    rw_scrub_deinit(&scrub);
-    return rc == RW_E_CORRUPT ? RW_OK : rc;
+    struct rw_segment *s = log->segments[rw_log_segment_at(log, offset)];
+    struct rw_scan scan;
+    uint64_t size = 0;
+    int rc = s->file->ops->size(s->file, &size);
+    if (rc)
+        return rc;
+    rw_log_scan(log, s, 0, size, offset, NULL, 64U << 10U, &scan);
+    do {
+        rc = rw_scan_next(&scan);
+        if (rc == RW_E_CORRUPT || rc == RW_E_SHORT)
+            rc = rw_scan_resync(&scan);
+    } while (rc == 1 && scan.offset < offset);
+    rw_scan_deinit(&scan);
+    if (rc == 1 && (rc = s->file->ops->truncate(s->file, scan.next)) == RW_OK)
+        rc = s->file->ops->sync_full(s->file);
+    return rc;
+}
+
+/* Batches that were never synced in this log have not brought their epochs into its checkpoint. */
+static int note_later_epochs(struct rw_log *log, struct rw_slice batches)
+{
+    struct rw_batch b;
+    int rc = RW_OK;
+    rw_log_lock(log);
+    for (size_t at = 0; !rc && rw_batch_decode(batches.p + at, batches.n - at, &b) == RW_OK;
+         at += rw_batch_size(&b))
+        if (b.leader_epoch > rw_epochs_latest(&log->epochs) &&
+            !(rc = rw_epochs_reserve(&log->epochs, 1)))
+            rw_epochs_assign(&log->epochs, b.leader_epoch, b.base_offset);
+    rw_log_unlock(log);
+    return rc ? rc : rw_log_flush_now(log, NULL);
 }
 
 int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
@@ -71,13 +85,16 @@ int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches)
     struct rw_path path;
     struct rw_batch b;
     for (size_t at = 0; at < batches.n; at += rw_batch_size(&b)) {
-        if (rw_batch_decode(batches.p + at, batches.n - at, &b) || !rw_log_epoch_is_true(*log, &b))
+        if (rw_batch_decode(batches.p + at, batches.n - at, &b) ||
+            (b.leader_epoch <= rw_log_latest_epoch(*log) && !rw_log_epoch_is_true(*log, &b)))
             return RW_E_RANGE;
         range.below = rw_batch_last_offset(&b) + 1;
     }
     if (rw_log_base_before(*log, range.below + 1) != range.below)
         return RW_E_RANGE;
-    int rc = cut_replaced_end(*log, range.from);
+    int rc = note_later_epochs(*log, batches);
+    if (!rc)
+        rc = cut_replaced_end(*log, range.from);
     if (!rc)
         rc = rw_path_of(&path, (*log)->dir, range.from, RW_SUFFIX_LOG, NULL);
     if (!rc)

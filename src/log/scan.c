@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/order.h"
 
 void rw_scan_init(struct rw_scan *s, struct rw_file *file, uint64_t at, uint64_t limit, void *room,
                   size_t chunk)
@@ -135,12 +136,14 @@ static int confirm_offset(struct rw_scan *s, uint64_t at, const struct rw_batch 
 }
 
 /* The batch does not go on where the one before it ends. When that one is damaged, its last offset
- * (inside of the CRC) is worth nothing, and this one is right if it is intact and comes after
- * it. */
+ * (inside of the CRC) is worth nothing unless its count of records agrees, and this one is right if
+ * it is intact and comes after it. */
 static int out_of_order(struct rw_scan *s, const struct rw_batch *b)
 {
     const uint8_t *p;
-    if (!s->has_batch || b->base_offset <= s->batch.base_offset ||
+    const bool is_end_sure =
+        s->contiguous && s->batch.records_count - 1 == s->batch.last_offset_delta;
+    if (!s->has_batch || is_end_sure || b->base_offset <= s->batch.base_offset ||
         rw_batch_last_offset(b) >= s->below)
         return RW_E_CORRUPT;
     int rc = check_batch_crc(s, s->at, &s->batch, &p);
@@ -150,17 +153,38 @@ static int out_of_order(struct rw_scan *s, const struct rw_batch *b)
     return rc ? rc : confirm_offset(s, s->next, b);
 }
 
-/* `next`, at `at`, overlaps b. What follows shows that it belongs right behind b. */
-static bool is_misplaced(struct rw_scan *s, const struct rw_batch *b, uint64_t at,
-                         struct rw_batch next)
+/* With one bit flipped, the batch would lie between these offsets. */
+static bool would_fit(const struct rw_batch *b, int64_t from, int64_t below)
 {
-    next.base_offset = rw_batch_last_offset(b) + 1;
-    return next.base_offset < INT64_MAX - INT32_MAX && confirm_offset(s, at, &next) == RW_OK;
+    for (unsigned bit = 0; bit < 63; bit++) {
+        const int64_t base = (int64_t)((uint64_t)b->base_offset ^ UINT64_C(1) << bit);
+        if (base >= from && base < below - b->last_offset_delta)
+            return true;
+    }
+    return false;
 }
 
-/* The batch at s->next lies behind a gap, so any higher offset would be in order too. It is wrong
- * if the next one begins before its end, and it would fit between its neighbours. A next one whose
- * own offset cannot be right says nothing, and the one after it is asked. */
+/* b, at s->next, overlaps `next`. RW_OK: that one is wrong. Where it may be either, neither is
+ * believed. */
+static int judge_overlap(struct rw_scan *s, const struct rw_batch *b, uint64_t next_at,
+                         const struct rw_batch *next)
+{
+    struct rw_batch third;
+    const int rc = peek_header(s, next_at + rw_batch_size(next), &third);
+    if (rc && rc != RW_E_CORRUPT)
+        return rc;
+    const int64_t below = rc ? s->below : rw_min(third.base_offset, s->below);
+    if (!would_fit(next, rw_batch_last_offset(b) + 1, below))
+        return RW_E_CORRUPT;
+    if (!would_fit(b, s->offset, next->base_offset))
+        return RW_OK;
+    s->doubted_at = next_at;
+    return RW_E_CORRUPT;
+}
+
+/* The batch at s->next lies behind a gap, so any higher offset would be in order too. Only an
+ * overlap with the next one shows that. One whose own offset cannot be right says nothing, and the
+ * one after it is asked. */
 static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
 {
     enum { WITNESSES_MAX = 4 };
@@ -172,9 +196,8 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
         if (rc)
             return rc == RW_E_CORRUPT ? RW_OK : rc;
         if (next.base_offset > s->offset + b->last_offset_delta && next.base_offset < s->below)
-            return next.base_offset <= rw_batch_last_offset(b) && !is_misplaced(s, b, at, next)
-                       ? RW_E_CORRUPT
-                       : RW_OK;
+            return next.base_offset > rw_batch_last_offset(b) ? RW_OK
+                                                              : judge_overlap(s, b, at, &next);
     }
     return RW_OK;
 }
@@ -307,7 +330,7 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
     rc = rw_scan_check(s, &p);
     s->has_batch = false;
     /* Among gaps any offset may be true, but one that leaves none to the damage is suspect. */
-    if (!rc && !is_expected && (contiguous || offset == lowest))
+    if (!rc && !is_expected && (contiguous || offset == lowest || at == s->doubted_at))
         rc = confirm_offset(s, at, &s->batch);
     if (rc)
         return rc;
@@ -317,20 +340,27 @@ static int try_at(struct rw_scan *s, uint64_t at, int64_t offset, bool is_expect
     return RW_OK;
 }
 
-/* The headers of damaged batches mostly still tell where the next one starts, and at which offset.
- */
+/* The headers of damaged batches mostly still tell where the next one starts, and at which offset:
+ * by their last offsets or, should one of those be wrong, by their counts of records. */
 struct trail {
     uint64_t at;
-    int64_t offset;
+    int64_t by_delta, by_count;
 };
 
-/* p: the header of a batch that should have started at t->offset. */
+static struct trail trail_from(uint64_t at, int64_t offset)
+{
+    return (struct trail){at, offset, offset};
+}
+
+/* p: the header at `at`, which is the next of the trail. */
 static void follow_trail(struct trail *t, uint64_t at, const uint8_t *p)
 {
-    enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23 };
+    enum { AT_LENGTH = 8, AT_LAST_OFFSET_DELTA = 23, AT_COUNT = 57 };
     t->at = at + RW_BATCH_PREFIX_SIZE + rw_load_be32(p + AT_LENGTH);
-    if (t->offset < INT64_MAX - UINT32_MAX - 1)
-        t->offset += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+    if (rw_max(t->by_delta, t->by_count) >= INT64_MAX - UINT32_MAX - 1)
+        return;
+    t->by_delta += (int64_t)rw_load_be32(p + AT_LAST_OFFSET_DELTA) + 1;
+    t->by_count += rw_load_be32(p + AT_COUNT);
 }
 
 /* Looks at one position behind damage. 1: the scan stands before an intact batch there. */
@@ -341,8 +371,14 @@ static int look_at(struct rw_scan *s, uint64_t at, struct trail *t)
     if (rc)
         return rc;
     const int64_t offset = (int64_t)rw_load_be64(p);
-    const bool is_candidate = plausible(s, p), is_expected = offset == t->offset;
-    if (at == t->at || (is_candidate && is_expected))
+    const bool is_expected =
+        (offset == t->by_delta || offset == t->by_count) && at != s->doubted_at;
+    const bool is_refuted =
+        at == t->at && s->contiguous && t->by_delta == t->by_count && !is_expected;
+    const bool is_candidate = plausible(s, p) && !is_refuted;
+    if (is_candidate && is_expected)
+        *t = trail_from(at, offset);
+    if (at == t->at && (is_expected || p[16] == RW_BATCH_MAGIC)) /* else a length was wrong */
         follow_trail(t, at, p);
     rc = is_candidate ? try_at(s, at, offset, is_expected) : RW_E_CORRUPT;
     return rc == RW_OK ? 1 : rc == RW_E_CORRUPT || rc == RW_E_SHORT ? 0 : rc;
@@ -352,13 +388,13 @@ int rw_scan_resync(struct rw_scan *s)
 {
     const struct rw_scan before = *s;
     const uint8_t *p;
-    struct trail t = {s->next, s->offset};
+    struct trail t = trail_from(s->next, s->offset);
     int rc = s->has_batch ? check_batch_crc(s, s->at, &s->batch, &p) : RW_OK;
     if (rc == RW_E_NOMEM || rc == RW_E_IO)
         return rc;
     if (rc) /* then its length led astray, perhaps */
-        t = (struct trail){s->at, s->batch.base_offset};
-    const int64_t lowest = t.offset;
+        t = trail_from(s->at, s->batch.base_offset);
+    const int64_t lowest = t.by_delta;
     uint64_t at = t.at;
     rc = need(s, at, RW_BATCH_HEADER_SIZE, &p);
     if (rc == RW_OK)

@@ -20,6 +20,7 @@ struct rw_scan {
     struct rw_batch batch; /* the current one */
     int64_t offset;        /* lowest base offset that may come next */
     int64_t below;         /* no batch ends at or above it */
+    uint64_t doubted_at;   /* the batch there may have a wrong offset; 0: none */
     int64_t known_end; /* some batch is known to end there; `below`, unless the caller knows more */
     bool contiguous;   /* offsets have no gaps */
     bool placed;       /* `offset` is where the next batch must start, when contiguous */

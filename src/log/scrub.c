@@ -231,11 +231,38 @@ static int measure_patch(const struct rw_scrub *s, bool contiguous, struct rw_sl
     return n == batches.n ? RW_E_SHORT : RW_E_RANGE;
 }
 
+/* Where there are gaps, the first damaged header tells more than the size does. With its CRC it is
+ * the very batch, whatever follows; with neither its CRC nor its offset it is another. */
+static int compare_first(const struct rw_scrub *s, struct rw_slice batches, int measured,
+                         size_t *bytes, int64_t *next)
+{
+    enum { AT_CRC = 17 };
+    uint8_t header[AT_CRC + sizeof(uint32_t)];
+    struct rw_batch b;
+    size_t got = 0;
+    const int rc = rw_file_read_at(s->segment->file, s->at, header, sizeof(header), &got);
+    if (rc || got < sizeof(header) || rw_batch_check(batches.p, batches.n, &b))
+        return rc ? rc : measured;
+    if (rw_load_be32(header + AT_CRC) != b.crc)
+        return header[AT_MAGIC] == RW_BATCH_MAGIC && (int64_t)rw_load_be64(header) != b.base_offset
+                   ? RW_E_RANGE
+                   : measured;
+    if (measured == RW_OK || rw_batch_size(&b) > s->damage_bytes || b.base_offset < s->offset ||
+        rw_batch_last_offset(&b) >= s->damage_below)
+        return measured;
+    *bytes = rw_batch_size(&b);
+    *next = rw_batch_last_offset(&b) + 1;
+    return RW_OK;
+}
+
 int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
                    int64_t *ret_next)
 {
-    size_t n;
-    int rc = measure_patch(s, rw_log_is_contiguous(log), batches, &n, ret_next);
+    const bool contiguous = rw_log_is_contiguous(log);
+    size_t n = 0;
+    int rc = measure_patch(s, contiguous, batches, &n, ret_next);
+    if (!contiguous)
+        rc = compare_first(s, batches, rc, &n, ret_next);
     if (rc)
         return rc;
     struct rw_file *file = s->segment->file;

@@ -200,6 +200,8 @@ bool rw_scan_leads_on(const struct rw_scan *scan);
 bool rw_scan_is_continued(const struct rw_scan *scan);
 /* Could that bad batch be a write that has not reached the disk as a whole? */
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
+/* The same of any batch in the stretch that the scan has skipped, from this position on. */
+bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
 /* The cache vouches for the epoch of some batch behind it, or in the next segment. */
 bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan);
 

@@ -41,6 +41,17 @@ bool rw_scan_may_be_torn(const struct rw_scan *scan)
     return is_zero;
 }
 
+/* Such a write may have begun anywhere, so the last bytes of a sector must do. */
+bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
+{
+    bool is_zero = false;
+    for (uint64_t end = (from / SECTOR_BYTES + 1) * SECTOR_BYTES; end <= scan->next && !is_zero;
+         end += SECTOR_BYTES)
+        if (rw_scan_is_zero(scan->file, end - RW_BATCH_PREFIX_SIZE, end, &is_zero))
+            return true;
+    return is_zero;
+}
+
 static bool has_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t at, uint64_t limit)
 {
     struct rw_scan scan;

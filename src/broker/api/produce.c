@@ -470,6 +470,12 @@ static void produce_append_finished(struct rw_partition_append *a)
         produce_item_finished(item->leg);
         return;
     }
+    if (a->append.code == RW_E_SEQUENCE && p->damage.may_lack_producers) {
+        item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS;
+        item->why = "its earlier batches may lie in damage that waits for another replica";
+        produce_item_finished(item->leg);
+        return;
+    }
     bool refused = a->append.code && a->append.code != RW_E_OFFLINE;
     /* What was written well is lost to its producer all the same, if the log failed right behind
      * it. */

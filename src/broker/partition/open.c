@@ -145,13 +145,13 @@ void rw_partition_open_work(struct rw_job *job)
         p->work.code = rw_log_dir_set_checkpoint(store->dir, RW_CHECKPOINT_RECOVERY_POINT, p->topic,
                                                  p->index, rw_log_end(p->work.log));
     if (p->work.code == RW_OK && p->journal.needs_restore)
+        p->work.code = rw_journal_recovery_fill(store->journal_recovery, &p->work.log, p->index);
+    if (p->work.code == RW_OK && p->journal.needs_restore)
         p->work.code = rw_journal_recovery_restore(store->journal_recovery, p->work.log, p->index);
     /* After a crash the end of the log may be in the page cache only. It was shown and acknowledged
      * before; it must be durable before anybody is told where the log ends. */
     if (p->work.code == RW_OK && rw_log_durable(p->work.log) < rw_log_end(p->work.log))
         p->work.code = rw_log_flush_now(p->work.log, NULL);
-    if (p->work.code == RW_OK && p->journal.needs_restore)
-        p->work.code = rw_journal_recovery_fill(store->journal_recovery, &p->work.log, p->index);
     if (p->work.code == RW_OK && p->journal.needs_restore) {
         p->journal.needs_restore = false;
         rw_journal_recovery_release(store->journal_recovery);

@@ -142,7 +142,8 @@ struct rw_partition {
         int64_t below;            /* the last damaged range ends there; 0: there is none */
         int64_t lacked_below; /* the end of the last damage that a candidate would have to copy */
         bool is_awaited;      /* as a leader it serves nobody until the repair was tried */
-        bool has_former;      /* log/reopen.h */
+        bool may_lack_producers; /* their batches lie in it, and a replica is silent */
+        bool has_former;         /* log/reopen.h */
     } damage;
     struct rw_direct *direct; /* an append that a job writes; NULL: none */
     int direct_code;          /* of the last one */

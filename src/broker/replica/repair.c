@@ -67,7 +67,7 @@ void rw_repair_forget(struct rw_partition *p)
         return;
     p->damage.repair = NULL;
     p->damage.below = p->damage.lacked_below = 0;
-    p->damage.is_awaited = false;
+    p->damage.is_awaited = p->damage.may_lack_producers = false;
     r->partition = NULL;
     rw_list_remove(&r->queue);
     rw_timer_stop(r->shard->loop, &r->due);
@@ -171,6 +171,7 @@ static void leave_damage(struct rw_repair *r, const struct rw_ranges *damage)
     }
     r->tried_epoch = r->leader_epoch;
     p->damage.lacked_below = r->lacked_below;
+    p->damage.may_lack_producers = r->has_unread_producers && r->silent >= 0;
     review_service(r);
     rw_repair_report(r, damage);
     if (p->replica && p->part.role == RW_PART_LEADER &&

@@ -116,7 +116,7 @@ static int offer(struct replica *r, const struct rw_scrub *s, struct rw_buf *giv
 {
     struct rw_buf b = {0};
     int64_t next;
-    log_test_batch(&b, RECORDS, 1000, 20);
+    log_test_batch(&b, RECORDS, offset % r->stride ? 999 : 1000, 20);
     rw_batch_set_base_offset(b.p, offset);
     rw_batch_set_leader_epoch(b.p, epoch_of((int)(offset / r->stride)));
     rw_buf_add(given, b.p, b.n);
@@ -135,6 +135,12 @@ static void a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_si
     fill(&r, 10);
     flip(&r, 1, PRODUCER_ID_AT, 0);
     assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
+    assert_int_equal(offer(&r, &s, &given, 4), RW_E_RANGE);
+    rw_buf_clear(&given);
+    assert_int_equal(offer(&r, &s, &given, 10), RW_OK); /* it has the CRC of the damaged one */
+    rw_buf_clear(&given);
+    flip(&r, 1, 16, 0); /* now the header tells nothing */
+    flip(&r, 1, 17, 0);
     assert_int_equal(offer(&r, &s, &given, 4), RW_E_SHORT);
     assert_int_equal(offer(&r, &s, &given, 10), RW_E_RANGE);
     rw_buf_clear(&given);
