@@ -316,6 +316,19 @@ static int start_empty(struct rw_log *log, int64_t offset)
     return log->is_new ? RW_OK : log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
 }
 
+/* Than the file with this checksum had: a crash has come between the file and the manifest. */
+static bool has_one_more_epoch(const struct rw_epochs *epochs, int64_t crc)
+{
+    struct rw_buf text = {0};
+    struct rw_epochs before = *epochs;
+    if (before.n-- < 2)
+        return false;
+    rw_epochs_format(&before, &text);
+    const bool has = !text.failed && crc == rw_crc32c(0, text.p, text.n);
+    rw_buf_deinit(&text);
+    return has;
+}
+
 /* *ret_found: RW_OK, or why the epochs have to be read from the batches. */
 static int load_epochs(struct rw_log *log, int *ret_found)
 {
@@ -326,10 +339,15 @@ static int load_epochs(struct rw_log *log, int *ret_found)
     if (!rc)
         rc = rw_file_load(log->env, path.s, &text);
     const int64_t crc = log->read_only ? RW_NO_EPOCHS_CRC : log->manifest.epochs_crc;
-    if (!rc && crc != RW_NO_EPOCHS_CRC && crc != rw_crc32c(0, text.p, text.n))
-        rc = RW_E_CORRUPT;
     if (!rc)
         rc = rw_epochs_parse(&log->epochs, (const char *)text.p, text.n);
+    if (!rc && crc != RW_NO_EPOCHS_CRC && crc != rw_crc32c(0, text.p, text.n)) {
+        rc = has_one_more_epoch(&log->epochs, crc) ? RW_OK : RW_E_CORRUPT;
+        if (rc)
+            rw_epochs_clear(&log->epochs);
+        else
+            rw_log_note_number(log, &log->manifest.epochs_crc, rw_crc32c(0, text.p, text.n));
+    }
     rw_buf_deinit(&text);
     *ret_found = rc;
     if (rc == RW_E_NOMEM || rc == RW_E_IO)
@@ -568,7 +586,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
     atomic_store(&log->start, args->start_offset); /* damage below it does not count */
     int rc = load_listing(log, args, l);
     const int epochs = l->epochs;
-    const bool has_lost_epochs = l->epochs_crc != log->manifest.epochs_crc;
+    const bool has_lost_epochs =
+        l->epochs_crc != RW_NO_EPOCHS_CRC && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC;
     /* Then no batch that is left knows better (has_unsynced_epoch), though one may be damaged. */
     const bool is_cache_true =
         log->manifest.epochs_crc != RW_NO_EPOCHS_CRC && rw_log_is_synced_always(log);

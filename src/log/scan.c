@@ -120,6 +120,7 @@ static int peek_header(struct rw_scan *s, uint64_t at, struct rw_batch *ret_batc
         memcpy(header, s->p + (at - s->p_at), sizeof(header));
     else
         rc = rw_file_read_at(s->file, at, header, sizeof(header), &got);
+    header[16] = RW_BATCH_MAGIC; /* a wrong one does not make its offset wrong */
     return rc ? rc : rw_batch_decode(header, got, ret_batch) ? RW_E_CORRUPT : RW_OK;
 }
 
