@@ -68,6 +68,9 @@ int rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t size, 
         rw_scan_continue(&scan, stretch.next_offset);
     const int rc = check_batches(log, s, &scan, &stretch);
     rw_scan_deinit(&scan);
+    /* From its end: a slow check would expire before it is done, and all who wait would repeat it.
+     */
+    stretch.since_us = rw_mono_us(log->env->clock);
     rw_log_lock(log);
     if (stretch.from < stretch.to)
         rw_checked_add(&s->checked, stretch);

@@ -155,8 +155,8 @@ static bool take_epochs(struct rw_log *log, struct rw_buf *text)
     return true;
 }
 
-/* A crash between the two writes leaves a manifest that does not fit, and the next open reads the
- * epochs from the batches. */
+/* A crash between the two writes leaves a checkpoint that is ahead of the manifest. The next open
+ * trusts it if one entry is all that was added, and otherwise reads the epochs from the batches. */
 static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_complete)
 {
     const int64_t crc = is_complete && !text->failed && log->manifest_file.is_kept
