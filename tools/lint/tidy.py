@@ -2,7 +2,8 @@
 
 Needs a build, for the compiler's options and the generated headers (ROLLWAY_BUILD names another
 folder). ROLLWAY_TIDY="FILE..." looks at these only. A clean file is not analysed again until it,
-a file that it includes, an option or the tool changes.
+a file that it includes, an option or the tool changes. ROLLWAY_TIDY_NODES limits how far the
+analyzer follows the paths of one function.
 """
 import json
 import os
@@ -20,6 +21,9 @@ FINDING = re.compile(r"(?m)^(.+?):(\d+):\d+: (warning|error): (.*)")
 OWN_OPTIONS = ("-std=gnu17", "-D_GNU_SOURCE", "-I../include", "-I../src")
 # gcc has judged the warnings, and some of them are unknown to clang. The rest is about output.
 NOT_FOR_ANALYSIS = re.compile(r"-W|-g|-c$|-MD$|-fdiagnostics-color|-fdebug-prefix-map")
+# A third of the analyzer's own limit, at which it takes longer than all builds together.
+NODES = os.environ.get("ROLLWAY_TIDY_NODES", "75000")
+DEPTH = ("-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={NODES}")
 TIDY, CLANG = common.llvm_tool("clang-tidy"), common.llvm_tool("clang")
 
 Options = tuple[str, ...]
@@ -64,7 +68,7 @@ class Tree:
             return {(source, 1, rule.stderr[-300:])}
         names = re.findall(r"(?:\\ |[^\s\\])+", rule.stdout)[1:]
         read = [self.name(name.replace("\\ ", " ")) for name in names]
-        command = [TIDY, "--quiet", path, "--", "-w", *options]
+        command = [TIDY, "--quiet", path, "--", "-w", *DEPTH, *options]
         words = [remembered.version_of(TIDY), *command, *sorted(self.checked.intersection(read))]
         result = remembered.Result(self.top, words, read + self.settings)
         if result.has_passed():

@@ -20,6 +20,7 @@ from schedule import Queue
 
 GROUPS = {"all": [*USUAL, *LONG], "long": [*LONG], "quick": ["lint", "quick", "cli"],
           "release": ["release"]}
+ANALYZERS_OWN_LIMIT = "225000"
 
 
 def parse(words: list[str]) -> argparse.Namespace:
@@ -101,6 +102,7 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         if options.fresh:
             forget_everything(stack)
+            os.environ.setdefault("ROLLWAY_TIDY_NODES", ANALYZERS_OWN_LIMIT)
         queue.add(changed.first(options.names) if options.changed else plan.first())
         if options.repeat:
             queue.run(only_builds=True)  # at their priority they would get no turn
