@@ -226,8 +226,8 @@ groups:
         annotations:
           summary: '{{ $value }} partitions on {{ $labels.instance }} cannot be compacted'
           description: >-
-            They grow until this is fixed. The broker's log names them and the cause: make room on the disk, or see Damaged
-            batches in docs/operations/recovery.md.
+            They grow until this is fixed. The broker's log names them and the cause: make room on the disk, or see
+            docs/operations/damage.md.
 
       - alert: RollwayTransactionHangs
         expr: rollway_txn_late_partitions > 0
@@ -246,8 +246,8 @@ groups:
         annotations:
           summary: A queue on {{ $labels.instance }} cannot read its records or store its dead letters
           description: >-
-            The broker's log names the group and the cause. Create the dead letter topic, or see Damaged batches in
-            docs/operations/recovery.md.
+            The broker's log names the group and the cause. Create the dead letter topic, or see
+            docs/operations/damage.md.
 
       - alert: RollwayQueueRecordsExpire
         expr: increase(rollway_share_expired_records_total[10m]) > 0
