@@ -93,7 +93,7 @@ def _():
     same(made, values(live.read("t")))
 
 
-@scenario("a cluster whose nodes were each restored from their own backup is a copy, and goes on alike")
+@scenario("a cluster whose nodes were restored from their own backups is a copy, and goes on alike")
 def _():
     bucket = Bucket()
     c = cluster_of(bucket, TAILS, voters=3)
