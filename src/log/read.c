@@ -112,7 +112,8 @@ static int walk(struct rw_scan *scan, const struct rw_segment *s, int64_t offset
             return 1;
     }
     /* Without gaps it must be in there: the last offset of the batch before was damaged. */
-    return rc == 1 && scan->contiguous && scan->batch.base_offset > offset ? RW_E_CORRUPT : rc;
+    const int64_t due = offset > s->base ? offset : s->base; /* a gap may lie before the segment */
+    return rc == 1 && scan->contiguous && scan->batch.base_offset > due ? RW_E_CORRUPT : rc;
 }
 
 /* One such walk: from where the hint points, or from the start. */
