@@ -205,7 +205,8 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
                        int64_t *ret_next, bool *ret_stop)
 {
     struct rw_log *log = l->log;
-    bool scan = !log->read_only && !args->clean && next_base > args->recovery_point;
+    /* One that ends at the recovery point may have been sealed since, without a sync (roll.c). */
+    bool scan = !log->read_only && !args->clean && next_base >= args->recovery_point;
     uint64_t cut_before = log->cut_bytes;
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)

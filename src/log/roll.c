@@ -229,11 +229,11 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
         rc = rw_log_seal(log, old);
     if (rc)
         return rc;
-    /* The indexes and the end must be on disk before the name of the next segment can be: a
-     * recovery point at `base` makes the next open take them on trust. With unsynced data it lies
-     * lower, and the next flush syncs them together with the data; but a segment that was scanned
-     * after a crash counts as unsynced although the recovery point may lie at its end. */
-    bool done = is_flushed(log, old) || atomic_load(&log->durable) >= base;
+    /* The indexes and the end must be on disk before the recovery point passes `base`. With
+     * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
+     * in any case, since it rolls on an event loop. */
+    const bool defers = log->is_served && old->size > 0 && !old->keep_tail;
+    const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
     rc = done ? rw_log_sync_directory(log) : RW_OK;
     if (rc)
         return rc;
@@ -249,11 +249,13 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
         return rc == RW_E_IO ? rw_log_fail(log, rc, "creating a segment", base) : rc;
     rw_log_lock(log);
     old->sealed = true;
+    if (defers && old->synced == old->size)
+        old->synced--;
     log->dir_changes++;
     rw_log_push_segment(log, fresh);
     rw_log_unlock(log);
     /* A flush that ran meanwhile took it for the active segment. */
-    if (!done && is_flushed(log, old) && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
+    if (!defers && !done && is_flushed(log, old) && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
         return rc;
     /* It can be had again by reading the log: a full disk must not stop the roll that retention
      * needs to free space. The epochs are left to the next flush, because their file needs a sync.

@@ -274,9 +274,31 @@ static void readers_share_a_check_until_it_is_old_or_its_pages_are_gone(void **s
     assert_int_equal(unchecked(&c, 0, 2000, 2 + RW_CHECKED_US), 2000);
 }
 
+static void a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        struct lone l;
+        struct rw_log_position found;
+        log_test_init_sim(&l.t, 1, false);
+        open_log(&l, (struct rw_log_open_args){0});
+        for (int i = 1; i <= BATCHES; i++)
+            log_test_append(&l.t, RECORDS, INT64_C(1000) * i, 3000);
+        assert_int_equal(rw_log_flush_now(l.t.log, NULL), RW_OK);
+        rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){.sync_at = 1, .repeats = 100});
+        assert_int_equal(rw_log_roll(l.t.log), RW_OK);
+        log_test_power_cut(&l.t, seed);
+        open_log(&l, (struct rw_log_open_args){.recovery_point = END});
+        assert_int_equal(rw_log_find_time(l.t.log, INT64_C(1000) * BATCHES, END, &found), RW_OK);
+        assert_int_equal(found.offset, END - RECORDS);
+        log_test_deinit(&l.t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index),
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),
         cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
