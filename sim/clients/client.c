@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "broker/peer/names.h"
 #include "sim/world/net.h"
 
 enum { STACK_BYTES = 256 << 10 };
@@ -174,6 +175,8 @@ static void begin_work(struct rw_sim_event *e)
     rw_sim_loop_init(&c->loop, &c->process);
     c->broker =
         (struct rw_broker){.env = &c->process.env, .net = &rw_sim_host(c->process.host)->net};
+    c->broker.names = rw_names_new(c->broker.env, c->broker.net);
+    RW_ASSERT(c->broker.names);
     c->shard =
         (struct rw_shard){.broker = &c->broker, .env = &c->process.env, .loop = &c->loop.loop};
     rw_arena_init(&c->arena, 0);

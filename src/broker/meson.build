@@ -106,6 +106,8 @@ broker_lib = static_library('rw_broker',
 
   # peer
   'peer/peer.c',
+  'peer/connector.c',
+  'peer/names.c',
   'peer/login.c',
 
   # partition

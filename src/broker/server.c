@@ -20,6 +20,7 @@
 #include "broker/audit/audit.h"
 #include "broker/authentication/gate.h"
 #include "broker/health/troubles.h"
+#include "broker/peer/names.h"
 #include "broker/http/http.h"
 #include "broker/connection/listener.h"
 #include "broker/metadata/view.h"
@@ -546,7 +547,8 @@ int rw_server_new(const struct rw_server_args *args, struct rw_server **ret_serv
                                    .started_us = rw_mono_us(args->env->clock),
                                    .started_ms = rw_wall_ms(args->env->clock)};
     s->broker.troubles = rw_troubles_new(args->env);
-    int code = s->broker.troubles ? make_shards(s) : RW_E_NOMEM;
+    s->broker.names = rw_names_new(args->env, args->net);
+    int code = s->broker.troubles && s->broker.names ? make_shards(s) : RW_E_NOMEM;
     if (code)
         rw_err_set(ret_err, code, "out of memory");
     else if (args->config)
@@ -576,6 +578,7 @@ void rw_server_free(struct rw_server *s)
     rw_free(s->broker.shards);
     rw_gates_free(s->broker.gates);
     rw_troubles_free(s->broker.troubles);
+    rw_names_free(s->broker.names);
     rw_free(s);
 }
 

@@ -97,6 +97,7 @@ struct rw_broker {
     struct rw_acceptor *acceptor; /* shard 0's */
     struct rw_gates *gates;       /* authentication/gate.h; NULL without a configuration */
     struct rw_troubles *troubles; /* health/troubles.h; shared, and changed behind a mutex */
+    struct rw_names *names;       /* peer/names.h; the same */
     uint16_t *ports;              /* of the listeners, as the system gave them */
     /* Set by the service's open(). Each is known only to its own room and those above it. */
     struct rw_store *store;           /* partition/store.h */

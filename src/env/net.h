@@ -65,6 +65,7 @@ struct rw_net_ops {
     int (*connect)(struct rw_net *n, const uint8_t ip[16], uint16_t port,
                    struct rw_sock **ret_sock);
     int (*connect_result)(struct rw_sock *s);
+    int64_t (*silence_us)(struct rw_sock *s); /* NULL: it cannot tell */
 
     int (*attach)(struct rw_sock *s, struct rw_loop *loop,
                   void (*ready)(void *arg, unsigned events), void *arg);
@@ -168,6 +169,14 @@ RW_MUST static inline int rw_net_connect(struct rw_net *n, const uint8_t ip[16],
 RW_MUST static inline int rw_sock_connect_result(struct rw_sock *s)
 {
     return s->ops->connect_result(s);
+}
+
+/* Of a socket from rw_net_connect(): for how long the other machine has acknowledged nothing,
+ * although it was asked repeatedly. INT64_MAX: it has never answered. 0: it answers, however slow
+ * its program may be. */
+static inline int64_t rw_sock_silence_us(struct rw_sock *s)
+{
+    return s->ops->silence_us ? s->ops->silence_us(s) : 0;
 }
 
 /* ready() is called on the loop's thread with the events that happened. Starts with no wish.

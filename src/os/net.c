@@ -267,6 +267,29 @@ static int connect_code(int err)
     return err == ETIMEDOUT ? RW_E_TIMEOUT : RW_E_REFUSED;
 }
 
+/* The kernel asks an idle connection every second. So firewalls remember it, and a dead one shows
+ * in net_silence_us() or ends before it is needed. */
+static void probe_when_idle(int fd)
+{
+    static const int seconds = 1, probes = 5;
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof(seconds));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof(probes));
+}
+
+/* Not TCP_USER_TIMEOUT: that also ends a connection whose other side has only stopped reading. */
+static int64_t net_silence_us(struct rw_sock *sock)
+{
+    struct tcp_info info = {0};
+    socklen_t n = sizeof(info);
+    if (getsockopt(sock_of(sock)->fd, IPPROTO_TCP, TCP_INFO, &info, &n))
+        return 0;
+    if (info.tcpi_state == TCP_SYN_SENT)
+        return INT64_MAX;
+    const bool has_asked = info.tcpi_retransmits >= 2 || info.tcpi_probes >= 2;
+    return has_asked ? info.tcpi_last_ack_recv * INT64_C(1000) : 0;
+}
+
 static int net_connect(struct rw_net *net, const uint8_t ip[16], uint16_t port,
                        struct rw_sock **ret_sock)
 {
@@ -278,6 +301,7 @@ static int net_connect(struct rw_net *net, const uint8_t ip[16], uint16_t port,
         return connect_code(errno);
     /* What was given up must not arrive minutes later, when the network heals. */
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
+    probe_when_idle(fd);
     const bool begun = connect(fd, (struct sockaddr *)&a, n) == 0 || errno == EINPROGRESS;
     const int code = begun ? RW_E_NOMEM : connect_code(errno);
     struct rw_sock *sock = begun ? rw_os_sock_new(fd, &a) : NULL;
@@ -318,6 +342,7 @@ static const struct rw_net_ops ops = {.host_name = rw_os_net_host_name,
                                       .listener_close = rw_os_listener_close,
                                       .connect = net_connect,
                                       .connect_result = net_connect_result,
+                                      .silence_us = net_silence_us,
                                       .attach = net_attach,
                                       .detach = net_detach,
                                       .want = net_want,

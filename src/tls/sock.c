@@ -205,6 +205,11 @@ static int tls_connect_result(struct rw_sock *sock)
     return tls_of(sock)->phase == OPEN ? RW_OK : tls_of(sock)->code;
 }
 
+static int64_t tls_silence_us(struct rw_sock *sock)
+{
+    return rw_sock_silence_us(tls_of(sock)->under);
+}
+
 static void tls_want(struct rw_sock *sock, unsigned events)
 {
     struct tls_sock *s = tls_of(sock);
@@ -327,6 +332,7 @@ static void tls_close(struct rw_sock *sock)
 }
 
 static const struct rw_net_ops ops = {.connect_result = tls_connect_result,
+                                      .silence_us = tls_silence_us,
                                       .attach = tls_attach,
                                       .detach = tls_detach,
                                       .want = tls_want,

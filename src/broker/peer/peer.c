@@ -1,6 +1,7 @@
 /*
- * See peer.h. A connection goes from looking the name up over connecting, to one address after the
- * other, to open. The name is looked up anew for each connection: a broker may come back elsewhere.
+ * See peer.h. A call's deadline destroys no progress: a connection that is still being made goes on
+ * for the next call, and an answer that is arriving is waited for. A connection ends when the other
+ * machine acknowledges nothing for DEAD_AFTER_US, whatever its calls allow.
  *
  * Requests are held back while a login is due: on a new connection, and when a session is near its
  * end. The login begins when those that were not held back have been answered.
@@ -18,12 +19,15 @@
 #include <string.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
+#include "broker/peer/connector.h"
 #include "broker/peer/login.h"
 #include "wire/api.h"
 #include "wire/frame.h"
 #include "wire/messages.h"
 
-enum { STAGE_BYTES = 4096, KEPT_BYTES = 1 << 20, LOOKUP_POLL_US = 2000 };
+enum { STAGE_BYTES = 4096, KEPT_BYTES = 1 << 20 };
+enum { PROGRESS_US = 2000000, DEAD_AFTER_US = 2400000, WATCH_EVERY_US = 250000 };
 enum { SILENCES_TOLERATED = 2 };
 #define COMPLAIN_EVERY_US 60000000
 enum { HEAD_BYTES = RW_FRAME_PREFIX + 4 }; /* with the correlation id */
@@ -31,13 +35,9 @@ enum { HEAD_BYTES = RW_FRAME_PREFIX + 4 }; /* with the correlation id */
 struct rw_peer {
     struct rw_shard *shard;
     char client_id[48];
-    char host[RW_NET_NAME_MAX];
-    uint16_t port;
-
-    struct rw_lookup *lookup; /* until the connection is open */
-    struct rw_timer lookup_poll;
-    size_t next_address;
-    struct rw_sock *sock;
+    struct rw_connector line;
+    int64_t progress_us; /* it began to connect, or something came */
+    struct rw_timer watch;
 
     const struct rw_way_out *way;
     struct rw_peer_login *login;        /* under way */
@@ -77,7 +77,7 @@ static struct rw_peer_request *call_of(struct rw_link *link)
 
 static bool is_open(const struct rw_peer *p)
 {
-    return p->sock && !p->lookup;
+    return p->line.sock != NULL;
 }
 
 /* ---- endings ---- */
@@ -128,33 +128,31 @@ static void fail_call(struct rw_peer *p, struct rw_peer_request *c, int code)
         rw_timer_start_in(p->shard->loop, &p->report, 1);
 }
 
-static void end_lookup(struct rw_peer *p)
+/* Of which no byte is under way, unless the connection goes too. */
+static void fail_calls(struct rw_peer *p, int code)
 {
-    rw_timer_stop(p->shard->loop, &p->lookup_poll);
-    rw_net_lookup_free(p->shard->broker->net, p->lookup);
-    p->lookup = NULL;
+    p->first_held = NULL;
+    p->held_bytes = p->sent = 0;
+    rw_writer_deinit(&p->out);
+    rw_writer_init(&p->out);
+    for (struct rw_link *it; (it = rw_list_pop(&p->calls));)
+        fail_call(p, call_of(it), code);
 }
 
 static void drop_connection(struct rw_peer *p, int code)
 {
-    end_lookup(p);
+    rw_timer_stop(p->shard->loop, &p->watch);
     rw_peer_login_free(p->login);
     p->login = NULL;
     p->login_due_us = p->way->logs_in ? 0 : INT64_MAX;
-    p->first_held = NULL;
-    p->held_bytes = 0;
-    rw_sock_close(p->sock);
-    p->sock = NULL;
-    rw_writer_deinit(&p->out);
-    rw_writer_init(&p->out);
-    p->sent = p->staged = 0;
+    rw_connector_close(&p->line);
+    p->staged = 0;
     p->body = NULL;
     if (code == RW_E_REFUSED) {
         p->silences = 0;
         p->has_answered = false;
     }
-    for (struct rw_link *it; (it = rw_list_pop(&p->calls));)
-        fail_call(p, call_of(it), code);
+    fail_calls(p, code);
 }
 
 /* The calls on this connection that somebody waits for. */
@@ -198,10 +196,31 @@ static void deadline_passed(struct rw_timer *t)
 {
     struct rw_peer_request *c = RW_CONTAINER(t, struct rw_peer_request, deadline);
     struct rw_peer *p = c->peer;
-    if (c->is_independent && count_awaited(p) > 1 && leave_stand_in(p, c))
+    const int64_t still_us = rw_shard_now_us(p->shard) - p->progress_us,
+                  gap_us = rw_min(c->base.timeout_us, PROGRESS_US);
+    if (p->body && p->calls.next == &c->link && !c->is_independent && still_us < gap_us)
+        rw_timer_start_in(p->shard->loop, t, gap_us - still_us);
+    else if (c->is_independent && count_awaited(p) > 1 && leave_stand_in(p, c))
         fail_call(p, c, RW_E_TIMEOUT);
+    else if ((p->line.is_connecting || p->login) && still_us < PROGRESS_US)
+        fail_calls(p, RW_E_TIMEOUT);
     else
         drop_connection(p, RW_E_TIMEOUT);
+}
+
+/* Without a call, nothing else would end an attempt or a login that hangs. */
+static void watch_connection(struct rw_timer *t)
+{
+    struct rw_peer *p = RW_CONTAINER(t, struct rw_peer, watch);
+    const bool is_awaited = !rw_list_empty(&p->calls);
+    const int64_t left_us = p->progress_us + DEAD_AFTER_US - rw_shard_now_us(p->shard);
+    if (!is_awaited && is_open(p) && !p->login)
+        return;
+    if (left_us <= 0 &&
+        (!is_awaited || (is_open(p) && rw_sock_silence_us(p->line.sock) >= DEAD_AFTER_US)))
+        drop_connection(p, RW_E_TIMEOUT);
+    else
+        rw_timer_start_in(p->shard->loop, t, rw_max(left_us, WATCH_EVERY_US));
 }
 
 static void complain(struct rw_peer *p, enum rw_level level, const char *what, const char *why)
@@ -211,7 +230,7 @@ static void complain(struct rw_peer *p, enum rw_level level, const char *what, c
         return;
     p->complained_us = now_us;
     rw_diag(p->shard->env->diag, level, "peer", what, rw_kv_str("reason", why),
-            rw_kv_str("host", p->host), rw_kv_int("port", p->port),
+            rw_kv_str("host", p->line.host), rw_kv_int("port", p->line.port),
             rw_kv_str("listener", p->way->name));
 }
 
@@ -258,7 +277,7 @@ static void send_requests(struct rw_peer *p)
     struct rw_buf *out = &p->out.buf;
     const struct rw_iov rest = {out->p + p->sent, out->n - p->held_bytes - p->sent};
     size_t n = 0;
-    const int code = rest.n ? rw_sock_send(p->sock, &rest, 1, false, &n) : RW_OK;
+    const int code = rest.n ? rw_sock_send(p->line.sock, &rest, 1, false, &n) : RW_OK;
     if (code && code != RW_E_AGAIN) {
         drop_connection(p, code);
         return;
@@ -270,7 +289,7 @@ static void send_requests(struct rw_peer *p)
     }
     if (out->n == 0 && out->cap > KEPT_BYTES)
         rw_buf_deinit(out);
-    rw_sock_want(p->sock, n < rest.n ? RW_NET_READ | RW_NET_WRITE : RW_NET_READ);
+    rw_sock_want(p->line.sock, n < rest.n ? RW_NET_READ | RW_NET_WRITE : RW_NET_READ);
 }
 
 /* ---- logging in ---- */
@@ -302,7 +321,7 @@ static void log_in_if_due(struct rw_peer *p)
      * count as a client. */
     const bool produces = p->first_held->base.api_key == RW_API_PRODUCE;
     p->login = rw_peer_login_begin(&(struct rw_peer_login_args){
-        p->shard, &p->way->login, p->sock, produces ? "rollway" : p->client_id, logged_in, p});
+        p->shard, &p->way->login, p->line.sock, produces ? "rollway" : p->client_id, logged_in, p});
     if (!p->login)
         drop_connection(p, RW_E_NOMEM);
 }
@@ -361,7 +380,7 @@ static int receive(struct rw_peer *p, bool *ret_more)
     size_t *got = p->body ? &p->body_got : &p->staged;
     const size_t room = (p->body ? p->body_size : STAGE_BYTES) - *got;
     size_t n;
-    const int code = rw_sock_recv(p->sock, (p->body ? p->body : p->stage) + *got, room, &n);
+    const int code = rw_sock_recv(p->line.sock, (p->body ? p->body : p->stage) + *got, room, &n);
     if (code || n == 0)
         return code ? code : RW_E_CLOSED;
     *got += n;
@@ -395,7 +414,10 @@ static void read_answers(struct rw_peer *p)
 
 /* ---- connecting ---- */
 
-static void socket_ready(void *arg, unsigned events);
+static struct rw_peer *peer_of(struct rw_connector *line)
+{
+    return RW_CONTAINER(line, struct rw_peer, line);
+}
 
 static void handshake_failed(void *arg, const struct rw_net_peer *other, const char *why)
 {
@@ -403,44 +425,21 @@ static void handshake_failed(void *arg, const struct rw_net_peer *other, const c
     complain(arg, RW_ERROR, "TLS with another node has failed", why);
 }
 
-static int begin_tls(struct rw_peer *p)
+static int begin_tls(struct rw_connector *line, struct rw_sock **sock)
 {
+    struct rw_peer *p = peer_of(line);
+    if (!p->way->tls)
+        return RW_OK;
     const struct rw_tls_hooks hooks = {.failed = handshake_failed,
                                        .unanswered = note_silence,
                                        .arg = p,
                                        .timeout_us = p->shard->broker->gates->timeout_us};
-    return rw_tls_wrap(p->way->tls, &p->sock, p->host, &hooks);
+    return rw_tls_wrap(p->way->tls, sock, line->host, &hooks);
 }
 
-/* code: why the address before did not do. */
-static void try_next_address(struct rw_peer *p, int code)
+static void connecting_failed(struct rw_connector *line, int code)
 {
-    struct rw_net *net = p->shard->broker->net;
-    const struct rw_net_lookup *found = NULL;
-    const int looked = rw_net_lookup_result(net, p->lookup, &found);
-    if (looked == RW_E_AGAIN) {
-        rw_timer_start_in(p->shard->loop, &p->lookup_poll, LOOKUP_POLL_US);
-        return;
-    }
-    while (looked == RW_OK && p->next_address < found->n) {
-        rw_sock_close(p->sock);
-        p->sock = NULL;
-        code = rw_net_connect(net, found->ip[p->next_address++], p->port, &p->sock);
-        if (code == RW_OK && p->way->tls)
-            code = begin_tls(p);
-        if (code == RW_OK)
-            code = rw_sock_attach(p->sock, p->shard->loop, socket_ready, p);
-        if (code == RW_OK) {
-            rw_sock_want(p->sock, RW_NET_WRITE);
-            return;
-        }
-    }
-    drop_connection(p, code);
-}
-
-static void poll_lookup(struct rw_timer *t)
-{
-    try_next_address(RW_CONTAINER(t, struct rw_peer, lookup_poll), RW_E_DNS);
+    drop_connection(peer_of(line), code);
 }
 
 static void begin_connecting(struct rw_peer *p)
@@ -451,30 +450,23 @@ static void begin_connecting(struct rw_peer *p)
         drop_connection(p, RW_E_CLOSED);
         return;
     }
-    const int code =
-        p->host[0] ? rw_net_look_up(p->shard->broker->net, p->host, &p->lookup) : RW_E_DNS;
-    p->next_address = 0;
-    if (code)
-        drop_connection(p, code);
+    p->progress_us = rw_shard_now_us(p->shard);
+    if (p->line.host[0])
+        rw_connector_open(&p->line);
     else
-        try_next_address(p, RW_E_DNS);
+        drop_connection(p, RW_E_DNS);
 }
 
-static void socket_ready(void *arg, unsigned events)
+static void socket_ready(struct rw_connector *line, unsigned events)
 {
-    struct rw_peer *p = arg;
-    const int code = is_open(p) ? RW_OK : rw_sock_connect_result(p->sock);
-    if (code) {
-        try_next_address(p, code);
-        return;
-    }
-    end_lookup(p);
+    struct rw_peer *p = peer_of(line);
+    p->progress_us = rw_shard_now_us(p->shard);
     log_in_if_due(p);
     if (p->login) {
         rw_peer_login_ready(p->login, events);
         return;
     }
-    if (events & RW_NET_WRITE && p->sock)
+    if (events & RW_NET_WRITE && p->line.sock)
         send_requests(p);
     if (events & (RW_NET_READ | RW_NET_HANGUP))
         read_answers(p);
@@ -498,7 +490,9 @@ static struct rw_peer *new_peer(struct rw_shard *s, const struct rw_way_out *way
     p->way = way;
     p->login_due_us = p->way->logs_in ? 0 : INT64_MAX;
     snprintf(p->client_id, sizeof(p->client_id), "rollway-peer-%s", purpose);
-    p->lookup_poll.fire = poll_lookup;
+    p->line = (struct rw_connector){
+        .shard = s, .wrap = begin_tls, .ready = socket_ready, .failed = connecting_failed};
+    p->watch.fire = watch_connection;
     p->report.fire = report_failed;
     rw_list_init(&p->calls);
     rw_list_init(&p->failed);
@@ -535,13 +529,13 @@ void rw_peer_free(struct rw_peer *p)
 
 void rw_peer_aim(struct rw_peer *p, const char *host, uint16_t port)
 {
-    if (port == p->port && strcmp(host, p->host) == 0)
+    if (port == p->line.port && strcmp(host, p->line.host) == 0)
         return;
     if (p->relief)
         rw_peer_aim(p->relief, host, port);
     drop_connection(p, RW_E_CLOSED);
-    snprintf(p->host, sizeof(p->host), "%s", host);
-    p->port = port;
+    snprintf(p->line.host, sizeof(p->line.host), "%s", host);
+    p->line.port = port;
     p->silences = 0;
     p->has_answered = false;
 }
@@ -565,7 +559,7 @@ static struct rw_peer *choose_connection(struct rw_peer *p)
     }
     if (!p->relief && (p->relief = new_peer(p->shard, p->way, ""))) {
         memcpy(p->relief->client_id, p->client_id, sizeof(p->client_id));
-        rw_peer_aim(p->relief, p->host, p->port);
+        rw_peer_aim(p->relief, p->line.host, p->line.port);
     }
     return p->relief ? choose_connection(p->relief) : p;
 }
@@ -573,6 +567,8 @@ static struct rw_peer *choose_connection(struct rw_peer *p)
 void rw_peer_call(struct rw_peer *p, struct rw_peer_request *c)
 {
     p = choose_connection(p);
+    if (is_open(p) && rw_connector_is_astray(&p->line))
+        drop_connection(p, RW_E_CLOSED);
     const size_t queued = p->out.buf.n;
     c->peer = p;
     c->base.response = NULL;
@@ -589,7 +585,9 @@ void rw_peer_call(struct rw_peer *p, struct rw_peer_request *c)
         p->first_held = p->first_held ? p->first_held : c;
         p->held_bytes += p->out.buf.n - queued;
     }
-    if (!p->sock && !p->lookup)
+    if (!p->watch.armed)
+        rw_timer_start_in(p->shard->loop, &p->watch, DEAD_AFTER_US);
+    if (!is_open(p) && !p->line.is_connecting)
         begin_connecting(p);
     else if (p->first_held)
         log_in_if_due(p);

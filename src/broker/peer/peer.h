@@ -1,8 +1,9 @@
 /*
  * Kafka requests to one other node, over one connection that is made when a call needs it. Calls
  * are pipelined and answered in their order, so one that waits holds up those behind it. When a
- * call times out or the connection fails, the connection is dropped and all its calls fail; but see
- * is_independent. A call that failed may have been carried out all the same.
+ * call times out or the connection fails, all its calls fail; but see is_independent. An answer
+ * that keeps arriving may take longer than the time-out, and a dead connection ends sooner. A call
+ * that failed may have been carried out all the same.
  *
  * Everything happens on the shard that made the peer.
  */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "broker/peer/names.h"
 #include "broker/peer/peer.h"
 #include "os/loop.h"
 #include "os/net.h"
@@ -107,6 +108,7 @@ static void begin(enum script script, const char *host)
     assert_int_equal(pthread_create(&t.other_side, NULL, play_other_side, NULL), 0);
     t.port = ntohs(a.sin_port);
     t.broker.net = rw_os_net();
+    t.broker.names = rw_names_new(rw_os_env(), t.broker.net);
     t.shard.broker = &t.broker;
     assert_int_equal(rw_os_loop_new(rw_os_env()->clock, &t.shard.loop), RW_OK);
     t.peer = rw_peer_new(&t.shard, "test");
@@ -124,6 +126,7 @@ static int end(void **state)
 {
     (void)state;
     rw_peer_free(t.peer);
+    rw_names_free(t.broker.names);
     rw_os_loop_free(t.shard.loop);
     rw_arena_deinit(&t.arena);
     shutdown(t.listener, SHUT_RDWR);
@@ -303,6 +306,160 @@ static void test_freed_inside_done_it_calls_nobody_else(void **state)
     assert_int_equal(t.calls[0].base.code, RW_E_CLOSED);
 }
 
+/* ---- a resolver that answers when it is told to, and an address that drops all packets ---- */
+
+static const uint8_t loopback[16] = {[10] = 0xff, 0xff, 127, 0, 0, 1},
+                     nowhere[16] = {[10] = 0xff, 0xff, 127, 0, 0, 2},
+                     silent[16] = {[10] = 0xff, 0xff, 127, 0, 0, 3};
+
+static struct {
+    struct rw_net net;
+    struct rw_net_ops ops;
+    struct rw_net_lookup answer;
+    int code, lookups;
+    struct rw_sock hole;
+} far;
+
+static int look_up(struct rw_net *net, const char *host, struct rw_lookup **ret_lookup)
+{
+    (void)host;
+    far.lookups++;
+    *ret_lookup = (struct rw_lookup *)net;
+    return RW_OK;
+}
+
+static int lookup_result(const struct rw_lookup *l, const struct rw_net_lookup **ret_result)
+{
+    (void)l;
+    *ret_result = &far.answer;
+    return far.code;
+}
+
+static void lookup_free(struct rw_lookup *l)
+{
+    (void)l;
+}
+
+static int hole_attach(struct rw_sock *s, struct rw_loop *loop, void (*ready)(void *, unsigned),
+                       void *arg)
+{
+    (void)s, (void)loop, (void)ready, (void)arg;
+    return RW_OK;
+}
+
+static void hole_want(struct rw_sock *s, unsigned events)
+{
+    (void)s, (void)events;
+}
+
+static int64_t hole_silence_us(struct rw_sock *s)
+{
+    (void)s;
+    return INT64_MAX;
+}
+
+static void hole_close(struct rw_sock *s)
+{
+    (void)s;
+}
+
+static int connect_far(struct rw_net *net, const uint8_t ip[16], uint16_t port,
+                       struct rw_sock **ret_sock)
+{
+    static const struct rw_net_ops hole = {.attach = hole_attach,
+                                           .want = hole_want,
+                                           .silence_us = hole_silence_us,
+                                           .close = hole_close};
+    (void)net;
+    far.hole.ops = &hole;
+    *ret_sock = &far.hole;
+    return memcmp(ip, silent, 16) ? rw_net_connect(rw_os_net(), ip, port, ret_sock) : RW_OK;
+}
+
+static void begin_far(void)
+{
+    begin(ECHO, "a-name");
+    memset(&far, 0, sizeof(far));
+    far.ops = (struct rw_net_ops){.look_up = look_up,
+                                  .lookup_result = lookup_result,
+                                  .lookup_free = lookup_free,
+                                  .connect = connect_far};
+    far.net.ops = &far.ops;
+    memcpy(far.answer.ip[far.answer.n++], loopback, 16);
+    rw_names_free(t.broker.names);
+    t.broker.net = &far.net;
+    t.broker.names = rw_names_new(rw_os_env(), &far.net);
+}
+
+static void test_a_lookup_outlives_the_call_that_began_it(void **state)
+{
+    (void)state;
+    begin_far();
+    far.code = RW_E_AGAIN;
+    call(0, 1, 5000);
+    run_until_ended(1);
+    assert_int_equal(t.calls[0].base.code, RW_E_TIMEOUT);
+    call(1, 1, 5000);
+    run_until_ended(2);
+    assert_int_equal(far.lookups, 1);
+    far.code = RW_OK;
+    call(2, 3, PATIENCE_US);
+    run_until_ended(3);
+    assert_echoed(2, 3);
+}
+
+static void stop_at_timer(struct rw_timer *timer)
+{
+    (void)timer;
+    rw_loop_stop(t.shard.loop);
+}
+
+static void reconnect_with_resolver(int code)
+{
+    begin_far();
+    call(0, 1, PATIENCE_US);
+    run_until_ended(1);
+    rw_peer_reset(t.peer);
+    far.code = code;
+    for (const int64_t was_us = rw_shard_now_us(&t.shard); rw_shard_now_us(&t.shard) == was_us;) {
+        struct rw_timer moment = {.fire = stop_at_timer};
+        rw_timer_start_in(t.shard.loop, &moment, 2000);
+        rw_os_loop_run(t.shard.loop);
+    }
+    call(1, 2, PATIENCE_US);
+    run_until_ended(2);
+    assert_echoed(1, 2);
+}
+
+static void test_the_last_addresses_serve_while_the_resolver_fails(void **state)
+{
+    (void)state;
+    reconnect_with_resolver(RW_E_DNS);
+}
+
+static void test_they_serve_until_a_slow_resolver_denies_them(void **state)
+{
+    (void)state;
+    reconnect_with_resolver(RW_E_AGAIN);
+    memcpy(far.answer.ip[0], nowhere, 16);
+    far.code = RW_OK;
+    call(2, 3, PATIENCE_US);
+    run_until_ended(3);
+    assert_int_equal(t.calls[2].base.code, RW_E_REFUSED);
+}
+
+static void test_a_silent_address_does_not_hide_the_next(void **state)
+{
+    (void)state;
+    begin_far();
+    memcpy(far.answer.ip[0], silent, 16);
+    memcpy(far.answer.ip[far.answer.n++], nowhere, 16);
+    memcpy(far.answer.ip[far.answer.n++], loopback, 16);
+    call(0, 1, PATIENCE_US);
+    run_until_ended(1);
+    assert_echoed(0, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -315,6 +472,10 @@ int main(void)
         cmocka_unit_test_teardown(test_another_protocol_is_no_answer, end),
         cmocka_unit_test_teardown(test_an_answer_is_bounded, end),
         cmocka_unit_test_teardown(test_freed_inside_done_it_calls_nobody_else, end),
+        cmocka_unit_test_teardown(test_a_lookup_outlives_the_call_that_began_it, end),
+        cmocka_unit_test_teardown(test_the_last_addresses_serve_while_the_resolver_fails, end),
+        cmocka_unit_test_teardown(test_they_serve_until_a_slow_resolver_denies_them, end),
+        cmocka_unit_test_teardown(test_a_silent_address_does_not_hide_the_next, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
