@@ -4,7 +4,11 @@
  *
  * A request names only the replicas that have changed, so idle ones cost nothing. One that is not
  * ready leaves the session until it is, and holds up nobody. That goes for a slow sync too: a round
- * waits for its syncs, so that the next one is large, but only for PATIENCE_US.
+ * waits for its syncs, so that the next one is large, but only for PATIENCE_US. One that takes
+ * longer costs its writers a second round trip.
+ *
+ * Replicas that are not in sync have a fetcher of their own, whose answers are kept short
+ * (part/copy_budget.h). So no writer waits behind a copy.
  */
 #include "base/backoff.h"
 #include "broker/replica/replicas_private.h"
@@ -12,15 +16,17 @@
 #include <stdio.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "broker/health/troubles.h"
 #include "broker/peer/peer.h"
+#include "part/copy_budget.h"
 #include "wire/error.h"
 
 enum {
     FETCH_VERSION = 17,
     LIST_OFFSETS_VERSION = 7,
     FIRST_PAUSE_US = 5000,
-    PATIENCE_US = 10000,
+    PATIENCE_US = 200000,
     FRAME_KEPT_BYTES = 64 << 10
 };
 
@@ -33,6 +39,9 @@ struct rw_fetcher {
     struct rw_shard *shard;
     struct rw_link link;
     int32_t leader;
+    bool catches_up; /* its members are not in sync */
+    struct rw_copy_budget budget;
+    int64_t round_began_us, round_bytes; /* -1: the round says nothing of the budget */
     struct rw_link members, changed, throttled, lost;
     struct departed *departed; /* still in the session */
     size_t n_departed, departed_cap;
@@ -69,10 +78,16 @@ static void end_trouble(struct rw_fetcher *f)
 
 static void timer_fired(struct rw_timer *t);
 
-static struct rw_fetcher *find_or_make_fetcher(struct rw_shard *s, int32_t leader)
+static bool fits(const struct rw_fetcher *f, const struct rw_replica *r, int32_t leader)
 {
+    return f->leader == leader && f->catches_up == !r->fitness.is_in_sync;
+}
+
+static struct rw_fetcher *find_or_make_fetcher(const struct rw_replica *r, int32_t leader)
+{
+    struct rw_shard *s = r->partition->shard;
     RW_LIST_EACH (it, &s->replicas->fetchers)
-        if (RW_CONTAINER(it, struct rw_fetcher, link)->leader == leader)
+        if (fits(RW_CONTAINER(it, struct rw_fetcher, link), r, leader))
             return RW_CONTAINER(it, struct rw_fetcher, link);
     struct rw_fetcher *f = rw_alloc(sizeof(*f));
     struct rw_peer *peer = f ? rw_peer_new(s, "follower") : NULL;
@@ -80,7 +95,13 @@ static struct rw_fetcher *find_or_make_fetcher(struct rw_shard *s, int32_t leade
         rw_free(f);
         return NULL;
     }
-    *f = (struct rw_fetcher){.shard = s, .leader = leader, .peer = peer, .timer.fire = timer_fired};
+    *f = (struct rw_fetcher){.shard = s,
+                             .leader = leader,
+                             .catches_up = !r->fitness.is_in_sync,
+                             .budget = rw_copy_budget_new(),
+                             .round_bytes = -1,
+                             .peer = peer,
+                             .timer.fire = timer_fired};
     rw_list_init(&f->members);
     rw_list_init(&f->changed);
     rw_list_init(&f->throttled);
@@ -154,15 +175,32 @@ void rw_fetcher_leave(struct rw_replica *r)
     look_soon(f);
 }
 
+/* False: no memory, and it stays where it is. */
+static bool move_to_fitting(struct rw_replica *r, int32_t leader)
+{
+    struct rw_fetcher *f = find_or_make_fetcher(r, leader);
+    if (!f)
+        return false;
+    rw_fetcher_leave(r);
+    r->fetcher = f;
+    rw_list_push(&f->members, &r->member);
+    f->n_members++;
+    rw_fetcher_changed(r);
+    return true;
+}
+
+void rw_fetcher_review(struct rw_replica *r)
+{
+    /* For one that is not in sync, the leader may have an older end: see copy.c. */
+    if (!r->fitness.is_in_sync || r->fetcher->catches_up)
+        rw_fetcher_changed(r);
+}
+
 int rw_fetcher_follow(struct rw_replica *r, int32_t leader)
 {
-    if (!r->fetcher || r->fetcher->leader != leader) {
+    if (!(r->fetcher && fits(r->fetcher, r, leader)) && !move_to_fitting(r, leader)) {
         rw_fetcher_leave(r);
-        r->fetcher = find_or_make_fetcher(r->partition->shard, leader);
-        if (!r->fetcher)
-            return RW_E_NOMEM;
-        rw_list_push(&r->fetcher->members, &r->member);
-        r->fetcher->n_members++;
+        return RW_E_NOMEM;
     }
     if (r->fetcher->pause_us) { /* the controller has just chosen it, so it may be back */
         r->fetcher->pause_us = 0;
@@ -284,10 +322,12 @@ static bool name_changed(struct rw_fetcher *f, struct rw_fetch_request *q)
         return false;
     for (struct rw_link *it; --n > 0 && (it = rw_list_pop(&f->changed));) {
         struct rw_replica *r = RW_CONTAINER(it, struct rw_replica, changed);
-        if (rw_copy_prepare_fetch(r))
-            name_position(r, q, row++);
-        else
+        /* It moves between two requests only: one under way could undo what the next fetcher says.
+         */
+        if (!rw_copy_prepare_fetch(r))
             leave_session(f, r);
+        else if (fits(f, r, f->leader) || !move_to_fitting(r, f->leader))
+            name_position(r, q, row++);
     }
     return true;
 }
@@ -382,6 +422,7 @@ static void knock_answered(struct rw_node_request *c)
 {
     struct rw_fetcher *f = RW_CONTAINER(c, struct rw_fetcher, fetch.base);
     f->is_fetching = false;
+    f->round_bytes = c->code ? -1 : 0;
     note_reach(f, c->code);
     if (f->is_unreachable)
         fetch_failed(f, c->code, RW_KERR_NONE);
@@ -390,7 +431,8 @@ static void knock_answered(struct rw_node_request *c)
 }
 
 /* A new session names every member. Doing that at each attempt to reach a dead leader took a fifth
- * of the processor during a failover, so an empty fetch goes first. */
+ * of the processor during a failover, so an empty fetch goes first. It also shows the budget how
+ * long an empty round is. */
 static void knock(struct rw_fetcher *f)
 {
     const struct rw_fetch_request q = blank_request(f);
@@ -398,6 +440,15 @@ static void knock(struct rw_fetcher *f)
 }
 
 static void fetch_answered(struct rw_node_request *c);
+
+static void begin_round(struct rw_fetcher *f)
+{
+    const int64_t now_us = rw_shard_now_us(f->shard);
+    if (f->catches_up && f->round_bytes >= 0)
+        rw_copy_budget_note_round(&f->budget, f->round_bytes, now_us - f->round_began_us);
+    f->round_began_us = now_us;
+    f->round_bytes = -1;
+}
 
 static void fetch_next(struct rw_fetcher *f)
 {
@@ -411,7 +462,8 @@ static void fetch_next(struct rw_fetcher *f)
     }
     rw_peer_aim(f->peer, host, port);
     rw_arena_reset(&f->arena);
-    if (f->is_unreachable) {
+    begin_round(f);
+    if (f->is_unreachable || (f->catches_up && f->budget.least_us == 0)) {
         knock(f);
         return;
     }
@@ -431,6 +483,8 @@ static void fetch_next(struct rw_fetcher *f)
     q.max_wait_ms = (int32_t)config->replica_fetch_wait_ms;
     q.min_bytes = 1;
     q.max_bytes = (int32_t)config->replica_fetch_response_bytes;
+    if (f->catches_up)
+        q.max_bytes = (int32_t)rw_min(q.max_bytes, f->budget.bytes);
     q.session_id = f->session_epoch ? f->session_id : 0;
     q.session_epoch = f->session_epoch;
     f->fetch = (struct rw_peer_request){
@@ -499,6 +553,8 @@ static void take_row(struct rw_fetcher *f, struct rw_uuid topic_id,
         rw_copy_take(r, row);
     else
         rw_fetcher_changed(r);
+    if (row->records.n > 0 && r->told_end < row->high_watermark) /* the leader has not waited */
+        f->round_bytes = (int64_t)f->frame.n;
 }
 
 static void fetch_answered(struct rw_node_request *c)

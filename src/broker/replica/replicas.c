@@ -163,8 +163,8 @@ static int take_role(struct rw_replicas *rs, struct rw_partition *p,
     rw_former_check(p->replica);
     if (role != RW_PART_FOLLOWER)
         rw_fetcher_leave(p->replica);
-    else if (p->replica->fetcher && !rw_meta_has_id(m->isr, m->n_isr, rs->self))
-        rw_fetcher_changed(p->replica); /* the leader may have an older end: see copy.c */
+    else if (p->replica->fetcher)
+        rw_fetcher_review(p->replica);
     return role == RW_PART_FOLLOWER && is_new_epoch ? rw_fetcher_follow(p->replica, m->leader)
                                                     : RW_OK;
 }

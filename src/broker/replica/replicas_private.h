@@ -190,6 +190,8 @@ void rw_scrubber_free(struct rw_scrubber *s);
 /* RW_E_NOMEM. */
 RW_MUST int rw_fetcher_follow(struct rw_replica *r, int32_t leader);
 void rw_fetcher_leave(struct rw_replica *r);
+/* The image has a new state of its partition. */
+void rw_fetcher_review(struct rw_replica *r);
 /* It may have become ready, or stopped being so. */
 void rw_fetcher_changed(struct rw_replica *r);
 /* Its leader's last answer has left it behind under a throttle, or not. */
