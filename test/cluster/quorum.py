@@ -155,6 +155,20 @@ def _():
     c.create("v", [(1, 3)])
 
 
+@scenario("a request that was sent to a leader that stands still is carried out by the next one")
+def _():
+    c = Cluster(voters=3, broker_session_timeout_ms=600000)
+    c.create("t", SPREAD)
+    old = c.active_controller()
+    asked = next(n for n in c.running() if n is not old)
+    # The node has applied all that is committed when it answers.
+    asked.create("before")
+    old.pause()
+    asked.create("meanwhile")
+    old.resume()
+    topics_everywhere(c, "t", "before", "meanwhile")
+
+
 @scenario("voters cannot be changed by the settings")
 def _():
     c = Cluster(combined=True)

@@ -29,6 +29,7 @@ struct rw_link_request {
     struct rw_link link;
     struct rw_timer timer;
     int64_t deadline_us, offset;
+    int32_t controller_epoch; /* in which it was sent */
 };
 
 /* From any shard. */

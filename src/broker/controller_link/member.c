@@ -5,6 +5,7 @@
  * No partition is touched before the image shows this very run as the owner of its node id.
  * A broker that cannot do its work (pulse.c) asks to be fenced, if another could do it.
  */
+#include "base/order.h"
 #include "broker/health/troubles.h"
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/disk_room.h"
@@ -16,7 +17,8 @@ enum {
     LEAVE_EVERY_US = 10000,
     LEAVE_SILENT_US = 5000000, /* so long a stop waits for a controller that does not answer */
     LEAVE_US = 30000000,       /* and for one that does */
-    ANSWER_US = 4000000
+    ANSWER_US = 4000000,
+    ANSWER_MIN_US = 400000
 };
 
 static const struct rw_meta_broker *self_in_image(const struct rw_uplink *u)
@@ -28,8 +30,16 @@ static void send_request(struct rw_uplink *u, int16_t api_key, int16_t version, 
                          void (*done)(struct rw_node_request *c))
 {
     struct rw_member *m = &u->member;
+    /* TCP repeats a lost packet too late for a short session, so an overdue heartbeat is repeated
+     * on a new connection. */
+    const int64_t timeout_us =
+        m->stage == RW_STAGE_SERVING && !rw_uplink_is_local(u)
+            ? rw_min(rw_max(2 * m->took_us, rw_max(ANSWER_MIN_US, rw_member_interval_us(u))),
+                     ANSWER_US)
+            : ANSWER_US;
+    m->asked_us = rw_shard_now_us(u->zero);
     m->call = (struct rw_link_attempt){
-        .base = {api_key, version, request, &m->arena, ANSWER_US, .done = done}};
+        .base = {api_key, version, request, &m->arena, timeout_us, .done = done}};
     rw_uplink_call(u, RW_WIRE_HEARTBEATS, &m->call);
 }
 
@@ -165,6 +175,7 @@ static void heartbeat_answered(struct rw_node_request *c)
     const struct rw_broker_heartbeat_response *out = c->response;
     const bool is_heard = c->code == RW_OK && out->error_code == RW_KERR_NONE;
     const bool may_stop = is_heard && out->should_shut_down;
+    m->took_us = rw_shard_now_us(u->zero) - m->asked_us;
     rw_pulse_answered(u, is_heard);
     if (is_heard) {
         report_avoidance(u, out->is_avoided);
@@ -183,6 +194,8 @@ static void heartbeat_answered(struct rw_node_request *c)
                        rw_code_text(c->code));
     if (m->stage == RW_STAGE_LEAVING)
         ask_again_in(u, LEAVE_EVERY_US);
+    else if (c->code == RW_E_TIMEOUT)
+        ask_again_in(u, 0);
     else
         ask_again_in(u, is_heard && !out->is_fenced ? INT64_MAX : RETRY_US);
     if (m->stage == RW_STAGE_LEAVING && (may_stop || m->has_failed))

@@ -1,8 +1,10 @@
 /*
  * Requests to the controller: see link.h. Each travels to shard 0, waits there until a controller
- * is known, and is sent once. It is sent again only if it cannot have arrived, or was
- * turned away by a controller that is not the active one.
+ * is known, and is sent once. It is sent again only if it cannot have arrived, was turned away by a
+ * controller that is not the active one, or if the log shows that its controller has committed
+ * nothing more before another took over.
  */
+#include "base/order.h"
 #include "broker/controller_link/uplink.h"
 
 enum { CATCH_UP_US = 5000000, ANSWER_MIN_US = 2000000, RETRY_US = 100000 };
@@ -55,6 +57,8 @@ void rw_asks_give_up(struct rw_uplink *u)
         a->base.code = RW_E_CLOSED;
         send_back(a);
     }
+    while (!rw_list_empty(&u->doubted))
+        send_back(end_wait(u->doubted.next));
     while (!rw_list_empty(&u->behind))
         send_back(end_wait(u->behind.next));
     for (int i = RW_WIRE_REPLICAS; i <= RW_WIRE_ADMIN; i++)
@@ -64,8 +68,11 @@ void rw_asks_give_up(struct rw_uplink *u)
 
 /* ---- catching up: the asker has its answer whatever comes of this ---- */
 
+static void settle_doubts(struct rw_uplink *u);
+
 void rw_asks_image_moved(struct rw_uplink *u)
 {
+    settle_doubts(u);
     for (struct rw_link *at = u->behind.next, *next; at != &u->behind; at = next) {
         next = at->next;
         if (RW_CONTAINER(at, struct rw_link_request, link)->offset <= u->follower.offset)
@@ -73,7 +80,7 @@ void rw_asks_image_moved(struct rw_uplink *u)
     }
 }
 
-static void still_behind(struct rw_timer *t)
+static void waited_in_vain(struct rw_timer *t)
 {
     send_back(end_wait(&RW_CONTAINER(t, struct rw_link_request, timer)->link));
 }
@@ -88,7 +95,7 @@ static void high_watermark_told(struct rw_node_request *c)
     if (a->offset <= u->follower.offset || has_given_up(u))
         send_back(a);
     else
-        wait_in(&u->behind, a, rw_shard_now_us(u->zero) + CATCH_UP_US, still_behind);
+        wait_in(&u->behind, a, rw_shard_now_us(u->zero) + CATCH_UP_US, waited_in_vain);
 }
 
 static void ask_for_high_watermark(struct rw_uplink *u, struct rw_link_request *a)
@@ -129,6 +136,36 @@ static bool is_harmless_loss(const struct rw_uplink *u, const struct rw_node_req
             c->api_key == RW_API_LIST_PARTITION_REASSIGNMENTS);
 }
 
+static bool is_urgent(const struct rw_link_request *a)
+{
+    return a->base.api_key == RW_API_ALTER_PARTITION ||
+           a->base.api_key == RW_API_ASSIGN_REPLICAS_TO_DIRS ||
+           a->base.api_key == RW_API_ALLOCATE_PRODUCER_IDS;
+}
+
+/* What the log holds next, behind what was applied when a request was sent, decides on it. */
+static void settle_doubts(struct rw_uplink *u)
+{
+    const struct rw_follower *f = &u->follower;
+    RW_LIST_EACH_SAFE (it, next, &u->doubted) {
+        struct rw_link_request *a = RW_CONTAINER(it, struct rw_link_request, link);
+        if (a->offset == f->offset)
+            continue;
+        if (f->epoch > a->controller_epoch && f->epoch_start == a->offset)
+            send_or_wait(end_wait(it));
+        else
+            send_back(end_wait(it));
+    }
+}
+
+/* A client's request has lost its connection. Brokers repeat their own. */
+static void doubt(struct rw_uplink *u, struct rw_link_request *a)
+{
+    const int64_t until_us = rw_shard_now_us(u->zero) + CATCH_UP_US;
+    wait_in(&u->doubted, a, rw_min(until_us, a->deadline_us), waited_in_vain);
+    settle_doubts(u);
+}
+
 static void answered(struct rw_node_request *c)
 {
     struct rw_link_request *a = RW_CONTAINER(c, struct rw_link_request, call.base);
@@ -139,6 +176,9 @@ static void answered(struct rw_node_request *c)
     a->base.response = c->response;
     if ((never_arrived || is_harmless_loss(u, c)) && !has_given_up(u))
         wait_in(&u->unsent, a, rw_shard_now_us(u->zero) + RETRY_US, waited);
+    else if ((c->code == RW_E_CLOSED || c->code == RW_E_TIMEOUT) && u->config->is_clustered &&
+             !is_urgent(a) && !has_given_up(u))
+        doubt(u, a);
     else if (c->code == RW_OK && a->catches_up && !has_given_up(u) && u->follower.is_found)
         ask_for_high_watermark(u, a);
     else
@@ -158,13 +198,12 @@ static void send_or_wait(struct rw_link_request *a)
         wait_in(&u->unsent, a, a->deadline_us, waited);
         return;
     }
-    const bool is_urgent = a->base.api_key == RW_API_ALTER_PARTITION ||
-                           a->base.api_key == RW_API_ASSIGN_REPLICAS_TO_DIRS ||
-                           a->base.api_key == RW_API_ALLOCATE_PRODUCER_IDS;
+    a->offset = u->follower.offset;
+    a->controller_epoch = u->follower.leader_epoch;
     /* What is sent in the last moment may be carried out, so its answer is worth a short wait. */
     a->call = (struct rw_link_attempt){rw_passed_on(&a->base, answered), .client = a->client};
     a->call.base.timeout_us = left_us > ANSWER_MIN_US ? left_us : ANSWER_MIN_US;
-    rw_uplink_call(u, is_urgent ? RW_WIRE_REPLICAS : RW_WIRE_ADMIN, &a->call);
+    rw_uplink_call(u, is_urgent(a) ? RW_WIRE_REPLICAS : RW_WIRE_ADMIN, &a->call);
 }
 
 void rw_asks_found_controller(struct rw_uplink *u)

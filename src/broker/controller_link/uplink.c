@@ -182,6 +182,7 @@ int rw_link_new(struct rw_broker *b, const struct rw_link_hooks *hooks)
     rw_arena_init(&u->follower.arena, 0);
     rw_arena_init(&u->member.arena, 0);
     rw_list_init(&u->unsent);
+    rw_list_init(&u->doubted);
     rw_list_init(&u->behind);
     return round_init(&u->news.round, u) && round_init(&u->pulse.round, u) &&
                    round_init(&u->member.start, u)

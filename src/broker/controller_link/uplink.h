@@ -64,6 +64,7 @@ struct rw_uplink {
         int64_t committed;           /* as the last answer said */
         int64_t offset;              /* every shard has applied what lies below */
         int32_t epoch;               /* of the record before it */
+        int64_t epoch_start;         /* the first offset of that epoch; -1: not known */
         int64_t pause_us, told_us, lost_us;
         _Atomic int64_t heard_us;
         struct rw_timer timer;
@@ -80,7 +81,7 @@ struct rw_uplink {
     struct rw_news {
         struct rw_slice batches;
         bool replaces; /* a snapshot */
-        int64_t offset;
+        int64_t offset, epoch_start;
         int32_t epoch; /* the follower's, afterwards */
         struct rw_round round;
     } news;
@@ -92,6 +93,7 @@ struct rw_uplink {
         int64_t epoch;
         int16_t refusal; /* the controller's last answer to the registration */
         int64_t refused_since_us, leaves_by_us, answer_by_us;
+        int64_t asked_us, took_us; /* of the last heartbeat */
         bool has_started, has_failed;
         bool is_asking, is_hurried;
         bool knows_maintenance; /* the controller that has answered last */
@@ -118,7 +120,7 @@ struct rw_uplink {
     } pulse;
 
     /* requests.c: struct rw_link_request */
-    struct rw_link unsent, behind;
+    struct rw_link unsent, doubted, behind;
 };
 
 /* The metadata log is read from a controller in this process, which also knows who leads. */
