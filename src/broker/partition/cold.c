@@ -322,9 +322,11 @@ int rw_partition_cold_cutting(const struct rw_partition *p)
     struct rw_log_dir *dir = p->shard->broker->store->dir;
     const struct rw_cold_seed *seed = p->cold.work.seed;
     int rc = seed ? rw_log_dir_mark_cold(dir) : RW_OK;
-    if (!rc && seed)
-        rc = rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index,
-                                       seed->start);
+    /* After a crash, an older start would have the records up to the segments sought in the bucket.
+     */
+    const int64_t start = seed ? seed->start : p->work.cut.everything ? p->work.cut.offset : 0;
+    if (!rc && (seed || start > 0))
+        rc = rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index, start);
     return !rc && p->cold.work.removes_file ? rw_partition_remove_rows_files(p) : rc;
 }
 
