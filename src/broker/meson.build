@@ -69,6 +69,7 @@ broker_runtime_lib = static_library('rw_broker_runtime',
   'partition/gaps.c',
   'health/causes.c',
   'health/troubles.c',
+  'peer/names.c',
   'health/words.c',
   'metrics/metrics.c',
   'metrics/errors.c',
@@ -107,7 +108,6 @@ broker_lib = static_library('rw_broker',
   # peer
   'peer/peer.c',
   'peer/connector.c',
-  'peer/names.c',
   'peer/login.c',
 
   # partition
