@@ -234,8 +234,12 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
  * Without room for one, that open finds the log short, and the replica is filled by its leader. */
 static int store_end_in_gap(struct rw_log *log, int64_t end)
 {
-    const int rc = rw_log_roll_with_reserve(log, end);
-    return rc == RW_E_FULL ? rw_log_state(log) : rc ? rc : rw_log_flush_now(log, NULL);
+    int rc = rw_log_roll_with_reserve(log, end);
+    if (rc == RW_E_FULL)
+        return rw_log_state(log);
+    if (!rc)
+        rc = rw_log_flush_now(log, NULL);
+    return rc ? rc : rw_log_sync_directory(log); /* a flush does nothing where all is durable */
 }
 
 int rw_log_truncate(struct rw_log *log, int64_t offset)
