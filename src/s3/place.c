@@ -2,6 +2,7 @@
 #include "s3/place.h"
 
 #include <stdio.h>
+#include "base/assert.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "base/utf8.h"
@@ -148,6 +149,7 @@ int rw_s3_origin_of(const char *url, struct rw_s3_origin *ret_origin)
         split_endpoint((struct rw_str){url, (int32_t)n}, &o.is_secure, &o.name, &port, NULL);
     if (rc)
         return rc;
+    RW_ASSERT(o.name.p);
     o.is_loopback = is_loopback(o.name);
     o.port = (int)port;
     *ret_origin = o;

@@ -43,12 +43,12 @@ struct rw_repair {
     struct rw_partition *partition; /* NULL: it has gone, and a job is still to end */
     struct rw_link queue;           /* among the shard's that wait for their turn */
     struct rw_timer due;
-    bool is_running;
     int64_t began_us, ended_us; /* the repair; its last attempt */
     int64_t suspect;            /* a reader has met damage there; -1: none has */
     struct rw_ranges counted;   /* in the metric and the log */
     struct rw_range given_up;   /* by the operator, for the next attempt */
     struct rw_repair_refusal refusal;
+    bool is_running;
     bool has_unread_producers; /* log/damage.h */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
     /* The partition, when the last attempt began. */
@@ -80,10 +80,10 @@ struct rw_repair {
     size_t received_at; /* in them: where the last answer begins */
     int64_t next;       /* the offset to ask for */
     int64_t claimed;    /* rw_scrub_claimed_offset() */
-    bool asks_by_claim; /* in a second round */
     int64_t committed;  /* here, and at the source */
     struct rw_splice *splice;
-    int32_t asked; /* the place in the partition's list of replicas */
+    int32_t asked;      /* the place in the partition's list of replicas */
+    bool asks_by_claim; /* in a second round */
     struct rw_repair_obstacles obstacles;
     struct rw_peer *peer;
     struct rw_peer_request call;

@@ -174,7 +174,9 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     row->cold_offsets = p->part.local_start - p->part.start;
     row->log_end = p->part.end;
     row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
-    row->log_state = is_unfit(p) ? RW_LOG_UNFIT : p->part.was_short ? RW_LOG_SHORT : RW_LOG_KNOWN;
+    row->log_state = (int8_t)(is_unfit(p)         ? RW_LOG_UNFIT
+                              : p->part.was_short ? RW_LOG_SHORT
+                                                  : RW_LOG_KNOWN);
     if (rw_part_is_short(&p->part) || p->part.yields)
         row->log_state = RW_LOG_SHORT;
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
