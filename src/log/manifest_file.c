@@ -33,7 +33,7 @@ void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value)
 }
 
 /* A new file has the same in both slots. That of an empty log needs no sync: without it nothing is
- * promised. */
+ * promised. But in a compacted log, a wrong offset would then pass for a gap. */
 static int write_slots(struct rw_log *log, const struct rw_path *path, const uint8_t *slot)
 {
     const struct rw_manifest_file *file = &log->manifest_file;
@@ -44,7 +44,7 @@ static int write_slots(struct rw_log *log, const struct rw_path *path, const uin
     if (rc)
         return rc;
     rc = f->ops->write_at(f, at, slots, file->exists ? 1 : 2);
-    if (!rc && !log->is_new)
+    if (!rc && (!log->is_new || !log->contiguous))
         rc = f->ops->sync_data(f);
     rw_file_close(f);
     return rc;
