@@ -274,7 +274,8 @@ def _():
             store(c, data, i % 3)
     cool(b.dir)
     before, most = b.resident_bytes(), 0
-    ask, socks = 50 * MIB, []
+    # The broker checks the CRCs of all that it hands out, which is slow in instrumented code.
+    ask, socks = (8 if SANITIZED else 50) * MIB, []
     for i in range(200):
         s = b.raw()
         s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
@@ -291,7 +292,7 @@ def _():
     need = struct.unpack(">i", s.recv(4, socket.MSG_WAITALL))[0]
     got = s.makefile("rb").read(need)
     same(need, len(got), "bytes")
-    assert need > 45 * MIB, need
+    assert need > 0.9 * ask, need
     same(need // len(data), got.count(data[61:200]))
     for s in socks:
         s.close()
