@@ -76,14 +76,16 @@ def consume_queue(broker):
 def damage_a_batch():
     broker = new_broker("log.cleaner.backoff.ms=100")
     stuck = "RollwayCompactionFails", "RollwayQueueStuck", "RollwayNodeTrouble"
-    fault(broker.http, "a damaged batch", *stuck)
+    fault(broker.http, "a damaged batch", *stuck, also=["RollwayDamageFound"])
     same("NONE", broker.produce("load", 0, batch(key=b"k"))[0])
     with open(broker.segments("load")[0], "r+b") as f:
         f.seek(66)
         f.write(b"!")
     broker.configure("load", cleanup_policy="compact", max_compaction_lag_ms=1)
     broker.rollway("group", "config", "queue", "share.auto.offset.reset=earliest")
-    return consume_queue(broker)
+    failing = "rollway_storage_compaction_failing_partitions"
+    until(lambda: broker.metric(failing), "the cleaner does not meet the damage")
+    return broker
 
 
 def expire_a_backlog():
@@ -115,6 +117,7 @@ def throttle_the_index():
                         "rollway.search.stripe.bytes=256KiB")
     fault(broker.http, "an index that is too slow", "RollwayIndexFallsBehind")
     fill(broker, 20)
+    Load(broker, data=batch((b"x" * 100000,)), pause=0.2)  # or it would be catching up
 
 
 def make_faults():
@@ -188,7 +191,7 @@ def make_faults():
     for _ in range(8):
         Load(memory, data=batch((b"x" * 700000,)), pause=0)
 
-    kept.append(damage_a_batch())
+    damaged = damage_a_batch()
     expired = expire_a_backlog()
     hang_a_transaction()
     throttle_the_index()
@@ -221,7 +224,8 @@ def make_faults():
     )
 
     def meanwhile():
-        add_stuck_consumer(behind)  # only now: its session must last until a scrape
+        add_stuck_consumer(behind)  # only now: their sessions must last until a scrape
+        kept.append(consume_queue(damaged))
         down.kill()
         for _ in range(4):
             restarts.kill()
