@@ -34,6 +34,7 @@ static const struct {
     [RW_SIM_METADATA_ROT] = {"metadata-rot", 0}, /* and this */
     [RW_SIM_ALL_DISKS] = {"all-disks", 12},
     [RW_SIM_LONE_DISK] = {"lone-disk", 5},
+    [RW_SIM_FAR] = {"far", 15},
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)

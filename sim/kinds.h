@@ -35,6 +35,8 @@ enum rw_sim_kind {
     /* Several disks lie, or the only one. (cluster/decay.c) */
     RW_SIM_ALL_DISKS,
     RW_SIM_LONE_DISK,
+    /* Slow links, slow syncs and a slow resolver. (cluster/faults.c) */
+    RW_SIM_FAR,
     RW_SIM_KINDS
 };
 

@@ -101,7 +101,7 @@ void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
         p->replicas = 3;
         p->in_sync_min = 2;
     }
-    p->session_ms = rw_sim_between(300, 1000);
+    p->session_ms = rw_sim_between(rw_sim_has(RW_SIM_FAR) ? 800 : 300, 1000);
     p->storm_us = rw_sim_between(2 * RW_SIM_SECOND, 6 * RW_SIM_SECOND);
     /* One seed in sixteen, by a number that is drawn anyway: the others keep their stories. */
     if (!wishes->names_kinds && p->storm_us % 16 == 0)

@@ -326,6 +326,16 @@ static int some_ppm(int64_t max)
     return rw_sim_chance(40) ? (int)rw_sim_spread(max / 16, max) : 0;
 }
 
+static void move_nodes_apart(struct rw_sim_weather *w)
+{
+    w->n_far = rw_sim_plan.n_nodes;
+    w->distance_us = rw_sim_between(2 * RW_SIM_MS, 25 * RW_SIM_MS);
+    w->byte_ns = rw_sim_spread(10, 5000);
+    w->lookup_us = rw_sim_chance(50) ? 3 * RW_SIM_SECOND : 0;
+    for (int id = 1; id <= rw_sim_plan.n_nodes; id++)
+        rw_sim_node(id)->volume.sync_us = rw_sim_between(5 * RW_SIM_MS, 40 * RW_SIM_MS);
+}
+
 void rw_sim_storm_begin(void)
 {
     struct rw_sim_weather *w = rw_sim_weather();
@@ -334,6 +344,8 @@ void rw_sim_storm_begin(void)
     w->late_ppm = some_ppm(20000);
     w->reset_ppm = some_ppm(20000);
     w->lost_ppm = some_ppm(3000);
+    if (rw_sim_has(RW_SIM_FAR))
+        move_nodes_apart(w);
     storm.kinds = rw_sim_random() | UINT64_C(1) << rw_sim_below(RW_COUNT(faults));
     storm.next = (struct rw_sim_event){.run = choose_victims};
     storm.aims_from_us = storm.deleted_below = 0;
@@ -351,6 +363,7 @@ void rw_sim_storm_end(void)
     storm.is_on = false;
     struct rw_sim_weather *w = rw_sim_weather();
     w->late_ppm = w->reset_ppm = w->lost_ppm = 0;
+    w->lookup_us = 0;
     rw_sim_ambush_end();
     rw_sim_clients_watch(NULL);
     rw_sim_event_cancel(&storm.next);

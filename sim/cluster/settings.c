@@ -93,6 +93,8 @@ static void add_replication(struct rw_buf *text)
     add_number(text, "replica.fetch.backoff.ms", rw_sim_spread(20, 300));
     add_number(text, "replica.fetch.max.bytes", rw_sim_spread(128, 1 << 20));
     add_number(text, "rollway.replica.direct.min.bytes", rw_sim_spread(64, 8192));
+    if (rw_sim_chance(15)) /* too few for a stream */
+        add_number(text, "queued.max.requests", 32);
     add_number(text, "leader.imbalance.check.interval.seconds", rw_sim_spread(1, 30));
 }
 

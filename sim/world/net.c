@@ -51,6 +51,7 @@ struct listener {
 
 struct rw_lookup {
     struct rw_net_lookup found;
+    int64_t due_us;
 };
 
 static struct rw_sim_weather weather;
@@ -134,11 +135,18 @@ static void drop_packets(struct rw_link *queue)
     rw_list_init(queue);
 }
 
+static bool is_far(const struct rw_sim_host *h)
+{
+    return h->number >= 1 && h->number <= weather.n_far;
+}
+
 static struct packet *send_packet(struct end *e, enum packet_kind kind, size_t n)
 {
     struct packet *p = rw_sim_new(sizeof(*p) + n);
     int64_t delay_us = is_struck(weather.late_ppm) ? rw_sim_spread(5 * RW_SIM_MS, 2 * RW_SIM_SECOND)
                                                    : rw_sim_spread(10, weather.latency_us);
+    if (is_far(e->host) && e->other && is_far(e->other->host))
+        delay_us += weather.distance_us + (int64_t)n * weather.byte_ns / 1000;
     delay_us += e->next_late_us;
     e->next_late_us = 0;
     p->kind = kind;
@@ -500,10 +508,11 @@ static int net_host_name(struct rw_net *net, char *name, size_t size)
 
 static int net_look_up(struct rw_net *net, const char *host, struct rw_lookup **ret_lookup)
 {
-    (void)net;
     struct rw_lookup *l = rw_zalloc(sizeof(*l));
     if (!l)
         return RW_E_NOMEM;
+    if (weather.lookup_us && is_far(RW_CONTAINER(net, struct rw_sim_host, net)))
+        l->due_us = rw_sim_now_us() + rw_sim_spread(1, weather.lookup_us);
     if (strncmp(host, "10.0.0.", 7) == 0) {
         const struct rw_net_peer address = without_text((int)strtol(host + 7, NULL, 10), 0);
         memcpy(l->found.ip[l->found.n++], address.ip, sizeof(address.ip));
@@ -515,6 +524,8 @@ static int net_look_up(struct rw_net *net, const char *host, struct rw_lookup **
 
 static int lookup_result(const struct rw_lookup *l, const struct rw_net_lookup **ret_result)
 {
+    if (rw_sim_now_us() < l->due_us)
+        return RW_E_AGAIN;
     if (l->found.n == 0)
         return RW_E_DNS;
     *ret_result = &l->found;

@@ -19,7 +19,11 @@ struct rw_sim_mishap {
 
 struct rw_sim_weather {
     int64_t latency_us; /* at most, of an ordinary packet */
-    size_t window;      /* bytes that may be sent and not read yet */
+    /* Between the hosts 1 to n_far: what each packet takes besides, and each of its bytes. */
+    int n_far;
+    int64_t distance_us, byte_ns;
+    int64_t lookup_us; /* at most, at those hosts */
+    size_t window;     /* bytes that may be sent and not read yet */
     /* Of a million packets: how many are late by up to seconds, reset their connection, or find it
      * lost without a word to either side. */
     int late_ppm, reset_ppm, lost_ppm;

@@ -164,10 +164,15 @@ int64_t rw_log_segment_end(const struct rw_log *log, size_t i)
     return i + 1 < log->segments_n ? log->segments[i + 1]->base : atomic_load(&log->end);
 }
 
-/* Whole batches from `at` on, up to limit, that end below `below`. *ret_more: the limit ended
- * them. */
+struct range_end {
+    uint64_t at;
+    bool more;           /* the limit ended it, not `below` or the segment */
+    int64_t next_offset; /* with `more` */
+};
+
+/* Whole batches from `at` on, up to limit, that end below `below`. */
 static int stretch(const struct rw_segment *s, const struct rw_locate *first, uint64_t at,
-                   uint64_t limit, uint64_t size, int64_t below, uint64_t *ret_end, bool *ret_more)
+                   uint64_t limit, uint64_t size, int64_t below, struct range_end *ret_end)
 {
     uint8_t room[LOOK];
     struct rw_scan scan;
@@ -177,23 +182,23 @@ static int stretch(const struct rw_segment *s, const struct rw_locate *first, ui
     while ((rc = rw_scan_next(&scan)) == 1 && scan.next <= limit &&
            rw_batch_last_offset(&scan.batch) < below)
         at = scan.next;
-    *ret_more = rc == 1 && rw_batch_last_offset(&scan.batch) < below;
+    *ret_end = (struct range_end){.at = at};
+    if (rc == 1 && rw_batch_last_offset(&scan.batch) < below)
+        *ret_end = (struct range_end){at, true, scan.batch.base_offset};
     rw_scan_deinit(&scan);
-    *ret_end = at;
     /* What is damaged further on is found when it is asked for. */
     return rc == 1 || rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc;
 }
 
 /* How far the range may go behind its first batch: whole batches up to limit that end below
- * `below`. *ret_more: the limit ended it, not `below` or the segment. */
+ * `below`. */
 static int extend(struct rw_log *log, struct rw_segment *s, const struct rw_locate *first,
-                  uint64_t limit, uint64_t size, int64_t below, bool bounded, uint64_t *ret_end,
-                  bool *ret_more)
+                  uint64_t limit, uint64_t size, int64_t below, bool bounded,
+                  struct range_end *ret_end)
 {
     const uint64_t from = first->at + rw_batch_size(&first->batch);
-    *ret_more = false;
     if (limit >= size && !bounded) {
-        *ret_end = size;
+        *ret_end = (struct range_end){.at = size};
         return RW_OK;
     }
     struct rw_offset_entry e;
@@ -212,10 +217,10 @@ static int extend(struct rw_log *log, struct rw_segment *s, const struct rw_loca
     }
     if (by_below < at)
         at = by_below;
-    int rc = stretch(s, first, at, limit, size, below, ret_end, ret_more);
+    int rc = stretch(s, first, at, limit, size, below, ret_end);
     /* Where an entry points lies a batch below `below`, or it is wrong. */
-    if (!rc && at > from && *ret_end == at && !*ret_more)
-        rc = stretch(s, first, from, limit, size, below, ret_end, ret_more);
+    if (!rc && at > from && ret_end->at == at && !ret_end->more)
+        rc = stretch(s, first, from, limit, size, below, ret_end);
     return rc;
 }
 
@@ -230,13 +235,15 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     size_t first = rw_batch_size(&found.batch);
     if (bounded && rw_batch_last_offset(&found.batch) >= below)
         return RW_OK;
-    uint64_t limit = max_bytes > size - found.at ? size : found.at + max_bytes, end;
-    bool more;
+    const uint64_t limit = max_bytes > size - found.at ? size : found.at + max_bytes;
+    const int64_t stop = bounded ? below : next;
+    struct range_end end;
     if (first > max_bytes) {
-        end = min_one ? found.at + first : found.at + max_bytes;
-        more = !min_one || rw_batch_last_offset(&found.batch) + 1 < (bounded ? below : next);
+        end.at = min_one ? found.at + first : found.at + max_bytes;
+        end.next_offset = min_one ? rw_batch_last_offset(&found.batch) + 1 : offset;
+        end.more = !min_one || end.next_offset < stop;
     } else {
-        rc = extend(log, s, &found, limit, size, below, bounded, &end, &more);
+        rc = extend(log, s, &found, limit, size, below, bounded, &end);
         if (rc)
             return rc;
     }
@@ -246,16 +253,17 @@ static int range_of(struct rw_log *log, struct rw_segment *s, uint64_t size, int
     rc = s->file->ops->size(s->file, &there);
     if (!rc && there < found.at + first)
         rc = RW_E_CORRUPT;
-    if (!rc && there < end)
-        rc = stretch(s, &found, found.at + first, there, there, below, &end, &more);
+    if (!rc && there < end.at)
+        rc = stretch(s, &found, found.at + first, there, there, below, &end);
     if (rc)
         return rc;
     ret_range->file = s->file;
     ret_range->at = found.at;
-    ret_range->n = (size_t)(end - found.at);
+    ret_range->n = (size_t)(end.at - found.at);
     ret_range->first_offset = found.batch.base_offset;
     ret_range->empty_below = found.batch.records_count ? 0 : rw_batch_last_offset(&found.batch) + 1;
-    ret_range->more = more;
+    ret_range->more = end.more;
+    ret_range->next_offset = end.more ? end.next_offset : stop;
     return checks && ret_range->n >= first ? rw_log_check_range(log, s, size, next, ret_range)
                                            : RW_OK;
 }

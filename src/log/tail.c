@@ -242,15 +242,17 @@ static struct rw_log_range find_range(struct rw_log *log, int64_t offset, int64_
     RW_ASSERT(rc == RW_OK);
     rw_segment_ref(s);
     atomic_fetch_add_explicit(&t->refs, 1, memory_order_relaxed);
-    return (struct rw_log_range){.file = s->file,
-                                 .at = t->at + start,
-                                 .n = n,
-                                 .bytes = t->bytes + start,
-                                 .first_offset = b.base_offset,
-                                 .empty_below = b.records_count ? 0 : rw_batch_last_offset(&b) + 1,
-                                 .more = behind < stop,
-                                 .hold = s,
-                                 .tail = t};
+    return (struct rw_log_range){
+        .file = s->file,
+        .at = t->at + start,
+        .n = n,
+        .bytes = t->bytes + start,
+        .first_offset = b.base_offset,
+        .next_offset = behind > first ? t->places[behind - 1].last_offset + 1 : offset,
+        .empty_below = b.records_count ? 0 : rw_batch_last_offset(&b) + 1,
+        .more = behind < stop,
+        .hold = s,
+        .tail = t};
 }
 
 bool rw_tail_read(struct rw_log *log, int64_t offset, int64_t below, size_t max_bytes, bool min_one,

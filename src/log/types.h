@@ -47,6 +47,7 @@ struct rw_log_range {
     const uint8_t *bytes; /* the same in memory (tail.h); NULL: they are only in the file */
     /* base offset of the first batch in it; above the one asked for only in a gap */
     int64_t first_offset;
+    int64_t next_offset; /* where the next read begins, unless the range ends at damage */
     int64_t empty_below; /* where that batch ends, if compaction left it without records; else 0 */
     bool more; /* behind it, below `below`, lies what max_bytes or the segment's end kept out */
     void *hold;

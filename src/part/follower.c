@@ -86,23 +86,49 @@ static void consider_beginning_anew(const struct step *s)
     f->begins_anew &= p->end > 0;
 }
 
-static void prepare_fetch(const struct step *s)
+/* If not, it begins what has to come first. */
+static bool make_ready(const struct step *s)
 {
     if (s->f->state != RW_FOLLOWER_FETCHING || s->part->offline || s->facts->is_held)
-        return;
+        return false;
     if (s->facts->is_being_written || s->facts->is_recovering) {
         enter(s, RW_FOLLOWER_OPENING, RW_FOLLOWER_AWAIT_LOG);
-        return;
+        return false;
     }
     consider_beginning_anew(s);
     if (s->f->begins_anew)
         begin_anew(s, 0, RW_CUT_ANEW);
     else if (s->facts->needs_seed)
         s->out->action = RW_FOLLOWER_TAKE_SEED;
-    else if (!is_all_durable(s->part))
-        enter(s, RW_FOLLOWER_SYNCING, RW_FOLLOWER_AWAIT_SYNC);
-    else
+    return s->out->action == RW_FOLLOWER_NOTHING;
+}
+
+static void prepare_fetch(const struct step *s)
+{
+    if (!make_ready(s))
+        return;
+    if (is_all_durable(s->part))
         s->out->action = RW_FOLLOWER_FETCH;
+    else
+        enter(s, RW_FOLLOWER_SYNCING, RW_FOLLOWER_AWAIT_SYNC);
+}
+
+/* ---- in a stream ---- */
+
+/* The offset of one that must agree does not count yet, which only a fetch can say. */
+static bool is_in_stream(const struct step *s)
+{
+    return s->facts->is_streamed && !s->part->must_agree;
+}
+
+/* An acknowledgement has no epoch of its last batch, so the leader must have compared the logs. */
+static void consider_acknowledging(const struct step *s)
+{
+    if (is_in_stream(s) && s->part->told_epoch == s->part->leader_epoch &&
+        s->f->state == RW_FOLLOWER_FETCHING && !s->part->offline && !s->facts->is_recovering)
+        s->out->action = RW_FOLLOWER_ACKNOWLEDGE;
+    else
+        s->out->has_news = true;
 }
 
 /* ---- the leader's log continues this one ---- */
@@ -110,6 +136,11 @@ static void prepare_fetch(const struct step *s)
 int64_t rw_follower_start_to_take(const struct rw_part *part, struct rw_told told)
 {
     return rw_min(told.log_start, part->high_watermark);
+}
+
+static bool has_start_to_take(const struct step *s)
+{
+    return rw_follower_start_to_take(s->part, s->event->told) > s->part->start;
 }
 
 /* After a restart nobody knows which leader has filled the log so far, or whether its disk has lost
@@ -159,12 +190,11 @@ static void finish_answer(const struct step *s)
 static void take_records(const struct step *s)
 {
     const bool has_records = s->event->has_records;
-    if (!has_records && rw_follower_start_to_take(s->part, s->event->told) <= s->part->start) {
+    if (!has_records && !has_start_to_take(s)) {
         s->f->failures = 0;
         s->f->state = RW_FOLLOWER_FETCHING;
         return;
     }
-    s->out->has_news = true;
     s->f->lacks_room = has_records && s->facts->is_disk_full;
     if (s->f->lacks_room)
         back_off(s, RW_FOLLOWER_PAUSED, RW_FOLLOWER_REPORT_FULL);
@@ -174,10 +204,15 @@ static void take_records(const struct step *s)
         take_batches(s);
     else
         finish_answer(s);
+    s->out->has_news = !is_in_stream(s) || s->out->action != RW_FOLLOWER_APPEND;
 }
 
 static void sync_received(const struct step *s)
 {
+    if (is_in_stream(s) && !s->part->offline) {
+        enter(s, RW_FOLLOWER_FETCHING, RW_FOLLOWER_WATCH_SYNC);
+        return;
+    }
     if (s->part->offline || is_all_durable(s->part)) {
         s->f->state = RW_FOLLOWER_FETCHING;
         return;
@@ -270,6 +305,8 @@ bool rw_follower_expects(enum rw_follower_state state, enum rw_follower_event_ki
 {
     static const unsigned states[RW_FOLLOWER_EVENTS] = {
         [RW_FOLLOWER_LOOK] = ANY_STATE,
+        [RW_FOLLOWER_SENT_ON] = ANY_STATE,
+        [RW_FOLLOWER_SYNCED] = ANY_STATE,
         [RW_FOLLOWER_ASSIGNED] = ANY_STATE,
         [RW_FOLLOWER_RESET] = ANY_STATE,
         [RW_FOLLOWER_START_TOLD] = ANY_STATE,
@@ -331,6 +368,13 @@ static void take_event(const struct step *s)
     case RW_FOLLOWER_LOOK:
         prepare_fetch(s);
         break;
+    case RW_FOLLOWER_SENT_ON:
+        if (is_in_stream(s) && make_ready(s))
+            s->out->action = RW_FOLLOWER_TAKE;
+        break;
+    case RW_FOLLOWER_SYNCED:
+        consider_acknowledging(s);
+        break;
     case RW_FOLLOWER_ASSIGNED:
         take_assignment(s);
         break;
@@ -358,6 +402,7 @@ static void take_event(const struct step *s)
         break;
     case RW_FOLLOWER_FAILED:
         back_off(s, RW_FOLLOWER_PAUSED, RW_FOLLOWER_NOTHING);
+        s->out->has_news = s->facts->is_streamed;
         break;
     case RW_FOLLOWER_WAIT_ENDED:
         f->state = RW_FOLLOWER_FETCHING;

@@ -19,7 +19,8 @@
  *   batches, or none                   appends and syncs them; takes high watermark and log start
  *
  * Records are received when TAKING or WRITING ends, and durable when SYNCING does. A fetch vouches
- * for all below its offset, so it waits until the two marks are equal.
+ * for all below its offset, so it waits until the two marks are equal. In a stream the leader sends
+ * on without a fetch: TAKING leads back to FETCHING, and each sync is acknowledged when it ends.
  */
 #pragma once
 
@@ -59,6 +60,8 @@ struct rw_following {
 enum rw_follower_event_kind {
     /* At any time. */
     RW_FOLLOWER_LOOK,       /* may it fetch? */
+    RW_FOLLOWER_SENT_ON,    /* may it take what continues its stream? */
+    RW_FOLLOWER_SYNCED,     /* may it acknowledge what is durable of its stream? */
     RW_FOLLOWER_ASSIGNED,   /* is_adding */
     RW_FOLLOWER_RESET,      /* its leader's epoch is over, and its waits were ended */
     RW_FOLLOWER_START_TOLD, /* offset */
@@ -102,7 +105,8 @@ struct rw_follower_facts {
     bool compacts; /* its topic */
     bool is_in_sync;
     bool is_open, is_recovering, is_being_written;
-    bool is_held; /* by a pause, which a throttle may begin in any state */
+    bool is_held;     /* by a pause, which a throttle may begin in any state */
+    bool is_streamed; /* its leader of this epoch sends on, and has no news of it to get */
     bool is_disk_full;
     bool needs_seed;       /* from the bucket */
     bool has_stepped_back; /* with a hole: the controller does not count on it */
@@ -114,6 +118,9 @@ struct rw_follower_facts {
 enum rw_follower_action {
     RW_FOLLOWER_NOTHING,
     RW_FOLLOWER_FETCH,
+    RW_FOLLOWER_TAKE,
+    RW_FOLLOWER_ACKNOWLEDGE,
+    RW_FOLLOWER_WATCH_SYNC,     /* then SYNCED */
     RW_FOLLOWER_AWAIT_LOG,      /* then WAIT_ENDED */
     RW_FOLLOWER_AWAIT_WRITE,    /* then APPENDED, FAILED or WAIT_ENDED */
     RW_FOLLOWER_AWAIT_SYNC,     /* then WAIT_ENDED */

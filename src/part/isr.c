@@ -107,18 +107,22 @@ void rw_isr_appended(struct rw_isr *isr, int64_t old_end, int64_t now_ms)
             f->caught_up_ms = now_ms;
 }
 
-/* Under load the leader has always gone on meanwhile: reaching where it was at the last fetch
- * counts, as of that time. */
+/* Under load the leader has always gone on meanwhile: reaching where it was at an earlier fetch
+ * counts, as of that time. That goal stays until it is reached, since a stream is acknowledged many
+ * times in a round trip. */
 void rw_isr_fetched(struct rw_part_follower *f, int64_t leader_end, int64_t now_ms)
 {
-    if (f->end >= leader_end || f->end >= f->goal) {
+    const bool has_reached = f->end >= leader_end || f->end >= f->goal;
+    if (has_reached) {
         const int64_t as_of_ms = f->end >= leader_end ? now_ms : f->goal_ms;
         f->caught_up_ms = as_of_ms > f->caught_up_ms ? as_of_ms : f->caught_up_ms;
         f->keeps_up = true;
     }
     f->keeps_up &= now_ms - f->caught_up_ms <= KEEPS_UP_MS;
-    f->goal = leader_end;
-    f->goal_ms = now_ms;
+    if (has_reached || f->goal == INT64_MAX) {
+        f->goal = leader_end;
+        f->goal_ms = now_ms;
+    }
 }
 
 /* ---- proposals ---- */

@@ -43,7 +43,7 @@ struct rw_part_follower {
     int64_t proposed_epoch; /* that it had named when it was proposed */
     int64_t start, end;     /* everything below `end` is durable there; -1: it has not fetched */
     int64_t caught_up_ms;   /* when it last had all that the leader had */
-    int64_t goal, goal_ms;  /* the leader's end at its last fetch, and when that was */
+    int64_t goal, goal_ms;  /* the leader's end at an earlier fetch, and when that was */
     struct rw_pace pace;
 };
 

@@ -165,6 +165,7 @@ def _():
         replica_lag_time_max_ms=NEVER_MS,
         rollway_slow_replicas_leave="false",
         rollway_search_default="off",
+        queued_max_requests=32,  # too few for a stream, which has no direct writes
     )
     c.create("t", [(1, 2)])
     c.write("t", ["before"])
@@ -187,6 +188,7 @@ def _():
         replica_lag_time_max_ms=NEVER_MS,
         rollway_slow_replicas_leave="false",
         rollway_search_default="off",
+        queued_max_requests=32,  # too few for a stream, which has no direct writes
     )
     c.create("t", [(1, 2, 3)])
     c.write("t", ["before"])

@@ -12,6 +12,8 @@
  * The request waits until its partitions have min_bytes, one has an error, or max_wait_ms is over.
  * The first leg that comes back calls the others back.
  *
+ * Followers of this program leave several requests at once, and get a stream: fetch_stream.c.
+ *
  * Cold records are read from the cache (cold/loads.h). Until they are there, their partition has
  * nothing to give, and holds no other up.
  *
@@ -20,6 +22,7 @@
  */
 #include "broker/api/fetch.h"
 
+#include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "broker/replica/fitness.h"
 #include "wire/own_reader.h"
@@ -73,12 +76,15 @@ static void set_limits(struct rw_fetch *f, const struct rw_request *req)
     f->deadline_us = f->began_us + wait_us;
 }
 
-/* The answer with what there is instead of the rest of the wait. */
-static void fetch_hurry(struct rw_request *req)
+void rw_fetch_hurry(struct rw_fetch *f)
 {
-    struct rw_fetch *f = RW_CONTAINER(req->state, struct rw_fetch, fan);
     f->is_hurried = true;
     rw_fan_stop(&f->fan);
+}
+
+static void fetch_hurry(struct rw_request *req)
+{
+    rw_fetch_hurry(RW_CONTAINER(req->state, struct rw_fetch, fan));
 }
 
 /* A follower that has got new partitions ends the wait of its last request with an empty one. */
@@ -108,6 +114,10 @@ void rw_handle_fetch(struct rw_request *req)
     if (is_nudge(f, req->in)) {
         rw_pipeline_hurry(req->conn);
         rw_request_done(req);
+        return;
+    }
+    if (f->follower >= 0 && !rw_fetch_stream_enter(f)) {
+        rw_api_no_memory(req);
         return;
     }
     req->state = &f->fan;
@@ -243,6 +253,9 @@ static void fetch_round_finished(struct rw_fan *fan)
         return;
     }
     bool complete = rw_fetch_answer(f);
+    if (f->session && f->is_streamed)
+        ((struct rw_fetch_response *)fan->req->out)->waited_us =
+            (int32_t)rw_min(rw_shard_now_us(fan->req->shard) - f->began_us, INT32_MAX);
     if (f->session)
         rw_fetch_session_leave(f, complete);
     rw_api_answer(fan->req, complete);

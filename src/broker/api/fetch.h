@@ -27,7 +27,9 @@ struct rw_fetch_item {
     uint64_t turn;                           /* the lowest gets its share of max_bytes first */
 
     /* Asked: */
-    int64_t offset, follower_start, copy_number;
+    int64_t offset;       /* of the next record to send */
+    int64_t named_offset; /* by the client; in a stream `offset` runs ahead of it */
+    int64_t follower_start, copy_number;
     int32_t max_bytes, last_epoch;
     bool must_agree;   /* a follower whose offset does not count yet */
     bool is_named;     /* by a request, since its shard has last checked it */
@@ -93,6 +95,7 @@ struct rw_fetch {
     bool wait;                        /* this round waits for news */
     bool has_errors;                  /* that were known before any shard was asked */
     bool is_own_reader;               /* wire/own_reader.h */
+    bool is_streamed;                 /* fetch_stream.c */
     bool is_hurried;
     bool waits_for_cold; /* its deadline was set for that */
     int16_t version;
@@ -122,6 +125,15 @@ static inline struct rw_fetch_item *rw_fetch_item_after(const struct rw_fan_item
 /* fetch.c. Begins a request whose turn in its session has come. */
 void rw_fetch_begin(struct rw_fetch *f);
 
+/* The answer with what there is instead of the rest of the wait. */
+void rw_fetch_hurry(struct rw_fetch *f);
+
+/* fetch_stream.c. For a follower's request when it arrives: sets f->is_streamed, and counts its
+ * acknowledgements. False: no memory. */
+bool rw_fetch_stream_enter(struct rw_fetch *f);
+/* The item's row has taken its records, which end at `next_offset`. */
+void rw_fetch_stream_advance(struct rw_fetch_item *item, int64_t next_offset);
+
 /* fetch_rack.c. Sets f->rack and f->tells_commits. */
 void rw_fetch_note_rack(struct rw_fetch *f, struct rw_request *req);
 
@@ -132,6 +144,8 @@ bool rw_fetch_list(struct rw_fetch *f);
 /* fetch_session.c. False: an earlier request has the connection's session; rw_fetch_begin() follows
  * when that is answered. */
 bool rw_fetch_session_is_free(struct rw_fetch *f);
+/* Hurries the oldest requests of the connection's session, until at most `n` wait. */
+void rw_fetch_session_keep_waiting(struct rw_conn *c, int32_t n);
 /* Opens, updates or closes the session, and sets f->session if there is one. Returns Kafka's error
  * for the whole request. */
 int16_t rw_fetch_session_enter(struct rw_fetch *f);

@@ -192,7 +192,10 @@ static void fill_row(struct rw_fetch *f, struct rw_fetch_item *item)
         row->diverging_epoch.epoch = item->diverging_epoch;
         row->diverging_epoch.end_offset = item->diverging_end;
     }
+    const int64_t next_offset = item->range.next_offset;
     fill_records(f, item);
+    if (f->session && f->is_streamed && row->records.n > 0)
+        rw_fetch_stream_advance(item, next_offset);
     if (f->is_own_reader && item->is_cold && row->records.n == 0)
         rw_own_reader_hold_back(row);
 }

@@ -91,12 +91,12 @@ static int16_t range_error(const struct rw_fetch *f, const struct rw_fetch_item 
                                                : RW_KERR_OFFSET_OUT_OF_RANGE;
 }
 
-/* Its log is a prefix of ours, and durable up to the offset that it asks for. */
+/* Its log is a prefix of ours, and durable up to the offset that it has named. */
 static void count_follower(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
     const struct rw_part_follower *known =
         item->must_agree ? rw_isr_follower(&item->base.partition->part.isr, f->follower) : NULL;
-    const int64_t end = known && known->end < item->offset ? known->end : item->offset;
+    const int64_t end = known && known->end < item->named_offset ? known->end : item->named_offset;
     item->base.error =
         rw_partition_follower_fetched(item->base.partition, f->follower, f->follower_epoch,
                                       item->copy_number, end, item->follower_start);

@@ -37,9 +37,9 @@ struct rw_fetch_session {
     int32_t id, epoch; /* the epoch that the next request must have */
     int32_t follower;
     bool by_id, committed;
-    bool is_busy;
-    struct rw_link queue; /* requests that came meanwhile */
-    atomic_size_t *bytes; /* of all sessions of its kind */
+    struct rw_fetch *current; /* NULL: it is free */
+    struct rw_link queue;     /* requests that came meanwhile */
+    atomic_size_t *bytes;     /* of all sessions of its kind */
     uint64_t seed, next_turn;
     struct rw_map entries;
     struct rw_link strays;
@@ -199,10 +199,22 @@ static void session_open(const struct rw_fetch *f)
 bool rw_fetch_session_is_free(struct rw_fetch *f)
 {
     struct rw_fetch_session *s = f->fan.req->conn->fetch_session;
-    if (!s || !s->is_busy)
+    if (!s || !s->current)
         return true;
     rw_list_push(&s->queue, &f->queue);
     return false;
+}
+
+void rw_fetch_session_keep_waiting(struct rw_conn *c, int32_t n)
+{
+    struct rw_fetch_session *s = c->fetch_session;
+    if (!s || !s->current)
+        return;
+    for (struct rw_link *it = s->queue.prev; it != &s->queue; it = it->prev)
+        if (n-- <= 0)
+            rw_fetch_hurry(RW_CONTAINER(it, struct rw_fetch, queue));
+    if (n <= 0)
+        rw_fetch_hurry(s->current);
 }
 
 /* Assumes that every partition named is a new one. A name that no topic can
@@ -313,7 +325,7 @@ int16_t rw_fetch_session_enter(struct rw_fetch *f)
     if (kept && s->entries.n > 0) {
         if (s->follower >= 0)
             place_connection(s, c);
-        s->is_busy = true;
+        s->current = f;
         f->session = s;
         f->watches = s->watches;
         return RW_KERR_NONE;
@@ -414,7 +426,7 @@ void rw_fetch_session_leave(struct rw_fetch *f, bool complete)
     struct rw_link queue;
     rw_list_init(&queue);
     rw_list_push_all(&queue, &f->session->queue);
-    f->session->is_busy = false;
+    f->session->current = NULL;
     if (!complete)
         session_close(c);
     for (struct rw_link *it; (it = rw_list_pop(&queue));) {

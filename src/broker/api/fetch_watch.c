@@ -40,7 +40,7 @@ void rw_fetch_item_ask(struct rw_fetch_item *item, const struct rw_fetch_request
 {
     item->base.index = asked->partition;
     item->base.leader_epoch = asked->current_leader_epoch;
-    item->offset = asked->fetch_offset;
+    item->offset = item->named_offset = asked->fetch_offset;
     item->follower_start = asked->log_start_offset;
     item->copy_number = asked->copy_number;
     item->must_agree = asked->must_agree;

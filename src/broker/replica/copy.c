@@ -19,9 +19,9 @@ struct turn {
 
 static enum rw_follower_action run_turn(struct rw_replica *r, struct turn *t);
 
-void rw_copy_step(struct rw_replica *r, struct rw_follower_event event)
+enum rw_follower_action rw_copy_step(struct rw_replica *r, struct rw_follower_event event)
 {
-    (void)run_turn(r, &(struct turn){.event = event});
+    return run_turn(r, &(struct turn){.event = event});
 }
 
 /* ---- the facts ---- */
@@ -48,7 +48,8 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
     const struct rw_meta_partition *m =
         kind == RW_FOLLOWER_DIVERGED || kind == RW_FOLLOWER_OUT_OF_RANGE ? metadata_of(p) : NULL;
     const int32_t epoch = m ? rw_partition_latest_epoch(p) : -1;
-    const bool looks = kind == RW_FOLLOWER_LOOK && !rw_partition_is_recovering(p);
+    const bool looks =
+        (kind == RW_FOLLOWER_LOOK || kind == RW_FOLLOWER_SENT_ON) && !rw_partition_is_recovering(p);
     return (struct rw_follower_facts){
         .part = &p->part,
         .pause_max_us = rw_config_broker(p->shard->config)->replica_fetch_backoff_ms * 1000,
@@ -58,6 +59,7 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
         .is_recovering = rw_partition_is_recovering(p),
         .is_being_written = p->direct != NULL,
         .is_held = r->pause.armed,
+        .is_streamed = rw_stream_has(r),
         .is_disk_full = rw_partitions_disk_full(p->shard) && !p->is_internal,
         .needs_seed = looks && rw_tier_needs_seed(p),
         .has_stepped_back = looks && p->part.has_hole && has_stepped_back(p),
@@ -117,6 +119,8 @@ void rw_copy_reset(struct rw_replica *r)
     rw_list_remove(&r->waiter.link);
     rw_timer_stop(r->partition->shard->loop, &r->pause);
     rw_list_remove(&r->lost);
+    rw_list_remove(&r->for_sync.link);
+    rw_list_remove(&r->acknowledging);
     rw_copy_step(r, (struct rw_follower_event){.kind = RW_FOLLOWER_RESET});
     rw_partition_trouble_end(r->partition, RW_TROUBLE_CUT_REFUSED);
     if (r->is_syncing)
@@ -154,8 +158,9 @@ static void take_positions(struct rw_partition *p, struct rw_told told)
 static enum rw_follower_event_kind append_batches(struct rw_replica *r, struct turn *t)
 {
     struct rw_partition *p = r->partition;
-    /* A throttle has to know at once how far an answer has brought the log. */
-    const bool is_direct = !rw_throttle_applies(p, RW_THROTTLE_FOLLOWER) &&
+    /* A stream and a throttle have to know at once how far an answer has brought the log. */
+    const bool is_direct = !rw_stream_is_on(r->fetcher) &&
+                           !rw_throttle_applies(p, RW_THROTTLE_FOLLOWER) &&
                            rw_partition_copy_directly(p, t->batches, t->bytes, t->kinds);
     if (!is_direct)
         t->code = t->bytes
@@ -171,7 +176,10 @@ static enum rw_follower_event_kind finish_answer(struct rw_partition *p, struct 
 {
     take_positions(p, t->event.told);
     const int64_t start = rw_follower_start_to_take(&p->part, t->event.told);
-    t->code = start > p->part.start ? rw_partition_trim(p, start) : RW_OK;
+    if (start <= p->part.start)
+        return RW_FOLLOWER_FINISHED;
+    rw_fetcher_changed(p->replica); /* only a fetch tells the leader of a log start */
+    t->code = rw_partition_trim(p, start);
     return t->code ? RW_FOLLOWER_FAILED : RW_FOLLOWER_FINISHED;
 }
 
@@ -198,6 +206,11 @@ static bool act(struct rw_replica *r, struct turn *t, const struct rw_follower_o
     struct rw_partition *p = r->partition;
     switch (out->action) {
     case RW_FOLLOWER_NOTHING:
+    case RW_FOLLOWER_TAKE:
+    case RW_FOLLOWER_ACKNOWLEDGE:
+        break;
+    case RW_FOLLOWER_WATCH_SYNC:
+        rw_stream_watch_sync(r);
         break;
     case RW_FOLLOWER_FETCH:
         if (p->part.local_start == p->part.end)

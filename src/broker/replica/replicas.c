@@ -38,6 +38,8 @@ static int add_replica_state(struct rw_partition *p)
     rw_list_init(&r->throttled);
     rw_list_init(&r->lost);
     rw_list_init(&r->waiter.link);
+    rw_list_init(&r->for_sync.link);
+    rw_list_init(&r->acknowledging);
     rw_list_init(&r->proposing);
     rw_list_init(&r->misplaced);
     rw_list_init(&r->fitness.watched);

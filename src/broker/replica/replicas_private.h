@@ -24,10 +24,13 @@ struct rw_replica {
     struct rw_link changed;     /* its place in the session is to be told to the leader */
     struct rw_link throttled;   /* among the fetcher's, since an answer that left it behind */
     bool in_session, told_must_agree;
-    int32_t told_epoch;      /* the leader epoch and ... */
-    int64_t told_end;        /* ... the offset that the session has of it */
-    struct rw_waiter waiter; /* for its log, or for the sync of what was copied */
-    struct rw_told told;     /* with the batches that a job is writing */
+    int32_t told_epoch; /* the leader epoch and ... */
+    int64_t told_end;   /* ... the offset that the session has of it */
+    int64_t named_in;   /* the fetch that has told these; answers to earlier ones are stale */
+    struct rw_waiter for_sync;    /* of what a stream has brought */
+    struct rw_link acknowledging; /* among the fetcher's: more of that is durable */
+    struct rw_waiter waiter;      /* for its log, or for the sync of what was copied */
+    struct rw_told told;          /* with the batches that a job is writing */
     int64_t leaders_high_watermark;
     bool is_syncing;     /* the fetcher's round waits for it */
     bool is_to_renew;    /* its log has failed while it began anew */
@@ -203,6 +206,14 @@ void rw_fetcher_end_sync(struct rw_replica *r);
 void rw_fetcher_show_life(struct rw_replica *r);
 void rw_fetchers_free(struct rw_replicas *rs);
 
+/* ---- fetcher_stream.c ---- */
+
+/* The fact `is_streamed` of part/follower.h. */
+bool rw_stream_has(const struct rw_replica *r);
+bool rw_stream_is_on(const struct rw_fetcher *f);
+/* Acknowledges the next sync, or what is durable already. */
+void rw_stream_watch_sync(struct rw_replica *r);
+
 /* ---- leader_start.c ---- */
 
 /* Takes the replicas off the list, by their `lost`. False: no memory. */
@@ -215,7 +226,8 @@ void rw_leader_start_take(struct rw_shard *s, const struct rw_list_offsets_respo
 /* Whether it may name its end to the leader now, which vouches for everything below. If not,
  * it begins what has to come first, even a truncation, and rw_fetcher_changed() follows. */
 bool rw_copy_prepare_fetch(struct rw_replica *r);
-void rw_copy_step(struct rw_replica *r, struct rw_follower_event event);
+/* Returns the last action. */
+enum rw_follower_action rw_copy_step(struct rw_replica *r, struct rw_follower_event event);
 /* It is not ready for so long. */
 void rw_copy_pause(struct rw_replica *r, int64_t us);
 void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition *row);
