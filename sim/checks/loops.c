@@ -1,7 +1,8 @@
 /*
  * A sync on an event loop stops all partitions of its shard, so the volume of a node that serves
- * refuses it. These are the exceptions, which the linker puts in between: the roll to a new
- * segment, the cut after a write that has failed, and a reader's correction of a wrong epoch.
+ * refuses it. These are the exceptions, which the linker puts in between: the roll of a
+ * compacted log that lacks its manifest or has damage at its end, the cut after a write that has
+ * failed, and a reader's correction of a wrong epoch.
  */
 #include "log/gather.h"
 #include "log/state.h"
@@ -32,9 +33,16 @@ static bool refuse_syncs_of_sound_disk(void)
     return refuse_syncs(n->volume.refuses_syncs && !n->was_starved && !n->has_bad_disk);
 }
 
+static bool refuse_syncs_of_roll(const struct rw_log *log)
+{
+    return rw_log_must_flush_to_roll(log) || rw_log_active(log)->keep_tail
+               ? refuse_syncs(false)
+               : refuse_syncs_of_sound_disk();
+}
+
 int __wrap_rw_log_roll(struct rw_log *log)
 {
-    const bool refused = refuse_syncs(false);
+    const bool refused = refuse_syncs_of_roll(log);
     const int code = __real_rw_log_roll(log);
     refuse_syncs(refused);
     return code;
@@ -42,7 +50,7 @@ int __wrap_rw_log_roll(struct rw_log *log)
 
 int __wrap_rw_log_roll_at(struct rw_log *log, int64_t base)
 {
-    const bool refused = refuse_syncs(false);
+    const bool refused = refuse_syncs_of_roll(log);
     const int code = __real_rw_log_roll_at(log, base);
     refuse_syncs(refused);
     return code;
@@ -50,7 +58,7 @@ int __wrap_rw_log_roll_at(struct rw_log *log, int64_t base)
 
 int __wrap_rw_log_roll_with_reserve(struct rw_log *log, int64_t base)
 {
-    const bool refused = refuse_syncs(false);
+    const bool refused = refuse_syncs_of_roll(log);
     const int code = __real_rw_log_roll_with_reserve(log, base);
     refuse_syncs(refused);
     return code;
@@ -76,7 +84,7 @@ int __wrap_rw_log_check_range(struct rw_log *log, struct rw_segment *s, uint64_t
 
 void __wrap_rw_gather_write(struct rw_gather *g)
 {
-    const bool refused = refuse_syncs(false);
+    const bool refused = refuse_syncs_of_sound_disk();
     __real_rw_gather_write(g);
     refuse_syncs(refused);
 }

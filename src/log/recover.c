@@ -207,6 +207,7 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
     struct rw_log *log = l->log;
     /* One that ends at the recovery point may have been sealed since, without a sync (roll.c). */
     bool scan = !log->read_only && !args->clean && next_base >= args->recovery_point;
+    s->may_be_unsynced = scan && next_base == args->recovery_point;
     uint64_t cut_before = log->cut_bytes;
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)
@@ -287,8 +288,8 @@ static int load_segments(struct rw_log *log, const struct rw_log_open_args *args
         rc = load_one(l, args, l->bases[i], last ? INT64_MAX : l->bases[i + 1], last, &end, &stop);
         cut |= stop;
         /* The tail of this segment was not written any more, but the name of the next one was. */
-        if (!rc && !last && log->contiguous && crashed && end < l->bases[i + 1] &&
-            end >= rw_log_synced_mark(log, args))
+        if (!rc && !last && crashed && end >= rw_log_synced_mark(log, args) &&
+            rw_log_lacks(log, (struct rw_range){end, l->bases[i + 1]}))
             stop = true;
     }
     if (!rc && log->segments_n && (stop || crashed || log->dir_synced != log->dir_changes)) {

@@ -234,7 +234,9 @@ uint64_t rw_resume_indexes(struct rw_log *log, struct rw_segment *s,
     rw_buf_deinit(&times);
     if (from == 0)
         rw_segment_new_indexes(s, log->dir, &log->config);
-    if (p->aborted.n && !s->has_txn_file) /* as rw_log_check_abort_is_indexed() would find */
+    /* As rw_log_check_abort_is_indexed() would find. */
+    if (s->may_be_unsynced ? p->aborted.n > s->aborted.n * RW_TXN_INDEX_ROW
+                           : p->aborted.n && !s->has_txn_file)
         s->aborted_lost_from = s->base;
     return from;
 }

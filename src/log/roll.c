@@ -70,7 +70,7 @@ static int disown_indexes(struct rw_log *log, const struct rw_segment *s)
 
 int rw_log_sync_indexes(struct rw_log *log, struct rw_segment *s)
 {
-    if (rw_segment_sync_indexes(s) == RW_OK)
+    if (rw_segment_sync_indexes(s) == RW_OK && rw_log_sync_aborted_of(log, s) == RW_OK)
         return RW_OK;
     int rc = disown_indexes(log, s);
     return rc ? rc : rw_log_sync_directory(log);
@@ -204,14 +204,20 @@ static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
     return flushed;
 }
 
-/* Where gaps are legal, recovery takes the lost end of a segment for one and keeps what follows.
- * The broker's journal could not put those records back. Under a durable policy little is unsynced,
- * so the writer can wait for it. A replica must under any policy: with such a gap it would pass for
- * complete, and could lead. */
-static bool must_flush_before_roll(const struct rw_log *log)
+/* Where gaps are legal, only the manifest tells the lost end of a segment from one. Without that,
+ * recovery keeps what follows, and the broker's journal could not put those records back. Under a
+ * durable policy little is unsynced, so the writer can wait for it. A replica must under any
+ * policy: with such a gap it would pass for complete, and could lead. */
+bool rw_log_must_flush_to_roll(const struct rw_log *log)
 {
     return (log->config.cleanup_compact || !log->contiguous) && !rw_log_active(log)->keep_tail &&
-           (rw_log_is_synced_always(log) || log->is_replica);
+           !log->manifest_file.names_segments && (rw_log_is_synced_always(log) || log->is_replica);
+}
+
+/* The metadata log is not served, but like the coordinators' it keeps a reserve. */
+static bool is_brokers(const struct rw_log *log)
+{
+    return log->is_served || log->config.keep_reserved;
 }
 
 /* `spare` becomes the new segment; NULL: one is created. */
@@ -224,7 +230,7 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     if (log->is_appending)
         return RW_E_AGAIN;
     rw_tail_drop(log);
-    int rc = must_flush_before_roll(log) ? rw_log_flush_now(log, NULL) : RW_OK;
+    int rc = rw_log_must_flush_to_roll(log) ? rw_log_flush_now(log, NULL) : RW_OK;
     if (!rc)
         rc = rw_log_seal(log, old);
     if (rc)
@@ -232,13 +238,15 @@ static int roll_to(struct rw_log *log, int64_t base, struct rw_segment *spare)
     /* The indexes and the end must be on disk before the recovery point passes `base`. With
      * unsynced data, the next flush syncs them together with the data. A broker leaves them to it
      * in any case, since it rolls on an event loop. */
-    const bool defers = log->is_served && old->size > 0 && !old->keep_tail;
+    const bool defers = is_brokers(log) && old->size > 0 && !old->keep_tail;
     const bool done = !defers && (is_flushed(log, old) || atomic_load(&log->durable) >= base);
     rc = done ? rw_log_sync_directory(log) : RW_OK;
     if (rc)
         return rc;
     if (done && (rc = rw_log_sync_sealed(log, old)) != RW_OK)
         return rc;
+    if (defers)
+        rw_log_write_aborted_of(log, old);
     rc = rw_log_reserve_segment(log);
     if (!rc)
         rc = spare ? rw_segment_use_spare(spare, log->dir, &log->config)

@@ -36,12 +36,13 @@ struct rw_segment {
     int64_t jitter_ms;       /* [W] this segment rolls that much earlier */
     uint64_t indexed_at;     /* [W] position of the batch of the last index entry */
     uint64_t reserved;       /* [W] disk space reserved up to here */
-    uint64_t file_end; /* [W] size of the file; from `size` on it holds zeros (zeros_ahead.c) */
-    bool cut;          /* [W] zeros were cut off, and the file was perhaps not synced since */
-    bool keep_tail;    /* [W] bytes after `size` are evidence of damage: never cut them off */
-    int64_t delete_at; /* [L] deleted: when the files may be unlinked */
-    bool renamed;      /* [L] deleted: the files are called so, too */
-    bool replaced;     /* [L] another segment of the log holds its offsets now */
+    uint64_t file_end;    /* [W] size of the file; from `size` on it holds zeros (zeros_ahead.c) */
+    bool cut;             /* [W] zeros were cut off, and the file was perhaps not synced since */
+    bool may_be_unsynced; /* while opening: a crash may have come between its roll and its flush */
+    bool keep_tail;       /* [W] bytes after `size` are evidence of damage: never cut them off */
+    int64_t delete_at;    /* [L] deleted: when the files may be unlinked */
+    bool renamed;         /* [L] deleted: the files are called so, too */
+    bool replaced;        /* [L] another segment of the log holds its offsets now */
     bool is_swap;      /* read-only: the file is N.log.swap, and the index files are not its own */
     int64_t found_end; /* where the open found its last batch to end */
     struct rw_checked checked; /* [L] */

@@ -27,6 +27,7 @@ struct rw_log_compacted {
 struct rw_manifest_file {
     uint64_t sequence; /* of the newest slot */
     bool is_kept, exists, is_dirty, is_busy;
+    atomic_bool names_segments; /* as it is stored: see missing.c */
 };
 
 /* What the file of a resume point says (resume_file.c). */
@@ -260,6 +261,8 @@ RW_MUST int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s);
  * offset, and `before` batches in front of it? [W] */
 bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int64_t now_ms,
                         int64_t max_timestamp, int64_t last_offset);
+/* Whether a roll would wait for a flush. [W] */
+bool rw_log_must_flush_to_roll(const struct rw_log *log);
 /* Positions in the index are 31 bits wide: have n more bytes room in the active segment? [W] */
 bool rw_log_has_room(const struct rw_log *log, uint64_t n);
 /* Starts a segment at `base` (>= end). [W] */
@@ -331,6 +334,9 @@ void rw_log_forget_aborted(struct rw_log *log, int64_t from);
 /* Writes the .txnindex files that are behind, durably. [W] */
 RW_MUST int rw_log_save_aborted(struct rw_log *log);
 RW_MUST int rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s);
+/* The same in two halves: at a roll [W], and in the flush that follows. */
+void rw_log_write_aborted_of(struct rw_log *log, struct rw_segment *s);
+RW_MUST int rw_log_sync_aborted_of(struct rw_log *log, const struct rw_segment *s);
 
 /* resume_file.c. Starts p->file with room for the head, and adds what the writer knows. [W] */
 void rw_resume_encode_state(const struct rw_log *log, struct rw_resume_point *p);

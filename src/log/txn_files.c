@@ -2,7 +2,8 @@
  * The .txnindex files. An abort changes memory only. The files are written before each producer
  * snapshot, because an open replays the batches above the newest snapshot and finds the rest there.
  *
- * Invariant: below a snapshot, every segment with an abort marker has a complete .txnindex.
+ * Invariant: below a snapshot, every segment with an abort marker has a complete .txnindex. A roll
+ * may leave its sync to the next flush: until then a recovery reads that segment, and checks it.
  *
  * Kafka's format has no checksum, and a segment without aborts has no file. So a .txncrc lies
  * beside each: an index that was deleted, cut or changed would otherwise expose aborted records.
@@ -56,11 +57,19 @@ int rw_segment_load_aborted(struct rw_segment *s, const char *dir, bool read_onl
     return RW_OK;
 }
 
+static bool has_marker(const struct rw_txn_index *x, int64_t offset)
+{
+    const size_t i = rw_txn_index_find(x, offset);
+    return i < x->n && x->at[i].last_offset == offset;
+}
+
 void rw_log_check_abort_is_indexed(struct rw_log *log, struct rw_segment *s, struct rw_scan *scan)
 {
     const uint8_t *bytes;
     int32_t coordinator_epoch;
-    if (s->has_txn_file || s->aborted_lost_from != INT64_MAX)
+    const bool is_indexed =
+        s->may_be_unsynced ? has_marker(&s->aborted, scan->batch.base_offset) : s->has_txn_file;
+    if (is_indexed || s->aborted_lost_from != INT64_MAX)
         return;
     if (rw_scan_body(scan, &bytes) ||
         rw_log_control_type(log, &scan->batch, bytes, &coordinator_epoch) == RW_CONTROL_ABORT)
@@ -99,30 +108,62 @@ void rw_log_forget_aborted(struct rw_log *log, int64_t from)
     rw_log_unlock(log);
 }
 
-/* The name becomes durable with that of the index. A crash between the two causes a rebuild. */
-static int save_checksum(struct rw_log *log, int64_t base, const struct rw_buf *index)
+/* The name of the checksum becomes durable with that of the index. A crash between the two causes a
+ * rebuild. */
+static int write_files(struct rw_log *log, struct rw_segment *s, bool durable)
 {
-    struct rw_path path;
+    struct rw_path index_path, crc_path;
+    struct rw_buf bytes;
     uint8_t crc[sizeof(uint32_t)];
-    rw_store_be32(crc, checksum(index));
-    int rc = rw_path_of(&path, log->dir, base, RW_SUFFIX_TXNCRC, NULL);
-    return rc ? rc : rw_file_place(log->env, path.s, crc, sizeof(crc));
+    rw_buf_init(&bytes);
+    rw_txn_index_encode(&s->aborted, &bytes);
+    int rc = rw_path_of(&index_path, log->dir, s->base, RW_SUFFIX_TXNINDEX, NULL);
+    if (!rc)
+        rc = bytes.failed ? RW_E_NOMEM
+                          : rw_path_of(&crc_path, log->dir, s->base, RW_SUFFIX_TXNCRC, NULL);
+    if (!rc) {
+        rw_store_be32(crc, checksum(&bytes));
+        rc = durable ? rw_file_place(log->env, crc_path.s, crc, sizeof(crc))
+                     : rw_file_replace(log->env, crc_path.s, crc, sizeof(crc), false);
+    }
+    if (!rc)
+        rc = rw_file_replace(log->env, index_path.s, bytes.p, bytes.n, durable);
+    rw_buf_deinit(&bytes);
+    s->aborted_unsaved = rc != RW_OK;
+    return rc;
 }
 
 int rw_log_save_aborted_of(struct rw_log *log, struct rw_segment *s)
 {
+    return write_files(log, s, true);
+}
+
+void rw_log_write_aborted_of(struct rw_log *log, struct rw_segment *s)
+{
+    if (s->aborted_unsaved)
+        (void)write_files(log, s, false); /* they stay unsaved, and the snapshot tries again */
+}
+
+static int sync_file(struct rw_log *log, int64_t base, const char *suffix)
+{
     struct rw_path path;
-    struct rw_buf bytes;
-    rw_buf_init(&bytes);
-    rw_txn_index_encode(&s->aborted, &bytes);
-    int rc = rw_path_of(&path, log->dir, s->base, RW_SUFFIX_TXNINDEX, NULL);
+    struct rw_file *f = NULL;
+    int rc = rw_path_of(&path, log->dir, base, suffix, NULL);
     if (!rc)
-        rc = bytes.failed ? RW_E_NOMEM : save_checksum(log, s->base, &bytes);
+        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE, &f);
     if (!rc)
-        rc = rw_file_replace(log->env, path.s, bytes.p, bytes.n, true);
-    rw_buf_deinit(&bytes);
-    s->aborted_unsaved = rc != RW_OK;
-    return rc;
+        rc = f->ops->sync_data(f);
+    rw_file_close(f);
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+int rw_log_sync_aborted_of(struct rw_log *log, const struct rw_segment *s)
+{
+    rw_log_lock(log);
+    const bool has_aborts = s->aborted.n > 0;
+    rw_log_unlock(log);
+    const int rc = has_aborts ? sync_file(log, s->base, RW_SUFFIX_TXNCRC) : RW_OK;
+    return rc || !has_aborts ? rc : sync_file(log, s->base, RW_SUFFIX_TXNINDEX);
 }
 
 int rw_log_save_aborted(struct rw_log *log)

@@ -3,6 +3,7 @@
 
 #include "log/txn.h"
 #include "log_test.h"
+#include "sim/disk.h"
 
 enum { STEPS = 150, PRODUCERS = 3 };
 
@@ -157,11 +158,38 @@ static void aborts_survive_power_cuts_truncation_and_retention(void **state)
     for_each_seed(random_history);
 }
 
+/* The index of the first abort is on the disk, and may come back in place of that of both. */
+static void a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none(void **state)
+{
+    static const struct entry model[] = {{7, DATA}, {7, ABORT}, {8, DATA}, {8, ABORT}};
+    (void)state;
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        struct log_test t;
+        struct rw_log_open_args args = {.resumes = true};
+        log_test_init_sim(&t, 1, false);
+        for (; args.recovery_point < 4; args.recovery_point += 2) {
+            if (t.log)
+                log_test_close(&t, true);
+            assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+            append_entry(&t, model[args.recovery_point]);
+            append_entry(&t, model[args.recovery_point + 1]);
+        }
+        assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+        rw_sim_disk_arm(t.disk, &(struct rw_sim_faults){.sync_at = 1, .repeats = 100});
+        assert_int_equal(rw_log_roll(t.log), RW_OK);
+        log_test_power_cut(&t, seed);
+        assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+        compare_with_model(t.log, model);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_marker_outdates_the_token),
         cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
+        cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
         property_test(aborts_survive_power_cuts_truncation_and_retention),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
