@@ -29,12 +29,8 @@ static void submit_round(struct rw_journal_shard *js)
 
 /* ---- on the shard ---- */
 
-static bool begin_round(struct rw_hook *h)
+static void take_waiting(struct rw_journal_shard *js)
 {
-    struct rw_journal_shard *js = RW_CONTAINER(h, struct rw_journal_shard, end_of_turn);
-    struct rw_journal *j = js->journal;
-    if (js->round.is_under_way)
-        return false;
     for (struct rw_link *it; (it = rw_list_pop(&js->waiting));) {
         struct rw_partition *p = queued_partition(it);
         if (p->part.offline || !p->log || p->part.durable == p->part.end ||
@@ -45,6 +41,28 @@ static bool begin_round(struct rw_hook *h)
         rw_partition_hold(p);
         rw_list_push(&js->in_round, it);
     }
+}
+
+/* Shards take turns with the job. Who waited for the next round would wait for two syncs more. */
+static void join_queued_round(struct rw_journal_shard *js)
+{
+    rw_journal_lock(js->journal);
+    if (js->round.generation == 0)
+        take_waiting(js);
+    rw_journal_unlock(js->journal);
+}
+
+static bool begin_round(struct rw_hook *h)
+{
+    struct rw_journal_shard *js = RW_CONTAINER(h, struct rw_journal_shard, end_of_turn);
+    struct rw_journal *j = js->journal;
+    if (rw_list_empty(&js->waiting))
+        return false;
+    if (js->round.is_under_way) {
+        join_queued_round(js);
+        return false;
+    }
+    take_waiting(js);
     if (rw_list_empty(&js->in_round))
         return false;
     js->round.is_under_way = true;
