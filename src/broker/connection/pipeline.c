@@ -175,6 +175,8 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     const char *why = c->login && c->login->is_bare ? decode_bare(call, frame, n)
                                                     : decode_request(call, frame, n);
     remember_client(c, req->header.client_id);
+    c->moves_records |=
+        req->header.api_key == RW_API_PRODUCE || req->header.api_key == RW_API_FETCH;
     if (why) {
         struct rw_request_header h = req->header;
         rw_call_free(c, call);

@@ -144,6 +144,7 @@ static void check_lag(struct rw_timer *t)
     const bool is_full = rw_partitions_disk_full(rs->shard);
     struct rw_partition *p;
     rw_watch_look_at_node(rs);
+    rw_watch_send_clients_away(rs);
     /* Also those whose logs are being cut: nothing else would bring them back after a full disk. */
     for (size_t at = 0; (p = rw_partitions_each(rs->shard, &at));) {
         rw_partition_review_readers(p);

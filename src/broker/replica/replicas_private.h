@@ -99,7 +99,8 @@ struct rw_replicas {
     struct rw_timer lag_check;
     struct rw_watch watch;
     struct rw_isr_log isr_log;
-    bool was_full; /* the disk, since the last of them: replicas may have stepped back */
+    int64_t sent_away_us; /* when its clients were, last */
+    bool was_full;        /* the disk, since the last of them: replicas may have stepped back */
     struct rw_link repairs_waiting;
     int repairs_running;
     struct rw_scrubber *scrubber; /* NULL: it is turned off */
@@ -158,6 +159,8 @@ void rw_watch_init(struct rw_replicas *rs);
 void rw_watch_add(struct rw_replica *r);
 /* Takes note of what other shards have found. */
 void rw_watch_look_at_node(struct rw_replicas *rs);
+/* At each check of lag: now and then, while this broker reaches no other node. */
+void rw_watch_send_clients_away(struct rw_replicas *rs);
 /* A request of this follower has come lately, to any shard. */
 bool rw_watch_has_heard(const struct rw_shard *s, int32_t follower);
 
@@ -188,7 +191,7 @@ void rw_isr_log_stop(struct rw_replicas *rs);
 struct rw_scrubber *rw_scrubber_new(struct rw_shard *shard);
 void rw_scrubber_free(struct rw_scrubber *s);
 
-/* ---- fetcher.c: the session with one leader ---- */
+/* ---- fetcher*.c: the session with one leader ---- */
 
 /* RW_E_NOMEM. */
 RW_MUST int rw_fetcher_follow(struct rw_replica *r, int32_t leader);

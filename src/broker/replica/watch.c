@@ -16,6 +16,8 @@
 #include "broker/replica/replicas_private.h"
 
 #include <stdio.h>
+#include "base/order.h"
+#include "broker/connection/conn.h"
 #include "broker/health/troubles.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
@@ -32,7 +34,8 @@ enum {
     /* So long a finding lasts. A node stays back until its new leaders have measured it. */
     BRIEF_US = 1000000,
     SUSPECT_US = 2000000,
-    STEPS_BACK_US = 6000000
+    STEPS_BACK_US = 6000000,
+    SEND_AWAY_EVERY_US = 10000000
 };
 
 static struct rw_vitals *vitals_of(const struct rw_shard *s)
@@ -258,6 +261,19 @@ void rw_watch_look_at_node(struct rw_replicas *rs)
             p->replica->fitness.has_led_cut_off = is.is_cut_off && p->part.role == RW_PART_LEADER;
         rw_directories_check(p->replica);
     }
+}
+
+/* librdkafka asks the broker that it has used last who leads, and this one would name itself for
+ * ever. Only a connection that breaks makes it ask another. */
+void rw_watch_send_clients_away(struct rw_replicas *rs)
+{
+    struct rw_shard *s = rs->shard;
+    const int64_t since_us = atomic_load(&s->broker->store->isolated_us);
+    if (since_us == 0 || s->view->meta.n_brokers < 2 ||
+        rw_shard_now_us(s) < rw_max(since_us, rs->sent_away_us) + SEND_AWAY_EVERY_US)
+        return;
+    rs->sent_away_us = rw_shard_now_us(s);
+    rw_conns_drop_record_movers(s);
 }
 
 /* ---- the looks ---- */
