@@ -298,7 +298,7 @@ def cases_in(text: str) -> set[str]:
 def renewed(block: re.Match[str]) -> str:
     special = {"headlines": headlines, "goals": lambda: goals("cluster"),
                "sickness": lambda: goals("sickness"), "memory": memory, "backup": backup,
-               "damage": lambda: goals("damage")}
+               "damage": lambda: goals("damage"), "zones": lambda: goals("zones")}
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "

@@ -17,20 +17,25 @@ from kit import PATIENCE, SPREAD, Cluster, arguments, note, options, play, step,
 from kit import txn_load, txn_requests, until
 from kit.namespaces import Namespaces
 from kit.power import Power
+from kit.zones import Zones
 
 ROLES = ("idempotent", "writer", "reader", "copier")
 SESSION = 0.8  # seconds; faults are shorter and longer than this
 # A client is replaced when it is silent for so long in a healthy cluster: librdkafka 2.0.2 can hang
 # in a commit whose broker was killed.
 HUNG = PATIENCE / 4
-KEYS = {
-    **dict(setting.split("=") for setting in txn_load.SETTINGS),
-    "rollway.shards": 2,
+DEFAULT_SESSION = 3
+HURRIED = {
     "broker.session.timeout.ms": int(SESSION * 1000),
     "broker.heartbeat.interval.ms": 100,
     "replica.lag.time.max.ms": 1000,
     "replica.fetch.backoff.ms": 50,
     "replica.fetch.wait.max.ms": 200,
+}
+KEYS = {
+    **dict(setting.split("=") for setting in txn_load.SETTINGS),
+    **HURRIED,
+    "rollway.shards": 2,
     "auto.leader.rebalance.enable": "true",
     "leader.imbalance.check.interval.seconds": 2,
 }
@@ -44,7 +49,14 @@ class Chaos:
             keys["min.insync.replicas"] = 2
         if options.controller == "kafka":  # it takes no smaller segments
             keys |= {key: 1 << 20 for key in keys if key.endswith("segment.bytes")}
-        self.cluster = Cluster(start=False, network=Namespaces(), voters=options.voters, **keys)
+        network = Zones() if options.zones else Namespaces()
+        self.cluster = Cluster(start=False, network=network, voters=options.voters, **keys)
+        self.session = SESSION
+        if options.zones:  # with the default time-outs
+            self.cluster.keys = {k: v for k, v in self.cluster.keys.items() if k not in HURRIED}
+            self.session = DEFAULT_SESSION
+            network.distance(0.06)
+            network.disks(0.005)
         self.clients = txn_load.Clients(self.cluster.bootstrap)
         self.power = Power(self.cluster.nodes) if options.power_cuts else None
         self.disks = DiskFaults(self, options.disks)
@@ -80,6 +92,15 @@ class Chaos:
         for other in self.others(node):
             self.cluster.network.drop(other, node)
 
+    def forget_connections(self, node):
+        self.cluster.network.forget_connections(node)
+
+    def slow_resolver(self, node):
+        self.cluster.network.resolver(5, node)
+
+    def stall_disk(self, node):
+        self.cluster.network.stall(node, 1.5)
+
     def kill_all(self, _):
         for node in self.cluster.nodes:
             node.kill()
@@ -94,6 +115,8 @@ class Chaos:
         weights = {self.kill: 8, self.pause: 4, self.cut_off: 3, self.cut_from_one: 2}
         weights |= {self.deafen: 1, self.stop: 1, self.kill_all: rarely}
         weights |= {self.power_cut: 10 if self.power else 0}
+        if options.zones:
+            weights |= {self.forget_connections: 2, self.slow_resolver: 2, self.stall_disk: 2}
         up = [n for n in c.nodes if n.state == "up"]
         if up:
             node = self.luck.choices(up, [1 if n in c.brokers else rarely for n in up])[0]
@@ -162,7 +185,7 @@ class Chaos:
             time.sleep(self.luck.random() / 10)
         if self.luck.random() < 0.1:
             self.clients.kill(self.luck.choice(list(self.clients.running)))
-        time.sleep(self.luck.choice((0, 0.2, 0.5, 1.4)) * SESSION)
+        time.sleep(self.luck.choice((0, 0.2, 0.5, 1.4)) * self.session)
         self.heal()
         # Most rounds begin while some replicas still catch up and some clients still search.
         if number % 5:
@@ -249,6 +272,7 @@ parser.add_argument("--program", required=True, help="the rollway to test")
 parser.add_argument("--faults", type=int, default=1000, help="how many (1000)")
 parser.add_argument("--voters", type=int, choices=(1, 3), default=3, help="3: the brokers (3)")
 parser.add_argument("--power-cuts", action="store_true", help="also of all nodes at once (root)")
+parser.add_argument("--zones", action="store_true", help="60 ms apart, with default time-outs")
 parser.add_argument("--disks", type=kinds, default=KINDS, help=f"which of {','.join(KINDS)} (all)")
 parser.add_argument("--disk-share", type=float, help="of the rounds, from 0 to 1")
 parser.add_argument("--each", type=int, default=1000, help="faults until a new cluster (1000)")
@@ -257,7 +281,8 @@ parser.parse_args(namespace=options)
 if options.controller == "kafka":
     options.voters = 1
 if options.disk_share is None:
-    options.disk_share = 0 if options.controller == "kafka" or options.power_cuts else 0.3
+    is_plain = options.controller != "kafka" and not options.power_cuts and not options.zones
+    options.disk_share = 0.3 if is_plain else 0
 options.keep_failed = True
 left = range(options.faults, 0, -options.each)
 play([one_cluster(min(n, options.each), options.seed + i) for i, n in enumerate(left)])

@@ -27,20 +27,25 @@ def hardware_address(node: Node) -> str:
     return "02:00:00:00:00:%02x" % node.id
 
 
+def enter_own_network() -> None:
+    """For this process and all that it starts from now on."""
+    if options.controller == "kafka":
+        apache.jars()  # while there is a way out
+    user, group = os.getuid(), os.getgid()
+    libc = ctypes.CDLL(None, use_errno=True)
+    if libc.unshare(CLONE_NEWNET | (CLONE_NEWUSER if user else 0)):
+        raise Skip("no network namespaces: " + os.strerror(ctypes.get_errno()))
+    if user:
+        write_file("/proc/self/setgroups", "deny")
+        write_file("/proc/self/uid_map", f"0 {user} 1")
+        write_file("/proc/self/gid_map", f"0 {group} 1")
+
+
 class Namespaces:
     """To be made before the scenario has threads."""
 
     def __init__(self) -> None:
-        if options.controller == "kafka":
-            apache.jars()  # while there is a way out
-        user, group = os.getuid(), os.getgid()
-        libc = ctypes.CDLL(None, use_errno=True)
-        if libc.unshare(CLONE_NEWNET | (CLONE_NEWUSER if user else 0)):
-            raise Skip("no network namespaces: " + os.strerror(ctypes.get_errno()))
-        if user:
-            write_file("/proc/self/setgroups", "deny")
-            write_file("/proc/self/uid_map", f"0 {user} 1")
-            write_file("/proc/self/gid_map", f"0 {group} 1")
+        enter_own_network()
         self.cuts: set[tuple[Node, Node]] = set()
         ip("link set lo up", "link add hub address 02:00:00:00:00:fe up type bridge")
         ip("address add 10.0.0.254/24 dev hub")

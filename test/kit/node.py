@@ -1,6 +1,7 @@
 """One process of a Cluster, of Rollway or of Apache Kafka, and its settings."""
 
 import base64
+import collections
 import os
 from typing import Any
 
@@ -30,21 +31,27 @@ class Node(Server):
         self.java_options: str | None = None
         self.cluster_id = CLUSTER_ID
         self.keys: dict[str, Any] = {}
+        self.host_name = ""
         if cluster.network:
             cluster.network.attach(self)
 
+    def inner_host(self) -> str:
+        """As the other nodes know it."""
+        return self.host_name or self.host
+
     def settings(self) -> dict[str, Any]:
-        def addresses(ports: dict[str, int]) -> str:
-            return ",".join(f"{name}://{self.host}:{port}" for name, port in ports.items())
+        def addresses(ports: dict[str, int], inner_host: str) -> str:
+            hosts = collections.defaultdict(lambda: inner_host, CLIENT=self.host)
+            return ",".join(f"{name}://{hosts[name]}:{port}" for name, port in ports.items())
 
         controller = self.cluster.controller
-        quorum = "%s:%d" % (controller.host, controller.advertises["CONTROLLER"])
+        quorum = "%s:%d" % (controller.inner_host(), controller.advertises["CONTROLLER"])
         keys = {
             "node.id": self.id,
             "process.roles": self.roles,
             "log.dirs": self.data,
-            "listeners": addresses(self.listens),
-            "advertised.listeners": addresses(self.advertises),
+            "listeners": addresses(self.listens, self.host),
+            "advertised.listeners": addresses(self.advertises, self.inner_host()),
             "listener.security.protocol.map": (
                 "CLIENT:PLAINTEXT,INNER:PLAINTEXT,CONTROLLER:PLAINTEXT"
             ),
@@ -55,7 +62,7 @@ class Node(Server):
         voters = getattr(self.cluster, "voters", [controller])
         if len(voters) > 1 and (self in voters or "controller" not in self.roles):
             keys["controller.quorum.voters"] = ",".join(
-                "%d@%s:%d" % (n.id, n.host, n.advertises["CONTROLLER"]) for n in voters
+                "%d@%s:%d" % (n.id, n.inner_host(), n.advertises["CONTROLLER"]) for n in voters
             )
         elif controller.program == "kafka" or ("controller" in self.roles and self not in voters):
             keys["controller.quorum.bootstrap.servers"] = quorum
