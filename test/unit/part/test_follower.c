@@ -56,7 +56,8 @@ static void test_every_state_and_event(void **state)
         [RW_FOLLOWER_FAILED] = "PP.P.....",      [RW_FOLLOWER_WAIT_ENDED] = "..FFF....",
         [RW_FOLLOWER_SEEDED] = "R........",      [RW_FOLLOWER_POSITIONS_TAKEN] = ".A.......",
         [RW_FOLLOWER_WRITE_BEGUN] = ".W.......", [RW_FOLLOWER_APPENDED] = ".A.W.....",
-        [RW_FOLLOWER_FINISHED] = ".F.F.....",
+        [RW_FOLLOWER_FINISHED] = ".F.F.....",    [RW_FOLLOWER_SENT_ON] = "FAOWSTRUP",
+        [RW_FOLLOWER_SYNCED] = "FAOWSTRUP",
     };
     for (enum rw_follower_event_kind kind = 0; kind < RW_FOLLOWER_EVENTS; kind++) {
         char got[] = ".........";
@@ -91,6 +92,37 @@ static void test_what_is_received_is_named_only_when_it_is_durable(void **state)
         part.durable = 12;
         step(RW_FOLLOWER_WAIT_ENDED);
         assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+    }
+}
+
+static void test_a_stream_goes_on_during_a_sync(void **state)
+{
+    (void)state;
+    begin_in(RW_FOLLOWER_FETCHING);
+    facts.is_streamed = true;
+    for (part.end = 12; part.end < 20; part.end += 2) {
+        assert_int_equal(step(RW_FOLLOWER_SENT_ON), RW_FOLLOWER_TAKE);
+        assert_int_equal(step(RW_FOLLOWER_CONTINUED), RW_FOLLOWER_TAKE_POSITIONS);
+        assert_true(step(RW_FOLLOWER_POSITIONS_TAKEN) == RW_FOLLOWER_APPEND && !out.has_news);
+        assert_int_equal(step(RW_FOLLOWER_APPENDED), RW_FOLLOWER_FINISH);
+        assert_true(step(RW_FOLLOWER_FINISHED) == RW_FOLLOWER_WATCH_SYNC && !out.holds_round);
+    }
+    assert_int_equal(step(RW_FOLLOWER_SYNCED), RW_FOLLOWER_ACKNOWLEDGE);
+    assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_AWAIT_SYNC);
+    assert_int_equal(step(RW_FOLLOWER_SENT_ON), RW_FOLLOWER_NOTHING);
+}
+
+static void test_who_may_not_acknowledge_has_to_fetch(void **state)
+{
+    (void)state;
+    for (int reason = 0; reason < 6; reason++) {
+        begin_in(reason == 0 ? RW_FOLLOWER_TRUNCATING : RW_FOLLOWER_FETCHING);
+        facts.is_streamed = reason != 1;
+        facts.is_recovering = reason == 2;
+        part.must_agree = reason == 3;
+        part.offline = reason == 4;
+        part.leader_epoch = reason == 5;
+        assert_true(step(RW_FOLLOWER_SYNCED) == RW_FOLLOWER_NOTHING && out.has_news);
     }
 }
 
@@ -187,6 +219,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_state_and_event),
         cmocka_unit_test(test_what_is_received_is_named_only_when_it_is_durable),
+        cmocka_unit_test(test_a_stream_goes_on_during_a_sync),
+        cmocka_unit_test(test_who_may_not_acknowledge_has_to_fetch),
         cmocka_unit_test(test_what_keeps_it_waiting),
         cmocka_unit_test(test_committed_records_go_only_if_they_were_given_up),
         cmocka_unit_test(test_it_begins_at_the_leaders_start),
