@@ -212,8 +212,8 @@ bool rw_fetcher_send(struct rw_fetcher *f, struct rw_fetch_request *q)
 
 /* ---- in the place of a fetch ---- */
 
-static void ask(struct rw_fetcher *f, int16_t api_key, int16_t version, const void *request,
-                void (*done)(struct rw_node_request *c))
+static void ask_leader(struct rw_fetcher *f, int16_t api_key, int16_t version, const void *request,
+                       void (*done)(struct rw_node_request *c))
 {
     f->question = (struct rw_peer_request){
         .base = {api_key, version, request, &f->arena,
@@ -239,7 +239,7 @@ static void ask_starts(struct rw_fetcher *f)
 {
     struct rw_list_offsets_request q;
     if (rw_leader_start_ask(&f->lost, &f->arena, &q))
-        ask(f, RW_API_LIST_OFFSETS, LIST_OFFSETS_VERSION, &q, starts_told);
+        ask_leader(f, RW_API_LIST_OFFSETS, LIST_OFFSETS_VERSION, &q, starts_told);
     else
         rw_fetcher_fail(f, RW_E_NOMEM, RW_KERR_NONE);
 }
@@ -262,7 +262,7 @@ static void knock_answered(struct rw_node_request *c)
 static void knock(struct rw_fetcher *f)
 {
     const struct rw_fetch_request q = rw_fetcher_blank_request(f);
-    ask(f, RW_API_FETCH, FETCH_VERSION, &q, knock_answered);
+    ask_leader(f, RW_API_FETCH, FETCH_VERSION, &q, knock_answered);
 }
 
 /* ---- a round ---- */
