@@ -4,7 +4,8 @@
 #include "base/backoff.h"
 #include "base/order.h"
 
-enum { FACTOR = 3, HOLD_MS = 2000, HOLD_MAX_MS = 64000, LONGEST_MS = INT32_MAX / 4 };
+enum { FACTOR = 3, FACTOR_ON_SLOW_DISKS = 8, SLOW_DISK_MS = 250 };
+enum { HOLD_MS = 2000, HOLD_MAX_MS = 64000, LONGEST_MS = INT32_MAX / 4 };
 
 static int32_t min32(int32_t a, int32_t b)
 {
@@ -79,9 +80,12 @@ static void time_standstill(struct rw_isr *isr, const struct rw_pace_look *look)
 
 /* ---- one replica ---- */
 
+/* A record that begins a segment may wait for six syncs on one replica, and for one on the others.
+ * Where all disks are slow, that alone would reach the limit. */
 static bool is_late(const struct rw_pace *p, const struct rw_set_pace *set)
 {
-    return p->waited_ms >= RW_PACE_LATE_MS && p->waited_ms >= FACTOR * set->usual_ms;
+    const int64_t factor = set->usual_ms < SLOW_DISK_MS ? FACTOR : FACTOR_ON_SLOW_DISKS;
+    return p->waited_ms >= RW_PACE_LATE_MS && p->waited_ms >= factor * set->usual_ms;
 }
 
 static void time_replica(struct rw_pace *p, const struct rw_set_pace *set, int64_t end)

@@ -36,11 +36,15 @@ bool rw_journal_is_refusing(const struct rw_journal_shard *js)
            ps->disk.refuse || rw_idle_is_crowded(ps);
 }
 
-/* The journal must not hide that a log's own sync hangs: replica/watch.c looks at part.durable. */
+/* The journal must not hide that a log's own sync hangs: replica/watch.c looks at part.durable.
+ * On a slow disk, the several syncs of a roll are no sign of that. */
 static bool is_sync_overdue(const struct rw_partition *p)
 {
+    const int64_t now_us = rw_shard_now_us(p->shard);
     return p->flusher.running &&
-           rw_shard_now_us(p->shard) - p->flusher.began_us > RW_JOURNAL_PATIENCE_US;
+           now_us - p->flusher.began_us >
+               RW_JOURNAL_PATIENCE_US +
+                   rw_slow_sync_delay_us(&p->shard->broker->store->vitals.ended, now_us);
 }
 
 /* A log that syncs alone would only be written twice. */
