@@ -542,7 +542,7 @@ def _():
         fields = {"session_id": session, "session_epoch": epoch, "topics": topics}
         return client.ask("Fetch", 11, max_wait_ms=100, min_bytes=1, **fields)
 
-    c = Cluster(network=Relays())
+    c = Cluster(network=Relays(), replica_lag_time_max_ms=4000)  # it looks at them more often
     c.create("t", [(1, 2, 3)] * 8)  # fewer get no session
     c.write("t", ["before"])
     client, epochs = c[1].client(), itertools.count(1)

@@ -146,18 +146,6 @@ void rw_conn_abort(struct rw_conn *c, const char *why)
     rw_conn_release(c);
 }
 
-void rw_conns_drop_record_movers(struct rw_shard *s)
-{
-    enum { HEAD_START_US = 2000000 };
-    RW_LIST_EACH_SAFE (it, next, &s->conns->all) {
-        struct rw_conn *c = RW_CONTAINER(it, struct rw_conn, link);
-        if (c->party != RW_PARTY_CLIENTS || !c->moves_records)
-            continue;
-        s->broker->shards[0]->conns->new_ones_wait_until_us = rw_shard_now_us(s) + HEAD_START_US;
-        rw_conn_abort(c, NULL);
-    }
-}
-
 void rw_conn_finish(struct rw_conn *c)
 {
     c->closing = true;
@@ -455,6 +443,7 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
     rw_writer_init(&c->out.w);
     rw_list_init(&c->link);
     enter_shard(s, c);
+    c->opened_us = c->active_us;
     rw_party_presume(c);
     rw_metric_add(s->metrics, RW_METRIC_CONNECTIONS_TOTAL, 1);
     if (is_stopped(c) || !rw_login_begin(c) ||
@@ -462,10 +451,6 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
         rw_conn_abort(c, is_stopped(c) ? NULL : "no memory or descriptors to watch it");
     else
         begin_within_quota(c);
-    const int64_t wait_us =
-        s->broker->shards[0]->conns->new_ones_wait_until_us - rw_shard_now_us(s);
-    if (c->sock && c->kind != RW_LISTENER_CONTROLLER && wait_us > 0)
-        rw_conn_pause(c, (int32_t)(wait_us / 1000));
 }
 
 void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s))

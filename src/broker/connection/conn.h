@@ -131,10 +131,9 @@ struct rw_conn {
         uint8_t bytes[RW_OPENING_BYTES];
     } opening;
     unsigned mute;
-    bool moves_records; /* it has produced or fetched */
-    bool closing;       /* close when everything encoded has left; other requests are dropped */
-    bool released;      /* dead, and on its way to gone(): in `dead`, then in a message */
-    int64_t active_us;
+    bool closing;  /* close when everything encoded has left; other requests are dropped */
+    bool released; /* dead, and on its way to gone(): in `dead`, then in a message */
+    int64_t opened_us, active_us;
     struct rw_conn_watch *watches;
 
     struct rw_chunk *in;
@@ -200,7 +199,10 @@ struct rw_conns {
     bool stopping;       /* clients at least */
     int64_t stop_at_us;  /* stopping: when what is left is cut off */
     void (*stopped)(struct rw_shard *s);
-    _Atomic int64_t new_ones_wait_until_us; /* shard 0's holds for all */
+    struct { /* sending_away.c; shard 0's holds for all */
+        _Atomic int64_t until_us;
+        _Atomic uint64_t client_ids; /* a bit for each, by its hash */
+    } sent_away;
 };
 
 RW_MUST int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits);
@@ -237,12 +239,13 @@ static inline const struct rw_principal *rw_conn_principal(const struct rw_conn 
     return &c->principal;
 }
 
-/* Closes the shard's connections of producers and consumers. New connections are not read for a
- * moment, so that a client which comes back at once hears from another broker first. */
-void rw_conns_drop_record_movers(struct rw_shard *s);
+/* Makes the shard's clients ask another broker who leads. (sending_away.c) */
+void rw_conns_send_clients_away(struct rw_shard *s);
 
 /* ---- between the files of a connection ---- */
 
+/* Its client was sent away a moment ago. */
+bool rw_conn_comes_back_early(const struct rw_conn *c);
 void rw_conn_dirty(struct rw_conn *c);
 void rw_conn_touch(struct rw_conn *c);
 void rw_conn_mute(struct rw_conn *c, enum rw_mute why, bool on);

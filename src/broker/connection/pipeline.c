@@ -175,12 +175,15 @@ bool rw_pipeline_frame(struct rw_conn *c, const uint8_t *frame, size_t n)
     const char *why = c->login && c->login->is_bare ? decode_bare(call, frame, n)
                                                     : decode_request(call, frame, n);
     remember_client(c, req->header.client_id);
-    c->moves_records |=
-        req->header.api_key == RW_API_PRODUCE || req->header.api_key == RW_API_FETCH;
     if (why) {
         struct rw_request_header h = req->header;
         rw_call_free(c, call);
         return refuse_request(c, why, &h);
+    }
+    if (req->header.api_key == API_VERSIONS && rw_conn_comes_back_early(c)) {
+        rw_call_free(c, call);
+        rw_conn_abort(c, NULL);
+        return false;
     }
     /* Again when it is parked and when it is done: in between its arena may belong to another
      * shard. */

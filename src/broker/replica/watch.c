@@ -263,8 +263,6 @@ void rw_watch_look_at_node(struct rw_replicas *rs)
     }
 }
 
-/* librdkafka asks the broker that it has used last who leads, and this one would name itself for
- * ever. Only a connection that breaks makes it ask another. */
 void rw_watch_send_clients_away(struct rw_replicas *rs)
 {
     struct rw_shard *s = rs->shard;
@@ -273,7 +271,7 @@ void rw_watch_send_clients_away(struct rw_replicas *rs)
         rw_shard_now_us(s) < rw_max(since_us, rs->sent_away_us) + SEND_AWAY_EVERY_US)
         return;
     rs->sent_away_us = rw_shard_now_us(s);
-    rw_conns_drop_record_movers(s);
+    rw_conns_send_clients_away(s);
 }
 
 /* ---- the looks ---- */
