@@ -509,6 +509,11 @@ static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
     struct rw_log *log = l->log;
     int rc = rw_log_load_manifest(log);
     weigh_high_watermark(log, args);
+    /* Only the epoch checkpoint of a log that never had a manifest is believed without a checksum.
+     */
+    if (!log->manifest_file.exists && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC &&
+        !log->read_only && rw_file_is_in(log->env, log->dir, RW_MANIFEST_NAME))
+        log->manifest.epochs_crc = NO_FILE_CRC;
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);
     log->agreed = (int32_t)rw_min(log->manifest.agreed_epoch, INT32_MAX);

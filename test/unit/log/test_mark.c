@@ -319,9 +319,25 @@ static void a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap(v
     }
 }
 
+static void without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch(void **state)
+{
+    (void)state;
+    struct lone l;
+    struct rw_path checkpoint, manifest;
+    fill(&l, 1);
+    assert_int_equal(rw_path_join(&checkpoint, l.t.dir, RW_EPOCHS_NAME, NULL), RW_OK);
+    assert_int_equal(rw_path_join(&manifest, l.t.dir, RW_MANIFEST_NAME, NULL), RW_OK);
+    assert_int_equal(rw_file_replace(&l.t.env, checkpoint.s, "0\n1\n2 0\n", 8, true), RW_OK);
+    assert_int_equal(rw_file_replace(&l.t.env, manifest.s, "cut", 3, true), RW_OK);
+    open_log(&l, (struct rw_log_open_args){.recovery_point = END});
+    assert_int_equal(rw_log_latest_epoch(l.t.log), 0);
+    log_test_deinit(&l.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch),
         cmocka_unit_test(a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap),
         cmocka_unit_test(a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index),
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
