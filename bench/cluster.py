@@ -262,9 +262,10 @@ def large() -> None:
         warm_up_kafka(sides["Kafka"])
     results = take_turns(sides)
     report("large batches", "gb_per_s", results, "three direct writers", ">=0.85")
+    report("large batches", "gb_per_s", results, BEFORE, ">=1")
     report("large batches", "cpu_s_a_gb", results, BEFORE, "<=0.55")
     report("large batches", "gb_per_s", results, "Kafka")
-    report("large batches", "gb_per_cpu_s", results, "Kafka")
+    report("large batches", "gb_per_cpu_s", results, "Kafka", ">=5")
 
 
 def comeback() -> None:

@@ -59,7 +59,7 @@ def writers(topic: str, clients: int, size: int, pause: float) -> Iterator[list[
     for thread in threads:
         thread.start()
     try:
-        time.sleep(options.seconds)  # TCP opens its window
+        time.sleep(2 * options.seconds)  # TCP opens its window
         times.clear()
         yield times
     finally:
