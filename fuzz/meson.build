@@ -23,6 +23,7 @@ fuzz_targets = [
   ['websocket', 'fuzz_websocket.c', [broker_runtime], []],
   ['grpc', 'fuzz_grpc.c', [broker, proto], []],
   ['ingest', 'fuzz_ingest.c', [ingest], []],
+  ['mask', 'fuzz_mask.c', [mask], []],
   ['logql', 'fuzz_logql.c', [logql], []],
   ['share', 'fuzz_share.c', [share], []],
   ['format', 'fuzz_format.c', [cli], []],

@@ -1,0 +1,262 @@
+/*
+ *     "password": "a b"     'password': b'a b'    :password=>"a b"     [password] => a b
+ *     password=a b n=1      User(password=a, n=1) Password: a b        ?password=a&n=1
+ *     --password a          <password>a</password>    {"name":"password","value":"a"}
+ *
+ * Most of these have no grammar, so where the end of a value is unclear, more is masked.
+ */
+#include "mask/values.h"
+
+#include "base/trim.h"
+#include "line/text.h"
+
+#define QUOTES  "\"'`"
+#define OPENERS "([{"
+#define CLOSERS ")]}"
+#define BLANKS  " \t"
+#define SPACE   " \t\r\n"
+
+enum { NAME_BYTES_MAX = 128 };
+
+struct member {
+    const char *begin, *end; /* of the text */
+    struct rw_str name;      /* with its earlier words */
+    char before;             /* the name; 0: nothing */
+    char sign;
+    bool is_quoted, is_json, is_in_brackets;
+};
+
+static bool is_at(const char *p, const char *end, const char *set)
+{
+    return p < end && rw_text_is_among(*p, set);
+}
+
+static const char *skip(const char *p, const char *end, const char *set)
+{
+    while (is_at(p, end, set))
+        p++;
+    return p;
+}
+
+static const char *skip_to(const char *p, const char *end, const char *set)
+{
+    while (p < end && !is_at(p, end, set))
+        p++;
+    return p;
+}
+
+static bool take_text(const char **p, const char *end, const char *text)
+{
+    const bool found = rw_text_begins(rw_text_between(*p, end), text);
+    *p += found ? strlen(text) : 0;
+    return found;
+}
+
+static bool is_of_name(char c)
+{
+    return rw_text_is_word(c) || c == '-' || c == '.' || (uint8_t)c >= 0x80;
+}
+
+static const char *skip_name(const char *p, const char *end)
+{
+    for (const char *from = p; p < end && p - from < NAME_BYTES_MAX && is_of_name(*p);)
+        p++;
+    return p;
+}
+
+/* ---- where a value ends ---- */
+
+/* The closing quote of the string that opens at p. The one in it's is none, nor is a doubled one.
+ */
+static const char *end_of_string(const char *p, const char *end)
+{
+    const char quote = *p;
+    for (p++; p < end; p += *p == '\\' && p + 1 < end ? 2 : 1) {
+        if (*p != quote)
+            continue;
+        if (p + 1 == end || is_at(p + 1, end, SPACE CLOSERS ",;:>/&"))
+            return p;
+    }
+    return end;
+}
+
+/* Behind the bracket that closes the one at p. */
+static const char *end_of_brackets(const char *p, const char *end)
+{
+    int depth = 0;
+    do {
+        depth += is_at(p, end, OPENERS) - is_at(p, end, CLOSERS);
+        if (is_at(p, end, QUOTES) && !rw_text_is_word(p[-1]))
+            p = end_of_string(p, end);
+        p += p < end;
+    } while (p < end && depth > 0);
+    return p;
+}
+
+/* The end of base64, as in "Basic dXNlcg==", is no name with its sign. */
+static bool is_member(const char *p, const char *end, char sign)
+{
+    const char *name = skip(p, end, QUOTES ":@"), *behind = skip_name(name, end);
+    if (behind == name || name - p > 1)
+        return false;
+    behind = skip(behind + is_at(behind, end, QUOTES), end, sign == '=' ? "" : BLANKS);
+    return end - behind >= 2 && *behind == sign && !is_at(behind + 1, end, "=\r\n") &&
+           (sign == ':' || !is_at(behind + 1, end, BLANKS ",;"));
+}
+
+/* It may have blanks, as in "Bearer abc", and so goes on to the next member. */
+static const char *end_of_words(const struct member *m, const char *p)
+{
+    for (const char *value = p; p < m->end && !is_at(p, m->end, "\r\n");) {
+        const char *next = skip(p, m->end, BLANKS);
+        if (next > p && (m->sign == '=' || m->is_in_brackets) && is_member(next, m->end, m->sign))
+            return value + rw_trim_end(rw_text_between(value, p), ",;").n;
+        if (m->is_in_brackets && is_at(p, m->end, CLOSERS) &&
+            (p + 1 == m->end || is_at(p + 1, m->end, CLOSERS SPACE ",;")))
+            return p;
+        if (is_at(p, m->end, OPENERS))
+            p = end_of_brackets(p, m->end);
+        else
+            p = next > p ? next : p + 1;
+    }
+    return p;
+}
+
+/* Of YAML: the lines behind p that are indented further than the name is. */
+static const char *end_of_block(const struct member *m, const char *p)
+{
+    const char *line = m->name.p;
+    while (line > m->begin && line[-1] != '\n' && m->name.p - line < NAME_BYTES_MAX)
+        line--;
+    const ptrdiff_t indent = skip(line, m->name.p, BLANKS) - line;
+    for (p = skip_to(p, m->end, "\n"); p < m->end; p = skip_to(p + 1, m->end, "\n")) {
+        const char *first = skip(p + 1, m->end, BLANKS);
+        if (first - p - 1 <= indent && !is_at(first, m->end, "\r\n-"))
+            break;
+    }
+    return p;
+}
+
+/* ---- what follows a name ---- */
+
+static struct rw_span span_of(const struct member *m, const char *from, const char *to)
+{
+    return (struct rw_span){(int32_t)(from - m->begin), .to = (int32_t)(to - m->begin)};
+}
+
+static struct rw_span read_json(const struct member *m, const char *p)
+{
+    const char *to =
+        is_at(p, m->end, OPENERS) ? end_of_brackets(p, m->end) : skip_to(p, m->end, ",}]\r\n");
+    struct rw_span span = span_of(m, p, p + rw_trim_end(rw_text_between(p, to), BLANKS).n);
+    span.quoting = 1;
+    return span;
+}
+
+/* `sign_end` is behind the sign. */
+static struct rw_span read_value(const struct member *m, const char *sign_end)
+{
+    const bool is_parameter = m->sign == '=' && rw_text_is_among(m->before, "?&");
+    const char *end = m->end, *p = skip(sign_end, end, m->is_json ? SPACE : BLANKS);
+    const char *quote = p + (is_at(p, end, "burBUR") && is_at(p + 1, end, QUOTES));
+    if (is_parameter && !is_at(sign_end, end, QUOTES))
+        return span_of(m, sign_end, skip_to(sign_end, end, SPACE "&"));
+    if (is_at(quote, end, QUOTES))
+        return span_of(m, quote + 1, end_of_string(quote, end));
+    if (is_at(p, end, "\\") && is_at(skip(p, end, "\\"), end, "\"'"))
+        return span_of(m, p, p); /* a string, once its layer is off */
+    if (m->is_json)
+        return read_json(m, p);
+    if (m->sign == ':' && is_at(skip(p, end, "|>+-"), end, "\r\n"))
+        return span_of(m, skip(p, end, SPACE), end_of_block(m, p));
+    if (p > sign_end && m->sign == '=' && is_member(p, end, '='))
+        return span_of(m, p, p);
+    return span_of(m, p, end_of_words(m, p));
+}
+
+static struct rw_span read_element(const struct member *m, const char *p)
+{
+    const char *value = skip_to(p, m->end, "<>");
+    if (!is_at(value, m->end, ">") || value[-1] == '/')
+        return span_of(m, p, p);
+    for (p = ++value; (p = memmem(p, (size_t)(m->end - p), "</", 2)); p += 2) {
+        const char *name = p + 2, *behind = skip_name(name, m->end);
+        if (is_at(behind, m->end, ":"))
+            behind = skip_name(name = behind + 1, m->end);
+        if (rw_str_eq(rw_text_between(name, behind), m->name))
+            return span_of(m, value, p);
+    }
+    return span_of(m, value, m->end);
+}
+
+static bool is_element(const struct member *m)
+{
+    const char *p = m->name.p;
+    if (m->before == ':') /* <wsse:Password> */
+        for (p--; p > m->begin && m->name.p - p < NAME_BYTES_MAX && rw_text_is_word(p[-1]);)
+            p--;
+    return p > m->begin && p[-1] == '<';
+}
+
+static struct rw_span read_option(const struct member *m, const char *p)
+{
+    p = skip(p, m->end, m->is_quoted ? BLANKS "," : BLANKS);
+    if (is_at(p, m->end, QUOTES))
+        return span_of(m, p + 1, end_of_string(p, m->end));
+    return span_of(m, p,
+                   take_text(&(const char *){p}, m->end, "--") ? p : skip_to(p, m->end, SPACE));
+}
+
+/* Behind the name that the member "name" has as its value. NULL: no "value" follows. */
+static const char *skip_to_named_value(const char *p, const char *end)
+{
+    p = skip(p + is_at(p, end, ","), end, SPACE);
+    p += is_at(p, end, QUOTES);
+    if (!take_text(&p, end, "value") && !take_text(&p, end, "Value"))
+        return NULL;
+    return skip(p + is_at(p, end, QUOTES), end, SPACE);
+}
+
+static struct member read_name(struct rw_value_finder *f, struct rw_str name)
+{
+    struct member m = {f->text.p, .end = f->text.p + f->text.n};
+    const char *first = name.p;
+    while (first > m.begin && name.p - first < NAME_BYTES_MAX && is_of_name(first[-1]))
+        first--;
+    for (; m.begin + f->counted < first; f->counted++)
+        f->brackets += is_at(m.begin + f->counted, m.end, OPENERS) -
+                       (f->brackets > 0 && is_at(m.begin + f->counted, m.end, CLOSERS));
+    m.name = rw_text_between(first, name.p + name.n);
+    m.before = (char)(first > m.begin ? first[-1] : 0);
+    m.is_in_brackets = f->brackets > (m.before == '[');
+    return m;
+}
+
+struct rw_span rw_value_of(struct rw_value_finder *f, struct rw_str name)
+{
+    struct member m = read_name(f, name);
+    const char *end = m.end, *behind = name.p + name.n;
+    const char *p = is_at(behind, end, ".") ? skip_name(behind, end) : behind;
+    const bool has_members = p > behind; /* password.old=a, but not token.go:12 */
+    if (!has_members && is_element(&m) && is_at(p, end, SPACE ">"))
+        return read_element(&m, p);
+    m.is_quoted = is_at(p, end, QUOTES);
+    m.is_json = is_at(p, end, "\"");
+    p += m.is_quoted;
+    while (take_text(&p, end, "]") || take_text(&p, end, "[]")) /* user[password][]=a */
+        continue;
+    if (rw_text_begins(m.name, "--") && is_at(p, end, BLANKS ","))
+        return read_option(&m, p);
+    const char *sign = skip(p, end, m.is_quoted ? SPACE : BLANKS);
+    if (!is_at(sign, end, "=:") && (m.is_quoted || is_at(p, end, "\r\n")))
+        sign = skip_to_named_value(sign, end);
+    if (!sign || !is_at(sign, end, has_members && !m.is_quoted ? "=" : "=:") ||
+        take_text(&sign, end, "::"))
+        return span_of(&m, p, p);
+    m.sign = *sign;
+    m.is_json &= m.sign == ':';
+    if (!take_text(&sign, end, "=> ") && !take_text(&sign, end, ":= "))
+        sign +=
+            1 + (is_at(sign + 1, end, ">") && m.sign == '=' && (m.is_quoted || m.before == ':'));
+    return read_value(&m, sign);
+}

@@ -1,0 +1,4 @@
+foreach name : ['text', 'record', 'clues']
+  test('mask/' + name, executable('test_mask_' + name, 'test_' + name + '.c',
+    dependencies: [mask, dep_cmocka]))
+endforeach

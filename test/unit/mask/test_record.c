@@ -1,0 +1,98 @@
+/* Keys and headers, and what is refused. */
+#include "unit.h"
+
+#include "base/assert.h"
+
+#define BYTES(literal) rw_slice(literal, sizeof(literal) - 1)
+
+static void assert_bytes(struct rw_slice got, const char *wanted)
+{
+    assert_int_equal(got.n, strlen(wanted));
+    assert_memory_equal(got.p, wanted, got.n);
+}
+
+/* name, value, and both afterwards */
+static const char *const headers[][4] = {
+    {"meta.user_password", "s", "meta.user_password", "***"},
+    {"meta.password_old", "s", "meta.password_old", "***"},
+    {"body", "{\"password\":\"s\"}", "body", "{\"password\":\"***\"}"},
+    {"n123456", "n 123456", "n***", "n ***"},
+    {"rollway.ns", "123456", "rollway.ns", "123456"},
+    {"rollway.dlq.reason", "bad 123456", "rollway.dlq.reason", "bad ***"},
+    {"__tenant_id__", "123456", "__tenant_id__", "123456"},
+    {"host", "", "host", ""},
+};
+
+static void test_key_and_headers(void **state)
+{
+    struct unit u;
+    struct rw_builder builder;
+    struct rw_records records = {0};
+    struct rw_record record = {.key = BYTES("k123456")};
+    struct rw_record_header all[RW_COUNT(headers)], h;
+    struct rw_slice batch;
+    (void)state;
+    unit_begin(&u, "password,id", "\\d{6}");
+    for (size_t i = 0; i < RW_COUNT(headers); i++)
+        all[i] = (struct rw_record_header){rw_str(headers[i][0]),
+                                           rw_slice(headers[i][1], strlen(headers[i][1]))};
+    rw_builder_init(&builder);
+    assert_int_equal(rw_builder_add(&builder, &record, all, RW_COUNT(all)), 0);
+    assert_int_equal(rw_builder_finish(&builder, &batch), 0);
+    assert_int_equal(rw_records_open(&records, batch.p, batch.n), 0);
+    assert_int_equal(rw_records_next(&records, &record), 1);
+    assert_int_equal(rw_mask_record(&u.masker, &record), 1);
+    assert_bytes(record.key, "k***");
+    assert_null(record.value.p);
+    for (size_t i = 0; i < RW_COUNT(headers); i++) {
+        assert_int_equal(rw_record_next_header(&record.headers, &h), 1);
+        assert_bytes(rw_slice(h.key.p, (size_t)h.key.n), headers[i][2]);
+        assert_bytes(h.value, headers[i][3]);
+    }
+    rw_records_deinit(&records);
+    rw_builder_deinit(&builder);
+    unit_end(&u);
+}
+
+static void refuses(struct unit *u, struct rw_slice value, const char *words)
+{
+    struct rw_record record = {.value = value};
+    struct rw_record_header h;
+    assert_int_equal(rw_mask_record(&u->masker, &record), RW_E_RECORD);
+    assert_non_null(strstr(u->masker.why, words));
+    assert_int_equal(rw_mask_or_withhold(&u->masker, &record), 1);
+    assert_bytes(record.value, "***");
+    assert_int_equal(record.headers_count, 1);
+    assert_int_equal(rw_record_next_header(&record.headers, &h), 1);
+    assert_bytes(h.value, u->masker.why);
+}
+
+static void test_what_cannot_be_checked(void **state)
+{
+    struct unit u;
+    (void)state;
+    unit_begin(&u, "password", "");
+    refuses(&u, BYTES("\x1f\x8b\x08\0\0\0\0\0"), "binary");
+    refuses(&u, BYTES("\x28\xb5\x2f\xfd abc"), "binary");
+    refuses(&u, BYTES("\n\5alice\22\6secret"), "binary");
+    refuses(&u, BYTES("\0\0\0\0\1\12alice"), "binary");
+    refuses(&u, BYTES("\x81\xa8password\xa1s"), "binary");
+    refuses(&u, BYTES("p\0a\0s\0s\0"), "binary");
+    refuses(&u, BYTES("2026-11-23T06:32:30.1Z stdout P pass"), "piece");
+    refuses(&u, BYTES("{\"logtag\":\"P\",\"stream\":\"stdout\",\"log\":\"pass\"}"), "piece");
+    struct rw_record text = {.value = BYTES("\0\0\0\0\0\0\0\0\0008=FIX\1a=b\1\t\33[0m\b\2")};
+    assert_int_equal(rw_mask_record(&u.masker, &text), 0);
+    u.masker.keeps_keys = true;
+    struct rw_record keyed = {.key = BYTES("password=s")};
+    assert_int_equal(rw_mask_or_withhold(&u.masker, &keyed), RW_E_RECORD);
+    unit_end(&u);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_key_and_headers),
+        cmocka_unit_test(test_what_cannot_be_checked),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
