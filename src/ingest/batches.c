@@ -9,6 +9,7 @@
 #include "ingest/formats.h"
 #include "ingest/ignore.h"
 #include "ingest/join.h"
+#include "mask/masker.h"
 #include "search/record.h"
 
 /* A search reads whole batches, so larger ones would make the index less exact. */
@@ -68,6 +69,12 @@ void rw_ingest_init(struct rw_ingest *in, const struct rw_ingest_options *option
     rw_line_record_init(&in->fields);
     rw_line_record_init(&in->spread_fields);
     in->options.partitions = options->partitions > 0 ? options->partitions : 1;
+    if (options->masks && !(in->masker = rw_alloc(sizeof(*in->masker)))) {
+        rw_err_set(&in->err, RW_E_NOMEM, "out of memory");
+        return;
+    }
+    if (options->masks)
+        rw_masker_init(in->masker, options->masks, false);
     if (options->time_zone.n > 0 &&
         rw_zone_init(&in->zone, options->time_zone, options->zone_files, &in->err) != RW_OK)
         return;
@@ -91,6 +98,9 @@ void rw_ingest_deinit(struct rw_ingest *in)
     }
     rw_free((void *)in->builders);
     rw_codecs_free(in->codecs);
+    if (in->masker)
+        rw_masker_deinit(in->masker);
+    rw_free(in->masker);
     rw_ingest_free_held(in);
     rw_buf_deinit(&in->entry_labels);
     rw_line_record_deinit(&in->spread_fields);
@@ -320,19 +330,41 @@ bool rw_ingest_reject(struct rw_ingest *in, const char *why)
     return false;
 }
 
+struct rw_str rw_ingest_mask_early(struct rw_ingest *in, struct rw_str text, struct rw_buf *out)
+{
+    const int rc = in->masker ? rw_mask_text(in->masker, &text, out) : 0;
+    if (rc == RW_E_RECORD)
+        in->why_unchecked = in->masker->why;
+    in->batches.failed |= rc < 0 && rc != RW_E_RECORD;
+    return text;
+}
+
+/* False: the record is not to be stored. */
+static bool apply_masks(struct rw_ingest *in, struct rw_record *record)
+{
+    const int rc = in->headers.failed ? RW_E_NOMEM : rw_mask_record(in->masker, record);
+    in->masker->are_marks_read = false;
+    if (rc == RW_E_RECORD)
+        return rw_ingest_reject(in, in->masker->why);
+    in->batches.failed |= rc < 0;
+    return rc >= 0;
+}
+
 static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line)
 {
     if (in->n_copies) /* last, because the first header of a name counts */
         rw_buf_add(&in->headers, in->copies.p, in->copies.n);
-    const struct rw_record record = {.timestamp = time_ms,
-                                     .value = rw_slice(line.p, (size_t)line.n),
-                                     .headers_count = in->n_headers + in->n_copies,
-                                     .headers = rw_slice(in->headers.p, in->headers.n)};
+    struct rw_record record = {.timestamp = time_ms,
+                               .value = rw_slice(line.p, (size_t)line.n),
+                               .headers_count = in->n_headers + in->n_copies,
+                               .headers = rw_slice(in->headers.p, in->headers.n)};
+    if (in->masker && !apply_masks(in, &record))
+        return false;
     if (in->options.emit && !in->headers.failed && !in->batches.failed)
         in->options.emit(in->options.emit_arg, &record);
     if (in->options.emit)
         return true;
-    size_t size = RECORD_OVERHEAD + in->headers.n + (size_t)line.n;
+    size_t size = RECORD_OVERHEAD + record.headers.n + record.value.n;
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
     count_bytes(in, size);
@@ -355,6 +387,9 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     struct rw_buf clean = {0};
     const uint64_t untimed = in->untimed;
     bool added = !in->err.code;
+    if (added && in->why_unchecked)
+        added = rw_ingest_reject(in, in->why_unchecked);
+    in->why_unchecked = NULL;
     if (added && in->n_headers > RW_INGEST_HEADERS_MAX)
         added = rw_ingest_reject(in, "an entry has more than 512 labels and attributes");
     if (added && in->options.ignored_fields.n > 0 &&

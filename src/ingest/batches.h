@@ -36,9 +36,12 @@ struct rw_ingest_options {
     struct rw_str ignored_fields; /* "a,b.c,d*" */
     struct rw_ingest_cuts *cuts;  /* with ignored_fields: the request's own; NULL: none are kept */
     uint64_t cuts_scope;          /* tells the topics apart in them */
-    struct rw_str label_fields;   /* "a,b": their fields that become labels */
-    struct rw_str extra_labels;   /* "a=1,b=2": for every entry */
-    enum rw_line_parser parser;   /* of lines, and its pattern */
+    struct rw_masks *masks;       /* the topic's; may be NULL */
+    struct rw_ingest_cuts
+        *refused_pieces;        /* with masks: as `cuts`, for lines whose rest is refused */
+    struct rw_str label_fields; /* "a,b": their fields that become labels */
+    struct rw_str extra_labels; /* "a=1,b=2": for every entry */
+    enum rw_line_parser parser; /* of lines, and its pattern */
     const struct rw_line_pattern *pattern;
     /* Takes each record, of any size, and no batches are made. May be NULL. */
     void (*emit)(void *arg, const struct rw_record *record);
@@ -76,6 +79,9 @@ struct rw_ingest {
     int32_t n_headers, n_copies;
     struct rw_buf name, value; /* the decoders' scratch */
     struct rw_line_record fields, spread_fields;
+    struct rw_masker *masker;   /* with options.masks, unless there was no memory */
+    const char *why_unchecked;  /* masks refuse the next line that is added */
+    size_t answer_end;          /* bulk.c: of the items before this document's */
     const char *missing_member; /* otlp.c */
     /* join.c */
     struct rw_ingest_held *held;
@@ -112,6 +118,10 @@ bool rw_ingest_keeps_time(const struct rw_ingest *in, int64_t time_ns);
 
 /* time_ns <= 0: now. False: it was rejected. */
 bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line);
+/* For text that is taken apart before it is added, whose parts would lack what masks know them by.
+ * A view of the text or of `out`. If it cannot be checked, the next line that is added is rejected.
+ */
+struct rw_str rw_ingest_mask_early(struct rw_ingest *in, struct rw_str text, struct rw_buf *out);
 /* Fails at once if the lines of this text will take too much with the headers that are pushed. */
 void rw_ingest_expect_lines(struct rw_ingest *in, struct rw_str text);
 /* `why` is static. Returns false. */

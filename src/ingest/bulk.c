@@ -6,6 +6,7 @@
 #include "ingest/formats.h"
 #include "ingest/join.h"
 #include "line/text.h"
+#include "mask/masker.h"
 
 enum { INDEX_NAME_MAX = 255 }; /* as in Elasticsearch */
 enum { ANSWER_SHARE = 4 };     /* the answer may take this part of what the records may */
@@ -80,19 +81,45 @@ static void put_index(struct rw_buf *out, struct rw_str index)
     rw_buf_add_str(out, "\",");
 }
 
-static void put_item(struct rw_buf *items, const struct action *action, const char *why_rejected)
+#define CREATED "\"result\":\"created\",\"status\":201}}"
+
+static void put_outcome(struct rw_buf *items, const char *why_rejected)
 {
-    rw_buf_add_str(items, items->n ? ",{\"" : "{\"");
-    rw_buf_add(items, action->verb.p, (size_t)action->verb.n);
-    rw_buf_add_str(items, "\":");
-    put_index(items, action->index);
     if (why_rejected)
         rw_buf_printf(items,
                       "\"status\":400,\"error\":{\"type\":\"illegal_argument_exception\","
                       "\"reason\":\"%s\"}}}",
                       why_rejected);
     else
-        rw_buf_add_str(items, "\"result\":\"created\",\"status\":201}}");
+        rw_buf_add_str(items, CREATED);
+}
+
+static void put_item(struct rw_buf *items, const struct action *action, const char *why_rejected)
+{
+    rw_buf_add_str(items, items->n ? ",{\"" : "{\"");
+    rw_buf_add(items, action->verb.p, (size_t)action->verb.n);
+    rw_buf_add_str(items, "\":");
+    put_index(items, action->index);
+    put_outcome(items, why_rejected);
+}
+
+/* Masks will refuse the lines that are still held, whose last pieces were called created. */
+static void take_back_held(const struct rw_ingest *in, struct rw_buf *items)
+{
+    for (size_t at = SIZE_MAX; (at = rw_ingest_last_held_answer(in, at)) != SIZE_MAX;) {
+        const uint8_t *created =
+            items->failed ? NULL : memmem(items->p + at, items->n - at, CREATED, strlen(CREATED));
+        struct rw_buf rest = {0};
+        if (!created)
+            return;
+        const size_t from = (size_t)(created - items->p), to = from + strlen(CREATED);
+        put_outcome(&rest, RW_MASK_PIECE);
+        rw_buf_add(&rest, items->p + to, items->n - to);
+        items->n = from;
+        rw_buf_add(items, rest.p, rest.n);
+        items->failed |= rest.failed;
+        rw_buf_deinit(&rest);
+    }
 }
 
 void rw_ingest_bulk(struct rw_ingest *in, struct rw_str body, struct rw_str default_index)
@@ -102,6 +129,7 @@ void rw_ingest_bulk(struct rw_ingest *in, struct rw_str body, struct rw_str defa
     in->body = body = rw_ingest_without_bom(body);
     for (size_t n = 1; !in->err.code && rw_ingest_take_line(&body, &line); n++) {
         struct action action = {.index = default_index};
+        in->answer_end = items.n;
         if (!read_action(in, line, &action))
             rw_ingest_fail(in, "action %zu is malformed: expected a line like {\"create\":{}}", n);
         else if (!rw_str_is(action.verb, "delete") && !rw_ingest_take_line(&body, &line))
@@ -113,6 +141,8 @@ void rw_ingest_bulk(struct rw_ingest *in, struct rw_str body, struct rw_str defa
                        "the answer would take more than %zu bytes; send smaller batches",
                        in->options.bytes_max / ANSWER_SHARE);
     }
+    if (in->masker)
+        take_back_held(in, &items);
     rw_ingest_end_joining(in);
     /* Fluent Bit looks for exactly this spelling. */
     rw_buf_printf(&in->reply, "{\"took\":0,\"errors\":%s,\"items\":[%s]}",

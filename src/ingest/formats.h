@@ -38,6 +38,8 @@ enum { RW_SYSLOG_MESSAGE_MAX = 256 << 10 };
 struct rw_syslog_framer {
     size_t counted;  /* bytes that are left of a message whose length was announced */
     size_t searched; /* bytes that are known to hold no end of line */
+    bool is_piece;   /* what was taken last is a part of a longer message ... */
+    bool is_cut;     /* ... and not its last */
 };
 
 /* Takes one message off *rest (RFC 6587, either framing). False: it is not complete; call again
@@ -46,3 +48,4 @@ bool rw_syslog_take_frame(struct rw_syslog_framer *f, struct rw_str *rest,
                           struct rw_str *ret_message);
 /* What is no syslog is stored as it is. `sender` stands in for a missing host name. */
 void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str sender);
+void rw_ingest_syslog_piece(struct rw_ingest *in, struct rw_str piece, struct rw_str sender);

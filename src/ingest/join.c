@@ -10,6 +10,7 @@
 #include "ingest/formats.h"
 #include "line/parse.h"
 #include "line/pieces.h"
+#include "mask/masker.h"
 #include "search/stream.h"
 
 enum { HELD_MAX = 64, DOCUMENT = -1 };
@@ -23,6 +24,7 @@ struct rw_ingest_held {
     struct rw_buf line, headers;
     int32_t n_headers;
     size_t bytes; /* of the pieces with their wrappers */
+    size_t answer_end;
     bool is_quiet;
 };
 
@@ -101,6 +103,15 @@ void rw_ingest_end_joining(struct rw_ingest *in)
         add_unfinished(in, in->held);
 }
 
+size_t rw_ingest_last_held_answer(const struct rw_ingest *in, size_t below)
+{
+    size_t last = SIZE_MAX;
+    for (const struct rw_ingest_held *h = in->held; in->n_held && h < in->held + in->n_held; h++)
+        if (h->answer_end < below && (last == SIZE_MAX || h->answer_end > last))
+            last = h->answer_end;
+    return last;
+}
+
 void rw_ingest_end_quiet_joining(struct rw_ingest *in)
 {
     for (size_t i = 0; i < in->n_held;) {
@@ -160,6 +171,7 @@ static bool hold_or_join(struct rw_ingest *in, int64_t time_ns, struct rw_str *l
     }
     if (is_held && w->text.p && (h || (h = begin_holding(in, stream)))) {
         hold(h, time_ns, *line, w->text);
+        h->answer_end = in->answer_end;
         return true;
     }
     if (h) {
@@ -200,12 +212,34 @@ static void clean_at_cuts(struct rw_ingest *in, struct rw_str *line, struct rw_l
     rw_buf_deinit(&text);
 }
 
+/* A secret may lie across a cut, so masks refuse all pieces of a line that was not joined. */
+static void refuse_at_cuts(struct rw_ingest *in, const struct rw_line_wrapping *w)
+{
+    struct rw_ingest_cut cut = {0};
+    const uint64_t stream = rw_ingest_stream(in, w) + in->options.cuts_scope;
+    const bool goes_on = rw_ingest_cuts_take(in->options.refused_pieces, stream, &cut);
+    const bool is_piece = in->is_unfinished || rw_line_is_piece(&in->fields, w);
+    if (is_piece)
+        rw_ingest_cuts_put(in->options.refused_pieces, stream, &cut);
+    if (is_piece || goes_on)
+        in->why_unchecked = RW_MASK_PIECE;
+}
+
+bool rw_ingest_follows_cuts(const struct rw_ingest *in)
+{
+    return in->options.cuts || (in->options.refused_pieces && in->options.refused_pieces->n > 0);
+}
+
 static bool join(struct rw_ingest *in, int64_t time_ns, struct rw_str *line,
                  struct rw_line_wrapping *w)
 {
     if (w->text.p && !in->joins_nothing && hold_or_join(in, time_ns, line, w))
         return true;
-    if (in->options.cuts && w->text.p && (w->prefix.stream.p || w->member.p))
+    if (!w->text.p || (!w->prefix.stream.p && !w->member.p))
+        return false;
+    if (in->options.refused_pieces)
+        refuse_at_cuts(in, w);
+    if (in->options.cuts)
         clean_at_cuts(in, line, w);
     return false;
 }
@@ -219,11 +253,14 @@ bool rw_ingest_join_document(struct rw_ingest *in, struct rw_str *line, struct r
 void rw_ingest_add_joined(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
 {
     struct rw_str text = line;
-    if (in->n_held > 0 || in->options.cuts || line.n >= JSON_PIECE_BYTES_MIN ||
-        rw_line_take_prefix(&text).is_piece) {
+    if (in->n_held > 0 || rw_ingest_follows_cuts(in) || line.n >= JSON_PIECE_BYTES_MIN ||
+        rw_line_take_prefix(&text).is_piece ||
+        (in->masker && rw_mask_may_have_mark(in->masker, line))) {
         struct rw_line_wrapping w = read_line(in, line);
         if (join(in, time_ns > 0 ? time_ns : 0, &line, &w))
             return;
     }
+    if (in->masker)
+        in->masker->are_marks_read = true;
     rw_ingest_add(in, time_ns, line);
 }

@@ -13,6 +13,11 @@ bool rw_ingest_join_document(struct rw_ingest *in, struct rw_str *line, struct r
 void rw_ingest_end_joining(struct rw_ingest *in);
 /* The same for those that have got no piece since this was last called. */
 void rw_ingest_end_quiet_joining(struct rw_ingest *in);
+/* in->answer_end as it was at the last piece of a line that is held: the largest below a limit.
+ * SIZE_MAX: there is none. */
+size_t rw_ingest_last_held_answer(const struct rw_ingest *in, size_t below);
+/* Any line may be the rest of one from an earlier request, and has to be parsed. */
+bool rw_ingest_follows_cuts(const struct rw_ingest *in);
 void rw_ingest_free_held(struct rw_ingest *in);
 /* rw_line_stream() with the headers that are pushed. */
 uint64_t rw_ingest_stream(const struct rw_ingest *in, const struct rw_line_wrapping *w);

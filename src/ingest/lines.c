@@ -8,6 +8,7 @@
 #include "line/json.h"
 #include "line/parse.h"
 #include "line/text.h"
+#include "mask/masker.h"
 
 struct rw_str rw_ingest_without_bom(struct rw_str text)
 {
@@ -129,6 +130,8 @@ static bool push_columns(struct rw_ingest *in, struct rw_str line)
         const struct rw_line_field *f = &r->fields[i],
                                    *same = i - first < usual.n ? &usual.fields[i - first] : NULL;
         may_store &= in->options.ignored_fields.n <= 0 || !rw_ingest_ignores_header(in, f->name);
+        if (in->masker && rw_mask_has_field(in->masker, f->name))
+            in->why_unchecked = RW_MASK_UNCHECKED("a masked field is a column of the line");
         if (!same || same->value.text.p != f->value.text.p || !rw_str_eq(same->name, f->name))
             push_column(in, f);
     }
@@ -144,12 +147,31 @@ static void forget_entry(struct rw_ingest *in, int64_t time_ns)
     *rw_line_entry_of(&in->entries, 0, false) = (struct rw_line_entry){.time_ns = time_ns};
 }
 
+/* Labels and columns are copies of parts of the line. */
+static struct rw_str mask_before_copying(struct rw_ingest *in, struct rw_str line,
+                                         struct rw_line_wrapping *w, struct rw_buf *out)
+{
+    if (in->options.label_fields.n <= 0 && !in->w3c_names.p)
+        return line;
+    const struct rw_str masked = rw_ingest_mask_early(in, line, out);
+    if (masked.p != line.p) {
+        in->batches.failed |= rw_ingest_parse(in, masked, &in->fields) != RW_OK;
+        *w = rw_line_unwrap(&in->fields);
+    }
+    return masked;
+}
+
 static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t opening)
 {
     struct rw_line_wrapping w = rw_line_unwrap(&in->fields);
     if (w.text.p && rw_ingest_join_document(in, &line, &w))
         return true;
     const uint64_t stream = rw_ingest_stream(in, &w);
+    struct rw_buf masked = {0};
+    if (in->masker) {
+        in->masker->are_marks_read = true;
+        line = mask_before_copying(in, line, &w, &masked);
+    }
     const struct rw_ingest_mark mark = rw_ingest_mark(in);
     if (opening && opening != in->plain_opening && !w.text.p && !rw_line_is_shipped(&in->fields))
         in->plain_opening = opening;
@@ -157,6 +179,7 @@ static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t openin
                            ? rw_ingest_reject(in, RW_INGEST_FIELD_BY_PLACE)
                            : rw_ingest_add(in, follow_entry(in, line, &w, stream), line);
     rw_ingest_pop(in, mark);
+    rw_buf_deinit(&masked);
     return added;
 }
 
@@ -164,7 +187,8 @@ static bool add_parsed(struct rw_ingest *in, struct rw_str line, uint64_t openin
  */
 static bool add_line(struct rw_ingest *in, struct rw_str line)
 {
-    const bool may_peek = in->options.label_fields.n <= 0 && in->n_held == 0 && !in->options.cuts;
+    const bool may_peek =
+        in->options.label_fields.n <= 0 && in->n_held == 0 && !rw_ingest_follows_cuts(in);
     uint64_t opening = 0;
     const int64_t time_ns = may_peek ? rw_ingest_leading_time(in, line, &opening) : 0;
     if (!time_ns && rw_ingest_parse(in, line, &in->fields) == RW_OK)

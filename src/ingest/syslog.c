@@ -3,6 +3,7 @@
 #include "ingest/times.h"
 #include "line/level.h"
 #include "line/parse.h"
+#include "mask/masker.h"
 
 /* "123 <34>..." announces a length. The "<" tells it from a line that begins with a number. */
 static void take_length(struct rw_syslog_framer *f, struct rw_str *rest)
@@ -38,7 +39,10 @@ bool rw_syslog_take_frame(struct rw_syslog_framer *f, struct rw_str *rest,
         n = RW_SYSLOG_MESSAGE_MAX;
     if (!n || n > (size_t)rest->n)
         return false;
-    *f = (struct rw_syslog_framer){.counted = f->counted ? f->counted - n : 0};
+    const bool is_cut = f->counted ? f->counted > n : rest->p[n - 1] != '\n' && rest->p[n - 1];
+    *f = (struct rw_syslog_framer){.counted = f->counted ? f->counted - n : 0,
+                                   .is_piece = is_cut || f->is_cut,
+                                   .is_cut = is_cut};
     *ret_message = (struct rw_str){rest->p, (int32_t)n};
     *rest = (struct rw_str){rest->p + n, rest->n - (int32_t)n};
     return true;
@@ -77,7 +81,8 @@ void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str
         message.n--;
     if (!message.n)
         return;
-    message = parse_header(message, &in->fields);
+    struct rw_buf masked = {0};
+    message = parse_header(rw_ingest_mask_early(in, message, &masked), &in->fields);
     struct rw_ingest_mark mark = rw_ingest_mark(in);
     int64_t time_ns = 0;
     for (size_t i = 0; i < in->fields.n; i++) {
@@ -100,4 +105,13 @@ void rw_ingest_syslog(struct rw_ingest *in, struct rw_str message, struct rw_str
     rw_ingest_push_label(in, RW_STR_LIT("host"), sender);
     rw_ingest_add(in, time_ns, message);
     rw_ingest_pop(in, mark);
+    rw_buf_deinit(&masked);
+}
+
+void rw_ingest_syslog_piece(struct rw_ingest *in, struct rw_str piece, struct rw_str sender)
+{
+    if (in->masker)
+        rw_ingest_reject(in, RW_MASK_UNCHECKED("a message is longer than 256 KiB"));
+    else
+        rw_ingest_syslog(in, piece, sender);
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "meta/drained.h"
 #include "meta/maintenance.h"
+#include "meta/masking.h"
 #include "meta/own_keys.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
@@ -213,8 +214,10 @@ static int commit_settings(struct row *row, int rc, struct rw_str why, const str
     if (rc == RW_OK && row->kind == RW_META_TOPIC_SETTING) {
         const char *problem = rw_tiering_change_problem(row->meta, policy, row->configs,
                                                         row->n_configs, s->own, s->n);
-        why = problem ? rw_str(problem) : why;
-        rc = problem ? RW_E_INVAL : RW_OK;
+        why = problem ? rw_str(problem)
+                      : rw_masking_change_problem(row->meta, row->configs, row->n_configs, s->own,
+                                                  s->n, list->arena);
+        rc = why.p ? RW_E_INVAL : RW_OK;
     }
     if (rc == RW_OK && !validate_only)
         rc = add_difference(row, s, list);
@@ -333,6 +336,10 @@ static int replace(struct row *row, const struct rw_meta_policy *policy,
     struct settings s;
     struct rw_str why = RW_STR_NULL;
     int rc = begin_settings(row, false, (size_t)in->n_configs, list->arena, &s);
+    /* Tools send back what DescribeConfigs has listed, and it does not list masks. */
+    for (size_t i = 0; i < row->n_configs && rc == RW_OK; i++)
+        if (rw_key_is_mask(row->configs[i].name))
+            s.own[s.n++] = row->configs[i];
     for (int32_t i = 0; i < in->n_configs && rc == RW_OK; i++) {
         const struct rw_pair asked = {in->configs[i].name, in->configs[i].value};
         rc = put_checked(&s, row, policy, asked, list->arena, &why);

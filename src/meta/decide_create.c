@@ -6,6 +6,7 @@
 #include "meta/decide_private.h"
 
 #include "base/same.h"
+#include "meta/masking.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
 
@@ -174,6 +175,10 @@ static int take_configs(const struct rw_meta *meta, const struct rw_meta_policy 
         rw_tiering_obstacle(meta, policy)) {
         why = rw_str(rw_tiering_obstacle(meta, policy));
         rc = RW_E_INVAL;
+    }
+    if (rc == RW_OK) {
+        why = rw_masking_change_problem(meta, NULL, 0, own, (size_t)in->n_configs, list->arena);
+        rc = why.p ? RW_E_INVAL : RW_OK;
     }
     if (rc == RW_E_INVAL) {
         out->error_code = RW_KERR_INVALID_CONFIG;

@@ -5,6 +5,7 @@
  */
 #include "meta/brokers.h"
 #include "meta/decide_private.h"
+#include "meta/masking.h"
 #include "meta/plan.h"
 #include "wire/error.h"
 
@@ -29,6 +30,11 @@ static bool is_too_old(const struct rw_meta *meta, const request *in)
 {
     return meta->level > 0 && supports(in, RW_SESSION_FEATURE, 0) &&
            !supports(in, RW_OWN_FEATURE, meta->level);
+}
+
+bool rw_meta_would_ignore_masks(const struct rw_meta *meta, const request *in)
+{
+    return !supports(in, RW_MASK_FEATURE, 1) && rw_meta_has_masks(meta);
 }
 
 /* Ids below 100 are Kafka's marks, such as "lost". */
@@ -74,7 +80,7 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     for (size_t i = 0; i < r->meta->n_features; i++)
         if (!supports(in, r->meta->features[i].name, r->meta->features[i].level))
             return RW_KERR_UNSUPPORTED_VERSION;
-    if (is_too_old(r->meta, in))
+    if (is_too_old(r->meta, in) || rw_meta_would_ignore_masks(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
     if (!known || !s || s->ends_us <= r->now_us || stopped_cleanly(known, in))
         return 0;

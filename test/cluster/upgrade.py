@@ -139,6 +139,30 @@ def _():
     u.check()
 
 
+@scenario("masks wait for the last old broker, and keep old ones out")
+def _():
+    def set_fields(value):
+        return u.c[1].alter(2, "t", ("rollway.mask.fields", 0, value))
+
+    needs_own_controllers()
+    u = Loaded()
+    *most, last = u.nodes
+    u.upgrade(most, rollway_version_auto_upgrade="false")
+    assert f"broker {last.id} would ignore them" in set_fields("password")[1]
+    refusal = u.c[1].try_create("new", rollway_mask_fields="password")
+    assert "would ignore them" in refusal["error_message"], refusal
+    u.upgrade([last])
+    same("NONE", set_fields("password")[0])
+    last.stop()
+    start_old(last)
+    u.c.controller.says("would ignore the topics' masks")
+    assert last.ends() > 0, f"{last} ends with {last.process.returncode}"
+    same("NONE", set_fields("")[0])
+    start_old(last)
+    u.c.formed()
+    u.check()
+
+
 def refuses_old_node(u):
     *most, last = u.nodes
     u.upgrade(most, rollway_version_auto_upgrade="false")

@@ -14,6 +14,7 @@
 #include "broker/controller_link/own_keys.h"
 #include "meta/decide.h"
 #include "meta/group_configs.h"
+#include "meta/masking.h"
 
 enum { SET = 0, DELETE = 1 };
 
@@ -108,7 +109,8 @@ static bool add_own_keys(struct altering *a, const resource_in *r, resource_out 
     for (int32_t i = 0; i < r->n_configs && !a->asked.validate_only; i++) {
         const config_in *c = &r->configs[i];
         own.key = c->name;
-        if (is_own(r, c) &&
+        const bool was_sent = c->config_operation != SET && c->config_operation != DELETE;
+        if (is_own(r, c) && !was_sent &&
             !rw_own_edits_add(&a->edits, &own, c->config_operation == SET ? c->value : RW_STR_NULL,
                               &a->req->arena))
             return false;
@@ -268,7 +270,7 @@ static const struct rw_pair *present_settings(struct rw_request *req, const reso
     return b ? b->configs : NULL;
 }
 
-/* Sets what is named, and deletes the rest. */
+/* Sets what is named, and deletes the rest but for masks. */
 static bool make_incremental(struct rw_request *req,
                              const struct rw_alter_configs_request_resource *in, resource_in *r)
 {
@@ -285,7 +287,7 @@ static bool make_incremental(struct rw_request *req,
         int32_t i = 0;
         while (i < in->n_configs && !rw_str_eq(in->configs[i].name, present[p].name))
             i++;
-        if (i < in->n_configs)
+        if (i < in->n_configs || rw_key_is_mask(present[p].name))
             continue;
         const char *name = rw_arena_cstr(&req->arena, present[p].name);
         if (!name)

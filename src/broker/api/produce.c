@@ -3,11 +3,11 @@
  *
  *   step                      runs on            called by
  *   1 rw_handle_produce       request's shard    connection/pipeline.c, with the decoded request
- *   2 produce_recompress_*    a job              partition/recompress.c, only for compression.type
- *   3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard
- *   4 produce_append_finished partition's shard  partition/appends.c: written, or refused
- *   5 produce_acked           partition's shard  partition/partition.c, when it has reached its
- * mark 6 produce_answer          request's shard    partition/fan_out.c, when all shards are done
+ *   2 produce_recompress_*    a job              partition/recompress.c, for compression.type and
+ * masks 3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard 4
+ * produce_append_finished partition's shard  partition/appends.c: written, or refused 5
+ * produce_acked           partition's shard  partition/partition.c, when it has reached its mark 6
+ * produce_answer          request's shard    partition/fan_out.c, when all shards are done
  *
  * A batch that would open a transaction goes from step 4 to txn_verify.c, and is appended again.
  *
@@ -25,6 +25,7 @@
 #include "broker/metrics/traffic.h"
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
+#include "broker/route/masks.h"
 
 #define TIMEOUT_MIN_MS      500
 #define ERROR_MESSAGE_SINCE 8 /* the first version with error messages */
@@ -39,13 +40,14 @@ struct produce_item {
     struct rw_partition_append in;
     struct rw_txn_held held;
     struct rw_waiter waiter;             /* until the log is open; then until it is acknowledged */
-    struct rw_recompress *recompression; /* compression.type; NULL: the batch stays as it is */
+    struct rw_recompress *recompression; /* NULL: the batch stays as it is */
     struct rw_produce_response_partition *out;
     int64_t base_offset, append_time, log_start;
     const char *why; /* a static error message */
     struct rw_produce_place place;
     bool is_repeat; /* a duplicate, and its producer wants to know */
     bool is_restored;
+    int16_t refusal; /* it has not passed the topic's masks, and must not reach the log */
 };
 
 struct produce {
@@ -54,7 +56,7 @@ struct produce {
     bool txn_v2;
     int16_t acks;
     struct rw_str transactional_id;
-    /* compression.type */
+    /* compression.type and masks */
     struct rw_recompress *recompressions, **recompressions_end;
     struct rw_recompressor *tool;
     struct rw_recompress_ticket ticket;
@@ -75,6 +77,7 @@ static void produce_acked(struct rw_waiter *w);
 static void produce_item_finished(struct rw_fan_leg *leg);
 static void produce_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg);
 static void produce_answer(struct rw_fan *fan);
+static int16_t refusal_of(const struct rw_append *a);
 
 static struct produce *produce_of(struct rw_fan_leg *leg)
 {
@@ -127,29 +130,77 @@ static bool take_as_own(struct rw_request *req, struct rw_append *a)
     return true;
 }
 
+/* Takes the masks. False: no memory. */
+static bool plan_rebuilding(struct rw_request *req, struct produce *produce,
+                            struct produce_item *item, struct rw_recompress plan)
+{
+    item->recompression = rw_arena_alloc(&req->arena, sizeof(*item->recompression));
+    if (!item->recompression) {
+        rw_masks_release(plan.masks);
+        return false;
+    }
+    *item->recompression = plan;
+    *produce->recompressions_end = item->recompression;
+    produce->recompressions_end = &item->recompression->next;
+    return true;
+}
+
+static void release_masks(const struct produce *produce)
+{
+    for (const struct rw_recompress *r = produce ? produce->recompressions : NULL; r; r = r->next)
+        rw_masks_release(r->masks);
+}
+
+/* The log would check the batch again if the topic's settings have changed, and might take it. */
+static void refuse_unmasked(struct produce_item *item)
+{
+    struct rw_append *a = &item->in.append;
+    a->code = a->args.check ? a->args.check->code : RW_E_NOMEM;
+    item->why = a->args.check ? a->args.check->result.why : NULL;
+    item->refusal = refusal_of(a);
+}
+
+/* Restored records and dead letters keep their codec. */
+static int plan_for_own(const struct rw_shard *s, const struct rw_meta_topic *topic,
+                        const struct rw_append *a, struct rw_recompress *plan)
+{
+    struct rw_topic_config config;
+    const int rc = rw_topic_config_resolve(s->config, topic->configs, topic->n_configs, &config);
+    plan->codec = rw_batch_codec(a->args.built);
+    plan->level = RW_LEVEL_DEFAULT;
+    plan->is_compacted = rc == RW_OK && config.log.cleanup_compact;
+    return rc;
+}
+
 /* On the request's shard: what can be done before the partition is asked. False: no memory. */
 static bool produce_check(struct rw_request *req, struct produce *produce,
                           const struct rw_meta_topic *topic, struct produce_item *item)
 {
     struct rw_append *a = &item->in.append;
-    struct rw_slice bytes = rw_slice(a->bytes, a->n);
-    struct rw_recode recode;
+    struct rw_recompress plan = {.bytes = rw_slice(a->bytes, a->n)};
+    struct rw_recode recode = {0};
     item->is_restored = rw_produce_is_restored(req, a);
-    if (item->is_restored)
-        item->why = rw_produce_check_restored(req, a);
-    if (item->is_restored || take_as_own(req, a))
+    if (item->is_restored && (item->why = rw_produce_check_restored(req, a)))
         return true;
-    a->args.check =
-        rw_partition_precheck(req->shard, topic, bytes, a->args.allow_zstd, &req->arena, &recode);
-    if (!recode.needed)
-        return true;
-    item->recompression = rw_arena_alloc(&req->arena, sizeof(*item->recompression));
-    if (!item->recompression)
-        return false;
-    *item->recompression = (struct rw_recompress){
-        .bytes = bytes, .check = a->args.check, .codec = recode.codec, .level = recode.level};
-    *produce->recompressions_end = item->recompression;
-    produce->recompressions_end = &item->recompression->next;
+    if (!item->is_restored && !take_as_own(req, a))
+        plan.check = a->args.check = rw_partition_precheck(
+            req->shard, topic, plan.bytes, a->args.allow_zstd, &req->arena, &recode);
+    plan.codec = recode.codec;
+    /* The producer's own level is not known, and ingestion takes zstd's fastest too. */
+    plan.level = !recode.needed && recode.codec == RW_CODEC_ZSTD ? 1 : recode.level;
+    plan.is_compacted = plan.check && plan.check->rules.compacted;
+    int rc = rw_topic_masks(req->shard, topic, &plan.masks);
+    if (plan.masks && a->args.built)
+        rc = plan_for_own(req->shard, topic, a, &plan);
+    if (rc) {
+        item->refusal = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
+        item->why = rc == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory";
+    } else if (plan.masks && !a->args.built && (!plan.check || plan.check->code)) {
+        refuse_unmasked(item);
+    } else if (plan.masks || recode.needed) {
+        return plan_rebuilding(req, produce, item, plan);
+    }
+    rw_masks_release(plan.masks);
     return true;
 }
 
@@ -224,6 +275,7 @@ void rw_handle_produce(struct rw_request *req)
         fine = produce_add_items(req, produce, &in->topic_data[i],
                                  &out->responses[out->n_responses++]);
     if (!fine) {
+        release_masks(produce);
         rw_api_no_memory(req);
         return;
     }
@@ -244,7 +296,7 @@ void rw_handle_produce(struct rw_request *req)
                         &produce->ticket);
 }
 
-/* ---- 2. Recompress, if the topic has a codec of its own ---- */
+/* ---- 2. Rebuild, if the topic has masks or a codec of its own ---- */
 
 static void produce_recompress_begin(struct rw_recompress_ticket *t)
 {
@@ -268,6 +320,7 @@ static void produce_recompress_finished(struct rw_job *job)
     struct rw_request *req = produce->fan.req;
     struct rw_recompressors *r = rw_partitions_recompressors(req->shard);
     rw_recompressor_give(r, produce->tool);
+    release_masks(produce);
     rw_request_parks(req);
     rw_recompress_worked(r, req->shard->memory);
     for (int s = 0; s < req->shard->broker->n_shards; s++)
@@ -280,6 +333,8 @@ static void produce_recompress_finished(struct rw_job *job)
             a->n = item->recompression->bytes.n;
             a->args.check = item->recompression->check;
             a->args.allow_zstd = true; /* the topic's codec, not the client's */
+            if (a->args.built)
+                a->args.built = &item->recompression->header;
         }
     if (req->conn->sock) /* else it is dead, and its requests only come to their end */
         rw_conn_mute(req->conn, RW_MUTE_ORDER, false);
@@ -356,6 +411,8 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
         item->why = "a produce request must have a record batch for each partition";
         return true;
     }
+    if ((item->base.error = item->refusal))
+        return true;
     if (item->is_restored) {
         item->base.error =
             item->why ? RW_KERR_INVALID_RECORD : rw_produce_admit_restored(p, &item->why);
@@ -536,10 +593,26 @@ static void produce_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
 
 /* ---- 6. Answer, on the request's shard ---- */
 
+static void name_unchecked(struct rw_request *req, const struct rw_recompress *r,
+                           struct rw_produce_response_partition *out)
+{
+    out->error_message = rw_str(r->n_refused > 0 ? r->refused->why : NULL);
+    out->record_errors = rw_api_array(req, r->n_refused, sizeof(*out->record_errors));
+    for (int32_t i = 0; out->record_errors && i < r->n_refused; i++) {
+        struct rw_produce_response_record_error *e = &out->record_errors[out->n_record_errors++];
+        rw_produce_response_record_error_init(e);
+        e->batch_index = r->refused[i].index;
+        e->batch_index_error_message = rw_str(r->refused[i].why);
+    }
+}
+
 static void explain_refusal(struct rw_request *req, const struct produce_item *item)
 {
     int code = item->in.append.code;
+    const struct rw_recompress *rebuilt = item->recompression;
     item->out->error_message = rw_str(item->why);
+    if (rebuilt && rebuilt->code == RW_E_RECORD && item->base.error == RW_KERR_INVALID_RECORD)
+        name_unchecked(req, rebuilt, item->out);
     if (item->why && (code == RW_E_RECORD || code == RW_E_TIMESTAMP))
         rw_api_name_records(req, &item->in.append, item->base.topic_id, item->out);
 }

@@ -1,11 +1,12 @@
 /* Requests that make, change and delete topics, and those for settings. */
 #include "broker/authorization/admission.h"
 #include "broker/authorization/settings.h"
+#include "meta/masking.h"
 #include "wire/backup.h"
 
 /* Of the configuration requests. */
 enum { TOPIC_SETTINGS = 2, GROUP_SETTINGS = 32 };
-enum { DELETE = 1 };
+enum { DELETE = 1, SUBTRACT = 3 };
 
 bool rw_needs_describe_in_handler(struct rw_request *req)
 {
@@ -115,7 +116,7 @@ static bool names_setting(const struct rw_alter_configs_request_resource *r, str
     return false;
 }
 
-/* What the request leaves out is deleted. */
+/* What the request leaves out is deleted, but for masks. */
 static int16_t judge_replaced(struct rw_request *req, void *item)
 {
     const struct rw_alter_configs_request_resource *r = item;
@@ -127,7 +128,7 @@ static int16_t judge_replaced(struct rw_request *req, void *item)
     for (int32_t i = 0; i < r->n_configs; i++)
         rw_settings_access_check(&access, r->configs[i].name, r->configs[i].value);
     for (size_t i = 0; i < access.n_present; i++)
-        if (!names_setting(r, access.present[i].name))
+        if (!names_setting(r, access.present[i].name) && !rw_key_is_mask(access.present[i].name))
             rw_settings_access_check(&access, access.present[i].name, RW_STR_NULL);
     return verdict_on_settings(req, &access);
 }
@@ -142,8 +143,9 @@ static int16_t judge_altered(struct rw_request *req, void *item)
     begin_change(req, r->resource_type, r->resource_name, &access);
     for (int32_t i = 0; i < r->n_configs; i++) {
         const struct rw_incremental_alter_configs_request_config *c = &r->configs[i];
-        rw_settings_access_check(&access, c->name,
-                                 c->config_operation == DELETE ? RW_STR_NULL : c->value);
+        /* To subtract the present value removes it. */
+        const bool removes = c->config_operation == DELETE || c->config_operation == SUBTRACT;
+        rw_settings_access_check(&access, c->name, removes ? RW_STR_NULL : c->value);
     }
     return verdict_on_settings(req, &access);
 }

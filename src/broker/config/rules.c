@@ -1,6 +1,9 @@
 /* See rules.h. */
 #include "broker/config/rules.h"
 
+#include "mask/masks.h"
+#include "meta/masking.h"
+
 static struct rw_str unknown_key(enum rw_config_scope scope, struct rw_str name,
                                  struct rw_arena *arena)
 {
@@ -17,6 +20,15 @@ static enum rw_config_scope scope_of(enum rw_meta_setting kind)
     if (kind == RW_META_GROUP_SETTING)
         return RW_SCOPE_GROUP;
     return kind == RW_META_TOPIC_SETTING ? RW_SCOPE_TOPIC : RW_SCOPE_BROKER;
+}
+
+static int check_masks(const char *key, struct rw_str value, struct rw_err *ret_err)
+{
+    const bool is_fields = strcmp(key, RW_MASK_FIELDS_KEY) == 0;
+    struct rw_err why;
+    const int rc =
+        rw_masks_check(is_fields ? value : RW_STR_NULL, is_fields ? RW_STR_NULL : value, &why);
+    return rc ? rw_err_set(ret_err, rc, "Invalid value for %s: %.300s", key, why.text) : RW_OK;
 }
 
 int rw_rules_check_value(enum rw_meta_setting kind, struct rw_str name, struct rw_str value,
@@ -55,6 +67,8 @@ int rw_rules_check_value(enum rw_meta_setting kind, struct rw_str name, struct r
         rc = rw_err_set(&err, RW_E_INVAL,
                         "max.connections.per.ip=0 would lock every client out: for no limit, "
                         "delete the setting");
+    if (rc == RW_OK && rw_key_is_mask(name))
+        rc = check_masks(key->name, rw_str(rw_buf_cstr(&text)), &err);
     *(rc ? ret_why : ret_value) = rw_arena_str(arena, rc ? err.text : rw_buf_cstr(&text));
     rw_buf_deinit(&text);
     return rc == RW_OK && ret_value->n < 0 ? RW_E_NOMEM : rc;

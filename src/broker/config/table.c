@@ -564,6 +564,16 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "auto", .one_of = "auto|on|off",
      .synonyms = {{"rollway.search.default", 1}},
      .doc = "Whether the topic is indexed and searched; auto: if it looks like logs."},
+    {"rollway.mask.fields", RW_SCOPE_TOPIC, RW_CONFIG_LIST,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .needs = RW_RIGHT_ALTER_CLUSTER,
+     .doc = "Names of fields whose values are replaced with stars before they are stored, at any "
+            "depth and in any letter case."},
+    {"rollway.mask.patterns", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
+     .needs = RW_RIGHT_ALTER_CLUSTER,
+     .doc = "Regular expressions, one on each line, whose matches are replaced with stars before "
+            "they are stored."},
     {"retention.ms", RW_SCOPE_TOPIC, RW_CONFIG_LONG, .unit = RW_UNIT_MS, .flags = RW_CONFIG_DYNAMIC,
      .fallback = "604800000", RANGE(-1, INT64_MAX),
      .synonyms = {{"log.retention.ms", 1},

@@ -5,6 +5,7 @@
  */
 #include "broker/controller/controller_private.h"
 #include "broker/partition/store.h"
+#include "meta/masking.h"
 #include "meta/links.h"
 #include "meta/rollback.h"
 
@@ -254,6 +255,11 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_request *a
     const size_t n_before = list.n;
     if (rc == RW_OK)
         rc = rw_decide_registration(&r, is_own, in, a->base.response, &list);
+    if (rc == RW_OK && list.n == n_before && rw_meta_would_ignore_masks(&c->image, in))
+        rw_diag(c->broker->env->diag, RW_WARN, "controller",
+                "a broker is refused because it would ignore the topics' masks: upgrade it, or "
+                "remove rollway.mask.* from all topics",
+                rw_kv_int("broker", in->broker_id));
     if (list.n == n_before) /* it is refused, or has asked twice */
         list.n = 0;
     if (rc == RW_OK)

@@ -5,6 +5,7 @@
 #include "broker/audit/audit.h"
 #include "broker/config/by_name.h"
 #include "broker/config/rules.h"
+#include "meta/masking.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
 
@@ -111,6 +112,8 @@ static struct rw_str find_wrong_setting(struct rw_creation *c, const topic_in *t
         n += own[n].value.n >= 0;
     }
     const struct rw_shard *s = c->shard;
+    if (why.n < 0)
+        why = rw_masking_change_problem(&s->view->meta, NULL, 0, own, n, c->arena);
     if (why.n >= 0 || !rw_settings_are_tiered(own, n) ||
         rw_rules_check_all(s->broker->config, s->config, RW_META_TOPIC_SETTING, own, n, c->arena,
                            &why))
@@ -128,6 +131,8 @@ static bool add_own_keys(struct rw_creation *c, int32_t asked)
         const struct rw_str why = find_wrong_setting(c, t);
         row->error_message = why.n < 0 ? row->error_message : why;
     }
+    if (c->keys_go_along)
+        return true;
     for (int32_t i = 0; row && !row->error_code && !c->in->validate_only && i < t->n_configs; i++) {
         const struct rw_own_key own = {t->configs[i].name, RW_STR_NULL, row->topic_id};
         struct rw_str value = t->configs[i].value;
@@ -155,7 +160,7 @@ static bool take_own_keys_out(struct rw_creation *c, const topic_in *asked, topi
             sent->n_configs = 1;
             break;
         }
-        if (one.value.n < 0 || !rw_key_is_own(one.name))
+        if (one.value.n < 0 || !rw_key_is_own(one.name) || c->keys_go_along)
             sent->configs[sent->n_configs++] = one;
     }
     return sent->configs != NULL;
@@ -204,24 +209,54 @@ static void refused_here(struct rw_shard *s, struct rw_msg *m)
     creation_finish(c, c->code);
 }
 
-void rw_creation_submit(struct rw_shard *s, struct rw_creation *c)
+static void ask_controller(struct rw_creation *c, void (*done)(struct rw_node_request *a))
 {
     const int32_t timeout_ms = c->automatic ? AUTOMATIC_MS : c->in->timeout_ms;
+    c->sent.timeout_ms = (int32_t)(rw_link_patience_us(timeout_ms) / 1000);
+    c->ask = (struct rw_link_request){.base = {RW_API_CREATE_TOPICS, 7, &c->sent, c->arena,
+                                               rw_link_patience_us(timeout_ms), .done = done},
+                                      .catches_up = true,
+                                      .msg.run = refused_here};
+    if (c->code)
+        rw_shard_send(c->shard, &c->ask.msg);
+    else
+        rw_link_ask(c->shard, &c->ask);
+}
+
+/* ---- masks. Between a topic and keys that follow it, a producer could write unmasked. So the
+ * controller is first asked whether it takes them together. ---- */
+
+static bool asks_for_masks(const struct rw_create_topics_request *in)
+{
+    for (const topic_in *t = in->topics; t < in->topics + in->n_topics; t++)
+        for (int32_t i = 0; i < t->n_configs; i++)
+            if (rw_key_is_mask(t->configs[i].name))
+                return !in->validate_only;
+    return false;
+}
+
+static void trial_ended(struct rw_node_request *a)
+{
+    struct rw_creation *c = RW_CONTAINER(a, struct rw_creation, ask.base);
+    const struct rw_create_topics_response *out = a->response;
+    for (int32_t i = 0; !a->code && i < out->n_topics; i++)
+        c->keys_go_along &= out->topics[i].error_code != RW_KERR_INVALID_CONFIG;
+    c->sent = *c->in;
+    c->code = a->code ? a->code : prepare_for_elsewhere(c);
+    ask_controller(c, decided);
+}
+
+void rw_creation_submit(struct rw_shard *s, struct rw_creation *c)
+{
     c->shard = s;
     c->sent = *c->in;
-    c->sent.timeout_ms = (int32_t)(rw_link_patience_us(timeout_ms) / 1000);
     c->edits = (struct rw_own_edits){0};
+    c->keys_go_along = rw_own_keys_travel_apart(s) && asks_for_masks(c->in);
     c->code = rw_own_keys_travel_apart(s) ? prepare_for_elsewhere(c) : RW_OK;
     /* One full disk does not speak for a cluster. */
     if (!c->unlimited && !c->in->validate_only && !rw_config_broker(s->config)->is_clustered &&
         rw_partitions_disk_full(s))
         c->code = RW_E_FULL;
-    c->ask = (struct rw_link_request){.base = {RW_API_CREATE_TOPICS, 7, &c->sent, c->arena,
-                                               rw_link_patience_us(timeout_ms), .done = decided},
-                                      .catches_up = true,
-                                      .msg.run = refused_here};
-    if (c->code)
-        rw_shard_send(s, &c->ask.msg);
-    else
-        rw_link_ask(s, &c->ask);
+    c->sent.validate_only |= c->keys_go_along;
+    ask_controller(c, c->keys_go_along ? trial_ended : decided);
 }

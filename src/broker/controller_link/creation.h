@@ -22,6 +22,7 @@ struct rw_creation {
     struct rw_link_request ask;
     struct rw_create_topics_request sent;
     struct rw_own_edits edits;
+    bool keys_go_along; /* our own ones, to a controller elsewhere */
 };
 
 void rw_creation_submit(struct rw_shard *s, struct rw_creation *c);

@@ -7,6 +7,7 @@
 #include "broker/metadata/features.h"
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/store.h"
+#include "meta/masking.h"
 #include "meta/balancer.h"
 #include "meta/brokers.h"
 #include "meta/levels.h"
@@ -55,7 +56,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 3];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 4];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -82,6 +83,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     }
     /* A single node too: by this a broker is told from Apache Kafka's. */
     r->features[r->n_features++] = session_wish(u->config);
+    r->features[r->n_features++] =
+        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
     if (u->config->is_clustered) {
         r->features[r->n_features++] = in_sync_min(u->broker->config);
         r->features[r->n_features++] =

@@ -32,7 +32,7 @@
 
 struct queue {
     struct rw_syslog *syslog;
-    struct rw_buf gathered, writing; /* address and message in turn, each after its length */
+    struct rw_buf gathered, writing; /* address and message, each after its length, and is_piece */
     struct rw_ingest_write write;
     struct rw_timer timer; /* armed while there are messages and no write is under way */
     bool failing;
@@ -146,10 +146,11 @@ static int64_t quota_wait_us(struct rw_syslog *s, size_t bytes)
     return QUOTA_LOOK_US;
 }
 
-static void gather(struct rw_syslog *s, struct rw_str message, const struct rw_net_peer *from)
+static void gather(struct rw_syslog *s, struct rw_str message, bool is_piece,
+                   const struct rw_net_peer *from)
 {
     size_t address_n = (size_t)(strrchr(from->text, ':') - from->text);
-    size_t size = 8 + address_n + (size_t)message.n;
+    size_t size = 9 + address_n + (size_t)message.n;
     struct queue *q = queue_of(s, from->text, address_n);
     if (!rw_buf_reserve(&q->gathered, size)) {
         q->gathered.failed = false;
@@ -162,6 +163,7 @@ static void gather(struct rw_syslog *s, struct rw_str message, const struct rw_n
     rw_buf_add(&q->gathered, from->text, address_n);
     rw_buf_add_be32(&q->gathered, (uint32_t)message.n);
     rw_buf_add(&q->gathered, message.p, (size_t)message.n);
+    rw_buf_add_u8(&q->gathered, is_piece);
     s->queued_bytes += size;
     apply_back_pressure(s);
 }
@@ -169,19 +171,19 @@ static void gather(struct rw_syslog *s, struct rw_str message, const struct rw_n
 static void gather_datagram(void *arg, struct rw_str message, const struct rw_net_peer *from)
 {
     if (may_send(arg, from, NULL))
-        gather(arg, message, from);
+        gather(arg, message, false, from);
 }
 
-static void gather_frame(const struct sender *c, struct rw_str message)
+static void gather_frame(const struct sender *c, struct rw_str message, bool is_piece)
 {
     if (may_send(c->syslog, &c->sock->peer, c->sock->user))
-        gather(c->syslog, message, &c->sock->peer);
+        gather(c->syslog, message, is_piece, &c->sock->peer);
 }
 
 static void close_sender(struct sender *c)
 {
     if (c->partial.n)
-        gather_frame(c, rw_ingest_text(&c->partial));
+        gather_frame(c, rw_ingest_text(&c->partial), c->framer.is_cut);
     c->syslog->n_senders--;
     rw_list_remove(&c->link);
     rw_sock_close(c->sock);
@@ -219,7 +221,7 @@ static int read_messages(struct sender *c)
         return RW_E_NOMEM;
     struct rw_str rest = rw_ingest_text(&c->partial), message;
     while (rw_syslog_take_frame(&c->framer, &rest, &message))
-        gather_frame(c, message);
+        gather_frame(c, message, c->framer.is_piece);
     if (rest.n == 0)
         rw_buf_deinit(&c->partial);
     else if ((size_t)rest.n < c->partial.n)
@@ -279,8 +281,8 @@ static void decode_messages(struct rw_ingest_write *w)
 {
     const struct rw_buf *messages = &RW_CONTAINER(w, struct queue, write)->writing;
     for (size_t at = 0; at < messages->n;) {
-        struct rw_str address = take_text(messages, &at);
-        rw_ingest_syslog(&w->in, take_text(messages, &at), address);
+        const struct rw_str address = take_text(messages, &at), message = take_text(messages, &at);
+        (messages->p[at++] ? rw_ingest_syslog_piece : rw_ingest_syslog)(&w->in, message, address);
     }
 }
 

@@ -8,7 +8,9 @@
 #include "base/assert.h"
 #include "broker/authorization/needs.h"
 #include "broker/controller_link/creation.h"
+#include "base/mem.h"
 #include "broker/metrics/metrics.h"
+#include "broker/route/masks.h"
 
 enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
@@ -180,8 +182,25 @@ static void find_stand_ins(struct rw_ingest_write *w, const struct rw_meta_topic
                            : open[(w->options.sender / n + i) % n_open];
 }
 
+/* False: the write has been given up. */
+static bool find_masks(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
+{
+    int rc = rw_topic_masks(w->shard, topic, &w->options.masks);
+    if (rc == RW_OK && w->options.masks) {
+        const struct rw_ingest_cuts *refused = rw_masks_refused_pieces(w->shard);
+        w->options.refused_pieces = refused ? rw_ingest_cuts_copy(refused) : NULL;
+        w->options.cuts_scope = rw_hash_str(w->topic);
+        rc = w->options.refused_pieces ? RW_OK : RW_E_NOMEM;
+    }
+    if (rc)
+        give_up(w, RW_E_AGAIN, rc == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory");
+    return rc == RW_OK;
+}
+
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
+    if (!find_masks(w, topic))
+        return;
     struct rw_topic_config config;
     if (rw_topic_config_resolve(w->shard->config, topic->configs, topic->n_configs, &config)) {
         give_up(w, RW_E_NOMEM, "out of memory");
@@ -320,6 +339,9 @@ void rw_ingest_write_hurry(struct rw_ingest_write *w)
 static void report(struct rw_shard *s, struct rw_msg *m)
 {
     struct rw_ingest_write *w = RW_CONTAINER(m, struct rw_ingest_write, msg);
+    struct rw_ingest_cuts *refused = w->options.refused_pieces ? rw_masks_refused_pieces(s) : NULL;
+    if (refused && !w->in.err.code) /* a request that has failed comes again */
+        rw_ingest_cuts_merge(refused, w->options.refused_pieces);
     if (w->in.err.code) {
         rw_metric_add(s->metrics, RW_METRIC_INGEST_FAILURES, 1);
     } else {
@@ -338,5 +360,9 @@ static void send_back(struct rw_ingest_write *w)
 void rw_ingest_write_deinit(struct rw_ingest_write *w)
 {
     rw_ingest_deinit(&w->in);
+    rw_masks_release(w->options.masks);
+    rw_free(w->options.refused_pieces);
+    w->options.masks = NULL;
+    w->options.refused_pieces = NULL;
     rw_arena_deinit(&w->arena);
 }

@@ -1,12 +1,15 @@
 /*
- * Re-encodes a batch in its topic's codec, keeping offsets, timestamps, headers and producer
- * fields. The result is validated here, so that the log need not decompress it.
+ * Re-encodes a batch in its topic's codec and with its masks, keeping offsets, timestamps and
+ * producer fields. The result is validated here, so that the log need not decompress it.
  */
 #include "broker/partition/recompress.h"
 
 #include <string.h>
 #include "base/mem.h"
+#include "base/order.h"
+#include "mask/masker.h"
 
+#define REFUSED_MAX 10000      /* records of a batch that are named */
 #define KEPT        (2u << 20) /* larger buffers are given back */
 #define KEPT_MAX    2          /* tools of a shard that rest */
 #define WORKING_MAX 2          /* jobs of a shard: their memory is not counted before they end */
@@ -90,11 +93,47 @@ void rw_recompressors_deinit(struct rw_recompressors *r)
     r->n = 0;
 }
 
-static int build(struct rw_recompressor *tool, struct rw_slice bytes, struct rw_slice *ret_bytes)
+static int note_refused(struct rw_recompress *r, const struct rw_records *records, const char *why,
+                        struct rw_arena *arena)
+{
+    const int32_t count = records->batch.records_count;
+    if (!r->refused)
+        r->refused = rw_arena_array(arena, (size_t)rw_min(count, REFUSED_MAX), sizeof(*r->refused));
+    if (!r->refused)
+        return RW_E_NOMEM;
+    if (r->n_refused < REFUSED_MAX)
+        r->refused[r->n_refused++] = (struct rw_refused_record){count - records->left - 1, why};
+    return RW_OK;
+}
+
+/* Into the builder. 1: masks have changed some; 0: none. */
+static int copy_records(struct rw_recompressor *tool, struct rw_recompress *r,
+                        struct rw_arena *arena)
+{
+    struct rw_masker masker;
+    struct rw_record record;
+    int rc = RW_OK, has_masked = 0;
+    rw_masker_init(&masker, r->masks, r->is_compacted);
+    while (rc == RW_OK && (rc = rw_records_next(&tool->scratch, &record)) == 1) {
+        rc = !r->masks  ? 0
+             : r->check ? rw_mask_record(&masker, &record)
+                        : rw_mask_or_withhold(&masker, &record);
+        has_masked |= rc == 1;
+        if (rc == RW_E_RECORD)
+            rc = note_refused(r, &tool->scratch, masker.why, arena);
+        else if (rc >= 0)
+            rc = rw_builder_copy(&tool->builder, &record);
+    }
+    rw_masker_deinit(&masker);
+    return rc ? rc : r->n_refused > 0 ? RW_E_RECORD : has_masked;
+}
+
+/* *ret_bytes stays as it is if the batch does. */
+static int build(struct rw_recompressor *tool, struct rw_recompress *r, struct rw_arena *arena,
+                 struct rw_slice *ret_bytes)
 {
     struct rw_builder *b = &tool->builder;
-    struct rw_record record;
-    int rc = rw_records_open(&tool->scratch, bytes.p, bytes.n), more = 0;
+    int rc = rw_records_open(&tool->scratch, r->bytes.p, r->bytes.n);
     if (rc)
         return rc;
     const struct rw_batch *old = &tool->scratch.batch;
@@ -104,11 +143,8 @@ static int build(struct rw_recompressor *tool, struct rw_slice bytes, struct rw_
     b->base_sequence = old->base_sequence;
     b->leader_epoch = old->leader_epoch;
     b->attributes = old->attributes & (uint16_t)~RW_ATTR_CODEC_MASK;
-    while (rc == RW_OK && (more = rw_records_next(&tool->scratch, &record)) == 1)
-        rc = rw_builder_copy(b, &record);
-    if (rc == RW_OK && more < 0)
-        rc = more;
-    if (rc)
+    rc = copy_records(tool, r, arena);
+    if (rc < 0 || (rc == 0 && b->codec == rw_batch_codec(old)))
         return rc;
     b->last_offset = rw_batch_last_offset(old);
     if (old->attributes & RW_ATTR_LOG_APPEND_TIME)
@@ -119,23 +155,26 @@ static int build(struct rw_recompressor *tool, struct rw_slice bytes, struct rw_
 static int recompress_batch(struct rw_recompressor *tool, struct rw_recompress *r,
                             struct rw_arena *arena)
 {
-    struct rw_slice made;
+    struct rw_slice made = {0};
     tool->builder.codec = r->codec;
     tool->builder.level = r->level;
-    int rc = build(tool, r->bytes, &made);
-    if (rc)
+    int rc = build(tool, r, arena, &made);
+    r->header = made.p ? tool->builder.header : tool->scratch.batch;
+    if (rc || !made.p)
         return rc;
-    if (made.n > r->check->rules.batch_bytes_max)
+    if (r->check && made.n > r->check->rules.batch_bytes_max)
         return RW_E_TOO_BIG; /* without taking the memory */
     struct rw_append_check *check = rw_arena_alloc(arena, sizeof(*check));
     uint8_t *copy = rw_arena_alloc(arena, made.n);
     if (!copy || !check)
         return RW_E_NOMEM;
     memcpy(copy, made.p, made.n);
+    r->bytes = rw_slice(copy, made.n);
+    if (!r->check)
+        return RW_OK;
     check->rules = r->check->rules;
     check->rules.allow_zstd = true; /* the topic's codec, not the client's */
     check->code = rw_batch_inspect(copy, made.n, &check->rules, &tool->scratch, &check->result);
-    r->bytes = rw_slice(copy, made.n);
     r->check = check->code == RW_E_NOMEM ? NULL : check; /* then the log looks itself */
     return RW_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * compression.type: a producer's batches in their topic's codec. Compressing takes long, so a job
+ * A producer's batches in their topic's codec, and masked. That takes long, so a job
  * does it; the connection is not read meanwhile, so that what it sends next can not come before.
  */
 #pragma once
@@ -9,14 +9,26 @@
 #include "broker/connection/memory.h"
 #include "log/log.h"
 
+struct rw_refused_record {
+    int32_t index;
+    const char *why; /* static */
+};
+
 /* One batch to be rebuilt. Lies in the request's arena. */
 struct rw_recompress {
     struct rw_recompress *next;
     struct rw_slice bytes; /* as received, and found fine; then: as it is to be stored */
-    const struct rw_append_check *check; /* of `bytes`; then: of the new ones */
+    /* Of `bytes`; then: of the new ones. NULL: they are restored records or dead letters, which
+     * have no limit and cannot be refused. */
+    const struct rw_append_check *check;
     enum rw_codec codec;
     int level;
-    int code; /* RW_OK, or why it can not be rebuilt */
+    struct rw_masks *masks; /* may be NULL */
+    bool is_compacted;
+    int code;                          /* RW_OK, or why it can not be rebuilt */
+    struct rw_batch header;            /* of the new bytes, if there is no check */
+    struct rw_refused_record *refused; /* by masks, with RW_E_RECORD: the first few thousand */
+    int32_t n_refused;
 };
 
 /* What the work needs and what is kept between two jobs. */

@@ -224,6 +224,8 @@ void rw_routes_stop(struct rw_shard *s)
     RW_LIST_EACH_SAFE (it, next, &s->routes->connections)
         close_connection(connection_of(it), RW_E_CANCELED);
     rw_buf_deinit(&s->routes->spare_producers);
+    rw_routes_forget_masks(s->routes);
+    rw_free(s->routes->refused_pieces);
     rw_free(s->routes);
     s->routes = NULL;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/map.h"
 #include "broker/route/route.h"
 
 struct rw_routes {
@@ -13,7 +14,10 @@ struct rw_routes {
 
     struct rw_buf spare_producers; /* append.c */
     struct rw_marker_round *round; /* markers.c: those that leave at the end of this turn */
+    struct rw_map masks;           /* masks.c */
+    struct rw_ingest_cuts *refused_pieces;
 };
 
+void rw_routes_forget_masks(struct rw_routes *r);
 void rw_route_end_later(struct rw_shard *s, struct rw_route_request *r, int code);
 void rw_route_ask_locally(struct rw_shard *s, struct rw_route_request *r); /* local.c */

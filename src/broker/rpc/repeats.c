@@ -5,6 +5,8 @@
 #include "broker/rpc/repeats.h"
 
 #include "base/assert.h"
+#include "broker/route/masks.h"
+#include "mask/masker.h"
 
 enum { FETCH_BYTES = 128 << 10, BYTES_MAX = 256 << 20, FIRST_WIDTH = 64 };
 
@@ -59,9 +61,16 @@ static void give_up(struct rw_rpc_lookup *r)
 
 /* ---- comparing ---- */
 
+static bool is_same(const struct rw_record *a, const struct rw_record *b)
+{
+    return rw_slice_eq(a->key, b->key) && rw_slice_eq(a->value, b->value) &&
+           rw_slice_eq(a->headers, b->headers);
+}
+
 /* Times do not count, since a record without one gets that of its attempt. Compaction may have
  * removed some of the stored ones. 1: they are the same; 0: not; or an error. */
-static int compare_records(struct rw_records *stored, struct rw_records *sent)
+static int compare_records(struct rw_records *stored, struct rw_records *sent,
+                           struct rw_masker *masker)
 {
     struct rw_record old, again;
     int code;
@@ -71,24 +80,34 @@ static int compare_records(struct rw_records *stored, struct rw_records *sent)
             ;
         if (code != 1)
             return code;
-        if (!rw_slice_eq(old.key, again.key) || !rw_slice_eq(old.value, again.value) ||
-            !rw_slice_eq(old.headers, again.headers))
+        if (!is_same(&old, &again) && masker->masks && rw_mask_record(masker, &again) == RW_E_NOMEM)
+            return RW_E_NOMEM;
+        if (!is_same(&old, &again))
             return 0;
     }
     return code ? code : stored->batch.last_offset_delta == sent->batch.last_offset_delta;
 }
 
-static int compare_batch(struct rw_rpc_lookup *r, const uint8_t *p, const struct rw_batch *batch)
+static int compare_batch(struct rw_rpc_call *call, struct rw_rpc_lookup *r, const uint8_t *p,
+                         const struct rw_batch *batch)
 {
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(rw_rpc_meta(call), r->spans.topic_id);
     struct rw_records stored = {0}, sent = {0};
+    struct rw_masks *masks = NULL;
+    struct rw_masker masker;
     struct rw_slice bytes;
-    int code = rw_builder_finish(r->batch, &bytes);
+    int code = t ? rw_topic_masks(call->shard, t, &masks) : RW_OK;
+    rw_masker_init(&masker, masks, false);
+    if (code == RW_OK)
+        code = rw_builder_finish(r->batch, &bytes);
     if (code == RW_OK)
         code = rw_records_open(&sent, bytes.p, bytes.n);
     if (code == RW_OK)
         code = rw_records_open(&stored, p, rw_batch_size(batch));
     if (code == RW_OK)
-        code = compare_records(&stored, &sent);
+        code = compare_records(&stored, &sent, &masker);
+    rw_masker_deinit(&masker);
+    rw_masks_release(masks);
     rw_records_deinit(&stored);
     rw_records_deinit(&sent);
     if (code < 0)
@@ -99,7 +118,8 @@ static int compare_batch(struct rw_rpc_lookup *r, const uint8_t *p, const struct
     return RW_OK;
 }
 
-static int look_through(struct rw_rpc_lookup *r, const uint8_t *p, size_t n)
+static int look_through(struct rw_rpc_call *call, struct rw_rpc_lookup *r, const uint8_t *p,
+                        size_t n)
 {
     struct rw_batch batch;
     for (size_t at = 0; at < n && r->at < r->to; at += rw_batch_size(&batch)) {
@@ -112,7 +132,7 @@ static int look_through(struct rw_rpc_lookup *r, const uint8_t *p, size_t n)
         r->is_last_stretch |= batch.producer_epoch < r->batch->producer_epoch;
         if (batch.producer_epoch == r->batch->producer_epoch &&
             batch.base_sequence == r->batch->base_sequence)
-            return compare_batch(r, p + at, &batch);
+            return compare_batch(call, r, p + at, &batch);
     }
     return RW_OK;
 }
@@ -124,7 +144,7 @@ static void take_answer(struct rw_rpc_call *call, struct rw_rpc_lookup *r)
     struct rw_slice records;
     const int16_t error = rw_rpc_fetched(r->ask, &records);
     const int64_t before = r->at;
-    const int code = error ? RW_OK : look_through(r, records.p, records.n);
+    const int code = error ? RW_OK : look_through(call, r, records.p, records.n);
     if (code == RW_E_NOMEM) {
         rw_rpc_no_memory(call);
     } else if (code) {

@@ -13,8 +13,10 @@
 #include "broker/cold/loads.h"
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
+#include "broker/route/masks.h"
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"
+#include "mask/masker.h"
 
 #define KAFKA_PREFIX "__dlq.errors."
 #define BATCH_BYTES  (256u << 10)
@@ -80,12 +82,16 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
     int rc = RW_OK;
     rw_builder_init(&batch);
     rw_arena_init(&arena, 0);
+    struct rw_masker masker;
+    rw_masker_init(&masker, r->masks, false);
     for (; !rc && n < t->n; n++) {
         if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) == RW_E_AGAIN)
             break;
         if (rc != 1)
             continue;
-        const struct rw_record *record = &reader.record;
+        struct rw_record letter = reader.record, *record = &letter;
+        if (r->masks && (rc = rw_mask_or_withhold(&masker, record)) < 0)
+            break;
         rc = RW_OK;
         /* A large record goes alone, so that others do not push it over max.message.bytes. */
         if (r->n_letters > 0 &&
@@ -100,6 +106,7 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
     t->n = rc == RW_E_AGAIN ? t->n : n;
     if (!rc && (rc = rw_builder_finish(&batch, &bytes)) == RW_OK)
         rw_buf_add(&r->found, bytes.p, bytes.n);
+    rw_masker_deinit(&masker);
     rw_arena_deinit(&arena);
     rw_builder_deinit(&batch);
     rw_share_reader_deinit(&reader);
@@ -159,6 +166,18 @@ static int check_rights(struct rw_share_runner *r, const struct rw_partition *so
     return RW_E_AUTH;
 }
 
+/* RW_E_AGAIN: they are other ones than the runner had. */
+static int take_masks(struct rw_share_runner *r)
+{
+    const struct rw_meta_topic *t = rw_meta_topic(&r->shard->view->meta, r->task->target);
+    struct rw_masks *masks = NULL;
+    const int rc = t ? rw_topic_masks(r->shard, t, &masks) : RW_OK;
+    const bool has_changed = masks != r->masks;
+    rw_masks_release(r->masks);
+    r->masks = masks;
+    return rc ? rc : has_changed ? RW_E_AGAIN : RW_OK;
+}
+
 /* The originals are settled only when their letters are committed. */
 static void append_letters(struct rw_share_runner *r, struct rw_partition *source)
 {
@@ -170,6 +189,8 @@ static void append_letters(struct rw_share_runner *r, struct rw_partition *sourc
     int rc = check_rights(r, source);
     if (!rc)
         rc = check_target(r->shard, t);
+    if (!rc)
+        rc = take_masks(r);
     if (rc) {
         rw_share_runner_finish(r, rc);
         return;
@@ -191,6 +212,7 @@ void rw_share_send_dead_letters(struct rw_share_runner *r, struct rw_partition *
     /* A group that consumes its own dead letters would produce them without end. */
     const bool is_circle = rw_str_is(r->task->target, p->topic);
     const int64_t first = r->task->entries->offset;
+    (void)take_masks(r); /* append_letters() looks again */
     if (is_circle)
         rw_diag(
             r->shard->env->diag, RW_WARN, "share",

@@ -8,6 +8,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/store.h"
 #include "broker/share/reader.h"
+#include "mask/masks.h"
 
 /* Goes there and back, so that the sending shard does not stop while the runner is in a mailbox. */
 struct hop {
@@ -69,6 +70,7 @@ static void free_runner(struct rw_cell_ask *report)
 {
     struct rw_share_runner *r = RW_CONTAINER(report, struct rw_share_runner, report);
     rw_buf_deinit(&r->found);
+    rw_masks_release(r->masks);
     rw_free(r->task);
     rw_free(r);
 }

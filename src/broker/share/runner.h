@@ -47,6 +47,7 @@ struct rw_share_runner {
     struct rw_cold_search start; /* of a scan by time */
     int64_t unreadable_delays, first_unreadable; /* records that a scan met, and an offset */
     int32_t n_letters;
+    struct rw_masks *masks; /* of their topic; may be NULL */
     struct rw_route_batch batch;
     struct rw_route_append append;
 };

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/table.h"
+#include "meta/masking.h"
 
 #define MEMORY (64u << 20)
 
@@ -119,6 +120,10 @@ static struct rw_str removed_keys[][3] = {
     {RW_STR_LIT("auto.include.jmx.reporter"), RW_STR_LIT("zookeeper.connect"),
      RW_STR_LIT("zookeeper.connection.timeout.ms")}};
 
+/* These too; they are shown where they are set. */
+static struct rw_str mask_keys[] = {RW_STR_LIT(RW_MASK_FIELDS_KEY),
+                                    RW_STR_LIT(RW_MASK_PATTERNS_KEY)};
+
 static int join(struct rw_describe_configs_response_resource *r,
                 const struct rw_describe_configs_response_resource *more, struct rw_arena *arena)
 {
@@ -132,7 +137,7 @@ static int join(struct rw_describe_configs_response_resource *r,
         bool is_new = true; /* an older broker lists them anyway */
         for (int32_t k = 0; i >= r->n_configs && k < r->n_configs; k++)
             is_new &= !rw_str_eq(all[k].name, all[n].name);
-        n += is_new;
+        n += is_new && (all[n].value.n > 0 || !rw_key_is_mask(all[n].name));
     }
     r->configs = all;
     r->n_configs = n;
@@ -143,7 +148,7 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
                    bool wide, struct rw_json *j)
 {
     struct rw_describe_configs_request request;
-    struct rw_describe_configs_request_resource resources[2];
+    struct rw_describe_configs_request_resource resources[3];
     struct rw_str key = rw_str(only);
     struct rw_arena arena;
     void *response;
@@ -160,6 +165,11 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     request.include_synonyms = wide || j;
     const bool has_removed = type == RW_RESOURCE_TOPIC || type == RW_RESOURCE_BROKER;
     request.n_resources = j && has_removed && !only ? 2 : 1;
+    if (type == RW_RESOURCE_TOPIC && !only) {
+        resources[request.n_resources] = resources[0];
+        resources[request.n_resources].n_configuration_keys = RW_COUNT(mask_keys);
+        resources[request.n_resources++].configuration_keys = mask_keys;
+    }
     request.resources = resources;
     int32_t node = type == RW_RESOURCE_BROKER ? (int32_t)strtol(name, NULL, 10) : RW_ANY_NODE;
     int rc = rw_cli_client_call(client, node, RW_API_DESCRIBE_CONFIGS, INT16_MAX, &request, &arena,
@@ -172,8 +182,8 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     if (r && r->error_code != 0)
         rc = rw_client_fail_kafka(&client->err, r->error_code, r->error_message.p,
                                   r->error_message.n, "configuration");
-    if (rc == RW_OK && m->n_results == 2)
-        rc = join(r, &m->results[1], &arena);
+    for (int32_t i = 1; rc == RW_OK && i < m->n_results; i++)
+        rc = join(r, &m->results[i], &arena);
     bool found = !only;
     for (int32_t i = 0; rc == RW_OK && i < r->n_configs; i++)
         found |= only && rw_str_is(r->configs[i].name, only);
