@@ -4,9 +4,10 @@
 import base64
 
 from disks import BINARY, LINES, MASKED, MASKS, TEXT, is_nowhere, lines_in, reject_all
-from kit import SPREAD, Cluster, Skip, batch, main, options, same, scenario, until
-from kit.requests import OF_BROKER, OF_TOPIC, SET
+from kit import SPREAD, Cluster, batch, main, options, same, scenario, until
+from kit.requests import OF_BROKER, OF_TOPIC, SET, Connection, new_settings
 from kit.secured import basic
+from kit.web import refused
 
 APPEND = 2
 
@@ -19,17 +20,14 @@ def push(node, topic):
     return node.call("/api/v1/ingest", TEXT, basic("admin") if options.secured else {}, topic=topic)
 
 
+def masks_at(node, topic):
+    told = node.describe(OF_TOPIC, topic, list(MASKS))[1]
+    return [told[key]["value"] for key in MASKS]
+
+
 def set_masks(c, topic):
-    """It returns when every broker tells them."""
-    changes = [(key, SET, value) for key, value in MASKS.items()]
-    same("NONE", c[1].alter(OF_TOPIC, topic, *changes)[0])
-    for node in c.brokers:
-        until(
-            lambda n=node: all(
-                row["value"] for row in n.describe(OF_TOPIC, topic, list(MASKS))[1].values()
-            ),
-            f"{node} lacks the masks",
-        )
+    c.admin("IncrementalAlterConfigs", 0, **new_settings(topic, **MASKS))
+    until(lambda: all(all(masks_at(n, topic)) for n in c.brokers), "a broker lacks the masks")
 
 
 @scenario("no node gets the secret, through whichever node it comes, also after a change of leader")
@@ -62,44 +60,34 @@ def _():
     until(lambda: lines_in(c, "dead") == [MASKED[0], "***"], "no such dead letters")
 
 
-@scenario("a topic is created with its masks in one step, and one change undoes no other")
-def _():
-    if options.controller != "rollway":
-        raise Skip("Apache Kafka's controller takes our keys only afterwards")
-    c = cluster()
+def is_created_in_one_step(c):
     c.create("t", **MASKS)
-    dump = c.controller.rollway(
-        "log", "dump", c.controller.segments("__cluster_metadata")[0], "--records", "--json"
-    )
-    (first,) = [
-        one for one in dump.split('"type":"batch"') if "\\u0002t\\u0014min.insync.replicas" in one
-    ]
+    segment = c.controller.first_segment("__cluster_metadata")
+    batches = c.controller.rollway("log", "dump", segment, "-r", "--json").split('"type":"batch"')
+    (first,) = [one for one in batches if "\\u0002t\\u0014min.insync.replicas" in one]
     assert all(key in first for key in MASKS), first
     changes = ("rollway.mask.fields", APPEND, "pin"), ("rollway.mask.patterns", SET, "x")
     same("NONE", c[1].alter(OF_TOPIC, "t", *changes)[0])
-    told = c[1].describe(OF_TOPIC, "t", list(MASKS))[1]
-    same(["password,api_key,pin", "x"], [told[key]["value"] for key in MASKS])
+    same(["password,api_key,pin", "x"], masks_at(c[1], "t"), "after two changes in one request")
 
 
-@scenario("masks that are not valid stop all writes")
-def _():
-    if options.controller == "rollway":
-        raise Skip("only Apache Kafka's controller stores them")
-    c = cluster()
-    c.create("t")
+def stops_at_invalid_masks(c):
+    c.create("t", **MASKS)
+    same(list(MASKS.values()), until(lambda: all(m := masks_at(c[1], "t")) and m, "no masks"))
     topic_id = c[1].ask("Metadata", 12, topics=[{"name": "t"}])["topics"][0]["topic_id"]
     name = "rollway.mask.patterns@topic:" + base64.urlsafe_b64encode(topic_id).decode().rstrip("=")
-    same("NONE", c.controller.alter(OF_BROKER, "", (name, SET, "("))[0])
-    until(
-        lambda: c[1].describe(OF_TOPIC, "t", ["rollway.mask.patterns"])[1]["rollway.mask.patterns"][
-            "value"
-        ],
-        "it is not stored",
-    )
-    status, text = push(c[1], "t")
-    assert status == 503 and b"masks are not valid" in text, text
+    with Connection(c.controller.listens["CONTROLLER"]) as controller:
+        same("NONE", controller.alter(OF_BROKER, "", (name, SET, "("))[0])
+    until(lambda: "(" in masks_at(c[1], "t"), "it is not stored")
+    refused(503, "masks are not valid", push(c[1], "t"))
     assert "masks are not valid" in c[1].produce_rows("t", {0: LINES})[0]["error_message"]
     same(0, c.end("t"))
+
+
+@scenario("our controller creates a topic with its masks; Kafka's may store some that stop writes")
+def _():
+    check = is_created_in_one_step if options.controller == "rollway" else stops_at_invalid_masks
+    check(cluster())
 
 
 main()
