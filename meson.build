@@ -49,13 +49,13 @@ dep_pcre2 = dependency('libpcre2-8')
 dep_cmocka = dependency('cmocka', required: false)
 subdir('deploy')
 subdir('console')
-foreach folder : ['line', 'cold', 'auth', 'part', 'quorum', 'meta', 'health', 'machine', 'group', 'txn', 'share', 'search', 'pipe', 'logql', 'mask', 'ingest', 'broker', 'cli']
+foreach folder : ['line', 'cold', 'auth', 'part', 'quorum', 'meta', 'health', 'machine', 'group', 'txn', 'share', 'search', 'pipe', 'logql', 'alert', 'mask', 'ingest', 'broker', 'cli']
   subdir('src' / folder)
 endforeach
 # These come first, so the linker has no use for their shared forms. debian/copy-licenses names them too.
 linked_in = []
 if get_option('standalone')
-  foreach name : ['deflate', 'hiredis', 'lz4', 'md', 'nghttp2', 'pcre2-8', 'protobuf-c', 'utf8proc', 'z', 'zstd']
+  foreach name : ['deflate', 'hiredis', 'lz4', 'md', 'nghttp2', 'pcre2-8', 'protobuf-c', 'utf8proc', 'yaml', 'z', 'zstd']
     linked_in += cc.find_library(name, static: true)
   endforeach
   linked_in += [dependency('libuv-static'), declare_dependency(link_args: for_static_lz4)]

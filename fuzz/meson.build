@@ -25,6 +25,7 @@ fuzz_targets = [
   ['ingest', 'fuzz_ingest.c', [ingest], []],
   ['mask', 'fuzz_mask.c', [mask], []],
   ['logql', 'fuzz_logql.c', [logql], []],
+  ['rules', 'fuzz_rules.c', [alert], []],
   ['share', 'fuzz_share.c', [share], []],
   ['format', 'fuzz_format.c', [cli], []],
   ['offsets', 'fuzz_offsets.c', [cli], []],

@@ -9,6 +9,7 @@ import { AccessContext, allows, type Right, Scope, usePolledAccess } from "./api
 import { call } from "./api/call";
 import { ClusterContext, type Polled, refresh, usePoll } from "./api/poll";
 import type { Access, Cluster } from "./api/types";
+import { Alerts } from "./pages/alerts";
 import { GroupPage } from "./pages/group";
 import { Groups } from "./pages/groups";
 import { NodePage } from "./pages/node";
@@ -30,14 +31,16 @@ const PAGES: Record<string, { name: string; needs?: Right[] }> = {
   topics: { name: "Topics" },
   groups: { name: "Groups", needs: ["group:describe", "cluster:describe"] },
   search: { name: "Search", needs: ["topic:read"] },
+  alerts: { name: "Alerts", needs: ["topic:read"] },
   nodes: { name: "Nodes", needs: ["cluster:describe"] },
   security: { name: "Security", needs: ["cluster:describe", "cluster:describe-configs"] },
 };
 
-/** Search also works where no other call is let in. */
+/** Search and Alerts also work where no other call is let in. */
 function isOffered(page: string, access?: Access) {
   const needs = PAGES[page]?.needs;
-  return access ? !needs || allows(access, ...needs) : page === "overview" || page === "search";
+  if (!access) return ["overview", "search", "alerts"].includes(page);
+  return !needs || allows(access, ...needs);
 }
 
 const waiting = (polled: Polled<Access>) => <Loaded from={polled}>{() => null}</Loaded>;
@@ -181,7 +184,7 @@ function App() {
           <SearchPage />
         ) : (
           <main key={place} ref={main} class="page" tabIndex={-1}>
-            <Content address={address} access={access} />
+            {page === "alerts" ? <Alerts /> : <Content address={address} access={access} />}
           </main>
         )}
       </ClusterContext.Provider>

@@ -1,4 +1,5 @@
 // The page as the real binary serves it, in Chromium: run.js [PATTERN]. script/console runs this.
+import { suite as alerts } from "./alerts.js";
 import { suite as broker } from "./broker.js";
 import { suite as cluster } from "./cluster.js";
 import { tests as formats } from "./formats.js";
@@ -15,7 +16,7 @@ for (const [name, test] of Object.entries(formats).filter(([name]) => name.match
 
 const browser = await launch();
 try {
-  for (const suite of [cluster, broker, search]) await suite.run(browser, process.argv[2]);
+  for (const suite of [cluster, broker, search, alerts]) await suite.run(browser, process.argv[2]);
 } finally {
   await browser.close();
 }

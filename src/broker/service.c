@@ -21,6 +21,8 @@
 #include "broker/ingest/audit_topic.h"
 #include "broker/ingest/ingest.h"
 #include "broker/advertised_address.h"
+#include "alert/store.h"
+#include "broker/alerting/alerting.h"
 #include "broker/api/shared.h"
 #include "broker/balancing/balancing.h"
 #include "broker/cold/loads.h"
@@ -58,7 +60,8 @@ static const struct rw_partition_listener *const partition_listeners[] = {&rw_in
 static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
     [RW_COORDINATOR_TXN] = {&rw_txn_machine, rw_txn_cell_configure, rw_txn_cell_effect},
-    [RW_COORDINATOR_SHARE] = {&rw_share_machine, rw_share_cell_configure, rw_share_run_task}};
+    [RW_COORDINATOR_SHARE] = {&rw_share_machine, rw_share_cell_configure, rw_share_run_task},
+    [RW_COORDINATOR_ALERTS] = {&rw_alert_machine, NULL, NULL}};
 
 static void free_rooms(struct rw_broker *b)
 {
@@ -99,6 +102,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_state_writer_start(s);
     if (rc == RW_OK && s->index == 0) /* now that the survey has set its finds aside */
         rc = rw_strays_start(s);
+    if (rc == RW_OK)
+        rw_ruler_follow_image(s);
     return rc;
 }
 
@@ -107,6 +112,7 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     int rc = rw_replicas_apply(s, delta);
     rw_routes_metadata_changed(s);
     rw_cells_metadata_changed(s, delta);
+    rw_ruler_follow_image(s);
     if (s->index == 0)
         rw_balancing_metadata_changed(s);
     if (s->index == 0)
@@ -295,6 +301,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
         rw_balancing_stop(s);
         rw_strays_stop(s);
     }
+    rw_ruler_stop(s);
     rw_cold_stop(s);
     rw_cold_loads_stop(s);
     rw_replicas_stop(s);
@@ -358,6 +365,7 @@ static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each
     rw_cold_measure(s, sum);
     rw_search_engine_measure(s, sum);
     rw_cold_loads_measure(s, sum);
+    rw_ruler_measure(s, sum);
     measure_memory(s, sum);
     return rc;
 }
@@ -386,13 +394,9 @@ static bool answer_home_page(struct rw_http_call *call)
     return true;
 }
 
-static const struct rw_http_route *const routes[] = {rw_native_routes,
-                                                     rw_loki_routes,
-                                                     rw_console_routes,
-                                                     rw_ingest_routes,
-                                                     rw_elasticsearch_routes,
-                                                     rw_grpc_json_routes,
-                                                     NULL};
+static const struct rw_http_route *const routes[] = {
+    rw_native_routes, rw_loki_routes,          rw_alerting_routes,  rw_console_routes,
+    rw_ingest_routes, rw_elasticsearch_routes, rw_grpc_json_routes, NULL};
 
 const struct rw_service rw_service = {
     .routes = routes,

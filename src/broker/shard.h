@@ -112,6 +112,7 @@ struct rw_broker {
     struct rw_audit_sink *audit_sink; /* audit/audit.h, shard 0's; NULL: no topic */
     struct rw_budgets *budgets;       /* authorization/quota.h; shared, changed by atomics */
     struct rw_rpc *rpc;               /* rpc/door.h, the front's */
+    struct rw_ruler *ruler;           /* alerting/, the front's; NULL: it evaluates no rules */
     struct rw_api_shared *api;        /* api/shared.h */
     struct rw_cold *cold;             /* cold/tier.h */
     struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */

@@ -43,6 +43,7 @@ cli_sources = files(
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
   'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',
+  'alert/files.c', 'alert/ruler.c', 'alert/cmd_rules.c', 'alert/cmd_alerts.c', 'backup/restore_rules.c',
   'cmd_metrics.c', 'command_table.c')
 
 cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, output: 'metrics_files.c',

@@ -23,6 +23,7 @@
 #include "broker/config/threads.h"
 #include "broker/data_check.h"
 #include "broker/authentication/open_ports.h"
+#include "broker/config/receivers.h"
 #include "broker/server.h"
 #include "cli/check_stores.h"
 #include "cli/cold/bucket.h"
@@ -467,6 +468,7 @@ static int make_loops(struct running *r, struct rw_err *err)
     const int n = r->broker->shards ? r->broker->shards : cores < SHARDS_MAX ? cores : SHARDS_MAX;
     threads[RW_JOB_SEARCH] = r->broker->search_threads ? r->broker->search_threads : n;
     threads[RW_JOB_INDEX] = r->broker->search_index_threads;
+    threads[RW_JOB_POST] = rw_config_has_receivers(r->config) ? 2 * RW_RECEIVERS_OF_A_KIND : -1;
     rw_os_dialer_init(&r->dialer);
     if (rw_os_jobs_new(threads, &r->jobs) != RW_OK)
         return rw_err_set(err, RW_E_LIMIT, "cannot start worker threads");

@@ -64,13 +64,15 @@ struct rw_logql_stage {
     struct rw_logql_stage *next;
     struct rw_logql_condition *condition;
     struct rw_logql_item *items;
-    struct rw_str text; /* a template, or the label to unwrap */
+    struct rw_str source; /* as it stands in the query */
+    struct rw_str text;   /* a template, or the label to unwrap */
     size_t regex;
     bool strict;  /* logfmt */
     bool is_size; /* unwrap bytes() */
 };
 
 struct rw_logql_selection {
+    struct rw_str selector; /* as it stands in the query */
     struct rw_logql_condition *matchers;
     struct rw_logql_stage *stages;
     bool unwraps;
@@ -170,5 +172,7 @@ void rw_logql_use_zones(struct rw_logql *query, struct rw_zone_files files);
 /* Appends the query in a uniform layout. Errors are those of rw_logql_parse(). */
 RW_MUST int rw_logql_lay_out(struct rw_str text, struct rw_arena *arena, struct rw_buf *out,
                              struct rw_err *ret_err);
+/* Appends the log query that finds a selection's lines: without its range and `unwrap`. */
+void rw_logql_put_selection(struct rw_buf *out, const struct rw_logql_selection *s);
 /* What a binary operator makes of two numbers; a comparison gives 1 or 0. */
 double rw_logql_operate(const struct rw_logql_expr *e, double a, double b);

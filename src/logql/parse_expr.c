@@ -85,7 +85,9 @@ static void parse_selection(struct rw_lexer *x, struct rw_logql_expr *e)
         rw_lex_fail(x, "more than %d stream selectors", RW_LOGQL_SELECTIONS_MAX);
     else
         x->query->leaves[x->query->n_leaves++] = e;
+    const char *selector = x->at;
     rw_logql_parse_selector(x);
+    x->selection->selector = (struct rw_str){selector, (int32_t)(x->at - selector)};
     rw_logql_parse_pipeline(x);
 }
 

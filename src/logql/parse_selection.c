@@ -283,6 +283,18 @@ void rw_logql_parse_pipeline(struct rw_lexer *x)
         while (*last)
             last = &(*last)->next;
         *last = rw_lex_node(x, sizeof(**last));
-        parse_stage(x, *last);
+        struct rw_logql_stage *stage = *last;
+        const char *source = x->at;
+        parse_stage(x, stage);
+        stage->source = rw_text_between(source, x->at);
     }
+}
+
+void rw_logql_put_selection(struct rw_buf *out, const struct rw_logql_selection *s)
+{
+    /* A line end closes a comment. */
+    rw_buf_printf(out, "%.*s\n", s->selector.n, s->selector.p);
+    for (const struct rw_logql_stage *stage = s->stages; stage; stage = stage->next)
+        if (stage->kind != RW_LOGQL_UNWRAP)
+            rw_buf_printf(out, "%.*s\n", stage->source.n, stage->source.p);
 }

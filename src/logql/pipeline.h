@@ -29,6 +29,7 @@ struct rw_logql_pipeline {
     int64_t work; /* of templates on the last record: about the bytes that they looked at */
     const char *failure;
     bool template_failed;
+    struct rw_str alert; /* not empty: JSON that is the dot of templates (template/alerts.h) */
     /* Parsers are counted, and each label knows which has set it. */
     uint64_t parser, set_by[RW_LOGQL_LABELS_MAX];
     struct rw_zone zone; /* that a template asked for last */

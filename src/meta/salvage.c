@@ -5,6 +5,7 @@
 #include "batch/batch.h"
 #include "meta/decide.h"
 #include "meta/image_private.h"
+#include "meta/alerts.h"
 #include "meta/replay.h"
 
 /* Partitions that were never written to have no directory. Coordinators find their keys by the
@@ -96,7 +97,10 @@ static int add_topic(struct rw_meta *meta, const struct rw_found_log *log)
 int rw_salvage_adopt(struct rw_meta *meta, const struct rw_found_log *log)
 {
     const bool is_new = !rw_meta_topic_by_id(meta, log->topic_id);
-    const int64_t least = is_new && rw_topic_is_internal(log->topic) ? INTERNAL_PARTITIONS : 0;
+    const int64_t least =
+        is_new && rw_topic_is_internal(log->topic) && !rw_str_is(log->topic, RW_ALERTS_TOPIC)
+            ? INTERNAL_PARTITIONS
+            : 0;
     int32_t only = log->node_id;
     struct rw_partition_record r;
     if (is_new && add_topic(meta, log))

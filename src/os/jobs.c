@@ -176,7 +176,7 @@ static int pool_begin(struct pool *p, const char *name, int max)
     pthread_mutex_init(&p->lock, NULL);
     /* The first worker exists from the start, so that submit() can not be left without one. */
     pthread_mutex_lock(&p->lock);
-    bool started = start_worker(p);
+    bool started = max < 0 || start_worker(p);
     pthread_mutex_unlock(&p->lock);
     if (started)
         return RW_OK;
@@ -193,7 +193,8 @@ int rw_os_jobs_new(const int threads_max[RW_JOB_CLASSES], struct rw_jobs **ret_j
                                                       [RW_JOB_COMPACT] = "rw-compact",
                                                       "rw-search",
                                                       "rw-index",
-                                                      [RW_JOB_RECOVER] = "rw-recover"};
+                                                      [RW_JOB_RECOVER] = "rw-recover",
+                                                      "rw-post"};
     struct os_jobs *j = rw_zalloc(sizeof(*j));
     if (!j)
         return RW_E_NOMEM;

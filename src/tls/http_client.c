@@ -171,7 +171,10 @@ int rw_web_dial(const struct rw_web_call *c, const struct rw_env *env, struct rw
 
 static void write_request(const struct rw_web_call *c, struct rw_buf *out)
 {
-    rw_buf_printf(out, "%s %s%s HTTP/1.1\r\n", c->form.n ? "POST" : "GET",
+    rw_buf_printf(out, "%s %s%s HTTP/1.1\r\n",
+                  c->method   ? c->method
+                  : c->form.n ? "POST"
+                              : "GET",
                   *c->path == '/' ? "" : "/", c->path);
     rw_buf_printf(out, strchr(c->host, ':') ? "Host: [%s]" : "Host: %s", c->host);
     if (c->port != (c->is_secure ? 443 : 80))
@@ -179,8 +182,8 @@ static void write_request(const struct rw_web_call *c, struct rw_buf *out)
     rw_buf_add_str(out, "\r\nUser-Agent: rollway\r\nConnection: close\r\n");
     rw_buf_add(out, c->headers.p, c->headers.n);
     if (c->form.n)
-        rw_buf_printf(out,
-                      "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: %zu\r\n",
+        rw_buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n",
+                      c->content_type ? c->content_type : "application/x-www-form-urlencoded",
                       c->form.n);
     rw_buf_add_str(out, "\r\n");
     rw_buf_add(out, c->form.p, c->form.n);

@@ -36,9 +36,11 @@ struct rw_web_call {
     uint16_t port;
     bool is_secure;
     const char *path;
-    struct rw_buf headers; /* whole lines */
-    struct rw_buf form;    /* not empty: is posted */
-    int64_t deadline_us;   /* monotonic; INT64_MAX: none */
+    const char *method;       /* NULL: GET, or POST with a form */
+    const char *content_type; /* not NULL: `form` is of this type instead */
+    struct rw_buf headers;    /* whole lines */
+    struct rw_buf form;       /* not empty: is posted */
+    int64_t deadline_us;      /* monotonic; INT64_MAX: none */
     size_t body_max;
     /* With status 200, whenever the body has grown: removes from it what it has used. May be NULL.
      */

@@ -29,18 +29,25 @@ export const mistake = (message: string) => new Failure("invalid_argument", mess
 export const failureOf = (error: unknown) =>
   error instanceof Failure ? error : new Failure("unavailable", UNREACHABLE);
 
-async function post(method: Method, request: object, signal?: AbortSignal) {
-  const service = OF_BROKER_SERVICE.includes(method) ? "BrokerService" : "AdminService";
-  const response = await fetch(`rollway.v1.${service}/${method}`, {
-    method: "POST",
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify(request),
-    signal,
-  });
+/** Throws a Failure unless it is a success. */
+export async function answerOf(request: Promise<Response>) {
+  const response = await request;
   if (response.ok) return response;
   const { code, message, error } = await response.json().catch(() => ({}));
   const fallback = `The broker answered with status ${response.status}.`;
   throw new Failure(code ?? CODES[response.status] ?? "unknown", message ?? error ?? fallback);
+}
+
+function post(method: Method, request: object, signal?: AbortSignal) {
+  const service = OF_BROKER_SERVICE.includes(method) ? "BrokerService" : "AdminService";
+  return answerOf(
+    fetch(`rollway.v1.${service}/${method}`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json" },
+      body: JSON.stringify(request),
+      signal,
+    }),
+  );
 }
 
 export const call = async <M extends Method>(method: M, request: object, signal?: AbortSignal) =>

@@ -26,20 +26,19 @@ export const refresh = () => wakes.dispatchEvent(new Event("wake"));
 document.addEventListener("visibilitychange", refresh);
 
 /**
- * `pause` is given how long the last call took, and says how long to wait before the next. With
- * null for a request, nothing is asked.
+ * `id` changes with what `read` asks for; with null for `read`, nothing is asked. `pause` is given
+ * how long the last call took, and says how long to wait before the next.
  */
-export function usePoll<M extends Method>(
-  method: M,
-  request: object | null = {},
+export function usePolled<T>(
+  id: string,
+  read: ((signal: AbortSignal) => Promise<T>) | null,
   pause = (tookMs: number) => Math.max(2000, 4 * tookMs),
-): Polled<Answers[M]> {
-  const id = method + JSON.stringify(request);
-  const [state, setState] = useState<Polled<Answers[M]> & { id: string }>({ id });
+): Polled<T> {
+  const [state, setState] = useState<Polled<T> & { id: string }>({ id });
   const pauseNow = useRef(pause);
   pauseNow.current = pause;
   useEffect(() => {
-    if (!request) return;
+    if (!read) return;
     let timer = 0;
     let latest = new AbortController();
     const stop = () => {
@@ -51,7 +50,7 @@ export function usePoll<M extends Method>(
       const own = (latest = new AbortController());
       const began = performance.now();
       if (hasAnswered) timer = window.setTimeout(() => own.abort("late"), PATIENCE_MS);
-      const news = await call(method, request, own.signal).then(
+      const news = await read(own.signal).then(
         (answer) => ({ answer, failure: undefined }),
         (error) => ({ failure: failureOf(error) }),
       );
@@ -71,6 +70,18 @@ export function usePoll<M extends Method>(
   }, [id]);
   return state.id === id ? state : {};
 }
+
+/** The same for a call. With null for a request, nothing is asked. */
+export const usePoll = <M extends Method>(
+  method: M,
+  request: object | null = {},
+  pause?: (tookMs: number) => number,
+): Polled<Answers[M]> =>
+  usePolled(
+    method + JSON.stringify(request),
+    request && ((signal) => call(method, request, signal)),
+    pause,
+  );
 
 export interface Sample<T> {
   at: number;

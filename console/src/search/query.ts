@@ -38,3 +38,12 @@ export function highlighter(query: string) {
     .filter(Boolean);
   return words.length ? new RegExp(`(${words.join("|")})`, "i") : undefined;
 }
+
+/** The query with a window, as a rule needs one. A query with a `_time` filter keeps its own. */
+export function ruleQuery(query: string) {
+  const [filters, pipes] = split(query);
+  const unquoted = [...filters.matchAll(TOKEN)].filter(([token]) => !/^["'`]./s.test(token));
+  if (unquoted.some(([token]) => /\b_time:/.test(token))) return query.trim();
+  const before = filters === "*" ? "" : /\bor\b|\|\|/i.test(filters) ? `(${filters})` : filters;
+  return `${before} _time:5m ${pipes}`.trim();
+}

@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { CopyButton } from "../ui/copy";
 import { size } from "../ui/format";
 import { Caveat } from "../ui/page";
+import { CreateAlert } from "./alert";
 import { type Params, SEARCH_URL } from "./api";
 import { type Results, ROWS_MAX, stopSearches } from "./results";
 import { hasOwnTime, type Navigate, type Period, rangeOf, urlOf, type View } from "./view";
@@ -78,6 +79,7 @@ export function Status({ results, params, period, view, go }: Props) {
         <button aria-pressed={!!view.utc} onClick={() => go({ utc: view.utc ? "" : "1" })}>
           UTC
         </button>
+        <CreateAlert query={view.q} />
         <CopyButton label="Copy link" text={permalink} />
         {["csv", "ndjson"].map((format) => (
           <a

@@ -30,7 +30,7 @@ rw_handler rw_handle_share_group_heartbeat, rw_handle_share_group_describe, rw_h
     rw_handle_share_acknowledge, rw_handle_describe_share_group_offsets,
     rw_handle_alter_share_group_offsets, rw_handle_delete_share_group_offsets;
 rw_handler rw_handle_recent_traffic;
-rw_handler rw_handle_cold_objects;
+rw_handler rw_handle_cold_objects, rw_handle_alert_rules;
 /* share_peers.c */
 rw_handler rw_handle_share_exchange, rw_handle_share_task;
 /* Completes an answer to DescribeShareGroupOffsets, and ends the request. (share_lag.c) */
@@ -132,11 +132,6 @@ void rw_api_create_missing(struct rw_request *req, const struct rw_str *names, i
  * topics must not lock consumers out. */
 void rw_api_create_internal(struct rw_request *req, struct rw_str name,
                             void (*then)(struct rw_request *req));
-
-/* Gives a topic that shall be made, if it is internal, the number of partitions and the settings
- * that it has in Kafka, unless others are asked for. False: no memory. */
-bool rw_api_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
-                           struct rw_create_topics_request_topic *t);
 
 /* How clients reach a broker; this one through the listener that the request came in by. Port -1:
  * it has no such listener. False: no memory. (addresses.c) */

@@ -93,6 +93,7 @@ const struct rw_handler_row rw_handlers[] = {
      rw_needs_for_alter_share_offsets},
     {RW_API_DELETE_SHARE_GROUP_OFFSETS, rw_handle_delete_share_group_offsets, false,
      rw_needs_for_delete_share_offsets},
+    {RW_API_ALERT_RULES, rw_handle_alert_rules, false, rw_needs_cluster_action}, /* hidden */
     {0},
 };
 

@@ -61,7 +61,7 @@ static bool request_with_defaults(struct rw_request *req, const struct rw_str *n
         t->name = names[i];
         t->num_partitions = -1;
         t->replication_factor = -1;
-        if (!rw_api_internal_topic(req->shard, &req->arena, t))
+        if (!rw_creation_of_internal_topic(req->shard, &req->arena, t))
             return false;
     }
     return true;

@@ -3,6 +3,7 @@
  * the answers.
  */
 #include "broker/api/api.h"
+#include "broker/controller_link/creation.h"
 #include "broker/controller_link/own_keys.h"
 
 /* The controller has given no answer. These APIs have no error for the whole: each item gets it.
@@ -136,7 +137,7 @@ void rw_handle_create_topics(struct rw_request *req)
 {
     struct rw_create_topics_request *in = req->in;
     for (int32_t i = 0; i < in->n_topics; i++)
-        if (!rw_api_internal_topic(req->shard, &req->arena, &in->topics[i])) {
+        if (!rw_creation_of_internal_topic(req->shard, &req->arena, &in->topics[i])) {
             create_topics_answer(req, RW_E_NOMEM);
             return;
         }

@@ -6,6 +6,7 @@
  * does.
  */
 #include "broker/config/config.h"
+#include "broker/config/receivers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -528,6 +529,7 @@ static const struct rw_config_key table[] = {
 #include "broker/config/share_keys.inc"
 #include "broker/config/access_keys.inc"
 #include "broker/config/cold_keys.inc"
+#include "broker/config/alert_keys.inc"
     {"offsets.topic.num.partitions", RW_SCOPE_BROKER, RW_CONFIG_INT, .fallback = "50",
      RANGE(1, INT32_MAX), .doc = "Partitions that __consumer_offsets is made with."},
     {"offsets.topic.segment.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_BYTES,

@@ -372,8 +372,9 @@ int rw_conns_new(struct rw_shard *s, const struct rw_limits *limits)
     const struct rw_service *service = s->broker->service;
     for (size_t i = 0; service->handlers[i].handle; i++) {
         int16_t key = service->handlers[i].api_key;
-        RW_ASSERT(key >= 0 && (size_t)key < RW_COUNT(conns->handlers));
-        conns->handlers[key] = &service->handlers[i];
+        RW_ASSERT(key >= 0);
+        if ((size_t)key < RW_COUNT(conns->handlers)) /* our own are rare, and looked for */
+            conns->handlers[key] = &service->handlers[i];
     }
     conns->shard = s;
     conns->limits = limits;

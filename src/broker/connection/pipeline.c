@@ -36,7 +36,9 @@ const struct rw_handler_row *rw_pipeline_handler(const struct rw_shard *s,
         return find_row(service->controller_handlers, key);
     if (key >= 0 && key < RW_API_KEYS_MAX && s->conns->handlers[key])
         return s->conns->handlers[key];
-    return kind == RW_LISTENER_BROKERS ? find_row(service->broker_handlers, key) : NULL;
+    const struct rw_handler_row *own =
+        key >= RW_API_KEYS_MAX ? find_row(service->handlers, key) : NULL;
+    return own || kind != RW_LISTENER_BROKERS ? own : find_row(service->broker_handlers, key);
 }
 
 /* What the operator can do about a request that closed its connection. */

@@ -28,3 +28,7 @@ struct rw_creation {
 void rw_creation_submit(struct rw_shard *s, struct rw_creation *c);
 /* Why a missing topic may not be created automatically, which is also logged. NULL: it may. */
 const char *rw_creation_refusal(struct rw_shard *s, struct rw_str client_id, struct rw_str name);
+/* Gives a topic that shall be made, if it is internal, the number of partitions and the settings
+ * that it has in Kafka, unless others are asked for. False: no memory. */
+bool rw_creation_of_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
+                                   struct rw_create_topics_request_topic *t);

@@ -152,7 +152,8 @@ static void activate(struct rw_cell *c)
     c->machine.meta = &c->shard->view->meta;
     c->machine.ids_max = (size_t)rw_config_broker(c->shard->config)->coordinator_ids_max;
     set_clocks(c);
-    c->kind->configure(&c->machine, c->shard->config);
+    if (c->kind->configure)
+        c->kind->configure(&c->machine, c->shard->config);
     rw_machine_loaded(&c->machine);
 }
 
@@ -476,7 +477,8 @@ void rw_cell_metadata_changed(struct rw_cell *c, const struct rw_meta_delta *del
     if (c->state != RW_CELL_ACTIVE || c->machine.code)
         return; /* loaded() will see the image as it is then */
     set_clocks(c);
-    c->kind->configure(&c->machine, c->shard->config);
+    if (c->kind->configure)
+        c->kind->configure(&c->machine, c->shard->config);
     rw_machine_metadata_changed(&c->machine, delta);
     schedule_turn(c);
 }

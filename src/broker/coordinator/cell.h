@@ -21,9 +21,14 @@
 #include "broker/route/leader.h"
 #include "machine/machine.h"
 
-/* The numbers are the key types of FindCoordinator. */
-enum rw_coordinator { RW_COORDINATOR_GROUP, RW_COORDINATOR_TXN, RW_COORDINATOR_SHARE };
-enum { RW_COORDINATORS = 3 };
+/* The first three numbers are the key types of FindCoordinator. */
+enum rw_coordinator {
+    RW_COORDINATOR_GROUP,
+    RW_COORDINATOR_TXN,
+    RW_COORDINATOR_SHARE,
+    RW_COORDINATOR_ALERTS
+};
+enum { RW_COORDINATORS = 4 };
 
 /* The internal topic that a kind of coordinator keeps its state in. */
 const char *rw_coordinator_topic(enum rw_coordinator kind);
@@ -31,7 +36,8 @@ const char *rw_coordinator_topic(enum rw_coordinator kind);
 /* What runs on it; service.c has one for each kind. */
 struct rw_cell_kind {
     const struct rw_machine_type *machine;
-    /* Copies settings into m->state: before loaded(), and after each change of the metadata. */
+    /* Copies settings into m->state: before loaded(), and after each change of the metadata. May be
+     * NULL. */
     void (*configure)(struct rw_machine *m, const struct rw_config *config);
     /* On the cell's shard, when the records before it are committed. Results return as asks. */
     void (*effect)(struct rw_shard *s, struct rw_effect *take_effect);

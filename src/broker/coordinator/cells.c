@@ -4,6 +4,7 @@
 #include "base/java_hash.h"
 #include "base/mem.h"
 #include "broker/metadata/view.h"
+#include "meta/alerts.h"
 #include "wire/error.h"
 
 struct topic_cells {
@@ -25,7 +26,8 @@ const char *rw_coordinator_topic(enum rw_coordinator kind)
     static const char *const topics[RW_COORDINATORS] = {
         [RW_COORDINATOR_GROUP] = "__consumer_offsets",
         [RW_COORDINATOR_TXN] = "__transaction_state",
-        [RW_COORDINATOR_SHARE] = "__share_group_state"};
+        [RW_COORDINATOR_SHARE] = "__share_group_state",
+        [RW_COORDINATOR_ALERTS] = RW_ALERTS_TOPIC};
     return topics[kind];
 }
 

@@ -62,6 +62,12 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_AUDIT_STALLED] =
         {"audit_stalled", RW_WARN, "the audit log does not reach its topic",
          "look at the partitions of rollway.audit.topic; the lines are in this node's log"},
+    [RW_TROUBLE_ALERT_RULES_FAIL] =
+        {"alert_rules_fail", RW_WARN, "alert rules on log lines fail",
+         "run `rollway alert list`; meanwhile their alerts stay as they were"},
+    [RW_TROUBLE_ALERTS_UNDELIVERED] =
+        {"alerts_undelivered", RW_WARN, "alerts on log lines do not reach a receiver",
+         "look at the receiver and at rollway.alerts.*.urls; the alerts are sent again"},
     [RW_TROUBLE_SYSLOG_REFUSED] =
         {"syslog_refused", RW_ERROR, "syslog messages are refused and lost",
          "give the senders certificates or set rollway.syslog.user, and let that user write"},

@@ -18,6 +18,7 @@ static const char *reason(int status)
         const char *text;
     } reasons[] = {{200, "OK"},
                    {201, "Created"},
+                   {202, "Accepted"},
                    {204, "No Content"},
                    {400, "Bad Request"},
                    {401, "Unauthorized"},

@@ -105,6 +105,8 @@ struct rw_sock *rw_http_socket(struct rw_http_call *call);
 /* Closes the connection and ends the call. */
 void rw_http_hang_up(struct rw_http_call *call);
 
+/* It comes from this machine, and not through a proxy that names another. */
+bool rw_http_is_local_call(const struct rw_http_call *call);
 /* Why a request that RW_HTTP_RPC has let in may only look. NULL: it may change things. */
 const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_http_request *r);
 

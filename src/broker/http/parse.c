@@ -208,6 +208,7 @@ static int on_headers_complete(llhttp_t *l)
     p->req.method = method == HTTP_GET || method == HTTP_HEAD ? RW_HTTP_GET
                     : method == HTTP_POST                     ? RW_HTTP_POST
                     : method == HTTP_PUT                      ? RW_HTTP_PUT
+                    : method == HTTP_DELETE                   ? RW_HTTP_DELETE
                                                               : 0;
     p->req.old = is_old(l);
     split_target(&p->req);

@@ -11,7 +11,13 @@ enum {
 };
 
 /* Bits, so that a route can name several. HEAD counts as GET. */
-enum rw_http_method { RW_HTTP_GET = 1, RW_HTTP_POST = 2, RW_HTTP_PUT = 4 };
+enum rw_http_method {
+    RW_HTTP_GET = 1,
+    RW_HTTP_POST = 2,
+    RW_HTTP_PUT = 4,
+    RW_HTTP_DELETE = 8,
+    RW_HTTP_TAKES_FILES = 16 /* no method: the route's bodies may have 1 MiB, though it searches */
+};
 
 struct rw_http_request {
     unsigned method; /* enum rw_http_method; 0: another one */

@@ -6,6 +6,8 @@
 #include "broker/http/login.h"
 #include "broker/service.h"
 
+enum { FILE_BYTES_MAX = 1 << 20 };
+
 static const struct rw_http_route *find_in(const struct rw_http_route *table,
                                            struct rw_http_conn *c)
 {
@@ -57,6 +59,11 @@ const char *rw_http_why_no_changes(struct rw_http_call *call, const struct rw_ht
     return NULL;
 }
 
+bool rw_http_is_local_call(const struct rw_http_call *call)
+{
+    return rw_http_is_local(call->req, &call->peer);
+}
+
 static bool is_guarded(const struct rw_http_conn *c)
 {
     const struct rw_http_policy *policy = &c->http->args.policy;
@@ -93,6 +100,8 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
         return RW_HTTP_BODY_DISCARD;
     if (c->route->guard != RW_HTTP_SEARCH)
         p->body_max = c->http->args.policy.body_bytes_max;
+    else if (c->route->methods & RW_HTTP_TAKES_FILES)
+        p->body_max = FILE_BYTES_MAX;
     return RW_HTTP_BODY_KEEP;
 }
 
@@ -113,9 +122,10 @@ static void refuse_unread(struct rw_http_conn *c, int status)
 static void list_methods(struct rw_http_call *call, unsigned methods)
 {
     bool asked = call->req->options;
-    rw_buf_printf(&call->headers, "Allow: %s%s%sOPTIONS\r\n",
+    rw_buf_printf(&call->headers, "Allow: %s%s%s%sOPTIONS\r\n",
                   methods & RW_HTTP_GET ? "GET, HEAD, " : "",
-                  methods & RW_HTTP_POST ? "POST, " : "", methods & RW_HTTP_PUT ? "PUT, " : "");
+                  methods & RW_HTTP_POST ? "POST, " : "", methods & RW_HTTP_PUT ? "PUT, " : "",
+                  methods & RW_HTTP_DELETE ? "DELETE, " : "");
     rw_http_answer_text(call, asked ? 200 : 405, RW_HTTP_TEXT,
                         asked ? "" : "method not allowed; see the Allow header\n");
 }

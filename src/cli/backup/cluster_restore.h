@@ -103,3 +103,6 @@ int rw_cluster_restore_records(struct rw_cluster_restore *r, struct rw_wanted_to
 /* restore_positions.c: reads those of the wanted topics from the backup; commits them. */
 int rw_cluster_restore_read_positions(struct rw_cluster_restore *r);
 int rw_cluster_restore_positions(struct rw_cluster_restore *r);
+
+/* restore_rules.c: the groups of alert rules that the cluster lacks. */
+int rw_cluster_restore_rules(struct rw_cluster_restore *r);

@@ -190,10 +190,13 @@ static int carry_out(struct rw_cluster_restore *r)
     status = status ? status : write_topics(r, &has_damage);
     if (status)
         return status;
+    const int of_rules = wants_everything(r) && !rw_cli_has(r->cli, "no-alerts")
+                             ? rw_cluster_restore_rules(r)
+                             : RW_EXIT_OK;
     status = report_refused(r);
     if (has_damage)
         return RW_EXIT_UNHEALTHY;
-    return status ? status : partly;
+    return status ? status : of_rules ? of_rules : partly;
 }
 
 static int restore_generation(struct rw_cluster_restore *r)
@@ -252,6 +255,7 @@ static const struct rw_option options[] = {
     {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
     {"no-groups", 0, RW_OPT_FLAG, NULL, "leave the backup's positions of groups and queues out",
      NULL},
+    {"no-alerts", 0, RW_OPT_FLAG, NULL, "leave the alert rules out", NULL},
     {"no-cold", 0, RW_OPT_FLAG, NULL, "take nothing from the bucket of cold storage", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL, "the old cluster is gone: its cold objects become ours",
      NULL},
@@ -273,8 +277,9 @@ const struct rw_command rw_cmd_cluster_restore = {
     .summary = "bring a backup into a running cluster",
     .text = "Restores topics from a generation of `rollway cluster backup`: their settings and "
             "replica counts, their committed records at their offsets, and the positions of groups "
-            "and queues. Without TOPIC it restores all, and the users, ACLs, quotas and settings "
-            "too. The cluster may be empty or in use. It first shows the plan, and asks.\n"
+            "and queues. Without TOPIC it restores all, and the users, ACLs, quotas, settings "
+            "and alert rules too. The cluster may be empty or in use. It first shows the plan, and "
+            "asks.\n"
             "\n"
             "If the cluster has the old one's bucket of cold storage, the newer records and tiered "
             "topics there are added, as by `rollway cold restore`.\n"

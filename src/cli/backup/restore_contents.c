@@ -8,6 +8,7 @@
 #include "cli/backup/piece_reader.h"
 #include "cli/backup/users.h"
 #include "cli/backup/verify.h"
+#include "meta/alerts.h"
 #include "meta/replay.h"
 
 /* Only `cluster backup` writes a metadata log that has never had voters. */
@@ -49,7 +50,8 @@ static bool is_wanted(const struct rw_cli *cli, const char *topic)
     for (int i = 1; i < rw_cli_operand_count(cli); i++)
         if (strcmp(rw_cli_operand(cli, i), topic) == 0)
             return true;
-    return rw_cli_operand_count(cli) == 1 && !is_of_coordinators(topic);
+    return rw_cli_operand_count(cli) == 1 && !is_of_coordinators(topic) &&
+           strcmp(topic, RW_ALERTS_TOPIC) != 0;
 }
 
 /* A topic that was deleted is no longer in the newest generation. */
@@ -73,6 +75,8 @@ static int check_operands(struct rw_cluster_restore *r)
         const char *topic = rw_cli_operand(r->cli, i);
         if (is_of_coordinators(topic))
             return rw_cli_usage(r->cli, "%s comes back as the positions in other topics", topic);
+        if (strcmp(topic, RW_ALERTS_TOPIC) == 0)
+            return rw_cli_usage(r->cli, "alert rules come back when no topic is named");
         if (!rw_meta_topic(&r->meta, rw_str(topic)))
             return refuse_unknown(r, topic);
     }

@@ -15,7 +15,7 @@
 #include "line/json.h"
 #include "search/advice.h"
 
-enum { HTTP_PORT = 9644, TERMINAL_LINES = 100, FOLLOW_LINES = 10, RETRY_US = 300000 };
+enum { TERMINAL_LINES = 100, FOLLOW_LINES = 10, RETRY_US = 300000 };
 
 struct command {
     struct rw_cli *cli;
@@ -90,30 +90,6 @@ static void add_options(struct command *c)
                      c->progress.on && !rw_cli_has(c->cli, "csv") ? "1" : NULL);
     r->call.form.failed |= topics.failed;
     rw_buf_deinit(&topics);
-}
-
-static int choose_server(struct command *c)
-{
-    struct rw_search_request *r = &c->request;
-    if (rw_cli_security(c->cli, &r->security))
-        return RW_EXIT_USAGE;
-    r->call.is_secure = r->security && r->security->tls;
-    const char *brokers = rw_cli_brokers(c->cli, r->security, NULL);
-    const char *url =
-        rw_cli_string(c->cli, "url", rw_cli_has(c->cli, "brokers") ? NULL : getenv("ROLLWAY_URL"));
-    const char *address = url && *url ? url : brokers && *brokers ? brokers : "127.0.0.1";
-    const int64_t timeout_ms = rw_cli_int(c->cli, "timeout", 0);
-    r->call.port = HTTP_PORT;
-    const char *rest = rw_web_take_address(&r->call, address);
-    if (!rest || (*rest && *rest != ',' && strcmp(rest, "/") != 0))
-        return rw_cli_usage(c->cli, "\"%s\" is not HOST:PORT or http://HOST:PORT", address);
-    if (address != url)
-        r->call.port = HTTP_PORT;
-    r->token = getenv("ROLLWAY_HTTP_TOKEN");
-    r->connect_timeout_us = rw_cli_int(c->cli, "connect-timeout", 5000) * 1000;
-    r->call.deadline_us =
-        timeout_ms > 0 ? rw_mono_us(rw_os_env()->clock) + timeout_ms * 1000 : INT64_MAX;
-    return RW_EXIT_OK;
 }
 
 /* ---- the answer ---- */
@@ -318,7 +294,7 @@ static int run_search(struct rw_cli *cli)
     if (c.follows && explains)
         return rw_cli_usage(cli, "--explain does not go with --follow");
     rw_progress_start(&c.progress, cli, "records", 0);
-    int exit_code = choose_server(&c);
+    int exit_code = rw_search_request_aim(&c.request, cli);
     if (!exit_code)
         exit_code = add_query(&c);
     if (!exit_code) {

@@ -3,13 +3,36 @@
 
 #include <stdlib.h>
 #include "broker/config/config.h"
-#include "cli/command.h"
+#include "cli/connect.h"
 #include "log/checkpoint.h"
 #include "os/dial.h"
 #include "os/os.h"
 #include "tls/token.h"
 
-enum { BODY_MAX = 1 << 30 };
+enum { BODY_MAX = 1 << 30, HTTP_PORT = 9644 };
+
+int rw_search_request_aim(struct rw_search_request *r, struct rw_cli *cli)
+{
+    if (rw_cli_security(cli, &r->security))
+        return RW_EXIT_USAGE;
+    r->call.is_secure = r->security && r->security->tls;
+    const char *brokers = rw_cli_brokers(cli, r->security, NULL);
+    const char *url =
+        rw_cli_string(cli, "url", rw_cli_has(cli, "brokers") ? NULL : getenv("ROLLWAY_URL"));
+    const char *address = url && *url ? url : brokers && *brokers ? brokers : "127.0.0.1";
+    const int64_t timeout_ms = rw_cli_int(cli, "timeout", 0);
+    r->call.port = HTTP_PORT;
+    const char *rest = rw_web_take_address(&r->call, address);
+    if (!rest || (*rest && *rest != ',' && strcmp(rest, "/") != 0))
+        return rw_cli_usage(cli, "\"%s\" is not HOST:PORT or http://HOST:PORT", address);
+    if (address != url)
+        r->call.port = HTTP_PORT;
+    r->token = getenv("ROLLWAY_HTTP_TOKEN");
+    r->connect_timeout_us = rw_cli_int(cli, "connect-timeout", 5000) * 1000;
+    r->call.deadline_us =
+        timeout_ms > 0 ? rw_mono_us(rw_os_env()->clock) + timeout_ms * 1000 : INT64_MAX;
+    return RW_EXIT_OK;
+}
 
 static void add_token(struct rw_buf *headers, const char *token)
 {
@@ -67,7 +90,9 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
     rw_buf_clear(&c->headers);
     rw_buf_deinit(&c->answer.body);
     c->answer = (struct rw_web_answer){0};
-    c->path = "/api/v1/search";
+    c->path = r->path ? r->path : "/api/v1/search";
+    if (r->tenant)
+        rw_buf_printf(&c->headers, "X-Scope-OrgID: %s\r\n", r->tenant);
     c->body_max = BODY_MAX;
     ret_err->code = RW_OK;
     int rc = rw_web_dial(c, rw_os_env(), &dialer, s ? s->tls : NULL, s ? &s->settings : NULL,

@@ -28,6 +28,9 @@ struct rw_template_function {
 extern const struct rw_template_function rw_template_texts[], rw_template_numbers[],
     rw_template_times[];
 
+/* Only in the templates of alerts. */
+extern const struct rw_template_function rw_template_alerts[];
+
 /* As in __timestamp__.Hour. The time is their last argument. */
 extern const struct rw_template_function rw_template_time_methods[];
 
@@ -38,6 +41,8 @@ static inline void rw_template_fail(struct rw_template_call *c, const char *deta
     c->pipeline->template_failed = true;
 }
 
+/* With `skips` it calls no function. Failures are in the pipeline. */
+struct rw_str rw_template_interpret(struct rw_logql_pipeline *p, struct rw_str source, bool skips);
 void rw_template_printf(struct rw_template_call *c);
 bool rw_template_is_true(struct rw_str value, bool is_typed);
 /* The members of a JSON object, the elements of an array; -1: it is neither. */

@@ -5,6 +5,7 @@
 #include <math.h>
 #include "base/assert.h"
 #include "base/unquote.h"
+#include "logql/labels.h"
 #include "logql/template/functions.h"
 #include "line/text.h"
 
@@ -126,9 +127,10 @@ static struct value evaluate_operand(struct interpreter *t);
 static const struct rw_template_function *take_function(struct interpreter *t)
 {
     static const struct rw_template_function *const tables[] = {
-        rw_template_texts, rw_template_numbers, rw_template_times};
+        rw_template_texts, rw_template_numbers, rw_template_times, rw_template_alerts};
+    const size_t n_tables = RW_COUNT(tables) - (t->pipeline->alert.n == 0);
     t->at += strspn(t->at, BLANKS);
-    for (size_t i = 0; i < RW_COUNT(tables) && rw_text_is_word(*t->at); i++)
+    for (size_t i = 0; i < n_tables && rw_text_is_word(*t->at); i++)
         for (const struct rw_template_function *f = tables[i]; f->name; f++)
             if (*t->at == f->name[0] && take_token(t, f->name))
                 return f;
@@ -388,6 +390,25 @@ static void print_text(struct interpreter *t, struct rw_str text)
         rw_logql_put_text(&t->out, text);
 }
 
+/* An alert's $labels, as Go prints a map. */
+static void print_value(struct interpreter *t, struct value value)
+{
+    if (!t->pipeline->alert.n || !value.is_typed || !rw_text_begins(value.text, "{")) {
+        print_text(t, value.text);
+        return;
+    }
+    struct rw_json_scan scan = rw_logql_scan_labels(value.text);
+    print_text(t, RW_STR_LIT("map["));
+    bool is_first = true;
+    for (struct rw_json_value k, v; rw_json_next_member(&scan, &k, &v) == RW_OK; is_first = false) {
+        print_text(t, is_first ? EMPTY : RW_STR_LIT(" "));
+        print_text(t, rw_logql_json_text(t->pipeline, &k));
+        print_text(t, RW_STR_LIT(":"));
+        print_text(t, rw_logql_json_text(t->pipeline, &v));
+    }
+    print_text(t, RW_STR_LIT("]"));
+}
+
 /* What is between "{{" and "}}". */
 static void perform_action(struct interpreter *t)
 {
@@ -412,7 +433,7 @@ static void perform_action(struct interpreter *t)
         struct value value = evaluate_chain(t);
         v->value = t->skips ? v->value : value;
     } else {
-        print_text(t, evaluate_chain(t).text);
+        print_value(t, evaluate_chain(t));
     }
 }
 
@@ -453,9 +474,9 @@ static enum ending perform_block(struct interpreter *t, bool taken, struct value
     return ending;
 }
 
-static struct rw_str interpret(struct rw_logql_pipeline *p, struct rw_str source, bool skips)
+struct rw_str rw_template_interpret(struct rw_logql_pipeline *p, struct rw_str source, bool skips)
 {
-    const struct value labels = string_of((struct rw_str){all_labels, 0});
+    const struct value labels = string_of(p->alert.n ? p->alert : (struct rw_str){all_labels, 0});
     struct interpreter t = {.pipeline = p,
                             .at = source.p,
                             .end = source.p + source.n,
@@ -471,7 +492,7 @@ static struct rw_str interpret(struct rw_logql_pipeline *p, struct rw_str source
 struct rw_str rw_logql_format(struct rw_logql_pipeline *p, struct rw_str source)
 {
     p->template_failed = false;
-    const struct rw_str text = interpret(p, source, false);
+    const struct rw_str text = rw_template_interpret(p, source, false);
     return p->template_failed ? RW_STR_NULL : text;
 }
 
@@ -481,7 +502,7 @@ const char *rw_logql_template_problem(struct rw_str source)
     if (!p)
         return "out of memory";
     p->line = RW_STR_LIT("");
-    interpret(p, source, true);
+    rw_template_interpret(p, source, true);
     const char *problem = p->failure;
     rw_logql_pipeline_free(p);
     return problem;

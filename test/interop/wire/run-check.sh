@@ -36,7 +36,7 @@ mkdir "$tmp/classes"
 javac -d "$tmp/classes" -cp "$classpath" "$here/WireCheck.java"
 java=(java -cp "$classpath" WireCheck)
 
-own='^cold_state |^(share_state|cold_objects|find_group|recent_traffic|search_share|share_exchange|share_task)_' # Kafka has no classes for these
+own='^cold_state |^(alert|share_state|cold_objects|find_group|recent_traffic|search_share|share_exchange|share_task)_' # Kafka has no classes for these
 "$c" list | grep -Ev "$own" >"$tmp/list"
 if [ "$golden" ]; then
     "${java[@]}" generate 1 3 2 <"$tmp/list" >"$tmp/golden"

@@ -1,10 +1,12 @@
 # shellcheck shell=bash
-broker
-rule=$(block 'apiVersion: 1' | /usr/bin/python3 -c 'import sys, yaml
-print(yaml.safe_load(sys.stdin)["groups"][0]["rules"][0]["data"][0]["model"]["expr"])')
-block FromAlert | grep -qF "'query=$rule'" || fail "the rule has another query than the request"
-series() { curl -fsG http://localhost:9644/loki/api/v1/query -d "time=$1" --data-urlencode "query=$rule" | jq '.data.result | length'; }
-same 0 "$(series "$(date +%s%N)")"
-before absent_over_time
-same 1 "$(series "$(date +%s%N)")"
-same 0 "$(series "$(date -d '6 minutes' +%s%N)")"
+needs prometheus-alertmanager
+echo '{route: {receiver: nobody}, receivers: [{name: nobody}]}' >/tmp/alertmanager.yml
+background prometheus-alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/tmp/alertmanager \
+    --web.listen-address=localhost:9093 --cluster.listen-address=
+eventually curl -sf localhost:9093/-/ready
+broker --set "$(block alertmanager.urls)"
+block ManyErrors >shop.yaml
+run 'alert try'
+shows 'ManyErrors service="shop" severity="page": firing'
+before 'alert show'
+eventually sh -c 'curl -sf localhost:9093/api/v2/alerts | grep "shop has logged 3 errors" | grep "payment 2 failed"'

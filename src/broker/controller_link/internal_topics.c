@@ -6,8 +6,10 @@
  */
 #include <stdlib.h>
 #include "base/assert.h"
-#include "broker/api/api.h"
 #include "broker/config/by_name.h"
+#include "broker/controller_link/creation.h"
+#include "broker/metadata/view.h"
+#include "meta/alerts.h"
 
 struct setting {
     const char *name, *value;
@@ -15,7 +17,7 @@ struct setting {
 };
 
 static const struct internal {
-    const char *name, *partitions, *replicas;
+    const char *name, *partitions, *replicas; /* the last two are keys; NULL: one partition */
     struct setting settings[5];
 } internals[] = {
     {"__consumer_offsets",
@@ -39,6 +41,13 @@ static const struct internal {
       {"compression.type", "producer", NULL},
       {"segment.bytes", NULL, "share.coordinator.state.topic.segment.bytes"},
       {"min.insync.replicas", NULL, "share.coordinator.state.topic.min.isr"}}},
+    {RW_ALERTS_TOPIC,
+     NULL,
+     "offsets.topic.replication.factor",
+     {{"cleanup.policy", "compact", NULL},
+      {"compression.type", "producer", NULL},
+      {"segment.bytes", "8388608", NULL},
+      {"unclean.leader.election.enable", "false", NULL}}},
 };
 
 static bool is_given(const struct rw_create_topics_request_topic *t, const char *name)
@@ -63,8 +72,8 @@ static int16_t replicas_of(const struct rw_shard *shard, const struct internal *
     return (int16_t)strtol(text, NULL, 10);
 }
 
-bool rw_api_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
-                           struct rw_create_topics_request_topic *t)
+bool rw_creation_of_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
+                                   struct rw_create_topics_request_topic *t)
 {
     const struct rw_config *c = shard->config;
     const struct internal *in = NULL;
@@ -81,7 +90,8 @@ bool rw_api_internal_topic(const struct rw_shard *shard, struct rw_arena *arena,
         configs[i] = t->configs[i];
     t->configs = configs;
     if (t->num_partitions == -1 && t->n_assignments == 0)
-        t->num_partitions = (int32_t)strtol(rw_config_text(c, in->partitions), NULL, 10);
+        t->num_partitions =
+            in->partitions ? (int32_t)strtol(rw_config_text(c, in->partitions), NULL, 10) : 1;
     if (t->replication_factor == -1 && t->n_assignments == 0)
         t->replication_factor = replicas_of(shard, in);
     for (size_t i = 0; i < RW_COUNT(in->settings) && in->settings[i].name; i++) {

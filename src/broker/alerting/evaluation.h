@@ -1,0 +1,32 @@
+/* One rule at one time: its searches, its findings, and the lines of those that begin to fire. */
+#pragma once
+
+#include "alert/findings.h"
+#include "auth/principal.h"
+#include "broker/shard.h"
+
+struct rw_evaluation;
+
+struct rw_evaluation_result {
+    struct rw_err err;
+    struct rw_findings found;
+    int64_t window_ms;
+    uint64_t held_back;
+};
+
+/* All of it is copied. */
+struct rw_evaluation_args {
+    struct rw_rule_place place;
+    const struct rw_principal *who;
+    int64_t at_ms; /* before the group's query_offset */
+    void *arg;
+    bool (*wants_lines)(void *arg, struct rw_str labels);
+    /* Always later. The evaluation ends when it returns. */
+    void (*done)(void *arg, const struct rw_evaluation_result *result);
+};
+
+/* On the front shard. NULL: no memory. */
+struct rw_evaluation *rw_evaluation_begin(struct rw_shard *s,
+                                          const struct rw_evaluation_args *args);
+/* No callback follows. Not from inside one. */
+void rw_evaluation_cancel(struct rw_evaluation *e);

@@ -1,0 +1,37 @@
+/* What the commands of `rollway alert` share. A function that returns an exit code has told what
+ * went wrong. */
+#pragma once
+
+#include "alert/rules.h"
+#include "cli/command.h"
+#include "cli/search/request.h"
+
+/* clang-format off */
+#define RW_OPTIONS_OF_RULER                                                                        \
+    {"tenant", 0, RW_OPT_STRING, "NAME", "the tenant whose rules these are (X-Scope-OrgID)", NULL},\
+    {"url", 0, RW_OPT_STRING, "URL",                                                               \
+     "the broker's HTTP address (default $ROLLWAY_URL, or port 9644 of the first broker)", NULL}
+/* clang-format on */
+
+/* ---- files.c ---- */
+
+/* Reads and checks a file; "-" is standard input. A group that names no namespace gets that of the
+ * file's name. */
+int rw_alert_read_file(struct rw_cli *cli, const char *path, struct rw_arena *arena,
+                       struct rw_rule_file *ret_file);
+
+/* ---- ruler.c ---- */
+
+struct rw_ruler_client {
+    struct rw_cli *cli;
+    struct rw_arena arena;
+    struct rw_search_request request; /* its call has the body, and then the answer */
+    struct rw_buf path;
+};
+
+/* Runs `work` with a client, and returns its exit code. */
+int rw_alert_with_ruler(struct rw_cli *cli, int (*work)(struct rw_ruler_client *c));
+/* Sets the path of a namespace, or of a group in it if that is not NULL. */
+void rw_alert_aim_at(struct rw_ruler_client *c, const char *space, const char *group);
+/* Sends a request for c->path. A status above 299 is a failure. */
+int rw_alert_ask(struct rw_ruler_client *c, const char *method);

@@ -1,0 +1,75 @@
+/* One request to a broker's HTTP port. Any broker passes it on to the one that has the rules. */
+#include "base/json_scan.h"
+#include "base/url.h"
+#include "cli/alert/alert.h"
+#include "client/security.h"
+#include "line/json.h"
+#include "line/text.h"
+
+int rw_alert_with_ruler(struct rw_cli *cli, int (*work)(struct rw_ruler_client *c))
+{
+    struct rw_ruler_client c = {.cli = cli};
+    c.request.tenant = rw_cli_string(cli, "tenant", NULL);
+    c.request.call.content_type = "application/yaml";
+    const char *problem = c.request.tenant ? rw_rules_name_problem(rw_str(c.request.tenant)) : NULL;
+    if (problem)
+        return rw_cli_usage(cli, "the tenant %s", problem);
+    rw_arena_init(&c.arena, 0);
+    int status = rw_search_request_aim(&c.request, cli);
+    status = status ? status : work(&c);
+    rw_client_security_free(c.request.security);
+    rw_web_call_deinit(&c.request.call);
+    rw_buf_deinit(&c.path);
+    rw_arena_deinit(&c.arena);
+    return status;
+}
+
+void rw_alert_aim_at(struct rw_ruler_client *c, const char *space, const char *group)
+{
+    rw_buf_clear(&c->path);
+    rw_buf_add_str(&c->path, "/loki/api/v1/rules/");
+    rw_url_put_escaped(&c->path, rw_str(space));
+    if (!group)
+        return;
+    rw_buf_add_u8(&c->path, '/');
+    rw_url_put_escaped(&c->path, rw_str(group));
+}
+
+static int report_refusal(struct rw_ruler_client *c)
+{
+    const int status = c->request.call.answer.status;
+    struct rw_str why = rw_text_without_line_end(rw_str(rw_buf_cstr(&c->request.call.answer.body)));
+    struct rw_json_scan scan = rw_json_scan(why, NULL);
+    struct rw_json_value whole;
+    struct rw_line_value error;
+    const bool is_ours = rw_json_next(&scan, &whole) == RW_OK && whole.kind == RW_JSON_OBJECT &&
+                         rw_line_json_member(whole.text, RW_STR_LIT("error"), &c->arena, &error);
+    const int exit_code = status == 401 || status == 403 ? RW_EXIT_AUTH
+                          : status == 404 && is_ours     ? RW_EXIT_NOT_FOUND
+                          : status == 503                ? RW_EXIT_UNREACHABLE
+                                                         : RW_EXIT_FAILED;
+    const char *hint = status == 401 ? "set ROLLWAY_HTTP_TOKEN, or log in by --command-config"
+                       : status == 404 && !is_ours ? "that broker's release has no alert rules"
+                                                   : NULL;
+    why = is_ours ? error.text : why;
+    return rw_cli_fail(c->cli, exit_code, hint, "%.*s (HTTP %d)", why.n < 900 ? why.n : 900, why.p,
+                       status);
+}
+
+int rw_alert_ask(struct rw_ruler_client *c, const char *method)
+{
+    struct rw_err err;
+    c->request.call.method = method;
+    c->request.path = rw_buf_cstr(&c->path);
+    if (c->path.failed)
+        return rw_cli_out_of_memory(c->cli);
+    const int rc = rw_search_request_send(&c->request, &err);
+    if (rw_cli_interrupted())
+        return RW_EXIT_INTERRUPTED;
+    if (rc)
+        return rw_cli_fail(c->cli, rw_cli_exit_of(rc),
+                           "rules go to the broker's HTTP port (rollway.http.listen): name it "
+                           "with --url",
+                           "%s", err.text);
+    return c->request.call.answer.status / 100 == 2 ? RW_EXIT_OK : report_refusal(c);
+}

@@ -1,0 +1,182 @@
+#!/usr/bin/python3
+"""Alert rules on three secured nodes: through kills of the one that evaluates them, and a restore.
+With ROLLWAY_OLD, also beside a release without them."""
+
+import os
+import random
+import time
+from datetime import datetime
+
+from kit import SPREAD, Cluster, Skip, main, note, options, same, scenario, step, until, write_file
+from kit.alerts import RULES, Alertmanager, Hook, becomes, group, put, rules
+from kit.health import is_healthy, is_reported
+from kit.run import arguments, parse
+from kit.secured import basic
+from kit.web import refused
+
+TOPIC = "__rollway_alerts"
+ADMIN = basic("admin")
+STEADY = {"alert": "Steady", "expr": 'sum(count_over_time({topic="logs"} |= "steady" [1h])) > 0'}
+BRIEF = {"alert": "Brief", "expr": "boom _time:2s | count by round"}
+OPEN = {"rollway_http_search": "local", "rollway_http_ingest": "local"}
+
+
+def secured(**keys):
+    options.secured = True
+    c = Cluster(voters=3, **OPEN, **keys)
+    c.create("logs", SPREAD)
+    return c
+
+
+def send(node, line):
+    """Until it is stored well within BRIEF's window. Returns when that write began."""
+
+    def is_stored_soon():
+        began = time.time()
+        is_stored = node.call("/api/v1/ingest", line, ADMIN, topic="logs")[0] == 204
+        return is_stored and time.time() < began + 0.8 and began
+
+    return until(is_stored_soon, "no write")
+
+
+def ruler_of(c):
+    return c[c.settled(TOPIC)[0].leader]
+
+
+def has_ended(alert):
+    return datetime.fromisoformat(alert["endsAt"]).timestamp() < alert["time"] + 120
+
+
+def note_delays(manager, written):
+    told = [manager.people.alerts("firing", round=str(n)) for n in range(len(written))]
+    for first, kind in enumerate(("without", "with")):
+        all_of_them = sorted(a[0]["time"] - at for a, at in list(zip(told, written))[first::2] if a)
+        note(f"seconds from a line to Alertmanager's own message, {kind} a kill: "
+             + " ".join(f"{delay:.2f}" for delay in all_of_them))
+
+
+@scenario("kills of the evaluating node lose no alert and resolve none falsely")
+def _():
+    manager, tap = Alertmanager(), Hook()
+    c = secured(rollway_alerts_alertmanager_urls=f"{manager.url},{tap.url}")
+    send(c[1], "steady")
+    put(c[2], group("g", STEADY, BRIEF, {**STEADY, "alert": "Patient", "for": "1h"}), headers=ADMIN)
+    began = manager.has(alertname="Steady")["startsAt"]
+    since = becomes(c[3], "Patient", ADMIN, state="pending")["alerts"][0]["activeAt"]
+    written = []
+    for number in range(2 * options.kills):
+        c.settled("logs")
+        ruler = ruler_of(c)
+        time.sleep(random.random())  # anywhere between two evaluations
+        written.append(send(c[ruler.id % 3 + 1], f"boom round={number}"))
+        if number % 2:
+            step(f"{ruler} is killed")
+            ruler.kill()
+        tap.hears(round=str(number))
+        if number % 2:
+            ruler.start()
+            c.formed()
+    until(lambda: all(map(has_ended, (tap.alerts(round=str(n))[-1] for n in range(len(written))))),
+          "an alert does not end")
+    note_delays(manager, written)
+    for alert in tap.alerts(alertname="Steady"):
+        assert not has_ended(alert), alert
+        same(began, alert["startsAt"])
+    same([], manager.people.alerts("resolved", alertname="Steady"))
+    for node in c.brokers:
+        same(since, becomes(node, "Patient", ADMIN, health="ok")["alerts"][0]["activeAt"])
+    for node in c.brokers:
+        node.stop()
+
+
+@scenario("a partition without a leader makes the rule fail, and its alert stays")
+def _():
+    hook = Hook()
+    c = Cluster(**OPEN, rollway_alerts_webhook_urls=hook.url)
+    put(c[1], group("g", STEADY))
+    ruler = ruler_of(c)
+    other = c[ruler.id % 3 + 1]
+    c.create("logs", [[other.id]], min_insync_replicas=1)
+    send(ruler, "steady")
+    hook.hears("firing", alertname="Steady")
+    other.kill()
+    same("firing", becomes(ruler, "Steady", health="err", lastError="logs")["state"])
+    is_reported(c, ruler, "alert_rules_fail")
+    hook.hears("firing", alertname="RollwayRuleFails")
+    other.start()
+    hook.hears("resolved", alertname="RollwayRuleFails")
+    same([], hook.alerts("resolved", alertname="Steady"))
+    is_healthy(c)
+
+
+@scenario("a restore into a new cluster brings the rules back, with their author")
+def _():
+    hook = Hook()
+    c = secured(rollway_alerts_webhook_urls=hook.url)
+    send(c[1], "steady")
+    for name in "kept", "deleted":
+        put(c[1], group(name, {**STEADY, "alert": name}), headers={**ADMIN, "X-Scope-OrgID": "a"})
+    c.rollway("alert", "delete", "tests", "deleted", "--tenant", "a", "--yes",
+              env={"ROLLWAY_COMMAND_CONFIG": plain_login()})
+    hook.hears("firing", alertname="kept")
+    key = "--passphrase-file", write_file("backup.key", "open sesame\n")
+    c.rollway("cluster", "backup", *key, "backup")
+    c.kill()
+    for node in c.nodes:
+        node.wipe()
+    hook.posts.clear()
+    c.start()
+    same({}, rules(c[1], ADMIN))
+    for _ in range(2):
+        c.rollway("cluster", "restore", *key, "backup", "--yes")
+    (restored,) = c[3].json("/prometheus/api/v1/rules", None, ADMIN)["data"]["groups"]
+    same(("kept", "admin", "a"), (restored["name"], restored["author"], restored["tenant"]))
+    hook.hears("firing", alertname="kept")
+
+
+def plain_login():
+    """The HTTP port of these nodes has no TLS."""
+    return write_file("plain.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+                      "sasl.username=admin\nsasl.password=admin-secret\n")
+
+
+@scenario("beside an older release, rules are refused at first, and later missed aloud")
+def _():
+    if not os.environ.get("ROLLWAY_OLD"):
+        raise Skip("ROLLWAY_OLD names no program")
+
+    def start_old(node):
+        new, options.program = options.program, os.environ["ROLLWAY_OLD"]
+        node.start()
+        options.program = new
+
+    hook = Hook()
+    c = Cluster(start=False, voters=3, **OPEN)
+    start_old(c[3])
+    for node in c[1], c[2]:
+        node.keys["rollway.alerts.webhook.urls"] = hook.url
+        node.start()
+    c.formed()
+    refused(503, "broker 3 has a release without", c[1].call(RULES + "/n", group("g", STEADY)))
+    c[3].stop()
+    c[3].start()
+    until(lambda: c[1].call(RULES + "/n", group("g", STEADY))[0] == 202, "rules are refused")
+    c.create("logs", SPREAD)
+    c[3].stop()
+    start_old(c[3])
+    c.lead(TOPIC, {0: 1})
+    c.lead("logs", {0: 3, 1: 3, 2: 3})
+    send(c[1], "steady")
+    same("steady", hook.hears("firing")["annotations"]["lines"])
+    c.lead(TOPIC, {0: 3})
+    is_reported(c, c[2], "alert_rules_fail")
+    refused(503, "no rule is evaluated", c[2].call("/prometheus/api/v1/alerts"))
+    c.lead(TOPIC, {0: 2})
+    becomes(c[1], "Steady", health="ok", state="firing")
+    same([], hook.alerts("resolved"))
+
+
+parser = arguments()
+parser.add_argument("--kills", type=int, default=2)
+parse("program", parser=parser)
+main()

@@ -1,0 +1,3 @@
+foreach name : ['watch', 'templates']
+  test('alert/' + name, executable('test_alert_' + name, 'test_' + name + '.c', dependencies: [alert, dep_cmocka]))
+endforeach
