@@ -13,5 +13,7 @@ export default defineConfig({
       },
     },
   },
-  server: { proxy: { "^/(api/v1|rollway.v1|loki|prometheus)": { target: "http://127.0.0.1:9644" } } },
+  server: {
+    proxy: { "^/(api/v1|rollway.v1|loki|prometheus)": { target: "http://127.0.0.1:9644" } },
+  },
 });

@@ -24,7 +24,7 @@ export const suite = new Suite(
 );
 const { test } = suite;
 
-test("alerts: a search becomes a rule, fires, leads back to its lines, and is deleted", async (page) => {
+test("alerts: a search becomes a rule, fires, leads to its lines, is deleted", async (page) => {
   await page.goto(`${broker.url}?page=alerts`);
   await page.getByText("No rule is here.").waitFor();
   await broker.send("logs", [`declined ${MARKUP}`, "refused", "accepted"]);

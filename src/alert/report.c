@@ -158,8 +158,8 @@ static void put_rule(struct rw_json *j, const struct rw_rule *rule, const struct
     rw_json_cstr(j, "lastError", error ? error : "");
     put_time(j, "lastEvaluation", w->ended_ms);
     rw_json_double(j, "evaluationTime", (double)w->took_ms / 1000);
-    if (w->held_back)
-        rw_json_cstr(j, "warning", "an open transaction holds records back from its search");
+    if (w->warning)
+        rw_json_cstr(j, "warning", w->warning);
     if (!rule->is_recording) {
         rw_json_double(j, "duration", (double)rule->for_ms / 1000);
         rw_json_double(j, "keepFiringFor", (double)rule->keep_firing_ms / 1000);

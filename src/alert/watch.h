@@ -47,7 +47,7 @@ struct rw_rule_watch {
     /* Of the last evaluation at this broker. */
     int64_t ended_ms, took_ms;
     struct rw_err err;
-    uint64_t held_back; /* records behind an open transaction */
+    const char *warning; /* static; may be NULL */
 };
 
 void rw_rule_watch_deinit(struct rw_rule_watch *w);

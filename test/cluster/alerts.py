@@ -4,16 +4,18 @@ With ROLLWAY_OLD, also beside a release without them."""
 
 import os
 import random
+import subprocess
 import time
 from datetime import datetime
 
-from kit import SPREAD, Cluster, Skip, main, note, options, same, scenario, step, until, write_file
+from kit import SPREAD, Cluster, main, note, options, same, scenario, step, until, write_file
 from kit.alerts import RULES, Alertmanager, Hook, becomes, group, put, rules
 from kit.health import is_healthy, is_reported
 from kit.run import arguments, parse
 from kit.secured import basic
 from kit.web import refused
 
+OLD = os.environ.get("ROLLWAY_OLD")
 TOPIC = "__rollway_alerts"
 ADMIN = basic("admin")
 STEADY = {"alert": "Steady", "expr": 'sum(count_over_time({topic="logs"} |= "steady" [1h])) > 0'}
@@ -94,6 +96,8 @@ def _():
     hook = Hook()
     c = Cluster(**OPEN, rollway_alerts_webhook_urls=hook.url)
     put(c[1], group("g", STEADY))
+    refused(503, "no broker", c.controller.call("/api/v1/alerts/try", group("g", STEADY)))
+    refused(503, "no broker", c.controller.call(RULES))
     ruler = ruler_of(c)
     other = c[ruler.id % 3 + 1]
     c.create("logs", [[other.id]], min_insync_replicas=1)
@@ -140,13 +144,9 @@ def plain_login():
                       "sasl.username=admin\nsasl.password=admin-secret\n")
 
 
-@scenario("beside an older release, rules are refused at first, and later missed aloud")
-def _():
-    if not os.environ.get("ROLLWAY_OLD"):
-        raise Skip("ROLLWAY_OLD names no program")
-
+def beside_an_older_release():
     def start_old(node):
-        new, options.program = options.program, os.environ["ROLLWAY_OLD"]
+        new, options.program = options.program, OLD
         node.start()
         options.program = new
 
@@ -175,6 +175,9 @@ def _():
     becomes(c[1], "Steady", health="ok", state="firing")
     same([], hook.alerts("resolved"))
 
+
+if OLD and "alert load" not in subprocess.check_output([OLD, "--help"], text=True):
+    scenario("beside an older release, rules are refused, or missed aloud")(beside_an_older_release)
 
 parser = arguments()
 parser.add_argument("--kills", type=int, default=2)

@@ -41,7 +41,8 @@ groups:
         annotations:
           summary: "{{ $labels.job | toUpper }}: {{ $value | humanizePercentage }} of {{ $labels }}"
       - alert: Slow
-        expr: max_over_time({env="production"} | logfmt | unwrap took | __error__="" [1h]) by (path) > 9
+        expr: >
+          max_over_time({env="production"} | logfmt | unwrap took | __error__="" [1h]) by (path) > 9
       - record: web:lines:rate1m
         expr: sum(rate({env="production"}[1m]))
 """
@@ -170,7 +171,7 @@ def _():
         "    expr: vector(2)\n": "line 6: expr is there twice",
         "    labels: {a.b: c}\n": "line 6: a.b is no name",
         "    labels:\n      a: {{ $value }}\n": "line 7: a key is no text",
-        "    annotations: {a: '{{ $lables.x }}'}\n": "line 4: rule A: the template of a: a $variable",
+        "    annotations: {a: '{{ $lables.x }}'}\n": "line 4: rule A: the template of a",
         "\tfor: 5m\n": "line 6",
         "- name: g\n": "g is the name of two groups",
         "    labels: " + "[" * 100000: "nested too deeply",
@@ -189,12 +190,14 @@ def _():
 def _():
     b, hook = with_webhook()
     awkward = 'a" OR * | {{ x }} \\'
-    query = 'level:error _time:1h | extract "code <code>;" | count by http.app, code | filter count:>1'
+    query = 'level:error _time:1h | extract "code <code>;"'
+    query += " | count by http.app, code | filter count:>1"
     line = json.dumps({"level": "error", "http": {"app": awkward}, "msg": "code 7;" + "ü" * 400})
     b.send("logs", "\n".join([line, line, '{"level":"error","msg":"code 8;"}']))
     put(b, group("g", {"alert": "Codes", "expr": query, "annotations": {"n": "{{ $value }}"}},
                  {"alert": "Silence", "expr": "heartbeat _time:1h | count | filter count:<1"},
-                 {"alert": "Quiet", "expr": "unheard _time:1h"}))
+                 {"alert": "Quiet", "expr": "topic:lgos _time:1h"}))
+    becomes(b, "Quiet", warning="searched nothing")
     alert = hook.hears("firing", alertname="Codes")
     same({"alertname": "Codes", "code": "7", "http_app": awkward}, alert["labels"])
     lines = alert["annotations"]["lines"].split("\n")
@@ -207,7 +210,8 @@ def _():
     b.send("logs", "heartbeat")
     hook.hears("resolved", alertname="Silence")
     post = hook.posts[-1]
-    same(("/secret?token=hush", "application/json"), (post["path"], post["headers"]["Content-Type"]))
+    same("/secret?token=hush", post["path"])
+    same("application/json", post["headers"]["Content-Type"])
     same(("4", "resolved", {"alertname": "Silence"}),
          tuple(post["body"][key] for key in ("version", "status", "groupLabels")))
     same((1, 2, 0), tuple(len(hook.alerts(alertname=n)) for n in ("Codes", "Silence", "Quiet")))
@@ -278,7 +282,8 @@ def _():
     assert "alert_rules_fail" in b.try_rollway("cluster", "health").stdout
     failure = tap.hears(alertname="RollwayRuleFails", rule_name="Errors", team="x")
     assert "the limit is 1" in failure["annotations"]["summary"]
-    ends = [datetime.fromisoformat(a["endsAt"]).timestamp() - a["time"] for a in tap.alerts(app="a")]
+    ends = [datetime.fromisoformat(a["endsAt"]).timestamp() - a["time"]
+            for a in tap.alerts(app="a")]
     assert len(ends) > 1 and min(ends) > 120, ends
     put(b, group("g", {**ERRORS, "labels": {"team": "x"}}))
     tap.hears(app="b")
@@ -317,7 +322,7 @@ def _():
     for minute in 10, 11, 12, 13, 40:
         push(b, {"app": "a"}, f"level=error minute={minute}", at=noon + minute * 60 + 1)
     own = {"alert": "Own", "expr": "level:error _time:1m | count by app", "for": "2m"}
-    logql = {"alert": "LogQL", "keep_firing_for": "5m",
+    logql = {"alert": "LogQL", "keep_firing_for": "5m", "annotations": {"u": "http://g/?a&step=x&b"},
              "expr": 'label_replace(count_over_time({app="a"}[1m]), "b", "$1", "app", "(.*)")'}
     file = write_file("r.yml", group("g", own, logql, interval="1m"))
 
@@ -356,7 +361,6 @@ def _():
     refused(403, "another user", b.call(RULES + "/n", None, bob, "DELETE"))
     with b.log_in("bob") as c:
         same("INVALID_TOPIC_EXCEPTION", c.produce(TOPIC, 0, ["forged"])[0])
-        same(0, c.ask("AlertRules", 0, action=0, user="ann")["status"])
     b.allow(f"allow bob read topic {TOPIC}")
     same(["Errors"], list(rules(b, bob)))
     assert re.search(r"SetAlertRules.*ann|ann.*SetAlertRules", b.log())

@@ -59,7 +59,8 @@ class Hook:
         bodies = [(p["body"], p["time"]) for p in self.posts[:] if p["status"] == 200]
         return [{**alert, "time": at} for body, at in bodies
                 for alert in (body if isinstance(body, list) else body["alerts"])
-                if labels.items() <= alert["labels"].items() and status in ("", alert.get("status"))]
+                if labels.items() <= alert["labels"].items()
+                and status in ("", alert.get("status"))]
 
     def hears(self, status: str = "", **labels: str) -> dict[str, Any]:
         """Waits for such an alert, and returns the first."""

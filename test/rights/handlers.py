@@ -34,6 +34,7 @@ NEEDS = {
     "AddOffsetsToTxn": "write X, read G",
     "TxnOffsetCommit": "write X, read G, read T",
     "WriteTxnMarkers": "alter C",
+    "AlertRules": "cluster-action C",
     "DescribeTransactions": "describe X",
     "CreateTopics": "create T",
     **each("DeleteRecords DeleteTopics", "delete T"),

@@ -42,6 +42,8 @@ def check_route(b, file, path):
         assert refused == [401, 401, 403] and allowed not in (401, 403), (path, refused, allowed)
     elif file == "ingest/elasticsearch.c":  # fixed answers
         same([401, 401], statuses(b, "/insert/elasticsearch" * (path == "/x") + path)[:2], path)
+    elif file == "alerting/routes.c":  # each user has rules of their own: see test/http/alerts.py
+        same([401, 401], statuses(b, path, "" if path.endswith("/try") else None)[:2], path)
     elif path == "/loki/api/v1/tail":
         same([401, 401], statuses(b, path, query=LOGS)[:2], path)
         assert b"may not read" in tail(b, "bob") and b"zq7secret" in tail(b, "ann")

@@ -169,8 +169,8 @@ function Rules({ groups }: { groups: RuleGroup[] }) {
           idOf={({ id }) => id}
           empty={
             <>
-              No rule is here. Make one from a <Link to={{ page: "search" }}>search</Link>, or with{" "}
-              <code>rollway alert load</code>.
+              No rule is here. Make one from a <Link to={{ page: "search" }}>search</Link>, or
+              with <code>rollway alert load</code>.
             </>
           }
         />

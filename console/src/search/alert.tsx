@@ -19,7 +19,7 @@ export const CreateAlert = ({ query }: { query: string }) =>
     <Scope topic={RULES_TOPIC}>
       <Action label="Create alert" needs="topic:write" run={run}>
         <Field label="Name" name="name" defaultValue={query.trim().slice(0, 60) || "Any line"} />
-        <Lines label="Fires when this finds something" name="expr" defaultValue={ruleQuery(query)} />
+        <Lines label="Fires when this finds lines" name="expr" defaultValue={ruleQuery(query)} />
         <p class="dim">
           It runs every minute with your rights. To wait for more than ten lines, end it with{" "}
           <code>| count | filter count:&gt;10</code>.

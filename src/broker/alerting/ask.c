@@ -143,10 +143,6 @@ static void other_answered(struct rw_node_request *r)
         rw_ruler_refuse(c, repeats ? RW_STATUS_NOT_RULER : 503,
                         "broker %d has the rules, and has not answered: %s", (int)c->passed.broker,
                         rw_code_text(r->code));
-    else if (!out->status)
-        rw_ruler_refuse(c, 503,
-                        "broker %d has the rules, and refuses this one: it lacks ClusterAction",
-                        (int)c->passed.broker);
     else
         rw_ruler_answer(c, out->status, out->body);
 }
@@ -167,7 +163,7 @@ static void find_ruler(struct rw_ruler_call *c)
 {
     struct rw_shard *s = c->front;
     if (rw_cells_stopping(s)) {
-        rw_ruler_refuse(c, 503, "the broker is starting or stopping");
+        rw_ruler_refuse(c, 503, RW_NO_BROKER_NOW);
         return;
     }
     const struct rw_leader leader = rw_cell_leader(s, RW_COORDINATOR_ALERTS, 0);

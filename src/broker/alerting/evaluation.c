@@ -199,7 +199,12 @@ static void take_groups(void *arg, const struct rw_search_group *groups, size_t 
 static void search_ended(void *arg, const struct rw_err *err)
 {
     struct rw_evaluation *e = arg;
-    e->result.held_back += rw_search_progress(e->search)->records_held_back;
+    const struct rw_search_progress *progress = rw_search_progress(e->search);
+    if (!err && progress->records_held_back > 0)
+        e->result.warning = "an open transaction holds records back from its search";
+    else if (!err && progress->partitions == 0)
+        e->result.warning =
+            "it has searched nothing: no topic fits, or has lines that look like logs";
     e->search = NULL;
     if (err)
         e->condition.v.err = *err;

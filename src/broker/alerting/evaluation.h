@@ -11,7 +11,7 @@ struct rw_evaluation_result {
     struct rw_err err;
     struct rw_findings found;
     int64_t window_ms;
-    uint64_t held_back;
+    const char *warning; /* static; why it may have seen too little. May be NULL */
 };
 
 /* All of it is copied. */

@@ -8,6 +8,8 @@
 /* HTTP's "Misdirected Request": nothing was done, and the asking broker tries again. */
 enum { RW_STATUS_NOT_RULER = 421 };
 
+#define RW_NO_BROKER_NOW "this node is no broker, or is starting or stopping"
+
 struct rw_ruler {
     struct rw_shard *shard;
     struct rw_uuid topic_id;

@@ -169,7 +169,7 @@ static void evaluation_ended(void *arg, const struct rw_evaluation_result *resul
     run->w->is_behind = !err && is_behind(run->w, run->at_ms, now_ms, &delay);
     w->took_ms = now_ms - run->began_ms;
     w->window_ms = result->window_ms;
-    w->held_back = result->held_back;
+    w->warning = result->warning;
     note_outcome(run->ruler, w, run->at_ms, run->w->is_behind ? &delay : err);
     end_run(run);
 }

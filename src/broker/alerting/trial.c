@@ -181,6 +181,8 @@ void rw_alerting_try(struct rw_http_call *call)
     rw_param_duration_ms(call, "step", &step_ms, &err);
     if (!err.code && (end_ns < start_ns || start_ns < NS_PER_MS))
         rw_err_set(&err, RW_E_INVAL, "start lies between 1970 and end");
+    if (rw_cells_stopping(call->shard))
+        rw_err_set(&err, RW_E_AGAIN, RW_NO_BROKER_NOW);
     if (!t)
         rw_err_set(&err, RW_E_NOMEM, "out of memory");
     if (!t || err.code) {

@@ -79,7 +79,8 @@ struct rw_str rw_http_param_at(struct rw_http_call *call, const char *name, size
 {
     struct rw_str value = find_param(call->req->query, strlen(call->req->query), name, &index);
     /* Not by Content-Type: curl calls every body a form, log lines too. */
-    if (value.n < 0 && rw_http_conn_of(call)->route->guard == RW_HTTP_SEARCH)
+    const struct rw_http_route *route = rw_http_conn_of(call)->route;
+    if (value.n < 0 && route->guard == RW_HTTP_SEARCH && !(route->methods & RW_HTTP_TAKES_FILES))
         value = find_param((const char *)call->body.p, call->body.n, name, &index);
     return decode(call, value);
 }

@@ -16,7 +16,8 @@ enum rw_http_method {
     RW_HTTP_POST = 2,
     RW_HTTP_PUT = 4,
     RW_HTTP_DELETE = 8,
-    RW_HTTP_TAKES_FILES = 16 /* no method: the route's bodies may have 1 MiB, though it searches */
+    /* No method: though the route searches, its body is no form, and may have 1 MiB. */
+    RW_HTTP_TAKES_FILES = 16
 };
 
 struct rw_http_request {

@@ -118,7 +118,10 @@ static void list_rule(struct rw_ruler_client *c, struct listing *l, struct rw_st
     rw_table_cell(&l->table, "%s", is_known ? state.p : "unknown");
     rw_table_cell(&l->table, "%d", n);
     const struct rw_str problem = error.n ? error : text_of(c, rule, "warning");
-    rw_table_cell_n(&l->table, problem.p, problem.n ? problem.n : -1);
+    struct rw_buf printable = {0};
+    rw_printable(&printable, problem.n ? problem.p : "-");
+    rw_table_cell(&l->table, "%s", rw_buf_cstr(&printable));
+    rw_buf_deinit(&printable);
 }
 
 static int list_rules(struct rw_ruler_client *c)

@@ -48,11 +48,9 @@ static int restore_group(struct rw_cluster_restore *r, const struct rw_alert_rec
     if (!rc && (out->status == 202 || out->status == 409))
         return RW_EXIT_OK;
     const struct rw_str why = rc ? rw_str(rw_code_text(rc))
-                              : out->status
-                                  ? (struct rw_str){(const char *)out->body.p, (int32_t)out->body.n}
-                                  : RW_STR_LIT("that takes ClusterAction on the cluster");
+                                 : (struct rw_str){(const char *)out->body.p, (int32_t)out->body.n};
     return rw_cli_fail(r->cli, RW_EXIT_PARTLY,
-                       "all brokers need a release with alert rules; then run this again",
+                       "that takes ClusterAction on the cluster, and brokers that have alert rules",
                        "the alert rules of %.*s are not restored: %.*s", record->key.group.n,
                        record->key.group.p, why.n, why.p);
 }
