@@ -73,6 +73,7 @@ def _():
     push(b, {"env": "production", "job": "calm"}, "ok")
     done = b.try_rollway("alert", "load", write_file("shop.yaml", LOKI_FILE))
     assert done.returncode == 0 and "recording rules are kept but not" in done.stderr, done
+    until(lambda: sum("lines" in a["annotations"] for a in manager.active()) == 3, manager.active)
     cart = manager.has(job="cart")
     same({"alertname": "HighPercentageError", "job": "cart", "severity": "page", "team": "shop"},
          cart["labels"])
@@ -299,6 +300,9 @@ def _():
                  {"alert": "Brief", "expr": "boom _time:2s"}))
     hook.hears("firing", alertname="Fires")
     since = becomes(b, "Always", state="pending")["alerts"][0]["activeAt"]
+    becomes(b, "Brief", health="ok")
+    for name in "one", "two":  # what has changed is stored between these at the latest
+        put(b, group(name))
 
     def stores_a_line_ahead():
         at = time.time() + 1
@@ -322,7 +326,7 @@ def _():
     for minute in 10, 11, 12, 13, 40:
         push(b, {"app": "a"}, f"level=error minute={minute}", at=noon + minute * 60 + 1)
     own = {"alert": "Own", "expr": "level:error _time:1m | count by app", "for": "2m"}
-    logql = {"alert": "LogQL", "keep_firing_for": "5m", "annotations": {"u": "http://g/?a&step=x&b"},
+    logql = {"alert": "LogQL", "keep_firing_for": "5m", "annotations": {"u": "?a&step=x&b"},
              "expr": 'label_replace(count_over_time({app="a"}[1m]), "b", "$1", "app", "(.*)")'}
     file = write_file("r.yml", group("g", own, logql, interval="1m"))
 

@@ -10,7 +10,9 @@
 #include "line/text.h"
 #include "search/zones.h"
 
-enum { MEMORY_MAX = 128 << 20, LINES = 3, LINES_US = 1000000 };
+enum { MEMORY_MAX = 128 << 20, LINES = 3 };
+/* After the first no further finding is looked up, and after the second none is waited for. */
+enum { LINES_US = 1000000, LINES_US_MAX = 10000000 };
 
 struct rw_evaluation {
     struct rw_shard *shard;
@@ -31,6 +33,7 @@ struct rw_evaluation {
 
     struct rw_evaluation_result result;
     size_t n_looked_up; /* findings */
+    int64_t lines_until_us;
     struct rw_buf lines;
 };
 
@@ -129,6 +132,8 @@ static void look_up_lines(struct rw_evaluation *e)
         struct rw_finding *f = &e->result.found.at[e->n_looked_up];
         struct rw_err err = {0};
         struct rw_buf link = {0};
+        if (e->n_searched == 0 && rw_shard_now_us(e->shard) > e->lines_until_us)
+            break;
         if (e->n_searched == 0 && !e->args.wants_lines(e->args.arg, f->labels))
             continue;
         if (!f->link.p) {
@@ -175,7 +180,8 @@ static void findings_made(struct rw_job *job)
     }
     e->n_searched = 0;
     e->time_limit.fire = lines_are_late;
-    rw_timer_start_in(e->shard->loop, &e->time_limit, LINES_US);
+    e->lines_until_us = rw_shard_now_us(e->shard) + LINES_US;
+    rw_timer_start_in(e->shard->loop, &e->time_limit, LINES_US_MAX);
     look_up_lines(e);
 }
 
