@@ -126,9 +126,10 @@ static void read_list(struct reader *r, struct rw_yaml *list, int depth)
 
 static void read_text(struct reader *r, struct rw_yaml *node)
 {
-    static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
+    static const char *const nulls[] = {"~", "null", "Null", "NULL", NULL};
     const struct rw_slice bytes = {r->event.data.scalar.value, r->event.data.scalar.length};
-    if (r->event.data.scalar.plain_implicit && rw_text_is_one_of(rw_text_of(bytes), nulls))
+    if (r->event.data.scalar.plain_implicit &&
+        (bytes.n == 0 || rw_text_is_one_of(rw_text_of(bytes), nulls)))
         return;
     char *copy = allocate(r, bytes.n + 1);
     if (memchr(bytes.p, 0, bytes.n))

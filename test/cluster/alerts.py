@@ -68,6 +68,8 @@ def _():
     written = []
     for number in range(2 * options.kills):
         c.settled("logs")
+        if number % 4 == 3:  # so that the quorum loses its leader too
+            c.lead(TOPIC, {0: c.active_controller().id})
         ruler = ruler_of(c)
         time.sleep(random.random())  # anywhere between two evaluations
         written.append(send(c[ruler.id % 3 + 1], f"boom round={number}"))

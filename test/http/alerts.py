@@ -181,7 +181,7 @@ def _():
         assert words in b.rollway("alert", "check", write_file("bad.yml", head + tail), status=1)
     refused(400, "no group", b.call(RULES + "/n", "# nothing\n"))
     refused(404, "no rule groups", b.call(RULES))
-    text = "---\n\n" + head.replace("A", "Größe") + "\n...\n"
+    text = "---\n\n" + head.replace("A", "Größe") + "    labels:\n\n...\n---\n"
     for encoding in "utf-8-sig", "utf-16", "utf-16-be", "cp1252":
         put(b, text.replace("\n", "\r\n").encode(encoding), encoding)
         assert "Größe" in b.get(f"{RULES}/{encoding}")[1], encoding
