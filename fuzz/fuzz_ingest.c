@@ -4,6 +4,7 @@
 #include "ingest/cuts.h"
 #include "ingest/encodings.h"
 #include "ingest/formats.h"
+#include "mask/masks.h"
 
 static void decode_bulk(struct rw_ingest *in, struct rw_str body)
 {
@@ -48,8 +49,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         rw_ingest_lines,     rw_ingest_loki_json,     rw_ingest_loki_protobuf,
         rw_ingest_otlp_json, rw_ingest_otlp_protobuf, decode_bulk,
         decode_syslog};
-    static struct rw_ingest_cuts cuts;
-    cuts.n = 0;
+    static struct rw_ingest_cuts cuts, refused;
+    static struct rw_masks *masks;
+    const bool is_masked = size % 5 < 2;
+    const int rc = masks ? RW_OK : rw_masks_new(rw_str("a,host"), rw_str("\\d{3}"), &masks, NULL);
+    RW_ASSERT(rc == RW_OK);
+    cuts.n = refused.n = 0;
     const struct rw_ingest_options options = {.rules = {.now_ms = 1700000000000,
                                                         .timestamp_before_max_ms = INT64_MAX,
                                                         .timestamp_after_max_ms = 3600000,
@@ -57,6 +62,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                         .from_client = true},
                                               .bytes_max = 1 << 20,
                                               .cuts = size % 2 ? &cuts : NULL,
+                                              .masks = is_masked ? masks : NULL,
+                                              .refused_pieces = is_masked ? &refused : NULL,
                                               .label_fields = RW_STR_LIT("a,b.c"),
                                               .ignored_fields =
                                                   rw_str(size % 2 ? "a.b,c*,ts" : NULL)};

@@ -31,7 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     rw_masker_init(&k, masks, false);
     k.runner.credit = 1000000;
     check_sieve(&k, rw_text_of(record.key));
-    RW_ASSERT(rw_mask_or_withhold(&k, &record) >= 0);
+    const int rc = rw_mask_or_withhold(&k, &record);
+    RW_ASSERT(rc >= 0);
     rw_masker_deinit(&k);
     rw_masks_release(masks);
     free(text);

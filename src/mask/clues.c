@@ -340,3 +340,14 @@ bool rw_clues_of_pattern(struct rw_str pattern, uint64_t tag, struct rw_buf *clu
     clues->n = w.is_unknown ? before : clues->n;
     return !w.is_unknown;
 }
+
+struct rw_str rw_pattern_first_run(struct rw_str pattern)
+{
+    struct walk w = {pattern.p, .end = pattern.p + pattern.n};
+    (void)take_text(&w, "(?i)");
+    const char *from = w.at;
+    if (!is_at(&w, "[.\\"))
+        return RW_STR_NULL;
+    (void)walk_character(&w, 0);
+    return is_at(&w, "*+") ? (struct rw_str){from, (int32_t)(w.at - from)} : RW_STR_NULL;
+}

@@ -32,3 +32,6 @@ struct rw_clue {
 /* Appends a struct rw_clue for each alternative of a valid pattern: a text without any of them has
  * no match. False, with nothing appended: the pattern gives none away. */
 bool rw_clues_of_pattern(struct rw_str pattern, uint64_t tag, struct rw_buf *clues);
+/* The character that a valid pattern begins with a run of, as the \w of \w+@. Null: there is none.
+ */
+struct rw_str rw_pattern_first_run(struct rw_str pattern);

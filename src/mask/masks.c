@@ -10,7 +10,7 @@
 #define BLANKS " \t\r\n"
 /* A word begins behind anything but a letter, and as in userPassword and DBPassword. */
 #define WORD_BEGINS "(?<![a-z](?![A-Z]))(?<![A-Z](?![A-Z][a-z]))"
-#define NAME_ENDS   "[\\d_]*+(?![A-Za-z-])"
+#define NAME_ENDS   "[\\d_]{0,8}+(?![A-Za-z-])"
 
 enum { NAME_BYTES_MAX = 100, FIELDS_MAX = 100, FIELDS_BYTES_MAX = 2000 };
 enum { OPEN_START = 1, OPEN_END = 2, GROUPS = 4 };
@@ -88,7 +88,7 @@ static int add_patterns(struct rw_masks *m, struct rw_str rest, struct rw_err *e
             continue;
         if (n == RW_MASK_PATTERNS_MAX)
             return rw_err_set(err, RW_E_INVAL, "there are too many patterns");
-        if (rw_pattern_compile(&m->patterns[n], line, &why))
+        if (rw_pattern_compile(&m->patterns[n], line, false, &why))
             return rw_err_set(err, why.code, "pattern %d: %.150s", n + 1, why.text);
         const uint64_t tag = UINT64_C(1) << n++;
         add_clues(m, line, tag);
@@ -153,7 +153,7 @@ int rw_masks_have_name(const struct rw_masks *m, struct rw_pattern_runner *r, st
 
 static int note_columns(struct rw_masks *m)
 {
-    struct rw_pattern_runner runner = {.credit = INT32_MAX};
+    struct rw_pattern_runner runner = {0};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < RW_COUNT(columns); i++)
         rc = rw_masks_have_name(m, &runner, rw_str(columns[i]));
@@ -182,7 +182,7 @@ static int add_fields(struct rw_masks *m, struct rw_str rest, struct rw_err *err
         rc = RW_E_NOMEM;
     if (!rc && all.n > 0)
         rc = rw_pattern_compile(&m->names, (struct rw_str){(const char *)all.p, (int32_t)all.n},
-                                err);
+                                true, err);
     rw_buf_deinit(&all);
     return rc ? rc : note_columns(m);
 }

@@ -8,6 +8,7 @@
 #include <pcre2.h>
 #include "base/buf.h"
 #include "base/regex_syntax.h"
+#include "mask/clues.h"
 
 enum { SHORT_BYTES = 2048, SHORT_STEPS = 300, STEP_COST = 16 };
 enum { STACK_FIRST = 32 << 10, STACK_MAX = 64 << 20 };
@@ -30,7 +31,28 @@ static pcre2_code *compile(struct rw_str text, uint32_t more_options, int *ret_e
     return code;
 }
 
-int rw_pattern_compile(struct rw_pattern *p, struct rw_str text, struct rw_err *ret_err)
+/* If \w+@ fails at a word's first letter it fails at all others, which the machine code without
+ * callouts knows by itself. Untold, this one would take the square of the word's length. */
+static pcre2_code *compile_counting(struct rw_str text, int *ret_error, size_t *ret_where)
+{
+    const struct rw_str run = rw_pattern_first_run(text);
+    struct rw_buf guarded = {0};
+    if (run.n <= 0)
+        return compile(text, PCRE2_AUTO_CALLOUT, ret_error, ret_where);
+    const int before = (int)(run.p - text.p);
+    rw_buf_printf(&guarded, "%.*s(?:\\G|(?<!%.*s))%.*s", before, text.p, run.n, run.p,
+                  text.n - before, run.p);
+    *ret_error = PCRE2_ERROR_HEAP_FAILED;
+    pcre2_code *code = guarded.failed
+                           ? NULL
+                           : compile((struct rw_str){(const char *)guarded.p, (int32_t)guarded.n},
+                                     PCRE2_AUTO_CALLOUT, ret_error, ret_where);
+    rw_buf_deinit(&guarded);
+    return code;
+}
+
+int rw_pattern_compile(struct rw_pattern *p, struct rw_str text, bool is_linear,
+                       struct rw_err *ret_err)
 {
     struct rw_buf escaped = {0};
     PCRE2_UCHAR words[100];
@@ -43,10 +65,10 @@ int rw_pattern_compile(struct rw_pattern *p, struct rw_str text, struct rw_err *
         error = PCRE2_ERROR_HEAP_FAILED;
         p->fast = escaped.failed ? NULL : compile(text, 0, &error, &where);
     }
-    if (p->fast)
-        p->counting = compile(text, PCRE2_AUTO_CALLOUT, &error, &where);
+    if (p->fast && !is_linear)
+        p->counting = compile_counting(text, &error, &where);
     rw_buf_deinit(&escaped);
-    if (p->counting)
+    if (is_linear ? p->fast : p->counting)
         return RW_OK;
     (void)pcre2_get_error_message(error, words, sizeof(words));
     return rw_err_set(ret_err, error == PCRE2_ERROR_HEAP_FAILED ? RW_E_NOMEM : RW_E_INVAL,
@@ -92,11 +114,11 @@ int rw_pattern_find(const struct rw_pattern *p, struct rw_pattern_runner *r, str
     int rc = PCRE2_ERROR_MATCHLIMIT;
     if (!prepare(r))
         return RW_E_NOMEM;
-    if (text.n <= SHORT_BYTES)
-        rc = run_code(p->fast, r, text, from, SHORT_STEPS);
-    if (rc < 0 && rc != PCRE2_ERROR_NOMATCH)
+    if (text.n <= SHORT_BYTES || !p->counting)
+        rc = run_code(p->fast, r, text, from, p->counting ? SHORT_STEPS : UINT32_MAX);
+    if (rc < 0 && rc != PCRE2_ERROR_NOMATCH && p->counting)
         rc = run_code(p->counting, r, text, from, UINT32_MAX);
-    if (rc == PCRE2_ERROR_JIT_STACKLIMIT && !r->stack) {
+    if (rc == PCRE2_ERROR_JIT_STACKLIMIT && p->counting && !r->stack) {
         if (!(r->stack = pcre2_jit_stack_create(STACK_FIRST, STACK_MAX, NULL)))
             return RW_E_NOMEM;
         pcre2_jit_stack_assign(r->context, NULL, r->stack);

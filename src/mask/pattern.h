@@ -16,8 +16,10 @@ struct rw_pattern_runner {
     void *found, *context, *stack;
 };
 
-/* RW_E_INVAL, RW_E_NOMEM. */
-RW_MUST int rw_pattern_compile(struct rw_pattern *p, struct rw_str text, struct rw_err *ret_err);
+/* is_linear: its work is known to grow no faster than the text, and is not counted. RW_E_INVAL,
+ * RW_E_NOMEM. */
+RW_MUST int rw_pattern_compile(struct rw_pattern *p, struct rw_str text, bool is_linear,
+                               struct rw_err *ret_err);
 void rw_pattern_deinit(struct rw_pattern *p);
 /* The first match that is not empty, from `from` on. The text must be valid UTF-8. 1: found; 0:
  * there is none; RW_E_LIMIT: the credit has run out; RW_E_NOMEM. */

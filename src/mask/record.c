@@ -135,8 +135,6 @@ static int is_masked_name(struct rw_masker *k, struct rw_str name)
             dotted->p[i] = '.';
     const int rc =
         rw_masks_have_name(k->masks, &k->runner, rw_text_of(rw_slice(dotted->p, dotted->n)));
-    if (rc == RW_E_LIMIT)
-        return refuse(k, RW_MASK_UNCHECKED("the name of a header is too long"));
     return dotted->failed ? RW_E_NOMEM : rc;
 }
 

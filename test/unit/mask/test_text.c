@@ -197,7 +197,8 @@ static void test_work_is_bounded(void **state)
     struct unit u;
     (void)state;
     unit_begin(&u, "password", "(a|aa)+!$\n[\\w.]+@\\w+\\.org\nBEGIN(?:.|\\n)*?END");
-    assert_int_equal(mask_repeated(&u, "x", 5000, " bob@example.org"), 1);
+    assert_int_equal(mask_repeated(&u, "x", 200000, " bob@example.org"), 1);
+    assert_int_equal(mask_repeated(&u, "x", 200000, "@example.com @b.org"), 0);
     assert_int_equal(mask_repeated(&u, "password=s n=1 ", 20000, ""), 1);
     assert_int_equal(mask_repeated(&u, "BEGIN xyz\n", 10000, "END"), 1);
     assert_int_equal(mask_repeated(&u, "a", 100, "!?"), RW_E_RECORD);
