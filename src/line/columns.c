@@ -19,11 +19,15 @@ struct rw_str rw_column_take_quoted(struct rw_str *rest)
 {
     if (rest->n < 2 || rest->p[0] != '"')
         return RW_STR_NULL;
-    for (int32_t i = 1; i < rest->n; i += rest->p[i] == '\\' ? 2 : 1) {
-        if (rest->p[i] != '"')
+    const char *end = rest->p + rest->n;
+    for (const char *p = rest->p + 1; (p = memchr(p, '"', (size_t)(end - p))); p++) {
+        const char *escapes = p;
+        while (escapes[-1] == '\\')
+            escapes--;
+        if ((p - escapes) % 2)
             continue;
-        const struct rw_str text = {rest->p + 1, i - 1};
-        *rest = (struct rw_str){rest->p + i, rest->n - i};
+        const struct rw_str text = rw_text_between(rest->p + 1, p);
+        *rest = rw_text_between(p, end);
         rw_column_take(rest);
         return text;
     }

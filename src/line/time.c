@@ -375,12 +375,26 @@ static bool read_as(struct rw_str text, const char *format, struct rw_line_time 
     return true;
 }
 
+/* Access logs begin with one, and it would be tried by every format. */
+static bool is_ip_address(struct rw_str text)
+{
+    int32_t at = 0;
+    for (int part = 0; part < 3; part++, at++) {
+        const int32_t start = at;
+        while (at - start < 3 && rw_text_is_digit(text.p[at]))
+            at++;
+        if (text.p[at] != '.')
+            return false;
+    }
+    return true;
+}
+
 bool rw_line_time_read(struct rw_str text, const char *format, struct rw_line_time *ret_time)
 {
     enum { SHORTEST = 12 };
     if (format)
         return read_as(text, format, ret_time);
-    if (text.n < SHORTEST || !rw_text_is_word(text.p[0]))
+    if (text.n < SHORTEST || !rw_text_is_word(text.p[0]) || is_ip_address(text))
         return false;
     for (const char *const *f = rw_text_is_letter(text.p[0]) ? with_name_first : with_digit_first;
          *f; f++)
