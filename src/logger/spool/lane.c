@@ -63,7 +63,8 @@ static int make_dir(const struct rw_env *env, const char *dir)
 static void trust(struct rw_lg_lane *l, bool found)
 {
     int64_t start = rw_log_start(l->log), end = rw_log_end(l->log);
-    bool same = found && memcmp(l->at.boot, l->spool->boot, RW_LG_BOOT) == 0;
+    bool same = found && (l->spool->o.is_committed_by_owner ||
+                          memcmp(l->at.boot, l->spool->boot, RW_LG_BOOT) == 0);
     if (l->at.acked < start) {
         l->at.acked = start;
         same = false;
@@ -118,12 +119,20 @@ void rw_lg_lane_close(struct rw_lg_lane *l)
 
 int rw_lg_lane_save(struct rw_lg_lane *l, bool sync)
 {
-    int rc = rw_lg_slot_store(&l->slot, &l->at, sizeof(l->at), sync);
+    int rc = rw_lg_slot_store(&l->slot, &l->at, sizeof(l->at),
+                              sync || l->spool->o.is_committed_by_owner);
     if (!rc && l->at.acked > rw_log_start(l->log)) {
         rc = rw_log_trim(l->log, l->at.acked);
         rw_log_unlink_deleted(l->log, INT64_MAX);
     }
     return rc;
+}
+
+void rw_lg_lane_release(struct rw_lg_lane *l)
+{
+    pthread_mutex_lock(&l->spool->lock);
+    l->ready = rw_log_end(l->log);
+    pthread_mutex_unlock(&l->spool->lock);
 }
 
 int rw_lg_lane_truncate(struct rw_lg_lane *l, int64_t end)

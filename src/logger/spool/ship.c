@@ -33,7 +33,8 @@ int rw_lg_ship_init(struct rw_lg_ship *s, const struct rw_env *env, struct rw_di
     s->plain = options->acks != -1;
     s->breaker = (struct rw_lg_breaker){.limit = (unsigned)options->breaker_failures,
                                         .base_us = BACKOFF_MIN_US,
-                                        .cap_us = BACKOFF_MAX_US};
+                                        .cap_us = options->retry_max_us ? options->retry_max_us
+                                                                        : BACKOFF_MAX_US};
     rw_cluster_options_init(&o);
     o.brokers = s->o.brokers;
     o.client_id = s->o.client_id;
@@ -167,6 +168,17 @@ void rw_lg_ship_save(struct rw_lg_ship *s)
     (void)rw_lg_ship_lanes(s, save_lane, NULL);
 }
 
+void rw_lg_ship_report(struct rw_lg_ship *s, const char *words, int code)
+{
+    char text[1600];
+    if (!s->o.report) {
+        rw_lg_report(words, s->o.appender, code);
+        return;
+    }
+    snprintf(text, sizeof(text), "%s%s%s", words, code ? ": " : "", code ? rw_code_text(code) : "");
+    s->o.report(s->o.report_arg, text);
+}
+
 void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err)
 {
     char words[600];
@@ -179,7 +191,7 @@ void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err)
     s->told = true;
     snprintf(words, sizeof(words), "lines wait in the spool, for the broker can not be reached: %s",
              err->text);
-    rw_lg_report(words, s->o.appender, 0);
+    rw_lg_ship_report(s, words, 0);
 }
 
 bool rw_lg_ship_set_aside(struct rw_lg_ship *s, struct rw_lg_lane *l,
@@ -197,7 +209,7 @@ bool rw_lg_ship_set_aside(struct rw_lg_ship *s, struct rw_lg_lane *l,
     snprintf(words, sizeof(words), "some lines wait in the spool for their partition: %s",
              err->text);
     if (!atomic_exchange(&l->is_stuck, true))
-        rw_lg_report(words, s->o.appender, 0);
+        rw_lg_ship_report(s, words, 0);
     return true;
 }
 
@@ -277,7 +289,7 @@ static int damaged(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t from, int
     pthread_mutex_unlock(&l->spool->lock);
     l->flight->next = to;
     atomic_fetch_add(&s->counts.lost, (uint64_t)(to - from));
-    rw_lg_report("a part of the spool is damaged and was left out", s->o.appender, RW_E_CORRUPT);
+    rw_lg_ship_report(s, "a part of the spool is damaged and was left out", RW_E_CORRUPT);
     return RW_OK;
 }
 
@@ -316,7 +328,10 @@ static int send_next(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_clien
 static int fill_send_window(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
 {
     struct rw_lg_flight *f = l->flight;
-    bool careful = s->plain || f->doubtful || s->breaker.state != RW_LG_CLOSED;
+    /* A broker takes any sequence number from a producer that it does not know: if an identity's
+     * first batch were refused, the second would be stored, and then be sent again. */
+    bool is_first = rw_lg_ship_acked(l) == l->at.base;
+    bool careful = s->plain || f->doubtful || is_first || s->breaker.state != RW_LG_CLOSED;
     unsigned window = careful ? 1 : RW_LG_WINDOW;
     int64_t ready = ready_of(l);
     int64_t now = rw_mono_us(s->env->clock);

@@ -50,6 +50,10 @@ struct rw_lg_ship_options {
     int16_t acks;
     int64_t request_timeout_us;
     int64_t breaker_failures;
+    int64_t retry_max_us;                         /* 0: half a minute */
+    bool keeps_dead_letters;                      /* they stay in the spool, and go to no topic */
+    void (*report)(void *arg, const char *words); /* NULL: to standard error, as the logger's */
+    void *report_arg;
 };
 
 /* What is under way of a lane. */
@@ -65,6 +69,7 @@ struct rw_lg_flight {
     bool draining;               /* after a failure: nothing is sent until the rest is answered */
     int16_t refused;             /* for good: what the broker said about the batch at `acked` */
     int64_t refused_end;
+    char refusal[200]; /* the broker's words for it */
     int64_t retry_us;  /* it is stuck, and nothing is sent before */
     int64_t return_us; /* it has left its usual partition, and looks at that again; 0: it has not */
 };
@@ -86,10 +91,12 @@ struct rw_lg_ship {
     struct rw_lg_breaker breaker;
     struct rw_lg_spool *spools[RW_LG_SPOOLS];
     unsigned n_spools;
-    unsigned in_flight; /* batches of all lanes */
-    bool plain;         /* without identities: acks is not all, or the broker has none */
-    bool stale;         /* metadata are asked for before the next send */
-    bool told;          /* that the broker is away */
+    unsigned in_flight;    /* batches of all lanes */
+    bool plain;            /* without identities: acks is not all, or the broker has none */
+    bool stale;            /* metadata are asked for before the next send */
+    bool told;             /* that the broker is away */
+    uint64_t refusal_told; /* a hash of the last one */
+    int64_t refusal_told_us;
     struct rw_arena arena;
     struct rw_buf batch, scratch;
     struct rw_lg_ship_counts counts;
@@ -117,6 +124,8 @@ int rw_lg_ship_lanes(struct rw_lg_ship *s,
                      int (*each)(struct rw_lg_ship *s, struct rw_lg_lane *l,
                                  struct rw_client_err *err),
                      struct rw_client_err *err);
+/* `code` may be 0. */
+void rw_lg_ship_report(struct rw_lg_ship *s, const char *words, int code);
 /* A try has failed: when the next may be, and what people are told. */
 void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err);
 /* The same when the lane's partition takes no writes. False: that is a failure of all. */

@@ -1,7 +1,6 @@
 /* The shipper: what becomes of a batch that was sent. The rules are told in ship.h. */
 #include <stdio.h>
 #include <string.h>
-#include "logger/engine.h"
 #include "logger/spool/ship.h"
 #include "wire/produce_error.h"
 
@@ -36,7 +35,7 @@ static void stored(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t first, in
     atomic_store(&s->counts.breaker, s->breaker.state);
     if (closed && s->told) {
         s->told = false;
-        rw_lg_report("the broker is reached again", s->o.appender, 0);
+        rw_lg_ship_report(s, "the broker is reached again", 0);
     }
 }
 
@@ -49,8 +48,8 @@ static void renew(struct rw_lg_ship *s, struct rw_lg_lane *l, int64_t doubted)
     pthread_mutex_unlock(&l->spool->lock);
     if (doubted > acked) {
         atomic_fetch_add(&s->counts.twice, (uint64_t)(doubted - acked));
-        rw_lg_report("the broker has forgotten this producer: some lines may be there twice",
-                     s->o.appender, 0);
+        rw_lg_ship_report(
+            s, "the broker has forgotten this producer: some lines may be there twice", 0);
     }
     l->flight->doubtful = 0;
     l->flight->draining = true;
@@ -172,13 +171,22 @@ static unsigned busy(struct rw_lg_ship *s, struct rw_client_conn *conns[CONNS_MA
     return n;
 }
 
+static int16_t take_error(const struct rw_produce_response_partition *p, struct rw_lg_flight *f)
+{
+    if (blames_records(p->error_code) && !f->draining)
+        snprintf(f->refusal, sizeof(f->refusal), "%.*s",
+                 p->error_message.n > 0 ? p->error_message.n : 0,
+                 p->error_message.n > 0 ? p->error_message.p : "");
+    return p->error_code;
+}
+
 static int16_t error_of(const struct rw_produce_response *m, const struct rw_lg_lane *l)
 {
     for (int32_t i = 0; i < m->n_responses; i++)
         for (int32_t k = 0; k < m->responses[i].n_partition_responses; k++)
             if (rw_str_is(m->responses[i].name, l->topic) &&
                 m->responses[i].partition_responses[k].index == l->at.partition)
-                return m->responses[i].partition_responses[k].error_code;
+                return take_error(&m->responses[i].partition_responses[k], l->flight);
     return RW_KERR_UNKNOWN_SERVER_ERROR;
 }
 

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/bytes.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "batch/dead_letter.h"
 #include "log/path.h"
-#include "logger/engine.h"
 #include "logger/spool/ship.h"
 #include "wire/error.h"
 
@@ -131,10 +131,33 @@ static int to_file(struct rw_lg_ship *s, const struct rw_lg_lane *l, struct dead
     int closed = rw_log_close(log, true);
     if (start > 0) {
         atomic_fetch_add(&s->counts.lost, (uint64_t)start);
-        rw_lg_report("the oldest dead letters had to go: nobody has fetched them", s->o.appender,
-                     RW_E_FULL);
+        rw_lg_ship_report(s, "the oldest dead letters had to go: nobody has fetched them",
+                          RW_E_FULL);
     }
     return rc ? rc : closed;
+}
+
+/* What a topic's masks could not check must reach no broker's disk, not in another topic either. */
+static bool stays_here(const struct rw_lg_ship *s, const struct rw_lg_lane *l)
+{
+    return s->o.keeps_dead_letters || strstr(l->flight->refusal, "mask");
+}
+
+/* The same reason is told once a minute. */
+static void tell_kept(struct rw_lg_ship *s, const struct rw_lg_lane *l, int16_t error)
+{
+    enum { AGAIN_US = 60000000 };
+    char words[RW_LG_SPOOL_PATH + 400];
+    const char *why = l->flight->refusal[0] ? l->flight->refusal : rw_kerr_name(error);
+    const uint64_t hash = rw_hash_str(rw_str(why));
+    const int64_t now_us = rw_mono_us(s->env->clock);
+    if (hash == s->refusal_told && now_us - s->refusal_told_us < AGAIN_US)
+        return;
+    s->refusal_told = hash;
+    s->refusal_told_us = now_us;
+    snprintf(words, sizeof(words), "the broker refuses a line, which is kept in %s/dead: %s",
+             l->spool->path, why);
+    rw_lg_ship_report(s, words, 0);
 }
 
 void rw_lg_ship_dead_letter(struct rw_lg_ship *s, struct rw_lg_lane *l, int16_t error)
@@ -145,12 +168,16 @@ void rw_lg_ship_dead_letter(struct rw_lg_ship *s, struct rw_lg_lane *l, int16_t 
     rw_builder_reset(&d.builder, 0);
     snprintf(d.topic, sizeof(d.topic), "%s" RW_DLQ_SUFFIX, l->topic);
     int rc = build_dead_letter(s, l, error, &d);
-    if (!rc && to_topic(s, &d))
+    if (!rc && (stays_here(s, l) || to_topic(s, &d)))
         rc = to_file(s, l, &d);
     atomic_fetch_add(rc ? &s->counts.lost : &s->counts.dead, 1);
-    rw_lg_report(rc ? "the broker refuses a line, and it could not be kept"
-                    : "the broker refuses a line: it is with the dead letters",
-                 s->o.appender, rc);
+    if (!rc && stays_here(s, l))
+        tell_kept(s, l, error);
+    else
+        rw_lg_ship_report(s,
+                          rc ? "the broker refuses a line, and it could not be kept"
+                             : "the broker refuses a line: it is with the dead letters",
+                          rc);
     rw_builder_deinit(&d.builder);
     rw_buf_deinit(&d.bytes);
 }

@@ -38,6 +38,9 @@ struct rw_lg_spool_options {
     char name[160];
     int64_t bytes; /* most of all lanes */
     enum rw_lg_spool_overflow overflow;
+    /* A chunk is sent only after its owner has synced it and called rw_lg_lane_release(). `shipped`
+     * is always synced then, so that a lane's identity outlives a restart of the machine. */
+    bool is_committed_by_owner;
 };
 
 /* The record in `shipped`. */
@@ -149,5 +152,7 @@ RW_MUST int rw_lg_lane_save(struct rw_lg_lane *l, bool sync);
  */
 RW_MUST int rw_lg_lane_read(struct rw_lg_lane *l, int64_t offset, bool single,
                             struct rw_buf *scratch, struct rw_buf *out, int64_t *ret_end);
+/* All that it has may be sent. Takes `lock`. */
+void rw_lg_lane_release(struct rw_lg_lane *l);
 /* Takes chunks away that were not finished: back to this end. */
 RW_MUST int rw_lg_lane_truncate(struct rw_lg_lane *l, int64_t end);

@@ -151,7 +151,7 @@ static int append_all(struct rw_lg_spool *s, struct rw_lg_spooled *batches, size
     if (rc)
         return rc;
     s->intent = in;
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n && !s->o.is_committed_by_owner; i++)
         batches[i].lane->ready = rw_log_end(batches[i].lane->log);
     return RW_OK;
 }
