@@ -24,6 +24,7 @@ fuzz_targets = [
   ['grpc', 'fuzz_grpc.c', [broker, proto], []],
   ['ingest', 'fuzz_ingest.c', [ingest], []],
   ['mask', 'fuzz_mask.c', [mask], []],
+  ['collect', 'fuzz_collect.c', [collect], []],
   ['logql', 'fuzz_logql.c', [logql], []],
   ['rules', 'fuzz_rules.c', [alert], []],
   ['share', 'fuzz_share.c', [share], []],

@@ -10,6 +10,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_server,
     &rw_cmd_secure,
     &rw_cmd_produce,
+    &rw_cmd_collect,
     &rw_cmd_pipe,
     &rw_cmd_consume,
     &rw_cmd_search,

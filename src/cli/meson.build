@@ -21,6 +21,9 @@ cli_sources = files(
   'cluster/views.c',
   'backup/cmd_recover.c',
   'pipe/checkpoint.c', 'pipe/output.c', 'pipe/refused.c', 'pipe/line.c', 'pipe/import.c', 'pipe/group.c', 'pipe/source.c', 'pipe/cmd_pipe.c',
+  'collect/child.c', 'collect/content.c', 'collect/trails.c', 'collect/watch.c', 'collect/patterns.c', 'collect/listing.c', 'collect/recognize.c',
+  'collect/seek.c', 'collect/feed.c', 'collect/reading.c', 'collect/journal.c', 'collect/state.c', 'collect/commit.c', 'collect/topic.c',
+  'collect/report.c', 'collect/server.c', 'collect/run.c', 'collect/cmd_collect.c',
   'group/member.c', 'group/cmd_describe.c', 'group/cmd_change.c',
   'group/queues.c', 'admin/cmd_group_config.c',
   'admin/txn_survey.c', 'admin/cmd_txn.c',
@@ -51,7 +54,7 @@ cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, o
   command: [python, files('../../tools/embed.py'), '@OUTPUT@', '@INPUT@'])
 
 # What the commands are linked with; each command's author adds what it needs.
-cli_deps = [base, wire, batch, log, client, pipe, ingest, search, broker, os_loop, os_store, os_dial, os_files, rollway_lib, logger, dep_pcre2]
+cli_deps = [base, wire, batch, log, client, pipe, ingest, collect, search, broker, os_loop, os_store, os_dial, os_files, rollway_lib, logger, dep_pcre2]
 
 cli_lib = static_library('rw_cli', cli_sources, cli_texts, include_directories: inc, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps, include_directories: inc)

@@ -314,8 +314,8 @@ static const struct rw_example examples[] = {
      "a topic into rotated files"},
     {"rollway pipe app-logs -w 'level >= warn' --to-topic app-errors --dlq app-logs.dlq",
      "what matters into another topic"},
-    {"tail -F /var/log/syslog | rollway pipe - --parse syslog -f json --to-topic logs",
-     "syslog as JSON into a topic"},
+    {"rollway pipe - --parse syslog -f json --to-topic logs </var/log/syslog",
+     "a file as JSON into a topic; rollway collect follows files"},
     {"rollway pipe app-logs -e -w 'path =~ \"^/api/\" and status >= 500' -f logfmt",
      "looking for something"},
     {NULL, NULL}};

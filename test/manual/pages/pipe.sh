@@ -7,7 +7,7 @@ start --to-file
 eventually grep failed /var/log/all/app.log
 start app-errors
 eventually sh -c 'rollway consume app-errors -o start -e | grep failed'
-start 'tail -F'
+run /var/log/syslog
 eventually sh -c 'rollway consume logs -o start -e -f "%k\n" | grep -x web1'
 run less
 shows 'msg=failed'

@@ -1,0 +1,275 @@
+/* What the files of `rollway collect` share. README.md explains the words. */
+#pragma once
+
+#include <dirent.h>
+#include "base/map.h"
+#include "cli/collect/child.h"
+#include "cli/collect/content.h"
+#include "cli/connect.h"
+#include "collect/lines.h"
+#include "collect/names.h"
+#include "logger/spool/ship_thread.h"
+#include "os/ticks.h"
+
+enum {
+    RW_COLLECT_QUIET_MS = 5000,       /* without a write, after which no rest is waited for */
+    RW_COLLECT_READ_BYTES = 256 << 10 /* of one file in its turn */
+};
+
+struct rw_collect_log {
+    char *path, *label;
+    uint32_t pattern;   /* as in a place */
+    bool is_wanted;     /* else its trails are only remembered */
+    bool is_unlisted;   /* its folder may have been listed before it was known */
+    int64_t history_ns; /* in this scan: rotated files that are older are not read */
+    size_t n_trails;
+    struct rw_buf labels;
+    bool has_all_labels, has_context;
+    struct rw_collect_context context;
+    int64_t idle_ms; /* since when it has had nothing more; 0: it has */
+};
+
+enum rw_collect_role {
+    RW_COLLECT_UNDECIDED, /* recognize.c has not been able to look at it yet */
+    RW_COLLECT_COPY,      /* another trail's file has all that it has */
+    RW_COLLECT_FOLLOWED   /* only these are stored; one with at.lost_ms has no file */
+};
+
+struct rw_collect_trail {
+    struct rw_collect_place at;  /* without its texts */
+    struct rw_collect_file read; /* when it was last known to have the mark */
+    struct rw_collect_mark end;  /* of a compressed copy, to spare a second look; else zero */
+    char *path;
+    struct rw_collect_log *log; /* NULL: it is forgotten */
+    enum rw_collect_role role;
+    uint64_t device; /* 0: not seen by this process */
+    struct rw_collect_content content;
+    int watch;                    /* of inotify; 0: none */
+    uint64_t seen_scan, end_scan; /* the last that has listed it; the one that found it lost */
+    uint64_t data_at;             /* the next byte behind the zeros that were read last */
+    int64_t grown_ms;             /* when it was last seen to change */
+    int64_t due_ms;               /* when it is read next; 0: when it changes */
+    const char *problem;          /* why it is not read; static */
+    bool is_gone;                 /* it has no name that is listed, but is still open */
+    bool is_history;              /* it was rotated before the log was collected */
+    bool is_unverified;           /* it has changed, and may have other content */
+    bool was_deleted;             /* as opposed to replaced */
+    bool waits_for_piece;
+    bool is_sought; /* it is lost, and that has not been told yet */
+    bool is_dirty, is_stored;
+};
+
+enum { RW_COLLECT_DELETIONS = 64 };
+
+struct rw_collect_watch {
+    int fd; /* -1: files are only polled */
+    struct rw_map trails;
+    uint64_t deleted[RW_COLLECT_DELETIONS]; /* hashes of the names, since the last scan */
+    size_t n_deleted;
+};
+
+struct rw_collect_journal {
+    bool is_wanted, has_ended, has_failed;
+    const char *folder; /* NULL: the system's */
+    struct rw_collect_child child;
+    struct rw_buf text;   /* what it has written and is not taken yet */
+    struct rw_buf cursor; /* of the last entry that was taken */
+    bool repeats_cursor;  /* its first entry should be that one */
+    int64_t start_ms, grown_ms;
+    struct rw_collect_log log;
+};
+
+struct rw_collect_store {
+    struct rw_file *lock, *positions;
+    uint64_t positions_bytes, snapshot_bytes; /* 0: the next commit writes the file anew */
+    struct rw_lg_spool *spool;
+    struct rw_lg_lane *lane;
+    struct rw_lg_shipper *shipper; /* NULL: the topic has not been reached yet */
+    struct rw_lg_ship_options ship;
+    int64_t spool_bytes_max;
+    struct rw_builder builder;
+    struct rw_lg_spooled *staged; /* batches of what is read and not yet in the spool */
+    size_t n_staged, staged_cap, staged_bytes;
+    struct rw_buf forgotten; /* places of trails that have ended since the last commit */
+    bool is_dirty, is_full, has_told_full;
+    int64_t committed_ms, full_ms;
+    /* As of the last commit of the process before. */
+    bool has_earlier;
+    char earlier_topic[RW_LG_TOPIC];
+    int64_t earlier_end;
+};
+
+struct rw_collector {
+    struct rw_cli *cli;
+    const char *topic;
+    char state[512], host[256];
+    struct rw_buf patterns, earlier_patterns; /* as in a head */
+    struct rw_buf labels;                     /* of all lines */
+    bool exits, only_looks;
+    int failure; /* the first result that ends the collector */
+    int64_t now_ms;
+
+    struct rw_map logs;                /* by path */
+    struct rw_map inodes;              /* the trails that have a file */
+    struct rw_collect_trail **trails;  /* after a scan: by label, the oldest first */
+    size_t n_trails, trails_cap, turn; /* whose it is to be read */
+    uint64_t last_serial;
+    int64_t n_open, open_max;
+    uint64_t scan;
+    bool wants_scan, is_unsorted, has_stale_copies;
+    struct rw_map told; /* hashes of what is said only once */
+
+    struct rw_collect_rules rules;
+    struct rw_collect_lines lines;
+    struct rw_buf bytes; /* that are being read */
+    struct rw_collect_watch watch;
+    struct rw_collect_journal journal;
+    struct rw_collect_store store;
+    struct rw_collect_topic *asker;
+    struct rw_collect_server *server;
+    uint64_t lines_read, files_lost;
+    bool has_skipped; /* something could not be read */
+    bool has_told_untimed;
+};
+
+static inline int64_t rw_collect_wall_ms(void)
+{
+    return rw_os_wall_ns() / 1000000;
+}
+
+/* ---- trails.c. Without memory these set c->failure, and return NULL. ---- */
+
+/* Says it once in the life of the process. */
+void rw_collect_tell(struct rw_collector *c, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+void rw_collect_fail(struct rw_collector *c, int rc);
+struct rw_collect_log *rw_collect_find_log(struct rw_collector *c, const char *path);
+struct rw_collect_log *rw_collect_add_log(struct rw_collector *c, const char *path,
+                                          const char *label);
+void rw_collect_log_deinit(struct rw_collect_log *log);
+void rw_collect_drop_empty_logs(struct rw_collector *c);
+struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c,
+                                               const struct rw_collect_file *file, uint64_t device);
+bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode);
+/* It is undecided. */
+struct rw_collect_trail *rw_collect_add_trail(struct rw_collector *c, struct rw_collect_log *log,
+                                              const char *path, const struct rw_collect_file *file);
+void rw_collect_move_trail(struct rw_collector *c, struct rw_collect_trail *t,
+                           struct rw_collect_log *log, const char *path);
+/* Ends it; the next rw_collect_sort_trails() frees it. */
+void rw_collect_forget(struct rw_collector *c, struct rw_collect_trail *t);
+void rw_collect_sort_trails(struct rw_collector *c);
+void rw_collect_free_trails(struct rw_collector *c);
+void rw_collect_changed(struct rw_collector *c, struct rw_collect_trail *t);
+/* Opens it if need be, and looks at its size. RW_E_AGAIN: its path has become another file's. */
+RW_MUST int rw_collect_open(struct rw_collector *c, struct rw_collect_trail *t);
+void rw_collect_close(struct rw_collector *c, struct rw_collect_trail *t);
+/* After a use: it stays open if it may still be needed, and descriptors are not short. */
+void rw_collect_put_down(struct rw_collector *c, struct rw_collect_trail *t);
+/* No file has its content any more. */
+void rw_collect_lose(struct rw_collector *c, struct rw_collect_trail *t);
+/* Its file has other content now: the mark goes to a lost trail, and `t` is undecided again. */
+void rw_collect_start_over(struct rw_collector *c, struct rw_collect_trail *t);
+/* Tells why the file can not be read, unless it has only moved. */
+void rw_collect_trouble(struct rw_collector *c, struct rw_collect_trail *t, int rc);
+bool rw_collect_is_quiet(const struct rw_collector *c, const struct rw_collect_trail *t);
+/* Bytes that are known to be unread. */
+uint64_t rw_collect_behind(const struct rw_collect_trail *t);
+
+static inline bool rw_collect_has_file(const struct rw_collect_trail *t)
+{
+    return t->log && !t->at.lost_ms;
+}
+
+/* ---- patterns.c ---- */
+
+/* Takes the next one off a list of them; NULL at the end. */
+const char *rw_collect_next_pattern(const struct rw_buf *patterns, size_t *at);
+/* Makes it absolute. */
+RW_MUST int rw_collect_add_pattern(struct rw_buf *patterns, const char *given, bool excludes);
+uint32_t rw_collect_pattern_id(const char *pattern);
+bool rw_collect_has_pattern(const struct rw_buf *patterns, uint32_t id);
+bool rw_collect_is_excluded(const struct rw_collector *c, const char *path);
+/* Calls each() for every folder that the pattern leads to, with what names in it must match. */
+void rw_collect_walk(struct rw_collector *c, const char *pattern,
+                     void (*each)(void *arg, const char *folder, const char *names), void *arg);
+/* Watches it, too. NULL: it is not there, or it has been told why it can not be read. */
+DIR *rw_collect_open_folder(struct rw_collector *c, const char *path);
+
+/* ---- listing.c, recognize.c, seek.c ---- */
+
+/* Gives every file that is wanted a trail, with this scan's number. */
+void rw_collect_list(struct rw_collector *c);
+/* Lists, and decides what each new file is. Returns the processor time of the listing, in µs. */
+int64_t rw_collect_scan(struct rw_collector *c);
+/* Whether the content of a lost trail goes on in this file, and from where. */
+RW_MUST int rw_collect_continues(const struct rw_collect_trail *lost,
+                                 struct rw_collect_content *content,
+                                 const struct rw_collect_file *file,
+                                 struct rw_collect_mark *ret_mark, bool *ret_continues);
+/* Looks beyond the listed files. True: it has added a trail that may be its sequel. */
+bool rw_collect_seek(struct rw_collector *c, const struct rw_collect_trail *lost);
+
+/* ---- watch.c ---- */
+
+void rw_collect_watch_open(struct rw_collector *c);
+void rw_collect_watch_close(struct rw_collector *c);
+void rw_collect_watch_folder(struct rw_collector *c, const char *path);
+void rw_collect_watch_trail(struct rw_collector *c, struct rw_collect_trail *t);
+void rw_collect_unwatch(struct rw_collector *c, struct rw_collect_trail *t);
+/* Makes the files due that have changed. Does not wait. */
+void rw_collect_take_events(struct rw_collector *c);
+bool rw_collect_was_deleted(const struct rw_collector *c, const char *path);
+
+/* ---- reading.c, journal.c. They return when they want their next turn; INT64_MAX: never. ---- */
+
+int64_t rw_collect_read_files(struct rw_collector *c);
+int64_t rw_collect_read_journal(struct rw_collector *c);
+void rw_collect_journal_close(struct rw_collector *c);
+
+/* ---- feed.c ---- */
+
+/* An exit code. */
+int rw_collect_feed_open(struct rw_collector *c);
+/* After c->rules have changed. */
+void rw_collect_feed_rules(struct rw_collector *c);
+/* Stages the lines of this log that `text` has, whose labels, context and time are filled in. */
+struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collect_log *log,
+                                        struct rw_collect_text text);
+/* So much has to be read to be sure of a line's end, or of all its pieces. */
+size_t rw_collect_long_read(const struct rw_collector *c);
+
+/* ---- state.c, commit.c. Results are exit codes. ---- */
+
+int rw_collect_lock_state(struct rw_collector *c);
+int rw_collect_load_state(struct rw_collector *c);
+/* Cuts the spool back to the last commit. */
+int rw_collect_open_spool(struct rw_collector *c);
+void rw_collect_close_store(struct rw_collector *c);
+void rw_collect_stage(void *collector, const struct rw_record *record);
+/* Commits if much is staged. False: nothing more may be read now. */
+bool rw_collect_has_room(struct rw_collector *c);
+/* Sets store.is_full, or c->failure, if it can not. */
+void rw_collect_commit(struct rw_collector *c);
+/* Lines that the broker does not have yet. */
+int64_t rw_collect_waiting_lines(struct rw_collector *c);
+
+/* ---- topic.c ---- */
+
+/* Creates the topic and reads its rules, now and every now and then. An exit code. */
+int rw_collect_topic_open(struct rw_collector *c);
+/* False: no broker has answered yet. */
+bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules);
+void rw_collect_topic_close(struct rw_collector *c);
+
+/* ---- run.c, report.c, server.c ---- */
+
+/* Until a signal, or the end of the input. An exit code. */
+int rw_collect_run(struct rw_collector *c);
+void rw_collect_print_status(struct rw_collector *c);
+void rw_collect_put_metrics(struct rw_collector *c, struct rw_buf *out);
+/* An exit code. */
+int rw_collect_server_open(struct rw_collector *c, const char *address);
+/* Renews what it answers. */
+void rw_collect_server_update(struct rw_collector *c);
+void rw_collect_server_close(struct rw_collector *c);

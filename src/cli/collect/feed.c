@@ -1,0 +1,160 @@
+/* The reader of lines with the command's options, and the labels of each log. */
+#include <ctype.h>
+#include "cli/collect/collect.h"
+#include "collect/labels.h"
+#include "line/time.h"
+#include "log/checkpoint.h"
+#include "log/path.h"
+#include "os/os.h"
+#include "search/zones.h"
+
+enum { LINE_BYTES_MAX = 4 << 20 };
+
+/* ---- labels ---- */
+
+static bool has_label(const struct rw_buf *labels, const char *name)
+{
+    for (size_t at = 0; at < labels->n;) {
+        const bool is_it = !strcmp(rw_collect_next_pattern(labels, &at), name);
+        (void)rw_collect_next_pattern(labels, &at);
+        if (is_it)
+            return true;
+    }
+    return false;
+}
+
+static bool is_label_name(struct rw_str name)
+{
+    for (int32_t i = 0; i < name.n; i++)
+        if (!isalnum((unsigned char)name.p[i]) && name.p[i] != '_')
+            return false;
+    return name.n > 0 && !isdigit((unsigned char)name.p[0]) && name.p[0] != '_';
+}
+
+static int take_labels(struct rw_collector *c)
+{
+    for (int i = 0; i < rw_cli_count(c->cli, "label"); i++) {
+        const char *given = rw_cli_list(c->cli, "label", i), *value = strchr(given, '=');
+        const struct rw_str name = {given, value ? (int32_t)(value - given) : 0};
+        if (!value || !value[1] || !is_label_name(name))
+            return rw_cli_usage(c->cli, "--label looks like env=prod, not \"%s\"", given);
+        rw_collect_add_label(&c->labels, name, rw_str(value + 1));
+    }
+    if (!c->labels.failed && !has_label(&c->labels, "host"))
+        rw_collect_add_label(&c->labels, RW_STR_LIT("host"), rw_str(c->host));
+    return c->labels.failed ? rw_cli_out_of_memory(c->cli) : RW_EXIT_OK;
+}
+
+/* False: they can not be had now. */
+static bool add_container_labels(struct rw_collector *c, struct rw_collect_log *log)
+{
+    struct rw_path folder, path;
+    struct rw_buf config = {0};
+    if (rw_collect_add_pod_labels(&log->labels, log->label) ||
+        rw_collect_add_pod_labels(&log->labels, log->path) || rw_path_parent(&folder, log->path) ||
+        !rw_collect_is_container_id(rw_collect_name_of(folder.s)) ||
+        rw_path_join(&path, folder.s, "config.v2.json", NULL))
+        return true;
+    const int rc = rw_file_load(rw_os_env(), path.s, &config);
+    const bool is_named =
+        !rc && rw_collect_add_docker_labels(
+                   &log->labels, (struct rw_str){rw_buf_cstr(&config), (int32_t)config.n});
+    rw_buf_deinit(&config);
+    if (!is_named)
+        rw_collect_tell(c, "a container's lines lack its name: %s: %s", path.s,
+                        rc ? rw_code_text(rc) : "it is not there");
+    return is_named;
+}
+
+static void make_labels(struct rw_collector *c, struct rw_collect_log *log)
+{
+    rw_buf_clear(&log->labels);
+    rw_buf_add(&log->labels, c->labels.p, c->labels.n);
+    rw_collect_add_label(&log->labels, RW_STR_LIT("filename"), rw_str(log->label));
+    log->has_all_labels = !log->path || add_container_labels(c, log);
+    rw_collect_fail(c, log->labels.failed ? RW_E_NOMEM : RW_OK);
+}
+
+/* ---- the reader ---- */
+
+/* The broker judges a time later and by another clock. */
+static int64_t with_margin(int64_t limit_ms)
+{
+    enum { WAY_MAX_MS = 86400000 };
+    return limit_ms - (limit_ms / 4 < WAY_MAX_MS ? limit_ms / 4 : WAY_MAX_MS);
+}
+
+void rw_collect_feed_rules(struct rw_collector *c)
+{
+    struct rw_ingest_options *o = &c->lines.reader.in.options;
+    int64_t bytes = c->store.spool_bytes_max / 8;
+    bytes = bytes < LINE_BYTES_MAX ? bytes : LINE_BYTES_MAX;
+    bytes = bytes < c->rules.batch_bytes_max ? bytes : c->rules.batch_bytes_max;
+    o->retention_ms = c->rules.retention_ms;
+    o->rules.timestamp_before_max_ms = with_margin(c->rules.before_max_ms);
+    o->rules.timestamp_after_max_ms = with_margin(c->rules.after_max_ms);
+    o->rules.batch_bytes_max = (size_t)bytes;
+}
+
+size_t rw_collect_long_read(const struct rw_collector *c)
+{
+    return 2 * c->lines.reader.in.options.rules.batch_bytes_max + RW_COLLECT_READ_BYTES;
+}
+
+int rw_collect_feed_open(struct rw_collector *c)
+{
+    const struct rw_ingest_options o = {.time_field =
+                                            rw_str(rw_cli_string(c->cli, "time-field", "")),
+                                        .time_format = rw_cli_string(c->cli, "time-format", NULL),
+                                        .time_zone = rw_str(rw_cli_string(c->cli, "time-zone", "")),
+                                        .zone_files = rw_search_zone_files(rw_os_env()),
+                                        .emit = rw_collect_stage,
+                                        .emit_arg = c};
+    const char *problem = o.time_format ? rw_line_time_format_problem(o.time_format) : NULL;
+    if (problem)
+        return rw_cli_usage(c->cli, "--time-format: %s", problem);
+    if (rw_collect_lines_init(&c->lines, &o))
+        return rw_cli_usage(c->cli, "--time-zone: %s", c->lines.reader.in.err.text);
+    return take_labels(c);
+}
+
+/* Ingestion's words name the parameter _time_zone where this command has --time-zone. */
+static void tell_untimed(struct rw_collector *c, const char *what, const char *why)
+{
+    if (c->rules.retention_ms == 0)
+        why = "the topic's retention is not known: that needs the right DescribeConfigs";
+    const char *name = strstr(why, "_time_");
+    rw_collect_tell(c, "lines of %s, and others like them, get the time of arrival; %.*s%s%s", what,
+                    (int)(name ? (size_t)(name - why) : strlen(why)), why, name ? "--time-" : "",
+                    name ? name + strlen("_time_") : "");
+}
+
+struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collect_log *log,
+                                        struct rw_collect_text text)
+{
+    struct rw_collect_taken taken = {0};
+    const char *what = log->label ? log->label : "the journal";
+    struct rw_ingest *in = &c->lines.reader.in;
+    if (!log->has_all_labels)
+        make_labels(c, log);
+    if (log->idle_ms && c->now_ms - log->idle_ms > RW_COLLECT_QUIET_MS)
+        rw_collect_context_pause(&log->context);
+    text.labels = rw_slice(log->labels.p, log->labels.n);
+    text.context = &log->context;
+    text.now_ms = rw_collect_wall_ms();
+    in->why_untimed = NULL;
+    if (!c->failure)
+        rw_collect_fail(c, rw_collect_lines_take(&c->lines, &text, &taken));
+    if (text.is_review)
+        return taken;
+    if (taken.bytes > 0)
+        log->idle_ms = 0;
+    if (taken.has_long_line)
+        rw_collect_tell(c, "%s has a line that is too long for one record: it is stored in parts",
+                        what);
+    if (in->why_untimed && !c->has_told_untimed) {
+        c->has_told_untimed = true;
+        tell_untimed(c, what, in->why_untimed);
+    }
+    return taken;
+}

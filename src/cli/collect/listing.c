@@ -1,0 +1,245 @@
+/*
+ * Finds the files that are wanted: those that a pattern matches, the rotated files of those, and
+ * any that a trail has under another name now.
+ */
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include "cli/collect/collect.h"
+#include "collect/labels.h"
+#include "line/text.h"
+#include "log/path.h"
+
+struct listing {
+    struct rw_collector *c;
+    struct rw_map listed; /* hashes of folders */
+    uint32_t pattern;
+    bool is_new_pattern, has_matched;
+    /* The folder that is being listed. */
+    const char *folder;
+    const char *names; /* NULL: only the files of known logs */
+    bool is_dockers;
+};
+
+/* What a name in the folder is. */
+struct sighting {
+    struct rw_collect_log *log; /* NULL: it is wanted only if a trail has it */
+    bool is_rotated, is_matched;
+};
+
+/* ---- which log a name belongs to ---- */
+
+static bool matches(const struct listing *l, const char *name)
+{
+    struct rw_path path;
+    if (!l->names || fnmatch(l->names, name, FNM_PERIOD) != 0)
+        return false;
+    /* Docker and the kubelet make such copies, and Docker's other files have secrets. */
+    if ((rw_name_ends(name, ".tmp") && !rw_name_ends(l->names, ".tmp")) ||
+        (l->is_dockers && !strstr(name, ".log")))
+        return false;
+    return rw_path_join(&path, l->folder, name, NULL) == RW_OK &&
+           !rw_collect_is_excluded(l->c, path.s);
+}
+
+static struct rw_collect_log *want_log(struct listing *l, const char *path, const char *label)
+{
+    struct rw_collect_log *log = rw_collect_find_log(l->c, path);
+    if (!log && (log = rw_collect_add_log(l->c, path, label)) && l->is_new_pattern)
+        log->history_ns = INT64_MAX;
+    if (log && !log->is_wanted) {
+        log->is_wanted = true;
+        log->pattern = l->pattern;
+    }
+    l->has_matched = true;
+    return log;
+}
+
+/* Else a name such as node.1 or postgresql-2026-11-23.log is that of a log of its own. */
+static bool is_origin(const struct listing *l, const char *name, bool is_matched,
+                      const char *origin_path)
+{
+    const char *origin = rw_collect_name_of(origin_path).p;
+    if (!is_matched && !matches(l, origin))
+        return false;
+    if (rw_text_begins(rw_str(name), origin) && (!is_matched || rw_name_ends(origin, ".log")))
+        return true;
+    return access(origin_path, F_OK) == 0;
+}
+
+static struct sighting place_name(struct listing *l, const char *name, bool is_matched)
+{
+    char origins[RW_COLLECT_ORIGINS][RW_COLLECT_NAME];
+    struct rw_path path;
+    const struct rw_str plain = rw_collect_unpacked_name(rw_str(name));
+    const int n = rw_collect_origins(rw_str(name), origins);
+    for (int i = 0; i <= n; i++) {
+        if (i == n)
+            snprintf(origins[0], sizeof(origins[0]), "%.*s", plain.n, plain.p);
+        if (rw_path_join(&path, l->folder, origins[i < n ? i : 0], NULL))
+            continue;
+        const bool is_rotated = i < n || name[plain.n];
+        struct rw_collect_log *log = rw_collect_find_log(l->c, path.s);
+        if (log && log->is_wanted) {
+            l->has_matched |= is_matched;
+            return (struct sighting){log, is_rotated, is_matched};
+        }
+        if (i < n ? is_origin(l, name, is_matched, path.s)
+                  : is_matched || (is_rotated && matches(l, origins[0])))
+            return (struct sighting){want_log(l, path.s, path.s), is_rotated, is_matched};
+    }
+    return (struct sighting){0};
+}
+
+/* ---- files ---- */
+
+static void see_again(struct rw_collector *c, struct rw_collect_trail *t, const char *path,
+                      const struct rw_collect_file *file, struct sighting s)
+{
+    const bool has_changed =
+        file->size != t->at.file.size || file->changed_ns != t->at.file.changed_ns;
+    const bool is_rotated = s.is_rotated || !s.log;
+    rw_collect_move_trail(c, t, s.log ? s.log : t->log, path);
+    if (t->at.lost_ms || is_rotated != t->at.is_rotated) {
+        c->is_unsorted = true;
+        t->due_ms = c->now_ms;
+        rw_collect_changed(c, t);
+    }
+    t->is_unverified |= has_changed || t->at.lost_ms;
+    t->at.lost_ms = 0;
+    t->at.is_rotated = is_rotated;
+    t->is_gone = t->is_sought = false;
+    if (t->is_unverified || !t->device)
+        t->due_ms = c->now_ms;
+    if (has_changed) {
+        t->at.file = *file;
+        t->end = (struct rw_collect_mark){0};
+        t->grown_ms = c->now_ms;
+        t->role = t->role == RW_COLLECT_COPY ? RW_COLLECT_UNDECIDED : t->role;
+    }
+}
+
+static void see_file(struct rw_collector *c, int folder, const char *path, struct sighting s)
+{
+    struct rw_collect_file file;
+    uint64_t device;
+    const int rc = rw_collect_stat(folder, folder == AT_FDCWD ? path : rw_collect_name_of(path).p,
+                                   &file, &device);
+    c->wants_scan |= rc == RW_E_NOT_FOUND && s.log;
+    if (rc && rc != RW_E_NOT_FOUND && rc != RW_E_INVAL) {
+        rw_collect_tell(c, "%s can not be read: %s", path, rw_code_text(rc));
+        c->has_skipped = true;
+    }
+    struct rw_collect_trail *t = rc ? NULL : rw_collect_find_trail(c, &file, device);
+    if (rc || (t && t->seen_scan == c->scan) || (!s.log && !(t && t->log->is_wanted)))
+        return;
+    if (t) {
+        see_again(c, t, path, &file, s);
+    } else if ((t = rw_collect_add_trail(c, s.log, path, &file))) {
+        t->at.is_rotated = s.is_rotated;
+        t->is_history = s.is_rotated && !s.is_matched && file.changed_ns < s.log->history_ns;
+    } else {
+        return;
+    }
+    t->device = device;
+    t->seen_scan = c->scan;
+}
+
+/* A file is rotated where it lies, not where a link to it is. */
+static void see_link(struct listing *l, const char *path)
+{
+    struct rw_path real;
+    struct rw_collect_file file;
+    uint64_t device;
+    if (!realpath(path, real.s) || rw_collect_stat(AT_FDCWD, real.s, &file, &device))
+        return;
+    const bool is_known = rw_collect_find_log(l->c, real.s);
+    struct rw_collect_log *log = want_log(l, real.s, path);
+    if (!log)
+        return;
+    log->is_unlisted |= !is_known;
+    see_file(l->c, AT_FDCWD, real.s, (struct sighting){log, .is_matched = true});
+}
+
+static void see_name(struct listing *l, int folder, const struct dirent *e)
+{
+    struct rw_path path;
+    if (e->d_type == DT_DIR || rw_path_join(&path, l->folder, e->d_name, NULL))
+        return;
+    const bool is_matched = matches(l, e->d_name);
+    if (e->d_type == DT_LNK && is_matched)
+        see_link(l, path.s);
+    if (e->d_type != DT_REG && e->d_type != DT_UNKNOWN)
+        return;
+    const struct sighting s = place_name(l, e->d_name, is_matched);
+    if (s.log || rw_collect_knows_inode(l->c, e->d_ino))
+        see_file(l->c, folder, path.s, s);
+}
+
+/* ---- folders ---- */
+
+static bool is_any(const void *item, const void *key)
+{
+    (void)item;
+    (void)key;
+    return true;
+}
+
+static bool was_listed(const struct listing *l, struct rw_str folder)
+{
+    return rw_map_get(&l->listed, rw_hash_str(folder), is_any, NULL);
+}
+
+static void list_folder(void *arg, const char *path, const char *names)
+{
+    struct listing *l = arg;
+    l->folder = path;
+    l->names = names;
+    l->is_dockers = rw_collect_is_container_id(rw_collect_name_of(path));
+    if (!was_listed(l, rw_str(path)))
+        rw_collect_fail(l->c, rw_map_put(&l->listed, rw_hash_str(rw_str(path)), l));
+    DIR *folder = rw_collect_open_folder(l->c, path);
+    for (const struct dirent *e; folder && (e = readdir(folder));)
+        see_name(l, dirfd(folder), e);
+    if (folder)
+        closedir(folder);
+}
+
+static void list_folder_of(struct listing *l, const char *path, bool again)
+{
+    struct rw_path copy;
+    const struct rw_str folder = rw_collect_folder_of(path);
+    if (was_listed(l, folder) && !again)
+        return;
+    snprintf(copy.s, sizeof(copy.s), "%.*s", folder.n, folder.p);
+    list_folder(l, copy.s, NULL);
+}
+
+void rw_collect_list(struct rw_collector *c)
+{
+    struct listing l = {.c = c};
+    const char *pattern;
+    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->patterns, &at));) {
+        if (pattern[0] == '!')
+            continue;
+        l.pattern = rw_collect_pattern_id(pattern);
+        l.is_new_pattern = !rw_collect_has_pattern(&c->earlier_patterns, l.pattern);
+        l.has_matched = false;
+        rw_collect_walk(c, pattern, list_folder, &l);
+        if (!l.has_matched && c->scan == 1)
+            rw_collect_tell(c, "no file matches %s%s", pattern, c->exits ? "" : " yet");
+        c->has_skipped |= !l.has_matched && c->scan == 1;
+    }
+    for (size_t i = 0; i < c->n_trails; i++) {
+        const struct rw_collect_trail *t = c->trails[i];
+        struct rw_collect_log *log = t->log;
+        if (!log || !log->is_wanted)
+            continue;
+        list_folder_of(&l, log->path, log->is_unlisted);
+        log->is_unlisted = false;
+        if (t->seen_scan != c->scan && !t->at.lost_ms)
+            list_folder_of(&l, t->path, false);
+    }
+    rw_map_deinit(&l.listed);
+}

@@ -1,0 +1,165 @@
+/* How far behind each log is: for people, as JSON, and for Prometheus. */
+#include "base/human.h"
+#include "base/json.h"
+#include "base/utf8.h"
+#include "cli/collect/collect.h"
+#include "cli/table.h"
+#include "log/path.h"
+#include "os/os.h"
+
+/* All trails with one label. */
+struct row {
+    const char *label;
+    uint64_t behind;
+    int files;           /* that are not read to their end */
+    const char *problem; /* may be NULL */
+};
+
+static bool next_row(const struct rw_collector *c, size_t *at, struct row *ret_row)
+{
+    struct row row = {0};
+    for (; *at < c->n_trails; ++*at) {
+        const struct rw_collect_trail *t = c->trails[*at];
+        if (!rw_collect_has_file(t) || !t->log->is_wanted)
+            continue;
+        if (row.label && strcmp(row.label, t->log->label) != 0)
+            break;
+        const char *problem = t->problem ? t->problem : rw_collect_refusal(t->at.form);
+        row.label = t->log->label;
+        row.behind += rw_collect_behind(t);
+        row.files += rw_collect_behind(t) > 0;
+        row.problem = problem ? problem : row.problem;
+    }
+    *ret_row = row;
+    return row.label != NULL;
+}
+
+/* ---- --status ---- */
+
+/* The running collector has the spool's lock, so this looks at its file `shipped`. */
+static int64_t lines_in_spool(const struct rw_collector *c)
+{
+    struct rw_path path;
+    struct rw_lg_shipped shipped = {0};
+    snprintf(path.s, sizeof(path.s), "%s/spool/%s-0/shipped", c->state, c->store.earlier_topic);
+    const int rc = rw_lg_slot_read(rw_os_env(), path.s, &shipped, sizeof(shipped));
+    if (rc && rc != RW_E_NOT_FOUND)
+        return -1;
+    return shipped.acked < c->store.earlier_end ? c->store.earlier_end - shipped.acked : 0;
+}
+
+static void print_json(struct rw_collector *c)
+{
+    struct row row;
+    struct rw_json j = rw_json_begin_object(rw_cli_out(c->cli), 2);
+    rw_json_cstr(&j, "topic", c->store.earlier_topic);
+    rw_json_known(&j, "spool_lines", lines_in_spool(c));
+    rw_json_array(&j, "logs");
+    for (size_t at = 0; next_row(c, &at, &row);) {
+        rw_json_object(&j, NULL);
+        rw_json_cstr(&j, "filename", row.label);
+        rw_json_uint(&j, "behind_bytes", row.behind);
+        rw_json_int(&j, "behind_files", row.files);
+        rw_json_cstr(&j, "problem", row.problem);
+        rw_json_end(&j);
+    }
+    rw_json_end(&j);
+    rw_json_finish(&j);
+}
+
+void rw_collect_print_status(struct rw_collector *c)
+{
+    struct rw_table table;
+    struct row row;
+    char bytes[RW_HUMAN_SIZE];
+    if (rw_cli_json(c->cli)) {
+        print_json(c);
+        return;
+    }
+    rw_table_init(&table, (const char *const[]){"LOG", ">BEHIND", ">IN FILES", "PROBLEM", NULL});
+    for (size_t at = 0; next_row(c, &at, &row);) {
+        rw_table_cell(&table, "%s", row.label);
+        if (rw_cli_plain(c->cli))
+            rw_table_cell(&table, "%llu", (unsigned long long)row.behind);
+        else
+            rw_table_cell(&table, "%s", rw_human_bytes(bytes, row.behind));
+        rw_table_cell(&table, "%d", row.files);
+        rw_table_cell(&table, "%s", row.problem ? row.problem : "-");
+    }
+    rw_cli_print_table(c->cli, &table);
+    rw_table_deinit(&table);
+    const int64_t waiting = lines_in_spool(c);
+    if (rw_cli_flush(c->cli) == RW_OK && waiting >= 0)
+        rw_cli_note(c->cli, "%lld lines wait in the spool for topic %s", (long long)waiting,
+                    c->store.earlier_topic);
+}
+
+/* ---- metrics ---- */
+
+static void put_head(struct rw_buf *out, const char *name, const char *help)
+{
+    rw_buf_printf(out, "# HELP rollway_collect_%s %s\n# TYPE rollway_collect_%s %s\n", name, help,
+                  name, rw_name_ends(name, "_total") ? "counter" : "gauge");
+}
+
+static void put_single(struct rw_buf *out, const char *name, const char *help, uint64_t value)
+{
+    put_head(out, name, help);
+    rw_buf_printf(out, "rollway_collect_%s %llu\n", name, (unsigned long long)value);
+}
+
+/* Prometheus refuses a whole scrape for one byte that is not UTF-8. */
+static void put_of_log(struct rw_buf *out, const char *name, const char *label, uint64_t value)
+{
+    rw_buf_printf(out, "rollway_collect_%s{filename=\"", name);
+    for (const char *p = label, *end = p + strlen(p); p < end; p++) {
+        for (const char *valid = p + rw_utf8_prefix(p, (size_t)(end - p)); p < valid; p++) {
+            if (*p == '"' || *p == '\\' || *p == '\n')
+                rw_buf_add_u8(out, '\\');
+            rw_buf_add_u8(out, *p == '\n' ? 'n' : (uint8_t)*p);
+        }
+        if (p < end)
+            rw_buf_printf(out, "\\\\x%02x", (uint8_t)*p);
+    }
+    rw_buf_printf(out, "\"} %llu\n", (unsigned long long)value);
+}
+
+static void put_spool(struct rw_collector *c, struct rw_buf *out)
+{
+    static const struct rw_lg_ship_counts none;
+    struct rw_collect_store *s = &c->store;
+    const struct rw_lg_ship_counts *counts = s->shipper ? rw_lg_shipper_counts(s->shipper) : &none;
+    pthread_mutex_lock(&s->spool->lock);
+    const uint64_t bytes = rw_lg_spool_bytes(s->spool);
+    pthread_mutex_unlock(&s->spool->lock);
+    put_single(out, "spool_lines", "Lines that wait for the broker.",
+               (uint64_t)rw_collect_waiting_lines(c));
+    put_single(out, "spool_bytes", "What the spool takes on disk.", bytes);
+    put_single(out, "spool_full", "1 while reading pauses for lack of room.", s->is_full);
+    put_single(out, "stored_lines_total", "Lines that the broker has acknowledged.",
+               atomic_load(&counts->shipped));
+    put_single(out, "refused_lines_total", "Lines that the broker refused, kept as dead letters.",
+               atomic_load(&counts->dead));
+    put_single(out, "lost_lines_total", "Lines that were damaged in the spool or found no room.",
+               atomic_load(&counts->lost));
+    put_single(out, "doubtful_lines_total", "Lines that may be stored twice.",
+               atomic_load(&counts->twice));
+}
+
+void rw_collect_put_metrics(struct rw_collector *c, struct rw_buf *out)
+{
+    struct row row;
+    put_head(out, "behind_bytes", "What is not read yet of a log and its rotated files.");
+    for (size_t at = 0; next_row(c, &at, &row);)
+        put_of_log(out, "behind_bytes", row.label, row.behind);
+    put_head(out, "unreadable", "1 for each log that can not be read, or is not text.");
+    for (size_t at = 0; next_row(c, &at, &row);)
+        if (row.problem)
+            put_of_log(out, "unreadable", row.label, 1);
+    if (c->journal.has_failed)
+        put_of_log(out, "unreadable", "journal", 1);
+    put_single(out, "read_lines_total", "Lines that were read.", c->lines_read);
+    put_single(out, "lost_files_total", "Files that were gone before their end was read.",
+               c->files_lost);
+    put_spool(c, out);
+}

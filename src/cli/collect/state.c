@@ -1,0 +1,206 @@
+/*
+ * Takes up where the last process has committed.
+ *
+ *   STATE/.lock
+ *   STATE/positions   collect/positions.h
+ *   STATE/spool/      logger/spool/spool.h, with one lane for each topic
+ */
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "base/mem.h"
+#include "cli/collect/collect.h"
+#include "log/checkpoint.h"
+#include "log/path.h"
+#include "os/os.h"
+
+enum { STOP_DRAIN_MS = 2000 };
+
+#define ANEW_HINT "without the file %s/positions, every file is read again from its start"
+
+int rw_collect_lock_state(struct rw_collector *c)
+{
+    for (char *slash = c->state; (slash = strchr(slash + 1, '/'));) {
+        *slash = 0;
+        (void)mkdir(c->state, 0755); /* what is wrong is told by the last */
+        *slash = '/';
+    }
+    /* The spool has lines that not everybody may read. */
+    int rc = mkdir(c->state, 0700) == 0 || errno == EEXIST ? RW_OK : rw_os_code(errno);
+    if (!rc)
+        rc = rw_file_lock_in(rw_os_env(), c->state, ".lock", &c->store.lock);
+    if (rc == RW_E_LOCKED)
+        return rw_cli_fail(c->cli, RW_EXIT_EXISTS, "give it all files, or this one another --state",
+                           "another collector uses %s", c->state);
+    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, "--state DIR names another folder",
+                            "%s can not be written: %s", c->state, rw_code_text(rc))
+              : RW_EXIT_OK;
+}
+
+/* ---- positions ---- */
+
+struct loading {
+    struct rw_collector *c;
+    struct rw_map serials;
+};
+
+static bool has_serial(const void *trail, const void *serial)
+{
+    return ((const struct rw_collect_trail *)trail)->at.serial == *(const uint64_t *)serial;
+}
+
+static int load_place(void *arg, const struct rw_collect_place *place)
+{
+    struct loading *l = arg;
+    struct rw_collector *c = l->c;
+    const uint64_t hash = rw_hash(&place->serial, sizeof(place->serial));
+    struct rw_collect_trail *t = rw_map_get(&l->serials, hash, has_serial, &place->serial);
+    if (t) {
+        rw_map_remove(&l->serials, hash, t);
+        rw_collect_forget(c, t);
+    }
+    if (place->path.n == 0)
+        return RW_OK;
+    struct rw_collect_log *log = rw_collect_find_log(c, place->log.p);
+    log = log ? log : rw_collect_add_log(c, place->log.p, place->label.p);
+    if (!log || !(t = rw_collect_add_trail(c, log, place->path.p, &place->file)))
+        return RW_E_NOMEM;
+    log->pattern = place->pattern;
+    t->at = *place;
+    t->role = RW_COLLECT_FOLLOWED;
+    c->last_serial = place->serial > c->last_serial ? place->serial : c->last_serial;
+    return rw_map_put(&l->serials, hash, t);
+}
+
+/* The files of a pattern that is no longer given are remembered, because it may be given again. */
+static void sort_out_logs(struct rw_collector *c)
+{
+    for (size_t i = 0; i < c->n_trails; i++) {
+        struct rw_collect_trail *t = c->trails[i];
+        if (!t->log)
+            continue;
+        t->log->is_wanted = rw_collect_has_pattern(&c->patterns, t->log->pattern) &&
+                            !rw_collect_is_excluded(c, t->log->label);
+        if (!t->log->is_wanted && !t->at.lost_ms && access(t->log->path, F_OK) != 0 &&
+            access(t->path, F_OK) != 0)
+            t->at.lost_ms = rw_collect_wall_ms();
+    }
+    rw_collect_sort_trails(c);
+    rw_collect_drop_empty_logs(c);
+}
+
+static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
+{
+    struct rw_collect_store *s = &c->store;
+    s->has_earlier = true;
+    s->earlier_end = head->spool_end;
+    snprintf(s->earlier_topic, sizeof(s->earlier_topic), "%s", head->topic.p);
+    if (rw_str_is(head->topic, c->topic))
+        c->rules = head->rules;
+    rw_buf_add(&c->journal.cursor, head->cursor.p, (size_t)head->cursor.n);
+    rw_buf_add(&c->earlier_patterns, head->patterns.p, (size_t)head->patterns.n);
+    if (head->patterns.n > 0 && head->patterns.p[head->patterns.n - 1])
+        return RW_E_CORRUPT;
+    if (c->only_looks)
+        rw_buf_add(&c->patterns, head->patterns.p, (size_t)head->patterns.n);
+    return c->journal.cursor.failed || c->earlier_patterns.failed || c->patterns.failed ? RW_E_NOMEM
+                                                                                        : RW_OK;
+}
+
+int rw_collect_load_state(struct rw_collector *c)
+{
+    struct rw_path path;
+    struct rw_buf file = {0};
+    struct rw_collect_head head;
+    struct loading l = {.c = c};
+    char hint[700];
+    int rc = rw_path_join(&path, c->state, "positions", NULL);
+    if (!rc)
+        rc = rw_file_load(rw_os_env(), path.s, &file);
+    if (!rc)
+        rc = rw_collect_read_commits(rw_slice(file.p, file.n), load_place, &l, &head);
+    if (!rc)
+        rc = take_head(c, &head);
+    rw_map_deinit(&l.serials);
+    rw_buf_deinit(&file);
+    if (rc == RW_E_NOT_FOUND && c->only_looks)
+        return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, "give the collector's --topic or --state",
+                           "no collector has run with the state %s", c->state);
+    snprintf(hint, sizeof(hint), ANEW_HINT, c->state);
+    if (rc && rc != RW_E_NOT_FOUND)
+        return rw_cli_fail(
+            c->cli, RW_EXIT_FAILED, rc == RW_E_CORRUPT ? hint : NULL, "%s: %s", path.s,
+            rc == RW_E_UNSUPPORTED ? "a later version has written it" : rw_code_text(rc));
+    sort_out_logs(c);
+    return RW_EXIT_OK;
+}
+
+/* ---- the spool ---- */
+
+/* What lies behind the commit was never sent, and is read again. */
+static int cut_back(struct rw_collector *c)
+{
+    struct rw_collect_store *s = &c->store;
+    struct rw_lg_lane *lane;
+    char hint[700];
+    int rc = rw_lg_spool_lane(s->spool, s->earlier_topic, 0, &lane);
+    snprintf(hint, sizeof(hint), ANEW_HINT, c->state);
+    if (!rc && lane->at.acked > s->earlier_end)
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, hint,
+                           "%s/positions is older than the spool beside it", c->state);
+    if (!rc && rw_log_end(lane->log) < s->earlier_end) {
+        lane->at.producer_id = RW_NO_PRODUCER_ID; /* new lines must not pass for those */
+        rw_cli_note(c->cli,
+                    "the spool in %s was damaged or removed: lines that waited in it are lost",
+                    c->state);
+    }
+    if (!rc)
+        rc = rw_lg_lane_truncate(lane, s->earlier_end);
+    return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the spool in %s: %s", c->state,
+                            rw_code_text(rc))
+              : RW_EXIT_OK;
+}
+
+int rw_collect_open_spool(struct rw_collector *c)
+{
+    struct rw_collect_store *s = &c->store;
+    struct rw_lg_spool_options o = {.name = "spool",
+                                    .bytes = s->spool_bytes_max,
+                                    .overflow = RW_LG_SPOOL_BLOCK,
+                                    .is_committed_by_owner = true};
+    struct rw_vfs *vfs = rw_os_env()->vfs;
+    snprintf(o.dir, sizeof(o.dir), "%s", c->state);
+    int rc = rw_lg_spool_open(rw_os_env(), &o, &s->spool, NULL);
+    const int exit_code = !rc && s->has_earlier ? cut_back(c) : RW_EXIT_OK;
+    if (exit_code != RW_EXIT_OK)
+        return exit_code;
+    if (!rc)
+        rc = rw_lg_spool_lane(s->spool, c->topic, 0, &s->lane);
+    if (!rc) /* the names of the lane and of its file `shipped` have to last */
+        rc = vfs->ops->sync_dir(vfs, rw_log_dir(s->lane->log));
+    if (!rc)
+        rc = vfs->ops->sync_dir(vfs, s->spool->path);
+    if (rc)
+        return rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "the spool in %s: %s", c->state,
+                           rw_code_text(rc));
+    s->spool_bytes_max = s->spool->o.bytes;
+    return RW_EXIT_OK;
+}
+
+void rw_collect_close_store(struct rw_collector *c)
+{
+    struct rw_collect_store *s = &c->store;
+    if (s->shipper)
+        rw_lg_shipper_stop(s->shipper, STOP_DRAIN_MS);
+    if (s->spool) {
+        rw_lg_spool_tidy(s->spool);
+        rw_lg_spool_close(s->spool);
+    }
+    while (s->n_staged > 0)
+        rw_buf_deinit(&s->staged[--s->n_staged].bytes);
+    rw_free(s->staged);
+    rw_builder_deinit(&s->builder);
+    rw_buf_deinit(&s->forgotten);
+    rw_file_close(s->positions);
+    rw_file_close(s->lock);
+}

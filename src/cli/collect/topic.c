@@ -1,0 +1,214 @@
+/*
+ * Creates the topic as ingestion does, so that it is searched, and reads the settings that decide
+ * which time a line may keep. A thread asks again, because reading must not wait for a broker.
+ */
+#include <stdatomic.h>
+#include "base/mem.h"
+#include "base/units.h"
+#include "cli/admin/describe_configs.h"
+#include "cli/collect/collect.h"
+#include "logger/process.h"
+#include "os/os.h"
+#include "wire/error.h"
+
+enum { FIRST_AGAIN_S = 1, AGAIN_S = 60, BATCH_BYTES_DEFAULT = 1000000 };
+
+struct rw_collect_topic {
+    const char *name;
+    struct rw_cli_client client;
+    pthread_t thread;
+    bool has_thread;
+    _Atomic bool stops;
+    pthread_mutex_t lock;
+    pthread_cond_t stopping;
+    bool is_reached; /* this and the rules: under `lock` */
+    struct rw_collect_rules rules;
+};
+
+/* Without the right to create, the broker may still do so by itself. */
+static int create(struct rw_collect_topic *t, struct rw_arena *arena)
+{
+    struct rw_create_topics_request request;
+    struct rw_create_topics_request_topic topic;
+    struct rw_create_topics_request_config search = {RW_STR_LIT("rollway.search"),
+                                                     RW_STR_LIT("on")};
+    void *response;
+    rw_create_topics_request_init(&request);
+    rw_create_topics_request_topic_init(&topic);
+    topic.name = rw_str(t->name);
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
+    topic.configs = &search;
+    topic.n_configs = 1;
+    request.topics = &topic;
+    request.n_topics = 1;
+    request.timeout_ms = RW_CLI_TIMEOUT_MS;
+    const int rc = rw_cluster_call_controller(t->client.cluster, RW_API_CREATE_TOPICS, INT16_MAX,
+                                              &request, arena, NULL, &response, &t->client.err);
+    const struct rw_create_topics_response *m = rc ? NULL : response;
+    if (m && m->n_topics == 1 && m->topics->error_code && rw_kerr_retriable(m->topics->error_code))
+        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s can not be created yet: %s",
+                              t->name, rw_kerr_name(m->topics->error_code));
+    return rc;
+}
+
+static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct rw_str text,
+                        struct rw_collect_rules *rules)
+{
+    int64_t value;
+    if (rw_str_is(name, "cleanup.policy") && text.n > 0 &&
+        memmem(text.p, (size_t)text.n, "compact", strlen("compact")))
+        return rw_client_fail(&t->client.err, RW_E_INVAL,
+                              "topic %s is compacted, and lines have no key", t->name);
+    if (text.n <= 0 || !rw_units_parse_int(text, &value))
+        return RW_OK;
+    value = value < 0 ? -1 : value;
+    if (rw_str_is(name, "retention.ms"))
+        rules->retention_ms = value;
+    else if (rw_str_is(name, "message.timestamp.before.max.ms"))
+        rules->before_max_ms = value;
+    else if (rw_str_is(name, "message.timestamp.after.max.ms"))
+        rules->after_max_ms = value;
+    else if (rw_str_is(name, "max.message.bytes"))
+        rules->batch_bytes_max = value;
+    return RW_OK;
+}
+
+static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
+                    struct rw_collect_rules *rules)
+{
+    struct rw_describe_configs_request_resource topic = {.resource_type = RW_RESOURCE_TOPIC,
+                                                         .resource_name = rw_str(t->name),
+                                                         .n_configuration_keys = -1};
+    const struct rw_describe_configs_request request = {.n_resources = 1, .resources = &topic};
+    void *response;
+    int rc = rw_cluster_call(t->client.cluster, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX,
+                             &request, false, arena, &response, &t->client.err);
+    const struct rw_describe_configs_response *m = rc ? NULL : response;
+    if (!m || m->n_results != 1)
+        return rc;
+    if (m->results->error_code && rw_kerr_retriable(m->results->error_code))
+        return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s is not known yet", t->name);
+    for (int32_t i = 0; i < m->results->n_configs && !rc; i++)
+        rc = take_setting(t, m->results->configs[i].name, m->results->configs[i].value, rules);
+    return rc;
+}
+
+static int ask_broker(struct rw_collect_topic *t)
+{
+    struct rw_collect_rules rules = {.batch_bytes_max = BATCH_BYTES_DEFAULT};
+    struct rw_cluster *cluster = t->client.cluster;
+    struct rw_topic *topic;
+    struct rw_arena arena;
+    rw_arena_init(&arena, 0);
+    t->client.err = (struct rw_client_err){0};
+    int rc = rw_cluster_get_topic(cluster, t->name, false, &topic, &t->client.err);
+    if (rc == RW_E_NOT_FOUND && !(rc = create(t, &arena)))
+        rc = rw_cluster_get_topic(cluster, t->name, true, &topic, &t->client.err);
+    if (!rc)
+        rc = describe(t, &arena, &rules);
+    rw_arena_deinit(&arena);
+    pthread_mutex_lock(&t->lock);
+    t->is_reached |= !rc;
+    t->rules = rc ? t->rules : rules;
+    pthread_mutex_unlock(&t->lock);
+    return rc;
+}
+
+/* ---- the thread ---- */
+
+static bool stops(void *arg)
+{
+    return atomic_load(&((struct rw_collect_topic *)arg)->stops);
+}
+
+/* False: it is to end. */
+static bool pause_asking(struct rw_collect_topic *t)
+{
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    pthread_mutex_lock(&t->lock);
+    until.tv_sec += t->is_reached ? AGAIN_S : FIRST_AGAIN_S;
+    while (!stops(t) && pthread_cond_timedwait(&t->stopping, &t->lock, &until) == 0)
+        ;
+    pthread_mutex_unlock(&t->lock);
+    return !stops(t);
+}
+
+/* The shipper tells of a broker that goes away later. */
+static void *keep_asking(void *arg)
+{
+    struct rw_collect_topic *t = arg;
+    for (int told = RW_OK; pause_asking(t);) {
+        const int rc = ask_broker(t);
+        if (rc && rc != told && rc != RW_E_CANCELED && !rw_code_is_connection(rc))
+            rw_cli_note(t->client.cli, "%s", t->client.err.text);
+        told = rc;
+    }
+    return NULL;
+}
+
+static struct rw_collect_topic *topic_new(const char *name)
+{
+    pthread_condattr_t monotonic;
+    struct rw_collect_topic *t = rw_zalloc(sizeof(*t));
+    if (!t)
+        return NULL;
+    t->name = name;
+    pthread_mutex_init(&t->lock, NULL);
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&t->stopping, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    return t;
+}
+
+int rw_collect_topic_open(struct rw_collector *c)
+{
+    struct rw_collect_topic *t = c->asker = topic_new(c->topic);
+    if (!t)
+        return rw_cli_out_of_memory(c->cli);
+    const int exit_code = rw_cli_client_init(&t->client, c->cli, 0);
+    if (exit_code != RW_EXIT_OK)
+        return exit_code;
+    t->client.cluster->deadline_us = INT64_MAX; /* --timeout is for each request */
+    const int rc = ask_broker(t);
+    const bool is_lasting = rc == RW_E_AUTH || rc == RW_E_INVAL || rc == RW_E_NOT_FOUND;
+    if (is_lasting || rc == RW_E_CANCELED || (rc && c->exits))
+        return rw_cli_client_fail(&t->client, rc);
+    if (rc)
+        rw_cli_note(c->cli, "lines wait in the spool: %s", t->client.err.text);
+    t->client.dialer.canceled = stops;
+    t->client.dialer.canceled_arg = t;
+    t->has_thread = rw_lg_start_thread(&t->thread, keep_asking, t) == RW_OK;
+    return t->has_thread ? RW_EXIT_OK
+                         : rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "no thread can be started");
+}
+
+bool rw_collect_topic_rules(struct rw_collector *c, struct rw_collect_rules *ret_rules)
+{
+    struct rw_collect_topic *t = c->asker;
+    pthread_mutex_lock(&t->lock);
+    const bool is_reached = t->is_reached;
+    if (is_reached)
+        *ret_rules = t->rules;
+    pthread_mutex_unlock(&t->lock);
+    return is_reached;
+}
+
+void rw_collect_topic_close(struct rw_collector *c)
+{
+    struct rw_collect_topic *t = c->asker;
+    if (!t)
+        return;
+    pthread_mutex_lock(&t->lock);
+    atomic_store(&t->stops, true);
+    pthread_cond_signal(&t->stopping);
+    pthread_mutex_unlock(&t->lock);
+    if (t->has_thread)
+        pthread_join(t->thread, NULL);
+    rw_cli_client_deinit(&t->client);
+    pthread_cond_destroy(&t->stopping);
+    pthread_mutex_destroy(&t->lock);
+    rw_free(t);
+}

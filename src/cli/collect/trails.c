@@ -1,0 +1,344 @@
+/* The tables of logs and trails, and what can happen to a trail. */
+#include <stdlib.h>
+#include "base/mem.h"
+#include "cli/collect/collect.h"
+#include "line/text.h"
+
+void rw_collect_fail(struct rw_collector *c, int rc)
+{
+    c->failure = c->failure ? c->failure : rc;
+}
+
+static bool is_any(const void *item, const void *key)
+{
+    (void)item;
+    (void)key;
+    return true;
+}
+
+void rw_collect_tell(struct rw_collector *c, const char *format, ...)
+{
+    enum { TOLD_MAX = 100000 };
+    char text[1000];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    const uint64_t hash = rw_hash_str(rw_str(text));
+    if (rw_map_get(&c->told, hash, is_any, NULL))
+        return;
+    if (c->told.n == TOLD_MAX)
+        rw_map_deinit(&c->told);
+    rw_collect_fail(c, rw_map_put(&c->told, hash, c));
+    rw_cli_note(c->cli, "%s", text);
+}
+
+/* ---- logs ---- */
+
+static bool is_log(const void *item, const void *path)
+{
+    return !strcmp(((const struct rw_collect_log *)item)->path, path);
+}
+
+struct rw_collect_log *rw_collect_find_log(struct rw_collector *c, const char *path)
+{
+    return rw_map_get(&c->logs, rw_hash_str(rw_str(path)), is_log, path);
+}
+
+void rw_collect_log_deinit(struct rw_collect_log *log)
+{
+    rw_free(log->path);
+    rw_free(log->label);
+    rw_buf_deinit(&log->labels);
+    rw_collect_context_deinit(&log->context);
+}
+
+struct rw_collect_log *rw_collect_add_log(struct rw_collector *c, const char *path,
+                                          const char *label)
+{
+    struct rw_collect_log *log = rw_zalloc(sizeof(*log));
+    if (log && (log->path = rw_strdup(path)) && (log->label = rw_strdup(label)) &&
+        rw_map_put(&c->logs, rw_hash_str(rw_str(path)), log) == RW_OK)
+        return log;
+    if (log)
+        rw_collect_log_deinit(log);
+    rw_free(log);
+    rw_collect_fail(c, RW_E_NOMEM);
+    return NULL;
+}
+
+void rw_collect_drop_empty_logs(struct rw_collector *c)
+{
+    struct rw_collect_log *log;
+    for (size_t at = 0; (log = rw_map_next(&c->logs, &at));) {
+        if (log->n_trails > 0)
+            continue;
+        rw_map_remove(&c->logs, rw_hash_str(rw_str(log->path)), log);
+        rw_collect_log_deinit(log);
+        rw_free(log);
+        at--; /* another may have moved into its slot */
+    }
+}
+
+/* ---- trails ---- */
+
+struct identity {
+    const struct rw_collect_file *file;
+    uint64_t device;
+};
+
+static uint64_t hash_of(uint64_t inode)
+{
+    return rw_hash(&inode, sizeof(inode));
+}
+
+/* Device numbers may change when the machine starts, so they are not stored. */
+static bool is_trail(const void *item, const void *key)
+{
+    const struct rw_collect_trail *t = item;
+    const struct identity *id = key;
+    return t->at.file.inode == id->file->inode && t->at.file.born_ns == id->file->born_ns &&
+           (!t->device || t->device == id->device);
+}
+
+struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c,
+                                               const struct rw_collect_file *file, uint64_t device)
+{
+    return rw_map_get(&c->inodes, hash_of(file->inode), is_trail, &(struct identity){file, device});
+}
+
+bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode)
+{
+    return rw_map_get(&c->inodes, hash_of(inode), is_any, NULL);
+}
+
+struct rw_collect_trail *rw_collect_add_trail(struct rw_collector *c, struct rw_collect_log *log,
+                                              const char *path, const struct rw_collect_file *file)
+{
+    struct rw_collect_trail **all = (struct rw_collect_trail **)rw_array_grow(
+        (void *)c->trails, c->n_trails, &c->trails_cap, sizeof(struct rw_collect_trail *));
+    struct rw_collect_trail *t = all ? rw_zalloc(sizeof(*t)) : NULL;
+    c->trails = all ? all : c->trails;
+    if (!t || !(t->path = rw_strdup(path)) ||
+        (file->inode && rw_map_put(&c->inodes, hash_of(file->inode), t))) {
+        rw_free(t ? t->path : NULL);
+        rw_free(t);
+        rw_collect_fail(c, RW_E_NOMEM);
+        return NULL;
+    }
+    t->at = (struct rw_collect_place){.serial = ++c->last_serial, .file = *file};
+    t->read = *file;
+    t->log = log;
+    t->grown_ms = c->now_ms;
+    log->n_trails++;
+    c->is_unsorted = true;
+    return c->trails[c->n_trails++] = t;
+}
+
+void rw_collect_changed(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    t->is_dirty = true;
+    c->store.is_dirty |= t->role == RW_COLLECT_FOLLOWED;
+}
+
+void rw_collect_move_trail(struct rw_collector *c, struct rw_collect_trail *t,
+                           struct rw_collect_log *log, const char *path)
+{
+    if (log == t->log && !strcmp(path, t->path))
+        return;
+    char *copy = rw_strdup(path);
+    if (!copy) {
+        rw_collect_fail(c, RW_E_NOMEM);
+        return;
+    }
+    rw_free(t->path);
+    t->path = copy;
+    t->log->n_trails--;
+    log->n_trails++;
+    t->log = log;
+    c->is_unsorted = c->has_stale_copies = true;
+    rw_collect_changed(c, t);
+}
+
+static void unstore(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    if (t->is_stored)
+        rw_collect_put_place(&c->store.forgotten,
+                             &(struct rw_collect_place){.serial = t->at.serial});
+    c->store.is_dirty |= t->is_stored;
+    t->is_stored = false;
+}
+
+void rw_collect_forget(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    if (!t->log)
+        return;
+    rw_collect_close(c, t);
+    rw_collect_unwatch(c, t);
+    rw_map_remove(&c->inodes, hash_of(t->at.file.inode), t);
+    unstore(c, t);
+    t->log->n_trails--;
+    t->log = NULL;
+    c->is_unsorted = true;
+}
+
+static int compare_trails(const void *x, const void *y)
+{
+    const struct rw_collect_trail *a = *(const struct rw_collect_trail *const *)x;
+    const struct rw_collect_trail *b = *(const struct rw_collect_trail *const *)y;
+    const int by_label = strcmp(a->log->label, b->log->label);
+    if (by_label)
+        return by_label;
+    if (a->at.is_rotated != b->at.is_rotated)
+        return b->at.is_rotated - a->at.is_rotated;
+    if (a->is_gone || b->is_gone) /* its name is out of date */
+        return (a->at.file.changed_ns > b->at.file.changed_ns) -
+               (a->at.file.changed_ns < b->at.file.changed_ns);
+    return rw_collect_compare_age(rw_collect_unpacked_name(rw_collect_name_of(a->path)),
+                                  rw_collect_unpacked_name(rw_collect_name_of(b->path)));
+}
+
+void rw_collect_sort_trails(struct rw_collector *c)
+{
+    size_t n = 0;
+    if (!c->is_unsorted)
+        return;
+    for (size_t i = 0; i < c->n_trails; i++) {
+        struct rw_collect_trail *t = c->trails[i];
+        if (t->log) {
+            c->trails[n++] = t;
+            continue;
+        }
+        rw_free(t->path);
+        rw_free(t);
+    }
+    c->n_trails = n;
+    c->is_unsorted = false;
+    if (n > 1)
+        qsort((void *)c->trails, n, sizeof(struct rw_collect_trail *), compare_trails);
+}
+
+void rw_collect_free_trails(struct rw_collector *c)
+{
+    for (size_t i = 0; i < c->n_trails; i++)
+        rw_collect_forget(c, c->trails[i]);
+    rw_collect_sort_trails(c);
+    while (c->logs.n > 0)
+        rw_collect_drop_empty_logs(c);
+    rw_free((void *)c->trails);
+    rw_map_deinit(&c->logs);
+    rw_map_deinit(&c->inodes);
+}
+
+/* ---- their files ---- */
+
+int rw_collect_open(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    struct rw_collect_file file;
+    uint64_t device;
+    const bool was_open = t->content.is_open;
+    int rc = was_open ? RW_OK : rw_collect_content_open(&t->content, t->path);
+    if (rc)
+        return rc == RW_E_NOT_FOUND ? RW_E_AGAIN : rc;
+    c->n_open += !was_open;
+    rc = rw_collect_stat(t->content.fd, "", &file, &device);
+    if (rc == RW_E_INVAL || (!rc && !was_open && !is_trail(t, &(struct identity){&file, device})))
+        rc = RW_E_AGAIN;
+    if (rc) {
+        rw_collect_close(c, t);
+        return rc;
+    }
+    if (!t->watch && !t->content.ending)
+        rw_collect_watch_trail(c, t);
+    if (file.size != t->at.file.size || file.changed_ns != t->at.file.changed_ns)
+        t->grown_ms = c->now_ms;
+    t->at.file.size = file.size;
+    t->at.file.changed_ns = file.changed_ns;
+    return RW_OK;
+}
+
+void rw_collect_close(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    c->n_open -= t->content.is_open;
+    rw_collect_content_close(&t->content);
+}
+
+/* An open file can still be read when it has been deleted. */
+void rw_collect_put_down(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    const bool is_needed = t->role == RW_COLLECT_FOLLOWED && rw_collect_is_text(t->at.form) &&
+                           (!t->at.is_rotated || t->due_ms);
+    rw_collect_content_rest(&t->content);
+    if (!t->is_gone && (!is_needed || c->n_open > c->open_max))
+        rw_collect_close(c, t);
+}
+
+void rw_collect_lose(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    if (t->role != RW_COLLECT_FOLLOWED || (t->at.is_finished && !t->at.mark.first_n)) {
+        rw_collect_forget(c, t);
+        return;
+    }
+    rw_collect_close(c, t);
+    rw_collect_unwatch(c, t);
+    t->at.lost_ms = rw_collect_wall_ms();
+    t->end_scan = c->scan;
+    t->grown_ms = c->now_ms;
+    t->due_ms = 0;
+    t->is_gone = t->waits_for_piece = false;
+    t->is_sought = c->wants_scan = c->has_stale_copies = true;
+    rw_collect_changed(c, t);
+}
+
+void rw_collect_start_over(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    struct rw_collect_trail *lost =
+        rw_collect_add_trail(c, t->log, t->path, &(struct rw_collect_file){0});
+    if (!lost)
+        return;
+    const uint64_t serial = lost->at.serial;
+    lost->at = t->at;
+    lost->at.serial = serial;
+    lost->at.file =
+        (struct rw_collect_file){.size = t->read.size, .changed_ns = t->read.changed_ns};
+    lost->role = RW_COLLECT_FOLLOWED;
+    rw_collect_lose(c, lost);
+    unstore(c, t);
+    t->at = (struct rw_collect_place){t->at.serial, t->at.file, .is_rotated = t->at.is_rotated};
+    t->role = RW_COLLECT_UNDECIDED;
+    t->problem = NULL;
+    t->data_at = 0;
+    t->is_history = t->waits_for_piece = false;
+}
+
+void rw_collect_trouble(struct rw_collector *c, struct rw_collect_trail *t, int rc)
+{
+    const char *before = t->problem;
+    c->wants_scan |= rc == RW_E_AGAIN;
+    if (rc == RW_E_NOMEM)
+        rw_collect_fail(c, rc);
+    if (rc == RW_E_AGAIN || rc == RW_E_NOMEM)
+        return;
+    t->problem = rc == RW_E_UNSUPPORTED ? "the program that decompresses it is not installed"
+                                        : rw_code_text(rc);
+    c->has_skipped = true;
+    if (t->problem != before)
+        rw_collect_tell(c, "%s can not be read: %s", t->path, t->problem);
+}
+
+bool rw_collect_is_quiet(const struct rw_collector *c, const struct rw_collect_trail *t)
+{
+    return c->now_ms - t->grown_ms >= RW_COLLECT_QUIET_MS ||
+           (!t->is_gone &&
+            rw_collect_wall_ms() - t->at.file.changed_ns / 1000000 >= RW_COLLECT_QUIET_MS);
+}
+
+uint64_t rw_collect_behind(const struct rw_collect_trail *t)
+{
+    const struct rw_collect_place *at = &t->at;
+    if (t->role == RW_COLLECT_COPY || at->is_finished || !rw_collect_is_text(at->form))
+        return 0;
+    if (rw_collect_ending_of(t->path))
+        return at->file.size;
+    return at->file.size > at->mark.position ? at->file.size - at->mark.position : 0;
+}

@@ -1,0 +1,68 @@
+/*
+ * The format of the file `positions`: how far each file is read, and where the spool ends with
+ * exactly those lines. It is a row of commits. The first names every file, and each later one those
+ * that have changed. Numbers are big-endian; a text is its length (4), its bytes and a NUL. Pure.
+ *
+ *     off size field
+ *       0    4  length of what follows the checksum
+ *       4    4  CRC32C of that
+ *       8    1  version, 1
+ *       9       the head, and any number of places: their fields in the order of the structs
+ */
+#pragma once
+
+#include "base/buf.h"
+#include "base/code.h"
+#include "collect/form.h"
+#include "collect/mark.h"
+
+/* What the topic's settings say about a record. */
+struct rw_collect_rules {
+    int64_t retention_ms; /* 0: not known, and no line keeps its time */
+    int64_t before_max_ms, after_max_ms;
+    int64_t batch_bytes_max;
+};
+
+/* Texts that were read are views of the file, and end with a NUL. */
+struct rw_collect_head {
+    int64_t spool_end;
+    struct rw_collect_rules rules;
+    struct rw_str topic;
+    struct rw_str cursor;   /* of the journal's last entry */
+    struct rw_str patterns; /* each with a NUL behind it; one that excludes begins with "!" */
+};
+
+/* What a file is on the disk, as of the last look. */
+struct rw_collect_file {
+    uint64_t inode;
+    int64_t born_ns; /* 0: the file system does not tell */
+    uint64_t size;
+    int64_t changed_ns;
+};
+
+struct rw_collect_place {
+    uint64_t serial; /* names it in later commits */
+    struct rw_collect_file file;
+    struct rw_collect_mark mark;
+    int64_t lost_ms;  /* since when no file has this content; 0: one has */
+    uint32_t pattern; /* the CRC32C of the one that it was found by */
+    enum rw_collect_form form;
+    bool is_rotated;
+    bool is_finished;    /* a compressed file that was read to its end */
+    struct rw_str path;  /* empty: it is forgotten */
+    struct rw_str log;   /* the path that it was written under ... */
+    struct rw_str label; /* ... and what that is called in its lines */
+};
+
+/* Returns where the commit begins, for rw_collect_end_commit(). */
+size_t rw_collect_begin_commit(struct rw_buf *out, const struct rw_collect_head *head);
+void rw_collect_put_place(struct rw_buf *out, const struct rw_collect_place *place);
+void rw_collect_end_commit(struct rw_buf *out, size_t begin);
+
+/*
+ * Calls each() for the places of all commits, in order, and gives the last head. A torn last commit
+ * is left out. RW_E_CORRUPT, RW_E_UNSUPPORTED (a later version), or what each() returns.
+ */
+RW_MUST int rw_collect_read_commits(struct rw_slice file,
+                                    int (*each)(void *arg, const struct rw_collect_place *place),
+                                    void *arg, struct rw_collect_head *ret_head);

@@ -1,0 +1,301 @@
+"""Files that appear, move, shrink and vanish under a collector: rotation.py ROLLWAY"""
+
+import itertools
+import os
+import shutil
+import subprocess
+
+from kit import Broker, here, main, numbered, same, scenario, until
+from kit.collector import Collector, append
+from kit.needs import need
+from kit.process import write_file
+
+broker, topics, numbers = Broker(), itertools.count(), itertools.count()
+LOG = "logs/app.log"
+
+
+def collector(*words, **how):
+    return Collector(broker, *(words or [here("logs/*.log")]), topic=f"t{next(topics)}", **how)
+
+
+def write(count=40, path=LOG, first=()):
+    lines = [
+        *first,
+        *(f"line {next(numbers)} of a program that has much to say" for _ in range(count)),
+    ]
+    append(path, lines)
+    return lines
+
+
+def logrotate(*directives):
+    need("logrotate")
+    text = "\n".join([here(LOG) + " {", "rotate 20", "missingok", *directives, "}\n"])
+    os.chmod(write_file(here("logrotate.conf"), text), 0o644)
+    subprocess.run(["logrotate", "-f", "-s", here("status"), here("logrotate.conf")], check=True)
+
+
+def move(old, new):
+    os.rename(here(old), here(new))
+
+
+STYLES = {
+    "create": ["create"],
+    "compress": ["create", "compress"],
+    "delaycompress and nocreate": ["compress", "delaycompress"],
+    "copytruncate": ["copytruncate"],
+    "copytruncate and compress": ["copytruncate", "compress"],
+    "extension": ["create", "extension .log", "compress"],
+    "olddir": ["create", "olddir old", "createolddir", "compress"],
+    "olddir beside": ["copytruncate", "olddir ../old", "createolddir"],
+    "zstd": ["create", "compress", "compresscmd /usr/bin/zstd", "compressext .zst"],
+    "xz": ["create", "compress", "compresscmd /usr/bin/xz", "compressext .xz"],
+}
+
+
+def rotate_up_and_down(directives, pattern):
+    banner = ["the same banner " * 80]
+    wanted = write(first=banner)
+    c = collector(here(pattern))
+    c.reaches(len(wanted))
+    c.kill()
+    for count in (40, 10, 40):
+        wanted += write()
+        logrotate(*directives)
+        wanted += write(count, first=banner)
+    c.start()
+    for _ in range(2):
+        c.reaches(len(wanted))
+        wanted += write()
+        logrotate(*directives)
+        wanted += write(first=banner)
+    c.has_stored(wanted, in_order=False)
+    assert "lost" not in c.log(), c.log()
+
+
+for name, style in STYLES.items():
+    scenario(f"logrotate's {name}, while it is down and while it runs", style, "logs/*.log")(
+        rotate_up_and_down
+    )
+for name in ("compress", "copytruncate and compress", "olddir"):
+    scenario(f"logrotate's {name} in a folder that is read whole", STYLES[name], "logs")(
+        rotate_up_and_down
+    )
+
+
+@scenario("a file that the program made before logrotate's create, which set it aside, is read")
+def _():
+    wanted, c = write(), collector(start=False)
+    c.once()
+    move(LOG, LOG + ".1")
+    c.has_stored(wanted + write(path=LOG + "-2026112306.backup") + write(), in_order=False)
+
+
+@scenario("a log's files are read in the order in which they were written")
+def _():
+    wanted, c = write(), collector(start=False)
+    c.once()
+    for _ in range(11):
+        logrotate("create", "compress", "delaycompress")
+        wanted += write()
+    c.has_stored(wanted)
+
+
+@scenario("files that were rotated before the first start are read only if a pattern names them")
+def _():
+    old = write()
+    logrotate("create", "compress", "delaycompress")
+    old += write()
+    logrotate("create", "compress", "delaycompress")
+    new, c = write(), collector(start=False)
+    c.once()
+    logrotate("create", "compress", "delaycompress")
+    new += write()
+    c.has_stored(new)
+    collector(here("logs"), start=False).has_stored(old + new)
+
+
+@scenario("files that begin alike, or are equal, are each read")
+def _():
+    common = numbered("the same in all ", 100)
+    wanted = write(0, "logs/a.log", common) + write(0, "logs/b.log", common)
+    c = collector()
+    c.reaches(len(wanted))
+    wanted += write(5, "logs/a-1.log", common)
+    c.has_stored(wanted, in_order=False)
+
+
+@scenario("a job that logs the same line after each rotation is heard each time")
+def _():
+    c = collector(start=False)
+    for _ in range(3):
+        append(LOG, ["backup done"])
+        c.once()
+        logrotate("create", "compress")
+    c.has_stored(["backup done"] * 3)
+
+
+@scenario("a new file with an old one's name and beginning is read from its start")
+def _():
+    header = numbered("header ", 200)
+    wanted = write(first=header)
+    c = collector(start=False)
+    c.once()
+    os.remove(here(LOG))  # most file systems give the next file its inode
+    wanted += write(80, first=header)
+    assert "was deleted or truncated, and no copy is found" in c.once()
+    c.has_stored(wanted)
+
+
+@scenario("a file that is truncated and has grown beyond the position is read from its start")
+def _():
+    wanted, c = write(), collector()
+    c.reaches(len(wanted))
+    c.pause()
+    os.truncate(here(LOG), 0)
+    wanted += write(100)
+    c.resume()
+    c.has_stored(wanted)
+
+
+@scenario("what was read between copytruncate's copy and its truncation is not read again")
+def _():
+    wanted, c = write(), collector()
+    c.reaches(len(wanted))
+    shutil.copy(here(LOG), here(LOG + ".1"))
+    wanted += write()
+    c.reaches(len(wanted))
+    os.truncate(here(LOG), 0)
+    c.has_stored(wanted + write())
+
+
+@scenario("a writer that does not append leaves a hole, which is not stored")
+def _():
+    append(LOG, b"")
+    with open(here(LOG), "wb", buffering=0) as f:
+        f.write(b"before\n")
+        c = collector()
+        c.reaches(1)
+        f.truncate(0)
+        f.seek(50 << 30)
+        f.write(b"behind\n")
+    c.has_stored(["before", "behind"])
+
+
+@scenario("room that a writer makes ahead, and a hole punched into what is read, change nothing")
+def _():
+    wanted, c = write(500), collector(start=False)
+    with open(here(LOG), "r+b", buffering=0) as f:
+        end = f.seek(0, os.SEEK_END)
+        f.write(bytes(3 << 20))
+        f.seek(end)
+        for text in (b"filled\n", b"in\n"):
+            c.once()
+            f.write(text)
+    subprocess.run(["fallocate", "--punch-hole", "-l", "8192", here(LOG)], check=True)
+    c.has_stored(wanted + ["filled", "in"])
+
+
+@scenario("a link that is turned to the next day's file leaves no line of the last behind")
+def _():
+    wanted = write(path="logs/2026-11-23.txt")
+    os.symlink("2026-11-23.txt", here(LOG))
+    c = collector(start=False)
+    c.once()
+    wanted += write(path="logs/2026-11-23.txt") + write(path="logs/2026-11-24.txt")
+    os.remove(here(LOG))
+    os.symlink("2026-11-24.txt", here(LOG))
+    c.has_stored(wanted, in_order=False)
+
+
+@scenario("a file that an editor or rsync replaces goes on, and one that is made anew begins again")
+def _():
+    wanted, c = write(3), collector()
+    c.reaches(3)
+    wanted += write(2, "logs/.new", first=wanted)[3:]
+    move("logs/.new", LOG)
+    c.reaches(5)
+    os.remove(here(LOG))
+    append(LOG, wanted)
+    c.has_stored(wanted * 2)
+
+
+@scenario("a renamed or deleted file is read while it is written, and then closed")
+def _():
+    wanted, c = write(), collector()
+    c.reaches(len(wanted))
+    with open(here(LOG), "ab", buffering=0) as f:
+        move(LOG, "logs/anything")
+        wanted += write()
+        c.reaches(len(wanted))
+        f.write(b"renamed\n")
+        c.reaches(len(wanted) + 1)
+        c.pause()
+        f.write(b"unfinished")
+        os.remove(here("logs/anything"))
+        c.resume()
+        f.write(b" and deleted\nwithout an end")
+    until(lambda: not any("deleted" in name for name in c.open_files()), "it stays open")
+    c.has_stored(wanted + ["renamed", "unfinished and deleted", "without an end"])
+
+
+@scenario("a link and its target are one log, which is rotated where it lies")
+def _():
+    wanted = write()
+    os.mkdir(here("links"))
+    for name in ("links/a.log", "links/b.log"):
+        os.symlink(here(LOG), here(name))
+    os.symlink("nowhere", here("links/c.log"))
+    c = collector(here("links/*.log"), start=False)
+    c.once()
+    wanted += write()
+    logrotate("create", "compress")
+    c.has_stored(wanted + write())
+
+
+@scenario("folders that appear are found, and what is excluded or is no file is left alone")
+def _():
+    c = collector(here("logs/**/*.log"), "--exclude", "debug*", "--exclude", here("logs/private"))
+    c.says("no file matches .* yet")
+    wanted = write(path="logs/a/b/c/app.log") + write()
+    write(path="logs/a/debug.log")
+    write(path="logs/private/app.log")
+    os.mkfifo(here("logs/pipe.log"))
+    os.symlink("..", here("logs/a/loop"))
+    c.has_stored(wanted, in_order=False)
+
+
+@scenario("a pattern that is left out for a while goes on where it was")
+def _():
+    wanted = write(path="logs/a.log") + write(path="logs/b.log")
+    c = collector(start=False)
+    c.once()
+    later = write(path="logs/b.log")
+    c.words = [here("logs/a.log")]
+    c.has_stored(wanted)
+    c.words = [here("logs/*.log")]
+    c.has_stored(wanted + later)
+
+
+@scenario("files that were moved to another disk, or were away for a run, are not read again")
+def _():
+    wanted, c = write(), collector(start=False)
+    c.once()
+    move("logs", "away")
+    c.once(status=7)
+    shutil.copytree(here("away"), here("logs"))
+    c.has_stored(wanted + write())
+
+
+@scenario("more files than descriptors")
+def _():
+    wanted = [line for i in range(300) for line in write(2, f"logs/{i}.log")]
+    c = collector(start=False)
+    c.wrap = ["prlimit", "--nofile=200", "--"]
+    c.start()
+    c.reaches(len(wanted))
+    wanted += [line for i in range(300) for line in write(1, f"logs/{i}.log")]
+    c.has_stored(wanted, in_order=False)
+    same("", c.log())
+
+
+main(shared=True)

@@ -1,0 +1,4 @@
+foreach name : ['names', 'positions']
+  test('collect/' + name, executable('test_collect_' + name, 'test_' + name + '.c',
+    dependencies: [collect, dep_cmocka]))
+endforeach
