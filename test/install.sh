@@ -255,7 +255,8 @@ if command -v systemd-analyze >/dev/null; then
     [ -z "$told" ] || fail "systemd-analyze: $told"
     cp "${unit%/*}/rollway-backup.timer" "$work"
     sed "s|^ExecStart=|ExecStart=$work|; /^User=/d; /^Group=/d" "${unit%/*}/rollway-backup.service" >"$work/rollway-backup.service"
-    told=$(systemd-analyze verify --man=no "$work"/rollway-backup.{service,timer} 2>&1 | grep rollway || true)
+    sed "s|^ExecStart=|ExecStart=$work|" "${unit%/*}/rollway-collect.service" >"$work/rollway-collect.service"
+    told=$(systemd-analyze verify --man=no "$work"/rollway-{backup.service,backup.timer,collect.service} 2>&1 | grep rollway || true)
     [ -z "$told" ] || fail "systemd-analyze: $told"
 fi
 

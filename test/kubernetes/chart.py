@@ -11,6 +11,7 @@ from machines import SPACE, Kubernetes, Pod, get, helm
 from kit import apache, main, same, scenario, spawn, stays, step, text_of, until, write_file
 from kit.bucket import KEY, NAME, SECRET, Bucket
 from kit.certificates import openssl
+from kit.collector import append
 from kit.needs import need, need_root
 
 CONSOLE = "/rollway.v1.AdminService/"
@@ -201,6 +202,37 @@ def _():
     job.run("rollway", "produce", "shop.orders", *shop, stdin="order\n")
     job.run("rollway", "produce", "wages", *shop, stdin="more\n", status=4)
     same(0, pods[2].before_stop().wait(120), "the hook")
+
+
+@scenario("collect: a machine's pods are searched, and its collector knows only its own password")
+def _():
+    k = begin()
+    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=logs", "-keyout", "key",
+            "-out", "crt", "-addext", f"subjectAltName=DNS:*.logs-nodes.{SPACE}.svc")
+    certificate = text_of("crt")
+    k.secret("tls", {"tls.key": text_of("key"), "tls.crt": certificate, "ca.crt": certificate})
+    k.secret("users", {"node": "one", "admin": "two", "collect": "three\n"})
+    values = {"tls": {"secret": "tls"}, "auth": {"secret": "users"}, "replicas": 1, "voters": 1,
+              "collect": {"enabled": True, "options": ["--label=cluster=prod"]}}
+    k.install("logs", config=SMALL, **values)
+    (node,) = k.pods("logs")
+    job = k.api("/apis/batch/v1/~/jobs", rendered("logs", **values)["Job"])
+    job = Pod(k, "logs-users", job["spec"]["template"]["spec"])
+    daemons = k.api("/apis/apps/v1/~/daemonsets/logs-collect")
+    pod = Pod(k, "collector", daemons["spec"]["template"]["spec"])
+    k.stop()
+
+    start([node])
+    append("collector/var/log/pods/shop_web_1/app/0.log", ["2026-11-23T06:32:30Z stdout F hello"])
+    pod.start()
+    until(lambda: "authentication" in text_of("collector.log").lower(), "it is not refused")
+    job.run(*job.container["command"])
+    metrics = f"http://{pod.place.host}:9645/metrics"
+    until(lambda: "stored_lines_total 1" in get(metrics)[1], lambda: text_of("collector.log"))
+    record = node.run("rollway", "consume", "logs", "-o", "start", "-e", "--json")
+    assert all(word in record for word in ("hello", "machine-of-collector", "prod", "shop")), record
+    same(["ca.crt\n", "collect\n"], [pod.run("ls", "/etc/rollway-" + s) for s in ("tls", "users")])
+    pod.stop()
 
 
 @scenario("Kafka's controllers: the nodes are only brokers, and a pod waits until it may stop")

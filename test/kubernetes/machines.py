@@ -110,7 +110,8 @@ class Kubernetes:
         if "configMap" in volume:
             return self.api("/api/v1/~/configmaps/" + volume["configMap"]["name"])["data"]
         data = self.api("/api/v1/~/secrets/" + volume["secret"]["secretName"])["data"]
-        return {name: base64.b64decode(text).decode() for name, text in data.items()}
+        keys = [item["key"] for item in volume["secret"].get("items", [])] or data
+        return {name: base64.b64decode(data[name]).decode() for name in keys}
 
     def pods(self, release: str) -> list["Pod"]:
         spec = self.api("/apis/apps/v1/~/statefulsets/" + release)["spec"]
@@ -130,7 +131,7 @@ class Pod:
         self._lay_out(root)
         for mount in self.container["volumeMounts"]:
             os.makedirs(folder := root + mount["mountPath"], exist_ok=True)
-            if mount["name"] not in volumes or "emptyDir" in volumes[mount["name"]]:
+            if mount["name"] not in volumes or {"emptyDir", "hostPath"} & {*volumes[mount["name"]]}:
                 os.chown(folder, 10001, 10001)
                 continue
             for name, text in kubernetes.files(volumes[mount["name"]]).items():
@@ -138,6 +139,7 @@ class Pod:
         fields = {
             "metadata.name": self.name,
             "metadata.labels['topology.kubernetes.io/zone']": zone,
+            "spec.nodeName": "machine-of-" + self.name,
             "status.hostIP": self.place.host,
         }
         variables = [

@@ -86,6 +86,19 @@ backup:
   passphraseSecret: ""
   options: [--keep-daily=14, --keep-weekly=8]
 
+# A DaemonSet that runs `rollway collect` on every machine. With auth.secret, that needs the key `collect`.
+collect:
+  enabled: false
+  topic: logs
+  # The machines' folders that are read.
+  folders: [/var/log/pods]
+  # Such as [--exclude=kube-system_*, --label=cluster=prod].
+  options: []
+  resources:
+    requests: {cpu: 20m, memory: 32Mi}
+  nodeSelector: {}
+  tolerations: [{operator: Exists}]
+
 # How long a pod that is to end waits for a yes from `rollway cluster may-stop`.
 mayStopWaitSeconds: 1800
 

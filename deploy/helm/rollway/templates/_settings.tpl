@@ -87,3 +87,18 @@ sasl.username=node
 sasl.password=${dir:/etc/rollway-users:node}
 {{- end }}
 {{- end }}
+
+{{/* For the collectors, which are clients like any other. */}}
+{{- define "rollway.collector" -}}
+bootstrap.servers={{ range $i := until (int (min 3 (max 1 .Values.replicas))) }}{{ if $i }},{{ end }}{{ $.Release.Name }}-{{ $i }}.{{ include "rollway.domain" $ }}:9092{{ end }}
+security.protocol={{ include "rollway.protocol" . }}
+{{- if .Values.tls.secret }}
+ssl.truststore.location=/etc/rollway-tls/ca.crt
+{{- end }}
+{{- if .Values.auth.secret }}
+{{ include "rollway.secrets" . }}
+sasl.mechanism=SCRAM-SHA-512
+sasl.username=collect
+sasl.password=${dir:/etc/rollway-users:collect}
+{{- end }}
+{{- end }}

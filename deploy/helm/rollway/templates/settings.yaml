@@ -9,4 +9,8 @@ data:
     {{- include "rollway.server" . | nindent 4 }}
   client.properties: |
     {{- include "rollway.client" . | nindent 4 }}
+  {{- if .Values.collect.enabled }}
+  collect.properties: |
+    {{- include "rollway.collector" . | nindent 4 }}
+  {{- end }}
   {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}

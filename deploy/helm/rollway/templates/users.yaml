@@ -30,6 +30,9 @@ spec:
               for file in /etc/rollway-users/*; do
                   [[ $file == */node ]] || rollway user set --timeout 2m -- "${file##*/}" <"$file"
               done
+              {{- if .Values.collect.enabled }}
+              rollway acl allow collect write create describe-configs --topic {{ .Values.collect.topic | squote }}
+              {{- end }}
               {{- range $user, $calls := .Values.auth.allow }}
               {{- range $calls }}
               rollway acl allow {{- range prepend . $user }} '{{ replace "'" "'\\''" . }}'{{ end }}
