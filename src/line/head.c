@@ -102,7 +102,7 @@ static bool read_audit_time(struct rw_str text, struct rw_line_time *ret_time)
 /* Web servers, proxies and load balancers have names of all kinds before it. */
 static bool read_web_time(struct rw_str text, struct rw_line_time *ret_time)
 {
-    for (int32_t i = 0; i + 8 < text.n && i < LOOK_BYTES && !rw_text_is_among(text.p[i], "\"=");
+    for (int32_t i = 0; i + 8 < text.n && i < LOOK_BYTES && text.p[i] != '"' && text.p[i] != '=';
          i++)
         if (text.p[i] == '[' && text.p[i + 3] == '/' && text.p[i + 7] == '/')
             return rw_line_time_read(without(text, i + 1), NULL, ret_time);

@@ -254,11 +254,17 @@ static bool take_unix_time(struct cursor *c)
 static bool take_format(struct cursor *c, const char *format);
 
 /* `rest` is the format behind the letter. */
+static bool is_number(char conversion)
+{
+    return conversion == 'Y' || conversion == 'y' || conversion == 'm' || conversion == 'd' ||
+           conversion == 'H' || conversion == 'M' || conversion == 'S';
+}
+
 static bool take_conversion(struct cursor *c, char letter, const char *rest)
 {
     struct rw_line_time *t = &c->time;
-    const bool is_packed = (c->at > c->start && rw_text_is_digit(c->at[-1])) ||
-                           (rest[0] == '%' && rest[1] && strchr("YymdHMS", rest[1]));
+    const bool is_packed =
+        (c->at > c->start && rw_text_is_digit(c->at[-1])) || (rest[0] == '%' && is_number(rest[1]));
     const int least = is_packed ? 2 : 1;
     switch (letter) {
     case 'Y':
