@@ -64,6 +64,15 @@ size_t rw_collect_whole_lines(enum rw_collect_form form, struct rw_slice bytes)
     return end ? (size_t)(end + 1 - bytes.p) : 0;
 }
 
+bool rw_collect_ends_inside(enum rw_collect_form form, struct rw_slice bytes)
+{
+    if (bytes.n < 2)
+        return false;
+    const uint8_t *end = bytes.p + bytes.n;
+    const unsigned last = rw_collect_is_utf16(form) ? unit_at(form, end - 2) : end[-1];
+    return last != '\n' && last != 0 && (last != '\r' || form == RW_COLLECT_WITH_LF);
+}
+
 size_t rw_collect_whole_characters(enum rw_collect_form form, struct rw_slice bytes)
 {
     size_t n = bytes.n;

@@ -40,5 +40,7 @@ enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_sli
 size_t rw_collect_hole(enum rw_collect_form form, struct rw_slice bytes);
 /* Up to and with the last line end. */
 size_t rw_collect_whole_lines(enum rw_collect_form form, struct rw_slice bytes);
+/* Whether what follows these bytes is the rest of a line. */
+bool rw_collect_ends_inside(enum rw_collect_form form, struct rw_slice bytes);
 /* Up to the last character that is surely whole. */
 size_t rw_collect_whole_characters(enum rw_collect_form form, struct rw_slice bytes);

@@ -127,6 +127,7 @@ struct taking {
     const struct rw_collect_text *text;
     struct rw_collect_taken taken;
     size_t part_bytes;
+    bool is_part;           /* the next line is not whole */
     bool is_utf8, is_latin; /* all of the text */
 };
 
@@ -153,7 +154,12 @@ static struct rw_str as_utf8(struct taking *t, struct rw_str line)
 static int add_line(struct taking *t, struct rw_str line)
 {
     int rc = RW_OK;
-    for (line = as_utf8(t, line); !rc && line.n > 0;) {
+    line = as_utf8(t, line);
+    if (t->text->drops_parts && (t->is_part || (size_t)line.n > t->part_bytes)) {
+        t->taken.has_long_line = true;
+        return RW_OK;
+    }
+    while (!rc && line.n > 0) {
         size_t n = (size_t)line.n;
         if (n > t->part_bytes) {
             n = rw_collect_whole_characters(RW_COLLECT_WITH_LF, rw_slice(line.p, t->part_bytes));
@@ -175,11 +181,13 @@ static struct rw_str without_hole(struct rw_str line)
 static int add_lines(struct taking *t, struct rw_str rest, const char **ret_end)
 {
     struct rw_ingest *in = &t->l->reader.in;
+    const char *first = rw_ingest_without_bom(rest).p;
     struct rw_str line;
     int rc = RW_OK;
     *ret_end = rest.p;
     while (!rc && rw_ingest_take_line(&rest, &line)) {
         const bool was_holding = in->n_held > 0;
+        t->is_part &= line.p == first;
         rc = add_line(t, line.p[0] ? line : without_hole(line));
         if (in->n_held > 0 && !was_holding) /* a piece leaves the entries as they were */
             save_context(in, t->text->context);
@@ -257,13 +265,13 @@ int rw_collect_lines_take(struct rw_collect_lines *l, const struct rw_collect_te
 {
     struct rw_ingest *in = &l->reader.in;
     const struct rw_ingest_mark unlabeled = rw_ingest_mark(in);
-    struct taking t = {.l = l, .text = text};
+    struct taking t = {.l = l, .text = text, .is_part = text->begins_inside};
     push_labels(in, text->labels);
     t.part_bytes = longest_part(in);
     size_t n = text->ends_line ? text->bytes.n : rw_collect_whole_lines(text->form, text->bytes);
     if (n == 0 && text->bytes.n > t.part_bytes) {
         n = rw_collect_whole_characters(text->form, rw_slice(text->bytes.p, t.part_bytes));
-        t.taken.has_long_line = true;
+        t.is_part = t.taken.has_long_line = true;
     }
     l->is_muted = text->is_review;
     load_context(&l->reader, text->context);

@@ -29,15 +29,17 @@ struct rw_collect_text {
     struct rw_slice labels; /* labels.h */
     struct rw_collect_context *context;
     int64_t now_ms;
-    bool ends_pieces; /* pieces are stored although their rest has not come */
-    bool ends_line;   /* the same for a last line without its end */
-    bool is_review;   /* these lines are stored already, and only make the context */
+    bool ends_pieces;   /* pieces are stored although their rest has not come */
+    bool ends_line;     /* the same for a last line without its end */
+    bool begins_inside; /* of a line */
+    bool drops_parts;   /* a line is stored whole or not at all */
+    bool is_review;     /* these lines are stored already, and only make the context */
 };
 
 struct rw_collect_taken {
     size_t bytes;
     bool waits_for_piece; /* whole lines are left */
-    bool has_long_line;   /* it was stored in parts */
+    bool has_long_line;   /* it was stored in parts, or dropped */
 };
 
 struct rw_collect_lines {

@@ -26,6 +26,7 @@ size_t rw_collect_begin_commit(struct rw_buf *out, const struct rw_collect_head 
     rw_buf_add_be64(out, (uint64_t)head->rules.before_max_ms);
     rw_buf_add_be64(out, (uint64_t)head->rules.after_max_ms);
     rw_buf_add_be64(out, (uint64_t)head->rules.batch_bytes_max);
+    rw_buf_add_be64(out, (uint64_t)head->rules.masks);
     put_text(out, head->topic);
     put_text(out, head->cursor);
     put_text(out, head->patterns);
@@ -103,6 +104,7 @@ static void take_head(struct cursor *c, struct rw_collect_head *head)
     head->rules.before_max_ms = take_amount(c);
     head->rules.after_max_ms = take_amount(c);
     head->rules.batch_bytes_max = take_amount(c);
+    head->rules.masks = take_amount(c);
     head->topic = take_text(c);
     head->cursor = take_text(c);
     head->patterns = take_text(c);

@@ -21,6 +21,7 @@ struct rw_collect_rules {
     int64_t retention_ms; /* 0: not known, and no line keeps its time */
     int64_t before_max_ms, after_max_ms;
     int64_t batch_bytes_max;
+    int64_t masks; /* how many of the settings for them are set */
 };
 
 /* Texts that were read are views of the file, and end with a NUL. */

@@ -148,20 +148,21 @@ def _():
     c.has_stored(["one", "two", "three"])
 
 
-@scenario("a line that the broker refuses stays on this host, is named, and stops no other")
+@scenario("a line that masks can not check stays on this host, is named, and stops no other")
 def _():
     broker = Broker()
-    append(LOG, ["first"])
-    c = with_metrics(broker, "-z", "none")
-    c.reaches(1)
-    broker.configure("logs", max_message_bytes=2000)
-    others = numbered("fine ", 20)
-    append(LOG, [*others[:10], "x" * 3000, "y" * 3000, *others[10:]])
-    c.says("the broker refuses a line, which is kept in .*/dead: ")
+    broker.create("logs", rollway_mask_fields="password", max_message_bytes=100000)
+    others, binary = numbered("a line that is fine ", 200), "\2\3\4 password=hunter2"
+    long = "x" * 3_000_000 + " password=hunter2"
+    append(LOG, [*others[:100], binary, binary, "password=hunter2", long, *others[100:]])
+    c = with_metrics(broker)
+    c.says("the broker refuses a line, which is kept in .*/dead: .*masks cannot be checked")
+    c.says("app.log has a line that is too long for one record: it is left out")
     until(lambda: c.metric("rollway_collect_refused_lines_total") == 2, c.log)
-    c.has_stored(["first", *others])
+    until(lambda: c.metric("rollway_collect_lost_lines_total") == 1, c.log)
+    c.has_stored([*others[:100], "password=***", *others[100:]])
     same(["logs"], broker.topics())
-    assert "y" * 3000 in broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json")
+    same(2, broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json").count("hunter2"))
 
 
 @scenario("a user who may only write logs in, and one who may not is told")

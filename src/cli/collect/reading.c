@@ -151,10 +151,12 @@ static struct rw_collect_taken take_lines(struct rw_collector *c, struct turn *t
                                           bool ends_pieces, bool ends_line)
 {
     const struct rw_collect_trail *t = turn->parts->trail;
+    const struct rw_slice before = rw_slice(c->bytes.p, turn->parts->begin);
     const struct rw_collect_taken taken = rw_collect_feed(
         c, t->log,
         (struct rw_collect_text){unread(c, turn), t->at.form, .ends_pieces = ends_pieces,
-                                 .ends_line = ends_line});
+                                 .ends_line = ends_line,
+                                 .begins_inside = rw_collect_ends_inside(t->at.form, before)});
     advance(c, turn, taken.bytes);
     return taken;
 }

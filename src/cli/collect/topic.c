@@ -8,6 +8,7 @@
 #include "cli/admin/describe_configs.h"
 #include "cli/collect/collect.h"
 #include "logger/process.h"
+#include "meta/masking.h"
 #include "os/os.h"
 #include "wire/error.h"
 
@@ -60,6 +61,8 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
         memmem(text.p, (size_t)text.n, "compact", strlen("compact")))
         return rw_client_fail(&t->client.err, RW_E_INVAL,
                               "topic %s is compacted, and lines have no key", t->name);
+    rules->masks += text.n > 0 &&
+                    (rw_str_is(name, RW_MASK_FIELDS_KEY) || rw_str_is(name, RW_MASK_PATTERNS_KEY));
     if (text.n <= 0 || !rw_units_parse_int(text, &value))
         return RW_OK;
     value = value < 0 ? -1 : value;
@@ -77,9 +80,18 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
 static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
                     struct rw_collect_rules *rules)
 {
+    struct rw_str keys[] = {RW_STR_LIT("cleanup.policy"),
+                            RW_STR_LIT("retention.ms"),
+                            RW_STR_LIT("message.timestamp.before.max.ms"),
+                            RW_STR_LIT("message.timestamp.after.max.ms"),
+                            RW_STR_LIT("max.message.bytes"),
+                            RW_STR_LIT(RW_MASK_FIELDS_KEY),
+                            RW_STR_LIT(RW_MASK_PATTERNS_KEY)};
     struct rw_describe_configs_request_resource topic = {.resource_type = RW_RESOURCE_TOPIC,
                                                          .resource_name = rw_str(t->name),
-                                                         .n_configuration_keys = -1};
+                                                         .configuration_keys = keys,
+                                                         .n_configuration_keys =
+                                                             sizeof(keys) / sizeof(*keys)};
     const struct rw_describe_configs_request request = {.n_resources = 1, .resources = &topic};
     void *response;
     int rc = rw_cluster_call(t->client.cluster, RW_ANY_NODE, RW_API_DESCRIBE_CONFIGS, INT16_MAX,

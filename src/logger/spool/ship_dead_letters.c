@@ -137,12 +137,6 @@ static int to_file(struct rw_lg_ship *s, const struct rw_lg_lane *l, struct dead
     return rc ? rc : closed;
 }
 
-/* What a topic's masks could not check must reach no broker's disk, not in another topic either. */
-static bool stays_here(const struct rw_lg_ship *s, const struct rw_lg_lane *l)
-{
-    return s->o.keeps_dead_letters || strstr(l->flight->refusal, "mask");
-}
-
 /* The same reason is told once a minute. */
 static void tell_kept(struct rw_lg_ship *s, const struct rw_lg_lane *l, int16_t error)
 {
@@ -168,10 +162,10 @@ void rw_lg_ship_dead_letter(struct rw_lg_ship *s, struct rw_lg_lane *l, int16_t 
     rw_builder_reset(&d.builder, 0);
     snprintf(d.topic, sizeof(d.topic), "%s" RW_DLQ_SUFFIX, l->topic);
     int rc = build_dead_letter(s, l, error, &d);
-    if (!rc && (stays_here(s, l) || to_topic(s, &d)))
+    if (!rc && (s->o.keeps_dead_letters || to_topic(s, &d)))
         rc = to_file(s, l, &d);
     atomic_fetch_add(rc ? &s->counts.lost : &s->counts.dead, 1);
-    if (!rc && stays_here(s, l))
+    if (!rc && s->o.keeps_dead_letters)
         tell_kept(s, l, error);
     else
         rw_lg_ship_report(s,

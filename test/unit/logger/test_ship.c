@@ -123,7 +123,9 @@ static void several_are_under_way(void **state)
     (void)state;
     put(0, 10);
     assert_true(step());
-    assert_int_equal(broker.requests[RW_API_PRODUCE], RW_LG_WINDOW);
+    assert_int_equal(broker.requests[RW_API_PRODUCE], 1); /* an identity's first goes alone */
+    assert_true(step());
+    assert_int_equal(broker.requests[RW_API_PRODUCE], 1 + RW_LG_WINDOW);
     run();
     expect(ten);
 }
@@ -205,13 +207,15 @@ static void a_producer_that_is_not_known(void **state)
     (void)state;
     static const int16_t errors[] = {RW_KERR_UNKNOWN_PRODUCER_ID, RW_KERR_INVALID_PRODUCER_EPOCH,
                                      RW_KERR_OUT_OF_ORDER_SEQUENCE_NUMBER};
+    put(0, 1);
+    run();
     for (size_t i = 0; i < RW_COUNT(errors); i++) {
-        put((int)i * 2, 2);
+        put(1 + (int)i * 2, 2);
         broker.fail_produce = 2;
         broker.fail_with = errors[i];
         run();
     }
-    expect("0 1 2 3 4 5 ");
+    expect("0 1 2 3 4 5 6 ");
     assert_int_equal(broker.requests[RW_API_INIT_PRODUCER_ID], 4);
     assert_int_equal(ship.counts.twice, 0);
 }
