@@ -7,7 +7,7 @@ extern const struct rw_command rw_cmd_dev;     /* cmd_dev.c */
 extern const struct rw_command rw_cmd_server;  /* cmd_server.c */
 extern const struct rw_command rw_cmd_secure;  /* secure/cmd_secure.c */
 extern const struct rw_command rw_cmd_produce; /* cmd_produce.c */
-extern const struct rw_command rw_cmd_collect;                /* collect/cmd_collect.c */
+extern const struct rw_command rw_cmd_collect; /* collect/cmd_collect.c */
 extern const struct rw_command rw_cmd_pipe;    /* pipe/cmd_pipe.c */
 extern const struct rw_command rw_cmd_consume; /* cmd_consume.c */
 extern const struct rw_command rw_cmd_search;  /* search/cmd_search.c */
