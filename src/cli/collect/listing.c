@@ -58,12 +58,11 @@ static struct rw_collect_log *want_log(struct listing *l, const char *path, cons
 
 /* Else a name such as node.1 or postgresql-2026-11-23.log is that of a log of its own. */
 static bool is_origin(const struct listing *l, const char *name, bool is_matched,
-                      const char *origin_path)
+                      const char *origin, const char *origin_path)
 {
-    const char *origin = rw_collect_name_of(origin_path).p;
     if (!is_matched && !matches(l, origin))
         return false;
-    if (rw_text_begins(rw_str(name), origin) && (!is_matched || rw_name_ends(origin, ".log")))
+    if (!strncmp(name, origin, strlen(origin)) && (!is_matched || rw_name_ends(origin, ".log")))
         return true;
     return access(origin_path, F_OK) == 0;
 }
@@ -85,7 +84,7 @@ static struct sighting place_name(struct listing *l, const char *name, bool is_m
             l->has_matched |= is_matched;
             return (struct sighting){log, is_rotated, is_matched};
         }
-        if (i < n ? is_origin(l, name, is_matched, path.s)
+        if (i < n ? is_origin(l, name, is_matched, origins[i], path.s)
                   : is_matched || (is_rotated && matches(l, origins[0])))
             return (struct sighting){want_log(l, path.s, path.s), is_rotated, is_matched};
     }
