@@ -260,9 +260,9 @@ static struct rw_query *plan_logql_lines(struct rw_condition *c, const struct rw
     if (kept.n <= 0 || rw_logql_parse(kept, c->at_ms, c->v.arena, &lines, &err))
         return NULL;
     rw_logql_use_zones(&lines, leaf->selection->zone_files);
-    const int64_t to_ms = c->at_ms - leaf->offset_ms + 1;
+    const int64_t to_ms = rw_min(c->at_ms - leaf->offset_ms + 1, INT64_MAX / NS_PER_MS);
     return rw_logql_plan_lines(&lines, rw_max(0, to_ms - leaf->range_ms) * NS_PER_MS,
-                               rw_max(0, rw_min(to_ms, INT64_MAX / NS_PER_MS)) * NS_PER_MS);
+                               rw_max(0, to_ms) * NS_PER_MS);
 }
 
 struct rw_query *rw_condition_lines(struct rw_condition *c, size_t index, struct rw_str series)

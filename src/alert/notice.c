@@ -82,14 +82,27 @@ static void put_alert(struct rw_json *j, const struct rw_book *b, struct rw_aler
     rw_buf_deinit(&link);
 }
 
+static bool is_stored(const struct rw_book_watch *w)
+{
+    return !w->is_being_stored && !w->watch.is_changed;
+}
+
+/* A ruler that cannot store may have a successor, who knows better: it tells of no end. */
+static enum rw_alert_news news_of(const struct rw_book_watch *w, const struct rw_alert *a,
+                                  const struct rw_addressee *to, int64_t now_ms)
+{
+    const enum rw_alert_news news = rw_alert_news_for(a, bit_of(to), !to->is_webhook, now_ms);
+    return news == RW_NEWS_RESOLVED && !is_stored(w) ? RW_NO_NEWS : news;
+}
+
 /* What is stored first survives this broker. Clears the watch's mark if it has none. */
 static bool has_news(const struct rw_book *b, struct rw_book_watch *w,
                      const struct rw_addressee *to, int64_t now_ms)
 {
-    if (!(w->watch.news & bit_of(to)) || (b->stores && (w->is_being_stored || w->watch.is_changed)))
+    if (!(w->watch.news & bit_of(to)) || (b->stores && !is_stored(w)))
         return false;
     for (size_t i = 0; i < w->watch.n_alerts; i++)
-        if (rw_alert_news_for(&w->watch.alerts[i], bit_of(to), !to->is_webhook, now_ms))
+        if (news_of(w, &w->watch.alerts[i], to, now_ms))
             return true;
     w->watch.news &= ~bit_of(to);
     return false;
@@ -114,13 +127,14 @@ static struct rw_book_watch *choose_watch(struct rw_book *b, struct rw_addressee
 
 /* ---- Alertmanager ---- */
 
-static void put_news(struct rw_json *j, const struct rw_book *b, struct rw_rule_watch *w,
+static void put_news(struct rw_json *j, const struct rw_book *b, struct rw_book_watch *w,
                      const struct rw_addressee *to, int64_t now_ms)
 {
-    for (size_t i = 0; i < w->n_alerts; i++) {
-        const enum rw_alert_news news = rw_alert_news_for(&w->alerts[i], bit_of(to), true, now_ms);
+    for (size_t i = 0; i < w->watch.n_alerts; i++) {
+        struct rw_alert *a = &w->watch.alerts[i];
+        const enum rw_alert_news news = news_of(w, a, to, now_ms);
         if (news)
-            put_alert(j, b, &w->alerts[i], to, news == RW_NEWS_FIRING, now_ms);
+            put_alert(j, b, a, to, news == RW_NEWS_FIRING, now_ms);
     }
 }
 
@@ -157,7 +171,7 @@ static void put_message(struct rw_buf *out, const struct rw_book *b, struct rw_b
     rw_json_array(&j, "alerts");
     for (size_t i = 0; i < w->watch.n_alerts; i++) {
         struct rw_alert *a = &w->watch.alerts[i];
-        const enum rw_alert_news news = rw_alert_news_for(a, bit_of(to), false, now_ms);
+        const enum rw_alert_news news = news_of(w, a, to, now_ms);
         if (!news && !rw_alert_is_firing(a))
             continue;
         any_fires |= news != RW_NEWS_RESOLVED;
@@ -199,7 +213,7 @@ bool rw_notice_write(struct rw_book *b, struct rw_addressee *to, int64_t now_ms,
     }
     struct rw_json j = rw_json_begin_array(out, 0);
     for (; w; w = out->n < NOTICE_BYTES ? choose_watch(b, to, now_ms) : NULL)
-        put_news(&j, b, &w->watch, to, now_ms);
+        put_news(&j, b, w, to, now_ms);
     rw_json_finish(&j);
     return true;
 }

@@ -44,8 +44,11 @@ static void end_evaluation(struct rw_evaluation *e)
     rw_timer_stop(e->shard->loop, &e->time_limit);
     rw_search_memory_end(e->shard, e->account);
     e->result.err = e->condition.v.err;
+    /* This may be inside a search's callback, and alerts are not to be charged to it. */
+    const struct rw_account_scope outer = rw_account_enter(NULL, RW_NO_CEILING);
     if (!e->is_canceled)
         e->args.done(e->args.arg, &e->result);
+    rw_account_leave(outer);
     rw_cells_release(e->shard);
     rw_buf_deinit(&e->lines);
     rw_arena_deinit(&e->arena);
@@ -54,7 +57,8 @@ static void end_evaluation(struct rw_evaluation *e)
 
 void rw_evaluation_cancel(struct rw_evaluation *e)
 {
-    e->is_canceled = e->condition.v.stop = true;
+    e->is_canceled = true;
+    e->condition.v.stop = true;
     if (!e->is_on_worker)
         end_evaluation(e);
 }

@@ -172,7 +172,8 @@ static void end_ruler(struct rw_ruler *r)
     struct rw_broker *b = r->shard->broker;
     b->ruler = NULL;
     rw_ruler_hold(r);
-    r->has_ended = r->stops_posting = true;
+    r->has_ended = true;
+    r->stops_posting = true;
     for (struct rw_link *it; (it = rw_list_pop(&r->calls));)
         rw_ruler_refuse(RW_CONTAINER(it, struct rw_ruler_call, link), RW_STATUS_NOT_RULER,
                         "the rules are moving to another broker");

@@ -1,5 +1,5 @@
-/* The ruler's asks of its cell. While writes fail, rules go on being evaluated and alerts being
- * sent: a cluster that cannot store is when they are needed most. */
+/* The ruler's asks of its cell. While writes fail, rules go on being evaluated and what fires
+ * being sent: a cluster that cannot store is when they are needed most. */
 #include "broker/alerting/ruler.h"
 #include "meta/alerts.h"
 #include "wire/error.h"

@@ -86,6 +86,8 @@ static void an_alert_that_nobody_heard_of_is_told_late_and_whole(void **state)
     assert_int_equal(see(w, 3, true), RW_OK); /* pending again */
     assert_int_equal(see(w, 4, false), RW_OK);
     assert_int_equal(tell(&b, 5, true), 'f');
+    assert_int_equal(tell(&b, 6, true), '-'); /* its end is not stored */
+    w->is_changed = false;
     assert_int_equal(tell(&b, 5, true), '-');
     assert_int_equal(tell(&b, 6, false), 'r');
     assert_int_equal(tell(&b, 6, true), 'r');
