@@ -41,6 +41,7 @@ static bool needs_quotes(struct rw_str text)
 
 static void put_text(struct writer *w, struct rw_str text)
 {
+    RW_ASSERT(text.p);
     put_scalar(w, text,
                strchr(text.p, '\n') ? YAML_LITERAL_SCALAR_STYLE
                : needs_quotes(text) ? YAML_SINGLE_QUOTED_SCALAR_STYLE

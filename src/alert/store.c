@@ -81,7 +81,7 @@ void rw_alert_store_read(struct rw_machine *m, struct rw_ask *a)
         r->value = rw_ask_array(a, 1, sizeof(*r->value));
         if (!decode(a, e->key, &rw_alert_key_desc, &r->key) ||
             !decode(a, e->value, &rw_alert_value_desc, r->value))
-            a->error = a->error ? a->error : RW_KERR_CORRUPT_MESSAGE;
+            a->error = (int16_t)(a->error ? a->error : RW_KERR_CORRUPT_MESSAGE);
     }
 }
 

@@ -115,6 +115,33 @@ def _():
     is_healthy(c)
 
 
+@scenario("a ruler that hangs is replaced, and one that cannot store tells only of what fires")
+def _():
+    tap = Hook()
+    c = Cluster(**OPEN, rollway_alerts_alertmanager_urls=tap.url)
+    put(c[1], group("g", STEADY, {"alert": "Silent", "expr": 'absent_over_time({a="b"}[1h])'}))
+    tap.hears(alertname="Silent")
+    hanging = ruler_of(c)
+    ruler, other = (n for n in c.brokers if n is not hanging)
+    c.create("logs", [[ruler.id]], min_insync_replicas=1)
+    hanging.pause()
+    until(lambda: ruler.view().topics[TOPIC][0].leader != hanging.id, "it is not replaced")
+    becomes(other, "Silent", health="ok", state="firing")
+    hanging.resume()
+    c.lead(TOPIC, {0: ruler.id})
+    c.configure(TOPIC, min_insync_replicas=3)
+    other.kill()
+    until(lambda: ruler.call(RULES + "/n", group("h"))[0] == 503, "it stores with too few replicas")
+    until(lambda: ruler.call("/api/v1/ingest", "steady", topic="logs", extra_fields="a=b",
+                             _stream_fields="a")[0] == 204, "no write")
+    tap.hears(alertname="Steady")
+    becomes(ruler, "Silent", state="inactive")
+    is_reported(c, ruler, "alert_rules_fail")
+    same([], list(filter(has_ended, tap.alerts(alertname="Silent"))))
+    other.start()
+    until(lambda: has_ended(tap.alerts(alertname="Silent")[-1]), "it does not end")
+
+
 @scenario("a restore into a new cluster brings the rules back, with their author")
 def _():
     hook = Hook()

@@ -151,10 +151,11 @@ static void pass_on(struct rw_ruler_call *c, int32_t broker)
 {
     struct rw_alert_rules_request in = c->in;
     in.is_passed_on = true;
-    c->passed = (struct rw_route_request){
-        .base = {RW_API_ALERT_RULES, 0, &in, c->arena, RW_ROUTE_WRITE_TIMEOUT_US, other_answered},
-        .broker = broker,
-        .lane = RW_LANE_CALLS};
+    c->passed =
+        (struct rw_route_request){.base = {RW_API_ALERT_RULES, 0, &in, c->arena,
+                                           RW_ROUTE_WRITE_TIMEOUT_US, .done = other_answered},
+                                  .broker = broker,
+                                  .lane = RW_LANE_CALLS};
     rw_route_ask(c->front, &c->passed);
     c->passed.base.body = NULL;
 }

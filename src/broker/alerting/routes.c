@@ -120,6 +120,8 @@ bool rw_alerting_has_one_tenant(struct rw_http_call *call)
 /* NULL: the call has been refused. */
 static struct request *begin_request(struct rw_http_call *call, enum rw_book_action action)
 {
+    if (!rw_alerting_has_one_tenant(call))
+        return NULL;
     struct request *r = rw_arena_zalloc(&call->arena, sizeof(*r));
     if (!r) {
         rw_http_fail(call, 503, "out of memory");
@@ -134,7 +136,7 @@ static struct request *begin_request(struct rw_http_call *call, enum rw_book_act
     r->ask.in.space = r->ask.in.group = RW_STR_NULL;
     r->ask.in.user = rw_str(call->principal.name);
     r->ask.in.address = rw_slice(call->principal.ip, sizeof(call->principal.ip));
-    return rw_alerting_has_one_tenant(call) ? r : NULL;
+    return r;
 }
 
 static void ask_to_read(struct request *r)
