@@ -104,7 +104,7 @@ const COLUMNS: Column<Row>[] = [
   },
   { name: "Query", class: "wide", cell: ({ rule }) => <code>{printable(rule.query)}</code> },
   { name: "Author", class: "widest", width: 130, cell: ({ group }) => printable(group.author) },
-  { name: "Change", width: 90, cell: ({ group }) => <DeleteGroup group={group} /> },
+  { name: "Change", width: 110, cell: ({ group }) => <DeleteGroup group={group} /> },
 ];
 
 /** Rules with the same problem share a line. */
