@@ -3,11 +3,11 @@
  *
  *   step                      runs on            called by
  *   1 rw_handle_produce       request's shard    connection/pipeline.c, with the decoded request
- *   2 produce_recompress_*    a job              partition/recompress.c, for compression.type and
- * masks 3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard 4
- * produce_append_finished partition's shard  partition/appends.c: written, or refused 5
- * produce_acked           partition's shard  partition/partition.c, when it has reached its mark 6
- * produce_answer          request's shard    partition/fan_out.c, when all shards are done
+ *   2 produce_recompress_*    a job              partition/recompress.c, for codecs and masks
+ *   3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard
+ *   4 produce_append_finished partition's shard  partition/appends.c: written, or refused
+ *   5 produce_acked           partition's shard  partition/partition.c, at its mark
+ *   6 produce_answer          request's shard    partition/fan_out.c, when all shards are done
  *
  * A batch that would open a transaction goes from step 4 to txn_verify.c, and is appended again.
  *
