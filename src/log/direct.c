@@ -77,19 +77,24 @@ static struct rw_segment *segment_of(const struct rw_log_direct *d)
     return s;
 }
 
-/* Where direct writes are refused, the pages of what has been synced are given up instead. */
+void rw_log_give_up_pages(struct rw_log *log, size_t n)
+{
+    rw_log_lock(log);
+    struct rw_segment *s = rw_log_active(log);
+    const uint64_t synced = s->synced;
+    rw_log_unlock(log);
+    const uint64_t span = synced < 4 * (uint64_t)n ? synced : 4 * (uint64_t)n;
+    if (span > 0)
+        s->file->ops->advise(s->file, synced - span, span, false);
+}
+
 static int write_blocks(struct rw_log *log, struct rw_segment *s, uint64_t at, const uint8_t *p,
                         size_t n)
 {
     const int rc = s->file->ops->write_direct(s->file, at, p, n);
     if (rc != RW_E_UNSUPPORTED)
         return rc;
-    rw_log_lock(log);
-    const uint64_t synced = s->synced;
-    rw_log_unlock(log);
-    const uint64_t span = synced < 4 * (uint64_t)n ? synced : 4 * (uint64_t)n;
-    if (span > 0)
-        s->file->ops->advise(s->file, synced - span, span, false);
+    rw_log_give_up_pages(log, n);
     return rw_file_write_at(s->file, at, p, n);
 }
 

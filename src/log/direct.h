@@ -38,3 +38,7 @@ RW_MUST int rw_log_direct_commit(struct rw_log_direct *d);
 void rw_log_direct_undo(struct rw_log_direct *d);
 /* Gives the memory back. */
 void rw_log_direct_deinit(struct rw_log_direct *d);
+
+/* [W] In place of a direct write of n bytes: lets the ordinary one reuse the pages of what was
+ * synced last. */
+void rw_log_give_up_pages(struct rw_log *log, size_t n);

@@ -69,8 +69,8 @@
         "default is above Apache Kafka's 1048576, because a follower syncs once for each fetch."},
 {"rollway.replica.direct.min.bytes", RW_SCOPE_BROKER, RW_CONFIG_LONG, .unit = RW_UNIT_BYTES,
  .fallback = "262144", RANGE(1, INT64_MAX), BROKER(direct_bytes_min),
- .doc = "A follower that catches up, and fetches so many bytes of a partition at once, writes them "
-        "past the page cache."},
+ .doc = "A follower that gets so many bytes of a partition at once keeps them out of the page "
+        "cache."},
 {"replica.fetch.response.max.bytes", RW_SCOPE_BROKER, RW_CONFIG_INT, .unit = RW_UNIT_BYTES,
  .fallback = "10485760", RANGE(0, INT32_MAX), BROKER(replica_fetch_response_bytes),
  .doc = "Bytes that a follower asks for in one fetch."},

@@ -176,6 +176,7 @@ int rw_partition_copy(struct rw_partition *p, uint8_t *batches, size_t n, struct
     const struct rw_append_args args = {.now_ms = rw_shard_wall_ms(p->shard)};
     struct rw_append_info info;
     RW_ASSERT(p->part.role == RW_PART_FOLLOWER && !rw_partition_log_error(p));
+    rw_direct_spare_pages(p, n);
     const int rc = rw_log_append(p->log, batches, n, &args, &info);
     if (n > SMALL_BYTES || kinds.has_gaps) /* the journal can only continue a log */
         keep_out_of_journal(p);

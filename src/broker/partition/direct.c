@@ -108,6 +108,12 @@ static bool is_worth_it(const struct rw_partition *p, size_t n)
            !p->search.is_logs && !config->replica_selector;
 }
 
+void rw_direct_spare_pages(struct rw_partition *p, size_t n)
+{
+    if (is_worth_it(p, n))
+        rw_log_give_up_pages(p->log, n);
+}
+
 bool rw_partition_copy_directly(struct rw_partition *p, const uint8_t *batches, size_t n,
                                 struct rw_copied kinds)
 {

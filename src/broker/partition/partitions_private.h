@@ -90,6 +90,8 @@ void rw_partition_copied_directly(struct rw_partition *p, int code, bool has_mar
 /* ---- direct.c, tails.c ---- */
 
 void rw_direct_free_spares(struct rw_partitions *ps);
+/* Before a follower's append of n bytes that is not direct. */
+void rw_direct_spare_pages(struct rw_partition *p, size_t n);
 /* Memory of the pool may have been taken. */
 void rw_tails_sweep_later(struct rw_partitions *ps);
 
