@@ -71,7 +71,7 @@ static struct rw_span span_of(const struct scan *s, struct rw_str part)
     return (struct rw_span){from, .to = from + part.n};
 }
 
-static int pay_for_scan(struct rw_masker *k, int32_t bytes)
+static int pay_for_scan(struct rw_masker *k, int64_t bytes)
 {
     k->runner.credit -= (int64_t)SCAN_COST_PER_BYTE * bytes;
     return k->runner.credit < 0 ? RW_E_LIMIT : RW_OK;
@@ -82,7 +82,7 @@ static int add_value(struct rw_masker *k, struct rw_value_finder *finder, struct
 {
     const struct rw_span value = rw_value_of(finder, name);
     rw_spans_add(&k->spans, value);
-    return pay_for_scan(k, value.to - value.from);
+    return pay_for_scan(k, finder->walked + value.to - value.from);
 }
 
 /* ---- layers ---- */

@@ -7,6 +7,7 @@
  */
 #include "mask/values.h"
 
+#include <strings.h>
 #include "base/trim.h"
 #include "line/text.h"
 
@@ -207,22 +208,211 @@ static struct rw_span read_option(const struct member *m, const char *p)
                    take_text(&(const char *){p}, m->end, "--") ? p : skip_to(p, m->end, SPACE));
 }
 
-/* Behind the name that the member "name" has as its value. NULL: no "value" follows. */
-static const char *skip_to_named_value(const char *p, const char *end)
+static struct rw_span read_behind_sign(struct member m, const char *sign)
 {
-    p = skip(p + is_at(p, end, ","), end, SPACE);
-    p += is_at(p, end, QUOTES);
-    if (!take_text(&p, end, "value") && !take_text(&p, end, "Value"))
-        return NULL;
-    return skip(p + is_at(p, end, QUOTES), end, SPACE);
+    m.sign = *sign;
+    m.is_json &= m.sign == ':';
+    if (!take_text(&sign, m.end, "=> ") && !take_text(&sign, m.end, ":= "))
+        sign +=
+            1 + (is_at(sign + 1, m.end, ">") && m.sign == '=' && (m.is_quoted || m.before == ':'));
+    return read_value(&m, sign);
 }
+
+/* ---- a name beside its value ---- */
+
+static const char *skip_back(const char *begin, const char *p, const char *set)
+{
+    while (p > begin && rw_text_is_among(p[-1], set))
+        p--;
+    return p;
+}
+
+static const char *start_of_name(const char *begin, const char *p)
+{
+    for (const char *from = p; p > begin && from - p < NAME_BYTES_MAX && is_of_name(p[-1]);)
+        p--;
+    return p;
+}
+
+/* The opening quote of the string that closes at p, else `begin`. */
+static const char *start_of_string(const char *begin, const char *p)
+{
+    const char quote = *p;
+    while (p > begin && (*--p != quote || (p - skip_back(begin, p, "\\")) % 2))
+        continue;
+    return p;
+}
+
+static bool ends_with_word(const char *begin, const char *end, const char *word)
+{
+    const size_t n = strlen(word);
+    return (size_t)(end - begin) >= n && strncasecmp(end - n, word, n) == 0;
+}
+
+/* Whether the member "value" begins at p. */
+static bool read_if_value(const struct member *m, const char *p, struct rw_span *ret_value)
+{
+    struct member v = *m;
+    const char *name = p + is_at(p, m->end, QUOTES), *behind = skip_name(name, m->end);
+    if (behind - name != strlen("value") || !ends_with_word(name, behind, "value") ||
+        (name > p && !is_at(behind, m->end, QUOTES)))
+        return false;
+    v.name = rw_text_between(name, behind);
+    v.before = (char)(name > m->begin ? name[-1] : 0);
+    v.is_quoted = is_at(behind, m->end, QUOTES);
+    v.is_json = is_at(behind, m->end, "\"");
+    const char *sign = skip(behind + v.is_quoted, m->end, SPACE);
+    if (!is_at(sign, m->end, "=:"))
+        return false;
+    *ret_value = read_behind_sign(v, sign);
+    return true;
+}
+
+/* Moves *p over the later members of an object, a tag or a line. */
+static bool find_later(const struct member *m, const char **p, const char *stops,
+                       struct rw_span *ret_value)
+{
+    while (*p < m->end && !is_at(*p, m->end, stops) && (**p != '>' || (*p)[-1] == '=')) {
+        if (read_if_value(m, *p, ret_value))
+            return true;
+        if (is_at(*p, m->end, OPENERS))
+            *p = end_of_brackets(*p, m->end);
+        else if (is_of_name(**p))
+            *p = skip_name(*p, m->end);
+        else if (!is_at(*p, m->end, QUOTES) || rw_text_is_word((*p)[-1]) ||
+                 (*p = end_of_string(*p, m->end)) < m->end)
+            (*p)++;
+    }
+    return false;
+}
+
+/* The same over the earlier ones. */
+static bool find_earlier(const struct member *m, const char **p, const char *stops,
+                         struct rw_span *ret_value)
+{
+    for (int depth = 0; *p > m->begin && (depth > 0 || !is_at(*p - 1, m->end, stops));) {
+        const char *last = --*p;
+        depth += is_at(last, m->end, CLOSERS) - is_at(last, m->end, OPENERS);
+        if (is_at(last, m->end, QUOTES) && !rw_text_is_word(last[1]))
+            *p = start_of_string(m->begin, last);
+        else if (is_of_name(*last))
+            *p = start_of_name(m->begin, last);
+        if (depth == 0 && read_if_value(m, *p, ret_value))
+            return true;
+    }
+    return false;
+}
+
+/* Of YAML: the other keys of the mapping, which stand in the column of `key`. */
+static bool find_in_block(struct rw_value_finder *f, const struct member *m, const char *key,
+                          struct rw_span *ret_value)
+{
+    const char *own = skip_back(m->begin, key, " -");
+    const ptrdiff_t column = key - own;
+    if (own > m->begin && own[-1] != '\n')
+        return false;
+    for (const char *p = skip_to(key, m->end, "\n"); p < m->end;) {
+        const char *line = p + 1, *first = skip(line, m->end, " ");
+        if (first - line < column && !is_at(first, m->end, "\r\n"))
+            break;
+        if (first - line == column && read_if_value(m, first, ret_value))
+            return true;
+        p = skip_to(line, m->end, "\n");
+        f->walked += p + 1 - line;
+    }
+    for (const char *line = own; line > m->begin && !memchr(line, '-', (size_t)column);) {
+        for (line--, f->walked++; line > m->begin && line[-1] != '\n'; line--)
+            f->walked++;
+        const char *first = skip(line, m->end, " -");
+        if (first - line < column && !is_at(first, m->end, "\r\n"))
+            break;
+        if (first - line == column && read_if_value(m, first, ret_value))
+            return true;
+    }
+    return false;
+}
+
+/* <property name="password">a</property>. One that is never closed ends at the next tag. */
+static struct rw_span read_text_of_tag(struct rw_value_finder *f, struct member m, const char *tag,
+                                       const char *tag_end)
+{
+    const char *behind = skip_name(tag, m.end);
+    if (is_at(behind, m.end, ":"))
+        behind = skip_name(tag = behind + 1, m.end);
+    m.name = rw_text_between(tag, behind);
+    const struct rw_span all = read_element(&m, tag_end);
+    if (m.begin + all.to < m.end)
+        return all;
+    f->walked += all.to - all.from;
+    return span_of(&m, m.begin + all.from, skip_to(m.begin + all.from, m.end, "<"));
+}
+
+/* The name in [from, to) is the value of a member such as "name", with "value" among the others. */
+static struct rw_span read_sibling(struct rw_value_finder *f, const struct member *m,
+                                   const char *from, const char *to)
+{
+    struct rw_span value = span_of(m, to, to);
+    const char *sign = skip_back(m->begin, from, SPACE ":=>");
+    const char *key_end = skip_back(m->begin, sign, QUOTES);
+    const char *key = start_of_name(m->begin, key_end);
+    if (skip_to(sign, from, ":=") == from ||
+        !(ends_with_word(key, key_end, "name") || ends_with_word(key, key_end, "key")))
+        return value;
+    const bool spans_lines = key_end < sign || m->is_in_brackets;
+    const char *later = to, *earlier = skip_back(m->begin, key, QUOTES);
+    const bool is_found =
+        find_later(m, &later, spans_lines ? CLOSERS : CLOSERS "\n", &value) ||
+        find_earlier(m, &earlier, spans_lines ? OPENERS "<" : OPENERS "<\n", &value) ||
+        find_in_block(f, m, key, &value);
+    f->walked += later - earlier;
+    if (!is_found && earlier > m->begin && earlier[-1] == '<' && is_at(later, m->end, ">"))
+        return read_text_of_tag(f, *m, earlier, later);
+    return value;
+}
+
+/* ('password', 'a'). `p` is behind the name. A longer list is taken for one of names. */
+static struct rw_span read_pair(struct rw_value_finder *f, const struct member *m, const char *p)
+{
+    const char *quote = skip(p, m->end, SPACE ",");
+    quote += is_at(quote, m->end, "bu");
+    if (!is_at(quote, m->end, QUOTES))
+        return span_of(m, p, p);
+    const char *last = end_of_string(quote, m->end);
+    f->walked += last - quote;
+    return is_at(skip(last + (last < m->end), m->end, SPACE), m->end, ",")
+               ? span_of(m, p, p)
+               : span_of(m, quote + 1, last);
+}
+
+/* `p` is behind a name that no sign follows. */
+static struct rw_span read_beside(struct rw_value_finder *f, struct member m, const char *p)
+{
+    struct rw_span value = span_of(&m, p, p);
+    const char *next = skip(p + is_at(p, m.end, ","), m.end, SPACE), *from = m.name.p;
+    if ((m.is_quoted || is_at(p, m.end, "\r\n")) && read_if_value(&m, next, &value))
+        return value;
+    if (take_text(&next, m.end, "</name>") || take_text(&next, m.end, "</key>")) {
+        next = skip(next, m.end, SPACE);
+        m.name = RW_STR_LIT("value");
+        return take_text(&next, m.end, "<value") ? read_element(&m, next) : value;
+    }
+    if (m.is_quoted) {
+        const char *quote = skip_to(m.name.p + m.name.n, p, QUOTES);
+        from = start_of_string(quote - m.begin > UINT8_MAX ? quote - UINT8_MAX : m.begin, quote);
+        const char *before = skip_back(m.begin, from, SPACE "bu");
+        if (before > m.begin && is_at(before - 1, m.end, "([") && is_at(p, m.end, ","))
+            return read_pair(f, &m, p);
+    }
+    return read_sibling(f, &m, from, p);
+}
+
+/* ---- a name ---- */
 
 static struct member read_name(struct rw_value_finder *f, struct rw_str name)
 {
     struct member m = {f->text.p, .end = f->text.p + f->text.n};
-    const char *first = name.p;
-    while (first > m.begin && name.p - first < NAME_BYTES_MAX && is_of_name(first[-1]))
-        first--;
+    const char *first = start_of_name(m.begin, name.p);
+    f->walked = 0;
     for (; m.begin + f->counted < first; f->counted++)
         f->brackets += is_at(m.begin + f->counted, m.end, OPENERS) -
                        (f->brackets > 0 && is_at(m.begin + f->counted, m.end, CLOSERS));
@@ -248,15 +438,9 @@ struct rw_span rw_value_of(struct rw_value_finder *f, struct rw_str name)
     if (rw_text_begins(m.name, "--") && is_at(p, end, BLANKS ","))
         return read_option(&m, p);
     const char *sign = skip(p, end, m.is_quoted ? SPACE : BLANKS);
-    if (!is_at(sign, end, "=:") && (m.is_quoted || is_at(p, end, "\r\n")))
-        sign = skip_to_named_value(sign, end);
-    if (!sign || !is_at(sign, end, has_members && !m.is_quoted ? "=" : "=:") ||
-        take_text(&sign, end, "::"))
+    if (!is_at(sign, end, "=:"))
+        return read_beside(f, m, p);
+    if (!is_at(sign, end, has_members && !m.is_quoted ? "=" : "=:") || take_text(&sign, end, "::"))
         return span_of(&m, p, p);
-    m.sign = *sign;
-    m.is_json &= m.sign == ':';
-    if (!take_text(&sign, end, "=> ") && !take_text(&sign, end, ":= "))
-        sign +=
-            1 + (is_at(sign + 1, end, ">") && m.sign == '=' && (m.is_quoted || m.before == ':'));
-    return read_value(&m, sign);
+    return read_behind_sign(m, sign);
 }

@@ -7,6 +7,7 @@
 struct rw_value_finder {
     struct rw_str text;
     int32_t counted, brackets; /* so many are open before that offset */
+    int64_t walked;            /* bytes around the last name that were searched for its value */
 };
 
 /* `name` is a part of the text, behind those of earlier calls. Empty: it names no value here. */

@@ -108,6 +108,38 @@ static void test_other_forms(void **state)
     unit_end(&u);
 }
 
+static void test_a_name_beside_its_value(void **state)
+{
+    struct unit u;
+    (void)state;
+    unit_begin(&u, FIELDS, "");
+    masks(&u, "{\"value\":\"«s»\",\"name\":\"DB_PASSWORD\"}");
+    masks(&u, "{\"name\":\"password\",\"type\":\"text\",\"value\":\"«s»\"}");
+    masks(&u, "[{\"value\":\"a\"},{\"value\":\"«}\\\" it's\\\\»\",\"o\":{\"value\":1},\n"
+              "\"name\":\"/db/password\"},{\"value\":\"b\"}]");
+    masks(&u, "{\"Key\":\"password\",\"o\":{\"value\":1},\"t\":\"value: }\",\"Value\":\"«s»\"}");
+    masks(&u, "[{\"value\":\"a\"},{\"name\":\"password\"},{\"value\":\"b\"}]");
+    masks(&u, "{\"value\":\"a\",\"msg\":\"wrong password\"}");
+    masks(&u, "{\"log\":\"{\\\"value\\\":\\\"«s»\\\",\\\"name\\\":\\\"password\\\"}\"}");
+    becomes(&u, "{\"value\":12,\"name\":\"password\"}",
+            "{\"value\":\"***\",\"name\":\"password\"}");
+    masks(&u, "{\"name\":\"password\",\"hasValue\":true,\"value\":\"«s»\"}");
+    masks(&u, "{'value': '«s»', 'name': 'password'}");
+    masks(&u, "value=«s» type=text name=password");
+    masks(&u, "name=password type=text value=«s» n=1");
+    masks(&u, "- value: a\n- value: «s»\n  type: t\n  name: password\n- value: b");
+    masks(&u, "- name: password\n  type: t\n  value: «s»\n- name: b");
+    masks(&u, "- value: a\n- name: password\n- value: b");
+    masks(&u, "[('password', '«s»'), (b'api_key', b'«t»'), ('a', 'b')]");
+    masks(&u, "[\"password\",\"«Basic s»\"]");
+    masks(&u, "[\"password\",\"user\",\"host\"]");
+    masks(&u, "<property name=\"password\">«s»</property><a>b</a>");
+    masks(&u, "<input value=\"«s»\" name=\"password\"/>");
+    masks(&u, "<input name=\"password\"><p>a</p>");
+    masks(&u, "<name>db.password</name> <value>«s»</value>");
+    unit_end(&u);
+}
+
 static void test_names(void **state)
 {
     struct unit u;
@@ -200,6 +232,8 @@ static void test_work_is_bounded(void **state)
     assert_int_equal(mask_repeated(&u, "x", 200000, " bob@example.org"), 1);
     assert_int_equal(mask_repeated(&u, "x", 200000, "@example.com @b.org"), 0);
     assert_int_equal(mask_repeated(&u, "password=s n=1 ", 20000, ""), 1);
+    assert_int_equal(mask_repeated(&u, "{\"value\":1,\"name\":\"password\"},", 20000, ""), 1);
+    assert_int_equal(mask_repeated(&u, "name=password ", 20000, ""), RW_E_RECORD);
     assert_int_equal(mask_repeated(&u, "BEGIN xyz\n", 10000, "END"), 1);
     assert_int_equal(mask_repeated(&u, "a", 100, "!?"), RW_E_RECORD);
     assert_non_null(strstr(u.masker.why, "takes too long"));
@@ -255,6 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_forms_of_json),
         cmocka_unit_test(test_other_forms),
+        cmocka_unit_test(test_a_name_beside_its_value),
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_patterns),
         cmocka_unit_test(test_fields_known_by_their_place),
