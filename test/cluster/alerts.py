@@ -1,10 +1,7 @@
 #!/usr/bin/python3
-"""Alert rules on three secured nodes: through kills of the one that evaluates them, and a restore.
-With ROLLWAY_OLD, also beside a release without them."""
+"""Alert rules on three secured nodes: through kills of the ruler, and a restore."""
 
-import os
 import random
-import subprocess
 import time
 from datetime import datetime
 
@@ -15,7 +12,6 @@ from kit.run import arguments, parse
 from kit.secured import basic
 from kit.web import refused
 
-OLD = os.environ.get("ROLLWAY_OLD")
 TOPIC = "__rollway_alerts"
 ADMIN = basic("admin")
 STEADY = {"alert": "Steady", "expr": 'sum(count_over_time({topic="logs"} |= "steady" [1h])) > 0'}
@@ -172,41 +168,6 @@ def plain_login():
     return write_file("plain.properties", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
                       "sasl.username=admin\nsasl.password=admin-secret\n")
 
-
-def beside_an_older_release():
-    def start_old(node):
-        new, options.program = options.program, OLD
-        node.start()
-        options.program = new
-
-    hook = Hook()
-    c = Cluster(start=False, voters=3, **OPEN)
-    start_old(c[3])
-    for node in c[1], c[2]:
-        node.keys["rollway.alerts.webhook.urls"] = hook.url
-        node.start()
-    c.formed()
-    refused(503, "broker 3 has a release without", c[1].call(RULES + "/n", group("g", STEADY)))
-    c[3].stop()
-    c[3].start()
-    until(lambda: c[1].call(RULES + "/n", group("g", STEADY))[0] == 202, "rules are refused")
-    c.create("logs", SPREAD)
-    c[3].stop()
-    start_old(c[3])
-    c.lead(TOPIC, {0: 1})
-    c.lead("logs", {0: 3, 1: 3, 2: 3})
-    send(c[1], "steady")
-    same("steady", hook.hears("firing")["annotations"]["lines"])
-    c.lead(TOPIC, {0: 3})
-    is_reported(c, c[2], "alert_rules_fail")
-    refused(503, "no rule is evaluated", c[2].call("/prometheus/api/v1/alerts"))
-    c.lead(TOPIC, {0: 2})
-    becomes(c[1], "Steady", health="ok", state="firing")
-    same([], hook.alerts("resolved"))
-
-
-if OLD and "alert load" not in subprocess.check_output([OLD, "--help"], text=True):
-    scenario("beside an older release, rules are refused, or missed aloud")(beside_an_older_release)
 
 parser = arguments()
 parser.add_argument("--kills", type=int, default=2)

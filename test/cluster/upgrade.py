@@ -6,8 +6,11 @@ import os
 import subprocess
 
 from kit import SPREAD, Cluster, Skip, errors, main, options, same, scenario, stays, step, until
+from kit.alerts import RULES, Hook, becomes, group
 from kit.clients import Reader, Writer, check
+from kit.health import is_reported
 from kit.transactions import Transactor
+from kit.web import refused
 
 OLD = os.path.abspath(os.environ["ROLLWAY_OLD"])
 FEATURE, LATEST = "rollway.version", 2
@@ -161,6 +164,36 @@ def _():
     start_old(last)
     u.c.formed()
     u.check()
+
+
+@scenario("beside an old broker, alert rules are refused, or missed aloud")
+def _():
+    needs_own_controllers()
+    steady = {"alert": "Steady", "expr": 'sum(count_over_time({topic="logs"}[1h])) > 0'}
+    hook = Hook()
+    c = Cluster(start=False, voters=3, rollway_http_search="local", rollway_http_ingest="local")
+    start_old(c[3])
+    for node in c[1], c[2]:
+        node.keys["rollway.alerts.webhook.urls"] = hook.url
+        node.start()
+    c.formed()
+    refused(503, "broker 3 has a release without", c[1].call(RULES + "/n", group("g", steady)))
+    c[3].stop()
+    c[3].start()
+    until(lambda: c[1].call(RULES + "/n", group("g", steady))[0] == 202, "rules are refused")
+    c.create("logs", SPREAD)
+    c[3].stop()
+    start_old(c[3])
+    c.lead("__rollway_alerts", {0: 1})
+    c.lead("logs", {0: 3, 1: 3, 2: 3})
+    same(204, c[1].call("/api/v1/ingest", "steady", topic="logs")[0])
+    same("steady", hook.hears("firing")["annotations"]["lines"])
+    c.lead("__rollway_alerts", {0: 3})
+    is_reported(c, c[2], "alert_rules_fail")
+    refused(503, "no rule is evaluated", c[2].call("/prometheus/api/v1/alerts"))
+    c.lead("__rollway_alerts", {0: 2})
+    becomes(c[1], "Steady", health="ok", state="firing")
+    same([], hook.alerts("resolved"))
 
 
 def refuses_old_node(u):
