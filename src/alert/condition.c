@@ -2,6 +2,8 @@
 #include "alert/condition.h"
 
 #include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include "base/json.h"
 #include "base/order.h"
 #include "line/text.h"
@@ -11,7 +13,13 @@
 #define SOME_TIME_MS INT64_C(1700000000000)
 #define NS_PER_MS    1000000
 #define TIME_FILTER  "_time:"
-enum { PIPES_MAX = 64 };
+enum { PIPES_MAX = 64, ABSENT_NAMES_MAX = 64, ABSENT_BUCKETS_MAX = 1000 };
+
+/* No count of 1 or more passes the comparison. */
+static bool is_below_one(unsigned order, double number)
+{
+    return !(order & RW_GREATER) && (order & RW_EQUAL ? number < 1 : number <= 1);
+}
 
 /* ---- Rollway's language ---- */
 
@@ -65,6 +73,29 @@ static struct rw_str filters_of(struct rw_str expr, int64_t at_ms)
     return filters;
 }
 
+static bool is_count(const struct rw_query *q, struct rw_str column)
+{
+    for (size_t i = 0; i < q->n_stats; i++)
+        if (rw_str_eq(q->stats[i].name, column))
+            return q->stats[i].kind == RW_STAT_COUNT;
+    return rw_str_is(column, "count");
+}
+
+static bool passes_only_zero(const struct rw_query *q, const struct rw_filter *f)
+{
+    char text[32], *end;
+    for (const struct rw_filter *c = f->child; c && f->kind == RW_FILTER_AND; c = c->next)
+        if (passes_only_zero(q, c))
+            return true;
+    if (rw_filter_is_operator(f) || !is_count(q, f->field) || f->text.n <= 0)
+        return false;
+    if (f->kind != RW_FILTER_COMPARE)
+        return f->kind == RW_FILTER_TEXT && f->left != RW_EDGE_ANYWHERE && rw_str_is(f->text, "0");
+    (void)snprintf(text, sizeof(text), "%.*s", f->text.n, f->text.p);
+    const double number = strtod(text, &end);
+    return !*end && is_below_one(f->order, number);
+}
+
 static const char *own_problem(const struct rw_query *q, struct rw_str expr, int64_t at_ms)
 {
     struct rw_query *later = parse_own(expr, at_ms + 1);
@@ -76,6 +107,9 @@ static const char *own_problem(const struct rw_query *q, struct rw_str expr, int
         return "a rule counts in one window: leave _time out behind \"by\"";
     if (q->kind == RW_QUERY_ROWS && !only_filters(q))
         return "a rule counts lines: leave out sort, limit, fields and context";
+    if (q->n_by > 0 && q->having && passes_only_zero(q, q->having))
+        return "it can never fire, since a group without lines does not exist: leave out \"by\", "
+               "and name in the filter what must not be silent";
     return NULL;
 }
 
@@ -155,6 +189,28 @@ int rw_condition_check(struct rw_str expr, struct rw_err *ret_err)
     if (rc)
         *ret_err = c.v.err;
     return rc;
+}
+
+static bool counts_lines(const struct rw_logql_expr *e)
+{
+    if (e->kind == RW_LOGQL_AGGREGATE && e->function == RW_LOGQL_SUM)
+        return counts_lines(e->left);
+    return e->kind == RW_LOGQL_RANGE && e->function == RW_LOGQL_COUNT && !e->per_second;
+}
+
+bool rw_condition_never_holds(struct rw_str expr)
+{
+    struct rw_logql logql;
+    struct rw_arena arena;
+    struct rw_err err;
+    rw_arena_init(&arena, 0);
+    const struct rw_logql_expr *e =
+        rw_logql_parse(expr, SOME_TIME_MS, &arena, &logql, &err) ? NULL : logql.root;
+    const bool never = e && e->kind == RW_LOGQL_BINARY && e->op == RW_LOGQL_COMPARE &&
+                       !e->as_bool && e->right->kind == RW_LOGQL_SCALAR && counts_lines(e->left) &&
+                       is_below_one(e->order, e->right->number);
+    rw_arena_deinit(&arena);
+    return never;
 }
 
 struct rw_query *rw_condition_search(const struct rw_condition *c, size_t index)
@@ -241,6 +297,46 @@ static bool is_replaced(const struct rw_logql_expr *e, struct rw_str name)
                  is_replaced(e->left, name) || is_replaced(e->right, name));
 }
 
+/* Whether a label of the leaf's lines is still on the series of `e`. */
+static bool reaches(const struct rw_logql_expr *e, const struct rw_logql_expr *leaf,
+                    struct rw_str name)
+{
+    return e && (e->function >= RW_LOGQL_TOPK || rw_logql_grouping_keeps(&e->grouping, name)) &&
+           (e == leaf || reaches(e->left, leaf, name) || reaches(e->right, leaf, name));
+}
+
+static bool has_label(struct rw_str set, struct rw_str name)
+{
+    struct rw_json_scan scan = rw_logql_scan_labels(set);
+    for (struct rw_json_value key, value; rw_json_next_member(&scan, &key, &value) == RW_OK;)
+        if (rw_str_eq(key.text, name))
+            return true;
+    return false;
+}
+
+/* Lines with a label that the series lacks were counted for another one. */
+static void put_absent_labels(const struct rw_condition *c, const struct rw_logql_expr *leaf,
+                              struct rw_str series, struct rw_buf *out)
+{
+    const struct rw_logql_buckets *all = &c->v.buckets[leaf->index];
+    struct rw_str seen[ABSENT_NAMES_MAX];
+    size_t n = 0;
+    for (size_t i = 0; i < all->n && i < ABSENT_BUCKETS_MAX; i++) {
+        struct rw_json_scan scan = rw_logql_scan_labels(all->at[i].labels);
+        for (struct rw_json_value name, value;
+             n < ABSENT_NAMES_MAX && rw_json_next_member(&scan, &name, &value) == RW_OK;) {
+            size_t k = 0;
+            while (k < n && !rw_str_eq(seen[k], name.text))
+                k++;
+            if (k < n || !reaches(c->logql.root, leaf, name.text))
+                continue;
+            seen[n++] = name.text;
+            if (!has_label(series, name.text) && !is_replaced(c->logql.root, name.text))
+                rw_buf_printf(out, " | %.*s=\"\"", name.text.n, name.text.p);
+        }
+    }
+}
+
 static struct rw_query *plan_logql_lines(struct rw_condition *c, const struct rw_logql_expr *leaf,
                                          struct rw_str series)
 {
@@ -255,6 +351,7 @@ static struct rw_query *plan_logql_lines(struct rw_condition *c, const struct rw
         if (!is_replaced(c->logql.root, name.text))
             rw_buf_printf(&text, " | %.*s=\"%.*s\"", name.text.n, name.text.p, value.text.n,
                           value.text.p);
+    put_absent_labels(c, leaf, series, &text);
     const struct rw_str kept = rw_arena_str(c->v.arena, rw_buf_cstr(&text));
     rw_buf_deinit(&text);
     if (kept.n <= 0 || rw_logql_parse(kept, c->at_ms, c->v.arena, &lines, &err))

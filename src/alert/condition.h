@@ -24,6 +24,8 @@ int rw_condition_init(struct rw_condition *c, struct rw_str expr, int64_t at_ms,
                       struct rw_arena *arena);
 /* RW_E_INVAL says what is wrong with it. */
 RW_MUST int rw_condition_check(struct rw_str expr, struct rw_err *ret_err);
+/* It is LogQL that waits for a count of 0, which no series has. Ours is refused for that. */
+bool rw_condition_never_holds(struct rw_str expr);
 
 /* NULL: no memory. */
 struct rw_query *rw_condition_search(const struct rw_condition *c, size_t index);

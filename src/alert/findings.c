@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include "base/map.h"
 #include "base/order.h"
 #include "base/url.h"
 #include "line/text.h"
@@ -11,6 +12,7 @@
 #include "logql/template/alerts.h"
 
 enum { LABELS_MAX = 256, VALUE_BYTES_MAX = 8192, LINE_BYTES_MAX = 500, LINK_BYTES_MAX = 2000 };
+enum { SERIES_LABELS_MAX = 128, SERIES_TEXT_BYTES_MAX = 500 };
 
 struct set {
     struct rw_search_field at[LABELS_MAX];
@@ -72,21 +74,6 @@ static struct rw_str legal_name(struct rw_arena *arena, struct rw_str field)
     return rw_str(name);
 }
 
-static void add_series(struct set *s, struct rw_str series, struct rw_arena *arena)
-{
-    struct rw_json_scan scan = rw_logql_scan_labels(series);
-    for (struct rw_json_value name, value;
-         !s->has_failed && rw_json_next_member(&scan, &name, &value) == RW_OK;)
-        set_label(s, legal_name(arena, name.text), decode_string(arena, value.text));
-}
-
-static void add_names(struct set *s, const struct rw_rule_place *place, struct rw_str alert_name)
-{
-    set_label(s, RW_STR_LIT("alertname"), alert_name);
-    if (place->tenant.n > 0 && !find_label(s, RW_STR_LIT("tenant")))
-        set_label(s, RW_STR_LIT("tenant"), place->tenant);
-}
-
 /* At the end of a character, unless it is not UTF-8 there. */
 static struct rw_str cut_text(struct rw_str text, int32_t bytes_max)
 {
@@ -96,6 +83,33 @@ static struct rw_str cut_text(struct rw_str text, int32_t bytes_max)
     for (int i = 0; i < 3 && ((uint8_t)text.p[text.n] & 0xc0U) == 0x80U; i++)
         text.n--;
     return text;
+}
+
+/* The hash keeps long texts apart that begin alike. */
+static struct rw_str shorten(struct rw_arena *arena, struct rw_str text)
+{
+    if (text.n <= SERIES_TEXT_BYTES_MAX)
+        return text;
+    const struct rw_str head = cut_text(text, SERIES_TEXT_BYTES_MAX);
+    return rw_str(
+        rw_arena_printf(arena, "%.*s…%08" PRIx32, head.n, head.p, (uint32_t)rw_hash_str(text)));
+}
+
+/* Senders choose these labels, so too many or too long ones must not make the rule fail. */
+static void add_series(struct set *s, struct rw_str series, struct rw_arena *arena)
+{
+    struct rw_json_scan scan = rw_logql_scan_labels(series);
+    for (struct rw_json_value name, value; !s->has_failed && s->n < SERIES_LABELS_MAX &&
+                                           rw_json_next_member(&scan, &name, &value) == RW_OK;)
+        set_label(s, legal_name(arena, cut_text(name.text, SERIES_TEXT_BYTES_MAX)),
+                  shorten(arena, decode_string(arena, value.text)));
+}
+
+static void add_names(struct set *s, const struct rw_rule_place *place, struct rw_str alert_name)
+{
+    set_label(s, RW_STR_LIT("alertname"), alert_name);
+    if (place->tenant.n > 0 && !find_label(s, RW_STR_LIT("tenant")))
+        set_label(s, RW_STR_LIT("tenant"), place->tenant);
 }
 
 static void add_expanded(struct set *s, struct rw_pairs templates, struct rw_alert_template *t,
@@ -155,6 +169,18 @@ static void describe_all(struct rw_condition *c, const struct rw_rule_place *pla
     rw_logql_pipeline_free(t.pipeline);
 }
 
+/* Different series may get the same labels, as by bytes that are not UTF-8. The largest stays. */
+static size_t join_equal(struct rw_finding *sorted, size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++)
+        if (kept == 0 || compare_findings(&sorted[kept - 1], &sorted[i]) != 0)
+            sorted[kept++] = sorted[i];
+        else if (sorted[i].value > sorted[kept - 1].value)
+            sorted[kept - 1] = sorted[i];
+    return kept;
+}
+
 struct rw_findings rw_findings_make(struct rw_condition *c, const struct rw_rule_place *place)
 {
     const struct rw_logql_matrix series = rw_condition_series(c);
@@ -170,11 +196,7 @@ struct rw_findings rw_findings_make(struct rw_condition *c, const struct rw_rule
     if (!all || c->v.err.code)
         return (struct rw_findings){0};
     qsort(all, series.n, sizeof(*all), compare_findings);
-    for (size_t i = 1; i < series.n; i++)
-        if (compare_findings(&all[i - 1], &all[i]) == 0)
-            rw_err_set(&c->v.err, RW_E_INVAL, "two of its alerts have the same labels: %.120s",
-                       all[i].labels.p);
-    return (struct rw_findings){all, series.n};
+    return (struct rw_findings){all, join_equal(all, series.n)};
 }
 
 /* They route the news of a failure to those who would get the alert. */

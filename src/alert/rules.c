@@ -272,9 +272,12 @@ int rw_rules_check(const struct rw_rule_file *file, struct rw_err *ret_err)
 
 const char *rw_rules_warning(const struct rw_rule_file *file)
 {
+    const char *warning = NULL;
     for (size_t i = 0; i < file->n_groups; i++)
         for (size_t k = 0; k < file->groups[i].n_rules; k++)
             if (file->groups[i].rules[k].is_recording)
-                return "recording rules are kept but not evaluated: Rollway stores no metrics";
-    return NULL;
+                warning = "recording rules are kept but not evaluated: Rollway stores no metrics";
+            else if (rw_condition_never_holds(file->groups[i].rules[k].expr))
+                return "a rule that waits for a count below 1 can never fire: use absent_over_time";
+    return warning;
 }

@@ -407,6 +407,7 @@ broker_lib = static_library('rw_broker',
   'alerting/storing.c',
   'alerting/schedule.c',
   'alerting/evaluation.c',
+  'alerting/topics.c',
   'alerting/delivery.c',
 
   # query

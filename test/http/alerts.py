@@ -293,6 +293,75 @@ def _():
     same(2, len(b.json("/prometheus/api/v1/alerts")["data"]["alerts"]))
 
 
+@scenario("what senders write disables no rule, and each alert has its own lines")
+def _():
+    b, hook = with_webhook()
+    long = [b"user=" + b"x" * 100000 + b"%d" % i for i in range(50)]
+    wide = b"user=wide " + b" ".join(b"w%d=1" % i for i in range(300))
+    b.rollway("topic", "create", "v")
+    lines = [b"user=m\xfcller", b"user=m\xf6ller", b"user=bob", b"nobody=1", wide, *long,
+             b"user=two a.b=1 a_b=3", b"user=two a.b=2 a_b=3"]
+    b.send("v", b"\n".join(lines))
+    count = 'count_over_time({topic="v"} %s | logfmt [1h])'
+    exprs = {"Own": "topic:v _time:1h | count by user, a.b, a_b",
+             "By": "sum by (user) (%s)" % (count % '!= "xxx"'),
+             "All": count % '!= "xxx"', "Sum": "sum(%s)" % (count % '|= "bob"')}
+    put(b, group("g", *({"alert": name, "expr": expr} for name, expr in exprs.items())))
+    for name in "Own", "By", "All":
+        hook.hears("firing", alertname=name, user="bob")
+    users = [a["labels"].get("user", "") for a in becomes(b, "Own", health="ok")["alerts"]]
+    same(50, sum(user.startswith("xxx") and len(user) < 520 for user in users))
+
+    def lines_without_user(name):
+        return [a["annotations"].get("lines") for a in rules(b)[name]["alerts"]
+                if "user" not in a["labels"]]
+
+    for name, wanted in ("By", "nobody=1"), ("All", "nobody=1"), ("Sum", "user=bob"):
+        until(lambda: lines_without_user(name) == [wanted], lambda: lines_without_user(name))
+
+
+@scenario("a rule does not go silent unnoticed, and a quiet one has no warning")
+def _():
+    b, hook = with_webhook()
+    b.rollway("topic", "create", "never", "-c", "rollway.search=off")
+    b.send("logs", "level=error app=a")
+    b.send("other", "level=info")
+    text = group("g", ERRORS, {"alert": "Other", "expr": "topic:other _time:1h"})
+    put(b, text)
+    hook.hears("firing", app="a")
+    becomes(b, "Errors", health="ok")
+    b.rollway("topic", "alter", "logs", "-s", "rollway.search=off")
+    same("firing", becomes(b, "Errors", health="err", lastError="turned off for logs")["state"])
+    same(("ok", []), (rules(b)["Other"]["health"], hook.alerts("resolved")))
+    put(b, text)
+    hook.hears("resolved", app="a")
+
+    step("a count of 0 by groups")
+    for end in "count by host | filter count:<1", "stats count() as n by host | filter n:0":
+        never = group("n", {"alert": "Never", "expr": "beat _time:1m | " + end})
+        refused(400, "can never fire", b.call(RULES + "/n", never))
+    never = group("n", {"alert": "Never", "expr": 'sum(count_over_time({a="b"}[1m])) == 0'})
+    assert "can never fire" in b.try_rollway("alert", "check", write_file("n.yaml", never)).stderr
+    put(b, group("n", {"alert": "Few", "expr": "beat _time:1m | count by host | filter count:<2"}))
+
+    step("an indexed topic with only older lines")
+    b.send("other", "\n".join(f"level=info n={i} {'pad ' * 20}" for i in range(3000)))
+    b.restart(signal.SIGTERM, "rollway.log.idle.ms=20")
+    put(b, group("q", {"alert": "Quiet", "expr": "topic:other _time:1s"}))
+    until(lambda: json.loads(b.call("/api/v1/search", query="topic:other _time:1s")[1]
+                             .splitlines()[-1])["partitions"] == 0, "the log is not left alone")
+    becomes(b, "Quiet", health="ok")
+    seen = set()
+
+    def was_often_quiet():
+        rule = rules(b)["Quiet"]
+        assert "warning" not in rule, rule
+        seen.add(rule["lastEvaluation"])
+        return len(seen) > 2
+
+    until(was_often_quiet, "it is not evaluated")
+
+
 @scenario("a kill keeps `for` and what fires, and the lines of the pause are seen afterwards")
 def _():
     b, hook = with_webhook()

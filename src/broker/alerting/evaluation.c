@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/alerting/topics.h"
 #include "broker/coordinator/cell.h"
 #include "broker/search/memory.h"
 #include "broker/search/search.h"
@@ -206,15 +207,31 @@ static void take_groups(void *arg, const struct rw_search_group *groups, size_t 
     rw_account_leave(outer);
 }
 
+/* A search passes over a topic that is off, and would look well. */
+static void look_for_gap(struct rw_evaluation *e)
+{
+    size_t at = 0;
+    for (const struct rw_meta_topic *t;
+         !e->result.gap.code && (t = rw_map_next(&e->shard->view->meta.by_name, &at));)
+        if (e->args.knows_topic(e->args.arg, t->name) && rw_alerting_topic_is_off(e->shard, t) &&
+            rw_alerting_query_fits(e->query, t))
+            rw_err_set(&e->result.gap, RW_E_INVAL,
+                       "rollway.search was turned off for %.150s: turn it on, or load the group "
+                       "again to do without",
+                       t->name);
+}
+
 static void search_ended(void *arg, const struct rw_err *err)
 {
     struct rw_evaluation *e = arg;
     const struct rw_search_progress *progress = rw_search_progress(e->search);
     if (!err && progress->records_held_back > 0)
         e->result.warning = "an open transaction holds records back from its search";
-    else if (!err && progress->partitions == 0)
+    else if (!err && progress->partitions == 0 && progress->skipped_by_time == 0)
         e->result.warning =
             "it has searched nothing: no topic fits, or has lines that look like logs";
+    if (!err && e->args.knows_topic)
+        look_for_gap(e);
     e->search = NULL;
     if (err)
         e->condition.v.err = *err;

@@ -9,6 +9,7 @@ struct rw_evaluation;
 
 struct rw_evaluation_result {
     struct rw_err err;
+    struct rw_err gap; /* why `found` may lack something */
     struct rw_findings found;
     int64_t window_ms;
     const char *warning; /* static; why it may have seen too little. May be NULL */
@@ -23,6 +24,8 @@ struct rw_evaluation_args {
     bool (*wants_lines)(void *arg, struct rw_str labels);
     /* Always later. The evaluation ends when it returns. */
     void (*done)(void *arg, const struct rw_evaluation_result *result);
+    /* Whether the topic could be searched earlier. May be NULL. */
+    bool (*knows_topic)(void *arg, const char *topic);
 };
 
 /* On the front shard. NULL: no memory. */

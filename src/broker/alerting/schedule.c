@@ -6,6 +6,7 @@
 #include "base/order.h"
 #include "broker/alerting/evaluation.h"
 #include "broker/alerting/ruler.h"
+#include "broker/alerting/topics.h"
 #include "broker/authorization/access.h"
 #include "broker/metrics/metrics.h"
 #include "meta/alerts.h"
@@ -27,9 +28,21 @@ static int compare_hashes(const void *a, const void *b)
            (*(const int32_t *)a < *(const int32_t *)b);
 }
 
+static int32_t hash_of(const char *topic)
+{
+    return (int32_t)(rw_hash_str(rw_str(topic)) & INT32_MAX);
+}
+
+static bool could_search(const struct rw_book_group *g, const char *topic)
+{
+    const int32_t hash = hash_of(topic);
+    const size_t place = RW_BISECT(i, g->n_topics, g->topics[i] < hash);
+    return place < g->n_topics && g->topics[place] == hash;
+}
+
 /*
  * A search passes over the topics that its user may not read. So a rule whose author has lost one
- * would find less, and look well. It remembers which they could read.
+ * would find less, and look well. It remembers which they could search.
  */
 static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
 {
@@ -41,9 +54,7 @@ static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
         return;
     }
     for (const struct rw_meta_topic *t; (t = rw_map_next(all, &at));) {
-        const int32_t hash = (int32_t)(rw_hash_str(rw_str(t->name)) & INT32_MAX);
-        const size_t place = RW_BISECT(i, g->n_topics, g->topics[i] < hash);
-        const bool could = place < g->n_topics && g->topics[place] == hash;
+        const bool could = could_search(g, t->name);
         if (strncmp(t->name, "__", 2) == 0)
             continue;
         const bool may = rw_may_quietly(s, &g->author, RW_OP_READ, RW_ON_TOPIC, rw_str(t->name));
@@ -52,15 +63,15 @@ static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
                        "its author %.100s may no longer read %.150s: give the right back, or load "
                        "the group again to do without",
                        rw_principal_name(&g->author), t->name);
-        if (could || may)
-            topics[n++] = hash;
+        if (could || (may && !rw_alerting_topic_is_off(s, t)))
+            topics[n++] = hash_of(t->name);
     }
     qsort(topics, n, sizeof(*topics), compare_hashes);
     g->is_changed |= n != g->n_topics || memcmp(topics, g->topics, n * sizeof(*topics)) != 0;
     rw_free(g->topics);
     g->topics = topics;
     g->n_topics = n;
-    if (n == 0 && !rw_may_on_any(s, &g->author, RW_OP_READ, RW_ON_TOPIC))
+    if (n == 0 && rw_access_is_checked(s) && !rw_may_on_any(s, &g->author, RW_OP_READ, RW_ON_TOPIC))
         rw_err_set(&g->rights, RW_E_AUTH, "its author %.100s may read no topic",
                    rw_principal_name(&g->author));
 }
@@ -68,8 +79,7 @@ static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
 /* NULL: the author has all that they had. */
 static const struct rw_err *lost_rights(const struct rw_ruler *r, struct rw_book_group *g)
 {
-    if (rw_access_is_checked(r->shard) &&
-        (g->rights_image != r->image || g->rights.code == RW_E_NOMEM)) {
+    if (g->rights_image != r->image || g->rights.code == RW_E_NOMEM) {
         g->rights_image = r->image;
         g->rights.code = RW_OK;
         check_topics(r->shard, g);
@@ -127,6 +137,12 @@ static bool wants_lines(void *arg, struct rw_str labels)
     return rw_rule_watch_wants_lines(&run->w->watch, labels, run->at_ms);
 }
 
+static bool knows_topic(void *arg, const char *topic)
+{
+    const struct run *run = arg;
+    return could_search(run->w->group, topic);
+}
+
 static const struct rw_err no_memory = {RW_E_NOMEM, "out of memory"};
 
 /* ---- delay ---- */
@@ -162,6 +178,8 @@ static void evaluation_ended(void *arg, const struct rw_evaluation_result *resul
     struct rw_rule_watch *w = &run->w->watch;
     const int64_t now_ms = rw_shard_wall_ms(run->ruler->shard);
     const struct rw_err *lost = lost_rights(run->ruler, run->w->group);
+    if (!lost && result->gap.code)
+        lost = &result->gap;
     const struct rw_err *err = result->err.code ? &result->err : lost;
     struct rw_err delay;
     if (!result->err.code && rw_rule_watch_see(w, result->found, run->at_ms, !lost))
@@ -198,8 +216,8 @@ static void begin_run(struct rw_ruler *r, struct rw_book_watch *w, int64_t now_m
     const bool may =
         rw_may_quietly(r->shard, author, RW_OP_WRITE, RW_ON_TOPIC, RW_STR_LIT(RW_ALERTS_TOPIC));
     struct run *run = may ? rw_alloc(sizeof(*run)) : NULL;
-    const struct rw_evaluation_args args = {w->watch.place, author,          at_ms, run,
-                                            wants_lines,    evaluation_ended};
+    const struct rw_evaluation_args args = {w->watch.place, author,           at_ms,      run,
+                                            wants_lines,    evaluation_ended, knows_topic};
     if (run)
         *run = (struct run){r, w, rw_evaluation_begin(r->shard, &args), at_ms, now_ms};
     if (run && run->evaluation) {

@@ -5,6 +5,7 @@
 #include "base/order.h"
 #include "broker/partition/cold.h"
 #include "broker/search/engine.h"
+#include "search/run/share.h"
 
 static bool is_serving(struct rw_shard *s, struct rw_err *err)
 {
@@ -121,6 +122,7 @@ struct errand {
     struct rw_search_gets gets;
     bool has_cold, task_waits;
     bool index_needs_work;
+    bool has_only_older_logs;
     bool dates_log; /* it finds out latest_ms */
     int64_t latest_ms;
     struct rw_err err;
@@ -128,12 +130,22 @@ struct errand {
 
 static void send_to_owner(struct errand *e);
 
+/* At least one granule. It tells a quiet topic from none. */
+static void count_as_skipped(struct rw_search *search)
+{
+    struct rw_search_progress progress = *rw_search_progress(search);
+    progress.skipped_by_time++;
+    rw_run_set_progress(search->run, &progress);
+}
+
 static void end_errand(struct errand *e)
 {
     struct rw_search *search = e->search;
     rw_search_check_memory(search);
     if (e->err.code)
         rw_run_fail(search->run, &e->err);
+    if (e->has_only_older_logs)
+        count_as_skipped(search);
     rw_run_task_done(search->run, e->task);
     rw_free(e);
     rw_search_returned(search);
@@ -249,6 +261,7 @@ static void find_log(struct rw_waiter *w)
     } else if (!p || rw_partition_log_error(p) || p->part.end < wanted->end) {
         send_back(e, RW_E_AGAIN); /* it was moved away, or cut */
     } else if (is_too_old(e, p)) {
+        e->has_only_older_logs = wanted->named || rw_partition_holds_logs(p) == RW_LOGS_YES;
         send_back(e, RW_OK);
     } else if (rw_partition_is_resting(p)) {
         rw_partition_wait_log(p, w);
