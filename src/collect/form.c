@@ -66,7 +66,7 @@ size_t rw_collect_whole_lines(enum rw_collect_form form, struct rw_slice bytes)
 
 bool rw_collect_ends_inside(enum rw_collect_form form, struct rw_slice bytes)
 {
-    if (bytes.n < 2)
+    if (bytes.n < (rw_collect_is_utf16(form) ? 2U : 1U))
         return false;
     const uint8_t *end = bytes.p + bytes.n;
     const unsigned last = rw_collect_is_utf16(form) ? unit_at(form, end - 2) : end[-1];

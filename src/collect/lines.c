@@ -75,30 +75,49 @@ static void load_context(struct rw_ingest_reader *r, const struct rw_collect_con
 
 /* ---- records ---- */
 
+struct made {
+    struct rw_record record;
+    bool is_part, is_unfinished;
+};
+
+/* Only now is it certain that its line is not read again. */
+static void deliver(struct rw_collect_lines *l, struct made m)
+{
+    if (m.is_unfinished || l->parts.has_cuts)
+        m.is_part |=
+            rw_collect_parts_follow(&l->parts, rw_text_of(m.record.value), m.is_unfinished);
+    if (m.is_part)
+        rw_collect_parts_mark(&l->parts, &m.record);
+    l->reader.in.batches.failed |= l->parts.failed;
+    if (!l->parts.failed)
+        l->emit(l->emit_arg, &m.record);
+}
+
 static void pass_on(void *arg, const struct rw_record *record)
 {
     struct rw_collect_lines *l = arg;
+    const struct made m = {*record, l->is_part, l->reader.in.is_unfinished};
     if (l->is_muted)
         return;
-    if (l->reader.in.n_held == 0 && l->pending.n == 0) {
-        l->emit(l->emit_arg, record);
+    if (!l->was_holding && l->reader.in.n_held == 0 && l->pending.n == 0) {
+        deliver(l, m);
         return;
     }
-    rw_buf_add(&l->pending, record, sizeof(*record));
+    rw_buf_add(&l->pending, &m, sizeof(m));
     rw_buf_add(&l->pending, record->value.p, record->value.n);
     rw_buf_add(&l->pending, record->headers.p, record->headers.n);
 }
 
 static void release_pending(struct rw_collect_lines *l)
 {
-    struct rw_record record;
+    struct made m;
     l->reader.in.batches.failed |= l->pending.failed;
     for (size_t at = 0; at < l->pending.n && !l->pending.failed;) {
-        memcpy(&record, l->pending.p + at, sizeof(record));
-        record.value.p = l->pending.p + at + sizeof(record);
-        record.headers.p = record.value.p + record.value.n;
-        at += sizeof(record) + record.value.n + record.headers.n;
-        l->emit(l->emit_arg, &record);
+        memcpy(&m, l->pending.p + at, sizeof(m));
+        m.record.value.p = l->pending.p + at + sizeof(m);
+        m.record.headers.p = m.record.value.p + m.record.value.n;
+        at += sizeof(m) + m.record.value.n + m.record.headers.n;
+        deliver(l, m);
     }
     l->pending.n = 0;
 }
@@ -107,6 +126,7 @@ int rw_collect_lines_init(struct rw_collect_lines *l, const struct rw_ingest_opt
 {
     struct rw_ingest_options own = *o;
     *l = (struct rw_collect_lines){.emit = o->emit, .emit_arg = o->emit_arg};
+    rw_collect_parts_init(&l->parts);
     own.emit = pass_on;
     own.emit_arg = l;
     return rw_ingest_reader_init(&l->reader, &own);
@@ -118,6 +138,7 @@ void rw_collect_lines_deinit(struct rw_collect_lines *l)
     rw_buf_deinit(&l->text);
     rw_buf_deinit(&l->line);
     rw_buf_deinit(&l->pending);
+    rw_collect_parts_deinit(&l->parts);
 }
 
 /* ---- lines ---- */
@@ -154,11 +175,10 @@ static struct rw_str as_utf8(struct taking *t, struct rw_str line)
 static int add_line(struct taking *t, struct rw_str line)
 {
     int rc = RW_OK;
-    line = as_utf8(t, line);
-    if (t->text->drops_parts && (t->is_part || (size_t)line.n > t->part_bytes)) {
-        t->taken.has_long_line = true;
-        return RW_OK;
-    }
+    const struct rw_str whole = as_utf8(t, line);
+    const bool is_long = (size_t)whole.n > t->part_bytes;
+    line = whole;
+    t->l->is_part = t->is_part || is_long;
     while (!rc && line.n > 0) {
         size_t n = (size_t)line.n;
         if (n > t->part_bytes) {
@@ -168,6 +188,9 @@ static int add_line(struct taking *t, struct rw_str line)
         rc = add_part(t, (struct rw_str){line.p, (int32_t)n});
         line = rw_text_between(line.p + n, line.p + line.n);
     }
+    t->l->is_part = false;
+    if (is_long && !t->l->is_muted) /* its parts may no longer show that it is a piece */
+        (void)rw_collect_parts_follow(&t->l->parts, whole, false);
     return rc;
 }
 
@@ -186,10 +209,10 @@ static int add_lines(struct taking *t, struct rw_str rest, const char **ret_end)
     int rc = RW_OK;
     *ret_end = rest.p;
     while (!rc && rw_ingest_take_line(&rest, &line)) {
-        const bool was_holding = in->n_held > 0;
+        t->l->was_holding = in->n_held > 0;
         t->is_part &= line.p == first;
         rc = add_line(t, line.p[0] ? line : without_hole(line));
-        if (in->n_held > 0 && !was_holding) /* a piece leaves the entries as they were */
+        if (in->n_held > 0 && !t->l->was_holding) /* a piece leaves the entries as they were */
             save_context(in, t->text->context);
         if (in->n_held == 0 && t->l->pending.n > 0)
             release_pending(t->l);
@@ -274,6 +297,7 @@ int rw_collect_lines_take(struct rw_collect_lines *l, const struct rw_collect_te
         t.is_part = t.taken.has_long_line = true;
     }
     l->is_muted = text->is_review;
+    rw_collect_parts_of(&l->parts, text->log);
     load_context(&l->reader, text->context);
     const int rc = n > 0 ? take_whole(&t, n) : RW_OK;
     rw_ingest_pop(in, unlabeled);

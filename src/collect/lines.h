@@ -8,6 +8,7 @@
 #pragma once
 
 #include "collect/form.h"
+#include "collect/parts.h"
 #include "ingest/reader.h"
 
 /* What earlier lines of a log mean for later ones. All zero: there were none. */
@@ -28,18 +29,18 @@ struct rw_collect_text {
     enum rw_collect_form form;
     struct rw_slice labels; /* labels.h */
     struct rw_collect_context *context;
+    struct rw_str log; /* its name, which outlasts rotations and starts */
     int64_t now_ms;
     bool ends_pieces;   /* pieces are stored although their rest has not come */
     bool ends_line;     /* the same for a last line without its end */
     bool begins_inside; /* of a line */
-    bool drops_parts;   /* a line is stored whole or not at all */
     bool is_review;     /* these lines are stored already, and only make the context */
 };
 
 struct rw_collect_taken {
     size_t bytes;
     bool waits_for_piece; /* whole lines are left */
-    bool has_long_line;   /* it was stored in parts, or dropped */
+    bool has_long_line;   /* it was stored in parts */
 };
 
 struct rw_collect_lines {
@@ -48,6 +49,9 @@ struct rw_collect_lines {
     void *emit_arg;
     struct rw_buf text, line; /* converted to UTF-8 */
     struct rw_buf pending;    /* records of lines behind a piece that is held */
+    struct rw_collect_parts parts;
+    bool is_part;     /* the line that is being added */
+    bool was_holding; /* before that line */
     bool is_muted;
 };
 

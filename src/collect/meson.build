@@ -1,4 +1,4 @@
 # collect: sources are listed here, in reading order.
-collect_lib = static_library('rw_collect', 'names.c', 'labels.c', 'mark.c', 'form.c', 'lines.c', 'positions.c',
+collect_lib = static_library('rw_collect', 'names.c', 'parts.c', 'labels.c', 'mark.c', 'form.c', 'lines.c', 'positions.c',
   include_directories: inc, dependencies: [ingest])
 collect = declare_dependency(link_with: collect_lib, include_directories: inc, dependencies: [ingest])

@@ -26,10 +26,11 @@ size_t rw_collect_begin_commit(struct rw_buf *out, const struct rw_collect_head 
     rw_buf_add_be64(out, (uint64_t)head->rules.before_max_ms);
     rw_buf_add_be64(out, (uint64_t)head->rules.after_max_ms);
     rw_buf_add_be64(out, (uint64_t)head->rules.batch_bytes_max);
-    rw_buf_add_be64(out, (uint64_t)head->rules.masks);
+    rw_buf_add_be64(out, (uint64_t)head->rules.has_existed);
     put_text(out, head->topic);
     put_text(out, head->cursor);
     put_text(out, head->patterns);
+    put_text(out, head->cuts);
     return begin;
 }
 
@@ -104,10 +105,11 @@ static void take_head(struct cursor *c, struct rw_collect_head *head)
     head->rules.before_max_ms = take_amount(c);
     head->rules.after_max_ms = take_amount(c);
     head->rules.batch_bytes_max = take_amount(c);
-    head->rules.masks = take_amount(c);
+    head->rules.has_existed = take_amount(c);
     head->topic = take_text(c);
     head->cursor = take_text(c);
     head->patterns = take_text(c);
+    head->cuts = take_text(c);
 }
 
 static void take_place(struct cursor *c, struct rw_collect_place *place)

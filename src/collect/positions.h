@@ -21,7 +21,7 @@ struct rw_collect_rules {
     int64_t retention_ms; /* 0: not known, and no line keeps its time */
     int64_t before_max_ms, after_max_ms;
     int64_t batch_bytes_max;
-    int64_t masks; /* how many of the settings for them are set */
+    int64_t has_existed; /* 1: a broker has had the topic */
 };
 
 /* Texts that were read are views of the file, and end with a NUL. */
@@ -31,6 +31,7 @@ struct rw_collect_head {
     struct rw_str topic;
     struct rw_str cursor;   /* of the journal's last entry */
     struct rw_str patterns; /* each with a NUL behind it; one that excludes begins with "!" */
+    struct rw_str cuts;     /* parts.h */
 };
 
 /* What a file is on the disk, as of the last look. */

@@ -10,6 +10,7 @@
 #include "line/pieces.h"
 #include "line/text.h"
 #include "mask/masks_private.h"
+#include "mask/part.h"
 #include "search/record.h"
 
 enum { LOOK_BYTES = 96 };
@@ -186,8 +187,19 @@ static int mask_headers(struct rw_masker *k, struct rw_slice *headers)
 
 /* ---- the record ---- */
 
+static bool is_marked_as_part(struct rw_slice headers)
+{
+    struct rw_record_header h;
+    while (headers.n > 0 && rw_record_next_header(&headers, &h) == 1)
+        if (rw_str_is(h.key, RW_MASK_PART_HEADER))
+            return true;
+    return false;
+}
+
 int rw_mask_record(struct rw_masker *k, struct rw_record *record)
 {
+    if (is_marked_as_part(record->headers))
+        return refuse(k, RW_MASK_UNCHECKED("this is a part of a line that its sender had to cut"));
     const int key = mask_key(k, &record->key);
     const int value = key < 0 ? key : mask_value(k, &record->value);
     const int headers = value < 0 ? value : mask_headers(k, &record->headers);

@@ -157,12 +157,56 @@ def _():
     append(LOG, [*others[:100], binary, binary, "password=hunter2", long, *others[100:]])
     c = with_metrics(broker)
     c.says("the broker refuses a line, which is kept in .*/dead: .*masks cannot be checked")
-    c.says("app.log has a line that is too long for one record: it is left out")
-    until(lambda: c.metric("rollway_collect_refused_lines_total") == 2, c.log)
-    until(lambda: c.metric("rollway_collect_lost_lines_total") == 1, c.log)
+    c.says("app.log has a line that is too long for one record")
+    until(lambda: "password=***" in c.stored() and c.stored()[-1] == others[-1], c.log)
+    until(lambda: c.metric("rollway_collect_refused_lines_total") > 30, c.log)
     c.has_stored([*others[:100], "password=***", *others[100:]])
     same(["logs"], broker.topics())
-    same(2, broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json").count("hunter2"))
+    same(3, broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json").count("hunter2"))
+
+
+@scenario("no rest of a line that was cut passes masks, also after a new start")
+def _():
+    broker = Broker()
+    broker.create("logs", rollway_mask_fields="password")
+    c = Collector(broker, here("logs"), start=False)
+    out, err = "2026-01-01T00:00:00Z stdout ", "2026-01-01T00:00:00Z stderr "
+
+    def add(name, content):
+        append("logs/" + name, content)
+        os.utime(here("logs/" + name), (0, 0))
+
+    add("a.log", b"user=a password=")
+    add("pod.log", [out + "P password=SECRET" + "1" * 16000])
+    c.once(status=7)
+    add("a.log", ["SECRET2 x=1", "whole"])
+    add("pod.log", [err + "F other", out + "F SECRET3", out + "F next"])
+    add("pod.log", [out + "P password=", *[out + "P " + "x" * 16384] * 200, out + "F SECRET4"])
+    assert "too long" not in c.once(status=7)
+    same([err + "F other", out + "F next", "whole"], sorted(s for s in c.stored() if "=" not in s))
+    same(4, c.count())
+    kept = broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json")
+    same((4, 200), (kept.count("SECRET"), kept.count("x" * 16384)))
+
+
+@scenario("a topic that is gone is not made again, and its lines wait for it")
+def _():
+    broker = Broker()
+    append(LOG, ["one"])
+    c = Collector(broker, here("logs"))
+    c.says("created the topic logs")
+    c.reaches(1)
+    broker.rollway("topic", "delete", "logs", "--yes")
+    until(lambda: not broker.topics(), "it is not deleted")
+    append(LOG, ["password=hunter2"])
+    c.says("is gone: restore it")
+    c.stop()
+    assert "topic logs is gone" in c.once(status=5)
+    c.start()
+    until(lambda: "lines wait in the spool: topic logs is gone" in c.log(), c.log)
+    same([], broker.topics())
+    broker.create("logs", rollway_mask_fields="password")
+    c.has_stored(["password=***"])
 
 
 @scenario("a user who may only write logs in, and one who may not is told")

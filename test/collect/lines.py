@@ -186,7 +186,7 @@ def _():
         c.says(words)
     c.stop()
     c.once()
-    same(5, len(c.log().splitlines()), c.log())
+    same(6, len(c.log().splitlines()), c.log())
     got = c.stored()
     same(["fine", "saved"], sorted(line for line in got if line[0] != "é"))
     assert "".join(line for line in got if line[0] == "é") == endless

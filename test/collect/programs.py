@@ -204,7 +204,7 @@ def _():
         c.start()
     until(lambda: len(messages()) >= len(wanted), c.log)
     c.stop()
-    same("", c.once() + c.log())
+    same([], [s for s in (c.once() + c.log()).splitlines() if "created the topic" not in s])
     same(wanted, messages())
     same(len(wanted), len(broker.search("service_name:shop level:error", limit=1000)))
     c.env["PATH"] = here()

@@ -1,5 +1,6 @@
 """Files that appear, move, shrink and vanish under a collector: rotation.py ROLLWAY"""
 
+import gzip
 import itertools
 import os
 import shutil
@@ -100,6 +101,19 @@ def _():
     c.has_stored(wanted)
 
 
+@scenario("a log waits for an older file whose compression has not ended")
+def _():
+    wanted, c = write(), collector(start=False)
+    c.once()
+    wanted += write()
+    with open(here(LOG), "rb") as f:
+        append(LOG + ".1.gz", gzip.compress(f.read())[:-4])
+    os.remove(here(LOG))
+    wanted += write()
+    c.once(status=7)
+    same(wanted, c.stored())
+
+
 @scenario("files that were rotated before the first start are read only if a pattern names them")
 def _():
     old = write()
@@ -134,6 +148,29 @@ def _():
     c.has_stored(["backup done"] * 3)
 
 
+def rotate_equal_files(directives, lines):
+    wanted, c = write(1), collector(start=False)
+    c.once()
+    for rotations in (3, 1):
+        for _ in range(rotations):
+            logrotate(*directives)
+            wanted += write(0, first=lines)
+        for age, name in enumerate(sorted(os.listdir(here("logs")))):
+            if rotations == 3 and age > 0:  # else it waits whether a truncation follows
+                os.utime(here("logs/" + name), (1000 - age, 1000 - age))
+        c.once()
+        same(len(wanted), c.count())
+    c.has_stored(wanted, in_order=False)
+    collector(here("logs"), start=False).has_stored(wanted, in_order=False)
+
+
+for name in ("create", "compress", "copytruncate"):
+    for size, lines in (("small", ["backup FAILED"]), ("large", numbered("backup FAILED ", 200))):
+        scenario(f"{size} equal files of logrotate's {name} are each read", STYLES[name], lines)(
+            rotate_equal_files
+        )
+
+
 @scenario("a new file with an old one's name and beginning is read from its start")
 def _():
     header = numbered("header ", 200)
@@ -142,7 +179,7 @@ def _():
     c.once()
     os.remove(here(LOG))  # most file systems give the next file its inode
     wanted += write(80, first=header)
-    assert "was deleted or truncated, and no copy is found" in c.once()
+    assert "while no collector ran: all" in c.once()
     c.has_stored(wanted)
 
 
@@ -295,7 +332,8 @@ def _():
     c.reaches(len(wanted))
     wanted += [line for i in range(300) for line in write(1, f"logs/{i}.log")]
     c.has_stored(wanted, in_order=False)
-    same("", c.log())
+    same(1, len(c.log().splitlines()), c.log())
+    c.says("created the topic")
 
 
 main(shared=True)

@@ -96,6 +96,7 @@ static int take_output(struct rw_collector *c, struct rw_client_security **ret_s
                                           .breaker_failures = BREAKER_FAILURES,
                                           .retry_max_us = RETRY_MAX_US,
                                           .keeps_dead_letters = true,
+                                          .creates_no_topic = true,
                                           .report = tell_of_shipping,
                                           .report_arg = c->cli};
     struct rw_cluster_options defaults;

@@ -127,7 +127,7 @@ struct rw_collector {
     struct rw_collect_store store;
     struct rw_collect_topic *asker;
     struct rw_collect_server *server;
-    uint64_t lines_read, lines_left_out, files_lost;
+    uint64_t lines_read, files_lost;
     bool has_skipped; /* something could not be read */
     bool has_told_untimed;
 };

@@ -97,8 +97,9 @@ static struct rw_str text_of(const struct rw_buf *b)
 static void put_commit(struct rw_collector *c, bool is_whole, struct rw_buf *out)
 {
     struct rw_collect_store *s = &c->store;
-    const struct rw_collect_head head = {rw_log_end(s->lane->log), c->rules, rw_str(c->topic),
-                                         text_of(&c->journal.cursor), text_of(&c->patterns)};
+    const struct rw_collect_head head = {rw_log_end(s->lane->log), c->rules,
+                                         rw_str(c->topic),         text_of(&c->journal.cursor),
+                                         text_of(&c->patterns),    text_of(&c->lines.parts.cuts)};
     const size_t begin = rw_collect_begin_commit(out, &head);
     if (!is_whole && s->forgotten.n > 0)
         rw_buf_add(out, s->forgotten.p, s->forgotten.n);

@@ -142,7 +142,7 @@ struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collec
     text.labels = rw_slice(log->labels.p, log->labels.n);
     text.context = &log->context;
     text.now_ms = rw_collect_wall_ms();
-    text.drops_parts = c->rules.masks > 0;
+    text.log = rw_str(what);
     in->why_untimed = NULL;
     if (!c->failure)
         rw_collect_fail(c, rw_collect_lines_take(&c->lines, &text, &taken));
@@ -151,11 +151,8 @@ struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collec
     if (taken.bytes > 0)
         log->idle_ms = 0;
     if (taken.has_long_line)
-        rw_collect_tell(c, "%s has a line that is too long for one record: %s", what,
-                        text.drops_parts ? "it is left out, since masks can not check its parts"
-                                         : "it is stored in parts");
-    c->has_skipped |= taken.has_long_line && text.drops_parts;
-    c->lines_left_out += taken.has_long_line && text.drops_parts && !text.begins_inside;
+        rw_collect_tell(c, "%s has a line that is too long for one record: it is sent in parts",
+                        what);
     if (in->why_untimed && !c->has_told_untimed) {
         c->has_told_untimed = true;
         tell_untimed(c, what, in->why_untimed);

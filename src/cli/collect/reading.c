@@ -334,10 +334,25 @@ static bool is_due(const struct rw_collector *c, const struct rw_collect_trail *
     return t->due_ms && t->due_ms <= c->now_ms && is_readable(t);
 }
 
+/* It is being renamed or compressed, and one of the next scans tells where its lines are. */
+static bool is_moving(const struct rw_collector *c, const struct rw_collect_trail *t)
+{
+    if (!t->log || t->problem || !rw_collect_behind(t))
+        return false;
+    if (t->at.lost_ms)
+        return t->is_sought;
+    return c->wants_scan && t->at.is_rotated &&
+           (t->is_unverified || t->role == RW_COLLECT_UNDECIDED);
+}
+
 static bool waits_for_older(struct rw_collector *c, size_t index)
 {
     for (size_t i = index; i-- > 0 && is_same_log(c->trails[index], c->trails[i]);) {
         struct rw_collect_trail *older = c->trails[i];
+        if (is_moving(c, older)) {
+            c->trails[index]->due_ms = c->now_ms + 1;
+            return true;
+        }
         if (!is_due(c, older) && !(is_readable(older) && older->waits_for_piece))
             continue;
         if (!is_due(c, older)) /* this file may have the rest of its line */

@@ -123,11 +123,23 @@ int rw_collect_continues(const struct rw_collect_trail *lost, struct rw_collect_
     return rc;
 }
 
+/* Rotation only makes a file older. A job may write the same lines again, into a younger one. */
+static bool is_younger(const struct rw_collect_trail *t, const struct rw_collect_trail *old)
+{
+    char origins[RW_COLLECT_ORIGINS][RW_COLLECT_NAME];
+    const struct rw_str name = rw_collect_unpacked_name(rw_collect_name_of(old->path));
+    if (t->at.file.changed_ns <= old->at.file.changed_ns || !strcmp(old->path, old->log->path) ||
+        rw_collect_origins(name, origins) == 0)
+        return false;
+    return !t->at.is_rotated ||
+           rw_collect_compare_age(name, rw_collect_unpacked_name(rw_collect_name_of(t->path))) < 0;
+}
+
 /* A live file goes on with another only if it has replaced it, as editors and rsync do. */
 static bool may_continue(const struct rw_collector *c, const struct rw_collect_trail *old,
                          const struct rw_collect_trail *t)
 {
-    if (!old->log || !is_related(old, t))
+    if (!old->log || !is_related(old, t) || is_younger(t, old))
         return false;
     if (t->at.is_rotated)
         return old->at.lost_ms &&
@@ -201,13 +213,30 @@ static int find_sequel(struct rw_collector *c, struct rw_collect_trail *t, struc
 
 /* ---- copies: 3 ---- */
 
-/* Rotated files of a few bytes are often equal, as when a job logs the same line each day. */
+/* Equal content proves nothing, since a job may log the same each day. A copy is made after its
+ * original, and a rotated file is copied only by a compressor, which keeps its name or its time. */
 static bool may_be_copy(const struct rw_collect_trail *original, const struct rw_collect_trail *t,
                         const struct rw_collect_mark *end)
 {
-    return !is_small(end) || !original->at.is_rotated || original->is_gone ||
+    const struct rw_collect_file *from = &original->at.file, *to = &t->at.file;
+    if (!original->at.is_rotated)
+        return to->changed_ns >= from->born_ns && (!to->born_ns || to->born_ns >= from->born_ns);
+    return original->is_gone ||
            rw_str_eq(rw_collect_unpacked_name(rw_str(original->path)),
-                     rw_collect_unpacked_name(rw_str(t->path)));
+                     rw_collect_unpacked_name(rw_str(t->path))) ||
+           (!is_small(end) && t->content.ending && to->changed_ns == from->changed_ns);
+}
+
+/* The live file may have been truncated since the copy, and have got the same bytes again: it was
+ * written without growing, or they are few. Only a truncation that follows at once disproves it. */
+static bool may_be_refilled(const struct rw_collect_trail *original,
+                            const struct rw_collect_trail *t, const struct rw_collect_mark *end)
+{
+    const struct rw_collect_file *from = &original->at.file;
+    if (original->at.is_rotated)
+        return false;
+    return is_small(end) ? from->changed_ns >= t->at.file.changed_ns
+                         : from->changed_ns > t->at.file.changed_ns && from->size == end->position;
 }
 
 /* The answer "no" counts only if the original was not truncated before it was given. */
@@ -239,6 +268,13 @@ static int find_original(struct rw_collector *c, struct rw_collect_trail *t, str
             rc = rw_collect_content_end(&t->content, &end);
         if (!rc && may_be_copy(other, t, &end) && is_copy_of(c, other, &end, &is_copy))
             return RW_E_SHORT; /* the trouble is the other's */
+        if (is_copy && may_be_refilled(other, t, &end)) {
+            is_copy = false;
+            if (!rw_collect_is_quiet(c, t)) {
+                c->wants_scan |= c->exits;
+                return RW_E_SHORT;
+            }
+        }
     }
     if (!rc && t->content.is_cut && !rw_collect_is_quiet(c, t))
         return RW_E_SHORT;
@@ -333,16 +369,22 @@ static void decide_all(struct rw_collector *c)
 
 static void give_up(struct rw_collector *c, struct rw_collect_trail *t)
 {
-    const bool may_have_grown = !t->at.is_rotated && t->end_scan == 1;
+    const bool may_have_grown = !t->at.is_rotated && t->end_scan == 1 && t->at.mark.first_n;
+    const unsigned long long position = t->at.mark.position;
     t->is_sought = false;
     rw_collect_changed(c, t);
-    if (!rw_collect_behind(t) && !may_have_grown)
-        return;
-    c->files_lost++;
-    rw_cli_note(c->cli,
-                "%s was deleted or truncated, and no copy is found: %s behind byte %llu is lost",
-                t->path, rw_collect_behind(t) ? "what it had" : "anything that it had",
-                (unsigned long long)t->at.mark.position);
+    if (rw_collect_behind(t)) {
+        c->files_lost++;
+        rw_cli_note(c->cli,
+                    "%s was deleted or truncated, and no copy is found: it was read only up to "
+                    "byte %llu",
+                    t->path, position);
+    } else if (may_have_grown) {
+        rw_cli_note(c->cli,
+                    "%s was deleted or truncated while no collector ran: all %llu bytes that it "
+                    "was last seen with were read",
+                    t->path, position);
+    }
 }
 
 /* True: a file was found that has to be listed and decided. */

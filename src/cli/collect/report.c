@@ -140,8 +140,8 @@ static void put_spool(struct rw_collector *c, struct rw_buf *out)
                atomic_load(&counts->shipped));
     put_single(out, "refused_lines_total", "Lines that the broker refused, kept as dead letters.",
                atomic_load(&counts->dead));
-    put_single(out, "lost_lines_total", "Lines that were damaged in the spool, or left out.",
-               atomic_load(&counts->lost) + c->lines_left_out);
+    put_single(out, "lost_lines_total", "Lines that were damaged in the spool.",
+               atomic_load(&counts->lost));
     put_single(out, "doubtful_lines_total", "Lines that may be stored twice.",
                atomic_load(&counts->twice));
 }

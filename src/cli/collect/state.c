@@ -99,6 +99,9 @@ static int take_head(struct rw_collector *c, const struct rw_collect_head *head)
         c->rules = head->rules;
     rw_buf_add(&c->journal.cursor, head->cursor.p, (size_t)head->cursor.n);
     rw_buf_add(&c->earlier_patterns, head->patterns.p, (size_t)head->patterns.n);
+    rw_buf_add(&c->lines.parts.cuts, head->cuts.p, (size_t)head->cuts.n);
+    if (c->lines.parts.cuts.failed)
+        return RW_E_NOMEM;
     if (head->patterns.n > 0 && head->patterns.p[head->patterns.n - 1])
         return RW_E_CORRUPT;
     if (c->only_looks)

@@ -8,7 +8,6 @@
 #include "cli/admin/describe_configs.h"
 #include "cli/collect/collect.h"
 #include "logger/process.h"
-#include "meta/masking.h"
 #include "os/os.h"
 #include "wire/error.h"
 
@@ -18,7 +17,7 @@ struct rw_collect_topic {
     const char *name;
     struct rw_cli_client client;
     pthread_t thread;
-    bool has_thread;
+    bool has_thread, has_existed;
     _Atomic bool stops;
     pthread_mutex_t lock;
     pthread_cond_t stopping;
@@ -33,6 +32,7 @@ static int create(struct rw_collect_topic *t, struct rw_arena *arena)
     struct rw_create_topics_request_topic topic;
     struct rw_create_topics_request_config search = {RW_STR_LIT("rollway.search"),
                                                      RW_STR_LIT("on")};
+    struct rw_topic *made;
     void *response;
     rw_create_topics_request_init(&request);
     rw_create_topics_request_topic_init(&topic);
@@ -44,13 +44,25 @@ static int create(struct rw_collect_topic *t, struct rw_arena *arena)
     request.topics = &topic;
     request.n_topics = 1;
     request.timeout_ms = RW_CLI_TIMEOUT_MS;
-    const int rc = rw_cluster_call_controller(t->client.cluster, RW_API_CREATE_TOPICS, INT16_MAX,
-                                              &request, arena, NULL, &response, &t->client.err);
+    int rc = rw_cluster_call_controller(t->client.cluster, RW_API_CREATE_TOPICS, INT16_MAX,
+                                        &request, arena, NULL, &response, &t->client.err);
     const struct rw_create_topics_response *m = rc ? NULL : response;
     if (m && m->n_topics == 1 && m->topics->error_code && rw_kerr_retriable(m->topics->error_code))
         return rw_client_fail(&t->client.err, RW_E_TIMEOUT, "topic %s can not be created yet: %s",
                               t->name, rw_kerr_name(m->topics->error_code));
-    return rc;
+    if (rc || (rc = rw_cluster_get_topic(t->client.cluster, t->name, true, &made, &t->client.err)))
+        return rc;
+    if (m && m->n_topics == 1 && m->topics->error_code != RW_KERR_TOPIC_ALREADY_EXISTS)
+        rw_cli_note(t->client.cli, "created the topic %s, which has no masks", t->name);
+    return RW_OK;
+}
+
+/* Made again, it would lack its masks, and stand in the way of its restore. */
+static int miss(struct rw_collect_topic *t)
+{
+    t->client.err = (struct rw_client_err){0};
+    return rw_client_fail(&t->client.err, RW_E_NOT_FOUND,
+                          "topic %s is gone: restore it, or create it with its masks", t->name);
 }
 
 static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct rw_str text,
@@ -61,8 +73,6 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
         memmem(text.p, (size_t)text.n, "compact", strlen("compact")))
         return rw_client_fail(&t->client.err, RW_E_INVAL,
                               "topic %s is compacted, and lines have no key", t->name);
-    rules->masks += text.n > 0 &&
-                    (rw_str_is(name, RW_MASK_FIELDS_KEY) || rw_str_is(name, RW_MASK_PATTERNS_KEY));
     if (text.n <= 0 || !rw_units_parse_int(text, &value))
         return RW_OK;
     value = value < 0 ? -1 : value;
@@ -80,13 +90,10 @@ static int take_setting(struct rw_collect_topic *t, struct rw_str name, struct r
 static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
                     struct rw_collect_rules *rules)
 {
-    struct rw_str keys[] = {RW_STR_LIT("cleanup.policy"),
-                            RW_STR_LIT("retention.ms"),
+    struct rw_str keys[] = {RW_STR_LIT("cleanup.policy"), RW_STR_LIT("retention.ms"),
                             RW_STR_LIT("message.timestamp.before.max.ms"),
                             RW_STR_LIT("message.timestamp.after.max.ms"),
-                            RW_STR_LIT("max.message.bytes"),
-                            RW_STR_LIT(RW_MASK_FIELDS_KEY),
-                            RW_STR_LIT(RW_MASK_PATTERNS_KEY)};
+                            RW_STR_LIT("max.message.bytes")};
     struct rw_describe_configs_request_resource topic = {.resource_type = RW_RESOURCE_TOPIC,
                                                          .resource_name = rw_str(t->name),
                                                          .configuration_keys = keys,
@@ -108,15 +115,19 @@ static int describe(struct rw_collect_topic *t, struct rw_arena *arena,
 
 static int ask_broker(struct rw_collect_topic *t)
 {
-    struct rw_collect_rules rules = {.batch_bytes_max = BATCH_BYTES_DEFAULT};
+    struct rw_collect_rules rules = {.batch_bytes_max = BATCH_BYTES_DEFAULT, .has_existed = 1};
     struct rw_cluster *cluster = t->client.cluster;
     struct rw_topic *topic;
     struct rw_arena arena;
     rw_arena_init(&arena, 0);
     t->client.err = (struct rw_client_err){0};
-    int rc = rw_cluster_get_topic(cluster, t->name, false, &topic, &t->client.err);
-    if (rc == RW_E_NOT_FOUND && !(rc = create(t, &arena)))
-        rc = rw_cluster_get_topic(cluster, t->name, true, &topic, &t->client.err);
+    int rc =
+        t->has_existed ? rw_cluster_refresh(cluster, &t->name, 1, false, &t->client.err) : RW_OK;
+    if (!rc)
+        rc = rw_cluster_get_topic(cluster, t->name, false, &topic, &t->client.err);
+    if (rc == RW_E_NOT_FOUND)
+        rc = t->has_existed ? miss(t) : create(t, &arena);
+    t->has_existed |= !rc;
     if (!rc)
         rc = describe(t, &arena, &rules);
     rw_arena_deinit(&arena);
@@ -184,8 +195,10 @@ int rw_collect_topic_open(struct rw_collector *c)
     if (exit_code != RW_EXIT_OK)
         return exit_code;
     t->client.cluster->deadline_us = INT64_MAX; /* --timeout is for each request */
+    t->has_existed = c->rules.has_existed;
     const int rc = ask_broker(t);
-    const bool is_lasting = rc == RW_E_AUTH || rc == RW_E_INVAL || rc == RW_E_NOT_FOUND;
+    const bool is_lasting =
+        rc == RW_E_AUTH || rc == RW_E_INVAL || (rc == RW_E_NOT_FOUND && !t->has_existed);
     if (is_lasting || rc == RW_E_CANCELED || (rc && c->exits))
         return rw_cli_client_fail(&t->client, rc);
     if (rc)

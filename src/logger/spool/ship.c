@@ -189,8 +189,10 @@ void rw_lg_ship_failed(struct rw_lg_ship *s, const struct rw_client_err *err)
     if (!opened || s->told)
         return;
     s->told = true;
-    snprintf(words, sizeof(words), "lines wait in the spool, for the broker can not be reached: %s",
-             err->text);
+    const bool is_gone = s->o.creates_no_topic && err->kafka == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
+    snprintf(words, sizeof(words), "lines wait in the spool, for %s: %s",
+             is_gone ? "their topic is gone" : "the broker can not be reached",
+             is_gone ? "restore it, or create it with its masks" : err->text);
     rw_lg_ship_report(s, words, 0);
 }
 

@@ -52,6 +52,7 @@ struct rw_lg_ship_options {
     int64_t breaker_failures;
     int64_t retry_max_us;                         /* 0: half a minute */
     bool keeps_dead_letters;                      /* they stay in the spool, and go to no topic */
+    bool creates_no_topic;                        /* lines wait until a missing one is back */
     void (*report)(void *arg, const char *words); /* NULL: to standard error, as the logger's */
     void *report_arg;
 };

@@ -60,7 +60,7 @@ static void avoid_dead_partition(struct rw_lg_ship *s, struct rw_lg_lane *l,
 static int topic(struct rw_lg_ship *s, struct rw_lg_lane *l, struct rw_client_err *err)
 {
     struct rw_topic *t;
-    int rc = rw_cluster_get_topic(s->cluster, l->topic, true, &t, err);
+    int rc = rw_cluster_get_topic(s->cluster, l->topic, !s->o.creates_no_topic, &t, err);
     if (rc)
         return rc;
     if (l->at.partition < 0 || (s->plain && l->at.partition >= t->n_partitions))
@@ -81,7 +81,7 @@ static int refresh(struct rw_lg_ship *s, struct rw_client_err *err)
         unsigned n = rw_lg_ship_lanes_of(s->spools[i], lanes);
         for (unsigned k = 0; k < n && !rc; k++) {
             const char *name = lanes[k]->topic;
-            rc = rw_cluster_refresh(s->cluster, &name, 1, true, err);
+            rc = rw_cluster_refresh(s->cluster, &name, 1, !s->o.creates_no_topic, err);
         }
     }
     s->stale = rc != RW_OK;

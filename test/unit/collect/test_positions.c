@@ -5,8 +5,12 @@
 
 static void put_commit(struct rw_buf *out, int64_t end)
 {
-    const struct rw_collect_head head = {
-        end, {-1, 2, 3, 4, 1}, RW_STR_LIT("logs"), RW_STR_LIT("s=1"), RW_STR_LIT("/*.log\0")};
+    const struct rw_collect_head head = {end,
+                                         {-1, 2, 3, 4, 1},
+                                         RW_STR_LIT("logs"),
+                                         RW_STR_LIT("s=1"),
+                                         RW_STR_LIT("/*.log\0"),
+                                         RW_STR_LIT("")};
     const struct rw_collect_place place = {.serial = 5,
                                            .file = {6, 7, 8, 9},
                                            .mark = {(uint64_t)end * 10, 11, 12, 13},
@@ -36,7 +40,7 @@ static void the_bytes_stay_as_they_are(void **state)
     struct rw_collect_place place;
     (void)state;
     put_commit(&file, 1);
-    assert_int_equal(rw_crc32c(0, file.p, file.n), 0x219a38ba);
+    assert_int_equal(rw_crc32c(0, file.p, file.n), 0xdd0bd8f8);
     assert_int_equal(rw_collect_read_commits(rw_slice(file.p, file.n), keep, &place, &head), RW_OK);
     const size_t begin = rw_collect_begin_commit(&again, &head);
     rw_collect_put_place(&again, &place);
