@@ -105,11 +105,9 @@ def _():
 def _():
     wanted, c = write(), collector(start=False)
     c.once()
-    wanted += write()
-    with open(here(LOG), "rb") as f:
-        append(LOG + ".1.gz", gzip.compress(f.read())[:-4])
-    os.remove(here(LOG))
-    wanted += write()
+    move(LOG, LOG + ".2")
+    append(LOG + ".1.gz", gzip.compress(b"between\n")[:-4])
+    wanted += ["between", *write()]
     c.once(status=7)
     same(wanted, c.stored())
 
