@@ -6,7 +6,7 @@
 #include "base/varint.h"
 #include "line/parse.h"
 #include "line/pieces.h"
-#include "mask/part.h"
+#include "line/part_header.h"
 
 /* The oldest go: their containers have ended in the middle of a line. */
 enum { CUT_BYTES = 12, CUTS_MAX = 1024 };
@@ -81,7 +81,7 @@ void rw_collect_parts_mark(struct rw_collect_parts *p, struct rw_record *record)
     rw_buf_clear(&p->headers);
     if (record->headers.n > 0)
         rw_buf_add(&p->headers, record->headers.p, record->headers.n);
-    put_text(&p->headers, RW_STR_LIT(RW_MASK_PART_HEADER));
+    put_text(&p->headers, RW_STR_LIT(RW_LINE_PART_HEADER));
     put_text(&p->headers, RW_STR_LIT("1"));
     p->failed |= p->headers.failed;
     record->headers = rw_slice(p->headers.p, p->headers.n);

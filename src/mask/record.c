@@ -10,7 +10,7 @@
 #include "line/pieces.h"
 #include "line/text.h"
 #include "mask/masks_private.h"
-#include "mask/part.h"
+#include "line/part_header.h"
 #include "search/record.h"
 
 enum { LOOK_BYTES = 96 };
@@ -191,7 +191,7 @@ static bool is_marked_as_part(struct rw_slice headers)
 {
     struct rw_record_header h;
     while (headers.n > 0 && rw_record_next_header(&headers, &h) == 1)
-        if (rw_str_is(h.key, RW_MASK_PART_HEADER))
+        if (rw_str_is(h.key, RW_LINE_PART_HEADER))
             return true;
     return false;
 }
