@@ -153,6 +153,8 @@ def rotate_equal_files(directives, lines):
         for _ in range(rotations):
             logrotate(*directives)
             wanted += write(0, first=lines)
+            later = os.path.getmtime(here(LOG)) + 0.05  # than the copy, also by a coarse clock
+            os.utime(here(LOG), (later, later))
         for age, name in enumerate(sorted(os.listdir(here("logs")))):
             if rotations == 3 and age > 0:  # else it waits whether a truncation follows
                 os.utime(here("logs/" + name), (1000 - age, 1000 - age))
