@@ -52,6 +52,8 @@ def _():
     for hundred in range(10):
         for i in range(100):
             same(204, nginx.call(f"/order/{hundred * 100 + i}")[0])
+        if hundred == 0:  # what is rotated before its first look is history
+            c.reaches(100)
         if hundred in (1, 5):
             c.reaches(hundred * 100)
             c.stop() if hundred == 1 else c.kill()

@@ -1,6 +1,6 @@
 /*
- * Why each line is stored once. Reading moves positions and stages batches, both in memory. A
- * commit
+ * Why each line is stored once. Reading moves positions and stages batches, both in memory.
+ * A commit
  *
  *   1. appends the batches to the spool, and syncs it;
  *   2. writes the positions together with the spool's end, and syncs them;

@@ -5,12 +5,10 @@
  *   1. the mark of a trail that has lost its file     app.log.2.gz of app.log.1   that one's sequel
  *   2. that trail's first line, and ends before the   copytruncate, when we read  the same, with
  *      mark without having been written to later      what came after the copy    nothing to read
- *   3. nothing but what another trail's file has      copytruncate before it      a copy, for as
- *                                                     truncates; gzip at work     long as that
- * lasts
+ *   3. nothing but what another trail's file has      copytruncate before it      a copy, while
+ *                                                     truncates; gzip at work     that lasts
  *   4. been rotated before its log was collected      app.log.7.gz                history
- *   5. none of these                                  two rotations while down    read from its
- * start
+ *   5. none of these                                  two rotations while down    read whole
  *
  * Logs begin alike, so only files with related names are compared, and a trail has one sequel. What
  * can not be told now stays undecided, and is not read.
