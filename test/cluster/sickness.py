@@ -97,7 +97,7 @@ def _():
     sick.start()
     until(lambda: sick.get("/readyz")[0] == 200, "it does not follow the quorum")
     sick.may_end = True
-    with ailing(sick, SYNCS, FAIL):
+    with ailing(sick, SYNCS, FAIL, sick.segments("__cluster_metadata")):  # not its vote
         c.create("t")
         until(lambda: sick.process.poll(), "it does not end with an error")
     has_logged(sick, "level=error", "the metadata log", "input/output error")
