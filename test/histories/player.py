@@ -21,7 +21,8 @@ HISTORIES: dict = {}
 NOT_READY = ("COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR",
              "CONCURRENT_TRANSACTIONS", "NOT_LEADER_OR_FOLLOWER")
 IGNORED = {"error_message", "throttle_time_ms", "client_id", "heartbeat_interval_ms"}
-IGNORED |= {"replicated_offset", "left_out"}  # Rollway's own tagged fields
+# Rollway's own tagged fields.
+IGNORED |= {"replicated_offset", "from_offset", "next_offset", "waited_us", "left_out"}
 
 
 def history(function):
