@@ -200,6 +200,15 @@ static int trust_segment(struct rw_log *log, struct rw_segment *s,
     return rc;
 }
 
+/* A roll may have left it, though the name of the new segment is lost. Later ones are not used. */
+static bool has_snapshot(const struct rw_log *log, int64_t offset)
+{
+    struct rw_path path;
+    uint64_t size;
+    return rw_path_of(&path, log->dir, offset, RW_SUFFIX_SNAPSHOT, NULL) == RW_OK &&
+           log->env->vfs->ops->path_size(log->env->vfs, path.s, &size) == RW_OK;
+}
+
 static int load_opened(const struct listing *l, struct rw_segment *s,
                        const struct rw_log_open_args *args, int64_t next_base, bool last,
                        int64_t *ret_next, bool *ret_stop)
@@ -207,7 +216,8 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
     struct rw_log *log = l->log;
     /* One that ends at the recovery point may have been sealed since, without a sync (roll.c). */
     bool scan = !log->read_only && !args->clean && next_base >= args->recovery_point;
-    s->may_be_unsynced = scan && next_base == args->recovery_point;
+    s->may_be_unsynced =
+        scan && s->base < args->recovery_point && has_snapshot(log, args->recovery_point);
     uint64_t cut_before = log->cut_bytes;
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)
@@ -512,7 +522,8 @@ static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
     /* Only the epoch checkpoint of a log that never had a manifest is believed without a checksum.
      */
     if (!log->manifest_file.exists && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC &&
-        !log->read_only && rw_file_is_in(log->env, log->dir, RW_MANIFEST_NAME))
+        !log->read_only && rw_file_is_in(log->env, log->dir, RW_MANIFEST_NAME) &&
+        rw_file_is_in(log->env, log->dir, RW_EPOCHS_NAME))
         log->manifest.epochs_crc = NO_FILE_CRC;
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);

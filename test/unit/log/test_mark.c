@@ -334,9 +334,24 @@ static void without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch(void 
     log_test_deinit(&l.t);
 }
 
+static void a_damaged_manifest_does_not_vouch_that_a_log_has_no_epochs(void **state)
+{
+    (void)state;
+    struct lone l;
+    struct rw_path manifest;
+    fill(&l, 1);
+    assert_int_equal(rw_path_join(&manifest, l.t.dir, RW_MANIFEST_NAME, NULL), RW_OK);
+    assert_int_equal(rw_file_replace(&l.t.env, manifest.s, "cut", 3, true), RW_OK);
+    assert_int_equal(rw_file_remove_in(&l.t.env, l.t.dir, RW_EPOCHS_NAME), RW_OK);
+    open_log(&l, (struct rw_log_open_args){0});
+    assert_int_equal(rw_log_end(l.t.log), END);
+    log_test_deinit(&l.t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_damaged_manifest_does_not_vouch_that_a_log_has_no_epochs),
         cmocka_unit_test(without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch),
         cmocka_unit_test(a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap),
         cmocka_unit_test(a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index),
