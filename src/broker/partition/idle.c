@@ -97,13 +97,20 @@ static void close_some(struct rw_partitions *ps)
     }
 }
 
+/* Such a log gives way only to other logs. An open transaction gets its marker. A replica that
+ * catches up drops an answer that finds its log closed, and on a slow link each one might. */
+static bool expects_records(const struct rw_partition *p)
+{
+    return rw_log_first_txn(p->log) >= 0 ||
+           (p->part.role == RW_PART_FOLLOWER && p->part.is_outside);
+}
+
 /* Who was not used since the last time is closed; the others are asked again the next time. */
 static void rest_now(struct rw_partitions *ps)
 {
     RW_LIST_EACH_SAFE (it, next, &ps->open_logs) {
         struct rw_partition *p = RW_CONTAINER(it, struct rw_partition, link);
-        /* A log with an open transaction expects a marker: it gives way only to other logs. */
-        if (may_rest(p) && rw_log_first_txn(p->log) < 0) {
+        if (may_rest(p) && !expects_records(p)) {
             rw_list_remove(&p->link);
             rw_list_push(&ps->tired, &p->link);
         }
