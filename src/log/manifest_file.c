@@ -20,7 +20,6 @@ int rw_log_load_manifest(struct rw_log *log)
     if (!rc && rw_manifest_decode(bytes.p, bytes.n, &log->manifest, &file->sequence))
         file->exists = bytes.n >= RW_MANIFEST_BYTES;
     file->is_dirty = !file->exists;
-    file->names_segments = file->exists && log->manifest.first < INT64_MAX;
     rw_buf_deinit(&bytes);
     return rc == RW_E_NOT_FOUND || rc == RW_E_TOO_BIG ? RW_OK : rc;
 }
@@ -72,7 +71,6 @@ int rw_log_store_manifest(struct rw_log *log)
     while (file->is_busy) /* a roll and a flush may both need it */
         (void)log->env->sync->wait(log->env->sync, log->flushed, log->mutex, -1);
     const bool is_due = file->is_dirty && file->is_kept && !log->read_only;
-    const bool has_first = log->manifest.first < INT64_MAX;
     if (is_due)
         rw_manifest_encode(&log->manifest, file->sequence + 1, slot);
     file->is_busy = is_due;
@@ -82,7 +80,6 @@ int rw_log_store_manifest(struct rw_log *log)
         return RW_OK;
     const int rc = write_or_remove(log, slot, &is_written);
     rw_log_lock(log);
-    file->names_segments = is_written && has_first && (file->exists || log->is_new);
     if (!rc && file->exists != is_written) {
         file->exists = is_written;
         log->dir_changes += !log->is_new;

@@ -298,8 +298,8 @@ static int load_segments(struct rw_log *log, const struct rw_log_open_args *args
         rc = load_one(l, args, l->bases[i], last ? INT64_MAX : l->bases[i + 1], last, &end, &stop);
         cut |= stop;
         /* The tail of this segment was not written any more, but the name of the next one was. */
-        if (!rc && !last && crashed && end >= rw_log_synced_mark(log, args) &&
-            rw_log_lacks(log, (struct rw_range){end, l->bases[i + 1]}))
+        if (!rc && !last && log->contiguous && crashed && end < l->bases[i + 1] &&
+            end >= rw_log_synced_mark(log, args))
             stop = true;
     }
     if (!rc && log->segments_n && (stop || crashed || log->dir_synced != log->dir_changes)) {
@@ -519,8 +519,7 @@ static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
     struct rw_log *log = l->log;
     int rc = rw_log_load_manifest(log);
     weigh_high_watermark(log, args);
-    /* Only the epoch checkpoint of a log that never had a manifest is believed without a checksum.
-     */
+    /* Only a log that never had a manifest is believed its epochs without a checksum. */
     if (!log->manifest_file.exists && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC &&
         !log->read_only && rw_file_is_in(log->env, log->dir, RW_MANIFEST_NAME) &&
         rw_file_is_in(log->env, log->dir, RW_EPOCHS_NAME))

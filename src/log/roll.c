@@ -204,14 +204,14 @@ static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
     return flushed;
 }
 
-/* Where gaps are legal, only the manifest tells the lost end of a segment from one. Without that,
- * recovery keeps what follows, and the broker's journal could not put those records back. Under a
- * durable policy little is unsynced, so the writer can wait for it. A replica must under any
- * policy: with such a gap it would pass for complete, and could lead. */
+/* Where gaps are legal, recovery takes the lost end of a segment for one and keeps what follows.
+ * The broker's journal could not put those records back. Under a durable policy little is unsynced,
+ * so the writer can wait for it. A replica must under any policy: with such a gap it would pass for
+ * complete, and could lead. */
 bool rw_log_must_flush_to_roll(const struct rw_log *log)
 {
     return (log->config.cleanup_compact || !log->contiguous) && !rw_log_active(log)->keep_tail &&
-           !log->manifest_file.names_segments && (rw_log_is_synced_always(log) || log->is_replica);
+           (rw_log_is_synced_always(log) || log->is_replica);
 }
 
 /* The metadata log is not served, but like the coordinators' it keeps a reserve. */

@@ -27,7 +27,6 @@ struct rw_log_compacted {
 struct rw_manifest_file {
     uint64_t sequence; /* of the newest slot */
     bool is_kept, exists, is_dirty, is_busy;
-    atomic_bool names_segments; /* as it is stored: see missing.c */
 };
 
 /* What the file of a resume point says (resume_file.c). */
