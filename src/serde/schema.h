@@ -1,0 +1,63 @@
+/*
+ * A parsed schema of Avro, Protobuf or JSON Schema, and the four things that it is good for: it is
+ * printed, compared with another, and turns data into JSON and back.
+ *
+ * A schema never changes and is counted, so any thread may use one that it holds. Parsing and
+ * comparing may take long: they belong in a job. Errors are RW_E_INVAL for bad input and for input
+ * past a limit, with words that name the cause.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include "base/buf.h"
+#include "base/code.h"
+#include "base/slice.h"
+
+enum rw_schema_format { RW_SCHEMA_AVRO, RW_SCHEMA_PROTOBUF, RW_SCHEMA_JSON };
+
+enum {
+    RW_SCHEMA_TEXT_MAX = 1 << 20,
+    RW_SCHEMA_DEPTH_MAX = 256,
+    RW_SCHEMA_REFERENCES_MAX = 1000,
+    RW_SCHEMA_DECODED_MAX = 16 << 20
+};
+
+struct rw_schema;
+
+/* Another schema that a text names: by Avro's full name, the path of an import, or a `$ref`. */
+struct rw_schema_reference {
+    struct rw_str name;
+    struct rw_schema *schema;
+};
+
+/* The new schema holds its references, and needs neither the text nor the array afterwards. */
+RW_MUST int rw_schema_parse(enum rw_schema_format format, struct rw_str text,
+                            const struct rw_schema_reference *references, size_t n_references,
+                            struct rw_schema **ret_schema, struct rw_err *ret_err);
+struct rw_schema *rw_schema_hold(struct rw_schema *s);
+/* Takes NULL too. */
+void rw_schema_release(struct rw_schema *s);
+enum rw_schema_format rw_schema_format(const struct rw_schema *s);
+
+enum rw_schema_spelling {
+    RW_SCHEMA_PLAIN,      /* what a registry stores; two schemas are equal if this is */
+    RW_SCHEMA_NORMALIZED, /* also sorted and qualified, for `normalize=true` */
+    RW_SCHEMA_SERIALIZED  /* Protobuf's descriptor in base64; plain for the other formats */
+};
+
+RW_MUST int rw_schema_print(const struct rw_schema *s, enum rw_schema_spelling spelling,
+                            struct rw_buf *out, struct rw_err *ret_err);
+
+/* Adds a line to `reasons` for each way in which `reader` cannot read what `writer` writes: none
+ * if it can. */
+RW_MUST int rw_schema_reads(const struct rw_schema *reader, const struct rw_schema *writer,
+                            struct rw_buf *reasons, struct rw_err *ret_err);
+
+/* `data` is what follows a record's id, so with Protobuf it begins with the path to its message.
+ * On an error both leave `out` as it was. */
+RW_MUST int rw_schema_to_json(const struct rw_schema *s, struct rw_slice data, struct rw_buf *out,
+                              struct rw_err *ret_err);
+/* `message` is the name of one of Protobuf's messages, or null for the first. */
+RW_MUST int rw_schema_from_json(const struct rw_schema *s, struct rw_str message,
+                                struct rw_str json, struct rw_buf *out, struct rw_err *ret_err);
