@@ -1,4 +1,4 @@
-# The program on a slim Debian. docs/containers.md tells how to run it.
+# The program on a slim Debian. docs/start/containers.md tells how to run it.
 ARG BASE=debian:bookworm-slim
 # For another platform, an image of this machine's makes it a cross build, which is far quicker than an emulated compiler.
 ARG BUILD_BASE=$BASE

@@ -1,4 +1,4 @@
-# Three nodes, Prometheus, Grafana and a program that logs: docker compose up --build. See docs/containers.md.
+# Three nodes, Prometheus, Grafana and a program that logs: docker compose up --build. See docs/start/containers.md.
 # Nothing asks for a password, so every port is published on loopback only.
 
 x-node: &node

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tables of docs/choices/in-sync-or-quorum.md: in_sync_or_quorum.py ROLLWAY"""
+"""The tables of docs/internals/choices/in-sync-or-quorum.md: in_sync_or_quorum.py ROLLWAY"""
 
 import os
 import statistics

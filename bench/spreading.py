@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The table of docs/choices/spreading.md: spreading.py ROLLWAY. Everything in it is a count."""
+"""The table of docs/internals/choices/spreading.md: spreading.py ROLLWAY. All are counts."""
 
 import collections
 import http.client

@@ -36,7 +36,7 @@ own_figures: dict[tuple[str, str], float] = {}  # by case and figure, also witho
 
 
 def three_nodes(side: str, **keys: Any) -> Cluster:
-    """Not started. docs/performance.md names every setting that is not a default."""
+    """Not started. docs/reference/performance.md names every setting that is not a default."""
     options.controller = options.brokers = "kafka" if side == "Kafka" else "rollway"
     c = Cluster(start=False, voters=3)
     c.keys = {"auto.leader.rebalance.enable": "false", **dotted(keys)}  # a row says who leads

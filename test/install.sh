@@ -182,14 +182,14 @@ mkdir "$work/manual"
 awk -v to="$work/manual" '/^```c$/ && !c { out = to "/app.c"; c = 1; next }
     /^```text$/ && !text { out = to "/app.text"; text = 1; next }
     /^```/ { out = ""; next }
-    out { print >out }' "$source/docs/logger.md"
-cc -Wall -Wextra -Werror "${cflags[@]}" -o "$work/manual/app" "$work/manual/app.c" "${libs[@]}" || fail "the program of docs/logger.md"
-(cd "$work/manual" && XDG_RUNTIME_DIR=$work ./app) || fail "the program of docs/logger.md ends with $?"
-diff <(cut -d ' ' -f 2- "$work/manual/app.text") <(cut -d ' ' -f 2- "$work/manual/app.log") || fail "the lines in docs/logger.md"
+    out { print >out }' "$source/docs/logger/README.md"
+cc -Wall -Wextra -Werror "${cflags[@]}" -o "$work/manual/app" "$work/manual/app.c" "${libs[@]}" || fail "the program of docs/logger/README.md"
+(cd "$work/manual" && XDG_RUNTIME_DIR=$work ./app) || fail "the program of docs/logger/README.md ends with $?"
+diff <(cut -d ' ' -f 2- "$work/manual/app.text") <(cut -d ' ' -f 2- "$work/manual/app.log") || fail "the lines in docs/logger/README.md"
 
-# The compiler's command of docs/install.md, as it is printed.
-printed=$(grep -E '^ *cc app\.c ' "$source/docs/install.md")
-(cd "$work/manual" && eval "$printed") || fail "the command of docs/install.md"
+# The compiler's command of docs/start/install.md, as it is printed.
+printed=$(grep -E '^ *cc app\.c ' "$source/docs/start/install.md")
+(cd "$work/manual" && eval "$printed") || fail "the command of docs/start/install.md"
 
 # A plain file needs libc alone; what compresses is loaded by whoever asks for it.
 needed=$(readelf -d "$libdir/librollway-logger.so" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' | grep -v '^libc\.so\|^ld-linux' || true)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A project that takes Rollway from a git repository, as docs/install.md shows it: both libraries, and neither the program nor
+# A project that takes Rollway from a git repository, as docs/start/install.md shows it: both libraries, and neither the program nor
 # the tests, nor what only these need.
 #
 #   test/subproject.sh SOURCE_DIR [OPTION OF MESON SETUP]...    by a wrap file
@@ -27,7 +27,7 @@ cp "$source"/examples/{log_append_read.c,hello_c99.c} "$work/consumer/"
 cd "$work/consumer"
 step() { "$@" >log 2>&1 || { tail -n 30 log; fail "$*"; }; }
 # from_manual FIRST_WORD: the block that begins so.
-from_manual() { sed -n "/^$1/,/^\`\`\`/p" "$source/docs/install.md" | sed "\$d; s|URL_OF_ROLLWAY|file://$repository|"; }
+from_manual() { sed -n "/^$1/,/^\`\`\`/p" "$source/docs/start/install.md" | sed "\$d; s|URL_OF_ROLLWAY|file://$repository|"; }
 
 if [ "${2:-}" = cmake ]; then
     mv hello_c99.c app.c

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Renews the figures of docs/performance.md and README.md, and the charts, from bench/results.
+"""Renews the figures of docs/reference/performance.md and README.md from bench/results.
 
     performance.py           writes them; script/bench does that after a measurement
     performance.py --check   names what is out of date, and fails; script/lint does that
@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterator, NamedTuple
 
 TOP = Path(__file__).resolve().parent.parent
-PAGES = ("docs/performance.md", "README.md")
+PAGES = ("docs/reference/performance.md", "README.md")
 BLOCK = re.compile(r"(<!-- figures: ([\w-]+) -->\n).*?(<!-- end -->)", re.S)
 LEVEL = 1.05  # closer than this, neither is called ahead
 
@@ -283,7 +283,7 @@ def origin(name: str) -> str:
     return (f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
             f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
             f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
-            f"[All rows](../bench/results/{name}.json).\n")
+            f"[All rows](../../bench/results/{name}.json).\n")
 
 
 def headlines() -> str:
@@ -309,7 +309,7 @@ def renewed(block: re.Match[str]) -> str:
 
 def main() -> int:
     wanted = {page: BLOCK.sub(renewed, (TOP / page).read_text()) for page in PAGES}
-    wanted |= {f"docs/charts/{name}.svg": chart(measurement(name)[1]) for name in READERS}
+    wanted |= {f"docs/reference/charts/{name}.svg": chart(measurement(name)[1]) for name in READERS}
     stale = [name for name, text in wanted.items()
              if not (TOP / name).exists() or (TOP / name).read_text() != text]
     if sys.argv[1:] == ["--check"]:

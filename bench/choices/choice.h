@@ -17,7 +17,7 @@ struct row {
 };
 
 struct choice {
-    const char *name;                 /* of its page in docs/choices; NULL ends a list */
+    const char *name;                 /* of its page in docs/internals/choices; NULL ends a list */
     const char *columns[COLUMNS_MAX]; /* the first is a rate, by which rows are compared */
     struct row rows[ROWS_MAX];
 };

@@ -52,6 +52,7 @@ int main(int argc, char **argv)
             measure_choice(&b, c);
             return 0;
         }
-    fprintf(stderr, "usage: %s NAME [OPTION]..., where NAME is a page of docs/choices\n", argv[0]);
+    fprintf(stderr, "usage: %s NAME [OPTION]..., where NAME is a page of docs/internals/choices\n",
+            argv[0]);
     return 2;
 }

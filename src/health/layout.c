@@ -1,7 +1,7 @@
 /*
- * Topics that work today, but would not survive what docs/cluster.md promises. These are warnings,
- * one of each kind, and only where the brokers and racks that are registered allow something
- * better.
+ * Topics that work today, but would not survive what docs/operations/cluster.md promises. These are
+ * warnings, one of each kind, and only where the brokers and racks that are registered allow
+ * something better.
  */
 #include "health/judge_private.h"
 

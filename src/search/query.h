@@ -168,7 +168,7 @@ bool rw_query_of_tenants(struct rw_query *q, const char *list);
 /* Its tenants may see the record. Asked of every row that leaves, whether it matches or not. */
 bool rw_query_may_show(const struct rw_query *q, const struct rw_record *raw);
 
-/* Rollway's language (docs/search.md). RW_E_INVAL says what is wrong and at which character. */
+/* Rollway's language (docs/logs/search.md). RW_E_INVAL says what is wrong, at which character. */
 RW_MUST int rw_query_parse(struct rw_str text, int64_t now_ms, struct rw_query **ret_query,
                            struct rw_err *ret_err);
 /* For one that has found nothing and looks like another system's: how it is said here. Else NULL.

@@ -7,5 +7,5 @@ foreach name : ['metadata', 'produce', 'fetch', 'fetch_sessions', 'topics', 'set
 endforeach
 test('broker/bad_clients', python, args: [files('bad_clients.py'), rollway_exe], env: {'ROLLWAY_PATIENCE': '120'},
   protocol: 'tap', suite: 'long', timeout: 300, priority: 1)
-# The kit itself. Debian's Python has the client library, which an example of docs/testing.md uses.
+# The kit itself. Debian's Python has the client library, which an example of docs/internals/testing.md uses.
 test('support/kit', find_program('../support/test_kit.py'), args: rollway_exe, protocol: 'tap', suite: 'plain', timeout: 300)

@@ -219,7 +219,7 @@ SH
 }
 
 @test "configuration keys, as a page of the documentation and as a man page" {
-    "$R" __config markdown | diff "$TOP/docs/configuration.md" -
+    "$R" __config markdown | diff "$TOP/docs/reference/configuration.md" -
     command -v scdoc || skip "scdoc is missing"
     "$R" __config man | scdoc >page
     grep -q 'log.retention.hours' page

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/migration.md under load: from Apache Kafka to Rollway and back. For script/migration."""
+"""docs/operations/migration.md under load: from Apache Kafka and back. For script/migration."""
 
 import json
 

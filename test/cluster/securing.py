@@ -21,7 +21,7 @@ from kit.transactions import Transactor
 MANUAL = text_of(apache.TOP + "/docs/operations/securing.md")
 OPEN, MOVE, MOVE_GROWN, CLOSE = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
 _, CERTIFICATES, USERS = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
-BEFORE = text_of(apache.TOP + "/docs/cluster.md").partition("## Three machines")[2]
+BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("## Three machines")[2]
 BEFORE = "\n".join(re.findall(r"(?m)^(?:listener|inter\.).*", BEFORE.partition("###")[0]))
 PORTS = {"9092": "CLIENT", "9093": "INNER", "9094": "CONTROLLER"}
 
@@ -32,8 +32,8 @@ def checked(node):
 
 
 class Operator:
-    """Has the cluster of docs/cluster.md. A grown one has begun as one node, and has a fourth that
-    is no voter."""
+    """Has the cluster of docs/operations/cluster.md. A grown one has begun as one node, and has a
+    fourth that is no voter."""
 
     def __init__(self, grown):
         self.c = c = Cluster(start=False, voters=3)

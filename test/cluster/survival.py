@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What survives what: each fault strikes three nodes, which are brokers and voters, under a stock
 producer. Rollway must lose nothing, and take writes during the fault unless the row says that they
-wait. With --table, Apache Kafka meets the same faults, and the table of docs/cluster.md follows."""
+wait. With --table, Apache Kafka meets the same faults, and the manual's table follows."""
 
 import contextlib
 import os

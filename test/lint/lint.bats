@@ -317,7 +317,7 @@ SH
 }
 
 @test "version: a place that has another one" {
-    (cd "$TOP" && cp --parents meson.build CHANGELOG.md script/bootstrap docs/install.md src/l*/*.map debian/{control,changelog,*.symbols} \
+    (cd "$TOP" && cp --parents meson.build CHANGELOG.md script/bootstrap docs/start/install.md src/l*/*.map debian/{control,changelog,*.symbols} \
         deploy/helm/rollway/Chart.yaml "$TREE")
     lint release
     [ "$status" = 0 ]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What machines do to a program that logs: disks_and_clocks.py LOG_FAULTS. Each test says what becomes of the lines; docs/logger.md promises
+"""What machines do to a program that logs: disks_and_clocks.py LOG_FAULTS. Each test says what becomes of the lines; docs/logger/README.md promises
 it. What comes rarely or needs root; the rest is faults.py. Speaks TAP."""
 
 import contextlib

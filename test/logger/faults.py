@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What machines and programs do to the logging library: faults.py LOG_FAULTS. Each test states what becomes of the lines, as docs/logger.md
+"""What machines and programs do to the logging library: faults.py LOG_FAULTS. Each test states what becomes of the lines, as docs/logger/README.md
 does. Lines are "t=thread n=number"; the program says how many it logged. Disks and
 clocks: disks_and_clocks.py. Long rounds: script/logger-faults. Speaks TAP."""
 

@@ -42,7 +42,7 @@ three_machines() {
     local machine
     for machine in m1 m2 m3; do
         on $machine
-        block controller.quorum.voters=1@m1 docs/cluster.md | for_this_machine | configure
+        block controller.quorum.voters=1@m1 docs/operations/cluster.md | for_this_machine | configure
     done
     serve start m1 m2 m3
     healthy

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An idempotent producer beside the three machines of docs/cluster.md. It answers "more" when every
+"""An idempotent producer beside the three machines of the manual. It answers "more" when every
 partition of "orders" has taken more. At any other line it compares what they hold, and ends."""
 
 import subprocess

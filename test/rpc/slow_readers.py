@@ -32,7 +32,7 @@ def through_nginx(b):
     program = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
     if not program:
         raise Skip("nginx is not installed")
-    with open(TOP + "/docs/grpc.md") as page:
+    with open(TOP + "/docs/use/grpc.md") as page:
         server = re.search(r"```nginx\n(.*?)```", page.read(), re.S)[1]
     port = free_port()
     server = server.replace("9645", "127.0.0.1:%d" % port)

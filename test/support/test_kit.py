@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The kit fails what has to fail, and the examples of docs/testing.md run: test_kit.py ROLLWAY"""
+"""The kit fails what has to fail, and the manual's examples run: test_kit.py ROLLWAY"""
 
 import os
 import re
@@ -71,9 +71,10 @@ def _():
         same(crc32c_by_bytes(data), crc32c(data), size)
 
 
-@scenario("the examples in Python of docs/testing.md run as they are printed")
+@scenario("the examples in Python of docs/internals/testing.md run as they are printed")
 def _():
-    examples = re.findall(r"^```python\n(.*?)^```", text_of(TOP + "/docs/testing.md"), re.M | re.S)
+    page = text_of(TOP + "/docs/internals/testing.md")
+    examples = re.findall(r"^```python\n(.*?)^```", page, re.M | re.S)
     assert len(examples) >= 3, examples
     for text in examples:
         same(0, run(text)[0], text_of("output"))

@@ -22,7 +22,7 @@ def main() -> None:
         "src/logger/logger.map": f"ROLLWAY_LOGGER_{series} {{",
         "debian/librollway0.symbols": f"ROLLWAY_{series} ",
         "debian/librollway-logger0.symbols": f"ROLLWAY_LOGGER_{series} ",
-        "docs/install.md": f"rollway-{version}",
+        "docs/start/install.md": f"rollway-{version}",
     }.items():
         if words not in common.read(top, path):
             found.add(path, 1, f"the version is {version}, and this lacks {words.strip()!r}")

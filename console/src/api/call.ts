@@ -1,4 +1,4 @@
-// The services of proto/rollway/v1 as JSON over HTTP; see docs/grpc.md.
+// The services of proto/rollway/v1 as JSON over HTTP; see docs/use/grpc.md.
 import type { Answers } from "./types";
 
 export type Method = keyof Answers;

@@ -1,4 +1,4 @@
-// Alert rules, by the routes of Loki's ruler; see docs/alerts.md.
+// Alert rules, by the routes of Loki's ruler; see docs/logs/alerts.md.
 import { answerOf } from "./call";
 import { usePolled } from "./poll";
 

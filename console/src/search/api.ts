@@ -1,4 +1,4 @@
-// The lines of /api/v1/search; see docs/http-api.md.
+// The lines of /api/v1/search; see docs/logs/http-api.md.
 import { linesOf } from "../api/call";
 
 export type Params = Record<string, string>;

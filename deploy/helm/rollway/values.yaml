@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/start/kubernetes.md explains these values.
 
 image:
   # Where you have pushed the image of the Dockerfile.

@@ -1,4 +1,4 @@
-/* The formats are described in docs/http-api.md. */
+/* The formats are described in docs/logs/http-api.md. */
 #include "broker/query/output.h"
 
 #include <inttypes.h>

@@ -154,13 +154,14 @@ void rw_config_markdown(struct rw_buf *out)
         out,
         "# Configuration keys\n\n"
         "This page is generated from the broker's table of keys by `rollway __config markdown`.\n"
-        "[Settings](operations/settings.md) says where values come from, and which wins. Times "
+        "[Settings](../operations/settings.md) says where values come from, and which wins. Times "
         "are written\n"
         "`500ms`, `30s`, `7d`, `1h30m` or in milliseconds, sizes `64KiB`, `1GiB` or in bytes.\n\n"
         "## Keys of the broker\n\n"
         "Keys marked \"Live\" can be changed while brokers run, with `rollway cluster config "
         "set`.\n"
-        "So can a listener's [key store and trust store](security.md#renewal). In the column of\n"
+        "So can a listener's [key store and trust store](../operations/security.md#renewal). In "
+        "the column of\n"
         "defaults, \"dev\" gives the default under `rollway dev`.\n");
     markdown_rows(out, RW_SCOPE_BROKER);
     rw_buf_add_str(out,
@@ -179,7 +180,7 @@ void rw_config_markdown(struct rw_buf *out)
              "The same holds for the keys of common plugins, and for settings of one listener "
              "(`listener.name.NAME.KEY`) that are\n"
              "not about TLS or SASL. The broker refuses to start with one that is meant to\n"
-             "[restrict access](operations/settings.md#keys-that-restrict-access).\n\n");
+             "[restrict access](../operations/settings.md#keys-that-restrict-access).\n\n");
     names_without_effect(out, "`");
 }
 

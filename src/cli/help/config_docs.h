@@ -3,7 +3,7 @@
 
 #include "base/buf.h"
 
-/* docs/configuration.md */
+/* docs/reference/configuration.md */
 void rw_config_markdown(struct rw_buf *out);
 /* scdoc source of rollway-config(5). */
 void rw_config_man(struct rw_buf *out);
