@@ -1,0 +1,74 @@
+/* See record.h. */
+#include "serde/record.h"
+
+#include "base/bytes.h"
+
+enum { BY_ID, BY_GUID };
+
+bool rw_framed_by_prefix(struct rw_slice bytes, struct rw_framed *ret_framed)
+{
+    struct rw_framed f = {0};
+    size_t n = 1;
+    if (bytes.n > sizeof(f.id) && bytes.p[0] == BY_ID && bytes.p[1] < 0x80) {
+        f.id = (int32_t)rw_load_be32(bytes.p + 1);
+        n += sizeof(f.id);
+    } else if (bytes.n > sizeof(f.guid) && bytes.p[0] == BY_GUID) {
+        f.by_guid = true;
+        memcpy(&f.guid, bytes.p + 1, sizeof(f.guid));
+        n += sizeof(f.guid);
+    } else {
+        return false;
+    }
+    f.data = rw_slice(bytes.p + n, bytes.n - n);
+    *ret_framed = f;
+    return true;
+}
+
+/* A program that passes a record on adds its header behind the old one, so the last counts. */
+static struct rw_slice last_header(struct rw_slice headers, struct rw_str name)
+{
+    struct rw_record_header header;
+    struct rw_slice value = {0};
+    while (headers.n > 0 && rw_record_next_header(&headers, &header) == 1)
+        if (rw_str_eq(header.key, name))
+            value = header.value;
+    return value;
+}
+
+bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
+                    struct rw_framed *ret_framed)
+{
+    const bool is_key = part == RW_RECORD_KEY;
+    const struct rw_slice bytes = is_key ? record->key : record->value;
+    if (!bytes.p)
+        return false;
+    const struct rw_slice header = last_header(
+        record->headers, is_key ? RW_STR_LIT("__key_schema_id") : RW_STR_LIT("__value_schema_id"));
+    if (!header.p)
+        return rw_framed_by_prefix(bytes, ret_framed);
+    if (!rw_framed_by_prefix(header, ret_framed))
+        return false;
+    ret_framed->path = ret_framed->data;
+    ret_framed->data = bytes;
+    return true;
+}
+
+int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s, struct rw_buf *out,
+                      struct rw_err *ret_err)
+{
+    if (framed->path.n == 0 || rw_schema_format(s) != RW_SCHEMA_PROTOBUF)
+        return rw_schema_to_json(s, framed->data, out, ret_err);
+    struct rw_buf joined = {0};
+    rw_buf_add(&joined, framed->path.p, framed->path.n);
+    rw_buf_add(&joined, framed->data.p, framed->data.n);
+    const int rc = joined.failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory")
+                                 : rw_schema_to_json(s, rw_slice(joined.p, joined.n), out, ret_err);
+    rw_buf_deinit(&joined);
+    return rc;
+}
+
+void rw_framed_add_prefix(struct rw_buf *out, int32_t id)
+{
+    rw_buf_add_u8(out, BY_ID);
+    rw_buf_add_be32(out, (uint32_t)id);
+}

@@ -1,0 +1,32 @@
+/*
+ * How a key or value names its schema. The name is byte 0 and an id (4 bytes, big-endian), or byte
+ * 1 and a GUID (16 bytes). It stands in the header `__key_schema_id` or `__value_schema_id`, or
+ * else before the data. With Protobuf, the path to the message follows it in either place.
+ */
+#pragma once
+
+#include "base/uuid.h"
+#include "batch/batch.h"
+#include "serde/schema.h"
+
+enum rw_record_part { RW_RECORD_KEY, RW_RECORD_VALUE };
+
+/* Its slices are views into the record. */
+struct rw_framed {
+    bool by_guid;
+    int32_t id; /* if not by_guid; never negative */
+    struct rw_uuid guid;
+    struct rw_slice path; /* what follows the name in a header */
+    struct rw_slice data;
+};
+
+/* False: that part is null, or names no schema. */
+bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
+                    struct rw_framed *ret_framed);
+/* The same for a key or value alone. */
+bool rw_framed_by_prefix(struct rw_slice bytes, struct rw_framed *ret_framed);
+/* rw_schema_to_json() of its data, wherever the path is. */
+RW_MUST int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s,
+                              struct rw_buf *out, struct rw_err *ret_err);
+/* What rw_schema_from_json() adds goes behind it. */
+void rw_framed_add_prefix(struct rw_buf *out, int32_t id);
