@@ -34,7 +34,7 @@ archive() {
 
 @test "a clean tree passes every check" {
     archive
-    for check in layers sources names docs blocks words headers purity; do
+    for check in layers sources names docs manual blocks words headers purity; do
         lint "$check"
         echo "$check: $output"
         [ "$status" = 0 ]
@@ -226,6 +226,19 @@ objects() {
     rm "$TREE/src/log/README.md"
     fails docs "leads nowhere"
     [[ $output == *"script/gone does not exist"* && $output == *"no src/log/README.md"* ]]
+}
+
+@test "manual: a long page, a page that the index lacks, a link to a heading that is gone" {
+    mkdir -p "$TREE/docs/reference"
+    echo '[a](a.md#one-2) [metrics](reference/metrics.md)' >"$TREE/docs/README.md"
+    { echo '## `One`, 2'; seq 2497; } >"$TREE/docs/a.md"
+    seq 3000 >"$TREE/docs/reference/metrics.md"
+    lint manual
+    [ "$status" = 0 ]
+    echo '[x](#two)' | tee -a "$TREE/docs/a.md" >"$TREE/docs/b.md"
+    fails manual "a.md:1: 2501 words"
+    fails manual "a.md:2499: docs/a.md has no heading #two"
+    fails manual "b.md:1: docs/README.md has no link to this page"
 }
 
 @test "command blocks: one that nothing runs, a mark without a reason, a test that does not read the page" {

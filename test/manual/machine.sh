@@ -91,6 +91,15 @@ page_step() {
     page_compare
 }
 
+# page_matches SHOWN PRINTED: in what the page shows, "…" stands for any text in a line, and alone for any lines.
+page_matches() {
+    local pattern
+    pattern=$'\n'$(printf %s "$1" | sed 's/[][\\.*^$+?(){}|]/\\&/g')$'\n'
+    pattern=${pattern//$'\n…\n'/$'\n(.*\n)?'}
+    pattern=${pattern//…/$'[^\n]*'}
+    [[ $'\n'$2$'\n' =~ ^$pattern$ ]]
+}
+
 page_compare() {
     head -q -n 20 "$page_out"{,.err}
     [ -n "${page_outputs[page_last]}" ] || return 0
@@ -98,6 +107,7 @@ page_compare() {
     for i in "${!page_blocks[@]}"; do
         [ "${page_blocks[i]}" != "$block" ] || cat "/.page/$block-$((i + 1))"
     done >/.page/printed
+    [[ ${page_outputs[page_last]} != *…* ]] || ! page_matches "${page_outputs[page_last]}" "$(</.page/printed)" || return 0
     diff <(printf %s "${page_outputs[page_last]}") /.page/printed || fail "the page shows another output"
 }
 

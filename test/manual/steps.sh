@@ -40,6 +40,24 @@ repeat() {
     eventually eval "${page_commands[page_last]}"
 }
 
+# On a terminal, where some commands print more than into a pipe.
+page_prints_as_shown() {
+    local status=0
+    NO_COLOR=1 SHELL=/bin/bash script --quiet --return --command "${page_commands[page_last]}" /dev/null </dev/null |
+        tr -d '\r' | tee "$page_out" || status=$?
+    [ "$status" = "$1" ] && page_matches "${page_outputs[page_last]}" "$(<"$page_out")"
+}
+
+await() {
+    before "$1"
+    page_take
+    eventually page_prints_as_shown "${2:-0}"
+    printed
+}
+
+page_has_shown() { page_matches $'…\n'"${page_outputs[page_last]}…" "$(cat "$page_out"{,.err})"; }
+as_shown() { eventually page_has_shown; }
+
 printed() { cat "$page_out"; }
 
 shows() {

@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 needs kcat
 start script/server
+server=$!
 shows '\bready\b'
-before 'topic list'
+run 'kcat -b localhost:9092 -C'
 # "Stop the broker any way you like": this is the rudest one.
-stop KILL
+stop KILL "$server"
 background ./script/server >/var/log/broker.log 2>&1
 eventually curl -sf localhost:9644/readyz
-run 'topic list'
-same hello "$(rollway consume greetings -o start -e)"
+same 'hello, world' "$(rollway consume greetings -o start -e)"
 same "$(seq 1000)" "$(kcat -b localhost:9092 -C -t numbers -o beginning -e -q)"
 curl -sf localhost:9644/metrics | grep -c ^rollway_

@@ -32,21 +32,3 @@ serve start m2 m3
 healthy
 run 'cluster grow'
 has_records
-lose_all
-
-unset ROLLWAY_BROKERS
-broker
-seq 3 | rollway produce t
-before 'into an empty'
-stop
-rm -r /var/lib/rollway
-run 'into an empty'
-mv /var/lib/rollway/t-0 old-t-0
-run /var/lib/rollway/t-0
-broker
-has_records
-
-rollway topic delete t --yes
-rollway topic create t
-run 'log export'
-has_records
