@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Renews the figures of docs/reference/performance.md and README.md from bench/results.
+"""Renews the figures of the manual, the README and bench/goals.md from bench/results.
 
     performance.py           writes them; script/bench does that after a measurement
     performance.py --check   names what is out of date, and fails; script/lint does that
@@ -11,14 +11,18 @@ import json
 import math
 import re
 import sys
+from functools import partial
 from html import escape
 from pathlib import Path
 from typing import Any, Callable, Iterator, NamedTuple
 
 TOP = Path(__file__).resolve().parent.parent
-PAGES = ("docs/reference/performance.md", "README.md")
+PAGES = ("docs/reference/performance.md", "README.md", "bench/goals.md")
 BLOCK = re.compile(r"(<!-- figures: ([\w-]+) -->\n).*?(<!-- end -->)", re.S)
-LEVEL = 1.05  # closer than this, neither is called ahead
+# Closer than this, neither is called ahead. A ratio of speeds has moved so far between two runs
+# at one commit; sizes hardly move.
+LEVEL, LEVEL_OF_SIZES = 1.3, 1.05
+SIZES = ("bytes", "MB", "MiB")
 
 Result = dict[str, Any]
 
@@ -29,11 +33,17 @@ class Row(NamedTuple):
     ours: float
     peer: str
     theirs: float
+    commit: str = ""  # where it is not that of its file
+    rounds_disagree: bool = False  # on who is ahead
 
     def lead(self) -> float:
         """How many times better ours is: below 1 the peer is ahead."""
         ratio = self.ours / self.theirs
         return ratio if "/" in self.unit else 1 / ratio
+
+    def is_level(self) -> bool:
+        noise = LEVEL_OF_SIZES if self.unit in SIZES else LEVEL
+        return self.rounds_disagree or 1 / noise < self.lead() < noise
 
 
 # For each name of a figure: its unit, and what it adds to the name of the case. More is better
@@ -61,10 +71,16 @@ def row_of(case: str, figure: str, ours: float, peer: str, theirs: float) -> Row
     return Row(f"{case}: {detail}" if detail else case, unit, ours, peer, theirs)
 
 
+def row_with_rounds(r: Result, peer: str, theirs: float) -> Row:
+    low, high = r.get("range", (0, 0))
+    row = row_of(r["case"], r["figure"], r["rollway"], peer, theirs)
+    return row._replace(commit=r.get("commit", ""), rounds_disagree=low < 1 < high)
+
+
 def cluster(results: list[Result]) -> Iterator[Row]:
     for r in results:
         if r["beside"].startswith("Kafka"):
-            yield row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
+            yield row_with_rounds(r, r["beside"], r["theirs"])
 
 
 def security(results: list[Result]) -> Iterator[Row]:
@@ -91,7 +107,7 @@ def producer(results: list[Result]) -> Iterator[Row]:
 def groups(results: list[Result]) -> Iterator[Row]:
     for r in results:
         if "Kafka" in r:
-            yield row_of(r["case"], r["figure"], r["rollway"], "Kafka", r["Kafka"])
+            yield row_with_rounds(r, "Kafka", r["Kafka"])
 
 
 def compaction(results: list[Result]) -> Iterator[Row]:
@@ -101,6 +117,7 @@ def compaction(results: list[Result]) -> Iterator[Row]:
         ("memory meanwhile", "MiB", lambda r: r["memory_before_mib"] + r["more_memory_mib"]),
         ("a producer's p99 meanwhile", "µs",
          lambda r: r["produce_p99_before_us"] * r["produce_p99_ratio"]),
+        ("its p99 in the worst quarter of a second", "µs", lambda r: r["worst_window_p99_us"]),
     ]
     for a, b in zip(ours, kafka):
         for case, unit, value in figures:
@@ -112,14 +129,6 @@ def search(results: list[Result]) -> Iterator[Row]:
         if "VictoriaLogs" in r and not r["case"].startswith("bound"):
             case, _, unit = r["case"].rpartition(", ")
             yield Row(case, unit, r["rollway"], "VictoriaLogs", r["VictoriaLogs"])
-
-
-def cold(results: list[Result]) -> Iterator[Row]:
-    for r in results:
-        case, _, unit = r["case"].rpartition(", ")
-        for peer in "VictoriaLogs", "goal":
-            if peer in r:
-                yield Row(case, unit, r["rollway"], peer, r[peer])
 
 
 def scan(results: list[Result]) -> Iterator[Row]:
@@ -154,21 +163,25 @@ READERS = {
     "cluster": cluster, "broker": producer, "groups": groups, "compaction": compaction,
     "failover": cluster, "security": security, "grpc": grpc,
     "search": search, "indexing": search, "scan": scan, "logger-peers": logger,
-    "cold": cold,
 }
+# The measurement, its row, and the row's title in the README.
 HEADLINES = (
     ("cluster", "three idle nodes, the largest: memory", "memory of an idle node"),
-    ("cluster", "large batches", "large batches, 3 replicas (only Rollway syncs)"),
+    ("cluster", "large batches", "large batches, 3 replicas on one disk (only Rollway syncs)"),
     ("cluster", "one small record outstanding: median latency",
-     "median latency, 3 replicas (only Rollway syncs)"),
-    ("cluster", "end to end: p99 latency", "producer to consumer at a fixed rate, p99"),
+     "median latency of one small write, 3 replicas (only Rollway syncs)"),
+    ("cluster", "end to end: p99 latency",
+     "producer to consumer at {rate} records a second, p99 (only Rollway syncs)"),
     ("failover", "SIGKILL, it also leads the quorum: pause of librdkafka",
-     "pause when a node is killed that leads a partition and the quorum"),
-    ("failover", "SIGKILL, it also leads the quorum: the worst of librdkafka",
-     "the longest such pause"),
+     "a producer's median pause when the leader of its partition and of the quorum is killed "
+     "(Kafka's includes its default session of 9 s)"),
     ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
 )
+ZONES_HEADLINE = (
+    "24 clients (R 60 ms, S 5 ms)",
+    "across zones: median write of 24 clients, with a simulated round trip of 60 ms and syncs "
+    "of 5 ms")
 
 
 def results_of(name: str) -> list[Result]:
@@ -182,25 +195,39 @@ def measurement(name: str) -> tuple[Result, list[Row]]:
 
 
 def amount(value: float, unit: str) -> str:
-    digits = 2 - math.floor(math.log10(value))
+    digits = 2 - math.floor(math.log10(value)) if value else 0
     return f"{round(value, digits):,.{max(digits, 0)}f}{'' if unit in ('/s', '') else ' '}{unit}"
 
 
 def verdict(row: Row) -> str:
     lead = row.lead()
-    if 1 / LEVEL < lead < LEVEL:
+    if row.is_level():
         return "level"
     return f"Rollway, {lead:.1f}×" if lead > 1 else f"**{row.peer}, {1 / lead:.1f}×**"
 
 
-def table(rows: list[Row]) -> str:
+def markdown(head: list[str], lines: list[list[str]], commits: list[str] | None = None) -> str:
+    """Each line names its commit, unless all have the same."""
+    if commits and len(set(commits)) > 1:
+        head, lines = [*head, "commit"], [[*line, c] for line, c in zip(lines, commits)]
+    rule = ["---" if title in ("", "ahead", "goal", "commit") else "--:" for title in head]
+    return "".join(f"| {' | '.join(line)} |\n" for line in (head, rule, *lines))
+
+
+def commits_of(name: str, rows: list[Row]) -> list[str]:
+    return [row.commit or results_of(name)[0]["commit"] for row in rows]
+
+
+def cells(row: Row, names_peer: bool = False) -> list[str]:
+    theirs = amount(row.theirs, row.unit) + (f" ({row.peer})" if names_peer else "")
+    return [row.case, amount(row.ours, row.unit), theirs]
+
+
+def table(name: str, rows: list[Row]) -> str:
     peers = {row.peer for row in rows}
-    peer = next(iter(peers)) if len(peers) == 1 else ""
-    text = f"| | Rollway | {peer or 'peer'} | ahead |\n|---|--:|--:|---|\n"
-    for row in rows:
-        theirs = amount(row.theirs, row.unit) + ("" if peer else f" ({row.peer})")
-        text += f"| {row.case} | {amount(row.ours, row.unit)} | {theirs} | {verdict(row)} |\n"
-    return text
+    lines = [[*cells(row, len(peers) > 1), verdict(row)] for row in rows]
+    head = ["", "Rollway", "peer" if len(peers) > 1 else rows[0].peer, "ahead"]
+    return markdown(head, lines, commits_of(name, rows))
 
 
 def chart(rows: list[Row]) -> str:
@@ -217,37 +244,68 @@ def chart(rows: list[Row]) -> str:
     for i, (row, log) in enumerate(zip(rows, logs)):
         y, end = 28 + 22 * i, zero + log * scale
         colour, gap, anchor = ("#4585db", 6, "start") if log >= 0 else ("#d9822b", -6, "end")
+        colour = "#768390" if row.is_level() else colour
+        label = "level" if row.is_level() else f"{10 ** abs(log):.1f}×"
         svg += (f'<text y="{y + 12}">{escape(row.case)}</text>'
                 f'<path d="M{zero:.0f} {y}H{end:.0f}v15H{zero:.0f}z" fill="{colour}"/>'
                 f'<text x="{end + gap:.0f}" y="{y + 12}" text-anchor="{anchor}">'
-                f'{10 ** abs(log):.1f}×</text>\n')
+                f'{label}</text>\n')
     return svg + "</svg>\n"
 
 
 def remarks(results: list[Result]) -> str:
-    """What the rows say of themselves, and which of them an earlier run has measured."""
-    earlier: dict[str, dict[str, None]] = {}
-    for r in results:
-        if "commit" in r:
-            earlier.setdefault(r["commit"], {})[r["case"]] = None
-    notes = [*dict.fromkeys(r["note"] for r in results if "note" in r)]
-    notes += [f"From an earlier run, at commit {commit}: {'; '.join(cases)}."
-              for commit, cases in earlier.items()]
-    return "".join(note + "\n" for note in notes)
+    """What the rows say of themselves."""
+    return "".join(note + "\n" for note in dict.fromkeys(r["note"] for r in results if "note" in r))
 
 
 def goals(name: str) -> str:
     results = [r for r in results_of(name) if "met" in r]
-    text = "| | Rollway | beside | ratio | in the rounds | goal |\n|---|--:|--:|--:|--:|---|\n"
-    for r in results:
+    rows = [row_with_rounds(r, r["beside"], r["theirs"]) for r in results]
+    lines = []
+    for r, row in zip(results, rows):
         low, high = r.get("range", (0, 0))
-        rounds = f"{low:.2f} to {high:.2f}" if low < high else ""
-        row = row_of(r["case"], r["figure"], r["rollway"], r["beside"], r["theirs"])
         goal = r["goal"].replace(">=", "≥ ").replace("<=", "≤ ")
-        verdict = goal if r["met"] else f"**{goal}: missed**"
-        text += (f"| {row.case} | {amount(row.ours, row.unit)} | {amount(row.theirs, row.unit)} "
-                 f"({row.peer}) | {r['ratio']:.3g} | {rounds} | {verdict} |\n")
-    return f"{text}\n{origin(name)}{remarks(results)}"
+        lines.append([*cells(row, True), f"{r['ratio']:.3g}",
+                      f"{low:.2f} to {high:.2f}" if low < high else "",
+                      goal if r["met"] else f"**{goal}: missed**"])
+    head = ["", "Rollway", "beside", "ratio", "in the rounds", "goal"]
+    return f"{markdown(head, lines, commits_of(name, rows))}\n{origin(name, '')}"
+
+
+def own_rows(name: str) -> list[Row]:
+    return [row_with_rounds(r, r["beside"], r["theirs"]) for r in results_of(name)[1:]
+            if "ratio" in r]
+
+
+def zones() -> str:
+    rows = own_rows("zones")
+    lines = [cells(row, True) for row in rows]
+    text = markdown(["", "Rollway", "the limit"], lines, commits_of("zones", rows))
+    return f"{text}\n{origin('zones')}"
+
+
+def sickness() -> str:
+    """A pause stands beside its goal in the results, and alone here."""
+    rows = own_rows("sickness")
+    lines = [cells(row)[:2] + [cells(row)[2] if row.peer == "healthy" else ""] for row in rows]
+    text = markdown(["", "Rollway", "while healthy"], lines, commits_of("sickness", rows))
+    return f"{text}\n{origin('sickness')}"
+
+
+def amounts(name: str, beside: str) -> str:
+    """Of a measurement whose cases end with their unit. Goals are shown only beside "goal"."""
+    lines = []
+    for r in results_of(name)[1:]:
+        case, _, unit = r["case"].rpartition(", ")
+        others = [key for key in r if key not in ("case", "rollway", "goal")]
+        if beside != "goal":
+            theirs = ", ".join(f"{amount(r[key], unit)} ({key})" for key in others)
+            lines.append([case, amount(r["rollway"], unit), theirs])
+        elif "goal" in r:
+            lines.append([case, amount(r["rollway"], unit), amount(r["goal"], unit)])
+    columns = 3 if any(line[2] for line in lines) else 2
+    text = markdown(["", "Rollway", beside][:columns], [line[:columns] for line in lines])
+    return f"{text}\n{origin(name, '') if beside == 'goal' else origin(name)}"
 
 
 def memory() -> str:
@@ -263,42 +321,51 @@ def memory() -> str:
     return f"{text}\n{origin('memory')}"
 
 
-def backup() -> str:
-    text = "| | Rollway | goal |\n|---|--:|--:|\n"
-    for r in results_of("backup")[1:]:
-        text += f"| {r['case']} | {r['rollway']:.3g} | {r.get('goal', '')} |\n"
-    return f"{text}\n{origin('backup')}"
-
-
 def section(name: str) -> str:
     shown = [r for r in results_of(name) if str(r.get("beside")).startswith("Kafka")]
     return (f"![Who is ahead in each row of the table below, and by how much](charts/{name}.svg)"
-            f"\n\n{table(measurement(name)[1])}\n{origin(name)}{remarks(shown)}")
+            f"\n\n{table(name, measurement(name)[1])}\n{origin(name)}{remarks(shown)}")
 
 
-def origin(name: str) -> str:
+def origin(name: str, bench: str = "../../bench/") -> str:
+    """bench: the way from the page to that folder."""
     machine = results_of(name)[0]
     command = "loggers" if name == "logger-peers" else name
     gib = int(machine["memory"].split()[0]) / 2**20
     return (f"`script/bench {command}` at commit {machine['commit']}: {machine['cpu']}, "
             f"{gib:.0f} GiB, {machine['file system'].split()[0]}, Linux "
             f"{machine['kernel'].split('-')[0]}. Load averages at its start: {machine['load']}. "
-            f"[All rows](../../bench/results/{name}.json).\n")
+            f"[All rows]({bench}results/{name}.json).\n")
 
 
 def headlines() -> str:
-    return table([row._replace(case=title) for name, case, title in HEADLINES
-                  for row in measurement(name)[1] if row.case == case])
+    rate = re.findall(r"End to end: ([\d,]+) records", remarks(results_of("cluster")))[0]
+    lines, commits = [], []
+    for name, case, title in HEADLINES:
+        rows = [row for row in measurement(name)[1] if row.case == case]
+        lines += [[title.format(rate=rate), *cells(row)[1:], verdict(row)] for row in rows]
+        commits += commits_of(name, rows)
+    rows = [row for row in own_rows("zones") if row.case.startswith(ZONES_HEADLINE[0])]
+    lines += [[ZONES_HEADLINE[1], amount(row.ours, row.unit), "not measured", ""] for row in rows]
+    commits += commits_of("zones", rows)
+    text = markdown(["", "Rollway", "Kafka", "ahead"], lines, commits)
+    return text + (f"\nAll are measured at commit {commits[0]}.\n" if len(set(commits)) == 1 else "")
 
 
 def cases_in(text: str) -> set[str]:
-    return set(re.findall(r"^\| ([^|]+) \|", text, re.M))
+    """Without the rate that a headline names, which each run finds anew."""
+    cases = re.findall(r"^\| ([^|]+) \|", text, re.M)
+    return {re.sub(r"at [\d,]+ records a second", "at a rate", case) for case in cases}
 
 
 def renewed(block: re.Match[str]) -> str:
-    special = {"headlines": headlines, "goals": lambda: goals("cluster"),
-               "sickness": lambda: goals("sickness"), "memory": memory, "backup": backup,
-               "damage": lambda: goals("damage"), "zones": lambda: goals("zones")}
+    special: dict[str, Callable[[], str]] = {
+        "headlines": headlines, "zones": zones, "sickness": sickness, "memory": memory}
+    for name in "cold", "backup":
+        special[name] = partial(amounts, name, "beside")
+        special[f"goals-{name}"] = partial(amounts, name, "goal")
+    for name in "cluster", "zones", "sickness", "damage":
+        special[f"goals-{name}"] = partial(goals, name)
     text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "

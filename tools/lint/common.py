@@ -51,6 +51,8 @@ def files(top, suffixes, under=("",)):
         for folder, folders, names in os.walk(top):
             folders[:] = [f for f in folders if not f.startswith((".", "build"))]
             found += [os.path.relpath(os.path.join(folder, n), top) for n in names]
+    # A page that has moved may have left a link behind.
+    found = [p for p in found if not (p.endswith(".md") and os.path.islink(os.path.join(top, p)))]
     keep = []
     for p in sorted(set(found)):
         if p.endswith(tuple(suffixes)) and any(u == "" or p.startswith(u + "/") for u in under):
