@@ -349,7 +349,8 @@ def headlines() -> str:
     lines += [[ZONES_HEADLINE[1], amount(row.ours, row.unit), "not measured", ""] for row in rows]
     commits += commits_of("zones", rows)
     text = markdown(["", "Rollway", "Kafka", "ahead"], lines, commits)
-    return text + (f"\nAll are measured at commit {commits[0]}.\n" if len(set(commits)) == 1 else "")
+    is_one_commit = len(set(commits)) == 1
+    return text + (f"\nAll are measured at commit {commits[0]}.\n" if is_one_commit else "")
 
 
 def cases_in(text: str) -> set[str]:
