@@ -61,11 +61,25 @@ if get_option('standalone')
   linked_in += [dependency('libuv-static'), declare_dependency(link_args: for_static_lz4)]
   linked_in += declare_dependency(sources: files('src/search/hiredis.c'), compile_args: '-DRW_HIREDIS_LINKED')
 endif
+# Loaded when first needed (src/os/protobuf.c); without it the program refuses Protobuf's schemas. Debian's static libprotobuf
+# cannot be part of a module. It has no sanitizers, because libprotobuf has none and the C++ compiler may be of another make.
+protobuf_module = []
+if add_languages('cpp', required: false, native: false)
+  dep_protobuf = dependency('protobuf', version: ['>=3.19', '<4'], required: false)
+  if dep_protobuf.found() and meson.get_compiler('cpp').has_header('google/protobuf/compiler/parser.h', dependencies: dep_protobuf)
+    protobuf_module = [shared_module('rollway-protobuf', 'src/serde/protobuf_module.cc', name_prefix: '', include_directories: inc,
+      dependencies: dep_protobuf, gnu_symbol_visibility: 'inlineshidden',
+      override_options: ['cpp_std=gnu++17', 'b_sanitize=none'], install: true, install_dir: 'lib/rollway')]
+  endif
+endif
+if protobuf_module.length() == 0
+  warning('Protobuf schemas will be refused: they need a C++ compiler and libprotobuf 3 (g++, libprotobuf-dev, libprotoc-dev)')
+endif
 # Declared here and not in src/cli, so that it lies at the top of the build directory.
 # UBSan's tables need a million relocations, a third of the cost of each of the tests' many starts.
 fixed_address = get_option('b_sanitize').contains('undefined') ? ['-no-pie'] : []
 rollway_exe = executable('rollway', cli_main, dependencies: [linked_in, cli], include_directories: inc, link_args: fixed_address,
-  install: true)
+  link_depends: protobuf_module, install: true)
 subdir('man')
 subdir('deploy/system')
 

@@ -36,17 +36,22 @@ fuzz_targets = [
   ['jaas', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JAAS']],
   ['jks', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JKS']],
   ['mapping', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=MAPPING']],
+  ['protobuf', 'fuzz_protobuf.c', [serde, os_protobuf], []],
   ['s3', 'fuzz_s3.c', [s3], []],
   ['entry', 'fuzz_entry.c', [logger], []],
   ['line', 'fuzz_line.c', [pipe], []],
 ]
 foreach t : fuzz_targets
+  modules = t[0] == 'protobuf' ? protobuf_module : []
+  if t[0] == 'protobuf' and modules.length() == 0
+    continue
+  endif
   if get_option('fuzz')
     executable('fuzz_' + t[0], t[1], include_directories: inc, dependencies: t[2], c_args: t[3],
-               link_args: '-fsanitize=fuzzer')
+               link_args: '-fsanitize=fuzzer', link_depends: modules)
   elif get_option('tests')
     exe = executable('replay_' + t[0], t[1], 'replay.c', include_directories: inc,
-                     dependencies: t[2], c_args: t[3])
+                     dependencies: t[2], c_args: t[3], link_depends: modules)
     test('fuzz/replay ' + t[0], exe, suite: 'fuzz', args: meson.current_source_dir() / 'corpus' / t[0])
   endif
 endforeach

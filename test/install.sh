@@ -220,6 +220,11 @@ kill "$silent"
 # What a package needs: the program, its pages, the header.
 bin=$(find "$work" -name rollway -type f -perm -u+x)
 [ "$("$bin" version --plain 2>/dev/null | grep -c "$(pkg-config --modversion rollway)")" != 0 ] || fail "the binary"
+# A program in its place finds the installed module for Protobuf.
+if [ -e "$build/rollway-protobuf.so" ]; then
+    cp "$build/test/unit/serde/test_serde_protobuf" "${bin%/*}/uses-protobuf"
+    "${bin%/*}/uses-protobuf" >"$work/protobuf.log" 2>&1 || fail "the module for Protobuf: $(cat "$work/protobuf.log")"
+fi
 [ -n "$(find "$work" -path '*include/rollway/log.h')" ] || fail "no header"
 page=$(find "$work" -path '*man3/librollway.3')
 if [ -n "$page" ] && command -v man >/dev/null; then

@@ -11,6 +11,7 @@
 #include "cli/connect.h"
 #include "cli/help/help.h"
 #include "os/machine.h"
+#include "os/protobuf.h"
 
 static int show_wrong(struct rw_cli *cli)
 {
@@ -135,6 +136,7 @@ int main(int argc, char **argv)
     static const struct rw_command *const logger_alone[] = {&rw_cmd_logger, NULL};
     struct rw_cli cli;
     rw_accounts_enable();
+    rw_os_protobuf_offer(".");
     signal(SIGPIPE, SIG_IGN);
     if (!hold_standard_files())
         return RW_EXIT_FAILED;

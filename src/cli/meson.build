@@ -54,7 +54,7 @@ cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, o
   command: [python, files('../../tools/embed.py'), '@OUTPUT@', '@INPUT@'])
 
 # What the commands are linked with; each command's author adds what it needs.
-cli_deps = [base, wire, batch, log, client, pipe, ingest, collect, search, broker, os_loop, os_store, os_dial, os_files, rollway_lib, logger, dep_pcre2]
+cli_deps = [base, wire, batch, log, client, pipe, ingest, collect, search, broker, os_loop, os_store, os_protobuf, serde, os_dial, os_files, rollway_lib, logger, dep_pcre2]
 
 cli_lib = static_library('rw_cli', cli_sources, cli_texts, include_directories: inc, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps, include_directories: inc)

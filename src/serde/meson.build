@@ -2,5 +2,6 @@
 serde_deps = [base, batch, dep_pcre2]
 serde_lib = static_library('rw_serde',
   'schema.c', 'record.c', 'tree.c', 'number.c', 'write.c', 'comparison.c',
+  'protobuf.c', 'protobuf_types.c', 'protobuf_reads.c', 'protobuf_to_json.c', 'protobuf_from_json.c', 'protobuf_decimal.c',
   include_directories: inc, dependencies: serde_deps)
 serde = declare_dependency(link_with: serde_lib, include_directories: inc, dependencies: serde_deps)

@@ -17,7 +17,7 @@ struct rw_schema {
 
 static const struct rw_format *const formats[] = {
     [RW_SCHEMA_AVRO] = NULL,
-    [RW_SCHEMA_PROTOBUF] = NULL,
+    [RW_SCHEMA_PROTOBUF] = &rw_protobuf_format,
     [RW_SCHEMA_JSON] = NULL,
 };
 static const char *const format_names[] = {"Avro", "Protobuf", "JSON Schema"};

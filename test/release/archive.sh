@@ -8,6 +8,10 @@ cd '/tmp/my folder'
 tar -xf "/release/$name.tar.gz"
 [ "$(rollway version)" = "rollway $1" ]
 grep -q Copyright "$name/share/doc/rollway/licenses/libuv1"
+grep -q Copyright "$name/share/doc/rollway/licenses/libprotobuf"
+ldd -r "$name/lib/rollway/rollway-protobuf.so" >needed 2>&1
+grep -q "libprotobuf.* => .*$name/lib/rollway/" needed
+if grep -E 'not found|undefined' needed; then exit 1; fi
 
 setpriv --reuid nobody --regid nogroup --clear-groups \
     rollway dev --set "listeners=PLAINTEXT://$ROLLWAY_BROKERS" --set rollway.http.listen=off &

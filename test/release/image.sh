@@ -2,6 +2,8 @@
 # In a container of the image, for script/try-release: its user, its command, its health check, with no setting added.
 set -euxo pipefail
 [ "$(id -u)" != 0 ]
+needed=$(ldd -r /usr/lib/rollway/rollway-protobuf.so 2>&1)
+[[ $needed == *libprotobuf* && $needed != *'not found'* && $needed != *undefined* ]]
 if rollway-ready; then exit 1; fi
 rollway-entry rollway-start &
 trap 'kill $!' EXIT

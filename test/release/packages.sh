@@ -34,6 +34,8 @@ stop
 
 apt install /release/{rollway,librollway0,librollway-logger0,librollway-dev}_*_"$arch".deb
 [ "$(dpkg-query -W -f '${Version}' rollway)" = "$version" ]
+needed=$(ldd -r /usr/lib/rollway/rollway-protobuf.so 2>&1)
+[[ $needed == *libprotobuf* && $needed != *'not found'* && $needed != *undefined* ]]
 grep "$broker" $config
 start
 echo 101 | rollway produce t -b "$broker"

@@ -6,7 +6,7 @@ import sys
 import common
 
 # What every Debian build has anyway, or needs only to run.
-IMPLIED = {"ninja-build", "gcc", "libc6-dev", "tzdata"}
+IMPLIED = {"ninja-build", "gcc", "g++", "libc6-dev", "tzdata"}
 
 
 def main() -> None:
