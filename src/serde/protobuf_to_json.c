@@ -262,7 +262,7 @@ static int write_value(struct decoder *d, const struct rw_proto_field *f,
     case RW_PROTO_GROUP:
         return write_message(d, f->of, v->bytes);
     case RW_PROTO_STRING:
-        return rw_write_string(out, v->bytes.p, v->bytes.n) ? RW_OK
+        return rw_write_quoted(out, v->bytes.p, v->bytes.n) ? RW_OK
                                                             : wrong_field(d, f, "is not UTF-8");
     case RW_PROTO_BYTES:
         rw_write_base64(out, v->bytes);

@@ -172,7 +172,7 @@ static inline size_t copy_plain(uint8_t *to, const uint8_t *p, size_t n)
     return i;
 }
 
-bool rw_write_string(struct rw_buf *out, const void *p, size_t n)
+bool rw_write_quoted(struct rw_buf *out, const void *p, size_t n)
 {
     uint8_t *to = rw_write_room(out, n + 2);
     if (!to)

@@ -33,7 +33,7 @@ void rw_write_double(struct rw_buf *out, double v);
 void rw_write_float(struct rw_buf *out, float v);
 
 /* The rest are written in quotes. False: it is not UTF-8, and got U+FFFD for each bad byte. */
-bool rw_write_string(struct rw_buf *out, const void *p, size_t n);
+bool rw_write_quoted(struct rw_buf *out, const void *p, size_t n);
 void rw_write_base64(struct rw_buf *out, struct rw_slice bytes);
 
 enum rw_time_shape {
