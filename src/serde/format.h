@@ -22,6 +22,7 @@ struct rw_format {
                    struct rw_err *ret_err);
     int (*from_json)(const void *parsed, struct rw_str message, struct rw_str json,
                      struct rw_buf *out, struct rw_err *ret_err);
+    const char *(*flaw)(const void *parsed); /* may be NULL */
 };
 
 extern const struct rw_format rw_avro_format, rw_protobuf_format, rw_json_schema_format;

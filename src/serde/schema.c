@@ -16,9 +16,9 @@ struct rw_schema {
 };
 
 static const struct rw_format *const formats[] = {
-    [RW_SCHEMA_AVRO] = NULL,
+    [RW_SCHEMA_AVRO] = &rw_avro_format,
     [RW_SCHEMA_PROTOBUF] = &rw_protobuf_format,
-    [RW_SCHEMA_JSON] = NULL,
+    [RW_SCHEMA_JSON] = &rw_json_schema_format,
 };
 static const char *const format_names[] = {"Avro", "Protobuf", "JSON Schema"};
 
@@ -26,8 +26,6 @@ static int check_input(enum rw_schema_format format, struct rw_str text,
                        const struct rw_schema_reference *references, size_t n_references,
                        struct rw_err *ret_err)
 {
-    if (!formats[format])
-        return rw_err_set(ret_err, RW_E_INVAL, "this build cannot read %s", format_names[format]);
     if (text.n <= 0)
         return rw_err_set(ret_err, RW_E_INVAL, "the schema is empty");
     if (text.n > RW_SCHEMA_TEXT_MAX)
@@ -113,6 +111,11 @@ enum rw_schema_format rw_schema_format(const struct rw_schema *s)
     return s->format;
 }
 
+const char *rw_schema_flaw(const struct rw_schema *s)
+{
+    return formats[s->format]->flaw ? formats[s->format]->flaw(s->parsed) : NULL;
+}
+
 /* A failure takes back what was added behind `before`. */
 static int end_output(int rc, struct rw_buf *out, size_t before, struct rw_err *ret_err)
 {
@@ -127,7 +130,10 @@ int rw_schema_print(const struct rw_schema *s, enum rw_schema_spelling spelling,
                     struct rw_err *ret_err)
 {
     const size_t before = out->n;
-    const int rc = formats[s->format]->print(s->parsed, spelling, out, ret_err);
+    int rc = formats[s->format]->print(s->parsed, spelling, out, ret_err);
+    /* What is stored must parse again. */
+    if (!rc && spelling != RW_SCHEMA_SERIALIZED && out->n - before > RW_SCHEMA_TEXT_MAX)
+        rc = rw_err_set(ret_err, RW_E_INVAL, "the schema has more than 1 MiB when it is printed");
     return end_output(rc, out, before, ret_err);
 }
 

@@ -39,6 +39,9 @@ struct rw_schema *rw_schema_hold(struct rw_schema *s);
 /* Takes NULL too. */
 void rw_schema_release(struct rw_schema *s);
 enum rw_schema_format rw_schema_format(const struct rw_schema *s);
+/* NULL, or words for a fault that other registries let pass, such as a default of the wrong type.
+ * Such a schema works, and may be imported, but should not become a new version. */
+const char *rw_schema_flaw(const struct rw_schema *s);
 
 enum rw_schema_spelling {
     RW_SCHEMA_PLAIN,      /* what a registry stores; two schemas are equal if this is */

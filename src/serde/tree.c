@@ -238,3 +238,8 @@ int rw_tree_compare(const struct rw_tree *a, const struct rw_tree *b)
     }
     return order;
 }
+
+int rw_tree_order(const void *a, const void *b)
+{
+    return rw_tree_compare(*(const struct rw_tree *const *)a, *(const struct rw_tree *const *)b);
+}

@@ -51,3 +51,5 @@ const char *rw_tree_kind_text(const struct rw_tree *t);
 void rw_tree_print(const struct rw_tree *t, bool sorted, struct rw_buf *out);
 /* A total order, in which 1.0 equals 1 and the order of members does not count. */
 int rw_tree_compare(const struct rw_tree *a, const struct rw_tree *b);
+/* The same for qsort() on pointers. */
+int rw_tree_order(const void *a, const void *b);
