@@ -49,7 +49,7 @@ dep_pcre2 = dependency('libpcre2-8')
 dep_cmocka = dependency('cmocka', required: false)
 subdir('deploy')
 subdir('console')
-foreach folder : ['line', 'cold', 'auth', 'part', 'quorum', 'meta', 'health', 'machine', 'group', 'txn', 'share', 'serde', 'search', 'pipe', 'logql', 'alert', 'mask', 'ingest', 'collect', 'broker', 'cli']
+foreach folder : ['line', 'cold', 'auth', 'part', 'quorum', 'meta', 'health', 'machine', 'group', 'txn', 'share', 'serde', 'registry', 'search', 'pipe', 'logql', 'alert', 'mask', 'ingest', 'collect', 'broker', 'cli']
   subdir('src' / folder)
 endforeach
 # These come first, so the linker has no use for their shared forms. debian/copy-licenses names them too.

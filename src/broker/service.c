@@ -34,6 +34,7 @@
 #include "broker/partition/store.h"
 #include "broker/partition/strays.h"
 #include "broker/partition/summaries.h"
+#include "broker/registry/calls.h"
 #include "broker/replica/replicas.h"
 #include "broker/route/clock_rounds.h"
 #include "broker/route/route.h"
@@ -47,6 +48,7 @@
 #include "broker/query/routes.h"
 #include "broker/authorization/access.h"
 #include "meta/security.h"
+#include "registry/writer.h"
 #include "sasl/scram.h"
 
 static const struct rw_partition_listener *const partition_listeners[] = {&rw_indexer_listener,
@@ -61,7 +63,8 @@ static const struct rw_cell_kind cell_kinds[RW_COORDINATORS] = {
     [RW_COORDINATOR_GROUP] = {&rw_group_machine, rw_groups_configure, rw_groups_log_event},
     [RW_COORDINATOR_TXN] = {&rw_txn_machine, rw_txn_cell_configure, rw_txn_cell_effect},
     [RW_COORDINATOR_SHARE] = {&rw_share_machine, rw_share_cell_configure, rw_share_run_task},
-    [RW_COORDINATOR_ALERTS] = {&rw_alert_machine, NULL, NULL}};
+    [RW_COORDINATOR_ALERTS] = {&rw_alert_machine, NULL, NULL},
+    [RW_COORDINATOR_SCHEMAS] = {&rw_registry_machine, NULL, NULL}};
 
 static void free_rooms(struct rw_broker *b)
 {
@@ -74,6 +77,7 @@ static void free_rooms(struct rw_broker *b)
     rw_addresses_free(b->addresses);
     rw_search_engine_free(b->search);
     rw_gauges_free(b->gauges);
+    rw_schemas_free(b->schemas);
     rw_standing_free(b);
     rw_balancing_free(b);
     rw_link_free(b);
@@ -104,6 +108,8 @@ static int start_replicas(struct rw_shard *s)
         rc = rw_strays_start(s);
     if (rc == RW_OK)
         rw_ruler_follow_image(s);
+    if (rc == RW_OK)
+        rw_schemas_follow_image(s);
     return rc;
 }
 
@@ -113,6 +119,7 @@ static int metadata_changed(struct rw_shard *s, const struct rw_meta_delta *delt
     rw_routes_metadata_changed(s);
     rw_cells_metadata_changed(s, delta);
     rw_ruler_follow_image(s);
+    rw_schemas_follow_image(s);
     if (s->index == 0)
         rw_balancing_metadata_changed(s);
     if (s->index == 0)
@@ -146,9 +153,11 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
     b->search = rw_search_engine_new(b);
     b->gauges = rw_gauges_new(b);
     b->cold = rw_cold_new(b);
+    b->schemas = rw_schemas_new(b);
     if (config->is_broker)
         rc = rw_link_new(b, &link_hooks);
-    rc = b->api && b->budgets && b->addresses && b->search && b->gauges && b->cold && rc == RW_OK
+    rc = b->api && b->budgets && b->addresses && b->search && b->gauges && b->cold && b->schemas &&
+                 rc == RW_OK
              ? rw_store_open(b, partition_listeners, look_at_dir, ret_err)
              : rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     if (rc == RW_OK && (rc = rw_cold_loads_open(b))) {
@@ -302,6 +311,7 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
         rw_strays_stop(s);
     }
     rw_ruler_stop(s);
+    rw_schemas_stop(s);
     rw_cold_stop(s);
     rw_cold_loads_stop(s);
     rw_replicas_stop(s);
@@ -366,6 +376,7 @@ static int service_measure(struct rw_shard *s, struct rw_metrics *sum, bool each
     rw_search_engine_measure(s, sum);
     rw_cold_loads_measure(s, sum);
     rw_ruler_measure(s, sum);
+    rw_schemas_measure(s, sum);
     measure_memory(s, sum);
     return rc;
 }
@@ -395,8 +406,9 @@ static bool answer_home_page(struct rw_http_call *call)
 }
 
 static const struct rw_http_route *const routes[] = {
-    rw_native_routes, rw_loki_routes,          rw_alerting_routes,  rw_console_routes,
-    rw_ingest_routes, rw_elasticsearch_routes, rw_grpc_json_routes, NULL};
+    rw_native_routes,    rw_loki_routes,    rw_alerting_routes,
+    rw_console_routes,   rw_ingest_routes,  rw_elasticsearch_routes,
+    rw_grpc_json_routes, rw_schemas_routes, NULL};
 
 const struct rw_service rw_service = {
     .routes = routes,

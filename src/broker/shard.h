@@ -113,6 +113,7 @@ struct rw_broker {
     struct rw_budgets *budgets;       /* authorization/quota.h; shared, changed by atomics */
     struct rw_rpc *rpc;               /* rpc/door.h, the front's */
     struct rw_ruler *ruler;           /* alerting/, the front's; NULL: it evaluates no rules */
+    struct rw_schemas *schemas;       /* registry/schemas.h; shared, and changed behind a mutex */
     struct rw_api_shared *api;        /* api/shared.h */
     struct rw_cold *cold;             /* cold/tier.h */
     struct rw_cold_cache *cold_cache; /* cold/cache.h; shared, and changed behind a mutex */

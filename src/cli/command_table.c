@@ -20,6 +20,7 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_alert_load,
     &rw_cmd_alert_show,
     &rw_cmd_alert_delete,
+    &rw_cmd_schema_take_over,
     &rw_cmd_topic_create,
     &rw_cmd_topic_list,
     &rw_cmd_topic_describe,

@@ -469,9 +469,11 @@ static int make_loops(struct running *r, struct rw_err *err)
     threads[RW_JOB_SEARCH] = r->broker->search_threads ? r->broker->search_threads : n;
     threads[RW_JOB_INDEX] = r->broker->search_index_threads;
     threads[RW_JOB_POST] = rw_config_has_receivers(r->config) ? 2 * RW_RECEIVERS_OF_A_KIND : -1;
+    threads[RW_JOB_SCHEMA] = -1; /* none until there are schemas */
     rw_os_dialer_init(&r->dialer);
     if (rw_os_jobs_new(threads, &r->jobs) != RW_OK)
         return rw_err_set(err, RW_E_LIMIT, "cannot start worker threads");
+    r->jobs->ops->limit(r->jobs, RW_JOB_SCHEMA, at_least(4, cores / 2));
     r->has_front_loop = needs_front_loop(r->broker, n);
     for (int i = 0; i < n + r->has_front_loop; i++, r->n_loops++)
         if (rw_os_loop_new(r->env.clock, &r->loops[i]) != RW_OK)
@@ -527,6 +529,8 @@ static int make_server(struct running *r, struct rw_err *err)
         .ingest = {r->broker->http_ingest, r->broker->http_ingest_token,
                    r->broker->access.ingest_user},
         .rpc = {r->broker->http_rpc, r->broker->http_rpc_token, r->broker->access.rpc_user},
+        .schemas = {r->broker->http_schemas, r->broker->http_schemas_token,
+                    r->broker->access.schemas_user},
         .rpc_is_read_only = r->broker->http_rpc_read_only,
         .has_authorizer = r->broker->access.has_authorizer,
         .are_metrics_open = r->broker->access.are_metrics_open,

@@ -141,6 +141,25 @@ static void encode_stored(struct rw_writer *w, const struct rw_stored *s)
     rw_message_write(s->desc, w, s->version, s->fields);
 }
 
+static bool write_record(struct rw_machine *m, struct rw_slice key, struct rw_slice value,
+                         struct rw_record_header header)
+{
+    struct rw_record r = {.timestamp = m->wall_ms, .key = key, .value = value};
+    if (m->builder.count == 0)
+        rw_builder_reset(&m->builder, m->end);
+    r.offset = m->end++;
+    const struct rw_machine_record applied = {
+        r.key, r.value, r.offset, m->builder.producer_id, r.timestamp, header};
+    int rc = rw_builder_add(&m->builder, &r, &header, header.key.p ? 1 : 0);
+    rw_machine_fail(m, rc ? rc : m->type->apply(m, &applied));
+    return m->code == RW_OK;
+}
+
+bool rw_machine_write_bytes(struct rw_machine *m, struct rw_slice key, struct rw_slice value)
+{
+    return m->code == RW_OK && write_record(m, key, value, (struct rw_record_header){0});
+}
+
 bool rw_machine_write(struct rw_machine *m, const struct rw_stored *key,
                       const struct rw_stored *value)
 {
@@ -157,19 +176,10 @@ bool rw_machine_write_with_header(struct rw_machine *m, const struct rw_stored *
     if (value)
         encode_stored(w, value);
     rw_machine_fail(m, rw_writer_code(w));
-    if (m->code)
-        return false;
-    struct rw_record r = {.timestamp = m->wall_ms, .key = rw_slice(w->buf.p, key_n)};
-    if (value)
-        r.value = rw_slice(w->buf.p + key_n, w->buf.n - key_n);
-    if (m->builder.count == 0)
-        rw_builder_reset(&m->builder, m->end);
-    r.offset = m->end++;
-    const struct rw_machine_record applied = {
-        r.key, r.value, r.offset, m->builder.producer_id, r.timestamp, header};
-    int rc = rw_builder_add(&m->builder, &r, &header, header.key.p ? 1 : 0);
-    rw_machine_fail(m, rc ? rc : m->type->apply(m, &applied));
-    return m->code == RW_OK;
+    return m->code == RW_OK &&
+           write_record(m, rw_slice(w->buf.p, key_n),
+                        value ? rw_slice(w->buf.p + key_n, w->buf.n - key_n) : rw_slice(NULL, 0),
+                        header);
 }
 
 static void finish_batch(struct rw_machine *m)

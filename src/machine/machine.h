@@ -103,6 +103,8 @@ bool rw_machine_write(struct rw_machine *m, const struct rw_stored *key,
 /* The same with a header, for what Kafka's formats have no field for. */
 bool rw_machine_write_with_header(struct rw_machine *m, const struct rw_stored *key,
                                   const struct rw_stored *value, struct rw_record_header header);
+/* The same for bytes of another format; value.p NULL: a tombstone. */
+bool rw_machine_write_bytes(struct rw_machine *m, struct rw_slice key, struct rw_slice value);
 /* The further records of this decision go into a transactional batch of this producer. */
 void rw_machine_begin_txn(struct rw_machine *m, int64_t producer_id, int16_t producer_epoch);
 /* For long decisions: the records so far are a valid state, so a batch may end here. */

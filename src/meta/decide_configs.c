@@ -13,6 +13,7 @@
 #include "meta/maintenance.h"
 #include "meta/masking.h"
 #include "meta/own_keys.h"
+#include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
 
@@ -217,6 +218,10 @@ static int commit_settings(struct row *row, int rc, struct rw_str why, const str
         why = problem ? rw_str(problem)
                       : rw_masking_change_problem(row->meta, row->configs, row->n_configs, s->own,
                                                   s->n, list->arena);
+        if (!why.p)
+            why = rw_schemas_mark_problem(
+                row->meta, row->name, rw_meta_topic_by_id(row->meta, row->topic_id)->n_partitions,
+                s->own, s->n, list->arena);
         rc = why.p ? RW_E_INVAL : RW_OK;
     }
     if (rc == RW_OK && !validate_only)
@@ -336,9 +341,8 @@ static int replace(struct row *row, const struct rw_meta_policy *policy,
     struct settings s;
     struct rw_str why = RW_STR_NULL;
     int rc = begin_settings(row, false, (size_t)in->n_configs, list->arena, &s);
-    /* Tools send back what DescribeConfigs has listed, and it does not list masks. */
     for (size_t i = 0; i < row->n_configs && rc == RW_OK; i++)
-        if (rw_key_is_mask(row->configs[i].name))
+        if (rw_key_outlasts_replacement(row->configs[i].name))
             s.own[s.n++] = row->configs[i];
     for (int32_t i = 0; i < in->n_configs && rc == RW_OK; i++) {
         const struct rw_pair asked = {in->configs[i].name, in->configs[i].value};

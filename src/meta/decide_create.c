@@ -7,6 +7,7 @@
 
 #include "base/same.h"
 #include "meta/masking.h"
+#include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
 
@@ -178,6 +179,9 @@ static int take_configs(const struct rw_meta *meta, const struct rw_meta_policy 
     }
     if (rc == RW_OK) {
         why = rw_masking_change_problem(meta, NULL, 0, own, (size_t)in->n_configs, list->arena);
+        if (!why.p)
+            why = rw_schemas_mark_problem(meta, in->name, out->num_partitions, own,
+                                          (size_t)in->n_configs, list->arena);
         rc = why.p ? RW_E_INVAL : RW_OK;
     }
     if (rc == RW_E_INVAL) {
@@ -328,6 +332,8 @@ static bool check_grow(const struct rw_meta *meta, const struct rw_meta_policy *
         refuse_grow(
             out, RW_KERR_INVALID_TOPIC_EXCEPTION,
             "An internal topic keeps its partition count: groups and transactions are found by it");
+    else if (rw_topic_is_registrys(t))
+        refuse_grow(out, RW_KERR_INVALID_TOPIC_EXCEPTION, RW_SCHEMAS_IS_KEPT);
     else if (added <= 0)
         refuse_grow(out, RW_KERR_INVALID_PARTITIONS,
                     rw_arena_printf(arena,

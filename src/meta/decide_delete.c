@@ -5,6 +5,7 @@
 #include "meta/decide_private.h"
 
 #include "base/same.h"
+#include "meta/schemas.h"
 #include "wire/error.h"
 
 typedef struct rw_delete_topics_response_topic topic_out;
@@ -37,6 +38,10 @@ static bool judge(const struct rw_meta *meta, const struct rw_meta_policy *polic
     }
     out->name = rw_arena_str(arena, t->name); /* the image's is gone when the answer leaves */
     out->topic_id = t->id;
+    if (rw_topic_is_registrys(t)) {
+        refuse(out, RW_KERR_INVALID_TOPIC_EXCEPTION, RW_SCHEMAS_IS_KEPT);
+        return false;
+    }
     if (!policy->delete_enabled) {
         refuse(out, RW_KERR_TOPIC_DELETION_DISABLED, "delete.topic.enable is false");
         return false;

@@ -7,6 +7,7 @@
 #include "meta/decide_private.h"
 #include "meta/masking.h"
 #include "meta/plan.h"
+#include "meta/schemas.h"
 #include "wire/error.h"
 
 typedef struct rw_broker_registration_request request;
@@ -35,6 +36,12 @@ static bool is_too_old(const struct rw_meta *meta, const request *in)
 bool rw_meta_would_ignore_masks(const struct rw_meta *meta, const request *in)
 {
     return !supports(in, RW_MASK_FEATURE, 1) && rw_meta_has_masks(meta);
+}
+
+bool rw_meta_would_ignore_mark(const struct rw_meta *meta, const request *in)
+{
+    return !supports(in, RW_SCHEMAS_FEATURE, 1) &&
+           rw_topic_is_registrys(rw_meta_schemas_topic(meta));
 }
 
 /* Ids below 100 are Kafka's marks, such as "lost". */
@@ -80,7 +87,8 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     for (size_t i = 0; i < r->meta->n_features; i++)
         if (!supports(in, r->meta->features[i].name, r->meta->features[i].level))
             return RW_KERR_UNSUPPORTED_VERSION;
-    if (is_too_old(r->meta, in) || rw_meta_would_ignore_masks(r->meta, in))
+    if (is_too_old(r->meta, in) || rw_meta_would_ignore_masks(r->meta, in) ||
+        rw_meta_would_ignore_mark(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
     if (!known || !s || s->ends_us <= r->now_us || stopped_cleanly(known, in))
         return 0;

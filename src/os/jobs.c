@@ -194,7 +194,8 @@ int rw_os_jobs_new(const int threads_max[RW_JOB_CLASSES], struct rw_jobs **ret_j
                                                       "rw-search",
                                                       "rw-index",
                                                       [RW_JOB_RECOVER] = "rw-recover",
-                                                      "rw-post"};
+                                                      "rw-post",
+                                                      "rw-schema"};
     struct os_jobs *j = rw_zalloc(sizeof(*j));
     if (!j)
         return RW_E_NOMEM;

@@ -4,6 +4,7 @@ wire_schema = files(
   '../../schema/add_partitions_to_txn.txt',
   '../../schema/add_raft_voter.txt',
   '../../schema/alert_rules.txt',
+  '../../schema/schema_registry.txt',
   '../../schema/allocate_producer_ids.txt',
   '../../schema/alter_client_quotas.txt',
   '../../schema/alter_configs.txt',

@@ -1,5 +1,6 @@
 /* Finds the topic that a request names, or the error that all its partitions are answered with. */
 #include "broker/api/api.h"
+#include "meta/schemas.h"
 
 struct rw_api_topic rw_api_find_topic(const struct rw_request *req, struct rw_str name,
                                       const struct rw_uuid *id)
@@ -16,7 +17,7 @@ struct rw_api_topic rw_api_find_writable_topic(const struct rw_request *req, str
                                                const struct rw_uuid *id)
 {
     struct rw_api_topic t = rw_api_find_topic(req, name, id);
-    if (rw_topic_is_internal(t.meta ? rw_str(t.meta->name) : name))
+    if (rw_topic_is_internal(t.meta ? rw_str(t.meta->name) : name) || rw_topic_is_registrys(t.meta))
         return (struct rw_api_topic){.error = RW_KERR_INVALID_TOPIC_EXCEPTION};
     return t;
 }

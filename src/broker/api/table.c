@@ -94,6 +94,8 @@ const struct rw_handler_row rw_handlers[] = {
     {RW_API_DELETE_SHARE_GROUP_OFFSETS, rw_handle_delete_share_group_offsets, false,
      rw_needs_for_delete_share_offsets},
     {RW_API_ALERT_RULES, rw_handle_alert_rules, false, rw_needs_cluster_action}, /* hidden */
+    {RW_API_SCHEMA_REGISTRY, rw_handle_schema_registry, false,
+     rw_needs_for_schema_registry}, /* hidden */
     {0},
 };
 

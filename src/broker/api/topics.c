@@ -3,6 +3,7 @@
  * the answers.
  */
 #include "broker/api/api.h"
+#include "broker/authorization/registry_topic.h"
 #include "broker/controller_link/creation.h"
 #include "broker/controller_link/own_keys.h"
 
@@ -220,6 +221,10 @@ void rw_handle_delete_topics(struct rw_request *req)
 {
     const struct rw_delete_topics_request *in = req->in;
     const struct rw_meta *meta = rw_api_meta(req);
+    if (!rw_spare_registry_topic(req)) {
+        rw_request_done(req);
+        return;
+    }
     struct deletion *d = req->state = rw_arena_zalloc(&req->arena, sizeof(*d));
     bool fine = d != NULL;
     if (fine)
@@ -246,8 +251,10 @@ static void create_partitions_answer(struct rw_request *req, int code)
 void rw_handle_create_partitions(struct rw_request *req)
 {
     const struct rw_create_partitions_request *in = req->in;
-    if (!in->validate_only && !rw_api_config(req)->is_clustered &&
-        rw_partitions_disk_full(req->shard))
+    if (!rw_spare_registry_topic(req))
+        rw_request_done(req);
+    else if (!in->validate_only && !rw_api_config(req)->is_clustered &&
+             rw_partitions_disk_full(req->shard))
         create_partitions_answer(req, RW_E_FULL);
     else
         rw_api_forward(req, in->timeout_ms, create_partitions_answer);

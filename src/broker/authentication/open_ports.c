@@ -8,6 +8,7 @@
 static const char *const names[] = {[RW_ROUTES_SEARCH] = "search",
                                     [RW_ROUTES_INGEST] = "ingest",
                                     [RW_ROUTES_RPC] = "rpc",
+                                    [RW_ROUTES_SCHEMAS] = "schemas",
                                     [RW_ROUTES_METRICS] = "metrics"};
 
 static bool is_closed(const struct rw_gate *gate)
@@ -36,6 +37,7 @@ static struct guard guard_of(const struct rw_broker_config *b, enum rw_routes_ki
     const struct guard all[] = {[RW_ROUTES_SEARCH] = {b->http_search, b->http_search_token},
                                 [RW_ROUTES_INGEST] = {b->http_ingest, b->http_ingest_token},
                                 [RW_ROUTES_RPC] = {b->http_rpc, b->http_rpc_token},
+                                [RW_ROUTES_SCHEMAS] = {b->http_schemas, b->http_schemas_token},
                                 [RW_ROUTES_METRICS] = {"on", NULL}};
     return all[routes];
 }

@@ -8,7 +8,13 @@
 #include "broker/authentication/gate.h"
 
 /* The routes of the HTTP port that a setting can open. */
-enum rw_routes_kind { RW_ROUTES_SEARCH, RW_ROUTES_INGEST, RW_ROUTES_RPC, RW_ROUTES_METRICS };
+enum rw_routes_kind {
+    RW_ROUTES_SEARCH,
+    RW_ROUTES_INGEST,
+    RW_ROUTES_RPC,
+    RW_ROUTES_SCHEMAS,
+    RW_ROUTES_METRICS
+};
 
 /* g may be NULL. */
 bool rw_gates_demand_login(const struct rw_gates *g);

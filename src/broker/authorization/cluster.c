@@ -55,3 +55,11 @@ bool rw_needs_for_alter_replica_log_dirs(struct rw_request *req)
                        rw_answered(req, &out->results), RW_KERR_CLUSTER_AUTHORIZATION_FAILED);
     return false;
 }
+
+/* What a call needs depends on its route, so the registry asks for that. */
+bool rw_needs_for_schema_registry(struct rw_request *req)
+{
+    const struct rw_schema_registry_request *in = req->in;
+    return (!in->is_passed_on && rw_uuid_is_zero(in->position_of)) ||
+           rw_need_on_cluster(req, RW_OP_CLUSTER_ACTION);
+}

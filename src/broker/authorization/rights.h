@@ -7,7 +7,7 @@
 /* cluster.c */
 rw_rights rw_needs_nothing, rw_needs_cluster_action, rw_needs_right_on_cluster,
     rw_needs_for_describe_cluster, rw_needs_for_describe_log_dirs,
-    rw_needs_for_alter_replica_log_dirs;
+    rw_needs_for_alter_replica_log_dirs, rw_needs_for_schema_registry;
 /* records.c */
 rw_rights rw_needs_for_produce, rw_needs_for_fetch, rw_needs_for_list_offsets,
     rw_needs_for_leader_epoch, rw_needs_for_describe_producers, rw_needs_for_delete_records,

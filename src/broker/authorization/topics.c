@@ -2,6 +2,7 @@
 #include "broker/authorization/admission.h"
 #include "broker/authorization/settings.h"
 #include "meta/masking.h"
+#include "meta/schemas.h"
 #include "wire/backup.h"
 
 /* Of the configuration requests. */
@@ -116,7 +117,7 @@ static bool names_setting(const struct rw_alter_configs_request_resource *r, str
     return false;
 }
 
-/* What the request leaves out is deleted, but for masks. */
+/* What the request leaves out is deleted, but for masks and the registry's mark. */
 static int16_t judge_replaced(struct rw_request *req, void *item)
 {
     const struct rw_alter_configs_request_resource *r = item;
@@ -128,7 +129,8 @@ static int16_t judge_replaced(struct rw_request *req, void *item)
     for (int32_t i = 0; i < r->n_configs; i++)
         rw_settings_access_check(&access, r->configs[i].name, r->configs[i].value);
     for (size_t i = 0; i < access.n_present; i++)
-        if (!names_setting(r, access.present[i].name) && !rw_key_is_mask(access.present[i].name))
+        if (!names_setting(r, access.present[i].name) &&
+            !rw_key_outlasts_replacement(access.present[i].name))
             rw_settings_access_check(&access, access.present[i].name, RW_STR_NULL);
     return verdict_on_settings(req, &access);
 }

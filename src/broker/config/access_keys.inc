@@ -21,8 +21,11 @@
 {"rollway.http.rpc.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.rpc_user),
  .doc = "The user whose rights and quotas apply to callers that send rollway.http.rpc.token. "
         "Unset: ANONYMOUS."},
+{"rollway.http.schemas.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.schemas_user),
+ .doc = "The user whose rights apply to callers that send rollway.http.schemas.token. "
+        "Unset: ANONYMOUS."},
 {"rollway.http.anonymous", RW_SCOPE_BROKER, RW_CONFIG_LIST, .fallback = "",
- .one_of = "search|ingest|rpc",
+ .one_of = "search|ingest|rpc|schemas",
  .doc = "On a node with logins, the routes that also accept callers without a login, as "
         "ANONYMOUS."},
 {"rollway.syslog.user", RW_SCOPE_BROKER, RW_CONFIG_STRING, BROKER(access.syslog_user),

@@ -188,6 +188,7 @@ struct rw_group_settings {
 struct rw_access_settings {
     const char *authorizer, *super_users, *initial_users;
     const char *search_user, *ingest_user, *rpc_user, *syslog_user; /* NULL: the anonymous one */
+    const char *schemas_user;
     bool has_authorizer, is_open_without_acl, are_metrics_open;
     int32_t quota_windows, quota_window_s;
 };
@@ -239,7 +240,7 @@ struct rw_broker_config {
     bool has_http;
     const char *http_search, *http_search_token, *http_ingest, *http_ingest_token, *http_hosts;
     const char *ingest_topic;
-    const char *http_rpc, *http_rpc_token;
+    const char *http_rpc, *http_rpc_token, *http_schemas, *http_schemas_token;
     bool http_rpc_read_only;
     int64_t rpc_bytes_max;    /* rollway.http.rpc.message.max.bytes */
     int64_t ingest_bytes_max; /* rollway.ingest.request.max.bytes */

@@ -121,7 +121,8 @@ static bool is_misspelt_guard(struct rw_str name)
 {
     static const char *const guards[] = {"authorizer.class.name",     "ssl.client.auth",
                                          "rollway.http.search.token", "rollway.http.ingest.token",
-                                         "rollway.http.rpc.token",    "rollway.http.rpc.read.only"};
+                                         "rollway.http.rpc.token",    "rollway.http.rpc.read.only",
+                                         "rollway.http.schemas.token"};
     for (size_t i = 0; i < RW_COUNT(guards); i++)
         if (rw_config_is_slip_for(name, guards[i]))
             return true;

@@ -8,6 +8,7 @@
 #include "meta/masking.h"
 #include "meta/links.h"
 #include "meta/rollback.h"
+#include "meta/schemas.h"
 
 #define LOOKS_PER_SESSION 8
 #define LOOK_MAX_US       250000
@@ -259,6 +260,11 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_request *a
         rw_diag(c->broker->env->diag, RW_WARN, "controller",
                 "a broker is refused because it would ignore the topics' masks: upgrade it, or "
                 "remove rollway.mask.* from all topics",
+                rw_kv_int("broker", in->broker_id));
+    if (rc == RW_OK && list.n == n_before && rw_meta_would_ignore_mark(&c->image, in))
+        rw_diag(c->broker->env->diag, RW_WARN, "controller",
+                "a broker is refused because it has no schema registry: upgrade it, or "
+                "remove " RW_SCHEMAS_MARK " from " RW_SCHEMAS_TOPIC,
                 rw_kv_int("broker", in->broker_id));
     if (list.n == n_before) /* it is refused, or has asked twice */
         list.n = 0;

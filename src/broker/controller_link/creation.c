@@ -6,6 +6,7 @@
 #include "broker/config/by_name.h"
 #include "broker/config/rules.h"
 #include "meta/masking.h"
+#include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
 
@@ -114,6 +115,10 @@ static struct rw_str find_wrong_setting(struct rw_creation *c, const topic_in *t
     const struct rw_shard *s = c->shard;
     if (why.n < 0)
         why = rw_masking_change_problem(&s->view->meta, NULL, 0, own, n, c->arena);
+    if (why.n < 0)
+        why = rw_schemas_mark_problem(&s->view->meta, t->name,
+                                      t->n_assignments > 0 ? t->n_assignments : t->num_partitions,
+                                      own, n, c->arena);
     if (why.n >= 0 || !rw_settings_are_tiered(own, n) ||
         rw_rules_check_all(s->broker->config, s->config, RW_META_TOPIC_SETTING, own, n, c->arena,
                            &why))

@@ -10,6 +10,7 @@
 #include "broker/controller_link/creation.h"
 #include "broker/metadata/view.h"
 #include "meta/alerts.h"
+#include "meta/schemas.h"
 
 struct setting {
     const char *name, *value;
@@ -48,6 +49,14 @@ static const struct internal {
       {"compression.type", "producer", NULL},
       {"segment.bytes", "8388608", NULL},
       {"unclean.leader.election.enable", "false", NULL}}},
+    {RW_SCHEMAS_TOPIC,
+     NULL,
+     "offsets.topic.replication.factor",
+     {{"cleanup.policy", "compact", NULL},
+      {"compression.type", "producer", NULL},
+      {"segment.bytes", RW_SCHEMAS_SEGMENT_BYTES, NULL},
+      {"max.message.bytes", "16777216", NULL},
+      {"unclean.leader.election.enable", "false", NULL}}},
 };
 
 static bool is_given(const struct rw_create_topics_request_topic *t, const char *name)
@@ -80,7 +89,8 @@ bool rw_creation_of_internal_topic(const struct rw_shard *shard, struct rw_arena
     for (size_t i = 0; i < RW_COUNT(internals); i++)
         if (rw_str_is(t->name, internals[i].name))
             in = &internals[i];
-    if (!in)
+    /* Without the mark, it is another registry that makes its topic. */
+    if (!in || (rw_str_is(t->name, RW_SCHEMAS_TOPIC) && !is_given(t, RW_SCHEMAS_MARK)))
         return true;
     struct rw_create_topics_request_config *configs =
         rw_arena_array(arena, (size_t)t->n_configs + RW_COUNT(in->settings), sizeof(*configs));

@@ -12,6 +12,7 @@
 #include "meta/balancer.h"
 #include "meta/brokers.h"
 #include "meta/levels.h"
+#include "meta/schemas.h"
 
 /* The run before this one keeps its id until its session ends. How long that is, only the
  * controller knows; longer than this, and somebody is renewing it. */
@@ -57,7 +58,7 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     struct {
         struct rw_broker_registration_request request;
         struct rw_broker_registration_request_listener listeners[RW_LISTENERS_MAX];
-        struct rw_broker_registration_request_feature features[RW_FEATURES + 5];
+        struct rw_broker_registration_request_feature features[RW_FEATURES + 6];
     } *m = rw_arena_zalloc(&u->member.arena, sizeof(*m));
     if (!m)
         return NULL;
@@ -86,6 +87,8 @@ struct rw_broker_registration_request *rw_registration_request(struct rw_uplink 
     r->features[r->n_features++] = session_wish(u->config);
     r->features[r->n_features++] =
         (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_MASK_FEATURE), 0, 1};
+    r->features[r->n_features++] =
+        (struct rw_broker_registration_request_feature){RW_STR_LIT(RW_SCHEMAS_FEATURE), 0, 1};
     if (u->config->is_clustered) {
         r->features[r->n_features++] = in_sync_min(u->broker->config);
         r->features[r->n_features++] =

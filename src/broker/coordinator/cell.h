@@ -26,9 +26,10 @@ enum rw_coordinator {
     RW_COORDINATOR_GROUP,
     RW_COORDINATOR_TXN,
     RW_COORDINATOR_SHARE,
-    RW_COORDINATOR_ALERTS
+    RW_COORDINATOR_ALERTS,
+    RW_COORDINATOR_SCHEMAS /* only while its topic has the mark: meta/schemas.h */
 };
-enum { RW_COORDINATORS = 4 };
+enum { RW_COORDINATORS = 5 };
 
 /* The internal topic that a kind of coordinator keeps its state in. */
 const char *rw_coordinator_topic(enum rw_coordinator kind);

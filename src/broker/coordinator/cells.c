@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "broker/metadata/view.h"
 #include "meta/alerts.h"
+#include "meta/schemas.h"
 #include "wire/error.h"
 
 struct topic_cells {
@@ -27,7 +28,8 @@ const char *rw_coordinator_topic(enum rw_coordinator kind)
         [RW_COORDINATOR_GROUP] = "__consumer_offsets",
         [RW_COORDINATOR_TXN] = "__transaction_state",
         [RW_COORDINATOR_SHARE] = "__share_group_state",
-        [RW_COORDINATOR_ALERTS] = RW_ALERTS_TOPIC};
+        [RW_COORDINATOR_ALERTS] = RW_ALERTS_TOPIC,
+        [RW_COORDINATOR_SCHEMAS] = RW_SCHEMAS_TOPIC};
     return topics[kind];
 }
 
@@ -35,6 +37,8 @@ static const struct rw_meta_topic *topic_of(const struct rw_shard *s, enum rw_co
 {
     const struct rw_meta_topic *t =
         rw_meta_topic(&s->view->meta, rw_str(rw_coordinator_topic(kind)));
+    if (kind == RW_COORDINATOR_SCHEMAS && !rw_topic_is_registrys(t))
+        return NULL;
     return t && t->n_partitions > 0 ? t : NULL;
 }
 

@@ -137,6 +137,11 @@ static const struct {
         {"gRPC and its JSON are turned off: set rollway.http.rpc to local or on",
          "gRPC and its JSON are open to the broker's own machine only: set rollway.http.rpc=on",
          "send rollway.http.rpc.token as bearer token or as password"},
+    [RW_HTTP_SCHEMAS] =
+        {"the schema registry is turned off: set rollway.http.schemas to local or on",
+         "the schema registry is open to the broker's own machine only: set "
+         "rollway.http.schemas=on",
+         "send rollway.http.schemas.token as bearer token or as password"},
     [RW_HTTP_INGEST] = {
         "ingestion is turned off: set rollway.http.ingest to local or on",
         "ingestion is open to the broker's own machine only: set rollway.http.ingest=on",
@@ -145,9 +150,10 @@ static const struct {
 const struct rw_http_access *rw_http_access_of(const struct rw_http_policy *policy,
                                                enum rw_http_guard guard)
 {
-    return guard == RW_HTTP_SEARCH ? &policy->search
-           : guard == RW_HTTP_RPC  ? &policy->rpc
-                                   : &policy->ingest;
+    return guard == RW_HTTP_SEARCH    ? &policy->search
+           : guard == RW_HTTP_RPC     ? &policy->rpc
+           : guard == RW_HTTP_SCHEMAS ? &policy->schemas
+                                      : &policy->ingest;
 }
 
 bool rw_http_has_token(const struct rw_http_access *access, const struct rw_http_request *r)

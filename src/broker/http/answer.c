@@ -29,6 +29,7 @@ static const char *reason(int status)
                    {413, "Content Too Large"},
                    {414, "URI Too Long"},
                    {415, "Unsupported Media Type"},
+                   {422, "Unprocessable Content"},
                    {426, "Upgrade Required"},
                    {429, "Too Many Requests"},
                    {431, "Request Header Fields Too Large"},
@@ -183,7 +184,10 @@ void rw_http_fail(struct rw_http_call *call, int status, const char *format, ...
     struct rw_json j;
     rw_json_init(&j, &out, 0);
     rw_json_object(&j, NULL);
-    rw_json_cstr(&j, "error", text);
+    if (c->route && c->route->guard == RW_HTTP_SCHEMAS) /* its clients know no other member */
+        rw_json_int(&j, "error_code", status);
+    else
+        rw_json_cstr(&j, "error", text);
     rw_json_cstr(&j, "message", text);
     rw_json_end(&j);
     rw_http_answer_json(call, status, &out);

@@ -42,6 +42,7 @@ enum rw_http_guard {
     RW_HTTP_SEARCH,
     RW_HTTP_INGEST,
     RW_HTTP_RPC,
+    RW_HTTP_SCHEMAS,
     RW_HTTP_METRICS /* public, unless there are logins or an authorizer */
 };
 

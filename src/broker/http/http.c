@@ -53,9 +53,9 @@ static void watch(struct rw_http_conn *c)
 
 void rw_http_report_if_idle(struct rw_http *h)
 {
-    int left = h->closing
-                   ? h->count + h->is_sampling
-                   : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC];
+    int left = h->closing ? h->count + h->is_sampling
+                          : h->calls[RW_HTTP_SEARCH] + h->calls[RW_HTTP_INGEST] +
+                                h->calls[RW_HTTP_RPC] + h->calls[RW_HTTP_SCHEMAS];
     if (left || h->logins || !h->idle)
         return;
     void (*idle)(void *) = h->idle;

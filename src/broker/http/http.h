@@ -17,7 +17,7 @@ struct rw_http_access {
 
 /* The settings for routes that read or write logs. */
 struct rw_http_policy {
-    struct rw_http_access search, ingest, rpc;
+    struct rw_http_access search, ingest, rpc, schemas;
     bool rpc_is_read_only, has_authorizer, are_metrics_open;
     const char *hosts; /* further names of the broker, with commas; may be NULL */
     size_t body_bytes_max;

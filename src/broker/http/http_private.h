@@ -121,7 +121,7 @@ struct rw_http {
     struct rw_listener *listener;
     struct rw_link conns;
     int count, count_max;
-    int calls[RW_HTTP_RPC + 1];    /* that handlers have, by guard */
+    int calls[RW_HTTP_METRICS];    /* that handlers have, by guard */
     int logins;                    /* that are pending */
     size_t body_bytes;             /* of all requests */
     _Atomic size_t unpacked_bytes; /* unpacked.c */

@@ -110,6 +110,7 @@ static bool admits_anonymous(const struct rw_http_login *l, enum rw_http_guard g
     static const enum rw_routes_kind routes[] = {[RW_HTTP_SEARCH] = RW_ROUTES_SEARCH,
                                                  [RW_HTTP_INGEST] = RW_ROUTES_INGEST,
                                                  [RW_HTTP_RPC] = RW_ROUTES_RPC,
+                                                 [RW_HTTP_SCHEMAS] = RW_ROUTES_SCHEMAS,
                                                  [RW_HTTP_METRICS] = RW_ROUTES_METRICS};
     const struct rw_broker *b = l->http->args.broker;
     const struct rw_net_peer *peer = &l->credentials.peer;

@@ -6,7 +6,8 @@
 #include "broker/http/login.h"
 #include "broker/service.h"
 
-enum { FILE_BYTES_MAX = 1 << 20 };
+/* JSON may spell a byte of a schema as six. */
+enum { FILE_BYTES_MAX = 1 << 20, SCHEMA_BODY_BYTES_MAX = 8 << 20 };
 
 static const struct rw_http_route *find_in(const struct rw_http_route *table,
                                            struct rw_http_conn *c)
@@ -32,8 +33,8 @@ static bool has_room(const struct rw_http *h, enum rw_http_guard guard)
     const int room = h->count_max - RW_HTTP_SEARCHES_MAX - RW_HTTP_PROBES_ROOM;
     if (guard == RW_HTTP_SEARCH)
         return h->calls[guard] < RW_HTTP_SEARCHES_MAX;
-    return h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC] < room &&
-           (guard != RW_HTTP_RPC || h->calls[guard] < room / 2);
+    return h->calls[RW_HTTP_INGEST] + h->calls[RW_HTTP_RPC] + h->calls[RW_HTTP_SCHEMAS] < room &&
+           (guard == RW_HTTP_INGEST || h->calls[guard] < room / 2);
 }
 
 bool rw_http_hand_over(struct rw_http_conn *c)
@@ -98,7 +99,9 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
         return RW_HTTP_BODY_SKIP;
     if (c->route->guard == RW_HTTP_METRICS)
         return RW_HTTP_BODY_DISCARD;
-    if (c->route->guard != RW_HTTP_SEARCH)
+    if (c->route->guard == RW_HTTP_SCHEMAS)
+        p->body_max = SCHEMA_BODY_BYTES_MAX;
+    else if (c->route->guard != RW_HTTP_SEARCH)
         p->body_max = c->http->args.policy.body_bytes_max;
     else if (c->route->methods & RW_HTTP_TAKES_FILES)
         p->body_max = FILE_BYTES_MAX;
@@ -109,8 +112,9 @@ static void refuse_unread(struct rw_http_conn *c, int status)
 {
     if (status == 413 && c->parse.keeps_body)
         rw_http_fail(&c->call, status, "the body is larger than %zu bytes%s", c->parse.body_max,
-                     c->route->guard != RW_HTTP_SEARCH ? " (rollway.ingest.request.max.bytes)"
-                                                       : "");
+                     c->route->guard != RW_HTTP_SEARCH && c->route->guard != RW_HTTP_SCHEMAS
+                         ? " (rollway.ingest.request.max.bytes)"
+                         : "");
     else if (status == 429)
         rw_http_fail(&c->call, status, "too many request bodies are in memory; try again");
     else

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
 #include "broker/route/masks.h"
+#include "meta/schemas.h"
 
 enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
@@ -67,6 +68,8 @@ void rw_ingest_write_start(struct rw_ingest_write *w)
     const struct rw_meta_topic *topic = rw_meta_topic(&w->shard->view->meta, w->topic);
     if (problem)
         give_up(w, RW_E_INVAL, problem);
+    else if (rw_topic_is_registrys(topic))
+        give_up(w, RW_E_INVAL, "only the schema registry writes to it");
     else if (rw_partitions_disk_full(w->shard) && !rw_config_broker(w->shard->config)->is_clustered)
         give_up(w, RW_E_AGAIN, "the disk with the data is nearly full");
     else if (topic)

@@ -17,6 +17,7 @@
 #include "broker/route/routes_private.h"
 #include "broker/route/to_leaders.h"
 #include "meta/apache.h"
+#include "meta/schemas.h"
 #include "wire/messages.h"
 #include "wire/produce_error.h"
 
@@ -187,6 +188,10 @@ static void batch_written(struct rw_partition_append *pending)
 static void write_window(struct rw_visit *v, struct rw_partition *p)
 {
     struct rw_route_append *a = RW_CONTAINER(v, struct rw_route_append, visit);
+    if (rw_topic_is_registrys(rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id))) {
+        rw_visit_end(v, RW_KERR_INVALID_TOPIC_EXCEPTION);
+        return;
+    }
     a->unwritten = a->end - a->first;
     a->written_end = 0;
     for (size_t i = a->first; i < a->end; i++) {

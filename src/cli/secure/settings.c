@@ -121,7 +121,7 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
                   "super.users=User:%s;User:CN=" RW_SECURE_NODE_NAME "\n"
                   "\n# Metrics, search, ingestion, gRPC and the console, for the same users\n"
                   "rollway.http.ssl=true\nrollway.http.search=on\nrollway.http.ingest=on\n"
-                  "rollway.http.rpc=on\nrollway.http.listen=",
+                  "rollway.http.schemas=on\nrollway.http.rpc=on\nrollway.http.listen=",
                   p->admin);
     put_bound(p, node, p->http_port, out);
     rw_buf_add_u8(out, '\n');

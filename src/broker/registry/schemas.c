@@ -1,0 +1,187 @@
+/* See schemas.h. */
+#include "base/text.h"
+#include "broker/registry/private.h"
+
+enum { TOPIC_BYTES_MAX = 255 };
+
+static struct rw_subjects *lock_subjects(const struct rw_broker *b)
+{
+    b->env->sync->lock(b->env->sync, b->schemas->mutex);
+    return rw_schemas_subjects(b->schemas);
+}
+
+static void unlock_subjects(const struct rw_broker *b)
+{
+    b->env->sync->unlock(b->env->sync, b->schemas->mutex);
+}
+
+/* ---- schemas ---- */
+
+static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
+                       int (*get)(struct rw_stored_schema *, struct rw_schema **, struct rw_err *),
+                       struct rw_schema **ret_schema, struct rw_err *ret_err)
+{
+    struct rw_subjects *all = lock_subjects(b);
+    const struct rw_schema_id *id = rw_subjects_id(all, key);
+    struct rw_stored_schema *stored = id ? rw_stored_schema_hold(id->schema) : NULL;
+    int rc = stored ? rw_subjects_link(all, stored, ret_err) : RW_E_NOT_FOUND;
+    unlock_subjects(b);
+    struct rw_schema *parsed = NULL;
+    if (!rc && !(rc = get(stored, &parsed, ret_err)))
+        *ret_schema = rw_schema_hold(parsed);
+    rw_stored_schema_release(stored);
+    if (rc == RW_E_NOT_FOUND && rw_uuid_is_zero(key.guid))
+        return rw_err_set(ret_err, rc, "no schema has the id %d", (int)key.id);
+    return rc == RW_E_NOT_FOUND ? rw_err_set(ret_err, rc, "no schema has that GUID") : rc;
+}
+
+int rw_schemas_parse(const struct rw_broker *b, struct rw_schema_key key,
+                     struct rw_schema **ret_schema, struct rw_err *ret_err)
+{
+    return find_parsed(b, key, rw_stored_schema_parse, ret_schema, ret_err);
+}
+
+int rw_schemas_peek(const struct rw_broker *b, struct rw_schema_key key,
+                    struct rw_schema **ret_schema, struct rw_err *ret_err)
+{
+    return find_parsed(b, key, rw_stored_schema_peek, ret_schema, ret_err);
+}
+
+bool rw_schemas_knows(const struct rw_broker *b, struct rw_schema_key key)
+{
+    const bool knows = rw_subjects_id(lock_subjects(b), key);
+    unlock_subjects(b);
+    return knows;
+}
+
+/* ---- subjects ---- */
+
+enum rw_schema_use rw_schemas_use(const struct rw_broker *b, struct rw_str subject,
+                                  struct rw_schema_key key)
+{
+    struct rw_subjects *all = lock_subjects(b);
+    const struct rw_subject_version *v = rw_subjects_use(all, rw_subjects_find(all, subject), key);
+    const enum rw_schema_use use = !v              ? RW_SCHEMA_NOT_IN_SUBJECT
+                                   : v->is_deleted ? RW_SCHEMA_SOFT_DELETED
+                                                   : RW_SCHEMA_IN_SUBJECT;
+    unlock_subjects(b);
+    return use;
+}
+
+struct subject_name {
+    char bytes[TOPIC_BYTES_MAX + sizeof("-value")];
+};
+
+static struct rw_str name_subject(struct subject_name *name, struct rw_str topic,
+                                  enum rw_record_part part)
+{
+    char *at = name->bytes;
+    if (topic.n <= TOPIC_BYTES_MAX)
+        rw_text_move(topic, &at);
+    rw_text_move(part == RW_RECORD_KEY ? RW_STR_LIT("-key") : RW_STR_LIT("-value"), &at);
+    return (struct rw_str){name->bytes, (int32_t)(at - name->bytes)};
+}
+
+enum rw_schema_use rw_schemas_use_in_topic(const struct rw_broker *b, struct rw_str topic,
+                                           enum rw_record_part part, struct rw_schema_key key)
+{
+    struct subject_name name;
+    return rw_schemas_use(b, name_subject(&name, topic, part), key);
+}
+
+bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topic)
+{
+    struct subject_name name;
+    struct rw_subjects *all = lock_subjects(b);
+    const struct rw_subject *value =
+        rw_subjects_find(all, name_subject(&name, topic, RW_RECORD_VALUE));
+    const struct rw_subject *key = rw_subjects_find(all, name_subject(&name, topic, RW_RECORD_KEY));
+    const bool has = (value && value->n_versions > 0) || (key && key->n_versions > 0);
+    unlock_subjects(b);
+    return has;
+}
+
+struct rw_schemas_state rw_schemas_state(const struct rw_broker *b)
+{
+    const struct rw_schemas *r = b->schemas;
+    const size_t n_ids = lock_subjects(b)->by_id.n;
+    const struct rw_schemas_state state = {r->generation, r->topic_id, r->live ? r->live->end : 0,
+                                           n_ids, r->is_loading};
+    unlock_subjects(b);
+    return state;
+}
+
+uint64_t rw_schemas_generation(const struct rw_broker *b)
+{
+    return b->schemas->generation;
+}
+
+/* ---- waiting ---- */
+
+static void wait_returned(struct rw_shard *s, struct rw_msg *m)
+{
+    struct rw_schemas_wait *w = RW_CONTAINER(m, struct rw_schemas_wait, msg);
+    (void)s;
+    w->done(w);
+}
+
+static void send_back(struct rw_schemas_wait *w, int code)
+{
+    w->code = code;
+    w->msg.run = wait_returned;
+    rw_shard_send(w->origin, &w->msg);
+}
+
+static void parse_on_worker(struct rw_job *job)
+{
+    struct rw_schemas_wait *w = RW_CONTAINER(job, struct rw_schemas_wait, job);
+    struct rw_schema *parsed = NULL;
+    w->code = rw_schemas_parse(w->origin->broker, w->key, &parsed, NULL);
+    rw_schema_release(parsed);
+}
+
+static void parsed(struct rw_job *job)
+{
+    struct rw_schemas_wait *w = RW_CONTAINER(job, struct rw_schemas_wait, job);
+    struct rw_shard *front = w->origin->broker->front;
+    send_back(w, w->code == RW_E_NOMEM ? w->code : RW_OK);
+    rw_cells_release(front);
+}
+
+/* False: there is nothing to parse. */
+static bool begin_parsing(struct rw_schemas_wait *w)
+{
+    struct rw_shard *front = w->origin->broker->front;
+    if (!w->parses || !rw_schemas_knows(front->broker, w->key))
+        return false;
+    w->job = (struct rw_job){.work = parse_on_worker, .done = parsed};
+    rw_cells_hold(front);
+    rw_shard_submit(front, RW_JOB_SCHEMA, &w->job);
+    return true;
+}
+
+static void caught_up(struct rw_schemas_catch_up *catch_up)
+{
+    struct rw_schemas_wait *w = RW_CONTAINER(catch_up, struct rw_schemas_wait, catch_up);
+    if (catch_up->code || !begin_parsing(w))
+        send_back(w, catch_up->code);
+}
+
+static void wait_arrived(struct rw_shard *front, struct rw_msg *m)
+{
+    struct rw_schemas_wait *w = RW_CONTAINER(m, struct rw_schemas_wait, msg);
+    struct rw_schemas *r = front->broker->schemas;
+    w->catch_up.done = caught_up;
+    if (!rw_schemas_is_running(r))
+        send_back(w, RW_E_CANCELED);
+    else if (!begin_parsing(w))
+        rw_schemas_catch_up(r, &w->catch_up,
+                            w->patience_us ? w->patience_us : RW_SCHEMAS_PATIENCE_US);
+}
+
+void rw_schemas_wait(struct rw_shard *s, struct rw_schemas_wait *w)
+{
+    w->origin = s;
+    w->msg.run = wait_arrived;
+    rw_shard_send(s->broker->front, &w->msg);
+}

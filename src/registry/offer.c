@@ -1,0 +1,447 @@
+/*
+ * The routes that bring a schema: registering, looking up, and the test of compatibility. The look
+ * collects the subject's versions, and a job parses and compares.
+ */
+#include "registry/call_private.h"
+
+#include <stdlib.h>
+#include "base/text.h"
+#include "registry/records.h"
+
+enum { REASONS_MAX = 100, REASONS_IN_REFUSAL = 10 };
+
+/* In the arena of the look. The schema as it was sent is the change's. */
+struct rw_registry_offer {
+    struct rw_subject_settings settings;
+    enum rw_schema_spelling spelling;
+    int32_t id, version; /* that the caller asks for; 0: none */
+    const struct rw_version_reference *deleted_reference;
+    bool is_guest; /* the caller may read only versions that its own refer to */
+    bool is_full;  /* the registry has all the versions that it may have */
+    size_t n_own;  /* the rows of the subject; behind them may be one with the id */
+    struct rw_schema *parsed;
+};
+
+static enum rw_registry_next refuse_schema(struct rw_registry_call *c, int rc,
+                                           const struct rw_err *err)
+{
+    return rc == RW_E_NOMEM
+               ? rw_call_no_memory(c)
+               : rw_call_refuse(c, RW_REGISTRY_BAD_SCHEMA, "Invalid schema: %s", err->text);
+}
+
+static enum rw_registry_next refuse_size(struct rw_registry_call *c, size_t bytes)
+{
+    return rw_call_refuse(c, RW_REGISTRY_TOO_LARGE, "The schema has %zu bytes, and %d are allowed",
+                          bytes, RW_SCHEMA_TEXT_MAX);
+}
+
+/* ---- the look ---- */
+
+static int compare_names(const void *a, const void *b)
+{
+    return rw_text_compare(((const struct rw_version_reference *)a)->name,
+                           ((const struct rw_version_reference *)b)->name);
+}
+
+/* A reference lets everybody who reads the new version read the other, so it takes that right. */
+static bool resolve_references(struct rw_registry_call *c, struct rw_subjects *s,
+                               struct rw_schema_source *source)
+{
+    if (c->offer->spelling == RW_SCHEMA_NORMALIZED && source->n_references > 1)
+        qsort(source->references, source->n_references, sizeof(*source->references), compare_names);
+    for (size_t i = 0; i < source->n_references; i++) {
+        struct rw_version_reference *r = &source->references[i];
+        (void)rw_subject_leave_context(&r->subject);
+        struct rw_subject_version *v =
+            rw_subject_version(rw_subjects_find(s, r->subject), r->version, r->version > 0);
+        if (!rw_call_may_read(c, s, r->version > 0 ? v : NULL) &&
+            !rw_call_need(c, RW_OP_DESCRIBE, r->subject))
+            return false;
+        r->version = v ? v->number : r->version;
+        if (v && v->is_deleted)
+            c->offer->deleted_reference = r;
+    }
+    return true;
+}
+
+static bool read_numbers(struct rw_registry_call *c, const struct rw_json_value *id,
+                         const struct rw_json_value *version)
+{
+    struct rw_registry_offer *o = c->offer;
+    if ((id->kind != RW_JSON_NULL && !rw_member_int(id->text, &o->id)) ||
+        (version->kind != RW_JSON_NULL && !rw_member_int(version->text, &o->version))) {
+        rw_call_refuse(c, RW_REGISTRY_BAD_SCHEMA, "An id or version is a number up to %d",
+                       INT32_MAX);
+        return false;
+    }
+    o->id = o->id > 0 ? o->id : 0; /* clients say "none" by 0 and by -1 */
+    o->version = o->version > 0 ? o->version : 0;
+    return true;
+}
+
+/* False: the call is refused. */
+static bool read_offer(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    struct rw_source_members m;
+    struct rw_json_value id, version;
+    const struct rw_json_member members[] = {
+        {"id", &id}, {"version", &version}, RW_SOURCE_MEMBERS(m), {0}};
+    struct rw_schema_source source = {0};
+    struct rw_err err;
+    struct rw_registry_offer *o = c->offer = rw_arena_zalloc(&c->of_look, sizeof(*o));
+    c->answer.failed |= !o;
+    if (!o || !rw_call_read_body(c, members) || !read_numbers(c, &id, &version))
+        return false;
+    o->settings = rw_subjects_settings(s, rw_subjects_find(s, c->subject));
+    o->spelling = rw_call_flag(c, "normalize") || o->settings.normalizing == RW_NORMALIZING_ON
+                      ? RW_SCHEMA_NORMALIZED
+                      : RW_SCHEMA_PLAIN;
+    int rc = rw_source_read(&m, &c->of_look, &source, &err);
+    if (!rc && source.extra.n > 0)
+        rc = rw_err_set(&err, RW_E_INVAL, "Rollway takes no metadata and no rule sets");
+    if (!rc && source.text.n > RW_SCHEMA_TEXT_MAX)
+        refuse_size(c, (size_t)source.text.n);
+    if (c->code != RW_REGISTRY_OK || (!rc && !resolve_references(c, s, &source)))
+        return false;
+    if (o->settings.mode != RW_SUBJECT_IMPORT)
+        source.guid = (struct rw_uuid){0};
+    if (!rc)
+        rc = (c->change.as_sent = rw_stored_schema_new(&source))
+                 ? rw_subjects_link(s, c->change.as_sent, &err)
+                 : RW_E_NOMEM;
+    if (rc)
+        refuse_schema(c, rc, &err);
+    return !rc;
+}
+
+static void add_linked_row(struct rw_registry_call *c, struct rw_subjects *s,
+                           const struct rw_subject_version *v)
+{
+    rw_call_try_link(s, v->schema);
+    rw_call_add_row(c, v);
+}
+
+static void add_versions(struct rw_registry_call *c, struct rw_subjects *s, bool or_deleted)
+{
+    const struct rw_subject *subject = rw_subjects_find(s, c->subject);
+    for (size_t i = 0; subject && i < subject->n_versions; i++) {
+        struct rw_subject_version *v = subject->versions[i];
+        if ((or_deleted || !v->is_deleted) && (!c->offer->is_guest || rw_call_may_read(c, s, v)))
+            add_linked_row(c, s, v);
+    }
+    c->offer->n_own = c->n_rows;
+}
+
+/* ---- the work that they share ---- */
+
+/* Makes the change's schema. False: the call is refused. */
+static bool parse_offer(struct rw_registry_call *c)
+{
+    struct rw_schema_source source = c->change.as_sent->source;
+    struct rw_buf text = {0};
+    struct rw_err err;
+    int rc = rw_stored_schema_parse(c->change.as_sent, &c->offer->parsed, &err);
+    if (!rc)
+        rc = rw_schema_print(c->offer->parsed, c->offer->spelling, &text, &err);
+    source.text = (struct rw_str){(const char *)text.p, (int32_t)text.n};
+    if (rw_uuid_eq(source.guid, c->change.as_sent->digest))
+        source.guid = (struct rw_uuid){0};
+    if (rc)
+        refuse_schema(c, rc, &err);
+    else if (text.n > RW_SCHEMA_TEXT_MAX)
+        refuse_size(c, text.n);
+    else if (!(c->change.schema = rw_stored_schema_new(&source)))
+        rw_call_no_memory(c);
+    rw_buf_deinit(&text);
+    return c->change.schema;
+}
+
+static bool is_offered(struct rw_registry_call *c, const struct rw_registry_row *row)
+{
+    const int rc =
+        rw_stored_schema_prints_as(row->schema, c->offer->spelling, &c->change.schema->source);
+    c->answer.failed |= rc < 0;
+    return rc > 0;
+}
+
+/* The latest of the subject's live or deleted versions that has the schema. */
+static const struct rw_registry_row *find_offered(struct rw_registry_call *c, bool is_deleted)
+{
+    for (size_t i = c->offer->n_own; i-- > 0;) /* without parsing, as a rule */
+        if (c->rows[i].is_deleted == is_deleted &&
+            rw_source_is_same(&c->rows[i].schema->source, &c->change.schema->source))
+            return &c->rows[i];
+    for (size_t i = c->offer->n_own; i-- > 0;)
+        if (c->rows[i].is_deleted == is_deleted && is_offered(c, &c->rows[i]))
+            return &c->rows[i];
+    return NULL;
+}
+
+struct reasons {
+    struct rw_buf lines;
+    size_t n;
+};
+
+static void add_reasons(struct reasons *all, const char *direction, int32_t version,
+                        struct rw_str lines)
+{
+    while (lines.n > 0) {
+        const struct rw_str line = rw_text_cut(&lines, '\n');
+        if (all->n++ >= REASONS_MAX)
+            return;
+        rw_buf_printf(&all->lines, "%s version %d: %.*s\n", direction, version, line.n, line.p);
+    }
+}
+
+static int check_reading(const struct rw_schema *reader, const struct rw_schema *writer,
+                         const char *direction, int32_t version, struct reasons *all,
+                         struct rw_err *err)
+{
+    struct rw_buf lines = {0};
+    const int rc = rw_schema_reads(reader, writer, &lines, err);
+    add_reasons(all, direction, version, (struct rw_str){(const char *)lines.p, (int32_t)lines.n});
+    rw_buf_deinit(&lines);
+    return rc;
+}
+
+static int check_version(struct rw_registry_call *c, const struct rw_registry_row *row,
+                         struct reasons *all, struct rw_err *err)
+{
+    const enum rw_compatibility level = c->offer->settings.level;
+    struct rw_schema *old = NULL;
+    int rc = row->schema->depth > 0 ? rw_stored_schema_parse(row->schema, &old, err)
+                                    : rw_err_set(err, RW_E_INVAL, "a reference is missing");
+    if (rc == RW_E_INVAL) {
+        add_reasons(all, "the new schema cannot be compared with", row->version, rw_str(err->text));
+        return RW_OK;
+    }
+    if (!rc && level != RW_COMPATIBILITY_FORWARD && level != RW_COMPATIBILITY_FORWARD_TRANSITIVE)
+        rc = check_reading(c->offer->parsed, old, "the new schema cannot read", row->version, all,
+                           err);
+    if (!rc && level != RW_COMPATIBILITY_BACKWARD && level != RW_COMPATIBILITY_BACKWARD_TRANSITIVE)
+        rc = check_reading(old, c->offer->parsed, "the new schema cannot be read by", row->version,
+                           all, err);
+    return rc;
+}
+
+/* Stops at the latest version that does not fit. False: the call is refused. */
+static bool check_compatibility(struct rw_registry_call *c, struct reasons *all)
+{
+    const enum rw_compatibility level = c->offer->settings.level;
+    struct rw_err err;
+    int rc = RW_OK;
+    for (size_t i = c->offer->n_own; level != RW_COMPATIBILITY_NONE && i-- > 0;) {
+        if (c->rows[i].is_deleted)
+            continue;
+        rc = check_version(c, &c->rows[i], all, &err);
+        if (rc || all->n > 0 || level < RW_COMPATIBILITY_BACKWARD_TRANSITIVE)
+            break;
+    }
+    rc = all->lines.failed ? RW_E_NOMEM : rc;
+    if (rc)
+        refuse_schema(c, rc, &err);
+    return !rc;
+}
+
+/* ---- the test of compatibility ---- */
+
+static enum rw_registry_next compare(struct rw_registry_call *c)
+{
+    struct reasons all = {0};
+    if (parse_offer(c) && check_compatibility(c, &all)) {
+        struct rw_str rest = {(const char *)all.lines.p, (int32_t)all.lines.n};
+        rw_buf_printf(&c->answer, "{\"is_compatible\":%s", all.n ? "false" : "true");
+        if (rw_call_flag(c, "verbose")) {
+            rw_buf_add_str(&c->answer, ",\"messages\":[");
+            while (rest.n > 0) {
+                rw_member_quote(rw_text_cut(&rest, '\n'), &c->answer);
+                rw_buf_add_str(&c->answer, rest.n > 0 ? "," : "");
+            }
+            rw_buf_add_u8(&c->answer, ']');
+        }
+        rw_buf_add_u8(&c->answer, '}');
+    }
+    rw_buf_deinit(&all.lines);
+    return RW_CALL_IS_ANSWERED;
+}
+
+enum rw_registry_next rw_look_to_compare(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    const struct rw_subject_version *v = c->version ? rw_call_find_version(c, s, false) : NULL;
+    if ((c->version && !v) || !read_offer(c, s))
+        return RW_CALL_IS_ANSWERED;
+    if (v)
+        add_linked_row(c, s, v);
+    else
+        add_versions(c, s, false);
+    c->offer->n_own = c->n_rows;
+    c->work = compare;
+    return RW_CALL_WORKS;
+}
+
+/* ---- looking up ---- */
+
+static enum rw_registry_next look_up(struct rw_registry_call *c)
+{
+    if (!parse_offer(c))
+        return RW_CALL_IS_ANSWERED;
+    const struct rw_registry_row *row = find_offered(c, false);
+    row = row ? row : find_offered(c, true);
+    if (!row && c->offer->is_guest)
+        return rw_call_refuse(c, RW_REGISTRY_DENIED,
+                              "That takes the right Describe on the subject's topic");
+    if (!row)
+        return rw_call_refuse(c, RW_REGISTRY_NO_SCHEMA, "Schema not found");
+    rw_call_write_version(c, row);
+    return RW_CALL_IS_ANSWERED;
+}
+
+static bool has_readable_version(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    const struct rw_subject *subject = rw_subjects_find(s, c->subject);
+    for (size_t i = 0; subject && i < subject->n_versions; i++)
+        if (rw_call_may_read(c, s, subject->versions[i]))
+            return true;
+    return false;
+}
+
+/* Serializers look up the references of their schema too. */
+enum rw_registry_next rw_look_up_schema(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    const bool or_deleted = rw_call_flag(c, "deleted");
+    const bool is_guest = !rw_call_may_list(c, c->subject);
+    if ((is_guest && !has_readable_version(c, s) && !rw_call_need(c, RW_OP_DESCRIBE, c->subject)) ||
+        !rw_call_find_subject(c, s, or_deleted) || !read_offer(c, s))
+        return RW_CALL_IS_ANSWERED;
+    c->offer->is_guest = is_guest;
+    add_versions(c, s, or_deleted);
+    c->work = look_up;
+    return RW_CALL_WORKS;
+}
+
+/* ---- registering ---- */
+
+void rw_call_write_registered(struct rw_registry_call *c, int32_t id, struct rw_uuid guid,
+                              int32_t version)
+{
+    rw_buf_printf(&c->answer, "{\"id\":%d,\"version\":%d,\"guid\":", id, version);
+    rw_guid_write(guid, &c->answer);
+    rw_buf_add_u8(&c->answer, '}');
+}
+
+static enum rw_registry_next answer_known(struct rw_registry_call *c,
+                                          const struct rw_registry_row *row)
+{
+    rw_call_write_registered(c, row->id, row->schema->source.guid, row->version);
+    return RW_CALL_IS_ANSWERED;
+}
+
+/* `like` has the schema already, perhaps in another spelling; it may be NULL. */
+static enum rw_registry_next add_version(struct rw_registry_call *c, int64_t version,
+                                         const struct rw_registry_row *like)
+{
+    if (version > INT32_MAX)
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED, "The subject has no further version");
+    if (c->offer->is_full)
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                              "The registry has %d versions, and takes no more: delete some for "
+                              "good, with ?permanent=true",
+                              RW_VERSIONS_MAX);
+    if (like) {
+        rw_stored_schema_release(c->change.schema);
+        c->change.schema = rw_stored_schema_hold(like->schema);
+    }
+    c->change.kind = RW_ADD_VERSION;
+    c->change.version = (int32_t)version;
+    c->change.id = like ? like->id : c->offer->id;
+    return RW_CALL_CHANGES;
+}
+
+static int64_t next_version(const struct rw_registry_call *c)
+{
+    return c->offer->n_own > 0 ? c->rows[c->offer->n_own - 1].version + INT64_C(1) : 1;
+}
+
+/* One schema may come with several ids: the other registry may have told spellings apart. */
+static enum rw_registry_next import_version(struct rw_registry_call *c)
+{
+    const struct rw_registry_offer *o = c->offer;
+    const struct rw_registry_row *of_id = c->n_rows > o->n_own ? &c->rows[o->n_own] : NULL;
+    if (of_id && !is_offered(c, of_id))
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                              "The id %d belongs to another schema, and is not overwritten", o->id);
+    for (const struct rw_registry_row *row = c->rows; row < c->rows + o->n_own; row++) {
+        if (row->id == o->id && !row->is_deleted && (!o->version || row->version == o->version))
+            return answer_known(c, row);
+        if (row->version == o->version && row->id != o->id)
+            return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                                  "Version %d has the id %d, and is not overwritten", row->version,
+                                  row->id);
+    }
+    return add_version(c, o->version ? o->version : next_version(c), of_id);
+}
+
+static bool is_compatible(struct rw_registry_call *c)
+{
+    struct reasons all = {0};
+    if (check_compatibility(c, &all) && all.n > 0) {
+        struct rw_buf words = {0};
+        struct rw_str rest = {(const char *)all.lines.p, (int32_t)all.lines.n};
+        for (int i = 0; i < REASONS_IN_REFUSAL && rest.n > 0; i++) {
+            const struct rw_str line = rw_text_cut(&rest, '\n');
+            rw_buf_printf(&words, "%s%.*s", i ? "; " : "", line.n, line.p);
+        }
+        rw_call_refuse(c, RW_REGISTRY_INCOMPATIBLE,
+                       "Schema being registered is incompatible with an earlier schema for subject "
+                       "\"%s\", whose level is %s: %s%s",
+                       c->subject.p, rw_compatibility_names[c->offer->settings.level],
+                       rw_buf_cstr(&words), rest.n > 0 ? "; and more" : "");
+        rw_buf_deinit(&words);
+    }
+    rw_buf_deinit(&all.lines);
+    return c->code == RW_REGISTRY_OK;
+}
+
+static enum rw_registry_next register_version(struct rw_registry_call *c)
+{
+    const struct rw_registry_offer *o = c->offer;
+    const struct rw_version_reference *gone = o->deleted_reference;
+    if (!parse_offer(c))
+        return RW_CALL_IS_ANSWERED;
+    if (o->settings.mode == RW_SUBJECT_IMPORT && o->id)
+        return import_version(c);
+    const struct rw_registry_row *known = find_offered(c, false);
+    if (known && (!o->id || o->id == known->id) && (!o->version || o->version == known->version))
+        return answer_known(c, known);
+    if (!rw_call_is_writable(c, o->settings))
+        return RW_CALL_IS_ANSWERED;
+    if (o->settings.mode == RW_SUBJECT_IMPORT)
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                              "In the mode IMPORT a schema must come with its id");
+    if (o->id || (o->version && o->version != next_version(c)))
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                              "Only in the mode IMPORT can an id or a version be chosen");
+    if (gone)
+        return rw_call_refuse(c, RW_REGISTRY_BAD_SCHEMA,
+                              "Invalid schema: it refers to version %d of subject '%.*s', which is "
+                              "deleted",
+                              gone->version, gone->subject.n, gone->subject.p);
+    if (!is_compatible(c))
+        return RW_CALL_IS_ANSWERED;
+    return add_version(c, next_version(c), known ? known : find_offered(c, true));
+}
+
+enum rw_registry_next rw_look_to_register(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    if (!read_offer(c, s))
+        return RW_CALL_IS_ANSWERED;
+    const struct rw_schema_id *id =
+        c->offer->id ? rw_subjects_id(s, (struct rw_schema_key){.id = c->offer->id}) : NULL;
+    add_versions(c, s, true);
+    if (id)
+        add_linked_row(c, s, RW_CONTAINER(id->versions.next, struct rw_subject_version, of_id));
+    c->offer->is_full = s->by_use.n >= RW_VERSIONS_MAX;
+    c->work = register_version;
+    return RW_CALL_WORKS;
+}

@@ -1,0 +1,190 @@
+/* See stored.h. */
+#include "registry/stored.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "base/text.h"
+
+static size_t size_of(struct rw_str s)
+{
+    return s.n > 0 ? (size_t)s.n : 0;
+}
+
+static void mix(uint64_t state[2], struct rw_str text, uint32_t number)
+{
+    const uint64_t key[2] = {state[0] ^ number, state[1]};
+    rw_hash_wide(key, text.n > 0 ? text.p : "", size_of(text), state);
+}
+
+/* Records name their schema by this, so it must never change. */
+static struct rw_uuid digest_of(const struct rw_schema_source *source)
+{
+    uint64_t state[2] = {0, 0};
+    uint8_t bytes[16];
+    mix(state, source->text, source->format);
+    for (size_t i = 0; i < source->n_references; i++) {
+        mix(state, source->references[i].name, 0);
+        mix(state, source->references[i].subject, (uint32_t)source->references[i].version);
+    }
+    rw_store_be64(bytes, state[0]);
+    rw_store_be64(bytes + 8, state[1]);
+    return rw_uuid_v4(bytes);
+}
+
+struct rw_stored_schema *rw_stored_schema_new(const struct rw_schema_source *source)
+{
+    const size_t n = source->n_references;
+    size_t bytes = size_of(source->text) + size_of(source->extra);
+    for (size_t i = 0; i < n; i++)
+        bytes += size_of(source->references[i].name) + size_of(source->references[i].subject);
+    struct rw_stored_schema *s =
+        rw_zalloc(sizeof(*s) + n * (sizeof(*s->referenced) + sizeof(*source->references)) + bytes);
+    if (!s)
+        return NULL;
+    s->source = *source;
+    s->referenced = (void *)(s + 1);
+    s->source.references = (void *)((char *)(s + 1) + n * sizeof(*s->referenced));
+    char *at = (char *)(s->source.references + n);
+    s->source.text = rw_text_move(source->text, &at);
+    s->source.extra = rw_text_move(source->extra, &at);
+    for (size_t i = 0; i < n; i++) {
+        s->source.references[i].name = rw_text_move(source->references[i].name, &at);
+        s->source.references[i].subject = rw_text_move(source->references[i].subject, &at);
+        s->source.references[i].version = source->references[i].version;
+    }
+    s->digest = digest_of(source);
+    if (rw_uuid_is_zero(source->guid))
+        s->source.guid = s->digest;
+    atomic_init(&s->holders, 1);
+    atomic_init(&s->depth, n == 0);
+    return s;
+}
+
+struct rw_stored_schema *rw_stored_schema_hold(struct rw_stored_schema *s)
+{
+    atomic_fetch_add_explicit(&s->holders, 1, memory_order_relaxed);
+    return s;
+}
+
+void rw_stored_schema_release(struct rw_stored_schema *s)
+{
+    if (!s || atomic_fetch_sub_explicit(&s->holders, 1, memory_order_acq_rel) > 1)
+        return;
+    for (size_t i = 0; i < s->source.n_references; i++)
+        rw_stored_schema_release(s->referenced[i]);
+    rw_schema_release(s->parsed);
+    rw_free(s->problem);
+    rw_free(s);
+}
+
+/* ---- equality ---- */
+
+static bool is_same_reference(const struct rw_version_reference *a,
+                              const struct rw_version_reference *b)
+{
+    return a->version == b->version && rw_str_eq(a->name, b->name) &&
+           rw_str_eq(a->subject, b->subject);
+}
+
+static bool has_references_of(const struct rw_schema_source *a, const struct rw_schema_source *b)
+{
+    const size_t n = a->n_references;
+    for (size_t i = 0; i < n; i++) {
+        size_t k = 0;
+        while (k < n && !is_same_reference(&a->references[(i + k) % n], &b->references[i]))
+            k++;
+        if (k == n)
+            return false;
+    }
+    return true;
+}
+
+bool rw_source_has_same_references(const struct rw_schema_source *a,
+                                   const struct rw_schema_source *b)
+{
+    return a->n_references == b->n_references && has_references_of(a, b) && has_references_of(b, a);
+}
+
+bool rw_source_is_same(const struct rw_schema_source *a, const struct rw_schema_source *b)
+{
+    return a->format == b->format && rw_str_eq(a->text, b->text) &&
+           rw_source_has_same_references(a, b);
+}
+
+/* ---- parsing ---- */
+
+int rw_stored_schema_peek(struct rw_stored_schema *s, struct rw_schema **ret_schema,
+                          struct rw_err *ret_err)
+{
+    struct rw_schema *parsed = s->parsed;
+    const char *problem = s->problem;
+    if (parsed)
+        *ret_schema = parsed;
+    else if (problem)
+        return rw_err_set(ret_err, RW_E_INVAL, "%s", problem);
+    return parsed ? RW_OK : RW_E_AGAIN;
+}
+
+static int parse_with_references(struct rw_stored_schema *s, struct rw_schema **ret_schema,
+                                 struct rw_err *err)
+{
+    const struct rw_schema_source *source = &s->source;
+    struct rw_schema_reference *all = rw_alloc_array(source->n_references + 1, sizeof(*all));
+    int rc = all ? RW_OK : RW_E_NOMEM;
+    for (size_t i = 0; !rc && i < source->n_references; i++) {
+        all[i].name = source->references[i].name;
+        rc = rw_stored_schema_parse(s->referenced[i], &all[i].schema, err);
+    }
+    if (!rc)
+        rc = rw_schema_parse(source->format, source->text, all, source->n_references, ret_schema,
+                             err);
+    rw_free(all);
+    return rc;
+}
+
+int rw_stored_schema_parse(struct rw_stored_schema *s, struct rw_schema **ret_schema,
+                           struct rw_err *ret_err)
+{
+    struct rw_schema *parsed = NULL, *no_schema = NULL;
+    char *problem = NULL, *no_problem = NULL;
+    struct rw_err own;
+    struct rw_err *err = ret_err ? ret_err : &own;
+    int rc = rw_stored_schema_peek(s, ret_schema, err);
+    if (rc != RW_E_AGAIN)
+        return rc;
+    RW_ASSERT(s->depth > 0);
+    rc = parse_with_references(s, &parsed, err);
+    if (rc == RW_E_NOMEM || (rc && !(problem = rw_strdup(err->text))))
+        return rw_err_set(err, RW_E_NOMEM, "out of memory");
+    if (parsed && !atomic_compare_exchange_strong(&s->parsed, &no_schema, parsed))
+        rw_schema_release(parsed);
+    if (problem && !atomic_compare_exchange_strong(&s->problem, &no_problem, problem))
+        rw_free(problem);
+    return rw_stored_schema_peek(s, ret_schema, err);
+}
+
+int rw_stored_schema_prints_as(struct rw_stored_schema *s, enum rw_schema_spelling spelling,
+                               const struct rw_schema_source *other)
+{
+    if (s->source.format != other->format || !rw_source_has_same_references(&s->source, other))
+        return 0;
+    if (rw_str_eq(s->source.text, other->text))
+        return 1;
+    const uint64_t known = s->printed[spelling];
+    if (s->depth == 0 || (known && known != (rw_hash_str(other->text) | 1)))
+        return 0;
+    struct rw_schema *parsed = NULL;
+    struct rw_buf text = {0};
+    int rc = rw_stored_schema_parse(s, &parsed, NULL);
+    if (!rc)
+        rc = rw_schema_print(parsed, spelling, &text, NULL);
+    const struct rw_str printed = {(const char *)text.p, (int32_t)text.n};
+    if (!rc)
+        s->printed[spelling] = rw_hash_str(printed) | 1;
+    const bool is_same = !rc && rw_str_eq(printed, other->text);
+    rw_buf_deinit(&text);
+    return rc == RW_E_NOMEM ? rc : is_same;
+}

@@ -1,0 +1,60 @@
+/* A schema as the registry stores it. It is counted, and any thread may use one that it holds. */
+#pragma once
+
+#include <stdatomic.h>
+#include "base/uuid.h"
+#include "serde/schema.h"
+
+enum { RW_REFERENCE_DEPTH_MAX = 100 };
+
+struct rw_version_reference {
+    struct rw_str name, subject;
+    int32_t version;
+};
+
+struct rw_schema_source {
+    enum rw_schema_format format;
+    struct rw_str text;
+    struct rw_version_reference *references;
+    size_t n_references;
+    /* Another registry's metadata and rule set, as members of JSON with a comma before each. They
+     * are served as they were found, since serializers encrypt by them. */
+    struct rw_str extra;
+    struct rw_uuid guid; /* zero: the digest */
+};
+
+struct rw_stored_schema {
+    struct rw_schema_source source; /* its guid is never zero */
+    struct rw_uuid digest;          /* of format, text and references */
+    atomic_size_t holders;
+
+    /* Each of these is set once, by whoever needs it first. */
+    _Atomic(struct rw_stored_schema *) *referenced; /* for each reference: rw_subjects_link() */
+    atomic_int depth;                               /* of those, with itself; 0: not linked yet */
+    _Atomic(struct rw_schema *) parsed;
+    _Atomic(char *) problem;     /* why it does not parse */
+    _Atomic uint64_t printed[2]; /* hashes of the plain and the normalized spelling */
+};
+
+/* Copies the source. NULL: no memory. */
+struct rw_stored_schema *rw_stored_schema_new(const struct rw_schema_source *source);
+struct rw_stored_schema *rw_stored_schema_hold(struct rw_stored_schema *s);
+/* Takes NULL too. */
+void rw_stored_schema_release(struct rw_stored_schema *s);
+
+/* In whatever order. */
+bool rw_source_has_same_references(const struct rw_schema_source *a,
+                                   const struct rw_schema_source *b);
+/* Format, text and references are. */
+bool rw_source_is_same(const struct rw_schema_source *a, const struct rw_schema_source *b);
+
+/* For jobs, once it is linked. The result lives as long as `s`. RW_E_INVAL, RW_E_NOMEM. */
+RW_MUST int rw_stored_schema_parse(struct rw_stored_schema *s, struct rw_schema **ret_schema,
+                                   struct rw_err *ret_err);
+/* The same without work: RW_E_AGAIN if nobody has tried to parse it. */
+RW_MUST int rw_stored_schema_peek(struct rw_stored_schema *s, struct rw_schema **ret_schema,
+                                  struct rw_err *ret_err);
+/* For jobs: whether `s` is `other` when it is printed in that spelling, plain or normalized. 1, 0
+ * or RW_E_NOMEM. One that does not parse is only itself. */
+int rw_stored_schema_prints_as(struct rw_stored_schema *s, enum rw_schema_spelling spelling,
+                               const struct rw_schema_source *other);
