@@ -38,7 +38,7 @@ bool rw_proto_write_decimal(struct rw_buf *out, struct rw_slice bytes, int32_t s
     } while (first < bytes.n);
     rw_write(out, "-", is_negative);
     for (int32_t i = scale < n ? n - 1 : scale; i >= 0; i--) {
-        rw_write_char(out, i < n ? digits[i] : '0');
+        rw_write_char(out, (char)(i < n ? digits[i] : '0'));
         rw_write(out, ".", i && i == scale);
     }
     if (scale < 0)

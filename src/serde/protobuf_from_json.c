@@ -51,8 +51,6 @@ static bool read_real(const struct rw_tree *v, bool is_float, uint64_t *ret_bits
         x = rw_number_to_double(v->text);
         if (isinf(x) || (is_float && fabs(x) >= 0x1.ffffffp127)) /* that rounds to infinity */
             return false;
-    } else if (v->kind != RW_JSON_STRING) {
-        return false;
     } else if (rw_str_is(v->text, "Infinity") || rw_str_is(v->text, "-Infinity")) {
         x = v->text.p[0] == '-' ? -INFINITY : INFINITY;
     } else if (!rw_str_is(v->text, "NaN")) {

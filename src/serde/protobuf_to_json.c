@@ -203,6 +203,12 @@ static int note_fields(struct decoder *d, const struct rw_proto_type *type, stru
     return RW_OK;
 }
 
+static inline uint32_t first_run_of(const struct decoder *d, size_t field)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-core.uninitialized.UndefReturn): note_fields() cleared it */
+    return d->notes[field].runs.first;
+}
+
 static inline bool next_occurrence(const struct decoder *d, struct cursor *c,
                                    struct rw_pb_field *ret_value)
 {
@@ -411,7 +417,7 @@ static int write_object(struct decoder *d, const struct rw_proto_type *type, str
     rw_write_char(d->out, '{');
     for (size_t i = 0; i < type->n_fields; i++) {
         const struct rw_proto_field *f = &type->fields[i];
-        const uint32_t first_run = d->notes[notes + i].runs.first;
+        const uint32_t first_run = first_run_of(d, notes + i);
         if (!first_run && f->required)
             return wrong_field(d, f, "is required, but missing");
         if (!first_run && f->has_presence)
@@ -430,8 +436,8 @@ static int write_any_value(struct decoder *d, const struct rw_proto_type *type,
                            struct rw_slice data, uint32_t notes)
 {
     for (size_t i = 0; i < type->n_fields; i++)
-        if (d->notes[notes + i].runs.first)
-            return write_field(d, &type->fields[i], data, d->notes[notes + i].runs.first);
+        if (first_run_of(d, notes + i))
+            return write_field(d, &type->fields[i], data, first_run_of(d, notes + i));
     rw_write(d->out, "null", 4);
     return RW_OK;
 }
@@ -498,7 +504,7 @@ static int write_message(struct decoder *d, const struct rw_proto_type *type, st
         return rc;
     d->depth++;
     if (shape == RW_PROTO_AS_ONLY_FIELD)
-        rc = write_field(d, type->fields, data, d->notes[notes].runs.first);
+        rc = write_field(d, type->fields, data, first_run_of(d, notes));
     else if (shape == RW_PROTO_AS_ANY_VALUE)
         rc = write_any_value(d, type, data, notes);
     else
@@ -524,7 +530,8 @@ static const struct rw_proto_type *take_path(const struct rw_proto_file *file,
             return NULL;
         type = scope.at[index / 2];
     }
-    return type;
+    /* Nobody writes a map's entry as a record: this writer did not count them. */
+    return type->shape == RW_PROTO_AS_MAP_ENTRY ? NULL : type;
 }
 
 int rw_proto_to_json(const void *parsed, struct rw_slice data, struct rw_buf *out,

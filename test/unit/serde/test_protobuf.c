@@ -149,6 +149,7 @@ static void printing_keeps_the_indexes_of_messages(void **state)
     assert_true(rw_slice_eq(rw_slice(bytes.p, bytes.n), from_hex("04 00 04", &out)));
     assert_int_equal(encode(s, ".p.M.A", "{}"), RW_OK);
     assert_int_equal(encode(s, "M.C", "{}"), RW_E_INVAL);
+    says(decode(s, from_hex("04 00 02", &bytes)), "indexes of a message");
     says(decode(s, from_hex("02 02", &bytes)), "indexes of a message");
     rw_schema_release(s);
 }
