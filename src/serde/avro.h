@@ -29,7 +29,7 @@ extern const char *const rw_avro_kind_names[];
 /* Logical types that have a form of their own in JSON. */
 enum rw_avro_meaning { RW_AVRO_PLAIN, RW_AVRO_TIME, RW_AVRO_DECIMAL, RW_AVRO_UUID };
 
-enum { RW_AVRO_DECIMAL_DIGITS_MAX = 1000, RW_AVRO_DECIMAL_BYTES_MAX = 420, RW_AVRO_LABEL_MIN = 32 };
+enum { RW_AVRO_LABEL_MIN = 32 };
 
 struct rw_avro_name {
     struct rw_str space, name; /* the space may be empty */

@@ -2,7 +2,8 @@
 #include "serde/avro.h"
 
 #include "base/varint.h"
-#include "serde/avro_decimal.h"
+#include "serde/avro.h"
+#include "serde/decimal.h"
 #include "serde/comparison.h"
 
 /* Items such as null take no byte, so that a few bytes could stand for millions. */
@@ -147,7 +148,7 @@ static bool decode_bytes(struct decoder *d, const struct rw_avro_type *t, int64_
     if (!take_fixed(d, (uint64_t)n, &bytes))
         return false;
     if (t->meaning == RW_AVRO_DECIMAL)
-        return rw_avro_decimal_write(bytes, t->digits, d->out) ||
+        return rw_decimal_write(bytes, t->digits, d->out) ||
                refuse_data(d, "a decimal has more than 1,000 digits");
     if (t->meaning == RW_AVRO_UUID)
         write_uuid(d->out, bytes.p);

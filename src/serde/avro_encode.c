@@ -9,7 +9,8 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "base/varint.h"
-#include "serde/avro_decimal.h"
+#include "serde/avro.h"
+#include "serde/decimal.h"
 #include "serde/comparison.h"
 #include "serde/number.h"
 
@@ -105,8 +106,9 @@ static int encode_real(struct encoder *e, const struct rw_avro_type *t, const st
 static int encode_decimal(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                           const struct rw_place *place)
 {
-    uint8_t bytes[RW_AVRO_DECIMAL_BYTES_MAX];
-    size_t n = rw_json_is_number(v->text) ? rw_avro_decimal_read(v->text, t, bytes) : 0;
+    uint8_t bytes[RW_DECIMAL_BYTES_MAX];
+    size_t n =
+        rw_json_is_number(v->text) ? rw_decimal_read(v->text, t->digits, t->precision, bytes) : 0;
     if (n == 0 || (t->size && n > t->size))
         return rw_place_wrong(
             place, e->err,

@@ -3,6 +3,7 @@
  * may come before its definition, as in Apache Avro 1.12. Unions and defaults are checked last.
  */
 #include "serde/avro.h"
+#include "serde/decimal.h"
 
 #include <stdlib.h>
 #include "base/assert.h"
@@ -301,7 +302,7 @@ static void find_meaning(struct rw_avro_type *t)
         t->precision = count_in(t->source, "precision");
         t->digits = rw_tree_get(t->source, "scale") ? count_in(t->source, "scale") : 0;
         if (t->precision > 0 && t->digits >= 0 && t->digits <= t->precision &&
-            t->digits <= RW_AVRO_DECIMAL_DIGITS_MAX && t->size <= RW_AVRO_DECIMAL_BYTES_MAX)
+            t->digits <= RW_DECIMAL_DIGITS_MAX && t->size <= RW_DECIMAL_BYTES_MAX)
             t->meaning = RW_AVRO_DECIMAL;
     }
 }

@@ -41,11 +41,6 @@ static inline bool rw_proto_is_numeric(const struct rw_proto_field *f)
     return !rw_proto_is_message(f) && f->kind != RW_PROTO_STRING && f->kind != RW_PROTO_BYTES;
 }
 
-/* A confluent.type.Decimal as a number, and its fields from one. False: it has too many digits, and
- * nothing was added. */
-bool rw_proto_write_decimal(struct rw_buf *out, struct rw_slice bytes, int32_t scale);
-bool rw_proto_put_decimal(struct rw_buf *out, struct rw_str number);
-
 /* Members of rw_protobuf_format. */
 int rw_proto_reads(const void *reader, const void *writer, struct rw_buf *reasons,
                    struct rw_err *ret_err);

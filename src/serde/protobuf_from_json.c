@@ -7,6 +7,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "serde/comparison.h"
+#include "serde/decimal.h"
 #include "serde/number.h"
 #include "serde/protobuf.h"
 #include "serde/tree.h"
@@ -298,12 +299,30 @@ static int put_time(const struct encoder *e, const struct rw_proto_type *type,
     return RW_OK;
 }
 
+/* 1.50 keeps its last digit. */
+static int64_t scale_of(struct rw_str number)
+{
+    const char *point = memchr(number.p, '.', (size_t)number.n);
+    if (!memchr(number.p, 'e', (size_t)number.n) && !memchr(number.p, 'E', (size_t)number.n))
+        return point ? number.p + number.n - point - 1 : 0;
+    const struct rw_number x = rw_number_of(number);
+    return x.n ? -x.exponent : 0;
+}
+
 static int put_decimal(const struct encoder *e, const struct rw_tree *v,
                        const struct rw_place *place)
 {
-    if (is_number(v) && rw_proto_put_decimal(e->out, v->text))
-        return RW_OK;
-    return expected(e, place, "a number of up to 300 digits", v);
+    uint8_t bytes[RW_DECIMAL_BYTES_MAX];
+    const int64_t scale = is_number(v) ? scale_of(v->text) : INT64_MAX;
+    size_t n = 0;
+    if (scale >= -RW_DECIMAL_DIGITS_MAX && scale <= RW_DECIMAL_DIGITS_MAX)
+        n = rw_decimal_read(v->text, (int32_t)scale, RW_DECIMAL_DIGITS_MAX, bytes);
+    if (!n)
+        return expected(e, place, "a number of up to 1000 digits", v);
+    rw_pb_put_bytes(e->out, 1, rw_slice(bytes + sizeof(bytes) - n, n));
+    if (scale)
+        rw_pb_put_int(e->out, 3, scale);
+    return RW_OK;
 }
 
 static int put_message(struct encoder *e, const struct rw_proto_type *type, const struct rw_tree *v,

@@ -302,7 +302,7 @@ struct Linker : io::ErrorCollector, DescriptorPool::ErrorCollector {
             if (!import(meta, 1))
                 return nullptr;
         }
-        /* Only a pool with descriptor.proto knows them, but it prints ten times slower. */
+        /* Only a pool with descriptor.proto knows them, but it is slower. */
         if (may_have_later_options && file.package() != "google.protobuf" &&
             !pool.FindMessageTypeByName("google.protobuf.FieldOptions") &&
             !import(DESCRIPTOR_PROTO, 1))

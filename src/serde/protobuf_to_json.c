@@ -7,6 +7,7 @@
 
 #include "base/little_endian.h"
 #include "base/mem.h"
+#include "serde/decimal.h"
 #include "serde/protobuf.h"
 #include "serde/schema.h"
 #include "serde/write.h"
@@ -474,6 +475,16 @@ static bool write_duration(struct rw_buf *out, int64_t seconds, int32_t nanos)
     return true;
 }
 
+static bool write_decimal(struct rw_buf *out, struct rw_slice bytes, int32_t scale)
+{
+    if (scale < -RW_DECIMAL_DIGITS_MAX || scale > RW_DECIMAL_DIGITS_MAX ||
+        !rw_decimal_write(bytes, scale > 0 ? scale : 0, out))
+        return false;
+    if (scale < 0)
+        rw_buf_printf(out, "e%d", -scale);
+    return true;
+}
+
 /* False: it is out of the range that has such a text, and stays an object. */
 static bool write_as_text(const struct decoder *d, const struct rw_proto_type *type,
                           struct rw_slice data)
@@ -485,7 +496,7 @@ static bool write_as_text(const struct decoder *d, const struct rw_proto_type *t
         return write_time(d->out, (int64_t)parts[0].value, (uint32_t)parts[1].value);
     if (type->shape == RW_PROTO_AS_DURATION)
         return write_duration(d->out, (int64_t)parts[0].value, (int32_t)parts[1].value);
-    return rw_proto_write_decimal(d->out, parts[0].bytes, (int32_t)parts[2].value);
+    return write_decimal(d->out, parts[0].bytes, (int32_t)parts[2].value);
 }
 
 static int write_message(struct decoder *d, const struct rw_proto_type *type, struct rw_slice data)

@@ -290,6 +290,8 @@ static const struct {
     {BOTH_WAYS, "Struct a=1;", "0a11 0a0f 0a016b 120a 3208 0a020800 0a022001",
      "{'a':{'k':[null,true]}}"},
     {BOTH_WAYS, "confluent.type.Decimal a=1;", "0a06 0a02cfc7 1802", "{'a':-123.45}"},
+    {BOTH_WAYS, "repeated confluent.type.Decimal a=1;",
+     "0a030a0100 0a050a01321803 0a0e0a0101 18feffffffffffffffff01", "{'a':[0,0.050,1e2]}"},
     {TO_JSON, "repeated int32 a=1; int32 b=2;", "1001 0801 0a00 1002 4800 4b08014c 0a020203",
      "{'a':[1,2,3],'b':2}"},
     {TO_JSON, "oneof o { M a=1; int32 b=2; } repeated bool c=3;", "0a021801 1005 0a021800 0a021801",

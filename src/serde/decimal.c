@@ -1,9 +1,10 @@
-/* See avro_decimal.h. */
-#include "serde/avro_decimal.h"
+/* See decimal.h. */
+#include "serde/decimal.h"
 
 #include "serde/number.h"
+#include "serde/write.h"
 
-enum { BYTES = RW_AVRO_DECIMAL_BYTES_MAX, DIGITS = BYTES * 5 / 2 };
+enum { BYTES = RW_DECIMAL_BYTES_MAX, DIGITS = BYTES * 5 / 2 };
 
 static void negate(uint8_t *bytes, size_t n)
 {
@@ -39,7 +40,7 @@ static char *put_digits_before(char *at, uint8_t *bytes, size_t n)
     return at;
 }
 
-bool rw_avro_decimal_write(struct rw_slice bytes, int32_t scale, struct rw_buf *out)
+bool rw_decimal_write(struct rw_slice bytes, int32_t scale, struct rw_buf *out)
 {
     uint8_t magnitude[BYTES];
     char digits[DIGITS], *const end = digits + DIGITS;
@@ -61,13 +62,12 @@ bool rw_avro_decimal_write(struct rw_slice bytes, int32_t scale, struct rw_buf *
     return true;
 }
 
-size_t rw_avro_decimal_read(struct rw_str number, const struct rw_avro_type *t,
-                            uint8_t bytes[BYTES])
+size_t rw_decimal_read(struct rw_str number, int32_t scale, int64_t precision, uint8_t bytes[BYTES])
 {
     const struct rw_number x = rw_number_of(number);
-    const int64_t n_digits = x.n ? x.n + x.exponent + t->digits : 0;
+    const int64_t n_digits = x.n ? x.n + x.exponent + scale : 0;
     size_t from = BYTES;
-    if (n_digits < x.n || n_digits > t->precision || n_digits > RW_AVRO_DECIMAL_DIGITS_MAX)
+    if (n_digits < x.n || n_digits > precision || n_digits > RW_DECIMAL_DIGITS_MAX)
         return 0;
     memset(bytes, 0, BYTES);
     for (int64_t d = 0; d < n_digits; d++) {
