@@ -16,6 +16,7 @@ if dep_nats.found()
   executable('bench_nats_load', 'nats_load.c', link_with: bench_frame, dependencies: dep_nats)
 endif
 executable('bench_consume_load', 'consume_load.c', link_with: bench_frame, include_directories: inc, dependencies: [client, os_dial, os_files])
+executable('bench_schema_verdicts', 'schema_verdicts.c', dependencies: serde)
 executable('bench_cold_rows', 'cold_rows.c', dependencies: cold)
 executable('bench_rpc_load', 'rpc_load.c', link_with: bench_frame, include_directories: inc, dependencies: [broker, proto, dependency('libnghttp2')])
 # The C benchmarks: each case next to its limit, in alternating rounds (rounds.h).

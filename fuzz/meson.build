@@ -36,6 +36,8 @@ fuzz_targets = [
   ['jaas', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JAAS']],
   ['jks', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=JKS']],
   ['mapping', 'fuzz_login.c', [broker_runtime], ['-DFUZZ_LOGIN=MAPPING']],
+  ['avro', 'fuzz_schema.c', [serde], ['-DFUZZ_FORMAT=RW_SCHEMA_AVRO']],
+  ['json_schema', 'fuzz_schema.c', [serde], ['-DFUZZ_FORMAT=RW_SCHEMA_JSON']],
   ['protobuf', 'fuzz_protobuf.c', [serde, os_protobuf], []],
   ['s3', 'fuzz_s3.c', [s3], []],
   ['entry', 'fuzz_entry.c', [logger], []],

@@ -248,12 +248,14 @@ static bool takes_kind(const struct encoder *e, const struct rw_avro_type *t,
 
 /* A bare value goes to the first branch of the lowest rank that takes it: the one that loses
  * nothing and says most. */
-enum { RANKS = 3 };
+enum { RANKS = 4 };
 
 static int rank_of(const struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v)
 {
     if (e->form != DATA)
         return 0;
+    if (t->meaning == RW_AVRO_TIME && v->kind == RW_JSON_NUMBER)
+        return 3;
     if (t->meaning == RW_AVRO_DECIMAL || t->kind == RW_AVRO_DOUBLE)
         return v->kind == RW_JSON_NUMBER ? 1 : 2;
     if (t->kind == RW_AVRO_FLOAT ||

@@ -127,12 +127,24 @@ static int check_aliases(struct parser *p, const struct rw_tree *source,
     return is_good ? RW_OK : rw_place_wrong(place, p->err, "\"aliases\" must be an array of names");
 }
 
+/* A type may be defined again in the same way. */
+static bool repeats(const struct rw_tree *source, const struct rw_tree *other)
+{
+    for (const struct rw_tree *m = source->items; m < source->items + source->n; m++) {
+        const struct rw_tree *twin = rw_tree_find(other, m->name);
+        if (!rw_str_is(m->name, "name") && !rw_str_is(m->name, "namespace") &&
+            !rw_str_is(m->name, "doc") && !rw_str_is(m->name, "aliases") &&
+            (!twin || rw_tree_compare(m, twin) != 0))
+            return false;
+    }
+    return true;
+}
+
 static int define_name(struct parser *p, struct rw_avro_type *t, struct rw_str space,
                        const struct rw_place *place)
 {
     const struct rw_str name = rw_tree_string(t->source, "name");
     const struct rw_str own_space = rw_tree_string(t->source, "namespace");
-    struct rw_err flaw;
     if (name.n < 0)
         return rw_place_wrong(place, p->err, "the %s has no \"name\"", rw_avro_kind_names[t->kind]);
     t->name = rw_avro_name_in(own_space.n >= 0 ? own_space : space, name);
@@ -148,12 +160,11 @@ static int define_name(struct parser *p, struct rw_avro_type *t, struct rw_str s
     const struct rw_avro_type *first = type_named(&p->avro->named, t->name);
     if (!first)
         return rw_map_put(&p->avro->named, hash_name(t->name), t);
-    const bool is_repeated = rw_tree_compare(first->source, t->source) == 0;
     t->number = first->number;
-    rc = rw_place_wrong(place, is_repeated ? &flaw : p->err,
-                        "%.*s%s%.*s is defined twice; write only its name the second time",
-                        RW_AVRO_NAME(t->name));
-    return is_repeated ? note_flaw(p, &flaw) : rc;
+    if (repeats(t->source, first->source) && repeats(first->source, t->source))
+        return RW_OK;
+    return rw_place_wrong(place, p->err, "%.*s%s%.*s is defined twice, and differently",
+                          RW_AVRO_NAME(t->name));
 }
 
 /* ---- members ---- */

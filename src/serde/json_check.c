@@ -23,7 +23,7 @@ struct value {
     uint8_t *seen;
 };
 
-static int check_rule(struct checker *c, const struct rw_rule *r, struct value v);
+static int check_rule(struct checker *c, const struct rw_json_rule *r, struct value v);
 
 static enum rw_rule_type type_of(const struct rw_tree *t)
 {
@@ -41,8 +41,8 @@ static int breaks_keyword(const struct checker *c, struct value v, const struct 
                           keyword->name.n, keyword->name.p, keyword->text.n, keyword->text.p);
 }
 
-static int check_count(const struct checker *c, const struct rw_rule *r, enum rw_rule_count what,
-                       uint64_t n, struct value v)
+static int check_count(const struct checker *c, const struct rw_json_rule *r,
+                       enum rw_rule_count what, uint64_t n, struct value v)
 {
     if (r->counts[what][RW_RULE_MIN] && n < rw_rule_count(r, what, RW_RULE_MIN))
         return breaks_keyword(c, v, r->counts[what][RW_RULE_MIN]);
@@ -51,7 +51,7 @@ static int check_count(const struct checker *c, const struct rw_rule *r, enum rw
     return RW_OK;
 }
 
-static int check_number(const struct checker *c, const struct rw_rule *r, struct value v)
+static int check_number(const struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     for (int side = RW_RULE_MIN; side <= RW_RULE_MAX; side++) {
         if (!r->bounds[side].number)
@@ -65,7 +65,7 @@ static int check_number(const struct checker *c, const struct rw_rule *r, struct
     return RW_OK;
 }
 
-static int check_string(const struct checker *c, const struct rw_rule *r, struct value v)
+static int check_string(const struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     const bool is_counted =
         r->counts[RW_RULE_LENGTH][RW_RULE_MIN] || r->counts[RW_RULE_LENGTH][RW_RULE_MAX];
@@ -79,7 +79,7 @@ static int check_string(const struct checker *c, const struct rw_rule *r, struct
 }
 
 /* 1 if it passes, 0 if not, or an error. What a rule that fails has seen does not count. */
-static int try_rule(struct checker *c, const struct rw_rule *r, struct value v)
+static int try_rule(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     struct rw_err *const err = c->err;
     struct value trial = {v.tree, v.place, v.seen ? rw_zalloc(v.tree->n) : NULL};
@@ -94,7 +94,7 @@ static int try_rule(struct checker *c, const struct rw_rule *r, struct value v)
     return rc == RW_E_INVAL ? 0 : rc ? rc : 1;
 }
 
-static int check_item(struct checker *c, const struct rw_rule *r, struct value v, uint32_t i)
+static int check_item(struct checker *c, const struct rw_json_rule *r, struct value v, uint32_t i)
 {
     const struct rw_place place = {v.place, v.tree->items[i].name, i};
     if (!r)
@@ -121,7 +121,7 @@ static int check_unique(const struct checker *c, struct value v)
     return rc;
 }
 
-static int check_contains(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_contains(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     uint64_t n = 0;
     for (uint32_t i = 0; i < v.tree->n; i++) {
@@ -138,7 +138,7 @@ static int check_contains(struct checker *c, const struct rw_rule *r, struct val
     return check_count(c, r, RW_RULE_N_CONTAINED, n, v);
 }
 
-static int check_array(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_array(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     const uint32_t n_first = rw_rule_n(r, RW_RULE_FIRST_ITEMS);
     int rc = check_count(c, r, RW_RULE_N_ITEMS, v.tree->n, v);
@@ -151,10 +151,11 @@ static int check_array(struct checker *c, const struct rw_rule *r, struct value 
     return rc || !r->one[RW_RULE_CONTAINS] ? rc : check_contains(c, r, v);
 }
 
-static int check_property(struct checker *c, const struct rw_rule *r, struct value v, uint32_t i)
+static int check_property(struct checker *c, const struct rw_json_rule *r, struct value v,
+                          uint32_t i)
 {
     const struct rw_str name = v.tree->items[i].name;
-    const struct rw_rule *rule = rw_rule_named(r, RW_RULE_PROPERTIES, name);
+    const struct rw_json_rule *rule = rw_rule_named(r, RW_RULE_PROPERTIES, name);
     bool is_known = rule != NULL;
     int rc = check_item(c, rule, v, i);
     for (uint32_t k = 0; !rc && k < rw_rule_n(r, RW_RULE_PATTERN_PROPERTIES); k++)
@@ -177,7 +178,7 @@ static int check_property(struct checker *c, const struct rw_rule *r, struct val
     return rc < 0 ? rc : RW_OK;
 }
 
-static int check_object(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_object(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     int rc = check_count(c, r, RW_RULE_N_PROPERTIES, v.tree->n, v);
     for (uint32_t i = 0; !rc && r->required && i < r->required->n; i++, c->work->steps_left--)
@@ -189,7 +190,7 @@ static int check_object(struct checker *c, const struct rw_rule *r, struct value
     return rc;
 }
 
-static int check_own_keywords(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_own_keywords(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     const enum rw_rule_type type = type_of(v.tree);
     if (r->refused_types == RW_RULE_ALL_TYPES)
@@ -211,7 +212,7 @@ static int check_own_keywords(struct checker *c, const struct rw_rule *r, struct
 static int check_choice(struct checker *c, const struct rw_rules_of *branches, bool is_one_of,
                         struct value v)
 {
-    const struct rw_rule *likely = NULL;
+    const struct rw_json_rule *likely = NULL;
     unsigned n_passed = 0, n_likely = 0;
     for (uint32_t i = 0; i < branches->n && (is_one_of || v.seen || !n_passed); i++) {
         const int passes = try_rule(c, branches->rules[i], v);
@@ -232,7 +233,7 @@ static int check_choice(struct checker *c, const struct rw_rules_of *branches, b
                           n_passed, is_one_of ? "oneOf" : "anyOf");
 }
 
-static int check_conditions(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_conditions(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     int passes =
         r->one[RW_RULE_NOT] ? try_rule(c, r->one[RW_RULE_NOT], (struct value){.tree = v.tree}) : 0;
@@ -241,11 +242,11 @@ static int check_conditions(struct checker *c, const struct rw_rule *r, struct v
                           : rw_place_wrong(v.place, c->err, "the value fits the schema's \"not\"");
     if (!r->one[RW_RULE_IF] || (passes = try_rule(c, r->one[RW_RULE_IF], v)) < 0)
         return passes;
-    const struct rw_rule *next = r->one[passes ? RW_RULE_THEN : RW_RULE_ELSE];
+    const struct rw_json_rule *next = r->one[passes ? RW_RULE_THEN : RW_RULE_ELSE];
     return next ? check_rule(c, next, v) : RW_OK;
 }
 
-static int check_keywords(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_keywords(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
     int rc = r->has_own_keywords ? check_own_keywords(c, r, v) : RW_OK;
     if (!rc && r->one[RW_RULE_REF])
@@ -258,8 +259,8 @@ static int check_keywords(struct checker *c, const struct rw_rule *r, struct val
     return rc ? rc : check_conditions(c, r, v);
 }
 
-static int check_with_rest(struct checker *c, const struct rw_rule *r, const struct rw_rule *rest,
-                           struct value v)
+static int check_with_rest(struct checker *c, const struct rw_json_rule *r,
+                           const struct rw_json_rule *rest, struct value v)
 {
     const struct value own = {v.tree, v.place, rw_zalloc(v.tree->n)};
     if (!own.seen)
@@ -274,9 +275,9 @@ static int check_with_rest(struct checker *c, const struct rw_rule *r, const str
     return rc;
 }
 
-static int check_rule(struct checker *c, const struct rw_rule *r, struct value v)
+static int check_rule(struct checker *c, const struct rw_json_rule *r, struct value v)
 {
-    const struct rw_rule *rest =
+    const struct rw_json_rule *rest =
         r->one[v.tree->kind == RW_JSON_ARRAY ? RW_RULE_UNEVALUATED_ITEMS
                                              : RW_RULE_UNEVALUATED_PROPERTIES];
     c->work->steps_left -= 1 + (int64_t)v.tree->n / 4 + v.tree->text.n / 16;
@@ -290,8 +291,8 @@ static int check_rule(struct checker *c, const struct rw_rule *r, struct value v
     return rc;
 }
 
-int rw_rule_check(const struct rw_rule *r, const struct rw_tree *value, struct rw_json_work *work,
-                  struct rw_err *ret_err)
+int rw_rule_check(const struct rw_json_rule *r, const struct rw_tree *value,
+                  struct rw_json_work *work, struct rw_err *ret_err)
 {
     struct checker c = {.work = work, .err = ret_err};
     return check_rule(&c, r, (struct value){.tree = value});

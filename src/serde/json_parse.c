@@ -48,9 +48,9 @@ static const struct keyword keywords_of_many[RW_RULE_MANYS] = {
     [RW_RULE_PROPERTIES] = {"properties", 4},
     [RW_RULE_PATTERN_PROPERTIES] = {"patternProperties", 4}};
 
-static const struct rw_rule anything = {0};
-static const struct rw_rule nothing = {.refused_types = RW_RULE_ALL_TYPES,
-                                       .has_own_keywords = true};
+static const struct rw_json_rule anything = {0};
+static const struct rw_json_rule nothing = {.refused_types = RW_RULE_ALL_TYPES,
+                                            .has_own_keywords = true};
 
 /* Where a rule stands: in this schema, or in a reference at a place that no keyword leads to. */
 struct scope {
@@ -61,7 +61,7 @@ struct scope {
 
 struct place {
     const struct rw_tree *tree;
-    const struct rw_rule *rule;
+    const struct rw_json_rule *rule;
     struct scope scope;
 };
 
@@ -73,7 +73,7 @@ struct address {
 struct ref {
     struct rw_str text;
     struct scope scope;
-    const struct rw_rule **target;
+    const struct rw_json_rule **target;
 };
 
 struct parser {
@@ -183,7 +183,7 @@ static int must_be(struct parser *p, const struct rw_tree *member, const struct 
                           what);
 }
 
-static int parse_types(struct parser *p, struct rw_rule *r, const struct rw_place *where)
+static int parse_types(struct parser *p, struct rw_json_rule *r, const struct rw_place *where)
 {
     const struct rw_tree *t = rw_tree_get(r->source, "type");
     if (!t)
@@ -204,7 +204,7 @@ static int parse_types(struct parser *p, struct rw_rule *r, const struct rw_plac
     return RW_OK;
 }
 
-static int parse_values(struct parser *p, struct rw_rule *r, int draft,
+static int parse_values(struct parser *p, struct rw_json_rule *r, int draft,
                         const struct rw_place *where)
 {
     const struct rw_tree *list = rw_tree_get(r->source, "enum");
@@ -232,7 +232,8 @@ bool rw_rule_bound_within(struct rw_rule_bound a, struct rw_rule_bound b, int si
 }
 
 /* In draft 4, exclusiveMinimum is a boolean that changes the meaning of minimum. */
-static int parse_bound(struct parser *p, struct rw_rule *r, int side, const struct rw_place *where)
+static int parse_bound(struct parser *p, struct rw_json_rule *r, int side,
+                       const struct rw_place *where)
 {
     const struct rw_tree *plain =
         rw_tree_get(r->source, side == RW_RULE_MIN ? "minimum" : "maximum");
@@ -250,7 +251,7 @@ static int parse_bound(struct parser *p, struct rw_rule *r, int side, const stru
     return RW_OK;
 }
 
-uint64_t rw_rule_count(const struct rw_rule *r, enum rw_rule_count what, int side)
+uint64_t rw_rule_count(const struct rw_json_rule *r, enum rw_rule_count what, int side)
 {
     uint64_t n = UINT64_MAX;
     if (!r->counts[what][side])
@@ -258,7 +259,7 @@ uint64_t rw_rule_count(const struct rw_rule *r, enum rw_rule_count what, int sid
     return rw_number_to_uint(r->counts[what][side]->text, &n) ? n : UINT64_MAX;
 }
 
-static int parse_numbers(struct parser *p, struct rw_rule *r, int draft,
+static int parse_numbers(struct parser *p, struct rw_json_rule *r, int draft,
                          const struct rw_place *where)
 {
     const struct rw_tree *t = r->multiple_of = rw_tree_get(r->source, "multipleOf");
@@ -277,7 +278,7 @@ static int parse_numbers(struct parser *p, struct rw_rule *r, int draft,
     return rc ? rc : parse_bound(p, r, RW_RULE_MAX, where);
 }
 
-static int parse_required(struct parser *p, struct rw_rule *r, const struct rw_tree *names,
+static int parse_required(struct parser *p, struct rw_json_rule *r, const struct rw_tree *names,
                           const struct rw_place *where)
 {
     bool is_good = !names || names->kind == RW_JSON_ARRAY;
@@ -288,7 +289,7 @@ static int parse_required(struct parser *p, struct rw_rule *r, const struct rw_t
     return is_good ? RW_OK : must_be(p, names, where, "an array of names");
 }
 
-static int parse_assertions(struct parser *p, struct rw_rule *r, int draft,
+static int parse_assertions(struct parser *p, struct rw_json_rule *r, int draft,
                             const struct rw_place *where)
 {
     const struct rw_tree *pattern = rw_tree_get(r->source, "pattern");
@@ -314,7 +315,7 @@ static int parse_assertions(struct parser *p, struct rw_rule *r, int draft,
 /* ---- keywords with rules ---- */
 
 static int parse_rule(struct parser *p, const struct rw_tree *tree, struct scope scope,
-                      const struct rw_place *where, const struct rw_rule **ret_rule);
+                      const struct rw_place *where, const struct rw_json_rule **ret_rule);
 
 static int parse_list(struct parser *p, const struct rw_tree *source, enum rw_rule_many keyword,
                       struct scope scope, const struct rw_place *parent,
@@ -326,8 +327,8 @@ static int parse_list(struct parser *p, const struct rw_tree *source, enum rw_ru
         keyword == RW_RULE_DEPENDENCIES || keyword == RW_RULE_DEPENDENT_REQUIRED;
     if (source->kind != (is_array ? RW_JSON_ARRAY : RW_JSON_OBJECT))
         return must_be(p, source, parent, is_array ? "an array" : "an object");
-    struct rw_rules_of *list =
-        rw_arena_zalloc(&p->schema->arena, sizeof(*list) + source->n * sizeof(struct rw_rule *));
+    struct rw_rules_of *list = rw_arena_zalloc(
+        &p->schema->arena, sizeof(*list) + source->n * sizeof(struct rw_json_rule *));
     if (!list)
         return RW_E_NOMEM;
     list->source = source;
@@ -337,7 +338,7 @@ static int parse_list(struct parser *p, const struct rw_tree *source, enum rw_ru
     for (uint32_t i = 0; !rc && i < source->n; i++) {
         const struct rw_tree *item = &source->items[i];
         if (takes_names && item->kind == RW_JSON_ARRAY) {
-            struct rw_rule *names = rw_arena_zalloc(&p->schema->arena, sizeof(*names));
+            struct rw_json_rule *names = rw_arena_zalloc(&p->schema->arena, sizeof(*names));
             rc = names ? parse_required(p, names, item, &where) : RW_E_NOMEM;
             list->rules[i] = names;
         } else {
@@ -348,7 +349,7 @@ static int parse_list(struct parser *p, const struct rw_tree *source, enum rw_ru
     return rc;
 }
 
-static int parse_property_patterns(struct parser *p, struct rw_rule *r)
+static int parse_property_patterns(struct parser *p, struct rw_json_rule *r)
 {
     const struct rw_rules_of *list = r->many[RW_RULE_PATTERN_PROPERTIES];
     if (!list)
@@ -362,13 +363,14 @@ static int parse_property_patterns(struct parser *p, struct rw_rule *r)
     return rc;
 }
 
-static const struct rw_tree *get_keyword(const struct rw_rule *r, struct keyword keyword, int draft)
+static const struct rw_tree *get_keyword(const struct rw_json_rule *r, struct keyword keyword,
+                                         int draft)
 {
     return keyword.name && keyword.since <= draft ? rw_tree_get(r->source, keyword.name) : NULL;
 }
 
 /* Before 2020-12, the first items are an array under "items", and the rest "additionalItems". */
-static int parse_applicators(struct parser *p, struct rw_rule *r, struct scope scope,
+static int parse_applicators(struct parser *p, struct rw_json_rule *r, struct scope scope,
                              const struct rw_place *where)
 {
     const struct rw_tree *items = rw_tree_get(r->source, "items");
@@ -393,7 +395,7 @@ static int parse_applicators(struct parser *p, struct rw_rule *r, struct scope s
     return rc ? rc : parse_property_patterns(p, r);
 }
 
-static int parse_refs_and_definitions(struct parser *p, struct rw_rule *r, struct scope scope,
+static int parse_refs_and_definitions(struct parser *p, struct rw_json_rule *r, struct scope scope,
                                       const struct rw_place *where)
 {
     static const struct keyword refs[] = {
@@ -420,7 +422,7 @@ static int parse_refs_and_definitions(struct parser *p, struct rw_rule *r, struc
 }
 
 static int parse_rule(struct parser *p, const struct rw_tree *tree, struct scope scope,
-                      const struct rw_place *where, const struct rw_rule **ret_rule)
+                      const struct rw_place *where, const struct rw_json_rule **ret_rule)
 {
     if (tree->kind != RW_JSON_OBJECT && tree->kind != RW_JSON_BOOL)
         return rw_place_wrong(where, p->err, "a schema is an object, true or false, and not %s",
@@ -432,7 +434,7 @@ static int parse_rule(struct parser *p, const struct rw_tree *tree, struct scope
                                                                            : &anything;
         return RW_OK;
     }
-    struct rw_rule *r = rw_arena_zalloc(&p->schema->arena, sizeof(*r));
+    struct rw_json_rule *r = rw_arena_zalloc(&p->schema->arena, sizeof(*r));
     struct place *place = rw_arena_alloc(&p->schema->arena, sizeof(*place));
     if (!r || !place)
         return RW_E_NOMEM;

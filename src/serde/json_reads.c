@@ -1,7 +1,8 @@
 /*
  * Whether the reader's JSON Schema accepts all that the writer's does. Where that cannot be shown,
  * as with two different patterns, it does not. Two rules are Confluent's, and more lenient: a
- * reader's oneOf counts as anyOf, and a property with a default may become required.
+ * reader's oneOf counts as anyOf, and a property with a default may become required. And what a
+ * reader's branch or condition names counts as evaluated, whether or not that applies.
  */
 #include "serde/json_writer.h"
 
@@ -12,7 +13,7 @@ enum { CHECK_STEPS_MAX = 50000000 };
 /* A rule of the reader, and what is written at its place. */
 struct meeting {
     struct rw_json_comparison *j;
-    const struct rw_rule *r;
+    const struct rw_json_rule *r;
     const struct rw_json_writer *w;
     const struct rw_place *place;
 };
@@ -20,13 +21,13 @@ struct meeting {
 static bool compare_rule(struct rw_comparison *c, const void *reader, const void *writer,
                          const struct rw_place *place);
 
-static bool rule_reads(const struct meeting *m, const struct rw_rule *r,
+static bool rule_reads(const struct meeting *m, const struct rw_json_rule *r,
                        const struct rw_json_writer *w, const struct rw_place *place)
 {
     return !r || w->types == 0 || rw_comparison_pair(&m->j->c, compare_rule, r, w, place);
 }
 
-static bool rule_would_read(const struct meeting *m, const struct rw_rule *r,
+static bool rule_would_read(const struct meeting *m, const struct rw_json_rule *r,
                             const struct rw_json_writer *w)
 {
     m->j->c.trying++;
@@ -35,7 +36,8 @@ static bool rule_would_read(const struct meeting *m, const struct rw_rule *r,
     return reads;
 }
 
-static const struct rw_json_writer *writer_alone(const struct meeting *m, const struct rw_rule *r)
+static const struct rw_json_writer *writer_alone(const struct meeting *m,
+                                                 const struct rw_json_rule *r)
 {
     return rw_json_writer_and(m->j, &rw_json_any_writer, r);
 }
@@ -48,7 +50,7 @@ static bool is_stricter(const struct meeting *m, const char *keyword)
 
 /* ---- numbers, strings and counts ---- */
 
-static bool count_is_within(const struct rw_rule *part, const struct rw_rule *r,
+static bool count_is_within(const struct rw_json_rule *part, const struct rw_json_rule *r,
                             enum rw_rule_count what, int side)
 {
     const uint64_t written = rw_rule_count(part, what, side), read = rw_rule_count(r, what, side);
@@ -59,7 +61,7 @@ static bool counts_read(const struct meeting *m, enum rw_rule_count what)
 {
     bool reads = true;
     for (int side = RW_RULE_MIN; side <= RW_RULE_MAX; side++) {
-        bool holds = count_is_within(&(struct rw_rule){0}, m->r, what, side);
+        bool holds = count_is_within(&(struct rw_json_rule){0}, m->r, what, side);
         for (uint32_t i = 0; i < m->w->n; i++)
             holds |= count_is_within(m->w->parts[i], m->r, what, side);
         reads &= holds || is_stricter(m, rw_rule_count_names[what][side]);
@@ -100,27 +102,7 @@ static bool strings_read(const struct meeting *m)
 
 /* ---- items and properties ---- */
 
-/* Whether `r`, or a rule that may apply in its place, has a rule for the slot. */
-static bool may_evaluate(struct rw_json_comparison *j, const struct rw_rule *r,
-                         struct rw_json_slot slot, bool is_top)
-{
-    uint32_t at = 0;
-    if (!r || !rw_comparison_spend(&j->c, 1))
-        return false;
-    bool may = rw_json_slot_next(j, r, slot, &at) ||
-               (!is_top &&
-                r->one[slot.is_item ? RW_RULE_UNEVALUATED_ITEMS : RW_RULE_UNEVALUATED_PROPERTIES]);
-    j->c.depth++;
-    for (int k = RW_RULE_REF; !may && k <= RW_RULE_ELSE; k++)
-        may = k != RW_RULE_NOT && may_evaluate(j, r->one[k], slot, false);
-    for (int k = RW_RULE_ALL_OF; k <= RW_RULE_DEPENDENT_SCHEMAS; k++)
-        for (uint32_t i = 0; !may && i < rw_rule_n(r, (enum rw_rule_many)k); i++)
-            may = may_evaluate(j, r->many[k]->rules[i], slot, false);
-    j->c.depth--;
-    return may;
-}
-
-static bool slot_rule_reads(const struct meeting *m, const struct rw_rule *r,
+static bool slot_rule_reads(const struct meeting *m, const struct rw_json_rule *r,
                             const struct rw_json_writer *w, struct rw_json_slot slot)
 {
     const struct rw_place place = {m->place,
@@ -144,20 +126,19 @@ static bool slot_rule_reads(const struct meeting *m, const struct rw_rule *r,
 static bool slot_reads(const struct meeting *m, struct rw_json_slot slot)
 {
     const struct rw_json_writer *w = rw_json_writer_in(m->j, m->w, slot);
-    const struct rw_rule *r;
+    const struct rw_json_rule *r;
     bool reads = true;
     for (uint32_t at = 0; (r = rw_json_slot_next(m->j, m->r, slot, &at));)
         reads &= slot_rule_reads(m, r, w, slot);
-    r = m->r->one[slot.is_item ? RW_RULE_UNEVALUATED_ITEMS : RW_RULE_UNEVALUATED_PROPERTIES];
-    if (r && !may_evaluate(m->j, m->r, slot, true))
+    if ((r = rw_json_slot_unevaluated(m->j, m->r, slot)))
         reads &= slot_rule_reads(m, r, w, slot);
     return reads;
 }
 
-static bool contains_reads(const struct meeting *m, const struct rw_rule *part)
+static bool contains_reads(const struct meeting *m, const struct rw_json_rule *part)
 {
-    const struct rw_rule *read = m->r->one[RW_RULE_CONTAINS],
-                         *written = part->one[RW_RULE_CONTAINS];
+    const struct rw_json_rule *read = m->r->one[RW_RULE_CONTAINS],
+                              *written = part->one[RW_RULE_CONTAINS];
     return written && count_is_within(part, m->r, RW_RULE_N_CONTAINED, RW_RULE_MIN) &&
            count_is_within(part, m->r, RW_RULE_N_CONTAINED, RW_RULE_MAX) &&
            rule_would_read(m, read, writer_alone(m, written)) &&
@@ -165,17 +146,28 @@ static bool contains_reads(const struct meeting *m, const struct rw_rule *part)
             rule_would_read(m, written, writer_alone(m, read)));
 }
 
+/* How many items have rules of their own, or n if that is more. */
+static uint32_t count_first_items(struct rw_comparison *c, const struct rw_json_rule *r,
+                                  bool also_beside, uint32_t n)
+{
+    also_beside |= r->one[RW_RULE_UNEVALUATED_ITEMS] != NULL;
+    c->depth++;
+    for (uint32_t i = 0; also_beside && rw_json_rule_beside(r, i) && rw_comparison_spend(c, 1); i++)
+        n = count_first_items(c, rw_json_rule_beside(r, i), true, n);
+    c->depth--;
+    return n > rw_rule_n(r, RW_RULE_FIRST_ITEMS) ? n : rw_rule_n(r, RW_RULE_FIRST_ITEMS);
+}
+
 static bool arrays_read(const struct meeting *m)
 {
     bool is_unique = !m->r->is_unique, contains = !m->r->one[RW_RULE_CONTAINS];
-    uint32_t n_first = rw_rule_n(m->r, RW_RULE_FIRST_ITEMS);
+    uint32_t n_first = count_first_items(&m->j->c, m->r, false, 0);
     uint64_t most = UINT64_MAX;
     for (uint32_t i = 0; i < m->w->n; i++) {
-        const struct rw_rule *part = m->w->parts[i];
+        const struct rw_json_rule *part = m->w->parts[i];
         is_unique |= part->is_unique;
         contains = contains || contains_reads(m, part);
-        if (rw_rule_n(part, RW_RULE_FIRST_ITEMS) > n_first)
-            n_first = rw_rule_n(part, RW_RULE_FIRST_ITEMS);
+        n_first = count_first_items(&m->j->c, part, false, n_first);
         if (rw_rule_count(part, RW_RULE_N_ITEMS, RW_RULE_MAX) < most)
             most = rw_rule_count(part, RW_RULE_N_ITEMS, RW_RULE_MAX);
     }
@@ -217,7 +209,7 @@ static bool required_reads(const struct meeting *m)
 
 /* A pattern that only one side has is taken to stand for names of the other's additionalProperties.
  */
-static bool patterns_read(const struct meeting *m, const struct rw_rule *side)
+static bool patterns_read(const struct meeting *m, const struct rw_json_rule *side)
 {
     const struct rw_rules_of *patterns = side->many[RW_RULE_PATTERN_PROPERTIES];
     const struct rw_json_slot other = {.name = RW_STR_NULL};
@@ -225,19 +217,21 @@ static bool patterns_read(const struct meeting *m, const struct rw_rule *side)
     for (uint32_t k = 0; patterns && k < patterns->n && rw_comparison_spend(&m->j->c, m->w->n);
          k++) {
         const struct rw_str pattern = patterns->source->items[k].name;
-        const struct rw_rule *r = rw_rule_named(m->r, RW_RULE_PATTERN_PROPERTIES, pattern);
+        const struct rw_json_rule *r = rw_rule_named(m->r, RW_RULE_PATTERN_PROPERTIES, pattern);
         const struct rw_json_writer *w = &rw_json_any_writer;
         for (uint32_t i = 0; i < m->w->n; i++)
             w = rw_json_writer_and(
                 m->j, w, rw_rule_named(m->w->parts[i], RW_RULE_PATTERN_PROPERTIES, pattern));
         r = r ? r : m->r->one[RW_RULE_OTHER_PROPERTIES];
+        if (!r && !m->r->one[RW_RULE_REF] && !m->r->many[RW_RULE_ALL_OF])
+            r = rw_json_slot_unevaluated(m->j, m->r, other);
         reads &= rule_reads(m, r, w->n ? w : rw_json_writer_in(m->j, m->w, other),
                             &(struct rw_place){m->place, pattern, 0});
     }
     return reads;
 }
 
-static bool properties_read(const struct meeting *m, const struct rw_rule *side)
+static bool properties_read(const struct meeting *m, const struct rw_json_rule *side)
 {
     const struct rw_rules_of *properties = side->many[RW_RULE_PROPERTIES];
     bool reads = patterns_read(m, side);
@@ -249,7 +243,21 @@ static bool properties_read(const struct meeting *m, const struct rw_rule *side)
     return reads;
 }
 
-static bool dependency_reads(const struct meeting *m, const struct rw_rule *r, struct rw_str name)
+/* Beside unevaluatedProperties, the writer also has the properties of rules that only may apply. */
+static bool possible_properties_read(const struct meeting *m, const struct rw_json_rule *side)
+{
+    if (!rw_comparison_spend(&m->j->c, 1))
+        return false;
+    bool reads = properties_read(m, side);
+    m->j->c.depth++;
+    for (uint32_t i = 0; rw_json_rule_beside(side, i); i++)
+        reads &= possible_properties_read(m, rw_json_rule_beside(side, i));
+    m->j->c.depth--;
+    return reads;
+}
+
+static bool dependency_reads(const struct meeting *m, const struct rw_json_rule *r,
+                             struct rw_str name)
 {
     const struct rw_json_writer *w = rw_json_writer_of_type(m->j, m->w, RW_RULE_OBJECT);
     for (uint32_t i = 0; i < m->w->n; i++)
@@ -270,7 +278,9 @@ static bool objects_read(const struct meeting *m)
     reads &= required_reads(m);
     reads &= properties_read(m, m->r);
     for (uint32_t i = 0; i < m->w->n; i++) {
-        reads &= properties_read(m, m->w->parts[i]);
+        reads &= m->w->parts[i]->one[RW_RULE_UNEVALUATED_PROPERTIES]
+                     ? possible_properties_read(m, m->w->parts[i])
+                     : properties_read(m, m->w->parts[i]);
         if (m->w->parts[i]->one[RW_RULE_PROPERTY_NAMES])
             names = rw_json_writer_and(m->j, names, m->w->parts[i]->one[RW_RULE_PROPERTY_NAMES]);
     }
@@ -286,7 +296,7 @@ static bool objects_read(const struct meeting *m)
 
 /* ---- not, if ---- */
 
-static bool negation_reads(const struct meeting *m, const struct rw_rule *refused)
+static bool negation_reads(const struct meeting *m, const struct rw_json_rule *refused)
 {
     const struct rw_json_writer *w = writer_alone(m, refused);
     bool holds = !(w->types & m->w->types);
@@ -299,10 +309,10 @@ static bool negation_reads(const struct meeting *m, const struct rw_rule *refuse
 /* Each outcome must read the writer, or the writer's outcome of the same condition. */
 static bool outcome_reads(const struct meeting *m, enum rw_rule_one outcome)
 {
-    const struct rw_rule *condition = m->r->one[RW_RULE_IF];
+    const struct rw_json_rule *condition = m->r->one[RW_RULE_IF];
     const struct rw_json_writer *w = m->w;
     for (uint32_t i = 0; m->r->one[outcome] && i < m->w->n; i++) {
-        const struct rw_rule *theirs = m->w->parts[i]->one[RW_RULE_IF];
+        const struct rw_json_rule *theirs = m->w->parts[i]->one[RW_RULE_IF];
         if (theirs && rule_would_read(m, theirs, writer_alone(m, condition)) &&
             rule_would_read(m, condition, writer_alone(m, theirs)))
             w = rw_json_writer_and(m->j, w, m->w->parts[i]->one[outcome]);
@@ -340,7 +350,7 @@ static bool own_keywords_read(const struct meeting *m)
 
 static bool a_branch_reads(const struct meeting *m, const struct rw_rules_of *branches)
 {
-    const struct rw_rule *likely = NULL;
+    const struct rw_json_rule *likely = NULL;
     unsigned n_likely = 0;
     /* Mostly, the branch in the same position as the writer's is the one. */
     uint32_t first = 0;
@@ -351,7 +361,7 @@ static bool a_branch_reads(const struct meeting *m, const struct rw_rules_of *br
                      later < m->w->n && rw_comparison_spend(&m->j->c, b % 8 == 0); later++)
                     first = m->w->parts[i]->many[k]->rules[b] == m->w->parts[later] ? b : first;
     for (uint32_t i = 0; i < branches->n; i++) {
-        const struct rw_rule *branch = branches->rules[(first + i) % branches->n];
+        const struct rw_json_rule *branch = branches->rules[(first + i) % branches->n];
         if (rule_would_read(m, branch, m->w))
             return true;
         if (!m->j->c.trying && writer_alone(m, branch)->types & m->w->types) {
@@ -401,7 +411,7 @@ static bool compare_values(const struct meeting *m, bool *ret_reads)
     static const struct rw_tree words[] = {{.kind = RW_JSON_NULL, .text = {"null", 4}},
                                            {.kind = RW_JSON_BOOL, .text = {"true", 4}},
                                            {.kind = RW_JSON_BOOL, .text = {"false", 5}}};
-    const struct rw_rule *lister = NULL;
+    const struct rw_json_rule *lister = NULL;
     for (uint32_t i = 0; i < m->w->n; i++)
         lister = m->w->parts[i]->values ? m->w->parts[i] : lister;
     if (!lister && m->w->types >> RW_RULE_INTEGER)

@@ -71,7 +71,7 @@ extern const char *const rw_rule_type_names[], *const rw_rule_count_names[][2];
 struct rw_rules_of {
     const struct rw_tree *source;
     uint32_t n;
-    const struct rw_rule *rules[]; /* one for each of its items */
+    const struct rw_json_rule *rules[]; /* one for each of its items */
 };
 
 struct rw_rule_bound {
@@ -80,7 +80,7 @@ struct rw_rule_bound {
 };
 
 /* All zero takes everything. */
-struct rw_rule {
+struct rw_json_rule {
     const struct rw_tree *source;
     unsigned refused_types; /* bits */
     bool is_unique;
@@ -92,14 +92,14 @@ struct rw_rule {
     struct rw_rule_bound bounds[2];
     const struct rw_json_pattern *pattern;
     const struct rw_json_pattern **property_patterns;
-    const struct rw_rule *one[RW_RULE_ONES];
+    const struct rw_json_rule *one[RW_RULE_ONES];
     const struct rw_rules_of *many[RW_RULE_MANYS];
 };
 
 struct rw_json_schema {
     struct rw_arena arena;
     const struct rw_tree *tree;
-    const struct rw_rule *top;
+    const struct rw_json_rule *top;
     struct rw_map places; /* what a $ref can name: its rules by their tree, and by address */
     struct rw_map addresses;
     struct rw_json_patterns patterns;
@@ -109,14 +109,15 @@ struct rw_json_schema {
     bool has_dynamic_refs;
 };
 
-static inline uint32_t rw_rule_n(const struct rw_rule *r, enum rw_rule_many keyword)
+static inline uint32_t rw_rule_n(const struct rw_json_rule *r, enum rw_rule_many keyword)
 {
     return r->many[keyword] ? r->many[keyword]->n : 0;
 }
 
 /* The rule under that name; NULL. */
-static inline const struct rw_rule *rw_rule_named(const struct rw_rule *r,
-                                                  enum rw_rule_many keyword, struct rw_str name)
+static inline const struct rw_json_rule *rw_rule_named(const struct rw_json_rule *r,
+                                                       enum rw_rule_many keyword,
+                                                       struct rw_str name)
 {
     const struct rw_rules_of *list = r->many[keyword];
     const struct rw_tree *found = list ? rw_tree_find(list->source, name) : NULL;
@@ -124,12 +125,12 @@ static inline const struct rw_rule *rw_rule_named(const struct rw_rule *r,
 }
 
 /* The limit that holds, also where the keyword is missing. */
-uint64_t rw_rule_count(const struct rw_rule *r, enum rw_rule_count what, int side);
+uint64_t rw_rule_count(const struct rw_json_rule *r, enum rw_rule_count what, int side);
 /* Whether the bound `a` leaves out all that `b` does, on that side. */
 bool rw_rule_bound_within(struct rw_rule_bound a, struct rw_rule_bound b, int side);
 
 /* RW_E_INVAL: the value breaks the rule. RW_E_TOO_BIG: the work is used up. RW_E_NOMEM. */
-RW_MUST int rw_rule_check(const struct rw_rule *r, const struct rw_tree *value,
+RW_MUST int rw_rule_check(const struct rw_json_rule *r, const struct rw_tree *value,
                           struct rw_json_work *work, struct rw_err *ret_err);
 
 int rw_json_schema_reads(const void *reader, const void *writer, struct rw_buf *reasons,

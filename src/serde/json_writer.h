@@ -19,7 +19,7 @@ struct rw_json_writer {
     unsigned types; /* bits */
     uint32_t n;
     const struct rw_rules_of *open; /* the first; NULL */
-    const struct rw_rule *parts[];
+    const struct rw_json_rule *parts[];
 };
 
 extern const struct rw_json_writer rw_json_any_writer;
@@ -27,10 +27,13 @@ extern const struct rw_json_writer rw_json_any_writer;
 /* One more rule holds, unless it is NULL. */
 const struct rw_json_writer *rw_json_writer_and(struct rw_json_comparison *j,
                                                 const struct rw_json_writer *w,
-                                                const struct rw_rule *r);
+                                                const struct rw_json_rule *r);
 const struct rw_json_writer *rw_json_writer_of_type(struct rw_json_comparison *j,
                                                     const struct rw_json_writer *w,
                                                     enum rw_rule_type type);
+
+/* The rules that may apply to the same value as `r`, by number; NULL ends. */
+const struct rw_json_rule *rw_json_rule_beside(const struct rw_json_rule *r, uint32_t i);
 
 /* An item of an array or a property; with a null name, one that no rule names or matches. */
 struct rw_json_slot {
@@ -40,8 +43,13 @@ struct rw_json_slot {
 };
 
 /* The rules that `r` itself has for the slot, one by one: begin with *at = 0; NULL ends. */
-const struct rw_rule *rw_json_slot_next(struct rw_json_comparison *j, const struct rw_rule *r,
-                                        struct rw_json_slot slot, uint32_t *at);
+const struct rw_json_rule *rw_json_slot_next(struct rw_json_comparison *j,
+                                             const struct rw_json_rule *r, struct rw_json_slot slot,
+                                             uint32_t *at);
+/* Its rule "unevaluated...", unless another may apply to the slot; NULL. */
+const struct rw_json_rule *rw_json_slot_unevaluated(struct rw_json_comparison *j,
+                                                    const struct rw_json_rule *r,
+                                                    struct rw_json_slot slot);
 /* What is written into that slot. */
 const struct rw_json_writer *rw_json_writer_in(struct rw_json_comparison *j,
                                                const struct rw_json_writer *w,
