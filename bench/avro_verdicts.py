@@ -12,11 +12,13 @@ from typing import Any, Iterator
 
 from common import begin, keep, new_parser, tool
 
-DEFAULTS = {"null": None, "boolean": False, "int": 7, "long": 2**40, "float": 0.5, "double": 1e30,
-            "bytes": "\u00ff", "string": "", "array": [], "map": {}, "enum": "A", "fixed": "ab"}
+DEFAULTS: dict[str, Any] = {
+    "null": None, "boolean": False, "int": 7, "long": 2**40, "float": 0.5, "double": 1e30,
+    "bytes": "\u00ff", "string": "", "array": [], "map": {}, "enum": "A", "fixed": "ab"}
 PRIMITIVES = list(DEFAULTS)[:8]
-LOGICAL = [{"type": "int", "logicalType": "date"}, {"type": "long", "logicalType": "time-micros"},
-           {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}]
+LOGICAL: list[dict[str, Any]] = [
+    {"type": "int", "logicalType": "date"}, {"type": "long", "logicalType": "time-micros"},
+    {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}]
 NAMES = [f"T{i}" for i in range(30)]
 
 
@@ -44,7 +46,7 @@ def new_type(r: random.Random, depth: int) -> Any:
     if way < 3:
         return r.choice(PRIMITIVES)
     if way == 3:
-        return r.choice([*map(dict, LOGICAL), "top.Top"])
+        return r.choice([*(one.copy() for one in LOGICAL), "top.Top"])
     if way == 4:
         return {"type": "enum", "name": name, "symbols": ["A", *r.sample("BCD", 2)]}
     if way == 5:
