@@ -27,6 +27,7 @@ fuzz_targets = [
   ['collect', 'fuzz_collect.c', [collect], []],
   ['logql', 'fuzz_logql.c', [logql], []],
   ['rules', 'fuzz_rules.c', [alert], []],
+  ['registry', 'fuzz_registry.c', [registry], []],
   ['share', 'fuzz_share.c', [share], []],
   ['format', 'fuzz_format.c', [cli], []],
   ['offsets', 'fuzz_offsets.c', [cli], []],

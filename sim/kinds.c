@@ -35,6 +35,7 @@ static const struct {
     [RW_SIM_ALL_DISKS] = {"all-disks", 12},
     [RW_SIM_LONE_DISK] = {"lone-disk", 5},
     [RW_SIM_FAR] = {"far", 15},
+    [RW_SIM_REGISTRY] = {"schemas", 0}, /* plan.c chooses it */
 };
 
 const char *rw_sim_kind_name(enum rw_sim_kind kind)
@@ -71,7 +72,7 @@ enum rw_sim_kind rw_sim_kinds_any(unsigned kinds)
 {
     enum rw_sim_kind kind;
     do
-        kind = (enum rw_sim_kind)rw_sim_below(RW_SIM_KINDS);
+        kind = (enum rw_sim_kind)rw_sim_below(RW_SIM_REGISTRY);
     while (!(kinds >> kind & 1));
     return kind;
 }

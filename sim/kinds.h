@@ -37,6 +37,8 @@ enum rw_sim_kind {
     RW_SIM_LONE_DISK,
     /* Slow links, slow syncs and a slow resolver. (cluster/faults.c) */
     RW_SIM_FAR,
+    /* Clients of the schema registry. (clients/schemas.c) */
+    RW_SIM_REGISTRY,
     RW_SIM_KINDS
 };
 
@@ -51,5 +53,5 @@ const char *rw_sim_kind_name(enum rw_sim_kind kind);
 bool rw_sim_kinds_parse(const char *text, unsigned *ret_kinds);
 /* Those of a seed for which nobody has wished any. */
 unsigned rw_sim_kinds_choose(void);
-/* Of a set that is not empty. */
+/* Of a set of faults that is not empty. */
 enum rw_sim_kind rw_sim_kinds_any(unsigned kinds);

@@ -11,6 +11,7 @@ const struct rw_sim_topic_kind rw_sim_topics[RW_SIM_TOPICS] = {
     [RW_SIM_OFFSETS] = {"__consumer_offsets", 2, true},
     [RW_SIM_TXN_STATE] = {"__transaction_state", 2, true},
     [RW_SIM_SHARE_STATE] = {"__share_group_state", 1, true},
+    [RW_SIM_SCHEMAS] = {"_schemas", 1, true},
 };
 
 struct rw_sim_plan rw_sim_plan;
@@ -110,6 +111,8 @@ void rw_sim_plan_choose(const struct rw_sim_wishes *wishes)
         p->kinds |= 1u << RW_SIM_TIERED;
     if (!wishes->names_kinds && p->storm_us / 128 % 8 == 0 && !p->odd_node)
         p->kinds |= 1u << RW_SIM_METADATA_ROT;
+    if (!wishes->names_kinds && p->storm_us / 1024 % 16 == 0)
+        p->kinds |= 1u << RW_SIM_REGISTRY;
     p->fault_every_us = rw_sim_between(300 * RW_SIM_MS, 1500 * RW_SIM_MS);
     p->think_us = rw_sim_between(150 * RW_SIM_MS, 600 * RW_SIM_MS);
     p->has_default_lag = rw_sim_chance(p->kinds & RW_SIM_SICKNESSES ? 50 : 10);

@@ -24,6 +24,7 @@ enum rw_sim_topic {
     RW_SIM_OFFSETS,
     RW_SIM_TXN_STATE,
     RW_SIM_SHARE_STATE,
+    RW_SIM_SCHEMAS,
     RW_SIM_TOPICS
 };
 

@@ -207,7 +207,9 @@ static void reassign_partition(struct rw_sim_client *c)
         brokers[k] = i + 1;
     }
     const enum rw_sim_topic topic =
-        rw_sim_chance(50) ? RW_SIM_MIXED : (enum rw_sim_topic)rw_sim_below(RW_SIM_TOPICS);
+        rw_sim_chance(50)
+            ? RW_SIM_MIXED
+            : (enum rw_sim_topic)rw_sim_below(RW_SIM_SCHEMAS + rw_sim_has(RW_SIM_REGISTRY));
     const int32_t partition = rw_sim_chance(70) ? 0 : rw_sim_topics[topic].n_partitions - 1;
     const int32_t most = rw_sim_plan.replicas;
     /* Where disks lie, a replica that goes without a successor may have the one intact copy. */

@@ -68,6 +68,8 @@ static void choose_clients(void)
         if (topic != RW_SIM_KEYED && rw_sim_is_used(topic) && chosen.n < RW_SIM_CLIENTS - 2 &&
             rw_sim_chance(60))
             add_client("browse", rw_sim_browse, topic, 0);
+    for (int i = 0; rw_sim_has(RW_SIM_REGISTRY) && i < 2 && chosen.n < RW_SIM_CLIENTS - 2; i++)
+        add_client("schemas", rw_sim_register_schemas, RW_SIM_SCHEMAS, 0);
     if (rw_sim_plan.changes_voters)
         add_client("voters", rw_sim_change_voters, RW_SIM_TOPICS, 0);
 }
@@ -78,6 +80,7 @@ void rw_sim_work_begin(void)
     rw_sim_offsets_begin();
     rw_sim_members_begin();
     rw_sim_queue_begin();
+    rw_sim_schemas_begin();
     chosen.n = 0;
     /* Partitions that nobody uses cost a third of a seed's time, so few seeds have them. */
     chosen.topics = rw_sim_chance(10) ? ~0u : 0;

@@ -82,6 +82,11 @@ bool rw_sim_fetch_offset(struct rw_sim_client *c, const char *group, int32_t par
 
 void rw_sim_queue_begin(void);
 
+/* ---- schemas.c ---- */
+
+void rw_sim_schemas_begin(void);
+void rw_sim_register_schemas(struct rw_sim_client *c);
+
 /* ---- member.c ---- */
 
 struct rw_sim_member {

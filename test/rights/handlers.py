@@ -35,6 +35,7 @@ NEEDS = {
     "TxnOffsetCommit": "write X, read G, read T",
     "WriteTxnMarkers": "alter C",
     "AlertRules": "cluster-action C",
+    "SchemaRegistry": "",  # those of its route: see test/http/schemas.py
     "DescribeTransactions": "describe X",
     "CreateTopics": "create T",
     **each("DeleteRecords DeleteTopics", "delete T"),

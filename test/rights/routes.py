@@ -9,7 +9,7 @@ from kit.permits import remove_acl
 from kit.secured import Secured, basic
 from tables import PROBES, routes
 
-DOORS = ("rollway.http.search=on", "rollway.http.ingest=on")
+DOORS = ("rollway.http.search=on", "rollway.http.ingest=on", "rollway.http.schemas=on")
 LOGS = '{topic="secret"}'
 ASKS = {  # a search that names the topic "secret"
     "/api/v1/(search|fields)": {"query": "*", "topic": "secret"},
@@ -44,6 +44,8 @@ def check_route(b, file, path):
         same([401, 401], statuses(b, "/insert/elasticsearch" * (path == "/x") + path)[:2], path)
     elif file == "alerting/routes.c":  # each user has rules of their own: see test/http/alerts.py
         same([401, 401], statuses(b, path, "" if path.endswith("/try") else None)[:2], path)
+    elif file == "registry/routes.c":  # by subject: see test/http/schemas.py
+        same([401, 401], statuses(b, path)[:2], path)
     elif path == "/loki/api/v1/tail":
         same([401, 401], statuses(b, path, query=LOGS)[:2], path)
         assert b"may not read" in tail(b, "bob") and b"zq7secret" in tail(b, "ann")

@@ -228,14 +228,15 @@ static void ask_controller(struct rw_creation *c, void (*done)(struct rw_node_re
         rw_link_ask(c->shard, &c->ask);
 }
 
-/* ---- masks. Between a topic and keys that follow it, a producer could write unmasked. So the
- * controller is first asked whether it takes them together. ---- */
+/* ---- masks and the registry's mark. Between a topic and keys that follow it, a producer could
+ * write unchecked. So the controller is first asked whether it takes them together. ---- */
 
-static bool asks_for_masks(const struct rw_create_topics_request *in)
+static bool asks_for_guards(const struct rw_create_topics_request *in)
 {
     for (const topic_in *t = in->topics; t < in->topics + in->n_topics; t++)
         for (int32_t i = 0; i < t->n_configs; i++)
-            if (rw_key_is_mask(t->configs[i].name))
+            if (rw_key_is_mask(t->configs[i].name) ||
+                rw_str_is(t->configs[i].name, RW_SCHEMAS_MARK))
                 return !in->validate_only;
     return false;
 }
@@ -256,7 +257,7 @@ void rw_creation_submit(struct rw_shard *s, struct rw_creation *c)
     c->shard = s;
     c->sent = *c->in;
     c->edits = (struct rw_own_edits){0};
-    c->keys_go_along = rw_own_keys_travel_apart(s) && asks_for_masks(c->in);
+    c->keys_go_along = rw_own_keys_travel_apart(s) && asks_for_guards(c->in);
     c->code = rw_own_keys_travel_apart(s) ? prepare_for_elsewhere(c) : RW_OK;
     /* One full disk does not speak for a cluster. */
     if (!c->unlimited && !c->in->validate_only && !rw_config_broker(s->config)->is_clustered &&

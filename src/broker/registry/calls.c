@@ -202,12 +202,23 @@ static void start_deadline(struct rw_schemas_call *c)
         rw_timer_start_at(c->registry->front->loop, &c->deadline, c->until_us);
 }
 
+static bool is_missing_in_cluster(const struct rw_schemas_call *c)
+{
+    const struct rw_schemas *r = c->registry;
+    return c->next == RW_CALL_IS_ANSWERED && c->call.code >= RW_REGISTRY_NO_SUBJECT &&
+           c->call.code <= RW_REGISTRY_NO_SCHEMA && r->leader.exists &&
+           rw_config_broker(r->front->config)->is_clustered;
+}
+
 static void take_step(struct rw_schemas_call *c)
 {
     if (c->next == RW_CALL_WORKS) {
         start_deadline(c);
         c->job = (struct rw_job){.work = work_on_worker, .done = work_done};
         rw_shard_submit(c->registry->front, RW_JOB_SCHEMA, &c->job);
+    } else if (c->is_current && !c->catch_up.asks_controller && is_missing_in_cluster(c)) {
+        c->catch_up.asks_controller = true;
+        rw_schemas_call_catch_up(c);
     } else if (c->next == RW_CALL_IS_ANSWERED &&
                (c->is_current || c->call.code == RW_REGISTRY_OK)) {
         rw_schemas_call_answer(c);

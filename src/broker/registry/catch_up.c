@@ -2,9 +2,12 @@
  * A wait is `unasked` until a question leaves that is younger than it, `asked` until the answer
  * says where the log ends, and `behind` until the copy is there. Who is asked:
  *
- *   a topic with the mark    its writer, which answers only while it is sure that it leads
+ *   a topic with the mark    its writer
  *   a topic without          its leader, for the high watermark
  *   no topic                 the controller, since another broker may have made it a moment ago
+ *
+ * A leader that was replaced a moment ago may not know it yet. So a wait that must be sure passes
+ * `for_controller` and `at_controller` first, after which the image names the true one.
  */
 #include "broker/registry/private.h"
 
@@ -27,7 +30,9 @@ void rw_schemas_catch_up(struct rw_schemas *r, struct rw_schemas_catch_up *w, in
 {
     w->patience = (struct rw_timer){.fire = patience_ended};
     rw_timer_start_in(r->front->loop, &w->patience, patience_us);
-    rw_list_push(&r->unasked, &w->link);
+    const bool confirms =
+        w->asks_controller && r->leader.exists && rw_config_broker(r->front->config)->is_clustered;
+    rw_list_push(confirms ? &r->for_controller : &r->unasked, &w->link);
     rw_schemas_schedule_turn(r);
 }
 
@@ -43,6 +48,25 @@ void rw_catch_ups_ask_again(struct rw_schemas *r)
     rw_list_push_all(&r->unasked, &r->behind);
     rw_list_push_all(&r->unasked, &r->asked);
     r->told.end = 0;
+}
+
+static void confirm_leader(struct rw_schemas *r)
+{
+    struct rw_schemas_errand *e = &r->confirmation;
+    if (e->result) {
+        rw_list_push_all(rw_errand_has_failed(e, 0) ? &r->for_controller : &r->unasked,
+                         &r->at_controller);
+        rw_errand_end(e);
+    }
+    if (r->has_stopped) {
+        rw_errand_give_up(e);
+        rw_list_push_all(&r->unasked, &r->at_controller);
+        rw_list_push_all(&r->unasked, &r->for_controller);
+    } else if (rw_errand_is_free(e) && !rw_list_empty(&r->for_controller)) {
+        rw_errand_ask_controller(e);
+        if (e->is_out)
+            rw_list_push_all(&r->at_controller, &r->for_controller);
+    }
 }
 
 /* ---- the question ---- */
@@ -137,6 +161,7 @@ static void end_waits(struct rw_schemas *r, struct rw_link *list, int code)
 void rw_catch_ups_take_turn(struct rw_schemas *r)
 {
     struct rw_schemas_errand *e = &r->question;
+    confirm_leader(r);
     if (e->result && !e->is_void)
         take_answer(r);
     if (e->result)

@@ -270,6 +270,9 @@ struct rw_schemas *rw_schemas_new(struct rw_broker *b)
     r->leader = (struct rw_leader){.broker = RW_META_NO_LEADER, .epoch = -1};
     rw_errand_init(&r->fetch, r);
     rw_errand_init(&r->question, r);
+    rw_errand_init(&r->confirmation, r);
+    rw_list_init(&r->for_controller);
+    rw_list_init(&r->at_controller);
     rw_list_init(&r->unasked);
     rw_list_init(&r->asked);
     rw_list_init(&r->behind);

@@ -89,7 +89,10 @@ bool rw_image_request_init(struct rw_link_request *a, struct rw_arena *arena,
 
 static void controller_answered(struct rw_node_request *a)
 {
-    come_back(RW_CONTAINER(a, struct rw_schemas_errand, to_controller.base), a);
+    struct rw_schemas_errand *e = RW_CONTAINER(a, struct rw_schemas_errand, to_controller.base);
+    if (!a->code && e->to_controller.offset > e->registry->front->view->offset)
+        a->code = RW_E_TIMEOUT; /* the link has given up waiting for the image */
+    come_back(e, a);
 }
 
 void rw_errand_ask_controller(struct rw_schemas_errand *e)
@@ -120,7 +123,7 @@ bool rw_errand_has_failed(struct rw_schemas_errand *e, int16_t error)
         (void)snprintf(why, sizeof(why), "asking its leader, broker %d: %s", (int)e->route.broker,
                        code ? rw_code_text(code) : rw_kerr_name(error));
     else
-        (void)snprintf(why, sizeof(why), "no controller says whether it exists");
+        (void)snprintf(why, sizeof(why), "no controller answers");
     rw_errand_fail(e, why);
     return true;
 }

@@ -54,8 +54,8 @@ struct rw_schemas {
     char problem[200]; /* why the last request has failed; "": it has not */
 
     /* catch_up.c: lists of struct rw_schemas_catch_up */
-    struct rw_link unasked, asked, behind;
-    struct rw_schemas_errand question;
+    struct rw_link for_controller, at_controller, unasked, asked, behind;
+    struct rw_schemas_errand confirmation, question;
     int64_t unanswered_since_us;      /* 0: the last question was answered */
     struct rw_registry_position told; /* end 0: it has been compared with the copy */
     uint64_t difference;              /* of the checksums, for which it was last loaded anew */

@@ -172,6 +172,7 @@ static void wait_arrived(struct rw_shard *front, struct rw_msg *m)
     struct rw_schemas_wait *w = RW_CONTAINER(m, struct rw_schemas_wait, msg);
     struct rw_schemas *r = front->broker->schemas;
     w->catch_up.done = caught_up;
+    w->catch_up.asks_controller = true;
     if (!rw_schemas_is_running(r))
         send_back(w, RW_E_CANCELED);
     else if (!begin_parsing(w))

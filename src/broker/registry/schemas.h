@@ -69,6 +69,7 @@ enum { RW_SCHEMAS_PATIENCE_US = 8000000 };
 /* The room's own: a wait on the front shard. */
 struct rw_schemas_catch_up {
     void (*done)(struct rw_schemas_catch_up *w);
+    bool asks_controller; /* first, who leads: for those who will say that something is missing */
     int code;
     struct rw_link link;
     struct rw_timer patience;

@@ -1,0 +1,39 @@
+#!/usr/bin/python3
+"""The schema registry on three brokers."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+from kit import Cluster, main, same, scenario, step
+from kit.schemas import TOPIC, answered, ask, record, register
+
+
+@scenario("every node takes schemas and knows the others'; without a writer, known ones are found")
+def _():
+    c = Cluster(rollway_http_schemas="local")
+    nodes = [c[1], c[2], c[3]]
+
+    def register_and_read(n):
+        number = register(nodes[n % 3], "a", record(f"f{n}"))
+        assert f'f{n}"' in answered(nodes[(n + 1) % 3], f"GET /schemas/ids/{number}")["schema"]
+        return number
+
+    with ThreadPoolExecutor(6) as pool:
+        ids = list(pool.map(register_and_read, range(18)))
+    same(list(range(1, 19)), sorted(ids))
+    same("INVALID_TOPIC_EXCEPTION", c[1].grow(TOPIC, 2))
+    assert "Only the schema registry" in c[1].try_rollway("topic", "delete", TOPIC, "--yes").stderr
+
+    step("the last replica dies")
+    c.reassign(TOPIC, {0: [1]})
+    c.settled(TOPIC, {0: 1})
+    same(18, len(answered(c[2], "GET /subjects/a/versions")))
+    c[1].kill()
+    same(ids[0], register(c[2], "a", record("f0")))
+    same(ids[0], answered(c[2], "POST /subjects/a", record("f0"))["id"])
+    assert "schema" in ask(c[2], "GET /schemas/ids/18")
+    same(50003, ask(c[2], "GET /schemas/ids/19"))
+    c[1].start()
+    same(19, register(c[2], "a", record("last")))
+
+
+main()

@@ -1,0 +1,125 @@
+#!/usr/bin/python3
+"""The schema registry of a single broker."""
+
+import json
+from concurrent.futures import ThreadPoolExecutor
+
+from confluent_kafka import Producer
+
+from kit import Broker, batch, errors, main, same, scenario
+from kit.schemas import MARK, TOPIC, answered, ask, record, register
+from kit.secured import Secured, basic
+
+MONEY = [{"name": "Money", "subject": "money", "version": 1}]
+PRICES = {"schema": '{"type": "array", "items": "Money"}', "references": MONEY}
+
+
+@scenario("unused, it has no topic; bad requests get their codes")
+def _():
+    b = Broker(http=True)
+    for wanted, request, *body in (
+        ([], "GET /subjects/"), (40403, "GET /schemas/ids/1"), (40401, "DELETE /subjects/a"),
+        ({"compatibilityLevel": "BACKWARD"}, "GET /config"), (40408, "GET /config/a"),
+        (40409, "GET /mode/a"), (42202, "GET /subjects/a/versions/0"), (405, "PUT /subjects", ""),
+        (42203, "PUT /config", {"compatibility": "X"}), (42203, "PUT /config", {"alias": "b"}),
+        (42204, "PUT /mode", {}), (400, "POST /subjects/a/versions", "{"),
+        (42201, "POST /subjects/a/versions", {"schema": "{"}),
+        (42201, "POST /subjects/a/versions", PRICES),
+        (42201, "POST /subjects/a/versions", {**record(), "ruleSet": {"domainRules": [{"a": 1}]}}),
+        (42208, "POST /subjects/:.other:a/versions", record()),
+        (42209, "POST /subjects/a/versions", {"schema": " " * (2 << 20)}),
+    ):
+        same(wanted, ask(b, request, *body), request)
+    same([], b.topics())
+
+
+@scenario("references, deletions and ids outlast a kill; many register at once")
+def _():
+    b = Broker(http=True)
+    register(b, "money", record("cents", name="Money"))
+    with ThreadPoolExecutor(8) as pool:
+        ids = list(pool.map(lambda n: register(b, "a%2Fb", record(f"f{n % 12}")), range(24)))
+    same(list(range(2, 14)), sorted(set(ids)))
+    same([3, 4], ask(b, "GET /subjects/a%2Fb/versions?offset=2&limit=2"))
+    given = answered(b, "POST /subjects/prices/versions", PRICES)
+    same(MONEY, ask(b, f"GET /schemas/guids/{given['guid']}")["references"])
+    same([14], ask(b, "GET /subjects/money/versions/1/referencedby"))
+    same(42206, ask(b, "DELETE /subjects/money"))
+    same([[1], [1]], [ask(b, f"DELETE /subjects/{s}") for s in ("prices", "money")])
+    same(42206, ask(b, "DELETE /subjects/money?permanent=true"))
+    same(2, len(ask(b, "GET /schemas/ids/14/closure")["schemas"]))
+    same([1], ask(b, "DELETE /subjects/prices?permanent=true"))
+    b.kill()
+    b.start()
+    same(["money"], answered(b, "GET /subjects?deletedOnly=true"))
+    same(15, register(b, "new", record("new")))
+    same(2, b.metric("rollway_schema_subjects"))
+
+
+@scenario("the mark guards the topic on every route, and can be taken off")
+def _():
+    b = Broker(http=True)
+    register(b, "a", record())
+    same("INVALID_TOPIC_EXCEPTION", b.produce(TOPIC, 0, batch([b"x"]))[0])
+    same("INVALID_TOPIC_EXCEPTION", b.delete_records(TOPIC, 0, -1)[0])
+    same("INVALID_TOPIC_EXCEPTION", b.grow(TOPIC, 2))
+    same(400, b.call("/api/v1/ingest", "x\n", topic=TOPIC)[0])
+    b.create("other", cleanup_policy="compact")
+    for words, *command in (
+        ("Only the schema registry", "delete", TOPIC, "--yes"),
+        ("cleanup.policy=compact", "alter", TOPIC, "--set", "cleanup.policy=delete"),
+        ("only", "alter", "other", "--set", MARK + "=true"),
+    ):
+        assert words in b.try_rollway("topic", *command).stderr, command
+    b.ask("AlterConfigs", 2, resources=[{"resource_type": 2, "resource_name": TOPIC, "configs": [
+        {"name": "cleanup.policy", "value": "compact"}]}])
+    same(2, register(b, "a", record("b")))
+    b.rollway("topic", "alter", TOPIC, "--delete", MARK)
+    same(42205, answered(b, "POST /subjects/a/versions", record("c")))
+    same(1, register(b, "a", record()))
+    b.delete(TOPIC)
+    same(40403, answered(b, "GET /schemas/ids/1"))
+
+
+@scenario("another registry's keys get tombstones in their spelling, and its contexts are skipped")
+def _():
+    b = Broker(http=True)
+    b.create(TOPIC, cleanup_policy="compact")
+    producer = Producer({"bootstrap.servers": b.bootstrap})
+    keys = [json.dumps({"subject": subject, "version": 1, "magic": 1, "keytype": "SCHEMA"})
+            for subject in ("a", ":.other:a")]
+    for key in keys:
+        producer.produce(TOPIC, json.dumps({"id": 7, **record("x")}), key)
+    same(0, producer.flush(60))
+    same(["a"], answered(b, "GET /subjects"))
+    same(1, b.metric("rollway_schema_skipped_records"))
+    b.rollway("schema", "take-over")
+    same(7, register(b, "a", record("x")))
+    same([[1], [1]], [ask(b, "DELETE /subjects/a?permanent=" + flag) for flag in ("False", "True")])
+    assert any(r.key == keys[0] and r.value is None for r in b.read(TOPIC)), b.read(TOPIC)
+
+
+@scenario("a version gives the right to read its references; changes are audited")
+def _():
+    b = Secured("rollway.http.schemas=on", users=["ann", "bob"])
+    admin, ann = basic("admin"), basic("ann")
+    b.allow("allow ann write topic prices", "allow bob read topic unrelated")
+    register(b, "money", record("cents", name="Money"), admin)
+    same(40301, ask(b, "POST /subjects/prices-value/versions", PRICES, ann))
+    register(b, "prices-value", PRICES, admin)
+    register(b, "money", record("secret", name="Money"), admin)
+    same(1, ask(b, "GET /subjects/money/versions/1", None, ann)["id"])
+    same(1, ask(b, "POST /subjects/money", record("cents", name="Money"), ann)["id"])
+    for path in ("subjects/money/versions/2", "subjects/money/versions/latest", "schemas/ids/3"):
+        same(40301, ask(b, "GET /" + path, None, ann))
+    same(401, ask(b, "GET /subjects"))
+    b.says("RegisterSchema.*prices-value")
+    with b.log_in("bob") as c:
+        for status, topic in ((200, "unrelated"), (403, "prices")):
+            target = "/schemas/ids/2/closure?topic=" + topic
+            same(status, c.ask("SchemaRegistry", 0, method="GET", target=target)["status"])
+        passed = c.ask("SchemaRegistry", 0, is_passed_on=True, user="admin")
+        same(["CLUSTER_AUTHORIZATION_FAILED"], errors(passed))
+
+
+main()
