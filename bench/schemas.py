@@ -62,6 +62,7 @@ def loading(count: int) -> None:
             key = json.dumps({"keytype": "SCHEMA", **names, "magic": 1}, separators=(",", ":"))
             producer.produce(TOPIC, json.dumps(value), key)
         producer.flush()
+        del producer
         b.rollway("schema", "take-over")
         b.stop()
         began = time.monotonic()

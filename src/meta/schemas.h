@@ -9,8 +9,8 @@
 /* A broker that obeys the mark registers it. A level of the cluster would close the way back to the
  * release before for those who register no schema. */
 #define RW_SCHEMAS_FEATURE "rollway.schemas"
-/* Of the topic that Rollway makes. Apache Kafka's controller stores the mark in a second step, and by
- * this odd size a topic that still waits for it is told from another registry's. */
+/* Of the topic that Rollway makes. Apache Kafka's controller stores the mark in a second step, and
+ * by this odd size a topic that still waits for it is told from another registry's. */
 #define RW_SCHEMAS_SEGMENT_BYTES "16777259"
 #define RW_SCHEMAS_IS_KEPT                                                                         \
     "Only the schema registry changes " RW_SCHEMAS_TOPIC ", while it has " RW_SCHEMAS_MARK "=true"

@@ -11,19 +11,15 @@ int rw_members_read(struct rw_str object, const struct rw_json_member *members,
                     struct rw_err *ret_err)
 {
     struct rw_json_scan s = rw_json_scan(object, ret_err);
-    struct rw_json_value whole, name, value;
+    struct rw_json_value name, value;
     for (const struct rw_json_member *m = members; m->name; m++)
         *m->value = (struct rw_json_value){RW_JSON_NULL, false, RW_STR_LIT("null")};
-    if (rw_json_next(&s, &whole) || rw_json_end_of_text(&s))
-        return RW_E_INVAL;
-    if (whole.kind != RW_JSON_OBJECT)
-        return rw_err_set(ret_err, RW_E_INVAL, "an object of JSON is expected");
-    s = rw_json_inside(&s, &whole);
-    while (rw_json_next_member(&s, &name, &value) == RW_OK)
+    int rc;
+    while ((rc = rw_json_next_member(&s, &name, &value)) == RW_OK)
         for (const struct rw_json_member *m = members; m->name; m++)
-            if (rw_str_is(name.text, m->name))
+            if (name.text.n > 0 && name.text.p[0] == m->name[0] && rw_str_is(name.text, m->name))
                 *m->value = value;
-    return RW_OK;
+    return rc == RW_E_NOT_FOUND ? rw_json_end_of_text(&s) : rc;
 }
 
 int rw_member_text(const struct rw_json_value *v, struct rw_arena *arena, struct rw_str *ret_text)
