@@ -53,13 +53,13 @@ struct rw_avro_type {
     int32_t digits;    /* behind the point of a time or decimal */
     int32_t precision; /* of a decimal */
     uint32_t size;     /* of a fixed */
+    uint32_t number;   /* among its owner's named types */
     uint32_t n;
     struct rw_avro_member *members;
     const struct rw_avro_member **by_name;
     struct rw_avro_name name;
     const struct rw_tree *source; /* NULL for a primitive that is only named */
     const struct rw_avro *owner;
-    uint32_t number; /* among its owner's named types */
 };
 
 struct rw_avro {

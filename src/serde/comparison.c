@@ -24,7 +24,7 @@ const char *rw_place_text(const struct rw_place *place, char text[RW_PLACE_SIZE]
         const size_t n = strlen(step);
         if ((size_t)(at - text) < n + 3)
             return memset(at - 3, '.', 3);
-        at = memcpy(at - n, step, n);
+        at = memcpy(at - n, step, n); /* NOLINT: the text has its end already */
     }
     return at;
 }

@@ -79,6 +79,7 @@ struct ref {
 struct parser {
     struct rw_json_schema *schema;
     struct rw_buf refs;
+    size_t n_reused; /* rules that were met again */
     struct rw_err *err;
 };
 
@@ -429,6 +430,7 @@ static int parse_rule(struct parser *p, const struct rw_tree *tree, struct scope
                               rw_tree_kind_text(tree));
     const struct place *known = place_of(p->schema, tree);
     if (known || tree->n == 0) {
+        p->n_reused += known != NULL;
         *ret_rule = known                                                  ? known->rule
                     : tree->kind == RW_JSON_BOOL && !rw_tree_is_true(tree) ? &nothing
                                                                            : &anything;
@@ -441,11 +443,15 @@ static int parse_rule(struct parser *p, const struct rw_tree *tree, struct scope
     r->source = tree;
     *place = (struct place){tree, r, scope};
     *ret_rule = r;
+    const size_t links = p->refs.n + p->n_reused, used = p->schema->arena.used;
     int rc = add_place(p, place, where);
     if (rc || (rc = parse_refs_and_definitions(p, r, place->scope, where)) || is_bare_ref(place))
         return rc;
     rc = parse_assertions(p, r, place->scope.draft, where);
-    return rc ? rc : parse_applicators(p, r, place->scope, where);
+    rc = rc ? rc : parse_applicators(p, r, place->scope, where);
+    r->draft = links == p->refs.n + p->n_reused ? place->scope.draft : 0;
+    r->size = (uint32_t)((p->schema->arena.used - used) / 8);
+    return rc;
 }
 
 /* ---- $ref ---- */

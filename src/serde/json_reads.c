@@ -442,13 +442,21 @@ static bool cases_read(const struct meeting *m)
     return reads;
 }
 
+static bool is_same_rule(struct rw_comparison *c, const struct rw_json_rule *a,
+                         const struct rw_json_rule *b)
+{
+    return a == b ||
+           (a->draft && a->draft == b->draft && a->size == b->size &&
+            rw_comparison_spend(c, a->size / 32) && rw_tree_compare(a->source, b->source) == 0);
+}
+
 static bool compare_rule(struct rw_comparison *c, const void *reader, const void *writer,
                          const struct rw_place *place)
 {
     const struct meeting m = {(struct rw_json_comparison *)c, reader, writer, place};
     bool reads;
     for (uint32_t i = 0; i < m.w->n; i++)
-        if (m.w->parts[i] == m.r)
+        if (is_same_rule(c, m.w->parts[i], m.r))
             return true;
     if (compare_values(&m, &reads))
         return reads;

@@ -85,6 +85,8 @@ struct rw_json_rule {
     unsigned refused_types; /* bits */
     bool is_unique;
     bool has_own_keywords; /* any but $ref, allOf, anyOf and oneOf */
+    int draft;             /* 0 if there is a $ref in it: otherwise its text and draft say all */
+    uint32_t size;         /* about that of its text */
     uint32_t n_values;
     const struct rw_tree **values; /* of enum and const, sorted; NULL: any */
     const struct rw_tree *required, *multiple_of;

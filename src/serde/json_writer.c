@@ -86,7 +86,7 @@ static const struct rw_json_writer *writer_of(struct rw_json_comparison *j, stru
     memcpy(w->parts, parts->rules, size);
     qsort(parts->rules, parts->n, sizeof(struct rw_json_rule *), by_address);
     for (uint32_t i = 0; i < w->n; i++) {
-        w->types &= ~w->parts[i]->refused_types;
+        w->types &= ~w->parts[i]->refused_types; /* NOLINT: no part is NULL */
         for (int k = RW_RULE_ANY_OF; !w->open && k <= RW_RULE_ONE_OF; k++)
             if (is_open(j, parts, w->parts[i]->many[k]))
                 w->open = w->parts[i]->many[k];
@@ -183,6 +183,16 @@ const struct rw_json_rule *rw_json_slot_unevaluated(struct rw_json_comparison *j
     return rest && !may_evaluate(j, r, slot, true) ? rest : NULL;
 }
 
+/* Many places refer to one definition, and should have one writer. */
+static const struct rw_json_rule *behind_refs(struct rw_json_comparison *j,
+                                              const struct rw_json_rule *r)
+{
+    while (r->one[RW_RULE_REF] && !r->has_own_keywords && !rw_json_rule_beside(r, 1) &&
+           !r->many[RW_RULE_ANY_OF] && !r->many[RW_RULE_ONE_OF] && rw_comparison_spend(&j->c, 1))
+        r = r->one[RW_RULE_REF];
+    return r;
+}
+
 const struct rw_json_writer *rw_json_writer_in(struct rw_json_comparison *j,
                                                const struct rw_json_writer *w,
                                                struct rw_json_slot slot)
@@ -192,7 +202,7 @@ const struct rw_json_writer *rw_json_writer_in(struct rw_json_comparison *j,
     parts.n = 0;
     for (uint32_t i = 0; i < w->n && rw_comparison_spend(&j->c, 1); i++)
         for (uint32_t at = 0; (r = rw_json_slot_next(j, w->parts[i], slot, &at));)
-            add_part(j, &parts, r);
+            add_part(j, &parts, behind_refs(j, r));
     for (uint32_t i = 0; i < w->n; i++)
         add_part(j, &parts, rw_json_slot_unevaluated(j, w->parts[i], slot));
     return writer_of(j, &parts);

@@ -130,6 +130,19 @@ static void the_wider_reads_the_narrower_and_not_back(void **state)
     expect_reasons(JSON, "{'properties':{'a':{'default':1}},'required':['a']}", CLOSED(""), NULL);
 }
 
+/* A topic of many kinds of events, each of which may hold another. */
+static void many_branches_are_compared(void **state)
+{
+    (void)state;
+    struct rw_buf text = {0};
+    for (int i = 0; i < 1000; i++)
+        rw_buf_printf(&text, "%s{'properties':{'kind':{'const':%d},'cause':{'$ref':'#'}}}",
+                      i ? "," : "{'oneOf':[", i);
+    rw_buf_add_str(&text, "]}");
+    expect_reasons(JSON, rw_buf_cstr(&text), rw_buf_cstr(&text), NULL);
+    rw_buf_deinit(&text);
+}
+
 static void memory_may_be_missing(void **state)
 {
     (void)state;
@@ -148,6 +161,7 @@ int main(void)
         cmocka_unit_test(records_are_validated),
         cmocka_unit_test(a_record_becomes_one_line),
         cmocka_unit_test(the_wider_reads_the_narrower_and_not_back),
+        cmocka_unit_test(many_branches_are_compared),
         cmocka_unit_test(memory_may_be_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
