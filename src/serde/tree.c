@@ -25,7 +25,7 @@ static bool skip_comment(struct rw_json_scan *s)
     return true;
 }
 
-static char peek(struct parser *p)
+static char peek_past_blanks(struct parser *p)
 {
     struct rw_json_scan *s = &p->scan;
     do {
@@ -35,7 +35,15 @@ static char peek(struct parser *p)
     return (char)(s->at < s->end ? *s->at : 0);
 }
 
-static bool skip(struct parser *p, char c)
+static inline char peek(struct parser *p)
+{
+    const char *at = p->scan.at;
+    if (at == p->scan.end || *at <= ' ' || *at == '/')
+        return peek_past_blanks(p);
+    return *at;
+}
+
+static inline bool skip(struct parser *p, char c)
 {
     const bool is_there = peek(p) == c;
     p->scan.at += is_there;
@@ -137,7 +145,7 @@ static int parse_value(struct parser *p, unsigned depth, struct rw_tree *t)
         int rc = is_object ? parse_name(p, &item) : RW_OK;
         if (rc || (rc = parse_value(p, depth + 1, &item)))
             return rc;
-        rw_buf_add(&p->open, &item, sizeof(item));
+        rw_write(&p->open, &item, sizeof(item));
     } while (skip(p, ','));
     if (!skip(p, closer))
         return rw_json_wrong(&p->scan,

@@ -39,7 +39,7 @@ static inline bool rw_tree_is(const struct rw_tree *t, enum rw_json_kind kind)
 
 static inline bool rw_tree_is_true(const struct rw_tree *t)
 {
-    return rw_tree_is(t, RW_JSON_BOOL) && rw_str_is(t->text, "true");
+    return t && t->kind == RW_JSON_BOOL && rw_str_is(t->text, "true");
 }
 
 /* Null unless that member is a string. */
