@@ -92,7 +92,7 @@ def reads(python: str) -> None:
         peer = spawn(["env", *words, python, "-m", "karapace"], here("karapace.log"))
         until(lambda: is_known(port), "Karapace does not start", 120)
         pairs = [(reads_per_processor_second(b.http, b.process.pid, 10000),
-                  reads_per_processor_second(port, peer.pid, 300)) for _ in range(ROUNDS)]
+                  reads_per_processor_second(port, peer.pid, 200)) for _ in range(ROUNDS)]
         ours, theirs = sorted(pairs, key=lambda pair: pair[0] / pair[1])[ROUNDS // 2]
         peer.kill()
         row("reads by id in a processor second, beside Karapace",

@@ -368,10 +368,11 @@ static enum rw_registry_next import_version(struct rw_registry_call *c)
 {
     const struct rw_registry_offer *o = c->offer;
     const struct rw_registry_row *of_id = c->n_rows > o->n_own ? &c->rows[o->n_own] : NULL;
-    if (of_id && !is_offered(c, of_id))
+    if (c->n_rows > o->n_own && !is_offered(c, of_id))
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                               "The id %d belongs to another schema, and is not overwritten", o->id);
-    for (const struct rw_registry_row *row = c->rows; row < c->rows + o->n_own; row++) {
+    for (size_t i = 0; i < o->n_own; i++) {
+        const struct rw_registry_row *row = &c->rows[i];
         if (row->id == o->id && !row->is_deleted && (!o->version || row->version == o->version))
             return answer_known(c, row);
         if (row->version == o->version && row->id != o->id)
@@ -407,6 +408,7 @@ static enum rw_registry_next register_version(struct rw_registry_call *c)
 {
     const struct rw_registry_offer *o = c->offer;
     const struct rw_version_reference *gone = o->deleted_reference;
+    const int64_t version = next_version(c);
     if (!parse_offer(c))
         return RW_CALL_IS_ANSWERED;
     if (o->settings.mode == RW_SUBJECT_IMPORT && o->id)
@@ -419,7 +421,7 @@ static enum rw_registry_next register_version(struct rw_registry_call *c)
     if (o->settings.mode == RW_SUBJECT_IMPORT)
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                               "In the mode IMPORT a schema must come with its id");
-    if (o->id || (o->version && o->version != next_version(c)))
+    if (o->id || (o->version && o->version != version))
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                               "Only in the mode IMPORT can an id or a version be chosen");
     if (gone)
@@ -429,7 +431,7 @@ static enum rw_registry_next register_version(struct rw_registry_call *c)
                               gone->version, gone->subject.n, gone->subject.p);
     if (!is_compatible(c))
         return RW_CALL_IS_ANSWERED;
-    return add_version(c, next_version(c), known ? known : find_offered(c, true));
+    return add_version(c, version, known ? known : find_offered(c, true));
 }
 
 enum rw_registry_next rw_look_to_register(struct rw_registry_call *c, struct rw_subjects *s)

@@ -179,7 +179,7 @@ int rw_subjects_link(struct rw_subjects *s, struct rw_stored_schema *schema, str
 struct rw_subject *rw_subjects_obtain(struct rw_subjects *s, struct rw_str name)
 {
     struct rw_subject *subject = rw_subjects_find(s, name);
-    if (subject)
+    if (subject || name.n < 0)
         return subject;
     subject = rw_zalloc(sizeof(*subject) + (size_t)name.n);
     if (!subject)

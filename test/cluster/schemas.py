@@ -3,8 +3,9 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from kit import Cluster, main, same, scenario, step
+from kit import Cluster, main, options, same, scenario, step, until
 from kit.schemas import TOPIC, answered, ask, record, register
+from kit.secured import basic
 
 
 @scenario("every node takes schemas and knows the others'; without a writer, known ones are found")
@@ -25,7 +26,7 @@ def _():
 
     step("the last replica dies")
     c.reassign(TOPIC, {0: [1]})
-    c.settled(TOPIC, {0: 1})
+    until(lambda: list(c.settled(TOPIC)[0].replicas) == [1], "the other replicas stay")
     same(18, len(answered(c[2], "GET /subjects/a/versions")))
     c[1].kill()
     same(ids[0], register(c[2], "a", record("f0")))
@@ -34,6 +35,17 @@ def _():
     same(50003, ask(c[2], "GET /schemas/ids/19"))
     c[1].start()
     same(19, register(c[2], "a", record("last")))
+
+
+@scenario("on secured nodes, a change is passed on in its user's name")
+def _():
+    options.secured = True
+    c = Cluster(voters=3, rollway_http_schemas="local")
+    for n in (1, 2, 3):
+        same(n, register(c[n], "a", record(f"f{n}"), basic("admin")))
+        c[n].says("user=admin.*RegisterSchema")
+    same(40403, answered(c[1], "GET /schemas/ids/4", None, basic("admin")))
+    same(401, ask(c[1], "GET /schemas/ids/1"))
 
 
 main()

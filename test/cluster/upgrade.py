@@ -9,6 +9,7 @@ from kit import SPREAD, Cluster, Skip, errors, main, options, same, scenario, st
 from kit.alerts import RULES, Hook, becomes, group
 from kit.clients import Reader, Writer, check
 from kit.health import is_reported
+from kit.schemas import MARK, TOPIC, ask, record, register
 from kit.transactions import Transactor
 from kit.web import refused
 
@@ -194,6 +195,29 @@ def _():
     c.lead("__rollway_alerts", {0: 2})
     becomes(c[1], "Steady", health="ok", state="firing")
     same([], hook.alerts("resolved"))
+
+
+@scenario("beside an old broker no schema is taken, and it stays out while the topic has the mark")
+def _():
+    needs_own_controllers()
+    if "schema take-over" in subprocess.check_output([OLD, "--help"], text=True):
+        raise Skip("the version before has a schema registry")
+    c = Cluster(start=False, rollway_http_schemas="local", rollway_version_auto_upgrade="false")
+    for node in c.nodes:
+        (start_old if node is c[3] else type(node).start)(node)
+    c.formed()
+    refused(500, "broker 3 has no schema", c[1].call("/subjects/a/versions", record()))
+    c[3].stop()
+    c[3].start()
+    same(1, register(c[1], "a", record()))
+    c[3].stop()
+    start_old(c[3])
+    c.active_controller().says("refused because it has no schema registry")
+    c[3].kill()
+    c[1].rollway("topic", "alter", TOPIC, "--delete", MARK)
+    start_old(c[3])
+    c.lead(TOPIC, {0: 3})
+    same(["a"], until(lambda: (got := ask(c[1], "GET /subjects")) != 50003 and got, "no list"))
 
 
 def refuses_old_node(u):

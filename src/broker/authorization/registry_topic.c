@@ -20,9 +20,9 @@ static int16_t judge_name(struct rw_request *req, void *item)
 static int16_t judge_deleted(struct rw_request *req, void *item)
 {
     struct rw_delete_topics_request_topic *t = item;
-    return t->name.n >= 0
-               ? judge_name(req, &t->name)
-               : judge_topic(req, rw_meta_topic_by_id(&req->shard->view->meta, t->topic_id));
+    if (t->name.n >= 0)
+        return judge_name(req, &t->name);
+    return judge_topic(req, rw_meta_topic_by_id(&req->shard->view->meta, t->topic_id));
 }
 
 static int16_t judge_grown(struct rw_request *req, void *item)

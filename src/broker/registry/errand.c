@@ -69,8 +69,8 @@ int64_t rw_errand_offset(struct rw_schemas_errand *e)
             : NULL;
     if (p && !p->error_code && p->offset >= 0)
         return p->offset;
-    rw_errand_has_failed(e, p && p->error_code ? p->error_code
-                                               : (int16_t)RW_KERR_UNKNOWN_SERVER_ERROR);
+    rw_errand_has_failed(
+        e, (int16_t)(p && p->error_code ? p->error_code : RW_KERR_UNKNOWN_SERVER_ERROR));
     return -1;
 }
 
