@@ -9,6 +9,7 @@ import os
 import statistics
 import sys
 import time
+from typing import Any
 
 from confluent_kafka import Producer
 
@@ -57,7 +58,7 @@ def loading(count: int) -> None:
         b.create(TOPIC, cleanup_policy="compact")
         producer = Producer({"bootstrap.servers": b.bootstrap, "queue.buffering.max.messages": 0})
         for n in range(count):
-            names: dict[str, object] = {"subject": f"topic-{n // 10}-value", "version": n % 10 + 1}
+            names: dict[str, Any] = {"subject": f"topic-{n // 10}-value", "version": n % 10 + 1}
             value = {**names, "id": n + 1, **record(f"f{n}", *FIELDS), "deleted": False}
             key = json.dumps({"keytype": "SCHEMA", **names, "magic": 1}, separators=(",", ":"))
             producer.produce(TOPIC, json.dumps(value), key)
