@@ -14,8 +14,7 @@
 /* Of Kafka's types that have no schema here. */
 enum { ZK_MIGRATION = 21 };
 
-/* type and version of a record; RW_E_SHORT, RW_E_CORRUPT. */
-static int peek(struct rw_slice value, struct rw_meta_foreign *ret)
+int rw_meta_peek(struct rw_slice value, struct rw_meta_foreign *ret)
 {
     struct rw_reader r;
     rw_reader_init(&r, value.p, value.n, NULL);
@@ -110,7 +109,7 @@ static int commit_transaction(struct rw_meta *meta, struct rw_arena *arena,
     while (rc == RW_OK && rw_reader_left(&r) > 0) {
         size_t n = rw_read_u32(&r);
         struct rw_slice value = {rw_reader_take(&r, n), n};
-        rc = peek(value, &meta->foreign);
+        rc = rw_meta_peek(value, &meta->foreign);
         if (rc == RW_OK)
             rc = take_in(meta, meta->foreign.type, value, arena, delta);
     }
@@ -121,7 +120,7 @@ static int commit_transaction(struct rw_meta *meta, struct rw_arena *arena,
 int rw_meta_replay(struct rw_meta *meta, struct rw_slice value, struct rw_arena *arena,
                    struct rw_meta_delta *delta)
 {
-    int rc = peek(value, &meta->foreign);
+    int rc = rw_meta_peek(value, &meta->foreign);
     if (rc)
         return rc;
     switch (meta->foreign.type) {

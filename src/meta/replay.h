@@ -7,6 +7,8 @@
 #include "meta/image.h"
 #include "meta/records.h"
 
+/* The type and version of a record. RW_E_SHORT, RW_E_CORRUPT. */
+RW_MUST int rw_meta_peek(struct rw_slice value, struct rw_meta_foreign *ret);
 /* Takes in one record of the metadata log. RW_E_UNSUPPORTED: it matters, and a later version of
  * Kafka wrote it in a way that is not known here; meta->foreign names it. Otherwise RW_E_NOMEM,
  * RW_E_CORRUPT, RW_E_SHORT. After an error the image is not to be used any more. delta may be

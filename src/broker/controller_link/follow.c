@@ -202,17 +202,17 @@ static void take_records(struct rw_uplink *u, const struct rw_fetch_response_par
     news->replaces = false;
     news->offset = f->offset;
     news->epoch = f->epoch;
-    news->epoch_start = f->epoch_start;
     while (rest.n > 0 && (rc = rw_batch_check(rest.p, rest.n, &b)) == RW_OK &&
            rw_batch_last_offset(&b) < p->high_watermark) {
         if (b.base_offset != news->offset) {
             rc = RW_E_CORRUPT;
             break;
         }
+        if (b.leader_epoch != news->epoch)
+            f->written_before = f->written;
+        rw_meta_written_note(&f->written, rw_slice(rest.p, rw_batch_size(&b)));
         news->batches.n += rw_batch_size(&b);
         news->offset = rw_batch_last_offset(&b) + 1;
-        if (b.leader_epoch != news->epoch)
-            news->epoch_start = b.base_offset;
         news->epoch = b.leader_epoch;
         rest = rw_slice(rest.p + rw_batch_size(&b), rest.n - rw_batch_size(&b));
     }
@@ -328,7 +328,8 @@ static void take_snapshot(struct rw_uplink *u)
     u->news.replaces = true;
     u->news.offset = snapshot->end_offset;
     u->news.epoch = snapshot->epoch;
-    u->news.epoch_start = -1;
+    rw_meta_written_note_all(&u->follower.written, snapshot->end_offset);
+    u->follower.written_before = u->follower.written;
     if (snapshot->end_offset < u->follower.offset)
         fail_as_ahead(u);
     else if (u->member.stage >= RW_STAGE_STARTING &&

@@ -44,7 +44,6 @@ static void published(struct rw_uplink *u, const struct rw_err *err)
     }
     u->follower.offset = u->news.offset;
     u->follower.epoch = u->news.epoch;
-    u->follower.epoch_start = u->news.epoch_start;
     rw_asks_image_moved(u);
     const bool goes_on = rw_member_review(u);
     rw_origin_note_applied(u);

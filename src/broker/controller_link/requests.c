@@ -2,7 +2,7 @@
  * Requests to the controller: see link.h. Each travels to shard 0, waits there until a controller
  * is known, and is sent once. It is sent again only if it cannot have arrived, was turned away by a
  * controller that is not the active one, or if the log shows that its controller has committed
- * nothing more before another took over.
+ * no change of that kind before another took over.
  */
 #include "base/order.h"
 #include "broker/controller_link/uplink.h"
@@ -143,26 +143,41 @@ static bool is_urgent(const struct rw_link_request *a)
            a->base.api_key == RW_API_ALLOCATE_PRODUCER_IDS;
 }
 
-/* What the log holds next, behind what was applied when a request was sent, decides on it. */
+/* What the log holds behind what was applied when a request was sent decides on it. */
 static void settle_doubts(struct rw_uplink *u)
 {
     const struct rw_follower *f = &u->follower;
     RW_LIST_EACH_SAFE (it, next, &u->doubted) {
         struct rw_link_request *a = RW_CONTAINER(it, struct rw_link_request, link);
-        if (a->offset == f->offset)
-            continue;
-        if (f->epoch > a->controller_epoch && f->epoch_start == a->offset)
-            send_or_wait(end_wait(it));
-        else
+        const bool is_over = f->epoch > a->controller_epoch;
+        if (rw_meta_written_may_answer(is_over ? &f->written_before : &f->written, a->base.api_key,
+                                       a->offset))
             send_back(end_wait(it));
+        else if (is_over)
+            send_or_wait(end_wait(it));
     }
+}
+
+static void doubt(struct rw_uplink *u, struct rw_link_request *a);
+
+/* While its controller stays in office, nothing will ever show that the request is not done. */
+static void doubt_lasts(struct rw_timer *t)
+{
+    struct rw_link_request *a = end_wait(&RW_CONTAINER(t, struct rw_link_request, timer)->link);
+    struct rw_uplink *u = uplink_of(a);
+    const bool is_in_office =
+        u->follower.is_found && u->follower.leader_epoch == a->controller_epoch;
+    if (is_in_office || rw_shard_now_us(u->zero) >= a->deadline_us)
+        send_back(a);
+    else
+        doubt(u, a);
 }
 
 /* A client's request has lost its connection. Brokers repeat their own. */
 static void doubt(struct rw_uplink *u, struct rw_link_request *a)
 {
     const int64_t until_us = rw_shard_now_us(u->zero) + CATCH_UP_US;
-    wait_in(&u->doubted, a, rw_min(until_us, a->deadline_us), waited_in_vain);
+    wait_in(&u->doubted, a, rw_min(until_us, a->deadline_us), doubt_lasts);
     settle_doubts(u);
 }
 

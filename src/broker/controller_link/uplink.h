@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include "broker/controller_link/link.h"
 #include "meta/sessions.h"
+#include "meta/written.h"
 #include "wire/error.h"
 #include "wire/messages.h"
 
@@ -64,7 +65,8 @@ struct rw_uplink {
         int64_t committed;           /* as the last answer said */
         int64_t offset;              /* every shard has applied what lies below */
         int32_t epoch;               /* of the record before it */
-        int64_t epoch_start;         /* the first offset of that epoch; -1: not known */
+        /* What was fetched, and what of it lies before that epoch. */
+        struct rw_meta_written written, written_before;
         int64_t pause_us, told_us, lost_us;
         _Atomic int64_t heard_us;
         struct rw_timer timer;
@@ -81,7 +83,7 @@ struct rw_uplink {
     struct rw_news {
         struct rw_slice batches;
         bool replaces; /* a snapshot */
-        int64_t offset, epoch_start;
+        int64_t offset;
         int32_t epoch; /* the follower's, afterwards */
         struct rw_round round;
     } news;
