@@ -1,8 +1,8 @@
 /*
  * A sync on an event loop stops all partitions of its shard, so the volume of a node that serves
- * refuses it. These are the exceptions, which the linker puts in between: the roll of a log
- * that may have gaps or has damage at its end, and what follows a full or bad disk, such as the cut
- * after a write that has failed, or a reader's correction of a wrong epoch.
+ * refuses it. These are the exceptions, which the linker puts in between. All follow a full or bad
+ * disk: the roll of a log that lacks its manifest or has damage at its end, the cut after a write
+ * that has failed, and a reader's correction of a wrong epoch.
  */
 #include "log/gather.h"
 #include "log/state.h"
@@ -35,9 +35,7 @@ static bool refuse_syncs_of_sound_disk(void)
 
 static bool refuse_syncs_of_roll(const struct rw_log *log)
 {
-    return rw_log_must_flush_to_roll(log) || rw_log_active(log)->keep_tail
-               ? refuse_syncs(false)
-               : refuse_syncs_of_sound_disk();
+    return rw_log_active(log)->keep_tail ? refuse_syncs(false) : refuse_syncs_of_sound_disk();
 }
 
 int __wrap_rw_log_roll(struct rw_log *log)

@@ -109,6 +109,19 @@ static void write_epochs(struct rw_log *log)
                 rw_kv_str("dir", log->dir), rw_kv_code("error", rc));
 }
 
+/* Before a record behind `base` counts as durable. The checkpoints lag by seconds, in which
+ * recovery would take a missing segment for a torn end, and remove all that follows. */
+static int store_sealed_below(struct rw_log *log, int64_t base)
+{
+    rw_log_lock(log);
+    const bool is_due = log->manifest.sealed_below < base;
+    rw_log_unlock(log);
+    if (!is_due)
+        return RW_OK;
+    rw_log_note_number(log, &log->manifest.sealed_below, base);
+    return rw_log_sync_manifest(log);
+}
+
 static int flush_to(struct rw_log *log, int64_t target)
 {
     int rc = RW_OK;
@@ -129,6 +142,8 @@ static int flush_to(struct rw_log *log, int64_t target)
         rc = rw_log_sync_directory(log);
         if (!rc && (rc = sync_segment(log, s, size, sealed)) != RW_OK)
             rc = rw_log_fail(log, rc, "syncing a segment", s->base);
+        if (!rc)
+            rc = store_sealed_below(log, sealed ? covers : s->base);
         rw_log_lock(log);
         bool again = s->sealed && !sealed; /* meanwhile: its indexes are still to be synced */
         if (!rc) {

@@ -8,10 +8,12 @@
 enum { VERSION = 1, SYNCED_ALWAYS = 1, MUST_BE_COPIED = 2, NUMBERS = 6, RANGE_BYTES = 16 };
 enum { AT_VERSION = 4, AT_FLAGS = 5, AT_COUNTS = 6, AT_SEQUENCE = 8, AT_NUMBERS = 16 };
 enum { AT_RANGES = AT_NUMBERS + 8 * NUMBERS, AT_DELETED_BELOW = RW_MANIFEST_SLOT_BYTES - 8 };
+enum { AT_SEALED_BELOW = AT_DELETED_BELOW - 8 };
 
 void rw_manifest_init(struct rw_manifest *m)
 {
     *m = (struct rw_manifest){.first = INT64_MAX,
+                              .sealed_below = INT64_MAX,
                               .gaps_below = INT64_MAX,
                               .epochs_crc = RW_NO_EPOCHS_CRC,
                               .agreed_epoch = -1,
@@ -47,6 +49,7 @@ void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t 
     for (size_t i = 0; i < NUMBERS; i++)
         rw_store_be64(ret_slot + AT_NUMBERS + 8 * i, (uint64_t)numbers[i]);
     (void)encode_ranges(&m->damage, encode_ranges(&m->gaps, ret_slot + AT_RANGES));
+    rw_store_be64(ret_slot + AT_SEALED_BELOW, (uint64_t)m->sealed_below);
     rw_store_be64(ret_slot + AT_DELETED_BELOW, (uint64_t)m->deleted_below);
     rw_store_be32(ret_slot, checksum(ret_slot));
 }
@@ -69,6 +72,7 @@ static void decode_slot(const uint8_t *slot, struct rw_manifest *m)
                               .must_be_copied = (slot[AT_FLAGS] & (unsigned)MUST_BE_COPIED) != 0};
     for (size_t i = 0; i < NUMBERS; i++)
         *numbers[i] = (int64_t)rw_load_be64(slot + AT_NUMBERS + 8 * i);
+    m->sealed_below = (int64_t)rw_load_be64(slot + AT_SEALED_BELOW);
     m->deleted_below = (int64_t)rw_load_be64(slot + AT_DELETED_BELOW);
     const uint8_t *damage = decode_ranges(slot + AT_RANGES, slot[AT_COUNTS], &m->gaps);
     (void)decode_ranges(damage, slot[AT_COUNTS + 1], &m->damage);

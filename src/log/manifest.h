@@ -18,6 +18,9 @@ struct rw_manifest {
     /* From here on no segment is missing, and each ends where the next begins, but for `gaps`.
      * INT64_MAX: nothing is known. */
     int64_t first;
+    /* The segments that begin below it were synced to their ends, and the one that begins here has
+     * its name on the disk. So no crash has torn them. INT64_MAX: nothing is known. */
+    int64_t sealed_below;
     int64_t deleted_below; /* by retention or an order, and not left to a bucket */
     struct rw_ranges gaps, damage;
     int64_t gaps_below; /* no batch that reaches this offset follows a gap */

@@ -32,8 +32,14 @@ void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value)
     rw_log_unlock(log);
 }
 
-/* A new file has the same in both slots. That of an empty log needs no sync: without it nothing is
- * promised. But in a compacted log, a wrong offset would then pass for a gap. */
+/* That of an empty log needs no sync: without it nothing is promised. But in a compacted log, a
+ * wrong offset would then pass for a gap. */
+static bool needs_sync(const struct rw_log *log)
+{
+    return !log->is_new || !log->contiguous;
+}
+
+/* A new file has the same in both slots. */
 static int write_slots(struct rw_log *log, const struct rw_path *path, const uint8_t *slot)
 {
     const struct rw_manifest_file *file = &log->manifest_file;
@@ -44,7 +50,7 @@ static int write_slots(struct rw_log *log, const struct rw_path *path, const uin
     if (rc)
         return rc;
     rc = f->ops->write_at(f, at, slots, file->exists ? 1 : 2);
-    if (!rc && (!log->is_new || !log->contiguous))
+    if (!rc && needs_sync(log))
         rc = f->ops->sync_data(f);
     rw_file_close(f);
     return rc;
@@ -85,6 +91,7 @@ int rw_log_store_manifest(struct rw_log *log)
         log->dir_changes += !log->is_new;
     }
     file->sequence += is_written;
+    file->is_unsynced = !needs_sync(log);
     file->is_dirty |= !is_written;
     file->is_busy = false;
     log->env->sync->broadcast(log->env->sync, log->flushed);

@@ -47,9 +47,10 @@ struct listing {
     size_t bases_n, bases_cap, swaps_n, swaps_cap;
     int64_t min_cleaned;
     struct rw_resume_point point;
-    int epochs;         /* what load_epochs() found */
-    int64_t epochs_crc; /* the manifest's, before that */
-    bool has_old_labels;
+    int epochs;                /* what load_epochs() found */
+    int64_t epochs_crc;        /* the manifest's, before that */
+    int64_t first_epoch_start; /* in the file, whoever vouches for it; INT64_MAX: none */
+    bool has_old_labels, has_own_files;
 };
 
 static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
@@ -79,6 +80,7 @@ static int see_name(void *arg, const char *name)
         return add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
     if (ours && strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_SWAP) == 0)
         return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
+    l->has_own_files |= strstr(name, "rollway-") != NULL;
     l->has_old_labels |= rw_is_old_label(name);
     if (l->log->read_only)
         return RW_OK;
@@ -282,6 +284,29 @@ static int cut_torn_end(struct rw_log *log, bool cut)
     return rc;
 }
 
+/* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in. It
+ * tiers no compacted log, which in turn may have no file of ours but the manifest. */
+static bool must_have_all_segments(const struct listing *l)
+{
+    const struct rw_log *log = l->log;
+    return (l->has_own_files || log->config.cleanup_compact) && log->manifest.kafka_cleaned < 0;
+}
+
+/* Segment i ends at `end`. Was its tail not written any more, but the name of the next one? */
+static bool is_torn_before_next(const struct listing *l, const struct rw_log_open_args *args,
+                                size_t i, int64_t end)
+{
+    struct rw_log *log = l->log;
+    if (end >= l->bases[i + 1] || end < rw_log_synced_mark(log, args))
+        return false;
+    if (!log->manifest_file.is_kept)
+        return log->contiguous;
+    if (log->manifest.first == INT64_MAX && must_have_all_segments(l))
+        log->manifest.first = end; /* nothing can have been compacted there, so it is missing */
+    return l->bases[i] >= log->manifest.sealed_below &&
+           rw_log_lacks(log, (struct rw_range){end, l->bases[i + 1]});
+}
+
 static int load_segments(struct rw_log *log, const struct rw_log_open_args *args,
                          const struct listing *l)
 {
@@ -297,9 +322,7 @@ static int load_segments(struct rw_log *log, const struct rw_log_open_args *args
         bool last = i + 1 == l->bases_n;
         rc = load_one(l, args, l->bases[i], last ? INT64_MAX : l->bases[i + 1], last, &end, &stop);
         cut |= stop;
-        /* The tail of this segment was not written any more, but the name of the next one was. */
-        if (!rc && !last && log->contiguous && crashed && end < l->bases[i + 1] &&
-            end >= rw_log_synced_mark(log, args))
+        if (!rc && !last && crashed && is_torn_before_next(l, args, i, end))
             stop = true;
     }
     if (!rc && log->segments_n && (stop || crashed || log->dir_synced != log->dir_changes)) {
@@ -341,9 +364,10 @@ static bool has_one_more_epoch(const struct rw_epochs *epochs, int64_t crc)
     return has;
 }
 
-/* *ret_found: RW_OK, or why the epochs have to be read from the batches. */
-static int load_epochs(struct rw_log *log, int *ret_found)
+/* l->epochs: RW_OK, or why the epochs have to be read from the batches. */
+static int load_epochs(struct listing *l)
 {
+    struct rw_log *log = l->log;
     struct rw_path path;
     struct rw_buf text;
     rw_buf_init(&text);
@@ -353,6 +377,7 @@ static int load_epochs(struct rw_log *log, int *ret_found)
     const int64_t crc = log->read_only ? RW_NO_EPOCHS_CRC : log->manifest.epochs_crc;
     if (!rc)
         rc = rw_epochs_parse(&log->epochs, (const char *)text.p, text.n);
+    l->first_epoch_start = !rc && log->epochs.n ? log->epochs.at[0].start : INT64_MAX;
     if (!rc && crc != RW_NO_EPOCHS_CRC && crc != rw_crc32c(0, text.p, text.n)) {
         rc = has_one_more_epoch(&log->epochs, crc) ? RW_OK : RW_E_CORRUPT;
         if (rc)
@@ -361,7 +386,7 @@ static int load_epochs(struct rw_log *log, int *ret_found)
             rw_log_note_number(log, &log->manifest.epochs_crc, rw_crc32c(0, text.p, text.n));
     }
     rw_buf_deinit(&text);
-    *ret_found = rc;
+    l->epochs = rc;
     if (rc == RW_E_NOMEM || rc == RW_E_IO)
         return rc;
     if (!rc || (rc == RW_E_NOT_FOUND && crc == NO_FILE_CRC) || crc == RW_NO_EPOCHS_CRC)
@@ -474,6 +499,39 @@ static int replace_missing_first(struct listing *l, int64_t start)
     return rc;
 }
 
+/* Without a manifest, the first segment is missing if both the log start and the epochs lie before
+ * it. Either alone may lag behind a deletion. */
+static void find_first_without_manifest(const struct listing *l, int64_t start)
+{
+    struct rw_log *log = l->log;
+    const int64_t first = rw_max(start, l->first_epoch_start);
+    if (log->is_served && !log->manifest_file.exists && log->manifest.first == INT64_MAX &&
+        must_have_all_segments(l) && l->bases_n > 0 && first < l->bases[0])
+        log->manifest.first = first;
+}
+
+/* The manifest is a witness of the mark, unless another program has cut the log since. */
+static void weigh_sealed_segments(const struct listing *l, struct rw_log_open_args *args)
+{
+    struct rw_log *log = l->log;
+    /* 0.3.0 synced a log before it rolled only if it might have gaps. And a power cut may take the
+     * manifest of a new log, until the first flush writes its epochs. */
+    if (l->has_old_labels || (!log->manifest_file.exists && l->epochs == RW_E_NOT_FOUND))
+        rw_log_note_number(log, &log->manifest.sealed_below, log->contiguous ? 0 : INT64_MAX);
+    if (l->bases_n > 0 && log->manifest.sealed_below <= l->bases[l->bases_n - 1])
+        args->synced = rw_max(args->synced, log->manifest.sealed_below);
+}
+
+/* A flush raises it from there. */
+static void limit_sealed_segments(struct rw_log *log)
+{
+    size_t i = 0;
+    while (i + 1 < log->segments_n && log->segments[i]->synced == log->segments[i]->size)
+        i++;
+    if (log->manifest.sealed_below > rw_log_active(log)->base)
+        rw_log_note_number(log, &log->manifest.sealed_below, log->segments[i]->base);
+}
+
 static int raise_recovery_point(struct listing *l, struct rw_log_open_args *args)
 {
     const int rc = rw_resume_find(l->log, args->resumes ? INT64_MAX : 0, &l->point);
@@ -551,12 +609,14 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         rc = load_manifest(l, args);
     l->epochs_crc = log->manifest.epochs_crc;
     if (!rc)
-        rc = load_epochs(log, &l->epochs);
+        rc = load_epochs(l);
     if (rc)
         return rc;
     sort_bases(l);
     rc = allow_for_kafka(log, &cleaned);
     trust_gaps_below(log);
+    weigh_sealed_segments(l, args);
+    find_first_without_manifest(l, args->start_offset);
     if (!rc)
         rc = raise_recovery_point(l, args);
     if (!rc)
@@ -568,8 +628,10 @@ static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struc
         rc = log->contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);
     if (!rc && !log->segments_n)
         rc = start_empty(log, args->start_offset > 0 ? args->start_offset : 0);
-    if (!rc && log->manifest_file.is_kept && !log->read_only)
+    if (!rc && log->manifest_file.is_kept && !log->read_only) {
         rw_log_look_for_missing_segments(log);
+        limit_sealed_segments(log);
+    }
     bool empty = !rc && log->segments_n == 1 && rw_log_active(log)->size == 0;
     if (empty && !log->read_only && !log->contiguous && !log->config.cleanup_compact && !cleaned)
         rc = rw_log_mark_contiguous(log);

@@ -77,7 +77,10 @@ static int rename_one(struct rw_log *log, struct rw_segment *s)
 
 int rw_log_delete_behind(struct rw_log *log, size_t keep)
 {
+    const int64_t last_kept = keep ? log->segments[keep - 1]->base : 0;
     int rc = reserve_deleted(log, log->segments_n - keep);
+    if (log->manifest.sealed_below > last_kept)
+        rw_log_note_number(log, &log->manifest.sealed_below, last_kept);
     if (!rc)
         rc = rw_log_sync_directory(log);
     while (!rc && log->segments_n > keep) {

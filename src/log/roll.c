@@ -165,7 +165,13 @@ static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_c
     struct rw_path path;
     if (crc != RW_NO_EPOCHS_CRC && crc == log->manifest.epochs_crc)
         return RW_OK; /* recovery has found in the batches what the file says */
-    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
+    /* Once this file exists, recovery takes a manifest that it cannot read for a damaged one. */
+    rw_log_lock(log);
+    log->manifest_file.is_dirty |= log->manifest_file.is_unsynced;
+    rw_log_unlock(log);
+    int rc = rw_log_sync_manifest(log);
+    if (!rc)
+        rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
     if (!rc)
         rc = text->failed ? RW_E_NOMEM : rw_file_replace(log->env, path.s, text->p, text->n, true);
     /* After a failure, batches will be synced that the file does not know. */
@@ -204,13 +210,17 @@ static bool is_flushed(struct rw_log *log, const struct rw_segment *s)
     return flushed;
 }
 
-/* Where gaps are legal, recovery takes the lost end of a segment for one and keeps what follows.
- * The broker's journal could not put those records back. Under a durable policy little is unsynced,
- * so the writer can wait for it. A replica must under any policy: with such a gap it would pass for
- * complete, and could lead. */
-bool rw_log_must_flush_to_roll(const struct rw_log *log)
+/* Without a manifest, recovery cannot tell the lost end of a segment from a gap of compaction, nor
+ * in a broker's log from a missing segment. It keeps what follows, and the journal could not put
+ * those records back. Under a durable policy little is unsynced, so the writer can wait for it. A
+ * replica must under any policy: with such a gap it would pass for complete, and could lead. */
+bool rw_log_must_flush_to_roll(struct rw_log *log)
 {
-    return (log->config.cleanup_compact || !log->contiguous) && !rw_log_active(log)->keep_tail &&
+    rw_log_lock(log);
+    const bool has_manifest = log->manifest_file.exists;
+    rw_log_unlock(log);
+    return !has_manifest && !rw_log_active(log)->keep_tail &&
+           (log->manifest_file.is_kept || log->config.cleanup_compact || !log->contiguous) &&
            (rw_log_is_synced_always(log) || log->is_replica);
 }
 

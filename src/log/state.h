@@ -27,6 +27,7 @@ struct rw_log_compacted {
 struct rw_manifest_file {
     uint64_t sequence; /* of the newest slot */
     bool is_kept, exists, is_dirty, is_busy;
+    bool is_unsynced; /* as that of a new log is at first */
 };
 
 /* What the file of a resume point says (resume_file.c). */
@@ -261,7 +262,7 @@ RW_MUST int rw_log_sync_sealed(struct rw_log *log, struct rw_segment *s);
 bool rw_log_should_roll(const struct rw_log *log, size_t before, uint64_t n, int64_t now_ms,
                         int64_t max_timestamp, int64_t last_offset);
 /* Whether a roll would wait for a flush. [W] */
-bool rw_log_must_flush_to_roll(const struct rw_log *log);
+bool rw_log_must_flush_to_roll(struct rw_log *log);
 /* Positions in the index are 31 bits wide: have n more bytes room in the active segment? [W] */
 bool rw_log_has_room(const struct rw_log *log, uint64_t n);
 /* Starts a segment at `base` (>= end). [W] */

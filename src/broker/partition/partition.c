@@ -17,8 +17,6 @@
 #include "log/damage.h"
 #include "wire/error.h"
 
-enum { ROLL_FLUSH_MS = 1000 };
-
 static bool is_durable_policy(const struct rw_topic_config *c)
 {
     return c->log.flush_messages == 1 || c->log.flush_ms == 0;
@@ -303,14 +301,11 @@ static void lazy_flush(struct rw_partition *p)
     const struct rw_log_config *c = &p->config.log;
     if (p->part.durable_policy)
         return;
-    /* Such a log syncs on the shard when it rolls (log/roll.c), so little must be left for that. */
-    const bool syncs_to_roll = c->cleanup_compact && p->found.has_replicas;
-    const int64_t ms = syncs_to_roll && c->flush_ms > ROLL_FLUSH_MS ? ROLL_FLUSH_MS : c->flush_ms;
     if (p->part.end - p->synced_to >= c->flush_messages) {
         p->synced_to = p->part.end;
         rw_flusher_request(&p->flusher);
-    } else if (ms < INT64_MAX / 1000 && !p->flush_timer.armed) {
-        rw_timer_start_in(p->shard->loop, &p->flush_timer, ms * 1000);
+    } else if (c->flush_ms < INT64_MAX / 1000 && !p->flush_timer.armed) {
+        rw_timer_start_in(p->shard->loop, &p->flush_timer, c->flush_ms * 1000);
     }
 }
 

@@ -46,8 +46,8 @@ static inline void rw_slow_sync_note(struct rw_slow_sync *s, int64_t took_us, in
     atomic_store(&s->at_us, now_us);
 }
 
-/* How long a shard may be held up, with syncs like that one: to roll a segment, it waits for
- * several of them. 0: syncs have been quick of late. */
+/* How long a shard may be held up, with syncs like that one: after a fault of the disk it may wait
+ * for several of them. 0: syncs have been quick of late. */
 static inline int64_t rw_slow_sync_delay_us(struct rw_slow_sync *s, int64_t now_us)
 {
     enum { SYNCS = 6, MOST_US = 10000000, REMEMBERED_US = 2000000 };

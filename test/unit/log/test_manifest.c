@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "log/damage.h"
-#include "log/manifest.h"
+#include "log/state.h"
 #include "sim/disk.h"
 
 enum { OFFSETS = 48, ROUNDS = 4000 };
@@ -56,6 +56,7 @@ static void a_slot_has_the_documented_bytes(void **state)
                                   .kafka_cleaned = 5,
                                   .replay_from = 6,
                                   .deleted_below = 7,
+                                  .sealed_below = 8,
                                   .gaps = {1, {{10, 20}}},
                                   .damage = {1, {{30, 40}}},
                                   .must_be_copied = true};
@@ -63,6 +64,7 @@ static void a_slot_has_the_documented_bytes(void **state)
     uint8_t expected[4096] = {0, 0, 0, 0, 1, 2, 1, 1};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
         rw_store_be64(expected + 8 + 8 * i, (uint64_t)numbers[i]);
+    expected[sizeof(expected) - 9] = 8;
     expected[sizeof(expected) - 1] = 7;
     rw_store_be32(expected, rw_crc32c(0, expected + 4, sizeof(expected) - 4));
     rw_manifest_encode(&m, 9, slot);
@@ -147,6 +149,82 @@ static void old_labels_are_converted_wherever_the_power_fails(void **state)
     }
 }
 
+enum { SEGMENTS = 5 };
+
+static void open_after_crash(struct log_test *t, bool is_replica)
+{
+    const struct rw_log_open_args args = {.resumes = true, .is_replica = is_replica};
+    assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
+}
+
+/* Segments of which no checkpoint knows. Returns the end. */
+static int64_t write_segments(struct log_test *t, bool is_compacted, bool is_replica)
+{
+    log_test_init_sim(t, 1, false);
+    t->config.segment_bytes = 150;
+    t->config.flush_messages = 1;
+    t->config.cleanup_compact = is_compacted;
+    open_after_crash(t, is_replica);
+    while (t->log->segments_n < SEGMENTS)
+        assert_int_equal(log_test_try_append(t, 1), RW_OK);
+    return rw_log_end(t->log);
+}
+
+static void lose(struct log_test *t, const char *name)
+{
+    char path[160];
+    log_test_file(t, name, path, sizeof(path));
+    rw_sim_disk_lose(t->disk, path);
+}
+
+static void a_missing_segment_is_no_torn_end(void **state)
+{
+    (void)state;
+    for (unsigned way = 0; way < 8 * (SEGMENTS - 1); way++) {
+        const bool is_compacted = way & 1U, is_replica = way & 2U, loses_manifest = way & 4U;
+        struct log_test t;
+        struct rw_ranges damage;
+        char name[32];
+        const int64_t end = write_segments(&t, is_compacted, is_replica);
+        const int64_t lost = t.log->segments[way / 8]->base;
+        assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+        log_test_close(&t, false);
+        (void)snprintf(name, sizeof(name), "%020lld.log", (long long)lost);
+        lose(&t, name);
+        if (loses_manifest)
+            lose(&t, ".rollway-manifest");
+        open_after_crash(&t, is_replica);
+        rw_log_damage(t.log, &damage);
+        assert_int_equal(rw_log_end(t.log), end);
+        assert_true(rw_ranges_contain(&damage, (struct rw_range){lost, lost + 1}));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_power_cut_after_rolls_leaves_neither_gap_nor_damage(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 200; seed++) {
+        struct log_test t;
+        struct rw_ranges damage;
+        int64_t records = 0;
+        (void)write_segments(&t, seed % 2, false);
+        if (seed % 4 > 1) { /* what was sealed before is written again */
+            assert_int_equal(rw_log_flush(t.log, NULL), RW_OK);
+            assert_int_equal(rw_log_truncate(t.log, t.log->segments[1]->base), RW_OK);
+            while (t.log->segments_n < SEGMENTS)
+                assert_int_equal(log_test_try_append(&t, 2), RW_OK);
+        }
+        log_test_power_cut(&t, seed);
+        open_after_crash(&t, false);
+        rw_log_damage(t.log, &damage);
+        assert_int_equal(damage.n, 0);
+        (void)log_test_read_all(&t, 0, &records);
+        assert_int_equal(records, rw_log_end(t.log));
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +233,8 @@ int main(void)
         cmocka_unit_test(a_slot_has_the_documented_bytes),
         cmocka_unit_test(a_torn_slot_leaves_the_other),
         cmocka_unit_test(old_labels_are_converted_wherever_the_power_fails),
+        cmocka_unit_test(a_missing_segment_is_no_torn_end),
+        cmocka_unit_test(a_power_cut_after_rolls_leaves_neither_gap_nor_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -295,6 +295,30 @@ static void a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index(void **state
     }
 }
 
+static void a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 100; seed++) {
+        struct lone l;
+        int64_t records = 0;
+        log_test_init_sim(&l.t, 1, false);
+        l.t.config.cleanup_compact = true;
+        open_log(&l, (struct rw_log_open_args){.is_replica = true});
+        log_test_append(&l.t, RECORDS, 1000, 20);
+        assert_int_equal(rw_log_flush_now(l.t.log, NULL), RW_OK);
+        rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){.sync_at = 1, .repeats = 100});
+        log_test_append(&l.t, RECORDS, 1000, 20);
+        assert_int_equal(rw_log_roll(l.t.log), RW_OK);
+        log_test_append(&l.t, RECORDS, 1000, 20);
+        log_test_power_cut(&l.t, seed);
+        open_log(&l, (struct rw_log_open_args){.is_replica = true, .recovery_point = RECORDS});
+        assert_false(rw_log_is_damaged(l.t.log));
+        log_test_read_all(&l.t, 0, &records);
+        assert_int_equal(records, rw_log_end(l.t.log));
+        log_test_deinit(&l.t);
+    }
+}
+
 static void without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch(void **state)
 {
     (void)state;
@@ -329,6 +353,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_damaged_manifest_does_not_vouch_that_a_log_has_no_epochs),
         cmocka_unit_test(without_its_manifest_a_wrong_epoch_checkpoint_changes_no_batch),
+        cmocka_unit_test(a_compacted_log_rolls_without_a_sync_and_a_power_cut_leaves_no_gap),
         cmocka_unit_test(a_roll_waits_for_no_sync_and_a_power_cut_costs_no_index),
         cmocka_unit_test(a_wrong_bit_below_the_high_watermark_costs_only_its_batch),
         cmocka_unit_test(so_does_one_above_every_witness_that_no_crash_can_have_left),

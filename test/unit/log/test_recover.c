@@ -87,14 +87,14 @@ static void a_replica_remembers_its_hole_until_it_begins_anew(void **state)
 }
 
 /* Recovery would take the lost end of the old segment for the work of compaction. */
-static void a_compacted_replica_syncs_before_it_rolls_under_a_lazy_flush(void **state)
+static void a_compacted_log_without_a_manifest_syncs_before_it_rolls(void **state)
 {
     (void)state;
     struct log_test t;
     log_test_init(&t);
     t.config.cleanup_compact = true;
-    t.config.flush_messages = t.config.flush_ms = INT64_MAX;
-    open_replica(&t, false, 0);
+    t.config.flush_messages = 1;
+    assert_int_equal(log_test_open(&t, false, 0), RW_OK);
     log_test_append(&t, 10, 1000, 20);
     assert_int_equal(rw_log_durable(t.log), 0);
     assert_int_equal(rw_log_roll(t.log), RW_OK);
@@ -508,7 +508,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_byte_of_the_last_batch),
         cmocka_unit_test(a_replica_remembers_its_hole_until_it_begins_anew),
-        cmocka_unit_test(a_compacted_replica_syncs_before_it_rolls_under_a_lazy_flush),
+        cmocka_unit_test(a_compacted_log_without_a_manifest_syncs_before_it_rolls),
         cmocka_unit_test(hole_in_what_was_synced),
         cmocka_unit_test(lost_end_of_what_was_synced),
         cmocka_unit_test(torn_middle_segment_ends_the_log),
