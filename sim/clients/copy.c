@@ -5,6 +5,8 @@
  */
 #include "sim/clients/work.h"
 
+enum { FAR_RECORDS_MAX = 16 };
+
 struct copier {
     struct rw_sim_member member;
     struct rw_sim_txn txn;
@@ -38,6 +40,9 @@ static bool copy_partition(struct rw_sim_client *c, struct copier *k, int32_t pa
         .topic = RW_SIM_SOURCE, .partition = partition, .position = from};
     if (!rw_sim_read(c, &reader))
         return false;
+    /* It sends no heartbeat meanwhile, so on a slow link it must not write for long. */
+    if (rw_sim_has(RW_SIM_FAR) && reader.position > from + FAR_RECORDS_MAX)
+        reader.position = from + FAR_RECORDS_MAX;
     bool commit = rw_sim_chance(90);
     if (reader.position > from &&
         !(rw_sim_txn_open(c, &k->txn) &&

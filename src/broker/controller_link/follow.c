@@ -21,7 +21,6 @@ enum {
     LOCAL_WAIT_MS = 60000, /* a controller in this process is not lost: an idle node may sleep */
     ANSWER_US = 750000,    /* beyond the wait: about when the voters give up a silent leader */
     SLOW_ANSWER_US = 2000000,
-    FETCH_BYTES = 1 << 20,
     PAUSE_MIN_US = 1000,
     COMMIT_PAUSE_MAX_US = 16000,
     SEARCH_PAUSE_MAX_US = 250000,
@@ -228,6 +227,15 @@ static void take_records(struct rw_uplink *u, const struct rw_fetch_response_par
     }
 }
 
+static void size_next_piece(struct rw_uplink *u)
+{
+    struct rw_follower *f = &u->follower;
+    if (f->call.was_local) /* there is no link, and it may have waited for long */
+        f->piece = (struct rw_piece){0};
+    else
+        rw_piece_took(&f->piece, rw_shard_now_us(u->zero) - f->sent_us, f->call.base.timeout_us);
+}
+
 static void fetched(struct rw_node_request *c)
 {
     struct rw_uplink *u = RW_CONTAINER(c, struct rw_uplink, follower.call.base);
@@ -235,6 +243,7 @@ static void fetched(struct rw_node_request *c)
     const struct rw_fetch_response *out = c->response;
     if (u->is_stopped)
         return;
+    size_next_piece(u);
     if (c->code == RW_OK && out->error_code == RW_KERR_INCONSISTENT_CLUSTER_ID) {
         rw_uplink_fail_as_stranger(u);
         return;
@@ -298,7 +307,7 @@ static bool ask_for_records(struct rw_uplink *u)
                                  ? (u->config->is_clustered ? 2 * WAIT_MS : LOCAL_WAIT_MS)
                              : f->is_found ? WAIT_MS
                                            : 0;
-    m->request.max_bytes = FETCH_BYTES;
+    m->request.max_bytes = rw_piece_bytes(f->piece);
     m->request.n_topics = m->topic.n_partitions = 1;
     m->request.topics = &m->topic;
     m->topic.topic_id = metadata_topic_id;
@@ -306,7 +315,7 @@ static bool ask_for_records(struct rw_uplink *u)
     m->partition.current_leader_epoch = f->leader_epoch;
     m->partition.fetch_offset = f->offset;
     m->partition.last_fetched_epoch = f->epoch;
-    m->partition.partition_max_bytes = FETCH_BYTES;
+    m->partition.partition_max_bytes = rw_piece_bytes(f->piece);
     f->call = (struct rw_link_attempt){.base = {RW_API_FETCH, 17, &m->request, .done = fetched}};
     return true;
 }
@@ -350,6 +359,7 @@ static void snapshot_piece_fetched(struct rw_node_request *c)
     const struct rw_fetch_snapshot_response *out = c->response;
     if (u->is_stopped)
         return;
+    size_next_piece(u);
     const struct rw_fetch_snapshot_response_partition *p =
         !c->code && !out->error_code && out->n_topics == 1 && out->topics[0].n_partitions == 1
             ? &out->topics[0].partitions[0]
@@ -380,7 +390,7 @@ static bool ask_for_snapshot_piece(struct rw_uplink *u)
     const struct rw_log_dir_identity *identity = &u->broker->store->identity;
     m->request.cluster_id = rw_str(identity->cluster_id);
     m->request.replica_id = fetcher_id(u);
-    m->request.max_bytes = FETCH_BYTES;
+    m->request.max_bytes = rw_piece_bytes(f->piece);
     m->request.n_topics = m->topic.n_partitions = 1;
     m->request.topics = &m->topic;
     m->topic.name = RW_STR_LIT(RW_METADATA_TOPIC);
@@ -436,6 +446,7 @@ void rw_follow_on(struct rw_uplink *u)
     const bool is_impatient = u->config->n_voters > 1 && u->member.stage >= RW_STAGE_UNFENCING &&
                               f->snapshot.end_offset < 0;
     f->call.base.timeout_us = WAIT_MS * 1000 + (is_impatient ? ANSWER_US : SLOW_ANSWER_US);
+    f->sent_us = rw_shard_now_us(u->zero);
     rw_uplink_call(u, RW_WIRE_LOG, &f->call);
 }
 

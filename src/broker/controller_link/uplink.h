@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 #include "broker/controller_link/link.h"
+#include "broker/peer/piece.h"
 #include "meta/sessions.h"
 #include "meta/written.h"
 #include "wire/error.h"
@@ -67,7 +68,8 @@ struct rw_uplink {
         int32_t epoch;               /* of the record before it */
         /* What was fetched, and what of it lies before that epoch. */
         struct rw_meta_written written, written_before;
-        int64_t pause_us, told_us, lost_us;
+        int64_t pause_us, told_us, lost_us, sent_us;
+        struct rw_piece piece;
         _Atomic int64_t heard_us;
         struct rw_timer timer;
         struct rw_arena arena;

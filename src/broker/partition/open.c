@@ -30,9 +30,10 @@ static int forget_namesake(struct rw_partition *p)
 static int set_namesake_aside(const struct rw_partition *p)
 {
     struct rw_uuid id;
-    if (!p->found.is_new || rw_log_dir_topic_id(p->shard->env, p->dir, &id) ||
-        rw_uuid_eq(id, p->topic_id))
-        return RW_OK;
+    const int rc =
+        p->found.is_new ? rw_log_dir_topic_id(p->shard->env, p->dir, &id) : RW_E_NOT_FOUND;
+    if (rc || rw_uuid_eq(id, p->topic_id))
+        return rc == RW_E_IO ? rc : RW_OK;
     return rw_log_set_aside(p->shard->env, p->dir);
 }
 

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "broker/quorum/quorum_private.h"
 
-enum { FETCH_BYTES = 1 << 20, WARN_EVERY_US = 10000000 };
+enum { WARN_EVERY_US = 10000000 };
 enum { WIRE_FETCH, WIRE_UPDATE, WIRE_FIRST_VOTER };
 
 #define TOPIC RW_STR_LIT(RW_QUORUM_TOPIC)
@@ -112,7 +112,7 @@ static void send_fetch(struct rw_quorum_call *c, struct rw_peer *wire,
     rw_quorum_sum_up(c->quorum, r->mark.end, &m);
     m.replica_state.replica_id = r->from.key.id;
     m.max_wait_ms = (int32_t)(r->wait_us / 1000);
-    m.max_bytes = p.partition_max_bytes = FETCH_BYTES;
+    m.max_bytes = p.partition_max_bytes = rw_piece_bytes(c->quorum->piece);
     m.n_topics = 1;
     m.topics = &t;
     p.current_leader_epoch = r->epoch;
@@ -132,7 +132,7 @@ static void send_fetch_snapshot(struct rw_quorum_call *c, struct rw_peer *wire,
     struct rw_fetch_snapshot_request_topic t = {.name = TOPIC, .n_partitions = 1, .partitions = &p};
     const struct rw_fetch_snapshot_request m = {.cluster_id = cluster_of(c),
                                                 .replica_id = r->from.key.id,
-                                                .max_bytes = FETCH_BYTES,
+                                                .max_bytes = rw_piece_bytes(c->quorum->piece),
                                                 .n_topics = 1,
                                                 .topics = &t};
     c->offset = r->position;
@@ -226,6 +226,7 @@ bool rw_quorum_call(struct rw_quorum *q, const struct rw_raft_action *a)
         .to = to,
         .is_detour = is_detour,
         .number = a->number,
+        .sent_us = rw_shard_now_us(q->shard),
         .reply = {.diverging = RW_RAFT_NO_MARK, .snapshot = RW_RAFT_NO_MARK, .committed = -1}};
     rw_arena_init(&c->arena, 0);
     rw_list_push(&q->calls, &c->link);
@@ -374,6 +375,9 @@ static void call_ended(struct rw_node_request *call)
     struct rw_quorum_call *c = RW_CONTAINER(call, struct rw_quorum_call, call.base);
     struct rw_quorum *q = c->quorum;
     const int16_t error = (int16_t)(call->code ? 0 : read_reply(c));
+    if (call->api_key == RW_API_FETCH || call->api_key == RW_API_FETCH_SNAPSHOT)
+        rw_piece_took(&q->piece, rw_shard_now_us(q->shard) - c->sent_us,
+                      q->raft.settings.fetch_timeout_us);
     if (call->code == RW_OK)
         note_stranger(q, &c->to, error);
     if (call->code || error)

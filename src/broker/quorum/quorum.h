@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "broker/peer/piece.h"
 #include "broker/config/config.h"
 #include "broker/partition/flusher.h"
 #include "broker/quorum/request.h"
@@ -96,7 +97,8 @@ struct rw_quorum {
     struct rw_link calls;
     struct rw_peer *wires[2 + RW_RAFT_VOTERS_MAX];
     uint32_t strangers; /* voters, by place, that belong to another cluster */
-    uint32_t detours;   /* voters of the settings, by place, that are called at the address there */
+    struct rw_piece piece;
+    uint32_t detours; /* voters of the settings, by place, that are called at the address there */
     int64_t warned_us;
 
     /* founding.c */

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "broker/peer/peer.h"
+#include "broker/peer/piece.h"
 #include "broker/quorum/control.h"
 #include "broker/quorum/quorum.h"
 #include "broker/quorum/remains.h"
@@ -19,6 +20,7 @@ struct rw_quorum_call {
     bool is_detour;
     uint64_t number;
     int64_t offset; /* that it has asked for */
+    int64_t sent_us;
     bool has_reply;
     struct rw_raft_reply reply;
     struct rw_slice bytes; /* records, or a piece of a snapshot */

@@ -121,7 +121,8 @@ static void remove_if_foreign(struct survey *s, const char *path, const struct r
     struct rw_uuid id;
     const int rc = rw_log_dir_topic_id(s->env, path, &id);
     const bool in_cluster = rc == RW_OK && s->config->is_clustered;
-    const bool lacks_id = rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED;
+    const bool lacks_id =
+        rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT || rc == RW_E_UNSUPPORTED || rc == RW_E_IO;
     if (lacks_id && s->config->is_clustered && !is_mine_without_id(s, t, partition) &&
         has_records(s, path)) {
         set_aside(s, path, t, partition);
