@@ -14,6 +14,10 @@ export default defineConfig({
     },
   },
   server: {
-    proxy: { "^/(api/v1|rollway.v1|loki|prometheus)": { target: "http://127.0.0.1:9644" } },
+    proxy: {
+      "^/(api/v1|rollway.v1|loki|prometheus|schemas|subjects|config|mode)": {
+        target: "http://127.0.0.1:9644",
+      },
+    },
   },
 });

@@ -19,6 +19,7 @@ import { Closed, Elsewhere } from "./pages/reach";
 import { Security } from "./pages/security";
 import { TopicPage } from "./pages/topic";
 import { Topics } from "./pages/topics";
+import { SchemasPage } from "./schemas/page";
 import { SearchPage } from "./search/page";
 import { counted, printable } from "./ui/format";
 import { Badge, Loaded, Title } from "./ui/page";
@@ -29,6 +30,7 @@ const CONSOLES_PAUSE_MS = 10000;
 const PAGES: Record<string, { name: string; needs?: Right[] }> = {
   overview: { name: "Overview", needs: ["cluster:describe"] },
   topics: { name: "Topics" },
+  schemas: { name: "Schemas", needs: ["topic:describe"] },
   groups: { name: "Groups", needs: ["group:describe", "cluster:describe"] },
   search: { name: "Search", needs: ["topic:read"] },
   alerts: { name: "Alerts", needs: ["topic:read"] },
@@ -59,6 +61,7 @@ function Page({ page, topic, group, node, tab }: Address) {
       </Scope>
     );
   if (page === "topics") return <Topics />;
+  if (page === "schemas") return <SchemasPage />;
   if (page === "groups") return <Groups tab={tab} />;
   if (page === "nodes") return node ? <NodePage id={Number(node)} tab={tab} /> : <Nodes />;
   return page === "security" ? <Security tab={tab} /> : <Overview />;
@@ -167,10 +170,10 @@ function App() {
   const wanted = useAddress();
   const skipsOverview = wanted.page === "overview" && access.answer && !mayDescribe;
   const address = skipsOverview ? { ...wanted, page: "topics" } : wanted;
-  const { page, topic, group, node } = address;
+  const { page, topic, group, node, subject, id } = address;
   const isWatched = page === "overview" || page === "nodes";
   const cluster = usePoll("GetCluster", mayDescribe ? {} : null, () => (isWatched ? 700 : 3000));
-  const place = [page, topic, group, node].join("/");
+  const place = [page, topic, group, node, subject, id].join("/");
   const main = useRef<HTMLElement>(null);
   // A link that was followed is gone with its page, and the keyboard would start at the top again.
   useEffect(() => {

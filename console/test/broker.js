@@ -229,7 +229,15 @@ test(
     await ann.getByRole("link", { name: "shop-orders" }).click();
     await says(ann, "No records are here.");
     const links = await ann.getByRole("navigation").getByRole("link").allTextContents();
-    assert.deepEqual(links, ["Topics", "Search", "Alerts", "Records", "Partitions", "Traffic"]);
+    assert.deepEqual(links, [
+      "Topics",
+      "Schemas",
+      "Search",
+      "Alerts",
+      "Records",
+      "Partitions",
+      "Traffic",
+    ]);
     assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Show"]);
     await audit(ann, "reader");
     const acl = { principal: "User:ann", operation: "write", resourceType: "topic" };

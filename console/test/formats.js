@@ -9,6 +9,7 @@ const { commonFormat, copyOf, formatFor, guessFormat, previewOf, remarkOn, shown
   await load("records/decode");
 const { encoded, encodingFor, headerLine, headersOf, typedAs } = await load("records/encode");
 const { newestOf } = await load("records/newest");
+const { differenceOf } = await load("schemas/difference");
 const { exactly, parsed, SIZE, TIME } = await load("ui/units");
 
 const hex = (digits) => new Uint8Array(Buffer.from(digits.replaceAll(" ", ""), "hex"));
@@ -24,6 +25,28 @@ function* randomBytes(count) {
 }
 
 export const tests = {
+  "schemas: a difference has both texts, and marks few lines"() {
+    assert.deepEqual(differenceOf("a\nb\nc\nd", "b\nx\nd\ne"), [
+      "- a",
+      "  b",
+      "- c",
+      "+ x",
+      "  d",
+      "+ e",
+    ]);
+    const texts = [...randomBytes(300)].map((bytes) => bytes.map((byte) => byte % 3).join("\n"));
+    texts.push("x\n".repeat(1e5) + "x", "y\n".repeat(1e5) + "y");
+    for (let i = 1; i < texts.length; i++) {
+      const lines = differenceOf(texts[i - 1], texts[i]);
+      const without = (mark) =>
+        lines
+          .filter((line) => line[0] !== mark)
+          .map((line) => line.slice(2))
+          .join("\n");
+      assert.deepEqual([without("+"), without("-")], [texts[i - 1], texts[i]]);
+    }
+  },
+
   "the keys of a topic get one format"() {
     for (const [format, ...keys] of [
       ["integer", "0000002a", "41424344", "08011001", "3f800000"],

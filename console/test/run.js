@@ -4,6 +4,7 @@ import { suite as broker } from "./broker.js";
 import { suite as cluster } from "./cluster.js";
 import { tests as formats } from "./formats.js";
 import { launch, report } from "./frame.js";
+import { suite as schemas } from "./schemas.js";
 import { suite as search } from "./search.js";
 
 for (const [name, test] of Object.entries(formats).filter(([name]) => name.match(process.argv[2])))
@@ -16,7 +17,8 @@ for (const [name, test] of Object.entries(formats).filter(([name]) => name.match
 
 const browser = await launch();
 try {
-  for (const suite of [cluster, broker, search, alerts]) await suite.run(browser, process.argv[2]);
+  for (const suite of [cluster, broker, search, alerts, schemas])
+    await suite.run(browser, process.argv[2]);
 } finally {
   await browser.close();
 }

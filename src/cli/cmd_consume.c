@@ -12,6 +12,7 @@
 #include "cli/progress_bar.h"
 #include "cli/ranges.h"
 #include "cli/record/record_json.h"
+#include "cli/schema/decoder.h"
 #include "client/consumer.h"
 #include "os/os.h"
 
@@ -22,8 +23,9 @@ struct consume {
     struct rw_cli *cli;
     struct rw_cli_client client;
     struct rw_consumer *consumer;
-    struct rw_cli_member *member; /* NULL: no group. Its partition i is the consumer's */
-    struct rw_format *format;     /* NULL: JSON */
+    struct rw_cli_member *member;   /* NULL: no group. Its partition i is the consumer's */
+    struct rw_format *format;       /* NULL: JSON */
+    struct rw_cli_decoder *decoder; /* NULL: no --decode */
     struct rw_offset_range range;
     struct rw_int_list partitions;      /* of -p; empty: all */
     const struct rw_name_list *watched; /* for added partitions; NULL: none */
@@ -198,7 +200,7 @@ static int watch_topics(struct consume *c)
 
 /* ---- the loop ---- */
 
-static void show(struct consume *c, const struct rw_consumed *r)
+static int show(struct consume *c, const struct rw_consumed *r)
 {
     struct rw_format_record f = {.topic = r->partition->topic,
                                  .partition = r->partition->partition,
@@ -208,10 +210,14 @@ static void show(struct consume *c, const struct rw_consumed *r)
                                  .last_stable_offset = r->partition->last_stable_offset,
                                  .high_watermark = r->partition->high_watermark,
                                  .number = c->records};
-    if (c->format)
+    const int rc = c->decoder ? rw_cli_decode(c->decoder, &f, &c->client.err) : RW_OK;
+    if (rc != RW_OK)
+        c->ends[r->i] = r->record.offset; /* so that a group does not commit it */
+    else if (c->format)
         rw_format_render(c->format, &f, rw_cli_out(c->cli));
     else
         rw_record_json(rw_cli_out(c->cli), &f, c->meta_only, c->indent);
+    return rc;
 }
 
 static void check_end(struct consume *c, int i)
@@ -261,7 +267,8 @@ static int consume_next(struct consume *c)
         return rw_cli_interrupted() ? RW_E_CANCELED : RW_OK;
     }
     if (r.record.offset < c->ends[r.i]) {
-        show(c, &r);
+        if ((rc = show(c, &r)) != RW_OK)
+            return rc;
         c->records++;
         c->bytes += (int64_t)(r.record.key.n + r.record.value.n);
     }
@@ -484,7 +491,10 @@ static int run_consume(struct rw_cli *cli)
     if (rc == RW_EXIT_OK)
         rc = rw_cli_client_init(&c.client, cli, 0);
     if (rc == RW_EXIT_OK)
+        rc = rw_cli_decoder_new(cli, &c.decoder);
+    if (rc == RW_EXIT_OK)
         rc = transfer(&c);
+    rw_cli_decoder_finish(c.decoder);
     rw_consumer_free(c.consumer);
     rw_cli_client_deinit(&c.client);
     rw_format_free(c.format);
@@ -508,6 +518,8 @@ static const struct rw_option options[] = {
      "with -g: how long a dead member is waited for (default 15s)", NULL},
     {"regex", 'r', RW_OPT_FLAG, NULL, "TOPIC is a regular expression, matched only once", NULL},
     {"read-committed", 0, RW_OPT_FLAG, NULL, "no records of open or aborted transactions", NULL},
+    {"decode", 0, RW_OPT_OPTIONAL, "PART", "keys and values with a schema as JSON; or key, value",
+     "key|value"},
     {"meta-only", 0, RW_OPT_FLAG, NULL, "JSON with sizes instead of keys and values", NULL},
     {"pretty-print", 0, RW_OPT_FLAG, NULL, "JSON over several lines", NULL},
     {"print-control-records", 0, RW_OPT_FLAG, NULL, "print transaction markers too", NULL},
@@ -521,6 +533,7 @@ static const struct rw_example examples[] = {
     {"rollway consume logs -o -10 -e", "the last ten of each partition"},
     {"rollway consume logs -o @-1h --json", "the last hour and on, as JSON lines"},
     {"rollway consume orders -g billing -e", "what group billing has not read yet"},
+    {"rollway consume orders --decode", "Avro, Protobuf or JSON Schema as JSON"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_consume = {
@@ -565,7 +578,13 @@ const struct rw_command rw_cmd_consume = {
         "\n"
         "With --json each record is a line: topic, partition, offset, timestamp, timestamp_type, "
         "key, "
-        "value, headers. Bytes that are not UTF-8 are {\"base64\":\"...\"}.",
+        "value, headers. Bytes that are not UTF-8 are {\"base64\":\"...\"}.\n"
+        "\n"
+        "With --decode, a key or value that names a schema of the registry is JSON in every "
+        "format. "
+        "--json then adds key_schema and value_schema. One that does not decode is printed as it "
+        "is, "
+        "and counted on standard error; --json gives the reason in decode_error.",
     .options = options,
     .examples = examples,
     .run = run_consume,

@@ -18,6 +18,7 @@
 #include "base/json.h"
 #include "cli/progress_bar.h"
 #include "cli/record/record_json.h"
+#include "cli/schema/encoder.h"
 #include "base/human.h"
 #include "client/producer.h"
 #include "share/share.h"
@@ -43,6 +44,7 @@ struct produce {
     struct rw_record_header headers[HEADERS_MAX + RW_FORMAT_HEADERS_MAX];
     int n_headers; /* of -H */
     struct rw_format_input in;
+    struct rw_cli_encoder encoder;
     struct rw_progress progress;
     int64_t records, bytes, answered, reported;
     int64_t input_bytes,
@@ -162,7 +164,45 @@ static int read_more_input(struct produce *p, struct input *in)
 
 /* ---- records ---- */
 
-static int send_record(struct produce *p, const struct rw_format_input *in)
+static bool is_blank(struct rw_slice line)
+{
+    size_t n = 0;
+    while (n < line.n && line.p[n] && strchr(" \t\r\n", line.p[n]))
+        n++;
+    return n == line.n;
+}
+
+/* Windows begins a file with these bytes. */
+static size_t size_of_mark(const struct produce *p, const uint8_t *text, size_t n)
+{
+    return p->encoder.value.schema && n >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+}
+
+static bool encodes(const struct produce *p)
+{
+    return p->encoder.key.schema || p->encoder.value.schema;
+}
+
+/* The headers of -H stay for the next record, so only those behind them may be dropped. */
+static int encode(struct produce *p, const struct input *from, struct rw_record *r, size_t *n_own)
+{
+    struct rw_err err;
+    const int rc =
+        encodes(p) ? rw_cli_encode(&p->encoder, r, p->headers + p->n_headers, n_own, &err) : RW_OK;
+    if (rc == RW_OK)
+        return rc;
+    const bool has_lines =
+        p->json || (rw_format_reads_lines(p->format) && !rw_cli_has(p->cli, "whole-files"));
+    rw_client_fail(&p->client.err, rc, "%s: %s %lld: %s", from->name, has_lines ? "line" : "record",
+                   (long long)from->taken + 1, err.text);
+    rw_client_hint(&p->client.err,
+                   "the %" PRId64 " records before it were sent, and nothing behind it",
+                   p->records);
+    return rc;
+}
+
+static int send_record(struct produce *p, const struct input *from,
+                       const struct rw_format_input *in)
 {
     char topic[256];
     const char *name = p->topic;
@@ -172,7 +212,7 @@ static int send_record(struct produce *p, const struct rw_format_input *in)
     int n = p->n_headers;
     if (p->key && !r.key.p)
         r.key = rw_slice(p->key, strlen(p->key));
-    if (p->tombstones && r.value.n == 0)
+    if (p->tombstones && (r.value.n == 0 || (p->encoder.value.schema && is_blank(r.value))))
         r.value = rw_slice(NULL, 0);
     if (in->topic.p) {
         snprintf(topic, sizeof(topic), "%.*s", (int)(in->topic.n < 255 ? in->topic.n : 255),
@@ -187,10 +227,14 @@ static int send_record(struct produce *p, const struct rw_format_input *in)
     if (partition < RW_PARTITION_AUTO || partition > INT32_MAX)
         return rw_client_fail(&p->client.err, RW_E_INVAL, "there is no partition %lld",
                               (long long)partition);
+    size_t n_own = (size_t)(n - p->n_headers);
+    const int rc = encode(p, from, &r, &n_own);
+    if (rc != RW_OK)
+        return rc;
     p->records++;
     p->bytes += (int64_t)(r.key.n + r.value.n);
-    return rw_producer_send(p->producer, name, (int32_t)partition, &r, p->headers, (size_t)n,
-                            &p->client.err);
+    return rw_producer_send(p->producer, name, (int32_t)partition, &r, p->headers,
+                            (size_t)p->n_headers + n_own, &p->client.err);
 }
 
 /* The next line in in->buf, without its end. RW_E_SHORT: more is needed. 0: nothing is left. */
@@ -209,7 +253,9 @@ static int next_line(const struct input *in, struct rw_str *ret, size_t *ret_use
 static int send_json(struct produce *p, const struct input *in, struct rw_str line)
 {
     struct rw_err err = {0};
-    struct rw_record_line r = {.headers = p->headers + p->n_headers,
+    struct rw_record_line r = {.key_is_json = p->encoder.key.schema,
+                               .value_is_json = p->encoder.value.schema,
+                               .headers = p->headers + p->n_headers,
                                .headers_max = RW_FORMAT_HEADERS_MAX};
     rw_buf_clear(&p->in.scratch);
     int rc = rw_record_json_read(line, &p->in.scratch, &r, &err);
@@ -231,6 +277,8 @@ static int send_json(struct produce *p, const struct input *in, struct rw_str li
                                .value = r.value};
     if (p->tombstones && record.value.n == 0)
         record.value = rw_slice(NULL, 0);
+    if ((rc = encode(p, in, &record, &r.n_headers)) != RW_OK)
+        return rc;
     p->records++;
     p->bytes += (int64_t)(record.key.n + record.value.n);
     return rw_producer_send(p->producer, p->topic, (int32_t)p->partition, &record, p->headers,
@@ -274,14 +322,6 @@ static void warn_of_windows_text(struct produce *p, const char *name, struct rw_
                     name);
 }
 
-static bool is_blank(struct rw_slice line)
-{
-    size_t n = 0;
-    while (n < line.n && line.p[n] && strchr(" \t\r\n", line.p[n]))
-        n++;
-    return n == line.n;
-}
-
 static void warn_of_blank_lines(struct produce *p, const struct input *in)
 {
     if (in->blank > 0 && !rw_cli_has(p->cli, "format") && !rw_cli_has(p->cli, "tombstone"))
@@ -296,6 +336,8 @@ static int produce_one(struct produce *p, struct input *in, int *ret_got)
     size_t used = 0;
     struct rw_str line = RW_STR_NULL;
     int rc = RW_OK;
+    if (in->taken == 0)
+        in->at += size_of_mark(p, in->buf.p + in->at, in->buf.n - in->at);
     *ret_got = p->json ? next_line(in, &line, &used) : read_format(p, in, &used);
     if (*ret_got == RW_E_SHORT || *ret_got == 0)
         return RW_OK;
@@ -303,10 +345,12 @@ static int produce_one(struct produce *p, struct input *in, int *ret_got)
         return rw_client_fail(&p->client.err, *ret_got, "%s: %s %lld does not fit the format",
                               in->name, rw_format_reads_lines(p->format) ? "line" : "record",
                               (long long)in->taken + 1);
-    if (in->taken == 0)
+    if (in->taken == 0 && !p->encoder.value.schema)
         warn_of_windows_text(p, in->name, rw_slice(in->buf.p + in->at, used));
-    in->blank += !p->json && is_blank(rw_slice(in->buf.p + in->at, used));
-    rc = p->json ? send_json(p, in, line) : send_record(p, &p->in);
+    const bool blank = !p->json && is_blank(rw_slice(in->buf.p + in->at, used));
+    in->blank += blank && !p->encoder.value.schema;
+    if (!blank || !p->encoder.value.schema || p->tombstones)
+        rc = p->json ? send_json(p, in, line) : send_record(p, in, &p->in);
     in->at += used;
     in->taken++;
     p->input_used += (int64_t)used;
@@ -369,10 +413,11 @@ static int produce_whole_file(struct produce *p, const char *name)
         rc = rw_client_fail(&p->client.err, RW_E_TOO_BIG, "%s: more than 128 MiB", name);
     else if (n < 0)
         rc = rw_client_fail(&p->client.err, RW_E_IO, "%s: %s", name, strerror(errno));
+    rw_buf_consume(&content, size_of_mark(p, content.p, content.n));
     one.value = rw_slice(content.p, content.n);
     p->input_used += (int64_t)content.n;
     if (rc == RW_OK)
-        rc = send_record(p, &one);
+        rc = send_record(p, &(struct input){.name = name}, &one);
     rw_buf_deinit(&content);
     if (fd != STDIN_FILENO)
         close(fd);
@@ -393,6 +438,12 @@ static int take_headers(struct produce *p)
                                 h);
         p->headers[p->n_headers++] = (struct rw_record_header){
             {h, (int32_t)(split - h)}, rw_slice(split + 1, strlen(split + 1))};
+        const struct rw_str name = p->headers[p->n_headers - 1].key;
+        if ((rw_cli_has(p->cli, "schema") &&
+             rw_str_eq(name, rw_framed_header_name(RW_RECORD_VALUE))) ||
+            (rw_cli_has(p->cli, "key-schema") &&
+             rw_str_eq(name, rw_framed_header_name(RW_RECORD_KEY))))
+            return rw_cli_usage(p->cli, "the header \"%s\" would name a second schema", h);
         int64_t ms;
         if (rw_share_read_header(&p->headers[p->n_headers - 1], &ms) == RW_SHARE_HEADER_UNREADABLE)
             rw_cli_note(p->cli,
@@ -572,6 +623,8 @@ static int run_produce(struct rw_cli *cli)
     int64_t start = rw_progress_now();
     if (rc == RW_EXIT_OK)
         rc = rw_cli_client_init(&p->client, cli, 0);
+    if (rc == RW_EXIT_OK)
+        rc = rw_cli_encoder_open(&p->encoder, &p->client, p->topic);
     if (rc == RW_EXIT_OK && rw_producer_new(p->client.cluster, &o, &p->producer) != RW_OK)
         rc = rw_cli_out_of_memory(cli);
     if (rc == RW_EXIT_OK) {
@@ -582,6 +635,7 @@ static int run_produce(struct rw_cli *cli)
     }
     rw_producer_free(p->producer);
     rw_cli_client_deinit(&p->client);
+    rw_cli_encoder_close(&p->encoder);
     rw_format_free(p->format);
     rw_format_free(p->keyless);
     rw_format_free(p->output);
@@ -607,6 +661,13 @@ static const struct rw_option options[] = {
     {"tombstone", 'Z', RW_OPT_FLAG, NULL, "an empty value is null: a tombstone", NULL},
     {"key-delimiter", 'K', RW_OPT_STRING, "TEXT", "what separates the key from the value", NULL},
     {"delimiter", 'D', RW_OPT_STRING, "TEXT", "what separates records (default \\n)", NULL},
+    {"schema", 0, RW_OPT_STRING, "VERSION", "encode JSON values by this version, or latest",
+     "latest"},
+    {"subject", 0, RW_OPT_STRING, "SUBJECT", "where that version is (default TOPIC-value)", NULL},
+    {"message", 0, RW_OPT_STRING, "NAME", "Protobuf's message (default: the first)", NULL},
+    {"key-schema", 0, RW_OPT_STRING, "VERSION", "as --schema, for keys", "latest"},
+    {"key-subject", 0, RW_OPT_STRING, "SUBJECT", "as --subject (default TOPIC-key)", NULL},
+    {"key-message", 0, RW_OPT_STRING, "NAME", "as --message", NULL},
     {"kcat", 0, RW_OPT_FLAG, NULL, "read -f with kcat's letters: %s %S %T", NULL},
     {"whole-files", 0, RW_OPT_FLAG, NULL, "each file is one record", NULL},
     {"linger", 0, RW_OPT_DURATION, "TIME", "wait this long for a batch to fill (default 5ms)",
@@ -622,6 +683,7 @@ static const struct rw_example examples[] = {
     {"rollway produce logs /var/log/syslog -z zstd", "a record per line of a file, compressed"},
     {"echo 'user7:login' | rollway produce events -K :", "key and value"},
     {"rollway produce raw -f '%K{big32}%V{big32}%k%v' < dump", "binary input with lengths"},
+    {"rollway produce orders orders.jsonl --schema latest", "JSON as Avro or Protobuf"},
     {NULL, NULL}};
 
 const struct rw_command rw_cmd_produce = {
@@ -651,6 +713,10 @@ const struct rw_command rw_cmd_produce = {
         "    %h{%k=%v;}%v\\n        one header before the value\n"
         "    %V{big32}%v           length and value, binary\n"
         "    json                  lines of rollway consume --json or kcat -J\n"
+        "\n"
+        "With --schema each value is JSON, and is written in the format of a schema in the "
+        "registry, behind its id. Blank lines are skipped, unless -Z makes tombstones of them. The "
+        "first line that does not fit is named, and ends the command.\n"
         "\n"
         "With --json a line is printed for each batch that was acknowledged: topic, partition, "
         "base_offset "

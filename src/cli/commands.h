@@ -13,6 +13,13 @@ extern const struct rw_command rw_cmd_consume; /* cmd_consume.c */
 extern const struct rw_command rw_cmd_search;  /* search/cmd_search.c */
 extern const struct rw_command rw_cmd_alert_list, rw_cmd_alert_check, rw_cmd_alert_try,
     rw_cmd_alert_load, rw_cmd_alert_show, rw_cmd_alert_delete; /* alert/ */
+extern const struct rw_command rw_cmd_schema_list;             /* schema/cmd_subjects.c */
+extern const struct rw_command rw_cmd_schema_show;             /* schema/cmd_subjects.c */
+extern const struct rw_command rw_cmd_schema_register;         /* schema/cmd_register.c */
+extern const struct rw_command rw_cmd_schema_check;            /* schema/cmd_register.c */
+extern const struct rw_command rw_cmd_schema_level;            /* schema/cmd_settings.c */
+extern const struct rw_command rw_cmd_schema_mode;             /* schema/cmd_settings.c */
+extern const struct rw_command rw_cmd_schema_delete;           /* schema/cmd_subjects.c */
 extern const struct rw_command rw_cmd_schema_take_over;        /* schema/cmd_take_over.c */
 extern const struct rw_command rw_cmd_topic_create;            /* admin/cmd_topic.c */
 extern const struct rw_command rw_cmd_topic_list;              /* admin/cmd_topic_describe.c */

@@ -525,9 +525,20 @@ static int write_message(struct decoder *d, const struct rw_proto_type *type, st
     return rc;
 }
 
+static const struct rw_proto_type *type_at(struct rw_proto_scope scope, uint64_t index,
+                                           bool counts_entries)
+{
+    if (counts_entries)
+        return index < scope.n ? scope.at[index] : NULL;
+    for (size_t i = 0; i < scope.n; i++)
+        if (scope.at[i]->shape != RW_PROTO_AS_MAP_ENTRY && index-- == 0)
+            return scope.at[i];
+    return NULL;
+}
+
 /* A count and as many indexes, as zigzag varints; the count 0 stands for the path [0]. */
 static const struct rw_proto_type *take_path(const struct rw_proto_file *file,
-                                             struct rw_slice *data)
+                                             struct rw_slice *data, bool counts_entries)
 {
     const struct rw_proto_type *type = NULL;
     struct rw_proto_scope scope = file->messages;
@@ -537,18 +548,59 @@ static const struct rw_proto_type *take_path(const struct rw_proto_file *file,
     if (!count)
         return scope.n ? scope.at[0] : NULL;
     for (; count; count -= 2, scope = type->nested) {
-        if (!rw_pb_take_varint(data, &index) || index & 1 || index / 2 >= scope.n)
+        if (!rw_pb_take_varint(data, &index) || index & 1)
             return NULL;
-        type = scope.at[index / 2];
+        /* Only a message has maps, so the file's scope has no entries. */
+        if (!(type = type_at(scope, index / 2, counts_entries || !type)))
+            return NULL;
     }
-    /* Nobody writes a map's entry as a record: this writer did not count them. */
+    /* Nobody writes a map's entry as a record. */
     return type->shape == RW_PROTO_AS_MAP_ENTRY ? NULL : type;
+}
+
+static bool could_be(const struct rw_proto_type *type, struct rw_slice data)
+{
+    for (struct rw_pb_field f; rw_pb_next(&data, &f);) {
+        const struct rw_proto_field *field = rw_proto_find_field(type, f.number);
+        if (!field || (f.type != rw_proto_kinds[field->kind].wire_type &&
+                       !(f.type == RW_PB_BYTES && field->repeated)))
+            return false;
+    }
+    return true;
+}
+
+/*
+ * The hidden type of a map's entries has a place among the nested messages. protoc and Python count
+ * it. Confluent's Java serializer does not if it normalizes, or has the schema as text
+ * (ProtobufSchema.toMessageIndexes). Where the two ways lead to two messages, the fields decide.
+ */
+static int take_type(const struct rw_proto_file *file, struct rw_slice *data,
+                     const struct rw_proto_type **ret_type, struct rw_err *ret_err)
+{
+    struct rw_slice rest = *data;
+    const struct rw_proto_type *with = take_path(file, data, true);
+    const struct rw_proto_type *without = take_path(file, &rest, false);
+    if (!with)
+        *data = rest;
+    if (with && without && with != without) {
+        const bool is_with = could_be(with, rest);
+        if (is_with == could_be(without, rest))
+            return rw_err_set(ret_err, RW_E_INVAL,
+                              "the record may be a %.*s or a %.*s: writers count the messages "
+                              "behind a map in two ways",
+                              with->name.n, with->name.p, without->name.n, without->name.p);
+        with = is_with ? with : NULL;
+    }
+    *ret_type = with ? with : without;
+    return RW_OK;
 }
 
 int rw_proto_to_json(const void *parsed, struct rw_slice data, struct rw_buf *out,
                      struct rw_err *ret_err)
 {
-    const struct rw_proto_type *type = take_path(parsed, &data);
+    const struct rw_proto_type *type = NULL;
+    if (take_type(parsed, &data, &type, ret_err))
+        return RW_E_INVAL;
     if (!type)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "the record does not begin with the indexes of a message of its schema");

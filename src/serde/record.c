@@ -35,15 +35,24 @@ static struct rw_slice last_header(struct rw_slice headers, struct rw_str name)
     return value;
 }
 
+struct rw_str rw_framed_header_name(enum rw_record_part part)
+{
+    return part == RW_RECORD_KEY ? RW_STR_LIT("__key_schema_id") : RW_STR_LIT("__value_schema_id");
+}
+
 bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
                     struct rw_framed *ret_framed)
 {
-    const bool is_key = part == RW_RECORD_KEY;
-    const struct rw_slice bytes = is_key ? record->key : record->value;
+    return rw_framed_by_header(part == RW_RECORD_KEY ? record->key : record->value,
+                               last_header(record->headers, rw_framed_header_name(part)),
+                               ret_framed);
+}
+
+bool rw_framed_by_header(struct rw_slice bytes, struct rw_slice header,
+                         struct rw_framed *ret_framed)
+{
     if (!bytes.p)
         return false;
-    const struct rw_slice header = last_header(
-        record->headers, is_key ? RW_STR_LIT("__key_schema_id") : RW_STR_LIT("__value_schema_id"));
     if (!header.p)
         return rw_framed_by_prefix(bytes, ret_framed);
     if (!rw_framed_by_prefix(header, ret_framed))
@@ -51,6 +60,11 @@ bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
     ret_framed->path = ret_framed->data;
     ret_framed->data = bytes;
     return true;
+}
+
+bool rw_framed_is_small_number(const struct rw_framed *framed)
+{
+    return !framed->by_guid && framed->id == 0 && !framed->path.p && framed->data.n == 3;
 }
 
 int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s, struct rw_buf *out,

@@ -25,6 +25,12 @@ bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
                     struct rw_framed *ret_framed);
 /* The same for a key or value alone. */
 bool rw_framed_by_prefix(struct rw_slice bytes, struct rw_framed *ret_framed);
+/* The same with the value of its header, which may be null. */
+bool rw_framed_by_header(struct rw_slice bytes, struct rw_slice header,
+                         struct rw_framed *ret_framed);
+struct rw_str rw_framed_header_name(enum rw_record_part part);
+/* A 64-bit number below 2^24 looks like the id 0. If no schema has that id, it is no fault. */
+bool rw_framed_is_small_number(const struct rw_framed *framed);
 /* rw_schema_to_json() of its data, wherever the path is. */
 RW_MUST int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s,
                               struct rw_buf *out, struct rw_err *ret_err);

@@ -37,6 +37,25 @@ def _():
     same(19, register(c[2], "a", record("last")))
 
 
+@scenario("without a writer, an unknown id ends consume --decode before that record")
+def _():
+    c = Cluster(rollway_http_schemas="local")
+    register(c[1], "t-value", record("n"))
+    c.reassign(TOPIC, {0: [1]})
+    until(lambda: list(c.settled(TOPIC)[0].replicas) == [1], "the other replicas stay")
+    c[2].rollway("topic", "create", "t", "-p", 1, "-r", 3)
+    c[2].rollway("produce", "t", stdin=b"\0\0\0\0\1\2\n\0\0\0\0\2\2\n")
+    command = ("consume", "t", "--decode", "-g", "g", "-n", 1)
+    same(b'{"n":1}\n', c[2].rollway(*command, stdin=b""))
+    c[1].kill()
+    done = c[2].try_rollway(*command, "--timeout", "6s", stdin=b"")
+    assert done.returncode and not done.stdout, done
+    c[1].start()
+    answered(c[2], "GET /subjects")
+    until(lambda: c[2].try_rollway(*command[:3], "-n", 2, stdin=b"").returncode == 0, "no decoding")
+    same(b"\0\0\0\0\2\2\n", c[2].rollway(*command, stdin=b""))
+
+
 @scenario("on secured nodes, a change is passed on in its user's name")
 def _():
     options.secured = True

@@ -176,6 +176,12 @@ export interface StoredRecord {
   timeMs: Int64;
   partition: number;
   offset: Int64;
+  /** These come with `decode`. */
+  keyJson?: string;
+  valueJson?: string;
+  keySchemaId?: number;
+  valueSchemaId?: number;
+  decodeError?: string;
 }
 
 export interface TopicPartitions {

@@ -1,10 +1,11 @@
 // One record, exactly as it is stored.
+import type { JSX } from "preact";
 import { useCallback, useEffect, useMemo, useRef } from "preact/hooks";
-import { amend, useAddress } from "../address";
+import { amend, Link, useAddress } from "../address";
 import { usePoll } from "../api/poll";
 import type { StoredRecord } from "../api/types";
 import { CopyButton, download } from "../ui/copy";
-import { beginningOf, formatTime, size } from "../ui/format";
+import { beginningOf, formatTime, indented, printable, size } from "../ui/format";
 import { LongText } from "../ui/long";
 import { Loaded } from "../ui/page";
 import { bytesOf } from "./bytes";
@@ -62,15 +63,33 @@ interface PartProps {
   file: string;
   base64?: string;
   usual?: Format;
+  /** What its schema makes of it. */
+  json?: string;
+  schemaId?: number;
 }
 
-function Part({ of, file, base64, usual }: PartProps) {
-  const { bytes, guess, format, content } = useDecoded(
-    base64,
-    useAddress()[FORMAT_KEYS[of]],
-    usual,
+function BySchema({ json, schemaId }: { json: string; schemaId?: number }): JSX.Element {
+  const upTo = useCallback((limit: number) => indented(json, limit) ?? json, [json]);
+  return (
+    <dd>
+      {schemaId !== undefined && (
+        <p class="dim">
+          <Link to={{ page: "schemas", id: `${schemaId}` }}>Schema {schemaId}</Link>
+        </p>
+      )}
+      <LongText upTo={upTo} />
+    </dd>
   );
-  const copy = useMemo(() => copyOf(format, bytes), [bytes, format]);
+}
+
+function Part({ of, file, base64, usual, json, schemaId }: PartProps) {
+  const wanted = useAddress()[FORMAT_KEYS[of]];
+  const decoded = wanted ? undefined : json;
+  const { bytes, guess, format, content } = useDecoded(base64, wanted, usual);
+  const copy = useMemo(
+    () => (decoded ? { as: "JSON", text: () => decoded } : copyOf(format, bytes)),
+    [bytes, format, decoded],
+  );
   const save = () => download(`${file}.${of}.${EXTENSIONS[guess] ?? "bin"}`, bytes);
   return (
     <>
@@ -78,9 +97,9 @@ function Part({ of, file, base64, usual }: PartProps) {
         <span>
           {of === "key" ? "Key" : "Value"} {sizeOf(base64, bytes)}
         </span>
-        {bytes.length > 0 && (
+        {(bytes.length > 0 || json) && (
           <>
-            <FormatChoice of={of} guess={FORMATS[guess]} />
+            <FormatChoice of={of} guess={json ? "by its schema" : FORMATS[guess]} />
             <CopyButton
               label={`Copy ${copy.as}`.trim()}
               name={copy.as ? `Copy ${copy.as} of the ${of}` : `Copy ${of}`}
@@ -92,7 +111,7 @@ function Part({ of, file, base64, usual }: PartProps) {
           </>
         )}
       </dt>
-      {content}
+      {decoded ? <BySchema json={decoded} schemaId={schemaId} /> : content}
     </>
   );
 }
@@ -134,9 +153,23 @@ function Body({ topic, internal, keyFormat, record }: Props & { record: StoredRe
         </button>
         <Replay topic={topic} records={[record]} />
       </div>
+      {record.decodeError && <p role="note">Not decoded. {printable(record.decodeError)}</p>}
       <dl>
-        <Part of="key" file={file} base64={record.key} usual={keyFormat} />
-        <Part of="value" file={file} base64={record.value} />
+        <Part
+          of="key"
+          file={file}
+          base64={record.key}
+          usual={keyFormat}
+          json={record.keyJson}
+          schemaId={record.keySchemaId}
+        />
+        <Part
+          of="value"
+          file={file}
+          base64={record.value}
+          json={record.valueJson}
+          schemaId={record.valueSchemaId}
+        />
       </dl>
       {record.headers.length > 0 && (
         <>
@@ -162,6 +195,7 @@ export function RecordDetail({ topic, internal, keyFormat, id }: Props & { id: s
     partitions: [Number(partition)],
     offsets: { [partition]: offset },
     limit: 1,
+    decode: true,
   };
   const polled = usePoll("Read", request, () => HOUR_MS);
   const box = useRef<HTMLElement>(null);

@@ -9,8 +9,8 @@ export type Read = (
   offsets: ByPartition,
 ) => Promise<{ records: StoredRecord[]; next: ByPartition }>;
 
-export const weightOf = ({ key = "", value = "" }: StoredRecord): number =>
-  key.length + value.length;
+export const weightOf = ({ key, value, keyJson, valueJson }: StoredRecord): number =>
+  [key, value, keyJson, valueJson].reduce((sum, text) => sum + (text?.length ?? 0), 0);
 
 /** One partition. `kept` has every record from `edge` on, `seen` those from `from` to `at`. */
 class Walk {

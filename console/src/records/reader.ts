@@ -76,7 +76,7 @@ class Reader {
   private read(request: object) {
     const { topic, partitions } = this.wish;
     const all = { topic, partitions, limit: eachOf(partitions.length), maxBytes: 8e6, ...request };
-    return call("Read", all, this.controller.signal);
+    return call("Read", { ...all, decode: true }, this.controller.signal);
   }
 
   // In this order, records that arrive between the two calls do not count.
@@ -134,7 +134,8 @@ class Reader {
     void this.watchHeldBack();
     while (!signal.aborted) {
       try {
-        for await (const news of stream("Consume", { topic, partitions, start, offsets }, signal)) {
+        const request = { topic, partitions, start, offsets, decode: true };
+        for await (const news of stream("Consume", request, signal)) {
           Object.assign(offsets, news.next);
           for (const record of news.records) {
             kept.push(record);

@@ -125,12 +125,20 @@ function wishOf({ topic, partitions }: Props, { from, start = "0" }: Address): W
   return { ...all, direction: "forth", offsets };
 }
 
+/** A format that was chosen counts before the schema, and one that was guessed behind it. */
+const shownOf = (
+  base64?: string,
+  json?: string,
+  chosen?: string,
+  guessed?: string,
+): string | undefined => (json && !chosen ? json : base64 && previewOf(base64, chosen || guessed));
+
 const itemOf = (record: StoredRecord, address: Address, keyAs?: string): Item => ({
   partition: record.partition,
   offset: Number(record.offset),
   timeMs: Number(record.timeMs),
-  key: () => record.key && previewOf(record.key, keyAs),
-  value: () => record.value && previewOf(record.value, address[FORMAT_KEYS.value]),
+  key: () => shownOf(record.key, record.keyJson, address[FORMAT_KEYS.key], keyAs),
+  value: () => shownOf(record.value, record.valueJson, address[FORMAT_KEYS.value]),
   reason: letterHeader(record, "reason"),
 });
 
@@ -175,10 +183,13 @@ function Stretch({ run, keys, ...props }: Props & { run: number; keys: Keys }) {
   const items = useMemo(() => itemsOf(records, wish, address, keyAs), [records, address, keyAs]);
   const cut = "These records are large, and some were left out. Read from an offset to see all.";
   const held = `an open transaction holds back ${counted(heldBack, "newer record")}`;
+  const undecoded = records.filter(({ decodeError }) => decodeError).length;
+  const asBytes = `${counted(undecoded, "record")} did not decode: open one to see why`;
   return (
     <>
       <Problems problems={failure ? [failure.message] : isCut ? [cut] : []} />
       <Caveat text={heldBack > 0 ? held : undefined} />
+      <Caveat text={undecoded > 0 ? asBytes : undefined} />
       <div class="tools">
         <span role="status" class="dim" aria-live={state === "live" ? "off" : "polite"}>
           {summaryOf(reading, wish)}

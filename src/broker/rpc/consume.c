@@ -1,17 +1,20 @@
 /* Read and Consume: find the starts, then read, into one answer or into a stream. */
 #include <inttypes.h>
 #include "broker.pb-c.h"
+#include "broker/rpc/decoding.h"
 #include "broker/rpc/door.h"
 #include "broker/rpc/reader.h"
 #include "broker/rpc/spans.h"
 
-enum { STARTS = 3, ENDS = 4 };
+enum { STARTS = 3, ENDS = 4, UNDECODED_OF_READ = 5, UNDECODED_OF_CONSUME = 3 };
 enum { LIMIT = 100, PAGE_BYTES = 1 << 20, PAGE_BYTES_MAX = 16 << 20 };
 
 struct consuming {
     struct rw_rpc_spans spans;
     struct rw_rpc_reader reader;
-    struct rw_buf page; /* of Read */
+    struct rw_buf page; /* of Read, or to be decoded */
+    struct rw_rpc_decoding decoding;
+    bool is_decoding; /* of Consume: the page has not been sent */
     size_t held;
 };
 
@@ -21,6 +24,7 @@ static void release_consuming(struct rw_rpc_call *call)
     rw_rpc_spans_deinit(&c->spans);
     rw_rpc_reader_deinit(&c->reader);
     rw_buf_deinit(&c->page);
+    rw_rpc_decoding_deinit(&c->decoding);
 }
 
 static struct consuming *begin_consuming(struct rw_rpc_call *call, const char *topic,
@@ -84,6 +88,29 @@ static bool is_in_range(struct rw_rpc_call *call, const struct rw_rpc_reader *r)
 
 /* ---- Read ---- */
 
+static void send_page(struct rw_rpc_call *call, const struct rw_buf *records)
+{
+    struct consuming *c = call->state;
+    const size_t begun = rw_rpc_begin(call);
+    rw_buf_add(&call->out, records->p, records->n);
+    rw_rpc_reader_put_next(&c->reader, &call->out);
+    for (const struct rw_rpc_span *s = c->spans.of; s < c->spans.of + c->spans.n; s++) {
+        rw_pb_put_offset(&call->out, STARTS, s->partition, s->start);
+        rw_pb_put_offset(&call->out, ENDS, s->partition, s->end);
+    }
+    if (((const Pb__ReadRequest *)call->in)->decode)
+        rw_pb_put_int(&call->out, UNDECODED_OF_READ, c->decoding.undecoded);
+    rw_rpc_send(call, begun);
+    rw_rpc_end(call);
+}
+
+static void decode_page(struct rw_rpc_call *call)
+{
+    struct consuming *c = call->state;
+    if (rw_rpc_decoding_ends(&c->decoding, &c->reader))
+        send_page(call, &c->decoding.out);
+}
+
 static void fill_page(struct rw_rpc_call *call)
 {
     const Pb__ReadRequest *in = call->in;
@@ -101,15 +128,12 @@ static void fill_page(struct rw_rpc_call *call)
         rw_rpc_reader_fetch(call, &c->reader);
         return;
     }
-    const size_t begun = rw_rpc_begin(call);
-    rw_buf_add(&call->out, c->page.p, c->page.n);
-    rw_rpc_reader_put_next(&c->reader, &call->out);
-    for (const struct rw_rpc_span *s = c->spans.of; s < c->spans.of + c->spans.n; s++) {
-        rw_pb_put_offset(&call->out, STARTS, s->partition, s->start);
-        rw_pb_put_offset(&call->out, ENDS, s->partition, s->end);
+    if (!in->decode) {
+        send_page(call, &c->page);
+        return;
     }
-    rw_rpc_send(call, begun);
-    rw_rpc_end(call);
+    rw_rpc_decoding_begin(&c->decoding, call, &c->page, until);
+    rw_rpc_repeat(call, decode_page);
 }
 
 static void begin_page(struct rw_rpc_call *call)
@@ -153,12 +177,48 @@ static void follow_new_partitions(struct rw_rpc_call *call)
     }
 }
 
+/* False: the call has ended. */
+static bool take_page_to_decode(struct rw_rpc_call *call)
+{
+    struct consuming *c = call->state;
+    rw_buf_clear(&c->page);
+    rw_rpc_reader_fill(call, &c->reader, &c->page, RW_RPC_MESSAGE_BYTES / 2, INT64_MAX);
+    rw_rpc_hold(call, &c->held, c->page.cap);
+    if (c->page.failed)
+        rw_rpc_no_memory(call);
+    rw_rpc_decoding_begin(&c->decoding, call, &c->page, PAGE_BYTES);
+    return !call->has_ended;
+}
+
+/* A page at a time, with the `next` that belongs to it. */
+static void stream_decoded(struct rw_rpc_call *call)
+{
+    struct consuming *c = call->state;
+    while (c->is_decoding || (!rw_rpc_is_full(call) && take_page_to_decode(call))) {
+        if ((c->is_decoding = !rw_rpc_decoding_ends(&c->decoding, &c->reader)))
+            return;
+        const size_t begun = rw_rpc_begin(call);
+        rw_buf_add(&call->out, c->decoding.out.p, c->decoding.out.n);
+        rw_rpc_reader_put_next(&c->reader, &call->out);
+        if (c->page.n)
+            rw_pb_put_int(&call->out, UNDECODED_OF_CONSUME, c->decoding.undecoded);
+        rw_rpc_send_any(call, begun);
+        if (!c->page.n)
+            break;
+    }
+    if (!call->has_ended)
+        rw_rpc_reader_fetch(call, &c->reader);
+}
+
 static void stream_records(struct rw_rpc_call *call)
 {
     struct consuming *c = call->state;
     follow_new_partitions(call);
-    rw_rpc_reader_stream(call, &c->reader);
-    if (is_in_range(call, &c->reader) && rw_rpc_reader_is_done(&c->reader))
+    if (((const Pb__ConsumeRequest *)call->in)->decode)
+        stream_decoded(call);
+    else
+        rw_rpc_reader_stream(call, &c->reader);
+    if (!c->is_decoding && is_in_range(call, &c->reader) && rw_rpc_reader_is_done(&c->reader))
         rw_rpc_end(call);
 }
 

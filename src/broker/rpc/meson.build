@@ -37,6 +37,7 @@ rpc_sources = files(
   'produce.c',
   'reader.c',
   'consume.c',
+  'decoding.c',
   'member.c',
   'commits.c',
   'pace.c',

@@ -287,6 +287,9 @@ static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
     const int code = add_records(p, &h, bytes, call->method->bulk, rw_shard_wall_ms(call->shard));
     if (code == RW_E_NOMEM)
         rw_rpc_no_memory(call);
+    else if (code == RW_E_UNSUPPORTED)
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
+                    "value_json and key_json are only for reading: send the bytes");
     else if (code)
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "a record is malformed");
     p->round.bytes += bytes.n;

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 
 enum { KEY = 1, VALUE = 2, HEADERS = 3, TIME_MS = 4, PARTITION = 5, OFFSET = 6 };
+enum { VALUE_JSON = 7, KEY_JSON = 8 };
 enum { SLACK = 8 };
 enum { HEADER_NAME = 1, HEADER_VALUE = 2 };
 
@@ -74,7 +75,10 @@ static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
 {
     struct rw_pb_field f;
     int code = RW_OK;
+    bool has_value_json = false, has_key_json = false;
     while (code == RW_OK && rw_pb_next(&message, &f)) {
+        has_value_json |= f.number == VALUE_JSON && f.bytes.n;
+        has_key_json |= f.number == KEY_JSON && f.bytes.n;
         if (f.number <= TIME_MS && f.type != (f.number == TIME_MS ? RW_PB_VARINT : RW_PB_BYTES))
             code = RW_E_INVAL;
         else if (f.number == VALUE)
@@ -86,6 +90,8 @@ static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
         else if (f.number == HEADERS)
             code = read_header(f.bytes, r);
     }
+    if ((has_value_json && !r->record.value.p) || (has_key_json && !r->record.key.p))
+        return RW_E_UNSUPPORTED; /* it would become a tombstone */
     return code == RW_OK && message.n ? RW_E_INVAL : code;
 }
 

@@ -58,6 +58,12 @@ RW_MUST int rw_format_parse(const char *text, bool kcat, struct rw_format **ret_
                             char error[160]);
 void rw_format_free(struct rw_format *f); /* NULL is fine */
 
+/* What --decode has made of a record. */
+struct rw_decoded {
+    struct rw_str key_schema, value_schema; /* an id or GUID as JSON; empty: that part is bytes */
+    const char *error;                      /* may be NULL */
+};
+
 /* What a record is shown with. */
 struct rw_format_record {
     const char *topic;
@@ -65,6 +71,7 @@ struct rw_format_record {
     const struct rw_record *record;
     const struct rw_batch *batch; /* may be NULL: unknown attributes */
     int64_t log_start_offset, last_stable_offset, high_watermark, number;
+    const struct rw_decoded *decoded; /* may be NULL */
 };
 
 /* RW_OK when records can be shown by the format; else RW_E_INVAL. */

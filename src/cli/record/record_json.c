@@ -9,16 +9,50 @@ void rw_header_json(struct rw_json *j, struct rw_slice key, struct rw_slice valu
     rw_json_end(j);
 }
 
-void rw_contents_json(struct rw_json *j, const struct rw_record *record)
+static void add_headers(struct rw_json *j, struct rw_slice encoded)
 {
-    struct rw_slice encoded = record->headers;
     struct rw_record_header h;
-    rw_json_bytes(j, "key", record->key);
-    rw_json_bytes(j, "value", record->value);
     rw_json_array(j, "headers");
     while (rw_record_next_header(&encoded, &h) == 1)
         rw_header_json(j, rw_slice(h.key.p, (size_t)h.key.n), h.value);
     rw_json_end(j);
+}
+
+void rw_contents_json(struct rw_json *j, const struct rw_record *record)
+{
+    rw_json_bytes(j, "key", record->key);
+    rw_json_bytes(j, "value", record->value);
+    add_headers(j, record->headers);
+}
+
+/* A member whose value is JSON already takes the place of a null. */
+static void add_written(struct rw_json *j, const char *name, const void *json, size_t n)
+{
+    rw_json_null(j, name);
+    if (!j->out->failed)
+        j->out->n -= strlen("null");
+    rw_buf_add(j->out, json, n);
+}
+
+static void add_part(struct rw_json *j, const char *name, struct rw_slice bytes,
+                     const char *schema_name, struct rw_str schema)
+{
+    if (schema.n <= 0) {
+        rw_json_bytes(j, name, bytes);
+        return;
+    }
+    add_written(j, name, bytes.p, bytes.n);
+    add_written(j, schema_name, schema.p, (size_t)schema.n);
+}
+
+static void add_decoded(struct rw_json *j, const struct rw_record *record,
+                        const struct rw_decoded *d)
+{
+    add_part(j, "key", record->key, "key_schema", d->key_schema);
+    add_part(j, "value", record->value, "value_schema", d->value_schema);
+    if (d->error)
+        rw_json_cstr(j, "decode_error", d->error);
+    add_headers(j, record->headers);
 }
 
 static void control(struct rw_json *j, const struct rw_record *record)
@@ -50,6 +84,8 @@ void rw_record_json(struct rw_buf *out, const struct rw_format_record *r, bool m
     } else if (meta_only) {
         rw_json_int(&j, "key_size", record->key.p ? (int64_t)record->key.n : -1);
         rw_json_int(&j, "value_size", record->value.p ? (int64_t)record->value.n : -1);
+    } else if (r->decoded) {
+        add_decoded(&j, record, r->decoded);
     } else {
         rw_contents_json(&j, record);
     }

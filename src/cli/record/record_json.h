@@ -15,6 +15,7 @@ void rw_header_json(struct rw_json *j, struct rw_slice key, struct rw_slice valu
 
 /* A record that was read. Views into `scratch`; p NULL: null or not there. */
 struct rw_record_line {
+    bool key_is_json, value_is_json; /* the caller's: that member is taken as it is written */
     struct rw_slice key, value;
     bool has_timestamp;
     int64_t timestamp;

@@ -141,6 +141,14 @@ static int bytes(struct reader *r, const struct rw_json_value *v, struct rw_slic
     return wrong_value(&r->scan, v, NOT_TEXT);
 }
 
+static int as_written(const struct rw_json_value *v, struct rw_slice *ret)
+{
+    const size_t quote = v->kind == RW_JSON_STRING;
+    *ret = v->kind == RW_JSON_NULL ? rw_slice(NULL, 0)
+                                   : rw_slice(v->text.p - quote, (size_t)v->text.n + 2 * quote);
+    return RW_OK;
+}
+
 static int header_name(struct reader *r, const struct rw_json_value *v, struct rw_str *ret)
 {
     struct rw_slice name;
@@ -230,6 +238,11 @@ static int member(struct reader *r, const struct rw_json_value *name, const stru
     int rc = name_of(r, name, &is);
     if (rc)
         return rc;
+    if ((r->line->key_is_json && rw_str_is(is, "key_schema")) ||
+        (r->line->value_is_json && rw_str_is(is, "value_schema")))
+        return RW_OK;
+    if ((r->line->key_is_json || r->line->value_is_json) && rw_str_is(is, "decode_error"))
+        return wrong_value(&r->scan, name, "this record was not decoded");
     const struct field *f = find_field(is);
     if (!f) {
         if (!r->line->unknown.p)
@@ -242,9 +255,10 @@ static int member(struct reader *r, const struct rw_json_value *name, const stru
     r->kcat |= rw_str_is(is, "payload");
     switch (f->part) {
     case KEY:
-        return bytes(r, v, &r->line->key);
+        return r->line->key_is_json ? as_written(v, &r->line->key) : bytes(r, v, &r->line->key);
     case VALUE:
-        return bytes(r, v, &r->line->value);
+        return r->line->value_is_json ? as_written(v, &r->line->value)
+                                      : bytes(r, v, &r->line->value);
     case TIMESTAMP:
         return timestamp(r, v);
     case HEADERS:

@@ -149,8 +149,18 @@ static void printing_keeps_the_indexes_of_messages(void **state)
     assert_true(rw_slice_eq(rw_slice(bytes.p, bytes.n), from_hex("04 00 04", &out)));
     assert_int_equal(encode(s, ".p.M.A", "{}"), RW_OK);
     assert_int_equal(encode(s, "M.C", "{}"), RW_E_INVAL);
-    says(decode(s, from_hex("04 00 02", &bytes)), "indexes of a message");
+    says(decode(s, from_hex("04 00 06", &bytes)), "indexes of a message");
     says(decode(s, from_hex("02 02", &bytes)), "indexes of a message");
+    rw_schema_release(s);
+
+    /* Java may not count the map. */
+    s = parse(P3 "message M { map<bool, bool> m = 1; message A { bool a = 1; bool x = 2; }"
+                 "message B { bool b = 1; string y = 2; } }");
+    assert_string_equal(decode(s, from_hex("04 00 00 0801", &bytes)), "{\"a\":true,\"x\":false}");
+    assert_string_equal(decode(s, from_hex("04 00 02 1001", &bytes)), "{\"a\":false,\"x\":true}");
+    assert_string_equal(decode(s, from_hex("04 00 02 120179", &bytes)),
+                        "{\"b\":false,\"y\":\"y\"}");
+    says(decode(s, from_hex("04 00 02 0801", &bytes)), "may be a M.A or a M.B");
     rw_schema_release(s);
 }
 

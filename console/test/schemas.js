@@ -1,0 +1,107 @@
+// Decoded records and the Schemas page, on one broker.
+import assert from "node:assert/strict";
+import { audit, field, link, MARKUP, row, says, status, Suite } from "./frame.js";
+import { Broker, until } from "./servers.js";
+
+const broker = new Broker();
+export const suite = new Suite(
+  () => broker.start(),
+  () => broker.remove(),
+);
+const { test } = suite;
+
+const open = (page, address, at = broker) => page.goto(`${at.url}?${new URLSearchParams(address)}`);
+const order = (...more) => ({
+  type: "record",
+  name: "Order",
+  fields: [{ name: "note", type: "string" }, ...more],
+});
+const framed = (id, note) => Buffer.from([0, 0, 0, 0, id, 2 * note.length, ...Buffer.from(note)]);
+const register = (subject, schema, at = broker) =>
+  until(async () => {
+    const path = `subjects/${encodeURIComponent(subject)}/versions`;
+    return (await (await at.post(path, JSON.stringify({ schema: JSON.stringify(schema) }))).json())
+      .id;
+  });
+
+test("schemas: records are decoded, also live; one that is not says why", async (page) => {
+  const id = await register("orders-value", order());
+  const first = { key: framed(id, "k"), value: framed(id, MARKUP) };
+  await broker.produce("orders", [first, { value: framed(99, "lost") }, "plain"]);
+  await open(page, { page: "topics", topic: "orders", record: "0/1" });
+  await row(page, `{"note":"k"} ${JSON.stringify({ note: MARKUP })}`).waitFor();
+  await page.getByRole("note").getByText("1 record did not decode").waitFor();
+  await says(page, "Not decoded. value: no schema has the id 99");
+  await open(page, { page: "topics", topic: "orders", record: "0/0", from: "live" });
+  await status(page, /^Live, 3 records/);
+  await broker.produce("orders", [{ value: framed(id, "news") }]);
+  await row(page, '{"note":"news"}').waitFor();
+  await page.getByLabel("Record", { exact: true }).getByText('"note": "k"').waitFor();
+  assert.equal(await page.locator("main img, main b").count(), 0);
+  await audit(page, "decoded");
+  await field(page, "Show the key as").selectOption("hex");
+  await row(page, `00 00 00 00 0${id} 02 6b`).waitFor();
+  await link(page, `Schema ${id}`).click();
+  await link(page, "orders-value, version 1").click();
+  await says(page, "BACKWARD");
+});
+
+test(
+  "schemas: subjects, versions and their differences",
+  async (page) => {
+    const subject = `a/${MARKUP}?#%`;
+    await register(subject, order());
+    await register(subject, order({ name: "gift", type: "string", default: MARKUP }));
+    await open(page, { page: "schemas" });
+    await link(page, subject).waitFor();
+    await audit(page, "subjects");
+    await link(page, subject).click();
+    await page.getByText('"name": "gift"').waitFor();
+    await field(page, "Compare with").selectOption("1");
+    await status(page, "5 lines added, 0 removed");
+    await page.locator("ins", { hasText: "onerror" }).waitFor();
+    assert.equal(await page.locator("main img, main b").count(), 0);
+    await audit(page, "difference");
+    await fetch(`${broker.url}subjects/${encodeURIComponent(subject)}`, { method: "DELETE" });
+    await open(page, { page: "schemas", subject, version: "1" });
+    await page.getByText('"name": "note"').waitFor();
+    await field(page, "Version").selectOption({ label: "Version 2 (deleted)" });
+    await page.getByText('"name": "gift"').waitFor();
+  },
+  { viewport: { width: 390, height: 800 } },
+);
+
+test(
+  "schemas: a reader sees her subjects only, and records decode with the registry's routes off",
+  async (page) => {
+    const own = new Broker();
+    const secured = [
+      "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      "super.users=User:admin",
+      "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
+    ];
+    own.headers = { Authorization: `Basic ${btoa("admin:secret")}` };
+    try {
+      await own.start(...secured);
+      const id = await register("salaries-value", order(), own);
+      await register("shop-value", "string", own);
+      await own.produce("shop", [{ value: framed(id, "hers") }]);
+      const acl = { principal: "User:ann", operation: "read", resourceType: "topic" };
+      await own.call("CreateAcl", { acl: { ...acl, resource: "shop" } });
+      await own.call("SetUser", { user: "ann", password: "hers" });
+      await open(page, { page: "schemas" }, own);
+      await status(page, "1 subject");
+      await open(page, { page: "schemas", subject: "salaries-value" }, own);
+      await page.getByRole("alert").getByText("Describe").waitFor();
+      await own.stop("SIGTERM");
+      await own.start(...secured, "rollway.http.schemas=off");
+      await open(page, { page: "topics", topic: "shop" }, own);
+      await row(page, '{"note":"hers"}').waitFor();
+      await link(page, "Schemas").click();
+      await page.getByRole("alert").getByText("set rollway.http.schemas").waitFor();
+    } finally {
+      await own.remove();
+    }
+  },
+  { extraHTTPHeaders: { Authorization: `Basic ${btoa("ann:hers")}` } },
+);

@@ -1,0 +1,99 @@
+/* See encoder.h. */
+#include "cli/schema/encoder.h"
+
+#include "base/encoding.h"
+#include "cli/schema/subjects.h"
+#include "registry/members.h"
+
+/* The options of a part. */
+struct words {
+    const char *version, *subject, *message, *suffix;
+};
+
+static int fetch_schema(struct rw_part_encoder *p, struct rw_cli_client *client,
+                        const char *subject, const char *version, struct rw_arena *arena)
+{
+    struct rw_registry_reply reply;
+    struct rw_json_value id;
+    const int status = rw_cli_get_version(client, subject, version, false, arena, &reply);
+    if (status)
+        return status;
+    if (rw_members_read(reply.body, (struct rw_json_member[]){{"id", &id}, {0}}, NULL) ||
+        !rw_member_int(id.text, &p->id))
+        return rw_cli_registry_garbled(client);
+    const int rc =
+        rw_cli_registry_schema(client, NULL, (struct rw_schema_key){.id = p->id}, &p->schema);
+    return rc ? rw_cli_client_fail(client, rc) : RW_EXIT_OK;
+}
+
+static int open_part(struct rw_part_encoder *p, struct rw_cli_client *client, const char *topic,
+                     struct words w)
+{
+    struct rw_cli *cli = client->cli;
+    const char *version = rw_cli_string(cli, w.version, NULL);
+    if (!version && (rw_cli_has(cli, w.subject) || rw_cli_has(cli, w.message)))
+        return rw_cli_usage(cli, "--%s and --%s need --%s", w.subject, w.message, w.version);
+    if (!version)
+        return RW_EXIT_OK;
+    struct rw_arena arena = {0};
+    const char *subject =
+        rw_cli_string(cli, w.subject, rw_arena_printf(&arena, "%s%s", topic, w.suffix));
+    const int status =
+        subject ? fetch_schema(p, client, subject, version, &arena) : rw_cli_out_of_memory(cli);
+    rw_arena_deinit(&arena);
+    p->message = rw_str(rw_cli_string(cli, w.message, NULL));
+    if (!status && p->message.p && rw_schema_format(p->schema) != RW_SCHEMA_PROTOBUF)
+        return rw_cli_usage(cli, "--%s is for Protobuf, and this schema's type is %s", w.message,
+                            rw_schema_type_names[rw_schema_format(p->schema)]);
+    return status;
+}
+
+int rw_cli_encoder_open(struct rw_cli_encoder *e, struct rw_cli_client *client, const char *topic)
+{
+    const int status = open_part(
+        &e->key, client, topic, (struct words){"key-schema", "key-subject", "key-message", "-key"});
+    return status ? status
+                  : open_part(&e->value, client, topic,
+                              (struct words){"schema", "subject", "message", "-value"});
+}
+
+void rw_cli_encoder_close(struct rw_cli_encoder *e)
+{
+    rw_schema_release(e->key.schema);
+    rw_schema_release(e->value.schema);
+    rw_buf_deinit(&e->key.bytes);
+    rw_buf_deinit(&e->value.bytes);
+}
+
+static int encode_part(struct rw_part_encoder *p, const char *name, struct rw_slice *bytes,
+                       struct rw_err *ret_err)
+{
+    struct rw_err err;
+    if (!p->schema || !bytes->p)
+        return RW_OK;
+    if (bytes->n > 1 && rw_encoding_of(*bytes, true) != RW_ENCODING_BYTES)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "this is UTF-16 or UTF-32: convert it, as with iconv -f UTF-16 -t UTF-8");
+    rw_buf_clear(&p->bytes);
+    rw_framed_add_prefix(&p->bytes, p->id);
+    const int rc = rw_schema_from_json(p->schema, p->message,
+                                       (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n},
+                                       &p->bytes, &err);
+    if (rc)
+        return rw_err_set(ret_err, rc, "the %s does not fit its schema: %s", name, err.text);
+    *bytes = rw_slice(p->bytes.p, p->bytes.n);
+    return p->bytes.failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory") : RW_OK;
+}
+
+int rw_cli_encode(struct rw_cli_encoder *e, struct rw_record *record,
+                  struct rw_record_header *headers, size_t *n_headers, struct rw_err *ret_err)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < *n_headers; i++)
+        if (!(e->key.schema && rw_str_eq(headers[i].key, rw_framed_header_name(RW_RECORD_KEY))) &&
+            !(e->value.schema && rw_str_eq(headers[i].key, rw_framed_header_name(RW_RECORD_VALUE))))
+            headers[kept++] = headers[i];
+    *n_headers = kept;
+    const int rc = encode_part(&e->key, "key", &record->key, ret_err);
+    return rc ? rc : encode_part(&e->value, "value", &record->value, ret_err);
+}

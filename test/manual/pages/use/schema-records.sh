@@ -1,0 +1,4 @@
+# shellcheck shell=bash
+broker
+run order.avsc
+shows '{"amount":120}'
