@@ -62,9 +62,10 @@ bool rw_framed_by_header(struct rw_slice bytes, struct rw_slice header,
     return true;
 }
 
-bool rw_framed_is_small_number(const struct rw_framed *framed)
+bool rw_framed_is_number(const struct rw_framed *framed, enum rw_record_part part)
 {
-    return !framed->by_guid && framed->id == 0 && !framed->path.p && framed->data.n == 3;
+    return !framed->by_guid && !framed->path.p && framed->data.n == 3 &&
+           (part == RW_RECORD_KEY || framed->id == 0);
 }
 
 int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s, struct rw_buf *out,

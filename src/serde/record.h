@@ -29,8 +29,9 @@ bool rw_framed_by_prefix(struct rw_slice bytes, struct rw_framed *ret_framed);
 bool rw_framed_by_header(struct rw_slice bytes, struct rw_slice header,
                          struct rw_framed *ret_framed);
 struct rw_str rw_framed_header_name(enum rw_record_part part);
-/* A 64-bit number below 2^24 looks like the id 0. If no schema has that id, it is no fault. */
-bool rw_framed_is_small_number(const struct rw_framed *framed);
+/* A 64-bit number looks like an id and three bytes. For an id that no schema has: whether it is
+ * rather such a number, and so no fault. */
+bool rw_framed_is_number(const struct rw_framed *framed, enum rw_record_part part);
 /* rw_schema_to_json() of its data, wherever the path is. */
 RW_MUST int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s,
                               struct rw_buf *out, struct rw_err *ret_err);

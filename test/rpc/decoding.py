@@ -31,16 +31,17 @@ def _():
     header = {"name": "__value_schema_id", "value": framed(1, b"")}
     b.rpc.Produce(topic="t", records=[
         {"key": framed(2, b"\2k"), "value": framed(1, b"\2")},
-        {"key": (7).to_bytes(8, "big"), "value": b"\4", "headers": [header]},
+        {"key": (7 << 24).to_bytes(8, "big"), "value": b"\4", "headers": [header]},
         {"key": framed(2, b"\2k")}, {"value": b"plain"},
         {"value": framed(9, b"\2")}, {"value": framed(1, b"\2left")}])
     done = b.try_rollway("consume", "t", "-e", "--decode", "-f", "%k=%v\\n", stdin=b"")
-    same([b'"k"={"n":1}', b'\0\0\0\0\0\0\0\7={"n":2}', b'"k"=', b"=plain", b"=" + framed(9, b"\2"),
+    same([b'"k"={"n":1}', b'\0\0\0\0\7\0\0\0={"n":2}', b'"k"=', b"=plain", b"=" + framed(9, b"\2"),
           b"=" + framed(1, b"\2left")], done.stdout.splitlines())
     assert b"offset 4 does not decode" in done.stderr and b"2 of 6" in done.stderr, done.stderr
     lines = b.rollway("consume", "t", "-e", "--decode", "--json").splitlines()
     rows = [json.loads(line) for line in lines]
-    same(["k", 2, {"n": 1}, 1], [rows[0][m] for m in ("key", "key_schema", "value", "value_schema")])
+    same(["k", 2, {"n": 1}, 1],
+         [rows[0][m] for m in ("key", "key_schema", "value", "value_schema")])
     same([4, 5], [row["offset"] for row in rows if "decode_error" in row])
     same(b'\0\0\0\0\2\2k{"n":1}',
          b.rollway("consume", "t", "-n", 1, "--decode=value", "-f", "%k%v", stdin=b""))
@@ -55,10 +56,10 @@ def _():
 
     # The header of the second record must not outlive its encoding.
     b.rollway("produce", "u", "-f", "json", "--schema", 1, "--subject", "t-value",
-              stdin=lines[1] + "\n" + lines[2])
+              stdin=lines[1] + '\n{"value": null}')
     same([(framed(1, b"\4"), 0), (b"", 0)], [(r.value, len(r.headers)) for r in b.rpc.all("u")])
-    assert "not decoded" in b.rollway("produce", "t", "-f", "json", "--schema", 1, stdin=lines[4],
-                                      status=1)
+    for words, line in (("not decoded", lines[4]), ("--key-schema", lines[0])):
+        assert words in b.rollway("produce", "t", "-f", "json", "--schema", 1, stdin=line, status=1)
 
 
 @scenario("JSON counts towards a page's size, and no record is lost behind the cut")
@@ -67,13 +68,15 @@ def _():
     register(b, "t-value", record(*(c * 1000 for c in "abc")))
     b.create("t", 2)
     for partition in (0, 1):
-        b.rpc.write("t", *[framed(1, b"\2\2\2")] * 400, *[framed(1, b"")] * 100, partition=partition)
+        values = [framed(1, b"\2\2\2")] * 400 + [framed(1, b"")] * 100
+        b.rpc.write("t", *values, partition=partition)
     wanted = [(partition, offset) for partition in (0, 1) for offset in range(500)]
     got, offsets, undecoded = [], {}, 0
     while len(got) < len(wanted):
         page = b.rpc.Read(topic="t", decode=True, limit=500, max_bytes=500000, offsets=offsets)
         assert 0 < len(page.records) and page.ByteSize() < 510000
-        got, offsets, undecoded = got + list(page.records), dict(page.next), undecoded + page.undecoded
+        got, offsets = got + list(page.records), dict(page.next)
+        undecoded += page.undecoded
     same(200, undecoded)
     for records in (got, b.rpc.all("t", decode=True)):
         same(wanted, sorted((r.partition, r.offset) for r in records))
@@ -91,7 +94,8 @@ def _():
     text = '\ufeff{"n":1}\r\n\r\n{"n":2}\r\n{"m":3}\r\n{"n":4}\r\n'
     words = b.rollway("produce", "t", "--schema", "latest", stdin=text, status=1)
     assert "line 4" in words and "the 2 records before" in words, words
-    assert b"UTF-16" in b.rollway("produce", "t", "--schema", 1, stdin=text.encode("utf-16"), status=1)
+    wide = text.encode("utf-16")
+    assert b"UTF-16" in b.rollway("produce", "t", "--schema", 1, stdin=wide, status=1)
     register(b, "t-key", {"schemaType": "JSON", "schema": '{"type": ["integer", "array"]}'})
     b.rollway("produce", "t", "--schema", 1, "--key-schema", 1, "-K", " ", "-Z", stdin="5 \r\n")
     same('={"n":1}\n={"n":2}\n5=\n', b.rollway("consume", "t", "-e", "--decode", "-f", "%k=%v\\n"))
@@ -117,10 +121,12 @@ def _():
         same("version 2, id 2\n", b.rollway("schema", "register", "a/m", path))
     same("BACKWARD\n", b.rollway("schema", "level", "a/m", "--unset"))
     b.rollway("schema", "register", "t-value", "-", stdin=PROTO, status=2)
-    b.rollway("schema", "register", "t-value", "-", "-t", "protobuf", "-r", "m.proto=a/m:1", stdin=PROTO)
+    b.rollway("schema", "register", "t-value", "-", "-t", "protobuf", "-r", "m.proto=a/m:1",
+              stdin=PROTO)
     b.rollway("produce", "t", "--schema", "latest", "--message", "B", stdin='{"m":{"n":7}}')
     same('{"m":{"n":7}}\n', b.rollway("consume", "t", "-e", "--decode"))
-    same("a/m\t2\t2\tPROTOBUF\tlive\nt-value\t1\t3\tPROTOBUF\tlive\n", b.rollway("schema", "list", "--plain"))
+    same("a/m\t2\t2\tPROTOBUF\tlive\nt-value\t1\t3\tPROTOBUF\tlive\n",
+         b.rollway("schema", "list", "--plain"))
     same(b.rollway("schema", "show", "--id", 2), b.rollway("schema", "show", "a/m"))
     same("READONLY\n", b.rollway("schema", "mode", "--set", "READONLY"))
     b.rollway("schema", "delete", "a/m", 2, "--yes", status=1)
@@ -141,8 +147,10 @@ def _():
     register(b, "secret", record("n"), basic("admin"))
     register(b, "u-value", record("u"), basic("admin"))
     b.create("u")
-    b.allow("allow ann read topic t", "allow ANONYMOUS read topic t", "allow ANONYMOUS write topic u")
-    admin, ann = (Calls(b.http, metadata=[("authorization", *basic(user).values())]) for user in ("admin", "ann"))
+    b.allow("allow ann read topic t", "allow ANONYMOUS read topic t",
+            "allow ANONYMOUS write topic u")
+    admin, ann = (Calls(b.http, metadata=[("authorization", *basic(user).values())])
+                  for user in ("admin", "ann"))
     admin.write("t", framed(1, b"\2"))
     same('{"n":1}', ann.Read(topic="t", decode=True).records[0].value_json)
     same('{"n":1}\n', b.rollway("consume", "t", "-e", "--decode"))

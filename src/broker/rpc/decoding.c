@@ -81,7 +81,7 @@ static int add_part(struct shift *s, const struct fetched *r, enum rw_record_par
         return RW_OK;
     int rc = find_schema(s, part, rw_schema_key_of(&framed), ret_err);
     if (rc == RW_E_NOT_FOUND)
-        return rw_framed_is_small_number(&framed) ? RW_OK : rc;
+        return rw_framed_is_number(&framed, part) ? RW_OK : rc;
     rw_buf_clear(&d->json);
     if (!rc)
         rc = rw_framed_to_json(&framed, s->last[part].schema, &d->json, ret_err);

@@ -243,6 +243,10 @@ static int member(struct reader *r, const struct rw_json_value *name, const stru
         return RW_OK;
     if ((r->line->key_is_json || r->line->value_is_json) && rw_str_is(is, "decode_error"))
         return wrong_value(&r->scan, name, "this record was not decoded");
+    if ((r->line->key_is_json || r->line->value_is_json) &&
+        (rw_str_is(is, "key_schema") || rw_str_is(is, "value_schema")))
+        return wrong_value(&r->scan, name,
+                           "this part needs its schema too: give --schema and --key-schema");
     const struct field *f = find_field(is);
     if (!f) {
         if (!r->line->unknown.p)

@@ -121,7 +121,7 @@ static int decode_part(struct rw_cli_decoder *d, const struct rw_format_record *
     if (!k)
         return rw_client_no_memory(&d->client.err);
     int rc = ask_if_due(d, shown->topic, k);
-    if (rc || (!k->schema && rw_framed_is_small_number(&framed)))
+    if (rc || (!k->schema && rw_framed_is_number(&framed, part)))
         return rc;
     struct rw_err err;
     rw_buf_clear(json);
