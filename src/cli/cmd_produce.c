@@ -196,8 +196,7 @@ static int encode(struct produce *p, const struct input *from, struct rw_record 
     rw_client_fail(&p->client.err, rc, "%s: %s %lld: %s", from->name, has_lines ? "line" : "record",
                    (long long)from->taken + 1, err.text);
     rw_client_hint(&p->client.err,
-                   "the %" PRId64 " records before it were sent, and nothing behind it",
-                   p->records);
+                   "the records before it were sent (%" PRId64 "), and none behind it", p->records);
     return rc;
 }
 

@@ -93,7 +93,7 @@ def _():
     register(b, "t-value", record("n"))
     text = '\ufeff{"n":1}\r\n\r\n{"n":2}\r\n{"m":3}\r\n{"n":4}\r\n'
     words = b.rollway("produce", "t", "--schema", "latest", stdin=text, status=1)
-    assert "line 4" in words and "the 2 records before" in words, words
+    assert "line 4" in words and "were sent (2)" in words, words
     wide = text.encode("utf-16")
     assert b"UTF-16" in b.rollway("produce", "t", "--schema", 1, stdin=wide, status=1)
     register(b, "t-key", {"schemaType": "JSON", "schema": '{"type": ["integer", "array"]}'})
