@@ -1,4 +1,4 @@
 # shellcheck shell=bash
 broker
-run order.avsc
+run 'consume orders'
 shows '{"amount":120}'
