@@ -1,3 +1,4 @@
+/* See written.h. */
 #include "meta/written.h"
 
 #include "base/order.h"
