@@ -28,6 +28,8 @@ const struct rw_command *const rw_commands[] = {
     &rw_cmd_schema_mode,
     &rw_cmd_schema_delete,
     &rw_cmd_schema_take_over,
+    &rw_cmd_schema_import,
+    &rw_cmd_schema_export,
     &rw_cmd_topic_create,
     &rw_cmd_topic_list,
     &rw_cmd_topic_describe,

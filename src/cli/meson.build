@@ -48,6 +48,8 @@ cli_sources = files(
   'search/request.c', 'search/print.c', 'search/cmd_search.c',
   'schema/decoder.c', 'schema/encoder.c', 'schema/subjects.c', 'schema/cmd_subjects.c', 'schema/cmd_register.c', 'schema/cmd_settings.c',
   'schema/registry.c', 'schema/cmd_take_over.c',
+  'schema/choice.c', 'schema/merge.c', 'schema/other_registry.c', 'schema/cmd_import.c',
+  'backup/schemas.c', 'backup/restore_schemas.c', 'cold/restore_schemas.c',
   'alert/files.c', 'alert/ruler.c', 'alert/cmd_rules.c', 'alert/cmd_alerts.c', 'backup/restore_rules.c',
   'cmd_metrics.c', 'command_table.c')
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "registry/records.h"
+#include "registry/snapshot.h"
 
 enum { SUBJECT_BYTES_MAX = 1000, SEGMENTS_MAX = 6 };
 
@@ -18,6 +19,8 @@ static const struct rw_registry_route routes[] = {
     {"GET", "schemas/ids/N/subjects", .look = rw_look_for_subjects_of_id},
     {"GET", "schemas/ids/N/versions", .look = rw_look_for_versions_of_id},
     {"GET", "schemas", .look = rw_look_for_schemas},
+    {"GET", "schemas/export", rw_look_to_export, .needs = RW_OP_ALTER},
+    {"POST", "schemas/import", rw_look_to_import, RW_OP_ALTER, .change = "ImportSchemas"},
     {"GET", "subjects", .look = rw_look_for_subjects},
     {"POST", "subjects/S", rw_look_up_schema, .age = RW_COPY_ANY_IF_NO_WRITER},
     {"DELETE", "subjects/S", rw_look_to_delete_subject, RW_OP_DELETE, .change = "DeleteSubject"},
@@ -268,6 +271,9 @@ static void forget_look(struct rw_registry_call *c)
     c->n_rows = 0;
     rw_stored_schema_release(c->change.schema);
     rw_stored_schema_release(c->change.as_sent);
+    if (c->change.snapshot)
+        rw_snapshot_deinit(c->change.snapshot);
+    rw_free(c->change.snapshot);
     c->change = (struct rw_registry_change){.subject = c->subject};
     rw_arena_reset(&c->of_look);
 }
@@ -294,6 +300,14 @@ void rw_registry_call_stored(struct rw_registry_call *c)
         rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                        "No id is left, since %d was imported: only the mode IMPORT can add schemas",
                        INT32_MAX);
+    else if (c->change.verdict == RW_CHANGE_CONFLICTS)
+        rw_call_refuse(
+            c, RW_REGISTRY_NOT_PERMITTED,
+            "The id %d, or its version, belongs to another schema, and is not overwritten",
+            c->change.id);
+    else if (c->change.verdict == RW_CHANGE_LACKS_ROOM)
+        rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED, "The registry takes no more than %d versions",
+                       RW_VERSIONS_MAX);
     else if (c->change.kind == RW_ADD_VERSION)
         rw_call_write_registered(c, c->change.id, c->change.guid, c->change.version);
     end_step(c, RW_CALL_IS_ANSWERED);

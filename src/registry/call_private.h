@@ -60,6 +60,8 @@ void rw_call_write_registered(struct rw_registry_call *c, int32_t id, struct rw_
                               int32_t version);
 /* deletion.c */
 rw_route_look rw_look_to_delete_subject, rw_look_to_delete_version;
+/* moving.c */
+rw_route_look rw_look_to_export, rw_look_to_import;
 /* settings.c */
 rw_route_look rw_look_at_config, rw_look_to_set_config, rw_look_to_delete_config, rw_look_at_mode,
     rw_look_to_set_mode, rw_look_to_delete_mode;

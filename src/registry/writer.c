@@ -2,6 +2,7 @@
 #include "registry/writer.h"
 
 #include "registry/records.h"
+#include "registry/snapshot.h"
 
 static int apply_record(struct rw_machine *m, const struct rw_machine_record *r)
 {
@@ -161,9 +162,71 @@ static void delete_versions(struct rw_machine *m, const struct rw_registry_chang
         write_settings(m, RW_KEY_MODE, c->subject, none);
 }
 
+/* ---- a snapshot, which is judged here and not on a copy ---- */
+
+static struct rw_subject_version *version_like(struct rw_subjects *s,
+                                               const struct rw_snapshot_version *v)
+{
+    return rw_subject_version(rw_subjects_find(s, v->subject), v->number, true);
+}
+
+static enum rw_registry_verdict judge_snapshot(struct rw_subjects *s, struct rw_registry_change *c)
+{
+    size_t n_new = 0;
+    for (size_t i = 0; i < c->snapshot->n_versions; i++) {
+        const struct rw_snapshot_version *v = &c->snapshot->versions[i];
+        c->id = v->id;
+        if (!rw_snapshot_version_fits(v, s))
+            return RW_CHANGE_CONFLICTS;
+        n_new += !version_like(s, v);
+    }
+    return n_new > 0 && s->by_use.n + n_new > RW_VERSIONS_MAX ? RW_CHANGE_LACKS_ROOM
+                                                              : RW_CHANGE_STORED;
+}
+
+/* What it leaves unset stays. */
+static void add_settings(struct rw_machine *m, struct rw_snapshot_settings of)
+{
+    const struct rw_subject *subject = rw_subjects_find(m->state, of.subject);
+    const struct rw_subject_settings none = {0}, had = subject ? subject->settings : none;
+    of.own.level = of.own.level ? of.own.level : had.level;
+    of.own.normalizing = of.own.normalizing ? of.own.normalizing : had.normalizing;
+    if (of.own.level != had.level || of.own.normalizing != had.normalizing)
+        write_settings(m, RW_KEY_CONFIG, of.subject, of.own);
+    if (of.own.mode && of.own.mode != had.mode)
+        write_settings(m, RW_KEY_MODE, of.subject, of.own);
+}
+
+static void add_snapshot(struct rw_machine *m, const struct rw_snapshot *piece)
+{
+    struct rw_subjects *s = m->state;
+    if (piece->highest_id > s->highest_id) {
+        struct rw_buf value = {0};
+        rw_noop_value_write(piece->highest_id, &value);
+        write_record(m, &(struct rw_registry_key){.type = RW_KEY_NOOP}, &value);
+    }
+    for (size_t i = 0; i < piece->n_versions && !m->code; i++) {
+        const struct rw_snapshot_version *v = &piece->versions[i];
+        const struct rw_subject_version *had = version_like(s, v);
+        if (!had || had->is_deleted != v->is_deleted)
+            write_version(m, &(struct rw_registry_key){RW_KEY_SCHEMA, v->subject, v->number}, v->id,
+                          v->schema, v->is_deleted);
+        rw_machine_may_split(m);
+    }
+    for (size_t i = 0; i < piece->n_settings && !m->code; i++) {
+        add_settings(m, piece->settings[i]);
+        rw_machine_may_split(m);
+    }
+}
+
 void rw_registry_write(struct rw_machine *m, struct rw_ask *a)
 {
     struct rw_registry_change *c = a->out;
+    if (c->kind == RW_ADD_SNAPSHOT) {
+        if ((c->verdict = judge_snapshot(m->state, c)) == RW_CHANGE_STORED)
+            add_snapshot(m, c->snapshot);
+        return;
+    }
     c->verdict =
         c->seen > m->end || is_outdated(m->state, c) ? RW_CHANGE_OUTDATED : RW_CHANGE_STORED;
     if (c->verdict != RW_CHANGE_STORED)

@@ -15,10 +15,17 @@ enum rw_registry_change_kind {
     RW_DELETE_VERSIONS,
     RW_ERASE_VERSIONS,
     RW_SET_CONFIG,
-    RW_SET_MODE
+    RW_SET_MODE,
+    RW_ADD_SNAPSHOT
 };
 
-enum rw_registry_verdict { RW_CHANGE_STORED, RW_CHANGE_OUTDATED, RW_CHANGE_LACKS_ID };
+enum rw_registry_verdict {
+    RW_CHANGE_STORED,
+    RW_CHANGE_OUTDATED,
+    RW_CHANGE_LACKS_ID,
+    RW_CHANGE_CONFLICTS,
+    RW_CHANGE_LACKS_ROOM
+};
 
 struct rw_registry_change {
     enum rw_registry_change_kind kind;
@@ -30,6 +37,7 @@ struct rw_registry_change {
     struct rw_stored_schema *schema, *as_sent;
     int32_t id; /* 0: the writer finds or gives it, and sets it with the GUID */
     struct rw_uuid guid;
+    struct rw_snapshot *snapshot; /* with RW_CHANGE_CONFLICTS, `id` is of a version in it */
     enum rw_registry_verdict verdict;
 };
 

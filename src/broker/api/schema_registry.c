@@ -1,5 +1,6 @@
 /* SchemaRegistry: a command's call, or another broker's question for the writer. */
 #include "broker/api/api.h"
+#include "broker/api/cold_schemas.h"
 #include "broker/coordinator/cell.h"
 #include "broker/registry/calls.h"
 #include "meta/schemas.h"
@@ -67,6 +68,8 @@ void rw_handle_schema_registry(struct rw_request *req)
         tell_position(req, in->position_of);
         return;
     }
+    if (rw_api_answer_with_cold_schemas(req))
+        return;
     struct asked *a = rw_arena_zalloc(&req->arena, sizeof(*a));
     struct rw_principal who = *req->principal;
     if (in->is_passed_on) {

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/cold_state/schemas_keeper.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
 
@@ -410,4 +411,6 @@ void rw_cold_stop(struct rw_shard *s)
     for (size_t i = 0; i < sizeof(timers) / sizeof(timers[0]); i++)
         rw_timer_stop(s->loop, timers[i]);
     rw_purges_stop(home);
+    rw_schemas_keeper_stop(home->keeper);
+    home->keeper = NULL;
 }

@@ -24,6 +24,7 @@ struct rw_cold_shard {
     struct rw_link to_pack;
     struct rw_timer turn;
     int64_t turn_pause_us;
+    struct rw_schemas_keeper *keeper; /* NULL until it is needed */
     /* survey.c */
     struct rw_link to_survey;
     size_t surveys;

@@ -1,6 +1,7 @@
 /*
  * UPLOAD: one object. It waits for the broker's one packer, is packed in a job of low priority,
- * put, and read back; only then does it get a row, or count as a tail (tails.c).
+ * waits until the bucket has the schemas of its records, is put, and read back; only then does it
+ * get a row, or count as a tail (tails.c).
  *
  * Where the bucket has an object that goes on from the rows, left by the last leader or by a PUT
  * whose answer was lost, the same offsets are packed under its name and nothing is put. Packing is
@@ -17,9 +18,12 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/order.h"
+#include "broker/cold/named_schemas.h"
+#include "broker/cold_state/schemas_keeper.h"
 #include "broker/config/memory.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/troubles.h"
+#include "broker/registry/schemas.h"
 #include "broker/search/hooks.h"
 #include "env/store.h"
 #include "search/index/of_object.h"
@@ -40,6 +44,7 @@ enum {
 struct rw_cold_upload {
     struct rw_tier *tier;
     struct rw_link link; /* while it waits for its turn */
+    struct rw_schemas_kept schemas;
     struct rw_partition *held;
     struct rw_job job;
     struct rw_pack_log_args args;
@@ -73,6 +78,7 @@ static struct rw_tier *end_upload(struct rw_cold_upload *u)
     hold_bytes(u);
     rw_timer_stop(t->home->shard->loop, &u->watch);
     rw_list_remove(&u->link);
+    rw_list_remove(&u->schemas.link);
     rw_free(u);
     t->upload = NULL;
     return t;
@@ -284,6 +290,68 @@ static void put_object(struct rw_cold_upload *u)
                 u->bytes.n);
 }
 
+/* ---- before that: the schemas, or a restored id could get another meaning ---- */
+
+static void check_schemas_work(struct rw_job *job)
+{
+    struct rw_cold_upload *u = RW_CONTAINER(job, struct rw_cold_upload, job);
+    const struct rw_cold_name *name = &u->row.object.name;
+    u->code =
+        rw_cold_check_named_schemas(u->held->shard->broker, u->held->log, name->from, name->to);
+}
+
+static void check_schemas_done(struct rw_job *job)
+{
+    struct rw_cold_upload *u = RW_CONTAINER(job, struct rw_cold_upload, job);
+    (void)rw_partition_release(u->held);
+    if (!rw_tier_is_current(u->tier))
+        fail(u, "canceled");
+    else if (u->code == RW_E_RANGE ||
+             rw_schemas_generation(u->tier->home->shard->broker) != u->schemas.generation)
+        succeed(u, INT64_MAX); /* the next attempt has the new start, or the new schemas */
+    else if (u->code)
+        fail(u, "its records wait for their schemas, and _schemas has no leader that answers (%s)",
+             rw_code_text(u->code));
+    else
+        put_object(u);
+}
+
+static void check_schemas(struct rw_tier *t)
+{
+    struct rw_cold_upload *u = t->upload;
+    if (!rw_tier_has_log(t)) {
+        fail(u, "the log is damaged or cannot be opened");
+        return;
+    }
+    u->held = t->partition;
+    u->held->held++;
+    u->job = (struct rw_job){.work = check_schemas_work, .done = check_schemas_done};
+    rw_shard_submit(u->held->shard, RW_JOB_INDEX, &u->job);
+}
+
+static void schemas_kept(struct rw_schemas_kept *w)
+{
+    struct rw_cold_upload *u = RW_CONTAINER(w, struct rw_cold_upload, schemas);
+    if (!rw_tier_is_current(u->tier))
+        fail(u, "canceled");
+    else if (w->problem)
+        fail(u, "the schemas cannot be put before its records: %s", w->problem);
+    else if (w->is_whole)
+        put_object(u);
+    else
+        rw_tier_open_log(u->tier, check_schemas);
+}
+
+static void put_after_schemas(struct rw_cold_upload *u)
+{
+    struct rw_cold_shard *home = u->tier->home;
+    u->schemas.done = schemas_kept;
+    if (!rw_schemas_need_keeping(home->shard))
+        put_object(u);
+    else if (rw_schemas_keep(home->shard, &home->keeper, &u->schemas))
+        fail(u, "the broker is out of memory, or stops");
+}
+
 /* ---- 1. pack ---- */
 
 static void look_for_turn_in(struct rw_cold_shard *home, int64_t us);
@@ -337,7 +405,7 @@ static void pack_done(struct rw_job *job)
     else if (u->code)
         pack_failed(u);
     else if (!u->adopted.to)
-        put_object(u);
+        put_after_schemas(u);
     else if (rw_cold_name_eq(&u->adopted, &u->row.object.name))
         read_back(u);
     else
@@ -478,6 +546,7 @@ void rw_tier_upload(struct rw_tier *t)
         return;
     }
     u->tier = t;
+    rw_list_init(&u->schemas.link);
     rw_list_push(&t->home->to_pack, &u->link);
     look_for_turn_in(t->home, 0);
 }
@@ -488,6 +557,6 @@ void rw_tier_cancel_upload(struct rw_tier *t)
     atomic_store(&u->stop, true);
     if (u->is_calling)
         rw_bucket_cancel(t->home->shard->broker->bucket, &u->call);
-    else if (!rw_list_empty(&u->link))
+    else if (!rw_list_empty(&u->link) || !rw_list_empty(&u->schemas.link))
         fail(u, "canceled");
 }

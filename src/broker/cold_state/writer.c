@@ -15,6 +15,7 @@
 #include "base/order.h"
 #include "broker/cold_state/gathering.h"
 #include "broker/cold_state/listing.h"
+#include "broker/cold_state/schemas_keeper.h"
 #include "broker/config/ownership.h"
 #include "broker/connection/inner.h"
 #include "broker/health/troubles.h"
@@ -43,6 +44,7 @@ struct rw_state_writer {
     struct rw_arena arena;
     struct rw_buf bytes;
     struct state_round round;
+    struct rw_schemas_keeper *keeper; /* for the changes that no upload follows */
     uint32_t written_crc;
     int32_t written_epoch; /* in another leader epoch, another broker may have written */
     int64_t written_us;
@@ -270,6 +272,8 @@ static void begin_round(struct rw_timer *timer)
         ask_for_offsets_topic(w);
         return;
     }
+    if (rw_schemas_need_keeping(w->zero) && rw_schemas_keep(w->zero, &w->keeper, NULL))
+        rw_diag(w->zero->env->diag, RW_DEBUG, "cold", "the schemas wait for the next round");
     w->round.name.life = rw_state_life(w->zero);
     w->round.leader_epoch = t->partitions->leader_epoch;
     rw_state_gathering_start(&w->round.gathering);
@@ -334,6 +338,7 @@ void rw_state_writer_stop(struct rw_shard *zero)
         return;
     zero->broker->state_writer = NULL;
     w->is_stopping = true;
+    rw_schemas_keeper_stop(w->keeper);
     rw_timer_stop(zero->loop, &w->timer);
     if (!w->is_busy)
         rw_free(w);

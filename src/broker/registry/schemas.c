@@ -1,6 +1,7 @@
 /* See schemas.h. */
 #include "base/text.h"
 #include "broker/registry/private.h"
+#include "registry/snapshot.h"
 
 enum { TOPIC_BYTES_MAX = 255 };
 
@@ -101,14 +102,27 @@ bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topi
     return has;
 }
 
+static struct rw_schemas_state state_of(const struct rw_schemas *r, const struct rw_subjects *all)
+{
+    return (struct rw_schemas_state){r->generation, r->topic_id, r->live ? r->live->end : 0,
+                                     all->by_id.n, r->is_loading};
+}
+
 struct rw_schemas_state rw_schemas_state(const struct rw_broker *b)
 {
-    const struct rw_schemas *r = b->schemas;
-    const size_t n_ids = lock_subjects(b)->by_id.n;
-    const struct rw_schemas_state state = {r->generation, r->topic_id, r->live ? r->live->end : 0,
-                                           n_ids, r->is_loading};
+    const struct rw_schemas_state state = state_of(b->schemas, lock_subjects(b));
     unlock_subjects(b);
     return state;
+}
+
+int rw_schemas_snapshot(const struct rw_broker *b, struct rw_snapshot *into,
+                        struct rw_schemas_state *ret_state)
+{
+    const struct rw_subjects *all = lock_subjects(b);
+    const int rc = rw_snapshot_take(into, all);
+    *ret_state = state_of(b->schemas, all);
+    unlock_subjects(b);
+    return rc;
 }
 
 uint64_t rw_schemas_generation(const struct rw_broker *b)

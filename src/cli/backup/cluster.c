@@ -9,18 +9,23 @@
 #include "base/map.h"
 #include "base/order.h"
 #include "broker/quorum/metalog.h"
+#include "cli/backup/schemas.h"
 #include "cli/log/replica.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
+#include "wire/error.h"
 
 enum { NODE_ID = 1, RECORDS_PER_BATCH = 1000 };
 
 /* The coordinators' logs come first: committed offsets must not point beyond the records, and
- * compaction has least time to change them. Topics come last, so that each partition has one. */
+ * compaction has least time to change them. Schemas follow the records that name them. Topics come
+ * last, so that each partition has one. */
 int rw_backup_rank(const char *name)
 {
     if (strcmp(name, RW_BACKUP_METADATA_LOG) == 0)
-        return 2;
+        return RW_BACKUP_RANKS - 1;
+    if (strcmp(name, RW_BACKUP_SCHEMAS_LOG) == 0 || strcmp(name, RW_SCHEMAS_TOPIC) == 0)
+        return RW_BACKUP_RANK_OF_SCHEMAS;
     return strncmp(name, "__", 2) == 0 ? 0 : 1;
 }
 
@@ -177,18 +182,33 @@ static int copy_topic(struct rw_cluster_copy *c, struct rw_topic *t, struct rw_m
     return status;
 }
 
+/* The first schema may have been registered while the records were copied. */
+static int copy_schemas(struct rw_cluster_copy *c, struct rw_meta_records *list)
+{
+    const char *name = RW_SCHEMAS_TOPIC;
+    int rc = rw_cluster_refresh(c->client->cluster, &name, 1, false, &c->client->err);
+    struct rw_topic *t = rc ? NULL : rw_cluster_topic(c->client->cluster, name);
+    if (t && t->error == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
+        rc = rw_cluster_copy_remark(
+            c, RW_FACT_LEFT_OUT,
+            "the schemas, if there are any: this user may not see " RW_SCHEMAS_TOPIC);
+    else if (t && t->n_partitions > 0 && t->error != RW_KERR_UNKNOWN_TOPIC_OR_PARTITION)
+        return copy_topic(c, t, list);
+    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+}
+
 static int copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
     struct rw_cluster *cluster = c->client->cluster;
     char first[300];
     int status = RW_EXIT_OK;
-    for (int rank = 0; rank < RW_BACKUP_RANKS; rank++)
+    for (int rank = 0; rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
         for (int i = 0; !status && i < cluster->n_topics; i++) {
             (void)snprintf(first, sizeof(first), "%s-0", cluster->topics[i]->name);
             if (rw_backup_rank(first) == rank)
                 status = copy_topic(c, cluster->topics[i], list);
         }
-    return status;
+    return status ? status : copy_schemas(c, list);
 }
 
 /* ---- the rest ---- */

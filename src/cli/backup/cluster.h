@@ -30,7 +30,7 @@ RW_MUST int rw_cluster_copy_cannot_write(const struct rw_cluster_copy *c, int co
 /* Where a log comes in a backup: from 0 to RW_BACKUP_RANKS - 1. */
 int rw_backup_rank(const char *name);
 
-enum { RW_BACKUP_RANKS = 3 };
+enum { RW_BACKUP_RANK_OF_SCHEMAS = 2, RW_BACKUP_RANKS = 4 };
 
 /* loss.c. Before anything is written: refuses a cluster that has begun anew without the records of
  * `before`. */

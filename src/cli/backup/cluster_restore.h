@@ -8,8 +8,10 @@
 #pragma once
 
 #include "cli/backup/record_reader.h"
+#include "cli/cold/restore.h"
 #include "cli/connect.h"
 #include "meta/records.h"
+#include "registry/snapshot.h"
 
 enum rw_topic_fate {
     RW_TOPIC_CREATED,
@@ -55,6 +57,9 @@ struct rw_cluster_restore {
     size_t n_topics;
     struct rw_saved_position *positions; /* by group */
     size_t n_positions;
+    struct rw_snapshot schemas; /* that are to go through the registry's writer */
+    int32_t schemas_highest_id; /* of this generation alone */
+    struct rw_cold_schemas_age schemas_in_bucket;
     /* Of the cluster. */
     bool has_cold_storage;
     const struct rw_create_topics_response_topic *defaults; /* NULL until they are needed */
@@ -67,6 +72,11 @@ static inline bool rw_topic_is_written(const struct rw_wanted_topic *t)
 
 /* restore_contents.c: loads the generation, and chooses its topics. */
 int rw_cluster_restore_load(struct rw_cluster_restore *r);
+
+/* restore_schemas.c: chooses those of the wanted topics, and takes their topic off the list;
+ * compares them with the registry's, and adds them. */
+int rw_cluster_restore_read_schemas(struct rw_cluster_restore *r);
+int rw_cluster_restore_schemas(struct rw_cluster_restore *r, bool is_dry);
 
 /* restore_plan.c: gives each topic its fate, and changes nothing. */
 int rw_cluster_restore_plan(struct rw_cluster_restore *r);

@@ -178,15 +178,27 @@ static int write_topics(struct rw_cluster_restore *r, bool *ret_has_damage)
     return status;
 }
 
+/* Where the two differ, what comes first stays. */
+static bool has_newer_schemas_than_bucket(const struct rw_cluster_restore *r)
+{
+    const struct rw_cold_schemas_age *other = &r->schemas_in_bucket;
+    return r->schemas_highest_id != other->highest_id
+               ? r->schemas_highest_id > other->highest_id
+               : r->generation.name.made_ms >= other->time_ms;
+}
+
 static int carry_out(struct rw_cluster_restore *r)
 {
     bool has_damage = false;
     int status = wants_everything(r) ? rw_cluster_restore_access(r) : RW_EXIT_OK;
+    const bool schemas_lead = has_newer_schemas_than_bucket(r);
+    status = status || !schemas_lead ? status : rw_cluster_restore_schemas(r, false);
     status = status ? status : rw_cluster_restore_from_bucket(r, false);
     const int partly = status == RW_EXIT_PARTLY ? status : RW_EXIT_OK; /* the bucket has holes */
     if (status && !partly)
         return status;
-    status = r->has_cold_storage ? rw_cluster_restore_plan(r) : RW_EXIT_OK;
+    status = schemas_lead ? RW_EXIT_OK : rw_cluster_restore_schemas(r, false);
+    status = status || !r->has_cold_storage ? status : rw_cluster_restore_plan(r);
     status = status ? status : write_topics(r, &has_damage);
     if (status)
         return status;
@@ -203,11 +215,13 @@ static int restore_generation(struct rw_cluster_restore *r)
 {
     struct rw_cli *cli = r->cli;
     int status = rw_cluster_restore_load(r);
+    status = status ? status : rw_cluster_restore_read_schemas(r);
     if (!status && !rw_cli_has(cli, "no-groups") && !rw_cli_has(cli, "suffix"))
         status = rw_cluster_restore_read_positions(r);
     status = status ? status : rw_cluster_restore_find_cold_storage(r);
     status = status ? status : rw_cluster_restore_plan(r);
     status = status ? status : check_files(r);
+    status = status ? status : rw_cluster_restore_schemas(r, true);
     status = status ? status : rw_cluster_restore_from_bucket(r, true);
     if (status)
         return status;
@@ -238,6 +252,7 @@ static int run_cluster_restore(struct rw_cli *cli, struct rw_cli_client *client,
     rw_backup_place_close(&r.place);
     rw_backup_deinit(&r.generation.manifest);
     rw_meta_deinit(&r.meta);
+    rw_snapshot_deinit(&r.schemas);
     rw_free(r.all.at);
     return status;
 }
@@ -256,6 +271,7 @@ static const struct rw_option options[] = {
     {"no-groups", 0, RW_OPT_FLAG, NULL, "leave the backup's positions of groups and queues out",
      NULL},
     {"no-alerts", 0, RW_OPT_FLAG, NULL, "leave the alert rules out", NULL},
+    {"no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL},
     {"no-cold", 0, RW_OPT_FLAG, NULL, "take nothing from the bucket of cold storage", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL, "the old cluster is gone: its cold objects become ours",
      NULL},
@@ -276,7 +292,8 @@ const struct rw_command rw_cmd_cluster_restore = {
     .operands_max = -1,
     .summary = "bring a backup into a running cluster",
     .text = "Restores topics from a generation of `rollway cluster backup`: their settings and "
-            "replica counts, their committed records at their offsets, and the positions of groups "
+            "replica counts, their committed records at their offsets, their schemas, and the "
+            "positions of groups "
             "and queues. Without TOPIC it restores all, and the users, ACLs, quotas, settings "
             "and alert rules too. The cluster may be empty or in use. It first shows the plan, and "
             "asks.\n"

@@ -32,6 +32,7 @@
 #include "cli/backup/piece_reader.h"
 #include "cli/backup/restore_metadata.h"
 #include "cli/backup/restore_readers.h"
+#include "cli/backup/schemas.h"
 #include "cli/backup/users.h"
 #include "cli/cold/mark_copy.h"
 #include "cli/commands.h"
@@ -56,6 +57,7 @@ struct restore {
     struct rw_cli *cli;
     struct rw_backup backup;
     struct rw_backup later_ends; /* rw_generations_later_ends() */
+    int32_t later_id;            /* rw_generations_later_id() */
     struct rw_path from;         /* the directory of the manifest */
     struct rw_path place;        /* of what is restored, without links in what leads there */
     bool broker;                 /* the checkpoints belong into the directory above the logs */
@@ -648,6 +650,15 @@ static int restore_unwritten(struct restore *r)
     return exit_code;
 }
 
+static int spare_schema_ids(struct restore *r)
+{
+    const struct rw_loaded_generation g = {.manifest = r->backup, .data = r->from};
+    const bool is_tiered =
+        rw_backup_find(&r->backup, RW_BACKUP_SCHEMAS_LOG) && has_tiered_topics(r->place.s);
+    const int rc = rw_restore_spare_ids(r->cli, r->place.s, &g, r->later_id, is_tiered);
+    return rc ? restore_failed(r, RW_BACKUP_SCHEMAS_LOG, rc) : RW_EXIT_OK;
+}
+
 static int restore_all(struct restore *r)
 {
     struct rw_file *lock = NULL;
@@ -680,6 +691,8 @@ static int restore_all(struct restore *r)
     }
     if (!exit_code && r->broker)
         exit_code = restore_unwritten(r);
+    if (!exit_code && r->broker)
+        exit_code = spare_schema_ids(r);
     if (!exit_code && r->broker)
         exit_code =
             renew_metadata(r, rw_backup_find(&r->backup, RW_BACKUP_METADATA_LOG), r->place.s);
@@ -739,6 +752,7 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
     rw_generation_tell_gaps(r->cli, &r->backup);
     if (rw_generations_later_ends(r->cli, dest->s, all, &g.name, &r->later_ends))
         return rw_cli_out_of_memory(r->cli);
+    r->later_id = wants_users ? rw_generations_later_id(r->cli, dest->s, all, &g.name) : 0;
     struct rw_backup_place place = {.copy = r->copy, .path = *dest};
     return wants_users ? rw_backup_read_users(&place, &g, &r->users) : RW_EXIT_OK;
 }

@@ -16,7 +16,9 @@
 #include "base/text.h"
 #include "cli/backup/origin.h"
 #include "cli/backup/record_reader.h"
+#include "cli/backup/schemas.h"
 #include "cli/backup/verify.h"
+#include "cli/schema/merge.h"
 #include "client/consumer.h"
 
 /* The topic that now has the name of that log's. NULL: none. */
@@ -59,7 +61,8 @@ static bool is_same_life(const struct rw_cluster_copy *c)
 /* A restore makes the coordinators' logs anew. */
 static bool has_records_of_clients(const struct rw_backup_log *log)
 {
-    return log->end > log->start && rw_backup_rank(log->name) == 1;
+    const int rank = rw_backup_rank(log->name);
+    return log->end > log->start && (rank == 1 || rank == RW_BACKUP_RANK_OF_SCHEMAS);
 }
 
 static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_log *log,
@@ -90,6 +93,24 @@ static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_lo
     return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
 }
 
+/* A restore gives the schemas other offsets, so it is their ids that count. */
+static bool has_saved_schemas(struct rw_cluster_copy *c)
+{
+    struct rw_snapshot saved = {0}, now = {0};
+    struct rw_subjects there = {0};
+    bool has = !rw_backup_read_schemas(&c->before, &saved) && !rw_schemas_export(c->client, &now) &&
+               !rw_snapshot_put(&now, &there);
+    for (size_t i = 0; has && i < saved.n_versions; i++) {
+        const struct rw_snapshot_version *v = &saved.versions[i];
+        const struct rw_schema_id *id = rw_subjects_id(&there, (struct rw_schema_key){.id = v->id});
+        has = id && rw_str_eq(id->schema->source.text, v->schema->source.text);
+    }
+    rw_subjects_deinit(&there);
+    rw_snapshot_deinit(&saved);
+    rw_snapshot_deinit(&now);
+    return has;
+}
+
 /* One without records has settings, and its cluster may have had users and ACLs. */
 static bool find_missing_topic(const struct rw_cluster_copy *c, char ret_name[RW_FACT_BYTES])
 {
@@ -114,6 +135,9 @@ static int check_new_life(struct rw_cluster_copy *c)
         const int status = has_records_of_clients(log) ? compare_namesake(c, log, &likeness) : 0;
         if (status)
             return status;
+        if (likeness != RW_RECORD_IS_SAME && strcmp(log->name, RW_BACKUP_SCHEMAS_LOG) == 0 &&
+            has_saved_schemas(c))
+            continue;
         first = likeness == RW_RECORD_DIFFERS ? log->name : NULL;
         unproven = likeness == RW_RECORD_IS_UNKNOWN ? log->name : unproven;
     }

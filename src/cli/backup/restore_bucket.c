@@ -58,6 +58,8 @@ int rw_cluster_restore_from_bucket(struct rw_cluster_restore *r, bool is_dry)
                                               .replicas = (int)rw_cli_int(r->cli, "replicas", 0),
                                               .is_dry = is_dry,
                                               .no_acls = true,
+                                              .no_schemas = rw_cli_has(r->cli, "no-schemas"),
+                                              .ret_schemas = &r->schemas_in_bucket,
                                               .takes_over = rw_cli_has(r->cli, "take-over"),
                                               .is_optional = true};
     const int status = rw_cold_restore(r->client, r->arena, &args);

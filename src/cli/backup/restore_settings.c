@@ -7,6 +7,7 @@
 #include "cli/admin/describe_configs.h"
 #include "cli/backup/cluster.h"
 #include "cli/move/settings.h"
+#include "meta/schemas.h"
 #include "wire/backup.h"
 #include "wire/error.h"
 
@@ -85,7 +86,8 @@ static bool is_carried_over(const struct rw_cluster_restore *r, const char *name
     const struct rw_str key = rw_str(name);
     if (rw_text_begins(key, "remote.") || rw_text_begins(key, "local.retention."))
         return r->has_cold_storage;
-    return !rw_text_begins(key, "rollway.cold.") && !strstr(name, ".throttled.replicas");
+    return !rw_str_is(key, RW_SCHEMAS_MARK) && !rw_text_begins(key, "rollway.cold.") &&
+           !strstr(name, ".throttled.replicas");
 }
 
 /* ---- what it gets ---- */

@@ -48,12 +48,17 @@ static void print_table(const struct rw_restore *r, bool is_done)
     rw_table_deinit(&table);
 }
 
-/* ACLs come first, so that no record is readable without them. */
+/* ACLs come first, so that no record is readable without them. Schemas come before the records,
+ * and again after them, since an old cluster that still runs may have added both meanwhile. */
 static int carry_out(struct rw_restore *r, int64_t latest_owner_ms)
 {
     int status = r->args->no_acls ? RW_EXIT_OK : rw_restore_acls_and_quotas(r);
     if (!status)
+        status = rw_restore_schemas(r, false);
+    if (!status)
         status = rw_restore_topics(r);
+    if (!status)
+        status = rw_restore_schemas(r, false);
     if (!status && r->args->takes_over)
         status = rw_restore_take_over(r, latest_owner_ms);
     if (!status)
@@ -80,6 +85,8 @@ int rw_cold_restore(struct rw_cli_client *client, struct rw_arena *arena,
                 r.state.cluster_id.p, rw_time_format(time, r.from.time_ms), r.state.n_acls,
                 r.state.n_quotas);
     status = rw_restore_plan_topics(&r);
+    if (!status && (args->is_dry || !args->is_optional))
+        status = rw_restore_schemas(&r, true);
     if (!status && args->takes_over)
         status = rw_restore_check_owners(&r, &latest_owner_ms);
     if (!status && !args->is_dry)
@@ -108,6 +115,7 @@ static int restore(struct rw_cli *cli, struct rw_cli_client *client, struct rw_a
                                               .replicas = (int)rw_cli_int(cli, "replicas", 0),
                                               .is_dry = rw_cli_has(cli, "dry"),
                                               .no_acls = rw_cli_has(cli, "no-acls"),
+                                              .no_schemas = rw_cli_has(cli, "no-schemas"),
                                               .takes_over = rw_cli_has(cli, "take-over"),
                                               .is_forced = rw_cli_has(cli, "force")};
     struct rw_restore r = {.cli = cli, .client = client, .arena = arena, .args = &args};
@@ -126,6 +134,7 @@ static const struct rw_option options[] = {
     {"dry", 0, RW_OPT_FLAG, NULL, "only show what would be restored", NULL},
     {"replicas", 'r', RW_OPT_INT, "N", "default: as before, or one on each broker", NULL},
     {"no-acls", 0, RW_OPT_FLAG, NULL, "leave ACLs and quotas out", NULL},
+    {"no-schemas", 0, RW_OPT_FLAG, NULL, "leave the schemas out", NULL},
     {"take-over", 0, RW_OPT_FLAG, NULL,
      "the old cluster is gone: retention and deletion may remove its objects", NULL},
     {"force", 0, RW_OPT_FLAG, NULL,
@@ -145,7 +154,7 @@ const struct rw_command rw_cmd_cold_restore = {
     .text =
         "Creates in a running cluster the tiered topics of another that had the same bucket "
         "and prefix, with their settings, their records at their offsets, the offsets of their "
-        "consumer groups, and that cluster's ACLs and quotas. No records are downloaded.\n"
+        "consumer groups, and that cluster's schemas, ACLs and quotas. No records are downloaded.\n"
         "\n"
         "In a cluster that was restored from a backup, it adds the topics that were made since.\n"
         "\n"

@@ -8,13 +8,20 @@
 
 #define RW_TAKE_OVER_KEY "rollway.cold.take.over"
 
+/* Tells whether the bucket's schemas are newer than a backup's. */
+struct rw_cold_schemas_age {
+    int32_t highest_id;
+    int64_t time_ms;
+};
+
 struct rw_cold_restore_args {
     const char *from;          /* the id of a life; NULL: see `life` */
     struct rw_uuid life;       /* the id that __consumer_offsets had; zero: the latest life */
     const char *const *topics; /* n_topics 0: all */
     int n_topics;
     int replicas; /* 0: as before */
-    bool is_dry, no_acls, takes_over, is_forced;
+    bool is_dry, no_acls, no_schemas, takes_over, is_forced;
+    struct rw_cold_schemas_age *ret_schemas; /* may be NULL */
     /* It is one step of another command. Topics that the state lacks are passed over, and if there
      * is nothing to restore, the result is RW_EXIT_NOT_FOUND without a word. */
     bool is_optional;
@@ -86,6 +93,9 @@ int rw_restore_plan_topics(struct rw_restore *r);
 int rw_restore_topics(struct rw_restore *r);
 /* RW_EXIT_PARTLY: the bucket lacks objects between others. */
 int rw_restore_check_holes(struct rw_restore *r);
+
+/* restore_schemas.c: those that the registry lacks; a dry run refuses conflicts, and tells. */
+int rw_restore_schemas(struct rw_restore *r, bool is_dry);
 
 /* restore_clients.c */
 int rw_restore_acls_and_quotas(struct rw_restore *r);

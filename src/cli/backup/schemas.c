@@ -1,0 +1,139 @@
+/* See schemas.h. */
+#include "cli/backup/schemas.h"
+
+#include "base/order.h"
+#include "broker/quorum/stored_topics.h"
+#include "cli/backup/record_reader.h"
+#include "log/log.h"
+#include "os/os.h"
+#include "registry/records.h"
+
+int rw_backup_read_schemas(const struct rw_loaded_generation *g, struct rw_snapshot *into)
+{
+    const struct rw_backup_log *log = rw_backup_find(&g->manifest, RW_BACKUP_SCHEMAS_LOG);
+    struct rw_subjects all = {0};
+    struct rw_arena scratch = {0};
+    struct rw_record_reader r;
+    if (!log)
+        return RW_OK;
+    int rc = rw_record_reader_open(&r, g, log, 0);
+    while (!rc && (rc = rw_record_reader_next(&r)) == 1) {
+        const struct rw_machine_record record = {r.record.key, r.record.value,
+                                                 .offset = r.record.offset};
+        rw_arena_reset(&scratch);
+        rc = rw_subjects_apply(&all, &record, &scratch);
+    }
+    rw_record_reader_close(&r);
+    rc = rc ? rc : rw_snapshot_take(into, &all);
+    rw_snapshot_sort(into);
+    rw_arena_deinit(&scratch);
+    rw_subjects_deinit(&all);
+    return rc;
+}
+
+/* Within one topic the highest id only rises, so its newest copy is enough. */
+int32_t rw_generations_later_id(struct rw_cli *cli, const char *dest,
+                                const struct rw_generations *all,
+                                const struct rw_generation *chosen)
+{
+    struct rw_uuid read = {0};
+    int32_t highest = 0;
+    for (size_t i = all->n; i-- > 0 && all->at[i].made_ms > chosen->made_ms;) {
+        struct rw_loaded_generation g;
+        struct rw_snapshot later = {0};
+        const struct rw_backup_log *log = rw_generation_load(dest, &all->at[i], &g)
+                                              ? NULL /* rw_generations_later_ends() tells */
+                                              : rw_backup_find(&g.manifest, RW_BACKUP_SCHEMAS_LOG);
+        if (log && !rw_uuid_eq(log->topic_id, read) && rw_backup_read_schemas(&g, &later))
+            rw_cli_note(cli,
+                        "the schemas of generation %s cannot be read: new ones may get their ids",
+                        g.name.id);
+        else if (log)
+            read = log->topic_id;
+        highest = (int32_t)rw_max(highest, later.highest_id);
+        rw_snapshot_deinit(&later);
+        rw_backup_deinit(&g.manifest);
+    }
+    return highest;
+}
+
+static int append_highest_id(struct rw_log *log, int32_t id)
+{
+    struct rw_buf key = {0}, value = {0};
+    struct rw_builder b;
+    struct rw_slice batch;
+    struct rw_append_info info;
+    rw_registry_key_write(&(struct rw_registry_key){.type = RW_KEY_NOOP}, &key);
+    rw_noop_value_write(id, &value);
+    rw_builder_init(&b);
+    rw_builder_reset(&b, rw_log_end(log));
+    b.leader_epoch = rw_log_latest_epoch(log);
+    const struct rw_record record = {.offset = rw_log_end(log),
+                                     .timestamp = rw_wall_ms(rw_os_env()->clock),
+                                     .key = rw_slice(key.p, key.n),
+                                     .value = rw_slice(value.p, value.n)};
+    int rc = key.failed || value.failed ? RW_E_NOMEM : rw_builder_add(&b, &record, NULL, 0);
+    rc = rc ? rc : rw_builder_finish(&b, &batch);
+    if (!rc) /* the bytes are the builder's own */
+        rc = rw_log_append(log, b.buf.p, batch.n, &(struct rw_append_args){0}, &info);
+    rw_builder_deinit(&b);
+    rw_buf_deinit(&key);
+    rw_buf_deinit(&value);
+    return rc;
+}
+
+static int store_highest_id(const char *data_dir, const struct rw_backup_log *saved, int32_t id)
+{
+    const struct rw_log_open_args args = {
+        .clean = true, .recovery_point = saved->recovery, .start_offset = saved->start};
+    struct rw_log_config config;
+    struct rw_log *log = NULL;
+    struct rw_path dir;
+    rw_log_config_init(&config);
+    int rc = rw_path_join(&dir, data_dir, saved->name, NULL);
+    if (rc || (rc = rw_log_open(rw_os_env(), dir.s, &config, &args, &log)))
+        return rc;
+    rc = append_highest_id(log, id);
+    const int closed = rw_log_close(log, true);
+    return rc ? rc : closed;
+}
+
+/* The replicas of several brokers must stay alike, and another registry reads no NOOP. */
+static bool may_append(const char *data_dir)
+{
+    struct rw_stored_topics *topics = NULL;
+    if (rw_stored_topics_read(rw_os_env(), data_dir, &topics))
+        return false;
+    const bool may = rw_stored_topics_are_of_one_broker(topics) &&
+                     rw_topic_is_registrys(rw_meta_schemas_topic(rw_stored_topics_image(topics)));
+    rw_stored_topics_free(topics);
+    return may;
+}
+
+/* Tiered partitions take up newer records before `cold restore` has brought their schemas, so the
+ * ids leap by as many as a registry can have. */
+int rw_restore_spare_ids(struct rw_cli *cli, const char *data_dir,
+                         const struct rw_loaded_generation *g, int32_t later_id, bool is_tiered)
+{
+    const struct rw_backup_log *log = rw_backup_find(&g->manifest, RW_BACKUP_SCHEMAS_LOG);
+    struct rw_snapshot own = {0};
+    if (later_id == 0 && !(log && is_tiered))
+        return RW_OK;
+    const bool is_read = log && !log->damaged && rw_backup_read_schemas(g, &own) == RW_OK;
+    const int32_t had = own.highest_id;
+    const int32_t id =
+        (int32_t)rw_min(rw_max(had, later_id) + (is_tiered ? RW_VERSIONS_MAX : 0), INT32_MAX);
+    rw_snapshot_deinit(&own);
+    if (id == had)
+        return RW_OK;
+    if (is_read && may_append(data_dir)) {
+        rw_cli_note(cli, "new schemas get ids above %d, since later records may name those below",
+                    id);
+        return store_highest_id(data_dir, log, id);
+    }
+    rw_cli_note(cli,
+                "later records may name schemas that this backup lacks. Before anybody registers "
+                "one, run: echo [] | rollway schema import --highest-id %d -",
+                id);
+    return RW_OK;
+}
