@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "registry/records.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 enum { SUBJECT_BYTES_MAX = 1000, SEGMENTS_MAX = 6 };
 
@@ -271,9 +271,9 @@ static void forget_look(struct rw_registry_call *c)
     c->n_rows = 0;
     rw_stored_schema_release(c->change.schema);
     rw_stored_schema_release(c->change.as_sent);
-    if (c->change.snapshot)
-        rw_snapshot_deinit(c->change.snapshot);
-    rw_free(c->change.snapshot);
+    if (c->change.set)
+        rw_schema_set_deinit(c->change.set);
+    rw_free(c->change.set);
     c->change = (struct rw_registry_change){.subject = c->subject};
     rw_arena_reset(&c->of_look);
 }

@@ -1,40 +1,40 @@
-/* Our own routes, by which a snapshot leaves and comes in. They take no notice of modes, so an
- * import that is killed leaves none behind. */
+/* Our own routes, by which a set of schemas leaves and comes in. They take no notice of modes, so
+ * an import that is killed leaves none behind. */
 #include "registry/call_private.h"
 
 #include "base/mem.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 static enum rw_registry_next write_export(struct rw_registry_call *c)
 {
-    rw_snapshot_sort(c->change.snapshot);
-    rw_snapshot_write(c->change.snapshot, &c->answer);
-    if (c->answer.n > RW_SNAPSHOT_BYTES_MAX)
+    rw_schema_set_sort(c->change.set);
+    rw_schema_set_write(c->change.set, &c->answer);
+    if (c->answer.n > RW_SCHEMA_SET_BYTES_MAX)
         return rw_call_refuse(c, RW_REGISTRY_TOO_LARGE, "The schemas have more than %d MiB",
-                              RW_SNAPSHOT_BYTES_MAX >> 20);
+                              RW_SCHEMA_SET_BYTES_MAX >> 20);
     return RW_CALL_IS_ANSWERED;
 }
 
 enum rw_registry_next rw_look_to_export(struct rw_registry_call *c, struct rw_subjects *s)
 {
-    c->change.snapshot = rw_zalloc(sizeof(*c->change.snapshot));
-    if (!c->change.snapshot || rw_snapshot_take(c->change.snapshot, s))
+    c->change.set = rw_zalloc(sizeof(*c->change.set));
+    if (!c->change.set || rw_schema_set_take(c->change.set, s))
         return rw_call_no_memory(c);
     c->work = write_export;
     return RW_CALL_WORKS;
 }
 
 /* The writer compares it with the registry, but not with itself. */
-static int check_piece(const struct rw_snapshot *piece, struct rw_err *ret_err)
+static int check_piece(const struct rw_schema_set *piece, struct rw_err *ret_err)
 {
     struct rw_subjects own = {0};
-    if (piece->n_versions + piece->n_settings > RW_SNAPSHOT_PIECE_ROWS || piece->n_left_out > 0)
+    if (piece->n_versions + piece->n_settings > RW_SCHEMA_SET_PIECE_ROWS || piece->n_left_out > 0)
         return rw_err_set(ret_err, RW_E_INVAL, "it has contexts, or more than %d entries",
-                          RW_SNAPSHOT_PIECE_ROWS);
-    int rc = rw_snapshot_put(piece, &own);
+                          RW_SCHEMA_SET_PIECE_ROWS);
+    int rc = rw_schema_set_put(piece, &own);
     for (size_t i = 0; !rc && i < piece->n_versions; i++) {
-        const struct rw_snapshot_version *v = &piece->versions[i];
-        if (!rw_snapshot_version_fits(v, &own) || v->schema->source.text.n > RW_SCHEMA_TEXT_MAX)
+        const struct rw_schema_set_version *v = &piece->versions[i];
+        if (!rw_schema_set_version_fits(v, &own) || v->schema->source.text.n > RW_SCHEMA_TEXT_MAX)
             rc = rw_err_set(ret_err, RW_E_INVAL,
                             "the id %d is too large, or it or its version has two meanings", v->id);
     }
@@ -44,15 +44,15 @@ static int check_piece(const struct rw_snapshot *piece, struct rw_err *ret_err)
 
 static enum rw_registry_next read_import(struct rw_registry_call *c)
 {
-    struct rw_snapshot *piece = c->change.snapshot = rw_zalloc(sizeof(*piece));
+    struct rw_schema_set *piece = c->change.set = rw_zalloc(sizeof(*piece));
     struct rw_err err = {0};
-    int rc = piece ? rw_snapshot_read(piece, c->body, &err) : RW_E_NOMEM;
+    int rc = piece ? rw_schema_set_read(piece, c->body, &err) : RW_E_NOMEM;
     rc = rc ? rc : check_piece(piece, &err);
     if (rc == RW_E_NOMEM)
         return rw_call_no_memory(c);
     if (rc)
         return rw_call_refuse(c, RW_REGISTRY_BAD_SCHEMA, "That cannot be imported: %s", err.text);
-    c->change.kind = RW_ADD_SNAPSHOT;
+    c->change.kind = RW_ADD_SET;
     rw_buf_printf(&c->answer, "{\"versions\":%zu,\"settings\":%zu,\"highestId\":%d}",
                   piece->n_versions, piece->n_settings, piece->highest_id);
     return RW_CALL_CHANGES;
@@ -61,7 +61,7 @@ static enum rw_registry_next read_import(struct rw_registry_call *c)
 enum rw_registry_next rw_look_to_import(struct rw_registry_call *c, struct rw_subjects *s)
 {
     (void)s;
-    if (c->body.n > RW_SNAPSHOT_PIECE_BYTES * 4)
+    if (c->body.n > RW_SCHEMA_SET_PIECE_BYTES * 4)
         return rw_call_refuse(c, RW_REGISTRY_TOO_LARGE,
                               "That is too much for one request: use `rollway schema import`");
     c->work = read_import;

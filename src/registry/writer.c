@@ -2,7 +2,7 @@
 #include "registry/writer.h"
 
 #include "registry/records.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 static int apply_record(struct rw_machine *m, const struct rw_machine_record *r)
 {
@@ -162,21 +162,21 @@ static void delete_versions(struct rw_machine *m, const struct rw_registry_chang
         write_settings(m, RW_KEY_MODE, c->subject, none);
 }
 
-/* ---- a snapshot, which is judged here and not on a copy ---- */
+/* ---- a set of schemas, which is judged here and not on a copy ---- */
 
 static struct rw_subject_version *version_like(struct rw_subjects *s,
-                                               const struct rw_snapshot_version *v)
+                                               const struct rw_schema_set_version *v)
 {
     return rw_subject_version(rw_subjects_find(s, v->subject), v->number, true);
 }
 
-static enum rw_registry_verdict judge_snapshot(struct rw_subjects *s, struct rw_registry_change *c)
+static enum rw_registry_verdict judge_set(struct rw_subjects *s, struct rw_registry_change *c)
 {
     size_t n_new = 0;
-    for (size_t i = 0; i < c->snapshot->n_versions; i++) {
-        const struct rw_snapshot_version *v = &c->snapshot->versions[i];
+    for (size_t i = 0; i < c->set->n_versions; i++) {
+        const struct rw_schema_set_version *v = &c->set->versions[i];
         c->id = v->id;
-        if (!rw_snapshot_version_fits(v, s))
+        if (!rw_schema_set_version_fits(v, s))
             return RW_CHANGE_CONFLICTS;
         n_new += !version_like(s, v);
     }
@@ -185,7 +185,7 @@ static enum rw_registry_verdict judge_snapshot(struct rw_subjects *s, struct rw_
 }
 
 /* What it leaves unset stays. */
-static void add_settings(struct rw_machine *m, struct rw_snapshot_settings of)
+static void add_settings(struct rw_machine *m, struct rw_schema_set_settings of)
 {
     const struct rw_subject *subject = rw_subjects_find(m->state, of.subject);
     const struct rw_subject_settings none = {0}, had = subject ? subject->settings : none;
@@ -197,7 +197,7 @@ static void add_settings(struct rw_machine *m, struct rw_snapshot_settings of)
         write_settings(m, RW_KEY_MODE, of.subject, of.own);
 }
 
-static void add_snapshot(struct rw_machine *m, const struct rw_snapshot *piece)
+static void add_set(struct rw_machine *m, const struct rw_schema_set *piece)
 {
     struct rw_subjects *s = m->state;
     if (piece->highest_id > s->highest_id) {
@@ -206,7 +206,7 @@ static void add_snapshot(struct rw_machine *m, const struct rw_snapshot *piece)
         write_record(m, &(struct rw_registry_key){.type = RW_KEY_NOOP}, &value);
     }
     for (size_t i = 0; i < piece->n_versions && !m->code; i++) {
-        const struct rw_snapshot_version *v = &piece->versions[i];
+        const struct rw_schema_set_version *v = &piece->versions[i];
         const struct rw_subject_version *had = version_like(s, v);
         if (!had || had->is_deleted != v->is_deleted)
             write_version(m, &(struct rw_registry_key){RW_KEY_SCHEMA, v->subject, v->number}, v->id,
@@ -222,9 +222,9 @@ static void add_snapshot(struct rw_machine *m, const struct rw_snapshot *piece)
 void rw_registry_write(struct rw_machine *m, struct rw_ask *a)
 {
     struct rw_registry_change *c = a->out;
-    if (c->kind == RW_ADD_SNAPSHOT) {
-        if ((c->verdict = judge_snapshot(m->state, c)) == RW_CHANGE_STORED)
-            add_snapshot(m, c->snapshot);
+    if (c->kind == RW_ADD_SET) {
+        if ((c->verdict = judge_set(m->state, c)) == RW_CHANGE_STORED)
+            add_set(m, c->set);
         return;
     }
     c->verdict =

@@ -16,7 +16,7 @@ enum rw_registry_change_kind {
     RW_ERASE_VERSIONS,
     RW_SET_CONFIG,
     RW_SET_MODE,
-    RW_ADD_SNAPSHOT
+    RW_ADD_SET
 };
 
 enum rw_registry_verdict {
@@ -37,7 +37,7 @@ struct rw_registry_change {
     struct rw_stored_schema *schema, *as_sent;
     int32_t id; /* 0: the writer finds or gives it, and sets it with the GUID */
     struct rw_uuid guid;
-    struct rw_snapshot *snapshot; /* with RW_CHANGE_CONFLICTS, `id` is of a version in it */
+    struct rw_schema_set *set; /* with RW_CHANGE_CONFLICTS, `id` is of a version in it */
     enum rw_registry_verdict verdict;
 };
 

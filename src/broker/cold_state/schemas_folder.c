@@ -4,7 +4,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "broker/cold_state/listing.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 static int take_page(struct rw_schemas_folder *f, const struct rw_bucket_page *page)
 {
@@ -17,7 +17,7 @@ static int take_page(struct rw_schemas_folder *f, const struct rw_bucket_page *p
         f->cap = 2 * f->n + page->n;
     }
     for (const struct rw_bucket_entry *e = page->entries; e < page->entries + page->n; e++)
-        if (e->bytes > 0 && e->bytes <= RW_SNAPSHOT_BYTES_MAX &&
+        if (e->bytes > 0 && e->bytes <= RW_SCHEMA_SET_BYTES_MAX &&
             rw_cold_schemas_key_parse(rw_str(e->key), &f->names[f->n]))
             f->names[f->n++].bytes = (int64_t)e->bytes;
         else

@@ -13,7 +13,7 @@
 #include "broker/metadata/view.h"
 #include "broker/registry/schemas.h"
 #include "meta/schemas.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 enum { PATIENCE_US = 2000000 };
 
@@ -37,7 +37,7 @@ struct rw_schemas_keeper {
 
 static void begin_round(struct rw_schemas_keeper *k);
 
-static void tell(struct rw_schemas_keeper *k, struct rw_link *list, const char *problem)
+static void tell_waiters(struct rw_schemas_keeper *k, struct rw_link *list, const char *problem)
 {
     for (struct rw_link *it; (it = rw_list_pop(list));) {
         struct rw_schemas_kept *w = RW_CONTAINER(it, struct rw_schemas_kept, link);
@@ -55,10 +55,10 @@ static void end_round(struct rw_schemas_keeper *k, const char *problem)
     rw_buf_deinit(&k->bytes);
     k->arena = (struct rw_arena){0};
     k->bytes = (struct rw_buf){0};
-    tell(k, &k->served, problem);
+    tell_waiters(k, &k->served, problem);
     k->is_busy = false;
     if (k->is_stopping) {
-        tell(k, &k->waiting, "the broker stops");
+        tell_waiters(k, &k->waiting, "the broker stops");
         rw_free(k);
     } else if (!rw_list_empty(&k->waiting)) {
         begin_round(k);
@@ -146,20 +146,20 @@ static void export_put(struct rw_bucket_call *call)
 static void export_on_worker(struct rw_job *job)
 {
     struct rw_schemas_keeper *k = RW_CONTAINER(job, struct rw_schemas_keeper, job);
-    struct rw_snapshot all = {0};
-    k->code = rw_schemas_snapshot(k->shard->broker, &all, &k->copy);
-    rw_snapshot_sort(&all);
+    struct rw_schema_set all = {0};
+    k->code = rw_schemas_take_all(k->shard->broker, &all, &k->copy);
+    rw_schema_set_sort(&all);
     rw_buf_clear(&k->bytes);
-    rw_snapshot_write(&all, &k->bytes);
-    rw_snapshot_deinit(&all);
+    rw_schema_set_write(&all, &k->bytes);
+    rw_schema_set_deinit(&all);
     k->name.crc = k->bytes.failed ? 0 : rw_crc32c(0, k->bytes.p, k->bytes.n);
 }
 
 static void exported(struct rw_job *job)
 {
     struct rw_schemas_keeper *k = RW_CONTAINER(job, struct rw_schemas_keeper, job);
-    if (!goes_on(k, k->code || k->bytes.failed           ? "out of memory"
-                    : k->bytes.n > RW_SNAPSHOT_BYTES_MAX ? "they have more than 200 MiB"
+    if (!goes_on(k, k->code || k->bytes.failed             ? "out of memory"
+                    : k->bytes.n > RW_SCHEMA_SET_BYTES_MAX ? "they have more than 200 MiB"
                     : !rw_uuid_eq(k->copy.topic_id, k->name.topic_id) ? "their topic was replaced"
                                                                       : NULL))
         return;

@@ -1,7 +1,7 @@
 /* See schemas.h. */
 #include "base/text.h"
 #include "broker/registry/private.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 enum { TOPIC_BYTES_MAX = 255 };
 
@@ -115,11 +115,11 @@ struct rw_schemas_state rw_schemas_state(const struct rw_broker *b)
     return state;
 }
 
-int rw_schemas_snapshot(const struct rw_broker *b, struct rw_snapshot *into,
+int rw_schemas_take_all(const struct rw_broker *b, struct rw_schema_set *into,
                         struct rw_schemas_state *ret_state)
 {
     const struct rw_subjects *all = lock_subjects(b);
-    const int rc = rw_snapshot_take(into, all);
+    const int rc = rw_schema_set_take(into, all);
     *ret_state = state_of(b->schemas, all);
     unlock_subjects(b);
     return rc;

@@ -59,9 +59,9 @@ struct rw_schemas_state {
 };
 
 struct rw_schemas_state rw_schemas_state(const struct rw_broker *b);
-struct rw_snapshot;
+struct rw_schema_set;
 /* For jobs: all of the copy, and its state at that moment. RW_E_NOMEM. */
-RW_MUST int rw_schemas_snapshot(const struct rw_broker *b, struct rw_snapshot *into,
+RW_MUST int rw_schemas_take_all(const struct rw_broker *b, struct rw_schema_set *into,
                                 struct rw_schemas_state *ret_state);
 /* Without the mutex: one load. */
 uint64_t rw_schemas_generation(const struct rw_broker *b);

@@ -11,7 +11,7 @@
 #include "cli/cold/restore.h"
 #include "cli/connect.h"
 #include "meta/records.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 enum rw_topic_fate {
     RW_TOPIC_CREATED,
@@ -57,9 +57,10 @@ struct rw_cluster_restore {
     size_t n_topics;
     struct rw_saved_position *positions; /* by group */
     size_t n_positions;
-    struct rw_snapshot schemas; /* that are to go through the registry's writer */
-    int32_t schemas_highest_id; /* of this generation alone */
+    struct rw_schema_set schemas; /* that are to go through the registry's writer */
+    int32_t schemas_highest_id;   /* of this generation alone */
     struct rw_cold_schemas_age schemas_in_bucket;
+    bool has_other_registry; /* in the backup or in the cluster, so Rollway adds no schemas */
     /* Of the cluster. */
     bool has_cold_storage;
     const struct rw_create_topics_response_topic *defaults; /* NULL until they are needed */

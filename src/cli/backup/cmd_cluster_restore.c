@@ -252,7 +252,7 @@ static int run_cluster_restore(struct rw_cli *cli, struct rw_cli_client *client,
     rw_backup_place_close(&r.place);
     rw_backup_deinit(&r.generation.manifest);
     rw_meta_deinit(&r.meta);
-    rw_snapshot_deinit(&r.schemas);
+    rw_schema_set_deinit(&r.schemas);
     rw_free(r.all.at);
     return status;
 }

@@ -96,18 +96,18 @@ static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_lo
 /* A restore gives the schemas other offsets, so it is their ids that count. */
 static bool has_saved_schemas(struct rw_cluster_copy *c)
 {
-    struct rw_snapshot saved = {0}, now = {0};
+    struct rw_schema_set saved = {0}, now = {0};
     struct rw_subjects there = {0};
     bool has = !rw_backup_read_schemas(&c->before, &saved) && !rw_schemas_export(c->client, &now) &&
-               !rw_snapshot_put(&now, &there);
+               !rw_schema_set_put(&now, &there);
     for (size_t i = 0; has && i < saved.n_versions; i++) {
-        const struct rw_snapshot_version *v = &saved.versions[i];
+        const struct rw_schema_set_version *v = &saved.versions[i];
         const struct rw_schema_id *id = rw_subjects_id(&there, (struct rw_schema_key){.id = v->id});
         has = id && rw_str_eq(id->schema->source.text, v->schema->source.text);
     }
     rw_subjects_deinit(&there);
-    rw_snapshot_deinit(&saved);
-    rw_snapshot_deinit(&now);
+    rw_schema_set_deinit(&saved);
+    rw_schema_set_deinit(&now);
     return has;
 }
 

@@ -59,10 +59,16 @@ int rw_cluster_restore_from_bucket(struct rw_cluster_restore *r, bool is_dry)
                                               .is_dry = is_dry,
                                               .no_acls = true,
                                               .no_schemas = rw_cli_has(r->cli, "no-schemas"),
+                                              .only_dates_schemas = r->has_other_registry,
                                               .ret_schemas = &r->schemas_in_bucket,
                                               .takes_over = rw_cli_has(r->cli, "take-over"),
                                               .is_optional = true};
     const int status = rw_cold_restore(r->client, r->arena, &args);
+    if (is_dry && r->has_other_registry && r->schemas_in_bucket.highest_id > r->schemas_highest_id)
+        rw_cli_note(r->cli,
+                    "the bucket has schema ids up to %d, which the backup lacks: before the other "
+                    "registry starts, run rollway schema take-over and rollway cold restore",
+                    r->schemas_in_bucket.highest_id);
     if (status == RW_EXIT_NOT_FOUND && is_dry)
         rw_cli_note(r->cli, "cold storage has nothing newer of these topics");
     return status == RW_EXIT_NOT_FOUND ? RW_EXIT_OK : status;

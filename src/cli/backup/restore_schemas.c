@@ -5,6 +5,7 @@
 #include "cli/backup/cluster_restore.h"
 
 #include "base/order.h"
+#include "cli/admin/describe_configs.h"
 #include "cli/backup/cluster.h"
 #include "cli/backup/schemas.h"
 #include "cli/move/settings.h"
@@ -88,15 +89,15 @@ static int compare_with_other(struct rw_cluster_restore *r, enum writer writer, 
     struct rw_schema_merge m = {r->client, "the backup",
                                 "restore into another cluster, or give --no-schemas",
                                 .displaces = true};
-    struct rw_snapshot probe = {0};
+    struct rw_schema_set probe = {0};
     const bool can_tell = writer == ANOTHER_WRITES && !rw_schemas_export(r->client, &probe);
     const int status = can_tell ? rw_schema_merge_plan(&m, &r->schemas) : RW_EXIT_OK;
     if (!status && !comes_as_topic && (can_tell ? m.lacking.n_versions : r->schemas.n_versions) > 0)
         rw_cli_note(r->cli, "the schemas of these records are not restored, and may be missing or "
                             "mean something else here: another registry writes " RW_SCHEMAS_TOPIC);
     rw_schema_merge_deinit(&m);
-    rw_snapshot_deinit(&probe);
-    rw_snapshot_deinit(&r->schemas);
+    rw_schema_set_deinit(&probe);
+    rw_schema_set_deinit(&r->schemas);
     return status;
 }
 
@@ -120,19 +121,26 @@ int rw_cluster_restore_read_schemas(struct rw_cluster_restore *r)
         rw_generations_later_id(r->cli, r->place.path.s, &r->all, &r->generation.name);
     r->schemas.highest_id = (int32_t)rw_max(own_id, later_id);
     int status = wants_all ? RW_EXIT_OK : choose_for_topics(r);
+    const bool is_ours = !was || rw_topic_is_registrys(was);
+    r->has_other_registry = !is_ours;
     if (status || (!wanted && r->schemas.highest_id == 0) || (status = find_writer(r, &writer)))
         return status;
-    const bool is_ours = !was || rw_topic_is_registrys(was);
     if (is_ours || writer == ROLLWAY_WRITES)
         leave_topic_out(r, wanted);
-    if (writer == ROLLWAY_WRITES || (writer == NO_WRITER && is_ours))
+    r->has_other_registry = writer == ANOTHER_WRITES || (writer == NO_WRITER && !is_ours);
+    if (!r->has_other_registry)
         return RW_EXIT_OK;
+    if (is_ours && wanted)
+        return rw_cli_fail(
+            r->cli, RW_EXIT_EXISTS,
+            "stop that registry and run rollway schema take-over, or give --no-schemas",
+            "nothing was restored, because another registry writes " RW_SCHEMAS_TOPIC);
     if (later_id > own_id)
         rw_cli_note(r->cli,
                     "later generations have schema ids up to %d, which another registry may "
                     "give again",
                     later_id);
-    return compare_with_other(r, writer, wanted && !is_ours);
+    return compare_with_other(r, writer, wanted != NULL);
 }
 
 int rw_cluster_restore_schemas(struct rw_cluster_restore *r, bool is_dry)

@@ -8,7 +8,7 @@
 #include "os/os.h"
 #include "registry/records.h"
 
-int rw_backup_read_schemas(const struct rw_loaded_generation *g, struct rw_snapshot *into)
+int rw_backup_read_schemas(const struct rw_loaded_generation *g, struct rw_schema_set *into)
 {
     const struct rw_backup_log *log = rw_backup_find(&g->manifest, RW_BACKUP_SCHEMAS_LOG);
     struct rw_subjects all = {0};
@@ -24,8 +24,8 @@ int rw_backup_read_schemas(const struct rw_loaded_generation *g, struct rw_snaps
         rc = rw_subjects_apply(&all, &record, &scratch);
     }
     rw_record_reader_close(&r);
-    rc = rc ? rc : rw_snapshot_take(into, &all);
-    rw_snapshot_sort(into);
+    rc = rc ? rc : rw_schema_set_take(into, &all);
+    rw_schema_set_sort(into);
     rw_arena_deinit(&scratch);
     rw_subjects_deinit(&all);
     return rc;
@@ -40,7 +40,7 @@ int32_t rw_generations_later_id(struct rw_cli *cli, const char *dest,
     int32_t highest = 0;
     for (size_t i = all->n; i-- > 0 && all->at[i].made_ms > chosen->made_ms;) {
         struct rw_loaded_generation g;
-        struct rw_snapshot later = {0};
+        struct rw_schema_set later = {0};
         const struct rw_backup_log *log = rw_generation_load(dest, &all->at[i], &g)
                                               ? NULL /* rw_generations_later_ends() tells */
                                               : rw_backup_find(&g.manifest, RW_BACKUP_SCHEMAS_LOG);
@@ -51,7 +51,7 @@ int32_t rw_generations_later_id(struct rw_cli *cli, const char *dest,
         else if (log)
             read = log->topic_id;
         highest = (int32_t)rw_max(highest, later.highest_id);
-        rw_snapshot_deinit(&later);
+        rw_schema_set_deinit(&later);
         rw_backup_deinit(&g.manifest);
     }
     return highest;
@@ -75,7 +75,8 @@ static int append_highest_id(struct rw_log *log, int32_t id)
     int rc = key.failed || value.failed ? RW_E_NOMEM : rw_builder_add(&b, &record, NULL, 0);
     rc = rc ? rc : rw_builder_finish(&b, &batch);
     if (!rc) /* the bytes are the builder's own */
-        rc = rw_log_append(log, b.buf.p, batch.n, &(struct rw_append_args){0}, &info);
+        rc = rw_log_append(log, (uint8_t *)(uintptr_t)batch.p, batch.n, &(struct rw_append_args){0},
+                           &info);
     rw_builder_deinit(&b);
     rw_buf_deinit(&key);
     rw_buf_deinit(&value);
@@ -116,14 +117,14 @@ int rw_restore_spare_ids(struct rw_cli *cli, const char *data_dir,
                          const struct rw_loaded_generation *g, int32_t later_id, bool is_tiered)
 {
     const struct rw_backup_log *log = rw_backup_find(&g->manifest, RW_BACKUP_SCHEMAS_LOG);
-    struct rw_snapshot own = {0};
+    struct rw_schema_set own = {0};
     if (later_id == 0 && !(log && is_tiered))
         return RW_OK;
     const bool is_read = log && !log->damaged && rw_backup_read_schemas(g, &own) == RW_OK;
     const int32_t had = own.highest_id;
     const int32_t id =
         (int32_t)rw_min(rw_max(had, later_id) + (is_tiered ? RW_VERSIONS_MAX : 0), INT32_MAX);
-    rw_snapshot_deinit(&own);
+    rw_schema_set_deinit(&own);
     if (id == had)
         return RW_OK;
     if (is_read && may_append(data_dir)) {

@@ -3,12 +3,13 @@
 
 #include "cli/backup/generations.h"
 #include "meta/schemas.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 #define RW_BACKUP_SCHEMAS_LOG RW_SCHEMAS_TOPIC "-0"
 
 /* Adds nothing if it has no such log. */
-RW_MUST int rw_backup_read_schemas(const struct rw_loaded_generation *g, struct rw_snapshot *into);
+RW_MUST int rw_backup_read_schemas(const struct rw_loaded_generation *g,
+                                   struct rw_schema_set *into);
 /* The highest id of the generations after `chosen`, or 0. Notes one that cannot be read. */
 int32_t rw_generations_later_id(struct rw_cli *cli, const char *dest,
                                 const struct rw_generations *all,

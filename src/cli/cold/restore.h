@@ -21,6 +21,7 @@ struct rw_cold_restore_args {
     int n_topics;
     int replicas; /* 0: as before */
     bool is_dry, no_acls, no_schemas, takes_over, is_forced;
+    bool only_dates_schemas;                 /* another registry's topic is restored instead */
     struct rw_cold_schemas_age *ret_schemas; /* may be NULL */
     /* It is one step of another command. Topics that the state lacks are passed over, and if there
      * is nothing to restore, the result is RW_EXIT_NOT_FOUND without a word. */

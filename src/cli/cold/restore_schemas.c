@@ -8,7 +8,7 @@
 
 enum { CLOSINGS_MAX = 3 }; /* then it is no accident */
 
-static int fetch_schemas(struct rw_restore *r, struct rw_snapshot *into)
+static int fetch_schemas(struct rw_restore *r, struct rw_schema_set *into)
 {
     char life[RW_UUID_TEXT_SIZE], target[sizeof(RW_COLD_SCHEMAS_TARGET) + sizeof(life)];
     struct rw_arena arena = {0};
@@ -19,7 +19,7 @@ static int fetch_schemas(struct rw_restore *r, struct rw_snapshot *into)
     (void)snprintf(target, sizeof(target), RW_COLD_SCHEMAS_TARGET "%s", life);
     for (int i = 0; i < CLOSINGS_MAX && rc == RW_E_CLOSED; i++)
         rc = rw_cli_registry_call(r->client, "GET", target, RW_STR_NULL, &arena, &reply);
-    if (!rc && (rc = rw_snapshot_read(into, reply.body, &err)))
+    if (!rc && (rc = rw_schema_set_read(into, reply.body, &err)))
         rw_client_fail(&r->client->err, rc, "the schemas in the bucket: %s", err.text);
     rw_arena_deinit(&arena);
     if (rc == RW_E_CLOSED)
@@ -31,7 +31,7 @@ static int fetch_schemas(struct rw_restore *r, struct rw_snapshot *into)
     return rw_cli_client_fail(r->client, rc);
 }
 
-static int choose_for_topics(struct rw_restore *r, struct rw_snapshot *all)
+static int choose_for_topics(struct rw_restore *r, struct rw_schema_set *all)
 {
     struct rw_schema_choice choice = {0};
     const int rc = rw_schema_choice_begin(&choice, all);
@@ -44,13 +44,15 @@ static int choose_for_topics(struct rw_restore *r, struct rw_snapshot *all)
 
 int rw_restore_schemas(struct rw_restore *r, bool is_dry)
 {
-    struct rw_snapshot all = {0};
+    struct rw_schema_set all = {0};
     int status = r->args->no_schemas ? RW_EXIT_OK : fetch_schemas(r, &all);
     if (r->args->ret_schemas)
         *r->args->ret_schemas = (struct rw_cold_schemas_age){all.highest_id, r->from.time_ms};
+    if (r->args->only_dates_schemas)
+        rw_schema_set_deinit(&all);
     if (!status && r->args->n_topics > 0)
         status = choose_for_topics(r, &all);
     status = status ? status : rw_schemas_restore(r->client, "the bucket", &all, is_dry);
-    rw_snapshot_deinit(&all);
+    rw_schema_set_deinit(&all);
     return status;
 }

@@ -3,9 +3,9 @@
 
 #include "base/text.h"
 
-int rw_schema_choice_begin(struct rw_schema_choice *c, const struct rw_snapshot *from)
+int rw_schema_choice_begin(struct rw_schema_choice *c, const struct rw_schema_set *from)
 {
-    return rw_snapshot_put(from, &c->all);
+    return rw_schema_set_put(from, &c->all);
 }
 
 static bool is_chosen(const struct rw_subject *subject)
@@ -71,7 +71,7 @@ void rw_schema_choice_add_id(struct rw_schema_choice *c, struct rw_schema_key ke
     add_subject(c, RW_CONTAINER(id->versions.next, struct rw_subject_version, of_id)->subject);
 }
 
-void rw_schema_choice_end(struct rw_schema_choice *c, struct rw_snapshot *from)
+void rw_schema_choice_end(struct rw_schema_choice *c, struct rw_schema_set *from)
 {
     size_t n = 0;
     for (size_t i = 0; i < from->n_versions; i++)
@@ -86,6 +86,6 @@ void rw_schema_choice_end(struct rw_schema_choice *c, struct rw_snapshot *from)
             from->settings[n++] = from->settings[i];
     from->n_settings = n;
     if (from->n_versions == 0)
-        rw_snapshot_deinit(from);
+        rw_schema_set_deinit(from);
     rw_subjects_deinit(&c->all);
 }

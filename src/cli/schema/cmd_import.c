@@ -17,19 +17,19 @@ static int read_bytes(const char *path, struct rw_buf *out)
     FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
     if (!f)
         return errno;
-    for (size_t n; out->n <= 2 * (size_t)RW_SNAPSHOT_BYTES_MAX && !feof(f) && !ferror(f) &&
+    for (size_t n; out->n <= 2 * (size_t)RW_SCHEMA_SET_BYTES_MAX && !feof(f) && !ferror(f) &&
                    (n = fread(piece, 1, sizeof(piece), f)) > 0;)
         rw_buf_add(out, piece, n);
-    const int error = ferror(f)                                    ? errno
-                      : out->failed                                ? ENOMEM
-                      : out->n > 2 * (size_t)RW_SNAPSHOT_BYTES_MAX ? EFBIG
-                                                                   : 0;
+    const int error = ferror(f)                                      ? errno
+                      : out->failed                                  ? ENOMEM
+                      : out->n > 2 * (size_t)RW_SCHEMA_SET_BYTES_MAX ? EFBIG
+                                                                     : 0;
     if (f != stdin)
         (void)fclose(f);
     return error;
 }
 
-static int read_text(struct rw_slice bytes, struct rw_snapshot *into, struct rw_err *err)
+static int read_text(struct rw_slice bytes, struct rw_schema_set *into, struct rw_err *err)
 {
     const enum rw_encoding encoding = rw_encoding_of(bytes, true);
     struct rw_buf plain = {0};
@@ -43,12 +43,12 @@ static int read_text(struct rw_slice bytes, struct rw_snapshot *into, struct rw_
     struct rw_str text = {(const char *)bytes.p, (int32_t)bytes.n};
     (void)rw_text_skip(&text, "\xef\xbb\xbf");
     const int rc = plain.failed ? rw_err_set(err, RW_E_NOMEM, "out of memory")
-                                : rw_snapshot_read(into, text, err);
+                                : rw_schema_set_read(into, text, err);
     rw_buf_deinit(&plain);
     return rc;
 }
 
-static int read_file(struct rw_cli *cli, const char *path, struct rw_snapshot *into)
+static int read_file(struct rw_cli *cli, const char *path, struct rw_schema_set *into)
 {
     struct rw_buf bytes = {0};
     struct rw_err err;
@@ -66,10 +66,10 @@ static int read_file(struct rw_cli *cli, const char *path, struct rw_snapshot *i
 }
 
 /* A source is made read-only for the move, and its successor must not be. */
-static void leave_global_mode(struct rw_cli *cli, struct rw_snapshot *source)
+static void leave_global_mode(struct rw_cli *cli, struct rw_schema_set *source)
 {
     for (size_t i = 0; i < source->n_settings; i++) {
-        struct rw_snapshot_settings *of = &source->settings[i];
+        struct rw_schema_set_settings *of = &source->settings[i];
         if (of->subject.n < 0 && of->own.mode > RW_SUBJECT_READWRITE)
             rw_cli_note(cli, "the source's global mode %s is not copied",
                         rw_subject_mode_names[of->own.mode]);
@@ -79,7 +79,7 @@ static void leave_global_mode(struct rw_cli *cli, struct rw_snapshot *source)
 
 static void print_outcome(struct rw_cli *cli, const struct rw_schema_merge *m)
 {
-    const struct rw_snapshot *added = &m->lacking;
+    const struct rw_schema_set *added = &m->lacking;
     if (rw_cli_json(cli))
         rw_buf_printf(rw_cli_out(cli),
                       "{\"versions\":%zu,\"settings\":%zu,\"present\":%zu,\"differing\":%zu,"
@@ -95,11 +95,11 @@ static void print_outcome(struct rw_cli *cli, const struct rw_schema_merge *m)
             added->n_settings, m->n_present, added->highest_id);
 }
 
-static int import(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+static int run_import(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     const char *from = rw_cli_operand(cli, 0);
     const int64_t highest_id = rw_cli_int(cli, "highest-id", 0);
-    struct rw_snapshot source = {0};
+    struct rw_schema_set source = {0};
     struct rw_schema_merge m = {
         client, "the source",
         "records name their schemas by id, so two registries that have both "
@@ -123,7 +123,7 @@ static int import(struct rw_cli *cli, struct rw_cli_client *client, struct rw_ar
         print_outcome(cli, &m);
     status = !status && source.n_left_out > 0 ? RW_EXIT_PARTLY : status;
     rw_schema_merge_deinit(&m);
-    rw_snapshot_deinit(&source);
+    rw_schema_set_deinit(&source);
     return status;
 }
 
@@ -160,21 +160,21 @@ const struct rw_command rw_cmd_schema_import = {
         "token in ROLLWAY_SOURCE_TOKEN.",
     .options = import_options,
     .examples = import_examples,
-    .run_with_client = import};
+    .run_with_client = run_import};
 
 /* ---- export ---- */
 
-static int export(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
+static int run_export(struct rw_cli *cli, struct rw_cli_client *client, struct rw_arena *arena)
 {
     const char *path = rw_cli_operand_count(cli) > 0 ? rw_cli_operand(cli, 0) : "-";
     const bool is_file = strcmp(path, "-") != 0;
-    struct rw_snapshot all = {0};
+    struct rw_schema_set all = {0};
     struct rw_buf text = {0};
     (void)arena;
     int rc = rw_schemas_export(client, &all);
     int status = rc ? rw_cli_client_fail(client, rc) : RW_EXIT_OK;
     if (!status)
-        rw_snapshot_write(&all, is_file ? &text : rw_cli_out(cli));
+        rw_schema_set_write(&all, is_file ? &text : rw_cli_out(cli));
     if (!status && text.failed)
         status = rw_cli_out_of_memory(cli);
     if (!status && is_file && (rc = rw_file_replace(rw_os_env(), path, text.p, text.n, true)))
@@ -184,7 +184,7 @@ static int export(struct rw_cli *cli, struct rw_cli_client *client, struct rw_ar
             rw_cli_fail(cli, RW_EXIT_PARTLY, NULL,
                         "another registry's contexts, or ids that it gave twice, are left out");
     rw_buf_deinit(&text);
-    rw_snapshot_deinit(&all);
+    rw_schema_set_deinit(&all);
     return status;
 }
 
@@ -201,5 +201,5 @@ const struct rw_command rw_cmd_schema_export = {
             "given, as they are at one moment. Without FILE the JSON goes to standard output. It "
             "needs Alter on the cluster.",
     .examples = export_examples,
-    .run_with_client = export,
+    .run_with_client = run_export,
     .timeout_ms = RW_CLI_TIMEOUT_MS};

@@ -8,13 +8,13 @@
 
 enum { CONFLICTS_TOLD = 10 };
 
-int rw_schemas_export(struct rw_cli_client *client, struct rw_snapshot *into)
+int rw_schemas_export(struct rw_cli_client *client, struct rw_schema_set *into)
 {
     struct rw_arena arena = {0};
     struct rw_registry_reply reply;
     struct rw_err err;
     int rc = rw_cli_registry_call(client, "GET", "/schemas/export", RW_STR_NULL, &arena, &reply);
-    if (!rc && (rc = rw_snapshot_read(into, reply.body, &err)))
+    if (!rc && (rc = rw_schema_set_read(into, reply.body, &err)))
         rw_client_fail(&client->err, rc, "the registry's export cannot be read: %s", err.text);
     rw_arena_deinit(&arena);
     return rc;
@@ -31,7 +31,7 @@ struct planning {
 };
 
 __attribute__((format(printf, 3, 4))) static void conflict(struct planning *p,
-                                                           const struct rw_snapshot_version *v,
+                                                           const struct rw_schema_set_version *v,
                                                            const char *format, ...)
 {
     char why[200];
@@ -103,7 +103,7 @@ static struct rw_stored_schema *follow_displaced(struct planning *p, struct rw_s
                                                  : rw_stored_schema_new(&moved);
 }
 
-static int plan_place(struct planning *p, struct rw_snapshot_version v, bool has_id)
+static int plan_place(struct planning *p, struct rw_schema_set_version v, bool has_id)
 {
     struct rw_schema_merge *m = p->merge;
     const char *subject = v.subject.p;
@@ -124,10 +124,10 @@ static int plan_place(struct planning *p, struct rw_snapshot_version v, bool has
     m->n_below += !has_id && v.id <= p->highest_id;
     m->n_dangling +=
         !is_linked(&p->source, v.schema) && !is_linked(&p->target, v.schema) && m->n_displaced == 0;
-    return rw_snapshot_add_version(&m->lacking, v);
+    return rw_schema_set_add_version(&m->lacking, v);
 }
 
-static int plan_version(struct planning *p, struct rw_snapshot_version v)
+static int plan_version(struct planning *p, struct rw_schema_set_version v)
 {
     const struct rw_schema_key key = {.id = v.id};
     const struct rw_schema_id *ours = rw_subjects_id(&p->source, key);
@@ -163,7 +163,7 @@ static int choose(struct rw_schema_merge *m, int wanted, int own, int otherwise)
     return own && !m->updates ? 0 : wanted;
 }
 
-static int plan_settings(struct planning *p, struct rw_snapshot_settings of)
+static int plan_settings(struct planning *p, struct rw_schema_set_settings of)
 {
     struct rw_schema_merge *m = p->merge;
     const struct rw_subject *subject = rw_subjects_find(&p->target, of.subject);
@@ -175,24 +175,24 @@ static int plan_settings(struct planning *p, struct rw_snapshot_settings of)
         (enum rw_normalizing)choose(m, (int)of.own.normalizing, (int)own.normalizing,
                                     (int)usual.normalizing),
         (enum rw_subject_mode)choose(m, (int)of.own.mode, (int)own.mode, (int)usual.mode)};
-    return rw_snapshot_add_settings(&m->lacking, of);
+    return rw_schema_set_add_settings(&m->lacking, of);
 }
 
 /* One that is not linked comes last. Records do not depend on the order within a depth, but
  * readers of the topic expect a subject's versions to rise. */
 static int compare_depths(const void *left, const void *right)
 {
-    const struct rw_snapshot_version *a = left, *b = right;
+    const struct rw_schema_set_version *a = left, *b = right;
     const unsigned x = (unsigned)a->schema->depth - 1, y = (unsigned)b->schema->depth - 1;
     return x != y ? (x > y) - (x < y) : (a->number > b->number) - (a->number < b->number);
 }
 
-static int plan_all(struct planning *p, const struct rw_snapshot *source,
-                    const struct rw_snapshot *target)
+static int plan_all(struct planning *p, const struct rw_schema_set *source,
+                    const struct rw_schema_set *target)
 {
-    struct rw_snapshot *lacking = &p->merge->lacking;
-    int rc = rw_snapshot_put(source, &p->source);
-    rc = rc ? rc : rw_snapshot_put(target, &p->target);
+    struct rw_schema_set *lacking = &p->merge->lacking;
+    int rc = rw_schema_set_put(source, &p->source);
+    rc = rc ? rc : rw_schema_set_put(target, &p->target);
     p->highest_id = target->highest_id;
     for (size_t i = 0; !rc && i < source->n_versions; i++) {
         rc = plan_version(p, source->versions[i]);
@@ -204,13 +204,13 @@ static int plan_all(struct planning *p, const struct rw_snapshot *source,
         qsort(lacking->versions, lacking->n_versions, sizeof(*lacking->versions), compare_depths);
     lacking->highest_id = source->highest_id;
     p->merge->raises_highest_id = source->highest_id > target->highest_id;
-    return rc ? rc : rw_snapshot_put(lacking, &p->target);
+    return rc ? rc : rw_schema_set_put(lacking, &p->target);
 }
 
-int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_snapshot *source)
+int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_schema_set *source)
 {
     struct rw_cli *cli = m->client->cli;
-    struct rw_snapshot target = {0};
+    struct rw_schema_set target = {0};
     struct planning p = {.merge = m};
     rw_schema_merge_deinit(m);
     const int rc = rw_schemas_export(m->client, &target);
@@ -229,11 +229,11 @@ int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_snapshot *so
     rw_subjects_deinit(&p.source);
     rw_subjects_deinit(&p.target);
     rw_arena_deinit(&p.arena);
-    rw_snapshot_deinit(&target);
+    rw_schema_set_deinit(&target);
     return status;
 }
 
-void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_snapshot *source)
+void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schema_set *source)
 {
     struct rw_cli *cli = m->client->cli;
     if (m->n_differing > 0)
@@ -261,12 +261,12 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_snaps
 
 /* ---- carrying it out ---- */
 
-static int send_piece(struct rw_cli_client *client, const struct rw_snapshot *piece)
+static int send_piece(struct rw_cli_client *client, const struct rw_schema_set *piece)
 {
     struct rw_arena arena = {0};
     struct rw_registry_reply reply;
     struct rw_buf body = {0};
-    rw_snapshot_write(piece, &body);
+    rw_schema_set_write(piece, &body);
     const int rc =
         body.failed ? rw_client_no_memory(&client->err)
                     : rw_cli_registry_call(client, "POST", "/schemas/import",
@@ -280,21 +280,22 @@ static int send_piece(struct rw_cli_client *client, const struct rw_snapshot *pi
 /* Each piece has the highest id, so from the first on no new schema takes an id of the others. */
 int rw_schema_merge_carry_out(struct rw_schema_merge *m)
 {
-    const struct rw_snapshot *all = &m->lacking;
+    const struct rw_schema_set *all = &m->lacking;
     size_t versions = 0, settings = 0;
     int rc = RW_OK;
     for (bool is_due = m->raises_highest_id;
          !rc && (is_due || versions < all->n_versions || settings < all->n_settings);
          is_due = false) {
-        struct rw_snapshot piece = {.highest_id = all->highest_id};
+        struct rw_schema_set piece = {.highest_id = all->highest_id};
         piece.versions = versions < all->n_versions ? &all->versions[versions] : NULL;
         piece.settings = settings < all->n_settings ? &all->settings[settings] : NULL;
-        for (int64_t bytes = 0; versions < all->n_versions && bytes < RW_SNAPSHOT_PIECE_BYTES / 4 &&
-                                piece.n_versions < RW_SNAPSHOT_PIECE_ROWS;
+        for (int64_t bytes = 0;
+             versions < all->n_versions && bytes < RW_SCHEMA_SET_PIECE_BYTES / 4 &&
+             piece.n_versions < RW_SCHEMA_SET_PIECE_ROWS;
              piece.n_versions++)
             bytes += all->versions[versions++].schema->source.text.n;
         for (; versions == all->n_versions && settings < all->n_settings &&
-               piece.n_versions + piece.n_settings < RW_SNAPSHOT_PIECE_ROWS;
+               piece.n_versions + piece.n_settings < RW_SCHEMA_SET_PIECE_ROWS;
              settings++)
             piece.n_settings++;
         rc = send_piece(m->client, &piece);
@@ -304,13 +305,13 @@ int rw_schema_merge_carry_out(struct rw_schema_merge *m)
 
 void rw_schema_merge_deinit(struct rw_schema_merge *m)
 {
-    rw_snapshot_deinit(&m->lacking);
+    rw_schema_set_deinit(&m->lacking);
     *m = (struct rw_schema_merge){m->client, m->source, m->hint, m->updates,
                                   .displaces = m->displaces};
 }
 
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,
-                       const struct rw_snapshot *source, bool is_dry)
+                       const struct rw_schema_set *source, bool is_dry)
 {
     struct rw_schema_merge m = {client, name,
                                 "restore into another cluster; with --no-schemas the records come "

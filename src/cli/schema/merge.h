@@ -1,13 +1,13 @@
 /*
- * Adds a snapshot to the cluster's registry, for imports and restores. A plan compares all of it
- * and changes nothing. Whatever part of it was carried out, the next plan has the rest.
+ * Adds a set of schemas to the cluster's registry, for imports and restores. A plan compares all of
+ * it and changes nothing. Whatever part of it was carried out, the next plan has the rest.
  *
  * Functions return an exit code, and have told what went wrong.
  */
 #pragma once
 
 #include "cli/connect.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 /* Set the first group, and zero the rest. */
 struct rw_schema_merge {
@@ -18,7 +18,7 @@ struct rw_schema_merge {
     /* A version whose number has got another id since is kept soft-deleted in SUBJECT.replaced. */
     bool displaces;
 
-    struct rw_snapshot lacking; /* references first */
+    struct rw_schema_set lacking; /* references first */
     bool raises_highest_id;
     size_t n_present, n_differing; /* versions; versions and settings that stay as they are */
     size_t n_displaced, n_dangling;
@@ -26,14 +26,14 @@ struct rw_schema_merge {
 };
 
 /* RW_EXIT_EXISTS: there are conflicts. It forgets an earlier plan. */
-int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_snapshot *source);
+int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_schema_set *source);
 /* Notes what a person should know beforehand. */
-void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_snapshot *source);
+void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schema_set *source);
 int rw_schema_merge_carry_out(struct rw_schema_merge *m);
 void rw_schema_merge_deinit(struct rw_schema_merge *m);
 
 /* For restores: plans, and then tells of it or carries it out. */
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,
-                       const struct rw_snapshot *source, bool is_dry);
+                       const struct rw_schema_set *source, bool is_dry);
 /* All that the cluster has. Sets client->err. */
-RW_MUST int rw_schemas_export(struct rw_cli_client *client, struct rw_snapshot *into);
+RW_MUST int rw_schemas_export(struct rw_cli_client *client, struct rw_schema_set *into);

@@ -23,7 +23,7 @@ enum {
 struct other {
     struct rw_settings tls_settings;
     struct rw_cli *cli;
-    struct rw_snapshot *into;
+    struct rw_schema_set *into;
     struct rw_web_call call;
     struct rw_tls *tls;
     struct rw_str prefix; /* of all paths */
@@ -106,7 +106,7 @@ static int exchange(struct other *o, struct rw_err *err)
     rw_buf_deinit(&c->answer.body);
     c->answer = (struct rw_web_answer){0};
     c->path = rw_buf_cstr(&o->path);
-    c->body_max = RW_SNAPSHOT_BYTES_MAX;
+    c->body_max = RW_SCHEMA_SET_BYTES_MAX;
     c->deadline_us = rw_mono_us(env->clock) + ANSWER_US;
     *err = (struct rw_err){0};
     int rc = o->path.failed
@@ -241,7 +241,7 @@ static bool has_more_than_levels(struct rw_str config)
 static int read_settings(struct other *o, struct rw_str subject)
 {
     static const char *const routes[] = {"config", "mode"};
-    struct rw_snapshot_settings of = {.subject = subject};
+    struct rw_schema_set_settings of = {.subject = subject};
     struct rw_err err = {0};
     for (int i = 0; i < 2; i++) {
         const int status =
@@ -251,7 +251,7 @@ static int read_settings(struct other *o, struct rw_str subject)
             return status;
         if (told == 404 || (i == 1 && (told == 405 || told == 501)))
             continue;
-        if (told != 200 || rw_snapshot_read_settings(o->body, &of.own, &err))
+        if (told != 200 || rw_schema_set_read_settings(o->body, &of.own, &err))
             return refuse_answer(o, err.text);
         o->into->n_left_out += has_more_than_levels(o->body);
     }
@@ -259,7 +259,7 @@ static int read_settings(struct other *o, struct rw_str subject)
         o->mode = of.own.mode;
     else if (of.own.mode == o->mode)
         of.own.mode = RW_SUBJECT_MODE_UNSET;
-    return rw_snapshot_add_settings(o->into, of) ? rw_cli_out_of_memory(o->cli) : RW_EXIT_OK;
+    return rw_schema_set_add_settings(o->into, of) ? rw_cli_out_of_memory(o->cli) : RW_EXIT_OK;
 }
 
 static bool has_item(const struct rw_buf *list, struct rw_str item)
@@ -283,7 +283,7 @@ static int read_version(struct other *o, struct rw_str subject, struct rw_str nu
     const int status = get(o, "subjects", subject, rest);
     if (status)
         return status;
-    if (o->call.answer.status != 200 || rw_snapshot_read(o->into, o->body, &err) ||
+    if (o->call.answer.status != 200 || rw_schema_set_read(o->into, o->body, &err) ||
         o->into->n_versions != before + 1 || o->into->versions[before].number != wanted)
         return refuse_answer(o, err.text);
     o->into->versions[before].is_deleted = !is_live;
@@ -354,14 +354,14 @@ static int read_all(struct other *o)
     const int status = get(o, "schemas", RW_STR_NULL, "/export");
     if (status)
         return status;
-    if (o->call.answer.status == 200 && rw_text_begins(o->body, RW_SNAPSHOT_BEGINNING))
-        return rw_snapshot_read(o->into, o->body, &err) ? refuse_answer(o, err.text) : RW_EXIT_OK;
+    if (o->call.answer.status == 200 && rw_text_begins(o->body, RW_SCHEMA_SET_BEGINNING))
+        return rw_schema_set_read(o->into, o->body, &err) ? refuse_answer(o, err.text) : RW_EXIT_OK;
     if (o->call.answer.status == 403)
         rw_cli_note(o->cli, "only the subjects that this login may see are imported");
     return read_subjects(o);
 }
 
-int rw_other_registry_read(struct rw_cli *cli, const char *url, struct rw_snapshot *into)
+int rw_other_registry_read(struct rw_cli *cli, const char *url, struct rw_schema_set *into)
 {
     struct other o = {{tls_setting}, cli, .into = into};
     int status = aim(&o, url);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/command.h"
-#include "registry/snapshot.h"
+#include "registry/set.h"
 
 /* With the command's options for TLS. Returns an exit code, and has told what went wrong. */
-int rw_other_registry_read(struct rw_cli *cli, const char *url, struct rw_snapshot *into);
+int rw_other_registry_read(struct rw_cli *cli, const char *url, struct rw_schema_set *into);

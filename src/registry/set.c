@@ -1,5 +1,5 @@
-/* See snapshot.h. */
-#include "registry/snapshot.h"
+/* See set.h. */
+#include "registry/set.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -8,25 +8,25 @@
 #include "registry/members.h"
 #include "registry/records.h"
 
-void rw_snapshot_deinit(struct rw_snapshot *s)
+void rw_schema_set_deinit(struct rw_schema_set *s)
 {
     for (size_t i = 0; i < s->n_versions; i++)
         rw_stored_schema_release(s->versions[i].schema);
     rw_free(s->versions);
     rw_free(s->settings);
     rw_arena_deinit(&s->arena);
-    *s = (struct rw_snapshot){0};
+    *s = (struct rw_schema_set){0};
 }
 
-static bool copy_name(struct rw_snapshot *s, struct rw_str *name)
+static bool copy_name(struct rw_schema_set *s, struct rw_str *name)
 {
     name->p = rw_arena_cstr(&s->arena, *name);
     return name->p || name->n < 0;
 }
 
-int rw_snapshot_add_version(struct rw_snapshot *s, struct rw_snapshot_version v)
+int rw_schema_set_add_version(struct rw_schema_set *s, struct rw_schema_set_version v)
 {
-    struct rw_snapshot_version *all =
+    struct rw_schema_set_version *all =
         rw_array_grow(s->versions, s->n_versions, &s->cap_versions, sizeof(*all));
     s->versions = all ? all : s->versions;
     if (!all || !copy_name(s, &v.subject))
@@ -37,11 +37,11 @@ int rw_snapshot_add_version(struct rw_snapshot *s, struct rw_snapshot_version v)
     return RW_OK;
 }
 
-int rw_snapshot_add_settings(struct rw_snapshot *s, struct rw_snapshot_settings settings)
+int rw_schema_set_add_settings(struct rw_schema_set *s, struct rw_schema_set_settings settings)
 {
     if (!settings.own.level && !settings.own.normalizing && !settings.own.mode)
         return RW_OK;
-    struct rw_snapshot_settings *all =
+    struct rw_schema_set_settings *all =
         rw_array_grow(s->settings, s->n_settings, &s->cap_settings, sizeof(*all));
     s->settings = all ? all : s->settings;
     if (!all || !copy_name(s, &settings.subject))
@@ -53,31 +53,31 @@ int rw_snapshot_add_settings(struct rw_snapshot *s, struct rw_snapshot_settings 
 /* ---- from and into a state ---- */
 
 /* Where another registry has given an id twice, what the id answers is what records mean. */
-int rw_snapshot_take(struct rw_snapshot *s, const struct rw_subjects *from)
+int rw_schema_set_take(struct rw_schema_set *s, const struct rw_subjects *from)
 {
     const struct rw_subject *subject;
-    int rc = rw_snapshot_add_settings(
-        s, (struct rw_snapshot_settings){RW_STR_NULL, from->global.settings});
+    int rc = rw_schema_set_add_settings(
+        s, (struct rw_schema_set_settings){RW_STR_NULL, from->global.settings});
     s->highest_id = from->highest_id > s->highest_id ? from->highest_id : s->highest_id;
     s->n_left_out += from->n_skipped;
     for (size_t at = 0; !rc && (subject = rw_map_next(&from->by_name, &at));) {
-        rc = rw_snapshot_add_settings(
-            s, (struct rw_snapshot_settings){subject->name, subject->settings});
+        rc = rw_schema_set_add_settings(
+            s, (struct rw_schema_set_settings){subject->name, subject->settings});
         for (size_t i = 0; !rc && i < subject->n_versions; i++) {
             const struct rw_subject_version *v = subject->versions[i];
             s->n_left_out += v->schema != v->id->schema;
-            rc = rw_snapshot_add_version(
-                s, (struct rw_snapshot_version){subject->name, v->number, v->id->number,
-                                                v->is_deleted, v->id->schema});
+            rc = rw_schema_set_add_version(
+                s, (struct rw_schema_set_version){subject->name, v->number, v->id->number,
+                                                  v->is_deleted, v->id->schema});
         }
     }
     return rc;
 }
 
-int rw_snapshot_put(const struct rw_snapshot *s, struct rw_subjects *into)
+int rw_schema_set_put(const struct rw_schema_set *s, struct rw_subjects *into)
 {
     for (size_t i = 0; i < s->n_versions; i++) {
-        const struct rw_snapshot_version *v = &s->versions[i];
+        const struct rw_schema_set_version *v = &s->versions[i];
         struct rw_subject *subject = rw_subjects_obtain(into, v->subject);
         struct rw_subject_version *put =
             subject ? rw_subjects_put(into, subject, v->number, v->id, &v->schema->source) : NULL;
@@ -94,7 +94,7 @@ int rw_snapshot_put(const struct rw_snapshot *s, struct rw_subjects *into)
     return RW_OK;
 }
 
-bool rw_snapshot_version_fits(const struct rw_snapshot_version *v, struct rw_subjects *there)
+bool rw_schema_set_version_fits(const struct rw_schema_set_version *v, struct rw_subjects *there)
 {
     const struct rw_schema_id *id = rw_subjects_id(there, (struct rw_schema_key){.id = v->id});
     const struct rw_subject_version *own =
@@ -107,18 +107,18 @@ bool rw_snapshot_version_fits(const struct rw_snapshot_version *v, struct rw_sub
 
 static int compare_versions(const void *left, const void *right)
 {
-    const struct rw_snapshot_version *a = left, *b = right;
+    const struct rw_schema_set_version *a = left, *b = right;
     const int order = rw_text_compare(a->subject, b->subject);
     return order ? order : (a->number > b->number) - (a->number < b->number);
 }
 
 static int compare_settings(const void *a, const void *b)
 {
-    return rw_text_compare(((const struct rw_snapshot_settings *)a)->subject,
-                           ((const struct rw_snapshot_settings *)b)->subject);
+    return rw_text_compare(((const struct rw_schema_set_settings *)a)->subject,
+                           ((const struct rw_schema_set_settings *)b)->subject);
 }
 
-void rw_snapshot_sort(struct rw_snapshot *s)
+void rw_schema_set_sort(struct rw_schema_set *s)
 {
     if (s->n_versions > 1)
         qsort(s->versions, s->n_versions, sizeof(*s->versions), compare_versions);
@@ -126,7 +126,7 @@ void rw_snapshot_sort(struct rw_snapshot *s)
         qsort(s->settings, s->n_settings, sizeof(*s->settings), compare_settings);
 }
 
-static void write_settings(const struct rw_snapshot_settings *of, struct rw_buf *out)
+static void write_settings(const struct rw_schema_set_settings *of, struct rw_buf *out)
 {
     rw_buf_add_str(out, "{\"subject\":");
     rw_member_quote(of->subject, out);
@@ -140,9 +140,9 @@ static void write_settings(const struct rw_snapshot_settings *of, struct rw_buf 
     rw_buf_add_u8(out, '}');
 }
 
-void rw_snapshot_write(const struct rw_snapshot *s, struct rw_buf *out)
+void rw_schema_set_write(const struct rw_schema_set *s, struct rw_buf *out)
 {
-    rw_buf_printf(out, RW_SNAPSHOT_BEGINNING ",\"highestId\":%d,", s->highest_id);
+    rw_buf_printf(out, RW_SCHEMA_SET_BEGINNING ",\"highestId\":%d,", s->highest_id);
     if (s->n_left_out > 0)
         rw_buf_printf(out, "\"leftOut\":%" PRIu64 ",", s->n_left_out);
     rw_buf_add_str(out, "\n\"settings\":[");
@@ -152,7 +152,7 @@ void rw_snapshot_write(const struct rw_snapshot *s, struct rw_buf *out)
     }
     rw_buf_add_str(out, "],\n\"versions\":[");
     for (size_t i = 0; i < s->n_versions; i++) {
-        const struct rw_snapshot_version *v = &s->versions[i];
+        const struct rw_schema_set_version *v = &s->versions[i];
         rw_buf_add_str(out, i ? ",\n" : "\n");
         rw_version_value_write(&(struct rw_registry_key){RW_KEY_SCHEMA, v->subject, v->number},
                                v->id, v->schema, v->is_deleted, out);
@@ -163,7 +163,7 @@ void rw_snapshot_write(const struct rw_snapshot *s, struct rw_buf *out)
 /* ---- reading ---- */
 
 struct reading {
-    struct rw_snapshot *into;
+    struct rw_schema_set *into;
     struct rw_arena scratch;
     struct rw_err *err;
 };
@@ -175,7 +175,7 @@ static int read_version(struct reading *r, struct rw_str object)
     const struct rw_json_member members[] = {{"subject", &subject}, {"version", &number},
                                              {"id", &id},           {"deleted", &deleted},
                                              RW_SOURCE_MEMBERS(m),  {0}};
-    struct rw_snapshot_version v = {0};
+    struct rw_schema_set_version v = {0};
     struct rw_schema_source source;
     struct rw_err why = {0};
     int rc = rw_members_read(object, members, NULL);
@@ -196,13 +196,13 @@ static int read_version(struct reading *r, struct rw_str object)
                           v.subject.p, why.text);
     v.is_deleted = rw_str_is(deleted.text, "true");
     v.schema = rw_stored_schema_new(&source);
-    rc = v.schema ? rw_snapshot_add_version(r->into, v) : RW_E_NOMEM;
+    rc = v.schema ? rw_schema_set_add_version(r->into, v) : RW_E_NOMEM;
     rw_stored_schema_release(v.schema);
     return rc;
 }
 
-int rw_snapshot_read_settings(struct rw_str object, struct rw_subject_settings *settings,
-                              struct rw_err *ret_err)
+int rw_schema_set_read_settings(struct rw_str object, struct rw_subject_settings *settings,
+                                struct rw_err *ret_err)
 {
     struct rw_json_value level, normalize, mode;
     const struct rw_json_member members[] = {
@@ -227,15 +227,15 @@ int rw_snapshot_read_settings(struct rw_str object, struct rw_subject_settings *
 static int read_settings(struct reading *r, struct rw_str object)
 {
     struct rw_json_value subject;
-    struct rw_snapshot_settings of = {.subject = RW_STR_NULL};
+    struct rw_schema_set_settings of = {.subject = RW_STR_NULL};
     int rc = rw_members_read(object, (struct rw_json_member[]){{"subject", &subject}, {0}}, r->err);
     if (!rc && subject.kind != RW_JSON_NULL &&
         (rc = rw_member_text(&subject, &r->scratch, &of.subject)))
         return rw_err_set(r->err, rc, "the \"subject\" of settings is a string, or null");
-    if (rc || (rc = rw_snapshot_read_settings(object, &of.own, r->err)))
+    if (rc || (rc = rw_schema_set_read_settings(object, &of.own, r->err)))
         return rc;
     if (rw_subject_leave_context(&of.subject))
-        return rw_snapshot_add_settings(r->into, of);
+        return rw_schema_set_add_settings(r->into, of);
     r->into->n_left_out++;
     return RW_OK;
 }
@@ -289,7 +289,7 @@ static bool is_at_end(struct rw_json_scan s)
     return rw_json_end_of_text(&s) == RW_OK;
 }
 
-int rw_snapshot_read(struct rw_snapshot *s, struct rw_str text, struct rw_err *ret_err)
+int rw_schema_set_read(struct rw_schema_set *s, struct rw_str text, struct rw_err *ret_err)
 {
     struct reading r = {s, .err = ret_err};
     struct rw_json_scan scan = rw_json_scan(text, ret_err);
