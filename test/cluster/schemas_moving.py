@@ -3,6 +3,7 @@
 
 import json
 import os
+import shutil
 import ssl
 import struct
 import threading
@@ -21,6 +22,7 @@ PRICE = {
     "schema": '{"type":"record","name":"Price","fields":[{"name":"net","type":"Money"}]}',
     "references": [{"name": "Money", "subject": "z/money", "version": 1}],
 }
+SAME_ID = "cluster.id=U2NoZW1hcyBtb3ZlIGluIA"
 QUICKLY = ["rollway.cold.lag.ms=100", "remote.log.manager.task.interval.ms=50",
            "offsets.topic.num.partitions=1"]
 
@@ -154,7 +156,7 @@ def _():
 
 @scenario("a backup brings the schemas of its records, and no later id is given again")
 def _():
-    old, backup = broker(), here("backup")
+    old, backup = broker(SAME_ID), here("backup")
     fill(old)
     for topic, number in ("prices", 2), ("copied", 4), ("plain", 0):
         old.create(topic)
@@ -167,7 +169,7 @@ def _():
     old.rollway("cluster", "backup", backup)
 
     step("all of the earlier generation")
-    new = broker()
+    new = broker(SAME_ID)
     for _ in range(2):
         new.rollway("cluster", "restore", "--yes", *earlier, backup)
         same({**first, "highestId": 6}, export(new))
@@ -175,6 +177,13 @@ def _():
     assert "Only the schema" in new.try_rollway("topic", "delete", TOPIC, "--yes").stderr
     old.rollway("log", "restore", *earlier, backup, here("node"))
     same(7, register(broker(data=here("node")), "new", record("new")))
+
+    step("a restored cluster is backed up in the old one's place, if it has the schemas")
+    for status, words in (8, ["--no-schemas"]), (0, []):
+        with broker(SAME_ID) as successor:
+            successor.rollway("cluster", "restore", "--yes", *words, backup)
+            copy = shutil.copytree(backup, here(f"continued-{status}"))
+            successor.rollway("cluster", "backup", copy, status=status)
 
     step("some topics")
     some = broker()
