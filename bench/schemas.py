@@ -15,12 +15,14 @@ from confluent_kafka import Producer
 
 from kit import Broker, Cluster, free_port, here, options, spawn, until
 from kit.ending import clean_up_at_signals
-from kit.schemas import TOPIC, answered, ask, record, register
+from kit.kwire import varint
+from kit.schemas import TOPIC, answered, ask, framed, record, register
 from kit.usage import cpu_seconds, exact_cpu_seconds, memory_kib
 from kit.web import call
 
 FIELDS = [f"field_{n}" for n in range(8)]
 ROUNDS = 3
+SCANS = 5
 
 
 def row(what: str, figure: str, goal: str) -> None:
@@ -100,6 +102,53 @@ def reads(python: str) -> None:
             f"{ours:,.0f} and {theirs:,.0f}: {ours / theirs:.0f}x", "≥ 10x")
 
 
+def order(n: int) -> dict[str, Any]:
+    return {"order_id": f"{n * 2654435761:016x}", "customer": f"customer-{n % 9973}@example.org",
+            "amount": n * 7 % 200, "quantity": n % 5, "placed_ms": 1766000000000 + n,
+            "state": ("new", "paid", "sent")[n % 3], "town": ("Oslo", "Lima", "Accra")[n % 3],
+            "note": f"leave parcel {n} with the neighbour on the second floor if nobody is at home"}
+
+
+def as_avro(values: dict[str, Any]) -> bytes:
+    return b"".join(varint(v) if isinstance(v, int) else varint(len(v)) + v.encode()
+                    for v in values.values())
+
+
+def scanned_per_processor_second(b: Broker, topic: str, query: str, count: int) -> float:
+    before = exact_cpu_seconds(b.process.pid)
+    for _ in range(SCANS):
+        answer = b.call("/api/v1/search", topic=topic, query=query, no_index=1, no_cache=1)[1]
+        end = json.loads(answer.splitlines()[-1])
+        assert end["records_scanned"] >= count and end["matches"] and "warning" not in end, end
+    return SCANS * count / (exact_cpu_seconds(b.process.pid) - before)
+
+
+def scanning(count: int) -> None:
+    with Broker("rollway.http.schemas=local", http=True) as b:
+        fields = [{"name": name, "type": "long" if isinstance(v, int) else "string"}
+                  for name, v in order(0).items()]
+        schema = json.dumps({"type": "record", "name": "Order", "fields": fields})
+        number = register(b, "orders-value", {"schema": schema})
+        orders = [order(n) for n in range(count)]
+        values = {"avro": [framed(number, as_avro(one)) for one in orders],
+                  "json": [json.dumps(one, separators=(",", ":")).encode() for one in orders]}
+        for codec in "none", "lz4", "zstd":
+            producer = Producer({"bootstrap.servers": b.bootstrap, "compression.type": codec,
+                                 "queue.buffering.max.messages": 0, "batch.size": 65536,
+                                 "linger.ms": 50})
+            for kind in values:
+                b.create(f"{kind}-{codec}")
+                for value in values[kind]:
+                    producer.produce(f"{kind}-{codec}", value)
+            producer.flush()
+            for query in "amount:>100 | count", order(17)["order_id"] + " | count":
+                pairs = [[scanned_per_processor_second(b, f"{kind}-{codec}", query, count)
+                          for kind in values] for _ in range(ROUNDS)]
+                avro, plain = sorted(pairs, key=lambda pair: pair[0] / pair[1])[ROUNDS // 2]
+                row(f"scanning Avro beside JSON for `{query.split()[0]}`, codec {codec}",
+                    f"{avro:,.0f} and {plain:,.0f} a processor second: {avro / plain:.2f}", "≥ 0.5")
+
+
 def is_known(port: int) -> bool:
     try:
         return call(port, "/schemas/ids/1")[0] == 200
@@ -113,6 +162,7 @@ def main() -> None:
     print("| case | measured | goal |\n|---|---|---|")
     unused()
     after_kill()
+    scanning(200000)
     loading(int(sys.argv[2]) if len(sys.argv) > 2 else 100000)
     if "KARAPACE_PYTHON" in os.environ:
         reads(os.environ["KARAPACE_PYTHON"])

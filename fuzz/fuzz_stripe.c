@@ -1,10 +1,27 @@
 /* An index file with changed bytes and right checksums: searches may be wrong then, but they end
- * and stay inside their memory. Input: changes of four bytes each (section, place, value). */
+ * and stay inside their memory. Input: changes of four bytes each (section, place, value), and
+ * then perhaps the notes. */
 #include "../test/unit/search/rig.h"
 #include "base/crc32c.h"
 #include "fuzz.h"
+#include "search/decoding.h"
 #include "search/index/dictionary.h"
 #include "sim/env.h"
+
+enum { NOTES_FOLLOW = 239 };
+
+static int find_none(const void *arg, const struct rw_framed *name, struct rw_schema **ret_schema,
+                     uint64_t *ret_fingerprint)
+{
+    (void)arg, (void)name, (void)ret_schema, (void)ret_fingerprint;
+    return RW_E_INVAL;
+}
+
+static struct rw_registry_facts no_facts(const void *arg, struct rw_str topic)
+{
+    (void)arg, (void)topic;
+    return (struct rw_registry_facts){0};
+}
 
 static void repair_block_checksums(struct rw_buf *directory, const struct rw_buf *blocks)
 {
@@ -21,6 +38,7 @@ static void repair_block_checksums(struct rw_buf *directory, const struct rw_buf
 static void change_stripe(struct search_rig *rig, int64_t to, const uint8_t *data, size_t size)
 {
     struct rw_buf sections[RW_SECTIONS] = {0};
+    struct rw_slice notes = {0};
     struct rw_stripe s;
     rw_stripe_open(&s, &rig->source, 0, to);
     for (enum rw_section i = 0; i < RW_SECTIONS; i++) {
@@ -29,6 +47,10 @@ static void change_stripe(struct search_rig *rig, int64_t to, const uint8_t *dat
     }
     RW_ASSERT(rw_stripe_close(&s) == RW_OK);
     for (; size >= 4; data += 4, size -= 4) {
+        if (data[0] == NOTES_FOLLOW) {
+            notes = rw_slice(data + 1, size - 1 < 1000 ? size - 1 : 1000);
+            break;
+        }
         struct rw_buf *section = &sections[data[0] % RW_SECTIONS];
         const size_t at = rw_load_be16(data + 1) % section->n;
         section->p[at] = data[3];
@@ -38,7 +60,7 @@ static void change_stripe(struct search_rig *rig, int64_t to, const uint8_t *dat
             section->n = at + 1;
     }
     repair_block_checksums(&sections[RW_SECTION_DIRECTORY], &sections[RW_SECTION_BLOCKS]);
-    RW_ASSERT(rw_stripe_write(&rig->source, &s.header, sections) == RW_OK);
+    RW_ASSERT(rw_stripe_write(&rig->source, &s.header, notes, sections) == RW_OK);
     for (size_t i = 0; i < RW_SECTIONS; i++)
         rw_buf_deinit(&sections[i]);
 }
@@ -65,6 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     RW_ASSERT(search_rig_index(&rig, &state) == RW_OK);
     change_stripe(&rig, state.tail, data, size);
+    rig.run.schemas = &(struct rw_schema_finder){find_none, no_facts, NULL};
     for (size_t i = 0; i < RW_COUNT(queries); i++)
         RW_ASSERT(search_rig_search(&rig, rw_str(queries[i])) == RW_OK);
     search_rig_close(&rig);

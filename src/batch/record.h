@@ -1,6 +1,6 @@
 /*
- * Private to batch/: takes one record apart. Shared by the iterator and by the validator, inline
- * because the validator's speed is the speed of this function.
+ * Takes one record apart, for the iterator, the validator and search's look for schemas. Inline,
+ * because their speed is the speed of this function.
  *
  *   length          varint   bytes after this field
  *   attributes      1 byte   unused

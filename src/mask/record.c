@@ -12,6 +12,7 @@
 #include "mask/masks_private.h"
 #include "line/part_header.h"
 #include "search/record.h"
+#include "serde/record.h"
 
 enum { LOOK_BYTES = 96 };
 enum { JSON_PIECE_BYTES_MIN = 8000 }; /* CRI-O cuts soonest, at 8 KiB */
@@ -96,10 +97,27 @@ static int mask_value(struct rw_masker *k, struct rw_slice *value)
     return mask_bytes(k, value, &k->value);
 }
 
-static int mask_key(struct rw_masker *k, struct rw_slice *key)
+/* Avro and Protobuf may look like text, above all if a header names their schema. But they have no
+ * names of fields, and their lengths would be wrong after a replacement. */
+static bool is_encoded(const struct rw_record *record, enum rw_record_part part, bool by_prefix_too)
 {
-    struct rw_slice masked = *key;
+    const struct rw_str bytes = rw_text_of(part == RW_RECORD_KEY ? record->key : record->value);
+    struct rw_framed framed;
+    if (bytes.n <= 0 || !rw_framed_find_unless_text(record, part, &framed))
+        return false;
+    if (framed.data.n < (size_t)bytes.n)
+        return by_prefix_too;
+    return bytes.n < 2 || bytes.p[0] != '{' || !rw_text_is_among(bytes.p[1], "\"} \r\n") ||
+           !rw_text_is_among(bytes.p[bytes.n - 1], "}\n");
+}
+
+/* Binary numbers begin as the id of a schema does, so a prefix alone is no reason to refuse it. */
+static int mask_key(struct rw_masker *k, struct rw_record *record)
+{
+    struct rw_slice *key = &record->key, masked = *key;
     const int rc = mask_bytes(k, &masked, &k->key);
+    if (rc >= 0 && is_encoded(record, RW_RECORD_KEY, rc == 1 && key->n != sizeof(int64_t)))
+        return refuse(k, RW_MASK_UNCHECKED("the key is encoded by a schema; send text"));
     if (rc == 1 && k->keeps_keys)
         return refuse(k, "a mask matches the key, and compaction would take all such keys for one");
     *key = masked;
@@ -113,13 +131,22 @@ static bool is_ours(struct rw_str name)
     return rw_text_begins(name, "rollway.") || rw_text_begins(name, "__dlq.");
 }
 
+static bool is_name_of_schema(const struct rw_record_header *h)
+{
+    struct rw_framed framed;
+    return (rw_str_eq(h->key, rw_framed_header_name(RW_RECORD_KEY)) ||
+            rw_str_eq(h->key, rw_framed_header_name(RW_RECORD_VALUE))) &&
+           rw_framed_by_prefix(h->value, &framed) && framed.data.n == 0;
+}
+
 /* The tenant decides who may read a line, and our numbers are times and offsets. */
 static bool is_exempt(const struct rw_record_header *h)
 {
     size_t digits = 0;
     while (digits < h->value.n && rw_text_is_digit((char)h->value.p[digits]))
         digits++;
-    return rw_str_is(h->key, RW_SEARCH_LABEL_TENANT) || (is_ours(h->key) && digits == h->value.n);
+    return rw_str_is(h->key, RW_SEARCH_LABEL_TENANT) || (is_ours(h->key) && digits == h->value.n) ||
+           is_name_of_schema(h);
 }
 
 /* Labels have "_" for the dots of a path, so password_old may be a part of password. */
@@ -200,7 +227,9 @@ int rw_mask_record(struct rw_masker *k, struct rw_record *record)
 {
     if (is_marked_as_part(record->headers))
         return refuse(k, RW_MASK_UNCHECKED("this is a part of a line that its sender had to cut"));
-    const int key = mask_key(k, &record->key);
+    if (is_encoded(record, RW_RECORD_VALUE, true))
+        return refuse(k, RW_MASK_UNCHECKED("the value is binary, encoded by a schema; send text"));
+    const int key = mask_key(k, record);
     const int value = key < 0 ? key : mask_value(k, &record->value);
     const int headers = value < 0 ? value : mask_headers(k, &record->headers);
     return headers < 0 ? headers : key | value | headers;
@@ -216,7 +245,7 @@ int rw_mask_or_withhold(struct rw_masker *k, struct rw_record *record)
         return rc;
     }
     const char *why = k->why;
-    if ((rc = mask_key(k, &record->key)) < 0 && (rc != RW_E_RECORD || k->keeps_keys))
+    if ((rc = mask_key(k, record)) < 0 && (rc != RW_E_RECORD || k->keeps_keys))
         return rc;
     record->key = rc < 0 ? stars : record->key;
     record->value = stars;

@@ -4,6 +4,7 @@
 
 #include "base/varint.h"
 #include "batch/stream.h"
+#include "search/decoding.h"
 #include "search/fetched.h"
 
 /* Finding a range takes a dozen system calls, so it is long. It is read in parts that fit the
@@ -37,6 +38,7 @@ static void end_parts(struct rw_batches *r)
 void rw_batches_release(struct rw_batches *r)
 {
     end_parts(r);
+    r->to_decode.left = 0;
     rw_log_range_release(&r->unread);
     r->unread = (struct rw_log_range){0};
     r->next = r->stored.n = r->aborted.n = 0;
@@ -55,7 +57,8 @@ void rw_batches_seek(struct rw_batches *r, const struct rw_search_source *source
                      int64_t to)
 {
     r->source = source;
-    r->at = from;
+    r->at = r->from = from;
+    r->is_plain = false;
     r->to = to;
     rw_batches_release(r);
 }
@@ -66,7 +69,7 @@ static void count_damage(struct rw_batches *r, int64_t offset)
     r->damaged++;
     r->damaged_at = offset;
     r->was_too_large = false;
-    r->records.left = 0;
+    r->records.left = r->to_decode.left = 0;
     r->records.at = r->records.end;
 }
 
@@ -179,7 +182,7 @@ static int skip_damage(struct rw_batches *r)
 
 int rw_batches_next(struct rw_batches *r)
 {
-    if (r->unpacker)
+    if (rw_batches_has_more_parts(r))
         return 1;
     while (r->at < r->to) {
         int rc = rw_batches_next_stored(r);
@@ -287,7 +290,7 @@ static int open_records(struct rw_batches *r, const uint8_t *bytes, size_t size)
     return r->unpacker ? unpack_part(r) : RW_E_NOMEM;
 }
 
-int rw_batches_unpack(struct rw_batches *r, bool use_cache)
+static int decompress(struct rw_batches *r, bool use_cache)
 {
     const struct rw_batch *b = &r->batch;
     const size_t size = rw_batch_size(b);
@@ -318,6 +321,39 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
                      rw_slice(records->at, (size_t)(records->end - records->at)), 0);
     }
     return RW_OK;
+}
+
+/* JSON may be many times as long as its record, so it comes in parts too. */
+static int decode_part(struct rw_batches *r)
+{
+    struct rw_slice bytes;
+    struct rw_record first;
+    int32_t count;
+    const int rc = rw_decode_records(r->source->decoding, &r->to_decode, &bytes, &count);
+    if (!rc) {
+        set_records(r, bytes, count);
+        r->n_undecoded = r->source->decoding->n_undecoded;
+    } else if (rc == RW_E_CORRUPT) {
+        count_damage(r, r->batch.base_offset);
+    } else if (rc == RW_E_AGAIN && rw_records_next(&r->to_decode, &first) == 1) {
+        r->at = first.offset > r->from ? first.offset : r->from;
+    }
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
+int rw_batches_unpack(struct rw_batches *r, bool use_cache)
+{
+    const struct rw_decoding *d = r->source->decoding;
+    r->n_undecoded = 0;
+    if (r->to_decode.left > 0)
+        return decode_part(r);
+    const int rc = decompress(r, use_cache);
+    if (rc || !d || r->is_plain || r->records.left == 0 ||
+        !rw_records_may_name_schemas(&r->records, d->facts.has_key_subject))
+        return rc;
+    r->to_decode = (struct rw_records){
+        .batch = r->batch, .at = r->records.at, .end = r->records.end, .left = r->records.left};
+    return decode_part(r);
 }
 
 bool rw_batches_record(struct rw_batches *r, struct rw_record *ret_record)

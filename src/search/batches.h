@@ -13,7 +13,8 @@ struct rw_search_source {
     struct rw_str topic;
     struct rw_uuid topic_id;
     int32_t partition;
-    struct rw_fetched *fetched; /* NULL: what lies below the log's own start is deleted */
+    struct rw_fetched *fetched;   /* NULL: what lies below the log's own start is deleted */
+    struct rw_decoding *decoding; /* NULL: records are taken as they are stored */
 };
 
 /* What lies below it is deleted. */
@@ -39,6 +40,8 @@ struct rw_batches {
     struct rw_log_range unread;  /* the rest of the range that the batch is in */
     struct rw_txn_index aborted; /* those that overlap that range */
     bool is_copying;             /* set by the caller: the log is to check the headers too */
+    bool is_plain;               /* set by the caller after a seek: no record names a schema */
+    size_t n_undecoded;          /* set by unpack: of those in source->decoding->undecoded */
     /* The rest is private. */
     const struct rw_search_source *source;
     int64_t to;
@@ -47,6 +50,8 @@ struct rw_batches {
     struct rw_unpacker *unpacker; /* of a batch that has more parts */
     size_t part_bytes;            /* of records.scratch, which the last part took */
     int32_t records_to_come;
+    struct rw_records to_decode; /* the rest of what was unpacked; owns nothing */
+    int64_t from;
 };
 
 void rw_batches_deinit(struct rw_batches *r);
@@ -66,7 +71,8 @@ int rw_batches_next_stored(struct rw_batches *r);
 struct rw_slice rw_batches_stored(const struct rw_batches *r);
 /* It has records, and they are neither markers nor aborted. */
 bool rw_batches_is_committed(const struct rw_batches *r);
-/* Checks and decompresses that batch. A damaged one is counted and has no records. */
+/* Checks, decompresses and decodes that batch. A damaged one is counted and has no records. After
+ * RW_E_AGAIN (decoding.h) all below `at` is done, and the reader needs a seek. */
 RW_MUST int rw_batches_unpack(struct rw_batches *r, bool use_cache);
 /* False after its last record. */
 bool rw_batches_record(struct rw_batches *r, struct rw_record *ret_record);
@@ -81,5 +87,5 @@ static inline int64_t rw_batches_latest_ms(const struct rw_batches *r)
 
 static inline bool rw_batches_has_more_parts(const struct rw_batches *r)
 {
-    return r->unpacker != NULL;
+    return r->unpacker != NULL || r->to_decode.left > 0;
 }

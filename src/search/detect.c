@@ -1,6 +1,7 @@
 /* A wrong "no" costs little, since a topic that a query names is scanned all the same. */
 #include "search/detect.h"
 
+#include "search/decoding.h"
 #include "search/record.h"
 #include "line/text.h"
 
@@ -60,5 +61,48 @@ int rw_detect_by_records(const struct rw_search_source *source, int64_t from, in
         *ret_is_logs = log_lines > 0 && 2 * log_lines >= seen;
     rw_search_record_deinit(&record);
     rw_batches_deinit(&batches);
+    return rc;
+}
+
+/* 1, 0 or an error. */
+static int first_batch_names_schema(const struct rw_search_source *source, int64_t start)
+{
+    const struct rw_search_source stored = {.env = source->env, .log = source->log};
+    struct rw_batches batches = {0};
+    struct rw_record raw;
+    struct rw_framed framed;
+    rw_batches_seek(&batches, &stored, start, rw_log_end(source->log));
+    int rc = rw_batches_next(&batches);
+    if (rc == 1 && (rc = rw_batches_unpack(&batches, false)) == RW_OK)
+        while (!rc && rw_batches_record(&batches, &raw))
+            rc = rw_framed_find_unless_text(&raw, RW_RECORD_VALUE, &framed);
+    rw_batches_deinit(&batches);
+    return rc;
+}
+
+/* Subjects need not be named after their topics, and a copy that loads has none yet. */
+static int take_sample(const struct rw_search_source *source)
+{
+    const int64_t start = rw_log_start(source->log);
+    struct rw_source_key room;
+    const struct rw_slice key = rw_source_key(&room, source, RW_CACHE_SAMPLE, start, start, 0);
+    if (start >= rw_log_end(source->log))
+        return 0;
+    struct rw_cached *cached = source->cache ? rw_cache_get(source->cache, key) : NULL;
+    const int rc = cached ? cached->p[0] : first_batch_names_schema(source, start);
+    if (source->cache && !cached && rc >= 0)
+        rw_cache_put(source->cache, key, rw_slice(&(uint8_t){(uint8_t)rc}, 1), 0);
+    rw_cached_release(cached);
+    return rc == RW_E_NOMEM ? rc : rc > 0;
+}
+
+int rw_detect_schemas(const struct rw_search_source *source)
+{
+    struct rw_decoding *d = source->decoding;
+    if (!d || !d->facts.exists || d->facts.has_subjects)
+        return d && d->facts.has_subjects;
+    const int rc = d->sample ? d->sample == RW_SAMPLE_NAMES_SCHEMAS : take_sample(source);
+    if (rc >= 0)
+        d->sample = rc ? RW_SAMPLE_NAMES_SCHEMAS : RW_SAMPLE_PLAIN;
     return rc;
 }

@@ -10,3 +10,6 @@ bool rw_detect_by_name(struct rw_str topic);
 /* At least half of the first RW_DETECT_RECORDS in [from, end) have a level. Blocks. */
 RW_MUST int rw_detect_by_records(const struct rw_search_source *source, int64_t from, int64_t end,
                                  bool *ret_is_logs);
+/* Whether a stripe that has no notes may lack decoded records, as those of 0.4.0 do: the topic has
+ * subjects, or the log's first batch names a schema. 1, 0 or RW_E_NOMEM. Blocks. */
+int rw_detect_schemas(const struct rw_search_source *source);

@@ -1,12 +1,12 @@
 # search: sources are listed here, in reading order.
-search_deps = [base, batch, cold, log, line, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
+search_deps = [base, batch, cold, log, line, serde, dep_pcre2, dependency('libutf8proc'), cc.find_library('m'),
   dependency('dl'), dependency('hiredis').partial_dependency(includes: true)]
 search_lib = static_library('rw_search',
   'unicode.c', 'needle.c', 'choices.c', 'one_pass.c', 'regex.c', 'level.c', 'record.c', 'shape.c', 'query.c', 'query_pack.c',
   'language/parser.c', 'language/spelling.c', 'language/filters.c', 'language/time.c', 'language/pipes.c',
   'language/foreign.c', 'language/advice.c',
   'literals.c', 'prefilter.c', 'compare.c', 'elements.c', 'match.c', 'extract.c', 'compiled.c', 'plan.c',
-  'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'batches.c', 'fetched.c', 'detect.c', 'zones.c',
+  'cache.c', 'hiredis.c', 'redis.c', 'result_store.c', 'decoding.c', 'batches.c', 'fetched.c', 'detect.c', 'zones.c',
   'index/tokens.c', 'index/terms.c', 'index/precision.c', 'index/counter.c', 'index/facets.c',
   'index/levels.c', 'index/dictionary_write.c', 'index/granules.c', 'index/time_tree.c',
   'index/stripe.c', 'index/build.c', 'index/of_object.c', 'index/catalog.c', 'index/dictionary_read.c', 'index/candidates.c',

@@ -68,6 +68,26 @@ bool rw_framed_is_number(const struct rw_framed *framed, enum rw_record_part par
            (part == RW_RECORD_KEY || framed->id == 0);
 }
 
+/* Every id below 2^29 has a control character. */
+static bool begins_as_text(struct rw_slice bytes, size_t name_bytes)
+{
+    if (bytes.n >= sizeof(uint64_t) && rw_load_be64(bytes.p) == 0)
+        return true;
+    for (size_t i = 1; i < name_bytes; i++)
+        if (bytes.p[i] > '~' ||
+            (bytes.p[i] < ' ' && (bytes.p[0] == BY_ID || bytes.p[i] != BY_GUID)))
+            return false;
+    return true;
+}
+
+bool rw_framed_find_unless_text(const struct rw_record *record, enum rw_record_part part,
+                                struct rw_framed *ret_framed)
+{
+    const struct rw_slice bytes = part == RW_RECORD_KEY ? record->key : record->value;
+    return rw_framed_find(record, part, ret_framed) &&
+           (ret_framed->data.n == bytes.n || !begins_as_text(bytes, bytes.n - ret_framed->data.n));
+}
+
 int rw_framed_to_json(const struct rw_framed *framed, const struct rw_schema *s, struct rw_buf *out,
                       struct rw_err *ret_err)
 {

@@ -23,7 +23,11 @@ struct rw_framed {
 /* False: that part is null, or names no schema. */
 bool rw_framed_find(const struct rw_record *record, enum rw_record_part part,
                     struct rw_framed *ret_framed);
-/* The same for a key or value alone. */
+/* The same for who also meets lines of text, which may begin with the separator of FIX, or with the
+ * NULs that a log file has after copytruncate. */
+bool rw_framed_find_unless_text(const struct rw_record *record, enum rw_record_part part,
+                                struct rw_framed *ret_framed);
+/* As rw_framed_find(), for a key or value alone. */
 bool rw_framed_by_prefix(struct rw_slice bytes, struct rw_framed *ret_framed);
 /* The same with the value of its header, which may be null. */
 bool rw_framed_by_header(struct rw_slice bytes, struct rw_slice header,

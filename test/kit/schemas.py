@@ -16,6 +16,11 @@ def record(*fields: str, name: str = "Order") -> dict[str, Any]:
     return {"schema": json.dumps({"type": "record", "name": name, "fields": described})}
 
 
+def framed(number: int, data: bytes) -> bytes:
+    """A key or value that names its schema by that id."""
+    return b"\0" + number.to_bytes(4, "big") + data
+
+
 def ask(node: Server, request: str, body: Any = None, login: Any = ()) -> Any:
     """`request` is "METHOD PATH". Returns the answer, or the error code of a refusal."""
     method, path = request.split()

@@ -463,6 +463,7 @@ static struct rw_pack_log_args args_of(struct rw_cold_upload *u, bool is_tail)
         .terms_bytes = scaled(p->shard, RW_OBJECT_TERMS_BYTES),
         .stop = &u->stop,
         .spare = rw_indexer_spare(p->shard),
+        .schemas = rw_search_schemas(p->shard),
         .index = p->config.search == RW_SEARCH_OFF  ? RW_INDEX_NEVER
                  : p->config.search == RW_SEARCH_ON ? RW_INDEX_ALWAYS
                                                     : RW_INDEX_IF_LOGS};

@@ -7,11 +7,12 @@
 
 /* Its shard's. All zero: nothing is known yet. */
 struct rw_partition_search {
-    atomic_bool is_retired; /* an index job gives up */
-    bool is_left_behind;    /* it went to rest with records that wait for their index */
-    bool is_logs;           /* by its first records ... */
-    int64_t judged_end;     /* ... when it ended here; 0: they were not looked at */
-    bool is_surveyed;       /* the next three are what the directory had lately */
+    atomic_bool is_retired;  /* an index job gives up */
+    bool is_left_behind;     /* it went to rest with records that wait for their index */
+    bool is_logs;            /* by its first records ... */
+    int64_t judged_end;      /* ... when it ended here; 0: they were not looked at */
+    uint64_t judged_schemas; /* the registry's generation then; 0: none of them named a schema */
+    bool is_surveyed;        /* the next three are what the directory had lately */
     int64_t tail, holes;
     uint64_t index_bytes;
     int64_t seen_end, grew_us; /* when the indexer saw it grow last */

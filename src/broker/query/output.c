@@ -281,6 +281,7 @@ void rw_result_put_status(struct rw_result_output *o, const char *type,
         rw_json_uint(&j, "records_done", progress->records_done);
         rw_json_uint(&j, "records_unindexed", progress->records_unindexed);
         rw_json_uint(&j, "records_held_back", progress->records_held_back);
+        rw_json_uint(&j, "records_undecoded", progress->records_undecoded);
         rw_json_uint(&j, "records_scanned", progress->records_scanned);
         rw_json_uint(&j, "bytes_scanned", progress->bytes_scanned);
         rw_json_uint(&j, "bytes_skipped", progress->bytes_skipped);
@@ -298,16 +299,31 @@ void rw_result_put_status(struct rw_result_output *o, const char *type,
 
 /* ---- any format ---- */
 
+static void add_warning(char text[RW_WARNING_SIZE], uint64_t n, const char *one, const char *many)
+{
+    const size_t at = strlen(text);
+    if (n > 0)
+        snprintf(text + at, RW_WARNING_SIZE - at, "%s%llu %s", at ? "; " : "",
+                 (unsigned long long)n, n == 1 ? one : many);
+}
+
 bool rw_result_warning(const struct rw_search_progress *progress, char ret_text[RW_WARNING_SIZE])
 {
-    const unsigned long long n = progress->records_held_back;
     ret_text[0] = 0;
-    if (n > 0)
-        snprintf(ret_text, RW_WARNING_SIZE,
-                 "%llu %s not searched, because an open transaction holds %s back: see `rollway "
-                 "txn list`",
-                 n, n == 1 ? "record was" : "records were", n == 1 ? "it" : "them");
-    return n > 0;
+    add_warning(
+        ret_text, progress->records_held_back,
+        "record was not searched, because an open transaction holds it back: see `rollway txn "
+        "list`",
+        "records were not searched, because an open transaction holds them back: see `rollway txn "
+        "list`");
+    add_warning(ret_text, progress->records_undecoded,
+                "record was not decoded, because its schema is unknown or does not fit it",
+                "records were not decoded, because their schemas are unknown or do not fit them");
+    add_warning(ret_text, progress->partitions_undecoded,
+                "partition with schemas was not decoded, because its leader runs an older release",
+                "partitions with schemas were not decoded, because their leaders run an older "
+                "release");
+    return ret_text[0] != 0;
 }
 
 void rw_result_output_deinit(struct rw_result_output *o)

@@ -6,7 +6,7 @@
 
 enum rw_output_format { RW_OUTPUT_NDJSON, RW_OUTPUT_CSV, RW_OUTPUT_TEXT };
 
-enum { RW_WARNING_SIZE = 160 };
+enum { RW_WARNING_SIZE = 480 };
 
 struct rw_result_output {
     struct rw_buf buf;

@@ -18,9 +18,21 @@ static void unlock_subjects(const struct rw_broker *b)
 
 /* ---- schemas ---- */
 
+/* Shared references would be visited again and again, so only the first `*left` count. */
+static uint64_t fingerprint_of(const struct rw_stored_schema *s, size_t *left)
+{
+    uint64_t sum = rw_load_be64(s->digest.b);
+    for (size_t i = 0; i<s->source.n_references && * left> 0; i++) {
+        --*left;
+        sum = sum * 1000003 + fingerprint_of(s->referenced[i], left);
+    }
+    return sum;
+}
+
 static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
                        int (*get)(struct rw_stored_schema *, struct rw_schema **, struct rw_err *),
-                       struct rw_schema **ret_schema, struct rw_err *ret_err)
+                       struct rw_schema **ret_schema, uint64_t *ret_fingerprint,
+                       struct rw_err *ret_err)
 {
     struct rw_subjects *all = lock_subjects(b);
     const struct rw_schema_id *id = rw_subjects_id(all, key);
@@ -30,6 +42,8 @@ static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
     struct rw_schema *parsed = NULL;
     if (!rc && !(rc = get(stored, &parsed, ret_err)))
         *ret_schema = rw_schema_hold(parsed);
+    if (!rc && ret_fingerprint)
+        *ret_fingerprint = fingerprint_of(stored, &(size_t){RW_SCHEMA_REFERENCES_MAX}) | 1;
     rw_stored_schema_release(stored);
     if (rc == RW_E_NOT_FOUND && rw_uuid_is_zero(key.guid))
         return rw_err_set(ret_err, rc, "no schema has the id %d", (int)key.id);
@@ -39,13 +53,19 @@ static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
 int rw_schemas_parse(const struct rw_broker *b, struct rw_schema_key key,
                      struct rw_schema **ret_schema, struct rw_err *ret_err)
 {
-    return find_parsed(b, key, rw_stored_schema_parse, ret_schema, ret_err);
+    return find_parsed(b, key, rw_stored_schema_parse, ret_schema, NULL, ret_err);
+}
+
+int rw_schemas_identify(const struct rw_broker *b, struct rw_schema_key key,
+                        struct rw_schema **ret_schema, uint64_t *ret_fingerprint)
+{
+    return find_parsed(b, key, rw_stored_schema_parse, ret_schema, ret_fingerprint, NULL);
 }
 
 int rw_schemas_peek(const struct rw_broker *b, struct rw_schema_key key,
                     struct rw_schema **ret_schema, struct rw_err *ret_err)
 {
-    return find_parsed(b, key, rw_stored_schema_peek, ret_schema, ret_err);
+    return find_parsed(b, key, rw_stored_schema_peek, ret_schema, NULL, ret_err);
 }
 
 bool rw_schemas_knows(const struct rw_broker *b, struct rw_schema_key key)
@@ -90,22 +110,30 @@ enum rw_schema_use rw_schemas_use_in_topic(const struct rw_broker *b, struct rw_
     return rw_schemas_use(b, name_subject(&name, topic, part), key);
 }
 
-bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topic)
+static bool has_subject(const struct rw_broker *b, struct rw_str topic, enum rw_record_part part)
 {
     struct subject_name name;
-    struct rw_subjects *all = lock_subjects(b);
-    const struct rw_subject *value =
-        rw_subjects_find(all, name_subject(&name, topic, RW_RECORD_VALUE));
-    const struct rw_subject *key = rw_subjects_find(all, name_subject(&name, topic, RW_RECORD_KEY));
-    const bool has = (value && value->n_versions > 0) || (key && key->n_versions > 0);
+    const struct rw_subject *s =
+        rw_subjects_find(lock_subjects(b), name_subject(&name, topic, part));
+    const bool has = s && s->n_versions > 0;
     unlock_subjects(b);
     return has;
 }
 
+bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topic)
+{
+    return has_subject(b, topic, RW_RECORD_VALUE) || has_subject(b, topic, RW_RECORD_KEY);
+}
+
+bool rw_schemas_topic_has_key_subject(const struct rw_broker *b, struct rw_str topic)
+{
+    return has_subject(b, topic, RW_RECORD_KEY);
+}
+
 static struct rw_schemas_state state_of(const struct rw_schemas *r, const struct rw_subjects *all)
 {
-    return (struct rw_schemas_state){r->generation, r->topic_id, r->live ? r->live->end : 0,
-                                     all->by_id.n, r->is_loading};
+    return (struct rw_schemas_state){r->generation, r->topic_id,   r->live ? r->live->end : 0,
+                                     all->by_id.n,  r->is_loading, all->checksum};
 }
 
 struct rw_schemas_state rw_schemas_state(const struct rw_broker *b)

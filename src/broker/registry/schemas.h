@@ -31,7 +31,12 @@ static inline struct rw_schema_key rw_schema_key_of(const struct rw_framed *fram
  */
 RW_MUST int rw_schemas_parse(const struct rw_broker *b, struct rw_schema_key key,
                              struct rw_schema **ret_schema, struct rw_err *ret_err);
-/* The same for event loops. RW_E_AGAIN: nobody has parsed it yet, which rw_schemas_wait() does. */
+/* The same without words. The fingerprint is not 0, and tells the schema from others that have its
+ * id in another registry, or after a restore. */
+RW_MUST int rw_schemas_identify(const struct rw_broker *b, struct rw_schema_key key,
+                                struct rw_schema **ret_schema, uint64_t *ret_fingerprint);
+/* As rw_schemas_parse(), for event loops. RW_E_AGAIN: nobody has parsed it yet, which
+ * rw_schemas_wait() does. */
 RW_MUST int rw_schemas_peek(const struct rw_broker *b, struct rw_schema_key key,
                             struct rw_schema **ret_schema, struct rw_err *ret_err);
 /* Whether the copy has it. Parses nothing. */
@@ -47,6 +52,7 @@ enum rw_schema_use rw_schemas_use_in_topic(const struct rw_broker *b, struct rw_
                                            enum rw_record_part part, struct rw_schema_key key);
 /* Whether one of these two subjects has a version, soft-deleted or not. */
 bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topic);
+bool rw_schemas_topic_has_key_subject(const struct rw_broker *b, struct rw_str topic);
 
 struct rw_schemas_state {
     /* Grows with every change of the copy, and is never 0. It counts for this process only: keep an
@@ -55,7 +61,8 @@ struct rw_schemas_state {
     struct rw_uuid topic_id; /* of _schemas; zero: there is none */
     int64_t offset;          /* the copy has that topic's records below it */
     size_t n_ids;
-    bool is_loading; /* after a start: it is empty, or old, for that reason alone */
+    bool is_loading;   /* after a start: it is empty, or old, for that reason alone */
+    uint64_t checksum; /* of its versions and settings, on any broker */
 };
 
 struct rw_schemas_state rw_schemas_state(const struct rw_broker *b);

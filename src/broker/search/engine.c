@@ -30,6 +30,7 @@ struct rw_search_engine *rw_search_engine_new(struct rw_broker *b)
     if (!e)
         return NULL;
     e->broker = b;
+    e->schemas = rw_search_finder_of(b);
     e->idle_timer.fire = empty_cache;
     rw_list_init(&e->searches);
     rw_list_init(&e->sessions);

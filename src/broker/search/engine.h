@@ -6,6 +6,7 @@
 #include "broker/search/hooks.h"
 #include "broker/search/memory.h"
 #include "broker/search/search.h"
+#include "search/decoding.h"
 #include "search/index/catalog.h"
 #include "search/run/run.h"
 
@@ -23,6 +24,8 @@ enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p);
 struct rw_log_visit {
     struct rw_partition *partition;
     struct rw_search_source source;
+    struct rw_decoding decoding;
+    uint64_t schemas_generation;
     int64_t end;
     bool judges, is_wanted;
     int code;
@@ -30,8 +33,8 @@ struct rw_log_visit {
 
 /* On the owner's shard; the log is open. */
 void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_holds_logs logs);
-/* In the job. True: go on with it. */
-bool rw_log_visit_judge(struct rw_log_visit *v);
+/* In the job. True: go on with it. For `schemas_are_current` see search/decoding.h. */
+bool rw_log_visit_judge(struct rw_log_visit *v, bool schemas_are_current);
 /* On the owner's shard. The partition may be gone after it. */
 void rw_log_visit_end(struct rw_log_visit *v);
 
@@ -57,6 +60,10 @@ struct rw_indexer {
 
 void rw_indexer_measure(struct rw_shard *s, struct rw_metrics *sum);
 
+/* ---- schemas.c ---- */
+
+struct rw_schema_finder rw_search_finder_of(const struct rw_broker *b);
+
 /* ---- engine.c ---- */
 
 struct rw_search_engine {
@@ -65,6 +72,7 @@ struct rw_search_engine {
     _Atomic int64_t index_resume_us;        /* no stripe is begun before */
     _Atomic(struct rw_terms *) spare_terms; /* kept while there is more to index */
     struct rw_broker *broker;
+    struct rw_schema_finder schemas;
     /* The front shard's: */
     struct rw_link searches; /* oldest first */
     size_t n_searches;
@@ -170,6 +178,7 @@ struct rw_search {
     /* While it gathers, the run belongs to the shard that has this message. */
     struct rw_msg gather;
     bool is_gathering, may_gather, met_recovery;
+    bool schemas_are_current; /* the registry's copy has caught up since it last gathered */
     uint64_t changes_seen;
     uint64_t held_back; /* by open transactions, in the partitions gathered so far */
 };

@@ -4,8 +4,11 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "broker/partition/cold.h"
+#include "broker/registry/schemas.h"
 #include "broker/search/engine.h"
 #include "search/run/share.h"
+
+enum { SCHEMAS_PATIENCE_US = 5000000 };
 
 static bool is_serving(struct rw_shard *s, struct rw_err *err)
 {
@@ -101,7 +104,7 @@ void rw_search_gather(struct rw_search *search)
     const struct rw_broker *b = search->shard->broker;
     search->away++;
     search->is_gathering = true;
-    search->met_recovery = false;
+    search->met_recovery = search->schemas_are_current = false;
     search->held_back = 0;
     search->gather.run = gather_on_shard;
     rw_shard_send(b->shards[b->n_owners - 1], &search->gather);
@@ -120,7 +123,8 @@ struct errand {
     struct rw_cold_rows *rows; /* a reference, for the job */
     struct rw_cold_view cold;
     struct rw_search_gets gets;
-    bool has_cold, task_waits;
+    struct rw_schemas_wait catch_up;
+    bool has_cold, task_waits, wants_schemas, schemas_are_current;
     bool index_needs_work;
     bool has_only_older_logs;
     bool dates_log; /* it finds out latest_ms */
@@ -160,14 +164,40 @@ static void ranges_came(struct rw_search_gets *gets)
         send_to_owner(e);
 }
 
-static void errand_returned(struct rw_shard *front, struct rw_msg *m)
+static void go_on(struct errand *e)
 {
-    (void)front;
-    struct errand *e = RW_CONTAINER(m, struct errand, msg);
-    if (e->task_waits && !e->err.code && !rw_run_is_over(e->search->run))
+    if (e->err.code || rw_run_is_over(e->search->run) || !(e->task_waits || e->wants_schemas))
+        end_errand(e);
+    else if (e->task_waits)
         rw_search_get_ranges(e->search, rw_task_waits_for(e->task), &e->gets);
     else
-        end_errand(e);
+        send_to_owner(e);
+}
+
+/* Without the writer the copy's word has to do, and what it lacks is counted as not decoded. */
+static void schemas_came(struct rw_schemas_wait *w)
+{
+    struct errand *e = RW_CONTAINER(w, struct errand, catch_up);
+    if (w->code && rw_schemas_state(e->search->shard->broker).is_loading)
+        rw_err_set(&e->err, RW_E_AGAIN,
+                   "the records of %.100s have schemas, which are not loaded yet: see whether "
+                   "_schemas has a leader",
+                   rw_task_partition(e->task)->topic.p);
+    else
+        e->search->schemas_are_current = true;
+    go_on(e);
+}
+
+static void errand_returned(struct rw_shard *front, struct rw_msg *m)
+{
+    struct errand *e = RW_CONTAINER(m, struct errand, msg);
+    if (!e->wants_schemas || e->search->schemas_are_current || rw_run_is_over(e->search->run)) {
+        go_on(e);
+        return;
+    }
+    e->catch_up =
+        (struct rw_schemas_wait){.patience_us = SCHEMAS_PATIENCE_US, .done = schemas_came};
+    rw_schemas_wait(front, &e->catch_up);
 }
 
 static void send_back(struct errand *e, int code)
@@ -196,13 +226,17 @@ static int64_t latest_cold_ms(const struct errand *e)
 static void execute_task(struct rw_job *job)
 {
     struct errand *e = RW_CONTAINER(job, struct errand, job);
-    if (!e->visit.partition || rw_log_visit_judge(&e->visit)) {
+    if (!e->visit.partition || rw_log_visit_judge(&e->visit, e->schemas_are_current)) {
         const struct rw_account_scope outer =
             rw_account_enter(e->search->memory.account, RW_OWN_CEILING);
+        rw_task_set_schemas_current(e->task, e->schemas_are_current);
         e->index_needs_work =
             rw_task_execute(e->task, e->visit.source.log, e->has_cold ? &e->cold : NULL);
         rw_account_leave(outer);
         e->task_waits = rw_task_waits_for(e->task) != NULL;
+        e->wants_schemas = rw_task_wants_schemas(e->task);
+    } else {
+        e->wants_schemas = e->visit.decoding.wants_current;
     }
     if (e->dates_log)
         e->latest_ms = rw_catalog_latest_ms(&e->visit.source, e->visit.end);
@@ -225,7 +259,7 @@ static void task_executed(struct rw_job *job)
     rw_cold_rows_unref(e->rows);
     if (p)
         rw_log_visit_end(&e->visit);
-    send_back(e, e->visit.code);
+    send_back(e, e->wants_schemas ? RW_OK : e->visit.code);
 }
 
 /* Dashboards ask for the last minutes again and again: that must not keep old logs open. */
@@ -287,7 +321,8 @@ static void send_to_owner(struct errand *e)
 {
     const struct rw_broker *b = e->search->shard->broker;
     const struct rw_run_partition *p = rw_task_partition(e->task);
-    e->task_waits = e->index_needs_work = false;
+    e->task_waits = e->wants_schemas = e->index_needs_work = false;
+    e->schemas_are_current = e->search->schemas_are_current;
     e->msg.run = errand_arrived;
     rw_shard_send(b->shards[rw_partition_shard(b, p->topic_id, p->index)], &e->msg);
 }

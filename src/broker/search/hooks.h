@@ -3,6 +3,7 @@
 
 #include "broker/partition/store.h"
 
+struct rw_schema_finder;
 struct rw_search_engine;
 struct rw_terms;
 
@@ -15,6 +16,8 @@ void rw_search_engine_stop(struct rw_shard *s);
 void rw_search_engine_drain(struct rw_shard *s, void (*drained)(struct rw_shard *s));
 void rw_search_engine_measure(struct rw_shard *s, struct rw_metrics *sum);
 
+/* For struct rw_pack_log_args. */
+const struct rw_schema_finder *rw_search_schemas(const struct rw_shard *s);
 /* For struct rw_build_args. */
 _Atomic(struct rw_terms *) *rw_indexer_spare(const struct rw_shard *s);
 

@@ -8,6 +8,7 @@
 #include "broker/config/memory.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/partitions_private.h"
+#include "broker/registry/schemas.h"
 #include "broker/search/engine.h"
 
 enum {
@@ -74,7 +75,8 @@ static void index_partition(struct rw_job *job)
     x->state = (struct rw_index_state){0};
     x->bytes_read = 0;
     const int64_t began_us = rw_mono_us(v->source.env->clock);
-    if (rw_log_visit_judge(v))
+    /* It need not wait for a copy that lags: a stripe that has missed a schema is built again. */
+    if (rw_log_visit_judge(v, !rw_schemas_state(x->shard->broker).is_loading))
         v->code = rw_catalog_extend(&v->source, &args, v->end, x->tail_min, &x->state);
     else if (!v->code)
         v->code = rw_catalog_prune(v->source.env, rw_log_dir(v->source.log), INT64_MAX);
@@ -97,7 +99,8 @@ static void partition_indexed(struct rw_job *job)
         known->holes = x->state.holes;
         known->index_bytes = x->state.bytes;
     } else if (code == RW_E_CANCELED || code == RW_E_RANGE || code == RW_E_AGAIN) {
-        known->retry_us = known->visited_us + TICK_US; /* the log changed under it */
+        known->retry_us =
+            known->visited_us + TICK_US; /* the log changed under it, or the schemas load */
     } else {
         known->retry_us = known->visited_us + RETRY_US;
         rw_diag(x->shard->env->diag, RW_WARN, "search",

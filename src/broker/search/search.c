@@ -324,7 +324,8 @@ int rw_search_start_as(struct rw_shard *s, enum rw_search_scope scope, struct rw
                                          .no_cache = args->no_cache,
                                          .no_index = args->no_index,
                                          .is_share = scope == RW_SEARCH_SHARE,
-                                         .position = args->position};
+                                         .position = args->position,
+                                         .schemas = &e->schemas};
     *search = (struct rw_search){.shard = s,
                                  .args = *args,
                                  .has_rows = take_query->kind == RW_QUERY_ROWS,

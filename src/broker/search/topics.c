@@ -1,4 +1,5 @@
 /* rollway.search=auto goes by the topic's name, else by a partition's first records. */
+#include "broker/registry/schemas.h"
 #include "broker/search/engine.h"
 #include "search/detect.h"
 
@@ -31,7 +32,9 @@ enum rw_holds_logs rw_partition_holds_logs(const struct rw_partition *p)
         return RW_LOGS_YES;
     const bool has_more_to_judge = known->judged_end - p->part.local_start < RW_DETECT_RECORDS &&
                                    rw_part_last_stable(&p->part) > known->judged_end;
-    return has_more_to_judge ? RW_LOGS_UNKNOWN : RW_LOGS_NO;
+    const bool may_read_otherwise =
+        known->judged_schemas && known->judged_schemas != rw_schemas_generation(p->shard->broker);
+    return has_more_to_judge || may_read_otherwise ? RW_LOGS_UNKNOWN : RW_LOGS_NO;
 }
 
 void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_holds_logs logs)
@@ -39,14 +42,18 @@ void rw_log_visit_begin(struct rw_log_visit *v, struct rw_partition *p, enum rw_
     rw_partition_hold(p);
     *v = (struct rw_log_visit){.partition = p,
                                .source = {p->shard->env, rw_search_engine_of(p->shard)->cache,
-                                          p->log, rw_str(p->topic), p->topic_id, p->index, NULL},
+                                          p->log, rw_str(p->topic), p->topic_id, p->index, NULL,
+                                          NULL},
+                               .schemas_generation = rw_schemas_generation(p->shard->broker),
                                .end = rw_part_last_stable(&p->part),
                                .judges = logs == RW_LOGS_UNKNOWN,
                                .is_wanted = logs == RW_LOGS_YES};
 }
 
-bool rw_log_visit_judge(struct rw_log_visit *v)
+bool rw_log_visit_judge(struct rw_log_visit *v, bool schemas_are_current)
 {
+    v->source.decoding = rw_decoding_begin(&v->decoding, rw_search_schemas(v->partition->shard),
+                                           v->source.topic, schemas_are_current);
     if (v->judges)
         v->code =
             rw_detect_by_records(&v->source, rw_log_start(v->source.log), v->end, &v->is_wanted);
@@ -59,6 +66,9 @@ void rw_log_visit_end(struct rw_log_visit *v)
     if (v->judges && !v->code) {
         p->search.is_logs |= v->is_wanted;
         p->search.judged_end = v->end;
+        p->search.judged_schemas =
+            rw_decoding_has_met_names(&v->decoding) ? v->schemas_generation : 0;
     }
+    rw_decoding_deinit(&v->decoding);
     rw_partition_release(p);
 }

@@ -4,10 +4,13 @@
 
 #include <stdatomic.h>
 #include "base/mem.h"
+#include "search/decoding.h"
+#include "search/detect.h"
 #include "search/index/dictionary.h"
 #include "search/index/facets.h"
 #include "search/index/levels.h"
 #include "search/index/time_tree.h"
+#include "search/pack.h"
 
 enum { TEXT_BYTES_MAX = 1 << 20 };
 
@@ -22,6 +25,8 @@ struct rw_stripe_builder {
     struct rw_facets_writer facets;
     struct rw_level_bitmaps levels;
     struct rw_buf sections[RW_SECTIONS];
+    uint64_t n_undecoded; /* in the granule */
+    struct rw_buf undecoded, notes;
 };
 
 static void add_text(struct rw_stripe_builder *b, struct rw_str text, bool counted)
@@ -110,6 +115,7 @@ struct rw_stripe_builder *rw_stripe_builder_new(const struct rw_search_source *s
     b->facets.seed = seed;
     rw_granules_writer_init(&b->granules, b->sections, seed);
     rw_search_record_init(&b->record);
+    rw_decoding_forget_names(source->decoding);
     if (args->spare)
         rw_terms_inherit(b->terms, atomic_exchange(args->spare, NULL));
     return b;
@@ -121,6 +127,8 @@ void rw_stripe_builder_free(struct rw_stripe_builder *b)
         return;
     for (size_t i = 0; i < RW_SECTIONS; i++)
         rw_buf_deinit(&b->sections[i]);
+    rw_buf_deinit(&b->undecoded);
+    rw_buf_deinit(&b->notes);
     rw_terms_free(b->args->spare ? atomic_exchange(b->args->spare, b->terms) : b->terms);
     rw_granules_writer_deinit(&b->granules);
     rw_facets_clear(&b->facets);
@@ -143,6 +151,8 @@ int rw_stripe_add_records(struct rw_stripe_builder *b, struct rw_batches *reader
     if (rc)
         return rc;
     b->granule->bytes += (uint32_t)(reader->records.end - reader->records.at);
+    for (size_t i = 0; i < reader->n_undecoded; i++)
+        b->n_undecoded += b->source->decoding->undecoded[i].offset >= b->granule->from;
     while (rw_batches_record(reader, &raw))
         if (raw.offset >= b->granule->from)
             add_record(b, &raw);
@@ -157,6 +167,11 @@ void rw_stripe_end_granule(struct rw_stripe_builder *b, const struct rw_batches 
     if (g->damaged) {
         rw_granule_set_add(&b->terms->gaps.any, b->terms->granule);
         rw_facets_clear(&b->facets);
+    }
+    if (b->n_undecoded) {
+        rw_pack_number(&b->undecoded, b->terms->granule);
+        rw_pack_number(&b->undecoded, b->n_undecoded);
+        b->n_undecoded = 0;
     }
     rw_terms_end_granule(b->terms);
     rw_facets_end_granule(&b->facets);
@@ -173,12 +188,27 @@ bool rw_stripe_is_full(const struct rw_stripe_builder *b)
            b->terms->memory >= b->args->memory_bytes;
 }
 
+static int write_notes(struct rw_stripe_builder *b)
+{
+    const struct rw_decoding *d = b->source->decoding;
+    struct rw_buf names = {0};
+    const int needs_them = rw_decoding_has_met_names(d) ? 1 : rw_detect_schemas(b->source);
+    if (needs_them <= 0)
+        return needs_them;
+    rw_decoding_write_notes(d, &names);
+    rw_pack_text(&b->notes, rw_text_of(rw_packed(&names)));
+    rw_buf_add(&b->notes, b->undecoded.p, b->undecoded.n);
+    const bool failed = names.failed || b->undecoded.failed || b->notes.failed;
+    rw_buf_deinit(&names);
+    return failed ? RW_E_NOMEM : RW_OK;
+}
+
 static int end_sections(struct rw_stripe_builder *b)
 {
     const uint32_t granules = b->header.granules;
     b->header.full = rw_stripe_is_full(b);
-    const int rc = rw_terms_sort(b->terms);
-    if (rc)
+    int rc = write_notes(b);
+    if (rc || (rc = rw_terms_sort(b->terms)) != RW_OK)
         return rc;
     rw_time_tree_write(b->granules.granules, granules, &b->sections[RW_SECTION_TIMES]);
     rw_facets_write(&b->facets, &b->sections[RW_SECTION_FACETS]);
@@ -191,7 +221,8 @@ static int end_sections(struct rw_stripe_builder *b)
 int rw_stripe_finish(struct rw_stripe_builder *b, struct rw_buf *front, struct rw_buf *ret_blocks)
 {
     int rc = end_sections(b);
-    if (rc || (rc = rw_stripe_encode(b->source, &b->header, b->sections, front)) != RW_OK)
+    if (rc || (rc = rw_stripe_encode(b->source, &b->header, rw_packed(&b->notes), b->sections,
+                                     front)) != RW_OK)
         return rc;
     *ret_blocks = b->sections[RW_SECTION_BLOCKS];
     b->sections[RW_SECTION_BLOCKS] = (struct rw_buf){0};
@@ -233,7 +264,7 @@ int rw_stripe_build(const struct rw_search_source *source, const struct rw_build
     while (!rc && b->header.to < to && (!b->header.granules || !rw_stripe_is_full(b)))
         rc = add_granule(b, &reader);
     if (!rc && (rc = end_sections(b)) == RW_OK)
-        rc = rw_stripe_write(source, &b->header, b->sections);
+        rc = rw_stripe_write(source, &b->header, rw_packed(&b->notes), b->sections);
     rw_stripe_builder_free(b);
     rw_batches_deinit(&reader);
     return rc;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "search/decoding.h"
 
 /* A stripe is merged only into one so many times its size: that bounds the work per record. */
 enum { MERGE_FACTOR = 8 };
@@ -45,7 +46,17 @@ static int list_names(struct rw_catalog *c, const struct rw_env *env, const char
     return rc;
 }
 
-int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source *source)
+/* Else it would push out the shorter stripes that are built in its place. */
+static int remove_outdated(const struct rw_search_source *source, const struct rw_stripe_header *h)
+{
+    struct rw_path path;
+    if (source->decoding && source->decoding->facts.is_loading)
+        return RW_E_AGAIN;
+    const int rc = rw_stripe_path(&path, rw_log_dir(source->log), h->from, h->to);
+    return rc ? rc : rw_file_remove(source->env, path.s);
+}
+
+static int load_headers(struct rw_catalog *c, const struct rw_search_source *source, bool to_build)
 {
     int rc = list_names(c, source->env, rw_log_dir(source->log));
     int64_t covered = rw_log_start(source->log);
@@ -55,7 +66,12 @@ int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source *source)
         if (c->at[i].to <= covered)
             continue;
         rw_stripe_open(&s, source, c->at[i].from, c->at[i].to);
-        if (rw_stripe_close(&s)) {
+        const int code = rw_stripe_close(&s);
+        if (code == RW_E_AGAIN && source->decoding && source->decoding->wants_current) {
+            rc = code;
+        } else if (s.is_outdated) {
+            rc = to_build ? remove_outdated(source, &s.header) : RW_OK;
+        } else if (code) {
             c->unreadable++;
         } else {
             c->at[n++] = s.header;
@@ -64,6 +80,11 @@ int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source *source)
     }
     c->n = n;
     return rc;
+}
+
+int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source *source)
+{
+    return load_headers(c, source, false);
 }
 
 int rw_catalog_prune(const struct rw_env *env, const char *dir, int64_t start)
@@ -165,7 +186,7 @@ int rw_catalog_extend(const struct rw_search_source *source, const struct rw_bui
     const int64_t start = rw_log_start(source->log);
     struct rw_catalog c = {0};
     struct range next = {0};
-    int rc = rw_catalog_load(&c, source);
+    int rc = load_headers(&c, source, true);
     const struct rw_index_state before = measure(&c, start, &next);
     if (!before.holes && end > before.tail && end - before.tail >= tail_min)
         next = with_small_stripes(&c, args, start, (struct range){before.tail, end});

@@ -10,6 +10,7 @@ struct rw_catalog {
     size_t unreadable;
 };
 
+/* Leaves out the stripes that were built with other schemas. RW_E_AGAIN: see decoding.h. */
 RW_MUST int rw_catalog_load(struct rw_catalog *c, const struct rw_search_source *source);
 void rw_catalog_deinit(struct rw_catalog *c);
 /* Removes the stripes that end at or below `start`, and those inside another. */

@@ -1,6 +1,7 @@
 /* The packer says where blocks begin, and the granules follow it. */
 #include "search/index/of_object.h"
 
+#include "search/decoding.h"
 #include "search/detect.h"
 #include "search/index/build.h"
 
@@ -8,6 +9,7 @@
 struct packing {
     const struct rw_pack_log_args *args;
     struct rw_search_source source;
+    struct rw_decoding decoding;
     struct rw_build_args build;
     struct rw_batches reader;
     struct rw_cold_packer *packer;
@@ -124,6 +126,8 @@ int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,
         .packer = rw_cold_packer_new(object),
         .told_at = -1};
     int64_t to = 0;
+    /* No upload waits for the registry: an object that has missed a schema is scanned. */
+    p.source.decoding = rw_decoding_begin(&p.decoding, args->schemas, object->topic, true);
     int rc = p.packer ? begin_index(&p) : RW_E_NOMEM;
     if (!rc && (rc = add_batches(&p, &to)) == RW_OK)
         rc = finish_object(&p, to, ret_object, ret_bytes);
@@ -131,5 +135,6 @@ int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,
     rw_stripe_free_spare(&p.spare);
     rw_cold_packer_free(p.packer);
     rw_batches_deinit(&p.reader);
+    rw_decoding_deinit(&p.decoding);
     return rc;
 }

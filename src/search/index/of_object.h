@@ -7,6 +7,7 @@
 #include "cold/packer.h"
 #include "log/log.h"
 
+struct rw_schema_finder;
 struct rw_terms;
 
 enum { RW_OBJECT_TERMS_BYTES = 34 << 20 };
@@ -25,13 +26,14 @@ struct rw_pack_log_args {
     _Atomic(struct rw_terms *) *spare; /* it uses up what the indexer keeps there; may be NULL */
     enum rw_object_index index;
     size_t terms_bytes; /* the object is full when its terms take so much; 0: the default */
+    const struct rw_schema_finder *schemas; /* may be NULL */
 };
 
 /*
  * The object begins at args->object.name.from and ends at `below`, or earlier when it is full. The
  * caller frees *ret_bytes. RW_E_INVAL: no batch lies there. RW_E_CORRUPT: the log is damaged at
  * `from`; an object ends before damage. The same
- * batches and arguments give the same bytes. RW_E_RANGE, RW_E_IO, RW_E_NOMEM.
+ * batches, schemas and arguments give the same bytes. RW_E_RANGE, RW_E_IO, RW_E_NOMEM.
  */
 RW_MUST int rw_pack_log(struct rw_log *log, const struct rw_pack_log_args *args,
                         struct rw_cold_object *ret_object, struct rw_buf *ret_bytes);

@@ -6,12 +6,16 @@
 #include <stdio.h>
 #include "base/crc32c.h"
 #include "log/checkpoint.h"
+#include "search/decoding.h"
+#include "search/detect.h"
 #include "search/index/bits.h"
 #include "search/pack.h"
 
 #define MAGIC "RWSEARCH"
 
 enum { SECTIONS_AT = 80, CRC_AT = SECTIONS_AT + 8 * RW_SECTIONS, HEADER_SIZE = CRC_AT + 4 };
+
+enum { NOTES_AT = HEADER_SIZE + 4, NOTES_BYTES_MAX = 64 << 10 };
 
 enum { SECTION_BYTES_MAX = 64 << 20, ZSTD_LEVEL = 1 };
 
@@ -50,10 +54,10 @@ static int read_log_crc(struct rw_log *log, int64_t to, uint32_t *ret_crc)
 }
 
 static void encode_header(const struct rw_search_source *source, struct rw_stripe_header *h,
-                          uint8_t p[HEADER_SIZE])
+                          struct rw_slice notes, uint8_t p[HEADER_SIZE])
 {
     memcpy(p, MAGIC, 8);
-    rw_store_be32(p + 8, RW_STRIPE_VERSION);
+    rw_store_be32(p + 8, notes.n ? RW_STRIPE_VERSION : RW_STRIPE_VERSION_PLAIN);
     rw_store_be32(p + 12, (uint32_t)source->partition);
     memcpy(p + 16, source->topic_id.b, 16);
     rw_store_be64(p + 32, (uint64_t)h->from);
@@ -68,7 +72,10 @@ static void encode_header(const struct rw_search_source *source, struct rw_strip
         rw_store_be32(p + SECTIONS_AT + 8 * i, h->sizes[i]);
         rw_store_be32(p + SECTIONS_AT + 8 * i + 4, h->crcs[i]);
     }
+    h->notes_size = (uint32_t)notes.n;
     h->crc = rw_crc32c(0, p, CRC_AT);
+    if (notes.n)
+        h->crc = rw_crc32c(h->crc, notes.p, notes.n);
     rw_store_be32(p + CRC_AT, h->crc);
 }
 
@@ -92,11 +99,16 @@ static int write_file(const struct rw_env *env, const char *dir, const char *pat
 }
 
 int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_header *header,
-                     const struct rw_buf sections[RW_SECTIONS], struct rw_buf *out)
+                     struct rw_slice notes, const struct rw_buf sections[RW_SECTIONS],
+                     struct rw_buf *out)
 {
     struct rw_codecs *codecs = NULL;
     const size_t start = out->n;
-    int rc = rw_buf_extend(out, HEADER_SIZE) ? RW_OK : RW_E_NOMEM;
+    if (rw_buf_extend(out, HEADER_SIZE) && notes.n) {
+        rw_buf_add_be32(out, (uint32_t)notes.n);
+        rw_buf_add(out, notes.p, notes.n);
+    }
+    int rc = out->failed ? RW_E_NOMEM : RW_OK;
     for (size_t i = 0; !rc && i < RW_SECTIONS; i++) {
         struct rw_slice stored = rw_packed(&sections[i]);
         const size_t at = out->n;
@@ -111,13 +123,13 @@ int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_hea
         header->crcs[i] = rw_crc32c(0, stored.p, stored.n);
     }
     if (!rc)
-        encode_header(source, header, out->p + start);
+        encode_header(source, header, notes, out->p + start);
     rw_codecs_free(codecs);
     return rc;
 }
 
 int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_header *header,
-                    const struct rw_buf sections[RW_SECTIONS])
+                    struct rw_slice notes, const struct rw_buf sections[RW_SECTIONS])
 {
     const char *dir = rw_log_dir(source->log);
     const struct rw_buf *blocks = &sections[RW_SECTION_BLOCKS];
@@ -126,7 +138,7 @@ int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_head
     struct rw_path path;
     int rc = read_log_crc(source->log, header->to, &header->log_crc);
     if (!rc)
-        rc = rw_stripe_encode(source, header, sections, &front);
+        rc = rw_stripe_encode(source, header, notes, sections, &front);
     if (!rc)
         rc = rw_stripe_path(&path, dir, header->from, header->to);
     const struct rw_iov parts[] = {{front.p, front.n}, {blocks->p, blocks->n}};
@@ -168,14 +180,30 @@ static void read_exactly(struct rw_stripe *s, uint64_t at, void *p, size_t n)
 
 static uint64_t start_of(const struct rw_stripe_header *h, enum rw_section which)
 {
-    uint64_t at = HEADER_SIZE;
+    uint64_t at = h->notes_size ? NOTES_AT + h->notes_size : HEADER_SIZE;
     for (size_t i = 0; i < which; i++)
         at += h->sizes[i];
     return at;
 }
 
+/* Into a new s->head, behind room for the header. */
+static struct rw_slice read_notes(struct rw_stripe *s, struct rw_slice key, bool has_notes)
+{
+    uint8_t field[4] = {0};
+    if (has_notes)
+        read_exactly(s, HEADER_SIZE, field, sizeof(field));
+    const size_t n = rw_load_be32(field);
+    if (rw_stripe_check(s, n <= NOTES_BYTES_MAX) &&
+        !(s->head = rw_cached_new(key, sizeof(s->header) + n)))
+        s->code = RW_E_NOMEM;
+    if (s->code || n == 0)
+        return (struct rw_slice){0};
+    read_exactly(s, NOTES_AT, s->head->p + sizeof(s->header), n);
+    return rw_slice(s->head->p + sizeof(s->header), s->code ? 0 : n);
+}
+
 /* It is right when it equals the header that would be written now for this log and these sizes. */
-static void read_header(struct rw_stripe *s)
+static void read_header(struct rw_stripe *s, struct rw_slice key)
 {
     struct rw_stripe_header *h = &s->header;
     uint8_t p[HEADER_SIZE] = {0}, expected[HEADER_SIZE];
@@ -204,24 +232,42 @@ static void read_header(struct rw_stripe *s)
         s->code = s->file->ops->size(s->file, &size);
     if (!s->code && !s->object)
         s->code = read_log_crc(s->source->log, h->to, &h->log_crc);
-    encode_header(&writer, h, expected);
+    encode_header(&writer, h, read_notes(s, key, rw_load_be32(p + 8) == RW_STRIPE_VERSION),
+                  expected);
     if (!rw_stripe_check(s, memcmp(p, expected, sizeof(p)) == 0 &&
                                 size == start_of(h, RW_SECTIONS) && h->granules > 0 &&
                                 h->granules <= RW_GRANULES_MAX))
         h->granules = 0;
 }
 
+static void check_notes(struct rw_stripe *s)
+{
+    struct rw_unpack notes =
+        rw_unpack(rw_slice(s->head->p + sizeof(s->header), s->header.notes_size));
+    int holds;
+    if (notes.n > 0) {
+        const struct rw_str names = rw_unpack_text(&notes);
+        holds = rw_decoding_check_notes(s->source->decoding, rw_slice(names.p, (size_t)names.n));
+        s->undecoded = rw_slice(notes.p, notes.n);
+    } else if ((holds = rw_detect_schemas(s->source)) >= 0) {
+        holds = !holds;
+    }
+    s->is_outdated = holds == 0;
+    s->code = holds < 0 ? holds : holds ? RW_OK : RW_E_NOT_FOUND;
+}
+
 static void load_header(struct rw_stripe *s, struct rw_slice key)
 {
-    struct rw_cached *cached = rw_cache_get(s->source->cache, key);
-    if (cached) {
-        memcpy(&s->header, cached->p, sizeof(s->header));
-        rw_cached_release(cached);
-        return;
+    if ((s->head = rw_cache_get(s->source->cache, key))) {
+        memcpy(&s->header, s->head->p, sizeof(s->header));
+    } else {
+        read_header(s, key);
+        if (s->code)
+            return;
+        memcpy(s->head->p, &s->header, sizeof(s->header));
+        rw_cache_insert(s->source->cache, s->head, 0);
     }
-    read_header(s);
-    if (!s->code)
-        rw_cache_put(s->source->cache, key, rw_slice(&s->header, sizeof(s->header)), 0);
+    check_notes(s);
 }
 
 void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, int64_t from,
@@ -304,6 +350,7 @@ int rw_stripe_close(struct rw_stripe *s)
     struct rw_source_key key;
     struct rw_path path;
     rw_file_close(s->file);
+    rw_cached_release(s->head);
     for (size_t i = 0; i < RW_SECTIONS; i++)
         rw_cached_release(s->sections[i]);
     if (s->object || (s->code != RW_E_CORRUPT && s->code != RW_E_IO) ||

@@ -9,7 +9,8 @@
 
 #define RW_STRIPE_SUFFIX ".search"
 
-enum { RW_STRIPE_VERSION = 6 };
+/* One of a log without schemas has no notes, and the version before: older releases read that. */
+enum { RW_STRIPE_VERSION = 7, RW_STRIPE_VERSION_PLAIN = 6 };
 
 enum rw_section {
     RW_SECTION_GRANULES,
@@ -30,31 +31,37 @@ struct rw_stripe_header {
     uint32_t granules;
     bool full; /* it ended at a limit, not for lack of records */
     /* Set when it is written: */
+    uint32_t notes_size;
     uint32_t log_crc; /* of the last batch: tells a log that was cut and written again */
     uint32_t sizes[RW_SECTIONS], crcs[RW_SECTIONS];
     uint32_t crc; /* of the header, and so of everything */
 };
 
+/* `notes` may be empty. */
 RW_MUST int rw_stripe_write(const struct rw_search_source *source, struct rw_stripe_header *header,
-                            const struct rw_buf sections[RW_SECTIONS]);
+                            struct rw_slice notes, const struct rw_buf sections[RW_SECTIONS]);
 /* Appends what that would write before RW_SECTION_BLOCKS; log_crc stays as it is. */
 RW_MUST int rw_stripe_encode(const struct rw_search_source *source, struct rw_stripe_header *header,
-                             const struct rw_buf sections[RW_SECTIONS], struct rw_buf *out);
+                             struct rw_slice notes, const struct rw_buf sections[RW_SECTIONS],
+                             struct rw_buf *out);
 RW_MUST int rw_stripe_path(struct rw_path *path, const char *dir, int64_t from, int64_t to);
 bool rw_stripe_name_parse(const char *name, int64_t *ret_from, int64_t *ret_to);
 
 /* The first error stays in `code`, and reading gives nothing from then on. */
 struct rw_stripe {
     int code;
+    bool is_outdated; /* it was built with other schemas; `code` is RW_E_NOT_FOUND */
     struct rw_stripe_header header;
     const struct rw_search_source *source;
     struct rw_file *file;
+    struct rw_cached *head;    /* the header and the notes */
+    struct rw_slice undecoded; /* in the notes: pairs of a granule and its number of such records */
     struct rw_cached *sections[RW_SECTIONS];
     const struct rw_cold_object *object; /* that it lies in; NULL: it is a file */
     struct rw_terms_range near;          /* of RW_SECTION_BLOCKS: what one GET should bring */
 };
 
-/* To be closed in any case. */
+/* To be closed in any case. `code` may become RW_E_AGAIN (decoding.h). */
 void rw_stripe_open(struct rw_stripe *s, const struct rw_search_source *source, int64_t from,
                     int64_t to);
 /* The same for the one inside an object, which must outlive it. `code` may become RW_E_AGAIN. */

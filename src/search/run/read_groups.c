@@ -1,5 +1,8 @@
 /* Each piece's groups are cached under its offsets. Records never change under an offset, so a
- * cached result is never stale, and a dashboard whose time range moves reads only its edges. */
+ * cached result is stale only if its schemas have changed, and a dashboard whose time range moves
+ * reads only its edges. A result is its notes (decoding.h), the number of records that did not
+ * decode, and the totals. */
+#include "search/detect.h"
 #include "search/pack.h"
 #include "search/result_store.h"
 #include "search/run/state.h"
@@ -16,7 +19,7 @@ static int count_match(struct rw_task *t)
 }
 
 /* Into t->packed. */
-static int read_spans(struct rw_task *t, const struct rw_piece *p)
+static int read_spans(struct rw_task *t, struct rw_piece *p)
 {
     int rc = RW_OK;
     if (!t->is_in_span) {
@@ -27,13 +30,19 @@ static int read_spans(struct rw_task *t, const struct rw_piece *p)
         size_t last = t->next_span;
         while (last + 1 < p->n_spans && p->spans[last + 1].from == p->spans[last].to)
             last++;
-        rc = rw_task_scan(t, p->spans[t->next_span].from, p->spans[last].to, count_match);
+        rc = rw_task_scan(t, p, p->spans[t->next_span].from, p->spans[last].to, count_match);
         t->next_span = t->is_in_span ? t->next_span : last + 1;
     }
     if (rc || (rc = t->piece_totals.code) != RW_OK)
         return rc;
+    struct rw_buf notes = {0};
+    rw_decoding_write_notes(t->source.decoding, &notes);
     rw_buf_clear(&t->packed);
+    rw_pack_text(&t->packed, rw_text_of(rw_packed(&notes)));
+    rw_pack_number(&t->packed, p->undecoded);
     rw_totals_pack(&t->piece_totals, &t->packed);
+    t->packed.failed |= notes.failed;
+    rw_buf_deinit(&notes);
     return t->packed.failed || t->record.failed ? RW_E_NOMEM : RW_OK;
 }
 
@@ -44,19 +53,33 @@ static bool make_key(struct rw_task *t, const struct rw_piece *p)
     struct rw_source_key room;
     if (t->run->args.no_cache || plan->query->stage || !rw_log_is_contiguous(t->source.log))
         return false;
+    const int has_schemas = rw_detect_schemas(&t->source);
     rw_source_key(&room, &t->source, RW_CACHE_RESULT, p->from, p->to, p->stripe_crc);
     rw_buf_clear(&t->key);
     rw_buf_add(&t->key, room.bytes, sizeof(room.bytes));
+    rw_buf_add_u8(&t->key, RW_STRIPE_VERSION); /* older releases may share the store */
+    rw_buf_add_u8(&t->key, has_schemas > 0);
     rw_buf_add_be64(&t->key, (uint64_t)rw_max(plan->min_ms, p->min_ms));
     rw_buf_add_be64(&t->key, (uint64_t)rw_min(plan->max_ms, p->max_ms));
     rw_buf_add(&t->key, plan->result_key.p, plan->result_key.n);
-    return !t->key.failed;
+    return !t->key.failed && has_schemas >= 0;
 }
 
-static int add_result(struct rw_task *t, struct rw_slice packed)
+/* 1, 0 or an error. */
+static int result_holds(struct rw_task *t, struct rw_slice result)
+{
+    struct rw_unpack in = rw_unpack(result);
+    const struct rw_str notes = rw_unpack_text(&in);
+    return rw_decoding_check_notes(t->source.decoding, rw_slice(notes.p, (size_t)notes.n));
+}
+
+static int add_result(struct rw_task *t, struct rw_piece *p, struct rw_slice result)
 {
     const uint64_t before = t->totals.records;
-    rw_totals_merge(&t->totals, packed);
+    struct rw_unpack in = rw_unpack(result);
+    rw_unpack_text(&in);
+    p->undecoded = rw_unpack_number(&in);
+    rw_totals_merge(&t->totals, rw_slice(in.p, in.n));
     t->progress.matches += t->totals.records - before;
     return t->totals.code;
 }
@@ -68,8 +91,14 @@ static int read_and_keep(struct rw_task *t, struct rw_piece *p)
     struct rw_result_store *store =
         at_edge || p->n_spans < WORTH_STORING_GRANULES ? NULL : t->run->args.store;
     const struct rw_slice key = rw_packed(&t->key);
-    const bool stored = store && !t->is_in_span && rw_result_store_get(store, key, &t->packed);
-    t->progress.stripes_cached += stored;
+    const int stored = store && !t->is_in_span && rw_result_store_get(store, key, &t->packed)
+                           ? result_holds(t, rw_packed(&t->packed))
+                           : 0;
+    if (stored < 0) {
+        rw_piece_free_spans(p); /* they are found again after a wait */
+        return stored;
+    }
+    t->progress.stripes_cached += (uint64_t)stored;
     const int rc = stored ? RW_OK : read_spans(t, p);
     if (rc || t->batches.damaged || rw_source_start(&t->source) > p->from)
         return rc;
@@ -93,7 +122,14 @@ int rw_task_read_groups(struct rw_task *t, struct rw_piece *p)
     const bool has_key = make_key(t, p);
     struct rw_cached *cached =
         has_key && !t->is_in_span ? rw_cache_get(t->source.cache, rw_packed(&t->key)) : NULL;
-    int rc = RW_OK;
+    int rc = cached ? result_holds(t, rw_slice(cached->p, cached->n)) : 0;
+    if (rc != 1) {
+        rw_cached_release(cached);
+        cached = NULL;
+    }
+    if (rc < 0)
+        return rc;
+    rc = RW_OK;
     if (cached)
         t->progress.stripes_cached += p->stripe_to > 0;
     else if (t->is_in_span || (rc = rw_task_find_spans(t, p)) == RW_OK)
@@ -102,7 +138,7 @@ int rw_task_read_groups(struct rw_task *t, struct rw_piece *p)
         return rc;
     rw_totals_clear(&t->piece_totals);
     if (!rc)
-        rc = add_result(t, cached ? rw_slice(cached->p, cached->n) : rw_packed(&t->packed));
+        rc = add_result(t, p, cached ? rw_slice(cached->p, cached->n) : rw_packed(&t->packed));
     rw_cached_release(cached);
     return rc;
 }

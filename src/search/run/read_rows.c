@@ -52,8 +52,8 @@ static int collect_in_order(struct rw_task *t)
 /* Reads ahead if it has been read before and a later page will need it yet again. */
 static void begin_span(struct rw_task *t, struct rw_span *span, size_t share)
 {
-    if (rw_rank_before(span->latest, RW_RANK_LAST) &&
-        rw_rank_before(t->page.cutoff, span->latest)) {
+    t->reads_again = rw_rank_before(span->latest, RW_RANK_LAST);
+    if (t->reads_again && rw_rank_before(t->page.cutoff, span->latest)) {
         const int64_t bytes =
             rw_min(HIT_BYTES_PER_PACKED * (int64_t)share + 1, (int64_t)t->page.bytes_max);
         t->ahead = (struct rw_page){SIZE_MAX / 2, (size_t)bytes, .cutoff = RW_RANK_LAST};
@@ -63,12 +63,12 @@ static void begin_span(struct rw_task *t, struct rw_span *span, size_t share)
     span->latest = RW_RANK_FIRST;
 }
 
-static int read_from_log(struct rw_task *t, struct rw_span *span)
+static int read_from_log(struct rw_task *t, struct rw_piece *p, struct rw_span *span)
 {
     const size_t share = (size_t)(t->run->ahead_bytes_per_offset * (double)(span->to - span->from));
     if (!t->is_in_span)
         begin_span(t, span, share);
-    const int rc = rw_task_scan(t, span->from, span->to, collect_in_order);
+    const int rc = rw_task_scan(t, p, span->from, span->to, collect_in_order);
     if (t->is_in_span)
         return rc;
     rw_page_settle(&t->ahead);
@@ -143,7 +143,7 @@ int rw_task_read_rows(struct rw_task *t, struct rw_piece *p)
             rc = read_from_memory(t, span);
         } else {
             t->progress.granules_read += p->stripe_to > 0 && !t->is_in_span;
-            rc = read_from_log(t, span);
+            rc = read_from_log(t, p, span);
         }
         if (t->is_in_span)
             return rc;
@@ -202,7 +202,7 @@ int rw_task_follow(struct rw_task *t)
 {
     const int64_t from = t->target->followed;
     t->followed = from + rw_min(t->followed - from, FOLLOW_OFFSETS_PER_TURN);
-    int rc = t->has_read ? RW_OK : rw_task_scan(t, from, t->followed, collect_by_offset);
+    int rc = t->has_read ? RW_OK : rw_task_scan(t, NULL, from, t->followed, collect_by_offset);
     if (rc < 0) {
         rw_fetched_drop_used_blocks(&t->fetched);
         return rc;

@@ -159,6 +159,7 @@ void rw_run_shrink(struct rw_run *run)
             continue;
         rw_batches_deinit(&t->batches);
         t->batches = (struct rw_batches){0};
+        rw_decoding_deinit(&t->decoding);
     }
 }
 

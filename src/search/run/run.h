@@ -15,6 +15,7 @@
 struct rw_run;
 struct rw_task;
 struct rw_result_store;
+struct rw_schema_finder;
 
 struct rw_run_args {
     const struct rw_env *env;
@@ -24,8 +25,9 @@ struct rw_run_args {
     size_t page_rows;              /* rows that are put in order at a time */
     size_t memory_bytes;           /* for one table of groups; a quarter of it for one page */
     bool follow, no_cache, no_index;
-    bool is_share;          /* see share.h */
-    struct rw_str position; /* see broker/search/search.h */
+    bool is_share;                          /* see share.h */
+    struct rw_str position;                 /* see broker/search/search.h */
+    const struct rw_schema_finder *schemas; /* may be NULL */
 };
 
 struct rw_run_partition {
@@ -62,6 +64,10 @@ bool rw_task_execute(struct rw_task *task, struct rw_log *log, const struct rw_c
 /* NULL: it has done its turn. Else it is to be executed again, with a new view, when the wanted
  * ranges have been got; there may be none. */
 struct rw_fetched *rw_task_waits_for(struct rw_task *task);
+/* It waits, and also for the copy of the registry to catch up (decoding.h). */
+bool rw_task_wants_schemas(const struct rw_task *task);
+/* Before it is executed: the copy has caught up since the run was told its partitions' ends. */
+void rw_task_set_schemas_current(struct rw_task *task, bool is_current);
 void rw_run_task_done(struct rw_run *run, struct rw_task *task);
 
 /* False: nothing for now. The rows are valid until rw_run_release_rows(), the next call to make. */

@@ -71,7 +71,20 @@ static int scan_batch(struct rw_task *t, int64_t from, int64_t to, int (*visit)(
     return rc;
 }
 
-int rw_task_scan(struct rw_task *t, int64_t from, int64_t to, int (*visit)(struct rw_task *t))
+static void count_undecoded(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_t to)
+{
+    uint64_t *count = piece ? &piece->undecoded : &t->progress.records_undecoded;
+    if (piece && (piece->has_stripe || t->reads_again))
+        return;
+    for (size_t i = 0; i < t->batches.n_undecoded; i++) {
+        const struct rw_undecoded *u = &t->decoding.undecoded[i];
+        *count += u->offset >= from && u->offset < to && u->timestamp >= t->run->plan.min_ms &&
+                  u->timestamp <= t->run->plan.max_ms;
+    }
+}
+
+int rw_task_scan(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_t to,
+                 int (*visit)(struct rw_task *t))
 {
     const bool may_cache = !t->run->args.no_cache && t->run->query->kind == RW_QUERY_ROWS &&
                            t->phase == RW_RUN_READ &&
@@ -80,6 +93,7 @@ int rw_task_scan(struct rw_task *t, int64_t from, int64_t to, int (*visit)(struc
     if (t->is_in_span)
         from = t->next_offset;
     rw_batches_seek(&t->batches, &t->source, from, to);
+    t->batches.is_plain = piece && piece->is_plain;
     while ((rc = rw_batches_next(&t->batches)) == 1) {
         if (is_stopped(t))
             return RW_E_CANCELED;
@@ -87,7 +101,9 @@ int rw_task_scan(struct rw_task *t, int64_t from, int64_t to, int (*visit)(struc
             continue;
         rc = rw_batches_unpack(&t->batches,
                                may_cache && t->progress.bytes_scanned < CACHED_BYTES_PER_TURN);
-        if (rc || (rc = scan_batch(t, from, to, visit)) != RW_OK)
+        if (!rc && (rc = scan_batch(t, from, to, visit)) >= 0)
+            count_undecoded(t, piece, from, rc ? t->record.raw.offset + 1 : to);
+        if (rc)
             break;
     }
     t->is_in_span = rc == RW_E_AGAIN;

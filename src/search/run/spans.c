@@ -107,6 +107,19 @@ static void sift_granules(struct rw_sieve *s)
         use_level_bitmaps(s);
 }
 
+/* Of the granules that touch the piece and the time range. */
+static void count_undecoded(struct rw_sieve *s)
+{
+    struct rw_piece *p = s->piece;
+    for (struct rw_unpack in = rw_unpack(s->stripe.undecoded); in.n > 0 && !s->stripe.code;) {
+        const struct rw_granule g = rw_granule_read(&s->stripe, rw_unpack_number(&in));
+        const uint64_t n = rw_unpack_number(&in);
+        if (g.to > p->from && g.from < p->to && g.max_ms >= s->plan->min_ms &&
+            g.min_ms <= s->plan->max_ms)
+            p->undecoded += n;
+    }
+}
+
 /* `object` is NULL for a stripe on the disk. */
 static int use_stripe(struct rw_task *t, struct rw_piece *piece,
                       const struct rw_cold_object *object)
@@ -124,6 +137,9 @@ static int use_stripe(struct rw_task *t, struct rw_piece *piece,
     if (!s.stripe.code && !rw_sieve_count_word(&s))
         sift_granules(&s);
     rw_sieve_end_counting(&s);
+    count_undecoded(&s);
+    piece->has_stripe = true;
+    piece->is_plain = s.stripe.header.notes_size == 0;
     return rw_stripe_close(&s.stripe);
 }
 
@@ -198,16 +214,21 @@ static int use_index(struct rw_task *t, struct rw_piece *p)
 static void forget(struct rw_task *t, struct rw_piece *p, const struct rw_search_progress *before)
 {
     t->progress = *before;
-    p->n_spans = 0;
+    p->n_spans = p->undecoded = 0;
+    p->has_stripe = p->is_plain = false;
     rw_totals_clear(&t->piece_totals);
 }
 
 int rw_task_find_spans(struct rw_task *t, struct rw_piece *p)
 {
     const struct rw_search_progress before = t->progress;
+    p->undecoded = 0;
     int rc = p->stripe_to ? use_index(t, p) : RW_E_NOT_FOUND;
-    if (rc && rc != RW_E_NOMEM && (rc != RW_E_AGAIN || !p->is_cold)) {
+    if (rc && rc != RW_E_NOMEM &&
+        (rc != RW_E_AGAIN || !(p->is_cold || t->decoding.wants_current))) {
         forget(t, p, &before);
+        if (p->stripe_to && rc == RW_E_NOT_FOUND && !p->was_done)
+            t->progress.records_unindexed += (uint64_t)(p->to - p->from);
         t->progress.stripes_damaged += rc == RW_E_CORRUPT;
         t->index_is_incomplete |= p->stripe_to && !p->is_cold;
         rc = do_without_index(t, p);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/order.h"
+#include "search/decoding.h"
 #include "search/index/candidates.h"
 #include "search/index/levels.h"
 #include "search/match.h"
@@ -42,6 +43,10 @@ struct rw_piece {
     struct rw_rank soonest;
     enum { RW_PIECE_DUE, RW_PIECE_OUT, RW_PIECE_DONE } state; /* for the current page */
     bool was_done, has_spans, is_cold;
+    /* Found with its spans. A stripe that serves knows the records that do not decode. */
+    bool has_stripe, is_plain;
+    uint64_t undecoded;
+    uint64_t undecoded_told; /* a piece may be read several times */
     struct rw_span *spans;
     size_t n_spans, spans_cap;
 };
@@ -86,12 +91,15 @@ struct rw_task {
     struct rw_matcher *matcher;
     void *stage;
     struct rw_batches batches;
+    struct rw_decoding decoding;
+    bool schemas_are_current;
     struct rw_search_record record;
     struct rw_candidates candidates;
     struct rw_offset_filter offsets; /* from the stripe that was asked last in this turn */
     struct rw_totals piece_totals;
     struct rw_buf key, packed;
     struct rw_span *span; /* being read */
+    bool reads_again;     /* that span */
     struct rw_page ahead; /* its next matches; n_max 0: they are not wanted */
     /* Where it goes on after it has waited for cold records: */
     struct rw_fetched fetched;
@@ -183,8 +191,8 @@ RW_MUST int rw_task_find_spans(struct rw_task *t, struct rw_piece *piece);
 void rw_piece_free_spans(struct rw_piece *piece);
 
 /* scan.c. Calls visit() with each match in t->record, until it returns other than 0. After
- * RW_E_AGAIN, the next call goes on at t->next_offset. */
-RW_MUST int rw_task_scan(struct rw_task *t, int64_t from, int64_t to,
+ * RW_E_AGAIN, the next call goes on at t->next_offset. `piece` is NULL for a run that follows. */
+RW_MUST int rw_task_scan(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_t to,
                          int (*visit)(struct rw_task *t));
 /* Sets t->record. 1: it matches; 0: it does not; < 0: an error. */
 int rw_task_test(struct rw_task *t, const struct rw_record *raw);

@@ -96,7 +96,11 @@ int rw_task_survey(struct rw_task *t)
     int64_t at = rw_max(p->start, t->run->plan.from_offset);
     struct rw_catalog catalog = {0};
     int rc = t->run->args.no_index ? RW_OK : rw_catalog_load(&catalog, &t->source);
-    if (!rc && t->source.fetched)
+    if (rc) {
+        rw_catalog_deinit(&catalog);
+        return rc;
+    }
+    if (t->source.fetched)
         rc = add_objects(t, &at, end);
     const uint64_t cold_unindexed = t->progress.records_unindexed;
     t->progress.partitions++;

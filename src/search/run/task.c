@@ -25,6 +25,7 @@ void rw_task_deinit(struct rw_task *t)
     rw_totals_deinit(&t->trial_totals);
     rw_fetched_deinit(&t->fetched);
     rw_batches_deinit(&t->batches);
+    rw_decoding_deinit(&t->decoding);
     rw_search_record_deinit(&t->record);
     rw_candidates_deinit(&t->candidates);
     rw_buf_deinit(&t->offsets.bits);
@@ -40,6 +41,7 @@ void rw_task_end_turn(struct rw_task *t)
     }
     rw_page_deinit(&t->ahead);
     rw_fetched_drop(&t->fetched, NULL);
+    rw_decoding_forget_names(&t->decoding);
     t->fetched.is_waiting = t->has_begun = t->has_read = t->is_in_span = false;
     t->next_hit = t->hits_bytes = t->guessed_spans = 0;
     memset(t->is_guessed, 0, sizeof(t->is_guessed));
@@ -82,6 +84,13 @@ static int read_piece(struct rw_task *t, struct rw_piece *p)
         rw_task_guess(t);
         return rc;
     }
+    if (rc == RW_E_AGAIN && t->decoding.wants_current)
+        return rc;
+    rw_decoding_forget_names(&t->decoding);
+    if (p->undecoded > p->undecoded_told) {
+        t->progress.records_undecoded += p->undecoded - p->undecoded_told;
+        p->undecoded_told = p->undecoded;
+    }
     const struct rw_cold_row *row =
         t->source.fetched ? rw_cold_rows_find(t->fetched.view->rows, p->to - 1) : NULL;
     if (row)
@@ -116,13 +125,15 @@ static int read_pieces(struct rw_task *t, int64_t until_us)
 static int work_on_log(struct rw_task *t, struct rw_log *log, int64_t until_us)
 {
     const struct rw_run_partition *p = &t->target->partition;
-    t->source = (struct rw_search_source){t->run->args.env,
-                                          t->run->args.cache,
-                                          log,
-                                          p->topic,
-                                          p->topic_id,
-                                          p->index,
-                                          t->fetched.view ? &t->fetched : NULL};
+    t->source = (struct rw_search_source){
+        t->run->args.env,
+        t->run->args.cache,
+        log,
+        p->topic,
+        p->topic_id,
+        p->index,
+        t->fetched.view ? &t->fetched : NULL,
+        rw_decoding_begin(&t->decoding, t->run->args.schemas, p->topic, t->schemas_are_current)};
     if (t->phase == RW_RUN_SURVEY)
         return rw_task_survey(t);
     int rc = compile_once(t);
@@ -157,6 +168,7 @@ bool rw_task_execute(struct rw_task *t, struct rw_log *log, const struct rw_cold
     f->view = cold;
     int rc = t->target ? work_on_log(t, log, started_us + RW_TASK_SLICE_US) : rw_task_sum(t);
     f->view = NULL;
+    f->is_waiting |= t->target && t->decoding.wants_current;
     f->is_waiting &= rc == RW_E_AGAIN && !f->err.code && !t->err.code;
     if (rc && f->err.code)
         t->err = f->err;
@@ -169,4 +181,14 @@ bool rw_task_execute(struct rw_task *t, struct rw_log *log, const struct rw_cold
 struct rw_fetched *rw_task_waits_for(struct rw_task *t)
 {
     return t->fetched.is_waiting ? &t->fetched : NULL;
+}
+
+bool rw_task_wants_schemas(const struct rw_task *t)
+{
+    return t->fetched.is_waiting && t->decoding.wants_current;
+}
+
+void rw_task_set_schemas_current(struct rw_task *t, bool is_current)
+{
+    t->schemas_are_current = is_current;
 }

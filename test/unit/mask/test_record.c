@@ -88,11 +88,41 @@ static void test_what_cannot_be_checked(void **state)
     unit_end(&u);
 }
 
+static void test_what_a_schema_has_encoded(void **state)
+{
+    struct unit u;
+    (void)state;
+    unit_begin(&u, "id", "ann@\\w+");
+    refuses(&u, BYTES("\0\1\1\1\1 ann@example_orgs"), "schema");
+    refuses(&u,
+            BYTES("\1\x9f"
+                  "bcdefghijklmnop ann@example_orgs"),
+            "schema");
+    struct rw_record named = {.value = BYTES(" ann@example_orgs"),
+                              .headers_count = 1,
+                              .headers = BYTES("\42__value_schema_id\12\0\0\0\0\1")};
+    const struct rw_slice sent = named.headers;
+    assert_int_equal(rw_mask_record(&u.masker, &named), RW_E_RECORD);
+    named.value = BYTES("{\"id\":7}");
+    assert_int_equal(rw_mask_record(&u.masker, &named), 1);
+    assert_bytes(named.value, "{\"id\":\"***\"}");
+    assert_true(rw_slice_eq(named.headers, sent));
+    struct rw_record keyed = {.key = BYTES("\0\0\0\0\1 ann@example_orgs")};
+    assert_int_equal(rw_mask_record(&u.masker, &keyed), RW_E_RECORD);
+    struct rw_record fix = {.value = BYTES("\1"
+                                           "8=FIX.4.2\1"
+                                           "9=178\1"
+                                           "35=8")};
+    assert_int_equal(rw_mask_record(&u.masker, &fix), 0);
+    unit_end(&u);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_key_and_headers),
         cmocka_unit_test(test_what_cannot_be_checked),
+        cmocka_unit_test(test_what_a_schema_has_encoded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,8 @@ int search_rig_upload(struct search_rig *r, int64_t below, enum rw_object_index 
                    .topic = r->source.topic,
                    .block_bytes = 2048},
         .below = below,
-        .index = index};
+        .index = index,
+        .schemas = r->run.schemas};
     struct rw_cold_row row = {.from = args.object.name.from};
     struct rw_cold_rows *rows;
     RW_ASSERT(r->n_objects < SEARCH_RIG_OBJECTS);
@@ -126,9 +127,14 @@ static bool execute(struct search_rig *r, struct rw_task *task)
     const struct rw_cold_view view = r->cold;
     if (r->meanwhile)
         r->meanwhile(r);
+    rw_task_set_schemas_current(task, r->has_caught_up || !r->catch_up);
     rw_task_execute(task, r->source.log, rows || r->meanwhile ? &view : NULL);
     rw_cold_rows_unref(rows);
     struct rw_fetched *f = rw_task_waits_for(task);
+    if (r->catch_up && rw_task_wants_schemas(task)) {
+        r->catch_up(r);
+        r->has_caught_up = true;
+    }
     if (f)
         get_ranges(r, f);
     return !f;
@@ -165,6 +171,7 @@ int search_rig_search(struct search_rig *r, struct rw_str query)
     size_t n;
     rw_buf_clear(&r->answer);
     r->gets = r->rounds = 0;
+    r->has_caught_up = false;
     int rc = rw_query_parse(query, 0, &q, NULL);
     if (rc || (rc = rw_run_new(q, &r->run, &run, NULL)) != RW_OK)
         return rc;

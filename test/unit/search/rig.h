@@ -21,6 +21,8 @@ struct search_rig {
     /* Before each turn of a task, and for each range that was got. Both may be NULL. */
     void (*meanwhile)(struct search_rig *r);
     void (*spoil)(struct search_rig *r, struct rw_fetched_range *range);
+    void (*catch_up)(struct search_rig *r); /* a task wants that of run.schemas; may be NULL */
+    bool has_caught_up;
     uint64_t order; /* seed of the order in which tasks end */
     /* Of the last search. The answer is "OFFSET " for each row, "VALUE,...COUNT " for each group.
      */
