@@ -58,7 +58,7 @@ void rw_batches_seek(struct rw_batches *r, const struct rw_search_source *source
 {
     r->source = source;
     r->at = r->from = from;
-    r->is_plain = false;
+    r->records_to_probe = INT32_MAX;
     r->to = to;
     rw_batches_release(r);
 }
@@ -348,8 +348,8 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
     if (r->to_decode.left > 0)
         return decode_part(r);
     const int rc = decompress(r, use_cache);
-    if (rc || !d || r->is_plain || r->records.left == 0 ||
-        !rw_records_may_name_schemas(&r->records, d->facts.has_key_subject))
+    if (rc || !d || r->records.left == 0 ||
+        !rw_records_may_name_schemas(&r->records, r->records_to_probe, d->facts.has_key_subject))
         return rc;
     r->to_decode = (struct rw_records){
         .batch = r->batch, .at = r->records.at, .end = r->records.end, .left = r->records.left};

@@ -40,7 +40,7 @@ struct rw_batches {
     struct rw_log_range unread;  /* the rest of the range that the batch is in */
     struct rw_txn_index aborted; /* those that overlap that range */
     bool is_copying;             /* set by the caller: the log is to check the headers too */
-    bool is_plain;               /* set by the caller after a seek: no record names a schema */
+    int32_t records_to_probe;    /* of a batch, for names of schemas; a seek sets it to all */
     size_t n_undecoded;          /* set by unpack: of those in source->decoding->undecoded */
     /* The rest is private. */
     const struct rw_search_source *source;

@@ -114,15 +114,20 @@ static inline bool may_have_header(struct rw_slice headers)
     return false;
 }
 
-bool rw_records_may_name_schemas(const struct rw_records *records, bool in_keys)
+bool rw_records_may_name_schemas(const struct rw_records *records, int32_t n, bool in_keys)
 {
+    struct rw_slice plain_headers = {0}; /* most records have those of the one before */
     struct rw_record_parts r;
-    for (const uint8_t *at = records->at; at < records->end;) {
+    for (const uint8_t *at = records->at; n > 0 && at < records->end; n--) {
         if (!rw_take_record(&at, records->end, &r))
             return false; /* whoever reads them will find the damage */
-        if (may_have_prefix(r.value) || (in_keys && may_have_prefix(r.key)) ||
-            may_have_header(r.headers))
+        if (may_have_prefix(r.value) || (in_keys && may_have_prefix(r.key)))
             return true;
+        if (r.headers.n == 0 || rw_slice_eq(r.headers, plain_headers))
+            continue;
+        if (may_have_header(r.headers))
+            return true;
+        plain_headers = r.headers;
     }
     return false;
 }

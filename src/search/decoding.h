@@ -54,8 +54,8 @@ struct rw_decoding *rw_decoding_begin(struct rw_decoding *d, const struct rw_sch
 /* Leaves it as new. */
 void rw_decoding_deinit(struct rw_decoding *d);
 
-/* False: none of the records that are left names a schema. Quick. */
-bool rw_records_may_name_schemas(const struct rw_records *records, bool in_keys);
+/* False: none of the next n records names a schema. Quick. */
+bool rw_records_may_name_schemas(const struct rw_records *records, int32_t n, bool in_keys);
 /* Takes at least one record off `from`, and gives them again with JSON for keys and values, valid
  * until the next call. RW_E_CORRUPT, RW_E_NOMEM. After RW_E_AGAIN `from` is as it was. */
 RW_MUST int rw_decode_records(struct rw_decoding *d, struct rw_records *from,

@@ -59,6 +59,7 @@ static bool make_key(struct rw_task *t, const struct rw_piece *p)
     rw_buf_add(&t->key, room.bytes, sizeof(room.bytes));
     rw_buf_add_u8(&t->key, RW_STRIPE_VERSION); /* older releases may share the store */
     rw_buf_add_u8(&t->key, has_schemas > 0);
+    rw_buf_add_u8(&t->key, t->decoding.facts.exists);
     rw_buf_add_be64(&t->key, (uint64_t)rw_max(plan->min_ms, p->min_ms));
     rw_buf_add_be64(&t->key, (uint64_t)rw_min(plan->max_ms, p->max_ms));
     rw_buf_add(&t->key, plan->result_key.p, plan->result_key.n);

@@ -71,6 +71,15 @@ static int scan_batch(struct rw_task *t, int64_t from, int64_t to, int (*visit)(
     return rc;
 }
 
+/* A look at every record adds a tenth to the scan for a word. Without a registry nothing decodes,
+ * and the first one tells well enough whether to ask for a new registry, and to warn. */
+static int32_t records_to_probe(const struct rw_task *t, const struct rw_piece *piece)
+{
+    if (piece && piece->is_plain)
+        return 0;
+    return t->decoding.facts.exists ? INT32_MAX : 1;
+}
+
 static void count_undecoded(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_t to)
 {
     uint64_t *count = piece ? &piece->undecoded : &t->progress.records_undecoded;
@@ -93,7 +102,7 @@ int rw_task_scan(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_
     if (t->is_in_span)
         from = t->next_offset;
     rw_batches_seek(&t->batches, &t->source, from, to);
-    t->batches.is_plain = piece && piece->is_plain;
+    t->batches.records_to_probe = records_to_probe(t, piece);
     while ((rc = rw_batches_next(&t->batches)) == 1) {
         if (is_stopped(t))
             return RW_E_CANCELED;
