@@ -232,6 +232,50 @@ static int decode_record(struct rw_decoding *d, const struct rw_batch *batch, st
     return rc ? rc : put_record(&d->records, batch, r);
 }
 
+/* As a varint of two bytes, also where one would do. */
+static void put_short_length(uint8_t *p, size_t n)
+{
+    p[0] = (uint8_t)(2 * n | 0x80);
+    p[1] = (uint8_t)(2 * n >> 7);
+}
+
+/* Most records are short, and have no headers and the id of the one before. Such a one is decoded
+ * in its place, behind room for the lengths. False: it is another, and nothing has changed. */
+static bool decode_usual_record(struct rw_decoding *d, struct rw_records *from)
+{
+    enum { PREFIX_BYTES = 5, STORED_MAX = 1000, DECODED_MAX = 8191 };
+    const struct rw_met_name *last = d->last_name < d->n_names ? &d->names[d->last_name] : NULL;
+    const uint8_t *at = from->at;
+    struct rw_buf *out = &d->records;
+    struct rw_record_parts r;
+    if (!last || !last->schema || last->name.by_guid || from->left == 0 ||
+        !rw_take_record(&at, from->end, &r) || at - from->at > STORED_MAX || r.headers_count ||
+        r.value.n < PREFIX_BYTES || r.value.p[0] != 0 ||
+        rw_load_be32(r.value.p + 1) != (uint32_t)last->name.id ||
+        (r.key.p && d->facts.has_key_subject) || rw_schema_format(last->schema) == RW_SCHEMA_JSON ||
+        !rw_buf_reserve(out, RW_RECORD_OVERHEAD_MAX + r.key.n))
+        return false;
+    const size_t start = out->n;
+    uint8_t *p = out->p + start + 2;
+    *p++ = 0;
+    p += rw_uvarint_put(p, rw_zigzag64(r.timestamp_delta));
+    p += rw_uvarint_put(p, rw_zigzag32(r.offset_delta));
+    const size_t value_at = (size_t)(put_field(p, length_of(r.key), r.key) - out->p) + 2;
+    out->n = value_at;
+    const int rc = rw_schema_to_json(
+        last->schema, rw_slice(r.value.p + PREFIX_BYTES, r.value.n - PREFIX_BYTES), out, NULL);
+    rw_buf_add_u8(out, 0);
+    if (rc || out->failed || out->n - start > DECODED_MAX) {
+        out->n = start;
+        return false;
+    }
+    put_short_length(out->p + start, out->n - start - 2);
+    put_short_length(out->p + value_at - 2, out->n - 1 - value_at);
+    from->at = at;
+    from->left--;
+    return true;
+}
+
 static void empty(struct rw_buf *b)
 {
     if (b->cap > KEPT_BYTES)
@@ -248,10 +292,14 @@ int rw_decode_records(struct rw_decoding *d, struct rw_records *from, struct rw_
     int32_t count = 0;
     d->n_undecoded = 0;
     empty(&d->records);
-    for (; d->records.n < PART_BYTES && rw_records_next(&rest, &record) == 1; count++) {
-        const int rc = decode_record(d, &from->batch, &record);
-        if (rc)
-            return rc;
+    for (; d->records.n < PART_BYTES; count++) {
+        if (!decode_usual_record(d, &rest)) {
+            if (rw_records_next(&rest, &record) != 1)
+                break;
+            const int rc = decode_record(d, &from->batch, &record);
+            if (rc)
+                return rc;
+        }
         at = rest.at;
     }
     from->at = at;
@@ -260,7 +308,7 @@ int rw_decode_records(struct rw_decoding *d, struct rw_records *from, struct rw_
     empty(&d->value);
     *ret_bytes = rw_packed(&d->records);
     *ret_count = count;
-    return count ? RW_OK : RW_E_CORRUPT;
+    return d->records.failed ? RW_E_NOMEM : count ? RW_OK : RW_E_CORRUPT;
 }
 
 /* ---- notes ---- */

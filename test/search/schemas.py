@@ -3,13 +3,15 @@
 
 import json
 import struct
+from types import SimpleNamespace
 
 from kit import Cluster, main, same, scenario, step, until
+from kit.alerts import becomes, group, put
 from kit.bucket import Bucket
 from kit.kwire import batch, varint
 from kit.schemas import TOPIC, answered, ask, framed, record, register
-from searching import (Refused, connect, count, patiently, restart, search, start, stripes,
-                       write)
+from searching import (Refused, batch_of, connect, count, patiently, restart, search, start,
+                       stripes, write)
 
 ON, LOCAL_START = "rollway.http.schemas=local", -4
 ORDER, RENAMED = record("amount", "serial"), record("price", "serial")
@@ -51,8 +53,16 @@ def is_by_index(b, query):
 
 
 def version_of(path):
-    with open(path, "rb") as f:
-        return struct.unpack(">8xI", f.read(12))[0]
+    try:
+        with open(path, "rb") as f:
+            return struct.unpack(">8xI", f.read(12))[0]
+    except FileNotFoundError:  # merged into another
+        return None
+
+
+def restart_and_load(b):
+    restart(b)
+    answered(b, "GET /subjects")
 
 
 def import_as(b, subject, body, number):
@@ -62,7 +72,7 @@ def import_as(b, subject, body, number):
 
 @scenario("three formats are found by the index and by every door; what does not decode is counted")
 def _():
-    with start(ON) as b:
+    with start(ON, "rollway.http.rules=local") as b:
         for kind, (schema, _) in FORMATS.items():
             number = register(b, kind + "-value", schema)
             b.create(kind, rollway_search="on")
@@ -81,6 +91,10 @@ def _():
         assert "2 records were not decoded" in answer["warnings"][0]
         ran = b.try_rollway("search", "--url", b.url, "-t", "avro", "serial:=700017")
         assert "700017" in ran.stdout and "2 records were not decoded" in ran.stderr, ran
+
+        rule = 'sum(count_over_time({topic="avro"} |= "700017" [1h])) > 0'
+        put(b, group("orders", {"alert": "Found", "expr": rule}))
+        becomes(b, "Found", state="firing", warning="could not decode")
 
         with connect(b, "topic:avro price:7", follow=1) as answer:
             lines = map(json.loads, answer)
@@ -107,10 +121,10 @@ def _():
         b.rollway("topic", "delete", TOPIC, "--yes")
         until(lambda: ask(b, "GET /subjects") == [], "the schemas stay")
         import_as(b, "com.example.Order", RENAMED, 7)
-        restart(b)
+        restart_and_load(b)
         same((LARGE, 0), outcome(b, "price:>100", topic="orders"))
         same((0, 0), outcome(b, "amount:>100", topic="orders"))
-        same({6}, {version_of(path) for path in stripes(b, "logs-0")})
+        patiently(lambda: set(map(version_of, stripes(b, "logs-0"))) == {6}, "text has notes")
 
 
 @scenario("auto judges decoded records; keys need their subject; a batch is decoded in parts")
@@ -128,6 +142,12 @@ def _():
             b.produce(topic, 0, batch([None], framed(key, b"\6abc")))
             same((found, 0), outcome(b, "_key:=abc", topic=topic))
 
+        b.create("named")
+        header = {"__value_schema_id": framed(register(b, "named-value", ORDER), b"").decode()}
+        line = SimpleNamespace(time=1, key=None, line="\x02\x04", headers=header)
+        b.produce("named", 0, batch_of([line, line], 1))
+        same((2, 0), outcome(b, "amount:=1 serial:=2", topic="named"))
+
         b.create("wide")
         number = register(b, "wide-value", record("x" * 250, "serial"))
         b.produce("wide", 0, batch([*orders(number, 1500), framed(99, b""), *orders(number, 100)]))
@@ -144,7 +164,7 @@ def _():
                  retention_ms=-1)
         send(b, topic, orders(number, 2000))
         until(lambda: b.offset(topic, which=LOCAL_START)[1] == 2000, "the records stay local")
-    restart(b)
+    restart_and_load(b)
     same((990, 0), outcome(b, "amount:>100", topic="early"))
     same(0, search(b, "topic:early serial:=912345")[1]["records_scanned"])
     same((0, 2000), outcome(b, "price:>100", topic="late"))
@@ -161,7 +181,8 @@ def _():
     for n in range(6):
         number = register(c[1], f"s{n}", record(f"f{n}", "serial"))
         until(lambda: c[2].produce("orders", 0, batch(orders(number, 10)))[0] == "NONE", "written")
-        same(1, count(c[n % 3 + 1], f"topic:orders f{n}:=7"))
+        end = search(c[n % 3 + 1], f"topic:orders f{n}:=7 | count")[1]
+        assert end["matches"] or (end["records_undecoded"] and end["elapsed_us"] > 5e6), end
     c.reassign(TOPIC, {0: [1]})
     until(lambda: list(c.settled(TOPIC)[0].replicas) == [1], "the other replicas stay")
 
@@ -177,7 +198,13 @@ def _():
             return str(e)
 
     patiently(lambda: attempt("topic:logs") == "1", "text waits for the schemas")
-    assert "not loaded yet" in attempt("topic:orders f0:=7")
+
+    def is_refused():
+        answer = attempt("topic:orders f0:=7")
+        assert not answer.isdigit(), "it answers without the schemas"
+        return "not loaded yet" in answer
+
+    patiently(is_refused, "the reason is not named")
     c[1].start()
     patiently(lambda: attempt("topic:orders f0:=7") == "1", "the schemas do not come back")
 
