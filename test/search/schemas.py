@@ -72,7 +72,7 @@ def import_as(b, subject, body, number):
 
 @scenario("three formats are found by the index and by every door; what does not decode is counted")
 def _():
-    with start(ON, "rollway.http.rules=local") as b:
+    with start(ON) as b:
         for kind, (schema, _) in FORMATS.items():
             number = register(b, kind + "-value", schema)
             b.create(kind, rollway_search="on")
