@@ -47,11 +47,14 @@ bool rw_cold_schemas_key_parse(struct rw_str key, struct rw_cold_schemas_name *r
 const struct rw_cold_schemas_name *rw_cold_schemas_newest(const struct rw_cold_schemas_name *all,
                                                           size_t n, struct rw_uuid topic_id)
 {
-    const struct rw_cold_schemas_name *latest = NULL, *best = NULL;
-    for (size_t i = 0; rw_uuid_is_zero(topic_id) && i < n; i++)
-        latest = !latest || all[i].time_ms > latest->time_ms ? &all[i] : latest;
+    const struct rw_cold_schemas_name *best = NULL;
+    size_t latest = 0;
     for (size_t i = 0; i < n; i++)
-        if (rw_uuid_eq(all[i].topic_id, latest ? latest->topic_id : topic_id) &&
+        latest = all[i].time_ms > all[latest].time_ms ? i : latest;
+    if (n > 0 && rw_uuid_is_zero(topic_id))
+        topic_id = all[latest].topic_id;
+    for (size_t i = 0; i < n; i++)
+        if (rw_uuid_eq(all[i].topic_id, topic_id) &&
             (!best || all[i].offset > best->offset ||
              (all[i].offset == best->offset && all[i].time_ms > best->time_ms)))
             best = &all[i];

@@ -178,8 +178,7 @@ static int plan_settings(struct planning *p, struct rw_schema_set_settings of)
     return rw_schema_set_add_settings(&m->lacking, of);
 }
 
-/* One that is not linked comes last. Records do not depend on the order within a depth, but
- * readers of the topic expect a subject's versions to rise. */
+/* References come first, and a schema whose references are missing comes last. */
 static int compare_depths(const void *left, const void *right)
 {
     const struct rw_schema_set_version *a = left, *b = right;
@@ -245,10 +244,13 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
                     "soft-deleted subjects whose names end in .replaced",
                     m->n_displaced);
     if (m->n_below > 0)
-        rw_cli_note(cli,
-                    "%zu versions have ids below this registry's highest; if it has erased other "
-                    "schemas with these ids, their records will be misread",
-                    m->n_below);
+        rw_cli_note(
+            cli,
+            "%zu versions have ids below this registry's highest. That is harmless after an "
+            "interrupted run; but if it has erased other schemas with these ids, their records "
+            "will "
+            "be misread",
+            m->n_below);
     if (m->n_dangling > 0)
         rw_cli_note(cli, "%zu versions refer to versions that %s lacks, and may not decode",
                     m->n_dangling, m->source);
