@@ -194,7 +194,7 @@ static inline uint64_t length_of(struct rw_slice bytes)
 static inline uint8_t *put_field(uint8_t *p, uint64_t number, struct rw_slice bytes)
 {
     p += rw_uvarint_put(p, number);
-    return bytes.n ? (uint8_t *)memcpy(p, bytes.p, bytes.n) + bytes.n : p;
+    return bytes.p ? (uint8_t *)memcpy(p, bytes.p, bytes.n) + bytes.n : p;
 }
 
 static int put_record(struct rw_buf *out, const struct rw_batch *batch, const struct rw_record *r)
