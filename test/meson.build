@@ -2,7 +2,7 @@
 # Tests mirror the sources: test/unit/<folder>/test_<file>.c. Each folder lists its own.
 test_support = declare_dependency(include_directories: include_directories('support'))
 wire_messages_c = files('support/wire_messages.c')
-foreach folder : ['base', 'sasl', 's3', 'wire', 'batch', 'cold', 'auth', 'part', 'group', 'meta', 'health', 'txn', 'share', 'log', 'lib', 'os', 'client', 'logger', 'line', 'pipe', 'collect', 'serde', 'search', 'mask', 'alert', 'broker', 'cli', 'sim']
+foreach folder : ['base', 'sasl', 's3', 'wire', 'batch', 'cold', 'auth', 'part', 'group', 'meta', 'health', 'txn', 'share', 'log', 'lib', 'os', 'client', 'logger', 'line', 'pipe', 'collect', 'serde', 'registry', 'search', 'mask', 'alert', 'broker', 'cli', 'sim']
   subdir('unit' / folder)
 endforeach
 subdir('broker')

@@ -308,6 +308,11 @@ void rw_registry_call_stored(struct rw_registry_call *c)
     else if (c->change.verdict == RW_CHANGE_LACKS_ROOM)
         rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED, "The registry takes no more than %d versions",
                        RW_VERSIONS_MAX);
+    else if (c->change.verdict == RW_CHANGE_REUSES_ID)
+        rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                       "The id %d has belonged to another schema, and records may still name it. "
+                       "Only a registry whose topic was deleted gives its ids anew",
+                       c->change.id);
     else if (c->change.kind == RW_ADD_VERSION)
         rw_call_write_registered(c, c->change.id, c->change.guid, c->change.version);
     end_step(c, RW_CALL_IS_ANSWERED);

@@ -43,6 +43,8 @@ bool rw_call_may_read(struct rw_registry_call *c, struct rw_subjects *s,
                       struct rw_subject_version *v);
 bool rw_call_may_read_id(struct rw_registry_call *c, struct rw_subjects *s,
                          const struct rw_schema_id *id);
+/* It has a version in a subject that counts as the topic. id may be NULL. */
+bool rw_id_is_of_topic(const struct rw_schema_id *id, struct rw_str topic);
 
 /* ---- the routes ---- */
 

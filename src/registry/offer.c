@@ -18,7 +18,7 @@ struct rw_registry_offer {
     const struct rw_version_reference *deleted_reference;
     bool is_guest; /* the caller may read only versions that its own refer to */
     bool is_full;  /* the registry has all the versions that it may have */
-    size_t n_own;  /* the rows of the subject; behind them may be one with the id */
+    size_t n_own;  /* the rows of the subject; behind them may be one of another id */
     struct rw_schema *parsed;
 };
 
@@ -133,6 +133,23 @@ static void add_versions(struct rw_registry_call *c, struct rw_subjects *s, bool
     c->offer->n_own = c->n_rows;
 }
 
+static void add_row_of_id(struct rw_registry_call *c, struct rw_subjects *s,
+                          const struct rw_schema_id *id)
+{
+    if (id)
+        add_linked_row(c, s, RW_CONTAINER(id->versions.next, struct rw_subject_version, of_id));
+}
+
+/* Another subject may have the schema in another registry's spelling, which only a job can tell. */
+static void add_twin(struct rw_registry_call *c, struct rw_subjects *s)
+{
+    const struct rw_schema_id *id = rw_subjects_id_of(s, c->change.as_sent);
+    id = id ? id : rw_subjects_id_with_words_of(s, c->change.as_sent);
+    if (id && c->offer->spelling == RW_SCHEMA_PLAIN && id->schema->source.extra.n <= 0 &&
+        RW_CONTAINER(id->versions.next, struct rw_subject_version, of_id)->schema == id->schema)
+        add_row_of_id(c, s, id);
+}
+
 /* ---- the work that they share ---- */
 
 /* Makes the change's schema. False: the call is refused. */
@@ -176,6 +193,26 @@ static const struct rw_registry_row *find_offered(struct rw_registry_call *c, bo
         if (c->rows[i].is_deleted == is_deleted && is_offered(c, &c->rows[i]))
             return &c->rows[i];
     return NULL;
+}
+
+/* The version that has the schema, or had it: in the subject, or else in the row behind its own. */
+static const struct rw_registry_row *find_like(struct rw_registry_call *c)
+{
+    const struct rw_registry_row *row = find_offered(c, false);
+    row = row ? row : find_offered(c, true);
+    if (!row && c->n_rows > c->offer->n_own && is_offered(c, &c->rows[c->offer->n_own]))
+        return &c->rows[c->offer->n_own];
+    return row;
+}
+
+/* Other registries let a flaw pass, so what comes from them or is stored must go on working. */
+static bool refuses_flaw(struct rw_registry_call *c)
+{
+    const char *flaw = rw_schema_flaw(c->offer->parsed);
+    if (!flaw || c->offer->settings.mode == RW_SUBJECT_IMPORT || find_like(c))
+        return false;
+    rw_call_refuse(c, RW_REGISTRY_BAD_SCHEMA, "Invalid schema: %s", flaw);
+    return true;
 }
 
 struct reasons {
@@ -249,7 +286,7 @@ static bool check_compatibility(struct rw_registry_call *c, struct reasons *all)
 static enum rw_registry_next compare(struct rw_registry_call *c)
 {
     struct reasons all = {0};
-    if (parse_offer(c) && check_compatibility(c, &all)) {
+    if (parse_offer(c) && !refuses_flaw(c) && check_compatibility(c, &all)) {
         struct rw_str rest = {(const char *)all.lines.p, (int32_t)all.lines.n};
         rw_buf_printf(&c->answer, "{\"is_compatible\":%s", all.n ? "false" : "true");
         if (rw_call_flag(c, "verbose")) {
@@ -276,6 +313,7 @@ enum rw_registry_next rw_look_to_compare(struct rw_registry_call *c, struct rw_s
     else
         add_versions(c, s, false);
     c->offer->n_own = c->n_rows;
+    add_twin(c, s);
     c->work = compare;
     return RW_CALL_WORKS;
 }
@@ -429,20 +467,20 @@ static enum rw_registry_next register_version(struct rw_registry_call *c)
                               "Invalid schema: it refers to version %d of subject '%.*s', which is "
                               "deleted",
                               gone->version, gone->subject.n, gone->subject.p);
-    if (!is_compatible(c))
+    if (refuses_flaw(c) || !is_compatible(c))
         return RW_CALL_IS_ANSWERED;
-    return add_version(c, version, known ? known : find_offered(c, true));
+    return add_version(c, version, find_like(c));
 }
 
 enum rw_registry_next rw_look_to_register(struct rw_registry_call *c, struct rw_subjects *s)
 {
     if (!read_offer(c, s))
         return RW_CALL_IS_ANSWERED;
-    const struct rw_schema_id *id =
-        c->offer->id ? rw_subjects_id(s, (struct rw_schema_key){.id = c->offer->id}) : NULL;
     add_versions(c, s, true);
-    if (id)
-        add_linked_row(c, s, RW_CONTAINER(id->versions.next, struct rw_subject_version, of_id));
+    if (c->offer->id)
+        add_row_of_id(c, s, rw_subjects_id(s, (struct rw_schema_key){.id = c->offer->id}));
+    else
+        add_twin(c, s);
     c->offer->is_full = s->by_use.n >= RW_VERSIONS_MAX;
     c->work = register_version;
     return RW_CALL_WORKS;

@@ -220,11 +220,17 @@ static enum rw_registry_next write_closure(struct rw_registry_call *c)
     return RW_CALL_IS_ANSWERED;
 }
 
-/* A topic's records may name any id, so whoever may read them may decode by any. */
+/* Read on a topic stands in for Describe on its own two subjects, and for nothing else. */
 enum rw_registry_next rw_look_at_closure(struct rw_registry_call *c, struct rw_subjects *s)
 {
     const struct rw_str topic = rw_call_param(c, "topic");
-    add_id(c, find_id(c, s, topic.n > 0 && c->may(c, RW_OP_READ, topic, true)));
+    const bool may_read = topic.n > 0 && c->may(c, RW_OP_READ, topic, true);
+    add_id(c, find_id(c, s, may_read && rw_id_is_of_topic(rw_subjects_id(s, c->key), topic)));
+    if (may_read && c->code == RW_REGISTRY_DENIED)
+        return rw_call_refuse(c, RW_REGISTRY_DENIED,
+                              "The schema is in no subject of the topic '%.*s', so it takes the "
+                              "right Describe on the topic of a subject that has it",
+                              topic.n, topic.p);
     if (c->n_rows == 0)
         return RW_CALL_IS_ANSWERED;
     if (rw_subjects_link(s, c->rows->schema, NULL))

@@ -65,6 +65,15 @@ void rw_noop_value_write(int32_t highest_id, struct rw_buf *out)
     rw_buf_printf(out, "{\"highestId\":%d}", highest_id);
 }
 
+void rw_erased_id_write(struct rw_erased_id id, struct rw_buf *key, struct rw_buf *value)
+{
+    rw_buf_printf(key, "{\"keytype\":\"NOOP\",\"subject\":\"erased-id-%d\",\"magic\":0}",
+                  id.number);
+    rw_buf_printf(value, "{\"erasedId\":%d,\"digest\":", id.number);
+    rw_guid_write(id.digest, value);
+    rw_buf_add_u8(value, '}');
+}
+
 /* ---- reading ---- */
 
 struct reading {
@@ -199,6 +208,14 @@ static bool read_number(const struct reading *r, const char *name, int32_t *ret_
 static int apply_noop(struct reading *r)
 {
     struct rw_subjects *all = r->all;
+    struct rw_erased_id erased;
+    struct rw_json_value digest;
+    if (read_number(r, "erasedId", &erased.number))
+        return rw_members_read(r->value, (struct rw_json_member[]){{"digest", &digest}, {0}},
+                               NULL) ||
+                       !rw_guid_parse(digest.text, &erased.digest)
+                   ? RW_E_INVAL
+                   : rw_subjects_note_erased(all, erased);
     if (!read_number(r, "highestId", &all->noted_id))
         all->noted_id = 0; /* another registry's has replaced ours */
     if (all->noted_id > all->highest_id)

@@ -3,7 +3,9 @@
  *
  *   SCHEMA          a version. A soft deletion repeats it; a tombstone erases it.
  *   CONFIG, MODE    the settings of a subject, or without one the global ones
- *   NOOP            ours has the highest id as its value, since compaction may erase the version
+ *   NOOP            ours has the highest id as its value, since compaction may erase the version.
+ *                   With a subject in its key, it has the digest of an erased id. Other registries
+ *                   pass over both, and might stop at a type of our own.
  *   DELETE_SUBJECT  soft-deletes the versions up to a number. Only read.
  *   CLEAR_SUBJECT   erases the soft-deleted versions. Only read.
  */
@@ -39,6 +41,7 @@ void rw_version_value_write(const struct rw_registry_key *key, int32_t id,
 bool rw_settings_value_write(enum rw_key_type type, struct rw_subject_settings settings,
                              struct rw_buf *out);
 void rw_noop_value_write(int32_t highest_id, struct rw_buf *out);
+void rw_erased_id_write(struct rw_erased_id id, struct rw_buf *key, struct rw_buf *value);
 
 /* Takes off the name of the default context. False: it names another, which has ids of its own. */
 bool rw_subject_leave_context(struct rw_str *name);

@@ -76,3 +76,15 @@ bool rw_call_may_read_id(struct rw_registry_call *c, struct rw_subjects *s,
             return true;
     return false;
 }
+
+bool rw_id_is_of_topic(const struct rw_schema_id *id, struct rw_str topic)
+{
+    if (!id)
+        return false;
+    RW_LIST_EACH (it, &id->versions) {
+        const struct rw_subject_version *v = RW_CONTAINER(it, struct rw_subject_version, of_id);
+        if (rw_str_eq(topic_of(v->subject->name), topic))
+            return true;
+    }
+    return false;
+}

@@ -34,6 +34,19 @@ static struct rw_uuid digest_of(const struct rw_schema_source *source)
     return rw_uuid_v4(bytes);
 }
 
+/* Without branches, since a load does it for every version. A collision only hides a twin. */
+static uint64_t hash_of_words(struct rw_str text)
+{
+    uint64_t sum = 0, word = 0;
+    for (int32_t i = 0; i < text.n; i++) {
+        const uint8_t c = (uint8_t)text.p[i];
+        const uint64_t is_in_word = ((uint8_t)((c | 32) - 'a') < 26) | ((uint8_t)(c - '0') < 10);
+        word = (word * 9 + c) & -is_in_word;
+        sum += word * word;
+    }
+    return sum;
+}
+
 struct rw_stored_schema *rw_stored_schema_new(const struct rw_schema_source *source)
 {
     const size_t n = source->n_references;
@@ -56,6 +69,7 @@ struct rw_stored_schema *rw_stored_schema_new(const struct rw_schema_source *sou
         s->source.references[i].version = source->references[i].version;
     }
     s->digest = digest_of(source);
+    s->words = hash_of_words(source->text);
     if (rw_uuid_is_zero(source->guid))
         s->source.guid = s->digest;
     atomic_init(&s->holders, 1);

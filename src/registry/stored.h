@@ -26,6 +26,7 @@ struct rw_schema_source {
 struct rw_stored_schema {
     struct rw_schema_source source; /* its guid is never zero */
     struct rw_uuid digest;          /* of format, text and references */
+    uint64_t words; /* a hash of the text that ignores blanks, punctuation and the order of words */
     atomic_size_t holders;
 
     /* Each of these is set once, by whoever needs it first. */

@@ -91,6 +91,33 @@ struct rw_schema_id *rw_subjects_id_of(const struct rw_subjects *s,
     return rw_map_get(&s->by_digest, hash_of_guid(s, schema->digest), has_source, &schema->source);
 }
 
+static uint64_t hash_of_words(const struct rw_subjects *s, const struct rw_stored_schema *schema)
+{
+    return rw_hash_int(s->seed, (int64_t)schema->words);
+}
+
+static bool has_words_of(const void *id, const void *schema)
+{
+    return ((const struct rw_schema_id *)id)->schema->words ==
+           ((const struct rw_stored_schema *)schema)->words;
+}
+
+struct rw_schema_id *rw_subjects_id_with_words_of(const struct rw_subjects *s,
+                                                  const struct rw_stored_schema *schema)
+{
+    return rw_map_get(&s->by_words, hash_of_words(s, schema), has_words_of, schema);
+}
+
+static bool had_number(const void *id, const void *number)
+{
+    return ((const struct rw_erased_id *)id)->number == *(const int32_t *)number;
+}
+
+struct rw_erased_id *rw_subjects_erased_id(const struct rw_subjects *s, int32_t number)
+{
+    return rw_map_get(&s->erased, rw_hash_int(s->seed, number), had_number, &number);
+}
+
 struct use {
     const struct rw_subject *subject;
     struct rw_schema_key key;
@@ -277,8 +304,21 @@ static void remove_id(struct rw_subjects *s, struct rw_schema_id *id)
     rw_map_remove(&s->by_id, rw_hash_int(s->seed, id->number), id);
     rw_map_remove(&s->by_guid, hash_of_guid(s, id->schema->source.guid), id);
     rw_map_remove(&s->by_digest, hash_of_guid(s, id->schema->digest), id);
+    rw_map_remove(&s->by_words, hash_of_words(s, id->schema), id);
     rw_stored_schema_release(id->schema);
     rw_free(id);
+}
+
+int rw_subjects_note_erased(struct rw_subjects *s, struct rw_erased_id id)
+{
+    struct rw_erased_id *noted = rw_subjects_erased_id(s, id.number);
+    if (!noted && (!(noted = rw_alloc(sizeof(*noted))) ||
+                   rw_map_put(&s->erased, rw_hash_int(s->seed, id.number), noted))) {
+        rw_free(noted);
+        return RW_E_NOMEM;
+    }
+    *noted = id;
+    return RW_OK;
 }
 
 void rw_subjects_erase(struct rw_subjects *s, struct rw_subject_version *v)
@@ -307,7 +347,9 @@ static struct rw_schema_id *add_id(struct rw_subjects *s, int32_t number,
     rw_list_init(&id->versions);
     if (!rw_map_put(&s->by_id, rw_hash_int(s->seed, number), id) &&
         !rw_map_put(&s->by_guid, hash_of_guid(s, schema->source.guid), id) &&
-        !rw_map_put(&s->by_digest, hash_of_guid(s, schema->digest), id))
+        !rw_map_put(&s->by_digest, hash_of_guid(s, schema->digest), id) &&
+        (rw_subjects_id_with_words_of(s, schema) ||
+         !rw_map_put(&s->by_words, hash_of_words(s, schema), id)))
         return id;
     remove_id(s, id);
     return NULL;
@@ -385,7 +427,12 @@ void rw_subjects_deinit(struct rw_subjects *s)
         rw_stored_schema_release(id->schema);
         rw_free(id);
     }
+    void *erased;
+    for (size_t at = 0; (erased = rw_map_next(&s->erased, &at));)
+        rw_free(erased);
     deinit_subject(&s->global);
+    rw_map_deinit(&s->erased);
+    rw_map_deinit(&s->by_words);
     rw_map_deinit(&s->by_name);
     rw_map_deinit(&s->by_id);
     rw_map_deinit(&s->by_guid);

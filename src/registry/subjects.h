@@ -51,6 +51,12 @@ struct rw_schema_id {
     struct rw_link versions; /* never empty */
 };
 
+/* What an id has stood for. Records in topics may still name it. */
+struct rw_erased_id {
+    int32_t number;
+    struct rw_uuid digest;
+};
+
 struct rw_referrer {
     struct rw_link link; /* in the subject that is referred to */
     struct rw_subject_version *from;
@@ -86,6 +92,8 @@ struct rw_subjects {
     uint64_t seed;
     struct rw_map by_name;
     struct rw_map by_id, by_guid, by_digest; /* struct rw_schema_id */
+    struct rw_map by_words;                  /* the same, but only one for each hash */
+    struct rw_map erased;                    /* struct rw_erased_id */
     struct rw_map by_use;                    /* versions, by subject and GUID */
     struct rw_subject global;                /* its name is not set, and it has no versions */
     size_t n_live_versions, n_live_subjects;
@@ -117,6 +125,10 @@ struct rw_schema_id *rw_subjects_id(const struct rw_subjects *s, struct rw_schem
 /* An id with the same format, text and references. */
 struct rw_schema_id *rw_subjects_id_of(const struct rw_subjects *s,
                                        const struct rw_stored_schema *schema);
+/* An id whose text has the same words: perhaps the same schema, spelled otherwise. */
+struct rw_schema_id *rw_subjects_id_with_words_of(const struct rw_subjects *s,
+                                                  const struct rw_stored_schema *schema);
+struct rw_erased_id *rw_subjects_erased_id(const struct rw_subjects *s, int32_t number);
 /* A version of that subject, which may be NULL, with that schema: a live one if there is one. */
 struct rw_subject_version *rw_subjects_use(const struct rw_subjects *s,
                                            const struct rw_subject *subject,
@@ -138,6 +150,7 @@ struct rw_subject_version *rw_subjects_put(struct rw_subjects *s, struct rw_subj
                                            const struct rw_schema_source *source);
 void rw_subjects_set_deleted(struct rw_subjects *s, struct rw_subject_version *v, bool is_deleted);
 void rw_subjects_erase(struct rw_subjects *s, struct rw_subject_version *v);
+RW_MUST int rw_subjects_note_erased(struct rw_subjects *s, struct rw_erased_id id);
 void rw_subjects_configure(struct rw_subjects *s, struct rw_subject *subject,
                            struct rw_subject_settings settings);
 /* Frees a subject of which nothing is left. */

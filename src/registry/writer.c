@@ -95,6 +95,20 @@ static void note_highest_id(struct rw_machine *m, bool will_erase)
     write_record(m, &(struct rw_registry_key){.type = RW_KEY_NOOP}, &value);
 }
 
+/* Nor may the mode IMPORT give it to another schema. */
+static void note_erased_id(struct rw_machine *m, const struct rw_subject_version *v)
+{
+    struct rw_buf key = {0}, value = {0};
+    if (v->of_id.next != v->of_id.prev) /* it has further versions */
+        return;
+    rw_erased_id_write((struct rw_erased_id){v->id->number, v->id->schema->digest}, &key, &value);
+    if (key.failed || value.failed)
+        rw_machine_fail(m, RW_E_NOMEM);
+    rw_machine_write_bytes(m, rw_slice(key.p, key.n), rw_slice(value.p, value.n));
+    rw_buf_deinit(&key);
+    rw_buf_deinit(&value);
+}
+
 /* ---- changes ---- */
 
 static bool has_changed(struct rw_subjects *s, struct rw_str name, int64_t seen)
@@ -132,6 +146,12 @@ static void add_version(struct rw_machine *m, struct rw_registry_change *c)
         c->verdict = RW_CHANGE_LACKS_ID;
         return;
     }
+    const struct rw_erased_id *erased = c->id && !known ? rw_subjects_erased_id(s, c->id) : NULL;
+    if (erased && !rw_uuid_eq(erased->digest, c->schema->digest) &&
+        !rw_uuid_eq(erased->digest, c->as_sent->digest)) {
+        c->verdict = RW_CHANGE_REUSES_ID;
+        return;
+    }
     const struct rw_stored_schema *schema = known ? known->schema : c->schema;
     if (!c->id)
         c->id = known ? known->number : s->highest_id + 1;
@@ -150,10 +170,12 @@ static void delete_versions(struct rw_machine *m, const struct rw_registry_chang
         const struct rw_registry_key key = {RW_KEY_SCHEMA, c->subject, v->number};
         if (c->version && c->version != v->number)
             continue;
-        if (c->kind == RW_ERASE_VERSIONS)
+        if (c->kind == RW_ERASE_VERSIONS) {
+            note_erased_id(m, v);
             write_tombstones(m, &key, &v->keys); /* the last may free the subject */
-        else if (!v->is_deleted)
+        } else if (!v->is_deleted) {
             write_version(m, &key, v->id->number, v->schema, true);
+        }
         rw_machine_may_split(m);
     }
     if (!c->version && (had.level || had.normalizing))

@@ -114,9 +114,12 @@ def _():
         same(40301, ask(b, "GET /" + path, None, ann))
     same(401, ask(b, "GET /subjects"))
     b.says("RegisterSchema.*prices-value")
+    register(b, "unrelated-key", record("own"), admin)
     with b.log_in("bob") as c:
-        for status, topic in ((200, "unrelated"), (403, "prices")):
-            target = "/schemas/ids/2/closure?topic=" + topic
+        for status, number, topic in (
+            (200, 4, "unrelated"), (403, 2, "unrelated"), (403, 2, "prices"),
+        ):
+            target = f"/schemas/ids/{number}/closure?topic={topic}"
             same(status, c.ask("SchemaRegistry", 0, method="GET", target=target)["status"])
         passed = c.ask("SchemaRegistry", 0, is_passed_on=True, user="admin")
         same(["CLUSTER_AUTHORIZATION_FAILED"], errors(passed))

@@ -140,7 +140,7 @@ def _():
     b.rollway("schema", "list", "a", status=5)
 
 
-@scenario("decoding takes only Read on the topic, and encoding only Write")
+@scenario("decoding by a topic's subjects takes only Read on it, and encoding only Write")
 def _():
     b = Secured("rollway.http.schemas=on", users=["ann"])
     b.create("t")
@@ -153,9 +153,12 @@ def _():
                   for user in ("admin", "ann"))
     admin.write("t", framed(1, b"\2"))
     same('{"n":1}', ann.Read(topic="t", decode=True).records[0].value_json)
-    same('{"n":1}\n', b.rollway("consume", "t", "-e", "--decode"))
+    done = b.try_rollway("consume", "t", "-e", "--decode")
+    assert done.returncode == 0 and "in no subject of the topic 't'" in done.stderr, done
     b.rollway("produce", "u", "--schema", "latest", stdin='{"u":1}')
     b.rollway("schema", "show", "secret", status=4)
+    register(b, "t-value", record("n"), basic("admin"))
+    same('{"n":1}\n', b.rollway("consume", "t", "-e", "--decode"))
 
 
 main()

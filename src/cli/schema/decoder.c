@@ -91,7 +91,7 @@ static int ask_if_due(struct rw_cli_decoder *d, const char *topic, struct known 
         return RW_OK;
     const int rc = rw_cli_registry_schema(&d->client, topic, k->key, &k->schema);
     k->asked_us = rw_cluster_now(d->client.cluster);
-    if (rc != RW_E_NOT_FOUND && rc != RW_E_INVAL)
+    if (rc != RW_E_NOT_FOUND && rc != RW_E_INVAL && rc != RW_E_AUTH)
         return rc;
     (void)rw_err_set(&k->why, rc, "%s", d->client.err.text);
     return RW_OK;

@@ -30,7 +30,8 @@ RW_MUST int rw_cli_registry_call(struct rw_cli_client *client, const char *metho
 
 /*
  * The parsed schema of an id or GUID, with its references, in one request; the caller releases it.
- * Read on `topic` is all the right that it takes. Without one (NULL), the rights of the id count.
+ * Read on `topic` is enough for the ids of its own subjects. For others, and without a topic
+ * (NULL), the rights of the id count.
  *
  * RW_E_NOT_FOUND: there is none, for certain. RW_E_INVAL: it does not parse. Any other code says
  * nothing about the schema.
