@@ -13,9 +13,10 @@ from typing import Any
 
 from confluent_kafka import Producer
 
-from kit import Broker, Cluster, free_port, here, options, spawn, until
+from kit import Broker, Cluster, batch, free_port, here, options, spawn, until
 from kit.ending import clean_up_at_signals
-from kit.kwire import varint
+from kit.kwire import frame, varint
+from kit.requests import produce_request
 from kit.schemas import TOPIC, answered, ask, framed, record, register
 from kit.usage import cpu_seconds, exact_cpu_seconds, memory_kib
 from kit.web import call
@@ -149,6 +150,30 @@ def scanning(count: int) -> None:
                     f"{avro:,.0f} and {plain:,.0f} a processor second: {avro / plain:.2f}", "≥ 0.5")
 
 
+def checking(size: int) -> None:
+    """Nothing is synced or indexed, so that the broker's other work is as small as it can be."""
+    with Broker(http=True) as b:
+        b.create("t", rollway_search="off", flush_messages=2**63 - 1)
+        value = framed(register(b, "t-value", record("a")), b"x" * (size - 5))
+        fields = produce_request("t", {0: batch([value] * (65536 // size))}, acks=1)
+        request, client = frame("Produce", 8, **fields), b.client()
+
+        def seconds(is_checked: bool) -> float:
+            b.configure("t", confluent_value_schema_validation=is_checked)
+            before = exact_cpu_seconds(b.process.pid)
+            for _ in range(50):
+                client.s.sendall(request)
+                answer = client.exactly(int.from_bytes(client.exactly(4), "big"))
+                assert answer[19:21] == b"\0\0", answer  # the error code
+            return exact_cpu_seconds(b.process.pid) - before
+
+        orders = [(False, True), (True, False)]
+        rounds = [{how: seconds(how) for how in orders[n % 2]} for n in range(101)]
+        ratio = statistics.median(r[True] / r[False] for r in rounds)
+        row(f"checking ids of uncompressed values of {size} bytes, in processor time",
+            f"{100 * (ratio - 1):+.1f} %", "≤ 5 %")
+
+
 def is_known(port: int) -> bool:
     try:
         return call(port, "/schemas/ids/1")[0] == 200
@@ -161,6 +186,8 @@ def main() -> None:
     options.program = os.path.abspath(sys.argv[1])
     print("| case | measured | goal |\n|---|---|---|")
     unused()
+    checking(100)
+    checking(1000)
     after_kill()
     scanning(200000)
     loading(int(sys.argv[2]) if len(sys.argv) > 2 else 100000)

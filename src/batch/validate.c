@@ -11,6 +11,7 @@
 
 #include "batch/built.h"
 #include "batch/record.h"
+#include "batch/watch.h"
 
 struct walk {
     const struct rw_validate_rules *rules;
@@ -107,7 +108,28 @@ static int bad_record(struct walk *w, struct rw_record_parts v, int32_t i)
     return refuse(w->result, RW_E_RECORD, i, "record offsets do not ascend");
 }
 
-static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
+RW_TAKE bool is_known(const struct rw_watched_part *part, struct rw_slice bytes)
+{
+    return __builtin_expect(
+               bytes.n >= RW_WATCH_PREFIX_SIZE && rw_watch_prefix(bytes.p) == part->known, 1) ||
+           !bytes.p || !part->is_watched;
+}
+
+/* Takes the record apart again, so that the loop need not keep its parts in registers. */
+static __attribute__((noinline)) void show_record(struct rw_record_watch *watch, const uint8_t *at,
+                                                  const uint8_t *end)
+{
+    struct rw_record_parts v;
+    if (rw_take_record(&at, end, &v))
+        watch->see(watch, &(struct rw_record){.key = v.key,
+                                              .value = v.value,
+                                              .headers_count = v.headers_count,
+                                              .headers = v.headers});
+}
+
+/* Inline, so that the loop without a watch knows nothing of it. */
+RW_TAKE int walk_watched(struct walk *w, const uint8_t *at, const uint8_t *end,
+                         struct rw_record_watch *watch, bool watches_keys)
 {
     const struct rw_batch *b = w->batch;
     const bool contiguous = w->rules->from_client;
@@ -118,6 +140,7 @@ static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
     int32_t last = -1;
     int code = RW_OK;
     for (int32_t i = 0; i < b->records_count; i++) {
+        const uint8_t *start = at;
         struct rw_record_parts v;
         if (!rw_take_record(&at, end, &v))
             return refuse(w->result, RW_E_RECORD, i, "a record contradicts its length");
@@ -125,6 +148,10 @@ static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
             v.offset_delta > b->last_offset_delta ||
             (v.headers_count && !rw_headers_ok(v.headers, v.headers_count)))
             return bad_record(w, v, i);
+        if (watch && __builtin_expect(v.headers_count || !is_known(&watch->parts[1], v.value) ||
+                                          (watches_keys && !is_known(&watch->parts[0], v.key)),
+                                      0))
+            show_record(watch, start, end);
         last = v.offset_delta;
         int64_t ts = (int64_t)((uint64_t)b->base_timestamp + (uint64_t)v.timestamp_delta);
         if (needs_key && !v.key.p)
@@ -144,6 +171,19 @@ static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
     w->result->max_timestamp = own_time ? max : b->max_timestamp;
     w->result->max_timestamp_offset_delta = own_time ? max_delta : b->last_offset_delta;
     return RW_OK;
+}
+
+static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
+{
+    return walk_watched(w, at, end, NULL, false);
+}
+
+static __attribute__((noinline, nonnull)) int walk_for_watch(struct walk *w, const uint8_t *at,
+                                                             const uint8_t *end,
+                                                             struct rw_record_watch *watch)
+{
+    return watch->parts[0].is_watched ? walk_watched(w, at, end, watch, true)
+                                      : walk_watched(w, at, end, watch, false);
 }
 
 /* The two things a broker corrects; each costs a second CRC. */
@@ -201,7 +241,7 @@ static struct walk walk_of(const struct rw_validate_rules *rules, struct rw_vali
 
 static int inspect(const uint8_t *p, size_t n, const struct rw_validate_rules *rules,
                    struct rw_records *scratch, struct rw_bad_record *bad, int32_t bad_max,
-                   struct rw_validate_result *r)
+                   struct rw_record_watch *watch, struct rw_validate_result *r)
 {
     int code = inspect_frame(p, n, rules, r);
     if (code)
@@ -215,7 +255,8 @@ static int inspect(const uint8_t *p, size_t n, const struct rw_validate_rules *r
     struct walk w = walk_of(rules, r);
     w.bad = bad;
     w.bad_max = bad_max;
-    return walk_records(&w, scratch->at, scratch->end);
+    return watch ? walk_for_watch(&w, scratch->at, scratch->end, watch)
+                 : walk_records(&w, scratch->at, scratch->end);
 }
 
 int rw_builder_inspect(const struct rw_builder *b, const struct rw_validate_rules *rules,
@@ -231,14 +272,21 @@ int rw_builder_inspect(const struct rw_builder *b, const struct rw_validate_rule
 int rw_batch_inspect(const uint8_t *p, size_t n, const struct rw_validate_rules *rules,
                      struct rw_records *scratch, struct rw_validate_result *ret_result)
 {
-    return inspect(p, n, rules, scratch, NULL, 0, ret_result);
+    return inspect(p, n, rules, scratch, NULL, 0, NULL, ret_result);
+}
+
+int rw_batch_inspect_watched(const uint8_t *p, size_t n, const struct rw_validate_rules *rules,
+                             struct rw_records *scratch, struct rw_record_watch *watch,
+                             struct rw_validate_result *ret_result)
+{
+    return inspect(p, n, rules, scratch, NULL, 0, watch, ret_result);
 }
 
 int32_t rw_batch_bad_records(const uint8_t *p, size_t n, const struct rw_validate_rules *rules,
                              struct rw_records *scratch, struct rw_bad_record *ret_bad, int32_t max)
 {
     struct rw_validate_result result;
-    (void)inspect(p, n, rules, scratch, ret_bad, max, &result); /* the caller knows */
+    (void)inspect(p, n, rules, scratch, ret_bad, max, NULL, &result); /* the caller knows */
     return result.bad_records < max ? result.bad_records : max;
 }
 

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "meta/drained.h"
 #include "meta/maintenance.h"
-#include "meta/masking.h"
+#include "meta/guards.h"
 #include "meta/own_keys.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
@@ -216,8 +216,8 @@ static int commit_settings(struct row *row, int rc, struct rw_str why, const str
         const char *problem = rw_tiering_change_problem(row->meta, policy, row->configs,
                                                         row->n_configs, s->own, s->n);
         why = problem ? rw_str(problem)
-                      : rw_masking_change_problem(row->meta, row->configs, row->n_configs, s->own,
-                                                  s->n, list->arena);
+                      : rw_guards_change_problem(row->meta, row->configs, row->n_configs, s->own,
+                                                 s->n, list->arena);
         if (!why.p)
             why = rw_schemas_mark_problem(
                 row->meta, row->name, rw_meta_topic_by_id(row->meta, row->topic_id)->n_partitions,

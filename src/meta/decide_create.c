@@ -6,7 +6,7 @@
 #include "meta/decide_private.h"
 
 #include "base/same.h"
-#include "meta/masking.h"
+#include "meta/guards.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
@@ -178,7 +178,7 @@ static int take_configs(const struct rw_meta *meta, const struct rw_meta_policy 
         rc = RW_E_INVAL;
     }
     if (rc == RW_OK) {
-        why = rw_masking_change_problem(meta, NULL, 0, own, (size_t)in->n_configs, list->arena);
+        why = rw_guards_change_problem(meta, NULL, 0, own, (size_t)in->n_configs, list->arena);
         if (!why.p)
             why = rw_schemas_mark_problem(meta, in->name, out->num_partitions, own,
                                           (size_t)in->n_configs, list->arena);

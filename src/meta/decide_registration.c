@@ -5,7 +5,7 @@
  */
 #include "meta/brokers.h"
 #include "meta/decide_private.h"
-#include "meta/masking.h"
+#include "meta/guards.h"
 #include "meta/plan.h"
 #include "meta/schemas.h"
 #include "wire/error.h"
@@ -33,9 +33,12 @@ static bool is_too_old(const struct rw_meta *meta, const request *in)
            !supports(in, RW_OWN_FEATURE, meta->level);
 }
 
-bool rw_meta_would_ignore_masks(const struct rw_meta *meta, const request *in)
+const struct rw_guard *rw_meta_would_ignore_guard(const struct rw_meta *meta, const request *in)
 {
-    return !supports(in, RW_MASK_FEATURE, 1) && rw_meta_has_masks(meta);
+    for (const struct rw_guard *g = rw_guards; g < rw_guards + RW_GUARDS; g++)
+        if (!supports(in, g->feature, 1) && rw_meta_has_guard(meta, g))
+            return g;
+    return NULL;
 }
 
 bool rw_meta_would_ignore_mark(const struct rw_meta *meta, const request *in)
@@ -87,7 +90,7 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     for (size_t i = 0; i < r->meta->n_features; i++)
         if (!supports(in, r->meta->features[i].name, r->meta->features[i].level))
             return RW_KERR_UNSUPPORTED_VERSION;
-    if (is_too_old(r->meta, in) || rw_meta_would_ignore_masks(r->meta, in) ||
+    if (is_too_old(r->meta, in) || rw_meta_would_ignore_guard(r->meta, in) ||
         rw_meta_would_ignore_mark(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
     if (!known || !s || s->ends_us <= r->now_us || stopped_cleanly(known, in))

@@ -2,6 +2,7 @@
 #include "meta/own_keys.h"
 
 #include "base/text.h"
+#include "meta/validation.h"
 
 #define OF_TOPIC  "@topic:"
 #define OF_GROUP  "@group:"
@@ -9,7 +10,7 @@
 
 bool rw_key_is_own(struct rw_str key)
 {
-    return rw_text_begins(key, "rollway.");
+    return rw_text_begins(key, "rollway.") || rw_key_is_validation(key);
 }
 
 struct rw_str rw_own_key_name(const struct rw_own_key *own, struct rw_arena *arena)
@@ -31,12 +32,12 @@ struct rw_str rw_own_key_name(const struct rw_own_key *own, struct rw_arena *are
 
 bool rw_own_key_parse(struct rw_str name, struct rw_own_key *ret_own)
 {
-    const char *mark = rw_key_is_own(name) ? memchr(name.p, '@', (size_t)name.n) : NULL;
+    const char *mark = name.n > 0 ? memchr(name.p, '@', (size_t)name.n) : NULL;
     if (!mark)
         return false;
     struct rw_own_key own = {.key = {name.p, (int32_t)(mark - name.p)}, .group = RW_STR_NULL};
     const struct rw_str rest = {mark, name.n - own.key.n};
-    if (rest.n <= MARK_SIZE)
+    if (!rw_key_is_own(own.key) || rest.n <= MARK_SIZE)
         return false;
     const struct rw_str owner = {mark + MARK_SIZE, rest.n - MARK_SIZE};
     if (rw_text_begins(rest, OF_GROUP))

@@ -1,6 +1,7 @@
 /*
- * Settings of topics and groups that only Rollway has (rollway.*). Apache Kafka's controller
- * refuses them, but stores any key for all brokers. So that is what they are in the metadata log:
+ * Settings of topics and groups that Apache Kafka lacks (rollway.*, and validation.h). Its
+ * controller refuses them, but stores any key for all brokers. So that is what they are in the
+ * metadata log:
  *
  *     rollway.search@topic:<topic id>        rollway.retry.backoff.ms@group:<group id>
  *

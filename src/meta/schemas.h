@@ -3,11 +3,12 @@
 
 #include "meta/image.h"
 #include "meta/masking.h"
+#include "wire/messages.h"
 
 #define RW_SCHEMAS_TOPIC "_schemas"
 #define RW_SCHEMAS_MARK  "rollway.schemas.writer"
-/* A broker that obeys the mark registers it. A level of the cluster would close the way back to the
- * release before for those who register no schema. */
+/* A broker that obeys the mark, and checks records' schemas, registers it. A level of the cluster
+ * would close the way back to the release before for those who register no schema. */
 #define RW_SCHEMAS_FEATURE "rollway.schemas"
 /* Of the topic that Rollway makes. Apache Kafka's controller stores the mark in a second step, and
  * by this odd size a topic that still waits for it is told from another registry's. */

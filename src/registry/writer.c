@@ -134,6 +134,14 @@ static bool is_outdated(struct rw_subjects *s, const struct rw_registry_change *
     return id && !rw_source_is_same(&id->schema->source, &c->schema->source);
 }
 
+static bool was_anothers(const struct rw_subjects *s, int32_t id,
+                         const struct rw_stored_schema *schema)
+{
+    const struct rw_erased_id *erased = rw_subjects_erased_id(s, id);
+    return erased && !rw_uuid_eq(erased->digest, schema->digest) &&
+           !rw_subjects_id(s, (struct rw_schema_key){.id = id});
+}
+
 static void add_version(struct rw_machine *m, struct rw_registry_change *c)
 {
     const struct rw_subjects *s = m->state;
@@ -146,9 +154,7 @@ static void add_version(struct rw_machine *m, struct rw_registry_change *c)
         c->verdict = RW_CHANGE_LACKS_ID;
         return;
     }
-    const struct rw_erased_id *erased = c->id && !known ? rw_subjects_erased_id(s, c->id) : NULL;
-    if (erased && !rw_uuid_eq(erased->digest, c->schema->digest) &&
-        !rw_uuid_eq(erased->digest, c->as_sent->digest)) {
+    if (c->id && was_anothers(s, c->id, c->schema) && was_anothers(s, c->id, c->as_sent)) {
         c->verdict = RW_CHANGE_REUSES_ID;
         return;
     }
@@ -200,6 +206,8 @@ static enum rw_registry_verdict judge_set(struct rw_subjects *s, struct rw_regis
         c->id = v->id;
         if (!rw_schema_set_version_fits(v, s))
             return RW_CHANGE_CONFLICTS;
+        if (was_anothers(s, v->id, v->schema))
+            return RW_CHANGE_REUSES_ID;
         n_new += !version_like(s, v);
     }
     return n_new > 0 && s->by_use.n + n_new > RW_VERSIONS_MAX ? RW_CHANGE_LACKS_ROOM

@@ -531,10 +531,18 @@ static const char *avro_flaw(const void *parsed)
     return ((const struct rw_avro *)parsed)->flaw;
 }
 
+static struct rw_record_name avro_record_name(const void *parsed, struct rw_slice path)
+{
+    const struct rw_avro_name name = rw_avro_name_of(((const struct rw_avro *)parsed)->top);
+    (void)path;
+    return (struct rw_record_name){name.space, name.name};
+}
+
 const struct rw_format rw_avro_format = {.parse = avro_parse,
                                          .free = avro_free,
                                          .print = rw_avro_print,
                                          .reads = rw_avro_reads,
                                          .to_json = rw_avro_to_json,
                                          .from_json = rw_avro_from_json,
+                                         .record_name = avro_record_name,
                                          .flaw = avro_flaw};

@@ -22,6 +22,7 @@ struct rw_format {
                    struct rw_err *ret_err);
     int (*from_json)(const void *parsed, struct rw_str message, struct rw_str json,
                      struct rw_buf *out, struct rw_err *ret_err);
+    struct rw_record_name (*record_name)(const void *parsed, struct rw_slice path);
     const char *(*flaw)(const void *parsed); /* may be NULL */
 };
 

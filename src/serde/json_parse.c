@@ -609,9 +609,17 @@ static int json_schema_from_json(const void *parsed, struct rw_str message, stru
                                   ret_err);
 }
 
+static struct rw_record_name json_schema_record_name(const void *parsed, struct rw_slice path)
+{
+    const struct rw_json_schema *s = parsed;
+    (void)path;
+    return (struct rw_record_name){RW_STR_LIT(""), rw_tree_string(s->tree, "title")};
+}
+
 const struct rw_format rw_json_schema_format = {.parse = json_schema_parse,
                                                 .free = json_schema_free,
                                                 .print = json_schema_print,
                                                 .reads = rw_json_schema_reads,
                                                 .to_json = rw_json_schema_to_json,
-                                                .from_json = json_schema_from_json};
+                                                .from_json = json_schema_from_json,
+                                                .record_name = json_schema_record_name};

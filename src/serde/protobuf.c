@@ -110,4 +110,5 @@ const struct rw_format rw_protobuf_format = {.parse = parse,
                                              .print = print,
                                              .reads = rw_proto_reads,
                                              .to_json = rw_proto_to_json,
-                                             .from_json = rw_proto_from_json};
+                                             .from_json = rw_proto_from_json,
+                                             .record_name = rw_proto_record_name};

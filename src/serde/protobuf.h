@@ -48,3 +48,4 @@ int rw_proto_to_json(const void *parsed, struct rw_slice data, struct rw_buf *ou
                      struct rw_err *ret_err);
 int rw_proto_from_json(const void *parsed, struct rw_str message, struct rw_str json,
                        struct rw_buf *out, struct rw_err *ret_err);
+struct rw_record_name rw_proto_record_name(const void *parsed, struct rw_slice path);

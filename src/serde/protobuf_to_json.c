@@ -595,6 +595,13 @@ static int take_type(const struct rw_proto_file *file, struct rw_slice *data,
     return RW_OK;
 }
 
+struct rw_record_name rw_proto_record_name(const void *parsed, struct rw_slice path)
+{
+    const struct rw_proto_type *type = NULL;
+    const bool has_type = take_type(parsed, &path, &type, NULL) == RW_OK && type;
+    return (struct rw_record_name){RW_STR_LIT(""), has_type ? type->name : RW_STR_NULL};
+}
+
 int rw_proto_to_json(const void *parsed, struct rw_slice data, struct rw_buf *out,
                      struct rw_err *ret_err)
 {

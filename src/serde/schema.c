@@ -116,6 +116,13 @@ const char *rw_schema_flaw(const struct rw_schema *s)
     return formats[s->format]->flaw ? formats[s->format]->flaw(s->parsed) : NULL;
 }
 
+bool rw_schema_record_name(const struct rw_schema *s, struct rw_slice path,
+                           struct rw_record_name *ret_name)
+{
+    *ret_name = formats[s->format]->record_name(s->parsed, path);
+    return ret_name->name.n > 0;
+}
+
 /* A failure takes back what was added behind `before`. */
 static int end_output(int rc, struct rw_buf *out, size_t before, struct rw_err *ret_err)
 {

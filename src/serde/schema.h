@@ -61,6 +61,15 @@ RW_MUST int rw_schema_reads(const struct rw_schema *reader, const struct rw_sche
  * On an error both leave `out` as it was. */
 RW_MUST int rw_schema_to_json(const struct rw_schema *s, struct rw_slice data, struct rw_buf *out,
                               struct rw_err *ret_err);
+/* What serializers call a record's type: `space.name`, or `name` if the space is empty. */
+struct rw_record_name {
+    struct rw_str space, name; /* they lie in the schema */
+};
+
+/* Avro's full name, JSON Schema's title, or the Protobuf message to which `path` leads; the data
+ * may follow it. False: there is none. */
+bool rw_schema_record_name(const struct rw_schema *s, struct rw_slice path,
+                           struct rw_record_name *ret_name);
 /* `message` is the name of one of Protobuf's messages, or null for the first. */
 RW_MUST int rw_schema_from_json(const struct rw_schema *s, struct rw_str message,
                                 struct rw_str json, struct rw_buf *out, struct rw_err *ret_err);

@@ -21,5 +21,7 @@ test('cluster/recovery, Kafka\'s controller', find_program('recovery.py'), args:
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 test('cluster/sickness, Kafka\'s controller', find_program('sickness.py'), args: [rollway_exe, 'cannot send', '--controller', 'kafka'],
   protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
+test('cluster/schemas, Kafka\'s controller', find_program('schemas.py'), args: [rollway_exe, 'validation', '--controller', 'kafka'],
+  protocol: 'tap', suite: ['plain', 'long'], timeout: 200)
 # A library is preloaded into these nodes, which sanitizers do not allow.
 test('cluster/zones', find_program('zones.py'), args: [rollway_exe], depends: zones_programs, protocol: 'tap', suite: ['plain', 'long'], timeout: 400)

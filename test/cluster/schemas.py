@@ -3,8 +3,10 @@
 
 from concurrent.futures import ThreadPoolExecutor
 
-from kit import Cluster, main, options, same, scenario, step, until
-from kit.schemas import TOPIC, answered, ask, record, register
+from kit import Cluster, batch, errors, main, options, same, scenario, step, until
+from kit.letters import reject_all
+from kit.requests import produce_request
+from kit.schemas import TOPIC, answered, ask, framed, record, register
 from kit.secured import basic
 
 
@@ -65,6 +67,42 @@ def _():
         c[n].says("user=admin.*RegisterSchema")
     same(40403, answered(c[1], "GET /schemas/ids/4", None, basic("admin")))
     same(401, ask(c[1], "GET /schemas/ids/1"))
+
+
+@scenario("validation: without a writer an unknown id comes again, and nothing overtakes it")
+def _():
+    def send_five(node):
+        with node.client() as client:
+            for n, number in enumerate((2, 1, 1, 1, 1)):
+                one = batch([framed(number)], pid=7, epoch=0, sequence=n)
+                client.send("Produce", 8, **produce_request("t", {0: one}))
+            return [errors(client.receive("Produce", 8, later)) for later in range(4, -1, -1)]
+
+    c = Cluster(rollway_http_schemas="local", share_coordinator_state_topic_num_partitions=1)
+    c.create("t", [(2,)], min_insync_replicas=1, confluent_value_schema_validation="true")
+    c.create("dead", [(3,)], min_insync_replicas=1)
+    c.configure("dead", redpanda_value_schema_id_validation="true")
+    register(c[1], "t-value", record("a"))
+    c.reassign(TOPIC, {0: [1]})
+    until(lambda: list(c.settled(TOPIC)[0].replicas) == [1], "the other replicas stay")
+    same([1], answered(c[2], "GET /subjects/t-value/versions"))
+    c[1].kill()
+    same([["NOT_ENOUGH_REPLICAS"]] * 5, send_five(c[2]))
+    same("INVALID_RECORD", c[2].produce("t", 0, ["text"])[0])
+    same(0, c.end("t"))
+    c[1].start()
+    c.formed()
+    same(2, register(c[3], "t-value", record("b")))
+    until(lambda: send_five(c[2]) == [[]] * 5, "they are not taken")
+    same(5, c.end("t"))
+
+    step("dead letters go to another broker")
+    register(c[1], "dead-value", record("a"))
+    reject_all(c[2], "t")
+    c[2].says("cannot store dead letters")
+    same(0, c.end("dead"))
+    register(c[1], "dead-value", record("b"))
+    until(lambda: c.end("dead") == 5, "no dead letters")
 
 
 main()

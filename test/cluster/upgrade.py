@@ -167,6 +167,28 @@ def _():
     u.check()
 
 
+@scenario("schema validation waits for the last old broker, and keeps old ones out")
+def _():
+    def validate(value):
+        return u.c[1].alter(2, "t", ("redpanda.key.schema.id.validation", 0, value))
+
+    needs_own_controllers()
+    u = Loaded()
+    *most, last = u.nodes
+    u.upgrade(most, rollway_version_auto_upgrade="false")
+    assert f"broker {last.id} would ignore them" in validate("true")[1]
+    u.upgrade([last])
+    u.c.create("checked", confluent_value_schema_validation="true")
+    last.stop()
+    start_old(last)
+    u.c.controller.says("would not check records' schemas")
+    assert last.ends() > 0, f"{last} ends with {last.process.returncode}"
+    u.c.configure("checked", confluent_value_schema_validation="false")
+    start_old(last)
+    u.c.formed()
+    u.check()
+
+
 @scenario("beside an old broker, alert rules are refused, or missed aloud")
 def _():
     needs_own_controllers()

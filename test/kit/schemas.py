@@ -43,3 +43,8 @@ def answered(node: Server, request: str, body: Any = None, login: Any = ()) -> A
 
 def register(node: Server, subject: str, body: Any, login: Any = ()) -> int:
     return int(answered(node, f"POST /subjects/{subject}/versions", body, login)["id"])
+
+
+def framed(number: int, data: bytes = b"\2") -> bytes:
+    """A key or value with that schema id. The default data fits record() with one field."""
+    return b"\0" + number.to_bytes(4, "big") + data

@@ -3,8 +3,9 @@
 
 import base64
 
-from disks import BINARY, LINES, MASKED, MASKS, TEXT, is_nowhere, lines_in, reject_all
+from disks import BINARY, LINES, MASKED, MASKS, TEXT, is_nowhere, lines_in
 from kit import SPREAD, Cluster, batch, main, options, same, scenario, until
+from kit.letters import reject_all
 from kit.requests import OF_BROKER, OF_TOPIC, SET, Connection, new_settings
 from kit.secured import basic
 from kit.web import refused

@@ -9,9 +9,10 @@ import time
 
 import confluent_kafka
 from disks import BINARY, LINES, MASKED, MASKS, SECRET, TEXT
-from disks import is_nowhere, lines_in, places, reject_all, stored
+from disks import is_nowhere, lines_in, places, stored
 from kit import batch, errors, free_port, here, main, same, scenario, until, write_file
 from kit.calls import Calls, fails
+from kit.letters import reject_all
 from kit.logs import Web
 from kit.permits import CLUSTER
 from kit.requests import DELETE, OF_BROKER, OF_TOPIC, SET

@@ -11,6 +11,7 @@
 #include "broker/api/scram_keys.h"
 #include "meta/group_configs.h"
 #include "wire/backup.h"
+#include "meta/validation.h"
 
 enum { SOURCE_GROUP = 8 };
 
@@ -256,6 +257,19 @@ static bool add_broker_configs(struct rw_request *req,
     return add_foreign_configs(req, in, set, out);
 }
 
+/* Tools for Confluent and Redpanda read back what they have set. */
+static bool is_shown(const struct rw_describe_configs_request_resource *in,
+                     const struct own_settings *own, const struct rw_config_key *key)
+{
+    bool is_set = false;
+    if (key->scope != own->scope)
+        return false;
+    for (size_t i = 0; key->flags & RW_CONFIG_UNLISTED && i < own->n_configs; i++)
+        is_set |= rw_str_is(own->configs[i].name, key->name);
+    return is_asked(in, key->name,
+                    is_set && rw_key_is_validation(rw_str(key->name)) ? 0 : key->flags);
+}
+
 static bool add_scoped_configs(struct rw_request *req,
                                const struct rw_describe_configs_request_resource *in,
                                const struct own_settings *own, resource_out *out)
@@ -264,12 +278,12 @@ static bool add_scoped_configs(struct rw_request *req,
     const struct rw_config_key *keys = rw_config_table(&n_keys);
     size_t n_asked = 0;
     for (size_t i = 0; i < n_keys; i++)
-        n_asked += keys[i].scope == own->scope && is_asked(in, keys[i].name, keys[i].flags);
+        n_asked += is_shown(in, own, &keys[i]);
     out->configs = rw_arena_array(&req->arena, n_asked + 1, sizeof(*out->configs));
     if (!out->configs)
         return false;
     for (size_t i = 0; i < n_keys; i++) {
-        if (keys[i].scope != own->scope || !is_asked(in, keys[i].name, keys[i].flags))
+        if (!is_shown(in, own, &keys[i]))
             continue;
         config_out *c = &out->configs[out->n_configs++];
         rw_describe_configs_response_config_init(c);

@@ -4,6 +4,7 @@
  *   step                      runs on            called by
  *   1 rw_handle_produce       request's shard    connection/pipeline.c, with the decoded request
  *   2 produce_recompress_*    a job              partition/recompress.c, for codecs and masks
+ *     produce_validate        a job              registry/validation.c, for schemas in doubt
  *   3 produce_on_shard        partition's shard  partition/fan_out.c, once for each shard
  *   4 produce_append_finished partition's shard  partition/appends.c: written, or refused
  *   5 produce_acked           partition's shard  partition/partition.c, at its mark
@@ -25,6 +26,8 @@
 #include "broker/metrics/traffic.h"
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
+#include "broker/registry/checker.h"
+#include "broker/registry/validation.h"
 #include "broker/route/masks.h"
 
 #define TIMEOUT_MIN_MS      500
@@ -39,15 +42,16 @@ struct produce_item {
      * has left: offset and epoch are patched in place. */
     struct rw_partition_append in;
     struct rw_txn_held held;
-    struct rw_waiter waiter;             /* until the log is open; then until it is acknowledged */
-    struct rw_recompress *recompression; /* NULL: the batch stays as it is */
+    struct rw_waiter waiter;              /* until the log is open; then until it is acknowledged */
+    struct rw_recompress *recompression;  /* NULL: the batch stays as it is */
+    struct rw_validated_batch *validated; /* NULL: it needs no schemas, or plainly has them */
     struct rw_produce_response_partition *out;
     int64_t base_offset, append_time, log_start;
     const char *why; /* a static error message */
     struct rw_produce_place place;
     bool is_repeat; /* a duplicate, and its producer wants to know */
     bool is_restored;
-    int16_t refusal; /* it has not passed the topic's masks, and must not reach the log */
+    int16_t refusal; /* it has not passed the topic's guards, and must not reach the log */
 };
 
 struct produce {
@@ -61,11 +65,14 @@ struct produce {
     struct rw_recompressor *tool;
     struct rw_recompress_ticket ticket;
     struct rw_job job;
+    struct rw_validation *validation; /* NULL: no batch needs it */
 };
 
 static void produce_recompress_begin(struct rw_recompress_ticket *t);
 static void produce_recompress_job(struct rw_job *job);
 static void produce_recompress_finished(struct rw_job *job);
+static void produce_validate(struct produce *produce);
+static void produce_validated(struct rw_validation *v);
 static void produce_start(struct produce *produce);
 static void produce_on_shard(struct rw_shard *owner, struct rw_fan_leg *leg);
 static bool produce_append(struct rw_shard *owner, struct produce *produce,
@@ -152,7 +159,7 @@ static void release_masks(const struct produce *produce)
 }
 
 /* The log would check the batch again if the topic's settings have changed, and might take it. */
-static void refuse_unmasked(struct produce_item *item)
+static void refuse_unchecked(struct produce_item *item)
 {
     struct rw_append *a = &item->in.append;
     a->code = a->args.check ? a->args.check->code : RW_E_NOMEM;
@@ -172,6 +179,50 @@ static int plan_for_own(const struct rw_shard *s, const struct rw_meta_topic *to
     return rc;
 }
 
+struct produce_validation {
+    struct rw_validation base;
+    struct produce *produce;
+};
+
+/* False: no memory. */
+static bool plan_validation(struct rw_request *req, struct produce *produce,
+                            const struct rw_meta_topic *topic, struct produce_item *item)
+{
+    if (!produce->validation) {
+        struct produce_validation *v = rw_arena_alloc(&req->arena, sizeof(*v));
+        if (!v)
+            return false;
+        *v =
+            (struct produce_validation){{.arena = &req->arena, .done = produce_validated}, produce};
+        produce->validation = &v->base;
+    }
+    const struct rw_str name = rw_arena_str(&req->arena, topic->name);
+    item->validated = name.p ? rw_arena_alloc(&req->arena, sizeof(*item->validated)) : NULL;
+    if (!item->validated)
+        return false;
+    *item->validated = (struct rw_validated_batch){
+        .next = produce->validation->first, .topic = name, .rules = rw_schema_rules_of(topic)};
+    produce->validation->first = item->validated;
+    return true;
+}
+
+/* True: the batch has the schemas that `rules` demand, as far as that is quickly seen. */
+static bool precheck(struct rw_request *req, const struct rw_meta_topic *topic,
+                     struct rw_schema_rules rules, struct rw_append *a,
+                     struct rw_recode *ret_recode)
+{
+    struct rw_schema_checker checker;
+    const bool is_watched = rw_schema_rules_demand(rules);
+    if (is_watched)
+        rw_schema_checker_init(&checker, req->shard->broker, rw_str(topic->name), rules, false);
+    a->args.check =
+        rw_partition_precheck(req->shard, topic, rw_slice(a->bytes, a->n), a->args.allow_zstd,
+                              is_watched ? &checker.watch : NULL, &req->arena, ret_recode);
+    if (is_watched)
+        rw_schema_checker_deinit(&checker);
+    return !is_watched || checker.has_no_doubt;
+}
+
 /* On the request's shard: what can be done before the partition is asked. False: no memory. */
 static bool produce_check(struct rw_request *req, struct produce *produce,
                           const struct rw_meta_topic *topic, struct produce_item *item)
@@ -182,9 +233,12 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     item->is_restored = rw_produce_is_restored(req, a);
     if (item->is_restored && (item->why = rw_produce_check_restored(req, a)))
         return true;
-    if (!item->is_restored && !take_as_own(req, a))
-        plan.check = a->args.check = rw_partition_precheck(
-            req->shard, topic, plan.bytes, a->args.allow_zstd, &req->arena, &recode);
+    /* Restored records may be older than the rules, and their schemas may be restored later. */
+    const struct rw_schema_rules rules = rw_schema_rules_of(item->is_restored ? NULL : topic);
+    const bool needs_schemas = rw_schema_rules_demand(rules);
+    const bool has_schemas =
+        !item->is_restored && !take_as_own(req, a) && precheck(req, topic, rules, a, &recode);
+    plan.check = a->args.check;
     plan.codec = recode.codec;
     /* The producer's own level is not known, and ingestion takes zstd's fastest too. */
     plan.level = !recode.needed && recode.codec == RW_CODEC_ZSTD ? 1 : recode.level;
@@ -195,8 +249,13 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     if (rc) {
         item->refusal = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
         item->why = rc == RW_E_INVAL ? RW_MASKS_UNUSABLE : "out of memory";
-    } else if (plan.masks && !a->args.built && (!plan.check || plan.check->code)) {
-        refuse_unmasked(item);
+    } else if ((plan.masks || needs_schemas) && !a->args.built &&
+               (!plan.check || plan.check->code)) {
+        refuse_unchecked(item);
+    } else if (needs_schemas && (plan.masks || !has_schemas) &&
+               !plan_validation(req, produce, topic, item)) {
+        rw_masks_release(plan.masks);
+        return false;
     } else if (plan.masks || recode.needed) {
         return plan_rebuilding(req, produce, item, plan);
     }
@@ -285,18 +344,30 @@ void rw_handle_produce(struct rw_request *req)
     produce->fan.done = produce_answer;
     if (in->acks == 0 && any_error(out))
         req->close_after = true;
-    if (!produce->recompressions) {
+    if (!produce->recompressions && !produce->validation) {
         produce_start(produce);
         return;
     }
     /* What this connection sends next must not be appended before. */
     rw_conn_mute(req->conn, RW_MUTE_ORDER, true);
+    if (!produce->recompressions) {
+        produce_validate(produce);
+        return;
+    }
     produce->ticket.begin = produce_recompress_begin;
     rw_recompress_queue(rw_partitions_recompressors(req->shard), req->shard->memory,
                         &produce->ticket);
 }
 
-/* ---- 2. Rebuild, if the topic has masks or a codec of its own ---- */
+/* ---- 2. Rebuild, if the topic has masks or a codec of its own; then check the schemas ---- */
+
+static void produce_resume(struct produce *produce)
+{
+    struct rw_conn *conn = produce->fan.req->conn;
+    if (conn->sock) /* else it is dead, and its requests only come to their end */
+        rw_conn_mute(conn, RW_MUTE_ORDER, false);
+    produce_start(produce);
+}
 
 static void produce_recompress_begin(struct rw_recompress_ticket *t)
 {
@@ -336,9 +407,30 @@ static void produce_recompress_finished(struct rw_job *job)
             if (a->args.built)
                 a->args.built = &item->recompression->header;
         }
-    if (req->conn->sock) /* else it is dead, and its requests only come to their end */
-        rw_conn_mute(req->conn, RW_MUTE_ORDER, false);
-    produce_start(produce);
+    if (produce->validation)
+        produce_validate(produce);
+    else
+        produce_resume(produce);
+}
+
+/* Of the bytes that will be stored, since masks may have changed them. */
+static void produce_validate(struct produce *produce)
+{
+    struct rw_shard *shard = produce->fan.req->shard;
+    for (int s = 0; s < shard->broker->n_shards; s++)
+        for (struct rw_fan_item *i = produce->fan.legs[s].first; i; i = i->next) {
+            struct produce_item *item = RW_CONTAINER(i, struct produce_item, base);
+            if (item->validated && !(item->recompression && item->recompression->code))
+                item->validated->bytes = rw_slice(item->in.append.bytes, item->in.append.n);
+        }
+    rw_validation_begin(shard, produce->validation);
+}
+
+static void produce_validated(struct rw_validation *v)
+{
+    struct produce *produce = RW_CONTAINER(v, struct produce_validation, base)->produce;
+    rw_request_parks(produce->fan.req);
+    produce_resume(produce);
 }
 
 /* ---- 3. Go to the partitions' shards and append ---- */
@@ -430,6 +522,15 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
     }
     if (item->recompression && item->recompression->code) {
         item->base.error = error_of(item->recompression->code);
+        return true;
+    }
+    if (item->validated && item->validated->code == RW_E_RECORD) {
+        item->base.error = RW_KERR_INVALID_RECORD;
+        return true;
+    }
+    if (item->validated && item->validated->code) {
+        item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
+        item->why = item->validated->code == RW_E_NOMEM ? "out of memory" : RW_SCHEMAS_UNSURE;
         return true;
     }
     item->in.begin = produce_append_begins;
@@ -593,16 +694,18 @@ static void produce_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
 
 /* ---- 6. Answer, on the request's shard ---- */
 
-static void name_unchecked(struct rw_request *req, const struct rw_recompress *r,
-                           struct rw_produce_response_partition *out)
+static void name_refused(struct rw_request *req, const struct rw_refused_record *refused, int32_t n,
+                         struct rw_produce_response_partition *out)
 {
-    out->error_message = rw_str(r->n_refused > 0 ? r->refused->why : NULL);
-    out->record_errors = rw_api_array(req, r->n_refused, sizeof(*out->record_errors));
-    for (int32_t i = 0; out->record_errors && i < r->n_refused; i++) {
+    out->error_message = rw_str(n > 0 ? rw_arena_printf(&req->arena, "record %d of the batch: %s",
+                                                        refused->index, refused->why)
+                                      : NULL);
+    out->record_errors = rw_api_array(req, n, sizeof(*out->record_errors));
+    for (int32_t i = 0; out->record_errors && i < n; i++) {
         struct rw_produce_response_record_error *e = &out->record_errors[out->n_record_errors++];
         rw_produce_response_record_error_init(e);
-        e->batch_index = r->refused[i].index;
-        e->batch_index_error_message = rw_str(r->refused[i].why);
+        e->batch_index = refused[i].index;
+        e->batch_index_error_message = rw_str(refused[i].why);
     }
 }
 
@@ -610,9 +713,12 @@ static void explain_refusal(struct rw_request *req, const struct produce_item *i
 {
     int code = item->in.append.code;
     const struct rw_recompress *rebuilt = item->recompression;
+    const struct rw_validated_batch *validated = item->validated;
     item->out->error_message = rw_str(item->why);
     if (rebuilt && rebuilt->code == RW_E_RECORD && item->base.error == RW_KERR_INVALID_RECORD)
-        name_unchecked(req, rebuilt, item->out);
+        name_refused(req, rebuilt->refused, rebuilt->n_refused, item->out);
+    if (validated && validated->code == RW_E_RECORD && item->base.error == RW_KERR_INVALID_RECORD)
+        name_refused(req, validated->refused, validated->n_refused, item->out);
     if (item->why && (code == RW_E_RECORD || code == RW_E_TIMESTAMP))
         rw_api_name_records(req, &item->in.append, item->base.topic_id, item->out);
 }

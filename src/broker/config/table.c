@@ -25,6 +25,11 @@
 #define TOPIC(f)                                                                                   \
     .field = offsetof(struct rw_topic_config, f) + 1,                                              \
     .width = sizeof(((struct rw_topic_config *)NULL)->f)
+#define JAVA_STRATEGY "io.confluent.kafka.serializers.subject."
+#define STRATEGIES                                                                                 \
+    "TopicNameStrategy|RecordNameStrategy|TopicRecordNameStrategy|" JAVA_STRATEGY                  \
+    "TopicNameStrategy|" JAVA_STRATEGY "RecordNameStrategy|" JAVA_STRATEGY                         \
+    "TopicRecordNameStrategy"
 #define RANGE(lowest, highest) .min = (lowest), .max = (highest)
 
 /* Keys of Kafka that mean nothing here: ignored_keys.inc. */
@@ -576,6 +581,33 @@ static const struct rw_config_key table[] = {
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
      .needs = RW_RIGHT_ALTER_CLUSTER,
      .doc = "For the topic _schemas: Rollway's schema registry writes it, and nobody else can."},
+    {"confluent.value.schema.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Refuse records whose value is not null and lacks the id of a schema of its subject."},
+    {"confluent.value.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = JAVA_STRATEGY "TopicNameStrategy",
+     .one_of = STRATEGIES, .doc = "How the subject is named by which values are validated."},
+    {"confluent.key.schema.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Refuse records whose key is not null and lacks the id of a schema of its subject."},
+    {"confluent.key.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = JAVA_STRATEGY "TopicNameStrategy",
+     .one_of = STRATEGIES, .doc = "How the subject is named by which keys are validated."},
+    {"redpanda.value.schema.id.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Redpanda's name for confluent.value.schema.validation; either turns it on."},
+    {"redpanda.value.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "TopicNameStrategy",
+     .one_of = STRATEGIES, .doc = "Redpanda's name for confluent.value.subject.name.strategy."},
+    {"redpanda.key.schema.id.validation", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Redpanda's name for confluent.key.schema.validation; either turns it on."},
+    {"redpanda.key.subject.name.strategy", RW_SCOPE_TOPIC, RW_CONFIG_STRING,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "TopicNameStrategy",
+     .one_of = STRATEGIES, .doc = "Redpanda's name for confluent.key.subject.name.strategy."},
+    {"rollway.schemas.validate.content", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
+     .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
+     .doc = "Keys and values whose schema ids are validated must also decode by their schema."},
     {"rollway.mask.fields", RW_SCOPE_TOPIC, RW_CONFIG_LIST,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,

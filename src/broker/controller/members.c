@@ -5,7 +5,7 @@
  */
 #include "broker/controller/controller_private.h"
 #include "broker/partition/store.h"
-#include "meta/masking.h"
+#include "meta/guards.h"
 #include "meta/links.h"
 #include "meta/rollback.h"
 #include "meta/schemas.h"
@@ -256,10 +256,9 @@ int rw_members_register(struct rw_controller *c, struct rw_controller_request *a
     const size_t n_before = list.n;
     if (rc == RW_OK)
         rc = rw_decide_registration(&r, is_own, in, a->base.response, &list);
-    if (rc == RW_OK && list.n == n_before && rw_meta_would_ignore_masks(&c->image, in))
-        rw_diag(c->broker->env->diag, RW_WARN, "controller",
-                "a broker is refused because it would ignore the topics' masks: upgrade it, or "
-                "remove rollway.mask.* from all topics",
+    const struct rw_guard *ignored = rw_meta_would_ignore_guard(&c->image, in);
+    if (rc == RW_OK && list.n == n_before && ignored)
+        rw_diag(c->broker->env->diag, RW_WARN, "controller", ignored->warning,
                 rw_kv_int("broker", in->broker_id));
     if (rc == RW_OK && list.n == n_before && rw_meta_would_ignore_mark(&c->image, in))
         rw_diag(c->broker->env->diag, RW_WARN, "controller",

@@ -5,7 +5,7 @@
 #include "broker/audit/audit.h"
 #include "broker/config/by_name.h"
 #include "broker/config/rules.h"
-#include "meta/masking.h"
+#include "meta/guards.h"
 #include "meta/schemas.h"
 #include "meta/tiering.h"
 #include "wire/error.h"
@@ -114,7 +114,7 @@ static struct rw_str find_wrong_setting(struct rw_creation *c, const topic_in *t
     }
     const struct rw_shard *s = c->shard;
     if (why.n < 0)
-        why = rw_masking_change_problem(&s->view->meta, NULL, 0, own, n, c->arena);
+        why = rw_guards_change_problem(&s->view->meta, NULL, 0, own, n, c->arena);
     if (why.n < 0)
         why = rw_schemas_mark_problem(&s->view->meta, t->name,
                                       t->n_assignments > 0 ? t->n_assignments : t->num_partitions,
@@ -228,14 +228,14 @@ static void ask_controller(struct rw_creation *c, void (*done)(struct rw_node_re
         rw_link_ask(c->shard, &c->ask);
 }
 
-/* ---- masks and the registry's mark. Between a topic and keys that follow it, a producer could
+/* ---- guards and the registry's mark. Between a topic and keys that follow it, a producer could
  * write unchecked. So the controller is first asked whether it takes them together. ---- */
 
 static bool asks_for_guards(const struct rw_create_topics_request *in)
 {
     for (const topic_in *t = in->topics; t < in->topics + in->n_topics; t++)
         for (int32_t i = 0; i < t->n_configs; i++)
-            if (rw_key_is_mask(t->configs[i].name) ||
+            if (rw_setting_is_guard(&(struct rw_pair){t->configs[i].name, t->configs[i].value}) ||
                 rw_str_is(t->configs[i].name, RW_SCHEMAS_MARK))
                 return !in->validate_only;
     return false;

@@ -12,6 +12,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/route/masks.h"
 #include "meta/schemas.h"
+#include "serde/record.h"
 
 enum { TIMEOUT_US = 30000000, HURRIED_US = 5000000 };
 
@@ -200,9 +201,23 @@ static bool find_masks(struct rw_ingest_write *w, const struct rw_meta_topic *to
     return rc == RW_OK;
 }
 
+/* Lines are text without a key, so one verdict holds for all. False: the write has been given up.
+ */
+static bool pass_schema_rules(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
+{
+    w->passed = rw_schema_rules_of(topic);
+    if (!w->passed.parts[RW_RECORD_VALUE])
+        return true;
+    rw_metric_add(w->shard->metrics, RW_METRIC_SCHEMA_WRITES_REFUSED, 1);
+    give_up(w, RW_E_INVAL,
+            "every record is refused: the topic validates schemas, and lines of logs have no "
+            "schema id");
+    return false;
+}
+
 static void submit_decoding(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
-    if (!find_masks(w, topic))
+    if (!pass_schema_rules(w, topic) || !find_masks(w, topic))
         return;
     struct rw_topic_config config;
     if (rw_topic_config_resolve(w->shard->config, topic->configs, topic->n_configs, &config)) {
@@ -240,8 +255,8 @@ static struct rw_ingest_part **make_parts(struct rw_ingest_write *w)
         const int32_t index = w->in.checks[i].partition;
         if (!by_partition[index]) {
             by_partition[index] = &w->parts[w->n_parts++];
-            *by_partition[index] =
-                (struct rw_ingest_part){w, {.topic_id = w->topic_id, .index = index}};
+            *by_partition[index] = (struct rw_ingest_part){
+                w, {.topic_id = w->topic_id, .index = index, .passed = w->passed}};
         }
         by_partition[index]->append.n++;
     }

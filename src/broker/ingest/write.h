@@ -27,6 +27,7 @@ struct rw_ingest_write {
     struct rw_msg msg;
     struct rw_timer patience;
     struct rw_uuid topic_id;
+    struct rw_schema_rules passed;
     bool is_hurried;
     struct rw_ingest_part *parts; /* one for each partition that gets something */
     size_t n_parts, n_appending;

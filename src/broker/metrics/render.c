@@ -253,6 +253,10 @@ static const struct row rows[RW_METRIC_COUNT] = {
     [RW_METRIC_SCHEMA_RECORDS_SKIPPED] =
         {"rollway_schema_skipped_records", NULL,
          "Records of _schemas that this broker has not understood.", RW_GAUGE},
+    [RW_METRIC_SCHEMA_WRITES_REFUSED] =
+        {"rollway_schema_refused_writes", NULL,
+         "Batches and requests that were refused because a record lacks the topic's schema.",
+         RW_COUNTER},
     [RW_METRIC_SCHEMA_REQUESTS] = {"rollway_schema_requests", NULL,
                                    "Requests to the schema registry.", RW_COUNTER},
     [RW_METRIC_SCHEMA_REQUESTS_FAILED] = {"rollway_schema_failed_requests", NULL,

@@ -291,13 +291,12 @@ struct rw_recode rw_topic_codec(const struct rw_topic_config *c, enum rw_codec h
  * On the shard that received it, while its bytes are in this core's caches: checks a producer's
  * batch for rw_partition_append() on the owner's shard. NULL (no memory): the owner does it. The
  * result lies in the arena. *ret_recode is always set; not needed when the batch was refused or not
- * checked. (precheck.c)
+ * checked. The watch may be NULL. (precheck.c)
  */
-const struct rw_append_check *rw_partition_precheck(struct rw_shard *s,
-                                                    const struct rw_meta_topic *t,
-                                                    struct rw_slice bytes, bool allow_zstd,
-                                                    struct rw_arena *arena,
-                                                    struct rw_recode *ret_recode);
+struct rw_record_watch;
+const struct rw_append_check *rw_partition_precheck(
+    struct rw_shard *s, const struct rw_meta_topic *t, struct rw_slice bytes, bool allow_zstd,
+    struct rw_record_watch *watch, struct rw_arena *arena, struct rw_recode *ret_recode);
 /* Appends at once, for writers within the broker; the log is open. a->code is RW_E_OFFLINE unless
  * this replica leads in `leader_epoch`. */
 void rw_partition_append_now(struct rw_partition *p, int32_t leader_epoch, struct rw_append *a);

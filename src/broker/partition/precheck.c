@@ -11,6 +11,7 @@
 #include "broker/partition/partitions_private.h"
 
 #include "base/mem.h"
+#include "batch/watch.h"
 
 struct topic_rules {
     struct rw_uuid id;
@@ -78,11 +79,9 @@ struct rw_recompressors *rw_partitions_recompressors(const struct rw_shard *s)
     return &s->partitions->precheck.recompressors;
 }
 
-const struct rw_append_check *rw_partition_precheck(struct rw_shard *s,
-                                                    const struct rw_meta_topic *t,
-                                                    struct rw_slice bytes, bool allow_zstd,
-                                                    struct rw_arena *arena,
-                                                    struct rw_recode *ret_recode)
+const struct rw_append_check *rw_partition_precheck(
+    struct rw_shard *s, const struct rw_meta_topic *t, struct rw_slice bytes, bool allow_zstd,
+    struct rw_record_watch *watch, struct rw_arena *arena, struct rw_recode *ret_recode)
 {
     *ret_recode = (struct rw_recode){0};
     struct rw_precheck *k = &s->partitions->precheck;
@@ -94,7 +93,8 @@ const struct rw_append_check *rw_partition_precheck(struct rw_shard *s,
         return NULL;
     const struct rw_append_args args = {.allow_zstd = allow_zstd, .now_ms = rw_shard_wall_ms(s)};
     rw_log_rules(&rules->config.log, &args, &check->rules);
-    check->code = rw_batch_inspect(bytes.p, bytes.n, &check->rules, &k->scratch, &check->result);
+    check->code = rw_batch_inspect_watched(bytes.p, bytes.n, &check->rules, &k->scratch, watch,
+                                           &check->result);
     if (check->code == RW_OK)
         *ret_recode = rw_topic_codec(&rules->config, rw_batch_codec(&check->result.batch));
     /* For want of memory here: perhaps the owner has it. */

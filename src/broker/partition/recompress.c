@@ -9,7 +9,6 @@
 #include "base/order.h"
 #include "mask/masker.h"
 
-#define REFUSED_MAX 10000      /* records of a batch that are named */
 #define KEPT        (2u << 20) /* larger buffers are given back */
 #define KEPT_MAX    2          /* tools of a shard that rest */
 #define WORKING_MAX 2          /* jobs of a shard: their memory is not counted before they end */
@@ -98,10 +97,11 @@ static int note_refused(struct rw_recompress *r, const struct rw_records *record
 {
     const int32_t count = records->batch.records_count;
     if (!r->refused)
-        r->refused = rw_arena_array(arena, (size_t)rw_min(count, REFUSED_MAX), sizeof(*r->refused));
+        r->refused =
+            rw_arena_array(arena, (size_t)rw_min(count, RW_REFUSED_MAX), sizeof(*r->refused));
     if (!r->refused)
         return RW_E_NOMEM;
-    if (r->n_refused < REFUSED_MAX)
+    if (r->n_refused < RW_REFUSED_MAX)
         r->refused[r->n_refused++] = (struct rw_refused_record){count - records->left - 1, why};
     return RW_OK;
 }

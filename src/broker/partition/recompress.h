@@ -9,9 +9,11 @@
 #include "broker/connection/memory.h"
 #include "log/log.h"
 
+enum { RW_REFUSED_MAX = 10000 }; /* records of a batch that are named */
+
 struct rw_refused_record {
     int32_t index;
-    const char *why; /* static */
+    const char *why; /* static, or in the request's arena */
 };
 
 /* One batch to be rebuilt. Lies in the request's arena. */

@@ -188,8 +188,14 @@ static void batch_written(struct rw_partition_append *pending)
 static void write_window(struct rw_visit *v, struct rw_partition *p)
 {
     struct rw_route_append *a = RW_CONTAINER(v, struct rw_route_append, visit);
-    if (rw_topic_is_registrys(rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id))) {
+    const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
+    const struct rw_schema_rules rules = rw_schema_rules_of(t);
+    if (rw_topic_is_registrys(t)) {
         rw_visit_end(v, RW_KERR_INVALID_TOPIC_EXCEPTION);
+        return;
+    }
+    if (rw_schema_rules_demand(rules) && !rw_schema_rules_eq(rules, a->passed)) {
+        rw_visit_end(v, RW_KERR_INVALID_RECORD);
         return;
     }
     a->unwritten = a->end - a->first;

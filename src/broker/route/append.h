@@ -8,6 +8,7 @@
 #include "broker/route/producer_ids.h"
 #include "broker/route/route.h"
 #include "broker/route/visit.h"
+#include "meta/validation.h"
 
 struct rw_own_producer {
     int64_t id;
@@ -33,8 +34,9 @@ struct rw_route_append {
     int32_t index;
     struct rw_route_batch *batches;
     size_t n;
-    bool unlimited;     /* max.message.bytes does not count */
-    int64_t timeout_us; /* no attempt begins later; may be lowered at any time */
+    bool unlimited;                /* max.message.bytes does not count */
+    struct rw_schema_rules passed; /* by the batches; a topic that demands otherwise refuses them */
+    int64_t timeout_us;            /* no attempt begins later; may be lowered at any time */
     /* On the asking shard, which must not finish stopping before; always later. */
     void (*done)(struct rw_route_append *a);
     /* Kafka's; 0: all are committed. Otherwise some may be. UNKNOWN_TOPIC_OR_PARTITION only when

@@ -5,6 +5,7 @@
 #include "batch/dead_letter.h"
 #include "broker/metadata/view.h"
 #include "broker/route/routes_private.h"
+#include "meta/guards.h"
 #include "meta/masking.h"
 
 enum { KEPT_MAX = 256 };
@@ -89,8 +90,8 @@ int rw_topic_masks(struct rw_shard *s, const struct rw_meta_topic *t, struct rw_
 {
     const struct rw_meta_topic *origin = origin_of_letters(s, t->name);
     struct rw_buf text = {0};
-    if (!rw_settings_have_masks(t->configs, t->n_configs) &&
-        !(origin && rw_settings_have_masks(origin->configs, origin->n_configs))) {
+    if (!rw_topic_has_guard(t, &rw_guards[RW_GUARD_MASKS]) &&
+        !(origin && rw_topic_has_guard(origin, &rw_guards[RW_GUARD_MASKS]))) {
         *ret_masks = NULL;
         return RW_OK;
     }

@@ -434,6 +434,31 @@ static bool may_be_duplicate(struct rw_rpc_call *call, const struct rw_leader_ro
             rw_meta_is_apache(rw_meta_broker(rw_rpc_meta(call), sent->leader)));
 }
 
+/* The leader counts in its batch, and the caller in its request. */
+static void refuse_record(struct rw_rpc_call *call, const struct partition_write *part,
+                          const struct rw_produce_response_record_error *e)
+{
+    const struct rw_buf *places = &((struct producing *)call->state)->round.places;
+    int32_t before = e->batch_index, index = 0, request = 0, place;
+    for (const struct rw_rpc_piece *p = &part->first; p != part->sending; p = p->next)
+        before += p->batch.count;
+    for (size_t at = 0; at < places->n; at += sizeof(place)) {
+        memcpy(&place, places->p + at, sizeof(place));
+        if (place == part->partition && before-- == 0)
+            break;
+        request += place < 0;
+        index = place < 0 ? 0 : index + 1;
+    }
+    const struct rw_str why = e->batch_index_error_message;
+    if (is_stream(call))
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
+                    "record %d of unanswered request %d: %.*s (INVALID_RECORD)", index, request,
+                    why.n, why.p);
+    else
+        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "record %d: %.*s (INVALID_RECORD)", index, why.n,
+                    why.p);
+}
+
 static void take_row(struct rw_rpc_call *call, const struct rw_leader_row *sent)
 {
     struct round *r = &((struct producing *)call->state)->round;
@@ -452,6 +477,9 @@ static void take_row(struct rw_rpc_call *call, const struct rw_leader_row *sent)
         part->outcome = MOVED;
     } else if (!row || rw_kerr_retriable(error)) {
         r->error = error;
+    } else if (error == RW_KERR_INVALID_RECORD && row->n_record_errors > 0 &&
+               row->record_errors->batch_index_error_message.n > 0) {
+        refuse_record(call, part, row->record_errors);
     } else {
         rw_rpc_fail_kafka(call, error, row->error_message);
     }

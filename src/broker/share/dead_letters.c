@@ -7,16 +7,19 @@
 
 #include "auth/diversion.h"
 #include "base/assert.h"
+#include "base/mem.h"
 #include "base/text.h"
 #include "batch/dead_letter.h"
 #include "broker/authorization/access.h"
 #include "broker/cold/loads.h"
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
+#include "broker/registry/validation.h"
 #include "broker/route/masks.h"
 #include "broker/share/reader.h"
 #include "broker/share/runner.h"
 #include "mask/masker.h"
+#include "wire/error.h"
 
 #define KAFKA_PREFIX "__dlq.errors."
 #define BATCH_BYTES  (256u << 10)
@@ -178,6 +181,45 @@ static int take_masks(struct rw_share_runner *r)
     return rc ? rc : has_changed ? RW_E_AGAIN : RW_OK;
 }
 
+struct letters_check {
+    struct rw_validation validation;
+    struct rw_validated_batch batch;
+    struct rw_arena arena;
+    struct rw_share_runner *runner;
+};
+
+static void letters_checked(struct rw_validation *v)
+{
+    struct letters_check *c = RW_CONTAINER(v, struct letters_check, validation);
+    struct rw_route_append *a = &c->runner->append;
+    if (c->batch.code) {
+        a->error = RW_KERR_INVALID_RECORD;
+        a->why = c->batch.code == RW_E_RECORD ? c->batch.refused->why : RW_SCHEMAS_UNSURE;
+        letters_committed(a);
+    } else {
+        rw_route_append(v->shard, a);
+    }
+    rw_arena_deinit(&c->arena);
+    rw_free(c);
+}
+
+static void check_schemas(struct rw_share_runner *r)
+{
+    struct letters_check *c = rw_alloc(sizeof(*c));
+    if (!c) {
+        rw_share_runner_finish(r, RW_E_NOMEM);
+        return;
+    }
+    *c = (struct letters_check){
+        .validation = {.first = &c->batch, .arena = &c->arena, .done = letters_checked},
+        .batch = {.topic = r->task->target,
+                  .rules = r->append.passed,
+                  .bytes = rw_slice(r->found.p, r->found.n)},
+        .runner = r};
+    rw_cells_hold(r->shard);
+    rw_validation_begin(r->shard, &c->validation);
+}
+
 /* The originals are settled only when their letters are committed. */
 static void append_letters(struct rw_share_runner *r, struct rw_partition *source)
 {
@@ -201,8 +243,13 @@ static void append_letters(struct rw_share_runner *r, struct rw_partition *sourc
                                          .batches = &r->batch,
                                          .n = 1,
                                          .unlimited = true, /* for the added headers */
+                                         .passed = rw_schema_rules_of(t),
                                          .timeout_us = RW_SHARE_TASK_WAIT_US,
                                          .done = letters_committed};
+    if (rw_schema_rules_demand(r->append.passed)) {
+        check_schemas(r);
+        return;
+    }
     rw_cells_hold(r->shard);
     rw_route_append(r->shard, &r->append);
 }
