@@ -132,6 +132,9 @@ static void an_erased_id_comes_back_only_with_its_schema(void **state)
     restart();
     ask("GET /subjects?deleted=true", "[]");
     ask("POST /subjects/a/versions {'id':1,'schema':'`long`'}", ":42205,");
+    ask("POST /schemas/import {'rollwaySchemas':1,'versions':[{'subject':'a','version':1,'id':1,"
+        "'schema':'`long`'}]}",
+        ":42205,'message':'The id 1 has belonged");
     ask("POST /subjects/a/versions {'id':5,'schema':'`int`'}", "'id':5,");
     ask("POST /subjects/b/versions {'id':1,'schema':'{`type`: `int`}'}", "'id':1,");
     ask("POST /subjects/c/versions {'id':3,'schema':'`long`'}", "'id':3,");
