@@ -186,8 +186,8 @@ def main() -> None:
     options.program = os.path.abspath(sys.argv[1])
     print("| case | measured | goal |\n|---|---|---|")
     unused()
-    checking(100)
-    checking(1000)
+    for size in 1000, 100, 20:
+        checking(size)
     after_kill()
     scanning(200000)
     loading(int(sys.argv[2]) if len(sys.argv) > 2 else 100000)

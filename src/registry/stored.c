@@ -34,6 +34,11 @@ static struct rw_uuid digest_of(const struct rw_schema_source *source)
     return rw_uuid_v4(bytes);
 }
 
+struct rw_uuid rw_source_text_digest(const struct rw_schema_source *source)
+{
+    return digest_of(&(struct rw_schema_source){.format = source->format, .text = source->text});
+}
+
 /* Without branches, since a load does it for every version. A collision only hides a twin. */
 static uint64_t hash_of_words(struct rw_str text)
 {

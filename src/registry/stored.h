@@ -43,6 +43,8 @@ struct rw_stored_schema *rw_stored_schema_hold(struct rw_stored_schema *s);
 /* Takes NULL too. */
 void rw_stored_schema_release(struct rw_stored_schema *s);
 
+/* Of format and text alone: a restore may point the references to other subjects. */
+struct rw_uuid rw_source_text_digest(const struct rw_schema_source *source);
 /* In whatever order. */
 bool rw_source_has_same_references(const struct rw_schema_source *a,
                                    const struct rw_schema_source *b);

@@ -54,7 +54,7 @@ struct rw_schema_id {
 /* What an id has stood for. Records in topics may still name it. */
 struct rw_erased_id {
     int32_t number;
-    struct rw_uuid digest;
+    struct rw_uuid digest; /* rw_source_text_digest() */
 };
 
 struct rw_referrer {

@@ -101,7 +101,8 @@ static void note_erased_id(struct rw_machine *m, const struct rw_subject_version
     struct rw_buf key = {0}, value = {0};
     if (v->of_id.next != v->of_id.prev) /* it has further versions */
         return;
-    rw_erased_id_write((struct rw_erased_id){v->id->number, v->id->schema->digest}, &key, &value);
+    const struct rw_uuid digest = rw_source_text_digest(&v->id->schema->source);
+    rw_erased_id_write((struct rw_erased_id){v->id->number, digest}, &key, &value);
     if (key.failed || value.failed)
         rw_machine_fail(m, RW_E_NOMEM);
     rw_machine_write_bytes(m, rw_slice(key.p, key.n), rw_slice(value.p, value.n));
@@ -138,7 +139,7 @@ static bool was_anothers(const struct rw_subjects *s, int32_t id,
                          const struct rw_stored_schema *schema)
 {
     const struct rw_erased_id *erased = rw_subjects_erased_id(s, id);
-    return erased && !rw_uuid_eq(erased->digest, schema->digest) &&
+    return erased && !rw_uuid_eq(erased->digest, rw_source_text_digest(&schema->source)) &&
            !rw_subjects_id(s, (struct rw_schema_key){.id = id});
 }
 
