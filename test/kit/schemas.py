@@ -16,7 +16,7 @@ def record(*fields: str, name: str = "Order") -> dict[str, Any]:
     return {"schema": json.dumps({"type": "record", "name": name, "fields": described})}
 
 
-def framed(number: int, data: bytes) -> bytes:
+def framed(number: int, data: bytes = b"\2") -> bytes:
     """A key or value that names its schema by that id."""
     return b"\0" + number.to_bytes(4, "big") + data
 
@@ -43,8 +43,3 @@ def answered(node: Server, request: str, body: Any = None, login: Any = ()) -> A
 
 def register(node: Server, subject: str, body: Any, login: Any = ()) -> int:
     return int(answered(node, f"POST /subjects/{subject}/versions", body, login)["id"])
-
-
-def framed(number: int, data: bytes = b"\2") -> bytes:
-    """A key or value with that schema id. The default data fits record() with one field."""
-    return b"\0" + number.to_bytes(4, "big") + data
