@@ -161,6 +161,8 @@ def _():
     for topic, number in ("prices", 2), ("copied", 4), ("plain", 0):
         old.create(topic)
         old.write(topic, [framed(number) if number else "text"])
+    for topic in "prices", "copied":  # the records of the second are older than this rule
+        old.configure(topic, confluent_value_schema_validation="true")
     first = export(old)
     listed = old.rollway("cluster", "backup", "--json", backup)
     assert listed.index(TOPIC) > listed.index("prices"), listed
@@ -173,6 +175,8 @@ def _():
     for _ in range(2):
         new.rollway("cluster", "restore", "--yes", *earlier, backup)
         same({**first, "highestId": 6}, export(new))
+    same((1, 1), (new.end("prices"), new.end("copied")))
+    same("INVALID_RECORD", new.produce("copied", 0, [framed(4)])[0])
     same(7, register(new, "new", record("new")))
     assert "Only the schema" in new.try_rollway("topic", "delete", TOPIC, "--yes").stderr
     old.rollway("log", "restore", *earlier, backup, here("node"))
@@ -312,7 +316,7 @@ def _():
     old = Broker(*bucket.settings(), *QUICKLY, program=before, http=True)
     old.create("t", remote_storage_enable="true")
     old.write("t", ["text"])
-    until(bucket.records, "no upload")
+    until(lambda: any("/state/" in key for key in list(bucket.objects)), "no state")
     old.rollway("cluster", "backup", here("of-before"))
     old.stop()
     with broker(*bucket.settings(), "rollway.cold.lag.ms=3600000") as drill:
