@@ -14,7 +14,6 @@ from kit import Broker, Cluster, here, main, same, scenario, step, until
 from kit.bucket import Bucket, refusal
 from kit.certificates import Certificate, write
 from kit.process import scopes
-from kit.run import Skip
 from kit.schemas import MARK, TOPIC, answered, ask, record, register
 from kit.secured import Secured, basic
 
@@ -305,31 +304,6 @@ def _():
     until(bucket.records, "no upload")
     same(1, len({key.rsplit("/", 1)[0] for key in bucket.records()}), "topics in the bucket")
     assert any(b'"id":7' in got for key, got in list(bucket.objects.items()) if "/schemas/" in key)
-
-
-@scenario("the release before and this one restore each other's bucket")
-def _():
-    before = os.environ.get("ROLLWAY_OLD")
-    if not before:
-        raise Skip("ROLLWAY_OLD names no program")
-    bucket = Bucket()
-    old = Broker(*bucket.settings(), *QUICKLY, program=before, http=True)
-    old.create("t", remote_storage_enable="true")
-    old.write("t", ["text"])
-    until(lambda: any("/state/" in key for key in list(bucket.objects)), "no state")
-    old.rollway("cluster", "backup", here("of-before"))
-    old.stop()
-    with broker(*bucket.settings(), "rollway.cold.lag.ms=3600000") as drill:
-        drill.rollway("cluster", "restore", "--yes", here("of-before"))
-        same((1, []), (drill.end("t"), ids(drill)))
-    upgraded = broker(*bucket.settings(), *QUICKLY, data=old.data)
-    upgraded.write("t", [framed(register(upgraded, "t-value", record("a")))])
-    upgraded.stop()
-    for commands in before, upgraded.executable:
-        with Broker(*bucket.settings(), program=before) as back:
-            back.executable = commands
-            back.rollway("cold", "restore", first_life(back))
-            same(2, back.end("t"))
 
 
 main()

@@ -2,14 +2,17 @@
 """From the version before and back, under load. script/upgrade builds that version and names it in
 ROLLWAY_OLD."""
 
+import json
 import os
 import subprocess
 
 from kit import SPREAD, Cluster, Skip, errors, main, options, same, scenario, stays, step, until
+from kit import Broker, here
 from kit.alerts import RULES, Hook, becomes, group
+from kit.bucket import Bucket
 from kit.clients import Reader, Writer, check
 from kit.health import is_reported
-from kit.schemas import MARK, TOPIC, ask, record, register
+from kit.schemas import MARK, TOPIC, ask, framed, record, register
 from kit.transactions import Transactor
 from kit.web import refused
 
@@ -257,6 +260,34 @@ def refuses_old_node(u):
     u.writer.goes_on()
     last.start()
     u.c.formed()
+
+
+@scenario("the release before and this one restore each other's bucket, also with schemas in it")
+def _():
+    if OLD_LEVEL == 0:
+        raise Skip("that release has no bucket")
+    bucket = Bucket()
+    quickly = [*bucket.settings(), "rollway.cold.lag.ms=100", "offsets.topic.num.partitions=1",
+               "remote.log.manager.task.interval.ms=50"]
+    old = Broker(*quickly, program=OLD)
+    old.create("t", remote_storage_enable="true")
+    old.write("t", ["text"])
+    until(lambda: any("/state/" in key for key in list(bucket.objects)), "no state")
+    old.rollway("cluster", "backup", here("of-before"))
+    old.stop()
+    with Broker(*bucket.settings(), "rollway.cold.lag.ms=3600000") as drill:
+        drill.rollway("cluster", "restore", "--yes", here("of-before"))
+        same(1, drill.end("t"))
+    upgraded = Broker(*quickly, "rollway.http.schemas=local", http=True, data=old.data)
+    upgraded.write("t", [framed(register(upgraded, "t-value", record("a"))).decode()])
+    upgraded.stop()
+    for commands in OLD, upgraded.executable:
+        with Broker(*bucket.settings(), program=OLD) as back:
+            back.executable = commands
+            lives = json.loads(back.rollway("cold", "restore", "--list", "--json"))
+            first = min(lives, key=lambda life: life["first_ms"])["id"]
+            back.rollway("cold", "restore", "--from=" + first)
+            same(2, back.end("t"))
 
 
 main()

@@ -22,7 +22,7 @@ ROOT = Certificate(here(), "root")
 NODE, ADMIN = ROOT.issue("node"), ROOT.issue("admin")
 PROVIDER = Signer(here(), "provider")
 ROUTES = list(routes())
-DOORS = [f"rollway.http.{routes}=on" for routes in ("search", "ingest", "rpc")]
+DOORS = [f"rollway.http.{routes}=on" for routes in ("search", "ingest", "rpc", "schemas")]
 QUICK = ("connection.failed.authentication.delay.ms=0", "rollway.shards=1")
 SCRAM = (
     "sasl.enabled.mechanisms=SCRAM-SHA-512",

@@ -1,7 +1,13 @@
 /* Which requests may be sent again after their answer was lost. */
-#include "rig.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
 #include "batch/batch.h"
 #include "meta/written.h"
+#include "wire/messages.h"
 
 /* A record is its frame version, type and version; its fields are not looked at. */
 static void note(struct rw_meta_written *w, int64_t offset, uint8_t frame, uint8_t type)
