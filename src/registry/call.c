@@ -303,7 +303,7 @@ void rw_registry_call_stored(struct rw_registry_call *c)
     else if (c->change.verdict == RW_CHANGE_CONFLICTS)
         rw_call_refuse(
             c, RW_REGISTRY_NOT_PERMITTED,
-            "The id %d, or its version, belongs to another schema, and is not overwritten",
+            "The id %d, or its version, belongs to another schema or GUID, and is not overwritten",
             c->change.id);
     else if (c->change.verdict == RW_CHANGE_LACKS_ROOM)
         rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED, "The registry takes no more than %d versions",
@@ -312,6 +312,10 @@ void rw_registry_call_stored(struct rw_registry_call *c)
         rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                        "The id %d has belonged to another schema, and records may still name it. "
                        "Only a registry whose topic was deleted gives its ids anew",
+                       c->change.id);
+    else if (c->change.verdict == RW_CHANGE_REUSES_GUID)
+        rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                       "The GUID that would go with the id %d belongs to another schema",
                        c->change.id);
     else if (c->change.kind == RW_ADD_VERSION)
         rw_call_write_registered(c, c->change.id, c->change.guid, c->change.version);

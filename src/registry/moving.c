@@ -28,7 +28,8 @@ enum rw_registry_next rw_look_to_export(struct rw_registry_call *c, struct rw_su
 static int check_piece(const struct rw_schema_set *piece, struct rw_err *ret_err)
 {
     struct rw_subjects own = {0};
-    if (piece->n_versions + piece->n_settings > RW_SCHEMA_SET_PIECE_ROWS || piece->n_left_out > 0)
+    if (piece->n_versions + piece->n_settings + piece->n_erased > RW_SCHEMA_SET_PIECE_ROWS ||
+        piece->n_left_out > 0)
         return rw_err_set(ret_err, RW_E_INVAL, "it has contexts, or more than %d entries",
                           RW_SCHEMA_SET_PIECE_ROWS);
     int rc = rw_schema_set_put(piece, &own);

@@ -15,6 +15,7 @@ struct rw_registry_offer {
     struct rw_subject_settings settings;
     enum rw_schema_spelling spelling;
     int32_t id, version; /* that the caller asks for; 0: none */
+    struct rw_uuid guid; /* the same */
     const struct rw_version_reference *deleted_reference;
     bool is_guest; /* the caller may read only versions that its own refer to */
     bool is_full;  /* the registry has all the versions that it may have */
@@ -106,6 +107,7 @@ static bool read_offer(struct rw_registry_call *c, struct rw_subjects *s)
         return false;
     if (o->settings.mode != RW_SUBJECT_IMPORT)
         source.guid = (struct rw_uuid){0};
+    o->guid = source.guid;
     if (!rc)
         rc = (c->change.as_sent = rw_stored_schema_new(&source))
                  ? rw_subjects_link(s, c->change.as_sent, &err)
@@ -155,20 +157,18 @@ static void add_twin(struct rw_registry_call *c, struct rw_subjects *s)
 /* Makes the change's schema. False: the call is refused. */
 static bool parse_offer(struct rw_registry_call *c)
 {
-    struct rw_schema_source source = c->change.as_sent->source;
     struct rw_buf text = {0};
     struct rw_err err;
     int rc = rw_stored_schema_parse(c->change.as_sent, &c->offer->parsed, &err);
     if (!rc)
         rc = rw_schema_print(c->offer->parsed, c->offer->spelling, &text, &err);
-    source.text = (struct rw_str){(const char *)text.p, (int32_t)text.n};
-    if (rw_uuid_eq(source.guid, c->change.as_sent->digest))
-        source.guid = (struct rw_uuid){0};
+    const struct rw_str printed = {(const char *)text.p, (int32_t)text.n};
     if (rc)
         refuse_schema(c, rc, &err);
     else if (text.n > RW_SCHEMA_TEXT_MAX)
         refuse_size(c, text.n);
-    else if (!(c->change.schema = rw_stored_schema_new(&source)))
+    else if (!(c->change.schema =
+                   rw_stored_schema_respell(c->change.as_sent, printed, c->offer->guid)))
         rw_call_no_memory(c);
     rw_buf_deinit(&text);
     return c->change.schema;
@@ -409,6 +409,9 @@ static enum rw_registry_next import_version(struct rw_registry_call *c)
     if (c->n_rows > o->n_own && !is_offered(c, of_id))
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
                               "The id %d belongs to another schema, and is not overwritten", o->id);
+    if (of_id && !rw_uuid_is_zero(o->guid) && !rw_uuid_eq(o->guid, of_id->schema->source.guid))
+        return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
+                              "The id %d has another GUID here, and cannot have two", o->id);
     for (size_t i = 0; i < o->n_own; i++) {
         const struct rw_registry_row *row = &c->rows[i];
         if (row->id == o->id && !row->is_deleted && (!o->version || row->version == o->version))

@@ -29,16 +29,16 @@ void rw_registry_key_write(const struct rw_registry_key *key, struct rw_buf *out
 }
 
 void rw_version_value_write(const struct rw_registry_key *key, int32_t id,
-                            const struct rw_stored_schema *schema, bool is_deleted,
+                            const struct rw_schema_source *source, bool is_deleted,
                             struct rw_buf *out)
 {
     rw_buf_add_str(out, "{\"subject\":");
     rw_member_quote(key->subject, out);
     rw_buf_printf(out, ",\"version\":%d,\"id\":%d,", key->version, id);
-    rw_source_write(&schema->source, out);
-    if (!rw_uuid_eq(schema->source.guid, schema->digest)) {
+    rw_source_write(source, out);
+    if (!rw_uuid_is_zero(source->guid)) {
         rw_buf_add_str(out, ",\"guid\":");
-        rw_guid_write(schema->source.guid, out);
+        rw_guid_write(source->guid, out);
     }
     rw_buf_add_str(out, is_deleted ? ",\"deleted\":true}" : ",\"deleted\":false}");
 }
@@ -65,16 +65,31 @@ void rw_noop_value_write(int32_t highest_id, struct rw_buf *out)
     rw_buf_printf(out, "{\"highestId\":%d}", highest_id);
 }
 
-void rw_erased_id_write(struct rw_erased_id id, struct rw_buf *key, struct rw_buf *value)
+void rw_erased_key_write(int32_t id, struct rw_buf *out)
 {
-    rw_buf_printf(key, "{\"keytype\":\"NOOP\",\"subject\":\"erased-id-%d\",\"magic\":0}",
-                  id.number);
-    rw_buf_printf(value, "{\"erasedId\":%d,\"digest\":", id.number);
-    rw_guid_write(id.digest, value);
-    rw_buf_add_u8(value, '}');
+    rw_buf_printf(out, "{\"keytype\":\"NOOP\",\"subject\":\"erased-id-%d\",\"magic\":0}", id);
+}
+
+void rw_erased_value_write(struct rw_erased_id id, struct rw_buf *out)
+{
+    rw_buf_printf(out, "{\"erasedId\":%d,\"digest\":", id.number);
+    rw_guid_write(id.meaning, out);
+    rw_buf_add_u8(out, '}');
 }
 
 /* ---- reading ---- */
+
+bool rw_erased_value_read(struct rw_str object, struct rw_erased_id *ret_id)
+{
+    struct rw_json_value number, digest;
+    const struct rw_json_member members[] = {{"erasedId", &number}, {"digest", &digest}, {0}};
+    struct rw_erased_id id = {0};
+    if (rw_members_read(object, members, NULL) || !rw_member_int(number.text, &id.number) ||
+        id.number < 0 || !rw_guid_parse(digest.text, &id.meaning))
+        return false;
+    *ret_id = id;
+    return true;
+}
 
 struct reading {
     struct rw_subjects *all;
@@ -209,13 +224,9 @@ static int apply_noop(struct reading *r)
 {
     struct rw_subjects *all = r->all;
     struct rw_erased_id erased;
-    struct rw_json_value digest;
     if (read_number(r, "erasedId", &erased.number))
-        return rw_members_read(r->value, (struct rw_json_member[]){{"digest", &digest}, {0}},
-                               NULL) ||
-                       !rw_guid_parse(digest.text, &erased.digest)
-                   ? RW_E_INVAL
-                   : rw_subjects_note_erased(all, erased);
+        return rw_erased_value_read(r->value, &erased) ? rw_subjects_note_erased(all, erased)
+                                                       : RW_E_INVAL;
     if (!read_number(r, "highestId", &all->noted_id))
         all->noted_id = 0; /* another registry's has replaced ours */
     if (all->noted_id > all->highest_id)

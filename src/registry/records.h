@@ -4,7 +4,7 @@
  *   SCHEMA          a version. A soft deletion repeats it; a tombstone erases it.
  *   CONFIG, MODE    the settings of a subject, or without one the global ones
  *   NOOP            ours has the highest id as its value, since compaction may erase the version.
- *                   With a subject in its key, it has the digest of an erased id. Other registries
+ *                   With a subject in its key, it has the meaning of an erased id. Other registries
  *                   pass over both, and might stop at a type of our own.
  *   DELETE_SUBJECT  soft-deletes the versions up to a number. Only read.
  *   CLEAR_SUBJECT   erases the soft-deleted versions. Only read.
@@ -34,14 +34,17 @@ RW_MUST int rw_subjects_apply(struct rw_subjects *s, const struct rw_machine_rec
                               struct rw_arena *scratch);
 
 void rw_registry_key_write(const struct rw_registry_key *key, struct rw_buf *out);
+/* A zero GUID is not written. */
 void rw_version_value_write(const struct rw_registry_key *key, int32_t id,
-                            const struct rw_stored_schema *schema, bool is_deleted,
+                            const struct rw_schema_source *source, bool is_deleted,
                             struct rw_buf *out);
 /* Of RW_KEY_CONFIG or RW_KEY_MODE. False: there is nothing to say, so it takes a tombstone. */
 bool rw_settings_value_write(enum rw_key_type type, struct rw_subject_settings settings,
                              struct rw_buf *out);
 void rw_noop_value_write(int32_t highest_id, struct rw_buf *out);
-void rw_erased_id_write(struct rw_erased_id id, struct rw_buf *key, struct rw_buf *value);
+void rw_erased_key_write(int32_t id, struct rw_buf *out);
+void rw_erased_value_write(struct rw_erased_id id, struct rw_buf *out);
+bool rw_erased_value_read(struct rw_str object, struct rw_erased_id *ret_id);
 
 /* Takes off the name of the default context. False: it names another, which has ids of its own. */
 bool rw_subject_leave_context(struct rw_str *name);

@@ -14,6 +14,7 @@ void rw_schema_set_deinit(struct rw_schema_set *s)
         rw_stored_schema_release(s->versions[i].schema);
     rw_free(s->versions);
     rw_free(s->settings);
+    rw_free(s->erased);
     rw_arena_deinit(&s->arena);
     *s = (struct rw_schema_set){0};
 }
@@ -50,6 +51,17 @@ int rw_schema_set_add_settings(struct rw_schema_set *s, struct rw_schema_set_set
     return RW_OK;
 }
 
+int rw_schema_set_add_erased(struct rw_schema_set *s, struct rw_erased_id id)
+{
+    struct rw_erased_id *all = rw_array_grow(s->erased, s->n_erased, &s->cap_erased, sizeof(*all));
+    if (!all)
+        return RW_E_NOMEM;
+    s->erased = all;
+    all[s->n_erased++] = id;
+    s->highest_id = id.number > s->highest_id ? id.number : s->highest_id;
+    return RW_OK;
+}
+
 /* ---- from and into a state ---- */
 
 /* Where another registry has given an id twice, what the id answers is what records mean. */
@@ -68,9 +80,12 @@ int rw_schema_set_take(struct rw_schema_set *s, const struct rw_subjects *from)
             s->n_left_out += v->schema != v->id->schema;
             rc = rw_schema_set_add_version(
                 s, (struct rw_schema_set_version){subject->name, v->number, v->id->number,
-                                                  v->is_deleted, v->id->schema});
+                                                  v->is_deleted, .schema = v->id->schema});
         }
     }
+    const struct rw_erased_id *erased;
+    for (size_t at = 0; !rc && (erased = rw_map_next(&from->erased, &at));)
+        rc = rw_schema_set_add_erased(s, *erased);
     return rc;
 }
 
@@ -91,6 +106,9 @@ int rw_schema_set_put(const struct rw_schema_set *s, struct rw_subjects *into)
             return RW_E_NOMEM;
         rw_subjects_configure(into, subject, s->settings[i].own);
     }
+    for (size_t i = 0; i < s->n_erased; i++)
+        if (rw_subjects_note_erased(into, s->erased[i]))
+            return RW_E_NOMEM;
     return RW_OK;
 }
 
@@ -99,6 +117,8 @@ bool rw_schema_set_version_fits(const struct rw_schema_set_version *v, struct rw
     const struct rw_schema_id *id = rw_subjects_id(there, (struct rw_schema_key){.id = v->id});
     const struct rw_subject_version *own =
         rw_subject_version(rw_subjects_find(there, v->subject), v->number, true);
+    if (id && !v->lacks_guid && !rw_uuid_eq(id->schema->source.guid, v->schema->source.guid))
+        return false;
     return (!id || rw_source_is_same(&id->schema->source, &v->schema->source)) &&
            (!own || own->id->number == v->id);
 }
@@ -118,8 +138,16 @@ static int compare_settings(const void *a, const void *b)
                            ((const struct rw_schema_set_settings *)b)->subject);
 }
 
+static int compare_erased(const void *left, const void *right)
+{
+    const struct rw_erased_id *a = left, *b = right;
+    return (a->number > b->number) - (a->number < b->number);
+}
+
 void rw_schema_set_sort(struct rw_schema_set *s)
 {
+    if (s->n_erased > 1)
+        qsort(s->erased, s->n_erased, sizeof(*s->erased), compare_erased);
     if (s->n_versions > 1)
         qsort(s->versions, s->n_versions, sizeof(*s->versions), compare_versions);
     if (s->n_settings > 1)
@@ -150,12 +178,17 @@ void rw_schema_set_write(const struct rw_schema_set *s, struct rw_buf *out)
         rw_buf_add_str(out, i ? ",\n" : "\n");
         write_settings(&s->settings[i], out);
     }
+    rw_buf_add_str(out, "],\n\"erased\":[");
+    for (size_t i = 0; i < s->n_erased; i++) {
+        rw_buf_add_str(out, i ? ",\n" : "\n");
+        rw_erased_value_write(s->erased[i], out);
+    }
     rw_buf_add_str(out, "],\n\"versions\":[");
     for (size_t i = 0; i < s->n_versions; i++) {
         const struct rw_schema_set_version *v = &s->versions[i];
         rw_buf_add_str(out, i ? ",\n" : "\n");
         rw_version_value_write(&(struct rw_registry_key){RW_KEY_SCHEMA, v->subject, v->number},
-                               v->id, v->schema, v->is_deleted, out);
+                               v->id, &v->schema->source, v->is_deleted, out);
     }
     rw_buf_add_str(out, "]}\n");
 }
@@ -195,6 +228,7 @@ static int read_version(struct reading *r, struct rw_str object)
         return rw_err_set(r->err, rc, "version %d of subject '%.*s': %s", v.number, v.subject.n,
                           v.subject.p, why.text);
     v.is_deleted = rw_str_is(deleted.text, "true");
+    v.lacks_guid = rw_uuid_is_zero(source.guid);
     v.schema = rw_stored_schema_new(&source);
     rc = v.schema ? rw_schema_set_add_version(r->into, v) : RW_E_NOMEM;
     rw_stored_schema_release(v.schema);
@@ -240,13 +274,23 @@ static int read_settings(struct reading *r, struct rw_str object)
     return RW_OK;
 }
 
+static int read_erased(struct reading *r, struct rw_str object)
+{
+    struct rw_erased_id id;
+    return rw_erased_value_read(object, &id)
+               ? rw_schema_set_add_erased(r->into, id)
+               : rw_err_set(r->err, RW_E_INVAL,
+                            "what is erased has an \"erasedId\" and a \"digest\"");
+}
+
 static int read_list(struct reading *r, const struct rw_json_value *list,
                      int (*read_one)(struct reading *r, struct rw_str object))
 {
     if (list->kind != RW_JSON_ARRAY)
         return list->kind == RW_JSON_NULL
                    ? RW_OK
-                   : rw_err_set(r->err, RW_E_INVAL, "\"versions\" and \"settings\" are lists");
+                   : rw_err_set(r->err, RW_E_INVAL,
+                                "\"versions\", \"settings\" and \"erased\" are lists");
     const struct rw_json_scan outside = rw_json_scan(list->text, NULL);
     struct rw_json_scan s = rw_json_inside(&outside, list);
     struct rw_json_value v;
@@ -262,10 +306,14 @@ static int read_list(struct reading *r, const struct rw_json_value *list,
 
 static int read_object(struct reading *r, struct rw_str object)
 {
-    struct rw_json_value format, highest, left_out, settings, versions;
-    const struct rw_json_member members[] = {{"rollwaySchemas", &format}, {"highestId", &highest},
-                                             {"leftOut", &left_out},      {"settings", &settings},
-                                             {"versions", &versions},     {0}};
+    struct rw_json_value format, highest, left_out, settings, erased, versions;
+    const struct rw_json_member members[] = {{"rollwaySchemas", &format},
+                                             {"highestId", &highest},
+                                             {"leftOut", &left_out},
+                                             {"settings", &settings},
+                                             {"erased", &erased},
+                                             {"versions", &versions},
+                                             {0}};
     int32_t highest_id = 0, n_left_out = 0;
     int rc = rw_members_read(object, members, r->err);
     rw_arena_reset(&r->scratch);
@@ -280,6 +328,7 @@ static int read_object(struct reading *r, struct rw_str object)
     if (rw_member_int(left_out.text, &n_left_out) && n_left_out > 0)
         r->into->n_left_out += (uint64_t)n_left_out;
     rc = read_list(r, &settings, read_settings);
+    rc = rc ? rc : read_list(r, &erased, read_erased);
     return rc ? rc : read_list(r, &versions, read_version);
 }
 

@@ -16,11 +16,16 @@ enum {
     RW_SCHEMA_SET_PIECE_BYTES = 4 << 20
 };
 
+/* Why a schema cannot come into a registry: records would be read by the wrong one. */
+enum rw_schema_clash { RW_NO_CLASH, RW_ID_WAS_ANOTHERS, RW_GUID_IS_ANOTHERS };
+
 struct rw_schema_set_version {
     struct rw_str subject;
     int32_t number, id;
     bool is_deleted;
     struct rw_stored_schema *schema; /* held */
+    bool lacks_guid;                 /* it was read without one */
+    enum rw_schema_clash clash;      /* rw_schema_set_judge() */
 };
 
 struct rw_schema_set_settings {
@@ -32,7 +37,8 @@ struct rw_schema_set_settings {
 struct rw_schema_set {
     struct rw_schema_set_version *versions;
     struct rw_schema_set_settings *settings;
-    size_t n_versions, cap_versions, n_settings, cap_settings;
+    struct rw_erased_id *erased;
+    size_t n_versions, cap_versions, n_settings, cap_settings, n_erased, cap_erased;
     int32_t highest_id;  /* at least that of each version */
     uint64_t n_left_out; /* entries that were not understood, such as those of contexts */
     struct rw_arena arena;
@@ -44,6 +50,7 @@ void rw_schema_set_deinit(struct rw_schema_set *s);
 RW_MUST int rw_schema_set_add_version(struct rw_schema_set *s, struct rw_schema_set_version v);
 RW_MUST int rw_schema_set_add_settings(struct rw_schema_set *s,
                                        struct rw_schema_set_settings settings);
+RW_MUST int rw_schema_set_add_erased(struct rw_schema_set *s, struct rw_erased_id id);
 /* Quick: it shares the schemas. */
 RW_MUST int rw_schema_set_take(struct rw_schema_set *s, const struct rw_subjects *from);
 /* Documents, lists of versions or single versions, one after the other. RW_E_INVAL with words. */
@@ -55,7 +62,7 @@ RW_MUST int rw_schema_set_read_settings(struct rw_str object, struct rw_subject_
 /* By subject and version. */
 void rw_schema_set_sort(struct rw_schema_set *s);
 void rw_schema_set_write(const struct rw_schema_set *s, struct rw_buf *out);
-/* Only its versions and settings. Of two in one place, the later stays. */
+/* Not its highest id. Of two in one place, the later stays. */
 RW_MUST int rw_schema_set_put(const struct rw_schema_set *s, struct rw_subjects *into);
-/* Neither its id nor its place in the subject means something else there. */
+/* Its id has no other schema or GUID there, and its place in the subject no other id. */
 bool rw_schema_set_version_fits(const struct rw_schema_set_version *v, struct rw_subjects *there);

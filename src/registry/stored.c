@@ -19,24 +19,53 @@ static void mix(uint64_t state[2], struct rw_str text, uint32_t number)
     rw_hash_wide(key, text.n > 0 ? text.p : "", size_of(text), state);
 }
 
-/* Records name their schema by this, so it must never change. */
-static struct rw_uuid digest_of(const struct rw_schema_source *source)
+static struct rw_uuid uuid_of(const uint64_t state[2])
 {
-    uint64_t state[2] = {0, 0};
     uint8_t bytes[16];
-    mix(state, source->text, source->format);
-    for (size_t i = 0; i < source->n_references; i++) {
-        mix(state, source->references[i].name, 0);
-        mix(state, source->references[i].subject, (uint32_t)source->references[i].version);
-    }
     rw_store_be64(bytes, state[0]);
     rw_store_be64(bytes + 8, state[1]);
     return rw_uuid_v4(bytes);
 }
 
-struct rw_uuid rw_source_text_digest(const struct rw_schema_source *source)
+/* Records name their schema by this digest or by the meaning, so neither must ever change. */
+static struct rw_uuid digest_of(const struct rw_stored_schema *s)
 {
-    return digest_of(&(struct rw_schema_source){.format = source->format, .text = source->text});
+    uint64_t state[2] = {s->text_hash[0], s->text_hash[1]};
+    for (size_t i = 0; i < s->source.n_references; i++) {
+        const struct rw_version_reference *r = &s->source.references[i];
+        mix(state, r->name, 0);
+        mix(state, r->subject, (uint32_t)r->version);
+    }
+    return uuid_of(state);
+}
+
+struct rw_uuid rw_stored_schema_meaning(const struct rw_stored_schema *s)
+{
+    if (s->depth <= 1)
+        return s->digest;
+    uint64_t state[2] = {s->text_hash[0] ^ s->of_referenced[0],
+                         s->text_hash[1] ^ s->of_referenced[1]};
+    mix(state, RW_STR_NULL, 0);
+    return uuid_of(state);
+}
+
+/* A sum, since the order of references means nothing. Threads that race here store the same. */
+void rw_stored_schema_end_linking(struct rw_stored_schema *s)
+{
+    uint64_t sum[2] = {0, 0};
+    int depth = 0;
+    for (size_t i = 0; i < s->source.n_references; i++) {
+        const struct rw_stored_schema *to = s->referenced[i];
+        const struct rw_uuid meaning = rw_stored_schema_meaning(to);
+        uint64_t state[2] = {rw_load_be64(meaning.b), rw_load_be64(meaning.b + 8)};
+        mix(state, s->source.references[i].name, 0);
+        sum[0] += state[0];
+        sum[1] += state[1];
+        depth = to->depth > depth ? to->depth : depth;
+    }
+    s->of_referenced[0] = sum[0];
+    s->of_referenced[1] = sum[1];
+    s->depth = depth + 1;
 }
 
 /* Without branches, since a load does it for every version. A collision only hides a twin. */
@@ -73,13 +102,31 @@ struct rw_stored_schema *rw_stored_schema_new(const struct rw_schema_source *sou
         s->source.references[i].subject = rw_text_move(source->references[i].subject, &at);
         s->source.references[i].version = source->references[i].version;
     }
-    s->digest = digest_of(source);
+    mix(s->text_hash, source->text, source->format);
+    s->digest = digest_of(s);
     s->words = hash_of_words(source->text);
     if (rw_uuid_is_zero(source->guid))
         s->source.guid = s->digest;
     atomic_init(&s->holders, 1);
     atomic_init(&s->depth, n == 0);
     return s;
+}
+
+struct rw_stored_schema *rw_stored_schema_respell(const struct rw_stored_schema *s,
+                                                  struct rw_str text, struct rw_uuid guid)
+{
+    struct rw_schema_source source = s->source;
+    source.text = text;
+    source.guid = guid;
+    struct rw_stored_schema *other = rw_stored_schema_new(&source);
+    if (!other || s->depth == 0)
+        return other;
+    for (size_t i = 0; i < source.n_references; i++)
+        other->referenced[i] = rw_stored_schema_hold(s->referenced[i]);
+    rw_stored_schema_end_linking(other);
+    if (rw_uuid_is_zero(guid))
+        other->source.guid = rw_stored_schema_meaning(other);
+    return other;
 }
 
 struct rw_stored_schema *rw_stored_schema_hold(struct rw_stored_schema *s)

@@ -25,13 +25,15 @@ struct rw_schema_source {
 
 struct rw_stored_schema {
     struct rw_schema_source source; /* its guid is never zero */
-    struct rw_uuid digest;          /* of format, text and references */
+    struct rw_uuid digest;          /* of format, text and the names of its references */
+    uint64_t text_hash[2];          /* of format and text */
     uint64_t words; /* a hash of the text that ignores blanks, punctuation and the order of words */
     atomic_size_t holders;
 
     /* Each of these is set once, by whoever needs it first. */
     _Atomic(struct rw_stored_schema *) *referenced; /* for each reference: rw_subjects_link() */
     atomic_int depth;                               /* of those, with itself; 0: not linked yet */
+    _Atomic uint64_t of_referenced[2];              /* a hash of their meanings */
     _Atomic(struct rw_schema *) parsed;
     _Atomic(char *) problem;     /* why it does not parse */
     _Atomic uint64_t printed[2]; /* hashes of the plain and the normalized spelling */
@@ -43,8 +45,15 @@ struct rw_stored_schema *rw_stored_schema_hold(struct rw_stored_schema *s);
 /* Takes NULL too. */
 void rw_stored_schema_release(struct rw_stored_schema *s);
 
-/* Of format and text alone: a restore may point the references to other subjects. */
-struct rw_uuid rw_source_text_digest(const struct rw_schema_source *source);
+/* Another text with the same references, linked if `s` is. A zero GUID becomes its meaning. */
+struct rw_stored_schema *rw_stored_schema_respell(const struct rw_stored_schema *s,
+                                                  struct rw_str text, struct rw_uuid guid);
+/* For whoever has set all of `referenced`. */
+void rw_stored_schema_end_linking(struct rw_stored_schema *s);
+/* What decides how its records are read: a digest of its text and of all that it refers to, in
+ * whichever subjects and versions that lies. Until it is linked, only its own digest. */
+struct rw_uuid rw_stored_schema_meaning(const struct rw_stored_schema *s);
+
 /* In whatever order. */
 bool rw_source_has_same_references(const struct rw_schema_source *a,
                                    const struct rw_schema_source *b);

@@ -164,11 +164,20 @@ struct rw_subject_settings rw_subjects_settings(const struct rw_subjects *s,
     return settings;
 }
 
-/* A schema holds another only when that one is linked, so a circle of references never closes. */
-static int link_within(struct rw_subjects *s, struct rw_stored_schema *schema, int room,
-                       struct rw_err *ret_err)
+static const struct rw_subject_version *find_referenced(struct rw_subjects *s,
+                                                        const struct rw_version_reference *r)
 {
-    int depth = schema->depth;
+    return s && r->version > 0
+               ? rw_subject_version(rw_subjects_find(s, r->subject), r->version, true)
+               : NULL;
+}
+
+/* A schema holds another only when that one is linked, so a circle of references never closes.
+ * None of `s` holds one of `coming`, which may be NULL, since those may yet be refused. */
+static int link_within(struct rw_subjects *s, struct rw_subjects *coming,
+                       struct rw_stored_schema *schema, int room, struct rw_err *ret_err)
+{
+    const int depth = schema->depth;
     if (room == 0 || depth > room)
         return rw_err_set(ret_err, RW_E_INVAL,
                           "its references form a circle, or a chain of more than %d schemas",
@@ -177,28 +186,37 @@ static int link_within(struct rw_subjects *s, struct rw_stored_schema *schema, i
         return RW_OK;
     for (size_t i = 0; i < schema->source.n_references; i++) {
         const struct rw_version_reference *r = &schema->source.references[i];
-        const struct rw_subject_version *v =
-            r->version > 0 ? rw_subject_version(rw_subjects_find(s, r->subject), r->version, true)
-                           : NULL;
+        const struct rw_subject_version *there = find_referenced(s, r);
+        const struct rw_subject_version *v = there ? there : find_referenced(coming, r);
         struct rw_stored_schema *none = NULL;
         if (!v)
             return rw_err_set(ret_err, RW_E_INVAL,
                               "it refers to version %d of subject '%.*s', which does not exist",
                               r->version, r->subject.n, r->subject.p);
-        if (link_within(s, v->schema, room - 1, ret_err))
+        if (link_within(s, there ? NULL : coming, v->schema, room - 1, ret_err))
             return RW_E_INVAL;
         if (atomic_compare_exchange_strong(&schema->referenced[i], &none, v->schema))
             rw_stored_schema_hold(v->schema);
-        const struct rw_stored_schema *linked = schema->referenced[i];
-        depth = linked->depth > depth ? linked->depth : depth;
     }
-    schema->depth = depth + 1;
+    rw_stored_schema_end_linking(schema);
     return RW_OK;
 }
 
 int rw_subjects_link(struct rw_subjects *s, struct rw_stored_schema *schema, struct rw_err *ret_err)
 {
-    return link_within(s, schema, RW_REFERENCE_DEPTH_MAX, ret_err);
+    return link_within(s, NULL, schema, RW_REFERENCE_DEPTH_MAX, ret_err);
+}
+
+bool rw_subjects_link_coming(struct rw_subjects *s, struct rw_subjects *coming,
+                             struct rw_stored_schema *schema)
+{
+    return link_within(s, coming, schema, RW_REFERENCE_DEPTH_MAX, NULL) == RW_OK;
+}
+
+struct rw_uuid rw_subjects_meaning(struct rw_subjects *s, struct rw_stored_schema *schema)
+{
+    (void)link_within(s, NULL, schema, RW_REFERENCE_DEPTH_MAX, NULL);
+    return rw_stored_schema_meaning(schema);
 }
 
 /* ---- subjects ---- */

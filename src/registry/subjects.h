@@ -51,10 +51,11 @@ struct rw_schema_id {
     struct rw_link versions; /* never empty */
 };
 
-/* What an id has stood for. Records in topics may still name it. */
+/* An id of which a version was erased, perhaps the last. Records in topics may still name it. */
 struct rw_erased_id {
     int32_t number;
-    struct rw_uuid digest; /* rw_source_text_digest() */
+    struct rw_uuid meaning; /* rw_stored_schema_meaning() */
+    bool is_chosen;         /* for those who pick from a state of their own */
 };
 
 struct rw_referrer {
@@ -140,6 +141,12 @@ struct rw_subject_settings rw_subjects_settings(const struct rw_subjects *s,
  * may call it at once. RW_E_INVAL. */
 RW_MUST int rw_subjects_link(struct rw_subjects *s, struct rw_stored_schema *schema,
                              struct rw_err *ret_err);
+/* The same for a schema among `coming`, which are to be added to `s`. False: it cannot be linked.
+ */
+bool rw_subjects_link_coming(struct rw_subjects *s, struct rw_subjects *coming,
+                             struct rw_stored_schema *schema);
+/* Links it if it can be, and tells its meaning. */
+struct rw_uuid rw_subjects_meaning(struct rw_subjects *s, struct rw_stored_schema *schema);
 
 /* ---- changing, for records.c. NULL: no memory. ---- */
 

@@ -1,8 +1,8 @@
 /* See writer.h. */
 #include "registry/writer.h"
 
+#include "registry/clashes.h"
 #include "registry/records.h"
-#include "registry/set.h"
 
 static int apply_record(struct rw_machine *m, const struct rw_machine_record *r)
 {
@@ -63,7 +63,10 @@ static void write_version(struct rw_machine *m, const struct rw_registry_key *ke
                           const struct rw_stored_schema *schema, bool is_deleted)
 {
     struct rw_buf value = {0};
-    rw_version_value_write(key, id, schema, is_deleted, &value);
+    struct rw_schema_source source = schema->source;
+    if (rw_uuid_eq(source.guid, schema->digest)) /* which a reader takes if there is none */
+        source.guid = (struct rw_uuid){0};
+    rw_version_value_write(key, id, &source, is_deleted, &value);
     write_record(m, key, &value);
 }
 
@@ -96,13 +99,14 @@ static void note_highest_id(struct rw_machine *m, bool will_erase)
 }
 
 /* Nor may the mode IMPORT give it to another schema. */
-static void note_erased_id(struct rw_machine *m, const struct rw_subject_version *v)
+static void note_erased_id(struct rw_machine *m, struct rw_erased_id id)
 {
+    const struct rw_erased_id *noted = rw_subjects_erased_id(m->state, id.number);
     struct rw_buf key = {0}, value = {0};
-    if (v->of_id.next != v->of_id.prev) /* it has further versions */
+    if (noted && rw_uuid_eq(noted->meaning, id.meaning))
         return;
-    const struct rw_uuid digest = rw_source_text_digest(&v->id->schema->source);
-    rw_erased_id_write((struct rw_erased_id){v->id->number, digest}, &key, &value);
+    rw_erased_key_write(id.number, &key);
+    rw_erased_value_write(id, &value);
     if (key.failed || value.failed)
         rw_machine_fail(m, RW_E_NOMEM);
     rw_machine_write_bytes(m, rw_slice(key.p, key.n), rw_slice(value.p, value.n));
@@ -135,17 +139,16 @@ static bool is_outdated(struct rw_subjects *s, const struct rw_registry_change *
     return id && !rw_source_is_same(&id->schema->source, &c->schema->source);
 }
 
-static bool was_anothers(const struct rw_subjects *s, int32_t id,
-                         const struct rw_stored_schema *schema)
+static enum rw_registry_verdict verdict_of(enum rw_schema_clash clash)
 {
-    const struct rw_erased_id *erased = rw_subjects_erased_id(s, id);
-    return erased && !rw_uuid_eq(erased->digest, rw_source_text_digest(&schema->source)) &&
-           !rw_subjects_id(s, (struct rw_schema_key){.id = id});
+    return clash == RW_ID_WAS_ANOTHERS    ? RW_CHANGE_REUSES_ID
+           : clash == RW_GUID_IS_ANOTHERS ? RW_CHANGE_REUSES_GUID
+                                          : RW_CHANGE_STORED;
 }
 
 static void add_version(struct rw_machine *m, struct rw_registry_change *c)
 {
-    const struct rw_subjects *s = m->state;
+    struct rw_subjects *s = m->state;
     const struct rw_schema_id *known = c->id
                                            ? rw_subjects_id(s, (struct rw_schema_key){.id = c->id})
                                            : rw_subjects_id_of(s, c->schema);
@@ -155,14 +158,14 @@ static void add_version(struct rw_machine *m, struct rw_registry_change *c)
         c->verdict = RW_CHANGE_LACKS_ID;
         return;
     }
-    if (c->id && was_anothers(s, c->id, c->schema) && was_anothers(s, c->id, c->as_sent)) {
-        c->verdict = RW_CHANGE_REUSES_ID;
-        return;
-    }
     const struct rw_stored_schema *schema = known ? known->schema : c->schema;
     if (!c->id)
         c->id = known ? known->number : s->highest_id + 1;
     c->guid = schema->source.guid;
+    if (!known && rw_schema_find_clash(s, c->id, c->guid, c->as_sent))
+        c->verdict = verdict_of(rw_schema_find_clash(s, c->id, c->guid, schema));
+    if (c->verdict != RW_CHANGE_STORED)
+        return;
     write_version(m, &(struct rw_registry_key){RW_KEY_SCHEMA, c->subject, c->version}, c->id,
                   schema, false);
 }
@@ -178,7 +181,8 @@ static void delete_versions(struct rw_machine *m, const struct rw_registry_chang
         if (c->version && c->version != v->number)
             continue;
         if (c->kind == RW_ERASE_VERSIONS) {
-            note_erased_id(m, v);
+            note_erased_id(m, (struct rw_erased_id){v->id->number, .meaning = rw_subjects_meaning(
+                                                                       m->state, v->id->schema)});
             write_tombstones(m, &key, &v->keys); /* the last may free the subject */
         } else if (!v->is_deleted) {
             write_version(m, &key, v->id->number, v->schema, true);
@@ -199,17 +203,25 @@ static struct rw_subject_version *version_like(struct rw_subjects *s,
     return rw_subject_version(rw_subjects_find(s, v->subject), v->number, true);
 }
 
-static enum rw_registry_verdict judge_set(struct rw_subjects *s, struct rw_registry_change *c)
+static enum rw_registry_verdict judge_set(struct rw_machine *m, struct rw_registry_change *c)
 {
+    struct rw_subjects *s = m->state;
     size_t n_new = 0;
     for (size_t i = 0; i < c->set->n_versions; i++) {
         const struct rw_schema_set_version *v = &c->set->versions[i];
         c->id = v->id;
         if (!rw_schema_set_version_fits(v, s))
             return RW_CHANGE_CONFLICTS;
-        if (was_anothers(s, v->id, v->schema))
-            return RW_CHANGE_REUSES_ID;
         n_new += !version_like(s, v);
+    }
+    if (rw_schema_set_judge(c->set, s)) {
+        rw_machine_fail(m, RW_E_NOMEM);
+        return RW_CHANGE_OUTDATED;
+    }
+    for (size_t i = 0; i < c->set->n_versions; i++) {
+        c->id = c->set->versions[i].id;
+        if (c->set->versions[i].clash)
+            return verdict_of(c->set->versions[i].clash);
     }
     return n_new > 0 && s->by_use.n + n_new > RW_VERSIONS_MAX ? RW_CHANGE_LACKS_ROOM
                                                               : RW_CHANGE_STORED;
@@ -236,6 +248,10 @@ static void add_set(struct rw_machine *m, const struct rw_schema_set *piece)
         rw_noop_value_write(piece->highest_id, &value);
         write_record(m, &(struct rw_registry_key){.type = RW_KEY_NOOP}, &value);
     }
+    for (size_t i = 0; i < piece->n_settings && !m->code; i++) {
+        add_settings(m, piece->settings[i]);
+        rw_machine_may_split(m);
+    }
     for (size_t i = 0; i < piece->n_versions && !m->code; i++) {
         const struct rw_schema_set_version *v = &piece->versions[i];
         const struct rw_subject_version *had = version_like(s, v);
@@ -244,8 +260,9 @@ static void add_set(struct rw_machine *m, const struct rw_schema_set *piece)
                           v->schema, v->is_deleted);
         rw_machine_may_split(m);
     }
-    for (size_t i = 0; i < piece->n_settings && !m->code; i++) {
-        add_settings(m, piece->settings[i]);
+    for (size_t i = 0; i < piece->n_erased && !m->code; i++) {
+        if (!rw_subjects_erased_id(s, piece->erased[i].number))
+            note_erased_id(m, piece->erased[i]);
         rw_machine_may_split(m);
     }
 }
@@ -254,7 +271,7 @@ void rw_registry_write(struct rw_machine *m, struct rw_ask *a)
 {
     struct rw_registry_change *c = a->out;
     if (c->kind == RW_ADD_SET) {
-        if ((c->verdict = judge_set(m->state, c)) == RW_CHANGE_STORED)
+        if ((c->verdict = judge_set(m, c)) == RW_CHANGE_STORED)
             add_set(m, c->set);
         return;
     }

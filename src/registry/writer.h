@@ -25,7 +25,8 @@ enum rw_registry_verdict {
     RW_CHANGE_LACKS_ID,
     RW_CHANGE_CONFLICTS,
     RW_CHANGE_LACKS_ROOM,
-    RW_CHANGE_REUSES_ID
+    RW_CHANGE_REUSES_ID,
+    RW_CHANGE_REUSES_GUID
 };
 
 struct rw_registry_change {

@@ -109,7 +109,7 @@ def _():
     assert TOPIC not in target.topics()
     hides.clear()
     target.rollway(*command, "https://" + address, env={"ROLLWAY_SOURCE_LOGIN": "ann:p@ss/:"})
-    same(export(source), export(target))
+    same({**export(source), "erased": []}, export(target))
     same(6, register(target, "new", record("new")))
 
     step("again, from Rollway itself")
@@ -118,7 +118,7 @@ def _():
     answered(source, "PUT /mode", {"mode": "READONLY"})
     end = target.end(TOPIC)
     says(target, 0, "stay as they are", "schema", "import", source.url)
-    same(end, target.end(TOPIC))
+    same(end + 1, target.end(TOPIC), "only Rollway tells of the erased id")
     target.rollway("schema", "import", "--update", source.url)
     same(40401, ask(target, "GET /subjects/t-value/versions"))
     same({"mode": "READWRITE"}, ask(target, "GET /mode"))
@@ -213,6 +213,58 @@ def _():
         old.rollway("cluster", "restore", "--yes", "--suffix", ".old", backup, "prices")
     assert "cents" in str(ask(old, "GET /schemas/ids/2/closure"))
     same(7, ask(old, "GET /subjects/z%2Fmoney/versions/1")["id"])
+
+
+@scenario("erased ids travel, and what clashes with them or with a GUID is told beforehand")
+def _():
+    old, new, backup = broker(), broker(), here("with-erased")
+    fill(old)
+    old.create("gone")
+    old.write("gone", [framed(5)])
+    old.rollway("cluster", "backup", backup)
+    new.rollway("schema", "import", old.url)
+    same([5], [one["erasedId"] for one in export(new)["erased"]])
+    end, guid = new.end(TOPIC), {"guid": "1" * 32}
+    first = export(new)["versions"][0]
+
+    def version(number, **more):
+        return {"subject": f"s{number}", "version": 1, "id": number, **record(f"f{number}"), **more}
+
+    for status, words, versions in [
+        (6, "has erased another schema", [version(6), version(5)]),
+        (6, "another schema has its GUID", [version(6, **guid), version(7, **guid)]),
+        (6, "another schema has its GUID", [version(6, guid=first["guid"])]),
+        (7, "other GUIDs", [{**first, **guid}]),
+    ]:
+        for dry in ["--dry"], []:
+            says(new, status, words, "schema", "import", *dry, "-", stdin=json.dumps(versions))
+    same(end, new.end(TOPIC))
+    other = broker()
+    other.rollway("schema", "import", "-", stdin=json.dumps(version(5)))
+    says(other, 0, "other schemas: 5.", "cluster", "restore", "--yes", backup, "gone")
+
+
+@scenario("a restore leaves a living subject and its settings as they are")
+def _():
+    b, backup = broker(), here("of-living")
+    answered(b, "PUT /config/t-value", {"compatibility": "NONE"})
+    answered(b, "PUT /config", {"compatibility": "FULL"})
+    for subject, field in ("t-value", "a"), ("t-value", "b"), ("t-value", "c"), ("shared", "c"):
+        register(b, subject, record(field))
+    b.create("t", confluent_value_schema_validation="true")
+    b.write("t", [framed(2)])
+    b.rollway("cluster", "backup", backup)
+    for number in 2, 3:
+        answered(b, f"DELETE /subjects/t-value/versions/{number}")
+        answered(b, f"DELETE /subjects/t-value/versions/{number}?permanent=true")
+    answered(b, "DELETE /config/t-value")
+    answered(b, "DELETE /config")
+    says(b, 0, ".replaced", "cluster", "restore", "--yes", "--suffix", ".old", backup, "t")
+    b.rollway("cluster", "restore", "--yes", backup)
+    same([1], ask(b, "GET /subjects/t-value/versions?deleted=true"))
+    same([], export(b)["settings"])
+    same("INVALID_RECORD", b.produce("t", 0, [framed(2)])[0])
+    same({"b": 1}, json.loads(b.rollway("consume", "t.old", "-e", "--decode")))
 
 
 @scenario("a backup says when it may not see the schemas; export and import take Alter")

@@ -27,6 +27,9 @@ def _():
         (42201, "POST /subjects/a/versions", PRICES),
         (42201, "POST /subjects/a/versions", {**record(), "ruleSet": {"domainRules": [{"a": 1}]}}),
         (42208, "POST /subjects/:.other:a/versions", record()),
+        (42208, f"POST /subjects/{'a' * 1001}/versions", record()),
+        (40401, f"GET /subjects/{'%C3%A9' * 500}/versions"),
+        (414, f"GET /subjects/{'a' * 9000}/versions"),
         (42209, "POST /subjects/a/versions", {"schema": " " * (2 << 20)}),
     ):
         same(wanted, ask(b, request, *body), request)

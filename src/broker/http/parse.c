@@ -56,10 +56,10 @@ static int on_url(llhttp_t *l, const char *at, size_t n)
     memcpy(p->req.path + p->url_n, at, kept);
     p->url_n += kept;
     p->req.path[p->url_n] = 0;
-    if (strcspn(p->req.path, "?") >= RW_HTTP_PATH_BYTES)
-        p->req.refuse = 414;
-    else if (kept < n && strchr(p->req.path, '?'))
+    if (kept < n && strchr(p->req.path, '?'))
         add_to_long_query(p, at + kept, n - kept);
+    else if (kept < n)
+        p->req.refuse = 414;
     return p->req.refuse ? -1 : 0;
 }
 

@@ -88,10 +88,20 @@ static struct rw_http_refusal check_guard(const struct rw_http_conn *c)
     return (struct rw_http_refusal){0};
 }
 
+/* The paths of these routes may be long, and the registry tells the limit itself. */
+static bool has_subjects(const struct rw_http_route *route)
+{
+    return route && route->guard == RW_HTTP_SCHEMAS;
+}
+
 enum rw_http_body rw_http_admit(struct rw_http_parser *p)
 {
     struct rw_http_conn *c = RW_CONTAINER(p, struct rw_http_conn, parse);
     c->route = find_route(c);
+    if (strlen(p->req.path) >= RW_HTTP_PATH_BYTES && !has_subjects(c->route)) {
+        p->req.refuse = 414;
+        c->route = NULL;
+    }
     if (!is_guarded(c))
         return c->route ? RW_HTTP_BODY_DISCARD : RW_HTTP_BODY_SKIP;
     c->login = rw_http_login_new(&c->call, c->route->guard, &p->req, rw_http_login_changed, c);
@@ -110,6 +120,11 @@ enum rw_http_body rw_http_admit(struct rw_http_parser *p)
 
 static void refuse_unread(struct rw_http_conn *c, int status)
 {
+    if (status == 414 && has_subjects(find_route(c))) {
+        c->route = find_route(c); /* which gives the error its form */
+        rw_http_fail(&c->call, status, "the address is too long; a subject has up to 1000 bytes");
+        return;
+    }
     if (status == 413 && c->parse.keeps_body)
         rw_http_fail(&c->call, status, "the body is larger than %zu bytes%s", c->parse.body_max,
                      c->route->guard != RW_HTTP_SEARCH && c->route->guard != RW_HTTP_SCHEMAS

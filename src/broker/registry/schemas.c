@@ -18,17 +18,6 @@ static void unlock_subjects(const struct rw_broker *b)
 
 /* ---- schemas ---- */
 
-/* Shared references would be visited again and again, so only the first `*left` count. */
-static uint64_t fingerprint_of(const struct rw_stored_schema *s, size_t *left)
-{
-    uint64_t sum = rw_load_be64(s->digest.b);
-    for (size_t i = 0; i<s->source.n_references && * left> 0; i++) {
-        --*left;
-        sum = sum * 1000003 + fingerprint_of(s->referenced[i], left);
-    }
-    return sum;
-}
-
 static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
                        int (*get)(struct rw_stored_schema *, struct rw_schema **, struct rw_err *),
                        struct rw_schema **ret_schema, uint64_t *ret_fingerprint,
@@ -43,7 +32,7 @@ static int find_parsed(const struct rw_broker *b, struct rw_schema_key key,
     if (!rc && !(rc = get(stored, &parsed, ret_err)))
         *ret_schema = rw_schema_hold(parsed);
     if (!rc && ret_fingerprint)
-        *ret_fingerprint = fingerprint_of(stored, &(size_t){RW_SCHEMA_REFERENCES_MAX}) | 1;
+        *ret_fingerprint = rw_load_be64(rw_stored_schema_meaning(stored).b) | 1;
     rw_stored_schema_release(stored);
     if (rc == RW_E_NOT_FOUND && rw_uuid_is_zero(key.guid))
         return rw_err_set(ret_err, rc, "no schema has the id %d", (int)key.id);

@@ -33,12 +33,13 @@ static int choose_by_records(struct rw_cluster_restore *r, const struct rw_backu
 static int choose_for_topics(struct rw_cluster_restore *r)
 {
     struct rw_schema_choice choice = {0};
+    const bool has_ids = r->schemas.n_versions + r->schemas.n_erased > 0;
     int status = rw_schema_choice_begin(&choice, &r->schemas) ? rw_cli_out_of_memory(r->cli) : 0;
     for (struct rw_wanted_topic *t = r->topics; !status && t < r->topics + r->n_topics; t++) {
         rw_schema_choice_add_topic(&choice, t->was->name);
         if (t->lacks_cold)
             rw_schema_choice_add_unbound(&choice);
-        for (int32_t i = 0; !status && r->schemas.n_versions > 0 && i < t->was->n_partitions; i++) {
+        for (int32_t i = 0; !status && has_ids && i < t->was->n_partitions; i++) {
             const int rc = t->logs[i] ? choose_by_records(r, t->logs[i], &choice) : RW_OK;
             if (rc && rc != RW_E_CORRUPT) /* which costs only that topic, and is told with it */
                 status = rw_backup_place_fail(&r->place, t->logs[i]->name, rc);
@@ -92,7 +93,8 @@ static int compare_with_other(struct rw_cluster_restore *r, enum writer writer, 
     struct rw_schema_set probe = {0};
     const bool can_tell = writer == ANOTHER_WRITES && !rw_schemas_export(r->client, &probe);
     const int status = can_tell ? rw_schema_merge_plan(&m, &r->schemas) : RW_EXIT_OK;
-    if (!status && !comes_as_topic && (can_tell ? m.lacking.n_versions : r->schemas.n_versions) > 0)
+    const size_t n_doubtful = can_tell ? m.lacking.n_versions + m.misread.n : r->schemas.n_versions;
+    if (!status && !comes_as_topic && n_doubtful > 0)
         rw_cli_note(r->cli, "the schemas of these records are not restored, and may be missing or "
                             "mean something else here: another registry writes " RW_SCHEMAS_TOPIC);
     rw_schema_merge_deinit(&m);
@@ -145,5 +147,6 @@ int rw_cluster_restore_read_schemas(struct rw_cluster_restore *r)
 
 int rw_cluster_restore_schemas(struct rw_cluster_restore *r, bool is_dry)
 {
-    return rw_schemas_restore(r->client, "the backup", &r->schemas, is_dry);
+    return rw_schemas_restore(r->client, "the backup", &r->schemas, rw_cli_has(r->cli, "suffix"),
+                              is_dry);
 }

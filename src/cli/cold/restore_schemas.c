@@ -52,7 +52,7 @@ int rw_restore_schemas(struct rw_restore *r, bool is_dry)
         rw_schema_set_deinit(&all);
     if (!status && r->args->n_topics > 0)
         status = choose_for_topics(r, &all);
-    status = status ? status : rw_schemas_restore(r->client, "the bucket", &all, is_dry);
+    status = status ? status : rw_schemas_restore(r->client, "the bucket", &all, false, is_dry);
     rw_schema_set_deinit(&all);
     return status;
 }

@@ -58,11 +58,15 @@ void rw_schema_choice_add_unbound(struct rw_schema_choice *c)
     for (size_t at = 0; (subject = rw_map_next(&c->all.by_name, &at));)
         if (!ends_with(subject->name, "-key") && !ends_with(subject->name, "-value"))
             add_subject(c, subject);
+    c->has_all_erased = true;
 }
 
 void rw_schema_choice_add_id(struct rw_schema_choice *c, struct rw_schema_key key)
 {
     const struct rw_schema_id *id = rw_subjects_id(&c->all, key);
+    struct rw_erased_id *erased = rw_subjects_erased_id(&c->all, key.id);
+    if (erased)
+        erased->is_chosen = true;
     if (!id)
         return;
     RW_LIST_EACH (it, &id->versions)
@@ -85,7 +89,14 @@ void rw_schema_choice_end(struct rw_schema_choice *c, struct rw_schema_set *from
         if (is_chosen(rw_subjects_find(&c->all, from->settings[i].subject)))
             from->settings[n++] = from->settings[i];
     from->n_settings = n;
-    if (from->n_versions == 0)
+    n = 0;
+    for (size_t i = 0; i < from->n_erased; i++) {
+        const struct rw_erased_id *id = rw_subjects_erased_id(&c->all, from->erased[i].number);
+        if (c->has_all_erased || (id && id->is_chosen))
+            from->erased[n++] = from->erased[i];
+    }
+    from->n_erased = n;
+    if (from->n_versions + from->n_erased == 0)
         rw_schema_set_deinit(from);
     rw_subjects_deinit(&c->all);
 }

@@ -121,7 +121,8 @@ static int run_import(struct rw_cli *cli, struct rw_cli_client *client, struct r
         status = rw_schema_merge_carry_out(&m);
     if (!status)
         print_outcome(cli, &m);
-    status = !status && source.n_left_out > 0 ? RW_EXIT_PARTLY : status;
+    status = !status && source.n_left_out + m.with_other_guid.n + m.misread.n > 0 ? RW_EXIT_PARTLY
+                                                                                  : status;
     rw_schema_merge_deinit(&m);
     rw_schema_set_deinit(&source);
     return status;
@@ -153,7 +154,8 @@ const struct rw_command rw_cmd_schema_import = {
         "Adds all subjects with their ids, versions, references, levels and modes, also the "
         "soft-deleted ones. The global mode stays as it is. FILE is an export or a list of "
         "versions in JSON, and - is standard input.\n\n"
-        "If an id or a version means something else here, nothing is changed and the status is "
+        "If an id, a GUID or a version means something else here, nothing is changed and the "
+        "status is "
         "6. The command can be repeated, also after it was killed. It needs Alter on the "
         "cluster.\n\n"
         "The source's login is USER:PASSWORD in ROLLWAY_SOURCE_LOGIN or in the URL, or a bearer "
@@ -197,9 +199,10 @@ const struct rw_command rw_cmd_schema_export = {
     .operands_complete = "file",
     .operands_max = 1,
     .summary = "write all schemas to a file, for an import",
-    .text = "Writes all versions with their ids, the levels and modes, and the highest id that was "
-            "given, as they are at one moment. Without FILE the JSON goes to standard output. It "
-            "needs Alter on the cluster.",
+    .text =
+        "Writes all versions with their ids, the levels and modes, the erased ids and the highest "
+        "one, as they are at one moment. Without FILE the JSON goes to standard output. It "
+        "needs Alter on the cluster.",
     .examples = export_examples,
     .run_with_client = run_export,
     .timeout_ms = RW_CLI_TIMEOUT_MS};

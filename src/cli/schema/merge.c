@@ -3,8 +3,10 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include "base/assert.h"
 #include "base/mem.h"
 #include "cli/schema/registry.h"
+#include "registry/clashes.h"
 
 enum { CONFLICTS_TOLD = 10 };
 
@@ -44,6 +46,16 @@ __attribute__((format(printf, 3, 4))) static void conflict(struct planning *p,
                     "id %d, version %d of subject '%s': %s", v->id, v->number, v->subject.p, why);
 }
 
+static void add_id(struct rw_some_ids *ids, int32_t id)
+{
+    for (size_t i = 0; i < ids->n && i < RW_COUNT(ids->first); i++)
+        if (ids->first[i] == id)
+            return;
+    if (ids->n < RW_COUNT(ids->first))
+        ids->first[ids->n] = id;
+    ids->n++;
+}
+
 static bool is_linked(struct rw_subjects *s, struct rw_stored_schema *schema)
 {
     return rw_subjects_link(s, schema, NULL) == RW_OK;
@@ -74,13 +86,39 @@ static struct rw_subject_version *version_in(struct rw_subjects *s, struct rw_st
     return rw_subject_version(rw_subjects_find(s, subject), number, true);
 }
 
-/* Moves that place of the source aside, if the target has another id there. False: no memory. */
+static bool has_versions(const struct rw_subject *subject)
+{
+    return subject && subject->n_versions > 0;
+}
+
+/*
+ * Whether a restore keeps a version of the source out of its subject. Soft-deleted there, it would
+ * still pass validation. If its number is free:
+ *
+ *   the subject   a version with its id   under the topics' names    beside them
+ *   is here       was erased here         aside                      aside
+ *   is here       was not                 added: this one is behind  aside
+ *   is not        was erased here         added                      aside
+ *   is not        was not                 added                      added
+ */
+static bool goes_aside(struct planning *p, const struct rw_subject_version *ours)
+{
+    const struct rw_subject *subject = rw_subjects_find(&p->target, ours->subject->name);
+    const struct rw_subject_version *theirs = rw_subject_version(subject, ours->number, true);
+    const bool was_erased = rw_subjects_erased_id(&p->target, ours->id->number);
+    if (!p->merge->displaces || ours->id->number == 0)
+        return false;
+    if (theirs)
+        return theirs->id->number != ours->id->number;
+    return p->merge->is_beside ? was_erased || has_versions(subject)
+                               : was_erased && has_versions(subject);
+}
+
+/* Gives the place that a version of the source gets. False: no memory. */
 static bool displace(struct planning *p, struct rw_str *subject, int32_t *number)
 {
     const struct rw_subject_version *ours = version_in(&p->source, *subject, *number);
-    const struct rw_subject_version *theirs = version_in(&p->target, *subject, *number);
-    if (!p->merge->displaces || !ours || !theirs || ours->id->number == theirs->id->number ||
-        ours->id->number == 0)
+    if (!ours || !goes_aside(p, ours))
         return true;
     *number = ours->id->number;
     *subject = rw_str(rw_arena_printf(&p->arena, "%.*s.replaced", subject->n, subject->p));
@@ -121,10 +159,18 @@ static int plan_place(struct planning *p, struct rw_schema_set_version v, bool h
         return RW_OK;
     }
     m->n_displaced += v.subject.p != subject;
-    m->n_below += !has_id && v.id <= p->highest_id;
-    m->n_dangling +=
-        !is_linked(&p->source, v.schema) && !is_linked(&p->target, v.schema) && m->n_displaced == 0;
+    m->n_continuing += m->displaces && v.subject.p == subject &&
+                       has_versions(rw_subjects_find(&p->target, v.subject));
+    m->n_below += !has_id && v.id <= p->highest_id && !rw_subjects_erased_id(&p->target, v.id);
     return rw_schema_set_add_version(&m->lacking, v);
+}
+
+/* Earlier restores may have put what it refers to into other places than this one would. */
+static bool means_the_same(struct planning *p, struct rw_stored_schema *ours,
+                           struct rw_stored_schema *theirs)
+{
+    return rw_uuid_eq(rw_subjects_meaning(&p->source, ours),
+                      rw_subjects_meaning(&p->target, theirs));
 }
 
 static int plan_version(struct planning *p, struct rw_schema_set_version v)
@@ -144,8 +190,16 @@ static int plan_version(struct planning *p, struct rw_schema_set_version v)
         return RW_OK;
     }
     struct rw_stored_schema *schema = follow_displaced(p, ours->schema);
-    rc = !schema ? RW_E_NOMEM : theirs ? is_alike(p, schema, &p->target, theirs->schema) : 1;
+    if (!schema)
+        return RW_E_NOMEM;
+    if (theirs && !means_the_same(p, ours->schema, theirs->schema))
+        rc = is_alike(p, schema, &p->target, theirs->schema);
+    const struct rw_uuid guid = v.schema->source.guid;
     v.schema = theirs ? theirs->schema : schema;
+    if (!v.lacks_guid && !rw_uuid_eq(guid, v.schema->source.guid)) {
+        add_id(&p->merge->with_other_guid, v.id);
+        v.lacks_guid = true;
+    }
     if (rc == 0)
         conflict(p, &v, "this registry has another schema with that id");
     else if (rc > 0)
@@ -155,12 +209,23 @@ static int plan_version(struct planning *p, struct rw_schema_set_version v)
 }
 
 /* What is to be written of one setting: 0, or the source's value. */
-static int choose(struct rw_schema_merge *m, int wanted, int own, int otherwise)
+static int choose(struct rw_schema_merge *m, int wanted, int own, int otherwise, bool stays)
 {
     if (!wanted || wanted == (own ? own : otherwise))
         return 0;
-    m->n_differing += own && !m->updates;
-    return own && !m->updates ? 0 : wanted;
+    stays |= own && !m->updates;
+    m->n_differing += stays;
+    return stays ? 0 : wanted;
+}
+
+/* Settings are sent before versions, so an interrupted restore has not left them out. */
+static bool keeps_settings(struct planning *p, struct rw_str name)
+{
+    const struct rw_subject *ours = rw_subjects_find(&p->source, name);
+    if (name.n < 0)
+        return p->merge->displaces && p->target.by_id.n > 0;
+    return (p->merge->displaces && has_versions(rw_subjects_find(&p->target, name))) ||
+           (has_versions(ours) && goes_aside(p, ours->versions[0]));
 }
 
 static int plan_settings(struct planning *p, struct rw_schema_set_settings of)
@@ -170,12 +235,44 @@ static int plan_settings(struct planning *p, struct rw_schema_set_settings of)
     const struct rw_subject_settings none = {0}, own = subject ? subject->settings : none;
     const struct rw_subject_settings usual =
         of.subject.n < 0 ? rw_subjects_settings(&p->target, NULL) : none;
+    const bool stays = keeps_settings(p, of.subject);
     of.own = (struct rw_subject_settings){
-        (enum rw_compatibility)choose(m, (int)of.own.level, (int)own.level, (int)usual.level),
+        (enum rw_compatibility)choose(m, (int)of.own.level, (int)own.level, (int)usual.level,
+                                      stays),
         (enum rw_normalizing)choose(m, (int)of.own.normalizing, (int)own.normalizing,
-                                    (int)usual.normalizing),
-        (enum rw_subject_mode)choose(m, (int)of.own.mode, (int)own.mode, (int)usual.mode)};
+                                    (int)usual.normalizing, stays),
+        (enum rw_subject_mode)choose(m, (int)of.own.mode, (int)own.mode, (int)usual.mode, stays)};
     return rw_schema_set_add_settings(&m->lacking, of);
+}
+
+static int plan_erased(struct planning *p, struct rw_erased_id id)
+{
+    const struct rw_schema_key key = {.id = id.number};
+    const struct rw_schema_id *theirs = rw_subjects_id(&p->target, key);
+    const struct rw_erased_id *noted = rw_subjects_erased_id(&p->target, id.number);
+    const struct rw_uuid here = theirs  ? rw_subjects_meaning(&p->target, theirs->schema)
+                                : noted ? noted->meaning
+                                        : id.meaning;
+    if (rw_uuid_eq(here, id.meaning) || rw_subjects_id(&p->source, key))
+        return noted ? RW_OK : rw_schema_set_add_erased(&p->merge->lacking, id);
+    add_id(&p->merge->misread, id.number);
+    return RW_OK;
+}
+
+/* As the writer will, but before any piece is sent. */
+static int judge_lacking(struct planning *p)
+{
+    struct rw_schema_set *lacking = &p->merge->lacking;
+    const int rc = rw_schema_set_judge(lacking, &p->target);
+    for (size_t i = 0; !rc && i < lacking->n_versions; i++) {
+        const struct rw_schema_set_version *v = &lacking->versions[i];
+        p->merge->n_dangling += v->schema->depth == 0;
+        if (v->clash == RW_ID_WAS_ANOTHERS)
+            conflict(p, v, "this registry has erased another schema with that id");
+        else if (v->clash == RW_GUID_IS_ANOTHERS)
+            conflict(p, v, "another schema has its GUID");
+    }
+    return rc;
 }
 
 /* References come first, and a schema whose references are missing comes last. */
@@ -199,6 +296,9 @@ static int plan_all(struct planning *p, const struct rw_schema_set *source,
     }
     for (size_t i = 0; !rc && i < source->n_settings; i++)
         rc = plan_settings(p, source->settings[i]);
+    for (size_t i = 0; !rc && i < source->n_erased; i++)
+        rc = plan_erased(p, source->erased[i]);
+    rc = rc || p->n_conflicts > 0 ? rc : judge_lacking(p);
     if (lacking->n_versions > 1)
         qsort(lacking->versions, lacking->n_versions, sizeof(*lacking->versions), compare_depths);
     lacking->highest_id = source->highest_id;
@@ -232,6 +332,19 @@ int rw_schema_merge_plan(struct rw_schema_merge *m, const struct rw_schema_set *
     return status;
 }
 
+static void tell_ids(const struct rw_schema_merge *m, const struct rw_some_ids *ids,
+                     const char *what, const char *consequence)
+{
+    struct rw_buf list = {0};
+    for (size_t i = 0; i < ids->n && i < RW_COUNT(ids->first); i++)
+        rw_buf_printf(&list, "%s%d", i ? ", " : "", ids->first[i]);
+    if (ids->n > 0)
+        rw_cli_note(m->client->cli, "warning: ids that %s %s: %s%s. %s", m->source, what,
+                    rw_buf_cstr(&list), ids->n > RW_COUNT(ids->first) ? " and more" : "",
+                    consequence);
+    rw_buf_deinit(&list);
+}
+
 void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schema_set *source)
 {
     struct rw_cli *cli = m->client->cli;
@@ -239,18 +352,24 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
         rw_cli_note(cli, "%zu levels, modes or soft deletions differ from %s, and stay as they are",
                     m->n_differing, m->source);
     if (m->n_displaced > 0)
-        rw_cli_note(cli,
-                    "%zu versions were erased and their numbers given again; their ids answer from "
-                    "soft-deleted subjects whose names end in .replaced",
-                    m->n_displaced);
-    if (m->n_below > 0)
         rw_cli_note(
             cli,
-            "%zu versions have ids below this registry's highest. That is harmless after an "
-            "interrupted run; but if it has erased other schemas with these ids, their records "
-            "will "
-            "be misread",
-            m->n_below);
+            "%zu versions stay out of their subjects, which have changed or are in use here; "
+            "their ids answer from soft-deleted subjects whose names end in .replaced",
+            m->n_displaced);
+    if (m->n_continuing > 0)
+        rw_cli_note(
+            cli, "%zu versions that this registry has never had are added to subjects that it has",
+            m->n_continuing);
+    if (m->n_below > 0)
+        rw_cli_note(cli,
+                    "%zu versions have ids below this registry's highest. That is harmless, unless "
+                    "a registry that ran here before Rollway's has erased other schemas with them",
+                    m->n_below);
+    tell_ids(m, &m->misread, "has erased, and that this registry has given to other schemas",
+             "Its records with these ids would be misread here");
+    tell_ids(m, &m->with_other_guid, "has with other GUIDs than this registry keeps",
+             "Records that name its GUIDs will not decode here");
     if (m->n_dangling > 0)
         rw_cli_note(cli, "%zu versions refer to versions that %s lacks, and may not decode",
                     m->n_dangling, m->source);
@@ -279,27 +398,30 @@ static int send_piece(struct rw_cli_client *client, const struct rw_schema_set *
     return rc;
 }
 
-/* Each piece has the highest id, so from the first on no new schema takes an id of the others. */
+/* Each piece has the highest id, so from the first on no new schema takes an id of the others.
+ * Erased ids come last, or the next plan would take them for erased here. */
 int rw_schema_merge_carry_out(struct rw_schema_merge *m)
 {
     const struct rw_schema_set *all = &m->lacking;
-    size_t versions = 0, settings = 0;
+    size_t versions = 0, settings = 0, erased = 0;
     int rc = RW_OK;
     for (bool is_due = m->raises_highest_id;
-         !rc && (is_due || versions < all->n_versions || settings < all->n_settings);
+         !rc && (is_due || versions < all->n_versions || settings < all->n_settings ||
+                 erased < all->n_erased);
          is_due = false) {
         struct rw_schema_set piece = {.highest_id = all->highest_id};
-        piece.versions = versions < all->n_versions ? &all->versions[versions] : NULL;
+        size_t room = RW_SCHEMA_SET_PIECE_ROWS;
         piece.settings = settings < all->n_settings ? &all->settings[settings] : NULL;
-        for (int64_t bytes = 0;
-             versions < all->n_versions && bytes < RW_SCHEMA_SET_PIECE_BYTES / 4 &&
-             piece.n_versions < RW_SCHEMA_SET_PIECE_ROWS;
-             piece.n_versions++)
-            bytes += all->versions[versions++].schema->source.text.n;
-        for (; versions == all->n_versions && settings < all->n_settings &&
-               piece.n_versions + piece.n_settings < RW_SCHEMA_SET_PIECE_ROWS;
-             settings++)
+        piece.versions = versions < all->n_versions ? &all->versions[versions] : NULL;
+        piece.erased = erased < all->n_erased ? &all->erased[erased] : NULL;
+        for (; settings < all->n_settings && room > 0; room--, settings++)
             piece.n_settings++;
+        for (int64_t bytes = 0;
+             versions < all->n_versions && bytes < RW_SCHEMA_SET_PIECE_BYTES / 4 && room > 0;
+             room--, piece.n_versions++)
+            bytes += all->versions[versions++].schema->source.text.n;
+        for (; versions == all->n_versions && erased < all->n_erased && room > 0; room--, erased++)
+            piece.n_erased++;
         rc = send_piece(m->client, &piece);
     }
     return rc ? rw_cli_client_fail(m->client, rc) : RW_EXIT_OK;
@@ -308,17 +430,17 @@ int rw_schema_merge_carry_out(struct rw_schema_merge *m)
 void rw_schema_merge_deinit(struct rw_schema_merge *m)
 {
     rw_schema_set_deinit(&m->lacking);
-    *m = (struct rw_schema_merge){m->client, m->source, m->hint, m->updates,
-                                  .displaces = m->displaces};
+    *m = (struct rw_schema_merge){m->client,  m->source,    m->hint,
+                                  m->updates, m->displaces, .is_beside = m->is_beside};
 }
 
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,
-                       const struct rw_schema_set *source, bool is_dry)
+                       const struct rw_schema_set *source, bool is_beside, bool is_dry)
 {
     struct rw_schema_merge m = {client, name,
                                 "restore into another cluster; with --no-schemas the records come "
                                 "back, and are read by this registry's schemas",
-                                .displaces = true};
+                                .displaces = true, .is_beside = is_beside};
     if (source->highest_id == 0 && source->n_versions + source->n_settings == 0)
         return RW_EXIT_OK;
     int status = rw_schema_merge_plan(&m, source);

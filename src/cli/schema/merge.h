@@ -9,20 +9,30 @@
 #include "cli/connect.h"
 #include "registry/set.h"
 
+struct rw_some_ids {
+    size_t n;
+    int32_t first[10];
+};
+
 /* Set the first group, and zero the rest. */
 struct rw_schema_merge {
     struct rw_cli_client *client;
     const char *source; /* for messages: "the backup" */
     const char *hint;   /* at a conflict */
     bool updates;       /* the source's settings and soft deletions replace the registry's */
-    /* A version whose number has got another id since is kept soft-deleted in SUBJECT.replaced. */
+    /* A restore: what would change a subject that is here is kept soft-deleted in SUBJECT.replaced.
+     */
     bool displaces;
+    bool is_beside; /* the topics get other names, so their subjects may be those of living ones */
 
     struct rw_schema_set lacking; /* references first */
     bool raises_highest_id;
     size_t n_present, n_differing; /* versions; versions and settings that stay as they are */
     size_t n_displaced, n_dangling;
-    size_t n_below; /* new ids that the registry may have given and erased */
+    size_t n_continuing;                /* versions that a restore adds to subjects that are here */
+    size_t n_below;                     /* new ids that another writer may have given and erased */
+    struct rw_some_ids with_other_guid; /* here than in the source */
+    struct rw_some_ids misread;         /* erased in the source, and another schema's here */
 };
 
 /* RW_EXIT_EXISTS: there are conflicts. It forgets an earlier plan. */
@@ -34,6 +44,6 @@ void rw_schema_merge_deinit(struct rw_schema_merge *m);
 
 /* For restores: plans, and then tells of it or carries it out. */
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,
-                       const struct rw_schema_set *source, bool is_dry);
+                       const struct rw_schema_set *source, bool is_beside, bool is_dry);
 /* All that the cluster has. Sets client->err. */
 RW_MUST int rw_schemas_export(struct rw_cli_client *client, struct rw_schema_set *into);

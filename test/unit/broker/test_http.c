@@ -57,7 +57,7 @@ static void limits(void **state)
     struct rw_buf b;
     rw_buf_init(&b);
     rw_buf_add_str(&b, "GET /");
-    for (int i = 0; i < 600; i++)
+    for (int i = 0; i < RW_HTTP_TARGET_BYTES; i++)
         rw_buf_add_str(&b, "a");
     rw_buf_add_str(&b, " HTTP/1.1\r\n\r\n");
     refused(rw_buf_cstr(&b), 414);

@@ -140,6 +140,53 @@ static void an_erased_id_comes_back_only_with_its_schema(void **state)
     ask("POST /subjects/c/versions {'id':3,'schema':'`long`'}", "'id':3,");
 }
 
+#define OTHER_MONEY "{'schema':'{`type`:`fixed`,`name`:`M`,`size`:4}'}"
+#define PRICES_IN(subject)                                                                         \
+    "'schema':'[`M`]','references':[{'name':'M','subject':'" subject "','version':1}]}"
+#define OLD_PRICES "{'subject':'p','version':1,'id':2," PRICES_IN("old")
+#define OLD_MONEY                                                                                  \
+    "{'subject':'old','version':1,'id':9,'schema':'{`type`:`fixed`,`name`:`M`,`size`:8}'}"
+#define GUID "'guid':'11111111-1111-4111-8111-111111111111',"
+
+static struct rw_uuid guid_of(int32_t id)
+{
+    return rw_subjects_id(writer.state, (struct rw_schema_key){.id = id})->schema->source.guid;
+}
+
+static void a_schema_is_known_by_the_content_of_its_references(void **state)
+{
+    (void)state;
+    ask("POST /subjects/money/versions " MONEY, "'id':1,");
+    ask("POST /subjects/prices/versions " PRICES, "'id':2,");
+    const struct rw_uuid first = guid_of(2);
+    ask("DELETE /subjects/prices", "[1]");
+    ask("DELETE /subjects/prices?permanent=true", "[1]");
+    ask("DELETE /subjects/money", "[1]");
+    ask("DELETE /subjects/money?permanent=true", "[1]");
+    ask("POST /subjects/money/versions " OTHER_MONEY, "'id':3,");
+    ask("POST /subjects/prices/versions " PRICES, "'id':4,");
+    ask("PUT /mode/p {'mode':'IMPORT'}", "IMPORT");
+    restart();
+    assert_false(rw_uuid_eq(first, guid_of(4)));
+    ask("POST /subjects/p/versions {'id':2," PRICES_IN("money"), ":42205,");
+    ask("POST /schemas/import {'subject':'p','version':1,'id':2," PRICES_IN("money"), ":42205,");
+    ask("POST /schemas/import [" OLD_PRICES "," OLD_MONEY "]", "'versions':2");
+    assert_true(rw_uuid_eq(first, guid_of(2)));
+}
+
+static void a_guid_has_one_schema_and_an_id_one_guid(void **state)
+{
+    (void)state;
+    ask("POST /subjects/a/versions " INT, "'id':1,");
+    ask("PUT /mode?force=true {'mode':'IMPORT'}", "IMPORT");
+    ask("POST /subjects/a/versions {'id':1," GUID "'schema':'`int`'}", ":42205,");
+    ask("POST /schemas/import {'subject':'a','version':1,'id':1," GUID "'schema':'`int`'}",
+        ":42205,");
+    ask("POST /subjects/b/versions {'id':2," GUID "'schema':'`long`'}", "'id':2,");
+    ask("POST /subjects/c/versions {'id':3," GUID "'schema':'`long`'}", "'id':3,");
+    ask("POST /subjects/d/versions {'id':4," GUID "'schema':'`string`'}", ":42205,");
+}
+
 static void another_registrys_spelling_shares_its_id(void **state)
 {
     (void)state;
@@ -263,6 +310,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_flaw_passes_only_if_it_is_imported_or_stored),
         TEST(an_erased_id_comes_back_only_with_its_schema),
+        TEST(a_schema_is_known_by_the_content_of_its_references),
+        TEST(a_guid_has_one_schema_and_an_id_one_guid),
         TEST(another_registrys_spelling_shares_its_id),
         TEST(reading_a_topic_opens_only_its_own_schemas),
         TEST(the_writer_refuses_what_was_decided_on_an_older_state),
