@@ -10,6 +10,9 @@ enum rw_schema_clash rw_schema_find_clash(struct rw_subjects *there, int32_t id,
     const struct rw_schema_id *owner = rw_subjects_id(there, (struct rw_schema_key){-1, guid});
     if (erased && !rw_uuid_eq(erased->meaning, meaning))
         return RW_ID_WAS_ANOTHERS;
+    erased = rw_subjects_erased_guid(there, guid);
+    if (erased && !rw_uuid_eq(erased->meaning, meaning))
+        return RW_GUID_IS_ANOTHERS;
     return owner && !rw_uuid_eq(rw_subjects_meaning(there, owner->schema), meaning)
                ? RW_GUID_IS_ANOTHERS
                : RW_NO_CLASH;

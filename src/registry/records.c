@@ -74,6 +74,10 @@ void rw_erased_value_write(struct rw_erased_id id, struct rw_buf *out)
 {
     rw_buf_printf(out, "{\"erasedId\":%d,\"digest\":", id.number);
     rw_guid_write(id.meaning, out);
+    if (!rw_uuid_eq(id.guid, id.meaning)) {
+        rw_buf_add_str(out, ",\"guid\":");
+        rw_guid_write(id.guid, out);
+    }
     rw_buf_add_u8(out, '}');
 }
 
@@ -81,11 +85,15 @@ void rw_erased_value_write(struct rw_erased_id id, struct rw_buf *out)
 
 bool rw_erased_value_read(struct rw_str object, struct rw_erased_id *ret_id)
 {
-    struct rw_json_value number, digest;
-    const struct rw_json_member members[] = {{"erasedId", &number}, {"digest", &digest}, {0}};
+    struct rw_json_value number, digest, guid;
+    const struct rw_json_member members[] = {
+        {"erasedId", &number}, {"digest", &digest}, {"guid", &guid}, {0}};
     struct rw_erased_id id = {0};
     if (rw_members_read(object, members, NULL) || !rw_member_int(number.text, &id.number) ||
         id.number < 0 || !rw_guid_parse(digest.text, &id.meaning))
+        return false;
+    id.guid = id.meaning;
+    if (guid.kind != RW_JSON_NULL && !rw_guid_parse(guid.text, &id.guid))
         return false;
     *ret_id = id;
     return true;

@@ -118,6 +118,16 @@ struct rw_erased_id *rw_subjects_erased_id(const struct rw_subjects *s, int32_t 
     return rw_map_get(&s->erased, rw_hash_int(s->seed, number), had_number, &number);
 }
 
+static bool had_guid(const void *id, const void *guid)
+{
+    return rw_uuid_eq(((const struct rw_erased_id *)id)->guid, *(const struct rw_uuid *)guid);
+}
+
+struct rw_erased_id *rw_subjects_erased_guid(const struct rw_subjects *s, struct rw_uuid guid)
+{
+    return rw_map_get(&s->erased_by_guid, hash_of_guid(s, guid), had_guid, &guid);
+}
+
 struct use {
     const struct rw_subject *subject;
     struct rw_schema_key key;
@@ -330,13 +340,15 @@ static void remove_id(struct rw_subjects *s, struct rw_schema_id *id)
 int rw_subjects_note_erased(struct rw_subjects *s, struct rw_erased_id id)
 {
     struct rw_erased_id *noted = rw_subjects_erased_id(s, id.number);
+    if (noted)
+        rw_map_remove(&s->erased_by_guid, hash_of_guid(s, noted->guid), noted);
     if (!noted && (!(noted = rw_alloc(sizeof(*noted))) ||
                    rw_map_put(&s->erased, rw_hash_int(s->seed, id.number), noted))) {
         rw_free(noted);
         return RW_E_NOMEM;
     }
     *noted = id;
-    return RW_OK;
+    return rw_map_put(&s->erased_by_guid, hash_of_guid(s, id.guid), noted);
 }
 
 void rw_subjects_erase(struct rw_subjects *s, struct rw_subject_version *v)
@@ -450,6 +462,7 @@ void rw_subjects_deinit(struct rw_subjects *s)
         rw_free(erased);
     deinit_subject(&s->global);
     rw_map_deinit(&s->erased);
+    rw_map_deinit(&s->erased_by_guid);
     rw_map_deinit(&s->by_words);
     rw_map_deinit(&s->by_name);
     rw_map_deinit(&s->by_id);

@@ -55,7 +55,8 @@ struct rw_schema_id {
 struct rw_erased_id {
     int32_t number;
     struct rw_uuid meaning; /* rw_stored_schema_meaning() */
-    bool is_chosen;         /* for those who pick from a state of their own */
+    struct rw_uuid guid;
+    bool is_chosen; /* for those who pick from a state of their own */
 };
 
 struct rw_referrer {
@@ -94,7 +95,7 @@ struct rw_subjects {
     struct rw_map by_name;
     struct rw_map by_id, by_guid, by_digest; /* struct rw_schema_id */
     struct rw_map by_words;                  /* the same, but only one for each hash */
-    struct rw_map erased;                    /* struct rw_erased_id */
+    struct rw_map erased, erased_by_guid;    /* struct rw_erased_id */
     struct rw_map by_use;                    /* versions, by subject and GUID */
     struct rw_subject global;                /* its name is not set, and it has no versions */
     size_t n_live_versions, n_live_subjects;
@@ -130,6 +131,7 @@ struct rw_schema_id *rw_subjects_id_of(const struct rw_subjects *s,
 struct rw_schema_id *rw_subjects_id_with_words_of(const struct rw_subjects *s,
                                                   const struct rw_stored_schema *schema);
 struct rw_erased_id *rw_subjects_erased_id(const struct rw_subjects *s, int32_t number);
+struct rw_erased_id *rw_subjects_erased_guid(const struct rw_subjects *s, struct rw_uuid guid);
 /* A version of that subject, which may be NULL, with that schema: a live one if there is one. */
 struct rw_subject_version *rw_subjects_use(const struct rw_subjects *s,
                                            const struct rw_subject *subject,

@@ -103,7 +103,7 @@ static void note_erased_id(struct rw_machine *m, struct rw_erased_id id)
 {
     const struct rw_erased_id *noted = rw_subjects_erased_id(m->state, id.number);
     struct rw_buf key = {0}, value = {0};
-    if (noted && rw_uuid_eq(noted->meaning, id.meaning))
+    if (noted && rw_uuid_eq(noted->meaning, id.meaning) && rw_uuid_eq(noted->guid, id.guid))
         return;
     rw_erased_key_write(id.number, &key);
     rw_erased_value_write(id, &value);
@@ -181,8 +181,9 @@ static void delete_versions(struct rw_machine *m, const struct rw_registry_chang
         if (c->version && c->version != v->number)
             continue;
         if (c->kind == RW_ERASE_VERSIONS) {
-            note_erased_id(m, (struct rw_erased_id){v->id->number, .meaning = rw_subjects_meaning(
-                                                                       m->state, v->id->schema)});
+            const struct rw_uuid meaning = rw_subjects_meaning(m->state, v->id->schema);
+            note_erased_id(m, (struct rw_erased_id){v->id->number, meaning,
+                                                    .guid = v->id->schema->source.guid});
             write_tombstones(m, &key, &v->keys); /* the last may free the subject */
         } else if (!v->is_deleted) {
             write_version(m, &key, v->id->number, v->schema, true);

@@ -218,6 +218,8 @@ static int on_headers_complete(llhttp_t *l)
 
     p->body_max = RW_HTTP_BODY_BYTES;
     enum rw_http_body use = p->admit ? p->admit(p) : RW_HTTP_BODY_DISCARD;
+    if (p->req.refuse)
+        return -1;
     bool has_body = l->content_length || (l->flags & F_TRANSFER_ENCODING);
     bool waits = has_body && !p->req.old && !strcasecmp(p->req.expect, "100-continue");
     p->keeps_body = use == RW_HTTP_BODY_KEEP;

@@ -185,6 +185,12 @@ static void a_guid_has_one_schema_and_an_id_one_guid(void **state)
     ask("POST /subjects/b/versions {'id':2," GUID "'schema':'`long`'}", "'id':2,");
     ask("POST /subjects/c/versions {'id':3," GUID "'schema':'`long`'}", "'id':3,");
     ask("POST /subjects/d/versions {'id':4," GUID "'schema':'`string`'}", ":42205,");
+    ask("DELETE /subjects/b", "[1]");
+    ask("DELETE /subjects/b?permanent=true", "[1]");
+    ask("DELETE /subjects/c", "[1]");
+    ask("DELETE /subjects/c?permanent=true", "[1]");
+    restart();
+    ask("POST /subjects/d/versions {'id':4," GUID "'schema':'`string`'}", ":42205,");
 }
 
 static void another_registrys_spelling_shares_its_id(void **state)
