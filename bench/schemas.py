@@ -150,6 +150,30 @@ def scanning(count: int) -> None:
                     f"{avro:,.0f} and {plain:,.0f} a processor second: {avro / plain:.2f}", "≥ 0.5")
 
 
+def scanning_text(count: int) -> None:
+    """One broker, so that the two sides differ in nothing but `_schemas`."""
+    with Broker("rollway.http.schemas=local", http=True) as b:
+        b.create("text")
+        producer = Producer({"bootstrap.servers": b.bootstrap, "queue.buffering.max.messages": 0,
+                             "batch.size": 65536, "linger.ms": 50})
+        for n in range(count):
+            producer.produce("text", json.dumps(order(n), separators=(",", ":")))
+        producer.flush()
+
+        def seconds(has_schemas: bool) -> float:
+            if has_schemas:
+                b.create(TOPIC, cleanup_policy="compact")
+            word = order(17)["order_id"] + " | count"
+            rates = [scanned_per_processor_second(b, "text", word, count) for _ in range(2)]
+            if has_schemas:
+                b.rollway("topic", "delete", TOPIC, "-y")
+            return count / rates[-1]
+
+        ratio = statistics.median(seconds(True) / seconds(False) for _ in range(15))
+        row("scanning text for a rare word with `_schemas`, in processor time",
+            f"{100 * (ratio - 1):+.1f} %", "none")
+
+
 def checking(size: int) -> None:
     """Nothing is synced or indexed, so that the broker's other work is as small as it can be."""
     with Broker(http=True) as b:
@@ -190,6 +214,7 @@ def main() -> None:
         checking(size)
     after_kill()
     scanning(200000)
+    scanning_text(200000)
     loading(int(sys.argv[2]) if len(sys.argv) > 2 else 100000)
     if "KARAPACE_PYTHON" in os.environ:
         reads(os.environ["KARAPACE_PYTHON"])

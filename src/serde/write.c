@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "base/base64.h"
+#include "base/bytes.h"
 #include "base/calendar.h"
 #include "base/datetime.h"
 #include "base/json.h"
-#include "base/lanes.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -59,11 +59,37 @@ static inline int count_digits(uint64_t v)
     return about + ((v | 1) >= tens[about]);
 }
 
+/* The eight digits of v < 10^8, the first in the lowest byte. All parts are halved at once:
+ * 10486 / 2^20 divides by 100, and 103 / 2^10 by 10. */
+static inline uint64_t eight_digits(uint64_t v)
+{
+    const uint64_t fours = v / 10000 | v % 10000 << 32;
+    const uint64_t hundreds = fours * 10486 >> 20 & 0x7f0000007f;
+    const uint64_t twos = hundreds | (fours - 100 * hundreds) << 16;
+    const uint64_t first = twos * 103 >> 10 & 0x000f000f000f000f;
+    return first | (twos - 10 * first) << 8;
+}
+
+/* Without the first `skipped` digits. It needs room for eight. */
+static inline uint8_t *put_eight(uint8_t *to, uint64_t digits, int skipped)
+{
+    rw_store_be64(to, __builtin_bswap64((digits | 0x3030303030303030) >> 8 * skipped));
+    return to + 8 - skipped;
+}
+
 void rw_write_uint(struct rw_buf *out, uint64_t v)
 {
+    const uint64_t e8 = 100000000, e16 = e8 * e8;
     uint8_t *to = rw_write_room(out, 20);
-    if (to)
-        out->n = (size_t)(put_digits(to, v, count_digits(v)) - out->p);
+    if (!to)
+        return;
+    const uint64_t first = eight_digits(v < e8 ? v : v < e16 ? v / e8 : v / e16);
+    to = put_eight(to, first, __builtin_ctzll(first | UINT64_C(1) << 56) / 8);
+    if (v >= e16)
+        to = put_eight(to, eight_digits(v / e8 % e8), 0);
+    if (v >= e8)
+        to = put_eight(to, eight_digits(v % e8), 0);
+    out->n = (size_t)(to - out->p);
 }
 
 void rw_write_int(struct rw_buf *out, int64_t v)
@@ -160,8 +186,7 @@ static inline size_t copy_plain(uint8_t *to, const uint8_t *p, size_t n)
     while (n >= RW_LANES && i < n) {
         i = n - i < RW_LANES ? n - RW_LANES : i;
         const rw_lanes v = rw_lanes_load(p + i);
-        const uint32_t others =
-            rw_lanes_mask(~rw_lanes_between(v, ' ', '~') | (rw_lanes)((v == '"') | (v == '\\')));
+        const uint32_t others = rw_write_unplain_lanes(v);
         memcpy(to + i, &v, sizeof(v));
         if (others)
             return i + (unsigned)__builtin_ctz(others);

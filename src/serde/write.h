@@ -5,6 +5,8 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/lanes.h"
+#include "base/slice.h"
 
 /* Where n more bytes can be written, which the caller then adds to out->n; or NULL. */
 static inline uint8_t *rw_write_room(struct rw_buf *out, size_t n)
@@ -34,6 +36,29 @@ void rw_write_float(struct rw_buf *out, float v);
 
 /* The rest are written in quotes. False: it is not UTF-8, and got U+FFFD for each bad byte. */
 bool rw_write_quoted(struct rw_buf *out, const void *p, size_t n);
+
+/* A bit for each byte that is not ASCII, or needs an escape. */
+static inline uint32_t rw_write_unplain_lanes(rw_lanes v)
+{
+    return rw_lanes_mask(~rw_lanes_between(v, ' ', '~') | (rw_lanes)((v == '"') | (v == '\\')));
+}
+
+/* rw_write_quoted() without a loop. It may read up to `readable_end`. False: not written. */
+static inline bool rw_write_if_short_and_plain(struct rw_buf *out, struct rw_slice text,
+                                               const uint8_t *readable_end)
+{
+    if (text.n > RW_LANES || readable_end - text.p < RW_LANES)
+        return false;
+    const rw_lanes v = rw_lanes_load(text.p);
+    uint8_t *to = rw_write_room(out, RW_LANES + 2);
+    if (!to || rw_write_unplain_lanes(v) & ((1U << text.n) - 1))
+        return false;
+    out->n += text.n + 2;
+    memcpy(to + 1, &v, sizeof(v));
+    to[0] = to[text.n + 1] = '"';
+    return true;
+}
+
 void rw_write_base64(struct rw_buf *out, struct rw_slice bytes);
 
 enum rw_time_shape {

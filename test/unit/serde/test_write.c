@@ -1,4 +1,5 @@
 /* The fast ways to write values, beside the plain ones. */
+#include <stdio.h>
 #include <stdlib.h>
 #include "base/json.h"
 #include "random.h"
@@ -23,6 +24,14 @@ static void numbers_read_back_the_same(void **state)
         assert_true(strtod(at, &at) == v);
         assert_true(strtof(at, &at) == (float)v);
     }
+    for (uint64_t ten = 1, i = 0; i < 20; i++, ten *= 10)
+        for (uint64_t n = ten - 1; n <= ten; n++) {
+            char text[21];
+            snprintf(text, sizeof(text), "%llu", (unsigned long long)n);
+            rw_buf_clear(&out);
+            rw_write_uint(&out, n);
+            assert_string_equal(rw_buf_cstr(&out), text);
+        }
     rw_buf_clear(&out);
     rw_write_double(&out, 19.99);
     assert_string_equal(rw_buf_cstr(&out), "19.99");
