@@ -42,7 +42,7 @@ cli_sources = files(
   'backup/place.c', 'backup/generations.c', 'backup/piece_reader.c', 'backup/verify.c', 'backup/keep.c', 'backup/prune.c', 'backup/cmd_generations.c',
   'backup/users.c', 'backup/cluster_settings.c', 'backup/loss.c', 'backup/pieces.c', 'backup/cmd_cluster_backup.c', 'backup/restore_metadata.c',
   'backup/record_reader.c', 'backup/restore_contents.c', 'backup/restore_plan.c', 'backup/restore_bucket.c', 'backup/restore_access.c', 'backup/restore_settings.c',
-  'backup/restore_records.c', 'backup/restore_positions.c', 'backup/cmd_cluster_restore.c',
+  'backup/restore_masks.c', 'backup/restore_records.c', 'backup/restore_positions.c', 'backup/cmd_cluster_restore.c',
   'logger/syslog_line.c', 'logger/output.c', 'logger/cmd_logger.c', 'logger/cmd_check.c', 'logger/cmd_rescue.c',
   'dlq/dead_letter.c', 'dlq/replayed.c', 'dlq/sources.c', 'dlq/cmd_dlq.c', 'dlq/cmd_replay.c',
   'search/request.c', 'search/print.c', 'search/cmd_search.c',
@@ -58,7 +58,7 @@ cli_texts = custom_target('texts of rollway metrics', input: monitoring_files, o
   command: [python, files('../../tools/embed.py'), '@OUTPUT@', '@INPUT@'])
 
 # What the commands are linked with; each command's author adds what it needs.
-cli_deps = [base, wire, batch, log, client, pipe, ingest, collect, search, broker, os_loop, os_store, os_protobuf, serde, os_dial, os_files, rollway_lib, logger, dep_pcre2]
+cli_deps = [base, wire, batch, log, client, pipe, mask, ingest, collect, search, broker, os_loop, os_store, os_protobuf, serde, os_dial, os_files, rollway_lib, logger, dep_pcre2]
 
 cli_lib = static_library('rw_cli', cli_sources, cli_texts, include_directories: inc, dependencies: cli_deps)
 cli = declare_dependency(link_with: cli_lib, dependencies: cli_deps, include_directories: inc)

@@ -3,6 +3,7 @@
 #include "mask/masker.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/lanes.h"
 #include "base/utf8.h"
 #include "base/varint.h"
@@ -111,12 +112,23 @@ static bool is_encoded(const struct rw_record *record, enum rw_record_part part,
            !rw_text_is_among(bytes.p[bytes.n - 1], "}\n");
 }
 
-/* Binary numbers begin as the id of a schema does, so a prefix alone is no reason to refuse it. */
+/* Numbers, UUIDs and hashes may begin as the name of a schema does. No schema has the id 0, and
+ * hardly one an id of four bytes. */
+static bool is_binary_key(struct rw_slice key)
+{
+    if (key.n <= 4 || key.n == sizeof(int64_t) || rw_load_be32(key.p + 1) == 0)
+        return true;
+    const bool is_uuid = key.n == 16 && key.p[6] >= 0x10 && key.p[6] < 0x90 && key.p[8] >> 6 == 2;
+    const bool has_hash_size = key.n == 16 || key.n == 20 || key.n == 32 || key.n == 64;
+    return is_uuid || (has_hash_size && (key.p[0] || key.p[1]));
+}
+
 static int mask_key(struct rw_masker *k, struct rw_record *record)
 {
     struct rw_slice *key = &record->key, masked = *key;
     const int rc = mask_bytes(k, &masked, &k->key);
-    if (rc >= 0 && is_encoded(record, RW_RECORD_KEY, rc == 1 && key->n != sizeof(int64_t)))
+    const bool trusts_prefix = rc == 1 ? key->n != sizeof(int64_t) : !is_binary_key(*key);
+    if (rc >= 0 && is_encoded(record, RW_RECORD_KEY, trusts_prefix))
         return refuse(k, RW_MASK_UNCHECKED("the key is encoded by a schema; send text"));
     if (rc == 1 && k->keeps_keys)
         return refuse(k, "a mask matches the key, and compaction would take all such keys for one");
@@ -235,6 +247,19 @@ int rw_mask_record(struct rw_masker *k, struct rw_record *record)
     return headers < 0 ? headers : key | value | headers;
 }
 
+/* Compaction needs the key, so there one that no mask matches stays, even if it is encoded. */
+static int withhold_key(struct rw_masker *k, struct rw_record *record, struct rw_slice stars)
+{
+    struct rw_slice key = record->key;
+    int rc = mask_key(k, record);
+    if (rc != RW_E_RECORD)
+        return rc;
+    if (k->keeps_keys)
+        return (rc = mask_bytes(k, &key, &k->key)) == 1 ? RW_E_RECORD : rc;
+    record->key = stars;
+    return RW_OK;
+}
+
 int rw_mask_or_withhold(struct rw_masker *k, struct rw_record *record)
 {
     const struct rw_slice stars = rw_slice(RW_MASK_STARS, strlen(RW_MASK_STARS));
@@ -245,10 +270,9 @@ int rw_mask_or_withhold(struct rw_masker *k, struct rw_record *record)
         return rc;
     }
     const char *why = k->why;
-    if ((rc = mask_key(k, record)) < 0 && (rc != RW_E_RECORD || k->keeps_keys))
+    if ((rc = withhold_key(k, record, stars)) < 0)
         return rc;
-    record->key = rc < 0 ? stars : record->key;
-    record->value = stars;
+    record->value = k->keeps_keys && !record->value.p ? record->value : stars;
     if ((rc = mask_headers(k, &record->headers)) < 0 && rc != RW_E_RECORD)
         return rc;
     if (record->headers.p != k->headers.p || rc < 0)

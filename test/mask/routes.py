@@ -305,12 +305,38 @@ def _():
     old.configure("t", **MASKS)
     old.rollway("cluster", "backup", "backup")
     new = Web(*FEW)
-    new.rollway("cluster", "restore", "backup", "-y")
+    plan = new.try_rollway("cluster", "restore", "backup", "--dry")
+    assert plan.returncode == 0 and "t: its masks apply" in plan.stderr, plan
+    words = new.rollway("cluster", "restore", "backup", "-y", status=7)
+    assert "t: its masks withheld 1 of" in words and "t: its records are back" not in words, words
     new.restart()
     new.send("t", TEXT)
     same(MASKED + ["***"] + MASKED, lines_in(new, "t"))
     same(list(range(1, 10)), [r["offset"] for r in stored(new, "t")])
     is_nowhere(new)
+
+
+@scenario("a restore counts what the cluster's own masks withhold, and leaves the backup whole")
+def _():
+    b = Web(*FEW)
+    names = "t", "t.dlq"
+    for name in names:
+        b.create(name)
+        b.produce(name, 0, batch([BINARY, b"text", BINARY]))
+    b.rollway("cluster", "backup", "backup")
+    new = Web(*FEW)
+    new.create("t", **MASKS)
+    words = new.rollway("cluster", "restore", "backup", "-y", status=7)
+    for name in names:
+        assert f"{name}: its masks withheld 2 of" in words, words
+        same(["***", "text", "***"], lines_in(new, name))
+    done = new.try_rollway("cluster", "restore", "backup", "t", "t.dlq", "--suffix", "2", "-y")
+    assert done.returncode == 0 and "masks" not in done.stderr, done
+    same(lines_in(b, "t"), lines_in(new, "t2"))
+    new.rollway("topic", "delete", "t.dlq", "-y")
+    assert "withheld 2 of" in new.rollway("cluster", "restore", "backup", "t.dlq", "-y", status=7)
+    new.rollway("topic", "delete", "t.dlq", "t", "-y")
+    new.rollway("cluster", "restore", "backup", "t.dlq", "-y")
 
 
 @scenario("settings are checked, shown, and kept by tools that do not know them")

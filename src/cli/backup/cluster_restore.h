@@ -32,6 +32,7 @@ struct rw_wanted_topic {
     bool lacks_cold;                   /* the backup has left records to cold storage */
     bool keeps_settings;               /* the cluster's topic has the old id, or its objects */
     struct rw_str largest_batch;       /* its RW_CLOSING_KEY when it is open; null: the default */
+    int64_t withheld;                  /* records of this run that its masks could not check */
 };
 
 /* Where a group or queue stood in a partition. */
@@ -107,6 +108,13 @@ struct rw_str rw_cluster_restore_setting(const struct rw_cluster_restore *r,
 /* A null value deletes the setting. */
 int rw_cluster_restore_alter(struct rw_cluster_restore *r, struct rw_meta_resource of,
                              const struct rw_pair *settings, size_t n);
+
+/* restore_masks.c: those that the brokers will apply to its records. NULL: none. */
+struct rw_masks;
+int rw_cluster_restore_find_masks(struct rw_cluster_restore *r, const struct rw_wanted_topic *t,
+                                  struct rw_masks **ret_masks);
+int rw_cluster_restore_warn_of_masks(struct rw_cluster_restore *r);
+int rw_cluster_restore_report_withheld(struct rw_cluster_restore *r);
 
 /* restore_records.c */
 int rw_cluster_restore_records(struct rw_cluster_restore *r, struct rw_wanted_topic *t);

@@ -152,7 +152,7 @@ static int write_records(struct rw_cluster_restore *r, bool *ret_has_damage)
             t->why = "its files in the backup are damaged, and it takes no writes";
             *ret_has_damage = true;
             status = RW_EXIT_OK;
-        } else if (!status && !rw_cli_json(r->cli))
+        } else if (!status && !t->withheld && !rw_cli_json(r->cli))
             rw_cli_note(r->cli, "%s: its records are back", t->name);
     }
     rw_progress_end(&copy->progress);
@@ -200,6 +200,7 @@ static int carry_out(struct rw_cluster_restore *r)
     status = schemas_lead ? RW_EXIT_OK : rw_cluster_restore_schemas(r, false);
     status = status || !r->has_cold_storage ? status : rw_cluster_restore_plan(r);
     status = status ? status : write_topics(r, &has_damage);
+    const int of_masks = rw_cluster_restore_report_withheld(r);
     if (status)
         return status;
     const int of_rules = wants_everything(r) && !rw_cli_has(r->cli, "no-alerts")
@@ -208,7 +209,7 @@ static int carry_out(struct rw_cluster_restore *r)
     status = report_refused(r);
     if (has_damage)
         return RW_EXIT_UNHEALTHY;
-    return status ? status : of_rules ? of_rules : partly;
+    return status ? status : of_rules ? of_rules : of_masks ? of_masks : partly;
 }
 
 static int restore_generation(struct rw_cluster_restore *r)
@@ -229,6 +230,9 @@ static int restore_generation(struct rw_cluster_restore *r)
     if (rw_cli_flush(cli))
         return RW_EXIT_FAILED;
     tell_the_rest(r);
+    status = rw_cluster_restore_warn_of_masks(r);
+    if (status)
+        return status;
     const int refused = report_refused(r);
     if (rw_cli_has(cli, "dry"))
         return refused;
@@ -303,7 +307,7 @@ const struct rw_command rw_cmd_cluster_restore = {
             "\n"
             "A topic takes no writes until it is whole. If the command is interrupted, run it "
             "again. A topic that the cluster has with other records is left alone, and the status "
-            "is 7.",
+            "is 7. It is 7 too if a topic's masks withhold records that they cannot check.",
     .options = options,
     .examples = examples,
     .run_with_client = run_cluster_restore,

@@ -9,6 +9,7 @@
 #include "base/order.h"
 #include "cli/backup/record_reader.h"
 #include "client/consumer.h"
+#include "mask/masker.h"
 #include "wire/backup.h"
 #include "wire/error.h"
 
@@ -22,11 +23,32 @@ struct filling {
     int32_t partition;
     struct rw_builder builder;
     struct rw_arena answer;
+    struct rw_masks *masks; /* may be NULL */
+    struct rw_masker masker;
+    int64_t withheld;  /* of the batch that is not yet known to be stored */
     bool may_retry;    /* after the last failure, which client->err tells */
     bool is_of_backup; /* or it was one to read the backup */
 };
 
 /* ---- one batch ---- */
+
+/* As in the broker, each batch has its own credit of time. */
+static void settle_withheld(struct filling *f, bool is_stored)
+{
+    f->topic->withheld += is_stored ? f->withheld : 0;
+    f->withheld = 0;
+    if (!f->masks)
+        return;
+    rw_masker_deinit(&f->masker);
+    rw_masker_init(&f->masker, f->masks, false);
+}
+
+static int count_withheld(struct filling *f, struct rw_record record)
+{
+    const int rc = f->masks ? rw_mask_record(&f->masker, &record) : RW_OK;
+    f->withheld += rc == RW_E_RECORD;
+    return rc == RW_E_NOMEM ? rc : RW_OK;
+}
 
 static int judge_answer(struct filling *f, const struct rw_produce_response *m)
 {
@@ -81,6 +103,7 @@ static int send_batch(struct filling *f, int64_t end)
     if (rc || (rc = judge_answer(f, response)) != RW_OK)
         return rc;
     f->topic->ends[f->partition] = end;
+    settle_withheld(f, true);
     rw_builder_reset(&f->builder, end);
     f->builder.attributes = 0;
     f->builder.codec = RW_CODEC_NONE;
@@ -119,6 +142,7 @@ static int add_record(struct filling *f, const struct rw_record_reader *reader)
         b->codec = rw_batch_codec(&reader->pieces.batch);
     }
     rc = rw_builder_copy(b, &reader->record);
+    rc = rc ? rc : count_withheld(f, reader->record);
     return rc ? rw_client_fail(&f->restore->client->err, rc, "cannot make a batch: %s",
                                rw_code_text(rc))
               : RW_OK;
@@ -222,6 +246,8 @@ static int fill_partition(struct filling *f)
         rc = rc ? rc
                 : rw_list_offsets(r->client->cluster, f->there, &f->partition, 1, RW_OFFSET_LATEST,
                                   false, end, err);
+        if (!rc)
+            settle_withheld(f, *end > compared); /* an answer may have been lost */
         const int status = rc ? RW_EXIT_OK : check_end(f, compared);
         if (status || (!rc && (rc = send_all(f)) == RW_OK))
             return status;
@@ -240,11 +266,16 @@ static int fill_partition(struct filling *f)
 int rw_cluster_restore_records(struct rw_cluster_restore *r, struct rw_wanted_topic *t)
 {
     struct filling f = {.restore = r, .topic = t};
-    int status = RW_EXIT_OK;
+    int status = rw_cluster_restore_find_masks(r, t, &f.masks);
+    if (f.masks)
+        rw_masker_init(&f.masker, f.masks, false);
     rw_builder_init(&f.builder);
     rw_arena_init(&f.answer, 0);
     for (; !status && f.partition < t->was->n_partitions; f.partition++)
         status = fill_partition(&f);
+    if (f.masks)
+        rw_masker_deinit(&f.masker);
+    rw_masks_release(f.masks);
     rw_arena_deinit(&f.answer);
     rw_builder_deinit(&f.builder);
     return status;

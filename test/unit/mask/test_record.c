@@ -109,6 +109,23 @@ static void test_what_a_schema_has_encoded(void **state)
     assert_true(rw_slice_eq(named.headers, sent));
     struct rw_record keyed = {.key = BYTES("\0\0\0\0\1 ann@example_orgs")};
     assert_int_equal(rw_mask_record(&u.masker, &keyed), RW_E_RECORD);
+    const struct rw_slice encoded[] = {BYTES("\0\0\0\0\1\14secret"),
+                                       BYTES("\0\0\0\0\1\24secret ten"),
+                                       BYTES("\1\x9f-cdefghijklmnop\14secret")};
+    const struct rw_slice binary[] = {BYTES("\0\0\0\1\1\2\3\4"), BYTES("\0\0\0\0\0\0\0\1\0\0\0\2"),
+                                      BYTES("\0\0\1\2\3\4\x45\6\x87\1\2\3\4\5\6\7"),
+                                      BYTES("\1\x9f-cdefghijklmnopqrs")};
+    for (size_t i = 0; i < RW_COUNT(encoded); i++)
+        assert_int_equal(rw_mask_record(&u.masker, &(struct rw_record){.key = encoded[i]}),
+                         RW_E_RECORD);
+    for (size_t i = 0; i < RW_COUNT(binary); i++)
+        assert_int_equal(rw_mask_record(&u.masker, &(struct rw_record){.key = binary[i]}), 0);
+    struct rw_record letter = {.key = encoded[0]}, tombstone = letter;
+    assert_int_equal(rw_mask_or_withhold(&u.masker, &letter), 1);
+    assert_bytes(letter.key, "***");
+    u.masker.keeps_keys = true;
+    assert_int_equal(rw_mask_or_withhold(&u.masker, &tombstone), 1);
+    assert_true(rw_slice_eq(tombstone.key, encoded[0]) && !tombstone.value.p);
     struct rw_record fix = {.value = BYTES("\1"
                                            "8=FIX.4.2\1"
                                            "9=178\1"
