@@ -28,6 +28,7 @@ static void check_decoding(const struct rw_schema *s, struct rw_slice data)
 {
     struct rw_buf json = {0};
     struct rw_arena arena = {0};
+    struct rw_buf branches = {0}, again = {0};
     const struct rw_tree *tree;
     struct rw_err err = {0};
     uint8_t *copy = fuzz_copy(data.p, data.n);
@@ -35,6 +36,13 @@ static void check_decoding(const struct rw_schema *s, struct rw_slice data)
         RW_ASSERT(json.n == 0 && err.text[0]);
     else
         RW_ASSERT(!rw_tree_parse(&arena, text_of(&json), RW_TREE_STRICT, &tree, NULL));
+    if (json.n)
+        RW_ASSERT(!rw_schema_name_branches(s, rw_slice(copy, data.n), text_of(&json), &branches));
+    if (branches.n)
+        RW_ASSERT(rw_schema_from_branches(s, text_of(&branches), text_of(&json), &again) !=
+                  RW_E_NOMEM);
+    rw_buf_deinit(&branches);
+    rw_buf_deinit(&again);
     free(copy);
     rw_arena_deinit(&arena);
     rw_buf_deinit(&json);

@@ -491,7 +491,7 @@ static int run_consume(struct rw_cli *cli)
     if (rc == RW_EXIT_OK)
         rc = rw_cli_client_init(&c.client, cli, 0);
     if (rc == RW_EXIT_OK)
-        rc = rw_cli_decoder_new(cli, &c.decoder);
+        rc = rw_cli_decoder_new(cli, !c.format, &c.decoder);
     if (rc == RW_EXIT_OK)
         rc = transfer(&c);
     rw_cli_decoder_finish(c.decoder);
@@ -582,7 +582,8 @@ const struct rw_command rw_cmd_consume = {
         "\n"
         "With --decode, a key or value that names a schema of the registry is JSON in every "
         "format. "
-        "--json then adds key_schema and value_schema. One that does not decode is printed as it "
+        "--json then adds key_schema, value_schema, and what `produce -f json` needs for an exact "
+        "copy. One that does not decode is printed as it "
         "is, "
         "and counted on standard error; --json gives the reason in decode_error.",
     .options = options,

@@ -184,11 +184,13 @@ static bool encodes(const struct produce *p)
 }
 
 /* The headers of -H stay for the next record, so only those behind them may be dropped. */
-static int encode(struct produce *p, const struct input *from, struct rw_record *r, size_t *n_own)
+static int encode(struct produce *p, const struct input *from, const struct rw_decoded *told,
+                  struct rw_record *r, size_t *n_own)
 {
     struct rw_err err;
-    const int rc =
-        encodes(p) ? rw_cli_encode(&p->encoder, r, p->headers + p->n_headers, n_own, &err) : RW_OK;
+    const int rc = encodes(p)
+                       ? rw_cli_encode(&p->encoder, told, r, p->headers + p->n_headers, n_own, &err)
+                       : RW_OK;
     if (rc == RW_OK)
         return rc;
     const bool has_lines =
@@ -227,7 +229,7 @@ static int send_record(struct produce *p, const struct input *from,
         return rw_client_fail(&p->client.err, RW_E_INVAL, "there is no partition %lld",
                               (long long)partition);
     size_t n_own = (size_t)(n - p->n_headers);
-    const int rc = encode(p, from, &r, &n_own);
+    const int rc = encode(p, from, &(struct rw_decoded){0}, &r, &n_own);
     if (rc != RW_OK)
         return rc;
     p->records++;
@@ -276,7 +278,7 @@ static int send_json(struct produce *p, const struct input *in, struct rw_str li
                                .value = r.value};
     if (p->tombstones && record.value.n == 0)
         record.value = rw_slice(NULL, 0);
-    if ((rc = encode(p, in, &record, &r.n_headers)) != RW_OK)
+    if ((rc = encode(p, in, &r.decoded, &record, &r.n_headers)) != RW_OK)
         return rc;
     p->records++;
     p->bytes += (int64_t)(record.key.n + record.value.n);

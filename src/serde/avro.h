@@ -102,3 +102,15 @@ int rw_avro_to_json(const void *parsed, struct rw_slice data, struct rw_buf *out
                     struct rw_err *ret_err);
 int rw_avro_from_json(const void *parsed, struct rw_str message, struct rw_str json,
                       struct rw_buf *out, struct rw_err *ret_err);
+
+/* The last two, also for JSON in which each value of a union but null is {"BRANCH": value}. In
+ * *ret_has_choice: the data has a union with several branches besides null. */
+RW_MUST int rw_avro_decode_named(const struct rw_avro *avro, struct rw_slice data,
+                                 struct rw_buf *out, bool *ret_has_choice);
+RW_MUST int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_branches,
+                           struct rw_buf *out, struct rw_err *ret_err);
+/* See rw_schema_name_branches() and rw_schema_from_branches(). */
+RW_MUST int rw_avro_name_branches(const struct rw_avro *avro, struct rw_slice data,
+                                  struct rw_str json, struct rw_buf *out);
+RW_MUST int rw_avro_from_branches(const struct rw_avro *avro, struct rw_str branches,
+                                  struct rw_str json, struct rw_buf *out);

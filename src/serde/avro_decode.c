@@ -1,6 +1,7 @@
 /* "Binary Encoding" to JSON. Search runs this for every record, so it allocates only its output. */
 #include "serde/avro.h"
 
+#include "base/json.h"
 #include "base/varint.h"
 #include "serde/avro.h"
 #include "serde/decimal.h"
@@ -15,6 +16,7 @@ struct decoder {
     size_t out_max;
     uint64_t items_left;
     unsigned depth;
+    bool names_branches, has_choice;
     const struct rw_place *place;
     struct rw_err *err;
 };
@@ -127,7 +129,8 @@ static inline bool decode_string(struct decoder *d)
     struct rw_slice text = {0};
     int64_t n = 0;
     return take_long(d, &n) && take_fixed(d, (uint64_t)n, &text) &&
-           (rw_write_quoted(d->out, text.p, text.n) || refuse_data(d, "a string is not UTF-8"));
+           (rw_write_if_short_and_plain(d->out, text, d->end) ||
+            rw_write_quoted(d->out, text.p, text.n) || refuse_data(d, "a string is not UTF-8"));
 }
 
 static void write_uuid(struct rw_buf *out, const uint8_t *bytes)
@@ -158,6 +161,8 @@ static bool decode_bytes(struct decoder *d, const struct rw_avro_type *t, int64_
 }
 
 static bool decode_nested(struct decoder *d, const struct rw_avro_type *t);
+static bool decode_named(struct decoder *d, const struct rw_avro_type *t,
+                         const struct rw_avro_type *branch);
 
 static inline __attribute__((always_inline)) bool decode_value(struct decoder *d,
                                                                const struct rw_avro_type *t)
@@ -167,6 +172,8 @@ static inline __attribute__((always_inline)) bool decode_value(struct decoder *d
     if (t->kind == RW_AVRO_UNION) {
         if (!(choice = take_choice(d, t)))
             return false;
+        if (d->names_branches && choice->type->kind != RW_AVRO_NULL)
+            return decode_named(d, t, choice->type);
         t = choice->type;
     }
     switch (t->kind) {
@@ -198,6 +205,24 @@ static inline __attribute__((always_inline)) bool decode_value(struct decoder *d
         break;
     }
     return decode_nested(d, t);
+}
+
+static __attribute__((cold)) bool decode_named(struct decoder *d, const struct rw_avro_type *t,
+                                               const struct rw_avro_type *branch)
+{
+    const struct rw_avro_name name = rw_avro_name_of(branch);
+    d->has_choice |= t->n > 2 || (t->n == 2 && t->members[0].type->kind != RW_AVRO_NULL &&
+                                  t->members[1].type->kind != RW_AVRO_NULL);
+    rw_write(d->out, "{\"", 2);
+    if (name.space.n) {
+        rw_json_escape(d->out, name.space.p, (size_t)name.space.n);
+        rw_write_char(d->out, '.');
+    }
+    rw_json_escape(d->out, name.name.p, (size_t)name.name.n);
+    rw_write(d->out, "\":", 2);
+    const bool is_good = decode_value(d, branch);
+    rw_write_char(d->out, '}');
+    return is_good;
 }
 
 static inline bool has_room(const struct decoder *d)
@@ -270,22 +295,42 @@ static bool decode_nested(struct decoder *d, const struct rw_avro_type *t)
     return true;
 }
 
+static inline struct decoder begin_decoding(struct rw_slice data, struct rw_buf *out,
+                                            struct rw_err *err)
+{
+    const uint8_t *start = data.p ? data.p : (const uint8_t *)"";
+    return (struct decoder){.at = start,
+                            .end = start + data.n,
+                            .out = out,
+                            .out_max = out->n + RW_SCHEMA_DECODED_MAX,
+                            .items_left = data.n + EMPTY_ITEMS_MAX,
+                            .err = err};
+}
+
+static int decode_whole(struct decoder *d, const struct rw_avro *avro)
+{
+    if (!(rw_avro_is_raw(avro) ? decode_bytes(d, avro->top, d->end - d->at)
+                               : decode_value(d, avro->top)))
+        return RW_E_INVAL;
+    if (d->at < d->end)
+        return rw_err_set(d->err, RW_E_INVAL, "%td bytes follow the end of the data",
+                          d->end - d->at);
+    return RW_OK;
+}
+
 int rw_avro_to_json(const void *parsed, struct rw_slice data, struct rw_buf *out,
                     struct rw_err *ret_err)
 {
-    const struct rw_avro *avro = parsed;
-    const uint8_t *start = data.p ? data.p : (const uint8_t *)"";
-    struct decoder d = {.at = start,
-                        .end = start + data.n,
-                        .out = out,
-                        .out_max = out->n + RW_SCHEMA_DECODED_MAX,
-                        .items_left = data.n + EMPTY_ITEMS_MAX,
-                        .err = ret_err};
-    if (!(rw_avro_is_raw(avro) ? decode_bytes(&d, avro->top, (int64_t)data.n)
-                               : decode_value(&d, avro->top)))
-        return RW_E_INVAL;
-    if (d.at < d.end)
-        return rw_err_set(ret_err, RW_E_INVAL, "%td bytes follow the end of the data",
-                          d.end - d.at);
-    return RW_OK;
+    struct decoder d = begin_decoding(data, out, ret_err);
+    return decode_whole(&d, parsed);
+}
+
+int rw_avro_decode_named(const struct rw_avro *avro, struct rw_slice data, struct rw_buf *out,
+                         bool *ret_has_choice)
+{
+    struct decoder d = begin_decoding(data, out, NULL);
+    d.names_branches = true;
+    const int rc = decode_whole(&d, avro);
+    *ret_has_choice = d.has_choice;
+    return rc;
 }

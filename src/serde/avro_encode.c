@@ -1,7 +1,8 @@
 /*
  * JSON to "Binary Encoding". It takes what avro_decode.c writes, and refuses what it would have to
- * drop: unknown members, and digits of times and decimals. Defaults are JSON of another form, in
- * which bytes are characters up to U+00FF and logical types do not count.
+ * drop or guess: unknown members, digits of times and decimals, and the branch of a union. Defaults
+ * are JSON of another form, in which bytes are characters up to U+00FF and logical types do not
+ * count.
  */
 #include "serde/avro.h"
 
@@ -15,12 +16,14 @@
 #include "serde/number.h"
 
 enum form { DATA, DEFAULT, DEFAULT_TO_CHECK };
+/* Bad input for which no other branch of a union is to be tried. */
+enum { E_FINAL = RW_E_TOO_BIG };
 
 struct encoder {
     struct rw_buf *out;
     size_t out_max;
     enum form form;
-    bool is_raw;
+    bool is_raw, names_branches;
     int64_t steps_left; /* the branches of unions are tried, and defaults may hold defaults */
     unsigned depth;
     struct rw_err *err;
@@ -246,22 +249,22 @@ static bool takes_kind(const struct encoder *e, const struct rw_avro_type *t,
            (takes_both && (kind == RW_JSON_NUMBER || kind == RW_JSON_STRING));
 }
 
-/* A bare value goes to the first branch of the lowest rank that takes it: the one that loses
- * nothing and says most. */
-enum { RANKS = 4 };
+static bool is_amount(const struct rw_avro_type *t)
+{
+    return t->meaning == RW_AVRO_DECIMAL ||
+           (!t->meaning && t->kind >= RW_AVRO_INT && t->kind <= RW_AVRO_DOUBLE);
+}
 
-static int rank_of(const struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v)
+/* An amount means the same in each branch, and goes to the one that loses least. */
+enum { RANKS = 3 };
+
+static int rank_of(const struct encoder *e, const struct rw_avro_type *t)
 {
     if (e->form != DATA)
         return 0;
-    if (t->meaning == RW_AVRO_TIME && v->kind == RW_JSON_NUMBER)
-        return 3;
-    if (t->meaning == RW_AVRO_DECIMAL || t->kind == RW_AVRO_DOUBLE)
-        return v->kind == RW_JSON_NUMBER ? 1 : 2;
-    if (t->kind == RW_AVRO_FLOAT ||
-        (!t->meaning && (t->kind == RW_AVRO_BYTES || t->kind == RW_AVRO_FIXED)))
+    if (t->kind == RW_AVRO_FLOAT)
         return 2;
-    return t->kind == RW_AVRO_STRING || t->kind == RW_AVRO_MAP;
+    return t->meaning == RW_AVRO_DECIMAL || t->kind == RW_AVRO_DOUBLE;
 }
 
 static int encode_branch(struct encoder *e, const struct rw_avro_type *t, uint32_t i,
@@ -275,29 +278,75 @@ static int encode_branch(struct encoder *e, const struct rw_avro_type *t, uint32
     return rc;
 }
 
-static int encode_union(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
-                        const struct rw_place *place)
+/* Avro's own JSON names every branch but null: {"string": "a"}. t->n: it names none. */
+static uint32_t named_branch(const struct encoder *e, const struct rw_avro_type *t,
+                             const struct rw_tree *v)
+{
+    const bool may_name = e->form == DATA && v->kind == RW_JSON_OBJECT && v->n == 1;
+    for (uint32_t i = 0; may_name && i < t->n; i++)
+        if (t->members[i].type->kind != RW_AVRO_NULL &&
+            rw_avro_name_eq(rw_avro_name_of(t->members[i].type),
+                            rw_avro_name_in(RW_STR_LIT(""), v->items->name)))
+            return i;
+    return t->n;
+}
+
+/* The value has gone to `taken`. RW_OK: branch i does not take it too. */
+static int check_rival(struct encoder *e, const struct rw_avro_type *t, uint32_t taken, uint32_t i,
+                       const struct rw_tree *v, const struct rw_place *place)
+{
+    const struct rw_avro_name a = rw_avro_name_of(t->members[taken].type);
+    const struct rw_avro_name b = rw_avro_name_of(t->members[i].type);
+    const size_t before = e->out->n;
+    const int rc = encode_value(e, t->members[i].type, v, place);
+    e->out->n = before;
+    if (rc)
+        return rc == RW_E_INVAL ? RW_OK : rc;
+    rw_place_wrong(place, e->err,
+                   "several branches of the union take this value; write {\"%.*s%s%.*s\": ...} or "
+                   "{\"%.*s%s%.*s\": ...}",
+                   RW_AVRO_NAME(a), RW_AVRO_NAME(b));
+    return E_FINAL;
+}
+
+/* A default goes to the first branch that takes it, and data to the only one. */
+static int encode_bare(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
+                       const struct rw_place *place, uint32_t *ret_taken)
 {
     unsigned n_tried = 0;
+    uint32_t taken = t->n;
     int rc = RW_E_INVAL;
-    e->steps_left -= t->n / 8;
     for (int rank = 0; rank < RANKS; rank++)
-        for (uint32_t i = 0; rc == RW_E_INVAL && i < t->n; i++)
-            if (takes_kind(e, t->members[i].type, v->kind) &&
-                rank_of(e, t->members[i].type, v) == rank) {
-                rc = encode_branch(e, t, i, v, place);
-                n_tried++;
-            }
-    /* Avro's own JSON names the branch: {"string": "a"}. */
-    const bool may_name = e->form == DATA && v->kind == RW_JSON_OBJECT && v->n == 1;
-    for (uint32_t i = 0; may_name && rc == RW_E_INVAL && i < t->n; i++)
-        if (rw_avro_name_eq(rw_avro_name_of(t->members[i].type),
-                            rw_avro_name_in(RW_STR_LIT(""), v->items->name)))
-            return encode_branch(e, t, i, v->items, place);
+        for (uint32_t i = 0; (rc == RW_OK || rc == RW_E_INVAL) && i < t->n; i++) {
+            const struct rw_avro_type *branch = t->members[i].type;
+            if (!takes_kind(e, branch, v->kind) || rank_of(e, branch) != rank)
+                continue;
+            n_tried++;
+            if (rc)
+                rc = encode_branch(e, t, taken = i, v, place);
+            else if (e->form == DATA && !(is_amount(branch) && is_amount(t->members[taken].type)))
+                rc = check_rival(e, t, taken, i, v, place);
+        }
+    *ret_taken = taken;
     if (rc != RW_E_INVAL || n_tried == 1)
         return rc;
     return rw_place_wrong(place, e->err, "no branch of the union takes this value, which is %s",
                           rw_tree_kind_text(v));
+}
+
+static int encode_union(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
+                        const struct rw_place *place)
+{
+    const uint32_t named = named_branch(e, t, v);
+    uint32_t taken;
+    e->steps_left -= t->n / 8;
+    if (named < t->n && e->names_branches)
+        return encode_branch(e, t, named, v->items, place);
+    const int rc = encode_bare(e, t, v, place, &taken);
+    if (named == t->n || (rc && rc != RW_E_INVAL))
+        return rc;
+    return rc ? encode_branch(e, t, named, v->items, place)
+              : check_rival(e, t, taken, named, v->items, place);
 }
 
 static int encode_by_kind(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
@@ -334,7 +383,6 @@ static int encode_by_kind(struct encoder *e, const struct rw_avro_type *t, const
     return RW_OK;
 }
 
-/* RW_E_TOO_BIG ends the trying of branches. */
 static int encode_value(struct encoder *e, const struct rw_avro_type *t, const struct rw_tree *v,
                         const struct rw_place *place)
 {
@@ -344,7 +392,7 @@ static int encode_value(struct encoder *e, const struct rw_avro_type *t, const s
     if (e->steps_left < 0 || e->depth + is_level > RW_SCHEMA_DEPTH_MAX || e->out->n > e->out_max) {
         rw_place_wrong(place, e->err,
                        "with its unions and defaults, the value is too large or too intricate");
-        return RW_E_TOO_BIG;
+        return E_FINAL;
     }
     if (t->kind != RW_AVRO_UNION && !takes_kind(e, t, v->kind))
         return rw_place_wrong(place, e->err, "%s is no value of the type %s", rw_tree_kind_text(v),
@@ -360,7 +408,7 @@ static int encode_whole(struct encoder *e, const struct rw_avro_type *t, const s
 {
     e->out_max = e->out->n + RW_SCHEMA_DECODED_MAX;
     const int rc = encode_value(e, t, v, place);
-    return rc == RW_E_TOO_BIG ? RW_E_INVAL : rc;
+    return rc == E_FINAL ? RW_E_INVAL : rc;
 }
 
 int rw_avro_check_default(const struct rw_avro_member *field, int64_t *steps,
@@ -376,22 +424,28 @@ int rw_avro_check_default(const struct rw_avro_member *field, int64_t *steps,
     return rc;
 }
 
-int rw_avro_from_json(const void *parsed, struct rw_str message, struct rw_str json,
-                      struct rw_buf *out, struct rw_err *ret_err)
+int rw_avro_encode(const struct rw_avro *avro, struct rw_str json, bool names_branches,
+                   struct rw_buf *out, struct rw_err *ret_err)
 {
-    const struct rw_avro *avro = parsed;
     struct encoder e = {.out = out,
                         .is_raw = rw_avro_is_raw(avro),
+                        .names_branches = names_branches,
                         .steps_left = 1000000 + INT64_C(64) * json.n,
                         .err = ret_err};
     struct rw_arena arena = {0};
     const struct rw_tree *v;
-    if (message.n >= 0)
-        return rw_err_set(ret_err, RW_E_INVAL,
-                          "only Protobuf has messages, and the schema is Avro");
     int rc = rw_tree_parse(&arena, json, RW_TREE_STRICT, &v, ret_err);
     if (!rc)
         rc = encode_whole(&e, avro->top, v, NULL);
     rw_arena_deinit(&arena);
     return rc;
+}
+
+int rw_avro_from_json(const void *parsed, struct rw_str message, struct rw_str json,
+                      struct rw_buf *out, struct rw_err *ret_err)
+{
+    if (message.n >= 0)
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "only Protobuf has messages, and the schema is Avro");
+    return rw_avro_encode(parsed, json, false, out, ret_err);
 }

@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include "base/mem.h"
 #include "base/text.h"
+#include "serde/avro.h"
 #include "serde/format.h"
 
 struct rw_schema {
@@ -175,4 +176,19 @@ int rw_schema_from_json(const struct rw_schema *s, struct rw_str message, struct
         return rw_err_set(ret_err, RW_E_INVAL, "the record has more than 16 MiB as JSON");
     const int rc = formats[s->format]->from_json(s->parsed, message, json, out, ret_err);
     return end_output(rc, out, before, ret_err);
+}
+
+int rw_schema_name_branches(const struct rw_schema *s, struct rw_slice data, struct rw_str json,
+                            struct rw_buf *out)
+{
+    return s->format == RW_SCHEMA_AVRO ? rw_avro_name_branches(s->parsed, data, json, out) : RW_OK;
+}
+
+int rw_schema_from_branches(const struct rw_schema *s, struct rw_str branches, struct rw_str json,
+                            struct rw_buf *out)
+{
+    if (s->format != RW_SCHEMA_AVRO || branches.n > RW_SCHEMA_DECODED_MAX ||
+        json.n > RW_SCHEMA_DECODED_MAX)
+        return RW_E_INVAL;
+    return rw_avro_from_branches(s->parsed, branches, json, out);
 }

@@ -73,3 +73,12 @@ bool rw_schema_record_name(const struct rw_schema *s, struct rw_slice path,
 /* `message` is the name of one of Protobuf's messages, or null for the first. */
 RW_MUST int rw_schema_from_json(const struct rw_schema *s, struct rw_str message,
                                 struct rw_str json, struct rw_buf *out, struct rw_err *ret_err);
+
+/* `json` is what `data` has decoded to. If it does not tell the branches of Avro's unions, this
+ * adds it again with {"BRANCH": value} for their values; else nothing. RW_E_NOMEM. */
+RW_MUST int rw_schema_name_branches(const struct rw_schema *s, struct rw_slice data,
+                                    struct rw_str json, struct rw_buf *out);
+/* Encodes that second form. RW_E_INVAL: by this schema it does not say what `json` says, which may
+ * have been edited, and nothing was added. RW_E_NOMEM. */
+RW_MUST int rw_schema_from_branches(const struct rw_schema *s, struct rw_str branches,
+                                    struct rw_str json, struct rw_buf *out);

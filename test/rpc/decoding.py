@@ -62,6 +62,29 @@ def _():
         assert words in b.rollway("produce", "t", "-f", "json", "--schema", 1, stdin=line, status=1)
 
 
+@scenario("a copy through lines of JSON keeps each record's message and branches")
+def _():
+    b = started()
+    like = [json.loads(record("id", name=name)["schema"]) for name in ("Created", "Deleted")]
+    union = register(b, "t-value", {"schema": json.dumps(["null", "string", "double", *like])})
+    text = 'syntax = "proto3"; package p; message A { int32 n = 1; } message B { int32 n = 1; }'
+    messages = register(b, "t-key", {"schemaType": "PROTOBUF", "schema": text})
+    values = [b"\x08\2", b"\6\2", b"\4\0\0\0\0\0\0\xf8\x7f", b"\2\6NaN", b"\2\2a", b"\0"]
+    wanted = [(framed(messages, b"\2\2\x08\1"), framed(union, value)) for value in values]
+    b.rpc.Produce(topic="t", records=[{"key": key, "value": value} for key, value in wanted])
+    header = {"name": "__key_schema_id", "value": framed(messages, b"\2\2")}
+    by_header = {"key": b"\x08\1", "value": wanted[0][1], "headers": [header]}
+    b.rpc.Produce(topic="t", records=[by_header])
+    lines = b.rollway("consume", "t", "-e", "--decode", "--json")
+    produce = "produce", "t", "-f", "json", "--schema", 1, "--key-schema", 1
+    b.rollway(*produce, stdin=lines)
+    same(wanted + wanted[:1], [(r.key, r.value) for r in b.rpc.all("t")][7:])
+    first = json.loads(lines.splitlines()[0])
+    same(["p.B", {"id": 1}], [first["key_message"], first["value"]])
+    edited = json.dumps({**first, "value": {"id": 2}})
+    assert '{"Deleted": ...}' in b.rollway(*produce, stdin=edited, status=1)
+
+
 @scenario("JSON counts towards a page's size, and no record is lost behind the cut")
 def _():
     b = started()

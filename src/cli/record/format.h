@@ -58,10 +58,17 @@ RW_MUST int rw_format_parse(const char *text, bool kcat, struct rw_format **ret_
                             char error[160]);
 void rw_format_free(struct rw_format *f); /* NULL is fine */
 
+/* What stands beside a decoded key or value. Each may be empty. */
+struct rw_decoded_part {
+    struct rw_str schema;   /* an id or GUID as JSON; empty: that part is bytes */
+    struct rw_str message;  /* Protobuf's */
+    struct rw_str branches; /* JSON of rw_schema_name_branches() */
+};
+
 /* What --decode has made of a record. */
 struct rw_decoded {
-    struct rw_str key_schema, value_schema; /* an id or GUID as JSON; empty: that part is bytes */
-    const char *error;                      /* may be NULL */
+    struct rw_decoded_part key, value;
+    const char *error; /* may be NULL */
 };
 
 /* What a record is shown with. */

@@ -34,22 +34,29 @@ static void add_written(struct rw_json *j, const char *name, const void *json, s
     rw_buf_add(j->out, json, n);
 }
 
-static void add_part(struct rw_json *j, const char *name, struct rw_slice bytes,
-                     const char *schema_name, struct rw_str schema)
+/* The names are those of the part, its schema, its message and its branches. */
+static void add_part(struct rw_json *j, const char *const names[4], struct rw_slice bytes,
+                     const struct rw_decoded_part *d)
 {
-    if (schema.n <= 0) {
-        rw_json_bytes(j, name, bytes);
+    if (d->schema.n <= 0) {
+        rw_json_bytes(j, names[0], bytes);
         return;
     }
-    add_written(j, name, bytes.p, bytes.n);
-    add_written(j, schema_name, schema.p, (size_t)schema.n);
+    add_written(j, names[0], bytes.p, bytes.n);
+    add_written(j, names[1], d->schema.p, (size_t)d->schema.n);
+    if (d->message.n > 0)
+        rw_json_bytes(j, names[2], rw_slice(d->message.p, (size_t)d->message.n));
+    if (d->branches.n > 0)
+        add_written(j, names[3], d->branches.p, (size_t)d->branches.n);
 }
 
 static void add_decoded(struct rw_json *j, const struct rw_record *record,
                         const struct rw_decoded *d)
 {
-    add_part(j, "key", record->key, "key_schema", d->key_schema);
-    add_part(j, "value", record->value, "value_schema", d->value_schema);
+    static const char *const key[] = {"key", "key_schema", "key_message", "key_branches"};
+    static const char *const value[] = {"value", "value_schema", "value_message", "value_branches"};
+    add_part(j, key, record->key, &d->key);
+    add_part(j, value, record->value, &d->value);
     if (d->error)
         rw_json_cstr(j, "decode_error", d->error);
     add_headers(j, record->headers);

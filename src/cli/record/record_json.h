@@ -17,6 +17,7 @@ void rw_header_json(struct rw_json *j, struct rw_slice key, struct rw_slice valu
 struct rw_record_line {
     bool key_is_json, value_is_json; /* the caller's: that member is taken as it is written */
     struct rw_slice key, value;
+    struct rw_decoded decoded; /* without an error */
     bool has_timestamp;
     int64_t timestamp;
     struct rw_record_header *headers; /* room for headers_max; key.n >= 0 */

@@ -232,21 +232,55 @@ static const struct field *find_field(struct rw_str name)
     return NULL;
 }
 
+/* What `consume --decode` writes beside a key or value. NULL: it is no such name. */
+static struct rw_str *find_beside(struct rw_decoded *d, struct rw_str name)
+{
+    const struct {
+        const char *name;
+        struct rw_str *place;
+    } all[] = {{"key_schema", &d->key.schema},     {"value_schema", &d->value.schema},
+               {"key_message", &d->key.message},   {"value_message", &d->value.message},
+               {"key_branches", &d->key.branches}, {"value_branches", &d->value.branches}};
+    for (size_t i = 0; i < RW_COUNT(all); i++)
+        if (rw_str_is(name, all[i].name))
+            return all[i].place;
+    return NULL;
+}
+
+static int beside(struct reader *r, const struct rw_json_value *v, struct rw_str *place)
+{
+    const struct rw_decoded *d = &r->line->decoded;
+    const bool is_message = place == &d->key.message || place == &d->value.message;
+    struct rw_slice text;
+    if (is_message && v->kind != RW_JSON_STRING && v->kind != RW_JSON_NULL)
+        return wrong_value(&r->scan, v, "the name of a message is a string");
+    const int rc = is_message ? bytes(r, v, &text) : as_written(v, &text);
+    *place = (struct rw_str){(const char *)text.p, (int32_t)text.n};
+    return rc;
+}
+
+/* A schema beside a null tells an encoded null from a tombstone. */
+static void keep_encoded_null(const struct rw_decoded_part *d, struct rw_slice *json)
+{
+    if (!json->p && d->schema.p)
+        *json = rw_slice("null", 4);
+}
+
 static int member(struct reader *r, const struct rw_json_value *name, const struct rw_json_value *v)
 {
     struct rw_str is;
     int rc = name_of(r, name, &is);
     if (rc)
         return rc;
-    if ((r->line->key_is_json && rw_str_is(is, "key_schema")) ||
-        (r->line->value_is_json && rw_str_is(is, "value_schema")))
-        return RW_OK;
-    if ((r->line->key_is_json || r->line->value_is_json) && rw_str_is(is, "decode_error"))
-        return wrong_value(&r->scan, name, "this record was not decoded");
-    if ((r->line->key_is_json || r->line->value_is_json) &&
-        (rw_str_is(is, "key_schema") || rw_str_is(is, "value_schema")))
+    const bool encodes = r->line->key_is_json || r->line->value_is_json;
+    struct rw_str *place = encodes ? find_beside(&r->line->decoded, is) : NULL;
+    if (place && (is.p[0] == 'k' ? r->line->key_is_json : r->line->value_is_json))
+        return beside(r, v, place);
+    if (place)
         return wrong_value(&r->scan, name,
                            "this part needs its schema too: give --schema and --key-schema");
+    if (encodes && rw_str_is(is, "decode_error"))
+        return wrong_value(&r->scan, name, "this record was not decoded");
     const struct field *f = find_field(is);
     if (!f) {
         if (!r->line->unknown.p)
@@ -346,6 +380,7 @@ int rw_record_json_read(struct rw_str text, struct rw_buf *scratch, struct rw_re
 {
     struct reader r = {.scan = rw_json_scan(text, ret_err), .out = scratch, .line = line};
     line->key = line->value = rw_slice(NULL, 0);
+    line->decoded = (struct rw_decoded){0};
     line->has_timestamp = false;
     line->n_headers = 0;
     line->unknown = RW_STR_NULL;
@@ -362,6 +397,8 @@ int rw_record_json_read(struct rw_str text, struct rw_buf *scratch, struct rw_re
     if (!rw_buf_reserve(scratch, 2 * (size_t)text.n + 1))
         return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     int rc = members(&r, text);
+    keep_encoded_null(&line->decoded.key, &line->key);
+    keep_encoded_null(&line->decoded.value, &line->value);
     size_t good = rw_utf8_prefix(text.p, (size_t)text.n);
     if (!rc && good < (size_t)text.n && !r.kcat) {
         /* kcat writes bytes that are no text as they are. */

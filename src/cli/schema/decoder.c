@@ -20,17 +20,17 @@ struct known {
 /* Its arrays are by enum rw_record_part. */
 struct rw_cli_decoder {
     struct rw_cli_client client; /* its own: the consumer's connections hold the records */
-    bool wants[2];
+    bool wants[2], is_for_json;
     struct rw_map known;
     struct rw_record record;
     struct rw_decoded decoded;
-    struct rw_buf json[2], schema[2], why;
+    struct rw_buf json[2], schema[2], branches[2], joined, why;
     int64_t records, undecoded;
 };
 
 static const char *const part_names[] = {"key", "value"};
 
-int rw_cli_decoder_new(struct rw_cli *cli, struct rw_cli_decoder **ret_decoder)
+int rw_cli_decoder_new(struct rw_cli *cli, bool is_for_json, struct rw_cli_decoder **ret_decoder)
 {
     if (!rw_cli_has(cli, "decode"))
         return RW_EXIT_OK;
@@ -44,6 +44,7 @@ int rw_cli_decoder_new(struct rw_cli *cli, struct rw_cli_decoder **ret_decoder)
     struct rw_cli_decoder *d = *ret_decoder = rw_zalloc(sizeof(*d));
     if (!d)
         return rw_cli_out_of_memory(cli);
+    d->is_for_json = is_for_json;
     d->wants[RW_RECORD_KEY] = key;
     d->wants[RW_RECORD_VALUE] = value;
     return rw_cli_client_init(&d->client, cli, 0);
@@ -75,8 +76,6 @@ static struct known *entry_of(struct rw_cli_decoder *d, struct rw_schema_key key
     struct known *k = rw_map_get(&d->known, hash, has_key, &key);
     if (k)
         return k;
-    if (d->known.n == KNOWN_MAX)
-        forget_schemas(d);
     if (!(k = rw_zalloc(sizeof(*k))) || rw_map_put(&d->known, hash, k)) {
         rw_free(k);
         return NULL;
@@ -109,6 +108,43 @@ static struct rw_str name_schema(const struct rw_framed *framed, struct rw_buf *
     return rw_str(rw_buf_cstr(out));
 }
 
+/* The data may decide which message a path means, so it follows a header's path too. */
+static int name_message(struct rw_cli_decoder *d, const struct rw_framed *framed,
+                        const struct rw_schema *s, struct rw_str *ret_message)
+{
+    struct rw_slice bytes = framed->data;
+    struct rw_record_name name;
+    if (framed->path.n > 0) {
+        rw_buf_clear(&d->joined);
+        rw_buf_add(&d->joined, framed->path.p, framed->path.n);
+        rw_buf_add(&d->joined, bytes.p, bytes.n);
+        bytes = rw_slice(d->joined.p, d->joined.n);
+    }
+    if (rw_schema_record_name(s, bytes, &name))
+        *ret_message = name.name;
+    return d->joined.failed ? RW_E_NOMEM : RW_OK;
+}
+
+/* What the JSON alone does not tell, and a copy needs. */
+static int describe_part(struct rw_cli_decoder *d, const struct rw_framed *framed,
+                         const struct rw_schema *s, enum rw_record_part part)
+{
+    struct rw_decoded_part *described = part == RW_RECORD_KEY ? &d->decoded.key : &d->decoded.value;
+    const struct rw_str json = {(const char *)d->json[part].p, (int32_t)d->json[part].n};
+    struct rw_buf *branches = &d->branches[part];
+    described->schema = name_schema(framed, &d->schema[part]);
+    if (d->schema[part].failed)
+        return RW_E_NOMEM;
+    if (!d->is_for_json)
+        return RW_OK;
+    if (rw_schema_format(s) == RW_SCHEMA_PROTOBUF)
+        return name_message(d, framed, s, &described->message);
+    rw_buf_clear(branches);
+    const int rc = rw_schema_name_branches(s, framed->data, json, branches);
+    described->branches = (struct rw_str){(const char *)branches->p, (int32_t)branches->n};
+    return rc;
+}
+
 static int decode_part(struct rw_cli_decoder *d, const struct rw_format_record *shown,
                        enum rw_record_part part)
 {
@@ -133,10 +169,8 @@ static int decode_part(struct rw_cli_decoder *d, const struct rw_format_record *
                       k->schema ? err.text : k->why.text);
         return RW_OK;
     }
-    const struct rw_str name = name_schema(&framed, &d->schema[part]);
     *(part == RW_RECORD_KEY ? &d->record.key : &d->record.value) = rw_slice(json->p, json->n);
-    *(part == RW_RECORD_KEY ? &d->decoded.key_schema : &d->decoded.value_schema) = name;
-    return d->schema[part].failed ? rw_client_no_memory(&d->client.err) : RW_OK;
+    return describe_part(d, &framed, k->schema, part) ? rw_client_no_memory(&d->client.err) : RW_OK;
 }
 
 int rw_cli_decode(struct rw_cli_decoder *d, struct rw_format_record *shown,
@@ -146,6 +180,8 @@ int rw_cli_decode(struct rw_cli_decoder *d, struct rw_format_record *shown,
         return RW_OK;
     d->record = *shown->record;
     d->decoded = (struct rw_decoded){0};
+    if (d->known.n >= KNOWN_MAX) /* not between key and value, since names lie in schemas */
+        forget_schemas(d);
     rw_buf_clear(&d->why);
     int rc = decode_part(d, shown, RW_RECORD_KEY);
     if (rc || (rc = decode_part(d, shown, RW_RECORD_VALUE))) {
@@ -176,7 +212,9 @@ void rw_cli_decoder_finish(struct rw_cli_decoder *d)
     for (int part = RW_RECORD_KEY; part <= RW_RECORD_VALUE; part++) {
         rw_buf_deinit(&d->json[part]);
         rw_buf_deinit(&d->schema[part]);
+        rw_buf_deinit(&d->branches[part]);
     }
+    rw_buf_deinit(&d->joined);
     rw_buf_deinit(&d->why);
     rw_cli_client_deinit(&d->client);
     rw_free(d);

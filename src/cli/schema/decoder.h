@@ -6,8 +6,9 @@
 
 struct rw_cli_decoder;
 
-/* By the option --decode; *ret_decoder stays NULL without it. Returns an exit code. */
-int rw_cli_decoder_new(struct rw_cli *cli, struct rw_cli_decoder **ret_decoder);
+/* By the option --decode; *ret_decoder stays NULL without it. Only lines of JSON show messages and
+ * branches. Returns an exit code. */
+int rw_cli_decoder_new(struct rw_cli *cli, bool is_for_json, struct rw_cli_decoder **ret_decoder);
 /* Says how many records have not decoded. d may be NULL. */
 void rw_cli_decoder_finish(struct rw_cli_decoder *d);
 

@@ -65,7 +65,22 @@ void rw_cli_encoder_close(struct rw_cli_encoder *e)
     rw_buf_deinit(&e->value.bytes);
 }
 
-static int encode_part(struct rw_part_encoder *p, const char *name, struct rw_slice *bytes,
+static int add_data(struct rw_part_encoder *p, const struct rw_decoded_part *told,
+                    struct rw_str json, struct rw_err *ret_err)
+{
+    const int rc = told->branches.p
+                       ? rw_schema_from_branches(p->schema, told->branches, json, &p->bytes)
+                       : RW_E_INVAL;
+    if (rc != RW_E_INVAL)
+        return rc ? rw_err_set(ret_err, rc, "out of memory") : RW_OK;
+    const bool takes_message =
+        !p->message.p && told->message.p && rw_schema_format(p->schema) == RW_SCHEMA_PROTOBUF;
+    return rw_schema_from_json(p->schema, takes_message ? told->message : p->message, json,
+                               &p->bytes, ret_err);
+}
+
+static int encode_part(struct rw_part_encoder *p, const char *name,
+                       const struct rw_decoded_part *told, struct rw_slice *bytes,
                        struct rw_err *ret_err)
 {
     struct rw_err err;
@@ -76,16 +91,15 @@ static int encode_part(struct rw_part_encoder *p, const char *name, struct rw_sl
                           "this is UTF-16 or UTF-32: convert it, as with iconv -f UTF-16 -t UTF-8");
     rw_buf_clear(&p->bytes);
     rw_framed_add_prefix(&p->bytes, p->id);
-    const int rc = rw_schema_from_json(p->schema, p->message,
-                                       (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n},
-                                       &p->bytes, &err);
+    const int rc =
+        add_data(p, told, (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n}, &err);
     if (rc)
         return rw_err_set(ret_err, rc, "the %s does not fit its schema: %s", name, err.text);
     *bytes = rw_slice(p->bytes.p, p->bytes.n);
     return p->bytes.failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory") : RW_OK;
 }
 
-int rw_cli_encode(struct rw_cli_encoder *e, struct rw_record *record,
+int rw_cli_encode(struct rw_cli_encoder *e, const struct rw_decoded *told, struct rw_record *record,
                   struct rw_record_header *headers, size_t *n_headers, struct rw_err *ret_err)
 {
     size_t kept = 0;
@@ -94,6 +108,6 @@ int rw_cli_encode(struct rw_cli_encoder *e, struct rw_record *record,
             !(e->value.schema && rw_str_eq(headers[i].key, rw_framed_header_name(RW_RECORD_VALUE))))
             headers[kept++] = headers[i];
     *n_headers = kept;
-    const int rc = encode_part(&e->key, "key", &record->key, ret_err);
-    return rc ? rc : encode_part(&e->value, "value", &record->value, ret_err);
+    const int rc = encode_part(&e->key, "key", &told->key, &record->key, ret_err);
+    return rc ? rc : encode_part(&e->value, "value", &told->value, &record->value, ret_err);
 }

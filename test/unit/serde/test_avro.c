@@ -6,6 +6,9 @@
 #define LOGICAL(type, name) "{'type':'" type "','logicalType':'" name "'}"
 #define MONEY               "{'type':'bytes','logicalType':'decimal','precision':30,'scale':2}"
 #define LIST                RECORD("{'name':'next','type':['null','R']}")
+#define ID_FIELD            "{'name':'id','type':'long'}"
+#define LIKE(name)          "{'type':'record','name':'" name "','fields':[" ID_FIELD "]}"
+#define STRINGS             "{'type':'map','values':'string'}"
 #define BYTES(text)                                                                                \
     {                                                                                              \
         (const uint8_t *)(text), sizeof(text) - 1                                                  \
@@ -135,6 +138,8 @@ static void data_and_json_turn_into_each_other(void **state)
          BYTES("\x04\x02"
                "a\0\x02"
                "b\x04\x01\0\0\0")},
+        {"{'type':'array','items':'string'}", "['','a','b\\n','0123456789abcdef','c']",
+         BYTES("\12\0\2a\4b\n\0400123456789abcdef\2c\0")},
         {LIST, "{'next':{'next':null}}", BYTES("\x02\0")}};
     for (size_t i = 0; i < RW_COUNT(cases); i++) {
         struct rw_schema *s = parsed(AVRO, cases[i].schema);
@@ -184,6 +189,16 @@ static void json_is_encoded_without_loss_or_refused(void **state)
     static const char *const cases[][3] = {
         {LIST, "{'next':{'R':{'next':null}}}", NULL},
         {LIST, "{'next':{'nxet':null}}", "next.nxet: the record R has no such field"},
+        {"[" LIKE("A") "," LIKE("n.B") "]", "{'id':1}", "write {\"A\": ...} or {\"n.B\": ...}"},
+        {"[" LIKE("A") "," LIKE("n.B") "]", "{'n.B':{'id':1}}", NULL},
+        {"['null','string','double']", "'NaN'", "several branches"},
+        {"['null','string','double']", "'none'", NULL},
+        {"['float','double','int','long']", "1", NULL},
+        {"['long'," LOGICAL("int", "date") "]", "1", "several branches"},
+        {"['string'," STRINGS "]", "{'string':'a'}", "several branches"},
+        {"[" RECORD("{'name':'a','type':['bytes','string']}") "," STRINGS "]", "{'a':'test'}",
+         "a: several"},
+        {RECORD("{'name':'a','type':['string','bytes'],'default':'test'}"), "{}", NULL},
         {LIST, "{}", "next: the field is missing"},
         {RECORD("{'name':'a','type':" MONEY ",'default':'\\u00ff'}"), "{}", NULL},
         {MONEY, "1.005", "2 behind it"},
@@ -194,6 +209,37 @@ static void json_is_encoded_without_loss_or_refused(void **state)
     for (size_t i = 0; i < RW_COUNT(cases); i++) {
         struct rw_schema *s = parsed(AVRO, cases[i][0]);
         expect_encoding(s, cases[i][1], cases[i][2]);
+        rw_schema_release(s);
+    }
+}
+
+static void named_branches_make_a_copy_exact(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *schema, *branches;
+        struct rw_slice data;
+    } cases[] = {{"[" LIKE("A") "," LIKE("n.B") "]", "{'n.B':{'id':1}}", BYTES("\2\2")},
+                 {"['int','long']", "{'long':1}", BYTES("\2\2")},
+                 {"['int','long']", "", BYTES("\0\2")},
+                 {"['string'," STRINGS "]", "{'map':{'string':'a'}}", BYTES("\2\2\14string\2a\0")},
+                 {LIST, "", BYTES("\2\0")}};
+    for (size_t i = 0; i < RW_COUNT(cases); i++) {
+        struct rw_schema *s = parsed(AVRO, cases[i].schema);
+        struct rw_buf json = {0}, branches = {0}, data = {0};
+        assert_int_equal(rw_schema_to_json(s, cases[i].data, &json, NULL), RW_OK);
+        const struct rw_str bare = rw_str(rw_buf_cstr(&json));
+        assert_int_equal(rw_schema_name_branches(s, cases[i].data, bare, &branches), RW_OK);
+        const struct rw_str named = rw_str(rw_buf_cstr(&branches));
+        assert_string_equal(named.p, quoted(cases[i].branches).p);
+        assert_int_equal(rw_schema_from_branches(s, named, rw_str("7"), &data), RW_E_INVAL);
+        assert_int_equal(named.n ? rw_schema_from_branches(s, named, bare, &data)
+                                 : rw_schema_from_json(s, RW_STR_NULL, bare, &data, NULL),
+                         RW_OK);
+        assert_true(rw_slice_eq(rw_slice(data.p, data.n), cases[i].data));
+        rw_buf_deinit(&json);
+        rw_buf_deinit(&branches);
+        rw_buf_deinit(&data);
         rw_schema_release(s);
     }
 }
@@ -218,6 +264,7 @@ int main(void)
         cmocka_unit_test(data_and_json_turn_into_each_other),
         cmocka_unit_test(bad_data_is_refused_in_words),
         cmocka_unit_test(json_is_encoded_without_loss_or_refused),
+        cmocka_unit_test(named_branches_make_a_copy_exact),
         cmocka_unit_test(memory_may_be_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
