@@ -31,7 +31,8 @@ def pages(top: str) -> list[str]:
 
 
 def fixture_of(page: str) -> str:
-    return "test/manual/pages/" + page.removeprefix("docs/").removesuffix(".md") + ".sh"
+    name = "index" if page == "docs/README.md" else page.removeprefix("docs/").removesuffix(".md")
+    return f"test/manual/pages/{name}.sh"
 
 
 def command_blocks(text: str) -> list[Block]:
