@@ -164,7 +164,7 @@ static struct rw_raft_peer *hear_voter(struct rw_raft *r, const struct rw_raft_r
     p->key = q->from.key;
     if (q->kind == RW_RAFT_FETCH)
         note_if_new(r, p, q->is_new);
-    p->heard_us = r->now_us;
+    p->heard_us = p->fetched_us = r->now_us;
     p->line.pause_us = 0;
     p->line.next_us = r->now_us + r->settings.fetch_timeout_us / 2;
     return p;

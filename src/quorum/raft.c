@@ -78,16 +78,22 @@ static void set_time(struct rw_raft *r, int64_t now_us)
     if (late_us <= look_us(r))
         return;
     r->deadline_us += late_us;
-    for (size_t i = 0; i < r->n_peers; i++)
+    for (size_t i = 0; i < r->n_peers; i++) {
         r->peers[i].heard_us += late_us;
+        r->peers[i].fetched_us += late_us;
+    }
 }
 
 /* ---- other nodes ---- */
 
 static struct rw_raft_peer new_peer(const struct rw_raft *r, struct rw_raft_key key)
 {
-    return (struct rw_raft_peer){
-        .key = key, .new_at = -1, .end = -1, .told = -1, .heard_us = r->now_us};
+    return (struct rw_raft_peer){.key = key,
+                                 .new_at = -1,
+                                 .end = -1,
+                                 .told = -1,
+                                 .heard_us = r->now_us,
+                                 .fetched_us = r->now_us};
 }
 
 struct rw_raft_peer *rw_raft_peer_of(struct rw_raft *r, struct rw_raft_key node)
@@ -272,6 +278,15 @@ static bool is_awaited(struct rw_raft_line *line, uint64_t number)
     return true;
 }
 
+/* It follows, though its disk may keep it from fetching. But so may a firewall in front of this
+ * node, and then nothing is committed until another leads. */
+static void hear_follower(const struct rw_raft *r, struct rw_raft_peer *p)
+{
+    enum { TIMEOUTS_WITHOUT_A_FETCH = 8 };
+    if (r->now_us - p->fetched_us < TIMEOUTS_WITHOUT_A_FETCH * r->settings.fetch_timeout_us)
+        p->heard_us = r->now_us;
+}
+
 static void voter_replied(struct rw_raft *r, struct rw_raft_peer *p, const struct rw_raft_reply *a,
                           struct rw_raft_out *out)
 {
@@ -279,8 +294,8 @@ static void voter_replied(struct rw_raft *r, struct rw_raft_peer *p, const struc
         rw_raft_elect_replied(r, p, a, out);
     else if (a && a->epoch > r->ballot.epoch)
         rw_raft_learn(r, a->epoch, a->leader, &a->leader_at, out);
-    else if (a && !a->error) /* it follows, though its disk may keep it from fetching */
-        p->heard_us = r->now_us;
+    else if (a && !a->error)
+        hear_follower(r, p);
     else
         rw_raft_back_off(r, &p->line);
 }

@@ -127,6 +127,7 @@ struct rw_raft_peer {
     int64_t end;      /* it has the leader's log below this, durably; -1: not known */
     int64_t told;     /* the high watermark that it was sent */
     int64_t heard_us; /* by the leader */
+    int64_t fetched_us;
 };
 
 /* May be read; only a step changes it. */
