@@ -184,16 +184,59 @@ const SECURED = [
   "rollway.initial.users=SCRAM-SHA-512=[name=admin,password=secret]",
 ];
 
+async function visitor(page, httpCredentials) {
+  const other = await page.context().browser().newPage({ httpCredentials });
+  other.setDefaultTimeout(PATIENCE_MS);
+  await open(other, { page: "topics" });
+  return other;
+}
+
+async function visitorsHaveOnlyTheirRights(page) {
+  const stranger = await visitor(page, { username: "ann", password: "wrong" });
+  await says(stranger, "This console needs a login");
+  await audit(stranger, "stranger");
+  await stranger.close();
+  const ann = await visitor(page, { username: "ann", password: "hers" });
+  await status(ann, "1 topic");
+  await open(ann, {});
+  await ann.getByRole("link", { name: "shop-orders" }).click();
+  await says(ann, "No records are here.");
+  const links = await ann.getByRole("navigation").getByRole("link").allTextContents();
+  assert.deepEqual(links, [
+    "Topics",
+    "Schemas",
+    "Search",
+    "Alerts",
+    "Records",
+    "Partitions",
+    "Traffic",
+  ]);
+  assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Show"]);
+  await audit(ann, "reader");
+  const acl = { principal: "User:ann", operation: "write", resourceType: "topic" };
+  await broker.call("CreateAcl", { acl: { ...acl, resource: "shop-orders" } });
+  await button(ann, "Write a record").waitFor();
+  await broker.call("DeleteAcl", { acl: { ...acl, resource: "shop-orders" } });
+  await open(ann, { page: "nodes" });
+  await says(ann, "You have no right to see this page.");
+  await ann.close();
+}
+
+async function anonymousVisitorLogsIn(page) {
+  const anybody = { principal: "User:ANONYMOUS", operation: "describe", resourceType: "topic" };
+  await broker.call("CreateAcl", { acl: { ...anybody, resource: "salaries" } });
+  const late = await visitor(page, { username: "ann", password: "hers" });
+  await link(late, "salaries").waitFor();
+  await button(late, "Log in").click();
+  await link(late, "shop-orders").waitFor();
+  await late.close();
+  await broker.call("DeleteAcl", { acl: { ...anybody, resource: "salaries" } });
+}
+
 test(
   "users and ACLs are managed, and the pages have only their user's rights",
   SECURED,
   async (page) => {
-    const visitor = async (httpCredentials) => {
-      const other = await page.context().browser().newPage({ httpCredentials });
-      other.setDefaultTimeout(PATIENCE_MS);
-      await open(other, { page: "topics" });
-      return other;
-    };
     broker.headers = { Authorization: `Basic ${btoa("admin:secret")}` };
     for (const topic of ["shop-orders", "salaries"]) await broker.call("CreateTopic", { topic });
     await open(page, { page: "security" });
@@ -219,43 +262,8 @@ test(
     await row(page, "User:ann Allow read topic beginning with shop-").waitFor();
     await audit(page, "acls");
 
-    const stranger = await visitor({ username: "ann", password: "wrong" });
-    await says(stranger, "This console needs a login");
-    await audit(stranger, "stranger");
-    await stranger.close();
-    const ann = await visitor({ username: "ann", password: "hers" });
-    await status(ann, "1 topic");
-    await open(ann, {});
-    await ann.getByRole("link", { name: "shop-orders" }).click();
-    await says(ann, "No records are here.");
-    const links = await ann.getByRole("navigation").getByRole("link").allTextContents();
-    assert.deepEqual(links, [
-      "Topics",
-      "Schemas",
-      "Search",
-      "Alerts",
-      "Records",
-      "Partitions",
-      "Traffic",
-    ]);
-    assert.deepEqual(await ann.getByRole("button").allTextContents(), ["Show"]);
-    await audit(ann, "reader");
-    const acl = { principal: "User:ann", operation: "write", resourceType: "topic" };
-    await broker.call("CreateAcl", { acl: { ...acl, resource: "shop-orders" } });
-    await button(ann, "Write a record").waitFor();
-    await broker.call("DeleteAcl", { acl: { ...acl, resource: "shop-orders" } });
-    await open(ann, { page: "nodes" });
-    await says(ann, "You have no right to see this page.");
-    await ann.close();
-
-    const anybody = { principal: "User:ANONYMOUS", operation: "describe", resourceType: "topic" };
-    await broker.call("CreateAcl", { acl: { ...anybody, resource: "salaries" } });
-    const late = await visitor({ username: "ann", password: "hers" });
-    await link(late, "salaries").waitFor();
-    await button(late, "Log in").click();
-    await link(late, "shop-orders").waitFor();
-    await late.close();
-    await broker.call("DeleteAcl", { acl: { ...anybody, resource: "salaries" } });
+    await visitorsHaveOnlyTheirRights(page);
+    await anonymousVisitorLogsIn(page);
 
     await button(page, /^Delete: allow User:ann read/).click();
     await field(page, "to confirm").fill("User:ann");
