@@ -138,6 +138,23 @@ def _():
     replaced_leader_acknowledges_nothing(c, c[1].pause, come_back)
 
 
+@scenario("a leader that wakes up does not say that it leads")
+def _():
+    c = Cluster()
+    c.create("t")
+    c.write("t", ["before"])
+    with c[1].client() as client:
+        c[1].pause()
+        c.settled("t")
+        time.sleep(2)  # a shorter pause counts as none
+        began = time.monotonic()
+        client.send("Metadata", 12, topics=[{"name": "t"}])
+        c[1].resume()
+        (partition,) = client.receive("Metadata", 12)["topics"][0]["partitions"]
+    # On a busy machine the news may take longer than the answer waits for it.
+    assert partition["leader_epoch"] > 0 or time.monotonic() - began >= 1, partition
+
+
 @scenario("a leader that is cut off acknowledges nothing; what it had sent arrives late")
 def _():
     c = Cluster(network=Relays(), replica_lag_time_max_ms=2000)

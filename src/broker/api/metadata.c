@@ -12,13 +12,17 @@
  * A client asks as soon as it loses a leader, which is some milliseconds before that one is fenced.
  * If librdkafka is then told the dead leader, it asks again only at its next tick, up to a second
  * later. So while this broker has just lost a leader too, the answer waits for the image to follow.
+ *
+ * So it does after this broker has stood still. If librdkafka is told a former leader and the
+ * present one a moment later, it may stay with the former for ever (its issues 3230 and 4976).
  */
 #include "broker/authorization/needs.h"
 #include "broker/api/api.h"
 #include "broker/controller_link/creation.h"
 #include "broker/partition/store.h"
+#include "broker/standing/standing.h"
 
-enum { FAILOVER_US = 250000, LOOK_US = 2000 };
+enum { FAILOVER_US = 250000, WAKING_MAX_US = 1000000, LOOK_US = 2000 };
 
 typedef struct rw_metadata_response_topic topic_out;
 
@@ -185,10 +189,16 @@ static bool is_failover_near(const struct rw_request *req)
     return false;
 }
 
+static bool must_wait(const struct rw_request *req)
+{
+    return is_failover_near(req) || (rw_standing_is_waking(req->shard) &&
+                                     rw_shard_now_us(req->shard) - req->arrived_us < WAKING_MAX_US);
+}
+
 static void look_again(struct rw_timer *t)
 {
     struct rw_request *req = RW_CONTAINER(t, struct held_answer, timer)->req;
-    if (is_failover_near(req))
+    if (must_wait(req))
         rw_timer_start_in(req->shard->loop, t, LOOK_US);
     else
         rw_request_answer_in_turn(req, metadata_answer);
@@ -196,7 +206,7 @@ static void look_again(struct rw_timer *t)
 
 static void answer_in_turn(struct rw_request *req)
 {
-    struct held_answer *h = is_failover_near(req) ? rw_api_array(req, 1, sizeof(*h)) : NULL;
+    struct held_answer *h = must_wait(req) ? rw_api_array(req, 1, sizeof(*h)) : NULL;
     if (!h) {
         rw_request_answer_in_turn(req, metadata_answer);
         return;

@@ -18,7 +18,9 @@ enum {
     DOUBT_US = 1000000,   /* of silence; less than a controller waits before it moves leaders */
     CUT_OFF_US = 4000000, /* of silence; more than an election of a controller takes */
     ANSWER_US = 1000000,
-    CURRENT_US = 2 * (LOOK_US + ANSWER_US) /* from a poll's start to beyond the next one's end */
+    CURRENT_US = 2 * (LOOK_US + ANSWER_US),   /* from a poll's start to beyond the next one's end */
+    STOOD_STILL_US = 2 * LOOK_US + ANSWER_US, /* between two looks */
+    WAKING_US = 1000000                       /* to find the controller and fetch what was missed */
 };
 
 struct question {
@@ -33,6 +35,7 @@ struct rw_standing {
     bool is_stopped, has_caught_up_once;
     atomic_bool is_cut_off;
     _Atomic int64_t current_until_us; /* by the last poll */
+    _Atomic int64_t looked_us, waking_until_us;
 
     struct rw_arena arena;
     struct rw_poll poll;
@@ -166,11 +169,20 @@ static void poll_brokers(struct rw_standing *st)
         poll_ended(st);
 }
 
+static void note_look(struct rw_standing *st)
+{
+    const int64_t now_us = rw_shard_now_us(st->zero);
+    if (now_us - st->looked_us > STOOD_STILL_US)
+        st->waking_until_us = now_us + WAKING_US;
+    st->looked_us = now_us;
+}
+
 static void look_at_link(struct rw_timer *t)
 {
     struct rw_standing *st = RW_CONTAINER(t, struct rw_standing, timer);
     const struct rw_meta *meta = &st->zero->view->meta;
     const struct rw_meta_broker *self = rw_meta_broker(meta, own_id(st->zero));
+    note_look(st);
     if (!st->has_caught_up_once && self && !self->fenced)
         st->has_caught_up_once = !is_far_behind(st, rw_arrears_of(meta, self->id));
     if (rw_link_silence_us(st->zero) >= DOUBT_US) {
@@ -224,6 +236,14 @@ int rw_standing_check_image(const struct rw_shard *s, struct rw_err *ret_err)
                       own_id(s));
 }
 
+/* Another shard may wake before shard 0 has looked. */
+bool rw_standing_is_waking(const struct rw_shard *s)
+{
+    const struct rw_standing *st = s->broker->standing;
+    const int64_t now_us = rw_shard_now_us(s);
+    return st && (now_us - st->looked_us > STOOD_STILL_US || now_us < st->waking_until_us);
+}
+
 int rw_standing_start(struct rw_shard *zero)
 {
     if (!rw_config_broker(zero->config)->is_clustered)
@@ -231,7 +251,8 @@ int rw_standing_start(struct rw_shard *zero)
     struct rw_standing *st = rw_alloc(sizeof(*st));
     if (!st)
         return RW_E_NOMEM;
-    *st = (struct rw_standing){.zero = zero, .timer.fire = look_at_link};
+    *st = (struct rw_standing){
+        .zero = zero, .timer.fire = look_at_link, .looked_us = rw_shard_now_us(zero)};
     rw_arena_init(&st->arena, 0);
     zero->broker->standing = st;
     rw_reach_start(&st->reach, zero);
