@@ -4,7 +4,8 @@
 #include "broker/quorum/quorum_private.h"
 #include "broker/quorum/snapshot_file.h"
 
-enum { FETCH_BYTES = 1 << 20 };
+/* A time-out ends the download, so the pieces begin with 16 KiB and grow as the link allows. */
+enum { FIRST_HALVINGS = 6 };
 
 static void ask_for_records(struct rw_download *d);
 
@@ -14,7 +15,15 @@ static void send_request(struct rw_download *d, int16_t api_key, int16_t version
     rw_arena_reset(&d->arena);
     d->call = (struct rw_peer_request){
         .base = {api_key, version, body, &d->arena, d->timeout_us, .done = done}};
+    d->sent_us = rw_shard_now_us(d->shard);
     rw_peer_call(d->peer, &d->call);
+}
+
+static struct rw_download *note_end_of(struct rw_node_request *call)
+{
+    struct rw_download *d = RW_CONTAINER(call, struct rw_download, call.base);
+    rw_piece_took(&d->piece, rw_shard_now_us(d->shard) - d->sent_us, d->timeout_us);
+    return d;
 }
 
 /* ---- the snapshot ---- */
@@ -31,7 +40,7 @@ static void ask_for_piece(struct rw_download *d)
         .name = RW_STR_LIT(RW_QUORUM_TOPIC), .n_partitions = 1, .partitions = &p};
     const struct rw_fetch_snapshot_request m = {.cluster_id = rw_str(d->cluster_id),
                                                 .replica_id = RW_QUORUM_MENDER_ID,
-                                                .max_bytes = FETCH_BYTES,
+                                                .max_bytes = rw_piece_bytes(d->piece),
                                                 .n_topics = 1,
                                                 .topics = &t};
     send_request(d, RW_API_FETCH_SNAPSHOT, 1, &m, piece_fetched);
@@ -40,7 +49,7 @@ static void ask_for_piece(struct rw_download *d)
 /* If the snapshot cannot be had, the records behind it may still help. */
 static void piece_fetched(struct rw_node_request *call)
 {
-    struct rw_download *d = RW_CONTAINER(call, struct rw_download, call.base);
+    struct rw_download *d = note_end_of(call);
     struct rw_buf *bytes = &d->remains.snapshot_bytes;
     const struct rw_fetch_snapshot_response *m = call->response;
     const struct rw_fetch_snapshot_response_partition *p =
@@ -79,7 +88,7 @@ static bool take_batches(struct rw_download *d, struct rw_wire_records records)
 
 static void records_fetched(struct rw_node_request *call)
 {
-    struct rw_download *d = RW_CONTAINER(call, struct rw_download, call.base);
+    struct rw_download *d = note_end_of(call);
     const struct rw_fetch_response *m = call->response;
     if (call->code || m->error_code || m->n_responses != 1 || m->responses->n_partitions != 1) {
         d->done(d);
@@ -110,7 +119,7 @@ static void ask_for_records(struct rw_download *d)
     rw_fetch_request_partition_init(&p);
     m.cluster_id = rw_str(d->cluster_id);
     m.replica_state.replica_id = RW_QUORUM_MENDER_ID;
-    m.max_bytes = p.partition_max_bytes = FETCH_BYTES;
+    m.max_bytes = p.partition_max_bytes = rw_piece_bytes(d->piece);
     m.n_topics = 1;
     m.topics = &t;
     p.current_leader_epoch = d->leader_epoch;
@@ -128,6 +137,8 @@ int rw_download_begin(struct rw_download *d, struct rw_shard *s, const char *hos
     d->at = (struct rw_raft_mark){0};
     d->founding = (struct rw_uuid){0};
     d->leader_epoch = 0;
+    d->shard = s;
+    d->piece = (struct rw_piece){FIRST_HALVINGS};
     rw_peer_aim(d->peer, host, port);
     ask_for_records(d);
     return RW_OK;

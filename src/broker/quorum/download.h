@@ -5,6 +5,7 @@
 #pragma once
 
 #include "broker/peer/peer.h"
+#include "broker/peer/piece.h"
 #include "broker/quorum/remains.h"
 
 struct rw_download {
@@ -18,11 +19,14 @@ struct rw_download {
     struct rw_uuid founding; /* zero: not told */
 
     /* download.c's. */
+    struct rw_shard *shard;
     struct rw_peer *peer;
     struct rw_peer_request call;
     struct rw_arena arena;
     struct rw_raft_mark at; /* all below it has been asked for */
     int32_t leader_epoch;
+    struct rw_piece piece;
+    int64_t sent_us;
 };
 
 /* RW_E_NOMEM. */
