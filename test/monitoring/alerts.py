@@ -28,6 +28,7 @@ faults = {}  # port that is scraped: (name, what must fire, what may as well)
 def quick(rules):
     rules = re.sub(r"for: \S+", "for: 0s", rules).replace("4 * 3600", "300")
     rules = rules.replace("1e9", "1e7")
+    rules = re.sub(r"(up == 0 .*\s+for:) 0s", r"\1 5s", rules)  # a scrape has only a second
     for slow, fast in (("[5m]", "[10s]"), ("[10m]", "[20s]"), ("[1h]", "[1m]")):
         rules = rules.replace(slow, fast)
     return rules
@@ -95,6 +96,7 @@ def expire_a_backlog():
         c.ask("AlterShareGroupOffsets", 0, group_id="queue",
               topics=[{"topic_name": "load", "partitions": [{}]}])
     same("NONE", broker.produce("load", 0, batch())[0])
+    until(lambda: broker.start_of("load") == 1, "the record stays")
     return broker
 
 
@@ -241,6 +243,20 @@ def make_faults():
     return meanwhile, kept
 
 
+def allow_for_stalls(prometheus):
+    """The machine's own disk is slow now and then, and in so short a time one slow sync can be all
+    that a broker has. The alert is right then, unless the broker takes the usual one for slow."""
+    for alert, limit, buckets in (
+        ("RollwayFlushSlow", 0.5, "rollway_storage_flush_latency_seconds_bucket"),
+        ("RollwayProduceSlow", 1,
+         'rollway_kafka_request_latency_seconds_bucket{rollway_request="produce"}'),
+    ):
+        worst, usual = (f"histogram_quantile({q}, {buckets})[10m:1s]" for q in (1, 0.5))
+        stalled = f"max_over_time({worst}) > {limit} and min_over_time({usual}) < {limit}"
+        for labels, _ in prometheus.query(stalled):
+            faults[int(labels["instance"].rpartition(":")[2])][2].add(alert)
+
+
 def check(prometheus):
     seen = {port: set() for port in faults}
     names = {name: port for port, (name, _, _) in faults.items()}
@@ -252,6 +268,8 @@ def check(prometheus):
 
     with contextlib.suppress(AssertionError):  # each test tells what it has missed
         until(all_fired, "all alerts", 120, every=0.1)
+    time.sleep(1)  # the step of those queries
+    allow_for_stalls(prometheus)
     for name, port in names.items():
 
         @scenario(name)
