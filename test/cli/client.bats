@@ -420,7 +420,7 @@ assert [json.loads(line)["value"] for line in sys.stdin] == ["two\nlines", "", "
         --set "advertised.listeners=PLAINTEXT://nowhere.invalid:$port" \
         --set "rollway.http.listen=127.0.0.1:$http" >log 2>&1 3>&- &
     pid=$!
-    rw_wait_port "$port" "$pid" || { cat log; false; }
+    rw_wait_ready log 0 "$pid" || { cat log; false; }
     run "$R" produce x -b "127.0.0.1:$port" <<<hello
     kill "$pid"
     [ "$status" -eq 3 ]

@@ -184,6 +184,7 @@ assert r[3]["value"] == "<13>1 - - app - - - four", r[3]'
 killed() {
     printf 'appender.s.type = syslog\nappender.s.address = %s/nowhere\nappender.f.type = file\nappender.f.path = out.log\nappender.f.level = error\n' \
         "$PWD" >conf
+    echo 'level.rollway = off' >>conf # or a line about the syslog's breaker is added after half a second
     mkfifo pipe
     "$R" logger --config conf -t app --prio-prefix <pipe 2>/dev/null &
     local pid=$! p
@@ -191,6 +192,12 @@ killed() {
     for p in "$@"; do printf '<%s>of "%s"\n' "$p" "$p" >&7; done
     for _ in {1..600}; do [ ! -s out.log ] || break; sleep 0.1; done
     RING=$(echo "$PWD"/state/rollway/rings/app.*.rings)
+    # The appender notes its position after the write. A copy is not locked, and tells when it has.
+    for _ in {1..600}; do
+        cp --sparse=always "$RING" copy
+        [ -n "$("$R" logger rescue -q --appender f copy 2>&1)" ] || break
+        sleep 0.1
+    done
     "$R" logger rescue --list --json >alive.json
     kill -KILL "$pid"
     exec 7>&-

@@ -281,23 +281,22 @@ END
 
 @test "the broker is restarted in between: the pipe goes on, nothing twice" {
     mkdir own
-    (unset RW_PORT RW_HTTP_PORT; RW_BIN=$R rw_broker_start "$PWD/own"; echo "$RW_PID $RW_PORT $RW_HTTP_PORT" >own.env)
-    local pid port http
-    read -r pid port http <own.env
-    export ROLLWAY_BROKERS=127.0.0.1:$port
+    unset RW_PORT RW_HTTP_PORT
+    RW_BIN=$R rw_broker_start "$PWD/own"
+    export ROLLWAY_BROKERS=$RW_BROKER
     "$R" topic create again -p 1
     lines 1 100 | "$R" produce again
     "$R" pipe again --to-file out.log --commit-interval 50ms 2>pipe.err &
     local pipe=$!
     for _ in {1..600}; do [ "$(wc -l <out.log 2>/dev/null || echo 0)" != 100 ] || break; sleep 0.1; done
-    kill -9 "$pid"
-    eventually test ! -e "/proc/$pid/fd/0"
+    rw_broker_stop KILL || true # a thread that syncs keeps the lock of the data until it is done
     sleep 1
-    (RW_PORT=$port RW_HTTP_PORT=$http RW_BIN=$R rw_broker_start "$PWD/own"; echo "$RW_PID" >own.env)
+    RW_BIN=$R rw_broker_start "$PWD/own"
     lines 101 200 | "$R" produce again
     for _ in {1..600}; do [ "$(wc -l <out.log)" != 200 ] || break; sleep 0.1; done
-    kill -TERM $pipe "$(cat own.env)"
+    kill -TERM $pipe
     wait $pipe || true
+    rw_broker_stop
     cat pipe.err
     cmp out.log <(lines 1 200)
 }

@@ -158,8 +158,9 @@ def _():
     c = with_metrics(broker)
     c.says("the broker refuses a line, which is kept in .*/dead: .*masks cannot be checked")
     c.says("app.log has a line that is too long for one record")
+    for count in range(0, 31, 5):  # each refusal takes several syncs
+        until(lambda: c.metric("rollway_collect_refused_lines_total") > count, c.log)
     until(lambda: "password=***" in c.stored() and c.stored()[-1] == others[-1], c.log)
-    until(lambda: c.metric("rollway_collect_refused_lines_total") > 30, c.log)
     c.has_stored([*others[:100], "password=***", *others[100:]])
     same(["logs"], broker.topics())
     same(3, broker.rollway("dlq", "show", "--spool", c.data + "/spool", "--json").count("hunter2"))

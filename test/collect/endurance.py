@@ -12,7 +12,7 @@ import subprocess
 import threading
 import time
 
-from kit import Broker, Cluster, here, main, note, parse, same, scenario
+from kit import Broker, Cluster, here, main, note, parse, same, scenario, until
 from kit.collector import Collector, append
 from kit.needs import need
 from kit.process import options, write_file
@@ -92,6 +92,9 @@ def endure(target, go_away, come_back):
     written = {line(name, n)[:-1] for name in STYLES for n in range(options.lines // 2)}
     left = set(on_disk().split("\n")) & written
     c.reaches(len(left))
+    # The one before may have sent them all, and SIGTERM ends this one in order only once it runs.
+    append("logs/last.log", ["the end"])
+    until(lambda: "the end" in c.stored(), c.log)
     c.stop()
     c.once()
     counts = collections.Counter(c.stored())
@@ -101,7 +104,7 @@ def endure(target, go_away, come_back):
         [], [text for text in written - left if text.startswith("moved")][:5], "destroyed by a move"
     )
     # A copy may end inside a line.
-    parts = set(counts) - written
+    parts = set(counts) - written - {"the end"}
     assert len(parts) <= 2 * ROTATIONS, sorted(parts)[:5]
     destroyed = written - left
     note(f"{len(counts)} lines, {ROTATIONS} rotations, {kills} kills, {len(parts)} parts")

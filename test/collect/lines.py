@@ -80,6 +80,12 @@ def _():
         "utf16be": text.encode("utf-16-be"),
     }
     c, seen = collector(), 0
+
+    def has_seen_all():
+        for name in forms:  # a file that is quiet is judged by the few bytes that it has
+            os.utime(here(f"logs/slow-{name}.log"))
+        return c.count() and c.stored().count("seen") == seen
+
     for name, data in forms.items():
         append(f"logs/whole-{name}.log", data)
     for at in range(max(map(len, forms.values()))):
@@ -88,7 +94,7 @@ def _():
         if at % 7 == 2:
             append(LOG, ["seen"])
             seen += 1
-            until(lambda: c.count() and c.stored().count("seen") == seen, c.log)
+            until(has_seen_all, c.log)
     c.has_stored(lines * 2 * len(forms) + ["seen"] * seen, in_order=False)
 
 

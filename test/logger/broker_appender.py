@@ -126,10 +126,13 @@ def _():
         w.broker.start()
         w.broker.rollway("topic", "create", "logs")
         w.broker.pause()
+        began = time.monotonic()
         p = w.program(10, 0, LOG_NUMBERS_EXIT="1")
         time.sleep(0.3)
         w.broker.resume()
         same(0, p.wait(90), "its exit status")
+        if time.monotonic() - began >= 2:  # exit() waits no longer; the rest is for the next start
+            w.result(w.program(10, 0))
         check(w.lines(), 10)
 
 

@@ -164,11 +164,15 @@ def copy_between_lines(writer):
 def _(command, last_input):
     with started(command) as writer:
         copy_between_lines(writer)
+        began = time.monotonic()
         os.utime("app.log.1")  # however long that took, the copy has just been finished
         writer.send(last_input)
         writer.process.stdin.close()
         time.sleep(0.2)  # enough to end, for a writer that does not wait
-        os.truncate("app.log", 0)
+        if time.monotonic() - began < 1.5:
+            os.truncate("app.log", 0)
+        else:  # this test was held up, and exit() waits for two seconds only
+            os.remove("app.log.1")
         writer.check_each_line_once()
 
 

@@ -8,13 +8,14 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import textwrap
 import time
 import urllib.request
 
 from kit import Broker, Skip, here, main, parse, same, scenario, spawn, until
 from kit.ports import free_port
-from kit.process import environment, text_of, write_file
+from kit.process import environment, scopes, text_of, write_file
 
 IMPORTS = """
 import logging, logging.config, os, signal, sys, threading, rollway
@@ -542,7 +543,10 @@ TOPIC = """
 def broker_with(*topics):
     if not options.program:
         raise Skip("no broker was named")
-    broker = Broker()
+    # A program's end waits two seconds for spool and broker, less than a busy disk's syncs take.
+    memory = scopes[-1].enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
+    os.symlink(memory, here("rollway"))  # in XDG_STATE_HOME
+    broker = Broker(data=memory + "/broker")
     for topic in topics:
         broker.create(topic)
     return broker

@@ -153,6 +153,9 @@ static void flood_bad(const char *overflow, struct rollway_logger_appender_stats
     assert_int_not_equal(s.last_error, 0);
     assert_true(s.last_error_text[0] && s.last_error_ns > 0);
     assert_true(s.waiting > 0 && s.waiting_bytes > 0);
+    /* The collector tells of the breaker only if it sees it open. */
+    for (int i = 0; i < 400 && !count("good.log", "breaker is open"); i++)
+        nap(50);
     heal();
     adds_up();
     *ret_bad = stats_of("bad");
