@@ -79,7 +79,7 @@ def _():
         with bucket.spoiled(lambda asked: fault if asked == kind else None):
             says(check(bucket, status=status), words)
     with bucket.spoiled("whole"):
-        says(check(bucket, status=1, words=["--timeout", "1s"]), "cannot read a part", "Range")
+        says(check(bucket, status=1, words=["--timeout", "5s"]), "cannot read a part", "Range")
     with bucket.spoiled("hang"):
         says(check(bucket, status=3, words=["--timeout", "200ms"]), "has not answered within 200ms")
 

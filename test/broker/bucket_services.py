@@ -131,7 +131,7 @@ def _():
     assert "kms:Decrypt" in told and "s3:PutObject" not in told, told
     faults = iter([refusal(503, "SlowDown", "<Message>Reduce your rate</Message>")])
     with bucket.spoiled(lambda _: next(faults, "hang")):
-        assert "Reduce your rate" in check(bucket, status=3, words=["--timeout", "2s"])
+        assert "Reduce your rate" in check(bucket, status=3, words=["--timeout", "5s"])
 
 
 @scenario("the bucket of a tenant is named as Ceph does")

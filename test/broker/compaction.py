@@ -9,6 +9,7 @@ import time
 
 from kit import Broker, batch, main, same, scenario, until
 from kit.ailments import fill_small_disk, give_small_disk
+from kit.broker import NO_SCRUBBER
 from kit.logs import Web
 
 BUDGET = "log.cleaner.io.max.bytes.per.second"
@@ -131,7 +132,7 @@ def _():
 
 @scenario("a damaged log is reported, does not hold up the others, and is compacted after a repair")
 def _():
-    b = start()
+    b = start(NO_SCRUBBER)  # the cleaner leaves alone what is known to be damaged
     b.create("bad", segment_bytes=1 << 20)
     write_large(b, "bad")
     with open(b.segments("bad")[0], "r+b") as f:

@@ -7,10 +7,10 @@ import os
 import signal
 
 from kit import PATIENCE, Broker, errors, main, same, scenario, stays, step, text_of, until, values
+from kit.broker import NO_SCRUBBER
 from kit.group_requests import commit
 
 OFFSETS = "__consumer_offsets"
-NO_SCRUBBER = "rollway.scrub.bytes.per.second=0"
 WRITTEN = [f"value-{i}-".ljust(3000, ".") for i in range(12)]
 
 

@@ -5,6 +5,7 @@ import os
 import time
 
 from kit import ONE_SHARD, PATIENCE, Broker, batch, main, same, scenario, until
+from kit.broker import NO_SCRUBBER
 from kit.requests import produce_request
 
 
@@ -66,7 +67,7 @@ def _():
 
 @scenario("a fetch is answered even if its log finds no descriptors")
 def _():
-    b = Broker(*ONE_SHARD)
+    b = Broker(*ONE_SHARD, NO_SCRUBBER)
     b.create("t", rollway_search="off")  # the indexer would open the log
     same(("NONE", 0), b.produce("t", 0, batch([b"a"])))
     whole, nothing = b.fetch_batches("t"), b.fetch_batches("t", offset=1)

@@ -5,8 +5,9 @@ import glob
 import os
 import signal
 
-from kit import Broker, batch, errors, main, same, scenario, stays, until, values
+from kit import Broker, batch, errors, main, new_topic, same, scenario, stays, until, values
 from kit.ailments import FAIL, READS, SYNCS, WRITES, ailing
+from kit.broker import NO_SCRUBBER
 from kit.group_requests import commit
 from kit.txn_requests import Producer, read_committed
 
@@ -36,7 +37,8 @@ def acknowledged(b, topic):
 
 
 def zero_from(path, words):
-    """As the disk has it when the page cache gives up what a sync has failed to write."""
+    """As the disk has it when the page cache gives up what a sync has failed to write.
+    Reads have to fail meanwhile, or the broker may write again what it has read just before."""
     with open(path, "r+b") as f:
         at = f.read().index(words)
         size = f.tell()
@@ -75,7 +77,7 @@ def _():
 
 @scenario("a log at rest cannot be opened for a while")
 def _():
-    b = start()
+    b = start(NO_SCRUBBER)
     b.create("t")
     b.write("t", ["before"])
     b.restart()
@@ -128,16 +130,14 @@ def _():
 
 @scenario("under a lazy flush, the offsets of records that the disk has lost are not given again")
 def _():
-    b = start()
+    b = start(NO_SCRUBBER)
     b.create("t", flush_messages=3)
     b.write("t", ["kept"])
-    with ailing(b, SYNCS, FAIL, b.segments("t")):
+    with ailing(b, f"{SYNCS},{READS}", FAIL, b.segments("t")):
         b.write("t", ["lost"])
         same(("NONE", 2), b.produce("t", 0, ["lost too"]))
         until(lambda: offline(b) == 1, "the log does not fail")
-        b.pause()
         zero_from(b.first_segment("t"), b"lost")
-        b.resume()
     until(lambda: offline(b) == 0, "it stays offline")
     b.says("records are missing")
     same(("NONE", 3), b.produce("t", 0, ["after"]))
@@ -147,7 +147,7 @@ def _():
 
 @scenario("what only the journal has made durable comes back from there")
 def _():
-    b = start()
+    b = start(NO_SCRUBBER)
     b.create("t", 8)
     written = []
 
@@ -155,13 +155,11 @@ def _():
         for _ in range(3):  # the first find that the journal is needed
             written.append(f"record {len(written)}.")
             b.produce_all("t", {p: [written[-1]] for p in range(8)})
-        with ailing(b, SYNCS, FAIL, b.segments("t")):
+        with ailing(b, f"{SYNCS},{READS}", FAIL, b.segments("t")):
             until(lambda: offline(b) or not glob.glob(b.data + "/rollway-journal-*"), "a sync")
             if not offline(b):
                 return False
-            b.pause()
             zero_from(b.first_segment("t"), written[-1].encode())
-            b.resume()
         return True
 
     until(fails_as_member, "the log is synced before its disk fails")
@@ -213,8 +211,8 @@ def _():
 def _():
     b = start()
     b.create("t")
-    with ailing(b, SYNCS, FAIL, b.segments("__cluster_metadata")):
-        b.try_rollway("topic", "create", "unknown", "--timeout", "1s")
+    with ailing(b, SYNCS, FAIL, b.segments("__cluster_metadata")), b.client() as c:
+        c.send("CreateTopics", 7, **new_topic("unknown"))
         b.ends_saying("the metadata log failed")
     b.start()
     b.write("t", ["after"])

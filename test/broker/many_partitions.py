@@ -12,6 +12,7 @@ import signal
 import threading
 
 from kit import Broker, batch, main, same, scenario, text_of, until
+from kit.broker import NO_SCRUBBER
 
 
 class Resting(Broker):
@@ -19,7 +20,7 @@ class Resting(Broker):
 
     def __init__(self, *settings, **how):
         soon = ("rollway.log.idle.ms=100", "log.flush.offset.checkpoint.interval.ms=200")
-        super().__init__(*soon, *settings, command="server", **how)
+        super().__init__(*soon, NO_SCRUBBER, *settings, command="server", **how)
 
     def open_logs(self):
         """Files of partitions that the broker has open."""

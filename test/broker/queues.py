@@ -12,6 +12,7 @@ import uuid
 
 from kit import NAMES, batch, batches, main, same, scenario, until
 from kit.ailments import FAIL, SYNCS, ailing
+from kit.broker import NO_SCRUBBER
 from kit.bucket import Bucket
 from kit.group_requests import enter, join
 from kit.logs import Web
@@ -336,7 +337,7 @@ def _():
 
 @scenario("a damaged batch is reported; after a repair the queue continues with all other records")
 def _():
-    b = Queue(records=1)
+    b = Queue(records=1, broker=[NO_SCRUBBER])
     for value in (b"harm", b"behind"):
         b.produce("t", 0, batch([value]))
     with open(b.first_segment("t"), "r+b") as f:
@@ -498,7 +499,7 @@ def _():
 @scenario("a record that cannot be read is neither delivered nor given up; a very large one "
           "arrives")
 def _():
-    b = Queue(records=2)
+    b = Queue(records=2, broker=[NO_SCRUBBER])
     one = Member(b)
     one.fetch(1)
     with open(b.first_segment("t"), "r+b", buffering=0) as f:
@@ -638,7 +639,7 @@ def _():
     m, got = Member(b), []
 
     def without_store():
-        shutil.rmtree(b.data + "/.rollway-cold-cache")
+        os.rename(b.data + "/.rollway-cold-cache", b.dir + "/away")  # the scan is still loading
         return bucket.spoiled("hold")
 
     def takes_the_rest():

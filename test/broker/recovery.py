@@ -7,6 +7,7 @@ import signal
 
 from kit import ONE_SHARD, Broker, batch, errors, main, same, scenario, until
 from kit.ailments import ailing
+from kit.broker import NO_SCRUBBER
 from kit.kwire import frame
 from kit.requests import OF_BROKER, SET, produce_request
 from kit.usage import bytes_read, sleeps
@@ -85,7 +86,7 @@ def _():
         with open(b.data + "/t-0/.rollway-resume", "rb") as f:
             return int.from_bytes(f.read()[28:36], "big")
 
-    b, plain = Broker(*ONE_SHARD), batch([bytes(100000)])
+    b, plain = Broker(*ONE_SHARD, NO_SCRUBBER), batch([bytes(100000)])
     b.create("t")
     numbered = [batch([b"x"], pid=7, epoch=0, sequence=i) for i in range(5)]
     for one in numbered + [plain] * 400:

@@ -8,11 +8,12 @@ import time
 
 from kit import EARLIEST, LATEST, NEWEST, ONE_SHARD, Broker, batch, batches, main, same, scenario
 from kit import until
+from kit.broker import NO_SCRUBBER
 from kit.kwire import ERRORS
 
 
 def start(*settings):
-    return Broker(*ONE_SHARD, *settings)
+    return Broker(*ONE_SHARD, NO_SCRUBBER, *settings)
 
 
 @scenario("ListOffsets: a kind of offset that is not known is UNSUPPORTED_VERSION, upon which "

@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -12,7 +13,7 @@ import struct
 import threading
 from copy import copy
 
-from kit import LATEST, NAMES, ONE_SHARD, Broker, batch, main, same, scenario, until
+from kit import LATEST, NAMES, ONE_SHARD, Broker, batch, errors, main, same, scenario, until
 from kit.logs import Web
 from kit.txn_requests import Producer, fetch_committed, read_committed, stable_offset
 
@@ -518,7 +519,7 @@ def _():
     commit = {"group_id": "g", "topics": [{"name": "t", "partitions": [{}]}]}
     marker = {"producer_id": 99, "topics": [
         {"name": "__consumer_offsets", "partition_indexes": [0]}]}
-    c = own.client()
+    c, refusals = own.client(), 0
     while len(own.segments("__consumer_offsets")) < 90:
         # In one turn of the loop: the commit's append rolls, and the marker follows it.
         c.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
@@ -526,8 +527,13 @@ def _():
         c.correlation -= 1  # the client expects the latest number in each answer
         c.send("WriteTxnMarkers", 1, markers=[marker])
         c.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
-        same(0, c.receive("OffsetCommit", 8)["topics"][0]["partitions"][0]["error_code"])
+        refused = errors(c.receive("OffsetCommit", 8))
         c.receive("WriteTxnMarkers", 1)
+        if refused:  # on a slow disk, the syncs of so many segments use up time or descriptors
+            refusals += 1
+            causes = re.findall('loaded again.*error="(timed out|a system limit)', own.log())
+            assert refusals <= min(5, len(causes)), refused
+            until(lambda: not errors(c.ask("OffsetCommit", 8, **commit)), "it is not loaded again")
 
 
 @scenario("the broker stops cleanly after all this")

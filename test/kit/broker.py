@@ -21,6 +21,8 @@ from .topics import Topics
 
 # One recovery runs after the other.
 ONE_SHARD = ("rollway.shards=1", "num.recovery.threads.per.data.dir=1")
+# The scrubber opens and reads every log, two seconds after the start and again later.
+NO_SCRUBBER = "rollway.scrub.bytes.per.second=0"
 
 
 class Broker(Server, Topics):

@@ -56,7 +56,7 @@ def _():
     c.create("t")
     c.create("dead", SPREAD[1:])
     set_masks(c, "dead")
-    same("NONE", c[1].produce("t", 0, batch([LINES[0].encode(), BINARY]))[0])
+    c.at_leader("t", 0, lambda node: node.produce("t", 0, batch([LINES[0].encode(), BINARY])))
     reject_all(c[1], "t")
     until(lambda: lines_in(c, "dead") == [MASKED[0], "***"], "no such dead letters")
 
@@ -69,7 +69,7 @@ def is_created_in_one_step(c):
     assert all(key in first for key in MASKS), first
     changes = ("rollway.mask.fields", APPEND, "pin"), ("rollway.mask.patterns", SET, "x")
     same("NONE", c[1].alter(OF_TOPIC, "t", *changes)[0])
-    same(["password,api_key,pin", "x"], masks_at(c[1], "t"), "after two changes in one request")
+    until(lambda: masks_at(c[1], "t") == ["password,api_key,pin", "x"], "one change is missing")
 
 
 def stops_at_invalid_masks(c):

@@ -263,6 +263,7 @@ def _():
             "format": form,
             "spool.dir": here("spool"),
             "compression": "none",
+            "close.drain": "60s",
         }
         config = write_file(
             here("logger.conf"), "".join(f"appender.b.{k} = {v}\n" for k, v in keys.items())

@@ -17,6 +17,7 @@ import time
 
 from kit import (batch, end_processes, free_port, guards, here, main, parse, same, scenario,
                  skip_all, until)
+from kit.broker import NO_SCRUBBER
 from kit.kwire import crc32c
 from stack import Load, Prometheus, add_stuck_consumer, chatter, new_broker, serve
 
@@ -75,7 +76,7 @@ def consume_queue(broker):
 
 
 def damage_a_batch():
-    broker = new_broker("log.cleaner.backoff.ms=100")
+    broker = new_broker("log.cleaner.backoff.ms=100", NO_SCRUBBER)
     stuck = "RollwayCompactionFails", "RollwayQueueStuck", "RollwayNodeTrouble"
     fault(broker.http, "a damaged batch", *stuck, also=["RollwayDamageFound"])
     same("NONE", broker.produce("load", 0, batch(key=b"k"))[0])
