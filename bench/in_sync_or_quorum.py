@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from kit import Cluster, here, options
-from kit.cluster import KEYS
+from kit.cluster import KEYS, let_slow_replicas_leave
 from kit.ending import clean_up_at_signals
 
 ROUNDS, FAULTS = 1000, 3
@@ -57,6 +57,7 @@ def lose_a_follower() -> None:
     print("\n| a follower of three Rollway brokers | the next write waits |\n|---|--:|")
     for key in "broker.heartbeat.interval.ms", "broker.session.timeout.ms":
         del KEYS[key]
+    let_slow_replicas_leave()
     c = Cluster()
     c.create("t")
     faults = ("is stopped", "stop", "start"), ("is killed", "kill", "start")

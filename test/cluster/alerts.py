@@ -125,6 +125,7 @@ def _():
     becomes(other, "Silent", health="ok", state="firing")
     hanging.resume()
     c.lead(TOPIC, {0: ruler.id})
+    becomes(ruler, "Silent", health="ok", state="firing")
     c.configure(TOPIC, min_insync_replicas=3)
     other.kill()
     until(lambda: ruler.call(RULES + "/n", group("h"))[0] == 503, "it stores with too few replicas")
@@ -158,6 +159,7 @@ def _():
     same({}, rules(c[1], ADMIN))
     for _ in range(2):
         c.rollway("cluster", "restore", *key, "backup", "--yes")
+    becomes(c[3], "kept", ADMIN, health="ok")
     (restored,) = c[3].json("/prometheus/api/v1/rules", None, ADMIN)["data"]["groups"]
     same(("kept", "admin", "a"), (restored["name"], restored["author"], restored["tenant"]))
     hook.hears("firing", alertname="kept")

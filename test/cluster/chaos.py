@@ -15,6 +15,7 @@ import time
 from chaos_disks import KINDS, DiskFaults
 from kit import PATIENCE, SPREAD, Cluster, arguments, note, options, play, step, txn_history
 from kit import txn_load, txn_requests, until
+from kit.cluster import let_slow_replicas_leave
 from kit.namespaces import Namespaces
 from kit.power import Power
 from kit.zones import Zones
@@ -284,5 +285,6 @@ if options.disk_share is None:
     is_plain = options.controller != "kafka" and not options.power_cuts and not options.zones
     options.disk_share = 0.3 if is_plain else 0
 options.keep_failed = True
+let_slow_replicas_leave()
 left = range(options.faults, 0, -options.each)
 play([one_cluster(min(n, options.each), options.seed + i) for i, n in enumerate(left)])

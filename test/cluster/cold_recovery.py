@@ -438,8 +438,9 @@ def _():
     bucket = Bucket()
     b = broker_of(bucket, "rollway.memory.bytes=64MiB")
     for topic in "hangs", "t":
-        b.create(topic, **TIERED | {"segment_bytes": 8 << 20})
-    until(lambda: states(bucket), "there is no state")
+        last = b.create(topic, **TIERED | {"segment_bytes": 8 << 20})
+    # Or the next state is the PUT that hangs.
+    until(lambda: any(last in bucket.objects.get(key, b"") for key in states(bucket)), "no state")
     first = iter(["hang"])
     with bucket.spoiled(lambda kind: next(first, None) if kind == "PUT" else None):
         for topic in "hangs", "t":

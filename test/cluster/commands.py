@@ -46,7 +46,7 @@ def _():
     c.create("t", SPREAD)
     c.create("strict", [(1, 2, 3)], min_insync_replicas=3)
     c.create("alone", [(3,)])
-    same([], health(c[1])["problems"], "problems")
+    until(lambda: health(c[1])["problems"] == [], lambda: health(c[1]))
     same(5, total(c, "rollway_replica_leaders"), "leaders")
     step("a broker dies")
     c[3].kill()
@@ -82,7 +82,7 @@ def _():
         c.write("t", ["new"] * (p + 1), p)
     coordinator = c.coordinator("billing")
     lag = 'rollway_kafka_consumer_group_lag_records{rollway_group="billing"}'
-    assert f"{lag} 6\n" in coordinator.get("/metrics")[1]
+    until(lambda: f"{lag} 6\n" in coordinator.get("/metrics")[1], "the lag is not told")
     same([6], [g["lag"] for g in json.loads(c.rollway("group", "list", "--json"))], "the lag")
     dead = next(n for n in c.brokers if n is not coordinator)
     dead.kill()
@@ -126,8 +126,9 @@ def _():
     c.create("t", [(1,), (2,)], min_insync_replicas=1)
     c[2].stop()
     until(lambda: c.partitions("t")[1].leader < 0, "it still has a leader")
-    done = c[1].try_rollway("produce", "t", "-p", 1, "--delivery-timeout", "1s", stdin="late\n")
-    assert done.returncode == 3 and "LEADER_NOT_AVAILABLE" in done.stderr, done.stderr
+    late = "produce", "t", "-p", 1, "--delivery-timeout", "1s"  # its id may take that second
+    until(lambda: "LEADER_NOT_AVAILABLE" in c[1].rollway(*late, stdin="late\n", status=3),
+          "it does not say why")
     command = [options.program, "produce", "t", "-f", "%p:%v\\n", "-b", c[1].address]
     writer = spawn(command, "written", stdin=subprocess.PIPE, text=True)
     writer.stdin.write("1:waits\n0:passes\n")
@@ -151,6 +152,7 @@ def _():
 def _():
     c = Cluster()
     c[3].stop()
+    c.formed()
     until(lambda: "broker 3 is down" in c.rollway("cluster", "health"), "it is not named")
 
 

@@ -11,6 +11,7 @@ from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, stays
 from kit import values
 from kit.ailments import FAIL, SYNCS, ailing
 from kit.clients import Writer, check
+from kit.ending import remove
 from kit.group_requests import commit
 from kit.health import is_healthy, is_missed, is_reported
 
@@ -84,6 +85,8 @@ def _():
     c[3].start()
     c.settled("t")
     c.rollway(*order)
+    for node in c[2], c[3]:  # a follower may find its own damage only now
+        node.says("repaired damage with the batches of another replica")
     is_healthy(c)
     same(written[:10] + written[15:], values(c.equal_replicas("t")[0]), "the records")
 
@@ -189,7 +192,7 @@ def _():
     c.create("t", [(1, 2, 3), (2, 1, 3)])
     for partition in (0, 1):
         c.write("t", ["before"], partition)
-        shutil.rmtree(os.path.join(c[1].data, f"t-{partition}"))
+        remove(os.path.join(c[1].data, f"t-{partition}"))
         until(lambda: goes_on_without(c[1], partition), f"node 1 stays in sync in {partition}")
         c.write("t", ["after"], partition)
     is_reported(c, c[1], "log_failed")

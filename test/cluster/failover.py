@@ -173,7 +173,8 @@ def _():
 
 @scenario("a follower that only its leader misses leaves the in-sync set, and returns")
 def _():
-    c = Cluster(network=Relays(), replica_lag_time_max_ms=2000)
+    # After a session the link counts as broken, and the leader may be moved for that.
+    c = Cluster(network=Relays(), replica_lag_time_max_ms=2000, broker_session_timeout_ms=60000)
     c.create("t")
     writer = Writer(c, "t")
     writer.goes_on()

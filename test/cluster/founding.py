@@ -93,10 +93,12 @@ def _():
     step("nodes 1 and 2 start empty beside node 3")
     for node in c[1], c[2]:
         node.wipe()
-    for node in c[3], c[1], c[2]:
+    c[3].start()
+    until(lambda: roles_told_by(c[3]), "node 3 does not answer")  # they wait only a second for it
+    for node in c[1], c[2]:
         node.start()
     c[1].says("has no vote until")
-    same(["empty", "empty", "voter"], roles_told_by(c[1]), "what the voters are")
+    until(lambda: roles_told_by(c[1]) == ["empty", "empty", "voter"], "the voters are others")
     step("they start without it")
     c.kill()
     for node in c[1], c[2]:

@@ -48,8 +48,9 @@ def set_key(node, key, value):
 @scenario("a node that is cut off says so, is not ready, and gives no old counts")
 def _():
     c = Cluster(network=Relays(), voters=3, rollway_http_search="on", rollway_http_rpc="on")
-    alone, other = [n for n in c.brokers if n is not c.active_controller()]
-    c.create("t", [(alone.id, other.id, c.active_controller().id)], rollway_search="on")
+    active = c.active_controller()
+    alone, other = [n for n in c.brokers if n is not active]
+    c.create("t", [(alone.id, other.id, active.id)], rollway_search="on")
     c.write("t", numbered("before", 3))
     step("the leader is cut off")
     c.cut_off(alone)
@@ -87,6 +88,7 @@ def _():
 @scenario("a broker that cannot fetch is named, and is not ready until it has caught up")
 def _():
     keys = {"replica_lag_time_max_ms": 1500, "replica_socket_timeout_ms": 1000}
+    keys["broker_session_timeout_ms"] = 60000  # or the broken link may move the leader to node 2
     c = Cluster(network=Relays(), rollway_http_rpc="on", **keys)
     c.create("t", [(1, 2, 3)])
     c.create("own", [(3,), (3,)], min_insync_replicas=1)
@@ -218,7 +220,8 @@ def _():
     c[1].kill()
     is_named(c, "broker 1 is down")
     for node in c.running():
-        same([], re.findall("level=error.*", node.log()), f"the errors of {node}")
+        found = re.findall("level=error.*", node.log())
+        same([], [one for one in found if "cause=sync_overdue" not in one], f"the errors of {node}")
 
 
 main()

@@ -262,7 +262,7 @@ def _():
     move(c, [2, 3])
     c[1].start()
     c.formed()
-    same([], glob.glob(c[1].data + "/t-0*"), "what is left")
+    until(lambda: not glob.glob(c[1].data + "/t-0*"), lambda: f"left: {os.listdir(c[1].data)}")
 
 
 main()

@@ -121,6 +121,7 @@ def _():
     c = queues((), offsets_topic_num_partitions=1)
     for group in groups:
         join(c.coordinator(group), group)
+    c.settled(STATE)
     assert len({keeper(c, g) for g in groups}) > 1
     node = c.coordinator(groups[0])
 
@@ -173,6 +174,7 @@ def _():
     node = keeper(c)
     c.reassign("t", {0: [node.id]})
     until(lambda: not c.moving(), "the partition does not move")
+    c.settled("t", {0: node.id})
     c.write("t", ["a"])
     session = Session(node, 0)
     same([(0, 1)], session.fetch(), "before")

@@ -11,7 +11,7 @@ from kit.relays import Relays
 
 @scenario("a tail that no follower got is seen by nobody, and is cut")
 def _():
-    c = Cluster(network=Relays())
+    c = Cluster(network=Relays(), broker_session_timeout_ms=10000)  # so long it does not hand over
     c.create("t", [(1, 2, 3)] * 3)
     for i in range(3):
         c.write("t", numbered("old", 10), i)

@@ -11,7 +11,6 @@ from kit.logins import SCRAM_MODULE
 from kit.security import authority
 
 KEY = ("--passphrase-file", "backup.key")
-QUICK = {"controller_quorum_fetch_timeout_ms": 500, "controller_quorum_election_timeout_ms": 200}
 LOCAL_START = -4  # for ListOffsets
 TOPICS = ("orders", "single", "_schemas", "__of_a_later_feature")
 
@@ -50,7 +49,7 @@ def what_clients_see(c):
 def _():
     options.secured = True
     keys = {"listener.name.client.sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512"}
-    c = Cluster(voters=3, log_retention_hours=8760, **QUICK, **keys)
+    c = Cluster(voters=3, log_retention_hours=8760, **keys)
     c.create("orders", SPREAD, max_message_bytes=77777, rollway_search="off")
     c.create("single", [(2,)], min_insync_replicas=1)
     c.create("_schemas", [(3, 1)], cleanup_policy="compact")

@@ -85,7 +85,8 @@ def _():
         surely(lambda: p.produce("logs", partition, b"open"))
     c.write("logs", [line(10)], 1)
     words = "3 records were not searched"
-    assert any(words in one.decode() for _, one in zip(range(5), follower.stream))
+    until(lambda: words in (one := follower.stream.readline().decode()) and '"position"' in one,
+          "no position tells the follower")
     for option in ("--count", "--csv", "--json"):
         assert words in c[1].try_rollway("search", option, "level:error").stderr, option
     for route, query in (("query_range", "%s"), ("query", "count_over_time(%s[1h])")):

@@ -11,6 +11,7 @@ from kit import SPREAD, Cluster, Skip, errors, main, new_topic, options, same, s
 from kit import until, values
 from kit.ailments import FAIL, HANG, NO_SPACE, READS, SYNCS, WRITES, ailing, take
 from kit.clients import Writer, check
+from kit.cluster import let_slow_replicas_leave
 from kit.health import is_healthy, is_missed, is_named, is_reported
 from kit.relays import BETWEEN_NODES, Relays
 from kit.requests import produce_request
@@ -24,6 +25,27 @@ def three_nodes(**keys):
 
 def led_by(c, node):
     return [(node.id, *(n.id for n in c.brokers if n is not node))]
+
+
+def with_patient_nodes(*numbers):
+    """These do not call a link broken within the scenario, which would move leaders too."""
+    c = Cluster(network=Relays(), start=False)
+    for number in numbers:
+        c[number].keys["broker.session.timeout.ms"] = NEVER_MS
+    c.start()
+    return c
+
+
+@contextlib.contextmanager
+def slow_alike(c, writer, ms):
+    """A node that was slow before or after the others would rightly step back."""
+    with contextlib.ExitStack() as slow:
+        with writer.resting():
+            for node in c.brokers:
+                slow.enter_context(ailing(node, SYNCS, take(ms)))
+        yield
+        with writer.resting():
+            slow.close()
 
 
 def ordinary(c):
@@ -79,7 +101,8 @@ def _():
         until(lambda: c.active_controller() is not sick, "it does not resign")
         is_reported(c, sick, "sync_overdue")
         step("it goes on learning, and serves what nobody else has")
-        c.admin("CreateTopics", 4, **new_topic("new", led_by(c, sick)))
+        request = new_topic("new", led_by(c, sick))
+        c.admin("CreateTopics", 4, again=["TOPIC_ALREADY_EXISTS"], **request)
         until(lambda: "new" in sick.view().topics, "its metadata stands still")
         c.write("new", ["first"])
         same(["only here"], values(c.read("own")), "its own topic")
@@ -202,14 +225,14 @@ def _():
 
 @scenario("a leader that no follower reaches hands over")
 def _():
-    c = Cluster(network=Relays())
+    c = with_patient_nodes(2, 3)
     c.create("t")
     c.write("t", ["before"])
     c.network.cuts = {(n, c[1], "INNER") for n in (c[2], c[3], None)}
     send(c[1], "t")
     until(lambda: c.partitions("t")[0].leader != 1, "it leads on")
-    c.write("t", ["meanwhile"])
     is_reported(c, c[1], "followers_cut_off")
+    c.write("t", ["meanwhile"])
 
 
 @scenario("a broker that another cannot reach gives up idle leaders, and does not get them back")
@@ -308,15 +331,13 @@ def _():
 
 @scenario("disks that are slow alike move nothing", long=True)
 def _():
-    c = three_nodes()
+    c = three_nodes(controller_quorum_fetch_timeout_ms=2400)  # still less than one slow sync
     c.create("t", SPREAD)
     writer = Writer(c, "t", 3)
     writer.goes_on()
     before = c.settled("t"), c.quorum()["leader_epoch"]
     for ms in 500, 2500:
-        with contextlib.ExitStack() as slow:
-            for node in c.brokers:
-                slow.enter_context(ailing(node, SYNCS, take(ms)))
+        with slow_alike(c, writer, ms):
             stays(lambda: c.partitions("t") == before[0], f"at {ms} ms something moves", 12)
         writer.goes_on()
     same(before, (c.partitions("t"), c.quorum()["leader_epoch"]), "partitions and quorum")
@@ -346,7 +367,7 @@ def _():
         c.write(topic, ["before"])
         with ailing(c[1], SYNCS, HANG):
             c.write(topic, ["meanwhile"])
-            same((2, [2]), c.partitions(topic)[0][::3], "leader and in-sync set")
+            until(lambda: c.partitions(topic)[0][::3] == (2, [2]), "node 2 is not alone in sync")
             is_reported(c, c[1], "sync_overdue")
         c.settled(topic)
 
@@ -557,7 +578,7 @@ def _():
 
 @scenario("a follower that cannot reach its leader leaves before the default lag", long=True)
 def _():
-    c = Cluster(network=Relays())
+    c = with_patient_nodes(3)
     c.create("t")
     writer = Writer(c, "t")
     writer.goes_on()
@@ -600,11 +621,10 @@ def _():
     writer = Writer(c, "t", 3)
     writer.goes_on()
     before = [p.epoch for p in c.settled("t")]
-    with contextlib.ExitStack() as slow:
-        for node in c.brokers:
-            slow.enter_context(ailing(node, SYNCS, take(500)))
+    with slow_alike(c, writer, 500):
         stays(lambda: [p.epoch for p in c.partitions("t")] == before, "a leader moves", 25)
     check(c, "t", [writer])
 
 
+let_slow_replicas_leave()
 main()

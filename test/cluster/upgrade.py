@@ -11,6 +11,7 @@ from kit import Broker, here
 from kit.alerts import RULES, Hook, becomes, group
 from kit.bucket import Bucket
 from kit.clients import Reader, Writer, check
+from kit.cluster import let_slow_replicas_leave
 from kit.health import is_reported
 from kit.schemas import MARK, TOPIC, ask, framed, record, register
 from kit.transactions import Transactor
@@ -206,6 +207,7 @@ def _():
     refused(503, "broker 3 has a release without", c[1].call(RULES + "/n", group("g", steady)))
     c[3].stop()
     c[3].start()
+    c.formed()
     until(lambda: c[1].call(RULES + "/n", group("g", steady))[0] == 202, "rules are refused")
     c.create("logs", SPREAD)
     c[3].stop()
@@ -234,6 +236,7 @@ def _():
     refused(500, "broker 3 has no schema", c[1].call("/subjects/a/versions", record()))
     c[3].stop()
     c[3].start()
+    c.formed()
     same(1, register(c[1], "a", record()))
     c[3].stop()
     start_old(c[3])
@@ -290,4 +293,5 @@ def _():
             same(2, back.end("t"))
 
 
+let_slow_replicas_leave()
 main()

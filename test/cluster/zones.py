@@ -5,6 +5,7 @@ that it is about would never end. `script/bench zones` has the figures."""
 from kit import SPREAD, Cluster, main, same, scenario, stays, until, values
 from kit.ailments import HANG, SYNCS, ailing
 from kit.clients import Reader, Writer, check
+from kit.cluster import let_slow_replicas_leave
 from kit.zones import FOR_EVER, Zones
 
 NEVER_MS = 3600000
@@ -103,4 +104,5 @@ def _():
         writer.goes_on(2)
 
 
+let_slow_replicas_leave()
 main()

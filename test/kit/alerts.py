@@ -100,10 +100,13 @@ def put(server: Server, text: str, space: str = "tests", headers: Any = ()) -> N
     same(202, status, body.decode())
 
 
+def _by_name(answer: Any) -> dict[str, Any]:
+    return {rule["name"]: rule for one in answer["data"]["groups"] for rule in one["rules"]}
+
+
 def rules(server: Server, headers: Any = (), **params: Any) -> dict[str, Any]:
     """How they are, by their names."""
-    groups = server.json("/prometheus/api/v1/rules", None, headers, **params)["data"]["groups"]
-    return {rule["name"]: rule for one in groups for rule in one["rules"]}
+    return _by_name(server.json("/prometheus/api/v1/rules", None, headers, **params))
 
 
 def becomes(server: Server, name: str, headers: Any = (), **wanted: str) -> dict[str, Any]:
@@ -111,8 +114,9 @@ def becomes(server: Server, name: str, headers: Any = (), **wanted: str) -> dict
     seen: dict[str, Any] = {}
 
     def fits() -> bool:
-        if server.call("/prometheus/api/v1/rules", None, headers)[0] == 200:
-            seen.update(rules(server, headers).get(name, {}))
+        status, body = server.call("/prometheus/api/v1/rules", None, headers)
+        if status == 200:
+            seen.update(_by_name(json.loads(body)).get(name, {}))
         return all(text in seen.get(key, "") for key, text in wanted.items())
 
     until(fits, lambda: f"{name} is not {wanted}, but {seen}")

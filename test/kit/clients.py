@@ -2,6 +2,7 @@
 check of that history against every replica."""
 
 import collections
+import contextlib
 import itertools
 import threading
 import time
@@ -67,6 +68,7 @@ class Writer(Client):
         self.sent: dict[str, int] = {}  # the partition of each value
         self.acked: dict[str, int] = {}  # its offset
         self.times: list[list[float]] = [[] for _ in range(partitions)]
+        self.rests = self.shall_rest = False
         settings = {"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True}
         self.producer = ck.Producer({**settings, **EAGER, **security.client_keys(), **dotted(keys)})
         self.start()
@@ -80,6 +82,10 @@ class Writer(Client):
 
     def work(self) -> None:
         while not self.ending:
+            self.rests = self.shall_rest and len(self.acked) == len(self.sent)
+            if self.shall_rest:
+                self.producer.poll(0.01)
+                continue
             value, partition = f"{self.name}-{len(self.sent)}", len(self.sent) % self.partitions
             self.sent[value] = partition
             self.producer.produce(
@@ -98,6 +104,15 @@ class Writer(Client):
             lambda: self.sound() and all(value in self.acked for value in wanted),
             lambda: f"{self.name} is stuck: {len(self.acked)} of {len(self.sent)} acknowledged",
         )
+
+    @contextlib.contextmanager
+    def resting(self) -> Iterator[None]:
+        """No record is under way in the block, so faults that come in turn there come at once."""
+        self.shall_rest = True
+        until(lambda: self.sound() and self.rests, f"{self.name} does not come to rest")
+        yield
+        self.shall_rest = False
+        until(lambda: not self.rests, f"{self.name} rests on")
 
     def gap(self, since: float) -> float:
         """The longest time that a partition acknowledged nothing, of those that end after this."""

@@ -1,6 +1,7 @@
 """The cluster as its operator sees it. What changes something waits until it has happened."""
 
 import itertools
+import signal
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
@@ -13,12 +14,13 @@ from .requests import NAMES, Fields, Record, dotted, errors, new_settings, new_t
 from .run import step
 from .topics import Topics
 
-# Dead nodes are noticed soon, leaders stay where a scenario has put them, internal topics are
-# small.
+# Dead nodes are noticed soon, leaders stay where a scenario has put them (also when a busy machine
+# holds up one node's sync), internal topics are small.
 KEYS = {
     "broker.heartbeat.interval.ms": 200,
     "broker.session.timeout.ms": 3000,
     "auto.leader.rebalance.enable": "false",
+    "rollway.slow.replicas.leave": "false",
     "auto.create.topics.enable": "false",
     "offsets.topic.num.partitions": 3,
     "transaction.state.log.num.partitions": 3,
@@ -27,6 +29,11 @@ KEYS = {
 SPREAD = ((1, 2, 3), (2, 3, 1), (3, 1, 2))  # three partitions, each broker leads one
 NO_CONTROLLER = ("REQUEST_TIMED_OUT", "NOT_CONTROLLER", "NOT_LEADER_OR_FOLLOWER")
 NOT_ELECTED = ("PREFERRED_LEADER_NOT_AVAILABLE", "ELIGIBLE_LEADERS_NOT_AVAILABLE")
+
+
+def let_slow_replicas_leave() -> None:
+    """As by default, in all clusters of this program."""
+    del KEYS["rollway.slow.replicas.leave"]
 
 
 class Cluster(Topics):
@@ -79,9 +86,11 @@ class Cluster(Topics):
 
     def kill(self, nodes: Sequence[Node] = ()) -> None:
         """These or all, at one moment: none of them sees another die."""
-        for node in nodes or self.nodes:
-            if node.state == "up":
-                node.pause()
+        up = [node for node in nodes or self.nodes if node.state == "up"]
+        for node in up:
+            node.process.send_signal(signal.SIGSTOP)
+        for node in up:
+            node.pause()
         for node in nodes or self.nodes:
             node.kill()
 

@@ -93,8 +93,14 @@ class Server(Requests):
         same(in_order if how == signal.SIGTERM else -how, self.ends(), f"the status of {self}")
 
     def pause(self) -> None:
+        """Waits until it stands still: its threads work on until one of them takes the signal."""
+
+        def stands_still() -> bool:
+            return all(state in "TtZX" for state, _ in thread_states(self.process.pid).values())
+
         self.state = "paused"
         self.process.send_signal(signal.SIGSTOP)
+        until(stands_still, f"{self} does not stand still", every=0.002)
 
     def resume(self) -> None:
         self.process.send_signal(signal.SIGCONT)

@@ -5,13 +5,21 @@
 
 import struct
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .kwire import Reader, batch
 from .requests import CONTROL, NAMES, TRANSACTIONAL, Fields, fetch_request, produce_request
 
 BUSY = ("CONCURRENT_TRANSACTIONS", "COORDINATOR_LOAD_IN_PROGRESS")
+
+
+def when_not_busy(attempt: Callable[[], str]) -> str:
+    """A coordinator lets a request wait only two seconds for the end of the transaction before."""
+    deadline = time.monotonic() + 60
+    while (error := attempt()) in BUSY and time.monotonic() < deadline:
+        time.sleep(0.01)
+    return error
 
 
 class Producer:
@@ -77,8 +85,8 @@ class Producer:
 
     def write(self, topic: str, partition: int, value: bytes) -> None:
         """As a client does it; has to succeed."""
-        errors = [] if self.v2 else self.add(topic, partition)
-        errors.append(self.produce(topic, partition, value))
+        errors = [] if self.v2 else [when_not_busy(lambda: self.add(topic, partition)[0])]
+        errors.append(when_not_busy(lambda: self.produce(topic, partition, value)))
         assert set(errors) == {"NONE"}, errors
 
     def add_offsets(self, group: str, version: int = 4) -> str:
