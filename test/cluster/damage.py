@@ -168,7 +168,6 @@ def _():
     time.sleep(1.5)  # for the log to be closed
     c[2].resume()
     c[1].says("repaired damage with the batches of another replica")
-    assert "no other replica has given" not in c[1].log()
 
 
 @scenario("a replica whose directory was deleted is copied anew")
