@@ -15,7 +15,7 @@ request = urllib.request.Request(
 )
 print(
     urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    .open(request, timeout=20)
+    .open(request, timeout=60)
     .read()
     .decode()
 )

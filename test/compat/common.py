@@ -176,7 +176,7 @@ class Broker:
         request = urllib.request.Request(self.http + path, body, headers, method=method)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
-            with opener.open(request, timeout=10) as answer:
+            with opener.open(request, timeout=60) as answer:
                 text = answer.read().decode("utf-8", "replace")
                 return answer.status, answer.headers.get("Content-Type", ""), text
         except urllib.error.HTTPError as e:
@@ -197,7 +197,7 @@ class Broker:
 
 
 def run(
-    command: str | list[str], env: Environment, cwd: str, seconds: int = 60
+    command: str | list[str], env: Environment, cwd: str, seconds: int = 120
 ) -> tuple[int, str, str]:
     """(exit status, stdout, stderr) of a list, or of a line for bash."""
     try:

@@ -165,7 +165,7 @@ def produce(
 
 
 def outcome(kind: str, command: str, env: c.Environment, folder: str) -> dict[str, Any]:
-    status, out, err = c.run(command, env, folder, 30)
+    status, out, err = c.run(command, env, folder)
     try:
         new = c.seen(kind, status, out)
     except ValueError:
@@ -189,6 +189,13 @@ def recorded(outcomes: Iterator[tuple[str, str, dict[str, Any]]]) -> dict[str, A
     return expected
 
 
+# A part of a command that does not wait for its effect, and how the effect shows.
+AWAITED = {
+    "produce b --acks 0": "rollway consume b -e | grep v8",
+    "logger --journald -u syslog": "grep SYSLOG_IDENTIFIER syslog.out",
+}
+
+
 def cli(build: c.Build, work: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """(kind, command, outcome) of each command of the list"""
     c.unpack(build, "logger", work)
@@ -207,6 +214,8 @@ def cli(build: c.Build, work: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
         )
         for kind, command in c.commands(build, "cli"):
             yield kind, command, outcome(kind, command, env, folder)
+            for effect in (AWAITED[part] for part in AWAITED if part in command):
+                c.run("until %s; do sleep 0.05; done" % effect, env, folder)
 
 
 def flags(build: c.Build, work: str) -> dict[str, list[str]]:

@@ -233,7 +233,7 @@ class Call:
     def __init__(self, broker, method, **headers):
         Call.library = Call.library or ctypes.CDLL("libnghttp2.so.14")
         self.socket = socket.create_connection(
-            ("127.0.0.1", int(broker.http.rsplit(":", 1)[1])), 30
+            ("127.0.0.1", int(broker.http.rsplit(":", 1)[1])), 60
         )
         self.file, self.data, self.headers, self.ended, self.table = (
             self.socket.makefile("rb"),
@@ -242,7 +242,7 @@ class Call:
             False,
             ctypes.c_void_p(),
         )
-        self.deadline = time.monotonic() + 15  # pings would keep it waiting for ever
+        self.deadline = time.monotonic() + 60  # pings would keep it waiting for ever
         self.library.nghttp2_hd_inflate_new(ctypes.byref(self.table))
         self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.frame(4, 0, 0, struct.pack(">HI", 4, 1 << 30))

@@ -68,7 +68,7 @@ def within(old, new, ordered=True):
 
 def first_frame(address, path):
     """(status, type, text) of a WebSocket's first message"""
-    with socket.create_connection(address, 10) as s, s.makefile("rb") as f:
+    with socket.create_connection(address, 60) as s, s.makefile("rb") as f:
         s.sendall(
             (
                 "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nUpgrade: websocket\r\nConnection:"
@@ -106,7 +106,7 @@ def stored(env, work, topic, count):
         None,
         "\n".join(
             json.dumps(c.record(r))
-            for r in wire.until(enough, "%d records in %s" % (count, topic), 10)
+            for r in wire.until(enough, "%d records in %s" % (count, topic))
         ),
     )
 

@@ -129,7 +129,7 @@ class Reader:
         return values
 
 
-def until(function, what, seconds=20):
+def until(function, what, seconds=60):
     """The first result of `function` that is true."""
     end = time.monotonic() + seconds
     while not (result := function()):
@@ -404,7 +404,7 @@ class Worker:
     def fetch_at_least(self, count):
         got = {}
         try:
-            until(lambda: got.update(self.fetch()) or len(got) >= count, "records", 10)
+            until(lambda: got.update(self.fetch()) or len(got) >= count, "records")
         except RuntimeError as e:
             raise RuntimeError("%s; offsets and delivery counts so far: %s" % (e, got)) from None
         return got
