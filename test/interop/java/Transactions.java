@@ -45,7 +45,7 @@ final class Transactions {
         test("commits and aborts with offsets", 600000, Transactions::commitsAndAborts);
         test("the admin client fences a producer", 600000, Transactions::fencing);
         test("the admin client aborts in a partition", 600000, Transactions::forcedAbort);
-        test("a time-out", 3000, Transactions::timeOut);
+        test("a time-out", 10000, Transactions::timeOut);
     }
 
     private static void test(String what, int timeoutMs, Scenario scenario) {

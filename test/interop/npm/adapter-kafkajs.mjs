@@ -59,11 +59,12 @@ async function relay() {
 async function admin() {
   const a = kafka.admin()
   const topic = `${name}-new`
+  const timeout = 25000 // by default a disk has 5 s for a change
   const configEntries = [{ name: 'retention.ms', value: '123456' }]
   await a.connect()
-  await a.createTopics({ topics: [{ topic, numPartitions: 2, configEntries }] })
-  await a.createPartitions({ topicPartitions: [{ topic, count: 3 }] })
-  await a.deleteTopics({ topics: [`${name}-old`] })
+  await a.createTopics({ topics: [{ topic, numPartitions: 2, configEntries }], timeout })
+  await a.createPartitions({ topicPartitions: [{ topic, count: 3 }], timeout })
+  await a.deleteTopics({ topics: [`${name}-old`], timeout })
   console.log('config %j', await a.describeConfigs({ resources: [{ type: 2, name }] }))
   console.log('groups %j', await a.listGroups())
   console.log('state %j', await a.describeGroups([name]))

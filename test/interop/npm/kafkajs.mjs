@@ -8,6 +8,7 @@ const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLeve
 
 const broker = process.argv[2]
 const name = prefix('kafkajs')
+const timeout = 25000 // of changes; by default a disk has 5 s for them
 const kafka = new Kafka({
   clientId: 'interop', brokers: [broker], logLevel: logLevel.NOTHING, retry: { retries: 2 },
   connectionTimeout: 30000
@@ -42,7 +43,7 @@ async function withProducer(options, use) {
 }
 
 async function create(topic, numPartitions = 1, configEntries = []) {
-  await withAdmin(a => a.createTopics({ topics: [{ topic, numPartitions, configEntries }], waitForLeaders: true }))
+  await withAdmin(a => a.createTopics({ topics: [{ topic, numPartitions, configEntries }], waitForLeaders: true, timeout }))
   return topic
 }
 
@@ -57,7 +58,7 @@ test('create, extend, describe and delete topics', async () => {
   const topic = await create(`${name}-admin`, 2, [{ name: 'retention.ms', value: '123456' }])
   await withAdmin(async a => {
     same(await a.createTopics({ topics: [{ topic }] }), false) // false: it exists
-    await a.createPartitions({ topicPartitions: [{ topic, count: 4 }] })
+    await a.createPartitions({ topicPartitions: [{ topic, count: 4 }], timeout })
     const { topics } = await a.fetchTopicMetadata({ topics: [topic] })
     same(topics[0].partitions.length, 4)
     const { resources } = await a.describeConfigs({
@@ -66,7 +67,7 @@ test('create, extend, describe and delete topics', async () => {
     })
     const entry = resources[0].configEntries.find(e => e.configName === 'retention.ms')
     same(entry.configValue, '123456')
-    await a.deleteTopics({ topics: [topic] })
+    await a.deleteTopics({ topics: [topic], timeout })
     for (let i = 0; i < 50 && (await a.listTopics()).includes(topic); i++) await new Promise(r => setTimeout(r, 100))
     same((await a.listTopics()).includes(topic), false)
   })
