@@ -59,6 +59,12 @@ def with_webhook(*settings):
     return Web(f"rollway.alerts.webhook.urls={hook.url}/secret?token=hush", *settings), hook
 
 
+def wait_until_stored(b, headers=()):
+    """What the rules have found so far is stored between two changes at the latest."""
+    for name in "one", "two":
+        put(b, group(name), headers=headers)
+
+
 def has_trouble(b, cause):
     return b.metric(f'rollway_node_troubles{{rollway_cause="{cause}"}}') > 0
 
@@ -234,6 +240,7 @@ def _():
     sick.status = 503
     assert "HTTP 503" in becomes(b, "Brief", lastError="503")["lastError"]
     b.rollway("alert", "list", status=8)
+    wait_until_stored(b)
     b.restart(signal.SIGKILL)
     sick.status = 200
     sick.hears("resolved")
@@ -329,7 +336,8 @@ def _():
     text = group("g", ERRORS, {"alert": "Other", "expr": "topic:other _time:1h"})
     put(b, text)
     hook.hears("firing", app="a")
-    becomes(b, "Errors", health="ok")
+    for name in "Errors", "Other":
+        becomes(b, name, health="ok")
     b.rollway("topic", "alter", "logs", "-s", "rollway.search=off")
     same("firing", becomes(b, "Errors", health="err", lastError="turned off for logs")["state"])
     same(("ok", []), (rules(b)["Other"]["health"], hook.alerts("resolved")))
@@ -370,8 +378,7 @@ def _():
     hook.hears("firing", alertname="Fires")
     since = becomes(b, "Always", state="pending")["alerts"][0]["activeAt"]
     becomes(b, "Brief", health="ok")
-    for name in "one", "two":  # what has changed is stored between these at the latest
-        put(b, group(name))
+    wait_until_stored(b)
 
     def stores_a_line_ahead():
         at = time.time() + 1
@@ -436,13 +443,14 @@ def _():
         same("INVALID_TOPIC_EXCEPTION", c.produce(TOPIC, 0, ["forged"])[0])
     b.allow(f"allow bob read topic {TOPIC}")
     same(["Errors"], list(rules(b, bob)))
-    assert re.search(r"SetAlertRules.*ann|ann.*SetAlertRules", b.log())
+    b.says("SetAlertRules.*ann|ann.*SetAlertRules")
 
     step("a lost right is known also after a restart, until the group is loaded again")
     hook.hears("firing", app="mine")
     with b.client() as c:
         remove_acl(c, "allow ann read topic mine")
     becomes(b, "Errors", ann, health="err", lastError="ann may no longer read mine")
+    wait_until_stored(b, ann)
     b.restart()
     becomes(b, "Errors", ann, health="err", lastError="ann may no longer read mine")
     stays(lambda: not hook.alerts("resolved"), "it is resolved", 1.5)

@@ -96,7 +96,15 @@ def group(name: str, *rules: dict[str, Any], **more: Any) -> str:
 
 
 def put(server: Server, text: str, space: str = "tests", headers: Any = ()) -> None:
-    status, body = server.call(f"{RULES}/{quote(space, safe='')}", text, headers)
+    """Again after a 503, since a broker gives up when its disk takes some seconds."""
+    answers = []
+
+    def is_decided() -> bool:
+        answers.append(server.call(f"{RULES}/{quote(space, safe='')}", text, headers))
+        return answers[-1][0] != 503
+
+    until(is_decided, lambda: f"the rules are not taken: {answers[-1:]}")
+    status, body = answers[-1]
     same(202, status, body.decode())
 
 

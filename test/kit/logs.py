@@ -23,7 +23,7 @@ class Web(Broker):
         same(200, status, body.decode()[:200])
         *found, last = map(json.loads, body.splitlines())
         same("end", last["type"], str(last))
-        return found
+        return [one for one in found if one["type"] != "heartbeat"]
 
     def records(self, topic: str) -> list[Any]:
         return sorted(self.search("*", topic=topic, fields=1), key=lambda r: r["offset"])

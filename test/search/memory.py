@@ -47,10 +47,24 @@ def loki(node):
     return node.call("/loki/api/v1/query", query=query)
 
 
+def messages(body):
+    """A search that has waited long has sent heartbeats."""
+    return [one for one in map(json.loads, body.splitlines()) if one["type"] != "heartbeat"]
+
+
+def is_refused(node, *statuses):
+    status, body = native(node)
+    if status == 200 and b'"heartbeat"' in body:  # the status had to leave with the first one
+        (last,) = messages(body)
+        assert "rollway.memory.bytes" in last["error"], last
+    else:
+        assert status in statuses and b"rollway.memory.bytes" in body, (status, body[:300])
+
+
 def check_native(node):
     status, body = native(node)
     same(200, status, body[:300])
-    *groups, end = map(json.loads, body.splitlines())
+    *groups, end = messages(body)
     same("end", end["type"], end)
     counts = sorted((g["by"]["user"], g["count"]) for g in groups)
     assert counts == sorted((user(n), 1) for n in range(SOME)), f"{len(counts)} groups"
@@ -78,8 +92,17 @@ def at_once(*calls):
             future.result()
 
 
-def has_kept_its_budget(node):
+def until_one_has_waited(b, *calls):
+    """On a busy machine they may happen to come one after the other."""
+    until(lambda: at_once(*calls) or b.sample("rollway_search_memory_waits_total"), "none waits")
+
+
+def has_its_memory_back(node):
     until(lambda: node.metric(USED) == 0, "the memory is back")
+
+
+def has_kept_its_budget(node):
+    has_its_memory_back(node)
     if not sanitizers(options.program):
         peak = memory_kib(node.process.pid, "VmHWM") >> 10
         assert peak < 64, f"{peak} MiB"
@@ -103,8 +126,7 @@ def _():
 @scenario("panels that fit one at a time are all answered, by every route")
 def _():
     b = small_broker(SOME)
-    at_once(*[(check, b) for check in (check_native, check_loki, check_grpc) * 3])
-    assert b.sample("rollway_search_memory_waits_total") > 0
+    until_one_has_waited(b, *[(check, b) for check in (check_native, check_loki, check_grpc) * 3])
     has_kept_its_budget(b)
 
 
@@ -115,16 +137,12 @@ def _():
         same(1, end["records_held_back"])
         assert "transaction" in end["warning"]
 
-    def has_waited():
-        at_once(*[(check,)] * 6)
-        return b.sample("rollway_search_memory_waits_total")
-
     b = small_broker(SOME)
     with b.client() as c:
         p = Producer(c, "p")
         p.init()
         p.write("orders", 0, b"user=pending")
-        until(has_waited, "a search has waited")
+        until_one_has_waited(b, *[(check,)] * 6)
 
 
 @scenario("compressed pushes count unpacked, whether they tell their size or not")
@@ -184,9 +202,10 @@ def _():
 @scenario("what can never fit is refused with the reason, and the broker goes on")
 def _():
     b = small_broker(ALL)
-    refused(400, "rollway.memory.bytes", native(b))
+    is_refused(b, 400)
     refused(400, "rollway.memory.bytes", loki(b))
     fails("INVALID_ARGUMENT", "rollway.memory.bytes", check_grpc, node=b)
+    has_its_memory_back(b)  # or the next one would be told to try again
     swollen = '{topic="orders"} | line_format "{{ repeat 100 __line__ }}"'
     refused(400, "rollway.memory.bytes", b.call("/loki/api/v1/query_range", query=swollen))
     same(ALL, len(b.search("*", topic="orders")))
@@ -203,7 +222,7 @@ def _():
         readers.append(b.open("/api/v1/search", query="* | count by _msg", topic="orders"))
         assert readers[-1].status == 200 and len(readers) < 8
     assert "were not read" in json.loads(readers[0].read().splitlines()[-1])["error"]
-    same(SOME + 1, len(readers[-1].read().splitlines()))
+    same(SOME + 1, len(messages(readers[-1].read())))
     for reader in readers:
         reader.close()
     has_kept_its_budget(b)
@@ -226,13 +245,13 @@ def _():
 
 @scenario("in a cluster the merging broker keeps its budget, and turns do not deadlock")
 def _():
-    c = Cluster(combined=True, rollway_http_search="local", **dict(s.split("=") for s in SMALL))
+    c = Cluster(combined=True, rollway_http_search="local", broker_session_timeout_ms=60000,
+                **dict(s.split("=") for s in SMALL))
     c.create("orders", SPREAD)
     fill(c, "orders", SOME)
     at_once(*[(check, node) for node in c.brokers for check in (check_native, check_loki)])
     fill(c, "orders", ALL)
-    status, body = native(c[1])
-    assert status in (400, 503) and b"rollway.memory.bytes" in body, (status, body[:300])
+    is_refused(c[1], 400, 503)
     for node in c.brokers:
         has_kept_its_budget(node)
 
