@@ -7,11 +7,10 @@ install -d -o nobody '/tmp/my folder'
 cd '/tmp/my folder'
 tar -xf "/release/$name.tar.gz"
 [ "$(rollway version)" = "rollway $1" ]
-grep -q Copyright "$name/share/doc/rollway/licenses/libuv1"
-grep -q Copyright "$name/share/doc/rollway/licenses/libprotobuf"
-ldd -r "$name/lib/rollway/rollway-protobuf.so" >needed 2>&1
-grep -q "libprotobuf.* => .*$name/lib/rollway/" needed
-if grep -E 'not found|undefined' needed; then exit 1; fi
+for library in libuv1 libyaml libprotobuf; do
+    grep -q Copyright "$name/share/doc/rollway/licenses/$library"
+    grep "^$library-dev " "$name/share/doc/rollway/licenses/versions"
+done
 
 setpriv --reuid nobody --regid nogroup --clear-groups \
     rollway dev --set "listeners=PLAINTEXT://$ROLLWAY_BROKERS" --set rollway.http.listen=off &
@@ -20,6 +19,14 @@ for codec in none gzip snappy lz4 zstd; do
     seq 1000 | rollway produce "$codec" -z "$codec"
     [ "$(rollway consume "$codec" -o start -e | cksum)" = "$(seq 1000 | cksum)" ]
 done
+
+# Without its module the program refuses Protobuf in words, and takes it once the module is back.
+mv "$name/lib" aside
+echo 'syntax = "proto3"; message Empty {}' >empty.proto
+if rollway schema register empty empty.proto 2>refusal; then exit 1; fi
+grep 'Protobuf needs the module rollway-protobuf.so' refusal
+mv aside "$name/lib"
+/source/test/release/protobuf.sh
 kill $!
 wait $!
 

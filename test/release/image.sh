@@ -2,8 +2,6 @@
 # In a container of the image, for script/try-release: its user, its command, its health check, with no setting added.
 set -euxo pipefail
 [ "$(id -u)" != 0 ]
-needed=$(ldd -r /usr/lib/rollway/rollway-protobuf.so 2>&1)
-[[ $needed == *libprotobuf* && $needed != *'not found'* && $needed != *undefined* ]]
 if rollway-ready; then exit 1; fi
 rollway-entry rollway-start &
 trap 'kill $!' EXIT
@@ -11,6 +9,7 @@ until rollway-ready; do sleep 0.2; done
 echo hello | rollway produce greetings -z zstd
 [ "$(rollway consume greetings -o start -e)" = hello ]
 [ "$(/opt/kafka/bin/kafka-topics.sh --bootstrap-server localhost:9092 --list)" = greetings ]
+/trial/protobuf.sh
 nc -z localhost 9092
 trap - EXIT
 kill $!

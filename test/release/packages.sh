@@ -34,13 +34,12 @@ stop
 
 apt install /release/{rollway,librollway0,librollway-logger0,librollway-dev}_*_"$arch".deb
 [ "$(dpkg-query -W -f '${Version}' rollway)" = "$version" ]
-needed=$(ldd -r /usr/lib/rollway/rollway-protobuf.so 2>&1)
-[[ $needed == *libprotobuf* && $needed != *'not found'* && $needed != *undefined* ]]
 grep "$broker" $config
 start
 echo 101 | rollway produce t -b "$broker"
 diff <(seq 101) <(rollway consume t -o start -e -b "$broker")
 [ "$(rollway consume t -g readers -e -b "$broker")" = 101 ]
+ROLLWAY_BROKERS=$broker /source/test/release/protobuf.sh
 stop
 
 apt install gcc libc6-dev pkg-config
