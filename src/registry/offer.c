@@ -305,8 +305,11 @@ static enum rw_registry_next compare(struct rw_registry_call *c)
 
 enum rw_registry_next rw_look_to_compare(struct rw_registry_call *c, struct rw_subjects *s)
 {
-    const struct rw_subject_version *v = c->version ? rw_call_find_version(c, s, false) : NULL;
-    if ((c->version && !v) || !read_offer(c, s))
+    /* Build tools test against the latest version before there is one, and then everything fits. */
+    const struct rw_subject *subject = rw_subjects_find(s, c->subject);
+    const bool needs_version = c->version > 0 || (c->version && subject && subject->n_live > 0);
+    const struct rw_subject_version *v = needs_version ? rw_call_find_version(c, s, false) : NULL;
+    if ((needs_version && !v) || !read_offer(c, s))
         return RW_CALL_IS_ANSWERED;
     if (v)
         add_linked_row(c, s, v);
@@ -320,12 +323,36 @@ enum rw_registry_next rw_look_to_compare(struct rw_registry_call *c, struct rw_s
 
 /* ---- looking up ---- */
 
+/* Java's client sends a .proto back in an order of its own, also one that it has just fetched. */
+static const struct rw_registry_row *find_regrouped(struct rw_registry_call *c)
+{
+    const enum rw_schema_spelling spelling = c->offer->spelling == RW_SCHEMA_NORMALIZED
+                                                 ? RW_SCHEMA_NORMALIZED_GROUPED
+                                                 : RW_SCHEMA_GROUPED;
+    const struct rw_registry_row *found = NULL;
+    struct rw_schema_source source = c->change.schema->source;
+    struct rw_buf text = {0};
+    const int rc = rw_schema_print(c->offer->parsed, spelling, &text, NULL);
+    c->answer.failed |= rc == RW_E_NOMEM;
+    source.text = (struct rw_str){(const char *)text.p, (int32_t)text.n};
+    for (size_t i = c->offer->n_own; !rc && i-- > 0 && (!found || found->is_deleted);) {
+        const int is_same = rw_stored_schema_prints_as(c->rows[i].schema, spelling, &source);
+        c->answer.failed |= is_same < 0;
+        if (is_same > 0 && (!found || !c->rows[i].is_deleted))
+            found = &c->rows[i];
+    }
+    rw_buf_deinit(&text);
+    return found;
+}
+
 static enum rw_registry_next look_up(struct rw_registry_call *c)
 {
     if (!parse_offer(c))
         return RW_CALL_IS_ANSWERED;
     const struct rw_registry_row *row = find_offered(c, false);
     row = row ? row : find_offered(c, true);
+    if (!row && c->change.schema->source.format == RW_SCHEMA_PROTOBUF)
+        row = find_regrouped(c);
     if (!row && c->offer->is_guest)
         return rw_call_refuse(c, RW_REGISTRY_DENIED,
                               "That takes the right Describe on the subject's topic");

@@ -35,8 +35,8 @@ struct rw_stored_schema {
     atomic_int depth;                               /* of those, with itself; 0: not linked yet */
     _Atomic uint64_t of_referenced[2];              /* a hash of their meanings */
     _Atomic(struct rw_schema *) parsed;
-    _Atomic(char *) problem;     /* why it does not parse */
-    _Atomic uint64_t printed[2]; /* hashes of the plain and the normalized spelling */
+    _Atomic(char *) problem;                        /* why it does not parse */
+    _Atomic uint64_t printed[RW_SCHEMA_SERIALIZED]; /* hashes of the spellings before that one */
 };
 
 /* Copies the source. NULL: no memory. */
@@ -66,7 +66,7 @@ RW_MUST int rw_stored_schema_parse(struct rw_stored_schema *s, struct rw_schema 
 /* The same without work: RW_E_AGAIN if nobody has tried to parse it. */
 RW_MUST int rw_stored_schema_peek(struct rw_stored_schema *s, struct rw_schema **ret_schema,
                                   struct rw_err *ret_err);
-/* For jobs: whether `s` is `other` when it is printed in that spelling, plain or normalized. 1, 0
+/* For jobs: whether `s` is `other` when it is printed in that spelling, any but serialized. 1, 0
  * or RW_E_NOMEM. One that does not parse is only itself. */
 int rw_stored_schema_prints_as(struct rw_stored_schema *s, enum rw_schema_spelling spelling,
                                const struct rw_schema_source *other);

@@ -92,9 +92,10 @@ static int print(const void *parsed, enum rw_schema_spelling spelling, struct rw
     const struct rw_proto_file *file = parsed;
     if (spelling == RW_SCHEMA_SERIALIZED) {
         rw_base64_encode(RW_BASE64_STANDARD, file->descriptor, out);
-    } else if (spelling == RW_SCHEMA_NORMALIZED) {
+    } else if (spelling != RW_SCHEMA_PLAIN) {
         struct rw_proto_file *sorted = NULL;
-        const int rc = file->module->normalize(file, &sorted, ret_err);
+        const int rc = file->module->reorder(file, spelling != RW_SCHEMA_GROUPED,
+                                             spelling != RW_SCHEMA_NORMALIZED, &sorted, ret_err);
         if (rc != RW_OK)
             return rc;
         rw_buf_add(out, sorted->text.p, (size_t)sorted->text.n);

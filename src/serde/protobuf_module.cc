@@ -353,18 +353,46 @@ void sort_message(DescriptorProto &m)
         sort_message(nested);
 }
 
-void sort_file(FileDescriptorProto &file)
+template <class Key> void sort_imports(FileDescriptorProto &file, Key key)
 {
     const vector<string> before(file.dependency().begin(), file.dependency().end());
-    auto &paths = *file.mutable_dependency();
-    sort_parts(&paths, [](auto &path) { return string_view(path); });
+    std::map<string_view, int> after;
+    sort_parts(file.mutable_dependency(), key);
+    for (auto &path : file.dependency())
+        after.emplace(path, int(after.size()));
     for (auto *places : {file.mutable_public_dependency(), file.mutable_weak_dependency()})
         for (int &i : *places)
-            i = int(std::lower_bound(paths.begin(), paths.end(), before[size_t(i)]) -
-                    paths.begin());
+            i = after.at(before[size_t(i)]);
+}
+
+void sort_file(FileDescriptorProto &file)
+{
+    sort_imports(file, [](auto &path) { return string_view(path); });
     sort_enums_and_extensions(file);
     for (auto &m : *file.mutable_message_type())
         sort_message(m);
+}
+
+/* ---- grouping: Java prints oneofs behind the other fields, messages behind the maps, and public
+ * imports last. That can change the indexes of messages, so it serves only to compare. ---- */
+
+void group_message(DescriptorProto &m)
+{
+    sort_parts(m.mutable_field(),
+               [](auto &f) { return f.has_oneof_index() && !f.proto3_optional(); });
+    sort_parts(m.mutable_nested_type(), [](auto &nested) { return !nested.options().map_entry(); });
+    for (auto &nested : *m.mutable_nested_type())
+        group_message(nested);
+}
+
+void group_file(FileDescriptorProto &file)
+{
+    std::set<string> is_public;
+    for (int i : file.public_dependency())
+        is_public.insert(file.dependency(i));
+    sort_imports(file, [&](auto &path) { return is_public.count(path); });
+    for (auto &m : *file.mutable_message_type())
+        group_message(m);
 }
 
 /* ---- printing ---- */
@@ -656,15 +684,17 @@ rw_proto_file *make_file(const FileDescriptor &linked, const rw_proto_source &so
 
 /* ---- the interface ---- */
 
-enum Round { AS_GIVEN, SORTED, AS_PRINTED };
+enum Round { AS_GIVEN, SORTED, GROUPED, SORTED_AND_GROUPED, AS_PRINTED };
 
 rw_proto_file *compile_round(rw_proto_source source, Round round, string &error)
 {
     Linker linker(source);
     FileDescriptorProto file;
     const bool is_read = linker.read(source, file);
-    if (is_read && round == SORTED)
+    if (is_read && (round == SORTED || round == SORTED_AND_GROUPED))
         sort_file(file);
+    if (is_read && (round == GROUPED || round == SORTED_AND_GROUPED))
+        group_file(file);
     const FileDescriptor *linked = is_read ? linker.link(file) : nullptr;
     if (!linked) {
         error =
@@ -718,8 +748,10 @@ const struct rw_proto_module rw_libprotobuf = {
     [](const rw_proto_source *source, rw_proto_file **ret_file, rw_err *ret_err) {
         return compile(*source, AS_GIVEN, ret_file, ret_err);
     },
-    [](const rw_proto_file *file, rw_proto_file **ret_file, rw_err *ret_err) {
-        return compile({file->descriptor, true, file->references, file->n_references}, SORTED,
+    [](const rw_proto_file *file, bool sorted, bool grouped, rw_proto_file **ret_file,
+       rw_err *ret_err) {
+        const Round round = !grouped ? SORTED : sorted ? SORTED_AND_GROUPED : GROUPED;
+        return compile({file->descriptor, true, file->references, file->n_references}, round,
                        ret_file, ret_err);
     },
     [](rw_proto_file *file) { delete static_cast<Compiled *>(file); }};

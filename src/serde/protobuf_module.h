@@ -111,8 +111,8 @@ struct rw_proto_module {
     const char *version; /* of Rollway; stays the first member */
     int (*compile)(const struct rw_proto_source *source, struct rw_proto_file **ret_file,
                    struct rw_err *ret_err);
-    int (*normalize)(const struct rw_proto_file *file, struct rw_proto_file **ret_file,
-                     struct rw_err *ret_err);
+    int (*reorder)(const struct rw_proto_file *file, bool sorted, bool grouped,
+                   struct rw_proto_file **ret_file, struct rw_err *ret_err);
     void (*discard)(struct rw_proto_file *file);
 };
 

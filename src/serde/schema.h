@@ -46,7 +46,10 @@ const char *rw_schema_flaw(const struct rw_schema *s);
 enum rw_schema_spelling {
     RW_SCHEMA_PLAIN,      /* what a registry stores; two schemas are equal if this is */
     RW_SCHEMA_NORMALIZED, /* also sorted and qualified, for `normalize=true` */
-    RW_SCHEMA_SERIALIZED  /* Protobuf's descriptor in base64; plain for the other formats */
+    /* For Protobuf alone: those two, grouped as Confluent's Java client prints a text again. */
+    RW_SCHEMA_GROUPED,
+    RW_SCHEMA_NORMALIZED_GROUPED,
+    RW_SCHEMA_SERIALIZED /* Protobuf's descriptor in base64; plain for the other formats */
 };
 
 RW_MUST int rw_schema_print(const struct rw_schema *s, enum rw_schema_spelling spelling,

@@ -59,6 +59,25 @@ def _():
     same(2, b.metric("rollway_schema_subjects"))
 
 
+@scenario("a .proto is found in the order in which Java prints it, but in no other")
+def _():
+    def proto(*parts):
+        return {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3";' + " ".join(parts)}
+
+    b = Broker(http=True)
+    public, plain = 'import public "google/protobuf/any.proto";', 'import "google/type/date.proto";'
+    oneof, nested, other = "oneof o { int32 a = 1; }", "message N {}", "message O {}"
+    number, pairs = "optional int32 b = 2;", "map<string, N> c = 3;"
+    written = proto(public, plain, "message M {", nested, other, oneof, number, pairs, "}")
+    as_java = proto(plain, public, "message M {", number, pairs, oneof, nested, other, "}")
+    for query in ("", "?normalize=true"):
+        subject = f"/subjects/s{len(query)}"
+        given = answered(b, f"POST {subject}/versions{query}", written)
+        same(given["id"], answered(b, f"POST {subject}{query}", as_java)["id"])
+    for parts in ((pairs, number, oneof, nested, other), (number, pairs, oneof, other, nested)):
+        same(40403, ask(b, "POST /subjects/s0", proto(plain, public, "message M {", *parts, "}")))
+
+
 @scenario("the mark guards the topic on every route, and can be taken off")
 def _():
     b = Broker(http=True)

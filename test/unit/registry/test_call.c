@@ -122,6 +122,18 @@ static void a_flaw_passes_only_if_it_is_imported_or_stored(void **state)
     ask("POST /subjects/b/versions {'schema':'" FLAWED "'}", "'id':7,");
 }
 
+static void everything_fits_the_latest_version_of_a_subject_without_one(void **state)
+{
+    (void)state;
+    ask("POST /compatibility/subjects/a/versions/latest " INT, "true");
+    ask("POST /compatibility/subjects/a/versions/latest {'schema':'{'}", ":42201,");
+    ask("POST /compatibility/subjects/a/versions/1 " INT, ":40401,");
+    ask("POST /subjects/a/versions " STRING, "'id':1,");
+    ask("POST /compatibility/subjects/a/versions/latest " INT, "false");
+    ask("DELETE /subjects/a", "[1]");
+    ask("POST /compatibility/subjects/a/versions/latest " INT, "true");
+}
+
 static void an_erased_id_comes_back_only_with_its_schema(void **state)
 {
     (void)state;
@@ -315,6 +327,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_flaw_passes_only_if_it_is_imported_or_stored),
+        TEST(everything_fits_the_latest_version_of_a_subject_without_one),
         TEST(an_erased_id_comes_back_only_with_its_schema),
         TEST(a_schema_is_known_by_the_content_of_its_references),
         TEST(a_guid_has_one_schema_and_an_id_one_guid),
