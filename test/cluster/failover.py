@@ -146,7 +146,6 @@ def _():
     with c[1].client() as client:
         c[1].pause()
         c.settled("t")
-        time.sleep(2)  # a shorter pause counts as none
         began = time.monotonic()
         client.send("Metadata", 12, topics=[{"name": "t"}])
         c[1].resume()

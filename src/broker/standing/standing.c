@@ -18,9 +18,9 @@ enum {
     DOUBT_US = 1000000,   /* of silence; less than a controller waits before it moves leaders */
     CUT_OFF_US = 4000000, /* of silence; more than an election of a controller takes */
     ANSWER_US = 1000000,
-    CURRENT_US = 2 * (LOOK_US + ANSWER_US),   /* from a poll's start to beyond the next one's end */
-    STOOD_STILL_US = 2 * LOOK_US + ANSWER_US, /* between two looks */
-    WAKING_US = 1000000                       /* to find the controller and fetch what was missed */
+    CURRENT_US = 2 * (LOOK_US + ANSWER_US), /* from a poll's start to beyond the next one's end */
+    STOOD_STILL_US = 750000, /* that a look is late; with LOOK_US, less than a session */
+    WAKING_US = 1000000      /* to find the controller and fetch what was missed */
 };
 
 struct question {
@@ -35,7 +35,8 @@ struct rw_standing {
     bool is_stopped, has_caught_up_once;
     atomic_bool is_cut_off;
     _Atomic int64_t current_until_us; /* by the last poll */
-    _Atomic int64_t looked_us, waking_until_us;
+    _Atomic int64_t due_us;           /* the next look, or the end of the poll */
+    _Atomic int64_t waking_until_us;
 
     struct rw_arena arena;
     struct rw_poll poll;
@@ -45,6 +46,20 @@ struct rw_standing {
 
     struct rw_reach reach;
 };
+
+static void expect_turn_in(struct rw_standing *st, int64_t us)
+{
+    const int64_t now_us = rw_shard_now_us(st->zero);
+    if (now_us - st->due_us > STOOD_STILL_US)
+        st->waking_until_us = now_us + WAKING_US;
+    st->due_us = now_us + us;
+}
+
+static void look_later(struct rw_standing *st)
+{
+    expect_turn_in(st, LOOK_US);
+    rw_timer_start_in(st->zero->loop, &st->timer, LOOK_US);
+}
 
 static int32_t own_id(const struct rw_shard *s)
 {
@@ -87,7 +102,7 @@ static void poll_ended(struct rw_standing *st)
     rw_arena_reset(&st->arena);
     if (st->is_stopped)
         return;
-    rw_timer_start_in(st->zero->loop, &st->timer, LOOK_US);
+    look_later(st);
     st->current_until_us = rw_poll_says_current(poll) ? st->polled_us + CURRENT_US : 0;
     note_isolation(st, !st->is_answered && rw_link_silence_us(st->zero) >= CUT_OFF_US);
     if (!rw_poll_says_cut_off(poll) || rw_link_silence_us(st->zero) < CUT_OFF_US) {
@@ -147,6 +162,7 @@ static void poll_brokers(struct rw_standing *st)
     st->poll = (struct rw_poll){0};
     st->is_answered = false;
     st->polled_us = rw_shard_now_us(st->zero);
+    expect_turn_in(st, ANSWER_US);
     for (size_t i = 0; i < meta->n_brokers; i++) {
         const struct rw_meta_broker *other = &meta->brokers[i];
         if (other->id == own_id(st->zero))
@@ -169,20 +185,11 @@ static void poll_brokers(struct rw_standing *st)
         poll_ended(st);
 }
 
-static void note_look(struct rw_standing *st)
-{
-    const int64_t now_us = rw_shard_now_us(st->zero);
-    if (now_us - st->looked_us > STOOD_STILL_US)
-        st->waking_until_us = now_us + WAKING_US;
-    st->looked_us = now_us;
-}
-
 static void look_at_link(struct rw_timer *t)
 {
     struct rw_standing *st = RW_CONTAINER(t, struct rw_standing, timer);
     const struct rw_meta *meta = &st->zero->view->meta;
     const struct rw_meta_broker *self = rw_meta_broker(meta, own_id(st->zero));
-    note_look(st);
     if (!st->has_caught_up_once && self && !self->fenced)
         st->has_caught_up_once = !is_far_behind(st, rw_arrears_of(meta, self->id));
     if (rw_link_silence_us(st->zero) >= DOUBT_US) {
@@ -193,7 +200,7 @@ static void look_at_link(struct rw_timer *t)
     note_isolation(st, false);
     st->current_until_us = 0;
     atomic_store(&st->zero->broker->store->fenced_at, 0);
-    rw_timer_start_in(st->zero->loop, &st->timer, LOOK_US);
+    look_later(st);
 }
 
 /* ---- for others ---- */
@@ -241,7 +248,7 @@ bool rw_standing_is_waking(const struct rw_shard *s)
 {
     const struct rw_standing *st = s->broker->standing;
     const int64_t now_us = rw_shard_now_us(s);
-    return st && (now_us - st->looked_us > STOOD_STILL_US || now_us < st->waking_until_us);
+    return st && (now_us - st->due_us > STOOD_STILL_US || now_us < st->waking_until_us);
 }
 
 int rw_standing_start(struct rw_shard *zero)
@@ -252,11 +259,11 @@ int rw_standing_start(struct rw_shard *zero)
     if (!st)
         return RW_E_NOMEM;
     *st = (struct rw_standing){
-        .zero = zero, .timer.fire = look_at_link, .looked_us = rw_shard_now_us(zero)};
+        .zero = zero, .timer.fire = look_at_link, .due_us = rw_shard_now_us(zero)};
     rw_arena_init(&st->arena, 0);
     zero->broker->standing = st;
     rw_reach_start(&st->reach, zero);
-    rw_timer_start_in(zero->loop, &st->timer, LOOK_US);
+    look_later(st);
     return RW_OK;
 }
 
