@@ -410,9 +410,9 @@ static enum rw_registry_next add_version(struct rw_registry_call *c, int64_t ver
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED, "The subject has no further version");
     if (c->offer->is_full)
         return rw_call_refuse(c, RW_REGISTRY_NOT_PERMITTED,
-                              "The registry has %d versions, and takes no more: delete some for "
-                              "good, with ?permanent=true",
-                              RW_VERSIONS_MAX);
+                              "The registry has %d versions or %d MiB, and takes no more: delete "
+                              "some for good, with ?permanent=true",
+                              RW_VERSIONS_MAX, RW_VERSIONS_BYTES_MAX >> 20);
     if (like) {
         rw_stored_schema_release(c->change.schema);
         c->change.schema = rw_stored_schema_hold(like->schema);
@@ -511,7 +511,7 @@ enum rw_registry_next rw_look_to_register(struct rw_registry_call *c, struct rw_
         add_row_of_id(c, s, rw_subjects_id(s, (struct rw_schema_key){.id = c->offer->id}));
     else
         add_twin(c, s);
-    c->offer->is_full = s->by_use.n >= RW_VERSIONS_MAX;
+    c->offer->is_full = s->by_use.n >= RW_VERSIONS_MAX || s->bytes >= RW_VERSIONS_BYTES_MAX;
     c->work = register_version;
     return RW_CALL_WORKS;
 }

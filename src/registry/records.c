@@ -10,7 +10,9 @@ static const char *const key_types[] = {"SCHEMA",         "CONFIG",        "MODE
 
 bool rw_subject_leave_context(struct rw_str *name)
 {
-    return rw_text_skip(name, ":.:") || !rw_text_begins(*name, ":.");
+    /* What is left is stored, and must mean the same when its record is read. */
+    (void)rw_text_skip(name, ":.:");
+    return !rw_text_begins(*name, ":.");
 }
 
 /* ---- writing ---- */

@@ -295,6 +295,16 @@ void rw_subjects_tidy(struct rw_subjects *s, struct rw_subject *subject)
 
 /* ---- versions ---- */
 
+static size_t bytes_of(const struct rw_subject_version *v)
+{
+    enum { REFERENCE_BYTES = 32 };
+    const struct rw_schema_source *source = &v->schema->source;
+    int64_t n = (int64_t)v->subject->name.n + source->text.n;
+    for (size_t i = 0; i < source->n_references; i++)
+        n += REFERENCE_BYTES + source->references[i].name.n + source->references[i].subject.n;
+    return (size_t)n;
+}
+
 /* Takes a version into the sums, or out of them. */
 static void count_version(struct rw_subjects *s, const struct rw_subject_version *v, bool comes)
 {
@@ -302,6 +312,7 @@ static void count_version(struct rw_subjects *s, const struct rw_subject_version
     const uint64_t checksum = rw_hash_int(rw_hash_str(subject->name) + v->is_deleted,
                                           (int64_t)v->number << 32 | v->id->number);
     s->checksum += comes ? checksum : -checksum;
+    s->bytes = comes ? s->bytes + bytes_of(v) : s->bytes - bytes_of(v);
     subject->changed_at = s->at;
     if (v->is_deleted)
         return;

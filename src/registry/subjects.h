@@ -6,6 +6,8 @@
 #include "registry/stored.h"
 
 enum { RW_VERSIONS_MAX = 100000, RW_LATEST_VERSION = -1 };
+/* Escaped, they must still fit into an export, without which no record reaches the bucket. */
+enum { RW_VERSIONS_BYTES_MAX = 80 << 20 };
 
 enum rw_compatibility {
     RW_COMPATIBILITY_UNSET,
@@ -99,6 +101,7 @@ struct rw_subjects {
     struct rw_map by_use;                    /* versions, by subject and GUID */
     struct rw_subject global;                /* its name is not set, and it has no versions */
     size_t n_live_versions, n_live_subjects;
+    size_t bytes; /* of all versions: subject, text and references */
     int32_t highest_id;
     int32_t noted_id;   /* the highest that a NOOP record has */
     int64_t at;         /* the offset behind the record that is or was applied last */

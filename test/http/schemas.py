@@ -27,6 +27,8 @@ def _():
         (42201, "POST /subjects/a/versions", PRICES),
         (42201, "POST /subjects/a/versions", {**record(), "ruleSet": {"domainRules": [{"a": 1}]}}),
         (42208, "POST /subjects/:.other:a/versions", record()),
+        (42208, "POST /subjects/:.::.a/versions", record()),
+        (42208, "POST /subjects/:.::.:a/versions", record()),
         (42208, f"POST /subjects/{'a' * 1001}/versions", record()),
         (40401, f"GET /subjects/{'%C3%A9' * 500}/versions"),
         (414, f"GET /subjects/{'a' * 9000}/versions"),
@@ -145,6 +147,18 @@ def _():
             same(status, c.ask("SchemaRegistry", 0, method="GET", target=target)["status"])
         passed = c.ask("SchemaRegistry", 0, is_passed_on=True, user="admin")
         same(["CLUSTER_AUTHORIZATION_FAILED"], errors(passed))
+
+
+@scenario("the schemas stay so few that they can be exported")
+def _():
+    b = Broker(http=True)
+    large = {"schemaType": "JSON", "schema": json.dumps({"title": "x" * ((1 << 20) - 100)})}
+    answers = [answered(b, f"POST /subjects/s{n}/versions", large) for n in range(82)]
+    same([1] * 81 + [42205], [a if isinstance(a, int) else a["id"] for a in answers])
+    same(1, register(b, "s0", large), "what is known is still found")
+    for path in "s0", "s0?permanent=true":
+        answered(b, "DELETE /subjects/" + path)
+    same(2, register(b, "small", record()))
 
 
 main()
