@@ -21,6 +21,7 @@ PRICE = {
     "schema": '{"type":"record","name":"Price","fields":[{"name":"net","type":"Money"}]}',
     "references": [{"name": "Money", "subject": "z/money", "version": 1}],
 }
+GAP = 100000  # ids that a restore leaves out
 SAME_ID = "cluster.id=U2NoZW1hcyBtb3ZlIGluIA"
 QUICKLY = ["rollway.cold.lag.ms=100", "remote.log.manager.task.interval.ms=50",
            "offsets.topic.num.partitions=1"]
@@ -168,18 +169,19 @@ def _():
     earlier = ["--generation", sorted(os.listdir(backup + "/generations"))[0][: -len(".manifest")]]
     same(6, register(old, "later", record("later")))
     old.rollway("cluster", "backup", backup)
+    same(7, register(old, "in-no-backup", record("lost")))
 
     step("all of the earlier generation")
     new = broker(SAME_ID)
     for _ in range(2):
         new.rollway("cluster", "restore", "--yes", *earlier, backup)
-        same({**first, "highestId": 6}, export(new))
+        same({**first, "highestId": 6 + GAP}, export(new))
     same((1, 1), (new.end("prices"), new.end("copied")))
     same("INVALID_RECORD", new.produce("copied", 0, [framed(4)])[0])
-    same(7, register(new, "new", record("new")))
+    same(7 + GAP, register(new, "new", record("new")))
     assert "Only the schema" in new.try_rollway("topic", "delete", TOPIC, "--yes").stderr
     old.rollway("log", "restore", *earlier, backup, here("node"))
-    same(7, register(broker(data=here("node")), "new", record("new")))
+    same(7 + GAP, register(broker(data=here("node")), "new", record("new")))
 
     step("a restored cluster is backed up in the old one's place, if it has the schemas")
     for status, words in (8, ["--no-schemas"]), (0, []):
@@ -208,11 +210,12 @@ def _():
     for subject in "prices-value", "z%2Fmoney":
         answered(old, "DELETE /subjects/" + subject)
         answered(old, f"DELETE /subjects/{subject}?permanent=true")
-    same(7, register(old, "z%2Fmoney", record("euros", name="Money")))
+    same(8, register(old, "z%2Fmoney", record("euros", name="Money")))
     for _ in range(2):
         old.rollway("cluster", "restore", "--yes", "--suffix", ".old", backup, "prices")
     assert "cents" in str(ask(old, "GET /schemas/ids/2/closure"))
-    same(7, ask(old, "GET /subjects/z%2Fmoney/versions/1")["id"])
+    same(8, ask(old, "GET /subjects/z%2Fmoney/versions/1")["id"])
+    same(8, export(old)["highestId"], "a registry that has lived on knows its ids")
 
 
 @scenario("erased ids travel, and what clashes with them or with a GUID is told beforehand")
@@ -241,7 +244,9 @@ def _():
     same(end, new.end(TOPIC))
     other = broker()
     other.rollway("schema", "import", "-", stdin=json.dumps(version(5)))
-    says(other, 0, "other schemas: 5.", "cluster", "restore", "--yes", backup, "gone")
+    says(other, 6, "id 5, which the backup has erased", "cluster", "restore", "-y", backup, "gone")
+    assert "gone" not in other.topics()
+    says(other, 7, "other schemas: 5.", "schema", "import", old.url)
 
 
 @scenario("a restore leaves a living subject and its settings as they are")
@@ -301,12 +306,15 @@ def _():
     bucket.put = put
     until(lambda: old.metric("rollway_cold_lag_bytes") == 0 and bucket.records() != before,
           "no upload")
-    all_of_it = export(old)
+    all_of_it = {**export(old), "highestId": 6 + GAP}
     old.kill()
 
     with broker(*bucket.settings(), *QUICKLY) as new:
         new.rollway("cluster", "restore", "--yes", backup)
         same((2, all_of_it), (new.end("t"), export(new)))
+    with broker() as apart:
+        apart.rollway("cluster", "restore", "--yes", "--no-cold", backup)
+        assert register(apart, "x", record("x")) > 6, "records in the bucket have that id"
     new = broker(*bucket.settings(), *QUICKLY)
     source = first_life(new)
     new.rollway("cold", "restore", source)

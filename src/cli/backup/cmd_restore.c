@@ -653,8 +653,7 @@ static int restore_unwritten(struct restore *r)
 static int spare_schema_ids(struct restore *r)
 {
     const struct rw_loaded_generation g = {.manifest = r->backup, .data = r->from};
-    const bool is_tiered =
-        rw_backup_find(&r->backup, RW_BACKUP_SCHEMAS_LOG) && has_tiered_topics(r->place.s);
+    const bool is_tiered = has_tiered_topics(r->place.s);
     const int rc = rw_restore_spare_ids(r->cli, r->place.s, &g, r->later_id, is_tiered);
     return rc ? restore_failed(r, RW_BACKUP_SCHEMAS_LOG, rc) : RW_EXIT_OK;
 }

@@ -93,7 +93,7 @@ static int compare_with_other(struct rw_cluster_restore *r, enum writer writer, 
     struct rw_schema_set probe = {0};
     const bool can_tell = writer == ANOTHER_WRITES && !rw_schemas_export(r->client, &probe);
     const int status = can_tell ? rw_schema_merge_plan(&m, &r->schemas) : RW_EXIT_OK;
-    const size_t n_doubtful = can_tell ? m.lacking.n_versions + m.misread.n : r->schemas.n_versions;
+    const size_t n_doubtful = can_tell ? m.lacking.n_versions : r->schemas.n_versions;
     if (!status && !comes_as_topic && n_doubtful > 0)
         rw_cli_note(r->cli, "the schemas of these records are not restored, and may be missing or "
                             "mean something else here: another registry writes " RW_SCHEMAS_TOPIC);
@@ -130,6 +130,10 @@ int rw_cluster_restore_read_schemas(struct rw_cluster_restore *r)
     if (is_ours || writer == ROLLWAY_WRITES)
         leave_topic_out(r, wanted);
     r->has_other_registry = writer == ANOTHER_WRITES || (writer == NO_WRITER && !is_ours);
+    const struct rw_topic *own = rw_cluster_topic(r->client->cluster, RW_SCHEMAS_TOPIC);
+    const bool has_lived_on = writer != NO_WRITER && was && own && rw_uuid_eq(own->id, was->id);
+    if (r->schemas.highest_id > 0 && !has_lived_on && !r->has_other_registry)
+        r->schemas.highest_id = rw_id_behind_lost_ones(r->schemas.highest_id);
     if (!r->has_other_registry)
         return RW_EXIT_OK;
     if (is_ours && wanted)

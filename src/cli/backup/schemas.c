@@ -4,6 +4,7 @@
 #include "base/order.h"
 #include "broker/quorum/stored_topics.h"
 #include "cli/backup/record_reader.h"
+#include "cli/schema/merge.h"
 #include "log/log.h"
 #include "os/os.h"
 #include "registry/records.h"
@@ -111,22 +112,18 @@ static bool may_append(const char *data_dir)
     return may;
 }
 
-/* Tiered partitions take up newer records before `cold restore` has brought their schemas, so the
- * ids leap by as many as a registry can have. */
+/* Tiered partitions take up newer records before `cold restore` has brought their schemas, also if
+ * the first schema is younger than the backup. */
 int rw_restore_spare_ids(struct rw_cli *cli, const char *data_dir,
                          const struct rw_loaded_generation *g, int32_t later_id, bool is_tiered)
 {
     const struct rw_backup_log *log = rw_backup_find(&g->manifest, RW_BACKUP_SCHEMAS_LOG);
     struct rw_schema_set own = {0};
-    if (later_id == 0 && !(log && is_tiered))
+    if (later_id == 0 && !log && !is_tiered)
         return RW_OK;
     const bool is_read = log && !log->damaged && rw_backup_read_schemas(g, &own) == RW_OK;
-    const int32_t had = own.highest_id;
-    const int32_t id =
-        (int32_t)rw_min(rw_max(had, later_id) + (is_tiered ? RW_VERSIONS_MAX : 0), INT32_MAX);
+    const int32_t id = rw_id_behind_lost_ones((int32_t)rw_max(own.highest_id, later_id));
     rw_schema_set_deinit(&own);
-    if (id == had)
-        return RW_OK;
     if (is_read && may_append(data_dir)) {
         rw_cli_note(cli, "new schemas get ids above %d, since later records may name those below",
                     id);

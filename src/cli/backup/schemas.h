@@ -15,7 +15,7 @@ int32_t rw_generations_later_id(struct rw_cli *cli, const char *dest,
                                 const struct rw_generations *all,
                                 const struct rw_generation *chosen);
 /* For a data directory that was restored from `g`: its registry gives no id up to later_id, and
- * none that records in the bucket of cold storage may have. Notes where that cannot be done. */
+ * none that may have been given since. Notes where that cannot be done. */
 RW_MUST int rw_restore_spare_ids(struct rw_cli *cli, const char *data_dir,
                                  const struct rw_loaded_generation *g, int32_t later_id,
                                  bool is_tiered);

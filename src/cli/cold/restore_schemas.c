@@ -52,6 +52,8 @@ int rw_restore_schemas(struct rw_restore *r, bool is_dry)
         rw_schema_set_deinit(&all);
     if (!status && r->args->n_topics > 0)
         status = choose_for_topics(r, &all);
+    if (all.highest_id > 0 && !rw_uuid_eq(r->from.life, r->own_life))
+        all.highest_id = rw_id_behind_lost_ones(all.highest_id);
     status = status ? status : rw_schemas_restore(r->client, "the bucket", &all, false, is_dry);
     rw_schema_set_deinit(&all);
     return status;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/order.h"
 #include "cli/schema/registry.h"
 #include "registry/clashes.h"
 
@@ -255,7 +256,12 @@ static int plan_erased(struct planning *p, struct rw_erased_id id)
                                         : id.meaning;
     if (rw_uuid_eq(here, id.meaning) || rw_subjects_id(&p->source, key))
         return noted ? RW_OK : rw_schema_set_add_erased(&p->merge->lacking, id);
-    add_id(&p->merge->misread, id.number);
+    if (!p->merge->displaces) /* an import brings no records */
+        add_id(&p->merge->misread, id.number);
+    else if (p->n_conflicts++ < CONFLICTS_TOLD)
+        rw_cli_fail(p->merge->client->cli, RW_EXIT_EXISTS, NULL,
+                    "id %d, which %s has erased: this registry has given it to another schema",
+                    id.number, p->merge->source);
     return RW_OK;
 }
 
@@ -432,6 +438,12 @@ void rw_schema_merge_deinit(struct rw_schema_merge *m)
     rw_schema_set_deinit(&m->lacking);
     *m = (struct rw_schema_merge){m->client,  m->source,    m->hint,
                                   m->updates, m->displaces, .is_beside = m->is_beside};
+}
+
+/* Half of the ids that are left stay in any case. */
+int32_t rw_id_behind_lost_ones(int32_t highest_known)
+{
+    return highest_known + (int32_t)rw_min(RW_VERSIONS_MAX, (INT32_MAX - highest_known) / 2);
 }
 
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,

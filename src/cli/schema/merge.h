@@ -32,7 +32,7 @@ struct rw_schema_merge {
     size_t n_continuing;                /* versions that a restore adds to subjects that are here */
     size_t n_below;                     /* new ids that another writer may have given and erased */
     struct rw_some_ids with_other_guid; /* here than in the source */
-    struct rw_some_ids misread;         /* erased in the source, and another schema's here */
+    struct rw_some_ids misread;         /* an import has erased them, and others have them here */
 };
 
 /* RW_EXIT_EXISTS: there are conflicts. It forgets an earlier plan. */
@@ -42,6 +42,9 @@ void rw_schema_merge_tell(const struct rw_schema_merge *m, const struct rw_schem
 int rw_schema_merge_carry_out(struct rw_schema_merge *m);
 void rw_schema_merge_deinit(struct rw_schema_merge *m);
 
+/* A registry that was lost may have given ids after its last backup or upload, and clients and
+ * records still have those. So its successor leaves out as many as a registry can hold. */
+int32_t rw_id_behind_lost_ones(int32_t highest_known);
 /* For restores: plans, and then tells of it or carries it out. */
 int rw_schemas_restore(struct rw_cli_client *client, const char *name,
                        const struct rw_schema_set *source, bool is_beside, bool is_dry);
