@@ -20,6 +20,7 @@ struct walk {
     struct rw_validate_result *result;
     struct rw_bad_record *bad; /* where to list what is refused; NULL: nobody asks */
     int32_t bad_max, n_bad;
+    bool has_others; /* than the watch knows */
 };
 
 static int refuse(struct rw_validate_result *result, int code, int32_t record, const char *why)
@@ -115,21 +116,29 @@ RW_TAKE bool is_known(const struct rw_watched_part *part, struct rw_slice bytes)
            !bytes.p || !part->is_watched;
 }
 
-/* Takes the record apart again, so that the loop need not keep its parts in registers. */
-static __attribute__((noinline)) void show_record(struct rw_record_watch *watch, const uint8_t *at,
-                                                  const uint8_t *end)
+RW_TAKE bool needs_look(const struct rw_record_watch *watch, const struct rw_record_parts *v,
+                        bool watches_keys)
+{
+    return __builtin_expect(v->headers_count || !is_known(&watch->parts[1], v->value) ||
+                                (watches_keys && !is_known(&watch->parts[0], v->key)),
+                            0);
+}
+
+static void show_records(struct rw_record_watch *watch, const uint8_t *at, const uint8_t *end,
+                         int32_t n)
 {
     struct rw_record_parts v;
-    if (rw_take_record(&at, end, &v))
-        watch->see(watch, &(struct rw_record){.key = v.key,
-                                              .value = v.value,
-                                              .headers_count = v.headers_count,
-                                              .headers = v.headers});
+    while (n-- > 0 && rw_take_record(&at, end, &v))
+        if (needs_look(watch, &v, true))
+            watch->see(watch, &(struct rw_record){.key = v.key,
+                                                  .value = v.value,
+                                                  .headers_count = v.headers_count,
+                                                  .headers = v.headers});
 }
 
 /* Inline, so that the loop without a watch knows nothing of it. */
 RW_TAKE int walk_watched(struct walk *w, const uint8_t *at, const uint8_t *end,
-                         struct rw_record_watch *watch, bool watches_keys)
+                         const struct rw_record_watch *watch, bool watches_keys)
 {
     const struct rw_batch *b = w->batch;
     const bool contiguous = w->rules->from_client;
@@ -140,7 +149,6 @@ RW_TAKE int walk_watched(struct walk *w, const uint8_t *at, const uint8_t *end,
     int32_t last = -1;
     int code = RW_OK;
     for (int32_t i = 0; i < b->records_count; i++) {
-        const uint8_t *start = at;
         struct rw_record_parts v;
         if (!rw_take_record(&at, end, &v))
             return refuse(w->result, RW_E_RECORD, i, "a record contradicts its length");
@@ -148,10 +156,8 @@ RW_TAKE int walk_watched(struct walk *w, const uint8_t *at, const uint8_t *end,
             v.offset_delta > b->last_offset_delta ||
             (v.headers_count && !rw_headers_ok(v.headers, v.headers_count)))
             return bad_record(w, v, i);
-        if (watch && __builtin_expect(v.headers_count || !is_known(&watch->parts[1], v.value) ||
-                                          (watches_keys && !is_known(&watch->parts[0], v.key)),
-                                      0))
-            show_record(watch, start, end);
+        if (watch && needs_look(watch, &v, watches_keys))
+            w->has_others = true;
         last = v.offset_delta;
         int64_t ts = (int64_t)((uint64_t)b->base_timestamp + (uint64_t)v.timestamp_delta);
         if (needs_key && !v.key.p)
@@ -178,12 +184,19 @@ static int walk_records(struct walk *w, const uint8_t *at, const uint8_t *end)
     return walk_watched(w, at, end, NULL, false);
 }
 
+/* Nearly all records are like the first of their batch. A call for the others would cost the loop
+ * its registers, so they get a second one. */
 static __attribute__((noinline, nonnull)) int walk_for_watch(struct walk *w, const uint8_t *at,
                                                              const uint8_t *end,
                                                              struct rw_record_watch *watch)
 {
-    return watch->parts[0].is_watched ? walk_watched(w, at, end, watch, true)
-                                      : walk_watched(w, at, end, watch, false);
+    show_records(watch, at, end, 1);
+    const struct rw_record_watch known = *watch;
+    const int code = known.parts[0].is_watched ? walk_watched(w, at, end, &known, true)
+                                               : walk_watched(w, at, end, &known, false);
+    if (code == RW_OK && w->has_others)
+        show_records(watch, at, end, w->batch->records_count);
+    return code;
 }
 
 /* The two things a broker corrects; each costs a second CRC. */

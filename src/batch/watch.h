@@ -1,7 +1,8 @@
-/* A further look at a batch's records, in the walk that validates them: a walk of its own would
- * cost several times as much. */
+/* A further look at a batch's records. The walk that validates them tells whether any needs it: a
+ * walk of its own for every batch would cost several times as much. */
 #pragma once
 
+#include "base/little_endian.h"
 #include "batch/batch.h"
 
 enum { RW_WATCH_PREFIX_SIZE = 5 };
@@ -12,7 +13,8 @@ struct rw_watched_part {
 };
 
 /* see() gets each record with headers, or with a watched part that is not null and lacks the known
- * prefix. It may change the parts. The record has no offset and no time. */
+ * prefix; the first perhaps twice, and before it is validated. It may change the parts. The record
+ * has no offset and no time. */
 struct rw_record_watch {
     struct rw_watched_part parts[2]; /* the key and the value */
     void (*see)(struct rw_record_watch *w, const struct rw_record *record);
@@ -21,7 +23,7 @@ struct rw_record_watch {
 /* Of a key or value in a batch, where more than three bytes of its record lie before it. */
 static inline uint64_t rw_watch_prefix(const uint8_t *p)
 {
-    return rw_load_be64(p + RW_WATCH_PREFIX_SIZE - 8) << 24;
+    return rw_load_le64(p + RW_WATCH_PREFIX_SIZE - 8) >> 24;
 }
 
 /* rw_batch_inspect(). The watch may be NULL, and has seen all only if the batch is fine. */
