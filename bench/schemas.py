@@ -115,13 +115,14 @@ def as_avro(values: dict[str, Any]) -> bytes:
                     for v in values.values())
 
 
-def scanned_per_processor_second(b: Broker, topic: str, query: str, count: int) -> float:
+def scanned_per_processor_second(b: Broker, topic: str, query: str, count: int,
+                                 scans: int = SCANS) -> float:
     before = exact_cpu_seconds(b.process.pid)
-    for _ in range(SCANS):
+    for _ in range(scans):
         answer = b.call("/api/v1/search", topic=topic, query=query, no_index=1, no_cache=1)[1]
         end = json.loads(answer.splitlines()[-1])
         assert end["records_scanned"] >= count and end["matches"] and "warning" not in end, end
-    return SCANS * count / (exact_cpu_seconds(b.process.pid) - before)
+    return scans * count / (exact_cpu_seconds(b.process.pid) - before)
 
 
 def scanning(count: int) -> None:
@@ -151,7 +152,8 @@ def scanning(count: int) -> None:
 
 
 def scanning_text(count: int) -> None:
-    """One broker, so that the two sides differ in nothing but `_schemas`."""
+    """One broker, so that the two sides differ in nothing but `_schemas`. It restarts for each
+    round, since it remembers where it has found only text."""
     with Broker("rollway.http.schemas=local", http=True) as b:
         b.create("text")
         producer = Producer({"bootstrap.servers": b.bootstrap, "queue.buffering.max.messages": 0,
@@ -159,19 +161,25 @@ def scanning_text(count: int) -> None:
         for n in range(count):
             producer.produce("text", json.dumps(order(n), separators=(",", ":")))
         producer.flush()
+        del producer
 
-        def seconds(has_schemas: bool) -> float:
-            if has_schemas:
-                b.create(TOPIC, cleanup_policy="compact")
+        def rate(scans: int) -> float:
             word = order(17)["order_id"] + " | count"
-            rates = [scanned_per_processor_second(b, "text", word, count) for _ in range(2)]
-            if has_schemas:
-                b.rollway("topic", "delete", TOPIC, "-y")
-            return count / rates[-1]
+            return scanned_per_processor_second(b, "text", word, count, scans)
 
-        ratio = statistics.median(seconds(True) / seconds(False) for _ in range(15))
-        row("scanning text for a rare word with `_schemas`, in processor time",
-            f"{100 * (ratio - 1):+.1f} %", "none")
+        def ratios() -> tuple[float, float]:
+            b.restart()
+            rate(2)
+            without = rate(SCANS)
+            b.create(TOPIC, cleanup_policy="compact")
+            answered(b, "GET /subjects")
+            first, later = rate(1), rate(SCANS)
+            b.rollway("topic", "delete", TOPIC, "-y")
+            return without / first, without / later
+
+        for which, all_ratios in zip(("first", "later"), zip(*(ratios() for _ in range(21)))):
+            row(f"a {which} scan of text for a rare word with `_schemas`, in processor time",
+                f"{100 * (statistics.median(all_ratios) - 1):+.1f} %", "none")
 
 
 def checking(size: int) -> None:

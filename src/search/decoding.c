@@ -114,11 +114,37 @@ static inline bool may_have_header(struct rw_slice headers)
     return false;
 }
 
+/* Most records of text are short, and have no key and no headers. Each one's place depends on the
+ * one before, so the time goes into waiting for memory. Returns the first that is of another kind,
+ * or near the end. */
+static const uint8_t *skip_usual_text(const uint8_t *at, const uint8_t *end)
+{
+    enum { AHEAD = 512, LINE = 64 };
+    while (end - at >= AHEAD + 4 * LINE) {
+        const uint8_t *p = at;
+        uint32_t size, number, value;
+#pragma GCC unroll 4
+        for (int i = 0; i < 4; i++)
+            __builtin_prefetch(at + AHEAD + i * LINE);
+        if (!rw_near_uvarint(&p, &size) || size / 2 > (size_t)(end - p))
+            break;
+        const uint8_t *next = p++ + size / 2;
+        if (!rw_near_uvarint(&p, &number) || !rw_near_uvarint(&p, &number) ||
+            *p++ != rw_zigzag32(-1) || !rw_near_uvarint(&p, &value) || *p <= 1 ||
+            next - p != value / 2 + 1)
+            break;
+        at = next;
+    }
+    return at;
+}
+
 bool rw_records_may_name_schemas(const struct rw_records *records, int32_t n, bool in_keys)
 {
     struct rw_slice plain_headers = {0}; /* most records have those of the one before */
     struct rw_record_parts r;
-    for (const uint8_t *at = records->at; n > 0 && at < records->end; n--) {
+    const uint8_t *at =
+        n >= records->left ? skip_usual_text(records->at, records->end) : records->at;
+    for (; n > 0 && at < records->end; n--) {
         if (!rw_take_record(&at, records->end, &r))
             return false; /* whoever reads them will find the damage */
         if (may_have_prefix(r.value) || (in_keys && may_have_prefix(r.key)))

@@ -12,6 +12,7 @@ from urllib.parse import urlencode
 
 from kit import main, same, scenario
 from kit.logs import Web
+from kit.tail import open_tail
 from kit.web import refused
 
 API = "/loki/api/v1/"
@@ -614,25 +615,6 @@ def _():
             query %= "(?:(?=.*$)a)*[yz]"  # takes hours
             _, body = hasty.call(API + "query_range", query=query, end="2200-01-01T00:00:00Z")
             assert b"timeout.ms (100ms)" in body, (query, body)
-
-
-def open_tail(s, query):
-    """Yields (opcode, payload). The key and its answer are the example of RFC 6455."""
-    s.sendall(
-        b"GET /loki/api/v1/tail?%s HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\n"
-        b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-        b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
-        % urlencode({"query": query}).encode()
-    )
-    f = s.makefile("rb")
-    assert b"Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n" in list(
-        iter(f.readline, b"\r\n")
-    )
-    for first, n in iter(lambda: f.read(2), b""):
-        yield (
-            first & 15,
-            f.read(n if n < 126 else int.from_bytes(f.read(2 if n == 126 else 8), "big")),
-        )
 
 
 @scenario("live tail: old lines, new lines, ping, close, a bad query")

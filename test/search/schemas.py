@@ -2,6 +2,7 @@
 """Records with a schema are searched as JSON: schemas.py ROLLWAY. Speaks TAP."""
 
 import json
+import socket
 import struct
 from types import SimpleNamespace
 
@@ -10,6 +11,7 @@ from kit.alerts import becomes, group, put
 from kit.bucket import Bucket
 from kit.kwire import batch, varint
 from kit.schemas import TOPIC, answered, ask, framed, record, register
+from kit.tail import open_tail
 from searching import (Refused, batch_of, connect, count, patiently, restart, search, start,
                        stripes, write)
 
@@ -102,6 +104,32 @@ def _():
             send(b, "avro", [framed(99, b""), *orders(register(b, "other", RENAMED), 10)])
             same('{"price":7,"serial":700007}', next(o for o in lines if "line" in o)["line"])
             assert "1 record was not" in next(o for o in lines if "warning" in o)["warning"]
+
+
+@scenario("Loki's tail tells of records that it has not decoded, though none of them matches")
+def _():
+    with start(ON) as b, socket.create_connection(("127.0.0.1", b.http), 60) as s:
+        b.create("t")
+        send(b, "t", [b"needle"])
+        frames = open_tail(s, '{topic="t"} |= "needle"')
+        assert b"needle" in next(frames)[1]
+        send(b, "t", [framed(99, b"")])
+        (stream,) = json.loads(next(frames)[1])["streams"]
+        same("SchemaDecodeErr", stream["stream"]["__error__"])
+        assert "1 record was not decoded" in stream["values"][0][1], stream
+
+
+@scenario("text is looked through for schemas once, and one such record among it is found")
+def _():
+    with start(ON) as b:
+        number, text = register(b, "any", ORDER), [b"some text %d" % n for n in range(200)]
+        for topic, value in ("text", b"more"), ("mixed", orders(number, 18)[17]):
+            b.create(topic)
+            send(b, topic, [*text, value, *text])
+        same((1, 0), outcome(b, "700017", topic="mixed"))
+        same((0, 0), outcome(b, "700017", topic="text"))
+        send(b, "text", [*text, orders(number, 18)[17], framed(99, b""), *text])
+        same((1, 1), outcome(b, "700017", topic="text"))
 
 
 @scenario("index and caches follow a schema that comes late or is replaced; text keeps its index")

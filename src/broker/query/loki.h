@@ -40,6 +40,7 @@ struct rw_loki {
 
     /* tail: the memory of the frame that is being rendered, while v.arena points to it. */
     struct rw_arena frame;
+    uint64_t undecoded_told;
 };
 
 /* Reads start, end and since. NULL: the call has ended. */

@@ -1,8 +1,10 @@
 /* Lines as Loki's streams, for query_range and for the WebSocket of tail. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include "base/json.h"
 #include "broker/query/loki.h"
+#include "broker/query/output.h"
 #include "broker/query/rows.h"
 #include "broker/search/search.h"
 #include "logql/labels.h"
@@ -145,9 +147,31 @@ static void send_frame(void *arg)
         cancel_tail(l->call);
 }
 
+/* Grafana shows nothing of a tail but its lines, so the warning is one, in a stream of its own. It
+ * is repeated when the number has doubled, or a topic of such records would drown the others. */
+static void warn_of_undecoded(struct rw_loki *l)
+{
+    const struct rw_search_progress *all = rw_search_progress(l->search);
+    const struct rw_search_progress told = {.records_undecoded = all->records_undecoded,
+                                            .partitions_undecoded = all->partitions_undecoded};
+    const uint64_t n = told.records_undecoded + told.partitions_undecoded;
+    char warning[RW_WARNING_SIZE], frame[RW_WARNING_SIZE + 200];
+    if (n < l->undecoded_told) /* it has begun again, with other leaders */
+        l->undecoded_told = 0;
+    if (n < 2 * l->undecoded_told || !rw_result_warning(&told, warning))
+        return;
+    l->undecoded_told = n;
+    snprintf(frame, sizeof(frame),
+             "{\"streams\":[{\"stream\":{\"__error__\":\"SchemaDecodeErr\",\"level\":\"warn\"},"
+             "\"values\":[[\"%" PRId64 "000000\",\"rollway: %s\"]]}],\"dropped_entries\":null}",
+             rw_shard_wall_ms(l->call->shard), warning);
+    rw_http_stream_write(l->call, frame, strlen(frame));
+}
+
 static bool begin_frame(void *arg, const struct rw_search_row *rows, size_t n)
 {
     struct rw_loki *l = arg;
+    warn_of_undecoded(l);
     if (n == 0)
         return true;
     rw_arena_init(&l->frame, l->call->arena.limit);

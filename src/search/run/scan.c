@@ -71,13 +71,39 @@ static int scan_batch(struct rw_task *t, int64_t from, int64_t to, int (*visit)(
     return rc;
 }
 
-/* A look at every record adds a tenth to the scan for a word. Without a registry nothing decodes,
- * and the first one tells well enough whether to ask for a new registry, and to warn. */
+/* That no record of a piece names a schema is a fact of the log, whatever the registry has. */
+static struct rw_slice key_of_plain(struct rw_source_key *room, const struct rw_task *t,
+                                    const struct rw_piece *piece)
+{
+    return rw_source_key(room, &t->source, RW_CACHE_SAMPLE, piece->from, piece->to,
+                         t->decoding.facts.has_key_subject);
+}
+
+/* A look at every record adds a seventh to the scan for a word, so it is taken once. Without a
+ * registry nothing decodes, and the first one tells well enough whether to ask for a new registry,
+ * and to warn. */
 static int32_t records_to_probe(const struct rw_task *t, const struct rw_piece *piece)
 {
+    struct rw_source_key room;
     if (piece && piece->is_plain)
         return 0;
-    return t->decoding.facts.exists ? INT32_MAX : 1;
+    if (!t->decoding.facts.exists)
+        return 1;
+    struct rw_cached *plain = piece && !piece->has_stripe && t->source.cache
+                                  ? rw_cache_get(t->source.cache, key_of_plain(&room, t, piece))
+                                  : NULL;
+    const int32_t n = plain ? 0 : INT32_MAX;
+    rw_cached_release(plain);
+    return n;
+}
+
+/* After all of its records were looked at. */
+static void note_if_plain(const struct rw_task *t, const struct rw_piece *piece)
+{
+    struct rw_source_key room;
+    if (!piece->has_stripe && t->source.cache && t->batches.records_to_probe == INT32_MAX &&
+        !t->batches.damaged && !rw_decoding_has_met_names(&t->decoding))
+        rw_cache_put(t->source.cache, key_of_plain(&room, t, piece), rw_slice("", 1), 0);
 }
 
 static void count_undecoded(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_t to)
@@ -101,13 +127,16 @@ int rw_task_scan(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_
     int rc;
     if (t->is_in_span)
         from = t->next_offset;
+    bool sees_all = piece && !t->is_in_span && from == piece->from && to == piece->to;
     rw_batches_seek(&t->batches, &t->source, from, to);
     t->batches.records_to_probe = records_to_probe(t, piece);
     while ((rc = rw_batches_next(&t->batches)) == 1) {
         if (is_stopped(t))
             return RW_E_CANCELED;
-        if (rw_batches_latest_ms(&t->batches) < t->run->plan.min_ms)
+        if (rw_batches_latest_ms(&t->batches) < t->run->plan.min_ms) {
+            sees_all = false;
             continue;
+        }
         rc = rw_batches_unpack(&t->batches,
                                may_cache && t->progress.bytes_scanned < CACHED_BYTES_PER_TURN);
         if (!rc && (rc = scan_batch(t, from, to, visit)) >= 0)
@@ -115,6 +144,8 @@ int rw_task_scan(struct rw_task *t, struct rw_piece *piece, int64_t from, int64_
         if (rc)
             break;
     }
+    if (!rc && sees_all)
+        note_if_plain(t, piece);
     t->is_in_span = rc == RW_E_AGAIN;
     t->next_offset = t->batches.at;
     return rc;
