@@ -28,7 +28,8 @@ struct rw_book_group {
     struct rw_rule_group rules;
     struct rw_err err;              /* the text is of a later release */
     struct rw_book_watch **watches; /* of each rule; NULL for one that records */
-    /* Sorted hashes of the topics that the author could read since the group was loaded. */
+    /* Sorted hashes of the topics that the author could read since the group was loaded, and below
+     * zero of those that were taken for logs. */
     int32_t *topics;
     size_t n_topics;
     bool is_changed; /* they differ from the stored ones */

@@ -298,7 +298,7 @@ broker_lib = static_library('rw_broker',
 
   # search
   'search/engine.c',
-  'search/topics.c', 'search/schemas.c',
+  'search/topics.c', 'search/guesses.c', 'search/schemas.c',
   'search/indexer.c',
   'search/search.c',
   'search/errands.c',

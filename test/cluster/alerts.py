@@ -111,6 +111,26 @@ def _():
     is_healthy(c)
 
 
+@scenario("a topic that drops out of the search makes the rule fail, wherever it is led")
+def _():
+    hook = Hook()
+    c = Cluster(**OPEN, rollway_alerts_webhook_urls=hook.url)
+    for node in c.brokers:
+        c.create(f"on{node.id}", [[node.id]], rollway_search="on")
+        c.write(f"on{node.id}", ["steady"])
+    put(c[1], group("g", {"alert": "Steady", "expr": "steady _time:1h | count by topic"}))
+    for node in c.brokers:
+        hook.hears("firing", topic=f"on{node.id}")
+    ruler = ruler_of(c)
+    far = f"on{ruler.id % 3 + 1}"
+    for policy in "delete", "compact,delete":
+        ruler.configure(far, rollway_search="auto", cleanup_policy=policy)
+        becomes(ruler, "Steady", health="err", lastError=f"{far} does not look like logs")
+        ruler.configure(far, rollway_search="on", cleanup_policy="delete")
+        becomes(ruler, "Steady", health="ok", state="firing")
+    same([], hook.alerts("resolved", alertname="Steady"))
+
+
 @scenario("a ruler that hangs is replaced, and one that cannot store tells only of what fires")
 def _():
     tap = Hook()

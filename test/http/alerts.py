@@ -344,6 +344,26 @@ def _():
     put(b, text)
     hook.hears("resolved", app="a")
 
+    step("a topic that looks like logs no more")
+    for topic, how in ("events", {}), ("forced", {"rollway_search": "on"}), ("never-such", {}):
+        b.create(topic, **how)
+    b.write("events", ["level=error app=b"])
+    b.write("forced", ["plain"])
+    b.write("never-such", ["plain"])
+    hook.hears("firing", app="b")
+    b.write("events", ["plain"] * 70)
+    b.rollway("topic", "trim", "events", "--offset", "1", "--yes")
+    hook.hears("resolved", app="b")
+    b.write("events", ["level=error app=c"])
+    hook.hears("firing", app="c")
+    b.restart()
+    same("firing", becomes(b, "Errors", health="err", lastError="events does not look")["state"])
+    b.configure("events", rollway_search="on")
+    same("firing", becomes(b, "Errors", health="ok")["state"])
+    b.rollway("topic", "alter", "forced", "--delete", "rollway.search")
+    becomes(b, "Errors", health="err", lastError="forced does not look")
+    same(("ok", []), (becomes(b, "Other", health="ok")["health"], hook.alerts("resolved", app="c")))
+
     step("a count of 0 by groups")
     for end in "count by host | filter count:<1", "stats count() as n by host | filter n:0":
         never = group("n", {"alert": "Never", "expr": "beat _time:1m | " + end})

@@ -221,6 +221,23 @@ static void look_for_gap(struct rw_evaluation *e)
                        t->name);
 }
 
+/* The same for one that it does not take for logs any more. */
+static void look_for_lost_topics(struct rw_evaluation *e)
+{
+    const struct rw_topic_guess *guess;
+    for (size_t at = 0; (guess = rw_map_next(rw_search_guesses(e->search), &at));) {
+        const struct rw_meta_topic *t = rw_meta_topic_by_id(&e->shard->view->meta, guess->topic_id);
+        const int rc = t ? e->args.has_lost_topic(e->args.arg, guess) : 0;
+        if (rc < 0)
+            rw_err_set(&e->result.gap, rc, "out of memory");
+        else if (rc && !e->result.gap.code)
+            rw_err_set(&e->result.gap, RW_E_INVAL,
+                       "%.120s does not look like logs any more: set rollway.search=on for it, or "
+                       "load the group again to do without",
+                       t->name);
+    }
+}
+
 static void search_ended(void *arg, const struct rw_err *err)
 {
     struct rw_evaluation *e = arg;
@@ -232,8 +249,10 @@ static void search_ended(void *arg, const struct rw_err *err)
     else if (!err && progress->partitions == 0 && progress->skipped_by_time == 0)
         e->result.warning =
             "it has searched nothing: no topic fits, or has lines that look like logs";
-    if (!err && e->args.knows_topic)
+    if (!err && e->args.knows_topic) {
         look_for_gap(e);
+        look_for_lost_topics(e);
+    }
     e->search = NULL;
     if (err)
         e->condition.v.err = *err;

@@ -3,6 +3,7 @@
 
 #include "alert/findings.h"
 #include "auth/principal.h"
+#include "broker/search/guesses.h"
 #include "broker/shard.h"
 
 struct rw_evaluation;
@@ -26,6 +27,8 @@ struct rw_evaluation_args {
     void (*done)(void *arg, const struct rw_evaluation_result *result);
     /* Whether the topic could be searched earlier. May be NULL. */
     bool (*knows_topic)(void *arg, const char *topic);
+    /* With the last: whether a search took more of the topic earlier. 1, 0 or RW_E_NOMEM. */
+    int (*has_lost_topic)(void *arg, const struct rw_topic_guess *guess);
 };
 
 /* On the front shard. NULL: no memory. */

@@ -33,11 +33,23 @@ static int32_t hash_of(const char *topic)
     return (int32_t)(rw_hash_str(rw_str(topic)) & INT32_MAX);
 }
 
-static bool could_search(const struct rw_book_group *g, const char *topic)
+/* That a search has taken some or all of a topic for logs is kept among those, below zero. */
+enum extent { SOME, ALL, EXTENTS };
+
+static int32_t hash_of_taken(struct rw_uuid topic_id, enum extent extent)
 {
-    const int32_t hash = hash_of(topic);
+    return ~(int32_t)((rw_hash(topic_id.b, sizeof(topic_id.b)) + extent) & INT32_MAX);
+}
+
+static bool has_hash(const struct rw_book_group *g, int32_t hash)
+{
     const size_t place = RW_BISECT(i, g->n_topics, g->topics[i] < hash);
     return place < g->n_topics && g->topics[place] == hash;
+}
+
+static bool could_search(const struct rw_book_group *g, const char *topic)
+{
+    return has_hash(g, hash_of(topic));
 }
 
 /*
@@ -47,7 +59,7 @@ static bool could_search(const struct rw_book_group *g, const char *topic)
 static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
 {
     const struct rw_map *all = &s->view->meta.by_name;
-    int32_t *topics = rw_alloc_array(all->n + 1, sizeof(*topics));
+    int32_t *topics = rw_alloc_array(all->n * (1 + EXTENTS) + 1, sizeof(*topics));
     size_t n = 0, at = 0;
     if (!topics) {
         rw_err_set(&g->rights, RW_E_NOMEM, "out of memory");
@@ -65,6 +77,9 @@ static void check_topics(const struct rw_shard *s, struct rw_book_group *g)
                        rw_principal_name(&g->author), t->name);
         if (could || (may && !rw_alerting_topic_is_off(s, t)))
             topics[n++] = hash_of(t->name);
+        for (enum extent extent = SOME; extent < EXTENTS; extent++)
+            if (has_hash(g, hash_of_taken(t->id, extent)))
+                topics[n++] = hash_of_taken(t->id, extent);
     }
     qsort(topics, n, sizeof(*topics), compare_hashes);
     g->is_changed |= n != g->n_topics || memcmp(topics, g->topics, n * sizeof(*topics)) != 0;
@@ -143,6 +158,36 @@ static bool knows_topic(void *arg, const char *topic)
     return could_search(run->w->group, topic);
 }
 
+/* False: no memory. */
+static bool add_hash(struct rw_book_group *g, int32_t hash)
+{
+    if (has_hash(g, hash))
+        return true;
+    const size_t place = RW_BISECT(i, g->n_topics, g->topics[i] < hash);
+    int32_t *topics = rw_realloc_array(g->topics, g->n_topics + 1, sizeof(*topics));
+    if (!topics)
+        return false;
+    memmove(topics + place + 1, topics + place, (g->n_topics++ - place) * sizeof(*topics));
+    topics[place] = hash;
+    g->topics = topics;
+    g->is_changed = true;
+    return true;
+}
+
+static int has_lost_topic(void *arg, const struct rw_topic_guess *guess)
+{
+    struct rw_book_group *g = ((const struct run *)arg)->w->group;
+    const int32_t some = hash_of_taken(guess->topic_id, SOME);
+    const int32_t all = hash_of_taken(guess->topic_id, ALL);
+    if (!(guess->bits & RW_GUESS_TAKEN))
+        return has_hash(g, some);
+    if (!add_hash(g, some))
+        return RW_E_NOMEM;
+    if (guess->bits & RW_GUESS_PASSED_OVER)
+        return has_hash(g, all);
+    return add_hash(g, all) ? 0 : RW_E_NOMEM;
+}
+
 static const struct rw_err no_memory = {RW_E_NOMEM, "out of memory"};
 
 /* ---- delay ---- */
@@ -216,8 +261,9 @@ static void begin_run(struct rw_ruler *r, struct rw_book_watch *w, int64_t now_m
     const bool may =
         rw_may_quietly(r->shard, author, RW_OP_WRITE, RW_ON_TOPIC, RW_STR_LIT(RW_ALERTS_TOPIC));
     struct run *run = may ? rw_alloc(sizeof(*run)) : NULL;
-    const struct rw_evaluation_args args = {w->watch.place, author,           at_ms,      run,
-                                            wants_lines,    evaluation_ended, knows_topic};
+    const struct rw_evaluation_args args = {
+        w->watch.place, author,           at_ms,       run,
+        wants_lines,    evaluation_ended, knows_topic, has_lost_topic};
     if (run)
         *run = (struct run){r, w, rw_evaluation_begin(r->shard, &args), at_ms, now_ms};
     if (run && run->evaluation) {

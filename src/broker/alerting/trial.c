@@ -130,7 +130,7 @@ static void evaluate_next(struct trial *t)
     }
     t->evaluation = rw_evaluation_begin(
         call->shard, &(struct rw_evaluation_args){t->watch.place, &call->principal, t->at_ms, t,
-                                                  wants_lines, evaluation_ended, NULL});
+                                                  wants_lines, evaluation_ended, NULL, NULL});
     if (!t->evaluation)
         end_trial(t, &(struct rw_err){RW_E_NOMEM, "out of memory"});
 }

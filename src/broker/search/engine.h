@@ -3,6 +3,7 @@
 
 #include "broker/metadata/view.h"
 #include "broker/partition/partitions.h"
+#include "broker/search/guesses.h"
 #include "broker/search/hooks.h"
 #include "broker/search/memory.h"
 #include "broker/search/search.h"
@@ -162,6 +163,7 @@ struct rw_search {
     struct rw_search_spread *spread; /* NULL: it reads logs itself */
     struct rw_listed_partition *listed;
     size_t n_listed;
+    struct rw_map guesses; /* guesses.c */
     bool is_admitted, has_begun, is_paused, is_following;
     bool is_silent;      /* done() was called, or it was cancelled */
     size_t away;         /* messages and jobs that will come back */

@@ -165,6 +165,7 @@ static void free_search(struct rw_search *search)
     if (!search->args.account)
         rw_search_pass_turn(rw_search_engine_of(s), search->memory.account);
     rw_account_unref(search->memory.account);
+    rw_search_free_guesses(search);
     rw_free(search->listed);
     rw_free(search);
     admit_waiting(rw_search_engine_of(s));

@@ -101,12 +101,13 @@ static bool fill_answer(struct session *x, struct rw_share_call *c)
     struct rw_search_share_response *out = c->response;
     const size_t left = x->result.n - x->sent;
     const size_t n = x->has_totals && left > ANSWER_BYTES ? ANSWER_BYTES : left;
+    const size_t n_position = n == left ? x->position.n : 0;
     if (x->search)
         x->progress = *rw_search_progress(x->search);
     out->progress = rw_arena_alloc(c->arena, sizeof(x->progress));
     if (!out->progress || x->result.failed || x->position.failed ||
         !copy_into(c->arena, n ? x->result.p + x->sent : NULL, n, &out->result) ||
-        !copy_into(c->arena, x->position.p, x->position.n, &out->position))
+        !copy_into(c->arena, x->position.p, n_position, &out->position))
         return false;
     memcpy(out->progress, &x->progress, sizeof(x->progress));
     out->n_progress = sizeof(x->progress) / sizeof(*out->progress);
@@ -179,6 +180,7 @@ static void search_ended(void *arg, const struct rw_err *err)
     x->has_totals = totals.n > 0;
     if (x->has_totals)
         rw_buf_add(&x->result, totals.p, totals.n);
+    rw_search_pack_guesses(x->search, &x->position);
     x->progress = *rw_search_progress(x->search);
     x->end = err ? *err : (struct rw_err){0};
     x->search = NULL;
