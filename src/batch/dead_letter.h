@@ -17,6 +17,11 @@
 #define RW_DLQ_TIME      RW_DLQ_PREFIX "time"      /* when it was given up: Unix milliseconds */
 /* Present when the letter only names its record, and has neither its key nor its value. */
 #define RW_DLQ_OMITTED RW_DLQ_PREFIX "omitted"
+/* Why the letter's topic would not take its key or value. It then has them in the next two, and
+ * RW_DLQ_OMITTED for readers that do not know these. */
+#define RW_DLQ_REFUSED RW_DLQ_PREFIX "refused"
+#define RW_DLQ_KEY     RW_DLQ_PREFIX "key"
+#define RW_DLQ_VALUE   RW_DLQ_PREFIX "value"
 /* The record's own timestamp. The letter has that of its writing, or retention would delete the
  * letter of an old record at once. */
 #define RW_DLQ_TIMESTAMP RW_DLQ_PREFIX "timestamp"

@@ -9,6 +9,8 @@
 #include "ingest/formats.h"
 #include "ingest/ignore.h"
 #include "ingest/join.h"
+#include "line/text.h"
+#include "line/wrapped_header.h"
 #include "mask/masker.h"
 #include "search/record.h"
 
@@ -350,7 +352,21 @@ static bool apply_masks(struct rw_ingest *in, struct rw_record *record)
     return rc >= 0;
 }
 
-static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line)
+/* The record's headers then lie in `room`. */
+static void wrap_line(struct rw_ingest *in, struct rw_record *record, struct rw_buf *room)
+{
+    put_text(room, "", RW_STR_LIT(RW_LINE_WRAPPED_HEADER));
+    put_text(room, "", rw_text_of(record->value));
+    if (record->headers.n > 0)
+        rw_buf_add(room, record->headers.p, record->headers.n);
+    in->batches.failed |= room->failed;
+    record->value = (struct rw_slice){0};
+    record->headers = rw_slice(room->p, room->n);
+    record->headers_count++;
+}
+
+static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line,
+                       struct rw_buf *room)
 {
     if (in->n_copies) /* last, because the first header of a name counts */
         rw_buf_add(&in->headers, in->copies.p, in->copies.n);
@@ -364,6 +380,8 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
         in->options.emit(in->options.emit_arg, &record);
     if (in->options.emit)
         return true;
+    if (in->options.wraps_lines)
+        wrap_line(in, &record, room);
     size_t size = RECORD_OVERHEAD + record.headers.n + record.value.n;
     if (!fits_topic(in, RW_BATCH_HEADER_SIZE + size))
         return rw_ingest_reject(in, "an entry is larger than the topic's max.message.bytes");
@@ -384,7 +402,7 @@ static bool add_record(struct rw_ingest *in, int64_t time_ms, struct rw_str line
 bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
 {
     struct rw_ingest_mark mark = rw_ingest_mark(in);
-    struct rw_buf clean = {0};
+    struct rw_buf clean = {0}, wrapped = {0};
     const uint64_t untimed = in->untimed;
     bool added = !in->err.code;
     if (added && in->why_unchecked)
@@ -395,9 +413,11 @@ bool rw_ingest_add(struct rw_ingest *in, int64_t time_ns, struct rw_str line)
     if (added && in->options.ignored_fields.n > 0 &&
         !(line = rw_ingest_clean_line(in, line, &clean)).p)
         added = rw_ingest_reject(in, RW_INGEST_FIELD_BY_PLACE);
-    added = added && add_record(in, push_time(in, time_ns), line);
+    added = added && add_record(in, push_time(in, time_ns), line, &wrapped);
     in->untimed = added ? in->untimed : untimed;
     rw_buf_deinit(&clean);
+    if (in->options.wraps_lines)
+        rw_buf_deinit(&wrapped);
     rw_ingest_pop(in, mark);
     return added;
 }

@@ -36,6 +36,7 @@ struct rw_ingest_options {
     struct rw_str ignored_fields; /* "a,b.c,d*" */
     struct rw_ingest_cuts *cuts;  /* with ignored_fields: the request's own; NULL: none are kept */
     uint64_t cuts_scope;          /* tells the topics apart in them */
+    bool wraps_lines;             /* see line/wrapped_header.h */
     struct rw_masks *masks;       /* the topic's; may be NULL */
     struct rw_ingest_cuts
         *refused_pieces;        /* with masks: as `cuts`, for lines whose rest is refused */

@@ -6,6 +6,7 @@
 #include "mask/masks.h"
 #include "mask/pattern.h"
 #include "mask/spans.h"
+#include "serde/key_judge.h"
 
 #define RW_MASK_UNCHECKED(why) "the topic's masks cannot be checked: " why
 #define RW_MASK_PIECE                                                                              \
@@ -17,7 +18,8 @@ struct rw_masker {
     const struct rw_masks *masks;
     bool keeps_keys;     /* the topic is compacted: records whose keys became equal would be lost */
     bool are_marks_read; /* the caller has seen that the next value is no short piece */
-    const char *why;     /* static words for the last RW_E_RECORD */
+    struct rw_key_judge keys; /* the caller's to set */
+    const char *why;          /* static words for the last RW_E_RECORD */
 
     struct rw_pattern_runner runner;
     struct rw_spans spans;
@@ -36,7 +38,7 @@ bool rw_mask_may_have_mark(const struct rw_masker *k, struct rw_str line);
 /* True also when that cannot be told. */
 bool rw_mask_has_field(struct rw_masker *k, struct rw_str name);
 /* As rw_mask_text(), for key, value and headers, which may be views of the masker's until its next
- * call. */
+ * call. RW_E_OFFLINE: see `keys`. */
 RW_MUST int rw_mask_record(struct rw_masker *k, struct rw_record *record);
 /* For a record that cannot be refused: what cannot be checked is replaced as a whole. RW_E_RECORD
  * only for a key that has to be kept. */

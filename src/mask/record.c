@@ -3,7 +3,6 @@
 #include "mask/masker.h"
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/lanes.h"
 #include "base/utf8.h"
 #include "base/varint.h"
@@ -112,23 +111,23 @@ static bool is_encoded(const struct rw_record *record, enum rw_record_part part,
            !rw_text_is_among(bytes.p[bytes.n - 1], "}\n");
 }
 
-/* Numbers, UUIDs and hashes may begin as the name of a schema does. No schema has the id 0, and
- * hardly one an id of four bytes. */
-static bool is_binary_key(struct rw_slice key)
+static int has_id_of_schema(const struct rw_masker *k, struct rw_slice key)
 {
-    if (key.n <= 4 || key.n == sizeof(int64_t) || rw_load_be32(key.p + 1) == 0)
-        return true;
-    const bool is_uuid = key.n == 16 && key.p[6] >= 0x10 && key.p[6] < 0x90 && key.p[8] >> 6 == 2;
-    const bool has_hash_size = key.n == 16 || key.n == 20 || key.n == 32 || key.n == 64;
-    return is_uuid || (has_hash_size && (key.p[0] || key.p[1]));
+    struct rw_framed framed;
+    return k->keys.has_schema && rw_framed_by_prefix(key, &framed)
+               ? k->keys.has_schema(&k->keys, &framed)
+               : 0;
 }
 
+/* A replacement would also break a key whose schema another registry has. */
 static int mask_key(struct rw_masker *k, struct rw_record *record)
 {
     struct rw_slice *key = &record->key, masked = *key;
     const int rc = mask_bytes(k, &masked, &k->key);
-    const bool trusts_prefix = rc == 1 ? key->n != sizeof(int64_t) : !is_binary_key(*key);
-    if (rc >= 0 && is_encoded(record, RW_RECORD_KEY, trusts_prefix))
+    const int has_id = rc < 0 ? rc : has_id_of_schema(k, *key);
+    if (has_id < 0)
+        return has_id;
+    if (has_id || is_encoded(record, RW_RECORD_KEY, rc == 1 && key->n != sizeof(int64_t)))
         return refuse(k, RW_MASK_UNCHECKED("the key is encoded by a schema; send text"));
     if (rc == 1 && k->keeps_keys)
         return refuse(k, "a mask matches the key, and compaction would take all such keys for one");

@@ -45,7 +45,8 @@ static bool is_true(struct rw_str value)
 bool rw_setting_demands_schemas(const struct rw_pair *setting)
 {
     const struct key *key = find_key(setting->name);
-    return key && !key->is_strategy && is_true(setting->value);
+    return (key ? !key->is_strategy : rw_str_is(setting->name, CONTENT_KEY)) &&
+           is_true(setting->value);
 }
 
 static enum rw_subject_strategy strategy_of(struct rw_str value)
@@ -71,7 +72,8 @@ struct rw_schema_rules rw_schema_rules_of(const struct rw_meta_topic *t)
         else if (strategy_of(p->value) > strategies[key->part])
             strategies[key->part] = strategy_of(p->value);
     }
+    is_on[1] |= checks_content && !is_on[0]; /* or it would be accepted and do nothing */
     return (struct rw_schema_rules){
         {is_on[0] ? strategies[0] : RW_UNCHECKED, is_on[1] ? strategies[1] : RW_UNCHECKED},
-        checks_content && (is_on[0] || is_on[1])};
+        checks_content};
 }

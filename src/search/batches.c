@@ -4,6 +4,7 @@
 
 #include "base/varint.h"
 #include "batch/stream.h"
+#include "line/wrapped_header.h"
 #include "search/decoding.h"
 #include "search/fetched.h"
 
@@ -356,11 +357,25 @@ int rw_batches_unpack(struct rw_batches *r, bool use_cache)
     return decode_part(r);
 }
 
+static void unwrap_line(struct rw_record *record)
+{
+    struct rw_slice others = record->headers;
+    struct rw_record_header first;
+    if (rw_record_next_header(&others, &first) != 1 ||
+        !rw_str_is(first.key, RW_LINE_WRAPPED_HEADER))
+        return;
+    record->value = first.value;
+    record->headers = others;
+    record->headers_count--;
+}
+
 bool rw_batches_record(struct rw_batches *r, struct rw_record *ret_record)
 {
     int rc = rw_records_next(&r->records, ret_record);
     if (rc < 0)
         count_damage(r, r->batch.base_offset);
+    else if (rc == 1 && !ret_record->value.p && ret_record->headers_count > 0)
+        unwrap_line(ret_record);
     return rc == 1;
 }
 

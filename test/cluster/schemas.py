@@ -99,10 +99,8 @@ def _():
     step("dead letters go to another broker")
     register(c[1], "dead-value", record("a"))
     reject_all(c[2], "t")
-    c[2].says("cannot store dead letters")
-    same(0, c.end("dead"))
-    register(c[1], "dead-value", record("b"))
-    until(lambda: c.end("dead") == 5, "no dead letters")
+    c[2].says("dead letters lack their topic's schema")
+    until(lambda: c.end("dead") >= 5, "no dead letters")
 
 
 main()

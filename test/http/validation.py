@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """A topic that demands schemas takes no other records, by any route."""
 
+import json
 import socket
 import uuid
 
 from confluent_kafka import Producer
 
-from kit import batch, errors, free_port, main, same, scenario, until
+from kit import batch, errors, free_port, here, main, same, scenario, until
 from kit.calls import Calls, fails
 from kit.letters import reject_all
 from kit.logs import Web
@@ -39,6 +40,11 @@ def refusals(b, values, key=None, topic="t"):
 def are_refused(wanted, told):
     same(sorted(wanted), sorted(told), told)
     assert all(words in told[index] for index, words in wanted.items()), told
+
+
+def stored(b, topic):
+    lines = b.rollway("consume", topic, "-o", "start", "-e", "-f", "json").splitlines()
+    return [json.loads(line) for line in lines]
 
 
 def deliver(producer, value, **more):
@@ -77,6 +83,10 @@ def _():
         same({}, refusals(b, [b"any value"], key, "k"))
     are_refused({0: "the key has no"}, refusals(b, [None], b"key", "k"))
     are_refused({0: "does not fit"}, refusals(b, [None], framed(1, b"\x80"), "k"))
+    b.create("alone", **CONTENT)
+    register(b, "alone-value", record("a"))
+    are_refused({1: "no schema id", 2: "does not fit"},
+                refusals(b, [framed(1), b"text", framed(1, b"")], b"any key", "alone"))
     b.configure("t", **CONTENT)
     are_refused({1: "does not fit", 2: "does not fit"},
                 refusals(b, [framed(1), framed(1, b""), framed(1, b"\2\2")]))
@@ -139,9 +149,7 @@ def _():
 
 @scenario("gRPC names the record by its place in the request; lines of logs are refused")
 def _():
-    address = "127.0.0.1", free_port()
-    b = validating("rollway.syslog.listen=%s:%d" % address, "rollway.syslog.topic=logs",
-                   topic="logs", partitions=3)
+    b = validating(topic="logs", partitions=3)
     rpc = Calls(b.http)
     rpc.Produce(topic="logs", records=[{"value": framed(1)}], partition=0)
     for path, body in (
@@ -150,9 +158,6 @@ def _():
         ("/v1/logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]}),
     ):
         refused(400, "no schema id", b.call(path, body, topic="logs"))
-    with socket.create_connection(address) as s:
-        s.sendall(b"<14>waits\n")
-    b.says("can not write messages.*no schema id")
     assert "no schema id" in b.try_rollway("produce", "logs", stdin="line\n").stderr
     same(1, sum(b.end("logs", n) for n in range(3)))
     records = [{"key": b"%d" % n, "value": framed(2 if n == 7 else 1)} for n in range(9)]
@@ -161,16 +166,42 @@ def _():
     rpc.channel.close()
 
 
-@scenario("dead letters wait until their topic takes them")
+@scenario("lines of syslog and of the audit log go into a header, and are found there")
+def _():
+    address = "127.0.0.1", free_port()
+    b = validating("rollway.syslog.listen=%s:%d" % address, "rollway.syslog.topic=logs",
+                   "rollway.audit.topic=logs", topic="other")
+    until(lambda: "logs" in b.topics(), "no audit line")
+    b.configure("logs", **VALUES, rollway_mask_fields="password")
+    b.create("audited")
+    with socket.create_connection(address) as s:
+        s.sendall(b"<11>needle password=hush\n")
+    for word in "needle", "name:=audited":
+        (row,) = until(lambda: b.search(f"topic:logs {word}"), f"no line with {word}")
+        assert "rollway.line" not in str(row) and "hush" not in str(row), row
+    b.says("stored in the header rollway.line")
+    same([None, None], [r["value"] for r in stored(b, "logs")
+                        if "needle" in str(r) or "audited" in str(r)])
+
+
+@scenario("dead letters that their topic refuses go there in headers, and can be replayed")
 def _():
     b = validating(topic="dead")
+    b.configure("dead", **CONTENT)
     b.create("t")
-    b.produce("t", 0, batch([framed(1), framed(2)]))
+    b.create("again")
+    values = [framed(1), framed(2), b"text", framed(1, b"")]
+    b.produce("t", 0, batch(values, b"key"))
     reject_all(b, "t")
-    b.says("cannot store dead letters.*id 2 is not registered in the subject dead-value")
-    same(0, b.end("dead"))
-    register(b, "dead-value", record("b"))
-    until(lambda: b.end("dead") == 2, "no dead letters")
+    until(lambda: b.end("dead") >= 4, "no dead letters")
+    b.says("dead letters lack their topic's schema.*id 2 is not registered in the subject dead")
+    letters = stored(b, "dead")[:4]
+    same([False, True, True, True], [one["value"] is None for one in letters])
+    assert "no schema id" in json.dumps(letters[2]["headers"]), letters[2]
+    b.rollway("dlq", "replay", "dead", "--to", "again", "--progress", here("replayed"))
+    sent, back = ([(r["key"], r["value"]) for r in stored(b, t)[:4]] for t in ("t", "again"))
+    same(sent, back)
+    assert "rollway.dlq.value" not in str(stored(b, "again"))
 
 
 @scenario("a restore brings back older records, and the settings, which are shown and checked")

@@ -16,6 +16,7 @@ from kit.letters import reject_all
 from kit.logs import Web
 from kit.permits import CLUSTER
 from kit.requests import DELETE, OF_BROKER, OF_TOPIC, SET
+from kit.schemas import framed, record, register
 from kit.secured import Secured
 from kit.web import refused
 
@@ -315,6 +316,30 @@ def _():
     same(MASKED + ["***"] + MASKED, lines_in(new, "t"))
     same(list(range(1, 10)), [r["offset"] for r in stored(new, "t")])
     is_nowhere(new)
+
+
+@scenario("the registry tells keys with a schema from numbers and hashes, also for a restore")
+def _():
+    b = masked("rollway.http.schemas=local")
+    b.create("keyed", **MASKS)
+    b.create("plain")
+    register(b, "keyed-key", record("a"))
+    short, as_uuid = framed(1, b"\4ab"), framed(1, b"\x14\x45a\x87bcdefgh")
+    hashes = [b"\0\0\x12\x34\x56" + b"h" * 27, b"\1\x9f" + b"h" * 26]
+    for topic, wanted, keys in (
+        ("t", "NONE", [short, *hashes]), ("keyed", "NONE", hashes),
+        ("keyed", "INVALID_RECORD", [short]),
+        ("t", "INVALID_RECORD", [as_uuid, framed(1, b"h" * 27), framed(2, b"not known yet")]),
+    ):
+        for key in keys:
+            same(wanted, b.produce(topic, 0, batch([b"text"], key))[0], f"{key} in {topic}")
+    for key in as_uuid, *hashes:
+        b.produce("plain", 0, batch([b"text"], key))
+    b.configure("plain", **MASKS)
+    b.rollway("cluster", "backup", "of-keys")
+    words = b.rollway("cluster", "restore", "of-keys", "plain", "--suffix", "2", "-y", status=7)
+    assert "withheld 1 of" in words, words
+    same(["***", "text", "text"], lines_in(b, "plain2"))
 
 
 @scenario("a restore counts what the cluster's own masks withhold, and leaves the backup whole")

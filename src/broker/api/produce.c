@@ -27,6 +27,7 @@
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
 #include "broker/registry/checker.h"
+#include "broker/registry/masked_keys.h"
 #include "broker/registry/validation.h"
 #include "broker/route/masks.h"
 
@@ -244,7 +245,12 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     plan.level = !recode.needed && recode.codec == RW_CODEC_ZSTD ? 1 : recode.level;
     plan.is_compacted = plan.check && plan.check->rules.compacted;
     int rc = rw_topic_masks(req->shard, topic, &plan.masks);
-    if (plan.masks && a->args.built)
+    if (plan.masks)
+        plan.keys =
+            rw_schemas_key_judge(req->shard->broker, rw_arena_str(&req->arena, topic->name));
+    if (plan.masks && !plan.keys.topic.p)
+        rc = RW_E_NOMEM;
+    else if (plan.masks && a->args.built)
         rc = plan_for_own(req->shard, topic, a, &plan);
     if (rc) {
         item->refusal = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
@@ -518,6 +524,11 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
     } else if (is_transactional(&item->in.append)) {
         item->base.error = error_of(RW_E_RECORD);
         item->why = "the batch belongs to a transaction, but the request has no transactional id";
+        return true;
+    }
+    if (item->recompression && item->recompression->code == RW_E_OFFLINE) {
+        item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
+        item->why = "masks cannot tell whether a key has a schema, until _schemas is loaded";
         return true;
     }
     if (item->recompression && item->recompression->code) {

@@ -607,7 +607,7 @@ static const struct rw_config_key table[] = {
      .one_of = STRATEGIES, .doc = "Redpanda's name for confluent.key.subject.name.strategy."},
     {"rollway.schemas.validate.content", RW_SCOPE_TOPIC, RW_CONFIG_BOOLEAN,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "false",
-     .doc = "Keys and values whose schema ids are validated must also decode by their schema."},
+     .doc = "What is validated must also decode by its schema. Alone it validates values."},
     {"rollway.mask.fields", RW_SCOPE_TOPIC, RW_CONFIG_LIST,
      .flags = RW_CONFIG_DYNAMIC | RW_CONFIG_UNLISTED, .fallback = "",
      .needs = RW_RIGHT_ALTER_CLUSTER,

@@ -19,7 +19,7 @@ struct audit_topic {
     struct rw_buf gathered, writing; /* for each line its time, its length and its text */
     struct rw_ingest_write write;
     struct rw_timer timer; /* the next attempt; during a write, when that is overdue */
-    bool is_open, is_writing;
+    bool is_open, is_writing, wraps_lines;
     uint64_t lost;
     void (*closed)(struct rw_shard *zero); /* set while it closes */
 };
@@ -128,6 +128,7 @@ static void write_gathered(struct rw_timer *timer)
         .topic = rw_str(rw_audit_topic(config)),
         .options = {.sender = (uint64_t)rw_config_broker(config)->node_id, .bytes_max = SIZE_MAX},
         .patient = true,
+        .wraps_lines = &t->wraps_lines,
         .always_creates = true,
         .decode = add_lines,
         .done = write_ended};

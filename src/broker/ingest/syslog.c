@@ -45,7 +45,7 @@ struct rw_syslog {
     int n_senders;
     struct queue queues[QUEUES];
     size_t queued_bytes;
-    bool paused;
+    bool paused, wraps_lines;
     struct rw_timer refused;   /* ends the trouble */
     void (*closed)(void *arg); /* set while it closes */
     void *closed_arg;
@@ -336,6 +336,7 @@ static void write_gathered(struct rw_timer *t)
                                         .options.sender = (uint64_t)(q - q->syslog->queues),
                                         .options.bytes_max = SIZE_MAX,
                                         .patient = true,
+                                        .wraps_lines = &q->syslog->wraps_lines,
                                         .by = syslog_user(q->syslog),
                                         .decode = decode_messages,
                                         .done = write_ended};

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
 #include "broker/route/masks.h"
+#include "line/wrapped_header.h"
 #include "meta/schemas.h"
 #include "serde/record.h"
 
@@ -206,9 +207,18 @@ static bool find_masks(struct rw_ingest_write *w, const struct rw_meta_topic *to
 static bool pass_schema_rules(struct rw_ingest_write *w, const struct rw_meta_topic *topic)
 {
     w->passed = rw_schema_rules_of(topic);
-    if (!w->passed.parts[RW_RECORD_VALUE])
+    const bool lack_schema = w->passed.parts[RW_RECORD_VALUE];
+    rw_metric_add(w->shard->metrics, RW_METRIC_SCHEMA_WRITES_REFUSED, lack_schema);
+    if (w->wraps_lines && lack_schema && !*w->wraps_lines)
+        rw_diag(
+            w->shard->env->diag, RW_WARN, "ingest",
+            "the topic validates schemas, so lines are stored in the header " RW_LINE_WRAPPED_HEADER
+            ", where search finds them; turn validation off for it",
+            rw_kv_str("topic", topic->name));
+    if (w->wraps_lines)
+        *w->wraps_lines = w->options.wraps_lines = lack_schema;
+    if (w->wraps_lines || !lack_schema)
         return true;
-    rw_metric_add(w->shard->metrics, RW_METRIC_SCHEMA_WRITES_REFUSED, 1);
     give_up(w, RW_E_INVAL,
             "every record is refused: the topic validates schemas, and lines of logs have no "
             "schema id");

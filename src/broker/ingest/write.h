@@ -13,6 +13,9 @@ struct rw_ingest_write {
     /* It waits for a leader without end, because a new write could store lines twice; unless the
      * partition stays without one and others could take the lines. */
     bool patient;
+    /* NULL: a topic that validates schemas refuses the lines. Else nobody could be told of that, so
+     * they are wrapped; it keeps from write to write whether they were, for one warning. */
+    bool *wraps_lines;
     bool always_creates;    /* the topic, whatever auto.create.topics.enable says */
     struct rw_principal by; /* whom the audit log names if the topic is created */
     /* On a worker: adds the entries to `in`. */

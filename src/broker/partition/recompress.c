@@ -114,6 +114,7 @@ static int copy_records(struct rw_recompressor *tool, struct rw_recompress *r,
     struct rw_record record;
     int rc = RW_OK, has_masked = 0;
     rw_masker_init(&masker, r->masks, r->is_compacted);
+    masker.keys = r->keys;
     while (rc == RW_OK && (rc = rw_records_next(&tool->scratch, &record)) == 1) {
         rc = !r->masks  ? 0
              : r->check ? rw_mask_record(&masker, &record)

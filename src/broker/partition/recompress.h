@@ -8,6 +8,7 @@
 #include "batch/batch.h"
 #include "broker/connection/memory.h"
 #include "log/log.h"
+#include "serde/key_judge.h"
 
 enum { RW_REFUSED_MAX = 10000 }; /* records of a batch that are named */
 
@@ -25,7 +26,8 @@ struct rw_recompress {
     const struct rw_append_check *check;
     enum rw_codec codec;
     int level;
-    struct rw_masks *masks; /* may be NULL */
+    struct rw_masks *masks;   /* may be NULL */
+    struct rw_key_judge keys; /* for them */
     bool is_compacted;
     int code;                          /* RW_OK, or why it can not be rebuilt */
     struct rw_batch header;            /* of the new bytes, if there is no check */

@@ -14,9 +14,11 @@
 #include "broker/cold/loads.h"
 #include "broker/metadata/view.h"
 #include "broker/metrics/metrics.h"
+#include "broker/registry/masked_keys.h"
 #include "broker/registry/validation.h"
 #include "broker/route/masks.h"
 #include "broker/share/reader.h"
+#include "broker/share/refused_letters.h"
 #include "broker/share/runner.h"
 #include "mask/masker.h"
 #include "wire/error.h"
@@ -27,7 +29,8 @@
 static bool is_from_earlier_letter(struct rw_str key)
 {
     return rw_text_begins(key, KAFKA_PREFIX) ||
-           (rw_text_begins(key, RW_DLQ_PREFIX) && !rw_str_is(key, RW_DLQ_REPLAYED));
+           (rw_text_begins(key, RW_DLQ_PREFIX) && !rw_str_is(key, RW_DLQ_REPLAYED) &&
+            !rw_str_is(key, RW_DLQ_KEY) && !rw_str_is(key, RW_DLQ_VALUE));
 }
 
 static int add_letter(const struct rw_share_task *t, const struct rw_partition *p,
@@ -87,6 +90,7 @@ static int build_letters(struct rw_share_runner *r, const struct rw_partition *p
     rw_arena_init(&arena, 0);
     struct rw_masker masker;
     rw_masker_init(&masker, r->masks, false);
+    masker.keys = rw_schemas_key_judge(p->shard->broker, rw_str(p->topic));
     for (; !rc && n < t->n; n++) {
         if ((rc = rw_share_read_record(&reader, t->entries[n].offset)) == RW_E_AGAIN)
             break;
@@ -188,13 +192,34 @@ struct letters_check {
     struct rw_share_runner *runner;
 };
 
+static void check_schemas(struct rw_share_runner *r);
+
+/* They are checked again, since a check stops after many refusals. */
+static void wrap_refused(struct rw_share_runner *r, const struct rw_validated_batch *checked)
+{
+    struct rw_shard *s = r->shard;
+    const int rc = rw_share_wrap_refused_letters(&r->found, checked->refused, checked->n_refused);
+    rw_diag(s->env->diag, RW_WARN, "share",
+            "dead letters lack their topic's schema, and get their keys and values in headers",
+            rw_kv_str("group", r->task->group.p), rw_kv_str("topic", r->task->target.p),
+            rw_kv_int("letters", checked->n_refused), rw_kv_str("reason", checked->refused->why));
+    r->batch = (struct rw_route_batch){.bytes = r->found.p, .n = r->found.n};
+    if (rc)
+        rw_share_runner_finish(r, rc);
+    else
+        check_schemas(r);
+    rw_cells_release(s);
+}
+
 static void letters_checked(struct rw_validation *v)
 {
     struct letters_check *c = RW_CONTAINER(v, struct letters_check, validation);
     struct rw_route_append *a = &c->runner->append;
-    if (c->batch.code) {
+    if (c->batch.code == RW_E_RECORD) {
+        wrap_refused(c->runner, &c->batch);
+    } else if (c->batch.code) {
         a->error = RW_KERR_INVALID_RECORD;
-        a->why = c->batch.code == RW_E_RECORD ? c->batch.refused->why : RW_SCHEMAS_UNSURE;
+        a->why = RW_SCHEMAS_UNSURE;
         letters_committed(a);
     } else {
         rw_route_append(v->shard, a);

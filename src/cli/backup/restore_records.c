@@ -8,8 +8,10 @@
 #include <inttypes.h>
 #include "base/order.h"
 #include "cli/backup/record_reader.h"
+#include "cli/schema/merge.h"
 #include "client/consumer.h"
 #include "mask/masker.h"
+#include "registry/keys.h"
 #include "wire/backup.h"
 #include "wire/error.h"
 
@@ -25,12 +27,24 @@ struct filling {
     struct rw_arena answer;
     struct rw_masks *masks; /* may be NULL */
     struct rw_masker masker;
-    int64_t withheld;  /* of the batch that is not yet known to be stored */
-    bool may_retry;    /* after the last failure, which client->err tells */
-    bool is_of_backup; /* or it was one to read the backup */
+    struct rw_subjects schemas; /* the cluster's, with masks */
+    int64_t withheld;           /* of the batch that is not yet known to be stored */
+    bool may_retry;             /* after the last failure, which client->err tells */
+    bool is_of_backup;          /* or it was one to read the backup */
 };
 
 /* ---- one batch ---- */
+
+static int has_schema(const struct rw_key_judge *j, const struct rw_framed *key)
+{
+    return rw_subjects_own_key(j->registry, j->topic, key);
+}
+
+static void begin_masking(struct filling *f)
+{
+    rw_masker_init(&f->masker, f->masks, false);
+    f->masker.keys = (struct rw_key_judge){has_schema, &f->schemas, rw_str(f->topic->name)};
+}
 
 /* As in the broker, each batch has its own credit of time. */
 static void settle_withheld(struct filling *f, bool is_stored)
@@ -40,7 +54,7 @@ static void settle_withheld(struct filling *f, bool is_stored)
     if (!f->masks)
         return;
     rw_masker_deinit(&f->masker);
-    rw_masker_init(&f->masker, f->masks, false);
+    begin_masking(f);
 }
 
 static int count_withheld(struct filling *f, struct rw_record record)
@@ -263,12 +277,28 @@ static int fill_partition(struct filling *f)
     return rw_cli_client_fail(r->client, rc);
 }
 
+static int fetch_schemas(struct filling *f)
+{
+    struct rw_cluster_restore *r = f->restore;
+    struct rw_schema_set all = {0};
+    if (rw_schemas_export(r->client, &all))
+        rw_cli_note(r->cli,
+                    "%s: keys that its masks withhold for their schemas may not be counted: %s",
+                    f->topic->name, r->client->err.text);
+    const int rc = rw_schema_set_put(&all, &f->schemas);
+    f->schemas.highest_id = all.highest_id;
+    rw_schema_set_deinit(&all);
+    return rc ? rw_cli_out_of_memory(r->cli) : RW_EXIT_OK;
+}
+
 int rw_cluster_restore_records(struct rw_cluster_restore *r, struct rw_wanted_topic *t)
 {
     struct filling f = {.restore = r, .topic = t};
     int status = rw_cluster_restore_find_masks(r, t, &f.masks);
-    if (f.masks)
-        rw_masker_init(&f.masker, f.masks, false);
+    if (f.masks) {
+        begin_masking(&f);
+        status = fetch_schemas(&f);
+    }
     rw_builder_init(&f.builder);
     rw_arena_init(&f.answer, 0);
     for (; !status && f.partition < t->was->n_partitions; f.partition++)
@@ -276,6 +306,7 @@ int rw_cluster_restore_records(struct rw_cluster_restore *r, struct rw_wanted_to
     if (f.masks)
         rw_masker_deinit(&f.masker);
     rw_masks_release(f.masks);
+    rw_subjects_deinit(&f.schemas);
     rw_arena_deinit(&f.answer);
     rw_builder_deinit(&f.builder);
     return status;

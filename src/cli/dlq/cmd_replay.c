@@ -88,7 +88,7 @@ static bool has_record(const struct rw_dead_letter *l)
 {
     for (int i = 0; i < l->n_headers; i++)
         if (rw_str_is(l->headers[i].key, RW_DLQ_OMITTED))
-            return false;
+            return l->refused.p;
     return true;
 }
 

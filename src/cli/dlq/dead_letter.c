@@ -22,18 +22,29 @@ bool rw_dead_is(struct rw_slice text, const char *value)
 
 static void take_headers(struct rw_dead_letter *l)
 {
-    struct rw_slice replayed = {NULL, 0}, timestamp = {NULL, 0};
+    struct rw_slice replayed = {NULL, 0}, timestamp = {NULL, 0}, key = {0}, value = {0};
     const struct {
         const char *key;
         struct rw_slice *to;
-    } known[] = {{RW_DLQ_REASON, &l->reason},      {RW_DLQ_CODE, &l->code},
-                 {RW_DLQ_TOPIC, &l->from_topic},   {RW_DLQ_PARTITION, &l->from_partition},
-                 {RW_DLQ_OFFSET, &l->from_offset}, {RW_DLQ_TIME, &l->time},
-                 {RW_DLQ_REPLAYED, &replayed},     {RW_DLQ_TIMESTAMP, &timestamp}};
+    } known[] = {{RW_DLQ_REASON, &l->reason},
+                 {RW_DLQ_CODE, &l->code},
+                 {RW_DLQ_TOPIC, &l->from_topic},
+                 {RW_DLQ_PARTITION, &l->from_partition},
+                 {RW_DLQ_OFFSET, &l->from_offset},
+                 {RW_DLQ_TIME, &l->time},
+                 {RW_DLQ_REPLAYED, &replayed},
+                 {RW_DLQ_TIMESTAMP, &timestamp},
+                 {RW_DLQ_REFUSED, &l->refused},
+                 {RW_DLQ_KEY, &key},
+                 {RW_DLQ_VALUE, &value}};
     for (int i = 0; i < l->n_headers; i++)
         for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++)
             if (rw_str_is(l->headers[i].key, known[k].key))
                 *known[k].to = l->headers[i].value;
+    if (l->refused.p) {
+        l->key = key;
+        l->value = value;
+    }
     if (rw_dead_number(timestamp) >= 0)
         l->timestamp = rw_dead_number(timestamp);
     l->replayed = rw_dead_number(replayed);

@@ -21,6 +21,7 @@ struct rw_dead_letter {
     int n_headers;
     /* Of the headers; p NULL: it has none. */
     struct rw_slice reason, code, from_topic, from_partition, from_offset, time;
+    struct rw_slice refused; /* `key` and `value` then come from headers too */
     int64_t replayed;
 };
 

@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "base/assert.h"
+#include "serde/record.h"
 
 #define BYTES(literal) rw_slice(literal, sizeof(literal) - 1)
 
@@ -88,6 +89,12 @@ static void test_what_cannot_be_checked(void **state)
     unit_end(&u);
 }
 
+static int has_id_1(const struct rw_key_judge *j, const struct rw_framed *key)
+{
+    (void)j;
+    return key->id == 2 ? RW_E_OFFLINE : key->id == 1;
+}
+
 static void test_what_a_schema_has_encoded(void **state)
 {
     struct unit u;
@@ -109,9 +116,10 @@ static void test_what_a_schema_has_encoded(void **state)
     assert_true(rw_slice_eq(named.headers, sent));
     struct rw_record keyed = {.key = BYTES("\0\0\0\0\1 ann@example_orgs")};
     assert_int_equal(rw_mask_record(&u.masker, &keyed), RW_E_RECORD);
-    const struct rw_slice encoded[] = {BYTES("\0\0\0\0\1\14secret"),
-                                       BYTES("\0\0\0\0\1\24secret ten"),
-                                       BYTES("\1\x9f-cdefghijklmnop\14secret")};
+    u.masker.keys.has_schema = has_id_1;
+    struct rw_record unsure = {.key = BYTES("\0\0\0\0\2\14secret")};
+    assert_int_equal(rw_mask_or_withhold(&u.masker, &unsure), RW_E_OFFLINE);
+    const struct rw_slice encoded[] = {BYTES("\0\0\0\0\1\14secret"), BYTES("\0\0\0\0\1\4ab")};
     const struct rw_slice binary[] = {BYTES("\0\0\0\1\1\2\3\4"), BYTES("\0\0\0\0\0\0\0\1\0\0\0\2"),
                                       BYTES("\0\0\1\2\3\4\x45\6\x87\1\2\3\4\5\6\7"),
                                       BYTES("\1\x9f-cdefghijklmnopqrs")};
