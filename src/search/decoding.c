@@ -124,7 +124,7 @@ static const uint8_t *skip_usual_text(const uint8_t *at, const uint8_t *end)
         const uint8_t *p = at;
         uint32_t size, number, value;
 #pragma GCC unroll 4
-        for (int i = 0; i < 4; i++)
+        for (size_t i = 0; i < 4; i++)
             __builtin_prefetch(at + AHEAD + i * LINE);
         if (!rw_near_uvarint(&p, &size) || size / 2 > (size_t)(end - p))
             break;
