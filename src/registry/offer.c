@@ -5,6 +5,7 @@
 #include "registry/call_private.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include "base/text.h"
 #include "registry/records.h"
 
@@ -182,6 +183,43 @@ static bool is_offered(struct rw_registry_call *c, const struct rw_registry_row 
     return rc > 0;
 }
 
+static struct rw_str take_message_line(struct rw_str *text)
+{
+    while (text->n > 0) {
+        struct rw_str line = rw_text_cut(text, '\n');
+        while (rw_text_skip(&line, " "))
+            continue;
+        if (rw_text_skip(&line, "message "))
+            return line;
+    }
+    return RW_STR_LIT("");
+}
+
+/*
+ * Java's serializer numbers the messages that its .proto text spells out, and its deserializer
+ * those of the version. Normalizing and grouping hide whether the entries of maps are among them.
+ * Who sends a descriptor, which has no braces, counts in one way whatever it is answered.
+ */
+static bool counts_alike(struct rw_registry_call *c, struct rw_stored_schema *other)
+{
+    const struct rw_schema_source *sent = &c->change.as_sent->source;
+    if (sent->format != RW_SCHEMA_PROTOBUF || !memchr(sent->text.p, '{', (size_t)sent->text.n))
+        return true;
+    struct rw_schema *parsed = NULL;
+    struct rw_buf text = {0};
+    int rc = rw_stored_schema_parse(other, &parsed, NULL);
+    if (!rc)
+        rc = rw_schema_print(parsed, RW_SCHEMA_PLAIN, &text, NULL);
+    c->answer.failed |= rc == RW_E_NOMEM;
+    struct rw_str stored = {(const char *)text.p, (int32_t)text.n};
+    struct rw_str offered = c->change.schema->source.text;
+    bool is_alike = !rc;
+    while (is_alike && (stored.n > 0 || offered.n > 0))
+        is_alike = rw_str_eq(take_message_line(&stored), take_message_line(&offered));
+    rw_buf_deinit(&text);
+    return is_alike;
+}
+
 /* The latest of the subject's live or deleted versions that has the schema. */
 static const struct rw_registry_row *find_offered(struct rw_registry_call *c, bool is_deleted)
 {
@@ -190,7 +228,8 @@ static const struct rw_registry_row *find_offered(struct rw_registry_call *c, bo
             rw_source_is_same(&c->rows[i].schema->source, &c->change.schema->source))
             return &c->rows[i];
     for (size_t i = c->offer->n_own; i-- > 0;)
-        if (c->rows[i].is_deleted == is_deleted && is_offered(c, &c->rows[i]))
+        if (c->rows[i].is_deleted == is_deleted && is_offered(c, &c->rows[i]) &&
+            counts_alike(c, c->rows[i].schema))
             return &c->rows[i];
     return NULL;
 }
@@ -336,10 +375,11 @@ static const struct rw_registry_row *find_regrouped(struct rw_registry_call *c)
     c->answer.failed |= rc == RW_E_NOMEM;
     source.text = (struct rw_str){(const char *)text.p, (int32_t)text.n};
     for (size_t i = c->offer->n_own; !rc && i-- > 0 && (!found || found->is_deleted);) {
-        const int is_same = rw_stored_schema_prints_as(c->rows[i].schema, spelling, &source);
+        const struct rw_registry_row *row = &c->rows[i];
+        const int is_same = rw_stored_schema_prints_as(row->schema, spelling, &source);
         c->answer.failed |= is_same < 0;
-        if (is_same > 0 && (!found || !c->rows[i].is_deleted))
-            found = &c->rows[i];
+        if (is_same > 0 && (!found || !row->is_deleted) && counts_alike(c, row->schema))
+            found = row;
     }
     rw_buf_deinit(&text);
     return found;
@@ -499,7 +539,12 @@ static enum rw_registry_next register_version(struct rw_registry_call *c)
                               gone->version, gone->subject.n, gone->subject.p);
     if (refuses_flaw(c) || !is_compatible(c))
         return RW_CALL_IS_ANSWERED;
-    return add_version(c, version, find_like(c));
+    const struct rw_registry_row *like = find_like(c);
+    if (o->spelling == RW_SCHEMA_NORMALIZED && !counts_alike(c, c->change.as_sent)) {
+        rw_stored_schema_release(c->change.as_sent); /* or it gets the id that has this very text */
+        c->change.as_sent = rw_stored_schema_hold(c->change.schema);
+    }
+    return add_version(c, version, like);
 }
 
 enum rw_registry_next rw_look_to_register(struct rw_registry_call *c, struct rw_subjects *s)

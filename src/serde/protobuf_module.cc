@@ -2,8 +2,8 @@
  * The module around libprotobuf, which parses, links and prints .proto files. See
  * protobuf_module.h.
  *
- * Whatever comes in is printed, and the print is compiled. So both spellings give one schema, and
- * it is the one that every broker later gets from the stored text.
+ * Whatever comes in is printed, and the print is compiled. So a schema is the one that every broker
+ * later gets from the stored text, and both spellings give the same, but see unmark_entries().
  */
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/descriptor.pb.h>
@@ -34,6 +34,7 @@ const size_t NAME_BYTES_MAX = 1024, IMPORTED_BYTES_MAX = 32 << 20;
 const int RANGES_MAX = 2000, OPTIONS_MAX = 1000;
 
 const char DESCRIPTOR_PROTO[] = "google/protobuf/descriptor.proto";
+const char ENTRY_MARK[] = "option map_entry = true;\n";
 const char NO_EDITIONS[] = "Protobuf's editions are not supported: use proto2 or proto3";
 
 bool starts(string_view text, string_view with)
@@ -59,7 +60,7 @@ struct Linker : io::ErrorCollector, DescriptorPool::ErrorCollector {
     compiler::SourceLocationTable places;
     std::map<string_view, const rw_proto_file *> referenced;
     size_t imported_bytes = 0;
-    bool may_have_later_options = false, has_options_of_confluent = false;
+    bool may_have_later_options = false, has_options_of_confluent = false, spells_entries = false;
 
     /* Of two files with one path, the nearer reference counts. */
     explicit Linker(const rw_proto_source &source)
@@ -173,6 +174,7 @@ struct Linker : io::ErrorCollector, DescriptorPool::ErrorCollector {
         for (auto &part : option.name()) {
             const string &name = part.name_part();
             has_options_of_confluent |= starts(name, "confluent.") || starts(name, ".confluent.");
+            spells_entries |= name == "map_entry";
             for (auto &later : later_options)
                 may_have_later_options |=
                     strstr(later.declarations, (name + " = ").c_str()) != nullptr;
@@ -445,6 +447,8 @@ void print_scope(const DescriptorPool &pool, const string &scope, string_view te
             const string_view body = body_of(block);
             const size_t head = size_t(body.data() - block.data());
             out += block.substr(0, head);
+            if (message->options().map_entry())
+                out += string(indent + 2, ' ') + ENTRY_MARK;
             print_scope(pool, message->full_name() + ".", body, indent + 2, out);
             out += block.substr(head + body.size());
             declared++;
@@ -467,9 +471,36 @@ void print_scope(const DescriptorPool &pool, const string &scope, string_view te
     release(true);
 }
 
-string print(const FileDescriptor &file)
+/* Java's deserializer counts the messages that the served text spells out. So if an entry of a map
+ * stands before a message, which is returned, entries that came spelled out must stay so.
+ * libprotobuf prints them only without their mark. */
+bool unmark_entries(RepeatedPtrField<DescriptorProto> *messages)
 {
-    string text = file.DebugString(), out;
+    bool has_entry = false, shifts = false;
+    for (auto &m : *messages) {
+        if (m.options().map_entry()) {
+            m.mutable_options()->clear_map_entry();
+            has_entry = true;
+        } else {
+            shifts |= unmark_entries(m.mutable_nested_type()) || has_entry;
+        }
+    }
+    return shifts;
+}
+
+string print(const FileDescriptor &file, const rw_proto_source &source, bool keeps_entries)
+{
+    string text, out;
+    FileDescriptorProto unmarked;
+    if (keeps_entries)
+        file.CopyTo(&unmarked);
+    if (unmark_entries(unmarked.mutable_message_type())) {
+        Linker linker(source);
+        const FileDescriptor *again = linker.prepare(unmarked, 0) ? linker.link(unmarked) : nullptr;
+        text = again ? again->DebugString() : throw std::runtime_error(linker.error);
+    } else {
+        text = file.DebugString();
+    }
     if (!file.package().empty()) { /* it belongs before the imports */
         const string line = "package " + file.package() + ";\n";
         text.erase(text.find("\n" + line) + 1, line.size() + !file.dependency_count());
@@ -647,13 +678,18 @@ struct Tables {
         for (auto *e : enums)
             fill_enum(*e);
         vector<rw_proto_name> names;
+        const bool counts_entries = view(to.text).find(ENTRY_MARK) != string::npos;
         for (auto *m : messages) {
             rw_proto_type &t = *type_of(m);
             fill_message(*m);
             names.push_back({t.name, int32_t(names.size())});
             if ((t.is_own = m->file() == &file)) {
-                t.index = m->index();
-                t.parent = type_of(m->containing_type());
+                if (!(t.parent = type_of(m->containing_type())))
+                    t.index = m->index();
+                for (int i = 0, counted = 0; i < m->nested_type_count(); i++) {
+                    type_of(m->nested_type(i))->index = counted;
+                    counted += counts_entries || !m->nested_type(i)->options().map_entry();
+                }
                 t.nested = scope(m->nested_type_count(), [&](int i) { return m->nested_type(i); });
             }
         }
@@ -702,7 +738,8 @@ rw_proto_file *compile_round(rw_proto_source source, Round round, string &error)
         return nullptr;
     }
     const string_view given(reinterpret_cast<const char *>(source.bytes.p), source.bytes.n);
-    const string text = round == AS_PRINTED ? string(given) : print(*linked);
+    const bool keeps_entries = round == AS_GIVEN && (source.is_descriptor || linker.spells_entries);
+    const string text = round == AS_PRINTED ? string(given) : print(*linked, source, keeps_entries);
     if (text == given)
         return make_file(*linked, source, text);
     if (text.size() > RW_SCHEMA_TEXT_MAX) {

@@ -78,7 +78,7 @@ struct rw_proto_type {
     struct rw_proto_names oneofs;
     /* The rest is for the messages of the file itself. */
     bool is_own;
-    int32_t index; /* in its scope */
+    int32_t index; /* among the messages that the text spells out in its scope */
     const struct rw_proto_type *parent;
     struct rw_proto_scope nested;
 };

@@ -571,7 +571,7 @@ static bool could_be(const struct rw_proto_type *type, struct rw_slice data)
 
 /*
  * The hidden type of a map's entries has a place among the nested messages. protoc and Python count
- * it. Confluent's Java serializer does not if it normalizes, or has the schema as text
+ * it. Confluent's Java serializer does not if it normalizes, or its text says map<>
  * (ProtobufSchema.toMessageIndexes). Where the two ways lead to two messages, the fields decide.
  */
 static int take_type(const struct rw_proto_file *file, struct rw_slice *data,

@@ -80,6 +80,28 @@ def _():
         same(40403, ask(b, "POST /subjects/s0", proto(plain, public, "message M {", *parts, "}")))
 
 
+@scenario("Java is given only a version whose text counts the messages behind a map as it does")
+def _():
+    def proto(body):
+        return {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; message M {' + body + "}"}
+
+    b = Broker(http=True)
+    plain = proto("map<bool, bool> x = 1; message N {}")
+    spelled = proto("repeated XEntry x = 1; message XEntry { option map_entry = true; "
+                    "bool key = 1; bool value = 2; } message N {}")
+    same(1, answered(b, "POST /subjects/plain/versions", plain)["id"])
+    same(40403, ask(b, "POST /subjects/plain", spelled))
+    same(1, answered(b, "POST /subjects/plain?normalize=true", spelled)["id"])
+    descriptor = answered(b, "GET /schemas/ids/1?format=serialized")["schema"]
+    same(1, answered(b, "POST /subjects/plain", {**plain, "schema": descriptor})["id"])
+    same(2, answered(b, "POST /subjects/spelled/versions", spelled)["id"])
+    served = {**plain, "schema": answered(b, "GET /schemas/ids/2")["schema"]}
+    assert "message XEntry" in served["schema"]
+    same(2, answered(b, "POST /subjects/spelled", spelled)["id"])
+    same(40403, ask(b, "POST /subjects/spelled?normalize=true", spelled))
+    same(1, answered(b, "POST /subjects/spelled/versions?normalize=true", served)["id"])
+
+
 @scenario("the mark guards the topic on every route, and can be taken off")
 def _():
     b = Broker(http=True)

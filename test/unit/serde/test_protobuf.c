@@ -146,7 +146,7 @@ static void printing_keeps_the_indexes_of_messages(void **state)
                         "  message B {\n    bool b = 1;\n  }\n}\n");
     assert_string_equal(decode(s, from_hex("04 00 04 0801", &bytes)), "{\"b\":true}");
     assert_int_equal(encode(s, "M.B", "{}"), RW_OK);
-    assert_true(rw_slice_eq(rw_slice(bytes.p, bytes.n), from_hex("04 00 04", &out)));
+    assert_true(rw_slice_eq(rw_slice(bytes.p, bytes.n), from_hex("04 00 02", &out)));
     assert_int_equal(encode(s, ".p.M.A", "{}"), RW_OK);
     assert_int_equal(encode(s, "M.C", "{}"), RW_E_INVAL);
     says(decode(s, from_hex("04 00 06", &bytes)), "indexes of a message");
@@ -162,6 +162,30 @@ static void printing_keeps_the_indexes_of_messages(void **state)
                         "{\"b\":false,\"y\":\"y\"}");
     says(decode(s, from_hex("04 00 02 0801", &bytes)), "may be a M.A or a M.B");
     rw_schema_release(s);
+}
+
+static void entries_before_a_message_stay_spelled_out(void **state)
+{
+    static const char *const spelled =
+        "syntax = \"proto3\";\n\nmessage M {\n  message XEntry {\n    option map_entry = true;\n"
+        "    string key = 1;\n    int32 value = 2;\n  }\n  message N {\n  }\n"
+        "  repeated .M.XEntry x = 1 [debug_redact = true];\n}\n";
+    static const char *const plain =
+        P3 "message M { map<string, int32> x = 1 [debug_redact = true]; message N {} }";
+    struct rw_schema *s = parse(spelled), *other = parse(plain);
+    struct rw_buf descriptor = {0};
+    (void)state;
+    assert_string_equal(print(s, RW_SCHEMA_PLAIN, &out), spelled);
+    print_alike(spelled, print(other, RW_SCHEMA_SERIALIZED, &descriptor), RW_SCHEMA_PLAIN);
+    print_alike(spelled, plain, RW_SCHEMA_SERIALIZED);
+    print_alike(spelled, plain, RW_SCHEMA_NORMALIZED);
+    says(print(s, RW_SCHEMA_NORMALIZED, &out), "map<string, int32>");
+    assert_string_equal(decode(s, from_hex("00 0a05 0a0161 1007", &bytes)), "{\"x\":{\"a\":7}}");
+    assert_int_equal(encode(s, "M.N", "{}"), RW_OK);
+    assert_true(rw_slice_eq(rw_slice(bytes.p, bytes.n), from_hex("04 00 02", &out)));
+    rw_schema_release(s);
+    rw_schema_release(other);
+    rw_buf_deinit(&descriptor);
 }
 
 static void normalizing_sorts_what_has_no_meaning(void **state)
@@ -405,6 +429,7 @@ int main(void)
         cmocka_unit_test(without_the_module_it_is_refused_in_words),
         cmocka_unit_test(both_spellings_are_one_schema),
         cmocka_unit_test(printing_keeps_the_indexes_of_messages),
+        cmocka_unit_test(entries_before_a_message_stay_spelled_out),
         cmocka_unit_test(normalizing_sorts_what_has_no_meaning),
         cmocka_unit_test(references_are_followed),
         cmocka_unit_test(bad_schemas_are_refused_in_words),
