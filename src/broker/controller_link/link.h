@@ -21,6 +21,7 @@ struct rw_link_request {
     /* done() also waits, for a few seconds at most, until every shard's image has what the
      * controller had committed when it answered. */
     bool catches_up;
+    bool has_caught_up; /* a result: the answer comes also if that has failed */
 
     /* The link's own. */
     struct rw_msg msg;

@@ -70,13 +70,19 @@ void rw_asks_give_up(struct rw_uplink *u)
 
 static void settle_doubts(struct rw_uplink *u);
 
+static void send_back_caught_up(struct rw_link_request *a)
+{
+    a->has_caught_up = true;
+    send_back(a);
+}
+
 void rw_asks_image_moved(struct rw_uplink *u)
 {
     settle_doubts(u);
     for (struct rw_link *at = u->behind.next, *next; at != &u->behind; at = next) {
         next = at->next;
         if (RW_CONTAINER(at, struct rw_link_request, link)->offset <= u->follower.offset)
-            send_back(end_wait(at));
+            send_back_caught_up(end_wait(at));
     }
 }
 
@@ -90,10 +96,14 @@ static void high_watermark_told(struct rw_node_request *c)
     struct rw_link_request *a = RW_CONTAINER(c, struct rw_link_request, call.base);
     struct rw_uplink *u = uplink_of(a);
     const struct rw_describe_quorum_response *out = c->response;
-    const bool is_told = !c->code && out->n_topics == 1 && out->topics[0].n_partitions == 1;
-    a->offset = is_told ? out->topics[0].partitions[0].high_watermark : 0;
-    if (a->offset <= u->follower.offset || has_given_up(u))
+    const bool is_told = !c->code && !out->error_code && out->n_topics == 1 &&
+                         out->topics[0].n_partitions == 1 &&
+                         !out->topics[0].partitions[0].error_code;
+    a->offset = is_told ? out->topics[0].partitions[0].high_watermark : -1;
+    if (a->offset < 0 || has_given_up(u))
         send_back(a);
+    else if (a->offset <= u->follower.offset)
+        send_back_caught_up(a);
     else
         wait_in(&u->behind, a, rw_shard_now_us(u->zero) + CATCH_UP_US, waited_in_vain);
 }
@@ -237,6 +247,7 @@ static void ask_arrived(struct rw_shard *zero, struct rw_msg *m)
 void rw_link_ask(struct rw_shard *s, struct rw_link_request *a)
 {
     a->origin = s;
+    a->has_caught_up = false;
     a->msg.run = ask_arrived;
     rw_shard_send(s->broker->shards[0], &a->msg);
 }

@@ -209,14 +209,18 @@ static bool mark_topic(struct rw_schemas_call *c)
 static void image_renewed(struct rw_node_request *a)
 {
     struct rw_schemas_call *c = RW_CONTAINER(a, struct rw_schemas_call, to_controller.base);
-    if (rw_schemas_call_goes_on(c))
+    if (!rw_schemas_call_goes_on(c))
+        return;
+    c->has_asked_controller = c->to_controller.has_caught_up;
+    if (c->has_asked_controller)
         rw_schemas_call_catch_up(c);
+    else
+        rw_schemas_call_retry(c, "no controller answers");
 }
 
 /* The topic may have been taken over at another broker a moment ago. False: no memory. */
 static bool renew_image(struct rw_schemas_call *c)
 {
-    c->has_asked_controller = true;
     if (!rw_image_request_init(&c->to_controller, &c->arena, image_renewed))
         return false;
     rw_link_ask(c->registry->front, &c->to_controller);

@@ -90,8 +90,8 @@ bool rw_image_request_init(struct rw_link_request *a, struct rw_arena *arena,
 static void controller_answered(struct rw_node_request *a)
 {
     struct rw_schemas_errand *e = RW_CONTAINER(a, struct rw_schemas_errand, to_controller.base);
-    if (!a->code && e->to_controller.offset > e->registry->front->view->offset)
-        a->code = RW_E_TIMEOUT; /* the link has given up waiting for the image */
+    if (!a->code && !e->to_controller.has_caught_up)
+        a->code = RW_E_TIMEOUT;
     come_back(e, a);
 }
 
