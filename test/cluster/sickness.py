@@ -547,6 +547,18 @@ def _():
     c.write("t", ["meanwhile"])
 
 
+@scenario("an active controller that calls the voters, but gets no calls, gives way", long=True)
+def _():
+    c = Cluster(network=Relays(), start=False)
+    c.voters += [c.add_controller(number, "rollway") for number in (101, 102)]
+    c.start()
+    c.create("before")
+    sick = c.active_controller()
+    c.network.cuts = {(n, sick, "CONTROLLER") for n in (*c.voters, None)}
+    until(lambda: c.active_controller() is not sick, "it leads on")
+    c.create("after")
+
+
 @scenario("a voter that knows who leads the quorum, but cannot reach it, steps aside", long=True)
 def _():
     c = three_nodes(network=Relays())
