@@ -5,7 +5,7 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 from kit import SPREAD, Cluster, errors, main, new_settings, new_topic, numbered, same, scenario
-from kit import step, until
+from kit import options, step, until
 from kit.clients import Reader, Writer, check
 from kit.health import is_missed
 from kit.node import CLUSTER_ID
@@ -175,9 +175,12 @@ def _():
 def _():
     c = Cluster()
     c.create("t")
+    change = ["cluster", "config", "set"]
+    if options.controller == "kafka":  # it would apply them itself, and cut off the brokers
+        change += ["--broker", 1]
     for key in "max.connections", "max.connections.per.ip":
-        c[1].rollway("cluster", "config", "set", key + "=1")
-        words = "cluster", "config", "set", "--delete", key, "--timeout", "5s"
+        c[1].rollway(*change, key + "=1")
+        words = *change, "--delete", key, "--timeout", "5s"
         until(lambda words=words: c[1].try_rollway(*words).returncode == 0, "the way back")
 
 
