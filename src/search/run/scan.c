@@ -75,7 +75,7 @@ static int scan_batch(struct rw_task *t, int64_t from, int64_t to, int (*visit)(
 static struct rw_slice key_of_plain(struct rw_source_key *room, const struct rw_task *t,
                                     const struct rw_piece *piece)
 {
-    return rw_source_key(room, &t->source, RW_CACHE_SAMPLE, piece->from, piece->to,
+    return rw_source_key(room, &t->source, RW_CACHE_PLAIN, piece->from, piece->to,
                          t->decoding.facts.has_key_subject);
 }
 
