@@ -5,7 +5,6 @@ import itertools
 import json
 import os
 import random
-import re
 import shutil
 import signal
 import socket
@@ -13,8 +12,9 @@ import struct
 import threading
 from copy import copy
 
-from kit import LATEST, NAMES, ONE_SHARD, Broker, batch, errors, main, same, scenario, until
+from kit import LATEST, NAMES, ONE_SHARD, Broker, batch, main, same, scenario, until
 from kit.logs import Web
+from kit.process import in_memory
 from kit.txn_requests import Producer, fetch_committed, read_committed, stable_offset
 
 SETTINGS = (
@@ -513,13 +513,13 @@ def _():
 @scenario("a coordinator's log that rolls while descriptors are short is not closed under it")
 def _():
     settings = ONE_SHARD + ("log.flush.interval.messages=1000000", "offsets.topic.num.partitions=1")
-    own = Broker(*SETTINGS, *settings, files=400)
+    own = Broker(*SETTINGS, *settings, files=400, data=in_memory())
     own.create("t")
     own.create("__consumer_offsets", segment_ms=1)
     commit = {"group_id": "g", "topics": [{"name": "t", "partitions": [{}]}]}
     marker = {"producer_id": 99, "topics": [
         {"name": "__consumer_offsets", "partition_indexes": [0]}]}
-    c, refusals = own.client(), 0
+    c = own.client()
     while len(own.segments("__consumer_offsets")) < 90:
         # In one turn of the loop: the commit's append rolls, and the marker follows it.
         c.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
@@ -527,13 +527,8 @@ def _():
         c.correlation -= 1  # the client expects the latest number in each answer
         c.send("WriteTxnMarkers", 1, markers=[marker])
         c.s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
-        refused = errors(c.receive("OffsetCommit", 8))
+        same(0, c.receive("OffsetCommit", 8)["topics"][0]["partitions"][0]["error_code"])
         c.receive("WriteTxnMarkers", 1)
-        if refused:  # on a slow disk, the syncs of so many segments use up time or descriptors
-            refusals += 1
-            causes = re.findall('loaded again.*error="(timed out|a system limit)', own.log())
-            assert refusals <= min(5, len(causes)), refused
-            until(lambda: not errors(c.ask("OffsetCommit", 8, **commit)), "it is not loaded again")
 
 
 @scenario("the broker stops cleanly after all this")

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from kit import Cluster, errors, main, new_topic, numbered, options, same, scenario, stays, step
 from kit import until
 from kit.health import console, health, is_healthy, is_named, is_reported
+from kit.process import in_memory
 from kit.relays import Relays
 from kit.requests import OF_BROKER, SET
 from kit.secured import Secured, basic
@@ -210,7 +211,10 @@ def _():
 @scenario("a node that dies during a login is not blamed for its password or protocol")
 def _():
     options.secured = True
-    c = Cluster()
+    c = Cluster(start=False)
+    for node in c.nodes:
+        node.data = in_memory()  # an overdue sync is an error too
+    c.start()
     c.create("t", [(1, 2, 3)])
     c[1].pause()
     step("node 2 connects to it while it hangs")
@@ -220,8 +224,7 @@ def _():
     c[1].kill()
     is_named(c, "broker 1 is down")
     for node in c.running():
-        found = re.findall("level=error.*", node.log())
-        same([], [one for one in found if "cause=sync_overdue" not in one], f"the errors of {node}")
+        same([], re.findall("level=error.*", node.log()), f"the errors of {node}")
 
 
 main()

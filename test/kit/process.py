@@ -61,6 +61,11 @@ def here(name: str = "") -> str:
     return os.path.abspath(os.path.join(options.folder, name))
 
 
+def in_memory() -> str:
+    """A new folder, for a scenario that no slow sync of the machine's disk may decide."""
+    return scopes[-1].enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
+
+
 def text_of(path: str) -> str:
     with open(path, encoding="utf-8", errors="replace") as f:
         return f.read()

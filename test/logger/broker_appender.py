@@ -13,6 +13,7 @@ import time
 
 from kit import Broker, Skip, main, parse, same, scenario, until
 from kit.needs import sanitizers
+from kit.process import in_memory
 from world import World
 
 LOG_NUMBERS = parse("program", "log_numbers").log_numbers
@@ -123,16 +124,15 @@ def _():
 @scenario("a program that exits without a close waits for a broker that is slow to answer")
 def _():
     with Shipping() as w:
+        w.broker.data = in_memory()  # exit() waits for two seconds only
+        os.symlink(in_memory(), w.dir + "/spool")
         w.broker.start()
         w.broker.rollway("topic", "create", "logs")
         w.broker.pause()
-        began = time.monotonic()
         p = w.program(10, 0, LOG_NUMBERS_EXIT="1")
         time.sleep(0.3)
         w.broker.resume()
         same(0, p.wait(90), "its exit status")
-        if time.monotonic() - began >= 2:  # exit() waits no longer; the rest is for the next start
-            w.result(w.program(10, 0))
         check(w.lines(), 10)
 
 

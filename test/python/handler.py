@@ -8,14 +8,13 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import textwrap
 import time
 import urllib.request
 
 from kit import Broker, Skip, here, main, parse, same, scenario, spawn, until
 from kit.ports import free_port
-from kit.process import environment, scopes, text_of, write_file
+from kit.process import environment, in_memory, text_of, write_file
 
 IMPORTS = """
 import logging, logging.config, os, signal, sys, threading, rollway
@@ -544,9 +543,8 @@ def broker_with(*topics):
     if not options.program:
         raise Skip("no broker was named")
     # A program's end waits two seconds for spool and broker, less than a busy disk's syncs take.
-    memory = scopes[-1].enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
-    os.symlink(memory, here("rollway"))  # in XDG_STATE_HOME
-    broker = Broker(data=memory + "/broker")
+    os.symlink(in_memory(), here("rollway"))  # in XDG_STATE_HOME
+    broker = Broker(data=in_memory())
     for topic in topics:
         broker.create(topic)
     return broker
