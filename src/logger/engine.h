@@ -63,7 +63,8 @@ union rw_lg_position {
 struct rw_lg_window {
     uintptr_t start;
     uint64_t head; /* the ring's, at `start` */
-    size_t bytes;  /* 0: the fast path is off */
+    uint32_t bytes;  /* 0: the fast path is off */
+    uint32_t watched; /* behind `bytes`: free too, but only for a ring that is not empty */
     struct rw_lg_ring *ring;
     uint32_t generation; /* the ring's, valid while `closes` is that of rw_lg_now */
     uint32_t closes;

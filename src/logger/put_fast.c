@@ -87,6 +87,14 @@ QUICK uint32_t used_bytes(void)
     return *(volatile uint32_t *)&rw_lg_self.at.used;
 }
 
+/* An empty ring is left to put.c, which lets it begin from its start again. */
+QUICK bool fits_in_watched_bytes(size_t size)
+{
+    const struct rw_lg_window *w = &rw_lg_self.window;
+    return w->bytes && used_bytes() + size <= w->bytes + w->watched &&
+           atomic_load_explicit(&w->ring->tail, memory_order_relaxed) != w->head + used_bytes();
+}
+
 /* True: the ring is entered, and has `size` bytes at *ret_record for a record with this head. */
 QUICK bool enter_ring(uint64_t head, size_t size, uintptr_t *ret_record)
 {
@@ -96,7 +104,7 @@ QUICK bool enter_ring(uint64_t head, size_t size, uintptr_t *ret_record)
     set_thread_busy(true);
     if (RARELY((uint32_t)(head >> RW_LG_GENERATION_AT) != w->generation) ||
         RARELY(atomic_load_explicit(&rw_lg_now.closes, memory_order_relaxed) != w->closes) ||
-        RARELY(used_bytes() + size > w->bytes)) {
+        (RARELY(used_bytes() + size > w->bytes) && !fits_in_watched_bytes(size))) {
         set_thread_busy(false);
         return false;
     }
@@ -187,7 +195,8 @@ QUICK size_t put_values_and_text(uintptr_t record, const unsigned long long *val
             p += length;
             continue;
         }
-        uintptr_t end = rw_lg_self.window.start + rw_lg_self.window.bytes;
+        const struct rw_lg_window *w = &rw_lg_self.window;
+        uintptr_t end = w->start + w->bytes + w->watched;
         const uint8_t *last = (const uint8_t *)(end - (n - i) * RW_STRING_BLOCK);
         p = put_followed(p, last, only_strings ? ROLLWAY_T_CSTR_ : type, value, &words[i]);
         if (RARELY(!p))

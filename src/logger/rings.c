@@ -196,6 +196,16 @@ bool rw_lg_ring_own(struct rw_lg_ring *r, uint32_t thread)
     return true;
 }
 
+/* The watched bytes, if the limit is where they begin and no record of the lap before lies there. */
+static uint32_t watched_behind_limit(const struct rw_lg_ring *r, uint64_t head)
+{
+    const uint64_t lap = head & ~(r->bytes - 1);
+    if (r->there == r->bytes || r->limit != lap + r->there - watched_bytes(r) ||
+        atomic_load_explicit(&r->tail, memory_order_acquire) < lap)
+        return 0;
+    return (uint32_t)watched_bytes(r) - MARK;
+}
+
 static void open_window(struct rw_lg_self *self, struct rw_lg_ring *r)
 {
     struct rw_lg_window *w = &self->window;
@@ -205,7 +215,8 @@ static void open_window(struct rw_lg_self *self, struct rw_lg_ring *r)
     w->generation = atomic_load(&r->generation);
     w->start = (uintptr_t)at(r, head);
     w->head = head;
-    w->bytes = r->limit > head ? r->limit - head : 0;
+    w->bytes = r->limit > head ? (uint32_t)(r->limit - head) : 0;
+    w->watched = watched_behind_limit(r, head);
     self->at.used = 0;
 }
 
