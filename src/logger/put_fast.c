@@ -87,7 +87,14 @@ QUICK uint32_t used_bytes(void)
     return *(volatile uint32_t *)&rw_lg_self.at.used;
 }
 
-/* An empty ring is left to put.c, which lets it begin from its start again. */
+QUICK bool is_window_valid_for(uint64_t head)
+{
+    const struct rw_lg_window *w = &rw_lg_self.window;
+    return (uint32_t)(head >> RW_LG_GENERATION_AT) == w->generation &&
+           atomic_load_explicit(&rw_lg_now.closes, memory_order_relaxed) == w->closes;
+}
+
+/* An empty ring does not use them: it begins from its start again. */
 QUICK bool fits_in_watched_bytes(size_t size)
 {
     const struct rw_lg_window *w = &rw_lg_self.window;
@@ -102,14 +109,29 @@ QUICK bool enter_ring(uint64_t head, size_t size, uintptr_t *ret_record)
     if (RARELY(rw_lg_self.at.busy))
         return false;
     set_thread_busy(true);
-    if (RARELY((uint32_t)(head >> RW_LG_GENERATION_AT) != w->generation) ||
-        RARELY(atomic_load_explicit(&rw_lg_now.closes, memory_order_relaxed) != w->closes) ||
+    if (RARELY(!is_window_valid_for(head)) ||
         (RARELY(used_bytes() + size > w->bytes) && !fits_in_watched_bytes(size))) {
         set_thread_busy(false);
         return false;
     }
     *ret_record = w->start + used_bytes();
     return true;
+}
+
+/* A thread that logs in bursts reaches the watched bytes again and again. put.c would move its
+ * window too, but takes a microsecond longer, since its code has left the caches by then. */
+QUICK void renew_watched_window(uint64_t head)
+{
+    const struct rw_lg_window *w = &rw_lg_self.window;
+    if (rw_lg_self.at.busy)
+        return;
+    set_thread_busy(true);
+    if (w->bytes && w->watched && is_window_valid_for(head)) {
+        (void)rw_lg_ring_make_room(w->ring, RW_LG_RECORD);
+        rw_lg_ring_leave(w->ring);
+    } else {
+        set_thread_busy(false);
+    }
 }
 
 /* Publishes the record, and leaves the ring. */
@@ -247,6 +269,7 @@ static __attribute__((noinline)) void put_as_array(struct rollway_site *site,
                                                    unsigned long long a, unsigned long long b,
                                                    unsigned long long c, unsigned long long d)
 {
+    renew_watched_window(head_of(site));
     rollway_put_(site, logger, (const unsigned long long[]){a, b, c, d});
 }
 

@@ -128,9 +128,8 @@ static uint64_t wrap_ring(struct rw_lg_ring *r, uint64_t head)
     return next;
 }
 
-/* In so many bytes before the end of its pages, a ring gets room for one record at a time. Each
- * call then checks whether it is empty, which a thread that logs in bursts sees only at their
- * start. */
+/* In so many bytes before the end of its pages, each call checks whether the ring is empty, which a
+ * thread that logs in bursts sees only at their start. put.c gets room for one record at a time. */
 static uint64_t watched_bytes(const struct rw_lg_ring *r)
 {
     return rw_lg_ring_step(r) / 8;
