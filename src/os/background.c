@@ -8,7 +8,8 @@
  * SCHED_IDLE would solve the first, but starve a thread that holds a log's mutex.
  *
  * Small steps on the disk cost throughput. They are taken only while somebody would notice large
- * ones: while other threads' syncs are quick.
+ * ones: while other threads' syncs are quick. A slow sync among quick ones means that the disk has
+ * a backlog, and the next step waits for as long again.
  */
 #include "os/background.h"
 
@@ -22,6 +23,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/order.h"
 #include "os/os.h"
 
 #define SLICE_NS                 (5 * 1000 * 1000) /* above every default */
@@ -35,11 +37,13 @@
 #define SMALL_READ_STEP          (UINT64_C(128) << 10)
 #define FREE_BYTES_PER_PAUSE_US  (16 << 10)
 #define QUICK_SYNC_US            2000
-#define SMALL_STEPS_FOR_US       100000
+#define SMALL_STEPS_FOR_US       1000000 /* outlasts a stall of the disk */
+#define REST_MAX_US              50000
 
 static _Thread_local enum rw_os_restraint own_restraint;
 static _Thread_local int64_t next_yield_us;
-static _Atomic int64_t small_steps_until_us;
+static _Thread_local int64_t rested_at_us;
+static _Atomic int64_t small_steps_until_us, rest_until_us;
 
 /* Since Linux 6.12, threads with a shorter time slice preempt this one when they wake. */
 static void become_preemptible(void)
@@ -70,14 +74,30 @@ void rw_os_background_enter(enum rw_os_restraint restraint, int niceness)
 void rw_os_background_note_sync(int64_t began_us)
 {
     const int64_t now_us = rw_mono_us(rw_os_env()->clock);
-    if (own_restraint == RW_OS_UNRESTRAINED && now_us - began_us < QUICK_SYNC_US)
+    const int64_t took_us = now_us - began_us;
+    if (own_restraint != RW_OS_UNRESTRAINED)
+        return;
+    if (took_us < QUICK_SYNC_US)
         atomic_store(&small_steps_until_us, now_us + SMALL_STEPS_FOR_US);
+    else
+        atomic_store(&rest_until_us, now_us + rw_min(took_us, REST_MAX_US));
 }
 
 static bool takes_small_steps(void)
 {
     return own_restraint == RW_OS_GIVES_WAY &&
            rw_mono_us(rw_os_env()->clock) < atomic_load(&small_steps_until_us);
+}
+
+/* For no longer than this thread has worked since its last rest, so it keeps half of its time. */
+static void rest_after_slow_sync(void)
+{
+    const int64_t now_us = rw_mono_us(rw_os_env()->clock);
+    const int64_t rest_us = rw_min(atomic_load(&rest_until_us) - now_us, now_us - rested_at_us);
+    if (rest_us <= 0)
+        return;
+    usleep((useconds_t)rest_us);
+    rested_at_us = rw_mono_us(rw_os_env()->clock);
 }
 
 /* A wait earns a longer run. A very long one was for a busy program, not for a request; each yield
@@ -106,6 +126,7 @@ size_t rw_os_background_reading(int fd, uint64_t at, size_t n)
     rw_os_background_yield();
     if (!takes_small_steps())
         return n;
+    rest_after_slow_sync();
     /* Pages that were asked for start no read-ahead, which may be megabytes. Turning it off for the
      * file would slow down consumers, which use the same descriptor. */
     const size_t step = SMALL_READ_STEP - at % SMALL_READ_STEP;
@@ -143,6 +164,8 @@ void rw_os_background_closing(int fd)
         return;
     for (off_t size = st.st_size; size > 0;) {
         const off_t step = takes_small_steps() ? SMALL_FREE_STEP : FREE_STEP;
+        if (step == SMALL_FREE_STEP)
+            rest_after_slow_sync();
         size = (size - 1) / step * step;
         if (ftruncate(fd, size) < 0)
             return;
