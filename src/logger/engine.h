@@ -62,8 +62,8 @@ union rw_lg_position {
  * the collector's polling takes the ring's control block out of this processor's cache. */
 struct rw_lg_window {
     uintptr_t start;
-    uint64_t head; /* the ring's, at `start` */
-    uint32_t bytes;  /* 0: the fast path is off */
+    uint64_t head;    /* the ring's, at `start` */
+    uint32_t bytes;   /* 0: the fast path is off */
     uint32_t watched; /* behind `bytes`: free too, but only for a ring that is not empty */
     struct rw_lg_ring *ring;
     uint32_t generation; /* the ring's, valid while `closes` is that of rw_lg_now */

@@ -4,6 +4,7 @@
  */
 #include "logger/shared_file.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include "env/env.h"
@@ -280,8 +281,10 @@ bool rw_lg_ring_populate(struct rw_lg_map *m, struct rw_lg_ring *r, uint64_t byt
     if (bytes <= r->there)
         return true;
     uint64_t at = rw_lg_ring_at(rw_lg_header(m), r->index) + r->there;
-    if (!rw_os_shared_populate(&m->mem, at, bytes - r->there))
-        return false;
-    r->there = bytes;
-    return true;
+    const int saved = errno; /* of the program, whose logging call this is */
+    const bool has_pages = rw_os_shared_populate(&m->mem, at, bytes - r->there);
+    errno = saved;
+    if (has_pages)
+        r->there = bytes;
+    return has_pages;
 }

@@ -107,6 +107,39 @@ static void nothing_is_lost_when_calls_may_wait(void **state)
     stop();
 }
 
+/* The collector is locked out, so that the ring is not empty until the burst is over. */
+static void burst(int *next, int calls, bool with_text)
+{
+    pthread_mutex_lock(&rw_lg_process.lock);
+    for (const int end = *next + calls; *next < end; ++*next)
+        if (with_text)
+            rollway_info("burst", "t", 0, "i", *next, "path", "/api/v2/orders/8812/confirm");
+        else
+            rollway_info("burst", "t", 0, "i", *next);
+    pthread_mutex_unlock(&rw_lg_process.lock);
+    assert_int_equal(rollway_logger_flush(60000), 0);
+}
+
+static void only_a_long_burst_takes_more_pages(void **state)
+{
+    (void)state;
+    for (int with_text = 0; with_text < 2; with_text++) {
+        int lines = 0;
+        unlink(app_log);
+        start("ring.bytes=256KiB\n");
+        while (lines < 4000)
+            burst(&lines, 37, with_text);
+        const struct rw_lg_ring *r = rw_lg_self.ring;
+        assert_int_equal(r->there, rw_lg_ring_step(r));
+        burst(&lines, 2000, with_text);
+        assert_true(r->there > rw_lg_ring_step(r));
+        while (lines < 12000)
+            burst(&lines, 37, with_text);
+        stop();
+        check_flood(1, lines);
+    }
+}
+
 /* The collector is locked out: one ring is all the room there is. */
 static void dropped_by_policy(const char *policy, bool oldest)
 {
@@ -463,6 +496,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_kind_of_value),
         TEST(nothing_is_lost_when_calls_may_wait),
+        TEST(only_a_long_burst_takes_more_pages),
         TEST(the_newest_is_dropped),
         TEST(the_oldest_is_dropped),
         TEST(levels_and_switches),
