@@ -90,6 +90,8 @@ endif
 subdir('sim')
 if dep_cmocka.found() and get_option('tests')
   subdir('test')
+elif get_option('bench')
+  subdir('test/zones') # bench/zones.py runs on this rig
 endif
 subdir('fuzz')
 subdir('bench')
