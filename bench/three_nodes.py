@@ -185,7 +185,7 @@ def run_rows(*functions: Callable[[], None], **numbers: float) -> None:
     parser = new_parser("", rounds=3, **numbers)
     parser.add_argument("--only", nargs="+", choices=parts, default=parts)
     parser.add_argument("--seconds", type=float, default=2, help="of a round")
-    parser.add_argument("--warm-up", type=float, default=15, help="seconds of a row, for the JVMs")
+    parser.add_argument("--warm-up", type=float, default=60, help="seconds of a row, for the JVMs")
     parser.add_argument("--without-kafka", action="store_true")
     parser.add_argument("--before", type=lambda path: os.path.abspath(path),
                         help=f"the program of commit {BEFORE}")
