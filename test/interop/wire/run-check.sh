@@ -36,7 +36,9 @@ mkdir "$tmp/classes"
 javac -d "$tmp/classes" -cp "$classpath" "$here/WireCheck.java"
 java=(java -cp "$classpath" WireCheck)
 
-own='^cold_state |^(alert|share_state|cold_objects|find_group|recent_traffic|search_share|share_exchange|share_task)_' # Kafka has no classes for these
+# Kafka has no classes for our own requests, whose keys begin at 10000, nor for our own data.
+own_requests=$(grep -lE '^api \w+ [0-9]{5}$' "$top"/schema/*.txt | xargs basename -s .txt | paste -sd'|')
+own="^($own_requests)_(request|response) |^cold_state |^(alert|share_state)_(key|value) "
 "$c" list | grep -Ev "$own" >"$tmp/list"
 if [ "$golden" ]; then
     "${java[@]}" generate 1 3 2 <"$tmp/list" >"$tmp/golden"
