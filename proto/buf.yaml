@@ -1,5 +1,5 @@
 version: v2
 lint:
-  use: [STANDARD]
+  use: [DEFAULT] # the buf of script/grpc lacks its later name, STANDARD
 breaking:
   use: [FILE]
