@@ -195,8 +195,7 @@ bool rw_lg_ring_own(struct rw_lg_ring *r, uint32_t thread)
     return true;
 }
 
-/* The watched bytes, if the limit is where they begin and no record of the lap before lies there.
- */
+/* The watched bytes, if they begin at the limit and hold no record of the lap before. */
 static uint32_t watched_behind_limit(const struct rw_lg_ring *r, uint64_t head)
 {
     const uint64_t lap = head & ~(r->bytes - 1);
