@@ -198,7 +198,9 @@ def _():
     needs_own_controllers()
     steady = {"alert": "Steady", "expr": 'sum(count_over_time({topic="logs"}[1h])) > 0'}
     hook = Hook()
-    c = Cluster(start=False, voters=3, rollway_http_search="local", rollway_http_ingest="local")
+    # The old broker comes back below, and a level above its own would keep it out.
+    c = Cluster(start=False, voters=3, rollway_http_search="local", rollway_http_ingest="local",
+                rollway_version_auto_upgrade="true" if OLD_LEVEL == LATEST else "false")
     start_old(c[3])
     for node in c[1], c[2]:
         node.keys["rollway.alerts.webhook.urls"] = hook.url
