@@ -35,6 +35,8 @@ async function consume(autoCommit, eachMessage) {
   const timing = { sessionTimeout: 20000, heartbeatInterval: 300, maxWaitTimeInMs: 200 }
   const consumer = kafka.consumer({ groupId: name, ...timing })
   process.once('SIGTERM', () => consumer.disconnect())
+  // A consumer that has given up leaves the process to its producer's connections, where it would hang.
+  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
   await consumer.subscribe({ topic: name, fromBeginning: true })
   await consumer.run({ autoCommit, eachMessage })
 }
