@@ -225,7 +225,10 @@ served
 tool "$acls" --add --allow-principal User:ann --operation Read --topic a
 tool "$configs" --alter --add-config 'SCRAM-SHA-256=[iterations=4096,password=x]' --entity-type users --entity-name ann
 stop TERM
-refused users 'ACLs are not enforced'
+refused users 'passwords and tokens of users are not asked for'
+grep -v authorizer.class.name "$work/users.properties" >"$work/open.properties"
+ln -s users "$work/open"
+refused open 'ACLs are not enforced'
 ours users --set rollway.takeover.anyway=true --set metadata.log.max.record.bytes.between.snapshots=1
 "$rollway" topic create a
 stop TERM
