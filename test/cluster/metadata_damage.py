@@ -113,6 +113,7 @@ def _():
     c.add(4).start()
     c.formed()
     same(sorted(TOPICS), sorted(c[4].topics()), "its topics")
+    assert "corrupt data" not in c[4].log(), "it was sent the damaged batch"
     until(lambda: any(log.is_intact(n, "billing") for n in c.voters), "the damage stays")
 
 

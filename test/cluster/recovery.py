@@ -6,7 +6,7 @@ import os
 import shutil
 
 from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, stays, step, until
-from kit import values
+from kit import values, write_file
 from kit.ailments import FAIL, NO_SPACE, SYNCS, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
 
@@ -42,6 +42,12 @@ def change_an_epoch(node, topic):
     with open(node.segments(topic)[-1], "r+b") as f:
         f.seek(15)
         f.write(b"\x01")
+
+
+def change_an_epoch_and_remove_its_file(node, topic):
+    """Without that file, nothing says which epoch is the right one."""
+    change_an_epoch(node, topic)
+    os.remove(f"{node.data}/{topic}-0/leader-epoch-checkpoint")
 
 
 def remove_the_start(node, topic):
@@ -113,18 +119,34 @@ def is_whole_everywhere(c, topic, written):
 def _():
     c = Cluster()
     damages = DAMAGES + [cut_a_compacted_middle, remove_a_compacted_segment, change_the_topic_id]
+    damages += [change_an_epoch_and_remove_its_file]
     written = {d: write_segments(c, d.__name__) for d in damages}
     stop_in_turn(c)
     for damage in damages:
         damage(c[3], damage.__name__)
     step("node 3 starts first")
     start(c, c[3])
-    for topic in ("cut_the_end", "change_the_topic_id"):
+    for topic in ("cut_the_end", "change_the_topic_id", "change_an_epoch_and_remove_its_file"):
         until(lambda: c.partitions(topic)[0].leader < 0, f"the short log of {topic} leads")
     is_reported(c, c[3], "log_short")
     start(c, c[1], c[2])
     for damage in damages:
         is_whole_everywhere(c, damage.__name__, written[damage])
+
+
+@scenario("a folder that is set aside is missed, also when the checkpoints are older than its log")
+def _():
+    c = Cluster()
+    written = write_segments(c, "t")
+    stop_in_turn(c)
+    change_the_topic_id(c[3], "t")
+    for path in glob.glob(c[3].data + "/*-offset-checkpoint"):
+        write_file(path, "0\n0\n")
+    start(c, c[3])
+    until(lambda: c.partitions("t")[0].leader < 0, "the empty log leads")
+    stays(lambda: c.partitions("t")[0].leader < 0, "the empty log leads", 1)
+    start(c, c[1], c[2])
+    is_whole_everywhere(c, "t", written)
 
 
 @scenario("all are killed, and each has lost records of other topics")
@@ -312,6 +334,9 @@ def _():
     start(c, c[3])
     for topic in ("cut", "lost"):
         is_whole_everywhere(c, topic, ["new", "newer", "newest"])
+        [aside] = glob.glob(f"{c[3].data}/{topic}-0.*-stray")
+        assert "older" in c.rollway("log", "dump", "--records", aside)
+    c[3].says("a directory that the metadata does not account for")
 
 
 def write_alone(leader):
