@@ -24,7 +24,8 @@ int64_t rw_os_wall_ns(void);
 static inline void rw_os_prefetch_write(const void *p)
 {
 #if defined(__x86_64__)
-    __asm__ volatile("prefetchw %a0" : : "p"(p)); /* gcc would take a read for it */
+    /* gcc would take a read for it */
+    __asm__ volatile("prefetchw %0" : : "m"(*(const char *)p));
 #else
     __builtin_prefetch(p, 1);
 #endif
