@@ -320,6 +320,19 @@ def _():
     same(made, values(b.read("t")))
 
 
+@scenario("objects go after tiering was switched off, although no file of rows tells of them")
+def _():
+    bucket = Bucket()
+    b, _ = begun(bucket)
+    with bucket.spoiled((403, {}, b"")):
+        b.configure("t", remote_storage_enable="false", remote_log_delete_on_disable="true")
+        b.kill()
+    assert bucket.records()
+    os.remove(b.data + "/t-0/rollway-cold-rows")  # as if the disk had had no room for it
+    b.start()
+    until(lambda: not bucket.records(), "the objects stay")
+
+
 @scenario("missing objects are named and move no start, which only a noted deletion does")
 def _():
     bucket = Bucket()

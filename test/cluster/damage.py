@@ -170,6 +170,45 @@ def _():
     c[1].says("repaired damage with the batches of another replica")
 
 
+@scenario("a leader hands over when its damage is in records that the others have deleted")
+def _():
+    c = Cluster(rollway_log_pool_bytes=0)
+    c.create("t", [(1, 2)], min_insync_replicas=1)
+    written = write_batches(c)
+    step("node 1 misses the deletion, and is elected all the same")
+    c[1].stop()
+    c.settled("t")
+    c.at_leader("t", 0, lambda node: node.delete_records("t", 0, 15))
+    c[2].stop()
+    c[1].start()
+    c.formed()
+    until(lambda: c.elect("t", [0], unclean=True) and c.partitions("t")[0].leader == 1, "no leader")
+    c[2].start()
+    c.settled("t")
+    overwrite(c[1], "batch1-3", 0, 1)
+    until(lambda: c[1].fetch("t", 0, 5) and c.start_of("t") == 15, "consumers stay at the damage")
+    same(written[15:], values(c.read("t")), "the records")
+
+
+@scenario("a replica that cannot cut its log for the damage in it is copied anew")
+def _():
+    c = Cluster()
+    c.create("t", [(1, 2, 3)], index_interval_bytes=200)
+    written = write_batches(c)
+    for node in c[2], c[3]:
+        node.stop()
+    for i in range(20):
+        same("NONE", c[1].produce("t", 0, numbered(f"alone{i}", 5), acks=1)[0])
+    c[1].stop()
+    overwrite(c[1], "alone0-0", -67, 200)  # from the header of the first batch that has to go
+    for node in c[2], c[3]:
+        node.start()
+    c.settled("t")
+    c.write("t", ["after"])
+    c[1].start()
+    same([*written, "after"], values(c.equal_replicas("t")[0]), "the records")
+
+
 @scenario("a replica whose directory was deleted is copied anew")
 def _():
     c = Cluster()

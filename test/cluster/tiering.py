@@ -13,6 +13,7 @@ from kit.ailments import NO_SPACE, ailing, take
 from kit.bucket import Bucket
 from kit.health import is_healthy
 from kit.process import text_of
+from kit.relays import Relays
 
 TIERED = {"remote_storage_enable": "true", "local_retention_bytes": 1, "segment_bytes": 1 << 20}
 
@@ -90,6 +91,35 @@ def _():
     c[3].start()
     c.lead("t", {0: 3})
     same(made, values(c.read("t")))
+
+
+@scenario("a replica with empty segments does not take back the end that its leader has heard")
+def _():
+    def begins_at(node):
+        return int(os.path.basename(node.segments("t")[0])[:20])
+
+    bucket = Bucket()
+    c = cluster_with(bucket, start=False, network=Relays(), replica_lag_time_max_ms=1000,
+                     broker_session_timeout_ms=3600000)
+    c[1].keys["log.local.retention.ms"] = 1
+    c.start()
+    c.create("t", [(1, 3)], min_insync_replicas=1, remote_storage_enable="true")
+    c.write("t", "ab")
+    until(lambda: c[1].segments("t") == [f"{c[1].data}/t-0/{2:020}.log"], "records stay on disk")
+    c.reassign("t", {0: [1, 2, 3]})
+    until(lambda: len(c.partitions("t")[0].isr) == 3, "node 2 does not get in sync")
+    step("a leader that has not seen the bucket would have it begin at its own segments")
+    with bucket.spoiled("away"):
+        c.lead("t", {0: 3})
+        c.at_leader("t", 0, lambda node: node.delete_records("t", 0, 1))  # all have fetched then
+        epoch, begin = c.settled("t")[0].epoch, begins_at(c[2])
+        c.network.cut(c[2], [c[3]], ["INNER"])
+        c.write("t", "c")
+        until(lambda: 2 not in c[2].view().topics["t"][0].isr, "node 2 stays in sync")
+        c.mend()
+        if c.settled("t")[0].epoch == epoch:  # a new leader counts on nothing
+            same(begin, begins_at(c[2]), "the first segment of node 2")
+    same(["b", "c"], values(c.equal_replicas("t")[0]))
 
 
 @scenario("a leader that was away while tiering was switched off and on misses no objects")

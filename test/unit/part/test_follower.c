@@ -214,6 +214,29 @@ static void test_a_compacted_log_is_filled_by_one_leader(void **state)
     assert_int_equal(reason_after(RW_FOLLOWER_LOOK), RW_CUT_ANEW);
 }
 
+/* The second leader may have dropped the tombstones of keys that the first has sent. */
+static void test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader(void **state)
+{
+    (void)state;
+    for (int was_in_sync = 0; was_in_sync < 2; was_in_sync++) {
+        begin_in(RW_FOLLOWER_FETCHING);
+        facts.compacts = event.is_compacted = true;
+        event.told.high_watermark = 20;
+        part.end = part.durable = part.high_watermark = 0;
+        assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+        part.end = part.durable = part.high_watermark = 10;
+        facts.is_in_sync = was_in_sync;
+        assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+        assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN), RW_CUT_NONE);
+        facts.is_in_sync = false;
+        part.leader = 2;
+        step(RW_FOLLOWER_RESET);
+        assert_int_equal(step(RW_FOLLOWER_LOOK), RW_FOLLOWER_FETCH);
+        assert_int_equal(reason_after(RW_FOLLOWER_POSITIONS_TAKEN),
+                         was_in_sync ? RW_CUT_NONE : RW_CUT_TOMBSTONES);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +249,7 @@ int main(void)
         cmocka_unit_test(test_it_begins_at_the_leaders_start),
         cmocka_unit_test(test_a_candidate_keeps_a_log_that_may_miss_tombstones),
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
+        cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
