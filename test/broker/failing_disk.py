@@ -98,6 +98,21 @@ def _():
     same(("NONE", 0), b.produce("t", 0, ["first"]))
 
 
+@scenario("a folder that could not be deleted is not in the way of a new topic of its name")
+def _():
+    b = start()
+    b.create("t")
+    b.write("t", ["old", "older"])
+    with ailing(b, "/^rename", FAIL, [b.data + "/t-0"]):
+        b.delete("t")
+        b.says("could not delete a log")
+    b.create("t")
+    same(0, b.write("t", ["new"]), "the first offset")
+    same(["new"], values(b.read("t")))
+    [aside] = glob.glob(b.data + "/t-0.*-stray")
+    assert "older" in b.rollway("log", "dump", "--records", aside)
+
+
 @scenario("a batch whose sync has failed is stored once when its producer sends it again")
 def _():
     b = start()

@@ -3,12 +3,15 @@
 
 import glob
 import os
+import pathlib
 import shutil
+import time
 
 from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, stays, step, until
 from kit import values, write_file
 from kit.ailments import FAIL, NO_SPACE, SYNCS, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
+from kit.requests import produce_request
 
 
 def change_a_byte(node, topic):
@@ -149,6 +152,22 @@ def _():
     is_whole_everywhere(c, "t", written)
 
 
+@scenario("a folder that is gone is missed, also when its summary is damaged")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=3600000)
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["acknowledged"])
+    stop_in_turn(c)
+    remove_the_folder(c[3], "t")
+    with open(c[3].data + "/rollway-partition-summaries", "r+b") as f:
+        f.seek(-2, os.SEEK_END)
+        f.write(b"/")
+    start(c, c[3])
+    stays(lambda: c[3].offset("t", 0)[0] != "NONE", "the empty log leads", 1)
+    start(c, c[1], c[2])
+    is_whole_everywhere(c, "t", ["acknowledged"])
+
+
 @scenario("all are killed, and each has lost records of other topics")
 def _():
     c = Cluster(voters=3)
@@ -277,6 +296,30 @@ def _():
     until(lambda: is_compacted(topics[1]), "the intact log is not compacted")
     stays(lambda: not is_compacted(topics[0]), "the hole passes for a gap", 2)
     same(epoch, c.partitions(topics[0])[0].epoch, "the leader epoch")
+
+
+@scenario("an unfit log that is elected for want of a better one keeps the lead")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+
+    def keeps_the_lead():
+        """It may give up once: it can be elected before it has called itself unfit."""
+        [before] = c.partitions("t")
+        time.sleep(2)
+        return before.leader == 3 and [before] == c.partitions("t")
+
+    c = Cluster(rollway_recovery_wait_ms=3600000)
+    write_segments(c, "t")
+    stop_in_turn(c)
+    change_an_epoch_and_remove_its_file(c[3], "t")  # this makes it unfit
+    remove_a_segment(c[3], "t")  # so no follower gets in sync
+    for node in (c[1], c[2]):
+        remove_the_folder(node, "t")
+    start(c)
+    c[3].says("nothing confirms the leader epochs")
+    until(lambda: c.partitions("t")[0].leader == 3, "it is not elected")
+    until(keeps_the_lead, lambda: f"it gives up and is elected in turn: {c.partitions('t')}")
 
 
 @scenario("a voter returns with an old disk, and another was stopped before the topic was made")
@@ -512,6 +555,71 @@ def _():
         until(lambda: "starting a new first segment" in c[3].log(), "its log does not fail")
     same(["kept"], values(c.equal_replicas("t")[0]), "the records")
     is_healthy(c)
+
+
+@scenario("a follower whose log was closed unsynced for lack of descriptors goes on copying")
+def _():
+    def is_open():
+        return any(path.startswith(folder) for path in c[2].open_files())
+
+    def is_closed_unsynced():
+        for _ in range(2):  # a new segment, so the folder has to be synced
+            written.append(str(len(written)).ljust(10000, "."))
+            c.write("t", written[-1:])
+        with ailing(c[2], "openat", "error=EMFILE", [folder]):
+            until(lambda: "not closed cleanly" in c[2].log() or not is_open(), "it stays open")
+        return "not closed cleanly" in c[2].log()
+
+    c = Cluster(rollway_log_idle_ms=500, rollway_scrub_bytes_per_second=0)
+    folder, written = c[2].data + "/t-0", []
+    c.create("t", flush_messages=1000000, segment_bytes=16384, rollway_search="off")
+    until(is_closed_unsynced, "every close succeeds")
+    step("from now on, a follower asks a new leader only when it has synced what it has")
+    c.configure("t", flush_messages=1)
+    c.lead("t", {0: 3})
+    c.write("t", ["after"])
+    same(written + ["after"], values(c.equal_replicas("t")[0]), "the records")
+
+
+@scenario("a replica that returns empty is not cut while an old journal has records of it")
+def _():
+    def journals():
+        return glob.glob(c[3].data + "/rollway-journal-*")
+
+    def has_both_in_journal():
+        data = [produce_request(t, {0: [f"record of {t}."]})["topic_data"][0] for t in topics]
+        c[3].ask("Produce", 8, acks=1, timeout_ms=30000, topic_data=data)
+        found = b"".join(pathlib.Path(path).read_bytes() for path in journals())
+        return all(f"record of {t}.".encode() in found for t in topics)
+
+    def is_uncut():
+        return c[3].segments("t") == [c[3].first_segment("t")]
+
+    c, topics = Cluster(), ["t", "stuck"]
+    for topic in topics:
+        c.create(topic, [(3,)], min_insync_replicas=1)
+        c.write(topic, ["first"])
+    with ailing(c[3], "/^(rename|unlink)", FAIL):  # so no entry is erased
+        until(has_both_in_journal, "the journal is not used")
+        c[3].kill()
+    step("a log that cannot be opened keeps the old journal")
+    os.remove(c[3].first_segment("stuck"))
+    os.mkdir(c[3].first_segment("stuck"))
+    start(c, c[3])
+    c[3].says("partition is offline")
+    old = set(journals())
+    step("the replica moves away, and returns when the log starts later")
+    c.reassign("t", {0: [1]})
+    until(lambda: not c[3].segments("t"), "the replica stays")
+    kept = c.write("t", ["kept"])
+    c.at_leader("t", 0, lambda node: node.delete_records("t", 0, kept))
+    c.reassign("t", {0: [1, 3]})
+    until(lambda: c[3].segments("t"), "the replica does not return")
+    stays(is_uncut, "it is cut while the journal has records of it", 2)
+    os.rmdir(c[3].first_segment("stuck"))
+    c.delete("stuck")
+    same(["kept"], values(c.equal_replicas("t")[0]), "the records")
+    assert old and not old & set(journals()), "the old journal stays"
 
 
 @scenario("all are killed, and one log is damaged below its resume point: it is repaired")
