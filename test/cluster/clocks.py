@@ -7,6 +7,7 @@ import subprocess
 from kit import Cluster, errors, main, numbered, same, scenario, stays, step, until, values
 from kit.group_requests import commit
 from kit.health import is_reported
+from kit.relays import Relays
 from kit.transactions import Anywhere, surely
 from kit.txn_requests import Producer
 
@@ -22,9 +23,9 @@ EAGER = {
 }
 
 
-def restart(node, seconds_ahead):
+def start_ahead(node, seconds_ahead):
     library = os.path.abspath("clock.so")
-    node.stop()
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, CLOCK, "-ldl"], check=True)
     node.wrap = ["env", f"LD_PRELOAD={library}", f"COMPAT_SECONDS={seconds_ahead}"]
     node.wrap.append("ASAN_OPTIONS=verify_asan_link_order=0")
     node.start()
@@ -45,7 +46,6 @@ def _():
             and [t["transactional_id"] for t in ids] == ["id"]
         )
 
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", "clock.so", CLOCK, "-ldl"], check=True)
     c = Cluster(**EAGER)
     c.create("t")
     c.create("alone", [(2,)])
@@ -59,7 +59,8 @@ def _():
     surely(Producer(Anywhere(c), "id").init)
     until(lambda: values(c.read("table")) == [None, "filler"], "the table is not compacted")
     step("node 2 comes back a month ahead, and leads everything")
-    restart(c[2], MONTH)
+    c[2].stop()
+    start_ahead(c[2], MONTH)
     is_reported(c, c[2], "clock_differs")
     for topic in ("t", "alone", "table", "__consumer_offsets", "__transaction_state"):
         c.settled(topic)
@@ -72,6 +73,24 @@ def _():
     until(lambda: c.start_of("t") == 10, "the leader deletes nothing")
     for node in c.brokers:
         until(lambda: not any(map(os.path.getsize, node.segments("t"))), f"{node} keeps them")
+
+
+@scenario("a broker that was the only one deletes nothing until it has asked those that join")
+def _():
+    c = Cluster(start=False, network=Relays(), **EAGER)
+    c.network.cuts = {(caller, c[2], "INNER") for caller in (c[1], None)}
+    c.controller.start()
+    start_ahead(c[1], MONTH)
+    c.formed()
+    step("node 2 joins, and the question for its clock does not arrive")
+    c[2].start()
+    c.formed()
+    c.create("t", [(1,)], min_insync_replicas=1)
+    c.write("t", numbered("r", 10))
+    stays(lambda: c.start_of("t") == 0, "new records have expired", 1.5)
+    c.mend()
+    until(lambda: complains(c[1]), "it does not ask again")
+    same(numbered("r", 10), values(c.read("t")), "the records")
 
 
 main()

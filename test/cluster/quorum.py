@@ -2,6 +2,7 @@
 """Three voters: their leader dies or is cut off, and voters come and go."""
 
 import json
+import socket
 import time
 
 from kit import SPREAD, Cluster, errors, main, new_topic, note, same, scenario, step, until, values
@@ -9,6 +10,19 @@ from kit import options, spawn, text_of
 from kit.clients import Reader, Writer, check
 from kit.health import is_missed
 from kit.relays import Relays
+
+
+class SlowSocket(socket.socket):
+    def sendall(self, data):
+        time.sleep(len(data) / 100000)
+        super().sendall(data)
+
+
+class SlowRelays(Relays):
+    is_slow = False  # each new connection brings 100 kB of answers in a second
+
+    def _carry(self, near, node, name):
+        super()._carry(SlowSocket(fileno=near.detach()) if self.is_slow else near, node, name)
 
 
 def topics_everywhere(c, *wanted):
@@ -118,6 +132,19 @@ def _():
     same(c[3], c.active_controller(), "the leader")
     c.create("last")
     topics_everywhere(c, "last", *names)
+
+
+@scenario("a voter catches up over a link that is too slow for one large answer", long=True)
+def _():
+    c = Cluster(voters=3, network=SlowRelays())
+    c[3].stop()
+    names = ["t%d" % i for i in range(16)]
+    for name in names:  # 20 kB each
+        c.create(name, [(1,)], leader_replication_throttled_replicas=",".join(["0:1"] * 5000))
+    step("node 3 comes back")
+    c.network.is_slow = True
+    c[3].start()
+    until(lambda: sorted(c[3].view().topics) == sorted(names), "it does not catch up")
 
 
 @scenario("one node grows to three voters, and a voter gets a new disk")

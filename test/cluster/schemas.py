@@ -1,13 +1,51 @@
 #!/usr/bin/python3
 """The schema registry on three brokers."""
 
+import contextlib
+import socket
+import struct
 from concurrent.futures import ThreadPoolExecutor
 
 from kit import Cluster, batch, errors, main, options, same, scenario, step, until
+from kit.kwire import APIS, Reader, encode
 from kit.letters import reject_all
+from kit.relay import Relay, read_frame
 from kit.requests import produce_request
-from kit.schemas import TOPIC, answered, ask, framed, record, register
+from kit.schemas import MARK, TOPIC, answered, ask, framed, record, register
 from kit.secured import basic
+
+
+class BadLink(Relay):
+    """To a controller. While it is bad no new metadata comes through, and a connection breaks when
+    it asks how far the log is committed."""
+
+    is_bad, breaks = False, 0
+
+    def finish_request(self, near, _):
+        with contextlib.suppress(ConnectionError):
+            with socket.create_connection(("127.0.0.1", self.broker_port)) as far:
+                with near.makefile("rb") as requests, far.makefile("rb") as answers:
+                    self.carry(near, far, requests, answers)
+
+    def carry(self, near, far, requests, answers):
+        while request := read_frame(requests):
+            key, version = struct.unpack_from(">4xhh", request)
+            if self.is_bad and key == APIS["DescribeQuorum"].key:
+                self.breaks += 1
+                return
+            far.sendall(request)
+            answer = read_frame(answers)
+            if answer and self.is_bad and key == APIS["Fetch"].key:
+                answer = without_records(answer, version)
+            near.sendall(answer)
+
+
+def without_records(answer, version):
+    layout = APIS["Fetch"].messages["response"].top
+    fields = Reader(answer[9:]).struct(layout, version, True)
+    fields["responses"][0]["partitions"][0]["records"] = b""
+    rest = answer[4:9] + encode(layout, fields, version, True)
+    return struct.pack(">i", len(rest)) + rest
 
 
 @scenario("every node takes schemas and knows the others'; without a writer, known ones are found")
@@ -56,6 +94,23 @@ def _():
     answered(c[2], "GET /subjects")
     until(lambda: c[2].try_rollway(*command[:3], "-n", 2, stdin=b"").returncode == 0, "no decoding")
     same(b"\0\0\0\0\2\2\n", c[2].rollway(*command, stdin=b""))
+
+
+@scenario("a broker that fails to renew its metadata does not say that there are no schemas")
+def _():
+    c = Cluster(start=False, rollway_http_schemas="local")
+    with BadLink(c.controller.listens["CONTROLLER"], None) as link, ThreadPoolExecutor() as pool:
+        c[2].keys["controller.quorum.voters"] = f"{c.controller.id}@127.0.0.1:{link.port}"
+        c.start()
+        step("the first schema is registered, and node 2 hears nothing of its topic")
+        link.is_bad = True
+        c.away.add(c[2])
+        c.create(TOPIC, [(1,)], min_insync_replicas=1, cleanup_policy="compact", **{MARK: "true"})
+        register(c[1], "a", record("n"))
+        subjects = pool.submit(answered, c[2], "GET /subjects")
+        until(lambda: subjects.done() or link.breaks > 1, "it does not ask the controller again")
+        link.is_bad = False
+        same(["a"], subjects.result(), "the subjects at node 2")
 
 
 @scenario("on secured nodes, a change is passed on in its user's name")

@@ -494,6 +494,18 @@ def metadata_log(node):
     return node.segments("__cluster_metadata")
 
 
+@scenario("a broker that cannot read its own copy of the metadata learns over the network")
+def _():
+    if options.controller != "rollway":
+        raise Skip("the voters are Apache Kafka's")
+    c = Cluster(start=False, rollway_scrub_bytes_per_second=0)  # it would replace the log
+    sick = c.add(4, "broker,controller")  # no voter, so it cannot be elected meanwhile
+    c.start()
+    with ailing(sick, READS, FAIL, metadata_log(sick)):
+        c.admin("CreateTopics", 4, again=["TOPIC_ALREADY_EXISTS"], **new_topic("t", [(1,)]))
+        until(lambda: "t" in sick.view().topics, "its metadata stands still")
+
+
 @scenario("a voter cannot write or read its metadata log, also the active one", long=True)
 def _():
     for number, (calls, how) in enumerate([(WRITES, NO_SPACE), (READS, FAIL)] * 2):

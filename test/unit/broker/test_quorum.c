@@ -1,4 +1,5 @@
-/* A follower's metadata log, which is cut or replaced by a snapshot, and the state file. */
+/* A follower's metadata log, which is cut or replaced by a snapshot; the state file; and a leader
+ * that gets no fetches. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,6 +10,7 @@
 #include "broker/quorum/state_file.h"
 #include "log/checkpoint.h"
 #include "meta/replay.h"
+#include "quorum/raft.h"
 #include "sim/env.h"
 #include "wire/messages.h"
 
@@ -178,6 +180,47 @@ static void checksums_outlast_snapshots_and_restarts_and_show_a_fork(void **stat
     node_deinit(&follower);
 }
 
+/* One step, and all that follows from it when the disk and the other voters agree at once. */
+static void step_among_willing(struct rw_raft *r, struct rw_raft_event e)
+{
+    struct rw_raft_out out;
+    assert_int_equal(rw_raft_step(r, &e, &out), RW_OK);
+    for (size_t i = out.n; i-- > 0;) { /* the report of a write comes first */
+        const struct rw_raft_action *a = &out.actions[i];
+        const struct rw_raft_entry entry = {.mark = {rw_raft_end(r) + 1, r->ballot.epoch}};
+        const struct rw_raft_reply yes = {
+            .epoch = a->request.epoch, .leader = RW_RAFT_NOBODY, .is_granted = true};
+        if (a->kind == RW_RAFT_WRITE_EPOCH)
+            step_among_willing(r, (struct rw_raft_event){RW_RAFT_WRITTEN, e.now_us,
+                                                         .entries = &entry, .n_entries = 1});
+        else if (a->kind == RW_RAFT_SEND)
+            step_among_willing(r, (struct rw_raft_event){RW_RAFT_REPLY, e.now_us,
+                                                         .number = a->number, .reply = &yes});
+    }
+}
+
+/* Behind a firewall that lets only its own calls pass, it would never commit anything. */
+static void a_leader_whose_voters_answer_but_never_fetch_gives_way(void **state)
+{
+    const int64_t timeout_us = 1000000;
+    const struct rw_raft_voters voters = {3, {{.key.id = 1}, {.key.id = 2}, {.key.id = 3}}};
+    const struct rw_raft_settings settings = {
+        .self = voters.items[0], .fetch_timeout_us = timeout_us, .election_timeout_us = timeout_us};
+    struct rw_raft_outline log;
+    struct rw_raft r;
+    (void)state;
+    assert_int_equal(rw_raft_outline_init(&log, &voters), RW_OK);
+    assert_int_equal(rw_raft_outline_append(&log, (struct rw_raft_mark){1, 1}, NULL), RW_OK);
+    rw_raft_init(&r, &settings, (struct rw_raft_ballot){1, voters.items[0].key}, &log);
+    step_among_willing(&r, (struct rw_raft_event){.kind = RW_RAFT_TICK});
+    assert_int_equal(r.role, RW_RAFT_LEADER);
+    while (r.role == RW_RAFT_LEADER && r.now_us < 20 * timeout_us)
+        step_among_willing(&r, (struct rw_raft_event){RW_RAFT_TICK, .now_us = r.wake_us});
+    assert_int_not_equal(r.role, RW_RAFT_LEADER);
+    assert_true(r.now_us > 4 * timeout_us); /* their disks may only be slow */
+    rw_raft_deinit(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +228,7 @@ int main(void)
         cmocka_unit_test(a_power_cut_leaves_the_old_log_or_the_snapshot_alone),
         cmocka_unit_test(the_state_file_tells_who_wrote_it),
         cmocka_unit_test(checksums_outlast_snapshots_and_restarts_and_show_a_fork),
+        cmocka_unit_test(a_leader_whose_voters_answer_but_never_fetch_gives_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
