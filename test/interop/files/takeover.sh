@@ -253,7 +253,10 @@ kill "${pids[1]}"
 wait "${pids[1]}" || true
 unset 'pids[1]'
 stop TERM
+# With their own settings they would be nodes of that cluster. Each is started as a whole one.
+voters=
+properties "$work/broker.properties" broker,controller 1 "PLAINTEXT://127.0.0.1:$port,CONTROLLER://127.0.0.1:$((port + 1))" "$work/broker"
 refused broker 'controller 9'
-sed -i "s/^listeners=.*/listeners=PLAINTEXT:\/\/127.0.0.1:$port/" "$work/controller.properties"
-refused controller 'cluster'
+properties "$work/controller.properties" broker,controller 9 "PLAINTEXT://127.0.0.1:$port,CONTROLLER://127.0.0.1:$((port + 1))" "$work/controller"
+refused controller 'is part of an Apache Kafka cluster'
 say ok
