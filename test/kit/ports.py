@@ -1,8 +1,9 @@
-"""TCP ports for brokers that tests start. As a program it prints one."""
+"""TCP ports for brokers that tests start. As a program it prints one: ports.py [COUNT]."""
 import fcntl
 import os
 import random
 import socket
+import sys
 
 
 def next_tickets(count: int) -> int:
@@ -40,4 +41,4 @@ def free_port(count: int = 1) -> int:
 
 
 if __name__ == "__main__":
-    print(free_port())
+    print(free_port(*map(int, sys.argv[1:])))
