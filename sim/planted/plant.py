@@ -42,15 +42,12 @@ class Mistake:
     words: str = ""  # only a failure that has them counts
     test: str = ""  # finds it in the simulator's place: a program of the build, or a Python file
     scenario: str = ""  # of that file
-    simulator: str = ""  # where the cheaper one does not find it
 
     @property
     def target(self) -> str:
         """The program to plant it in. Of the simulators, the cheaper one that runs the code."""
         if self.test:
             return "rollway" if self.scenario else self.test
-        if self.simulator:
-            return self.simulator
         is_quorums = all(c.path.startswith("src/quorum/") for c in self.changes)
         return "sim/simulate-quorum" if is_quorums else "sim/simulate"
 
@@ -65,8 +62,6 @@ def read_mistakes() -> list[Mistake]:
             mistakes[-1].options = ["--with", rest]
         elif word == "finds":
             mistakes[-1].words = rest
-        elif word == "by" and rest == "sim/simulate":
-            mistakes[-1].simulator = rest
         elif word == "by":
             mistakes[-1].test, _, mistakes[-1].scenario = rest.partition(" ")
         elif word == "in":

@@ -139,15 +139,14 @@ def _():
 
 @scenario("a folder that is set aside is missed, also when the checkpoints are older than its log")
 def _():
-    c = Cluster()
+    c = Cluster(rollway_recovery_wait_ms=3600000)
     written = write_segments(c, "t")
     stop_in_turn(c)
     change_the_topic_id(c[3], "t")
     for path in glob.glob(c[3].data + "/*-offset-checkpoint"):
         write_file(path, "0\n0\n")
     start(c, c[3])
-    until(lambda: c.partitions("t")[0].leader < 0, "the empty log leads")
-    stays(lambda: c.partitions("t")[0].leader < 0, "the empty log leads", 1)
+    stays(lambda: c[3].offset("t", 0)[0] != "NONE", "the empty log leads", 1)
     start(c, c[1], c[2])
     is_whole_everywhere(c, "t", written)
 
