@@ -39,7 +39,7 @@ def all_clients(cache):
         "franz-go": Client("franz-go", [f"{cache}/go/adapter", "franz-go"]),
         "sarama": Client("sarama", [f"{cache}/go/adapter", "sarama"], "consumer"),
         "kafkajs": Client("kafkajs", ["node", f"{cache}/npm/adapter-kafkajs.mjs"],
-                          "lz4 zstd cooperative static consumer"),
+                          "lz4 zstd cooperative static consumer rediscovery"),
         "platformatic": Client("@platformatic/kafka",
                                ["node", f"{cache}/npm/adapter-platformatic.mjs"],
                                "zstd cooperative revocation new-epoch reconnection"),

@@ -44,7 +44,9 @@ def client_rides_through(client):
     """As a producer, as a member of a group, and as an exactly-once relay if it can be one."""
 
     def adapter(verb, broker, name, argument="-"):
-        return programs.start(*client.command, verb, broker.address, name, argument)
+        # After a failure KafkaJS knows only the brokers that it was given, so it gets them all.
+        given = broker.address if client.has("rediscovery") else c.bootstrap
+        return programs.start(*client.command, verb, given, name, argument)
 
     def begins(broker):
         name = f"written{len(producers)}"

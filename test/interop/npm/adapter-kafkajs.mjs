@@ -1,4 +1,5 @@
 // The adapter of kafkajs: see ../matrix/README.md.
+import { Buffer } from 'node:buffer'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import process from 'node:process'
@@ -14,14 +15,18 @@ const login = LOGIN_CA && {
   ssl: { ca: readFileSync(LOGIN_CA) },
   sasl: { mechanism: LOGIN_MECHANISM.toLowerCase(), username: 'app', password: 'app-secret' }
 }
-const kafka = new Kafka({ brokers: [broker], connectionTimeout: 30000, logCreator, ...login })
+const kafka = new Kafka({ brokers: broker.split(','), connectionTimeout: 30000, logCreator, ...login })
+
+// KafkaJS asks its partitioner again at each retry, so the answer must depend on the record alone: docs/use/clients.md.
+const byValue = ({ partitionMetadata, message }) => Buffer.from(message.value).at(-1) % partitionMetadata.length
+const idempotent = { idempotent: true, createPartitioner: () => byValue }
 
 function version() {
   console.log(require('kafkajs/package.json').version)
 }
 
 async function produce() {
-  const producer = kafka.producer({ idempotent: true })
+  const producer = kafka.producer(idempotent)
   const messages = Array.from({ length: 100 }, (_, n) => ({ value: `${n}`.padStart(500, '0') }))
   await producer.connect()
   for (const codec of argument.split(',')) {
@@ -46,7 +51,8 @@ async function member() {
 }
 
 async function relay() {
-  const producer = kafka.producer({ idempotent: true, transactionalId: name })
+  // It asks any broker that it remembers for the coordinator, and waits ever longer when that one is stopped.
+  const producer = kafka.producer({ ...idempotent, transactionalId: name, metadataMaxAge: 200 })
   await producer.connect()
   await consume(false, async ({ partition, message: { value, offset } }) => {
     const transaction = await producer.transaction()
