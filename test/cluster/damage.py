@@ -9,7 +9,7 @@ import time
 
 from kit import PATIENCE, Cluster, errors, main, numbered, same, scenario, stays, step, until
 from kit import values
-from kit.ailments import FAIL, SYNCS, ailing
+from kit.ailments import FAIL, HANG, READS, SYNCS, ailing, full_disk
 from kit.clients import Writer, check
 from kit.ending import remove
 from kit.group_requests import commit
@@ -273,6 +273,27 @@ def _():
     is_healthy(c)
 
 
+@scenario("a follower that cannot read its log leaves the in-sync set before anybody reads")
+def _():
+    c = Cluster(replica_lag_time_max_ms=3600000, rollway_search_default="off")
+    c.create("t", [(1, 2, 3)])
+    c.write("t", ["before"])
+    with ailing(c[2], READS, FAIL, [c[2].first_segment("t")]):
+        c[2].says("cannot read a log")
+        until(lambda: 2 not in c.partitions("t")[0].isr, "it stays in sync")
+        is_reported(c, c[2], "log_failed")
+
+
+@scenario("the only replica reports that it cannot read its log before anybody reads")
+def _():
+    c = Cluster(rollway_search_default="off")
+    c.create("t", [(1,)])
+    c.write("t", ["before"])
+    with ailing(c[1], READS, FAIL, c[1].segments("t")):
+        c[1].says("cannot read a log")
+        is_reported(c, c[1], "log_failed")
+
+
 @scenario("a broker with a full disk steps back, and returns when there is room")
 def _():
     def must_stay_free(size):
@@ -291,6 +312,31 @@ def _():
     is_healthy(c)
     for records in c.equal_replicas("t").values():
         same(["meanwhile"], values(records), "the records")
+
+
+@scenario("a replica returns although its log was being cut when the disk got room", long=True)
+def _():
+    def has_deleted():
+        topic = {"name": "t", "partitions": [{"partition_index": 0, "offset": 3}]}
+        c[c.partitions("t")[0].leader].ask("DeleteRecords", 1, topics=[topic], timeout_ms=100)
+        return c.start_of("t") == 3
+
+    c = Cluster(replica_lag_time_max_ms=3600000, rollway_shards=1)
+    for topic in ("t", "idle"):
+        c.create(topic, [(1, 2, 3)])
+    c.write("t", ["before"])
+    with ailing(c[1], "/^(rename|unlink)", HANG, c[1].segments("t")):
+        with full_disk(c[1]):
+            c[1].says("cause=disk_full ")
+            for topic in ("t", "idle"):
+                until(lambda: c.partitions(topic)[0].isr == [2, 3], "the full leader stays")
+            step("the others delete more than node 1 has, so it begins anew")
+            c.write("t", ["missed", "missed too"])
+            until(has_deleted, "the records are not deleted")
+            until(lambda: glob.glob(f"{c[1].data}/t-0/{3:020}.*"), "the cut does not begin")
+        step("the shard has seen the room when its other replica is back")
+        c.settled("idle")
+    c.settled("t")
 
 
 @scenario("deleted records are gone from every replica, also from one that was away")
