@@ -5,7 +5,7 @@ foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'qu
 endforeach
 test('cluster/compose', find_program('compose.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)
 # What needs Java, and is skipped without it, or cannot run with sanitizers.
-foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'scaling', 'securing', 'shippers', 'kafka_leads', 'tiering', 'recovery', 'quorum']
+foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'scaling', 'securing', 'shippers', 'kafka_leads', 'tiering', 'recovery', 'quorum', 'damage']
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',
     suite: ['plain', 'long'], timeout: 300)
 endforeach
