@@ -44,6 +44,5 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
   # Scripts that start servers, ended by signals: the plain build, since its programs are what they start.
   test('scripts/signals', python, args: [files('signals.py'), meson.project_build_root()], protocol: 'tap', suite: ['plain', 'long'], timeout: 300)
   test('install/subproject', find_program('subproject.sh'), args: meson.project_source_root(), suite: ['plain', 'long'], timeout: 400)
-  # clang-tidy makes no code, so nothing else shows inline assembly to clang.
-  test('install/clang', find_program('subproject.sh'), args: meson.project_source_root(), env: {'CC': 'clang'}, suite: ['plain', 'long'], timeout: 400)
+  test('install/clang', find_program('clang.sh'), args: meson.project_source_root(), suite: ['plain', 'long'], timeout: 1800)
 endif

@@ -265,7 +265,8 @@ static void rendering_ended(struct rw_job *job)
 static void cancel_searches(struct rw_http_call *call)
 {
     struct rw_loki *l = call->state;
-    l->canceled = l->v.stop = true;
+    l->canceled = true;
+    l->v.stop = true;
     if (!l->search)
         return; /* it is being rendered, and ends by itself */
     rw_search_cancel(l->search);

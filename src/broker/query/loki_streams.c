@@ -112,7 +112,8 @@ static void cancel_tail(struct rw_http_call *call)
 {
     struct rw_loki *l = call->state;
     rw_search_cancel(l->search);
-    l->canceled = l->v.stop = true;
+    l->canceled = true;
+    l->v.stop = true;
     if (l->v.arena != &l->frame)
         end_tail(l, &l->v.err);
 }
