@@ -1,7 +1,7 @@
 /* Which lane of the spool a line takes, and the key of its record: the setting `partition`. */
-#include <stdio.h>
 #include <string.h>
 #include "base/murmur2.h"
+#include "logger/format/out.h"
 #include "logger/sink/broker.h"
 
 /* Up to the closing quote, or without quotes up to what ends a word or a number. */
@@ -48,9 +48,12 @@ unsigned rw_lg_broker_lane(const struct rw_lg_broker *b, const struct rw_lg_line
 {
     record->key = rw_slice(b->ship.service, strlen(b->ship.service));
     switch (b->ship.target) {
-    case RW_LG_BY_THREAD:
-        record->key = rw_slice(room, (size_t)snprintf(room, RW_LG_KEY_ROOM, "%u", line->thread));
+    case RW_LG_BY_THREAD: {
+        struct rw_lg_out number = {.p = room, .cap = RW_LG_KEY_ROOM};
+        rw_lg_put_uint(&number, line->thread); /* snprintf() would be a sixth of a line's cost */
+        record->key = rw_slice(room, number.n);
         return moving_lane(b, rw_murmur2(record->key));
+    }
     case RW_LG_BY_KEY: {
         const struct rw_slice value = find_field(record->value, b->key_field);
         record->key = value.n > 0 ? value : record->key;
