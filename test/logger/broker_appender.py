@@ -91,6 +91,10 @@ def _():
             assert len({p for _, _, p in found}) >= partitions, "partitions"
             if target == "1":
                 same({1}, {p for _, _, p in found})
+            if target == "thread":
+                keyed = w.broker.rollway("consume", "logs", "-e", "-f", "%k %v\\n", "-q").splitlines()
+                pairs = {(key, json.loads(value).get("self")) for key, value in (line.split(" ", 1) for line in keyed)}
+                same(set(), {(key, own) for key, own in pairs if own and key != str(own)}, "keys that are not their thread's id")
 
 
 @scenario("lines are spread by a field's value, and by time")

@@ -83,11 +83,10 @@ static size_t origin_headers(const struct rw_lg_broker *b, const struct rw_lg_li
 static int add_line(struct rw_lg_broker *b, const struct rw_lg_chunk *chunk,
                     const struct rw_lg_line *line)
 {
-    char key[RW_LG_KEY_ROOM];
     struct rw_record_header headers[2];
     struct rw_record r = {.timestamp = line->time_ns / 1000000,
                           .value = rw_slice(chunk->p + line->at, line->n - 1)};
-    unsigned i = rw_lg_broker_lane(b, line, &r, key);
+    unsigned i = rw_lg_broker_lane(b, line, &r);
     struct rw_builder *builder = &b->builders[i];
     int rc = open_lane(b, i);
     if (!rc && builder->count > 0 && rw_builder_size(builder) + line->n > BATCH_BYTES)

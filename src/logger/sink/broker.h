@@ -4,6 +4,12 @@
 #include "logger/spool/ship_thread.h"
 #include "logger/sink/sink.h"
 
+struct rw_lg_thread_key {
+    uint32_t thread, hash;
+    char text[16];
+    size_t n; /* 0: none yet */
+};
+
 struct rw_lg_broker {
     struct rw_lg_sink sink;
     struct rw_lg_ship_options ship;
@@ -16,8 +22,9 @@ struct rw_lg_broker {
     struct rw_client_security *security;
     enum rw_codec codec;
     bool sync_each;
-    int64_t sync_ms;  /* 0: never, unless sync_each */
-    int64_t drain_ms; /* shipping goes on so long at the end */
+    int64_t sync_ms;                    /* 0: never, unless sync_each */
+    int64_t drain_ms;                   /* shipping goes on so long at the end */
+    struct rw_lg_thread_key thread_key; /* of the last line */
     struct rw_lg_spool *spool;
     struct rw_lg_shipper *shipper;
     struct rw_lg_lane *lanes[RW_LG_THREAD_LANES];
@@ -30,9 +37,7 @@ struct rw_lg_broker {
     _Atomic uint64_t lost; /* lines that did not fit a batch */
 };
 
-enum { RW_LG_KEY_ROOM = 16 };
-
-/* Sets the key of the line's record, which may lie in `room`. */
-unsigned rw_lg_broker_lane(const struct rw_lg_broker *b, const struct rw_lg_line *line,
-                           struct rw_record *record, char room[RW_LG_KEY_ROOM]);
+/* Sets the key of the line's record, which holds until the next call. */
+unsigned rw_lg_broker_lane(struct rw_lg_broker *b, const struct rw_lg_line *line,
+                           struct rw_record *record);
 int rw_lg_broker_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct rw_err *err);

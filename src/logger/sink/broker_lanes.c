@@ -43,17 +43,28 @@ static unsigned moving_lane(const struct rw_lg_broker *b, uint64_t number)
     return (unsigned)(number % RW_LG_THREAD_LANES);
 }
 
-unsigned rw_lg_broker_lane(const struct rw_lg_broker *b, const struct rw_lg_line *line,
-                           struct rw_record *record, char room[RW_LG_KEY_ROOM])
+/* Making the key for each line would be a fifth of the appender's work. Lines come in runs. */
+static unsigned lane_of_thread(struct rw_lg_broker *b, uint32_t thread, struct rw_slice *ret_key)
+{
+    struct rw_lg_thread_key *k = &b->thread_key;
+    if (k->n == 0 || k->thread != thread) {
+        struct rw_lg_out number = {.p = k->text, .cap = sizeof(k->text)};
+        rw_lg_put_uint(&number, thread);
+        k->thread = thread;
+        k->n = number.n;
+        k->hash = rw_murmur2(rw_slice(k->text, k->n));
+    }
+    *ret_key = rw_slice(k->text, k->n);
+    return moving_lane(b, k->hash);
+}
+
+unsigned rw_lg_broker_lane(struct rw_lg_broker *b, const struct rw_lg_line *line,
+                           struct rw_record *record)
 {
     record->key = rw_slice(b->ship.service, strlen(b->ship.service));
     switch (b->ship.target) {
-    case RW_LG_BY_THREAD: {
-        struct rw_lg_out number = {.p = room, .cap = RW_LG_KEY_ROOM};
-        rw_lg_put_uint(&number, line->thread); /* snprintf() would be a sixth of a line's cost */
-        record->key = rw_slice(room, number.n);
-        return moving_lane(b, rw_murmur2(record->key));
-    }
+    case RW_LG_BY_THREAD:
+        return lane_of_thread(b, line->thread, &record->key);
     case RW_LG_BY_KEY: {
         const struct rw_slice value = find_field(record->value, b->key_field);
         record->key = value.n > 0 ? value : record->key;
