@@ -152,7 +152,7 @@ rw_jars() {
 }
 
 # rw_free_port: prints a TCP port on 127.0.0.1 that nobody listens on now. ROLLWAY_PORTS=FROM-TO limits the choice.
-rw_free_port() { python3 "$RW_TOP/test/support/ports.py" "$@"; }
+rw_free_port() { python3 "$RW_TOP/test/support/ports.py"; }
 
 # rw_wait_port PORT PID [SECONDS]: until something accepts on 127.0.0.1:PORT. Fails when PID is gone.
 rw_wait_port() {
