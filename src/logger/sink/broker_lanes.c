@@ -43,7 +43,7 @@ static unsigned moving_lane(const struct rw_lg_broker *b, uint64_t number)
     return (unsigned)(number % RW_LG_THREAD_LANES);
 }
 
-/* Making the key for each line would be a fifth of the appender's work. Lines come in runs. */
+/* A thread's lines come in runs, so its key is formatted and hashed once for each run. */
 static unsigned lane_of_thread(struct rw_lg_broker *b, uint32_t thread, struct rw_slice *ret_key)
 {
     struct rw_lg_thread_key *k = &b->thread_key;
