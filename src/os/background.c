@@ -31,6 +31,8 @@
 #define WAIT_PER_RUN             8
 #define BUSY_CORE_WAIT_US        2000
 #define BUSY_CORE_YIELD_EVERY_US 200000
+#define BUSY_CORE_SCORE          8
+#define CORES_APART              512
 #define WRITE_STEP               (UINT64_C(256) << 10)
 #define FREE_STEP                (INT64_C(16) << 20)
 #define SMALL_FREE_STEP          (INT64_C(2) << 20)
@@ -42,6 +44,7 @@
 
 static _Thread_local enum rw_os_restraint own_restraint;
 static _Thread_local int64_t next_yield_us;
+static _Thread_local int64_t busy_score; /* a long wait adds two, and a short one takes one off */
 static _Thread_local int64_t rested_at_us;
 static _Atomic int64_t small_steps_until_us, rest_until_us;
 
@@ -100,25 +103,40 @@ static void rest_after_slow_sync(void)
     rested_at_us = rw_mono_us(rw_os_env()->clock);
 }
 
-/* A wait earns a longer run. A very long one was for a busy program, not for a request; each yield
- * would give that the rest of a time slice, and starve the work. */
+/* A wait earns a longer run. If most are very long, they are for a busy program, not for requests;
+ * each yield would give that the rest of a time slice, and starve the work. */
 static int64_t us_until_next_yield(int64_t waited_us)
 {
-    return waited_us > BUSY_CORE_WAIT_US ? BUSY_CORE_YIELD_EVERY_US
+    busy_score = waited_us > BUSY_CORE_WAIT_US ? rw_min(busy_score + 2, BUSY_CORE_SCORE)
+                                               : rw_max(busy_score - 1, 0);
+    return busy_score == BUSY_CORE_SCORE ? BUSY_CORE_YIELD_EVERY_US
                                          : YIELD_EVERY_US + waited_us / WAIT_PER_RUN;
 }
 
+/* When a thread that gives way was last at work on the caller's core. */
+static _Atomic int64_t *last_work_here_us(void)
+{
+    static struct {
+        _Alignas(64) _Atomic int64_t us;
+    } cores[CORES_APART];
+    return &cores[(unsigned)sched_getcpu() % CORES_APART].us;
+}
+
+/* A wait for its own kind does not count. Two such threads on one core would take each other for
+ * busy programs, and neither would yield again. */
 void rw_os_background_yield(void)
 {
     if (own_restraint != RW_OS_GIVES_WAY)
         return;
     struct rw_clock *clock = rw_os_env()->clock;
     const int64_t before_us = rw_mono_us(clock);
+    atomic_store_explicit(last_work_here_us(), before_us, memory_order_relaxed);
     if (before_us < next_yield_us)
         return;
     (void)sched_yield();
+    const int64_t since_us = rw_max(before_us, atomic_load(last_work_here_us()));
     const int64_t now_us = rw_mono_us(clock);
-    next_yield_us = now_us + us_until_next_yield(now_us - before_us);
+    next_yield_us = now_us + us_until_next_yield(now_us - since_us);
 }
 
 size_t rw_os_background_reading(int fd, uint64_t at, size_t n)

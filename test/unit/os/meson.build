@@ -1,4 +1,4 @@
-foreach name : ['vfs_posix', 'env', 'diag_stderr', 'socket_out']
+foreach name : ['vfs_posix', 'env', 'background', 'diag_stderr', 'socket_out']
   test('os/' + name, executable('test_os_' + name, 'test_' + name + '.c',
     dependencies: [os_files, dep_cmocka, test_support]))
 endforeach
