@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What log lines cost in cold storage: bytes, requests, and the processor time to read them back;
-and what the bucket means for a new replica, and for producers while it hangs.
+and what the bucket means for a new replica, and for producers while it hangs or is behind.
 
 The lines are those of search.py, and the store is the tests' stand-in. When VICTORIA_LOGS names its
 binary, VictoriaLogs gets the same lines. Each FILE of other log lines adds a row of bytes.
@@ -15,7 +15,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from common import begin, keep, new_parser
+from common import begin, figures_of, keep, new_parser
 from kit import LATEST, Cluster, batch, here, options, until
 from kit.bucket import Bucket
 from kit.clients import fill
@@ -69,10 +69,11 @@ def peer_bytes(path: Path) -> float:
     return peer.megabytes("*") * 1e6  # complete only once it has stopped
 
 
-def ingest(broker: Web, topic: str, path: Path) -> None:
+def ingest(broker: Web, topic: str, path: Path, partitions: int = 1) -> None:
     for body in bodies(path):
         broker.send(topic, body, _time_field="_time")
-    until(lambda: broker.sample("rollway_search_index_lag_bytes ") < 70000, "no index", 600)
+    until(lambda: broker.sample("rollway_search_index_lag_bytes ") < partitions * 70000,
+          "no index", 600)
 
 
 def send(broker: Web, bucket: Bucket, topic: str, path: Path) -> Sent:
@@ -217,6 +218,25 @@ def measure_hanging_store(path: Path) -> None:
     report("more memory while the store hangs, MB", peak[0] - peak[1], "goal", 96)
 
 
+def measure_backlog(path: Path, cores: int) -> None:
+    """One producer of another topic, before a backlog of 32 partitions is packed and meanwhile."""
+    def p99_ms() -> float:
+        words = ["produce", "other", *"-c 1 -d 1 -b 1024 -s 3".split()]
+        return float(figures_of("bench_net_load", broker.address, *words)["p99_us"]) / 1000
+
+    with Web(*Bucket().settings(), f"rollway.cores={cores}", "rollway.cold.lag.ms=100",
+             "remote.log.manager.task.interval.ms=100") as broker:
+        broker.create("other")
+        broker.create("t", 32, **PLAIN)
+        ingest(broker, "t", path, partitions=32)
+        idle = p99_ms()
+        broker.configure("t", remote_storage_enable="true")
+        until(lambda: broker.metric("rollway_cold_lag_bytes"), "nothing is due")
+        busy = p99_ms()
+        assert broker.metric("rollway_cold_lag_bytes"), "the backlog did not last"
+    report(f"a producer's p99 beside the packers of {cores} cores, ms", busy, "idle", idle)
+
+
 def measure() -> None:
     path = Path(here("lines.jsonl"))
     write_lines(path, options.lines)
@@ -245,6 +265,8 @@ def measure() -> None:
     measure_memory(broker, path)
     broker.stop()
     measure_hanging_store(path)
+    for cores in 2, 32:
+        measure_backlog(path, cores)
     measure_new_replica()
 
 
