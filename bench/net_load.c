@@ -9,7 +9,7 @@
  *   bench_net_load HOST:PORT fetch   TOPIC -c CONNS -m MAX_BYTES -s SECONDS
  *   bench_net_load HOST:PORT tiny    -     -c CONNS -d DEPTH -s SECONDS
  *
- * With -n BYTES it also ends when so many are written or read.
+ * With -n BYTES it also ends when so many are written or read, an equal share by each connection.
  *
  * Connection i works on partition i modulo PARTITIONS (as many as connections). Prints one JSON
  * object: requests, records, bytes, seconds, latency percentiles (microseconds). Exit code 1 when
@@ -45,6 +45,7 @@ struct conn {
     struct rw_buf request; /* one whole request frame, reused */
     size_t sent;           /* bytes of the current request that left; 0: none under way */
     int outstanding;
+    uint64_t bytes;
     int64_t started[MAX_DEPTH]; /* ring of send times */
     int first, count;
     size_t frame_left; /* bytes of the current response still to come */
@@ -202,6 +203,7 @@ static int dial(const char *address)
 static void finish(struct load *l, struct conn *c)
 {
     int64_t us = bench_now_us() - c->started[c->first];
+    uint64_t bytes = 0;
     c->first = (c->first + 1) % MAX_DEPTH;
     c->count--;
     c->outstanding--;
@@ -218,7 +220,7 @@ static void finish(struct load *l, struct conn *c)
             exit(1);
         }
         l->records += (uint64_t)l->records_per_batch;
-        l->bytes += c->request.n;
+        bytes = c->request.n;
     } else if (l->mode == FETCH) {
         size_t at = 4 + 4 + 2 + 4 + 4;
         at += (size_t)rw_load_be16(p + at) + 10;
@@ -230,7 +232,7 @@ static void finish(struct load *l, struct conn *c)
             fprintf(stderr, "bench_net_load: fetch: error %d\n", error);
             exit(1);
         }
-        l->bytes += n > 0 ? (uint64_t)n : 0;
+        bytes = n > 0 ? (uint64_t)n : 0;
         if (n <= 0) {
             c->offset = 0; /* read to the end: start over */
         } else {
@@ -246,6 +248,8 @@ static void finish(struct load *l, struct conn *c)
     } else {
         l->records++;
     }
+    l->bytes += bytes;
+    c->bytes += bytes;
 }
 
 /* tiny: the request buffer holds a whole window of `depth` requests, sent when the last one is
@@ -253,7 +257,8 @@ static void finish(struct load *l, struct conn *c)
 static void fill(struct load *l, struct conn *c)
 {
     int burst = l->mode == TINY ? l->depth : 1;
-    while (c->outstanding + burst <= l->depth || c->sent) {
+    const bool wants_more = c->bytes <= l->enough_bytes / (uint64_t)l->conns;
+    while ((wants_more && c->outstanding + burst <= l->depth) || c->sent) {
         if (!c->sent) {
             int64_t now = bench_now_us();
             for (int i = 0; i < burst; i++)
