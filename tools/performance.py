@@ -210,10 +210,6 @@ def results_of(name: str) -> list[Result]:
     return list(map(json.loads, (TOP / "bench/results" / f"{name}.json").read_text().splitlines()))
 
 
-def is_measured(name: str) -> bool:
-    return (TOP / "bench/results" / f"{name}.json").exists() and len(results_of(name)) > 1
-
-
 def measurement(name: str) -> tuple[Result, list[Row]]:
     machine, *results = results_of(name)
     return machine, list(READERS[name](results))
@@ -404,7 +400,7 @@ def origin(name: str, bench: str = "../../bench/") -> str:
 def headlines() -> str:
     rate = re.findall(r"End to end: ([\d,]+) records", remarks(results_of("cluster")))[0]
     lines, commits = [], []
-    for name, case, title in (one for one in HEADLINES if is_measured(one[0])):
+    for name, case, title in HEADLINES:
         rows = [row for row in measurement(name)[1] if row.case == case]
         lines += [[title.format(rate=rate), *cells(row, row.peer != "Kafka")[1:], verdict(row)]
                   for row in rows]
@@ -432,10 +428,7 @@ def renewed(block: re.Match[str]) -> str:
         special[f"goals-{name}"] = partial(amounts, name, "goal")
     for name in "cluster", "zones", "sickness", "damage":
         special[f"goals-{name}"] = partial(goals, name)
-    if block[2] in (*READERS, "widths") and not is_measured(block[2]):
-        text = f"`script/bench {block[2]}` fills this table.\n"
-    else:
-        text = special[block[2]]() if block[2] in special else section(block[2])
+    text = special[block[2]]() if block[2] in special else section(block[2])
     if lost := sorted(cases_in(block[0]) - cases_in(text)):
         sys.exit(f"The pages stay as they are: bench/results lacks {len(lost)} of the rows of "
                  f'their table "{block[2]}", such as "{lost[0]}". Measure without --only and with '
@@ -446,7 +439,7 @@ def renewed(block: re.Match[str]) -> str:
 def main() -> int:
     wanted = {page: BLOCK.sub(renewed, (TOP / page).read_text()) for page in PAGES}
     wanted |= {f"docs/reference/charts/{name}.svg": chart(measurement(name)[1])
-               for name in READERS if is_measured(name)}
+               for name in READERS}
     stale = [name for name, text in wanted.items()
              if not (TOP / name).exists() or (TOP / name).read_text() != text]
     if sys.argv[1:] == ["--check"]:
