@@ -190,7 +190,7 @@ HEADLINES = (
      "producer to consumer at {rate} records a second, p99 (only Rollway syncs)"),
     ("failover", "SIGKILL of a leader: pause of librdkafka",
      "librdkafka's median pause when the leader of its partition is killed "
-     "(Kafka's includes its default session of 9 s)"),
+     "(both with a session of 4.5 s, half of Kafka's default)"),
     ("broker", "librdkafka 1 KB, acks=all, durable", "1 KB records to one broker (both sync)"),
     ("groups", "commits, 1 group", "offset commits of one group (only Rollway syncs)"),
     ("search", "newest 100 with a word", "search: the newest 100 lines with a word"),
