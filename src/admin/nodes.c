@@ -14,6 +14,7 @@ struct rw_admin_request rw_build_describe_cluster(struct rw_arena *arena, unsign
         .include_maintenance = with & RW_WITH_MAINTENANCE,
         .include_troubles = with & RW_WITH_FAULTS,
         .include_controllers_troubles = with & RW_WITH_CONTROLLERS_FAULTS,
+        .include_http = with & RW_WITH_HTTP,
         .include_report = with & RW_WITH_REPORT,
         .include_controllers_reports = with & RW_WITH_CONTROLLERS_REPORTS};
     return rw_admin_request(arena, RW_API_DESCRIBE_CLUSTER, m.include_fenced_brokers ? 2 : 0, &m,

@@ -12,7 +12,8 @@ enum {
     RW_WITH_FAULTS = 8,
     RW_WITH_CONTROLLERS_FAULTS = 16,
     RW_WITH_REPORT = 32,
-    RW_WITH_CONTROLLERS_REPORTS = 64
+    RW_WITH_CONTROLLERS_REPORTS = 64,
+    RW_WITH_HTTP = 128
 };
 
 struct rw_admin_request rw_build_describe_cluster(struct rw_arena *arena, unsigned with);

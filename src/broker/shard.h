@@ -99,6 +99,7 @@ struct rw_broker {
     struct rw_troubles *troubles; /* health/troubles.h; shared, and changed behind a mutex */
     struct rw_names *names;       /* peer/names.h; the same */
     uint16_t *ports;              /* of the listeners, as the system gave them */
+    uint16_t http_port;           /* the same; 0: HTTP is off */
     /* Set by the service's open(). Each is known only to its own room and those above it. */
     struct rw_store *store;           /* partition/store.h */
     struct rw_controller *controller; /* controller/; NULL: this node is none */

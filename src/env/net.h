@@ -87,6 +87,7 @@ struct rw_net {
 
 struct rw_listener {
     const struct rw_net_ops *ops;
+    bool is_loopback; /* every address that it is bound to */
 };
 
 struct rw_sock {
