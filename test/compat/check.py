@@ -37,7 +37,8 @@ from ending import clean_up_at_signals
 from kwire import crc32c
 
 SINCE_0_3_0 = ("state/power-cut", "cluster/static-killed", "cluster/grown-clean", "cluster/secure")
-NOT_RECORDED = {"0.3.0": SINCE_0_3_0, "0.4.0": (*SINCE_0_3_0, "cluster/commands")}
+SINCE_0_4_0 = (*SINCE_0_3_0, "cluster/commands")
+NOT_RECORDED = {"0.3.0": SINCE_0_3_0, "0.4.0": SINCE_0_4_0, "0.5.0": SINCE_0_4_0}
 outcomes: list[bool] = []
 
 

@@ -27,6 +27,7 @@ PROGRAMS = {
     "syslog_api": ["rollway-logger"],
     "zlog_api": ["rollway-logger"],
     "zlog_more_api": ["rollway-logger"],
+    "names_api": ["rollway-logger"],
     "packed_api": ["rollway-logger"],
     "output_api": ["rollway-logger"],
 }

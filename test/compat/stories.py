@@ -4,6 +4,8 @@ afterwards. One step a line:
     broker SETTINGS...  starts a broker over ./data. BUCKET stands for the settings of the bucket in
                         ./store, RECEIVER for a URL whose posts go to ./posts
     kill, stop          end it
+    source SETTINGS...  starts the broker of another cluster over ./source, at $SOURCE and
+                        $SOURCE_URL. It is killed at `keep`, and at the end
     run COMMAND         must succeed
     soon COMMAND        is repeated until it does
     keep                make.py packs the folder here, and check.py begins here
@@ -90,6 +92,10 @@ def play(build, work, folder, steps):
                 words = ["--set=" + setting for setting in (*SETTINGS, *own)]
                 broker = stack.enter_context(c.Broker(build, work, folder + "/data", *words))
                 env.update(ROLLWAY_BROKERS=broker.address, ROLLWAY_URL=broker.http)
+            elif kind == "source":
+                words = ["--set=" + setting for setting in (*SETTINGS, *line.split())]
+                source = stack.enter_context(c.Broker(build, work, folder + "/source", *words))
+                env.update(SOURCE=source.address, SOURCE_URL=source.http)
             elif kind == "kill":
                 broker.stop(signal.SIGKILL)
                 env.update(nobody)
