@@ -10,7 +10,7 @@
 #define RW_OPTIONS_OF_RULER                                                                        \
     {"tenant", 0, RW_OPT_STRING, "NAME", "the tenant whose rules these are (X-Scope-OrgID)", NULL},\
     {"url", 0, RW_OPT_STRING, "URL",                                                               \
-     "the broker's HTTP address (default $ROLLWAY_URL, or port 9644 of the first broker)", NULL}
+     "the broker's HTTP address (default $ROLLWAY_URL, or what the broker reports)", NULL}
 /* clang-format on */
 
 /* ---- files.c ---- */

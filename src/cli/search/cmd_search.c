@@ -349,7 +349,7 @@ static const struct rw_option options[] = {
     {"no-index", 0, RW_OPT_FLAG, NULL, "scan every record", NULL},
     {"no-cache", 0, RW_OPT_FLAG, NULL, "use no cached results", NULL},
     {"url", 0, RW_OPT_STRING, "URL",
-     "the broker's HTTP address (default $ROLLWAY_URL, or port 9644 of the first broker)", NULL},
+     "the broker's HTTP address (default $ROLLWAY_URL, or what the broker reports)", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {

@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include "config/config.h"
 #include "cli/connect.h"
+#include "cli/search/http_address.h"
 #include "log/checkpoint.h"
 #include "os/dial.h"
 #include "os/os.h"
 #include "tls/token.h"
 
-enum { BODY_MAX = 1 << 30, HTTP_PORT = 9644 };
+enum { BODY_MAX = 1 << 30 };
 
 int rw_search_request_aim(struct rw_search_request *r, struct rw_cli *cli)
 {
@@ -21,12 +22,14 @@ int rw_search_request_aim(struct rw_search_request *r, struct rw_cli *cli)
         rw_cli_string(cli, "url", rw_cli_has(cli, "brokers") ? NULL : getenv("ROLLWAY_URL"));
     const char *address = url && *url ? url : brokers && *brokers ? brokers : "127.0.0.1";
     const int64_t timeout_ms = rw_cli_int(cli, "timeout", 0);
-    r->call.port = HTTP_PORT;
+    r->call.port = RW_DEFAULT_HTTP_PORT;
     const char *rest = rw_web_take_address(&r->call, address);
     if (!rest || (*rest && *rest != ',' && strcmp(rest, "/") != 0))
         return rw_cli_usage(cli, "\"%s\" is not HOST:PORT or http://HOST:PORT", address);
     if (address != url)
-        r->call.port = HTTP_PORT;
+        r->call.port = RW_DEFAULT_HTTP_PORT;
+    if (address != url && !strchr(address, '/') && (!brokers || *brokers))
+        r->asks_broker = cli;
     r->token = getenv("ROLLWAY_HTTP_TOKEN");
     r->connect_timeout_us = rw_cli_int(cli, "connect-timeout", 5000) * 1000;
     r->call.deadline_us =
@@ -95,8 +98,12 @@ int rw_search_request_send(struct rw_search_request *r, struct rw_err *ret_err)
         rw_buf_printf(&c->headers, "X-Scope-OrgID: %s\r\n", r->tenant);
     c->body_max = BODY_MAX;
     ret_err->code = RW_OK;
-    int rc = rw_web_dial(c, rw_os_env(), &dialer, s ? s->tls : NULL, s ? &s->settings : NULL,
-                         r->connect_timeout_us, &stream, ret_err);
+    int rc = r->asks_broker ? rw_cli_find_http(r->asks_broker, c, ret_err) : RW_OK;
+    if (rc)
+        return rc;
+    r->asks_broker = NULL;
+    rc = rw_web_dial(c, rw_os_env(), &dialer, s ? s->tls : NULL, s ? &s->settings : NULL,
+                     r->connect_timeout_us, &stream, ret_err);
     if (!rc)
         rc = add_login(r, &dialer, ret_err);
     if (!rc)

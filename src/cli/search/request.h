@@ -4,6 +4,8 @@
 #include "client/security.h"
 #include "tls/http_client.h"
 
+struct rw_cli;
+
 struct rw_search_request {
     struct rw_web_call call;
     const char *token, *tenant; /* may be NULL */
@@ -11,9 +13,9 @@ struct rw_search_request {
     /* Whom to trust, and the login without a token; may be NULL. */
     struct rw_client_security *security;
     int64_t connect_timeout_us;
+    struct rw_cli *asks_broker; /* not NULL: the first request must find the HTTP port */
 };
 
-struct rw_cli;
 /* Takes address, login and time limits from the command's options. Returns an exit code. */
 int rw_search_request_aim(struct rw_search_request *r, struct rw_cli *cli);
 /* RW_OK: the whole answer came, whatever its status. RW_E_CANCELED: a signal came. */
