@@ -7,6 +7,8 @@
 /* These travel with the troubles in DescribeCluster, but are only warnings: it may be meant so. */
 #define RW_CAUSE_ALONE      "broker_alone"
 #define RW_CAUSE_OPEN_PORTS "open_ports"
+/* So is alerts_undelivered with this text. Released nodes send it too, so it must not change. */
+#define RW_NO_RECEIVER_TEXT "alerts go nowhere: set rollway.alerts.alertmanager.urls"
 
 struct rw_health_broker {
     int32_t id;
@@ -34,6 +36,7 @@ struct rw_health_topic {
     int32_t n_partitions;
     struct rw_meta_partition *partitions;
     bool is_being_restored;
+    struct rw_uuid id; /* zero: not known */
 };
 
 struct rw_health_facts {

@@ -45,6 +45,13 @@ static void warn_of_open_ports(struct rw_judging *j, const char *role, int32_t n
                   ports.p);
 }
 
+static bool is_warning(const struct rw_describe_cluster_response_trouble *t)
+{
+    return rw_str_is(t->cause, RW_CAUSE_ALONE) ||
+           (rw_str_is(t->cause, "alerts_undelivered") && t->text.n > 0 &&
+            memmem(t->text.p, (size_t)t->text.n, RW_NO_RECEIVER_TEXT, strlen(RW_NO_RECEIVER_TEXT)));
+}
+
 static void judge_trouble(struct rw_judging *j, const char *role,
                           const struct rw_describe_cluster_response_trouble *t)
 {
@@ -52,9 +59,8 @@ static void judge_trouble(struct rw_judging *j, const char *role,
     if (rw_str_is(t->cause, RW_CAUSE_OPEN_PORTS))
         warn_of_open_ports(j, role, t->node_id, t->text);
     else
-        rw_health_add(
-            j, rw_str_is(t->cause, RW_CAUSE_ALONE) ? RW_HEALTH_WARNING : RW_HEALTH_PROBLEM, cause,
-            t->node_id, "%s %d: %.*s [%s]", role, t->node_id, t->text.n, t->text.p, cause);
+        rw_health_add(j, is_warning(t) ? RW_HEALTH_WARNING : RW_HEALTH_PROBLEM, cause, t->node_id,
+                      "%s %d: %.*s [%s]", role, t->node_id, t->text.n, t->text.p, cause);
 }
 
 /* A node may be asked twice, and then its sentence may have other figures. */
@@ -120,6 +126,14 @@ static void judge_disks(struct rw_judging *j, const struct rw_health_broker *b)
     }
 }
 
+static bool is_listed(const struct rw_health_facts *f, struct rw_str topic)
+{
+    for (int32_t i = 0; i < f->n_topics; i++)
+        if (rw_str_is(topic, f->topics[i].name))
+            return true;
+    return false;
+}
+
 static void judge_offsets(struct rw_judging *j, int32_t broker,
                           const struct rw_list_offsets_response_topic *t)
 {
@@ -127,6 +141,8 @@ static void judge_offsets(struct rw_judging *j, int32_t broker,
         const struct rw_list_offsets_response_partition *p = &t->partitions[k];
         if (!p->error_code || p->error_code == RW_KERR_TOPIC_AUTHORIZATION_FAILED)
             continue;
+        if (!is_listed(j->facts, t->name)) /* it was deleted after the leader was asked */
+            return;
         j->health.offline++;
         rw_health_add(j, RW_HEALTH_PROBLEM, "offline", broker,
                       "%.*s-%d is offline: its leader, broker %d, answers %s; its log says why",

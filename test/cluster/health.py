@@ -5,8 +5,8 @@ import re
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from kit import Cluster, errors, main, new_topic, numbered, options, same, scenario, stays, step
-from kit import until
+from kit import Broker, Cluster, errors, main, new_topic, numbered, options, same, scenario
+from kit import stays, step, until
 from kit.health import console, health, is_healthy, is_named, is_reported
 from kit.process import in_memory
 from kit.relays import Relays
@@ -140,6 +140,28 @@ def _():
     for kind in ("warnings", "notes"):
         wanted = sorted(told[kind])
         until(lambda: sorted(console(c[2], kind)) == wanted, f"other {kind} are shown")
+
+
+@scenario("topics that are created and deleted block neither health nor may-stop")
+def _():
+    b, ended = Broker(), []
+
+    def churn(name):
+        with b.client() as connection:
+            while not ended:
+                connection.create(name)
+                connection.ask("DeleteTopics", 3, topic_names=[name], timeout_ms=30000)
+
+    with ThreadPoolExecutor() as pool:
+        churning = [pool.submit(churn, name) for name in "abc"]
+        try:
+            for _ in range(30):
+                b.rollway("cluster", "health")
+                b.rollway("cluster", "may-stop", 1, "--accept-unavoidable")
+        finally:
+            ended.append(True)
+    for one in churning:
+        one.result()
 
 
 @scenario("a dead voter is a problem for the command and for the console")

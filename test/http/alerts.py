@@ -97,6 +97,7 @@ def _():
     step("an Alertmanager that has forgotten hears again")
     manager.stop()
     until(lambda: has_trouble(b, "alerts_undelivered"), "no trouble")
+    b.rollway("cluster", "health", status=8)
     manager.start()
     same(cart["startsAt"], manager.has(job="cart")["startsAt"])
     until(lambda: not has_trouble(b, "alerts_undelivered"), "the trouble stays")
@@ -148,6 +149,7 @@ def _():
     step("without a receiver no rule is called well")
     becomes(b, "Always", health="err", lastError="alerts go nowhere")
     until(lambda: has_trouble(b, "alerts_undelivered"), "no trouble")
+    assert re.search("warning: .*alerts go nowhere", b.rollway("cluster", "health", "-e"))
 
     step("what is shown can be loaded, and a large group too")
     b.rollway("alert", "load", "-n", "copy", "-", stdin=b.rollway("alert", "show", "a+b/c"))

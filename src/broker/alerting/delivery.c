@@ -9,6 +9,7 @@
 #include "config/by_name.h"
 #include "config/receivers.h"
 #include "broker/metrics/metrics.h"
+#include "health/facts.h"
 
 enum { POST_US = 10000000, PAUSE_US = 500000, PAUSE_US_MAX = 10000000, ANSWER_BYTES = 1 << 20 };
 
@@ -137,8 +138,8 @@ const char *rw_receivers_problem(const struct rw_ruler *r)
         if (r->receivers[i].err.code)
             return r->receivers[i].err.text;
     return r->n_receivers > 0 ? NULL
-                              : "alerts go nowhere: set rollway.alerts.alertmanager.urls or "
-                                "rollway.alerts.webhook.urls on every broker";
+                              : RW_NO_RECEIVER_TEXT
+               " or rollway.alerts.webhook.urls on every broker";
 }
 
 /* ---- opening and closing ---- */

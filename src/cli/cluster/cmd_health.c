@@ -134,7 +134,8 @@ const struct rw_command rw_cmd_cluster_health = {
         "cannot load, and partitions that are offline, without a leader, below "
         "min.insync.replicas or under-replicated. Warnings and notes do not change the exit code. "
         "A listener beyond loopback that asks for no login, a quorum of two voters, two replicas "
-        "in one rack, and topics with too few replicas or min.insync.replicas=1 get a "
+        "in one rack, missing production settings, alert rules without a receiver, "
+        "and topics with too few replicas or min.insync.replicas=1 get a "
         "warning; partitions that are being moved, a broker in maintenance and a rollway.version "
         "that is not raised get a "
         "note.",

@@ -4,6 +4,7 @@
 #include "admin/nodes.h"
 #include "admin/quorum.h"
 #include "admin/settings.h"
+#include "base/order.h"
 #include "cli/cluster/open_listeners.h"
 #include "cli/gone.h"
 #include "client/admin/one_topic.h"
@@ -11,7 +12,8 @@
 #include "meta/levels.h"
 #include "wire/error.h"
 
-#define ANSWER_US 10000000
+#define ANSWER_US  10000000
+#define CONFIRM_US 1000000
 
 /* ---- the controller ---- */
 
@@ -43,14 +45,45 @@ static void examine_disk(struct rw_examination *x, struct rw_health_facts *f,
         }
 }
 
-static bool is_deleted(struct rw_examination *x, const struct rw_list_offsets_response_topic *t)
+static bool leader_disagrees(const struct rw_list_offsets_response_topic *t)
 {
-    bool is_missed = false;
     for (int32_t i = 0; i < t->n_partitions; i++)
-        is_missed |= t->partitions[i].error_code == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION ||
-                     t->partitions[i].error_code == RW_KERR_NOT_LEADER_OR_FOLLOWER;
-    const char *name = is_missed ? rw_arena_cstr(x->arena, t->name) : NULL;
-    return name && rw_cli_topic_is_gone(x->client, name);
+        if (t->partitions[i].error_code == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION ||
+            t->partitions[i].error_code == RW_KERR_NOT_LEADER_OR_FOLLOWER)
+            return true;
+    return false;
+}
+
+/* Also if another topic has taken its name since. */
+static bool is_deleted(struct rw_examination *x, const struct rw_health_topic *t)
+{
+    return rw_cli_topic_is_gone(x->client, t->name) ||
+           !rw_uuid_eq(t->id, rw_cluster_topic(x->cluster, t->name)->id);
+}
+
+/* A leader and the metadata disagree for a moment while a topic is created or deleted. So the
+ * leader's error stands only if it lasts until the deadline, for a topic that still exists. */
+static void confirm_error(struct rw_examination *x, const struct rw_health_facts *f, int32_t leader,
+                          struct rw_list_offsets_response_topic *result, int64_t deadline_us)
+{
+    struct rw_health_facts one = {.n_topics = 1};
+    for (int32_t i = 0; i < f->n_topics && !one.topics; i++)
+        if (rw_str_is(result->name, f->topics[i].name))
+            one.topics = &f->topics[i];
+    for (int attempt = 0; one.topics && leader_disagrees(result); attempt++) {
+        if (is_deleted(x, one.topics)) {
+            result->n_partitions = 0;
+            return;
+        }
+        if (rw_cluster_now(x->cluster) > deadline_us ||
+            (attempt > 0 && rw_cluster_backoff(x->cluster, 0)))
+            return;
+        const struct rw_list_offsets_response *again =
+            rw_exam_ask(x, leader, rw_health_questions(&one, leader, x->arena).offsets);
+        if (!again || again->n_topics != 1)
+            return;
+        *result = again->topics[0];
+    }
 }
 
 static void examine_leader(struct rw_examination *x, const struct rw_health_facts *f,
@@ -62,9 +95,11 @@ static void examine_leader(struct rw_examination *x, const struct rw_health_fact
         b->why_no_offsets = rw_exam_text(x, "%s", x->client->err.text);
         return;
     }
+    const int64_t deadline_us =
+        rw_cluster_now(x->cluster) + rw_min(CONFIRM_US, rw_cluster_request_us(x->cluster) / 4);
     for (int32_t i = 0; i < b->offsets->n_topics; i++)
-        if (is_deleted(x, &b->offsets->topics[i]))
-            b->offsets->topics[i].n_partitions = 0;
+        if (leader_disagrees(&b->offsets->topics[i]))
+            confirm_error(x, f, b->id, &b->offsets->topics[i], deadline_us);
     b->groups = rw_exam_ask(x, b->id, q.groups);
     b->transactions = rw_exam_ask(x, b->id, q.transactions);
 }

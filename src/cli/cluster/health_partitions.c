@@ -130,7 +130,7 @@ void rw_exam_topics(struct rw_examination *x, struct rw_health_facts *f)
         rw_cli_mark_moves(t->name, t->n_partitions, known.before, states);
         rw_cli_mark_moves(t->name, t->n_partitions, known.after, states);
         f->topics[f->n_topics++] = (struct rw_health_topic){
-            .name = t->name, .n_partitions = t->n_partitions, .partitions = states};
+            .name = t->name, .n_partitions = t->n_partitions, .partitions = states, .id = t->id};
     }
     ask_settings(x, f);
     for (int i = 0, asked = 0; i < f->n_topics && asked < RW_HEALTH_FINDINGS_MAX; i++)

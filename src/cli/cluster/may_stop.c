@@ -11,6 +11,7 @@
 #include "admin/topics.h"
 #include "cli/admin/replica_states.h"
 #include "cli/cluster/examination.h"
+#include "client/admin/one_topic.h"
 #include "client/admin/voters.h"
 
 /* An idle node fetches from the quorum twice a second. */
@@ -135,9 +136,11 @@ static bool sees_all_topics(struct inquiry *q)
         for (int32_t i = 0; i < m->results[d].n_topics; i++) {
             const char *name = rw_arena_cstr(q->x.arena, m->results[d].topics[i].name);
             const struct rw_topic *t = name ? rw_cluster_topic(q->x.cluster, name) : NULL;
-            if (!t || t->n_partitions == 0)
+            if ((!t || t->n_partitions == 0) &&
+                rw_admin_topic_is_hidden(&q->x.client->admin, m->results[d].topics[i].name,
+                                         q->x.arena))
                 return doubt(q, "the node has a topic that is not listed",
-                             "this user may not describe it, or it is being created or deleted");
+                             "this user may not describe it");
         }
     return true;
 }
@@ -202,11 +205,17 @@ static bool ask_minimums(struct inquiry *q)
     if (!m)
         return doubt(q, "min.insync.replicas is not known", q->x.client->err.text);
     for (int32_t i = 0; i < f->n_topics; i++) {
-        if (i < m->n_results && rw_str_is(m->results[i].resource_name, f->topics[i].name))
+        const bool is_described =
+            i < m->n_results && rw_str_is(m->results[i].resource_name, f->topics[i].name);
+        if (is_described && m->results[i].error_code == RW_KERR_UNKNOWN_TOPIC_OR_PARTITION) {
+            f->topics[i].n_partitions = 0; /* the broker that listed it has seen its deletion */
+            continue;
+        }
+        if (is_described)
             f->topics[i].in_sync_min = (int32_t)rw_settings_number(&m->results[i], key.p, 0);
         if (f->topics[i].in_sync_min <= 0)
             doubt(q, "min.insync.replicas is not known",
-                  "this user may not describe the settings of a topic, or one was just deleted");
+                  "this user may not describe the settings of a topic");
     }
     return true;
 }
