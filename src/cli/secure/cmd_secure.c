@@ -155,6 +155,22 @@ static bool is_host(const char *text)
                  : is_made_of(text, LETTERS ".-_") && strcmp(text, "0.0.0.0") != 0;
 }
 
+static int read_production_options(struct rw_cli *cli, struct rw_secure_plan *p)
+{
+    const int racks = rw_cli_count(cli, "rack");
+    p->is_production = rw_cli_has(cli, "production");
+    if (p->is_production && p->n < 3)
+        return rw_cli_usage(cli, "--production needs at least three nodes");
+    if (racks > 0 && racks != p->n)
+        return rw_cli_usage(cli, "give --rack once for each node, in the order of the hosts");
+    for (int i = 0; i < racks; i++) {
+        p->racks[i] = rw_cli_list(cli, "rack", i);
+        if (!*p->racks[i])
+            return rw_cli_usage(cli, "--rack needs a name");
+    }
+    return RW_EXIT_OK;
+}
+
 static int read_options(struct securing *s)
 {
     struct rw_cli *cli = s->cli;
@@ -187,7 +203,7 @@ static int read_options(struct securing *s)
                 return rw_cli_usage(cli, "nodes on one host can not share --node-dir or --data");
         rw_buf_printf(&s->hosts, "%s\n", p->hosts[i]);
     }
-    return RW_EXIT_OK;
+    return read_production_options(cli, p);
 }
 
 static int make_secrets(struct securing *s)
@@ -297,6 +313,9 @@ static int run_secure(struct rw_cli *cli)
         return rw_cli_usage(cli, "--days is from 1 to %d", AUTHORITY_DAYS);
     if (renews && rw_cli_operand_count(cli))
         return rw_cli_usage(cli, "--renew takes the hosts from the folder's file \"hosts\"");
+    if (renews && (rw_cli_has(cli, "production") || rw_cli_has(cli, "rack")))
+        return rw_cli_usage(cli,
+                            "--renew writes no settings, so it takes no --production or --rack");
     s.days = (int)days;
     const int rc = renews ? renew_certificates(&s) : write_cluster(&s);
     if (rc == RW_EXIT_OK && rw_cli_json(cli))
@@ -325,13 +344,17 @@ static const struct rw_option options[] = {
     {"node-dir", 0, RW_OPT_STRING, "DIR", "where a node's files will lie on its host", "dir"},
     {"data", 'd', RW_OPT_STRING, "DIR", "where it keeps its data there (default: beside them)",
      "dir"},
+    {"production", 0, RW_OPT_FLAG, NULL, "add every safety setting of the production checklist",
+     NULL},
+    {"rack", 0, RW_OPT_LIST, "NAME", "a node's rack or zone; once for each node, in order", NULL},
     {"days", 0, RW_OPT_INT, "N", "how long the nodes' certificates hold (default 825)", NULL},
     {"renew", 0, RW_OPT_FLAG, NULL, "only make new certificates, by the folder's authority", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 
 static const struct rw_example examples[] = {
     {"rollway secure", "One node on this machine."},
-    {"rollway secure m1 m2 m3 --node-dir /etc/rollway --data /var/lib/rollway", "Three machines."},
+    {"rollway secure m1 m2 m3 --production --node-dir /etc/rollway --data /var/lib/rollway",
+     "Three machines."},
     {"rollway secure --renew", "Before the certificates end."},
     {NULL, NULL}};
 
@@ -345,6 +368,8 @@ const struct rw_command rw_cmd_secure = {
             "certificate of a new authority. Clients log in by SCRAM over TLS and may do nothing "
             "without an ACL; nodes know each other by certificate. Of three nodes or more, the "
             "first three are controllers.\n\n"
+            "--production also turns off automatic topic creation, stores the audit log in the "
+            "topic audit, and bootstraps the cluster only when all controllers are up.\n\n"
             "admin.properties has the administrator's password, for --command-config. ca.key "
             "makes certificates that count as a node: keep it off the nodes. Nothing is started.",
     .options = options,

@@ -127,6 +127,13 @@ void rw_secure_node_settings(const struct rw_secure_plan *p, int node, struct rw
     rw_buf_add_u8(out, '\n');
     if (p->n > 1)
         put_cluster(p, node, out);
+    if (p->racks[node])
+        put_setting(out, "broker.rack", "%s", p->racks[node]);
+    if (p->is_production)
+        rw_buf_add_str(out, "\n# The rest of the production checklist\n"
+                            "auto.create.topics.enable=false\n"
+                            "rollway.quorum.founding.wait.ms=-1\n"
+                            "rollway.audit.topic=audit\n");
     out->failed |= folder.failed;
     rw_buf_deinit(&folder);
 }

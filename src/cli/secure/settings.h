@@ -15,6 +15,8 @@ struct rw_secure_plan {
     const char *dir;                        /* absolute */
     const char *node_dir; /* where a node's folder will lie on its host; NULL: in dir */
     const char *data_dir; /* NULL: in its folder */
+    const char *racks[RW_SECURE_NODES_MAX]; /* NULL: none */
+    bool is_production;
     const char *cluster_id;
     const char *admin, *password;
     const char *admin_secret; /* salt, salted password and iterations, for rollway.initial.users */
