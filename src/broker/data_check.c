@@ -7,6 +7,7 @@
 #include "broker/partition/journal_file.h"
 #include "broker/quorum/kafka_takeover.h"
 #include "broker/quorum/quorum.h"
+#include "broker/unused_dir.h"
 #include "metalog/stored_topics.h"
 #include "meta/decide_security.h"
 #include "meta/kafka_only_records.h"
@@ -41,6 +42,12 @@ static bool is_id_for_new_directories(const struct rw_config *config)
            strcmp(origin, "environment KAFKA_KRAFT_CLUSTER_ID") == 0;
 }
 
+bool rw_data_check_demands_id(const struct rw_config *config)
+{
+    const char *id = rw_config_broker(config)->cluster_id;
+    return id && *id && !is_id_for_new_directories(config);
+}
+
 int rw_data_check_owner(const struct rw_env *env, const struct rw_config *config,
                         const struct rw_log_dir_identity *identity, struct rw_err *ret_err)
 {
@@ -51,7 +58,9 @@ int rw_data_check_owner(const struct rw_env *env, const struct rw_config *config
                 "the data directory keeps its cluster id: the variable counts only for a new one",
                 rw_kv_str("cluster", identity->cluster_id), rw_kv_str("variable", b->cluster_id));
     else if (differs)
-        return rw_err_set(ret_err, RW_E_INVAL, "%s belongs to cluster %s, but cluster.id says %s",
+        return rw_err_set(ret_err, RW_E_INVAL,
+                          "%s belongs to cluster %s, but cluster.id says %s: to keep its data, "
+                          "correct cluster.id; to join the other cluster, use an empty directory",
                           b->log_dirs, identity->cluster_id, b->cluster_id);
     return b->is_controller ? rw_takeover_inspect(env, b, ret_err) : RW_OK;
 }
@@ -205,6 +214,21 @@ static void note_surprises(const struct rw_config *config, const struct rw_meta 
                       rw_meta_level(image), RW_LEVEL_LATEST);
 }
 
+static int check_after_reset(const struct rw_config *config, struct rw_buf *notes,
+                             struct rw_err *ret_err)
+{
+    const struct rw_broker_config *b = rw_config_broker(config);
+    struct rw_meta empty;
+    rw_buf_printf(notes,
+                  "%s has another identity but never stored anything: the start will reset it\n",
+                  b->log_dirs);
+    rw_weak_settings_print(config, NULL, notes);
+    rw_meta_init(&empty);
+    const int rc = b->is_controller ? check_first_users(b, &empty, ret_err) : RW_OK;
+    rw_meta_deinit(&empty);
+    return rc;
+}
+
 int rw_data_check(const struct rw_env *env, const struct rw_config *config, struct rw_buf *notes,
                   struct rw_err *ret_err)
 {
@@ -214,6 +238,9 @@ int rw_data_check(const struct rw_env *env, const struct rw_config *config, stru
     if (env->vfs->ops->stat(env->vfs, dir, &st) == RW_OK && !st.is_dir)
         return rw_err_set(ret_err, RW_E_INVAL, "%s is a file: log.dirs has to name a directory",
                           dir);
+    if (rw_data_check_demands_id(config) &&
+        rw_unused_dir_needs_reset(env, rw_config_broker(config)))
+        return check_after_reset(config, notes, ret_err);
     if (rw_stored_topics_read(env, dir, &stored) == RW_OK) {
         note_surprises(config, rw_stored_topics_image(stored), notes);
         rw_weak_settings_print(config, rw_stored_topics_image(stored), notes);

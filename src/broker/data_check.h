@@ -4,6 +4,9 @@
 #include "config/config.h"
 #include "log/identity.h"
 
+/* cluster.id is set, and also applies to a directory that already has an identity. */
+bool rw_data_check_demands_id(const struct rw_config *config);
+
 /* Two steps of the start. RW_E_INVAL and the codes of reading, with words. */
 RW_MUST int rw_data_check_cluster_is_named(const struct rw_env *env, const struct rw_config *config,
                                            struct rw_err *ret_err);

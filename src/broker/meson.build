@@ -84,6 +84,7 @@ subdir('rpc')
 broker_lib = static_library('rw_broker',
   'service.c',
   'data_check.c',
+  'unused_dir.c',
   'advertised_address.c',
 
   # peer
@@ -127,6 +128,7 @@ broker_lib = static_library('rw_broker',
   # metadata
   'metadata/view.c',
   'metadata/weak_settings.c',
+  'metadata/checklist.c',
 
   # quorum
   'quorum/request.c',

@@ -179,6 +179,8 @@ static void tell_of_waiting(struct rw_timer *t)
     const int64_t waited_us = rw_shard_now_us(zero) - srv->broker.started_us;
     struct rw_buf reasons = {0};
     unready(srv, &reasons);
+    if (reasons.n > 0 && srv->phase != OPENING)
+        rw_acceptor_explain_loopback(srv->acceptor, &reasons);
     for (struct rw_str rest = rw_str(rw_buf_cstr(&reasons)); rest.n > 0;) {
         const struct rw_str line = rw_text_cut(&rest, '\n');
         char reason[1024];
@@ -545,6 +547,7 @@ static int bind_all(struct rw_server *s, struct rw_err *ret_err)
     int code = rw_http_bind(s->http, s->args.http.host, s->args.http.port, ret_err);
     if (code)
         return code;
+    s->broker.http_port = rw_http_port(s->http);
     code = rw_http_open(s->http); /* the loop does not run yet, so this is its thread */
     return code ? rw_err_set(ret_err, code, "cannot listen for HTTP: %s", rw_code_text(code))
                 : RW_OK;

@@ -33,6 +33,7 @@
 #include "broker/cold_state/writer.h"
 #include "broker/controller/controller.h"
 #include "broker/data_check.h"
+#include "broker/unused_dir.h"
 #include "broker/controller_link/link.h"
 #include "broker/partition/store.h"
 #include "broker/partition/strays.h"
@@ -152,6 +153,8 @@ static int service_open(struct rw_broker *b, struct rw_err *ret_err)
 {
     const struct rw_broker_config *config = rw_config_broker(b->config);
     int rc = rw_data_check_cluster_is_named(b->env, b->config, ret_err);
+    if (rc == RW_OK && rw_data_check_demands_id(b->config))
+        rc = rw_unused_dir_reset(b->env, config, ret_err);
     if (rc)
         return rc;
     b->api = rw_api_shared_new();

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "base/assert.h"
+#include "base/loopback.h"
 #include "base/mem.h"
 #include "os/loop_uv.h"
 #include "os/net.h"
@@ -100,6 +101,9 @@ static int add_place(struct os_listener *l, const struct addrinfo *ai, uint16_t 
         close(fd);
         return err;
     }
+    struct rw_net_peer bound = {0};
+    rw_os_set_peer(&bound, &a);
+    l->base.is_loopback = rw_ip_is_loopback(bound.ip) && (l->n_places == 0 || l->base.is_loopback);
     l->places[l->n_places].listener = l;
     l->places[l->n_places++].fd = fd;
     return 0;

@@ -7,6 +7,7 @@ foreach name : ['metadata', 'produce', 'fetch', 'fetch_sessions', 'topics', 'set
 endforeach
 test('broker/bad_clients', python, args: [files('bad_clients.py'), rollway_exe], env: {'ROLLWAY_PATIENCE': '120'},
   protocol: 'tap', suite: 'long', timeout: 300, priority: 1)
+test('broker/first_steps', python, args: [files('first_steps.py'), rollway_exe], protocol: 'tap', suite: 'long', timeout: 300)
 # With Debian's Python, which has grpcio.
 test('broker/front_shards', find_program('front_shards.py'), args: rollway_exe, protocol: 'tap', timeout: 300)
 # The kit itself. Debian's Python has the client library, which an example of docs/internals/testing.md uses.

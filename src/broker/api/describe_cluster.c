@@ -7,6 +7,20 @@
 
 enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2 };
 
+/* Needs no permission, like the brokers' addresses. */
+static void describe_http(struct rw_request *req)
+{
+    const struct rw_broker *b = req->shard->broker;
+    struct rw_describe_cluster_response *out = req->out;
+    const struct rw_config_key *url =
+        rw_config_find(RW_SCOPE_BROKER, RW_STR_LIT("rollway.http.advertised.url"));
+    enum rw_config_source source;
+    out->http_port = b->http_port;
+    out->http_is_secure = rw_api_config(req)->http_ssl;
+    out->http_advertised_url = rw_str(rw_config_value(b->config, url, &source));
+    out->listener_port = b->ports[rw_conn_listener(req->conn)];
+}
+
 void rw_handle_describe_cluster(struct rw_request *req)
 {
     const struct rw_describe_cluster_request *in = req->in;
@@ -43,6 +57,8 @@ void rw_handle_describe_cluster(struct rw_request *req)
         fine &= rw_api_advertised(req, b->broker_id, &b->host, &b->port);
         b->rack = rw_arena_str(&req->arena, from->rack);
     }
+    if (in->include_http)
+        describe_http(req);
     if (in->include_metadata_offset)
         out->metadata_offset = req->shard->view->offset;
     if (in->include_maintenance) {

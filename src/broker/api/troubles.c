@@ -10,6 +10,7 @@
 #include "broker/authentication/open_ports.h"
 #include "config/alone.h"
 #include "broker/health/words.h"
+#include "broker/metadata/checklist.h"
 #include "broker/metadata/weak_settings.h"
 #include "health/facts.h"
 
@@ -103,12 +104,28 @@ static void add_own_warnings(struct rw_request *req)
     }
 }
 
+static const struct rw_meta *image_of(const struct rw_request *req)
+{
+    return rw_api_config(req)->is_broker ? rw_api_meta(req) : req->shard->view->controller_image;
+}
+
+static void add_checklist(struct rw_request *req)
+{
+    struct rw_buf warning = {0};
+    rw_checklist_print(req->shard->broker->config, image_of(req), &warning);
+    const char *text = rw_arena_printf(&req->arena, "%s", rw_buf_cstr(&warning));
+    req->close_after |= warning.failed || !text;
+    if (text && *text)
+        add_warning(req,
+                    (warning_out){rw_api_config(req)->node_id, RW_STR_LIT("production_settings"),
+                                  rw_slice(text, strlen(text))});
+    rw_buf_deinit(&warning);
+}
+
 static void add_weak_defaults(struct rw_request *req)
 {
     struct rw_weak_default found[RW_WEAKENINGS];
-    const struct rw_meta *image =
-        rw_api_config(req)->is_broker ? rw_api_meta(req) : req->shard->view->controller_image;
-    const int n = rw_weak_defaults(req->shard->broker->config, image, &req->arena, found);
+    const int n = rw_weak_defaults(req->shard->broker->config, image_of(req), &req->arena, found);
     req->close_after |= n < 0;
     for (int i = 0; i < n; i++)
         add_warning(req, (warning_out){found[i].node, rw_str(found[i].cause),
@@ -152,6 +169,7 @@ void rw_api_answer_with_troubles(struct rw_request *req)
     add_if_alone(req);
     add_own_warnings(req);
     add_weak_defaults(req);
+    add_checklist(req);
     if (in->include_controllers_troubles)
         rw_api_ask_controllers(req, (struct rw_describe_cluster_request){.include_troubles = true},
                                CONTROLLER_US, add_controllers_troubles);

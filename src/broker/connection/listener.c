@@ -15,6 +15,7 @@
 #include "base/loopback.h"
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
+#include "config/config.h"
 
 #define IP_CHAINS  256
 #define PEERS_ROOM 64 /* connections beyond max.connections */
@@ -44,6 +45,7 @@ struct rw_acceptor {
     int32_t at_client_doors; /* of these */
     _Atomic int32_t nodes;   /* of these; their shards add them */
     struct rw_link ips[IP_CHAINS];
+    bool has_loopback_by_name;
 };
 
 /* What a connection is while it is counted here. */
@@ -215,15 +217,43 @@ static void accepted(void *arg, struct rw_sock *take_sock)
     pause_full_doors(a);
 }
 
+/* Debian's /etc/hosts gives a machine's own name the address 127.0.1.1. Listening on other
+ * addresses instead would expose ports that the operator may believe to be local. */
+#define LOOPBACK_ADVICE                                                                            \
+    "a listener's host name resolves to a loopback address, so other machines cannot connect: "    \
+    "correct /etc/hosts, or listen on all addresses (:PORT) and set advertised.listeners"
+
+static bool is_loopback_by_name(const struct rw_listener *listener, const char *host)
+{
+    return listener->is_loopback && !rw_host_is_loopback(host);
+}
+
+int rw_broker_bind(const struct rw_broker *b, const char *host, uint16_t port,
+                   struct rw_listener **ret_listener, struct rw_err *ret_err)
+{
+    const int code = rw_net_bind(b->net, host, port, ret_listener, ret_err);
+    if (code == RW_OK && is_loopback_by_name(*ret_listener, host))
+        rw_diag(b->env->diag, RW_WARN, "listener", LOOPBACK_ADVICE, rw_kv_str("host", host),
+                rw_kv_int("port", port));
+    return code;
+}
+
+void rw_acceptor_explain_loopback(const struct rw_acceptor *a, struct rw_buf *reasons)
+{
+    if (a->has_loopback_by_name)
+        rw_buf_add_str(reasons, LOOPBACK_ADVICE "\n");
+}
+
 int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port,
                      enum rw_listener_kind kind, struct rw_err *ret_err)
 {
     if (a->n_doors == RW_DOORS_MAX)
         return rw_err_set(ret_err, RW_E_TOO_BIG, "more than %d listeners", RW_DOORS_MAX);
     struct door *d = &a->doors[a->n_doors];
-    int code = rw_net_bind(a->broker->net, host, port, &d->listener, ret_err);
+    int code = rw_broker_bind(a->broker, host, port, &d->listener, ret_err);
     if (code)
         return code;
+    a->has_loopback_by_name |= is_loopback_by_name(d->listener, host);
     rw_listener_buffers(d->listener, a->limits->socket_send_bytes, a->limits->socket_receive_bytes);
     d->acceptor = a;
     d->index = a->n_doors++;

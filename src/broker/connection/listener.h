@@ -14,6 +14,11 @@ struct rw_acceptor *rw_acceptor_new(struct rw_broker *b, const struct rw_limits 
 /* Claims an address; its index is the number of earlier calls. RW_E_TOO_BIG: too many listeners. */
 RW_MUST int rw_acceptor_bind(struct rw_acceptor *a, const char *host, uint16_t port,
                              enum rw_listener_kind kind, struct rw_err *ret_err);
+/* rw_net_bind(), with a warning if a host name other than localhost leads to loopback only. */
+RW_MUST int rw_broker_bind(const struct rw_broker *b, const char *host, uint16_t port,
+                           struct rw_listener **ret_listener, struct rw_err *ret_err);
+/* Appends a line if one of the acceptor's listeners got that warning. */
+void rw_acceptor_explain_loopback(const struct rw_acceptor *a, struct rw_buf *reasons);
 /* The port of a listener: the one chosen when 0 was asked for. */
 uint16_t rw_acceptor_port(const struct rw_acceptor *a, int index);
 /* Starts to accept on the listeners of one kind. */

@@ -12,6 +12,7 @@
 #include "broker/http/login.h"
 #include "broker/metrics/metrics.h"
 #include "broker/service.h"
+#include "broker/connection/listener.h"
 
 enum { BACKLOG = 512, FILES_SHARE = 16, CONNECTIONS_LEAST = 128, CONNECTIONS_MOST = 1024 };
 
@@ -449,7 +450,7 @@ struct rw_http *rw_http_new(const struct rw_http_args *args)
 
 int rw_http_bind(struct rw_http *h, const char *host, uint16_t port, struct rw_err *ret_err)
 {
-    return rw_net_bind(h->args.broker->net, host, port, &h->listener, ret_err);
+    return rw_broker_bind(h->args.broker, host, port, &h->listener, ret_err);
 }
 
 uint16_t rw_http_port(const struct rw_http *h)

@@ -18,6 +18,7 @@
 #include "broker/connection/login.h"
 #include "broker/ingest/write.h"
 #include "broker/metrics/metrics.h"
+#include "broker/connection/listener.h"
 #include "ingest/formats.h"
 
 #define QUEUES        64 /* further partitions are not used */
@@ -436,7 +437,8 @@ int rw_syslog_listen(struct rw_shard *front, struct rw_err *ret_err)
     struct receiver *s = front->broker->syslog->receivers;
     struct rw_err why = {0};
     struct rw_net *net = front->broker->net;
-    int rc = rw_net_bind(net, config->syslog.host, (uint16_t)config->syslog.port, &s->tcp, &why);
+    int rc = rw_broker_bind(front->broker, config->syslog.host, (uint16_t)config->syslog.port,
+                            &s->tcp, &why);
     if (rc == RW_OK && !config->syslog_ssl)
         rc = rw_net_bind_datagrams(net, config->syslog.host, rw_listener_port(s->tcp), &s->udp,
                                    &why);
