@@ -21,7 +21,7 @@ from kit.transactions import Transactor
 MANUAL = text_of(apache.TOP + "/docs/operations/securing.md")
 OPEN, MOVE, MOVE_GROWN, CLOSE = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
 _, CERTIFICATES, USERS = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
-BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("## Three machines")[2]
+BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("## Writing the configuration by hand")[2]
 BEFORE = "\n".join(re.findall(r"(?m)^(?:listener|inter\.).*", BEFORE.partition("###")[0]))
 PORTS = {"9092": "CLIENT", "9093": "INNER", "9094": "CONTROLLER"}
 
@@ -58,7 +58,7 @@ class Operator:
             number = own if found[1] == "//m1" else int(found[1][-1])
             return "%s127.0.0.1:%s" % (found[1][:-2], self.ports[number, found[2]])
 
-        text = re.sub(r"((?://)?m\d):(\d+)", address, text)
+        text = re.sub(r"((?://)?m\d):(\d+)", address, text.replace("://:", "://m1:"))
         return text.replace("/etc/rollway", f"rollway-secure/node-{own}")
 
     def edit(self, node, block):

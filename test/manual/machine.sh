@@ -129,6 +129,7 @@ trap 'fail "status $? of: $BASH_COMMAND"' ERR
 trap page_explain EXIT
 . /source/test/manual/steps.sh
 . /source/test/manual/servers.sh
+. /source/test/manual/network.sh
 . "/source/$4"
 while [ "$page_next" -lt ${#page_commands[@]} ] && [ -z "${page_taken[page_next]}" ]; do page_step; done
 page_check_running

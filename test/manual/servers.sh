@@ -22,7 +22,10 @@ for page_number in 1 2 3; do
     printf '127.0.%s %s\n' "1.$page_number" "m$page_number" "2.$page_number" "k$page_number" >>/etc/hosts
 done
 
-configure() { sed "s/=CLUSTER_ID/=$CLUSTER_ID/" >>/etc/rollway/server.properties; }
+# On the shared network, all addresses of a machine are its one address.
+configure() {
+    sed -E "s/=CLUSTER_ID/=$CLUSTER_ID/; s#(://|listen=):#\1$(hostname):#g" >>/etc/rollway/server.properties
+}
 
 for_this_machine() {
     local host
