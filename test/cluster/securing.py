@@ -21,7 +21,7 @@ from kit.transactions import Transactor
 MANUAL = text_of(apache.TOP + "/docs/operations/securing.md")
 OPEN, MOVE, MOVE_GROWN, CLOSE = re.findall(r"(?s)```properties\n(.*?)```", MANUAL)
 _, CERTIFICATES, USERS = re.findall(r"(?s)```sh\n(.*?)```", MANUAL)
-BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("## Writing the configuration by hand")[2]
+BEFORE = text_of(apache.TOP + "/docs/operations/cluster.md").partition("by hand\n")[2]
 BEFORE = "\n".join(re.findall(r"(?m)^(?:listener|inter\.).*", BEFORE.partition("###")[0]))
 PORTS = {"9092": "CLIENT", "9093": "INNER", "9094": "CONTROLLER"}
 

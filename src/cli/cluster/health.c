@@ -14,6 +14,7 @@
 
 #define ANSWER_US  10000000
 #define CONFIRM_US 1000000
+#define PAUSE_US   50000
 
 /* ---- the controller ---- */
 
@@ -67,6 +68,7 @@ static void confirm_error(struct rw_examination *x, const struct rw_health_facts
                           struct rw_list_offsets_response_topic *result, int64_t deadline_us)
 {
     struct rw_health_facts one = {.n_topics = 1};
+    size_t none;
     for (int32_t i = 0; i < f->n_topics && !one.topics; i++)
         if (rw_str_is(result->name, f->topics[i].name))
             one.topics = &f->topics[i];
@@ -76,7 +78,8 @@ static void confirm_error(struct rw_examination *x, const struct rw_health_facts
             return;
         }
         if (rw_cluster_now(x->cluster) > deadline_us ||
-            (attempt > 0 && rw_cluster_backoff(x->cluster, 0)))
+            (attempt > 0 &&
+             rw_dial_wait(&x->client->dialer, NULL, 0, PAUSE_US, &none) == RW_E_CANCELED))
             return;
         const struct rw_list_offsets_response *again =
             rw_exam_ask(x, leader, rw_health_questions(&one, leader, x->arena).offsets);
