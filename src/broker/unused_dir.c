@@ -30,13 +30,13 @@ struct directory {
 /* Includes the temporary files that a crash leaves. */
 static bool is_bookkeeping(const char *name)
 {
+    const struct rw_str whole = {name, (int32_t)strlen(name)};
     for (enum rw_item item = 0; item < RW_ITEMS; item++) {
-        struct rw_str rest = rw_str(name);
+        struct rw_str rest = whole;
         if (rw_text_skip(&rest, rw_item_name(item)) && (!rest.n || rw_str_is(rest, RW_SUFFIX_TMP)))
             return true;
     }
-    return rw_text_begins(rw_str(name), "rollway-founding") ||
-           rw_text_begins(rw_str(name), "rollway-reserve-");
+    return rw_text_begins(whole, "rollway-founding") || rw_text_begins(whole, "rollway-reserve-");
 }
 
 static int check_entry(void *arg, const char *name)
