@@ -42,5 +42,5 @@ simulate_scale_exe = executable('simulate-scale', 'scale/main.c', link_with: sim
   link_args: watched)
 
 # Scripts for the default time-outs.
-simulate_stalls_exe = executable('simulate-stalls', 'stalls/rig.c', 'stalls/main.c', link_with: simulator_lib, dependencies: [world, broker],
+simulate_stalls_exe = executable('simulate-stalls', 'stalls/moves.c', 'stalls/rig.c', 'stalls/main.c', link_with: simulator_lib, dependencies: [world, broker],
   link_args: [watched, '-Wl,--wrap=rw_share_acquire', codecs])

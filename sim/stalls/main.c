@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/assert.h"
+#include "sim/stalls/moves.h"
 #include "sim/stalls/rig.h"
 
 #define STALL_US    (3 * RW_SIM_SECOND)
@@ -172,7 +173,13 @@ static const struct script {
                {"a leader is cut off", leader_is_cut_off, false},
                {"the only controller vanishes", controller_vanishes, true},
                {"two of three nodes are killed", others_are_killed, false},
-               {"the last replica in sync stalls", last_replica_stalls, true}};
+               {"the last replica in sync stalls", last_replica_stalls, true},
+               {"a move by a preferred election", rw_moves_by_election, false},
+               {"a move by a reassignment", rw_moves_by_reassignment, false},
+               {"a move by maintenance, and back", rw_moves_by_maintenance, false},
+               {"a move by a shutdown", rw_moves_by_shutdown, false},
+               {"a move from a leader that vanishes", rw_moves_from_a_vanished_leader, true},
+               {"a move whose controller vanishes", rw_moves_without_their_controller, true}};
 
 int main(int argc, char **argv)
 {

@@ -10,7 +10,7 @@
 #define LOOK_US     (10 * RW_SIM_MS)
 #define PATIENCE_US (30 * RW_SIM_SECOND)
 
-enum { WRITERS = RW_RIG_BROKERS * RW_RIG_BROKERS * RW_RIG_ACKS };
+enum { WRITERS = RW_RIG_BROKERS * RW_RIG_BROKERS * RW_RIG_ACKS, OFFSETS_MAX = 10000 };
 
 static struct rig {
     struct rw_uuid topic_id;
@@ -19,7 +19,8 @@ static struct rig {
         enum rw_rig_acks acks;
         int64_t acked_us;
     } writers[WRITERS];
-    int n_refused;
+    int n_refused, n_overwritten;
+    bool is_acked[RW_RIG_BROKERS][OFFSETS_MAX]; /* by partition and offset */
 } rig;
 
 /* ---- clients ---- */
@@ -57,6 +58,19 @@ static bool believes_to_lead(const struct writer *w)
     return m && m->leader == w->broker;
 }
 
+static void note_ack(struct writer *w, int64_t offset)
+{
+    RW_SIM_CHECK(offset >= 0 && offset < OFFSETS_MAX, "the script writes too many records");
+    w->acked_us = rw_sim_now_us();
+    rig.n_overwritten += rig.is_acked[w->partition][offset];
+    rig.is_acked[w->partition][offset] = true;
+}
+
+int rw_rig_overwritten(void)
+{
+    return rig.n_overwritten;
+}
+
 static void write_on(struct rw_sim_client *c)
 {
     struct writer *w = &rig.writers[c->role.partition];
@@ -74,7 +88,7 @@ static void write_on(struct rw_sim_client *c)
         if (RW_SIM_ERROR("Produce", r, responses[0].partition_responses[0].error_code))
             rig.n_refused++;
         else
-            w->acked_us = rw_sim_now_us();
+            note_ack(w, r->responses[0].partition_responses[0].base_offset);
     }
 }
 

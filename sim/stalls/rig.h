@@ -13,6 +13,8 @@ void rw_rig_end(void);
 struct rw_sim_node *rw_rig_active_controller(void);
 /* When this broker last acknowledged a record of the partition that broker `home` led at first. */
 int64_t rw_rig_acked_us(int broker, int home, enum rw_rig_acks acks);
+/* Acknowledged records whose offsets were acknowledged again, for other records. */
+int rw_rig_overwritten(void);
 /* Runs until each partition has taken a record with acks=all at another broker than the victim.
  * Returns how long that took. */
 int64_t rw_rig_await_writes_without(const struct rw_sim_node *victim);

@@ -119,6 +119,8 @@ int rw_decide_heartbeat(const struct rw_roster *r, const struct rw_broker_heartb
     s->is_heard = true;
     rw_links_take(s, in->unreached, in->n_unreached);
     s->disk = (struct rw_disk){in->writable_bytes, in->room_bytes};
+    s->drained_id = in->drained_id;
+    out->drain_id = s->drain_id;
     out->is_avoided = s->is_avoided;
     out->knows_maintenance = true;
     if (in->current_metadata_offset > s->has_offset)

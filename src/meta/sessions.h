@@ -19,6 +19,11 @@ struct rw_session {
     int64_t has_offset;   /* it has the metadata log up to and with this record */
     int64_t changed_at;   /* the end of the log after the last decision about it */
     struct rw_disk disk;  /* by its last heartbeat */
+    /* leader_drain.h */
+    int64_t drain_id;   /* 0: it is not asked to drain */
+    int64_t drained_id; /* from its last heartbeat; -1: its version cannot drain */
+    int64_t drain_deadline_us;
+    bool is_return_deferred; /* its maintenance has ended, and its partitions' leaders drain */
     /* links.h */
     int32_t n_unreached, unreached[RW_UNREACHED_MAX];
     bool is_avoided, was_avoided;

@@ -64,6 +64,11 @@ bool rw_part_too_few_in_sync(const struct rw_part *p)
     return p->awaits_others || rw_isr_size(&p->isr) < rw_part_in_sync_min(p);
 }
 
+bool rw_part_is_drained(const struct rw_part *p)
+{
+    return rw_min(p->acknowledged, p->end) <= rw_max(p->high_watermark, rw_isr_least_end(&p->isr));
+}
+
 bool rw_part_knows_high_watermark(const struct rw_part *p)
 {
     return p->high_watermark >= p->epoch_start;
@@ -78,6 +83,11 @@ enum rw_part_epoch rw_part_check_epoch(const struct rw_part *p, int32_t current_
 
 /* ---- events ---- */
 
+void rw_part_acknowledge(struct rw_part *p, int64_t offset)
+{
+    p->acknowledged = rw_max(p->acknowledged, offset);
+}
+
 static void take_role(struct rw_part *p, const struct rw_part_event *e)
 {
     RW_ASSERT(e->leader_epoch >= p->leader_epoch);
@@ -91,6 +101,9 @@ static void take_role(struct rw_part *p, const struct rw_part_event *e)
     if (e->role == RW_PART_LEADER && p->is_outside && p->leader_epoch >= 0)
         p->high_watermark =
             rw_max(rw_min(p->high_watermark, rw_part_mark(p, RW_MARK_DURABLE)), p->start);
+    /* The last leader may have acknowledged any of its records. */
+    if (e->role != p->role)
+        p->acknowledged = p->end;
     p->role = e->role;
     p->leader = e->leader;
     p->leader_epoch = e->leader_epoch;
@@ -144,7 +157,8 @@ static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
     p->holds[1].until = 0;
 }
 
-/* A marker that only this replica has can be lost with it, and its transaction is open again. */
+/* A marker that only this replica has can be lost with it, and its transaction is open again. And
+ * some consumers deliver aborted records unless the marker comes in the same response. */
 static void hold_last_stable(struct rw_part *p, int64_t until)
 {
     struct rw_part_hold *hold = &p->holds[p->holds[0].until ? 1 : 0];
@@ -156,7 +170,7 @@ static void hold_last_stable(struct rw_part *p, int64_t until)
 static void take_append(struct rw_part *p, const struct rw_part_event *e)
 {
     RW_ASSERT(e->end >= p->end);
-    if (e->has_markers && !is_alone(p))
+    if (e->has_markers)
         hold_last_stable(p, e->end);
     if (e->end > p->end)
         rw_isr_appended(&p->isr, p->end, e->now_ms);

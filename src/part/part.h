@@ -68,6 +68,7 @@ struct rw_part {
     int64_t start, local_start, end, durable;
     int64_t high_watermark;
     int64_t epoch_start;    /* leader: where the log ended when its epoch began */
+    int64_t acknowledged;   /* leader: producers were told that the records below are stored */
     int64_t deleted;        /* leader: DeleteRecords may have been answered for what lies below */
     int64_t everywhere;     /* every replica, in sync or not, has what lies below */
     int64_t first_unstable; /* first offset of the earliest open transaction; INT64_MAX: none */
@@ -154,6 +155,10 @@ bool rw_part_can_agree(const struct rw_part *p);
 int32_t rw_part_in_sync_min(const struct rw_part *p);
 /* The leader can commit nothing now. */
 bool rw_part_too_few_in_sync(const struct rw_part *p);
+/* A producer is told that the records below this offset are stored. */
+void rw_part_acknowledge(struct rw_part *p, int64_t offset);
+/* Any in-sync follower could take over without losing an acknowledged record. */
+bool rw_part_is_drained(const struct rw_part *p);
 /* Until then a new leader's high watermark may be below what its predecessor showed (KIP-207). */
 bool rw_part_knows_high_watermark(const struct rw_part *p);
 

@@ -29,7 +29,7 @@ class Plan:
         self.has_passphrase = rng.random() < 0.15  # which costs each backup a third of a second
         self.backs_up_to_bucket = rng.random() < 0.2
         self.rounds = rounds or [self.choose(rng, number) for number in range(ROUNDS)]
-        self.has_many_cores = seed % 2 == 1 and not self.has("upgrade")  # 0.4.0 lacks the key
+        self.has_many_cores = seed % 2 == 1
 
     def random(self, *purpose):
         return random.Random(repr((self.seed, purpose)))

@@ -14,7 +14,7 @@ from job import CORES, HOUR, TOP, Job, Lane
 USUAL_CLIENTS = "raw kcat librdkafka python-kafka python-confluent kafkajs platformatic".split()
 CHAOS = "cluster/chaos.py --program ROLLWAY "
 RELEASE_TAP = ("crash --sample", "programs", "shippers", "upgrade --from 0.2.0",
-               "upgrade --from 0.3.0")
+               "upgrade --from 0.3.0", "upgrade --from 0.4.0")
 RELEASE_SCENARIOS = {
     "from-kafka": "cluster/from_kafka.py ROLLWAY",
     "kafka-quorum": "cluster/kafka_quorum.py ROLLWAY",

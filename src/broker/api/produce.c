@@ -728,6 +728,8 @@ static void produce_acked(struct rw_waiter *w)
         rw_partition_wait(item->in.written_by, RW_MARK_COMMITTED, w);
         return;
     }
+    if (!w->error)
+        rw_part_acknowledge(&item->in.written_by->part, w->offset);
     item->base.error = w->error;
     note_refusal(item); /* the next leader may cut it off */
     produce_item_finished(item->leg);

@@ -16,6 +16,8 @@
 #include "meta/replay.h"
 #include "wire/api.h"
 
+enum { DEFERRED = 1 }; /* in place of an error code: the request is decided again later */
+
 /* ---- answers ---- */
 
 static void answer_committed(struct rw_controller *c, struct rw_controller_request *a)
@@ -155,6 +157,10 @@ static int change(struct rw_controller *c, struct rw_controller_request *a)
     c->reports.now_us = rw_shard_now_us(c->shard);
     rw_reports_sweep(&c->reports);
     int rc = rw_controller_failed(c) ? rw_controller_failed(c) : decide(c, a, &list);
+    /* That request reports a failed replica, which cannot be waited for. */
+    const bool is_planned = a->base.api_key != RW_API_ASSIGN_REPLICAS_TO_DIRS;
+    if (rc == RW_OK && is_planned && rw_planned_moves_defer(c, &list))
+        return DEFERRED;
     if (rc == RW_OK)
         rc = rw_controller_write(c, &list);
     a->until = rw_controller_log_end(c);
@@ -164,7 +170,7 @@ static int change(struct rw_controller *c, struct rw_controller_request *a)
         rw_quorum_fail(&c->quorum, RW_E_OFFLINE, "no memory is left for the settings");
     for (int32_t i = 0; i < n_resting; i++)
         if (!rw_meta_in_maintenance(&c->image, resting[i]))
-            rw_members_return_leaders(c, resting[i], list.arena);
+            rw_members_return_leaders(c, resting[i]);
     rw_members_elect_missing(c);
     return RW_OK;
 }
@@ -185,6 +191,25 @@ static int serve(struct rw_controller *c, struct rw_controller_request *a)
     }
 }
 
+void rw_controller_serve(struct rw_controller *c, struct rw_controller_request *a)
+{
+    rw_api_find(a->base.api_key)->response_init(a->base.response);
+    a->until = 0;
+    if (rw_quorum_serves(a->base.api_key)) {
+        rw_seekers_notice(c, a);
+        rw_quorum_take(&c->quorum, a);
+        return;
+    }
+    int rc = serve(c, a);
+    if (rc == DEFERRED)
+        rw_list_push(&c->moves.requests, &a->link);
+    else if (rc)
+        rw_controller_answer(a, rc);
+    else
+        answer_committed(c, a);
+    review_level(c);
+}
+
 static void ask_arrives(struct rw_shard *zero, struct rw_msg *m)
 {
     struct rw_controller_request *a = RW_CONTAINER(m, struct rw_controller_request, msg);
@@ -200,19 +225,7 @@ static void ask_arrives(struct rw_shard *zero, struct rw_msg *m)
         rw_controller_answer(a, RW_E_NOMEM);
         return;
     }
-    api->response_init(a->base.response);
-    a->until = 0;
-    if (rw_quorum_serves(a->base.api_key)) {
-        rw_seekers_notice(c, a);
-        rw_quorum_take(&c->quorum, a);
-        return;
-    }
-    int rc = serve(c, a);
-    if (rc)
-        rw_controller_answer(a, rc);
-    else
-        answer_committed(c, a);
-    review_level(c);
+    rw_controller_serve(c, a);
 }
 
 void rw_controller_ask(struct rw_shard *s, struct rw_controller_request *a)

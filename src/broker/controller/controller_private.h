@@ -53,6 +53,14 @@ struct rw_seekers {
     int64_t hurries_from_us; /* it may resign at once for one whose log is to be compared */
 };
 
+/* Decisions that wait for leaders to drain (planned_moves.c). */
+struct rw_planned_moves {
+    struct rw_link requests;
+    bool is_balance_deferred;
+    uint32_t n_ended; /* drains */
+    struct rw_timer timer;
+};
+
 struct rw_controller {
     struct rw_broker *broker;
     struct rw_shard *shard; /* NULL before the start */
@@ -71,6 +79,7 @@ struct rw_controller {
     struct rw_link waiting; /* asks whose answers wait for a commit */
     struct rw_timer session_timer, balance_timer, links_timer;
     int64_t session_timer_us; /* when it should fire */
+    struct rw_planned_moves moves;
     struct rw_upkeep upkeep;
     struct rw_registry registry;
     struct rw_stall stall;
@@ -91,7 +100,15 @@ static inline int rw_controller_failed(const struct rw_controller *c)
     return c->quorum.failure.code;
 }
 
+static inline struct rw_roster rw_controller_roster(struct rw_controller *c)
+{
+    return (struct rw_roster){&c->image, &c->policy, &c->sessions, rw_shard_now_us(c->shard),
+                              rw_controller_log_end(c)};
+}
+
 /* controller.c */
+/* Decides a request that has arrived or was deferred, and responds after the commit. */
+void rw_controller_serve(struct rw_controller *c, struct rw_controller_request *a);
 /* Appends the records as one batch and applies them. After an error nothing has changed, or the log
  * has failed. */
 RW_MUST int rw_controller_write(struct rw_controller *c, const struct rw_meta_records *list);
@@ -122,10 +139,18 @@ RW_MUST int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_r
 /* Elections that a changed setting may allow. */
 void rw_members_elect_missing(struct rw_controller *c);
 /* The broker's maintenance has ended. */
-void rw_members_return_leaders(struct rw_controller *c, int32_t id, struct rw_arena *arena);
+void rw_members_return_leaders(struct rw_controller *c, int32_t id);
+/* Repeats the elections that rw_planned_moves_defer() has left incomplete. */
+void rw_members_retry_elections(struct rw_controller *c);
 /* Nobody listens where the broker with this epoch did. */
 void rw_members_found_gone(struct rw_controller *c, int32_t id, int64_t epoch);
 void rw_members_stop(struct rw_controller *c);
+
+/* planned_moves.c */
+/* Removes the moves whose leaders must drain first. True: there were some. */
+bool rw_planned_moves_defer(struct rw_controller *c, struct rw_meta_records *list);
+/* The controller is no longer the active one. */
+void rw_planned_moves_cancel(struct rw_controller *c);
 
 /* probes.c */
 void rw_probe_begin(struct rw_controller *c, const struct rw_meta_broker *b);

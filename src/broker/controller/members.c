@@ -18,12 +18,6 @@
 #define AGAIN_US          100000
 #define LINKS_US          1000000 /* for the other brokers to say what they have found */
 
-static struct rw_roster roster_of(struct rw_controller *c)
-{
-    return (struct rw_roster){&c->image, &c->policy, &c->sessions, rw_shard_now_us(c->shard),
-                              rw_controller_log_end(c)};
-}
-
 static void tell_of_broker(const struct rw_controller *c, bool is_bad, const char *what, int32_t id,
                            const struct rw_meta_records *list)
 {
@@ -52,7 +46,7 @@ static int64_t look_every_us(const struct rw_controller *c)
 
 static void watch_sessions(struct rw_controller *c, int64_t least_us)
 {
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     const struct rw_session *first = rw_controller_failed(c) ? NULL : rw_next_to_expire(&r);
     if (!first || c->session_timer.armed)
         return;
@@ -65,7 +59,7 @@ static void watch_sessions(struct rw_controller *c, int64_t least_us)
 
 static int fence(struct rw_controller *c, int32_t id, const char *why)
 {
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
@@ -99,7 +93,7 @@ static int64_t room_for_stall_us(const struct rw_roster *r, int32_t id)
 static void sessions_due(struct rw_timer *t)
 {
     struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, session_timer);
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     const int64_t late_us = r.now_us - c->session_timer_us, look_us = look_every_us(c);
     const int64_t more_us = grace_us(c);
     int rc = RW_OK;
@@ -162,15 +156,25 @@ static size_t elect(struct rw_controller *c, bool preferred, size_t limit)
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
     const int rc = rw_decide_elections(&c->image, &c->policy, preferred, limit, &list);
+    if (rc == RW_OK && rw_planned_moves_defer(c, &list))
+        c->moves.is_balance_deferred |= preferred;
     const size_t n = write_elections(c, rc, &list);
     rw_arena_deinit(&arena);
     return n;
 }
 
-void rw_members_return_leaders(struct rw_controller *c, int32_t id, struct rw_arena *arena)
+void rw_members_return_leaders(struct rw_controller *c, int32_t id)
 {
-    struct rw_meta_records list = {.arena = arena};
-    (void)write_elections(c, rw_decide_return(&c->image, &c->policy, id, &list), &list);
+    struct rw_session *s = rw_session_of(&c->sessions, id);
+    struct rw_arena arena;
+    struct rw_meta_records list = {.arena = &arena};
+    if (!s) /* it does not serve */
+        return;
+    rw_arena_init(&arena, 0);
+    const int rc = rw_decide_return(&c->image, &c->policy, id, &list);
+    s->is_return_deferred = rc == RW_OK && rw_planned_moves_defer(c, &list);
+    (void)write_elections(c, rc, &list);
+    rw_arena_deinit(&arena);
 }
 
 void rw_members_elect_missing(struct rw_controller *c)
@@ -190,9 +194,20 @@ static void watch_balance(struct rw_controller *c)
 static void balance_due(struct rw_timer *t)
 {
     struct rw_controller *c = RW_CONTAINER(t, struct rw_controller, balance_timer);
+    c->moves.is_balance_deferred = false;
     if (elect(c, true, ELECTIONS_MAX) == ELECTIONS_MAX)
         rw_timer_start_in(c->shard->loop, t, AGAIN_US);
     watch_balance(c);
+}
+
+void rw_members_retry_elections(struct rw_controller *c)
+{
+    for (size_t i = 0; i < c->sessions.n; i++)
+        if (c->sessions.items[i].is_return_deferred)
+            rw_members_return_leaders(c, c->sessions.items[i].id);
+    if (c->moves.is_balance_deferred)
+        balance_due(&c->balance_timer);
+    rw_members_elect_missing(c);
 }
 
 /* ---- broken links ---- */
@@ -249,7 +264,7 @@ static bool has_another_disk(const struct rw_meta_broker *known,
 int rw_members_register(struct rw_controller *c, struct rw_controller_request *a)
 {
     const struct rw_broker_registration_request *in = a->base.body;
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     c->policy.has_only_log = rw_raft_is_alone(&c->quorum.raft);
     const bool is_own = !a->is_remote && in->broker_id == c->policy.node_id;
     struct rw_arena arena;
@@ -304,7 +319,7 @@ int rw_members_heartbeat(struct rw_controller *c, struct rw_controller_request *
     struct rw_broker_heartbeat_response *out = a->base.response;
     if (in->n_seekers > 0)
         return rw_seekers_take(c, in);
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
     rw_arena_init(&arena, 0);
@@ -356,7 +371,7 @@ int rw_members_open(struct rw_controller *c)
 static void backdate_predecessor(struct rw_controller *c)
 {
     const struct rw_raft *raft = &c->quorum.raft;
-    const struct rw_roster r = roster_of(c);
+    const struct rw_roster r = rw_controller_roster(c);
     struct rw_session *s = rw_session_of(&c->sessions, raft->followed.id);
     if (!s || raft->followed.epoch != raft->ballot.epoch - 1)
         return;

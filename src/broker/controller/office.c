@@ -72,6 +72,7 @@ static void take_office(struct rw_controller *c)
 static void leave_office(struct rw_controller *c)
 {
     rw_members_stop(c);
+    rw_planned_moves_cancel(c);
     rw_sessions_deinit(&c->sessions);
     rw_reports_deinit(&c->reports);
     c->active_epoch = -1;

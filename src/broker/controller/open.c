@@ -100,6 +100,7 @@ int rw_controller_open(struct rw_broker *b, struct rw_err *ret_err)
     c->broker = b;
     c->active_epoch = -1;
     rw_list_init(&c->waiting);
+    rw_list_init(&c->moves.requests);
     rw_meta_init(&c->image);
     c->image.is_shared = rw_config_broker(b->config)->is_clustered;
     int rc = rw_quorum_open(&c->quorum, b, &rw_controller_hooks, ret_err);

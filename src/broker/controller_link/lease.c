@@ -61,13 +61,16 @@ void rw_link_confirm_by_brokers(struct rw_shard *zero, int64_t asked_us, bool ha
     if (!u->tenure.timer.fire)
         return;
     look_at_clocks(u);
-    if (has_answer || !u->tenure.lease.has_slept)
-        rw_tenure_confirm(u, asked_us);
+    if (!has_answer && u->tenure.lease.has_slept)
+        return;
+    rw_tenure_confirm(u, asked_us);
+    rw_uplink_end_drain(u); /* the controller that asked for it is gone */
 }
 
 bool rw_link_has_lease(const struct rw_shard *s)
 {
     struct rw_tenure *t = &s->broker->uplink->tenure;
-    return rw_mono_us(s->env->clock) < atomic_load(&t->until_us) &&
+    return !atomic_load(&s->broker->uplink->drain.is_active) &&
+           rw_mono_us(s->env->clock) < atomic_load(&t->until_us) &&
            rw_wall_ms(s->env->clock) <= atomic_load(&t->until_wall_ms);
 }

@@ -1,6 +1,6 @@
 /*
  * Whether this broker is sure that nobody leads in its place (meta/lease.h has the rules). Only
- * then may a leader acknowledge what its followers do not have yet.
+ * then may a leader acknowledge what its followers do not have yet. A drain suspends the lease.
  */
 #pragma once
 

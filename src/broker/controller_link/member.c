@@ -10,6 +10,7 @@
 #include "broker/controller_link/uplink.h"
 #include "broker/partition/disk_room.h"
 #include "broker/partition/store.h"
+#include "meta/leader_drain.h"
 
 enum {
     RETRY_US = 100000, /* after a failure, and while a change of stage is waited for */
@@ -122,6 +123,21 @@ static void review_leaving(struct rw_timer *t)
     }
 }
 
+static bool may_hand_over(struct rw_uplink *u)
+{
+    struct rw_member *m = &u->member;
+    const struct rw_meta_broker *self = self_in_image(u);
+    if (u->drain.is_complete || !self || self->fenced || m->drains_by_us == 0)
+        return true;
+    if (rw_shard_now_us(u->zero) < m->drains_by_us)
+        return false;
+    rw_diag(u->zero->env->diag, RW_WARN, "link",
+            "stopping although some in-sync followers have not caught up; records written with "
+            "acks=1 may be lost");
+    m->drains_by_us = 0;
+    return true;
+}
+
 static void renew_deadline(struct rw_uplink *u)
 {
     u->member.answer_by_us = rw_shard_now_us(u->zero) + LEAVE_SILENT_US;
@@ -141,7 +157,9 @@ void rw_link_leave(struct rw_shard *zero, void (*left)(struct rw_shard *zero))
     m->leaving.fire = review_leaving;
     rw_timer_start_in(zero->loop, &m->leaving, RETRY_US);
     m->leaves_by_us = rw_shard_now_us(zero) + LEAVE_US;
+    m->drains_by_us = rw_shard_now_us(zero) + RW_DRAIN_TIMEOUT_US;
     renew_deadline(u);
+    rw_uplink_begin_drain(u);
     rw_member_hurry(u);
 }
 
@@ -180,6 +198,11 @@ static void heartbeat_answered(struct rw_node_request *c)
     if (is_heard) {
         report_avoidance(u, out->is_avoided);
         m->knows_maintenance = out->knows_maintenance;
+        u->drain.id = out->drain_id;
+        if (out->drain_id > 0)
+            rw_uplink_begin_drain(u);
+        else if (out->is_caught_up)
+            rw_uplink_end_drain(u);
     }
     if (is_heard && out->is_fenced)
         rw_tenure_give_up(u);
@@ -231,7 +254,8 @@ static void send_heartbeat(struct rw_uplink *u)
     r->want_fence = m->stage < RW_STAGE_UNFENCING || (!is_fit && may_have_successors(u));
     if (r->want_fence)
         rw_tenure_give_up(u);
-    r->want_shut_down = m->stage == RW_STAGE_LEAVING;
+    r->want_shut_down = m->stage == RW_STAGE_LEAVING && may_hand_over(u);
+    r->drained_id = u->drain.is_complete ? u->drain.id : 0;
     r->unreached = m->unreached;
     r->n_unreached = m->n_unreached;
     const struct rw_disk disk = rw_partitions_disk_room(u->zero, NULL);

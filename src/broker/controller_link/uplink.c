@@ -153,6 +153,7 @@ void rw_link_stop(struct rw_shard *zero, void (*stopped)(struct rw_shard *zero))
     rw_timer_stop(zero->loop, &u->follower.timer);
     rw_timer_stop(zero->loop, &u->member.timer);
     rw_timer_stop(zero->loop, &u->tenure.timer);
+    rw_timer_stop(zero->loop, &u->drain.timer);
     rw_asks_give_up(u);
     for (int i = 0; i < RW_WIRES; i++)
         if (u->wires[i])
@@ -186,7 +187,7 @@ int rw_link_new(struct rw_broker *b, const struct rw_link_hooks *hooks)
     rw_list_init(&u->doubted);
     rw_list_init(&u->behind);
     return round_init(&u->news.round, u) && round_init(&u->pulse.round, u) &&
-                   round_init(&u->member.start, u)
+                   round_init(&u->member.start, u) && round_init(&u->drain.round, u)
                ? RW_OK
                : RW_E_NOMEM;
 }
@@ -198,6 +199,7 @@ void rw_link_free(struct rw_broker *b)
         return;
     rw_free(u->news.round.visits);
     rw_free(u->pulse.round.visits);
+    rw_free(u->drain.round.visits);
     rw_free(u->member.start.visits);
     rw_arena_deinit(&u->follower.arena);
     rw_arena_deinit(&u->member.arena);

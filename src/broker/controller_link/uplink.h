@@ -96,7 +96,7 @@ struct rw_uplink {
         struct rw_uuid incarnation;
         int64_t epoch;
         int16_t refusal; /* the controller's last answer to the registration */
-        int64_t refused_since_us, leaves_by_us, answer_by_us;
+        int64_t refused_since_us, drains_by_us, leaves_by_us, answer_by_us;
         int64_t asked_us, took_us; /* of the last heartbeat */
         bool has_started, has_failed;
         bool is_asking, is_hurried;
@@ -130,6 +130,16 @@ struct rw_uplink {
         int64_t looked_us, looked_wall_ms;
         _Atomic int64_t until_us, until_wall_ms;
     } tenure;
+
+    /* drain.c */
+    struct rw_drain {
+        atomic_bool is_active; /* the lease is suspended */
+        bool is_complete;
+        bool was_interrupted; /* since the round began */
+        int64_t id;           /* from the last heartbeat response */
+        struct rw_round round;
+        struct rw_timer timer;
+    } drain;
 
     /* requests.c: struct rw_link_request */
     struct rw_link unsent, doubted, behind;
@@ -212,6 +222,13 @@ void rw_pulse_answered(struct rw_uplink *u, bool is_heard);
 /* The controller has confirmed the heartbeat that was sent then. */
 void rw_tenure_confirm(struct rw_uplink *u, int64_t asked_us);
 void rw_tenure_give_up(struct rw_uplink *u);
+
+/* ---- drain.c ---- */
+
+/* Does nothing during a drain. A heartbeat is sent as soon as the drain is complete. */
+void rw_uplink_begin_drain(struct rw_uplink *u);
+/* Does nothing once the broker is stopping. */
+void rw_uplink_end_drain(struct rw_uplink *u);
 
 /* ---- requests.c ---- */
 

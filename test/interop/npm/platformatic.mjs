@@ -93,4 +93,25 @@ test('fetch by topic id, without a group', async () => {
   })
 })
 
+test('a waiting read_committed consumer gets no aborted record', async () => {
+  const topic = await create(`${name}-aborts`)
+  const options = { idempotent: true, transactionalId: topic, producerId: -1n, producerEpoch: -1, retries: 20 }
+  await withProducer(options, p => using(new Consumer({ ...base, groupId: topic, retries: 20, maxWaitTime: 500 }), async c => {
+    const stream = await c.consume({ topics: [topic], mode: 'earliest' })
+    const values = []
+    const last = new Promise((resolve, reject) => stream.on('error', reject).on('data', message => {
+      values.push(`${message.value}`)
+      if (values.at(-1) === 'commit') resolve()
+    }))
+    for (const end of [...Array(10).fill('abort'), 'commit']) {
+      const transaction = await p.beginTransaction()
+      await transaction.send({ messages: [{ topic, value: end }] })
+      await transaction[end]()
+    }
+    await last
+    await stream.close()
+    same(values, ['commit'])
+  }))
+})
+
 await run()

@@ -323,6 +323,38 @@ static void test_a_follower_agrees_when_this_epochs_leader_has_answered(void **s
     assert_true(p.must_agree && !rw_part_can_agree(&p));
 }
 
+static void test_a_single_replica_shows_a_transaction_only_with_its_marker(void **state)
+{
+    (void)state;
+    struct rw_part p = opened(true, 0, 0, 0, -1);
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 5, .first_unstable = 0});
+    step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 5});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 6, .first_unstable = INT64_MAX,
+                                    .has_markers = true});
+    assert_int_equal(rw_part_readable(&p, true), 0);
+    step(&p, (struct rw_part_event){RW_PART_FLUSHED, .durable = 6});
+    assert_int_equal(rw_part_readable(&p, true), 6);
+}
+
+static void test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged(void **state)
+{
+    (void)state;
+    struct rw_part p = opened(false, 0, 0, 0, -1);
+    struct rw_part_follower others[] = {{.id = 2, .in_sync = true}, {.id = 3}};
+    step(&p, (struct rw_part_event){RW_PART_POLICY, .in_sync_min = 3});
+    step(&p,
+         (struct rw_part_event){RW_PART_ASSIGNED, .role = RW_PART_LEADER, .leader_epoch = 4,
+                                .isr = &(struct rw_isr){.followers = others, .n_followers = 2}});
+    step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = 10});
+    assert_true(rw_part_is_drained(&p));
+    rw_part_acknowledge(&p, 7);
+    step(&p, (struct rw_part_event){RW_PART_FETCHED, .follower = 2, .end = 6});
+    assert_false(rw_part_is_drained(&p));
+    step(&p, (struct rw_part_event){RW_PART_FETCHED, .follower = 2, .end = 7});
+    assert_true(rw_part_is_drained(&p));
+    assert_int_equal(p.high_watermark, 0); /* too few are in sync to commit */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,6 +374,8 @@ int main(void)
         cmocka_unit_test(test_nothing_is_committed_or_deleted_without_an_eligible_replica),
         cmocka_unit_test(test_a_leader_agrees_before_it_commits_what_is_two_epochs_old),
         cmocka_unit_test(test_a_follower_agrees_when_this_epochs_leader_has_answered),
+        cmocka_unit_test(test_a_single_replica_shows_a_transaction_only_with_its_marker),
+        cmocka_unit_test(test_a_leader_is_drained_when_its_isr_has_what_it_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
