@@ -208,6 +208,8 @@ def _():
         handler = start(**{"appender.file.loggers": "audit", "level.audit.quiet": "error"})
     """
     run(begin + """
+        import warnings  # as docs/logger/python.md advises
+        warnings.filterwarnings("ignore", r".*multi-threaded, use of fork", DeprecationWarning)
         def work(who, jobs):
             for job in range(jobs):
                 logging.getLogger(f"jobs.{who}.{job}").info("done")
