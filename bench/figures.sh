@@ -43,7 +43,7 @@ if [ "$1" = headlines ]; then
     measure failover --only kill
 else
     measure failover --only start kill kill-both silent
-    for name in sickness security grpc compaction scan backup mirror memory widths; do measure $name; done
+    for name in sickness security grpc compaction scan backup mirror memory startup widths; do measure $name; done
     for name in indexing cold; do beside VICTORIA_LOGS $name; done
 fi
 python3 tools/performance.py

@@ -40,6 +40,8 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
     test('python/' + name, python, args: ['-B', files('python' / name + '.py'), more], protocol: 'tap',
       suite: 'plain', env: python_env, depends: [librollway_linked, librollway_logger_linked, python_module], timeout: 240)
   endforeach
+  test('python/server', python, args: ['-B', files('python/server.py'), rollway_exe], protocol: 'tap',
+    suite: ['plain', 'long'], timeout: 1200)
 endif
 # What a stranger gets from `meson install`, or from a wrap file; a foreign program can not load a library with sanitizers.
 if get_option('b_sanitize') == 'none' and get_option('default_library') != 'static' and find_program('c++', required: false).found()

@@ -22,6 +22,7 @@ TOP = Path(__file__).resolve().parent.parent
 LIBRARIES = ("src/lib/librollway.so", "src/logger/librollway-logger.so")
 MODULE = "src/lib/_native.abi3.so"
 NOT_BUNDLED = re.compile(r"lib(c|m|z|pthread|rollway)\.so|ld-linux")
+SUMMARY = "An append-only log in Apache Kafka's format, and a logging handler"
 MACHINES = {62: "x86_64", 183: "aarch64"}  # by e_machine of the ELF header
 
 
@@ -49,26 +50,34 @@ def bundle(own: Path, package: Path, licences: Path) -> None:
     output_of("patchelf", "--set-rpath", "$ORIGIN", own)
 
 
-def tag_of(package: Path) -> str:
-    libraries = list(package.glob("*.so*"))
+def tag_of(libraries: list[Path]) -> str:
     needs = re.findall(r"GLIBC_2\.(\d+)", output_of("readelf", "-V", *libraries))
     return f"py3-none-manylinux_2_{max(map(int, needs))}_{machine_of(libraries[0])}"
 
 
-def metadata(version: str) -> str:
+def metadata(version: str, name: str = "rollway", summary: str = SUMMARY,
+             home: Path = TOP / "python") -> str:
     return (
-        f"Metadata-Version: 2.1\nName: rollway\nVersion: {version}\n"
-        "Summary: An append-only log in Apache Kafka's format, and a logging handler\n"
+        f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\nSummary: {summary}\n"
         "License: Apache-2.0\nRequires-Python: >=3.9\nDescription-Content-Type: text/markdown\n\n"
-        + (TOP / "python/README.md").read_text()
+        + (home / "README.md").read_text()
     )
 
 
-def describe(info: Path, version: str, tag: str) -> None:
+def lay_out(root: Path, source: Path, version: str) -> tuple[Path, Path]:
+    """Copies a Python package and the licence. Returns the copy and its dist-info directory."""
+    package, info = root / source.name, root / f"{source.name}-{version}.dist-info"
+    shutil.copytree(source, package, ignore=shutil.ignore_patterns("__pyc*"))
+    (info / "licenses").mkdir(parents=True)
+    shutil.copy(TOP / "LICENSE", info / "licenses")
+    return package, info
+
+
+def describe(info: Path, description: str, tag: str) -> None:
     (info / "WHEEL").write_text(
         f"Wheel-Version: 1.0\nGenerator: rollway\nRoot-Is-Purelib: false\nTag: {tag}\n"
     )
-    (info / "METADATA").write_text(metadata(version))
+    (info / "METADATA").write_text(description)
 
 
 def pack(root: Path, info: Path, wheel: Path) -> None:
@@ -81,7 +90,7 @@ def pack(root: Path, info: Path, wheel: Path) -> None:
     with zipfile.ZipFile(wheel, "w") as archive:
         for name, data in files.items():
             entry = zipfile.ZipInfo(name)  # without a time, so that it can be made again
-            entry.external_attr = 0o100644 << 16
+            entry.external_attr = (0o100755 if "/bin/" in name else 0o100644) << 16
             archive.writestr(entry, data, zipfile.ZIP_DEFLATED)
 
 
@@ -97,16 +106,14 @@ def make(build: Path, version: str, output: Path, portable: bool = True) -> str:
     """Returns the name of the wheel."""
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
-        package, info = root / "rollway", root / f"rollway-{version}.dist-info"
-        shutil.copytree(TOP / "python/rollway", package, ignore=shutil.ignore_patterns("__pyc*"))
-        (info / "licenses").mkdir(parents=True)
-        shutil.copy(TOP / "LICENSE", info / "licenses")
+        package, info = lay_out(root, TOP / "python/rollway", version)
         for built, own in binaries(version, portable).items():
             shutil.copy(build / built, package / own)
             if portable:
                 bundle(package / own, package, info / "licenses")
-        tag = tag_of(package) if portable else f"py3-none-linux_{platform.machine()}"
-        describe(info, version, tag)
+        libraries = list(package.glob("*.so*"))
+        tag = tag_of(libraries) if portable else f"py3-none-linux_{platform.machine()}"
+        describe(info, metadata(version), tag)
         name = f"rollway-{version}-{tag}.whl"
         pack(root, info, output / name)
     return name

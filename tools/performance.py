@@ -342,6 +342,13 @@ def memory() -> str:
     return f"{text}\n{origin('memory')}"
 
 
+def startup() -> str:
+    rows = results_of("startup")[1:]
+    lines = [[r["case"], *(amount(r[key], "s") for key in ("median", "min", "max")),
+              f"{r['median'] / rows[0]['median']:.1f}×"] for r in rows]
+    return f"{markdown(['', 'median', 'fastest', 'slowest', 'ratio'], lines)}\n{origin('startup')}"
+
+
 def widths() -> str:
     results = results_of("widths")[1:]
     lines = [[r["case"], f"{r['width']:.1f}", amount(r["per_cpu_s"], r["unit"]),
@@ -422,7 +429,7 @@ def cases_in(text: str) -> set[str]:
 def renewed(block: re.Match[str]) -> str:
     special: dict[str, Callable[[], str]] = {
         "headlines": headlines, "zones": zones, "sickness": sickness, "memory": memory,
-        "widths": widths, "sizing": sizing}
+        "widths": widths, "sizing": sizing, "startup": startup}
     for name in "cold", "backup", "mirror":
         special[name] = partial(amounts, name, "beside")
         special[f"goals-{name}"] = partial(amounts, name, "goal")

@@ -26,20 +26,21 @@ MODULES = {
     "openssl >= 3.0": "libssl-dev",
 }
 SOURCES = ["LICENSE", "meson.build", "meson_options.txt", "pyproject.toml"]
-SOURCES += ["cmake", "include", "python", "schema", "src", "tools"]
+SOURCES += ["cmake", "include", "schema", "src", "tools"]
+SOURCES += ["python/README.md", "python/native", "python/rollway"]
 HEADERS = Path(sysconfig.get_path("include"))
 VERSION = re.findall(r"\bversion: '([\d.]+)'", (TOP / "meson.build").read_text())[0]
 
 
-def missing_packages() -> list[str]:
+def missing_packages(programs: dict[str, str], modules: dict[str, str]) -> list[str]:
     missing = [
         package
-        for program, package in PROGRAMS.items()
+        for program, package in programs.items()
         if not shutil.which(program) and not (program == "cc" and os.environ.get("CC"))
     ]
     if "gcc" in missing:
         missing.append("libc6-dev")
-    for module, package in MODULES.items():
+    for module, package in modules.items():
         if "pkg-config" in missing or subprocess.call(["pkg-config", "--exists", module]):
             missing.append(package)
     if not (HEADERS / "Python.h").exists():
@@ -47,12 +48,12 @@ def missing_packages() -> list[str]:
     return missing
 
 
-def demand_tools() -> None:
+def demand_tools(programs: dict[str, str] = PROGRAMS, modules: dict[str, str] = MODULES) -> None:
     if sys.platform != "linux":
         sys.exit("rollway runs on Linux only")
-    if missing := missing_packages():
+    if missing := missing_packages(programs, modules):
         sys.exit(
-            "rollway compiles its libraries, and lacks packages for that. On Debian and Ubuntu:\n\n"
+            "rollway compiles its C sources, and lacks packages for that. On Debian and Ubuntu:\n\n"
             f"    sudo apt-get install {' '.join(missing)}\n\n"
             "On other systems, install their counterparts. The wheel of a release needs none."
         )

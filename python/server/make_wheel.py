@@ -1,0 +1,1 @@
+../../tools/make_wheel.py

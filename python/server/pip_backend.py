@@ -1,0 +1,1 @@
+../../tools/pip_backend.py
