@@ -200,7 +200,8 @@ AWAITED = {
 
 def cli(build: c.Build, work: str) -> Iterator[tuple[str, str, dict[str, Any]]]:
     """(kind, command, outcome) of each command of the list"""
-    c.unpack(build, "logger", work)
+    if os.path.isdir(build.kept("data")):  # for the commands that read $RINGS
+        c.unpack(build, "logger", work)
     folder = os.path.join(work, "cli")
     os.makedirs(folder)
     with c.Broker(build, work, os.path.join(work, "data")) as broker, c.Port() as away, c.Port(
