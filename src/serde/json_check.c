@@ -317,9 +317,10 @@ int rw_json_schema_to_json(const void *parsed, struct rw_slice data, struct rw_b
                         "checking the record takes too long: a pattern of the schema backtracks, "
                         "or its rules repeat without end");
     else if (rc == RW_E_UNSUPPORTED)
-        rc = rw_err_set(ret_err, RW_E_INVAL,
-                        "the record cannot be checked: rewrite the schema's pattern that has an "
-                        "unknown \\p{...}, nested classes or a look-behind of varying length");
+        rc = rw_err_set(
+            ret_err, RW_E_INVAL,
+            "the record cannot be checked: rewrite the schema's pattern that has an "
+            "unknown \\p{...}, nested classes, a look-behind of varying length, or is too large");
     else if (!rc && (memchr(data.p, '\n', data.n) || memchr(data.p, '\r', data.n)))
         rw_tree_print(value, false, out); /* a record is one line */
     else if (!rc)

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "serde/json_address.h"
+#include "serde/json_meta.h"
 #include "serde/number.h"
 
 enum { ADDRESS_BYTES_MAX = 2000, NEWEST = 2020 };
@@ -490,6 +491,43 @@ static int find_resource(const struct ref *ref, struct rw_str written, struct pl
     return found ? RW_OK : rc;
 }
 
+static int parse_document(struct parser *p, struct rw_str text, const struct rw_tree **ret_tree,
+                          const struct rw_json_rule **ret_rule)
+{
+    struct rw_json_schema *s = p->schema;
+    text.p = rw_arena_cstr(&s->arena, text);
+    const int rc =
+        text.p ? rw_tree_parse(&s->arena, text, RW_TREE_STRICT, ret_tree, p->err) : RW_E_NOMEM;
+    return rc ? rc
+              : parse_rule(p, *ret_tree, (struct scope){s, RW_STR_LIT(""), NEWEST}, NULL, ret_rule);
+}
+
+/* At its first use, a meta-schema becomes a resource of this schema. */
+static int find_meta_schema(struct parser *p, struct rw_str address, struct place *ret_place)
+{
+    struct rw_json_schema *s = p->schema;
+    const int draft = rw_json_meta_draft(address);
+    if (!draft)
+        return RW_E_NOT_FOUND;
+    if (draft >= 2019 && s->n_dynamic_anchors > 0) { /* these would extend the meta-schema */
+        s->n_dynamic_anchors++;
+        s->has_dynamic_refs = true;
+    }
+    if (!place_at(s, address, RW_STR_LIT(""))) {
+        struct rw_buf text = {0};
+        struct place top;
+        rw_json_meta_write(address, &text);
+        const int rc = text.failed
+                           ? RW_E_NOMEM
+                           : parse_document(p, rw_str(rw_buf_cstr(&text)), &top.tree, &top.rule);
+        rw_buf_deinit(&text);
+        if (rc)
+            return rc;
+    }
+    *ret_place = *place_at(s, address, RW_STR_LIT(""));
+    return RW_OK;
+}
+
 static int follow_fragment(struct rw_str fragment, struct place *at)
 {
     const struct place *found;
@@ -515,7 +553,10 @@ static int follow_ref(struct parser *p, struct ref ref)
 {
     struct rw_str fragment = ref.text;
     struct place at = {0};
-    int rc = find_resource(&ref, rw_text_cut(&fragment, '#'), &at);
+    const struct rw_str resource = rw_text_cut(&fragment, '#');
+    int rc = find_resource(&ref, resource, &at);
+    if (rc == RW_E_NOT_FOUND)
+        rc = find_meta_schema(p, resource, &at);
     if (rc == RW_E_NOT_FOUND)
         return rw_err_set(p->err, RW_E_INVAL,
                           "a $ref names no reference of the schema, and nothing is fetched: %.*s",
@@ -532,9 +573,7 @@ static int follow_ref(struct parser *p, struct ref ref)
 static int parse_text(struct parser *p, struct rw_str text)
 {
     struct rw_json_schema *s = p->schema;
-    text.p = rw_arena_cstr(&s->arena, text);
-    int rc = text.p ? rw_tree_parse(&s->arena, text, RW_TREE_STRICT, &s->tree, p->err) : RW_E_NOMEM;
-    rc = rc ? rc : parse_rule(p, s->tree, (struct scope){s, RW_STR_LIT(""), NEWEST}, NULL, &s->top);
+    int rc = parse_document(p, text, &s->tree, &s->top);
     for (size_t i = 0; !rc && i < p->refs.n / sizeof(struct ref); i++)
         rc = follow_ref(p, ((struct ref *)(void *)p->refs.p)[i]);
     if (rc || p->refs.failed)

@@ -6,6 +6,7 @@
 #include "base/regex_syntax.h"
 #include "base/assert.h"
 #include "base/text.h"
+#include "serde/json_repeats.h"
 
 enum { COMPILED_BYTES_MAX = 16 << 20, HEAP_KIB_MAX = 64 << 10, CLASS_DEPTH_MAX = 32 };
 
@@ -15,7 +16,18 @@ static pcre2_code *compile_text(const void *text, size_t n, int *ret_error)
                              PCRE2_ALLOW_EMPTY_CLASS | PCRE2_MATCH_UNSET_BACKREF |
                              PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
     PCRE2_SIZE at;
-    return pcre2_compile(text, n, options, ret_error, &at, NULL);
+    pcre2_code *code = pcre2_compile(text, n, options, ret_error, &at, NULL);
+    if (code || *ret_error != PCRE2_ERROR_PATTERN_TOO_LARGE)
+        return code;
+    struct rw_buf smaller = {0};
+    int error = PCRE2_ERROR_HEAP_FAILED;
+    const int rc = rw_json_repeats_rewrite((struct rw_str){text, (int32_t)n}, &smaller);
+    if (!rc)
+        code = pcre2_compile(smaller.p, smaller.n, options, &error, &at, NULL);
+    if (rc != RW_E_UNSUPPORTED && error == PCRE2_ERROR_HEAP_FAILED)
+        *ret_error = error;
+    rw_buf_deinit(&smaller);
+    return code;
 }
 
 /* Java's names for classes of ASCII, which are POSIX's. Alpha, Lower, Space and Upper are also
@@ -187,8 +199,9 @@ int rw_json_pattern_add(struct rw_json_patterns *patterns, struct rw_arena *aren
     size_t size = 0;
     int error = PCRE2_ERROR_HEAP_FAILED;
     pcre2_code *code = pattern ? compile_pattern(text, &error) : NULL;
-    /* These two are valid elsewhere, so only a record that needs the pattern fails. */
+    /* These are valid elsewhere, so only a record that needs the pattern fails. */
     if (!code && error != PCRE2_ERROR_UNKNOWN_UNICODE_PROPERTY &&
+        error != PCRE2_ERROR_PATTERN_TOO_LARGE && error != PCRE2_ERROR_QUANTIFIER_TOO_BIG &&
         error != PCRE2_ERROR_LOOKBEHIND_NOT_FIXED_LENGTH) {
         pcre2_get_error_message(error, why, sizeof(why));
         return rw_err_set(ret_err, error == PCRE2_ERROR_HEAP_FAILED ? RW_E_NOMEM : RW_E_INVAL,

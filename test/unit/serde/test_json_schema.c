@@ -5,6 +5,7 @@
 #define OPEN(properties) "{'type':'object','properties':{" properties "}}"
 #define CLOSED(properties)                                                                         \
     "{'type':'object','additionalProperties':false,'properties':{" properties "}}"
+#define META(path)       "{'$ref':'http://json-schema.org/" path "'}"
 #define OPTIONAL(schema) "{'anyOf':[" schema ",{'type':'null'}]}"
 #define TREE(type)                                                                                 \
     "{'$ref':'#/$defs/N','$defs':{'N':" CLOSED("'id':{'type':'" type                               \
@@ -87,6 +88,13 @@ static void records_are_validated(void **state)
         {"{'pattern':'[\\\\p{Alnum}[_]]'}", "1", "'b'", "cannot be checked"},
         {"{'pattern':'\\\\p{javaJavaIdentifierStart}'}", "1", "'b'", "cannot be checked"},
         {"{'pattern':'^[\\\\p{Alpha}-_]+$'}", "'a-_'", "'1'", "pattern"},
+        {"{'pattern':'^([a-z]|[0-9]|-){1,1024}$'}", "'a-1'", "'a_1'", "pattern"},
+        {"{'pattern':'^(([)(]|\\\\)){2,900}?x){2,}$'}", "'()x)))x'", "'()x)x'", "pattern"},
+        {"{'pattern':'^(a|b){1,5000}\\\\1$'}", "1", "'aa'", "cannot be checked"},
+        {META("draft-04/schema#"), "{'not':{}}", "{'not':true}", "not: "},
+        {META("draft-04/schema#/definitions/positiveInteger"), "0", "-1", "minimum"},
+        {META("draft-07/schema#"), "{'items':[true]}", "{'if':{'type':'text'}}", "if.type"},
+        {META("draft/2020-12/schema"), "{'items':true}", "{'items':[true]}", "items: "},
         {"{'pattern':'(?<=a+)b'}", "1", "'ab'", "cannot be checked"},
         {"{'pattern':'^(a+)+$'}", "'aa'", "'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!'",
          "too long"},
@@ -97,6 +105,20 @@ static void records_are_validated(void **state)
         expect_encoding(s, cases[i][2], cases[i][3]);
         rw_schema_release(s);
     }
+}
+
+static void a_large_repeat_keeps_its_bounds(void **state)
+{
+    (void)state;
+    static const size_t lengths[] = {32, 33, 64, 65, 1984, 1985, 2000, 2001};
+    struct rw_schema *s = parsed(JSON, "{'pattern':'^([a-z]|[0-9]|-){33,2000}$'}");
+    for (size_t i = 0; i < RW_COUNT(lengths); i++) {
+        char text[2004] = "'";
+        memset(text + 1, '-', lengths[i]);
+        text[lengths[i] + 1] = '\'';
+        expect_encoding(s, text, lengths[i] < 33 || lengths[i] > 2000 ? "pattern" : NULL);
+    }
+    rw_schema_release(s);
 }
 
 static void a_record_becomes_one_line(void **state)
@@ -161,6 +183,8 @@ static void many_branches_are_compared(void **state)
 static void memory_may_be_missing(void **state)
 {
     (void)state;
+    expect_memory_to_be_missed(JSON, META("draft-07/schema#"), "{'type':'null'}");
+    expect_memory_to_be_missed(JSON, "{'pattern':'(a|b){1,5000}'}", "'a'");
     expect_memory_to_be_missed(JSON, TREE("integer"), "{'next':\n{'id':1}}");
     expect_memory_to_be_missed(JSON,
                                "{'anyOf':[{'patternProperties':{'a':{'uniqueItems':true}}}],'"
@@ -174,6 +198,7 @@ int main(void)
         cmocka_unit_test(schemas_are_printed_or_refused),
         cmocka_unit_test(references_are_found_by_name_or_id),
         cmocka_unit_test(records_are_validated),
+        cmocka_unit_test(a_large_repeat_keeps_its_bounds),
         cmocka_unit_test(a_record_becomes_one_line),
         cmocka_unit_test(the_wider_reads_the_narrower_and_not_back),
         cmocka_unit_test(many_branches_are_compared),
