@@ -116,6 +116,35 @@ int rw_framed_to_searched_json(const struct rw_framed *framed, const struct rw_s
     return decode_framed(framed, s, rw_schema_to_searched_json, out, NULL);
 }
 
+int rw_framed_record_name(const struct rw_framed *framed, const struct rw_schema *s,
+                          struct rw_record_name *ret_name)
+{
+    struct rw_buf joined = {0};
+    struct rw_slice bytes = framed->data;
+    if (framed->path.n > 0) { /* the data may decide which message a header's path means */
+        rw_buf_add(&joined, framed->path.p, framed->path.n);
+        rw_buf_add(&joined, bytes.p, bytes.n);
+        bytes = rw_slice(joined.p, joined.n);
+    }
+    const int rc = joined.failed                               ? RW_E_NOMEM
+                   : rw_schema_record_name(s, bytes, ret_name) ? RW_OK
+                                                               : RW_E_NOT_FOUND;
+    rw_buf_deinit(&joined);
+    return rc;
+}
+
+int rw_framed_check_readable(struct rw_slice bytes, const struct rw_schema *s,
+                             struct rw_buf *scratch, struct rw_err *ret_err)
+{
+    struct rw_framed framed;
+    if (rw_schema_format(s) == RW_SCHEMA_JSON) /* encoding has made the same check */
+        return RW_OK;
+    if (!rw_framed_by_prefix(bytes, &framed))
+        return rw_err_set(ret_err, RW_E_INVAL, "it has no schema id");
+    rw_buf_clear(scratch);
+    return rw_schema_to_json(s, framed.data, scratch, ret_err);
+}
+
 void rw_framed_add_prefix(struct rw_buf *out, int32_t id)
 {
     rw_buf_add_u8(out, BY_ID);

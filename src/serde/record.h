@@ -42,5 +42,12 @@ RW_MUST int rw_framed_to_json(const struct rw_framed *framed, const struct rw_sc
 /* See rw_schema_to_searched_json(). */
 RW_MUST int rw_framed_to_searched_json(const struct rw_framed *framed, const struct rw_schema *s,
                                        struct rw_buf *out);
+/* rw_schema_record_name(), wherever the path is. RW_E_NOT_FOUND, RW_E_NOMEM. */
+RW_MUST int rw_framed_record_name(const struct rw_framed *framed, const struct rw_schema *s,
+                                  struct rw_record_name *ret_name);
+/* Checks that newly encoded bytes, which begin with their id, decode again. Some do not, such as a
+ * Protobuf record whose path may name two messages. */
+RW_MUST int rw_framed_check_readable(struct rw_slice bytes, const struct rw_schema *s,
+                                     struct rw_buf *scratch, struct rw_err *ret_err);
 /* What rw_schema_from_json() adds goes behind it. */
 void rw_framed_add_prefix(struct rw_buf *out, int32_t id);

@@ -163,6 +163,46 @@ def _():
     b.rollway("schema", "list", "a", status=5)
 
 
+@scenario("Produce encodes JSON by the latest or the named schema, in each format")
+def _():
+    b = started()
+    register(b, "t-value", record("n"))
+    register(b, "t-key", {"schema": '"string"'})
+    register(b, "p", {"schemaType": "PROTOBUF",
+                      "schema": 'syntax = "proto3"; message A {} message B { int32 n = 1; }'})
+    register(b, "j", {"schemaType": "JSON", "schema": '{"required": ["n"]}'})
+    one = {"value_json": '{"n":1}'}
+    headers = [{"name": "__value_schema_id", "value": framed(9, b"")}, {"name": "kept"}]
+    b.rpc.Produce(topic="t", records=[
+        {**one, "value": b""}, {**one, "key_json": '"k"', "headers": headers, "time_ms": 2 ** 40},
+        {"key_json": '"k"'}, {**one, "value_schema_id": 3, "value_message": "B"},
+        {**one, "value_schema_id": 4}])
+    got = b.rpc.all("t", decode=True)
+    same([b"", framed(1, b"\2"), None, framed(3, b"\2\2\x08\1"), framed(4, b'{"n":1}')],
+         [r.value if r.HasField("value") else None for r in got])
+    same((framed(2, b"\2k"), ["kept"], 2 ** 40, "B"),
+         (got[1].key, [h.name for h in got[1].headers], got[1].time_ms, got[3].value_message))
+
+    fails("INVALID_ARGUMENT", "record 40: value_json does not fit schema 4", b.rpc.Produce,
+          topic="t", records=[one] * 40 + [{"value_json": "{}", "value_schema_id": 4}])
+    fails("INVALID_ARGUMENT", "u-value has no schema", b.rpc.Produce, topic="u", records=[one])
+    same(5, len(b.rpc.all("t")))
+
+
+@scenario("a stream keeps the order of requests with bytes and with JSON")
+def _():
+    b = started()
+    register(b, "t-value", record("n"))
+    wanted = [framed(1, bytes([2 * n])) for n in range(30)]
+    stream = b.rpc.ProduceStream(topic="t", records=[{"value": wanted[0]}])
+    for n, value in enumerate(wanted[1:], 1):
+        given = {"value": value} if n % 3 else {"value_json": json.dumps({"n": n})}
+        stream.send(topic="t", records=[given])
+    stream.finish()
+    same([[n] for n in range(30)], [list(response.offsets) for response in stream])
+    same(wanted, [r.value for r in b.rpc.all("t")])
+
+
 @scenario("decoding by a topic's subjects takes only Read on it, and encoding only Write")
 def _():
     b = Secured("rollway.http.schemas=on", users=["ann"])
@@ -180,6 +220,10 @@ def _():
     assert done.returncode == 0 and "in no subject of the topic 't'" in done.stderr, done
     b.rollway("produce", "u", "--schema", "latest", stdin='{"u":1}')
     b.rollway("schema", "show", "secret", status=4)
+    b.allow("allow ann write topic u")
+    ann.Produce(topic="u", records=[{"value_json": '{"u":1}', "value_schema_id": 2}])
+    fails("PERMISSION_DENIED", "needs Read", ann.Produce, topic="u",
+          records=[{"value_json": '{"n":1}', "value_schema_id": 1}])
     register(b, "t-value", record("n"), basic("admin"))
     same('{"n":1}\n', b.rollway("consume", "t", "-e", "--decode"))
 

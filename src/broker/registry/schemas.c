@@ -59,9 +59,15 @@ int rw_schemas_peek(const struct rw_broker *b, struct rw_schema_key key,
 
 bool rw_schemas_knows(const struct rw_broker *b, struct rw_schema_key key)
 {
-    const bool knows = rw_subjects_id(lock_subjects(b), key);
+    return rw_schemas_id(b, key) >= 0;
+}
+
+int32_t rw_schemas_id(const struct rw_broker *b, struct rw_schema_key key)
+{
+    const struct rw_schema_id *id = rw_subjects_id(lock_subjects(b), key);
+    const int32_t number = id ? id->number : -1;
     unlock_subjects(b);
-    return knows;
+    return number;
 }
 
 /* ---- subjects ---- */
@@ -97,6 +103,18 @@ enum rw_schema_use rw_schemas_use_in_topic(const struct rw_broker *b, struct rw_
 {
     struct subject_name name;
     return rw_schemas_use(b, name_subject(&name, topic, part), key);
+}
+
+int32_t rw_schemas_latest_in_topic(const struct rw_broker *b, struct rw_str topic,
+                                   enum rw_record_part part)
+{
+    struct subject_name name;
+    const struct rw_subject *s =
+        rw_subjects_find(lock_subjects(b), name_subject(&name, topic, part));
+    const struct rw_subject_version *v = rw_subject_version(s, RW_LATEST_VERSION, false);
+    const int32_t id = v ? v->id->number : -1;
+    unlock_subjects(b);
+    return id;
 }
 
 static bool has_subject(const struct rw_broker *b, struct rw_str topic, enum rw_record_part part)

@@ -40,6 +40,8 @@ RW_MUST int rw_schemas_peek(const struct rw_broker *b, struct rw_schema_key key,
                             struct rw_schema **ret_schema, struct rw_err *ret_err);
 /* Whether the copy has it. Parses nothing. */
 bool rw_schemas_knows(const struct rw_broker *b, struct rw_schema_key key);
+/* The id of the schema that an id or GUID names; -1: the copy lacks it. */
+int32_t rw_schemas_id(const struct rw_broker *b, struct rw_schema_key key);
 
 enum rw_schema_use { RW_SCHEMA_NOT_IN_SUBJECT, RW_SCHEMA_SOFT_DELETED, RW_SCHEMA_IN_SUBJECT };
 
@@ -49,6 +51,9 @@ enum rw_schema_use rw_schemas_use(const struct rw_broker *b, struct rw_str subje
 /* The same for the subject TOPIC-key or TOPIC-value. */
 enum rw_schema_use rw_schemas_use_in_topic(const struct rw_broker *b, struct rw_str topic,
                                            enum rw_record_part part, struct rw_schema_key key);
+/* The id of that subject's latest version; -1: it has none. */
+int32_t rw_schemas_latest_in_topic(const struct rw_broker *b, struct rw_str topic,
+                                   enum rw_record_part part);
 /* Whether one of these two subjects has a version, soft-deleted or not. */
 bool rw_schemas_topic_has_subjects(const struct rw_broker *b, struct rw_str topic);
 bool rw_schemas_topic_has_key_subject(const struct rw_broker *b, struct rw_str topic);

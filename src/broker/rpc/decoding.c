@@ -4,6 +4,7 @@
 enum { RECORDS = 1, HEADER_NAME = 1, HEADER_VALUE = 2 };
 enum { KEY = 1, VALUE = 2, HEADERS = 3, PARTITION = 5, OFFSET = 6 };
 enum { VALUE_JSON = 7, KEY_JSON = 8, VALUE_SCHEMA_ID = 9, KEY_SCHEMA_ID = 10, DECODE_ERROR = 11 };
+enum { VALUE_MESSAGE = 12, KEY_MESSAGE = 13 };
 /* The output bounds the work on records that decode, but not on those that fail. */
 enum { FAILURES_IN_A_JOB = 32 };
 
@@ -50,6 +51,7 @@ struct shift {
     struct {
         struct rw_schema_key key;
         struct rw_schema *schema;
+        int32_t id;
     } last[2]; /* by part */
     int failures;
 };
@@ -65,11 +67,22 @@ static int find_schema(struct shift *s, enum rw_record_part part, struct rw_sche
     s->last[part].schema = NULL;
     s->last[part].key = key;
     const int rc = rw_schemas_parse(d->broker, key, &s->last[part].schema, ret_err);
+    s->last[part].id = key.id >= 0 ? key.id : rw_schemas_id(d->broker, key);
     d->must_wait |= rc == RW_E_NOT_FOUND && !d->has_waited;
     if (rc == RW_E_NOT_FOUND && d->has_waited && d->wait.code)
         return rw_err_set(ret_err, rc,
                           "this broker lacks its schema, and cannot reach the registry's writer");
     return rc;
+}
+
+static void add_message_name(struct rw_buf *out, const struct rw_framed *framed,
+                             const struct rw_schema *schema, enum rw_record_part part)
+{
+    struct rw_record_name type;
+    const int rc = rw_framed_record_name(framed, schema, &type);
+    out->failed |= rc == RW_E_NOMEM;
+    if (!rc)
+        rw_pb_put_text(out, part == RW_RECORD_KEY ? KEY_MESSAGE : VALUE_MESSAGE, type.name);
 }
 
 static int add_part(struct shift *s, const struct fetched *r, enum rw_record_part part,
@@ -90,8 +103,11 @@ static int add_part(struct shift *s, const struct fetched *r, enum rw_record_par
     if (!rc)
         rw_pb_put_bytes(&d->out, part == RW_RECORD_KEY ? KEY_JSON : VALUE_JSON,
                         rw_slice(d->json.p, d->json.n));
-    if (!framed.by_guid)
-        rw_pb_put_int(&d->out, part == RW_RECORD_KEY ? KEY_SCHEMA_ID : VALUE_SCHEMA_ID, framed.id);
+    if (!rc && rw_schema_format(s->last[part].schema) == RW_SCHEMA_PROTOBUF)
+        add_message_name(&d->out, &framed, s->last[part].schema, part);
+    if (s->last[part].id >= 0)
+        rw_pb_put_int(&d->out, part == RW_RECORD_KEY ? KEY_SCHEMA_ID : VALUE_SCHEMA_ID,
+                      s->last[part].id);
     return rc;
 }
 

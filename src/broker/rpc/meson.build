@@ -34,6 +34,7 @@ rpc_sources = files(
   'records.c',
   'pieces.c',
   'repeats.c',
+  'encoding.c',
   'produce.c',
   'reader.c',
   'consume.c',

@@ -15,6 +15,7 @@
 #include "broker.pb-c.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/door.h"
+#include "broker/rpc/encoding.h"
 #include "broker/rpc/pieces.h"
 #include "broker/rpc/records.h"
 #include "broker/rpc/repeats.h"
@@ -67,6 +68,7 @@ struct round {
 struct producing {
     struct rw_rpc_message *next; /* taken from the call, and in no round yet */
     struct rw_rpc_request *creation;
+    struct rw_rpc_encoding *encoding; /* of `next`; may be NULL */
     struct rw_rpc_record record;
     struct round round;
     struct rw_arena attempt; /* of the query */
@@ -110,6 +112,7 @@ static void release_producing(struct rw_rpc_call *call)
     rw_arena_deinit(&p->round.arena);
     rw_arena_deinit(&p->attempt);
     rw_buf_deinit(&p->round.places);
+    rw_rpc_encoding_free(p->encoding);
     rw_rpc_message_free(call, p->next);
     rw_free(p->record.headers);
     if (p->lookup)
@@ -287,15 +290,35 @@ static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
     const int code = add_records(p, &h, bytes, call->method->bulk, rw_shard_wall_ms(call->shard));
     if (code == RW_E_NOMEM)
         rw_rpc_no_memory(call);
-    else if (code == RW_E_UNSUPPORTED)
-        rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT,
-                    "value_json and key_json are only for reading: send the bytes");
     else if (code)
         rw_rpc_fail(call, RW_RPC_INVALID_ARGUMENT, "a record is malformed");
     p->round.bytes += bytes.n;
     rw_rpc_message_free(call, p->next);
     p->next = is_stream(call) ? rw_rpc_next(call) : NULL;
     return !call->has_ended;
+}
+
+static bool next_has_json(const struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    struct rw_slice rest = rw_slice(p->next->bytes.p, p->next->bytes.n);
+    for (struct rw_pb_field f; rw_pb_next(&rest, &f);)
+        if (f.number == call->method->bulk &&
+            rw_rpc_record_read(f.bytes, &p->record) == RW_E_UNSUPPORTED)
+            return true;
+    return false;
+}
+
+static void await_encoding(struct rw_rpc_call *call)
+{
+    struct producing *p = call->state;
+    if (rw_rpc_is_stopping(call))
+        rw_rpc_fail(call, RW_RPC_UNAVAILABLE, "the broker is stopping");
+    if (call->has_ended || !rw_rpc_encoding_ends(p->encoding))
+        return;
+    rw_rpc_encoding_free(p->encoding);
+    p->encoding = NULL;
+    begin_round(call);
 }
 
 /* Requests are not joined to a batch that would be refused for its size. */
@@ -323,7 +346,8 @@ static void add_waiting_requests(struct rw_rpc_call *call, const struct rw_meta_
     if (!p->next || *p->round.head.producer ||
         rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config))
         return;
-    while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && add_request(call, t))
+    while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && !next_has_json(call) &&
+           add_request(call, t))
         ;
 }
 
@@ -347,6 +371,11 @@ static void begin_round(struct rw_rpc_call *call)
     const struct rw_meta_topic *t = rw_meta_topic(rw_rpc_meta(call), rw_str(h.topic));
     if (!check_head(call, &h))
         return;
+    if (next_has_json(call)) {
+        p->encoding = rw_rpc_encoding_new(call, p->next, h.topic);
+        rw_rpc_repeat(call, await_encoding);
+        return;
+    }
     if (!t) {
         create_topic(call, h.topic);
         return;

@@ -90,9 +90,11 @@ static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
         else if (f.number == HEADERS)
             code = read_header(f.bytes, r);
     }
+    if (code || message.n)
+        return code ? code : RW_E_INVAL;
     if ((has_value_json && !r->record.value.p) || (has_key_json && !r->record.key.p))
         return RW_E_UNSUPPORTED; /* it would become a tombstone */
-    return code == RW_OK && message.n ? RW_E_INVAL : code;
+    return RW_OK;
 }
 
 /* Encoders write fields in the order of their numbers, and most records have no headers. */

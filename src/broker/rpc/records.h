@@ -11,7 +11,7 @@ struct rw_rpc_record {
     size_t n_headers, cap_headers;
 };
 
-/* RW_E_INVAL, RW_E_NOMEM. RW_E_UNSUPPORTED: it has JSON in place of bytes. */
+/* RW_E_INVAL, RW_E_NOMEM. RW_E_UNSUPPORTED: it was read, but has JSON in place of bytes. */
 RW_MUST int rw_rpc_record_read(struct rw_slice message, struct rw_rpc_record *r);
 /* As the field of that number, which is below 16. */
 void rw_rpc_record_write(struct rw_buf *out, unsigned number, int32_t partition,

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include "admin.pb-c.h"
 #include "admin/nodes.h"
+#include "broker/registry/schemas.h"
 #include "broker/rpc/cold.h"
 #include "broker/rpc/to_brokers.h"
 #include "broker/rpc/methods.h"
@@ -178,6 +179,17 @@ void rw_rpc_list_topics(struct rw_rpc_call *call)
 
 /* ---- GetTopic ---- */
 
+static void add_schema_ids(const struct rw_broker *b, Pb__GetTopicResponse *out)
+{
+    const struct rw_str topic = rw_str(out->topic->name);
+    const int32_t key = rw_schemas_latest_in_topic(b, topic, RW_RECORD_KEY);
+    const int32_t value = rw_schemas_latest_in_topic(b, topic, RW_RECORD_VALUE);
+    if (key >= 0)
+        RW_PB_SET(out, key_schema_id, key);
+    if (value >= 0)
+        RW_PB_SET(out, value_schema_id, value);
+}
+
 static void answer_topic(struct rw_rpc_call *call)
 {
     struct topic_survey *s = call->state;
@@ -185,6 +197,7 @@ static void answer_topic(struct rw_rpc_call *call)
     finish_survey(call, s);
     out.topic = s->topics[0];
     out.partitions = s->partitions;
+    add_schema_ids(call->shard->broker, &out);
     for (size_t i = 0; i < s->offsets.n; i++) {
         Pb__Partition *p = out.partitions[out.n_partitions++];
         if (s->offsets.rows[i].start >= 0)

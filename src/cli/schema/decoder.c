@@ -24,7 +24,7 @@ struct rw_cli_decoder {
     struct rw_map known;
     struct rw_record record;
     struct rw_decoded decoded;
-    struct rw_buf json[2], schema[2], branches[2], joined, why;
+    struct rw_buf json[2], schema[2], branches[2], why;
     int64_t records, undecoded;
 };
 
@@ -108,21 +108,14 @@ static struct rw_str name_schema(const struct rw_framed *framed, struct rw_buf *
     return rw_str(rw_buf_cstr(out));
 }
 
-/* The data may decide which message a path means, so it follows a header's path too. */
-static int name_message(struct rw_cli_decoder *d, const struct rw_framed *framed,
-                        const struct rw_schema *s, struct rw_str *ret_message)
+static int name_message(const struct rw_framed *framed, const struct rw_schema *s,
+                        struct rw_str *ret_message)
 {
-    struct rw_slice bytes = framed->data;
     struct rw_record_name name;
-    if (framed->path.n > 0) {
-        rw_buf_clear(&d->joined);
-        rw_buf_add(&d->joined, framed->path.p, framed->path.n);
-        rw_buf_add(&d->joined, bytes.p, bytes.n);
-        bytes = rw_slice(d->joined.p, d->joined.n);
-    }
-    if (rw_schema_record_name(s, bytes, &name))
+    const int rc = rw_framed_record_name(framed, s, &name);
+    if (!rc)
         *ret_message = name.name;
-    return d->joined.failed ? RW_E_NOMEM : RW_OK;
+    return rc == RW_E_NOT_FOUND ? RW_OK : rc;
 }
 
 /* What the JSON alone does not tell, and a copy needs. */
@@ -138,7 +131,7 @@ static int describe_part(struct rw_cli_decoder *d, const struct rw_framed *frame
     if (!d->is_for_json)
         return RW_OK;
     if (rw_schema_format(s) == RW_SCHEMA_PROTOBUF)
-        return name_message(d, framed, s, &described->message);
+        return name_message(framed, s, &described->message);
     rw_buf_clear(branches);
     const int rc = rw_schema_name_branches(s, framed->data, json, branches);
     described->branches = (struct rw_str){(const char *)branches->p, (int32_t)branches->n};
@@ -214,7 +207,6 @@ void rw_cli_decoder_finish(struct rw_cli_decoder *d)
         rw_buf_deinit(&d->schema[part]);
         rw_buf_deinit(&d->branches[part]);
     }
-    rw_buf_deinit(&d->joined);
     rw_buf_deinit(&d->why);
     rw_cli_client_deinit(&d->client);
     rw_free(d);

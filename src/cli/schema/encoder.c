@@ -81,17 +81,6 @@ static int add_data(struct rw_part_encoder *p, const struct rw_decoded_part *tol
                                &p->bytes, ret_err);
 }
 
-/* Some records encode and do not decode, such as one whose indexes may name two messages. For JSON
- * Schema both are the same check. */
-static int check_readable(struct rw_part_encoder *p, size_t data_at, struct rw_err *ret_err)
-{
-    if (rw_schema_format(p->schema) == RW_SCHEMA_JSON || p->bytes.failed)
-        return RW_OK;
-    rw_buf_clear(&p->read_back);
-    return rw_schema_to_json(p->schema, rw_slice(p->bytes.p + data_at, p->bytes.n - data_at),
-                             &p->read_back, ret_err);
-}
-
 static int encode_part(struct rw_part_encoder *p, const char *name,
                        const struct rw_decoded_part *told, struct rw_slice *bytes,
                        struct rw_err *ret_err)
@@ -104,14 +93,14 @@ static int encode_part(struct rw_part_encoder *p, const char *name,
                           "this is UTF-16 or UTF-32: convert it, as with iconv -f UTF-16 -t UTF-8");
     rw_buf_clear(&p->bytes);
     rw_framed_add_prefix(&p->bytes, p->id);
-    const size_t data_at = p->bytes.n;
     int rc = add_data(p, told, (struct rw_str){(const char *)bytes->p, (int32_t)bytes->n}, &err);
     if (rc)
         return rw_err_set(ret_err, rc, "the %s does not fit its schema: %s", name, err.text);
-    if ((rc = check_readable(p, data_at, &err)))
-        return rw_err_set(ret_err, rc, "the %s could not be read again: %s", name, err.text);
+    if (p->bytes.failed)
+        return rw_err_set(ret_err, RW_E_NOMEM, "out of memory");
     *bytes = rw_slice(p->bytes.p, p->bytes.n);
-    return p->bytes.failed ? rw_err_set(ret_err, RW_E_NOMEM, "out of memory") : RW_OK;
+    rc = rw_framed_check_readable(*bytes, p->schema, &p->read_back, &err);
+    return rc ? rw_err_set(ret_err, rc, "the %s could not be read again: %s", name, err.text) : rc;
 }
 
 int rw_cli_encode(struct rw_cli_encoder *e, const struct rw_decoded *told, struct rw_record *record,
