@@ -17,6 +17,7 @@
 #include "cli/record/format.h"
 #include "base/json.h"
 #include "cli/progress_bar.h"
+#include "cli/record/partitioners.h"
 #include "cli/record/record_json.h"
 #include "cli/schema/encoder.h"
 #include "base/human.h"
@@ -520,7 +521,15 @@ static int take_options(struct produce *p, struct rw_producer_options *o)
 {
     const char *codec = rw_cli_string(p->cli, "compression", "none");
     const char *acks = rw_cli_string(p->cli, "acks", "all");
+    const char *partitioner = rw_cli_string(p->cli, "partitioner", NULL);
     rw_producer_options_init(o);
+    if (partitioner && rw_cli_has(p->cli, "partition"))
+        return rw_cli_usage(p->cli, "give --partition or --partitioner, not both");
+    if (partitioner && !rw_partitioner_choose(o, partitioner))
+        return rw_cli_usage(p->cli,
+                            "--partitioner is murmur2_random (Java), consistent_random "
+                            "(librdkafka) or fnv1a_random (Sarama), not \"%s\"",
+                            partitioner);
     if (!rw_codec_parse(codec, &o->codec))
         return rw_cli_usage(p->cli, "unknown compression \"%s\": none, gzip, snappy, lz4, zstd",
                             codec);
@@ -659,6 +668,8 @@ static const struct rw_option options[] = {
     {"header", 'H', RW_OPT_LIST, "KEY:VALUE", "a header for every record; may be repeated", NULL},
     {"partition", 'p', RW_OPT_INT, "N", "write to this partition (default: by key, else any)",
      NULL},
+    {"partitioner", 0, RW_OPT_STRING, "NAME", "how a key chooses its partition: see below",
+     RW_PARTITIONER_NAMES},
     {"compression", 'z', RW_OPT_STRING, "CODEC", "none, gzip, snappy, lz4 or zstd (default none)",
      "none|gzip|snappy|lz4|zstd"},
     {"acks", 0, RW_OPT_STRING, "N",
@@ -718,6 +729,13 @@ const struct rw_command rw_cmd_produce = {
         "    %h{%k=%v;}%v\\n        one header before the value\n"
         "    %V{big32}%v           length and value, binary\n"
         "    json                  lines of rollway consume --json or kcat -J\n"
+        "\n"
+        "Clients hash keys differently. An update or tombstone must use the --partitioner of the "
+        "client that wrote the key:\n"
+        "\n"
+        "    murmur2_random        Java's client (the default)\n"
+        "    consistent_random     librdkafka, kcat, confluent-kafka\n"
+        "    fnv1a_random          Sarama\n"
         "\n"
         "With --schema each value is JSON, and is written in the format of a schema in the "
         "registry, behind its id. Blank lines are skipped, unless -Z makes tombstones of them. The "

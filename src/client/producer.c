@@ -41,6 +41,7 @@ void rw_producer_options_init(struct rw_producer_options *o)
                                       .request_bytes = 4u << 20,
                                       .in_flight = 5,
                                       .delivery_timeout_us = 120000000,
+                                      .partitioner = rw_murmur2_partition,
                                       .idempotent = true};
 }
 
@@ -775,11 +776,11 @@ int rw_producer_send(struct rw_client_producer *p, const char *topic, int32_t pa
     int rc = find_topic(p, topic, &t, err);
     if (rc != RW_OK)
         return rc;
-    bool sticky = partition == RW_PARTITION_AUTO && !record->key.p;
+    if (partition == RW_PARTITION_AUTO && record->key.p)
+        partition = p->options.partitioner(record->key, t->topic->n_partitions);
+    bool sticky = partition == RW_PARTITION_AUTO;
     if (sticky)
         partition = pick_sticky(p, t);
-    else if (partition == RW_PARTITION_AUTO)
-        partition = rw_murmur2_partition(record->key, t->topic->n_partitions);
     rc = find_part(p, t, partition, &part, err);
     /* A record that does not fit any more goes into another batch: when it is too large for the
      * topic, it alone is refused. */

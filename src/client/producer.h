@@ -35,6 +35,8 @@ struct rw_producer_options {
     int in_flight;        /* requests under way per broker, at most 5 when idempotent */
     int64_t delivery_timeout_us;
     bool idempotent;
+    /* Which of n partitions a key goes to; RW_PARTITION_AUTO: any, as without a key. */
+    int32_t (*partitioner)(struct rw_slice key, int32_t n);
     void (*delivered)(void *arg, const struct rw_delivery *d); /* may be NULL */
     void *arg;
 };

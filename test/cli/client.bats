@@ -627,3 +627,16 @@ PY
     [[ "$output" == *"not a regular file"* ]]
     "$R" server --check-config /dev/null
 }
+
+@test "--partitioner puts keys where kcat puts them" {
+    command -v kcat || skip "no kcat"
+    seq 200 | sed 's/.*/clé-&:v/' >in
+    for name in consistent_random murmur2_random fnv1a_random; do
+        "$R" topic create "by-$name" -p 7
+        kcat -b "$ROLLWAY_BROKERS" -P -t "by-$name" -K : -X "topic.partitioner=$name" <in
+        "$R" produce "by-$name" -K : --partitioner "$name" in
+        [ "$("$R" consume "by-$name" -e -f '%p %k\n' | sort | uniq -d | wc -l)" -eq 200 ]
+    done
+    run "$R" produce by-nothing --partitioner crc in
+    [ "$status" -eq 2 ]
+}

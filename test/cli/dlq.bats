@@ -176,3 +176,25 @@ assert [x["value"] for x in r if x["partition"] == 0] == ["value %d" % i for i i
     [ "$(sort -un out | wc -l)" -eq 20000 ]
     [ "$(wc -l <out)" -le 23000 ]
 }
+
+@test "letters of Spring and Connect are listed, chosen and replayed by their own headers" {
+    "$R" topic create shop -p 3 -c retention.ms=-1
+    python3 - <<'END' | "$R" produce shop-dlt -f json
+import base64, json, struct
+def spring(prefix, topic, partition):
+    return [(prefix + "original-topic", topic), (prefix + "original-partition", struct.pack(">i", partition)),
+            (prefix + "original-offset", struct.pack(">q", 700)), (prefix + "exception-message", b"Listener failed; declined")]
+connect = [("__connect.errors." + k, v) for k, v in
+           (("topic", b"shop"), ("partition", b"1"), ("exception.class.name", b"DataException"))]
+for value, headers in (("twice", spring("kafka_dlt-", b"earlier", 0) + spring("kafka_dlt-", b"shop", 2)),
+                       ("retried", spring("kafka_", b"shop", 0) + [("retry_topic-attempts", b"\3")]), ("sink", connect)):
+    rows = [{"key": k, "value": {"base64": base64.b64encode(v).decode()}} for k, v in headers + [("mine", b"")]]
+    print(json.dumps({"value": value, "headers": rows}))
+END
+    "$R" dlq list | grep 'shop-dlt.*declined 2, DataException 1'
+    "$R" dlq show shop-dlt | grep 'source   shop-2 offset 700'
+    [ "$("$R" dlq replay shop-dlt --where partition=2 --where reason=declined)" = "replayed 1 of shop-dlt" ]
+    "$R" dlq replay shop-dlt
+    "$R" consume shop -e -f '%p %v%h{ %k}\n' | sort >got
+    printf '%s mine rollway.dlq.replayed\n' '0 retried' '1 sink' '2 twice' | diff - got
+}

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/utf8.h"
+#include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
 #include "cli/gone.h"
 #include "cli/record/record_json.h"
@@ -267,8 +269,7 @@ static void letter_text(struct rw_buf *out, const struct rw_dead_letter *l)
     text_line(out, "value", l->value);
     for (int i = 0; i < l->n_headers; i++) {
         const struct rw_record_header *h = &l->headers[i];
-        size_t prefix = sizeof(RW_DLQ_PREFIX) - 1;
-        if ((size_t)h->key.n >= prefix && memcmp(h->key.p, RW_DLQ_PREFIX, prefix) == 0)
+        if (rw_text_begins(h->key, RW_DLQ_PREFIX) || rw_dead_is_source_header(l, h->key))
             continue;
         rw_buf_add_str(out, "  header   ");
         escape(out, h->key.p, (size_t)h->key.n);
@@ -338,7 +339,7 @@ const struct rw_command rw_cmd_dlq_list = {
     .operands_min = 0,
     .operands_max = -1,
     .summary = "list topics of dead letters, with the reasons",
-    .text = "Without TOPIC: all topics whose name ends in .dlq.",
+    .text = "Without TOPIC: all topics whose name ends in .dlq, -dlq, -dlt or .DLT.",
     .options = list_options,
     .run_with_client = list_work,
 };

@@ -10,7 +10,9 @@
 #include <string.h>
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/murmur2.h"
+#include "cli/dlq/frameworks.h"
 #include "cli/dlq/sources.h"
 #include "client/admin/one_topic.h"
 #include "client/producer.h"
@@ -64,22 +66,25 @@ struct replay {
 
 /* ---- which ---- */
 
-/* All conditions of --where hold: NAME=VALUE, the text of a header rollway.dlq.NAME. */
+/* Takes NAME= off a condition of --where. NULL: a letter has no such field. */
+static const struct rw_slice *take_field(const struct rw_dead_letter *l, struct rw_str *condition)
+{
+    return rw_text_skip(condition, "reason=")      ? &l->reason
+           : rw_text_skip(condition, "code=")      ? &l->code
+           : rw_text_skip(condition, "topic=")     ? &l->from_topic
+           : rw_text_skip(condition, "partition=") ? &l->from_partition
+           : rw_text_skip(condition, "offset=")    ? &l->from_offset
+                                                   : NULL;
+}
+
 static bool chosen(const struct replay *r, const struct rw_dead_letter *l)
 {
     if (l->offset < r->from || l->offset >= r->until)
         return false;
     for (int i = 0; i < rw_cli_count(r->cli, "where"); i++) {
-        const char *text = rw_cli_list(r->cli, "where", i), *equals = strchr(text, '=');
-        size_t n = (size_t)(equals - text), prefix = sizeof(RW_DLQ_PREFIX) - 1;
-        bool holds = false;
-        for (int k = 0; k < l->n_headers; k++) {
-            struct rw_str key = l->headers[k].key;
-            if ((size_t)key.n == prefix + n && memcmp(key.p, RW_DLQ_PREFIX, prefix) == 0 &&
-                memcmp(key.p + prefix, text, n) == 0)
-                holds = rw_dead_is(l->headers[k].value, equals + 1);
-        }
-        if (!holds)
+        struct rw_str condition = rw_str(rw_cli_list(r->cli, "where", i));
+        const struct rw_slice *field = take_field(l, &condition);
+        if (!field || !rw_dead_is(*field, condition.p))
             return false;
     }
     return true;
@@ -95,14 +100,10 @@ static bool has_record(const struct rw_dead_letter *l)
 
 static int check_conditions(struct rw_cli *cli)
 {
-    static const char *const known[] = {"reason", "code", "topic", "partition", "offset"};
     for (int i = 0; i < rw_cli_count(cli, "where"); i++) {
         const char *text = rw_cli_list(cli, "where", i);
-        size_t n = strcspn(text, "=");
-        bool fine = false;
-        for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++)
-            fine |= strlen(known[k]) == n && memcmp(known[k], text, n) == 0 && text[n] == '=';
-        if (!fine)
+        struct rw_str condition = rw_str(text);
+        if (!take_field(&(struct rw_dead_letter){0}, &condition))
             return rw_cli_usage(cli,
                                 "--where is NAME=VALUE with one of reason, code, topic, partition, "
                                 "offset, not \"%s\"",
@@ -150,10 +151,10 @@ static int32_t target_partition(const struct replay *r, const struct rw_dead_let
  * that stay as long as the headers. */
 static size_t target_headers(struct replay *r, const struct rw_dead_letter *l, char count[24])
 {
-    size_t n = 0, prefix = sizeof(RW_DLQ_PREFIX) - 1;
+    size_t n = 0;
     for (int i = 0; i < l->n_headers; i++)
-        if ((size_t)l->headers[i].key.n < prefix ||
-            memcmp(l->headers[i].key.p, RW_DLQ_PREFIX, prefix) != 0)
+        if (!rw_text_begins(l->headers[i].key, RW_DLQ_PREFIX) &&
+            !rw_dead_is_framework_header(l, l->headers[i].key))
             r->headers[n++] = l->headers[i];
     int len =
         snprintf(count, 24, "%" PRId64, l->replayed < INT32_MAX ? l->replayed + 1 : INT32_MAX);
@@ -592,6 +593,9 @@ const struct rw_command rw_cmd_dlq_replay = {
         "--remove, a record older than half of its topic's retention.ms gets the present time, and "
         "its own in the header "
         "rollway.dlq.timestamp.\n"
+        "\n"
+        "Letters of Spring, Kafka Connect and Kafka Streams are replayed by their own headers, "
+        "which are removed likewise.\n"
         "\n"
         "What was acknowledged is noted, durably, so that a second replay does not send it again "
         "(one that was killed "

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "base/units.h"
+#include "cli/dlq/frameworks.h"
 #include "os/os.h"
 
 #define WAIT_US 200000
@@ -41,6 +42,8 @@ static void take_headers(struct rw_dead_letter *l)
         for (size_t k = 0; k < sizeof(known) / sizeof(known[0]); k++)
             if (rw_str_is(l->headers[i].key, known[k].key))
                 *known[k].to = l->headers[i].value;
+    if (!l->from_topic.p && !l->reason.p && !l->code.p)
+        rw_dead_take_framework_headers(l);
     if (l->refused.p) {
         l->key = key;
         l->value = value;

@@ -10,7 +10,7 @@
 #include "cli/offsets.h"
 #include "client/consumer.h"
 
-enum { RW_DEAD_HEADERS_MAX = 256 };
+enum { RW_DEAD_HEADERS_MAX = 256, RW_DEAD_DIGITS = 24 };
 
 struct rw_dead_letter {
     const char *topic; /* of dead letters */
@@ -23,6 +23,9 @@ struct rw_dead_letter {
     struct rw_slice reason, code, from_topic, from_partition, from_offset, time;
     struct rw_slice refused; /* `key` and `value` then come from headers too */
     int64_t replayed;
+    /* frameworks.c's. NULL: the letter has Rollway's headers, or none. */
+    const struct rw_dead_framework *framework;
+    char partition_digits[RW_DEAD_DIGITS], offset_digits[RW_DEAD_DIGITS];
 };
 
 /* Where letters are: a topic (log_dir NULL) or a log. */

@@ -76,13 +76,20 @@ static int from_spool(struct rw_cli *cli, const char *dir, struct rw_dead_places
               : RW_EXIT_OK;
 }
 
+/* Spring Kafka appends -dlt, and older versions of it .DLT. */
+static bool has_dead_letter_name(const char *topic)
+{
+    return rw_name_ends(topic, RW_DLQ_SUFFIX) || rw_name_ends(topic, "-dlq") ||
+           rw_name_ends(topic, "-dlt") || rw_name_ends(topic, ".DLT");
+}
+
 static int from_cluster(struct rw_cli_client *c, struct rw_dead_places *to)
 {
     struct rw_name_list all = {NULL, 0};
     int exit_code = rw_cli_topics(c, 0, false, false, &all);
     bool named = rw_cli_operand_count(c->cli) > 0;
     for (int i = 0; i < all.n && !exit_code; i++)
-        if ((named || rw_name_ends(all.v[i], RW_DLQ_SUFFIX)) &&
+        if ((named || has_dead_letter_name(all.v[i])) &&
             rw_name_list_add(&to->topics, all.v[i]) != RW_OK)
             exit_code = rw_cli_out_of_memory(c->cli);
     rw_name_list_deinit(&all);
@@ -97,7 +104,9 @@ int rw_dead_places(struct rw_cli_client *c, struct rw_dead_places *ret)
         return rw_cli_fail(c->cli, RW_EXIT_NOT_FOUND, "rollway dlq list --spool DIR shows all",
                            "no such dead letters in %s", spool ? spool : "the cluster");
     if (!exit_code && ret->topics.n == 0)
-        rw_cli_note(c->cli, "no dead letters%s: topics of them have names that end in %s",
-                    spool ? " there" : "", RW_DLQ_SUFFIX);
+        rw_cli_note(
+            c->cli,
+            "no dead letters%s: topics of them have names that end in %s, -dlq, -dlt or .DLT",
+            spool ? " there" : "", RW_DLQ_SUFFIX);
     return exit_code;
 }
