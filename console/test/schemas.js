@@ -1,6 +1,6 @@
 // Decoded records and the Schemas page, on one broker.
 import assert from "node:assert/strict";
-import { audit, field, link, MARKUP, row, says, status, Suite } from "./frame.js";
+import { audit, button, field, link, MARKUP, row, says, status, submit, Suite } from "./frame.js";
 import { Broker, until } from "./servers.js";
 
 const broker = new Broker();
@@ -44,6 +44,69 @@ test("schemas: records are decoded, also live; one that is not says why", async 
   await link(page, `Schema ${id}`).click();
   await link(page, "orders-value, version 1").click();
   await says(page, "BACKWARD");
+});
+
+const stored = async (topic) => (await broker.call("Read", { topic })).records;
+
+test("schemas: typed JSON is encoded, and an edit keeps the record's schema", async (page) => {
+  const id = await register("typed-value", order());
+  await register("typed-key", order());
+  await broker.call("CreateTopic", { topic: "typed", partitions: 1 });
+  await open(page, { page: "topics", topic: "typed" });
+  await button(page, "Write a record").click();
+  await submit(page, "Write");
+  await says(page, "Type the value as JSON, or write it as null.");
+  await field(page, /^Key/).fill('{"note": "k"}');
+  await field(page, /^Value/).fill('{"note": 7}');
+  await submit(page, "Write");
+  await page.getByRole("alert").getByText(`does not fit schema ${id}`).waitFor();
+  await audit(page, "encoding");
+  await field(page, /^Value/).fill('{"note": "first"}');
+  await submit(page, "Write");
+  await row(page, '{"note":"first"}').waitFor();
+  await register("typed-value", order({ name: "n", type: "int", default: 0 }));
+  await open(page, { page: "topics", topic: "typed", record: "0/0" });
+  await button(page, "Edit and write again").click();
+  const shown = await field(page, /^Value/).inputValue();
+  await field(page, /^Value/).fill(shown.replace("first", "second"));
+  await submit(page, "Write");
+  await row(page, '{"note":"second"}').waitFor();
+  assert.deepEqual(
+    (await stored("typed")).flatMap(({ key, value }) => [key, value]),
+    ["k", "first", "k", "second"].map((note) => framed(id, note).toString("base64")),
+  );
+});
+
+test("schemas: a group's offset leads to its record, whose strings are unescaped", async (page) => {
+  const value = String.raw`{"by":"M\u00fcller \ud83d\ude00","log":"\"C:\\new\"\n\u003cb>at\u202e"}`;
+  await broker.produce("stuck", ["done", value]);
+  await until(() => broker.call("ResetOffsets", { group: "g", topic: "stuck", to: { offset: 1 } }));
+  await open(page, { page: "groups", group: "g" });
+  await link(page, "1").click();
+  await row(page, "Müller 😀").waitFor();
+  assert.equal(
+    await page.getByLabel("Record", { exact: true }).locator("pre").textContent(),
+    '{\n  "by": "Müller 😀",\n  "log": ""C:\\new"\n      <b>at\\u202e"\n}',
+  );
+  await audit(page, "unescaped");
+});
+
+test("schemas: a dead letter of Spring shows its reason and is replayed", async (page) => {
+  const headers = Object.entries({
+    "kafka_dlt-original-topic": "cards",
+    "kafka_dlt-original-partition": "\0\0\0\x02",
+    "kafka_dlt-exception-message": "card declined",
+  }).map(([name, text]) => ({ name, value: btoa(text) }));
+  await broker.call("CreateTopic", { topic: "cards", partitions: 3 });
+  await broker.call("Produce", { topic: "cards-dlt", records: [{ value: btoa("7"), headers }] });
+  await open(page, { page: "topics", topic: "cards-dlt" });
+  await row(page, "card declined").waitFor();
+  await button(page, "Replay").click();
+  await submit(page, "Replay");
+  await says(page, "Replayed 1 dead letter to cards.");
+  const [record] = await stored("cards");
+  assert.equal(record.partition, 2);
+  assert.ok(record.headers.every(({ name }) => name.startsWith("rollway.dlq.")));
 });
 
 test(

@@ -162,6 +162,9 @@ export interface TopicDetail {
   topic: Topic;
   partitions: Partition[];
   settings: Setting[];
+  /** The latest of the subjects TOPIC-key and TOPIC-value. */
+  keySchemaId?: number;
+  valueSchemaId?: number;
 }
 
 export interface Header {
@@ -181,6 +184,8 @@ export interface StoredRecord {
   valueJson?: string;
   keySchemaId?: number;
   valueSchemaId?: number;
+  keyMessage?: string;
+  valueMessage?: string;
   decodeError?: string;
 }
 

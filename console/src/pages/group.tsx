@@ -1,5 +1,6 @@
 // One group or queue: its lag, offsets and members.
-import { visit } from "../address";
+import type { JSX } from "preact";
+import { Link, visit } from "../address";
 import { useMay } from "../api/access";
 import { call } from "../api/call";
 import { useEarlierLag } from "../api/history";
@@ -30,6 +31,19 @@ const numbers = (name: string, field: Count, format: (n?: number) => string = co
   cell: (row: GroupOffset) => format(known(row, field)),
 });
 
+/** Links to the records that the group reads next, with the first of them open. */
+function Committed({ row }: { row: GroupOffset }): JSX.Element {
+  const offset = known(row, "committed");
+  if (offset === undefined) return <>{count(offset)}</>;
+  const [partition, start] = [`${row.partition}`, row.committed];
+  const record = offset < (known(row, "end") ?? 0) ? `${partition}/${start}` : "";
+  return (
+    <Link to={{ page: "topics", topic: row.topic, partition, from: "offset", start, record }}>
+      {count(offset)}
+    </Link>
+  );
+}
+
 const OFFSET_COLUMNS: Column<GroupOffset>[] = [
   {
     name: "Topic",
@@ -37,7 +51,7 @@ const OFFSET_COLUMNS: Column<GroupOffset>[] = [
     cell: (o) => <TopicLink topic={o.topic} />,
   },
   { name: "Partition", class: "number", width: 90, cell: ({ partition }) => partition },
-  numbers("Committed", "committed"),
+  { ...numbers("Committed", "committed"), cell: (o) => <Committed row={o} /> },
   numbers("End", "end"),
   numbers("Lag", "lag"),
   numbers("Lag in time", "lagMs", duration),

@@ -6,7 +6,7 @@ import { call } from "../api/call";
 import { usePoll } from "../api/poll";
 import { numberOf, type Partition, type Topic, type TopicDetail } from "../api/types";
 import { Records } from "../records/records";
-import { WriteRecord } from "../records/write";
+import { TopicContext, WriteRecord } from "../records/write";
 import { Action, Field, type Values } from "../ui/action";
 import { count, counted, short, size, UNKNOWN } from "../ui/format";
 import { Badge, Loaded, Spark, Tabs, Title } from "../ui/page";
@@ -185,7 +185,7 @@ export function TopicPage({ topic, tab: wanted = "" }: { topic: string; tab?: st
   const tabs = Object.fromEntries(offered.map(([key, name]) => [key, name]));
   const tab = Object.hasOwn(tabs, wanted) ? wanted : offered[0]?.[0];
   return (
-    <>
+    <TopicContext.Provider value={found}>
       <Title text={topic} up={["Topics", { page: "topics" }]}>
         {found && !found.topic.internal && <Changes detail={found} />}
       </Title>
@@ -198,6 +198,6 @@ export function TopicPage({ topic, tab: wanted = "" }: { topic: string; tab?: st
           </>
         )}
       </Loaded>
-    </>
+    </TopicContext.Provider>
   );
 }

@@ -1,5 +1,5 @@
 // What the bytes of a key, value or header probably are, and how each format is shown.
-import { indented, isJson } from "../ui/format";
+import { indented, isJson, readableJson } from "../ui/format";
 import {
   base64Of,
   type Bytes,
@@ -134,7 +134,7 @@ export function shownAs(format: Format, bytes: Bytes, limit: number): string {
   if (format === "float") return `${floatOf(bytes)}`;
   if (format === "latin1") return latin1Of(bytes.subarray(0, limit));
   const text = new TextDecoder().decode(bytes);
-  return (format === "json" && indented(text, limit)) || text;
+  return (format === "json" && indented(text, limit, "unescaped")) || text;
 }
 
 /** What the reader should know beside what is shown. */
@@ -152,6 +152,7 @@ function lineOf(format: Format, bytes: Bytes): string {
   if (format === "registry") return `schema ${schemaOf(bytes)}: ${lineOf(...framedIn(bytes))}`;
   if (format === "hex") return hexOf(bytes.subarray(0, PREVIEW_CHARACTERS / 3));
   const text = shownAs(format === "json" ? "text" : format, bytes, PREVIEW_CHARACTERS);
+  if (format === "json") return readableJson(text);
   if (format !== "protobuf") return text;
   return `{${text.replace(/(?<=\{)\n *|\n *(?=\})/g, "").replace(/\n */g, ", ")}}`;
 }

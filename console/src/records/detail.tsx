@@ -69,7 +69,7 @@ interface PartProps {
 }
 
 function BySchema({ json, schemaId }: { json: string; schemaId?: number }): JSX.Element {
-  const upTo = useCallback((limit: number) => indented(json, limit) ?? json, [json]);
+  const upTo = useCallback((limit: number) => indented(json, limit, "unescaped") ?? json, [json]);
   return (
     <dd>
       {schemaId !== undefined && (

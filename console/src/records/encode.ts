@@ -26,7 +26,7 @@ export const ENCODINGS = {
 export type Encoding = keyof typeof ENCODINGS;
 
 /** A text field with more makes typing slow. */
-const EDITED_CHARACTERS_MAX = 100000;
+export const EDITED_CHARACTERS_MAX = 100000;
 
 function integerBytes(typed: string, length: number) {
   const n = /^\s*-?\d+\s*$/.test(typed) ? BigInt(typed) : undefined;

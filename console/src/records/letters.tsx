@@ -5,13 +5,13 @@ import { call, Failure, failureOf } from "../api/call";
 import type { StoredRecord } from "../api/types";
 import { Action } from "../ui/action";
 import { counted, printable } from "../ui/format";
-import { base64Of, bytesOf } from "./bytes";
+import { base64Of } from "./bytes";
+import { frameworkField, headerText, withoutFrameworkHeaders } from "./frameworks";
 
 const PREFIX = "rollway.dlq.";
 
 export function letterHeader({ headers }: StoredRecord, name: string) {
-  const value = headers.filter((header) => header.name === PREFIX + name).at(-1)?.value;
-  return value && new TextDecoder().decode(bytesOf(value));
+  return headerText(headers, PREFIX + name) ?? frameworkField(headers, name);
 }
 
 /** It gets the present time, so that retention does not delete it unread, and keeps its own. */
@@ -21,7 +21,7 @@ function requestOf(letter: StoredRecord) {
     timestamp: letterHeader(letter, "timestamp") ?? letter.timeMs,
   };
   const headers = [
-    ...letter.headers.filter(({ name }) => !name.startsWith(PREFIX)),
+    ...withoutFrameworkHeaders(letter.headers).filter(({ name }) => !name.startsWith(PREFIX)),
     ...Object.entries(own).map(([name, text]) => ({ name: PREFIX + name, value: base64Of(text) })),
   ];
   const partition = Number(letterHeader(letter, "partition") || NaN);

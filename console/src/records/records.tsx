@@ -5,7 +5,7 @@ import type { Partition, StoredRecord } from "../api/types";
 import { split } from "../search/query";
 import { useResults } from "../search/results";
 import { withLocalZone } from "../search/zone";
-import { count, counted, formatTime } from "../ui/format";
+import { count, counted, formatTime, readableJson } from "../ui/format";
 import { Caveat, Problems } from "../ui/page";
 import { type Format, previewOf } from "./decode";
 import { FORMAT_KEYS, RecordDetail } from "./detail";
@@ -131,7 +131,8 @@ const shownOf = (
   json?: string,
   chosen?: string,
   guessed?: string,
-): string | undefined => (json && !chosen ? json : base64 && previewOf(base64, chosen || guessed));
+): string | undefined =>
+  json && !chosen ? readableJson(json) : base64 && previewOf(base64, chosen || guessed);
 
 const itemOf = (record: StoredRecord, address: Address, keyAs?: string): Item => ({
   partition: record.partition,

@@ -76,7 +76,7 @@ function Fields({ row, view, go, filter }: Props & { row: Row }) {
 /** As JSON, a line that is none is shown as its fields. */
 function Entry({ entry, row, view }: { entry: string; row: Row; view: View }) {
   const asJson = (limit: number) =>
-    indented(entry, limit) ?? JSON.stringify({ _line: entry, ...row.fields }, null, 2);
+    indented(entry, limit, "unescaped") ?? JSON.stringify({ _line: entry, ...row.fields }, null, 2);
   const upTo = useCallback(
     (limit: number) => (view.json ? asJson(limit) : entry),
     [entry, view.json],

@@ -55,17 +55,44 @@ export function isJson(text: string) {
   }
 }
 
+const ESCAPE = /\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u[\da-f]{4}|\\./gi;
+
+/** The same JSON, or its beginning, with visible characters in place of their \u escapes. */
+export const readableJson = (json: string): string =>
+  json.replace(ESCAPE, (escape) => {
+    if (!/^\\(u.|\/)/.test(escape) || escape.includes("U")) return escape;
+    const character = JSON.parse(`"${escape}"`) as string;
+    return /["\\\p{C}\p{Z}]/u.test(character) ? escape : character;
+  });
+
+/** A string of JSON as the text that it stands for. Invisible characters stay escaped. */
+function unescaped(token: string, newline: string): string {
+  const plain: Record<string, string> = {
+    n: newline,
+    "r\\n": newline,
+    t: "\t",
+    '"': '"',
+    "\\": "\\",
+  };
+  return readableJson(token).replace(
+    /\\(r\\n|.)/g,
+    (escape, name: string) => plain[name] ?? escape,
+  );
+}
+
 /**
  * JSON with a member on each line, or undefined. Numbers keep their digits, keys their order. It
- * may end once it has `limit` characters.
+ * may end once it has `limit` characters. With unescaped strings it is no longer JSON.
  */
-export function indented(text: string, limit = Infinity) {
+export function indented(text: string, limit = Infinity, strings: "exact" | "unescaped" = "exact") {
   if (!isJson(text)) return undefined;
   let [depth, out] = [0, ""];
   const newline = (step: number) => `\n${"  ".repeat(Math.min((depth += step), INDENT_MAX))}`;
   for (const [token] of text.matchAll(JSON_TOKEN)) {
     if (token === "{" || token === "[") out += token + newline(1);
     else if (token === "}" || token === "]") out += newline(-1) + token;
+    else if (strings === "unescaped" && token.includes("\\"))
+      out += unescaped(token, `${newline(0)}    `);
     else out += token === "," ? token + newline(0) : token === ":" ? ": " : token;
     if (out.length >= limit) break;
   }
