@@ -36,9 +36,12 @@ struct consume {
     bool is_held_back; /* by an open transaction */
     bool has_records;  /* before -o and -n choose among them */
     unsigned indent;
-    int64_t limit; /* of records; -1: none */
-    int64_t *ends; /* per assigned partition; INT64_MAX: none */
-    int n_open;    /* partitions that have not come to their end */
+    const char *null_text;
+    int64_t idle_limit_ms; /* 0: none */
+    int64_t idle_us;       /* spent in fetches since the last record */
+    int64_t limit;         /* of records; -1: none */
+    int64_t *ends;         /* per assigned partition; INT64_MAX: none */
+    int n_open;            /* partitions that have not come to their end */
     int64_t records, bytes, total;
     struct rw_progress progress;
 };
@@ -209,7 +212,8 @@ static int show(struct consume *c, const struct rw_consumed *r)
                                  .log_start_offset = r->partition->log_start_offset,
                                  .last_stable_offset = r->partition->last_stable_offset,
                                  .high_watermark = r->partition->high_watermark,
-                                 .number = c->records};
+                                 .number = c->records,
+                                 .null_text = c->null_text};
     const int rc = c->decoder ? rw_cli_decode(c->decoder, &f, &c->client.err) : RW_OK;
     if (rc != RW_OK)
         c->ends[r->i] = r->record.offset; /* so that a group does not commit it */
@@ -241,6 +245,36 @@ static int write_out(struct consume *c)
     return RW_OK;
 }
 
+static bool is_idle(const struct consume *c)
+{
+    return c->idle_limit_ms > 0 && c->idle_us / 1000 >= c->idle_limit_ms;
+}
+
+/* A slow or unreachable broker must not look like the end of the records, so the leaders are asked
+ * for their end offsets. */
+static int confirm_idle(struct consume *c)
+{
+    const int count = rw_consumer_count(c->consumer);
+    int32_t *numbers = rw_alloc_array((size_t)count + 1, sizeof(*numbers));
+    int64_t *ends = rw_alloc_array((size_t)count + 1, sizeof(*ends));
+    int rc = numbers && ends ? RW_OK : rw_client_no_memory(&c->client.err);
+    for (int from = 0, to = 0; rc == RW_OK && from < count; from = to) {
+        const char *topic = rw_consumer_partition(c->consumer, from)->topic;
+        for (; to < count && rw_consumer_partition(c->consumer, to)->topic == topic; to++)
+            numbers[to] = rw_consumer_partition(c->consumer, to)->partition;
+        rc = list(c, rw_cluster_topic(c->client.cluster, topic), numbers + from, to - from,
+                  RW_OFFSET_LATEST, ends + from);
+    }
+    for (int i = 0; rc == RW_OK && i < count; i++) {
+        const struct rw_consumer_partition *p = rw_consumer_partition(c->consumer, i);
+        if (!p->paused && p->position < ends[i])
+            c->idle_us = 0;
+    }
+    rw_free(numbers);
+    rw_free(ends);
+    return rc;
+}
+
 /* One step. RW_OK: go on. */
 static int consume_next(struct consume *c)
 {
@@ -255,7 +289,9 @@ static int consume_next(struct consume *c)
             rc = rw_cli_member_keep_up(c->member, &c->client.err);
         if (rc != RW_OK || (c->member && c->member->membership.must_join))
             return rc;
+        const int64_t began_us = rw_cluster_now(c->client.cluster);
         rc = rw_consumer_next(c->consumer, WAIT_US, &r, &c->client.err);
+        c->idle_us += rw_cluster_now(c->client.cluster) - began_us;
     }
     if (rc < 0)
         return rc;
@@ -264,8 +300,9 @@ static int consume_next(struct consume *c)
             check_end(c, i);
         if (c->client.cluster->deadline_us <= rw_cluster_now(c->client.cluster))
             return rw_client_fail(&c->client.err, RW_E_TIMEOUT, "the time limit passed");
-        return rw_cli_interrupted() ? RW_E_CANCELED : RW_OK;
+        return rw_cli_interrupted() ? RW_E_CANCELED : is_idle(c) ? confirm_idle(c) : RW_OK;
     }
+    c->idle_us = 0;
     if (r.record.offset < c->ends[r.i]) {
         if ((rc = show(c, &r)) != RW_OK)
             return rc;
@@ -293,7 +330,7 @@ static void start_progress(struct consume *c)
 
 static bool below_limit(const struct consume *c)
 {
-    return c->limit < 0 || c->records < c->limit;
+    return (c->limit < 0 || c->records < c->limit) && !is_idle(c);
 }
 
 /* Returns an exit code. */
@@ -466,6 +503,12 @@ static int take_options(struct consume *c)
     c->limit = rw_cli_int(c->cli, "num", -1);
     if (rw_cli_int(c->cli, "num", 0) < 0)
         return rw_cli_usage(c->cli, "--num is a number of records: 0 or more");
+    c->idle_limit_ms = rw_cli_int(c->cli, "idle-timeout", 0);
+    if (rw_cli_int(c->cli, "idle-timeout", 1) <= 0)
+        return rw_cli_usage(c->cli, "--idle-timeout must be more than 0");
+    c->null_text = rw_cli_string(c->cli, "null", NULL);
+    if (c->null_text && json)
+        return rw_cli_usage(c->cli, "--null does not apply to JSON, which has its own null");
     bool group = rw_cli_has(c->cli, "group");
     if (group && rw_cli_has(c->cli, "partitions"))
         return rw_cli_usage(c->cli, "a group assigns the partitions: give --group or --partitions");
@@ -511,6 +554,9 @@ static const struct rw_option options[] = {
      "start|end|:end"},
     {"exit", 'e', RW_OPT_FLAG, NULL, "exit at the end of what is there now", NULL},
     {"num", 'n', RW_OPT_INT, "N", "exit after N records", NULL},
+    {"idle-timeout", 0, RW_OPT_DURATION, "TIME",
+     "exit when all is read and nothing has come for this long", NULL},
+    {"null", 0, RW_OPT_STRING, "TEXT", "print this for a null key or value", NULL},
     {"partitions", 'p', RW_OPT_LIST, "LIST", "only these partitions, e.g. 0,2,5-7", NULL},
     {"group", 'g', RW_OPT_STRING, "GROUP", "read as a member of this consumer group", "group"},
     {"instance-id", 0, RW_OPT_STRING, "ID", "with -g: keep the partitions over a restart", NULL},

@@ -4,6 +4,7 @@ foreach name : ['failover', 'replicas', 'membership', 'admin', 'controller', 'qu
   test('cluster/' + name, find_program(name + '.py'), args: [rollway_exe, '--quick'], protocol: 'tap', timeout: 300, priority: 2)
 endforeach
 test('cluster/compose', find_program('compose.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)
+test('cluster/init_steps', find_program('init_steps.py'), args: [rollway_exe], protocol: 'tap', suite: 'plain', timeout: 300)
 # What needs Java, and is skipped without it, or cannot run with sanitizers.
 foreach name : ['failover', 'admin', 'controller', 'groups', 'transactions', 'queues', 'scaling', 'securing', 'shippers', 'kafka_leads', 'tiering', 'recovery', 'quorum', 'damage', 'full_disks']
   test('cluster/' + name + ', long', find_program(name + '.py'), args: [rollway_exe, '--long'], protocol: 'tap',

@@ -107,9 +107,14 @@ static int add_partitions(struct rw_cli *cli, struct rw_cli_client *client, stru
 {
     const bool is_dry = rw_cli_has(cli, "dry");
     int n = rw_cli_operand_count(cli);
-    int64_t num = rw_cli_int(cli, "num", 0);
+    const bool is_total = rw_cli_has(cli, "total");
+    int64_t num = rw_cli_int(cli, is_total ? "total" : "num", 0);
+    if (is_total && rw_cli_has(cli, "num"))
+        return rw_cli_usage(cli, "give --num or --total, not both");
     if (num < 1 || num > 1000000)
-        return rw_cli_usage(cli, "-n says how many partitions to add, 1 or more");
+        return rw_cli_usage(cli, "%s, 1 or more",
+                            is_total ? "--total is the new number of partitions"
+                                     : "-n says how many partitions to add");
     struct rw_topic_spec *topics = rw_arena_array(arena, (size_t)n, sizeof(*topics));
     if (!topics)
         return rw_cli_out_of_memory(cli);
@@ -119,8 +124,8 @@ static int add_partitions(struct rw_cli *cli, struct rw_cli_client *client, stru
             rw_cluster_get_topic(client->cluster, rw_cli_operand(cli, i), false, &t, &client->err);
         if (code != RW_OK)
             return rw_cli_client_fail(client, code);
-        topics[i] =
-            (struct rw_topic_spec){rw_str(t->name), .partitions = t->n_partitions + (int32_t)num};
+        topics[i] = (struct rw_topic_spec){
+            rw_str(t->name), .partitions = (is_total ? 0 : t->n_partitions) + (int32_t)num};
     }
     return rw_results_of_request(client, RW_CONTROLLER,
                                  rw_build_add_partitions(arena, topics, n, is_dry), "topic",
@@ -181,6 +186,7 @@ const struct rw_command rw_cmd_topic_delete = {
 
 static const struct rw_option add_options[] = {
     {"num", 'n', RW_OPT_INT, "N", "how many partitions to add", NULL},
+    {"total", 0, RW_OPT_INT, "N", "add as many as make N in all", NULL},
     {"dry", 0, RW_OPT_FLAG, NULL, "only check whether it could be done", NULL},
     {NULL, 0, RW_OPT_FLAG, NULL, NULL, NULL}};
 

@@ -79,6 +79,7 @@ struct rw_format_record {
     const struct rw_batch *batch; /* may be NULL: unknown attributes */
     int64_t log_start_offset, last_stable_offset, high_watermark, number;
     const struct rw_decoded *decoded; /* may be NULL */
+    const char *null_text;            /* printed for a null key or value; may be NULL */
 };
 
 /* RW_OK when records can be shown by the format; else RW_E_INVAL. */

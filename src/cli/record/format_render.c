@@ -181,10 +181,19 @@ static int64_t number_of(const struct rw_format *f, char field, const struct rw_
     }
 }
 
+static void key_or_value(struct rw_buf *out, const struct rw_format_token *t, struct rw_slice s,
+                         const char *null_text)
+{
+    if (!s.p && null_text)
+        rw_buf_add_str(out, null_text);
+    else
+        text(out, t, s);
+}
+
 void rw_format_render(const struct rw_format *f, const struct rw_format_record *r,
                       struct rw_buf *out)
 {
-    if (f->values_only) {
+    if (f->values_only && r->record->value.p) {
         rw_buf_add(out, r->record->value.p, r->record->value.n);
         rw_buf_add_u8(out, '\n');
         return;
@@ -199,10 +208,10 @@ void rw_format_render(const struct rw_format *f, const struct rw_format_record *
             text(out, t, rw_slice(r->topic, strlen(r->topic)));
             break;
         case 'k':
-            text(out, t, r->record->key);
+            key_or_value(out, t, r->record->key, r->null_text);
             break;
         case 'v':
-            text(out, t, r->record->value);
+            key_or_value(out, t, r->record->value, r->null_text);
             break;
         case 'h':
             headers(t, r->record->headers, out);
