@@ -200,11 +200,11 @@ static int open_and_pin(struct cached_file *f)
     rw_file_close(open);
     if (rc != RW_E_AGAIN)
         return rc;
-    if (opened == RW_E_NOT_FOUND && !f->is_writable)
+    if (opened != RW_E_NOT_FOUND)
+        return opened == RW_E_LIMIT || opened == RW_E_NOMEM ? opened : RW_E_IO;
+    if (!f->is_writable || strcmp(f->suffix, RW_SUFFIX_LOG) == 0) /* a writer rebuilds indexes */
         f->cache->is_stale = true;
-    else if (opened != RW_E_LIMIT && opened != RW_E_NOMEM)
-        return RW_E_IO;
-    return opened;
+    return f->is_writable ? RW_E_IO : opened;
 }
 
 static int try_pin(struct cached_file *f)

@@ -29,7 +29,7 @@ RW_MUST int rw_file_cache_new(const struct rw_env *env, const char *dir, size_t 
                               struct rw_file_cache **ret_cache);
 /* Its files may live on, but none is opened again. `cache` may be NULL. */
 void rw_file_cache_free(struct rw_file_cache *cache);
-/* A file that is only read was found replaced or deleted by another process. */
+/* Another process has deleted a segment, or has replaced or deleted a file that is only read. */
 bool rw_file_cache_is_stale(const struct rw_file_cache *cache);
 /* More than RW_DIRTY_FILES_MAX are open only because they are dirty. */
 bool rw_file_cache_wants_sync(const struct rw_file_cache *cache);

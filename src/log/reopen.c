@@ -22,11 +22,29 @@ static int open_in_place_of(struct rw_log **log, struct rw_log_open_args args)
     return RW_OK;
 }
 
+bool rw_log_has_lost_segment(const struct rw_log *log)
+{
+    return rw_file_cache_is_stale(log->files);
+}
+
+/* Opening a log without its active segment would create new files, and the removed ones could no
+ * longer be put back. */
+static int check_active_segment(struct rw_log *log)
+{
+    const int64_t base = rw_log_active(log)->base;
+    struct rw_stat st;
+    return rw_segment_stat(log->env, log->dir, base, &st) == RW_E_NOT_FOUND
+               ? rw_log_fail(log, RW_E_IO, "its files were deleted or moved", base)
+               : RW_OK;
+}
+
 int rw_log_mend(struct rw_log **log, const struct rw_splice *splice)
 {
     const struct rw_log_open_args args = {
         .clean = true, .recovery_point = rw_log_end(*log), .start_offset = rw_log_start(*log)};
-    int rc = rw_log_settle(*log);
+    int rc = rw_log_has_lost_segment(*log) ? check_active_segment(*log) : RW_OK;
+    if (!rc)
+        rc = rw_log_settle(*log);
     if (rc)
         return rc;
     rc = splice ? rw_splice_install(*log, splice) : RW_OK;

@@ -11,6 +11,8 @@
 
 struct rw_splice;
 
+/* [R] A read has found that a segment's file was removed. rw_log_mend() records that as damage. */
+bool rw_log_has_lost_segment(const struct rw_log *log);
 /* Installs the splice, which may be NULL, and reads again what was read past damage. */
 RW_MUST int rw_log_mend(struct rw_log **log, const struct rw_splice *splice);
 /* Of the last segment that begins below the offset, or else of the first. */

@@ -48,6 +48,25 @@ def _():
     same(written, values(c.equal_replicas("t")[0]), "the records")
 
 
+@scenario("old segments that are removed from a running leader are copied from the other replicas")
+def _():
+    c = Cluster(rollway_scrub_bytes_per_second=0)
+    c.create("t", [(1, 2, 3)], segment_bytes=1024)
+    written = numbered("x" * 600, 40)  # so many segments that the first ones have no descriptors
+    for value in written:
+        c.write("t", [value])
+    removed = c[1].segments("t")[0:3:2]
+    for segment in removed:
+        for path in glob.glob(segment.removesuffix("log") + "*"):
+            os.remove(path)
+    c[1].fetch("t", 0, 2)
+    until(lambda: all(os.path.exists(path) and os.path.getsize(path) for path in removed),
+          "the segments are not repaired")
+    c.settled("t")
+    same(written, values(c.equal_replicas("t")[0]), "the records")
+    assert "cause=log_failed" not in c[1].log()
+
+
 @scenario("a backup repairs replicas that are all damaged in the same place")
 def _():
     c = Cluster()

@@ -105,7 +105,7 @@ static void begin_reread(struct rw_replica *r)
 
 void rw_fitness_read_failed(struct rw_partition *p, int64_t offset)
 {
-    if (!p->replica)
+    if (rw_repair_lost_segment(p) || !p->replica)
         return;
     p->replica->fitness.unreadable = offset;
     rw_fitness_ail(p->replica, RW_AILMENT_UNREADABLE);

@@ -6,6 +6,7 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/troubles.h"
 #include "log/damage.h"
+#include "log/reopen.h"
 
 enum { RUNNING_MAX = 4, STEP_BYTES = 16 << 20, RETRY_MIN_US = 1000000, RETRY_MAX_US = 300000000 };
 
@@ -294,6 +295,11 @@ static void begin_attempt(struct rw_repair *r)
     const int64_t suspect = r->suspect;
     r->start = part->local_start;
     r->leader_epoch = part->leader_epoch;
+    if (rw_log_has_lost_segment(r->partition->log)) {
+        end_attempt(r);
+        rw_partition_mend(r->partition, NULL, part->end);
+        return;
+    }
     r->is_ordered = r->given_up.from < r->given_up.below;
     r->suspect = r->silent = -1;
     r->at = r->done_below = r->lacked_below = 0;
@@ -375,6 +381,14 @@ static void damage_met(struct rw_partition *p, int64_t offset)
         r->suspect = offset;
     if (is_new || is_unknown || p->replica || !rw_ranges_contain(&r->counted, met))
         try_in(r, is_new ? 0 : rw_max(r->ended_us + RETRY_MIN_US - rw_shard_now_us(p->shard), 0));
+}
+
+bool rw_repair_lost_segment(struct rw_partition *p)
+{
+    if (!p->log || !rw_log_has_lost_segment(p->log))
+        return false;
+    damage_met(p, -1);
+    return p->damage.repair && !p->damage.repair->last_error;
 }
 
 static void partition_moved(struct rw_partition *p)

@@ -139,6 +139,8 @@ void rw_log_reports_look_at_followers(struct rw_replica *r);
 /* ---- repair.c, former.c ---- */
 
 void rw_repair_forget(struct rw_partition *p);
+/* After a failed read. True: the cause is a removed segment, and its repair is under way. */
+bool rw_repair_lost_segment(struct rw_partition *p);
 /* It may have become whole. */
 void rw_former_check(struct rw_replica *r);
 

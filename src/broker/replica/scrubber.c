@@ -95,7 +95,7 @@ static void note_readability(const struct rw_scrubber *s, struct rw_partition *p
 {
     if (s->code == RW_E_IO && p->replica)
         rw_fitness_read_failed(p, s->scrub.offset);
-    else if (s->code == RW_E_IO)
+    else if (s->code == RW_E_IO && !rw_repair_lost_segment(p))
         rw_partition_trouble_begin(p, RW_TROUBLE_LOG_FAILED, "a read at offset %lld fails",
                                    (long long)s->scrub.offset);
     else if (s->code == RW_OK && !p->replica && !p->part.offline)
