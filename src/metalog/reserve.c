@@ -46,12 +46,12 @@ int rw_reserve_fill(const struct rw_env *env, const char *root, struct rw_space 
     return rc == RW_E_UNSUPPORTED ? RW_OK : rc;
 }
 
-bool rw_reserve_spend(const struct rw_env *env, const char *dir, int code)
+static bool spend(const struct rw_env *env, const char *dir, int code, int files_kept)
 {
     struct rw_path root, path;
     if (code != RW_E_FULL || rw_path_parent(&root, dir))
         return false;
-    for (int i = FILES - 1; i >= 0; i--) {
+    for (int i = FILES - 1; i >= files_kept; i--) {
         if (path_of(root.s, i, &path) || env->vfs->ops->unlink(env->vfs, path.s))
             continue;
         rw_diag(env->diag, RW_WARN, "metadata",
@@ -60,4 +60,14 @@ bool rw_reserve_spend(const struct rw_env *env, const char *dir, int code)
         return true;
     }
     return false;
+}
+
+bool rw_reserve_spend(const struct rw_env *env, const char *dir, int code)
+{
+    return spend(env, dir, code, 0);
+}
+
+bool rw_reserve_spend_on_partition(const struct rw_env *env, const char *dir, int code)
+{
+    return spend(env, dir, code, FILES / 2);
 }

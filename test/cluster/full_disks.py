@@ -6,9 +6,12 @@ import errno
 import glob
 import itertools
 import os
+import pathlib
+import struct
 
 from kit import Broker, Cluster, batch, main, same, scenario, step, until, values
 from kit.disks import run, small_disk
+from kit.kwire import crc32c
 
 SMALLEST_MIB = {"ext4": 64, "xfs": 300, "btrfs": 128}
 numbers = itertools.count()
@@ -97,6 +100,59 @@ def broker_returns(kind):
         until(lambda: len(reserve(b)) == 8, "the reserve is not made again")
 
 
+def move_end_to_journal(node, topic_id, size):
+    """As after a power cut: only the journal has the last batch, which has this size."""
+    with open(node.segments("t")[-1], "r+b") as f:
+        end = len(f.read().rstrip(b"\0")) + 1  # a record ends with its count of headers
+        f.seek(end - size)
+        entry = topic_id + struct.pack(">i", 0) + f.read(size)
+        f.truncate(end - size)
+    with open(f"{node.data}/rollway-journal-{1 << 32:016x}", "wb") as f:
+        f.write(struct.pack(">I", crc32c(entry)) + entry)
+    for pattern in ("recovery-point-*", "t-0/.rollway-resume"):
+        for path in glob.glob(f"{node.data}/{pattern}"):
+            os.remove(path)
+
+
+def power_fails(lost_bytes, free):
+    c = Cluster(start=False, combined=True, rollway_shards=1)
+    with on_own_disks(c.nodes, "ext4"):
+        c.start()
+        c.create("t", segment_bytes=2 << 20, min_insync_replicas=3)
+        last = batch([b"x" * lost_bytes])
+        for data in [batch([bytes(900000)])] * 11 + [last]:
+            c.at_leader("t", 0, lambda node: node.produce("t", 0, data))
+        topic_id = c[1].ask("Metadata", 12, topics=[{"name": "t"}])["topics"][0]["topic_id"]
+        for node in c.nodes:
+            checkpoint = pathlib.Path(node.data, "replication-offset-checkpoint")
+            until(lambda: checkpoint.exists() and "\nt 0 12\n" in checkpoint.read_text(),
+                  "the high watermark is not stored")
+        c.kill()
+        for node in c.nodes:
+            move_end_to_journal(node, topic_id, len(last))
+            fill(node)
+        c.start()
+        until(lambda: free(c) or all(len(node.segments("t")) == 1 for node in c.nodes),
+              "no space is freed")
+        for node in c.nodes:
+            until(lambda: node.metric("rollway_storage_disk_free_space_alert") < 2, "no room")
+        c.settled("t")
+        c.write("t", ["after"])
+        same([lost_bytes, 5], [len(v) for v in values(c.equal_replicas("t")[0])[-2:]])
+
+
+def trim(c):
+    for node in c.nodes:
+        node.delete_records("t", 0, 10)
+
+
+def shorten_retention(c):
+    c[1].configure("t", retention_bytes=800000)
+
+
+scenario("after a power cut, trimming frees a full disk", 100000, trim, long=True)(power_fails)
+scenario("so does retention, when the journal has more than the reserve", 800000, shorten_retention,
+         long=True)(power_fails)
 for fs in SMALLEST_MIB:
     scenario(f"{fs}: a broker restarts and deletes a topic", fs, long=True)(broker_returns)
     scenario(f"{fs}: so do three voters that were killed", fs, "killed", long=True)(cluster_returns)

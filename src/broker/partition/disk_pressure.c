@@ -33,7 +33,7 @@ static void disk_measure(struct rw_job *job)
     struct rw_vfs *vfs = w->shard->env->vfs;
     const char *root = rw_config_broker(w->shard->broker->config)->log_dirs;
     w->code = vfs->ops->space(vfs, root, &w->found);
-    if (!w->code && w->shard->index == 0 && w->shard->broker->controller)
+    if (!w->code && w->shard->index == 0)
         fill_reserve(w, root);
 }
 
@@ -94,7 +94,7 @@ static void disk_measured(struct rw_job *job)
     w->measured_us = now;
     if (!w->code)
         rw_traffic_now(w->shard->metrics, now)->free_bytes = (int64_t)w->space.available;
-    if (!step.refuse)
+    if (rw_partitions_may_recover(ps))
         rw_partitions_retry_open(ps, SIZE_MAX);
     int64_t pause = step.throttle_ms > 0 ? RETAIN_EVERY_US / 10 : RETAIN_EVERY_US;
     if (step.retain_now && now - w->retained_us > pause) {

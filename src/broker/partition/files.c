@@ -19,6 +19,7 @@
 #define TELL_US    (60 * 1000000ll)
 #define AGAIN_US   100000
 #define SOON_US    2000
+#define RECOVER_AGAIN_US 3000000 /* on a full disk; each attempt scans the end of the log */
 
 static struct rw_partition *partition_of(struct rw_link *link)
 {
@@ -43,13 +44,18 @@ static void recover_some(struct rw_partitions *ps)
         rw_partition_files_step(partition_of(rw_list_pop(&ps->to_recover)), RW_FILES_TURN);
 }
 
+bool rw_partitions_may_recover(const struct rw_partitions *ps)
+{
+    return !ps->disk.refuse || rw_shard_now_us(ps->shard) - ps->recovery_failed_us > RECOVER_AGAIN_US;
+}
+
 void rw_partitions_retry_open(struct rw_partitions *ps, size_t most)
 {
     struct rw_link now, *it;
     rw_list_init(&now);
     rw_list_push_all(&now, &ps->no_room);
     for (; most > 0 && (it = rw_list_pop(&now)); most--)
-        if (ps->disk.refuse && rw_partition_is_unrecovered(partition_of(it)))
+        if (!rw_partitions_may_recover(ps) && rw_partition_is_unrecovered(partition_of(it)))
             rw_list_push(&ps->no_room, it);
         else
             rw_partition_files_step(partition_of(it), RW_FILES_DEQUEUE);
@@ -83,6 +89,8 @@ static void wait_for_room(struct rw_partition *p, int code)
                     : "no open files or memory left to open a log: once more in a while",
                 rw_kv_str("dir", p->dir), rw_kv_code("error", code));
     }
+    if (rw_partition_is_unrecovered(p))
+        ps->recovery_failed_us = now;
     if (code == RW_E_FULL) {
         rw_partitions_found_full(p->shard);
         RW_TELL_LISTENERS(p, found_full);
@@ -172,6 +180,8 @@ static void begin_open(struct rw_partition *p)
 {
     p->found.is_traced = false;
     p->work.config = p->config.log;
+    p->work.retention_now_ms = p->work.code == RW_E_FULL && !rw_partition_uses_bucket(p)
+                                   ? rw_clocks_now(p->shard).passed_ms : -1;
     if (p->part.offline) {
         rw_reopen_before_open(p);
         p->shard->partitions->recovering_now++;

@@ -5,6 +5,7 @@
 #include "log/judge.h"
 #include "log/reopen.h"
 #include "log/segment.h"
+#include "metalog/reserve.h"
 
 /* What the checkpoints say of this name may be about an earlier topic: its log start would delete
  * the records of this one, its recovery point would keep what a crash left torn. They must not only
@@ -85,9 +86,24 @@ static int64_t committed_in_files(const struct rw_partition *p)
                : p->found.high_watermark;
 }
 
-void rw_partition_open_work(struct rw_job *job)
+/* A log that has no room for the records in the journal gets no leader, which would apply its
+ * retention. Its own expired segments may be all that can make that room. */
+static void delete_expired(const struct rw_partition *p)
 {
-    struct rw_partition *p = rw_partition_of_job(job);
+    struct rw_log *log = p->work.log;
+    int deleted = 0;
+    rw_log_check_times(log, p->work.retention_now_ms);
+    const int rc = rw_log_retain(log, p->work.retention_now_ms,
+                                 p->found.has_replicas ? p->found.high_watermark : rw_log_end(log), &deleted);
+    rw_log_unlink_deleted(log, INT64_MAX);
+    if (rc || deleted > 0)
+        rw_diag(p->shard->env->diag, rc ? RW_WARN : RW_INFO, "retention",
+                rc ? "could not delete old segments" : "deleted old segments",
+                rw_kv_str("dir", p->dir), rw_kv_int("start", rw_log_start(log)), rw_kv_code("result", rc));
+}
+
+static void try_open(struct rw_partition *p)
+{
     const struct rw_store *store = p->shard->broker->store;
     p->work.has_former =
         p->found.has_replicas && rw_log_has_former(p->shard->env, p->dir, p->topic_id);
@@ -135,8 +151,19 @@ void rw_partition_open_work(struct rw_job *job)
         p->journal.needs_restore = false;
         rw_journal_recovery_release(store->journal_recovery);
     }
+    if (p->work.code == RW_E_FULL && p->work.log && p->work.retention_now_ms >= 0)
+        delete_expired(p);
     if (p->work.code && p->work.log) {
         (void)rw_log_close(p->work.log, false); /* the first failure is the one to report */
         p->work.log = NULL;
     }
+}
+
+/* Only an open log can be trimmed, so one that has records may use the reserve. */
+void rw_partition_open_work(struct rw_job *job)
+{
+    struct rw_partition *p = rw_partition_of_job(job);
+    do
+        try_open(p);
+    while (!p->found.is_new && rw_reserve_spend_on_partition(p->shard->env, p->dir, p->work.code));
 }

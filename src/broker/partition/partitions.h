@@ -105,6 +105,7 @@ struct rw_partition {
         struct rw_job job;
         struct rw_log *log;          /* while the shard may not use it */
         struct rw_log_config config; /* the settings may change meanwhile */
+        int64_t retention_now_ms; /* the clock for an open that must free space; -1: it may not */
         struct rw_cut cut;
         struct rw_splice *splice; /* of rw_partition_mend() */
         struct rw_uuid other_id;  /* an open has found it in the directory; else zero */

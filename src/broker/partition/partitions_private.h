@@ -48,6 +48,7 @@ struct rw_partitions {
     int recovering_now, closing_now, ending_now; /* jobs */
     struct rw_timer again;
     int64_t told_us;    /* when it was told last that there is no room */
+    int64_t recovery_failed_us; /* when a recovery last found no room */
     size_t unrecovered; /* since the start */
     size_t leaving;
     /* tidy.c */
@@ -123,6 +124,8 @@ int32_t rw_partition_agree_from(const struct rw_partition *p);
 void rw_partition_hand_over(struct rw_partition *p);
 /* The job has left it open. */
 void rw_partition_take_back(struct rw_partition *p);
+/* False: the disk is full, and a recovery has failed for that a moment ago. */
+bool rw_partitions_may_recover(const struct rw_partitions *ps);
 /* Up to `most` of those that found no room try again. */
 void rw_partitions_retry_open(struct rw_partitions *ps, size_t most);
 void rw_partitions_retry_in(struct rw_partitions *ps, int64_t us);
