@@ -49,6 +49,8 @@ struct rw_meta_policy {
     /* Rules between the settings of one topic or broker. */
     int (*check_all)(void *arg, enum rw_meta_setting kind, const struct rw_pair *own, size_t n_own,
                      struct rw_arena *arena, struct rw_str *ret_why);
+    /* True when AlterConfigs keeps the setting although the request omits it. */
+    bool (*is_hidden)(int8_t resource_type, struct rw_str name);
     /* True when the setting is a list (append and subtract are allowed); *ret_value: what it is
      * without an own value. */
     bool (*is_list)(void *arg, enum rw_meta_setting kind, struct rw_str name,

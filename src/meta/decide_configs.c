@@ -345,7 +345,7 @@ static int replace(struct row *row, const struct rw_meta_policy *policy,
     struct rw_str why = RW_STR_NULL;
     int rc = begin_settings(row, false, (size_t)in->n_configs, list->arena, &s);
     for (size_t i = 0; i < row->n_configs && rc == RW_OK; i++)
-        if (rw_key_outlasts_replacement(row->configs[i].name))
+        if (policy->is_hidden(row->type, row->configs[i].name))
             s.own[s.n++] = row->configs[i];
     for (int32_t i = 0; i < in->n_configs && rc == RW_OK; i++) {
         const struct rw_pair asked = {in->configs[i].name, in->configs[i].value};

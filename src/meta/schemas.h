@@ -27,13 +27,6 @@ static inline const struct rw_meta_topic *rw_meta_schemas_topic(const struct rw_
     return rw_meta_topic(meta, RW_STR_LIT(RW_SCHEMAS_TOPIC));
 }
 
-/* AlterConfigs leaves such a key alone unless it names it: tools send back what DescribeConfigs has
- * listed, and it lists none of these. */
-static inline bool rw_key_outlasts_replacement(struct rw_str key)
-{
-    return rw_key_is_mask(key) || rw_str_is(key, RW_SCHEMAS_MARK) || rw_str_is(key, RW_LOGS_MARK);
-}
-
 /* Words that say why a topic may not have these settings now, in the arena; null: it may. */
 struct rw_str rw_schemas_mark_problem(const struct rw_meta *meta, struct rw_str topic,
                                       int32_t n_partitions, const struct rw_pair *own, size_t n_own,

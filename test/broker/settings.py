@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Settings of topics and brokers are described and changed at run time: settings.py ROLLWAY"""
 
+import json
 import signal
 
 from kit import ONE_SHARD, Broker, batch, main, same, scenario, until
@@ -79,6 +80,23 @@ def _():
     got = describe(OF_TOPIC, name)[1]
     same((5, 5, 1),
          tuple(got[k]["config_source"] for k in ("retention.ms", "cleanup.policy", "segment.ms")))
+
+
+@scenario("hidden keys survive AlterConfigs, and `topic describe --configs` shows them")
+def _():
+    hidden = {"rollway.pressure.retention.ms": "3600000", "rollway.search": "off",
+              "message.format.version": "2.8"}
+    name, _ = topic(retention_ms="1000", **hidden)
+    assert not hidden.keys() & describe(OF_TOPIC, name)[1].keys()
+    configs = [{"name": "rollway.search", "value": "on"}]
+    asked = {"resource_type": OF_TOPIC, "resource_name": name, "configs": configs}
+    same(0, broker.ask("AlterConfigs", 2, resources=[asked])["responses"][0]["error_code"])
+    shown = broker.rollway("topic", "describe", name, "--configs", "--plain")
+    same({**hidden, "rollway.search": "on"},
+         dict(row.split("\t")[:2] for row in shown.splitlines() if row.endswith("\ttopic")))
+    assert "rollway.cold.source" not in shown
+    document = json.loads(broker.rollway("topic", "describe", name, "--configs", "--json"))[0]
+    same(["rollway.pressure.retention.ms", "rollway.search"], list(document["hidden_configs"]))
 
 
 def sources(kind, name, key):

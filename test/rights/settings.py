@@ -43,7 +43,9 @@ def _():
             same(CLUSTER, c.alter(OF_TOPIC, "team.restored", (key, DELETE, value))[0])
             same(CLUSTER, c.alter(OF_BROKER, "", (f"{key}@topic:{own_id}", SET, value))[0])
             same([CLUSTER], replace(c, "team.own", {key: value}))
-            same([CLUSTER], replace(c, "team.restored", {key: value}))
+            same([], replace(c, "team.restored", {key: value}))
+            kept = admin.describe(OF_TOPIC, "team.restored", list(KEYS))[1]
+            same(KEYS, {name: row["value"] for name, row in kept.items()})
         same(403, call("CreateTopic", topic="team.new", settings={key: value}))
         same(403, call("AlterTopic", topic="team.own", set={key: value}))
         same(403, call("AlterTopic", topic="team.restored", unset=[key]))

@@ -12,6 +12,7 @@
 #include "broker/api/new_stores.h"
 #include "broker/authorization/rights.h"
 #include "broker/controller_link/own_keys.h"
+#include "config/hidden.h"
 #include "meta/decide.h"
 #include "meta/group_configs.h"
 #include "meta/schemas.h"
@@ -270,7 +271,7 @@ static const struct rw_pair *present_settings(struct rw_request *req, const reso
     return b ? b->configs : NULL;
 }
 
-/* Sets what is named, and deletes the rest but for masks and the registry's mark. */
+/* Sets what is named, and deletes the rest but for hidden keys. */
 static bool make_incremental(struct rw_request *req,
                              const struct rw_alter_configs_request_resource *in, resource_in *r)
 {
@@ -287,7 +288,7 @@ static bool make_incremental(struct rw_request *req,
         int32_t i = 0;
         while (i < in->n_configs && !rw_str_eq(in->configs[i].name, present[p].name))
             i++;
-        if (i < in->n_configs || rw_key_outlasts_replacement(present[p].name))
+        if (i < in->n_configs || rw_config_is_hidden(in->resource_type, present[p].name))
             continue;
         const char *name = rw_arena_cstr(&req->arena, present[p].name);
         if (!name)

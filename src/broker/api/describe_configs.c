@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "broker/api/logger_levels.h"
 #include "broker/api/scram_keys.h"
+#include "config/hidden.h"
 #include "meta/group_configs.h"
 #include "wire/backup.h"
-#include "meta/validation.h"
 
 /* What a topic or a group has set for itself. */
 struct own_settings {
@@ -255,7 +255,6 @@ static bool add_broker_configs(struct rw_request *req,
     return add_foreign_configs(req, in, set, out);
 }
 
-/* Tools for Confluent and Redpanda read back what they have set. */
 static bool is_shown(const struct rw_describe_configs_request_resource *in,
                      const struct own_settings *own, const struct rw_config_key *key)
 {
@@ -265,7 +264,7 @@ static bool is_shown(const struct rw_describe_configs_request_resource *in,
     for (size_t i = 0; key->flags & RW_CONFIG_UNLISTED && i < own->n_configs; i++)
         is_set |= rw_str_is(own->configs[i].name, key->name);
     return is_asked(in, key->name,
-                    is_set && rw_key_is_validation(rw_str(key->name)) ? 0 : key->flags);
+                    is_set && !rw_config_is_hidden(in->resource_type, rw_str(key->name)) ? 0 : key->flags);
 }
 
 static bool add_scoped_configs(struct rw_request *req,

@@ -1,6 +1,7 @@
 /* Requests that make, change and delete topics, and those for settings. */
 #include "broker/authorization/admission.h"
 #include "broker/authorization/settings.h"
+#include "config/hidden.h"
 #include "meta/masking.h"
 #include "meta/schemas.h"
 #include "wire/backup.h"
@@ -141,7 +142,7 @@ static bool names_setting(const struct rw_alter_configs_request_resource *r, str
     return false;
 }
 
-/* What the request leaves out is deleted, but for masks and the registry's mark. */
+/* What the request leaves out is deleted, but for hidden keys. */
 static int16_t judge_replaced(struct rw_request *req, void *item)
 {
     const struct rw_alter_configs_request_resource *r = item;
@@ -154,7 +155,7 @@ static int16_t judge_replaced(struct rw_request *req, void *item)
         rw_settings_access_check(&access, r->configs[i].name, r->configs[i].value);
     for (size_t i = 0; i < access.n_present; i++)
         if (!names_setting(r, access.present[i].name) &&
-            !rw_key_outlasts_replacement(access.present[i].name))
+            !rw_config_is_hidden(r->resource_type, access.present[i].name))
             rw_settings_access_check(&access, access.present[i].name, RW_STR_NULL);
     return verdict_on_settings(req, &access);
 }

@@ -5,6 +5,7 @@
 #include "config/rules.h"
 #include "broker/controller/controller_private.h"
 #include "broker/metadata/view.h"
+#include "config/hidden.h"
 
 static const struct rw_config *settings_of(const struct rw_controller *c)
 {
@@ -98,6 +99,7 @@ int rw_controller_configure(struct rw_controller *c)
         .new_id = new_id,
         .check_value = check_value,
         .check_all = check_all,
+        .is_hidden = rw_config_is_hidden,
         .is_list = is_list,
     };
     return rc;

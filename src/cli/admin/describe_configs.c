@@ -6,7 +6,8 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/table.h"
-#include "meta/masking.h"
+#include "config/config.h"
+#include "config/hidden.h"
 
 #define MEMORY (64u << 20)
 
@@ -119,12 +120,31 @@ static struct rw_str removed_keys[][3] = {
     {RW_STR_LIT("auto.include.jmx.reporter"), RW_STR_LIT("zookeeper.connect"),
      RW_STR_LIT("zookeeper.connection.timeout.ms")}};
 
-/* These too; they are shown where they are set. */
-static struct rw_str mask_keys[] = {RW_STR_LIT(RW_MASK_FIELDS_KEY),
-                                    RW_STR_LIT(RW_MASK_PATTERNS_KEY)};
+/* Hidden keys have to be named too; they are shown where they are set. */
+static int query_hidden_keys(struct rw_resource of, struct rw_arena *arena, struct rw_settings_query *ret_query)
+{
+    size_t n_keys;
+    const struct rw_config_key *keys = rw_config_table(&n_keys);
+    struct rw_settings_query query = {of, rw_arena_array(arena, n_keys, sizeof(*query.keys)), 0};
+    if (!query.keys)
+        return RW_E_NOMEM;
+    for (size_t i = 0; i < n_keys; i++)
+        if (rw_config_is_hidden(of.type, rw_str(keys[i].name)))
+            query.keys[query.n_keys++] = rw_str(keys[i].name);
+    *ret_query = query;
+    return RW_OK;
+}
+
+static bool is_shown(const struct rw_describe_configs_response_config *c, int8_t type, bool is_json)
+{
+    for (size_t i = 0; is_json && i < RW_COUNT(*removed_keys); i++)
+        if (rw_str_eq(c->name, removed_keys[type == RW_RESOURCE_BROKER][i]))
+            return true;
+    return c->config_source == RW_SOURCE_TOPIC;
+}
 
 static int join(struct rw_describe_configs_response_resource *r,
-                const struct rw_describe_configs_response_resource *more, struct rw_arena *arena)
+                const struct rw_describe_configs_response_resource *more, bool is_json, struct rw_arena *arena)
 {
     struct rw_describe_configs_response_config *all =
         rw_arena_array(arena, (size_t)(r->n_configs + more->n_configs) + 1, sizeof(*all));
@@ -136,7 +156,7 @@ static int join(struct rw_describe_configs_response_resource *r,
         bool is_new = true; /* an older broker lists them anyway */
         for (int32_t k = 0; i >= r->n_configs && k < r->n_configs; k++)
             is_new &= !rw_str_eq(all[k].name, all[n].name);
-        n += is_new && (all[n].value.n > 0 || !rw_key_is_mask(all[n].name));
+        n += is_new && (i < r->n_configs || is_shown(&all[n], r->resource_type, is_json));
     }
     r->configs = all;
     r->n_configs = n;
@@ -156,8 +176,10 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     if (j && type != RW_RESOURCE_GROUP && !only)
         queries[n++] = (struct rw_settings_query){of, removed_keys[type == RW_RESOURCE_BROKER],
                                                   RW_COUNT(*removed_keys)};
-    if (type == RW_RESOURCE_TOPIC && !only)
-        queries[n++] = (struct rw_settings_query){of, mask_keys, RW_COUNT(mask_keys)};
+    if (type == RW_RESOURCE_TOPIC && !only && query_hidden_keys(of, &arena, &queries[n++])) {
+        rw_arena_deinit(&arena);
+        return RW_E_NOMEM;
+    }
     const struct rw_admin_request request =
         rw_build_describe_settings(&arena, queries, n, wide || j ? RW_WITH_SYNONYMS : 0);
     int32_t node = type == RW_RESOURCE_BROKER ? (int32_t)strtol(name, NULL, 10) : RW_ANY_NODE;
@@ -171,7 +193,7 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
         rc = rw_client_fail_kafka(&client->err, r->error_code, r->error_message.p,
                                   r->error_message.n, "configuration");
     for (int32_t i = 1; rc == RW_OK && i < m->n_results; i++)
-        rc = join(r, &m->results[i], &arena);
+        rc = join(r, &m->results[i], j != NULL, &arena);
     bool found = !only;
     for (int32_t i = 0; rc == RW_OK && i < r->n_configs; i++)
         found |= only && rw_str_is(r->configs[i].name, only);

@@ -76,6 +76,13 @@ static bool rig_is_list(void *arg, enum rw_meta_setting kind, struct rw_str name
     return rw_str_is(name, "cleanup.policy");
 }
 
+static inline bool rig_is_hidden(int8_t resource_type, struct rw_str name)
+{
+    (void)resource_type;
+    (void)name;
+    return false;
+}
+
 static inline void rig_init(struct rig *r)
 {
     *r = (struct rig){0};
@@ -91,7 +98,8 @@ static inline void rig_init(struct rig *r)
                                         .new_id = rig_id,
                                         .check_value = rig_check_value,
                                         .check_all = rig_check_all,
-                                        .is_list = rig_is_list};
+                                        .is_hidden = rig_is_hidden,
+.is_list = rig_is_list};
 }
 
 static inline void rig_deinit(struct rig *r)
