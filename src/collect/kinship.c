@@ -128,7 +128,7 @@ static bool may_stray_continue(struct pair p)
         return rw_str_is(rw_collect_unpacked_name(rw_str(p.found->path)), p.old->path);
     if (rw_collect_mark_is_weak(&p.old->mark))
         return is_made_as_copy(p);
-    return !strncmp(name.p, log.p, (size_t)log.n) || !p.found->file.born_ns || is_made_as_copy(p);
+    return !strncmp(name.p, log.p, (size_t)log.n) || is_made_as_copy(p);
 }
 
 /* A live file goes on with another only if it has replaced it, as editors and rsync do. */
@@ -155,9 +155,11 @@ static bool may_continue_by_name(struct pair p)
 static enum rw_collect_kinship continuation_by_time(struct pair p)
 {
     const struct rw_collect_known *old = p.old;
-    if (!old->lost_ms || is_same_log(p) || p.found->is_stray || !is_born_in_time(p) ||
+    if (!old->lost_ms || is_same_log(p) || p.found->is_stray ||
         (rw_collect_mark_is_weak(&old->mark) && !keeps_stem(p)))
         return RW_COLLECT_IS_NEW;
+    if (!is_born_in_time(p))
+        return p.found->file.born_ns ? RW_COLLECT_IS_NEW : RW_COLLECT_IS_ALIKE;
     if (is_compressed(p.found->path) || p.found->file.changed_ns == old->file.changed_ns)
         return RW_COLLECT_IS_SEQUEL;
     if ((!keeps_stem(p) && is_small(&old->mark)) || strcmp(old->path, old->log) != 0)

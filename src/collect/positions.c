@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 
-enum { VERSION = 1, FRAME_BYTES = 8, LINKED_BY_BYTES = 5, ROTATED = 1, FINISHED = 2 };
+enum { VERSION = 1, FRAME_BYTES = 8, NUMBER_BYTES = 5, ROTATED = 1, FINISHED = 2 };
 
 /* ---- writing ---- */
 
@@ -16,16 +16,16 @@ static void put_text(struct rw_buf *out, struct rw_str text)
     rw_buf_add_u8(out, 0);
 }
 
-static void put_label(struct rw_buf *out, const struct rw_collect_place *place)
+static void put_numbered_text(struct rw_buf *out, struct rw_str text, bool has_number, uint32_t number)
 {
-    if (!place->has_linked_by) {
-        put_text(out, place->label);
+    if (!has_number) {
+        put_text(out, text);
         return;
     }
-    rw_buf_add_be32(out, (uint32_t)place->label.n + LINKED_BY_BYTES);
-    rw_buf_add(out, place->label.p, (size_t)place->label.n);
+    rw_buf_add_be32(out, (uint32_t)text.n + NUMBER_BYTES);
+    rw_buf_add(out, text.p, (size_t)text.n);
     rw_buf_add_u8(out, 0);
-    rw_buf_add_be32(out, place->linked_by);
+    rw_buf_add_be32(out, number);
     rw_buf_add_u8(out, 0);
 }
 
@@ -62,9 +62,9 @@ void rw_collect_put_place(struct rw_buf *out, const struct rw_collect_place *pla
     rw_buf_add_be32(out, place->pattern);
     rw_buf_add_u8(out, (uint8_t)place->form);
     rw_buf_add_u8(out, (place->is_rotated ? ROTATED : 0) | (place->is_finished ? FINISHED : 0));
-    put_text(out, place->path);
+    put_numbered_text(out, place->path, place->file.generation != 0, place->file.generation);
     put_text(out, place->log);
-    put_label(out, place);
+    put_numbered_text(out, place->label, place->has_linked_by, place->linked_by);
 }
 
 void rw_collect_end_commit(struct rw_buf *out, size_t begin)
@@ -125,13 +125,15 @@ static void take_head(struct cursor *c, struct rw_collect_head *head)
     head->cuts = take_text(c);
 }
 
-static void take_label(struct cursor *c, struct rw_collect_place *place)
+/* False: the text has no number, which is then 0. */
+static bool take_numbered_text(struct cursor *c, struct rw_str *ret_text, uint32_t *ret_number)
 {
     const struct rw_str text = take_text(c);
-    const int32_t n = text.n - LINKED_BY_BYTES;
-    place->has_linked_by = n >= 0 && text.p[n] == 0;
-    place->linked_by = place->has_linked_by ? rw_load_be32((const uint8_t *)text.p + n + 1) : 0;
-    place->label = (struct rw_str){text.p, place->has_linked_by ? n : text.n};
+    const int32_t n = text.n - NUMBER_BYTES;
+    const bool has_number = n >= 0 && text.p[n] == 0;
+    *ret_number = has_number ? rw_load_be32((const uint8_t *)text.p + n + 1) : 0;
+    *ret_text = (struct rw_str){text.p, has_number ? n : text.n};
+    return has_number;
 }
 
 static void take_place(struct cursor *c, struct rw_collect_place *place)
@@ -152,9 +154,9 @@ static void take_place(struct cursor *c, struct rw_collect_place *place)
     place->form = (enum rw_collect_form)form;
     place->is_rotated = flags & ROTATED;
     place->is_finished = flags & FINISHED;
-    place->path = take_text(c);
+    (void)take_numbered_text(c, &place->path, &place->file.generation);
     place->log = take_text(c);
-    take_label(c, place);
+    place->has_linked_by = take_numbered_text(c, &place->label, &place->linked_by);
 }
 
 /* The content of the commit that `rest` begins with; null if that is not whole. *ret_next: what its

@@ -9,8 +9,9 @@
  *       8    1  version, 1
  *       9       the head, and any number of places: their fields in the order of the structs
  *
- * The maker of a link is the end of the label's text, as a NUL and 4 bytes. Release 0.4.0 reads a
- * label up to its first NUL, and so can still take over the file.
+ * The maker of a link is the end of the label's text, and an inode's generation the end of the
+ * path's, each as a NUL and 4 bytes. Earlier releases read these texts up to their first NUL, and
+ * so can still take over the file.
  */
 #pragma once
 
@@ -43,6 +44,7 @@ struct rw_collect_file {
     int64_t born_ns; /* 0: the file system does not tell */
     uint64_t size;
     int64_t changed_ns;
+    uint32_t generation; /* of the inode, where there is no birth time; 0: not known */
 };
 
 struct rw_collect_place {

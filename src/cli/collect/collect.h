@@ -185,8 +185,11 @@ struct rw_collect_log *rw_collect_add_log(struct rw_collector *c, const char *pa
                                           const char *label);
 void rw_collect_log_deinit(struct rw_collect_log *log);
 void rw_collect_drop_empty_logs(struct rw_collector *c);
-struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c,
-                                               const struct rw_collect_file *file, uint64_t device);
+/* Sets the file's generation where that decides. */
+struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c, const char *path,
+                                               struct rw_collect_file *file, uint64_t device);
+/* Another file may have its inode now, so only its content can identify it. */
+void rw_collect_release_inode(struct rw_collector *c, struct rw_collect_trail *t);
 bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode);
 bool rw_collect_misses_inode(struct rw_collector *c, uint64_t inode);
 /* It is undecided. */

@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/magic.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
@@ -56,7 +58,7 @@ int rw_collect_stat(int folder, const char *path, struct rw_collect_file *ret_fi
         return RW_E_INVAL;
     *ret_file =
         (struct rw_collect_file){st.stx_ino, st.stx_mask & STATX_BTIME ? ns_of(st.stx_btime) : 0,
-                                 st.stx_size, ns_of(st.stx_mtime)};
+                                 st.stx_size, ns_of(st.stx_mtime), 0};
     *ret_device = makedev(st.stx_dev_major, st.stx_dev_minor);
     return RW_OK;
 }
@@ -150,7 +152,15 @@ static uint32_t file_system_of(const struct rw_collect_content *c)
 
 bool rw_collect_content_is_on_overlay(const struct rw_collect_content *c)
 {
-    return file_system_of(c) == OVERLAYFS_SUPER_MAGIC;
+    const uint32_t fuse = 0x65735546; /* may be fuse-overlayfs; older headers lack it */
+    const uint32_t type = file_system_of(c);
+    return type == OVERLAYFS_SUPER_MAGIC || type == fuse;
+}
+
+uint32_t rw_collect_content_generation(const struct rw_collect_content *c)
+{
+    uint32_t generation[2] = {0}; /* the kernel writes an int, but FUSE copies a long */
+    return ioctl(c->fd, FS_IOC_GETVERSION, generation) == 0 ? generation[0] : 0;
 }
 
 /* These refuse a lease whenever their server has not delegated the file. */

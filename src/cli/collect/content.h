@@ -42,6 +42,8 @@ RW_MUST int rw_collect_content_has(struct rw_collect_content *c, const struct rw
                                    bool *ret_has);
 RW_MUST int rw_collect_content_end(struct rw_collect_content *c, struct rw_collect_mark *ret_mark);
 bool rw_collect_content_is_on_overlay(const struct rw_collect_content *c);
+/* Differs between files that have had the same inode number. 0: the file system does not tell. */
+uint32_t rw_collect_content_generation(const struct rw_collect_content *c);
 /* True if it surely has no name, no writer, and nothing behind `position`. */
 bool rw_collect_content_is_spent(const struct rw_collect_content *c, uint64_t position);
 /* True if some process surely has it open for writing. Only its owner and root can tell. */

@@ -142,6 +142,14 @@ static bool is_wanted(const struct rw_collector *c, const struct rw_collect_trai
            !rw_collect_is_barred(c, s.log, path);
 }
 
+/* Without a birth time or generation, a closed file that was modified and has another log's name
+ * cannot be told from a new file on a reused inode. */
+static bool may_be_other_file(const struct rw_collect_trail *t, const struct rw_collect_file *file, struct sighting s)
+{
+    return !file->born_ns && !t->at.file.generation && !t->content.is_open && s.log && s.log != t->log &&
+           !t->is_stray && file->changed_ns != t->at.file.changed_ns;
+}
+
 static void see_file(struct rw_collector *c, int folder, const char *path, struct sighting s)
 {
     struct rw_collect_file file;
@@ -153,10 +161,14 @@ static void see_file(struct rw_collector *c, int folder, const char *path, struc
         rw_collect_tell(c, "%s can not be read: %s", path, rw_code_text(rc));
         c->has_skipped = true;
     }
-    struct rw_collect_trail *t = rc ? NULL : rw_collect_find_trail(c, &file, device);
+    struct rw_collect_trail *t = rc ? NULL : rw_collect_find_trail(c, path, &file, device);
     if (rc || (t && t->seen_scan == c->scan && !(t->is_stray && s.log)) ||
         !is_wanted(c, t, path, s))
         return;
+    if (t && may_be_other_file(t, &file, s)) {
+        rw_collect_release_inode(c, t);
+        t = NULL;
+    }
     if (t) {
         see_again(c, t, path, &file, s);
     } else if (s.log && (t = rw_collect_add_trail(c, s.log, path, &file))) {

@@ -74,9 +74,9 @@ static void try_file(struct search *s, const char *folder, const struct dirent *
         rw_collect_is_barred(s->c, s->log, path.s) ||
         rw_collect_stat(AT_FDCWD, path.s, &file, &device))
         return;
-    struct rw_collect_trail *t = rw_collect_find_trail(s->c, &file, device);
-    /* Without a time of birth, a stranger that was given the inode would pass for it. */
-    if (t && t->seen_scan != s->c->scan && (is_candidate || file.born_ns)) {
+    struct rw_collect_trail *t = rw_collect_find_trail(s->c, path.s, &file, device);
+    /* Without a birth time or generation, a stranger that was given the inode would pass for it. */
+    if (t && t->seen_scan != s->c->scan && (is_candidate || file.born_ns || file.generation)) {
         rw_collect_see_stray(s->c, path.s);
         s->has_found = true;
     } else if (!t && is_candidate && file.size > 0 &&

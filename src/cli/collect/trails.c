@@ -95,23 +95,56 @@ static uint64_t hash_of(uint64_t inode)
     return rw_hash(&inode, sizeof(inode));
 }
 
+static bool is_same_incarnation(const struct rw_collect_file *a, const struct rw_collect_file *b)
+{
+    return a->born_ns == b->born_ns && (!a->generation || !b->generation || a->generation == b->generation);
+}
+
 /* Device numbers may change when the machine starts, so they are not stored. */
 static bool is_trail(const void *item, const void *key)
 {
     const struct rw_collect_trail *t = item;
     const struct identity *id = key;
     return t->at.file.inode == id->file->inode &&
-           (t->at.file.born_ns == id->file->born_ns ||
+           (is_same_incarnation(&t->at.file, id->file) ||
             (id->trusts_open && t->content.is_open &&
              rw_collect_content_is_on_overlay(&t->content))) &&
            (!t->device || t->device == id->device);
 }
 
-struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c,
-                                               const struct rw_collect_file *file, uint64_t device)
+/* 0 if the path cannot be opened, or has another inode by now. Reading it reports that. */
+static uint32_t generation_at(const char *path, uint64_t inode)
 {
-    return rw_map_get(&c->inodes, hash_of(file->inode), is_trail,
-                      &(struct identity){file, device, true});
+    struct rw_collect_content content;
+    struct rw_collect_file file;
+    uint64_t device;
+    if (rw_collect_content_open(&content, path, 0))
+        return 0;
+    const bool is_same = rw_collect_stat(content.fd, "", &file, &device) == RW_OK && file.inode == inode;
+    const uint32_t generation = is_same ? rw_collect_content_generation(&content) : 0;
+    rw_collect_content_close(&content);
+    return generation;
+}
+
+struct rw_collect_trail *rw_collect_find_trail(struct rw_collector *c, const char *path,
+                                               struct rw_collect_file *file, uint64_t device)
+{
+    const struct identity id = {file, device, true};
+    struct rw_collect_trail *t = rw_map_get(&c->inodes, hash_of(file->inode), is_trail, &id);
+    if (!t || file->born_ns)
+        return t;
+    /* The inode of an open file is not reused. */
+    const uint32_t known = t->at.file.generation;
+    const uint32_t found = known && !t->content.is_open ? generation_at(path, file->inode) : 0;
+    file->generation = found ? found : known;
+    return rw_map_get(&c->inodes, hash_of(file->inode), is_trail, &id);
+}
+
+void rw_collect_release_inode(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    rw_map_remove(&c->inodes, hash_of(t->at.file.inode), t);
+    t->at.file.inode = 0;
+    rw_collect_changed(c, t);
 }
 
 bool rw_collect_knows_inode(struct rw_collector *c, uint64_t inode)
@@ -265,6 +298,8 @@ int rw_collect_open(struct rw_collector *c, struct rw_collect_trail *t)
         return rc == RW_E_NOT_FOUND ? RW_E_AGAIN : rc;
     c->n_open += !was_open;
     rc = rw_collect_stat(t->content.fd, "", &file, &device);
+    if (!rc && !file.born_ns)
+        file.generation = was_open ? t->at.file.generation : rw_collect_content_generation(&t->content);
     if (rc == RW_E_INVAL ||
         (!rc && !was_open && !is_trail(t, &(struct identity){&file, device, false})))
         rc = RW_E_AGAIN;
@@ -278,6 +313,8 @@ int rw_collect_open(struct rw_collector *c, struct rw_collect_trail *t)
         t->grown_ms = c->now_ms;
         t->end = (struct rw_collect_mark){0};
     }
+    if (file.generation != t->at.file.generation)
+        rw_collect_changed(c, t);
     file.inode = t->at.file.inode;
     t->at.file = file;
     return RW_OK;

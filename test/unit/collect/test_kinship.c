@@ -64,12 +64,12 @@ static void generate(struct world *w, uint64_t seed)
     w->old = (struct rw_collect_known){
         LOG,
         LOG,
-        {1, SECOND_NS, w->old_text.n, written_ns},
+        {1, SECOND_NS, w->old_text.n, written_ns, 0},
         .mark = mark_at(&w->old_text, (2 + below(w, lines - 1)) * LINE_BYTES)};
     w->found = (struct rw_collect_found){
         w->path,
         w->log,
-        {2, copied_ns, w->new_text.n, below(w, 2) ? written_ns : copied_ns},
+        {2, copied_ns, w->new_text.n, below(w, 2) ? written_ns : copied_ns, 0},
         .now_ms = copied_ns / 1000000 + 1,
         .is_rotated = w->is_compressed,
         .is_fresh = true};
