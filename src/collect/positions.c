@@ -16,7 +16,8 @@ static void put_text(struct rw_buf *out, struct rw_str text)
     rw_buf_add_u8(out, 0);
 }
 
-static void put_numbered_text(struct rw_buf *out, struct rw_str text, bool has_number, uint32_t number)
+static void put_numbered_text(struct rw_buf *out, struct rw_str text, bool has_number,
+                              uint32_t number)
 {
     if (!has_number) {
         put_text(out, text);

@@ -1,4 +1,5 @@
-/* A log's oldest segments, for deleting them before their retention ends. (retain.c) */
+/* A log's oldest segments, for deleting them before their retention ends. Here no record
+ * counts as newer than its segment's file, so a future timestamp cannot pin the log. (retain.c) */
 #pragma once
 
 #include "log/log.h"

@@ -391,6 +391,13 @@ void rw_log_check_times(struct rw_log *log, int64_t now_ms)
     rw_log_check_times_before(log, before_ms);
 }
 
+/* INT64_MAX: not known. */
+static int64_t modified_ms(const struct rw_log *log, const struct rw_segment *s)
+{
+    struct rw_stat st;
+    return rw_segment_stat(log->env, log->dir, s->base, &st) ? INT64_MAX : st.mtime_ms;
+}
+
 bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
                         struct rw_old_segment *ret_segment)
 {
@@ -400,14 +407,20 @@ bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
     const int64_t end = rw_log_segment_end(log, i);
     if (log->is_replica && rw_log_has_damage_in(log, (struct rw_range){s->base, end}))
         return false; /* see_times() cannot tell its age */
-    *ret_segment = (struct rw_old_segment){end, rw_log_newest_ms(log, s), (int64_t)s->size};
+    *ret_segment = (struct rw_old_segment){
+        end, rw_min(rw_log_newest_ms(log, s), modified_ms(log, s)), (int64_t)s->size};
     return true;
 }
 
 int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below)
 {
     RW_ASSERT(!log->read_only);
-    return rw_log_state(log) ? RW_E_OFFLINE : delete_first(log, too_old(log, before_ms, below));
+    size_t n = 0;
+    while (n < log->segments_n && may_delete(log, n, below) &&
+           (newest_of(log, log->segments[n]) < before_ms ||
+            modified_ms(log, log->segments[n]) < before_ms))
+        n++;
+    return rw_log_state(log) ? RW_E_OFFLINE : delete_first(log, n);
 }
 
 int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_deleted)

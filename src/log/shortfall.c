@@ -4,7 +4,9 @@
 #include "base/assert.h"
 #include "base/order.h"
 
-enum { MARGIN_PERCENT = 5 };
+/* Percentages are of the disk; the last three are shortfalls. */
+enum { MARGIN_PERCENT = 5, THROTTLE_PERCENT = 1, ACCEPT_PERCENT = 3, REJECT_PERCENT = 4 };
+enum { THROTTLE_MAX_MS = 1000, SEGMENTS_PER_DISK = 1024, SEGMENT_BYTES_MIN = 1048576 };
 
 int64_t rw_disk_shortfall_of(uint64_t total, int64_t room)
 {
@@ -28,4 +30,18 @@ int64_t rw_disk_shortfall_step(struct rw_disk_shortfall *s,
     s->allowance = allowance;
     s->awaited = rw_max(s->awaited + rw_min(fall, facts->deleted_bytes), 0);
     return rw_max(facts->shortfall - s->awaited, 0);
+}
+
+void rw_disk_brake_step(struct rw_disk_brake *b, uint64_t total, int64_t shortfall)
+{
+    const double percent = total ? 100.0 * (double)shortfall / (double)total : 0;
+    const double part = (percent - THROTTLE_PERCENT) / (REJECT_PERCENT - THROTTLE_PERCENT);
+    b->rejects = percent >= (b->rejects ? ACCEPT_PERCENT : REJECT_PERCENT);
+    b->throttle_ms = part >= 1 ? THROTTLE_MAX_MS : part > 0 ? (int32_t)(part * THROTTLE_MAX_MS) : 0;
+}
+
+int64_t rw_disk_segment_bytes(uint64_t total, int64_t configured)
+{
+    const int64_t limit = rw_max((int64_t)(total / SEGMENTS_PER_DISK), SEGMENT_BYTES_MIN);
+    return total ? rw_min(configured, limit) : configured;
 }

@@ -14,6 +14,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Longer than btrfs takes to commit. After that, another program is taken to have the space. */
@@ -39,3 +40,14 @@ int64_t rw_disk_shortfall_of(uint64_t total, int64_t room);
 /* Returns the bytes to delete now. */
 int64_t rw_disk_shortfall_step(struct rw_disk_shortfall *s,
                                const struct rw_disk_shortfall_facts *facts);
+
+/* For producers of topics that delete early, when deleting does not keep up. Both measures begin
+ * within the margin, so before other topics are affected. All zero at first. */
+struct rw_disk_brake {
+    int32_t throttle_ms;
+    bool rejects;
+};
+
+void rw_disk_brake_step(struct rw_disk_brake *b, uint64_t total, int64_t shortfall);
+/* The size at which such a topic rolls, because only whole segments can be deleted. */
+int64_t rw_disk_segment_bytes(uint64_t total, int64_t configured);

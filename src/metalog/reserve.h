@@ -1,6 +1,6 @@
 /*
- * Disk space that a node keeps for metadata and log recovery, in the empty files rollway-reserve-N of its
- * data directory. A write that finds no space deletes one of them and is repeated:
+ * Disk space that a node keeps for metadata and log recovery, in the empty files rollway-reserve-N
+ * of its data directory. A write that finds no space deletes one of them and is repeated:
  *
  *     do
  *         rc = write();

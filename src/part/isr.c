@@ -93,7 +93,10 @@ void rw_isr_assign(struct rw_isr *isr, const struct rw_isr *next, bool same_epoc
     }
     const enum rw_proposal proposal = still_proposed ? isr->proposal : RW_PROPOSAL_NONE;
     const struct rw_set_pace pace = same_epoch ? isr->pace : (struct rw_set_pace){.behind = -1};
+    const struct rw_isr before = *isr;
     *isr = *next;
+    isr->has_shared_start = before.has_shared_start;
+    isr->shared_start = before.shared_start;
     isr->pace = pace;
     isr->proposal = proposal;
 }
@@ -136,10 +139,11 @@ static void propose(struct rw_part_follower *f, bool is_member)
 
 /* It needs everything that is committed. A new leader does not know how far that is, only that it
  * lies at or below the start of its epoch. Likewise it must have let go of what was deleted. */
-static bool may_join(const struct rw_part_follower *f, const struct rw_isr_leader *leader)
+static bool may_join(const struct rw_isr *isr, const struct rw_part_follower *f,
+                     const struct rw_isr_leader *leader)
 {
     return is_eligible(f) && f->keeps_up && f->end >= leader->high_watermark &&
-           f->end >= leader->epoch_start && f->start >= leader->deleted;
+           f->end >= leader->epoch_start && f->start >= rw_isr_limit_start(isr, leader->deleted);
 }
 
 void rw_isr_consider_growing(struct rw_isr *isr, const struct rw_isr_leader *leader)
@@ -148,11 +152,11 @@ void rw_isr_consider_growing(struct rw_isr *isr, const struct rw_isr_leader *lea
     if (isr->proposal != RW_PROPOSAL_NONE)
         return;
     EACH_FOLLOWER (f, isr)
-        differs |= !f->in_sync && may_join(f, leader);
+        differs |= !f->in_sync && may_join(isr, f, leader);
     if (!differs)
         return;
     EACH_FOLLOWER (f, isr)
-        propose(f, f->in_sync || (!isr->recovering && may_join(f, leader)));
+        propose(f, f->in_sync || (!isr->recovering && may_join(isr, f, leader)));
     isr->proposal = RW_PROPOSAL_DUE;
 }
 

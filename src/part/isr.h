@@ -61,7 +61,17 @@ struct rw_isr {
     bool recovering; /* after an unclean election: the set grows only after a proposal (KIP-704) */
     enum rw_proposal proposal;
     struct rw_set_pace pace;
+    /* Members may keep the records from shared_start on, also if this replica has deleted them for
+     * its own disk. An assignment leaves these two as they are. */
+    bool has_shared_start;
+    int64_t shared_start;
 };
+
+/* The part of a deletion below `start` that applies to all members. */
+static inline int64_t rw_isr_limit_start(const struct rw_isr *isr, int64_t start)
+{
+    return isr->has_shared_start && isr->shared_start < start ? isr->shared_start : start;
+}
 
 /* The leader's own log. */
 struct rw_isr_leader {

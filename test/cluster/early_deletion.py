@@ -6,16 +6,18 @@ import os
 import random
 import time
 
-from kit import Broker, Cluster, batch, main, same, scenario, stays, step, until
+from kit import Broker, Cluster, batch, errors, main, same, scenario, stays, step, until
 from kit.bucket import Bucket
 from kit.disks import small_disk
-from kit.health import is_reported
+from kit.health import health, is_reported
+from kit.requests import produce_request
 
 MIB, HOUR_MS = 1 << 20, 3600000
 SEGMENTS = {"segment_bytes": MIB}
 MARKED = {**SEGMENTS, "rollway_pressure_retention_ms": HOUR_MS}
 RECORD = random.randbytes(600000)  # each gets a segment of its own
 DELETED = "rollway_storage_deleted_early_bytes_total"
+DISK_FULL = 'rollway_node_troubles{rollway_cause="disk_full"}'
 # The disk is measured each second. Only records take space.
 KEYS = {"rollway.disk.warn.percent": 2, "rollway.search.default": "off", "rollway.shards": 2}
 
@@ -37,7 +39,7 @@ def write(c, topic, hours, count=1):
 def bytes_until(node, percent):
     s = os.statvfs(node.data)
     used = s.f_blocks - s.f_bfree
-    return ((used + s.f_bavail) * percent // 100 - used) * s.f_frsize
+    return int((used + s.f_bavail) * percent // 100 - used) * s.f_frsize
 
 
 def fill(node, percent):
@@ -78,6 +80,43 @@ def _():
         stays(lambda: b.start_of("old") == 2, "a young record is deleted", 1)
         same([0, 0, 0], [b.start_of(topic) for topic in spared])
         same(10 - before, b.metric(DELETED) // len(RECORD))
+
+
+@scenario("neither the default segment size nor a future timestamp keeps old records")
+def _():
+    with broker() as b:
+        b.create("logs", rollway_pressure_retention_ms=HOUR_MS,
+                 message_timestamp_after_max_ms=1000 * HOUR_MS)
+        write(b, "logs", -100)
+        write(b, "logs", 2, 6)
+        write(b, "logs", 0)
+        b.stop()
+        os.utime(b.segments("logs")[0], (0, time.time() - 7200))
+        b.start()
+        write(b, "logs", 0)
+        fill(b, 92)
+        is_relieved(b)
+        assert 0 < b.start_of("logs") <= 7
+
+
+@scenario("a marked topic with nothing to delete is throttled and rejected before other topics")
+def _():
+    def response(topic):
+        got = b.ask("Produce", 8, **produce_request(topic, {0: ["record"]}))
+        return errors(got), got["throttle_time_ms"] > 0
+
+    with broker() as b:
+        b.create("orders")
+        b.create("logs", **MARKED)
+        for topic in ("orders", "logs"):
+            write(b, topic, 0)
+        for percent, wanted in ((92, []), (94.1, ["KAFKA_STORAGE_ERROR"])):
+            fill(b, percent)
+            until(lambda: response("logs") == (wanted, True), f"no effect at {percent} %")
+            same(([], False), response("orders"))
+        until(lambda: b.metric(DISK_FULL), "health does not report it")
+        os.remove(b.data + "/../other")
+        until(lambda: response("logs") == ([], False) and not b.metric(DISK_FULL), "no end")
 
 
 @scenario("what the bucket has goes first, and a tiered topic loses nothing")
@@ -125,6 +164,16 @@ def _():
         c.lead("logs", {0: 3})
         assert 1 < c.start_of("logs") < c.end("logs") == 20
         same(10, len(c.equal_replicas("orders")[0]))
+        until(lambda: "leader_lacks_records" in str(health(c)), "health does not warn")
+        step("the others keep their records through a restart, but DeleteRecords reaches them")
+        c[1].stop()
+        c[1].start()
+        c.settled("logs")
+        c.lead("logs", {0: 3})
+        same(("NONE", 2), c[3].delete_records("logs", 0, 2))
+        c.lead("logs", {0: 1})
+        same(2, c.start_of("logs"))
+        until(lambda: "leader_lacks_records" not in str(health(c)), "health still warns")
         c[3].stop()
 
 

@@ -7,6 +7,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/partition/fan_out.h"
+#include "broker/partition/shared_start.h"
 #include "broker/replica/replicas.h"
 
 struct delete_item {
@@ -109,7 +110,7 @@ static int16_t advance_log_start(struct rw_partition *p, int64_t offset)
         offset = p->part.high_watermark;
     if (offset < 0 || offset > p->part.high_watermark)
         return RW_KERR_OFFSET_OUT_OF_RANGE;
-    if (offset <= p->part.start)
+    if (offset <= rw_shared_start(p))
         return RW_KERR_NONE;
     int rc = rw_partition_trim(p, offset);
     return rc ? rw_kerr_from_code(rc) : (int16_t)RW_KERR_NONE;
@@ -127,7 +128,7 @@ static void deletion_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     }
     i->error = advance_log_start(i->partition, item->offset);
     if (i->error == 0)
-        item->low_watermark = i->partition->part.start;
+        item->low_watermark = rw_shared_start(i->partition);
 }
 
 /* ---- the followers ---- */

@@ -263,8 +263,9 @@ static bool is_shown(const struct rw_describe_configs_request_resource *in,
         return false;
     for (size_t i = 0; key->flags & RW_CONFIG_UNLISTED && i < own->n_configs; i++)
         is_set |= rw_str_is(own->configs[i].name, key->name);
-    return is_asked(in, key->name,
-                    is_set && !rw_config_is_hidden(in->resource_type, rw_str(key->name)) ? 0 : key->flags);
+    return is_asked(
+        in, key->name,
+        is_set && !rw_config_is_hidden(in->resource_type, rw_str(key->name)) ? 0 : key->flags);
 }
 
 static bool add_scoped_configs(struct rw_request *req,

@@ -7,6 +7,7 @@
 #include "broker/cold/loads.h"
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
+#include "broker/partition/shared_start.h"
 #include "broker/replica/fitness.h"
 #include "broker/replica/overtaken.h"
 #include "broker/replica/throttle.h"
@@ -31,10 +32,11 @@ static void note_positions(const struct rw_fetch *f, struct rw_fetch_item *item)
 {
     const struct rw_part *part = &item->base.partition->part;
     const bool is_follower = f->follower >= 0;
-    item->at = (struct rw_fetch_positions){.high_watermark = part->high_watermark,
-                                           .last_stable = rw_part_last_stable(part),
-                                           .log_start = part->start,
-                                           .everywhere = is_follower ? part->everywhere : -1};
+    item->at = (struct rw_fetch_positions){
+        .high_watermark = part->high_watermark,
+        .last_stable = rw_part_last_stable(part),
+        .log_start = is_follower ? rw_shared_start(item->base.partition) : part->start,
+        .everywhere = is_follower ? part->everywhere : -1};
     item->leader_epoch = part->leader_epoch;
     /* Followers copy while the leader's own sync still runs. */
     item->readable = is_follower ? part->end : rw_part_readable(part, f->committed);
@@ -155,6 +157,8 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
         return false;
     }
     item->base.error = range_error(f, item, p);
+    if (item->base.error) /* a follower has to start again where this log does */
+        item->at.log_start = p->part.start;
     if (f->any_replica) /* tools that compare or repair replicas see only their disks */
         item->at.log_start = p->part.local_start;
     if (item->base.error)

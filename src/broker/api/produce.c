@@ -30,10 +30,12 @@
 #include "broker/partition/precheck.h"
 #include "broker/partition/recompress.h"
 #include "broker/coordinator/transactions.h"
+#include "broker/partition/lack_of_room.h"
 #include "broker/registry/checker.h"
 #include "broker/registry/masked_keys.h"
 #include "broker/registry/validation.h"
 #include "broker/route/masks.h"
+#include "base/order.h"
 
 #define TIMEOUT_MIN_MS      500
 #define ERROR_MESSAGE_SINCE 8 /* the first version with error messages */
@@ -54,6 +56,7 @@ struct produce_item {
     struct rw_validated_batch *validated; /* NULL: it needs no schemas, or plainly has them */
     struct rw_produce_response_partition *out;
     int64_t base_offset, append_time, log_start;
+    int32_t throttle_ms;
     const char *why; /* a static error message */
     struct rw_produce_place place;
     bool is_repeat; /* a duplicate, and its producer wants to know */
@@ -527,6 +530,7 @@ static bool produce_append(struct rw_shard *owner, struct produce *produce,
         return true;
     p = item->base.partition;
     item->log_start = p->part.start;
+    item->throttle_ms = rw_partition_throttle_ms(p);
     if (produce->acks == -1 && rw_partition_too_few_in_sync(p)) {
         item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS;
         return true;
@@ -842,16 +846,20 @@ static void produce_answer(struct rw_fan *fan)
     struct rw_request *req = fan->req;
     struct rw_api_nodes nodes = {0};
     bool fine = true;
+    int32_t throttle_ms = rw_partitions_throttle_ms(req->shard);
     for (int s = 0; s < req->shard->broker->n_shards; s++)
-        for (struct rw_fan_item *i = fan->legs[s].first; i; i = i->next)
-            fine &= produce_fill_row(req, RW_CONTAINER(i, struct produce_item, base), &nodes);
+        for (struct rw_fan_item *i = fan->legs[s].first; i; i = i->next) {
+            struct produce_item *item = RW_CONTAINER(i, struct produce_item, base);
+            fine &= produce_fill_row(req, item, &nodes);
+            throttle_ms = (int32_t)rw_max(throttle_ms, item->throttle_ms);
+        }
     name_leaders(req, &nodes);
     if (produce->acks == 0) {
         req->no_response = true;
         req->close_after |= !fine;
     }
     struct rw_produce_response *out = req->out;
-    out->throttle_time_ms = req->throttle_ms = rw_partitions_throttle_ms(req->shard);
+    out->throttle_time_ms = req->throttle_ms = throttle_ms;
     if (produce->recompressions)
         rw_recompress_answered(rw_partitions_recompressors(req->shard), req->shard->memory);
     rw_request_done(req);

@@ -37,6 +37,7 @@ enum rw_trouble {
     RW_TROUBLE_DELETED_EARLY,
     RW_TROUBLE_COLD_BEHIND,
     RW_TROUBLE_INDEX_BEHIND,
+    RW_TROUBLE_LEADER_LACKS_RECORDS,
     RW_TROUBLE_COUNT
 };
 
@@ -47,10 +48,11 @@ struct rw_trouble_cause {
     const char *advice; /* what to do */
 };
 
-/* All is still served, so the cluster counts as healthy. */
+/* Nothing has failed, so the cluster counts as healthy. */
 static inline bool rw_trouble_is_warning(enum rw_trouble cause)
 {
-    return cause == RW_TROUBLE_COLD_BEHIND || cause == RW_TROUBLE_INDEX_BEHIND;
+    return cause == RW_TROUBLE_COLD_BEHIND || cause == RW_TROUBLE_INDEX_BEHIND ||
+           cause == RW_TROUBLE_LEADER_LACKS_RECORDS;
 }
 
 extern const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT];

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "broker/partition/appends.h"
 #include "broker/partition/cold.h"
+#include "broker/partition/lack_of_room.h"
 #include "log/descriptors.h"
 
 #define TOGETHER 64
@@ -112,7 +113,7 @@ static void write_some(struct rw_partition *p)
         refuse_all(appends, n, RW_E_OFFLINE);
     } else if (rw_partition_awaits_objects(p)) {
         refuse_all(appends, n, RW_E_AGAIN);
-    } else if (p->shard->partitions->disk.refuse) {
+    } else if (p->shard->partitions->disk.refuse || rw_partition_lacks_room(p)) {
         refuse_all(appends, n, RW_E_FULL); /* before the disk is full; producers try again */
         RW_TELL_LISTENERS(p, found_full);
     } else {

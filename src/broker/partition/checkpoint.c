@@ -84,7 +84,8 @@ static void offsets_of(const struct rw_partition *p, int64_t ret_offsets[RW_CHEC
     if (is_open && point > p->part.durable)
         point = p->part.durable;
     ret_offsets[RW_CHECKPOINT_RECOVERY_POINT] = point;
-    ret_offsets[RW_CHECKPOINT_LOG_START] = is_open ? p->part.start : p->found.start;
+    ret_offsets[RW_CHECKPOINT_LOG_START] =
+        rw_isr_limit_start(&p->part.isr, is_open ? p->part.start : p->found.start);
     ret_offsets[RW_CHECKPOINT_HIGH_WATERMARK] =
         is_open || is_known ? rw_part_checkpoint(&p->part) : p->found.high_watermark;
     for (int i = 0; i < RW_CHECKPOINTS; i++)

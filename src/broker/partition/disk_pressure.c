@@ -10,6 +10,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/metrics/traffic.h"
 #include "broker/partition/disk_room.h"
+#include "broker/partition/lack_of_room.h"
 #include "broker/partition/partitions_private.h"
 #include "metalog/reserve.h"
 
@@ -67,6 +68,21 @@ static int64_t alert(enum rw_pressure_level level)
     return level == RW_PRESSURE_NONE ? 0 : level == RW_PRESSURE_REFUSE ? 2 : 1;
 }
 
+void rw_disk_pressure_set_shortfall(struct rw_disk_pressure *w, int64_t shortfall)
+{
+    w->shortfall = shortfall;
+    rw_disk_brake_step(&w->brake, w->space.total, shortfall);
+}
+
+/* The segment size of a topic that deletes early depends on the disk's. */
+static void resize_segments(const struct rw_shard *s)
+{
+    struct rw_partition *p;
+    for (size_t at = 0; (p = rw_partitions_next(s, &at));)
+        if (p->log && !p->part.offline && rw_partition_pressure_retention_ms(p) >= 0)
+            rw_partition_configure_log(p);
+}
+
 static void disk_measured(struct rw_job *job)
 {
     struct rw_disk_pressure *w = RW_CONTAINER(job, struct rw_disk_pressure, job);
@@ -77,13 +93,16 @@ static void disk_measured(struct rw_job *job)
         rw_partitions_stop_end(ps);
         return;
     }
+    const int64_t segment_bytes = rw_disk_segment_bytes(w->space.total, INT32_MAX);
     w->space =
         w->code ? (struct rw_space){0} : w->found; /* unknown counts as empty; writing will tell */
     rw_pressure_step(&w->pressure, &w->config, w->space.total, w->space.available, &step);
     w->refuse = step.refuse;
     w->throttle_ms = step.throttle_ms;
-    w->shortfall =
-        rw_disk_shortfall_of(w->space.total, rw_partitions_disk_room(w->shard, NULL).room);
+    rw_disk_pressure_set_shortfall(
+        w, rw_disk_shortfall_of(w->space.total, rw_partitions_disk_room(w->shard, NULL).room));
+    if (segment_bytes != rw_disk_segment_bytes(w->space.total, INT32_MAX))
+        resize_segments(w->shard);
     if (w->shortfall == 0)
         w->deleted_bytes = 0;
     if (step.changed)
@@ -123,6 +142,26 @@ void rw_partitions_found_full(struct rw_shard *s)
         return;
     int64_t at = w->measured_us + MEASURE_EVERY_US, now = rw_shard_now_us(s);
     rw_timer_start_at(s->loop, &w->timer, at > now ? at : now);
+}
+
+bool rw_partitions_may_lack_room(const struct rw_shard *s)
+{
+    return s->partitions->disk.refuse || s->partitions->disk.brake.rejects;
+}
+
+bool rw_partition_lacks_room(const struct rw_partition *p)
+{
+    const struct rw_disk_pressure *w = &p->shard->partitions->disk;
+    return w->refuse ? !p->is_internal
+                     : w->brake.rejects && rw_partition_pressure_retention_ms(p) >= 0;
+}
+
+int32_t rw_partition_throttle_ms(const struct rw_partition *p)
+{
+    const struct rw_disk_pressure *w = &p->shard->partitions->disk;
+    return w->brake.throttle_ms > w->throttle_ms && rw_partition_pressure_retention_ms(p) >= 0
+               ? w->brake.throttle_ms
+               : w->throttle_ms;
 }
 
 struct rw_disk rw_partitions_disk_room(const struct rw_shard *s, const struct rw_space *space)

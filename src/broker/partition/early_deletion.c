@@ -19,7 +19,10 @@
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
 #include "broker/partition/partitions_private.h"
+#include "broker/partition/shared_start.h"
 #include "log/oldest.h"
+
+#define KEY "rollway.pressure.retention.ms"
 
 enum {
     ROUNDS_FOR_COPIES_MAX = 5,
@@ -42,6 +45,7 @@ struct round {
     bool lacks_memory; /* the next round tries again */
     struct candidate *candidates;
     size_t n, cap, next;
+    size_t n_rejecting; /* partitions */
     int64_t wanted_bytes, deleted_bytes;
     char last_name[NAME_SIZE];
 };
@@ -55,8 +59,7 @@ int64_t rw_partition_pressure_retention_ms(const struct rw_partition *p)
     const struct rw_meta_topic *t = rw_meta_topic_by_id(&p->shard->view->meta, p->topic_id);
     int64_t ms = -1;
     for (size_t i = 0; t && i < t->n_configs; i++)
-        if (rw_str_is(t->configs[i].name, "rollway.pressure.retention.ms") &&
-            rw_units_parse_int(t->configs[i].value, &ms))
+        if (rw_str_is(t->configs[i].name, KEY) && rw_units_parse_int(t->configs[i].value, &ms))
             return ms;
     return -1;
 }
@@ -110,12 +113,18 @@ static void list_segments(struct round *r, const struct rw_partition *p)
         return;
     if (!p->log) {
         const bool waits_for_room = p->files.state == RW_FILES_QUEUED && p->work.code;
+        if (s.newest_ms < INT64_MAX && p->found.is_traced && p->summary.traces.log_ms > 0)
+            s.newest_ms = rw_min(s.newest_ms, p->summary.traces.log_ms);
         if (!waits_for_room && s.newest_ms < before_ms)
             add_candidate(r, p, s);
         return;
     }
-    /* The active segment can only go if there is space for the next one. */
-    const bool may_roll = p->shard->partitions->disk.space.available >= ROLL_BYTES;
+    /* The active segment can only go if there is space for the next one. A replica that deletes for
+     * itself keeps it as long as it can: a leader without records cannot compare the log of a
+     * returning follower with its own, and that follower would have to discard its records. */
+    const struct rw_disk_pressure *disk = &p->shard->partitions->disk;
+    const bool may_roll = disk->space.available >= ROLL_BYTES &&
+                          (rw_shared_start_follows(p) || disk->throttle_ms > 0 || disk->refuse);
     const int64_t below = rw_min(p->part.high_watermark, p->part.end - !may_roll);
     int64_t bytes = 0, newest_ms = INT64_MIN;
     for (size_t i = 0; bytes < r->facts.shortfall; i++) {
@@ -131,11 +140,13 @@ static void list_partitions(struct round *r, struct rw_shard *s)
 {
     struct rw_disk_pressure *disk = &s->partitions->disk;
     size_t at = 0;
-    disk->shortfall = r->facts.shortfall; /* its own measurement may be seconds old */
+    rw_disk_pressure_set_shortfall(disk, r->facts.shortfall); /* its own may be seconds old */
     for (struct rw_partition *p; (p = rw_partitions_next(s, &at));) {
         if (disk->shortfall && rw_partition_copies(p) && rw_partition_pressure_retention_ms(p) >= 0)
             r->awaits_copies |= !rw_retention_drop_copies(p);
         list_segments(r, p);
+        if (disk->brake.rejects && rw_partition_pressure_retention_ms(p) >= 0)
+            r->n_rejecting++;
         r->facts.log_bytes += (int64_t)rw_partition_bytes(p);
     }
     r->facts.deleted_bytes += disk->deleted_bytes;
@@ -252,6 +263,13 @@ static void end_round(struct rw_shard *zero, struct rw_msg *m)
         rw_trouble_begin(zero->broker, RW_TROUBLE_DELETED_EARLY, "", "%s so far, last of %s",
                          rw_human_bytes(size, (uint64_t)e->bytes), r->last_name);
     }
+    if (r->n_rejecting > 0)
+        rw_trouble_begin(
+            zero->broker, RW_TROUBLE_DISK_FULL, KEY,
+            "%zu partitions with this setting reject writes, to leave room for other topics",
+            r->n_rejecting);
+    else
+        rw_trouble_end(zero->broker, RW_TROUBLE_DISK_FULL, KEY);
     rw_free(r->candidates);
     rw_free(r);
     e->is_running = false;

@@ -15,10 +15,10 @@
 #include "log/reopen.h"
 #include "log/write_again.h"
 
-#define WIDE_TOPIC 32 /* partitions */
-#define TELL_US    (60 * 1000000ll)
-#define AGAIN_US   100000
-#define SOON_US    2000
+#define WIDE_TOPIC       32 /* partitions */
+#define TELL_US          (60 * 1000000ll)
+#define AGAIN_US         100000
+#define SOON_US          2000
 #define RECOVER_AGAIN_US 3000000 /* on a full disk; each attempt scans the end of the log */
 
 static struct rw_partition *partition_of(struct rw_link *link)
@@ -46,7 +46,8 @@ static void recover_some(struct rw_partitions *ps)
 
 bool rw_partitions_may_recover(const struct rw_partitions *ps)
 {
-    return !ps->disk.refuse || rw_shard_now_us(ps->shard) - ps->recovery_failed_us > RECOVER_AGAIN_US;
+    return !ps->disk.refuse ||
+           rw_shard_now_us(ps->shard) - ps->recovery_failed_us > RECOVER_AGAIN_US;
 }
 
 void rw_partitions_retry_open(struct rw_partitions *ps, size_t most)
@@ -181,7 +182,8 @@ static void begin_open(struct rw_partition *p)
     p->found.is_traced = false;
     p->work.config = p->config.log;
     p->work.retention_now_ms = p->work.code == RW_E_FULL && !rw_partition_uses_bucket(p)
-                                   ? rw_clocks_now(p->shard).passed_ms : -1;
+                                   ? rw_clocks_now(p->shard).passed_ms
+                                   : -1;
     if (p->part.offline) {
         rw_reopen_before_open(p);
         p->shard->partitions->recovering_now++;

@@ -93,13 +93,15 @@ static void delete_expired(const struct rw_partition *p)
     struct rw_log *log = p->work.log;
     int deleted = 0;
     rw_log_check_times(log, p->work.retention_now_ms);
-    const int rc = rw_log_retain(log, p->work.retention_now_ms,
-                                 p->found.has_replicas ? p->found.high_watermark : rw_log_end(log), &deleted);
+    const int rc =
+        rw_log_retain(log, p->work.retention_now_ms,
+                      p->found.has_replicas ? p->found.high_watermark : rw_log_end(log), &deleted);
     rw_log_unlink_deleted(log, INT64_MAX);
     if (rc || deleted > 0)
         rw_diag(p->shard->env->diag, rc ? RW_WARN : RW_INFO, "retention",
                 rc ? "could not delete old segments" : "deleted old segments",
-                rw_kv_str("dir", p->dir), rw_kv_int("start", rw_log_start(log)), rw_kv_code("result", rc));
+                rw_kv_str("dir", p->dir), rw_kv_int("start", rw_log_start(log)),
+                rw_kv_code("result", rc));
 }
 
 static void try_open(struct rw_partition *p)

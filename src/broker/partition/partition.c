@@ -13,6 +13,7 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
 #include "log/damage.h"
 #include "wire/error.h"
@@ -151,6 +152,11 @@ void rw_partition_wake_readers(struct rw_partition *p)
     wake_list(&p->readers, RW_KERR_NONE);
 }
 
+void rw_partition_wake_copiers(struct rw_partition *p)
+{
+    wake_list(&p->copiers, RW_KERR_NONE);
+}
+
 void rw_partition_review_readers(struct rw_partition *p)
 {
     if (rw_partition_sends_readers_away(p) || atomic_load(&p->shard->broker->store->fenced_at) > 0)
@@ -181,7 +187,12 @@ void rw_partition_step(struct rw_partition *p, struct rw_part_event event)
 {
     struct rw_part_out out;
     event.now_ms = rw_shard_now_us(p->shard) / 1000;
+    const int64_t start = p->part.start;
     rw_part_step(&p->part, &event, &out);
+    if (event.kind == RW_PART_POLICY ||
+        (p->part.isr.has_shared_start && (event.kind == RW_PART_ASSIGNED ||
+                                          event.kind == RW_PART_TRIMMED || p->part.start != start)))
+        rw_shared_start_review(p);
     RW_TELL_LISTENERS(p, moved);
     if (out.copyable_moved || out.mark_moved[RW_MARK_DURABLE] || event.kind == RW_PART_FLUSHED ||
         event.kind == RW_PART_ASSIGNED)
@@ -319,10 +330,14 @@ static int64_t first_unstable(const struct rw_partition *p)
     return first < 0 ? INT64_MAX : first;
 }
 
-static void configure_log(struct rw_partition *p)
+void rw_partition_configure_log(struct rw_partition *p)
 {
     p->config.log.keep_reserved = p->is_internal; /* a coordinator's reserve for a full disk */
-    rw_log_configure(p->log, &p->config.log);
+    struct rw_log_config config = p->config.log;
+    if (rw_partition_pressure_retention_ms(p) >= 0)
+        config.segment_bytes =
+            rw_disk_segment_bytes(p->shard->partitions->disk.space.total, config.segment_bytes);
+    rw_log_configure(p->log, &config);
 }
 
 void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
@@ -339,7 +354,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_hole = rw_log_is_suspect(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
-    configure_log(p); /* changed while a job had it */
+    rw_partition_configure_log(p); /* changed while a job had it */
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
     p->flush_timer.fire = flush_due;
@@ -371,7 +386,7 @@ void rw_partition_configure(struct rw_partition *p, const struct rw_topic_config
     p->config.tier.is_enabled &= !p->is_internal; /* coordinators read only segments */
     p->compaction.next_ms = p->compaction.retry_us = 0;
     if (p->log && !p->part.offline)
-        configure_log(p);
+        rw_partition_configure_log(p);
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_POLICY,
                                                 .durable_policy = is_durable_policy(config),
                                                 .in_sync_min = config->min_insync_replicas});

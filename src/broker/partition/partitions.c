@@ -11,6 +11,7 @@
 #include "broker/partition/cold.h"
 #include "broker/partition/gaps.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
 #include "log/splice.h"
 #include "meta/decide.h"
@@ -169,6 +170,7 @@ static void read_checkpoints(struct rw_partition *p)
     p->found.clean = store->was_clean && !p->journal.needs_restore;
     p->found.recovery_point = recovery < 0 ? 0 : recovery;
     p->found.start = start < 0 ? 0 : start;
+    rw_shared_start_raise(p, start);
     p->found.high_watermark =
         rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
 }

@@ -27,8 +27,9 @@ struct rw_disk_pressure {
     int64_t measured_us; /* when the last measurement ended */
     bool refuse;
     int32_t throttle_ms;
-    int64_t shortfall;     /* log/shortfall.h */
-    int64_t deleted_bytes; /* of this shard's logs, since the last round of early deletion */
+    int64_t shortfall;          /* log/shortfall.h */
+    struct rw_disk_brake brake; /* for topics that delete early */
+    int64_t deleted_bytes;      /* of this shard's logs, since the last round of early deletion */
     struct rw_early_deletion early;
 };
 
@@ -47,9 +48,9 @@ struct rw_partitions {
     struct rw_link to_recover, no_room, to_end;
     int recovering_now, closing_now, ending_now; /* jobs */
     struct rw_timer again;
-    int64_t told_us;    /* when it was told last that there is no room */
+    int64_t told_us;            /* when it was told last that there is no room */
     int64_t recovery_failed_us; /* when a recovery last found no room */
-    size_t unrecovered; /* since the start */
+    size_t unrecovered;         /* since the start */
     size_t leaving;
     /* tidy.c */
     uint64_t removals, deletion_rounds; /* a round ends when `deleting` is 0 */
@@ -83,6 +84,9 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind);
 /* Its log has grown: starts what the durability policy asks for, wakes readers. */
 void rw_partition_appended(struct rw_partition *p, bool has_markers);
 void rw_partition_wake_for_log(struct rw_partition *p);
+void rw_partition_wake_copiers(struct rw_partition *p);
+/* Gives the open log its settings. */
+void rw_partition_configure_log(struct rw_partition *p);
 /* Tells everybody who waits; they find the state changed. */
 void rw_partition_wake_all(struct rw_partition *p);
 
@@ -202,6 +206,7 @@ bool rw_retention_drop_copies(struct rw_partition *p);
 /* rw_log_delete_before() for an open log without cold records. Returns the bytes deleted. */
 int64_t rw_retention_delete_before(struct rw_partition *p, int64_t before_ms, int64_t below);
 void rw_disk_pressure_start(struct rw_disk_pressure *w, struct rw_shard *s);
+void rw_disk_pressure_set_shortfall(struct rw_disk_pressure *w, int64_t shortfall);
 /* The thresholds may have changed. */
 void rw_disk_pressure_configure(struct rw_disk_pressure *w);
 /* Frees the set and goes on with the stop, when nothing refers to it any more. */

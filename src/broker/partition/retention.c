@@ -5,19 +5,52 @@
  *
  * Only a leader decides what goes, and for its age only what is old by another broker's clock too
  * (clocks.h). The other replicas delete what lies below the log start that the leader tells them.
- * The exception is early_deletion.c.
+ * The exception are topics that delete early (early_deletion.c). Their leader may lack the oldest
+ * records, so their followers apply retention too.
  *
  * Of a tiered partition, retention.* gives up rows first and segments after them. Each replica also
  * drops the segments that the bucket has, by local.retention.*, which leaves the start where it is.
  */
 #include "broker/partition/partitions_private.h"
 
+#include <inttypes.h>
 #include "base/order.h"
 #include "broker/partition/cold.h"
+#include "broker/partition/shared_start.h"
+#include "broker/partition/troubles.h"
 #include "log/oldest.h"
 #include "log/tiered.h"
 
 #define OVERDUE_MAX 8
+
+/* ---- the shared start ---- */
+
+void rw_shared_start_raise(struct rw_partition *p, int64_t offset)
+{
+    struct rw_isr *isr = &p->part.isr;
+    if (!isr->has_shared_start || offset <= isr->shared_start)
+        return;
+    isr->shared_start = offset;
+    rw_store_moved(p->shard->broker->store);
+}
+
+void rw_shared_start_review(struct rw_partition *p)
+{
+    struct rw_isr *isr = &p->part.isr;
+    if (!isr->has_shared_start)
+        isr->shared_start = rw_max(p->part.start, p->found.start);
+    isr->has_shared_start =
+        !rw_partition_uses_bucket(p) &&
+        (isr->shared_start < p->part.start || rw_partition_pressure_retention_ms(p) >= 0);
+    if (p->part.role != RW_PART_LEADER || rw_shared_start_follows(p))
+        rw_partition_trouble_end(p, RW_TROUBLE_LEADER_LACKS_RECORDS);
+    else
+        rw_partition_trouble_begin(p, RW_TROUBLE_LEADER_LACKS_RECORDS,
+                                   "offsets %" PRId64 "-%" PRId64 " cannot be read while it leads",
+                                   isr->shared_start, p->part.start - 1);
+}
+
+/* ---- open logs ---- */
 
 static void unlink_work(struct rw_job *job)
 {
@@ -75,7 +108,7 @@ static bool may_retain(const struct rw_partition *p)
 static int64_t deletable_below(const struct rw_partition *p, int64_t start)
 {
     if (p->part.role != RW_PART_LEADER)
-        return start;
+        return p->part.isr.has_shared_start ? p->part.high_watermark : start;
     if (start == p->part.local_start)
         return p->part.high_watermark;
     const size_t next = rw_cold_rows_seek(p->rows, start);
@@ -155,8 +188,13 @@ static bool retain(struct rw_partition *p)
     const uint64_t bytes = rw_partition_bytes(p);
     const int rc = delete_segments(p, &start, &deleted);
     count_deleted(p, bytes);
+    const bool moves = start > p->part.start;
+    if (moves)
+        rw_shared_start_raise(p, start);
     if (!take_new_start(p, rc, start))
         return false;
+    if (moves && p->part.isr.has_shared_start)
+        RW_TELL_LISTENERS(p, deleted_early); /* before its leader, if it follows */
     if (deleted > 0)
         rw_diag(p->shard->env->diag, RW_INFO, "retention", "deleted old segments",
                 rw_kv_str("dir", p->dir), rw_kv_int("segments", deleted),
@@ -170,8 +208,12 @@ int rw_partition_trim(struct rw_partition *p, int64_t offset)
     const uint64_t bytes = rw_partition_bytes(p);
     const int rc = rw_log_trim(p->log, offset);
     count_deleted(p, bytes);
+    const bool is_for_others = offset <= p->part.start;
+    rw_shared_start_raise(p, rw_min(offset, rw_log_start(p->log)));
     if (take_new_start(p, rc, rw_min(offset, rw_log_start(p->log))))
         prune(p);
+    if (is_for_others)
+        rw_partition_wake_copiers(p);
     return rc;
 }
 
@@ -180,6 +222,8 @@ int64_t rw_retention_delete_before(struct rw_partition *p, int64_t before_ms, in
     const uint64_t bytes = rw_partition_bytes(p);
     const int rc = rw_log_delete_before(p->log, before_ms, below);
     const int64_t deleted = count_deleted(p, bytes), start = rw_log_start(p->log);
+    if (rw_shared_start_follows(p))
+        rw_shared_start_raise(p, start);
     if ((rc || start > p->part.local_start) && take_new_start(p, rc, start))
         prune(p);
     return deleted;

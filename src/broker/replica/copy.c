@@ -5,6 +5,8 @@
 #include "broker/cold/tier.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/appends.h"
+#include "broker/partition/lack_of_room.h"
+#include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
 #include "wire/error.h"
 
@@ -61,7 +63,7 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
         .is_being_written = p->direct != NULL || rw_partition_awaits_flush(p),
         .is_held = r->pause.armed,
         .is_streamed = rw_stream_has(r),
-        .is_disk_full = rw_partitions_disk_full(p->shard) && !p->is_internal,
+        .is_disk_full = rw_partition_lacks_room(p),
         .needs_seed = looks && rw_tier_needs_seed(p),
         .has_stepped_back = looks && p->part.has_hole && has_stepped_back(p),
         .missed_unclean_election = m && m->unclean_epoch > epoch,
@@ -144,6 +146,7 @@ static enum rw_follower_event_kind take_seed(struct rw_replica *r, struct turn *
 static void take_positions(struct rw_partition *p, struct rw_told told)
 {
     const bool had_hole = p->part.has_hole;
+    rw_shared_start_raise(p, told.log_start);
     p->replica->leaders_high_watermark = told.high_watermark;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TOLD,
                                                 .high_watermark = told.high_watermark,

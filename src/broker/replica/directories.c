@@ -18,6 +18,7 @@
 
 #include "meta/reports.h"
 #include "wire/error.h"
+#include "broker/partition/lack_of_room.h"
 
 #define TOGETHER 1000
 
@@ -62,7 +63,7 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
     /* Its leader would take it into the set for what the former log had. */
     if (is_lost && p->replica->is_renewed && p->part.role == RW_PART_FOLLOWER)
         return false;
-    const bool is_full = rw_partitions_disk_full(s) && !p->is_internal &&
+    const bool is_full = rw_partition_lacks_room(p) &&
                          (m->leader == self || p->replica->follower.lacks_room) &&
                          m->n_isr > p->part.in_sync_min;
     const bool steps_back = is_full || rw_fitness_should_leave(p->replica, m);
@@ -77,8 +78,8 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
     }
     if (has_rejoined || !rw_meta_has_id(m->isr, m->n_isr, self)) {
         *ret_id = s->broker->store->identity.directory_id;
-        return !p->part.offline && (p->is_internal || !rw_partitions_disk_full(s)) &&
-               !rw_uuid_is_zero(recorded) && !rw_uuid_eq(recorded, *ret_id) &&
+        return !p->part.offline && !rw_partition_lacks_room(p) && !rw_uuid_is_zero(recorded) &&
+               !rw_uuid_eq(recorded, *ret_id) &&
                (has_rejoined || !rw_fitness_should_stay_out(p->replica, m));
     }
     *ret_id = lost;
@@ -89,7 +90,7 @@ static bool directory_to_tell(const struct rw_partition *p, struct rw_uuid *ret_
 void rw_directories_check(struct rw_replica *r)
 {
     struct rw_uuid id;
-    r->partition->shard->replicas->was_full |= rw_partitions_disk_full(r->partition->shard);
+    r->partition->shard->replicas->was_full |= rw_partitions_may_lack_room(r->partition->shard);
     if (directory_to_tell(r->partition, &id))
         rw_errand_add(r->partition->shard->replicas->directories, &r->misplaced);
 }

@@ -5,6 +5,7 @@
 #include "broker/replica/replicas_private.h"
 
 #include "wire/error.h"
+#include "broker/partition/lack_of_room.h"
 
 #define TOGETHER 1000
 
@@ -141,7 +142,7 @@ static void check_lag(struct rw_timer *t)
 {
     struct rw_replicas *rs = RW_CONTAINER(t, struct rw_replicas, lag_check);
     const int64_t lag_max_ms = rw_config_broker(rs->shard->config)->replica_lag_ms;
-    const bool is_full = rw_partitions_disk_full(rs->shard);
+    const bool is_full = rw_partitions_may_lack_room(rs->shard);
     struct rw_partition *p;
     rw_watch_look_at_node(rs);
     rw_watch_send_clients_away(rs);

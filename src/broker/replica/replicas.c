@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "broker/metrics/metrics.h"
+#include "broker/partition/lack_of_room.h"
 #include "meta/rollback.h"
 
 enum { RENEW_US = 1000000 };
@@ -369,7 +370,7 @@ static void partition_found_full(struct rw_partition *p)
 {
     if (!p->replica)
         return;
-    if (rw_partitions_disk_full(p->shard) && !p->is_internal && p->part.role == RW_PART_LEADER)
+    if (rw_partition_lacks_room(p) && p->part.role == RW_PART_LEADER)
         rw_directories_check(p->replica);
     else /* a quota, or a reserve that is used up */
         rw_fitness_ail(p->replica, RW_AILMENT_UNWRITABLE);

@@ -8,6 +8,7 @@
 #include "cli/table.h"
 #include "config/config.h"
 #include "config/hidden.h"
+#include "meta/masking.h"
 
 #define MEMORY (64u << 20)
 
@@ -43,16 +44,39 @@ static bool add_default(struct rw_buf *out, const struct rw_describe_configs_res
     return true;
 }
 
+/* Brokers list them only when they are named, because Kafka 4 removed them; our JSON always has
+ * them. */
+static struct rw_str removed_keys[][3] = {
+    {RW_STR_LIT("message.downconversion.enable"), RW_STR_LIT("message.format.version"),
+     RW_STR_LIT("message.timestamp.difference.max.ms")},
+    {RW_STR_LIT("auto.include.jmx.reporter"), RW_STR_LIT("zookeeper.connect"),
+     RW_STR_LIT("zookeeper.connection.timeout.ms")}};
+
+static bool is_removed(int8_t type, struct rw_str name)
+{
+    for (size_t i = 0; i < RW_COUNT(*removed_keys); i++)
+        if (rw_str_eq(name, removed_keys[type == RW_RESOURCE_BROKER][i]))
+            return true;
+    return false;
+}
+
+/* Scripts compare and copy a topic's "configs", so keys that it never had go in another member. */
+static bool is_listed_apart(int8_t type, const struct rw_describe_configs_response_config *c)
+{
+    return type == RW_RESOURCE_TOPIC && rw_config_is_hidden(type, c->name) &&
+           !is_removed(type, c->name) && !(rw_key_is_mask(c->name) && c->value.n > 0);
+}
+
 static void add_json(struct rw_json *j, const struct rw_describe_configs_response_resource *m,
-                     const char *only)
+                     const char *only, bool apart)
 {
     struct rw_buf fallback;
     rw_buf_init(&fallback);
-    rw_json_object(j, "configs");
+    rw_json_object(j, apart ? "hidden_configs" : "configs");
     for (int32_t i = 0; i < m->n_configs; i++) {
         const struct rw_describe_configs_response_config *c = &m->configs[i];
         char name[256];
-        if (only && !rw_str_is(c->name, only))
+        if ((only && !rw_str_is(c->name, only)) || is_listed_apart(m->resource_type, c) != apart)
             continue;
         snprintf(name, sizeof(name), "%.*s", c->name.n, c->name.p);
         rw_json_object(j, name);
@@ -112,16 +136,9 @@ static int by_name(const void *a, const void *b)
     return rw_text_compare(x, y);
 }
 
-/* Brokers list them only when they are named, because Kafka 4 removed them; our JSON always has
- * them. */
-static struct rw_str removed_keys[][3] = {
-    {RW_STR_LIT("message.downconversion.enable"), RW_STR_LIT("message.format.version"),
-     RW_STR_LIT("message.timestamp.difference.max.ms")},
-    {RW_STR_LIT("auto.include.jmx.reporter"), RW_STR_LIT("zookeeper.connect"),
-     RW_STR_LIT("zookeeper.connection.timeout.ms")}};
-
 /* Hidden keys have to be named too; they are shown where they are set. */
-static int query_hidden_keys(struct rw_resource of, struct rw_arena *arena, struct rw_settings_query *ret_query)
+static int query_hidden_keys(struct rw_resource of, struct rw_arena *arena,
+                             struct rw_settings_query *ret_query)
 {
     size_t n_keys;
     const struct rw_config_key *keys = rw_config_table(&n_keys);
@@ -135,16 +152,9 @@ static int query_hidden_keys(struct rw_resource of, struct rw_arena *arena, stru
     return RW_OK;
 }
 
-static bool is_shown(const struct rw_describe_configs_response_config *c, int8_t type, bool is_json)
-{
-    for (size_t i = 0; is_json && i < RW_COUNT(*removed_keys); i++)
-        if (rw_str_eq(c->name, removed_keys[type == RW_RESOURCE_BROKER][i]))
-            return true;
-    return c->config_source == RW_SOURCE_TOPIC;
-}
-
 static int join(struct rw_describe_configs_response_resource *r,
-                const struct rw_describe_configs_response_resource *more, bool is_json, struct rw_arena *arena)
+                const struct rw_describe_configs_response_resource *more, bool is_json,
+                struct rw_arena *arena)
 {
     struct rw_describe_configs_response_config *all =
         rw_arena_array(arena, (size_t)(r->n_configs + more->n_configs) + 1, sizeof(*all));
@@ -156,7 +166,8 @@ static int join(struct rw_describe_configs_response_resource *r,
         bool is_new = true; /* an older broker lists them anyway */
         for (int32_t k = 0; i >= r->n_configs && k < r->n_configs; k++)
             is_new &= !rw_str_eq(all[k].name, all[n].name);
-        n += is_new && (i < r->n_configs || is_shown(&all[n], r->resource_type, is_json));
+        n += is_new && (i < r->n_configs || all[n].config_source == RW_SOURCE_TOPIC ||
+                        (is_json && is_removed(r->resource_type, all[n].name)));
     }
     r->configs = all;
     r->n_configs = n;
@@ -203,9 +214,11 @@ int rw_cli_configs(struct rw_cli_client *client, int8_t type, const char *name, 
     if (rc == RW_OK && r->n_configs > 1)
         qsort(r->configs, (size_t)r->n_configs, sizeof(*r->configs), by_name);
     if (rc == RW_OK && j)
-        add_json(j, r, only);
+        add_json(j, r, only, false);
     else if (rc == RW_OK)
         add_text(client->cli, r, only, wide);
+    if (rc == RW_OK && j && type == RW_RESOURCE_TOPIC)
+        add_json(j, r, only, true);
     rw_arena_deinit(&arena);
     return rc;
 }

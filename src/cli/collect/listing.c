@@ -144,10 +144,11 @@ static bool is_wanted(const struct rw_collector *c, const struct rw_collect_trai
 
 /* Without a birth time or generation, a closed file that was modified and has another log's name
  * cannot be told from a new file on a reused inode. */
-static bool may_be_other_file(const struct rw_collect_trail *t, const struct rw_collect_file *file, struct sighting s)
+static bool may_be_other_file(const struct rw_collect_trail *t, const struct rw_collect_file *file,
+                              struct sighting s)
 {
-    return !file->born_ns && !t->at.file.generation && !t->content.is_open && s.log && s.log != t->log &&
-           !t->is_stray && file->changed_ns != t->at.file.changed_ns;
+    return !file->born_ns && !t->at.file.generation && !t->content.is_open && s.log &&
+           s.log != t->log && !t->is_stray && file->changed_ns != t->at.file.changed_ns;
 }
 
 static void see_file(struct rw_collector *c, int folder, const char *path, struct sighting s)

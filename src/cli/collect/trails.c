@@ -97,7 +97,8 @@ static uint64_t hash_of(uint64_t inode)
 
 static bool is_same_incarnation(const struct rw_collect_file *a, const struct rw_collect_file *b)
 {
-    return a->born_ns == b->born_ns && (!a->generation || !b->generation || a->generation == b->generation);
+    return a->born_ns == b->born_ns &&
+           (!a->generation || !b->generation || a->generation == b->generation);
 }
 
 /* Device numbers may change when the machine starts, so they are not stored. */
@@ -120,7 +121,8 @@ static uint32_t generation_at(const char *path, uint64_t inode)
     uint64_t device;
     if (rw_collect_content_open(&content, path, 0))
         return 0;
-    const bool is_same = rw_collect_stat(content.fd, "", &file, &device) == RW_OK && file.inode == inode;
+    const bool is_same =
+        rw_collect_stat(content.fd, "", &file, &device) == RW_OK && file.inode == inode;
     const uint32_t generation = is_same ? rw_collect_content_generation(&content) : 0;
     rw_collect_content_close(&content);
     return generation;
@@ -299,7 +301,8 @@ int rw_collect_open(struct rw_collector *c, struct rw_collect_trail *t)
     c->n_open += !was_open;
     rc = rw_collect_stat(t->content.fd, "", &file, &device);
     if (!rc && !file.born_ns)
-        file.generation = was_open ? t->at.file.generation : rw_collect_content_generation(&t->content);
+        file.generation =
+            was_open ? t->at.file.generation : rw_collect_content_generation(&t->content);
     if (rc == RW_E_INVAL ||
         (!rc && !was_open && !is_trail(t, &(struct identity){&file, device, false})))
         rc = RW_E_AGAIN;

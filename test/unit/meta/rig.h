@@ -99,7 +99,7 @@ static inline void rig_init(struct rig *r)
                                         .check_value = rig_check_value,
                                         .check_all = rig_check_all,
                                         .is_hidden = rig_is_hidden,
-.is_list = rig_is_list};
+                                        .is_list = rig_is_list};
 }
 
 static inline void rig_deinit(struct rig *r)
