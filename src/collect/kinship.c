@@ -107,6 +107,12 @@ static bool is_born_in_time(struct pair p)
            (!p.old->lost_ms || born_ns / NS_PER_MS - later_ms <= p.old->lost_ms);
 }
 
+/* Of a file that is not born in time. Only a known birth time rules out that it is a copy. */
+static enum rw_collect_kinship unproven_copy(struct pair p)
+{
+    return p.found->file.born_ns ? RW_COLLECT_IS_NEW : RW_COLLECT_IS_ALIKE;
+}
+
 /* A copy is written in one go. A second log with the same lines grows along with the first. */
 static bool is_made_as_copy(struct pair p)
 {
@@ -159,7 +165,7 @@ static enum rw_collect_kinship continuation_by_time(struct pair p)
         (rw_collect_mark_is_weak(&old->mark) && !keeps_stem(p)))
         return RW_COLLECT_IS_NEW;
     if (!is_born_in_time(p))
-        return p.found->file.born_ns ? RW_COLLECT_IS_NEW : RW_COLLECT_IS_ALIKE;
+        return unproven_copy(p);
     if (is_compressed(p.found->path) || p.found->file.changed_ns == old->file.changed_ns)
         return RW_COLLECT_IS_SEQUEL;
     if ((!keeps_stem(p) && is_small(&old->mark)) || strcmp(old->path, old->log) != 0)
@@ -237,7 +243,8 @@ static bool may_be_refilled(struct pair p, const struct rw_collect_mark *end)
     if (p.old->is_rotated)
         return false;
     return is_small(end) ? from->changed_ns >= to->changed_ns
-                         : from->changed_ns > to->changed_ns && from->size == end->position;
+                         : rw_collect_may_be_later(from->changed_ns, to->changed_ns) &&
+                               from->size == end->position;
 }
 
 static enum rw_collect_kinship after_waiting(struct pair p)
@@ -252,7 +259,7 @@ static enum rw_collect_kinship copy_by_time(struct pair p)
         (!found->is_rotated || !p.old->is_rotated || !is_born_in_time(p) || is_younger(p)))
         return RW_COLLECT_IS_NEW;
     if (!is_born_in_time(p) && !keeps_stem(p)) /* else it may be written over an older copy */
-        return RW_COLLECT_IS_NEW;
+        return unproven_copy(p);
     if (p.old->is_gone)
         return RW_COLLECT_IS_COPY;
     /* A copy that keeps its original's time looks quiet at once. */

@@ -19,6 +19,12 @@
 
 enum { RW_COLLECT_QUIET_MS = 5000 }; /* without a write, after which no rest is waited for */
 
+/* Some file systems count whole seconds, in which a log can rotate several times. */
+static inline bool rw_collect_may_be_later(int64_t ns, int64_t than_ns)
+{
+    return ns > than_ns || (ns == than_ns && ns % 1000000000 == 0);
+}
+
 /* A trail whose first line the file has, or which has none yet. */
 struct rw_collect_known {
     const char *path, *log;

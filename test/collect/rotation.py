@@ -42,6 +42,19 @@ def move(old, new):
     os.rename(here(old), here(new))
 
 
+def finds_holes():
+    with open(here("probe"), "wb", buffering=0) as f:
+        os.pwrite(f.fileno(), b"x", 16 << 20)
+        return os.lseek(f.fileno(), 0, os.SEEK_DATA) > 0
+
+
+def shows_deletion():
+    with open(here("probe"), "wb", buffering=0) as f:
+        os.remove(f.name)
+        f.write(b"x")  # FUSE then asks its server for the attributes
+        return os.fstat(f.fileno()).st_nlink == 0
+
+
 STYLES = {
     "create": ["create"],
     "compress": ["create", "compress"],
@@ -216,7 +229,7 @@ def _():
         c = collector()
         c.reaches(1)
         f.truncate(0)
-        f.seek(50 << 30)
+        f.seek(50 << 30 if finds_holes() else 50 << 20)  # else all its zeros have to be read
         f.write(b"behind\n")
     c.has_stored(["before", "behind"])
 
@@ -474,8 +487,10 @@ def _():
             wanted += write(1)
             c.reaches(len(wanted))
         held = subprocess.run(["ls", "-l", f"/proc/{c.process.pid}/fd"], capture_output=True).stdout
-        assert b"ended.log" not in held and b"busy.log" in held, held
+        assert b"busy.log" in held, held
+        assert b"ended.log" not in held or not shows_deletion(), held
         print("last words", file=busy)
+    until(lambda: not any("ended.log" in name for name in c.open_files()), "it stays open")
     c.has_stored([*wanted, "last words"], in_order=False)
 
 

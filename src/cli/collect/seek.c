@@ -85,7 +85,7 @@ static void try_file(struct search *s, const char *folder, const struct dirent *
         t->at.is_rotated = t->is_stray = s->has_found = true;
     }
     if (t && t->role != RW_COLLECT_FOLLOWED && s->wish.missed_ns)
-        t->may_be_missed |= file.changed_ns > s->wish.missed_ns;
+        t->may_be_missed |= rw_collect_may_be_later(file.changed_ns, s->wish.missed_ns);
 }
 
 static DIR *open_folder(const struct search *s, const char *path)
