@@ -61,10 +61,10 @@ void rw_link_confirm_by_brokers(struct rw_shard *zero, int64_t asked_us, bool ha
     if (!u->tenure.timer.fire)
         return;
     look_at_clocks(u);
-    if (!has_answer && u->tenure.lease.has_slept)
-        return;
-    rw_tenure_confirm(u, asked_us);
-    rw_uplink_end_drain(u); /* the controller that asked for it is gone */
+    if (has_answer || !u->tenure.lease.has_slept) {
+        rw_tenure_confirm(u, asked_us);
+        rw_uplink_end_drain(u); /* the controller that asked for it is gone */
+    }
 }
 
 bool rw_link_has_lease(const struct rw_shard *s)
