@@ -187,6 +187,8 @@ def _():
           topic="t", records=[one] * 40 + [{"value_json": "{}", "value_schema_id": 4}])
     fails("INVALID_ARGUMENT", "u-value has no schema", b.rpc.Produce, topic="u", records=[one])
     same(5, len(b.rpc.all("t")))
+    b.rollway("topic", "add-partitions", "t", "--total", 2)
+    same({0, 1}, {b.rpc.Produce(topic="t", records=[one]).partitions[0] for _ in range(20)})
 
 
 @scenario("a stream keeps the order of requests with bytes and with JSON")

@@ -279,7 +279,8 @@ static bool check_head(struct rw_rpc_call *call, const struct head *h)
     return !call->has_ended;
 }
 
-/* Takes p->next into the round. */
+/* Takes p->next into the round. False while the call goes on: it has JSON, and is only partly in.
+ */
 static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
 {
     struct producing *p = call->state;
@@ -288,6 +289,8 @@ static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
     if (h.has_partition && !rw_rpc_has_partition(call, t, h.partition))
         return false;
     const int code = add_records(p, &h, bytes, call->method->bulk, rw_shard_wall_ms(call->shard));
+    if (code == RW_E_UNSUPPORTED)
+        return false;
     if (code == RW_E_NOMEM)
         rw_rpc_no_memory(call);
     else if (code)
@@ -296,17 +299,6 @@ static bool add_request(struct rw_rpc_call *call, const struct rw_meta_topic *t)
     rw_rpc_message_free(call, p->next);
     p->next = is_stream(call) ? rw_rpc_next(call) : NULL;
     return !call->has_ended;
-}
-
-static bool next_has_json(const struct rw_rpc_call *call)
-{
-    struct producing *p = call->state;
-    struct rw_slice rest = rw_slice(p->next->bytes.p, p->next->bytes.n);
-    for (struct rw_pb_field f; rw_pb_next(&rest, &f);)
-        if (f.number == call->method->bulk &&
-            rw_rpc_record_read(f.bytes, &p->record) == RW_E_UNSUPPORTED)
-            return true;
-    return false;
 }
 
 static void await_encoding(struct rw_rpc_call *call)
@@ -321,16 +313,27 @@ static void await_encoding(struct rw_rpc_call *call)
     begin_round(call);
 }
 
-/* Requests are not joined to a batch that would be refused for its size. */
+/* The round has only the beginning of p->next, and starts again when that is encoded. */
+static void begin_encoding(struct rw_rpc_call *call, const char *topic)
+{
+    struct producing *p = call->state;
+    clear_round(call, &p->round);
+    p->encoding = rw_rpc_encoding_new(call, p->next, topic);
+    rw_rpc_repeat(call, await_encoding);
+}
+
+/* Requests are not joined to a batch that would be refused for its size, nor if they have JSON. */
 static bool next_fits(const struct rw_rpc_call *call, size_t bytes_max)
 {
-    const struct producing *p = call->state;
+    struct producing *p = call->state;
     const struct head h = head_of(call, p->next);
     /* A record takes 2 bytes in a message at least, and in a batch at most 20 more. */
     size_t n = p->next->bytes.n, records = 0;
     struct rw_pb_field f;
-    for (struct rw_slice rest = rw_slice(p->next->bytes.p, n); rw_pb_next(&rest, &f);)
-        records++;
+    for (struct rw_slice rest = rw_slice(p->next->bytes.p, n); rw_pb_next(&rest, &f); records++)
+        if (f.number == call->method->bulk &&
+            rw_rpc_record_read(f.bytes, &p->record) == RW_E_UNSUPPORTED)
+            return false;
     for (size_t i = 0; i < p->round.n_used; i++)
         if (rw_builder_size(&p->round.parts[p->round.used[i]]->first.batch) + n + 20 * records >
             bytes_max)
@@ -346,8 +349,7 @@ static void add_waiting_requests(struct rw_rpc_call *call, const struct rw_meta_
     if (!p->next || *p->round.head.producer ||
         rw_topic_config_resolve(call->shard->config, t->configs, t->n_configs, &config))
         return;
-    while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && !next_has_json(call) &&
-           add_request(call, t))
+    while (p->next && next_fits(call, (size_t)config.log.batch_bytes_max) && add_request(call, t))
         ;
 }
 
@@ -371,17 +373,17 @@ static void begin_round(struct rw_rpc_call *call)
     const struct rw_meta_topic *t = rw_meta_topic(rw_rpc_meta(call), rw_str(h.topic));
     if (!check_head(call, &h))
         return;
-    if (next_has_json(call)) {
-        p->encoding = rw_rpc_encoding_new(call, p->next, h.topic);
-        rw_rpc_repeat(call, await_encoding);
-        return;
-    }
     if (!t) {
         create_topic(call, h.topic);
         return;
     }
-    if (!open_round(call, &p->round, &h, t) || !add_request(call, t))
+    const uint32_t turn = call->hub->turn;
+    if (!open_round(call, &p->round, &h, t) || !add_request(call, t)) {
+        call->hub->turn = turn; /* or requests with JSON would skip every other partition */
+        if (!call->has_ended)
+            begin_encoding(call, h.topic);
         return;
+    }
     add_waiting_requests(call, t);
     rw_rpc_hold(call, &p->round.held, p->round.bytes + p->round.places.cap);
     rw_rpc_charge(call, RW_QUOTA_PRODUCE, p->round.bytes);
