@@ -79,7 +79,7 @@ def _():
     for kind, name in ((BROKER, ""), (TOPIC, "t1")):
         whole = {"resource_type": kind, "resource_name": name, "configs": kept}
         same([], errors(node.ask("AlterConfigs", 1, resources=[whole])), "its answer")
-    same("auto", setting(node, TOPIC, "t1", "rollway.search"), "the key of that topic")
+    same("off", setting(node, TOPIC, "t1", "rollway.search"), "the hidden key of that topic")
     same("604800000", node.configs("t1")["retention.ms"], "the key of that topic")
     same("off", setting(node, TOPIC, "t2", "rollway.search"), "the key of another")
 
