@@ -1,5 +1,6 @@
 """Whose links a collector follows: links.py ROLLWAY"""
 
+import contextlib
 import gzip
 import itertools
 import os
@@ -158,8 +159,14 @@ def _():
         ended = select.poll()
         ended.register(entries, select.POLLERR)
         until(lambda: ended.poll(0), "journalctl goes on")
-    append("entries", ['{"__CURSOR":"2","MESSAGE":"own"}'])
-    c.reaches(2)
+
+    def is_stored():
+        """A journalctl that is restarted, as on whole-second timestamps, repeats its entry."""
+        with contextlib.suppress(BrokenPipeError):
+            append("entries", ['{"__CURSOR":"2","MESSAGE":"own"}'])
+        return c.count() >= 2
+
+    until(is_stored, c.log)
     assert "own" in c.stored()[1], c.stored()
 
 

@@ -2,6 +2,7 @@
 #include "cli/collect/journal_folder.h"
 
 #include <fcntl.h>
+#include <time.h>
 #include "cli/collect/links.h"
 #include "log/path.h"
 
@@ -29,6 +30,9 @@ static void stamp_folder(struct check *k, DIR *folder)
     if (fstat(dirfd(folder), &s) != 0 ||
         (rw_collect_trusts(s.st_uid) && !(s.st_mode & (S_IWGRP | S_IWOTH))))
         return;
+    /* A time in whole seconds hides further changes until its second is over. */
+    if (s.st_ctim.tv_nsec == 0 && s.st_ctim.tv_sec == time(NULL))
+        clock_gettime(CLOCK_MONOTONIC, &s.st_ctim);
     const int64_t facts[] = {(int64_t)s.st_ino, s.st_ctim.tv_sec, s.st_ctim.tv_nsec};
     k->stamp += rw_hash(facts, sizeof(facts));
 }
