@@ -100,8 +100,8 @@ int rw_identity_check_node(const char *dir, const struct rw_log_dir_identity *id
         return RW_OK;
     return rw_err_set(ret_err, RW_E_INVAL,
                       "%s belongs to node %" PRId32 ", this is node %" PRId32
-                      ": wrong directory, or node.id should be %" PRId32
-                      "; a new node needs an empty directory",
+                      ": to join a cluster as a new node, use an empty directory; to keep using "
+                      "its data in its own cluster, node.id should be %" PRId32,
                       dir, identity->node_id, node_id, identity->node_id);
 }
 

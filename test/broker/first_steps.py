@@ -119,6 +119,7 @@ def _() -> None:
     same((0, "1", ""), search(one.address))
     same((0, "2", ""), search(f"{down},{two.address}"))
     same((0, "2", ""), search(one.address, "--url", two.url))
+    same((0, "2", ""), search(f"127.0.0.1:{two.http}"))
     same(0, try_rollway("-b", one.address, "alert", "list").returncode)
     with Relay(one.port, bytes) as mapping:
         same((0, "2", ""), search(f"127.0.0.1:{mapping.port}"))

@@ -195,6 +195,7 @@ OPTIONS_OF_SPANS = {
     "produce --linger": "produce t --delivery-timeout 1d --linger {}",
     "produce --delivery-timeout": "produce t --delivery-timeout {}",
     "consume --session-timeout": "consume t -e -g {new} --session-timeout {}",
+    "consume --idle-timeout": "consume t -e --idle-timeout {}",
     "pipe --commit-interval": "pipe - --commit-interval {}",
     "pipe --rotate-interval": "pipe - --to-file {new} --rotate-interval {}",
     "alert try --step": "alert try rules.yml --step {}",

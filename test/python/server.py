@@ -54,7 +54,7 @@ def _():
 
         def test_protobuf(rollway_broker, tmp_path):
             (tmp_path / "a.proto").write_text('syntax = "proto3"; message A { int32 n = 1; }')
-            rollway_broker.run("schema", "register", "a-value", str(tmp_path / "a.proto"))
+            rollway_broker.run("schema", "register", "a-value", tmp_path / "a.proto")
             assert "a-value" in rollway_broker.run("schema", "list")
 
         @pytest.mark.parametrize("rollway_settings", [{"auto.create.topics.enable": False}])

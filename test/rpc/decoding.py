@@ -177,6 +177,8 @@ def _():
         {**one, "value": b""}, {**one, "key_json": '"k"', "headers": headers, "time_ms": 2 ** 40},
         {"key_json": '"k"'}, {**one, "value_schema_id": 3, "value_message": "B"},
         {**one, "value_schema_id": 4}])
+    fails("INVALID_ARGUMENT", "value_json does not fit", b.rpc.Produce, topic="t",
+          records=[{"key": b"k", "value_json": "", "value_schema_id": 1}])
     got = b.rpc.all("t", decode=True)
     same([b"", framed(1, b"\2"), None, framed(3, b"\2\2\x08\1"), framed(4, b'{"n":1}')],
          [r.value if r.HasField("value") else None for r in got])

@@ -5,6 +5,7 @@ import base64
 import contextlib
 import json
 import os
+import shlex
 import socket
 import subprocess
 import sys
@@ -30,8 +31,8 @@ class Cluster:
 
     def __init__(self, nodes: int = 1, settings: Settings | None = None, *, timeout: float = 60,
                  program: str | os.PathLike[str] = PROGRAM) -> None:
-        if not 1 <= nodes <= NODES_MAX:
-            raise ValueError(f"nodes must be between 1 and {NODES_MAX}, not {nodes}")
+        if nodes not in range(1, NODES_MAX + 1):
+            raise ValueError(f"nodes must be a number from 1 to {NODES_MAX}, not {nodes!r}")
         self._program, self._timeout = os.fspath(program), timeout
         cluster_id = base64.urlsafe_b64encode(b"R" + os.urandom(15)).decode().rstrip("=")
         with contextlib.ExitStack() as stack:
@@ -93,14 +94,15 @@ class Cluster:
         """Waits until all nodes serve, and all replicas are in sync."""
         self.run("cluster", "health", "-e", "--timeout", f"{round(self._timeout * 1000)}ms")
 
-    def run(self, *words: str, input: str = "") -> str:
+    def run(self, *words: str | int | os.PathLike[str], input: str = "") -> str:
         """Runs a `rollway` command against this cluster, and returns its standard output."""
         addresses = {"ROLLWAY_BROKERS": self.bootstrap_servers,
                      "ROLLWAY_URL": self.schema_registry_url}
-        command = " ".join(["rollway", *words])
+        texts = [str(word) if isinstance(word, int) else os.fspath(word) for word in words]
+        command = shlex.join(["rollway", *texts])
         limit = self._timeout + 5  # the command's own timeout has the better message
         try:
-            done = subprocess.run([self._program, *words], env={**environment(), **addresses},
+            done = subprocess.run([self._program, *texts], env={**environment(), **addresses},
                                   input=input, capture_output=True, encoding="utf-8",
                                   errors="surrogateescape", timeout=limit)
         except subprocess.TimeoutExpired:

@@ -54,7 +54,12 @@ void rw_quorum_explain_wait(const struct rw_quorum *q, struct rw_buf *reasons)
                        "controller.quorum.voters=ID@HOST:PORT,... on all its controllers: that "
                        "takes the place of kafka-storage format --initial-controllers\n");
     } else if (why) {
-        rw_buf_printf(reasons, "%s\n", why);
+        rw_buf_add_str(reasons, why);
+        if (!r->founding.is_ruled_out && rw_raft_end(r) == 0 && r->settings.founding_wait_us < 0) {
+            rw_buf_add_str(reasons, ". A new cluster needs all of its voters running: ");
+            name_voters(&r->log.voters, reasons);
+        }
+        rw_buf_add_u8(reasons, '\n');
     } else {
         rw_buf_printf(reasons, "%zu of the voters ", rw_raft_majority(&r->log.voters));
         name_voters(&r->log.voters, reasons);

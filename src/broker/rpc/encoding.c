@@ -51,7 +51,7 @@ static struct json_part read_part(struct rw_slice record, enum rw_record_part pa
     struct json_part in = {.part = part, .json = RW_STR_NULL, .message = RW_STR_NULL};
     for (struct rw_pb_field f; rw_pb_next(&record, &f);) {
         const struct rw_str text = {(const char *)f.bytes.p, (int32_t)f.bytes.n};
-        if (f.number == parts[part].json && text.n > 0) {
+        if (f.number == parts[part].json && f.type == RW_PB_BYTES) {
             in.json = text;
         } else if (f.number == parts[part].message && text.n > 0) {
             in.message = text;
@@ -60,6 +60,8 @@ static struct json_part read_part(struct rw_slice record, enum rw_record_part pa
             in.id = (int32_t)f.value;
         }
     }
+    if (in.json.n == 0 && (in.id == 0 || part == RW_RECORD_KEY)) /* as in records.c */
+        in.json = RW_STR_NULL;
     return in;
 }
 

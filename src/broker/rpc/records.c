@@ -5,7 +5,7 @@
 #include "base/mem.h"
 
 enum { KEY = 1, VALUE = 2, HEADERS = 3, TIME_MS = 4, PARTITION = 5, OFFSET = 6 };
-enum { VALUE_JSON = 7, KEY_JSON = 8 };
+enum { VALUE_JSON = 7, KEY_JSON = 8, VALUE_SCHEMA_ID = 9 };
 enum { SLACK = 8 };
 enum { HEADER_NAME = 1, HEADER_VALUE = 2 };
 
@@ -76,8 +76,11 @@ static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
     struct rw_pb_field f;
     int code = RW_OK;
     bool has_value_json = false, has_key_json = false;
+    bool has_empty_json = false, has_schema_id = false;
     while (code == RW_OK && rw_pb_next(&message, &f)) {
         has_value_json |= f.number == VALUE_JSON && f.bytes.n;
+        has_empty_json |= f.number == VALUE_JSON && !f.bytes.n;
+        has_schema_id |= f.number == VALUE_SCHEMA_ID && f.value;
         has_key_json |= f.number == KEY_JSON && f.bytes.n;
         if (f.number <= TIME_MS && f.type != (f.number == TIME_MS ? RW_PB_VARINT : RW_PB_BYTES))
             code = RW_E_INVAL;
@@ -92,6 +95,7 @@ static int read_other_fields(struct rw_slice message, struct rw_rpc_record *r)
     }
     if (code || message.n)
         return code ? code : RW_E_INVAL;
+    has_value_json |= has_empty_json && has_schema_id; /* a mistake, and no tombstone */
     if ((has_value_json && !r->record.value.p) || (has_key_json && !r->record.key.p))
         return RW_E_UNSUPPORTED; /* it would become a tombstone */
     return RW_OK;

@@ -4,6 +4,7 @@
  *   the first broker that responds               the HTTP address
  *   reports its port                             that port, on the host that was dialed
  *   the same, behind a port mapping              its advertised URL, or as above with a warning
+ *   responds in HTTP                             the address that was dialed
  *   has HTTP turned off                          an error
  *   is older than 0.6.0                          the default port, with a warning
  *   none: connection refused, not on port 9092   an error
@@ -92,9 +93,12 @@ static int ask_brokers(struct rw_cli_client *c, struct rw_arena *arena, struct r
         rc = ask_broker(c, host, port, arena, &response);
         if (rc == RW_E_CANCELED)
             return rc;
-        if (!rc) {
+        const bool is_http = rc == RW_E_CORRUPT && strstr(c->err.text, "as an HTTP server");
+        if (is_http)
+            call->port = port;
+        if (!rc || is_http) {
             (void)snprintf(call->host, sizeof(call->host), "%s", host);
-            return take_response(c, response, port, arena, call);
+            return is_http ? RW_OK : take_response(c, response, port, arena, call);
         }
         may_guess |= rc != RW_E_REFUSED || port == DEFAULT_KAFKA_PORT;
     }
