@@ -10,6 +10,7 @@ from kit import Broker, Cluster, batch, errors, main, same, scenario, stays, ste
 from kit.bucket import Bucket
 from kit.disks import small_disk
 from kit.health import health, is_reported
+from kit.process import text_of
 from kit.requests import produce_request
 
 MIB, HOUR_MS = 1 << 20, 3600000
@@ -156,10 +157,11 @@ def _():
             is_relieved(c[3], 93)
         is_reported(c, c[3], "deleted_early")
         same([0, 0], [c.start_of("logs"), c[1].metric(DELETED)], "what the leader has deleted")
-        step("the leader has heard of the follower's start, or this would wait for it")
+        step("DeleteRecords waits until the follower has stored it, though it lacks the records")
         same(("NONE", 1), c[1].delete_records("logs", 0, 1))
         step("the follower crashes, and then leads")
         c[3].kill()
+        assert "\nlogs 0 1\n" in text_of(c[3].data + "/log-start-offset-checkpoint")
         c[3].start()
         c.lead("logs", {0: 3})
         assert 1 < c.start_of("logs") < c.end("logs") == 20

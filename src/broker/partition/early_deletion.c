@@ -200,7 +200,6 @@ static void note_deletion(struct round *r, struct rw_partition *p, int64_t from,
     rw_diag(p->shard->env->diag, RW_WARN, "retention", "deleted records early to make room",
             rw_kv_str("dir", p->dir), rw_kv_int("from", from), rw_kv_int("start", p->part.start),
             rw_kv_int("bytes", bytes));
-    RW_TELL_LISTENERS(p, deleted_early);
 }
 
 /* True: the segment is gone, perhaps because the leader has deleted it meanwhile. */

@@ -146,7 +146,10 @@ static enum rw_follower_event_kind take_seed(struct rw_replica *r, struct turn *
 static void take_positions(struct rw_partition *p, struct rw_told told)
 {
     const bool had_hole = p->part.has_hole;
+    const int64_t shared_start = rw_shared_start(p);
     rw_shared_start_raise(p, told.log_start);
+    if (rw_shared_start(p) > shared_start && p->replica->fetcher) /* DeleteRecords waits for it */
+        rw_fetcher_changed(p->replica);
     p->replica->leaders_high_watermark = told.high_watermark;
     rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_TOLD,
                                                 .high_watermark = told.high_watermark,

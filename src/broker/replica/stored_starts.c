@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "broker/partition/checkpoint.h"
+#include "broker/partition/shared_start.h"
 
 enum { AGAIN_US = 1000000 };
 
@@ -44,7 +45,7 @@ static void write_starts(struct rw_timer *t)
     struct rw_starts *s = RW_CONTAINER(t, struct rw_starts, timer);
     RW_LIST_EACH (it, &s->due) {
         struct rw_replica *r = RW_CONTAINER(it, struct rw_replica, storing);
-        r->storing_start = r->partition->part.start;
+        r->storing_start = rw_shared_start(r->partition);
     }
     rw_list_push_all(&s->writing, &s->due);
     s->is_writing = true;
@@ -55,8 +56,8 @@ int64_t rw_starts_stored(struct rw_replica *r)
 {
     const struct rw_partition *p = r->partition;
     struct rw_starts *s = p->shard->replicas->starts;
-    if (r->stored_start >= p->part.start)
-        return p->part.start;
+    if (r->stored_start >= rw_shared_start(p))
+        return rw_shared_start(p);
     if (rw_list_empty(&r->storing))
         rw_list_push(&s->due, &r->storing);
     if (!s->is_writing && !s->timer.armed)
