@@ -213,7 +213,8 @@ int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uu
     int rc = former_path(dir, topic_id, &path);
     if (!rc && unclean_epoch > 0)
         rc = open_former(env, dir, topic_id, &path, &former);
-    const bool may_be_last = former && rw_log_latest_epoch(former) < unclean_epoch;
+    const bool may_be_last = former && rw_log_latest_epoch(former) < unclean_epoch &&
+                             rw_log_agreed_epoch(former) < unclean_epoch;
     (void)rw_log_close(former, false); /* it was only read */
     if (rc && rc != RW_E_NOT_FOUND)
         return rc;

@@ -28,7 +28,7 @@ bool rw_log_has_former(const struct rw_env *env, const char *dir, struct rw_uuid
  * former copy. */
 RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
                                struct rw_log_range *ret_range, int64_t *ret_dropped_below);
-/* Deletes it. One whose last record is older than `unclean_epoch` may have what that election has
- * lost, and only gets another name. */
+/* Deletes it. One that has followed no leader since `unclean_epoch` may have what that election
+ * has lost, and only gets another name. */
 RW_MUST int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,
                                  int32_t unclean_epoch);

@@ -543,6 +543,29 @@ def _():
     assert "before 3 stops" in c.rollway("log", "dump", "--records", aside)
 
 
+@scenario("a replica that lost nothing by an unclean election leaves no copy when it begins anew")
+def _():
+    def first_offset():
+        c.write("t", ["x" * 500], key="key")
+        return c.read("t")[0].offset
+
+    c = Cluster(log_cleaner_backoff_ms=50)
+    eager = {"segment_ms": 100, "min_cleanable_dirty_ratio": 0.01, "max_compaction_lag_ms": 100}
+    c.create("t", [(1, 2)], cleanup_policy="compact", min_insync_replicas=1, **eager)
+    c.write("t", ["before"], key="key")
+    c[1].stop()
+    c.settled("t")
+    c[2].stop()
+    start(c, c[1])
+    until(lambda: c.elect("t", [0], unclean=True)[0] == "NONE", "no election")
+    until(lambda: c.partitions("t")[0].leader == 1, "it does not lead")
+    until(lambda: first_offset() > 5, "nothing is compacted")
+    start(c, c[2])
+    c[2].says("began a log anew")
+    c.settled("t")
+    until(lambda: not glob.glob(c[2].data + "/t-0.*-stray"), "the former copy stays")
+
+
 @scenario("deleted records stay deleted when all are killed at once")
 def _():
     c = Cluster()

@@ -190,6 +190,9 @@ void rw_partition_begin_cut(struct rw_partition *p)
         cut->offset = rw_partition_common_end(p, *cut);
     rw_partition_cold_before_cut(p);
     cut->everything |= cut->offset < rw_log_start(p->log);
+    /* That leader's log continues this one, so no earlier election has given up its records. */
+    if (rw_cut_rule(cut->reason).keeps == RW_KEEPS_FORMER_COPY)
+        rw_log_agree(p->log, p->part.told_epoch);
     rw_partition_hand_over(p);
     lower(&p->found.recovery_point, cut->offset);
     lower(&p->found.start, cut->offset);
