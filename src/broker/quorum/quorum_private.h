@@ -62,7 +62,6 @@ void rw_quorum_begin_steps(struct rw_quorum *q);
 
 /* Replaces q->out, whose actions are all done. */
 void rw_quorum_step(struct rw_quorum *q, struct rw_raft_event e);
-int64_t rw_quorum_commit_to_store(const struct rw_quorum *q);
 /* Goes on until it has to wait. Not from a hook. */
 void rw_quorum_run(struct rw_quorum *q);
 
