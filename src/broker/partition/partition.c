@@ -355,6 +355,7 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     rw_partition_configure_log(p); /* changed while a job had it */
+    rw_partition_release_memo(p);
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
     p->flush_timer.fire = flush_due;

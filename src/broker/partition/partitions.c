@@ -381,6 +381,7 @@ void rw_partition_forget(struct rw_partition *p)
         rw_store_unclean(store);
     }
     rw_partition_troubles_forget(p);
+    rw_partition_release_memo(p);
     partition_free(p);
     ps->leaving--;
     rw_partitions_stop_end(ps);
@@ -418,6 +419,7 @@ void rw_partitions_stop_end(struct rw_partitions *ps)
         rw_timer_stop(s->loop, timers[i]);
     rw_direct_free_spares(ps);
     rw_map_deinit(&ps->map);
+    rw_map_deinit(&ps->memos);
     rw_map_deinit(&ps->txn_questions);
     rw_precheck_deinit(&ps->precheck);
     s->partitions = NULL;
