@@ -147,6 +147,7 @@ broker_lib = static_library('rw_broker',
   'quorum/download.c',
   'quorum/mend.c',
   'quorum/scrub.c',
+  'quorum/confirm.c',
 
   # controller
   'cold_state/gathering.c',

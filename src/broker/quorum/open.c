@@ -409,6 +409,8 @@ int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b, const struct rw_quo
     q->told_epoch = -1;
     rw_list_init(&q->asks);
     rw_list_init(&q->held);
+    rw_list_init(&q->confirm.current);
+    rw_list_init(&q->confirm.next);
     rw_list_init(&q->replies);
     rw_list_init(&q->calls);
     int rc = read_log(q, config, ret_err);

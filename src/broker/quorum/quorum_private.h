@@ -122,6 +122,12 @@ bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_request 
 void rw_quorum_reply_snapshot(struct rw_quorum *q, struct rw_controller_request *a,
                               const struct rw_raft_reply *reply);
 
+/* ---- confirm.c ---- */
+
+/* For each Fetch that is served without an error. True: it must not wait for records. */
+bool rw_quorum_confirm_by_fetch(struct rw_quorum *q, const struct rw_controller_request *fetch,
+                                struct rw_raft_key sender);
+
 /* ---- fetchers.c ---- */
 
 void rw_quorum_note_fetch(struct rw_quorum *q, struct rw_raft_key who, int64_t offset);
