@@ -81,8 +81,8 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
         atomic_store(&log->durable, offset);
     rw_epochs_truncate_end(&log->epochs, offset);
     rw_log_unlock(log);
-    /* The last segment may now be one that this replica has compacted. */
-    rw_log_note_number(log, &log->manifest.gaps_below, log->contiguous ? 0 : offset);
+    rw_log_note_number(log, &log->manifest.gaps_below,
+                       log->contiguous ? 0 : rw_min(log->manifest.gaps_below, offset));
     rw_log_note_number(log, &log->manifest.dropped_below,
                        rw_min(log->manifest.dropped_below, offset));
     rw_log_forget_offsets(log, (struct rw_range){offset, INT64_MAX});
@@ -167,7 +167,9 @@ static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t off
 static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t offset)
 {
     int64_t end;
-    const int rc = rw_log_batches_end(log, s, size, offset, &end);
+    int rc = rw_log_batches_end(log, s, size, offset, &end);
+    if (!rc)
+        rc = rw_log_admit_gaps(log, offset);
     return rc ? rc : rw_log_list_gap(log, (struct rw_range){end, offset});
 }
 

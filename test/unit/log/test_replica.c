@@ -473,6 +473,25 @@ static void a_truncation_removes_an_unreadable_tail_above_it(void **state)
     log_test_deinit(&r.t);
 }
 
+/* With its offset raised, the first batch would seem to follow a gap and to end the log. */
+static void a_truncation_makes_no_wrong_offset_plausible(void **state)
+{
+    (void)state;
+    struct replica r = {.stride = RECORDS};
+    log_test_init_sim(&r.t, 1, false);
+    r.t.config.cleanup_compact = true;
+    open_replica(&r, false, 0);
+    for (int i = 0; i < PER_SEGMENT; i++)
+        copy_batch(&r, i * r.stride, epoch_of(i));
+    assert_int_equal(rw_log_truncate(r.t.log, 2 * r.stride), RW_OK);
+    log_test_close(&r.t, true);
+    flip(&r, 0, 7, 1);
+    flip(&r, 1, 7, 1);
+    open_replica(&r, true, 2 * r.stride);
+    assert_int_equal(read_batches(&r), 0);
+    log_test_deinit(&r.t);
+}
+
 static void insert_zeros_after(struct replica *r, int batch)
 {
     static const uint8_t zeros[100];
@@ -843,6 +862,7 @@ int main(void)
         cmocka_unit_test(a_segment_below_a_gap_is_missed_too),
         cmocka_unit_test(a_truncation_into_lost_records_keeps_them_as_damage),
         cmocka_unit_test(a_truncation_removes_an_unreadable_tail_above_it),
+        cmocka_unit_test(a_truncation_makes_no_wrong_offset_plausible),
         cmocka_unit_test(a_repair_leaves_no_stray_bytes),
         cmocka_unit_test(a_gap_that_was_cut_off_excuses_no_later_loss),
         cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
