@@ -8,11 +8,13 @@ static bool has_manifest(const struct rw_log_evidence *e)
     return e->manifest_state == RW_FILE_READABLE;
 }
 
-/* Other programs write logs without a manifest. Only a broker writes a replica's log. */
+/* Other programs write logs without a manifest, and a repair of the metadata log writes only a
+ * segment. Any other replica had one. */
 static bool has_lost_manifest(const struct rw_log_evidence *e)
 {
     return e->manifest_state == RW_FILE_CORRUPT ||
-           (!has_manifest(e) && e->is_replica && !e->has_old_labels && !e->is_empty);
+           (!has_manifest(e) && e->is_replica && (e->has_own_files || e->is_compacted) &&
+            !e->has_old_labels && !e->is_empty);
 }
 
 static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)

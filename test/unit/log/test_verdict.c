@@ -104,7 +104,7 @@ static void only_proven_facts_are_believed(void **state)
             assert_true(v.first == m.first && !v.is_start_unknown);
         if (!e.read_only)
             check_epochs(&e, &v);
-        if (e.is_replica && !e.is_empty && !e.has_old_labels)
+        if (e.is_replica && (e.has_own_files || e.is_compacted) && !e.is_empty && !e.has_old_labels)
             check_replica(&e, &v);
     }
     assert_true(n > 100000);
