@@ -23,11 +23,6 @@ static struct rw_masks *masks_of(struct rw_shard *s, uint8_t id, const char *fie
     return masks;
 }
 
-static void ignore_stop(struct rw_shard *s)
-{
-    (void)s;
-}
-
 /* Those of topic 1. The first are held meanwhile, so that new ones cannot get their address. */
 static bool are_kept_after(enum rw_meta_change_kind kind, uint8_t id)
 {
@@ -42,7 +37,7 @@ static bool are_kept_after(enum rw_meta_change_kind kind, uint8_t id)
     const bool are_kept = before == after;
     rw_masks_release(before);
     rw_masks_release(after);
-    rw_routes_stop(&s, ignore_stop);
+    rw_routes_stop(&s);
     return are_kept;
 }
 
