@@ -34,7 +34,8 @@ simulate_exe = executable('simulate', 'main.c', link_with: simulator_lib, depend
 
 # The machines of the quorum alone.
 simulate_quorum_exe = executable('simulate-quorum', 'main.c',
-  'quorum/batch.c', 'quorum/wire.c', 'quorum/node.c', 'quorum/checks.c', 'quorum/storm.c', 'quorum/figure8.c', 'quorum/deposed.c', 'quorum/rolled_back.c', 'quorum/run.c',
+  'quorum/batch.c', 'quorum/wire.c', 'quorum/node.c', 'quorum/checks.c', 'quorum/storm.c', 'quorum/figure8.c', 'quorum/deposed.c', 'quorum/rolled_back.c',
+  'quorum/new_disks.c', 'quorum/run.c',
   dependencies: [world, quorum])
 
 # One large cluster, measured.

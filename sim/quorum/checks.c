@@ -47,8 +47,8 @@ static void check_epoch(const struct rw_qsim_node *n, int32_t epoch)
 
 static void check_vote(const struct rw_qsim_node *n, int32_t epoch, int candidate)
 {
-    RW_SIM_CHECK(n->disk.ballot.epoch > epoch ||
-                     (n->disk.ballot.epoch == epoch && n->disk.ballot.vote.id == candidate),
+    RW_SIM_CHECK(n->disk.state.ballot.epoch > epoch || (n->disk.state.ballot.epoch == epoch &&
+                                                        n->disk.state.ballot.vote.id == candidate),
                  "acknowledged early: its vote in epoch %d is not on its disk", epoch);
     int8_t *vote = &seen.nodes[n->id].votes[epoch];
     RW_SIM_CHECK(!*vote || *vote == candidate, "two votes: for %d and for %d in epoch %d", *vote,

@@ -135,9 +135,7 @@ static void carry_out(struct rw_qsim_node *n, const struct rw_raft_action *a,
     case RW_RAFT_SAVE:
         rw_sim_tell("is in epoch %d, with its vote for %d", n->raft.ballot.epoch,
                     n->raft.ballot.vote.id);
-        n->disk.ballot = n->raft.ballot;
-        n->disk.is_new = n->raft.is_new;
-        n->disk.committed = n->raft.committed <= n->disk.durable->mark.end ? n->raft.committed : 0;
+        n->disk.state = rw_raft_to_store(&n->raft);
         n->process.paused_until_us = rw_sim_now_us() + sync_us(n);
         break;
     case RW_RAFT_SEND:
@@ -431,8 +429,10 @@ static void make_machine(void *arg)
     add_nodes(&voters, p->is_formatted || n->id > p->n_voters ? 0 : p->n_voters, false);
     RW_ASSERT(rw_raft_outline_init(&log, &voters) == RW_OK);
     read_log(&n->disk, &log);
-    rw_raft_init(&n->raft, &settings, n->disk.ballot, &log);
-    rw_raft_recall(&n->raft, n->disk.is_new, n->disk.committed);
+    rw_raft_init(&n->raft, &settings, n->disk.state.ballot, &log);
+    rw_raft_recall(&n->raft, n->disk.state.is_new, n->disk.state.committed);
+    if (rw_raft_must_store_at_start(&n->raft, n->disk.state.is_new))
+        n->disk.state = rw_raft_to_store(&n->raft);
 }
 
 static void start_node(struct rw_sim_event *e)
@@ -454,9 +454,9 @@ static void start_node(struct rw_sim_event *e)
 static void set_log(struct rw_qsim_disk *d, const struct rw_qsim_batch *snapshot)
 {
     d->snapshot = d->durable = d->last = snapshot;
-    d->is_new = snapshot == &rw_qsim_empty_log;
-    d->committed = 0;
-    d->ballot = (struct rw_raft_ballot){snapshot->mark.epoch, {.id = RW_RAFT_NOBODY}};
+    d->state.is_new = snapshot == &rw_qsim_empty_log;
+    d->state.committed = 0;
+    d->state.ballot = (struct rw_raft_ballot){snapshot->mark.epoch, {.id = RW_RAFT_NOBODY}};
 }
 
 void rw_qsim_node_replace_disk(struct rw_qsim_node *n)
@@ -477,10 +477,10 @@ void rw_qsim_node_lose_log(struct rw_qsim_node *n)
 void rw_qsim_node_lose_tail(struct rw_qsim_node *n)
 {
     struct rw_qsim_disk *d = &n->disk;
-    if (d->committed <= d->snapshot->mark.end)
+    if (d->state.committed <= d->snapshot->mark.end)
         return;
     rw_qsim_disk_is_lost(d);
-    const int64_t end = rw_sim_between(d->snapshot->mark.end, d->committed - 1);
+    const int64_t end = rw_sim_between(d->snapshot->mark.end, d->state.committed - 1);
     while (d->last->mark.end > end)
         d->durable = d->last = d->last->before;
     rw_sim_tell("node %d loses its log from %" PRId64 " on", n->id, d->last->mark.end);

@@ -1,6 +1,7 @@
 /* A node: the real machine of src/quorum in the least shell that keeps the terms of raft.h. */
 #pragma once
 
+#include "quorum/stored.h"
 #include "sim/quorum/batch.h"
 #include "sim/world/world.h"
 
@@ -9,9 +10,7 @@ enum { RW_QSIM_NODES = 7, RW_QSIM_EPOCHS = 512 };
 
 struct rw_qsim_disk {
     struct rw_raft_key key;
-    struct rw_raft_ballot ballot;
-    bool is_new;
-    int64_t committed; /* as it was stored last */
+    struct rw_raft_stored state;
     const struct rw_qsim_batch *snapshot, *durable, *last;
 };
 

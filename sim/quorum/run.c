@@ -1,9 +1,11 @@
 /* One seed of the quorum alone: a storm, healing, and progress; then a trial of its steadiness. */
 #include "sim/run.h"
 
+#include "base/assert.h"
 #include "sim/quorum/checks.h"
 #include "sim/quorum/deposed.h"
 #include "sim/quorum/figure8.h"
+#include "sim/quorum/new_disks.h"
 #include "sim/quorum/rolled_back.h"
 #include "sim/quorum/storm.h"
 
@@ -131,18 +133,26 @@ static void cut_one_node(void)
 
 static uint64_t run_schedules(enum rw_level level)
 {
+    static void (*const schedules[])(void) = {rw_qsim_deposed,
+                                              rw_qsim_rolled_back,
+                                              rw_qsim_first_batch_is_lost,
+                                              rw_qsim_second_bootstrap_is_lost,
+                                              rw_qsim_first_sync_hangs,
+                                              rw_qsim_disk_is_replaced_during_change,
+                                              rw_qsim_voter_restarts_during_catch_up,
+                                              rw_qsim_two_voters_are_empty};
     uint64_t trace = 0;
     for (int is_e = 0; is_e < 2; is_e++) {
         rw_sim_world_begin(0, level);
         rw_qsim_figure8(is_e);
         trace += rw_sim_world_end();
     }
-    rw_sim_world_begin(0, level);
-    rw_qsim_deposed();
-    trace += rw_sim_world_end();
-    rw_sim_world_begin(0, level);
-    rw_qsim_rolled_back();
-    return trace + rw_sim_world_end();
+    for (size_t i = 0; i < RW_COUNT(schedules); i++) {
+        rw_sim_world_begin(0, level);
+        schedules[i]();
+        trace += rw_sim_world_end();
+    }
+    return trace;
 }
 
 uint64_t rw_sim_run(uint64_t seed, const struct rw_sim_wishes *wishes)

@@ -123,14 +123,29 @@ static void fill_disk(struct rw_qsim_node *n)
     n->full_until_us = in_a_while_us();
 }
 
-/* Otherwise two disks at once would have no say. A founding that does not wait for all voters
- * begins like that. */
-static bool have_all_caught_up(void)
+/* NULL: no batch is durable. */
+static const struct rw_qsim_batch *first_batch_of(int id)
 {
-    for (int id = 1; id <= rw_qsim_plan.n_voters; id++)
-        if (rw_qsim_node(id)->disk.is_new ||
-            (rw_qsim_plan.founding_wait_us >= 0 && rw_qsim_node(id)->disk.durable->mark.end == 0))
+    const struct rw_qsim_batch *first = NULL;
+    for (const struct rw_qsim_batch *b = rw_qsim_node(id)->disk.durable; b->before; b = b->before)
+        first = b;
+    return first;
+}
+
+/* While a voter is new, a lost disk would be the second one without a vote.
+ *
+ * A majority of empty voters cannot tell a silent voter that has records from one that was never
+ * started. Unless founding_wait_us is -1, they are configured to bootstrap a cluster without it
+ * (docs/operations/data-loss.md). So no other voter may then be empty, or become empty by
+ * truncating the batch of a failed bootstrap. */
+bool rw_qsim_may_lose_disk(void)
+{
+    for (int id = 1; id <= rw_qsim_plan.n_voters; id++) {
+        const bool may_be_empty = !first_batch_of(id) || first_batch_of(id) != first_batch_of(1);
+        if (rw_qsim_node(id)->disk.state.is_new ||
+            (rw_qsim_plan.founding_wait_us >= 0 && may_be_empty))
             return false;
+    }
     return true;
 }
 
@@ -141,7 +156,7 @@ static void pin_voters(struct rw_qsim_node *n)
 
 static void displace_node(struct rw_qsim_node *n)
 {
-    if (!storm.may_displace || !have_all_caught_up())
+    if (!storm.may_displace || !rw_qsim_may_lose_disk())
         return;
     storm.may_displace = false;
     cut_power(n);

@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/assert.h"
+#include "broker/partition/partitions.h"
+#include "sim/clients/work.h"
 #include "sim/stalls/moves.h"
 #include "sim/stalls/rig.h"
 
@@ -156,6 +158,65 @@ static void last_replica_stalls(struct rw_sim_node *n)
     expect_steady_acks(n);
 }
 
+/* ---- a node that may have stale metadata calls no schema unknown ---- */
+
+static int schema_status; /* 0: no response yet */
+
+static void get_schema(struct rw_sim_client *c)
+{
+    struct rw_schema_registry_request request;
+    rw_schema_registry_request_init(&request);
+    request.method = RW_STR_LIT("GET");
+    request.target = RW_STR_LIT("/schemas/ids/1");
+    const struct rw_schema_registry_response *r =
+        rw_sim_call(c, c->role.partition, RW_API_SCHEMA_REGISTRY, 0, &request);
+    schema_status = r ? r->status : 0;
+}
+
+static int schema_status_after(const struct rw_sim_node *n, int64_t us)
+{
+    schema_status = 0;
+    rw_sim_client_add(
+        (struct rw_sim_role){.name = "reader", .work = get_schema, .partition = n->id});
+    rw_sim_world_run(us);
+    return schema_status;
+}
+
+static void registry_is_isolated(struct rw_sim_node *n)
+{
+    RW_SIM_CHECK(schema_status_after(n, RW_SIM_SECOND / 5) == 404, "a look-up takes too long");
+    cut_off(n);
+    RW_SIM_CHECK(schema_status_after(n, 2 * REPLACED_US) >= 500,
+                 "lost: the isolated node %d responds with %d", n->id, schema_status);
+}
+
+/* ---- the scrubber returns to a log that was offline ---- */
+
+static void fail_logs(void *node)
+{
+    const struct rw_sim_node *n = node;
+    struct rw_partition *p = NULL;
+    for (int i = 0; i < n->n_shards; i++)
+        for (size_t at = 0; (p = rw_partitions_each(n->shards[i], &at));)
+            rw_partition_failed(p, RW_E_IO);
+}
+
+/* Rounds begin 2, 12 and 22 seconds after the start, and retries at even seconds. The bit flips
+ * after recovery, which would find it too. */
+static void logs_miss_their_scrub(struct rw_sim_node *n)
+{
+    rw_sim_world_run(11 * RW_SIM_SECOND - rw_sim_now_us());
+    n->volume.hangs = true;
+    rw_sim_process_call(&n->process, fail_logs, n);
+    rw_sim_world_run(3200 * RW_SIM_MS);
+    n->volume.hangs = false;
+    rw_sim_world_run(1700 * RW_SIM_MS);
+    const char *segment = "/data/source-0/00000000000000000000.log";
+    RW_SIM_CHECK(rw_sim_disk_rot(n->volume.disk, segment, 30, 1) == RW_OK, "no segment");
+    rw_sim_world_run(5 * RW_SIM_SECOND);
+    RW_SIM_CHECK(!rw_sim_disk_has_rot(n->volume.disk), "node %d has not scrubbed its log", n->id);
+}
+
 static const struct script {
     const char *name;
     void (*run)(struct rw_sim_node *victim);
@@ -179,7 +240,9 @@ static const struct script {
                {"a move by maintenance, and back", rw_moves_by_maintenance, false},
                {"a move by a shutdown", rw_moves_by_shutdown, false},
                {"a move from a leader that vanishes", rw_moves_from_a_vanished_leader, true},
-               {"a move whose controller vanishes", rw_moves_without_their_controller, true}};
+               {"a move whose controller vanishes", rw_moves_without_their_controller, true},
+               {"the schema registry is isolated", registry_is_isolated, false},
+               {"logs are offline at their turn to be scrubbed", logs_miss_their_scrub, true}};
 
 int main(int argc, char **argv)
 {

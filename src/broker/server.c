@@ -60,6 +60,7 @@ struct rw_server {
     bool has_joined;       /* join() was called, so that leave() is due */
     enum rw_party closing; /* whose connections end now */
     bool ended;            /* every step of the stop was taken */
+    void (*after_barrier)(struct rw_shard *s);
 };
 
 static struct rw_server *server_of(struct rw_shard *s)
@@ -389,6 +390,27 @@ static void service_stopped(struct rw_shard *zero, struct rw_msg *m)
 static void tell_service_stopped(struct rw_shard *s)
 {
     report_to_shard_zero(s, service_stopped);
+}
+
+static void leave_barrier(struct rw_shard *s, struct rw_msg *m)
+{
+    (void)m;
+    server_of(s)->after_barrier(s);
+}
+
+/* On shard 0. */
+static void barrier_reached(struct rw_shard *zero, struct rw_msg *m)
+{
+    (void)m;
+    if (last_answer(server_of(zero)))
+        run_on_all_shards(server_of(zero), leave_barrier);
+}
+
+void rw_server_await_shards(struct rw_shard *s, void (*then)(struct rw_shard *s))
+{
+    if (s->index == 0)
+        server_of(s)->after_barrier = then;
+    report_to_shard_zero(s, barrier_reached);
 }
 
 static void stop_service(struct rw_shard *s, struct rw_msg *m)

@@ -71,6 +71,9 @@ RW_MUST int rw_server_new(const struct rw_server_args *args, struct rw_server **
 void rw_server_open(struct rw_server *s);
 /* From any thread, once. The loops must run. While the data is being opened it waits for that. */
 void rw_server_stop(struct rw_server *s);
+/* A barrier within the service's stop(): each shard calls it once, with the same function, which
+ * runs on every shard after the last call. */
+void rw_server_await_shards(struct rw_shard *s, void (*then)(struct rw_shard *s));
 /* SIGHUP. From any thread; the next one counts only when the last was taken. */
 void rw_server_reload(struct rw_server *s);
 /* The loops have ended, or never ran. s may be NULL. */

@@ -4,8 +4,8 @@
  *
  * Order at start: data directory (lock, identity), the controller if this node is one, an empty
  * image on every shard; then the link joins the cluster and starts replicas and cells. Order at the
- * end: the link, cells, controller, checkpointer, partitions, images, final checkpoints,
- * clean-shutdown mark.
+ * end: the link, the cells and internal requests of all shards, controller, checkpointer,
+ * partitions, images, final checkpoints, clean-shutdown mark.
  */
 #include "broker/service.h"
 
@@ -44,6 +44,7 @@
 #include "broker/route/masks.h"
 #include "broker/route/route.h"
 #include "broker/search/hooks.h"
+#include "broker/server.h"
 #include "broker/share/runner.h"
 #include "broker/standing/standing.h"
 #include "broker/partition/journal_file.h"
@@ -322,7 +323,7 @@ static void controller_stopped(struct rw_shard *zero)
     rw_checkpointer_stop(zero, checkpointer_stopped);
 }
 
-static void cells_stopped(struct rw_shard *s)
+static void all_shards_drained(struct rw_shard *s)
 {
     if (s->index == 0)
         rw_addresses_stop(s->broker->addresses);
@@ -332,6 +333,18 @@ static void cells_stopped(struct rw_shard *s)
         controller_stopped(s);
     else
         checkpointer_stopped(s);
+}
+
+/* An internal request of another shard may still be waiting for a partition of this one. */
+static void cells_stopped(struct rw_shard *s)
+{
+    rw_server_await_shards(s, all_shards_drained);
+}
+
+static void routes_stopped(struct rw_shard *s)
+{
+    if (s->cells)
+        rw_cells_release(s);
 }
 
 static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
@@ -349,7 +362,9 @@ static void service_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s)
     rw_replicas_stop(s);
     if (s->index == 0)
         rw_state_writer_stop(s);
-    rw_routes_stop(s);
+    if (s->cells)
+        rw_cells_hold(s);
+    rw_routes_stop(s, routes_stopped);
     if (s->index == 0)
         rw_clock_rounds_stop(s);
     rw_search_engine_stop(s);

@@ -89,8 +89,8 @@ static bool is_intact(const uint8_t *slot)
            slot[AT_COUNTS] <= RW_RANGES_MAX && slot[AT_COUNTS + 1] <= RW_RANGES_MAX;
 }
 
-bool rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_manifest,
-                        uint64_t *ret_sequence)
+int rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_manifest,
+                       uint64_t *ret_sequence)
 {
     const uint8_t *newest = NULL;
     int intact = 0;
@@ -104,10 +104,10 @@ bool rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_m
             newest = slot;
     }
     if (!newest)
-        return false;
+        return 0;
     decode_slot(newest, ret_manifest);
     if (intact == 1)
         ret_manifest->gaps_below = ret_manifest->dropped_below = INT64_MAX;
     *ret_sequence = rw_load_be64(newest + AT_SEQUENCE);
-    return true;
+    return intact;
 }

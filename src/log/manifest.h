@@ -40,7 +40,7 @@ struct rw_manifest {
 void rw_manifest_init(struct rw_manifest *m);
 /* Fills a whole slot. The version with sequence n belongs into slot n % 2. */
 void rw_manifest_encode(const struct rw_manifest *m, uint64_t sequence, uint8_t *ret_slot);
-/* The newest intact slot of the file. False: it has none. If the other slot is bad, that may have
- * been the newer one, so the result says nothing of what compaction has removed. */
-bool rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_manifest,
-                        uint64_t *ret_sequence);
+/* Decodes the newest intact slot of the file, and returns how many are intact. A bad slot may have
+ * been the newer one, so the result then says nothing of what compaction has removed. */
+int rw_manifest_decode(const uint8_t *file, size_t n, struct rw_manifest *ret_manifest,
+                       uint64_t *ret_sequence);

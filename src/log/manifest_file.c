@@ -4,11 +4,11 @@
  *
  * A broker's logs get a manifest. Any other program that writes to them keeps it true.
  */
-#include "log/state.h"
+#include "log/evidence.h"
 
 #include "log/checkpoint.h"
 
-int rw_log_load_manifest(struct rw_log *log)
+int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence)
 {
     struct rw_manifest_file *file = &log->manifest_file;
     struct rw_path path;
@@ -17,8 +17,12 @@ int rw_log_load_manifest(struct rw_log *log)
     if (!rc)
         rc = rw_file_load(log->env, path.s, &bytes);
     file->is_kept = log->is_served || rc != RW_E_NOT_FOUND;
-    if (!rc && rw_manifest_decode(bytes.p, bytes.n, &log->manifest, &file->sequence))
-        file->exists = bytes.n >= RW_MANIFEST_BYTES;
+    const int slots =
+        rc ? 0 : rw_manifest_decode(bytes.p, bytes.n, &log->manifest, &file->sequence);
+    if (rc != RW_E_NOT_FOUND)
+        evidence->manifest_state = slots > 0 ? RW_FILE_READABLE : RW_FILE_CORRUPT;
+    evidence->has_bad_slot = slots == 1;
+    file->exists = slots > 0 && bytes.n >= RW_MANIFEST_BYTES;
     file->is_dirty = !file->exists;
     rw_buf_deinit(&bytes);
     return rc == RW_E_NOT_FOUND || rc == RW_E_TOO_BIG ? RW_OK : rc;
@@ -32,13 +36,6 @@ void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value)
     rw_log_unlock(log);
 }
 
-/* That of an empty log needs no sync: without it nothing is promised. But in a compacted log, a
- * wrong offset would then pass for a gap. */
-static bool needs_sync(const struct rw_log *log)
-{
-    return !log->is_new || !log->contiguous;
-}
-
 /* A new file has the same in both slots. */
 static int write_slots(struct rw_log *log, const struct rw_path *path, const uint8_t *slot)
 {
@@ -50,7 +47,7 @@ static int write_slots(struct rw_log *log, const struct rw_path *path, const uin
     if (rc)
         return rc;
     rc = f->ops->write_at(f, at, slots, file->exists ? 1 : 2);
-    if (!rc && needs_sync(log))
+    if (!rc)
         rc = f->ops->sync_data(f);
     rw_file_close(f);
     return rc;
@@ -91,7 +88,6 @@ int rw_log_store_manifest(struct rw_log *log)
         log->dir_changes += !log->is_new;
     }
     file->sequence += is_written;
-    file->is_unsynced = !needs_sync(log);
     file->is_dirty |= !is_written;
     file->is_busy = false;
     log->env->sync->broadcast(log->env->sync, log->flushed);

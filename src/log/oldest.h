@@ -17,5 +17,6 @@ bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
 /* [R] rw_log_check_times() for the first segments whose records seem older than `before_ms`. */
 void rw_log_check_times_before(struct rw_log *log, int64_t before_ms);
 /* [W] Deletes the first segments that end at or before `below`, and whose records are known to be
- * older than `before_ms`. */
-RW_MUST int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below);
+ * older than `before_ms`. Only a deletion for all replicas raises rw_log_deleted_below(). */
+RW_MUST int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below,
+                                 bool is_for_all);

@@ -1,6 +1,6 @@
 /*
  * Recovers each producer's last five batches from the log. Kafka's snapshot format holds only one,
- * so after a restart a retry of an older batch would be refused as out of order. Batch headers are
+ * so after a restart a retry of an older batch would be refused as out of order. Batches are
  * read backwards from the snapshot, in growing steps, until the missing ones are found.
  *
  * Only memory: nothing is refused or fails for what can not be read here, and what the snapshot
@@ -57,12 +57,18 @@ static bool anybody_lacks(const struct recall *r)
     return false;
 }
 
-static int see_batch(struct recall *r, const struct rw_batch *b)
+/* With a corrupt sequence number, a new batch could pass for a duplicate. */
+static int see_batch(struct recall *r, struct rw_scan *scan)
 {
+    const struct rw_batch *b = &scan->batch;
+    const uint8_t *bytes;
     if (b->producer_id < 0 || rw_batch_is_control(b) || rw_batch_last_offset(b) >= r->below ||
         !is_lacking(rw_producers_find(&r->log->producers, b->producer_id), r->now_ms))
         return RW_OK;
-    int rc = rw_producers_reserve(&r->seen, b->producer_id);
+    int rc = rw_scan_check(scan, &bytes);
+    if (rc)
+        return rc == RW_E_CORRUPT ? RW_OK : rc;
+    rc = rw_producers_reserve(&r->seen, b->producer_id);
     if (!rc)
         rw_producers_add(&r->seen, b, r->now_ms);
     return rc;
@@ -74,7 +80,7 @@ static int see_range(struct recall *r, size_t i, uint64_t from, uint64_t to)
     int rc;
     rw_log_scan(r->log, r->log->segments[i], from, to, rw_log_segment_end(r->log, i), NULL,
                 64u << 10, &scan);
-    while ((rc = rw_scan_next(&scan)) == 1 && (rc = see_batch(r, &scan.batch)) == RW_OK)
+    while ((rc = rw_scan_next(&scan)) == 1 && (rc = see_batch(r, &scan)) == RW_OK)
         ;
     rw_scan_deinit(&scan);
     return rc == RW_E_NOMEM || rc == RW_E_LIMIT ? rc : RW_OK;

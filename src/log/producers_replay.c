@@ -127,29 +127,20 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct r
 }
 
 /* A wrong bit in a header could open a transaction that nobody ends, or hide one that was aborted.
- * Above the recovery point, recovery has checked the batches already. 1: it is damaged. */
+ * Above the recovery point, recovery has noted every bad batch as damage. 1: it is damaged. */
 static int check_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r)
 {
     const uint8_t *body;
     const int64_t last = rw_batch_last_offset(&scan->batch);
-    if (!log->is_served || last < r->producers_from || last < atomic_load(&log->start) ||
-        scan->batch.base_offset >= atomic_load(&log->durable))
+    const struct rw_range first = {scan->batch.base_offset, scan->batch.base_offset + 1};
+    if ((!log->is_served && scan->batch.producer_id < 0) || last < r->producers_from ||
+        (first.from >= atomic_load(&log->durable) && !rw_log_has_damage_in(log, first)))
         return RW_OK;
     const int rc = rw_scan_check(scan, &body);
     if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
         return rc;
-    rw_log_note_damage(log,
-                       (struct rw_range){scan->batch.base_offset, scan->batch.base_offset + 1});
+    rw_log_note_damage(log, first);
     return 1;
-}
-
-/* A damaged header is mostly right, and better than none. But a wrong epoch would end its producer.
- */
-static bool would_fence(const struct rw_log *log, const struct rw_batch *b)
-{
-    const struct rw_producer *p = rw_producers_find(&log->producers, b->producer_id);
-    return !(b->attributes & (unsigned)RW_ATTR_TRANSACTIONAL) &&
-           b->producer_epoch > (p ? p->epoch : 0);
 }
 
 static int replay_segment(struct rw_log *log, size_t i, int64_t from, const struct replay *r)
@@ -178,7 +169,7 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
         if (rw_batch_last_offset(&scan.batch) < from)
             continue;
         rc = check_batch(log, &scan, r);
-        if (rc == 1 && would_fence(log, &scan.batch))
+        if (rc == 1)
             scan.batch.producer_id = -1;
         if (rc >= 0)
             rc = replay_batch(log, &scan, r);

@@ -1,6 +1,7 @@
 /*
  * Opens the segments of a log and, after a crash, cuts off the torn end. rw_log_load(), at the
- * bottom, is the entry. Truncation on request is in truncate_to_offset.c.
+ * bottom, is the entry: it gathers the evidence (evidence.h), has it judged (verdict.h) and applies
+ * the verdict. Truncation on request is in truncate_to_offset.c.
  *
  * Invariant: no intact batch below the synced mark is cut. It was synced, so a bad batch there is
  * damage to the medium (damage.h). At or above it, the first bad batch is taken for an unfinished
@@ -28,114 +29,25 @@
 #include "base/order.h"
 #include "log/state.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "base/crc32c.h"
-#include "base/mem.h"
 #include "log/checkpoint.h"
 #include "log/damage.h"
+#include "log/evidence.h"
 #include "log/recover_segment.h"
 
-#define NO_FILE_CRC 0 /* of no bytes: there is no file yet */
-
-/* ---- what is in the directory ---- */
-
-struct listing {
+struct recovery {
     struct rw_log *log;
-    int64_t *bases, *swaps;
-    size_t bases_n, bases_cap, swaps_n, swaps_cap;
-    int64_t min_cleaned;
+    struct rw_log_listing dir;
+    struct rw_log_evidence evidence;
+    struct rw_recovery_verdict verdict;
     struct rw_resume_point point;
-    int epochs;                /* what load_epochs() found */
-    int64_t epochs_crc;        /* the manifest's, before that */
-    int64_t first_epoch_start; /* in the file, whoever vouches for it; INT64_MAX: none */
-    bool has_old_labels, has_own_files;
+    int64_t epochs_crc; /* the manifest's, before the verdict */
 };
 
-static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
+static int open_listed(const struct recovery *r, int64_t base, struct rw_segment **ret_segment)
 {
-    int64_t *p = rw_array_grow(*list, *n, cap, sizeof(*p));
-    if (!p)
-        return RW_E_NOMEM;
-    *list = p;
-    (*list)[(*n)++] = v;
-    return RW_OK;
-}
-
-static int unlink_name(struct rw_log *log, const char *name)
-{
-    struct rw_path path;
-    int rc = rw_path_join(&path, log->dir, name, NULL);
-    return rc ? rc : rw_file_remove(log->env, path.s);
-}
-
-static int see_name(void *arg, const char *name)
-{
-    struct listing *l = arg;
-    int64_t base;
-    const char *suffix;
-    bool ours = rw_name_parse(name, &base, &suffix);
-    if (ours && strcmp(suffix, RW_SUFFIX_LOG) == 0)
-        return add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
-    if (ours && strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_SWAP) == 0)
-        return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
-    l->has_own_files |= strstr(name, "rollway-") != NULL;
-    l->has_old_labels |= rw_is_old_label(name);
-    if (l->log->read_only)
-        return RW_OK;
-    l->log->resume.has_file |= strcmp(name, RW_RESUME_NAME) == 0;
-    if (rw_name_ends(name, RW_SUFFIX_TMP))
-        return unlink_name(l->log, name);
-    if (!ours)
-        return RW_OK;
-    if (rw_name_ends(suffix, RW_SUFFIX_DELETED))
-        return unlink_name(l->log, name);
-    if (rw_name_ends(suffix, RW_SUFFIX_CLEANED)) {
-        if (base < l->min_cleaned)
-            l->min_cleaned = base;
-        return unlink_name(l->log, name);
-    }
-    if (rw_name_ends(suffix, RW_SUFFIX_SWAP))
-        return unlink_name(l->log, name); /* indexes of swapped segments are rebuilt */
-    return RW_OK;
-}
-
-static void sort_bases(struct listing *l)
-{
-    if (l->bases_n)
-        qsort(l->bases, l->bases_n, sizeof(*l->bases), rw_order_int64);
-}
-
-/* A compaction was interrupted after its result was complete: finish it. Kafka may split a segment
- * into several; while one of them is still called .cleaned, those above it do not count. */
-static int take_swap(struct listing *l, int64_t base)
-{
-    struct rw_log *log = l->log;
-    struct rw_path swap;
-    int64_t end = 0;
-    int rc = rw_path_of(&swap, log->dir, base, RW_SUFFIX_LOG, RW_SUFFIX_SWAP);
-    if (!rc && base >= l->min_cleaned)
-        return rw_file_remove(log->env, swap.s);
-    sort_bases(l);
-    if (!rc)
-        rc = rw_swap_recover(
-            &(struct rw_found_swap){log, base, l->bases, l->bases_n, l->swaps_n == 1}, &end);
-    if (rc || end == base)
-        return rc;
-    size_t kept = 0;
-    for (size_t i = 0; i < l->bases_n; i++)
-        if (l->bases[i] < base || l->bases[i] >= end)
-            l->bases[kept++] = l->bases[i];
-    l->bases_n = kept;
-    return add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
-}
-
-static int open_listed(const struct listing *l, int64_t base, struct rw_segment **ret_segment)
-{
-    const struct rw_log *log = l->log;
-    for (size_t i = 0; i < l->swaps_n && log->read_only; i++)
-        if (l->swaps[i] == base)
+    const struct rw_log *log = r->log;
+    for (size_t i = 0; i < r->dir.swaps_n && log->read_only; i++)
+        if (r->dir.swaps[i] == base)
             return rw_segment_open_swap(log, base, &log->config, ret_segment);
     return rw_segment_open(log, base, &log->config, log->read_only, ret_segment);
 }
@@ -211,11 +123,11 @@ static bool has_snapshot(const struct rw_log *log, int64_t offset)
            log->env->vfs->ops->path_size(log->env->vfs, path.s, &size) == RW_OK;
 }
 
-static int load_opened(const struct listing *l, struct rw_segment *s,
+static int load_opened(const struct recovery *r, struct rw_segment *s,
                        const struct rw_log_open_args *args, int64_t next_base, bool last,
                        int64_t *ret_next, bool *ret_stop)
 {
-    struct rw_log *log = l->log;
+    struct rw_log *log = r->log;
     /* One that ends at the recovery point may have been sealed since, without a sync (roll.c). */
     bool scan = !log->read_only && !args->clean && next_base >= args->recovery_point;
     s->may_be_unsynced =
@@ -223,7 +135,7 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
     uint64_t cut_before = log->cut_bytes;
     int rc = s->base >= args->recovery_point ? refuse_old_format(log, s) : RW_OK;
     if (!rc)
-        rc = scan ? rw_log_recover_segment(log, s, next_base, args, &l->point, ret_next, ret_stop)
+        rc = scan ? rw_log_recover_segment(log, s, next_base, args, &r->point, ret_next, ret_stop)
                   : trust_segment(log, s, args, next_base, last, ret_next, ret_stop);
     /* Rubbish behind the last batch, and the next segment goes on where that batch ended: the rest
      * of a write that failed. Nothing is missing, so nothing else has to go. */
@@ -241,23 +153,23 @@ static int load_opened(const struct listing *l, struct rw_segment *s,
     return !rc && scan && !last ? rw_log_close_indexes(log, s) : rc;
 }
 
-static int load_one(const struct listing *l, const struct rw_log_open_args *args, int64_t base,
+static int load_one(const struct recovery *r, const struct rw_log_open_args *args, int64_t base,
                     int64_t next_base, bool last, int64_t *ret_next, bool *ret_stop)
 {
     struct rw_segment *s;
-    struct rw_log *log = l->log;
+    struct rw_log *log = r->log;
     if (log->segments_n > 0)
         rw_segment_deactivate(rw_log_active(log));
     int rc = rw_file_cache_sync_excess(log->files);
     if (!rc)
         rc = rw_log_reserve_segment(log);
     if (!rc)
-        rc = open_listed(l, base, &s);
+        rc = open_listed(r, base, &s);
     if (rc)
         return rc;
     *ret_stop = false;
     *ret_next = next_base;
-    rc = load_opened(l, s, args, next_base, last, ret_next, ret_stop);
+    rc = load_opened(r, s, args, next_base, last, ret_next, ret_stop);
     if (rc)
         rw_segment_unref(s);
     else
@@ -288,45 +200,38 @@ static int cut_torn_end(struct rw_log *log, bool cut)
     return rc;
 }
 
-/* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in. It
- * tiers no compacted log, which in turn may have no file of ours but the manifest. */
-static bool must_have_all_segments(const struct listing *l)
-{
-    const struct rw_log *log = l->log;
-    return (l->has_own_files || log->config.cleanup_compact) && log->manifest.kafka_cleaned < 0;
-}
-
 /* Segment i ends at `end`. Was its tail not written any more, but the name of the next one? */
-static bool is_torn_before_next(const struct listing *l, const struct rw_log_open_args *args,
+static bool is_torn_before_next(const struct recovery *r, const struct rw_log_open_args *args,
                                 size_t i, int64_t end)
 {
-    struct rw_log *log = l->log;
-    if (end >= l->bases[i + 1] || end < rw_log_synced_mark(log, args))
+    struct rw_log *log = r->log;
+    if (end >= r->dir.bases[i + 1] || end < rw_log_synced_mark(log, args))
         return false;
     if (!log->manifest_file.is_kept)
         return log->contiguous;
-    if (log->manifest.first == INT64_MAX && must_have_all_segments(l))
+    if (log->manifest.first == INT64_MAX && r->verdict.must_have_all_segments)
         log->manifest.first = end; /* nothing can have been compacted there, so it is missing */
-    return l->bases[i] >= log->manifest.sealed_below &&
-           rw_log_lacks(log, (struct rw_range){end, l->bases[i + 1]});
+    return r->dir.bases[i] >= log->manifest.sealed_below &&
+           rw_log_lacks(log, (struct rw_range){end, r->dir.bases[i + 1]});
 }
 
 static int load_segments(struct rw_log *log, const struct rw_log_open_args *args,
-                         const struct listing *l)
+                         const struct recovery *r)
 {
     int64_t end = 0;
     const bool crashed = !args->clean && !log->read_only;
     bool stop = false, cut = false;
     int rc = RW_OK;
-    for (size_t i = 0; i < l->bases_n && !rc; i++) {
+    for (size_t i = 0; i < r->dir.bases_n && !rc; i++) {
         if (stop) {
-            rc = remove_segment(log, l->bases[i]);
+            rc = remove_segment(log, r->dir.bases[i]);
             continue;
         }
-        bool last = i + 1 == l->bases_n;
-        rc = load_one(l, args, l->bases[i], last ? INT64_MAX : l->bases[i + 1], last, &end, &stop);
+        bool last = i + 1 == r->dir.bases_n;
+        rc = load_one(r, args, r->dir.bases[i], last ? INT64_MAX : r->dir.bases[i + 1], last, &end,
+                      &stop);
         cut |= stop;
-        if (!rc && !last && crashed && is_torn_before_next(l, args, i, end))
+        if (!rc && !last && crashed && is_torn_before_next(r, args, i, end))
             stop = true;
     }
     if (!rc && log->segments_n && (stop || crashed || log->dir_synced != log->dir_changes)) {
@@ -355,60 +260,13 @@ static int start_empty(struct rw_log *log, int64_t offset)
     return log->is_new ? RW_OK : log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
 }
 
-/* Than the file with this checksum had: a crash has come between the file and the manifest. */
-static bool has_one_more_epoch(const struct rw_epochs *epochs, int64_t crc)
-{
-    struct rw_buf text = {0};
-    struct rw_epochs before = *epochs;
-    if (before.n-- < 2)
-        return false;
-    rw_epochs_format(&before, &text);
-    const bool has = !text.failed && crc == rw_crc32c(0, text.p, text.n);
-    rw_buf_deinit(&text);
-    return has;
-}
-
-/* l->epochs: RW_OK, or why the epochs have to be read from the batches. */
-static int load_epochs(struct listing *l)
-{
-    struct rw_log *log = l->log;
-    struct rw_path path;
-    struct rw_buf text;
-    rw_buf_init(&text);
-    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &text);
-    const int64_t crc = log->read_only ? RW_NO_EPOCHS_CRC : log->manifest.epochs_crc;
-    if (!rc)
-        rc = rw_epochs_parse(&log->epochs, (const char *)text.p, text.n);
-    l->first_epoch_start = !rc && log->epochs.n ? log->epochs.at[0].start : INT64_MAX;
-    if (!rc && crc != RW_NO_EPOCHS_CRC && crc != rw_crc32c(0, text.p, text.n)) {
-        rc = has_one_more_epoch(&log->epochs, crc) ? RW_OK : RW_E_CORRUPT;
-        if (rc)
-            rw_epochs_clear(&log->epochs);
-        else
-            rw_log_note_number(log, &log->manifest.epochs_crc, rw_crc32c(0, text.p, text.n));
-    }
-    rw_buf_deinit(&text);
-    l->epochs = rc;
-    if (rc == RW_E_NOMEM || rc == RW_E_IO)
-        return rc;
-    if (!rc || (rc == RW_E_NOT_FOUND && crc == NO_FILE_CRC) || crc == RW_NO_EPOCHS_CRC)
-        return RW_OK;
-    rw_diag(log->env->diag, RW_WARN, "log",
-            "the epoch checkpoint is damaged, or another program wrote it; reading the batches",
-            rw_kv_str("dir", log->dir));
-    rw_log_note_number(log, &log->manifest.epochs_crc, RW_NO_EPOCHS_CRC);
-    return RW_OK;
-}
-
 /* A new log needs no file to be vouched for. Another gets its checksum with the next flush. */
-static void vouch_for_epochs(struct rw_log *log, int found)
+static void vouch_for_epochs(struct rw_log *log, enum rw_file_state found)
 {
     if (!log->is_served || log->manifest.epochs_crc != RW_NO_EPOCHS_CRC)
         return;
-    if (found == RW_E_NOT_FOUND && log->bytes == 0)
-        rw_log_note_number(log, &log->manifest.epochs_crc, NO_FILE_CRC);
+    if (found == RW_FILE_MISSING && log->bytes == 0)
+        rw_log_note_number(log, &log->manifest.epochs_crc, RW_NO_EPOCHS_FILE_CRC);
     else
         log->epochs.dirty = true;
 }
@@ -486,44 +344,19 @@ static int set_positions(struct rw_log *log, const struct rw_log_open_args *args
 
 /* In a replica an empty one stands in for it, so that the log does not seem to start later:
  * followers would delete up to there. */
-static int replace_missing_first(struct listing *l, int64_t start)
+static int replace_missing_first(struct recovery *r, int64_t start)
 {
-    struct rw_log *log = l->log;
+    struct rw_log *log = r->log;
     const int64_t base = log->manifest.first; /* the log start may lie inside of a batch */
     struct rw_segment *s;
-    if (!log->is_replica || l->bases_n == 0 || l->bases[0] <= rw_max(base, start))
+    if (!log->is_replica || r->dir.bases_n == 0 || r->dir.bases[0] <= rw_max(base, start))
         return RW_OK;
     int rc = rw_segment_create(log, base, &log->config, &s);
     if (rc)
         return rc;
     rw_segment_unref(s);
     log->dir_changes++;
-    rc = add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
-    sort_bases(l);
-    return rc;
-}
-
-/* Without a manifest, the first segment is missing if both the log start and the epochs lie before
- * it. Either alone may lag behind a deletion. */
-static void find_first_without_manifest(const struct listing *l, int64_t start)
-{
-    struct rw_log *log = l->log;
-    const int64_t first = rw_max(start, l->first_epoch_start);
-    if (log->is_served && !log->manifest_file.exists && log->manifest.first == INT64_MAX &&
-        must_have_all_segments(l) && l->bases_n > 0 && first < l->bases[0])
-        log->manifest.first = first;
-}
-
-/* The manifest is a witness of the mark, unless another program has cut the log since. */
-static void weigh_sealed_segments(const struct listing *l, struct rw_log_open_args *args)
-{
-    struct rw_log *log = l->log;
-    /* 0.3.0 synced a log before it rolled only if it might have gaps. And a power cut may take the
-     * manifest of a new log, until the first flush writes its epochs. */
-    if (l->has_old_labels || (!log->manifest_file.exists && l->epochs == RW_E_NOT_FOUND))
-        rw_log_note_number(log, &log->manifest.sealed_below, log->contiguous ? 0 : INT64_MAX);
-    if (l->bases_n > 0 && log->manifest.sealed_below <= l->bases[l->bases_n - 1])
-        args->synced = rw_max(args->synced, log->manifest.sealed_below);
+    return rw_log_listing_add(&r->dir, base);
 }
 
 /* A flush raises it from there. */
@@ -536,65 +369,14 @@ static void limit_sealed_segments(struct rw_log *log)
         rw_log_note_number(log, &log->manifest.sealed_below, log->segments[i]->base);
 }
 
-static int raise_recovery_point(struct listing *l, struct rw_log_open_args *args)
+static int raise_recovery_point(struct recovery *r, struct rw_log_open_args *args)
 {
-    const int rc = rw_resume_find(l->log, args->resumes ? INT64_MAX : 0, &l->point);
-    if (rc || args->clean || l->point.offset == 0)
+    const int rc = rw_resume_find(r->log, args->resumes ? INT64_MAX : 0, &r->point);
+    if (rc || args->clean || r->point.offset == 0)
         return rc;
-    if (args->recovery_point < l->point.offset)
-        args->recovery_point = l->point.offset;
+    if (args->recovery_point < r->point.offset)
+        args->recovery_point = r->point.offset;
     return RW_OK;
-}
-
-/* Kafka's compaction leaves gaps, and knows nothing of a manifest or of the mark. */
-static int allow_for_kafka(struct rw_log *log, bool *ret_cleaned)
-{
-    int64_t cleaned;
-    int rc = rw_log_kafka_cleaned(log, &cleaned);
-    if (rc)
-        return rc;
-    if (cleaned >= 0 && cleaned != log->manifest.kafka_cleaned)
-        log->manifest.first = log->manifest.gaps_below = log->manifest.dropped_below = INT64_MAX;
-    rw_log_note_number(log, &log->manifest.kafka_cleaned, cleaned);
-    log->contiguous = rw_log_is_marked_contiguous(log);
-    if (cleaned >= 0 && !log->read_only)
-        rc = rw_log_unmark_contiguous(log);
-    if (cleaned >= 0 || log->config.cleanup_compact)
-        log->contiguous = false;
-    *ret_cleaned = cleaned >= 0;
-    return rc;
-}
-
-/* Under a lazy flush policy the high watermark runs ahead of the syncs. */
-static void weigh_high_watermark(struct rw_log *log, struct rw_log_open_args *args)
-{
-    const bool was_synced = log->manifest.is_synced_always || !log->manifest_file.exists;
-    if (log->is_served ? was_synced && rw_log_is_synced_always(log)
-                       : log->manifest.is_synced_always)
-        args->synced = rw_max(args->synced, args->committed);
-    rw_log_note_policy(log);
-}
-
-/* After the listing: a writer in another process changes the manifest before it deletes. */
-static int load_manifest(const struct listing *l, struct rw_log_open_args *args)
-{
-    struct rw_log *log = l->log;
-    int rc = rw_log_load_manifest(log);
-    weigh_high_watermark(log, args);
-    /* Only a log that never had a manifest is believed its epochs without a checksum. */
-    if (!log->manifest_file.exists && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC &&
-        !log->read_only && rw_file_is_in(log->env, log->dir, RW_MANIFEST_NAME) &&
-        rw_file_is_in(log->env, log->dir, RW_EPOCHS_NAME))
-        log->manifest.epochs_crc = NO_FILE_CRC;
-    if (!rc && l->has_old_labels)
-        rc = rw_log_convert_old_labels(log);
-    log->agreed = (int32_t)rw_min(log->manifest.agreed_epoch, INT32_MAX);
-    /* Only a log without other replicas keeps its missing first segments as damage. */
-    if (log->is_replica)
-        rw_log_forget_damage(log, (struct rw_range){0, args->start_offset});
-    else /* damaged offsets have been given */
-        args->synced = rw_max(args->synced, rw_ranges_end(&log->manifest.damage));
-    return rc;
 }
 
 /* Another program's handle does not learn of the gaps that the broker makes meanwhile. */
@@ -603,30 +385,43 @@ static void trust_gaps_below(struct rw_log *log)
     atomic_store(&log->gapless_from, log->is_served ? log->manifest.gaps_below : INT64_MAX);
 }
 
-static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
+static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
 {
-    bool cleaned = false;
-    int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, l);
-    for (size_t i = 0; i < l->swaps_n && !rc; i++)
-        rc = take_swap(l, l->swaps[i]);
-    if (!rc)
-        rc = load_manifest(l, args);
-    l->epochs_crc = log->manifest.epochs_crc;
-    if (!rc)
-        rc = load_epochs(l);
-    if (rc)
-        return rc;
-    sort_bases(l);
-    rc = allow_for_kafka(log, &cleaned);
+    struct rw_log *log = r->log;
+    const struct rw_recovery_verdict *v = &r->verdict;
+    r->epochs_crc = log->manifest.epochs_crc;
+    args->synced = v->synced;
+    rw_log_note_number(log, &log->manifest.first, v->first);
+    rw_log_note_number(log, &log->manifest.sealed_below, v->sealed_below);
+    rw_log_note_number(log, &log->manifest.epochs_crc, v->epochs_crc);
+    log->agreed = (int32_t)rw_min(log->manifest.agreed_epoch, INT32_MAX);
     trust_gaps_below(log);
-    weigh_sealed_segments(l, args);
-    find_first_without_manifest(l, args->start_offset);
+    /* Only a log without other replicas keeps its missing first segments as damage. */
+    if (log->is_replica)
+        rw_log_forget_damage(log, (struct rw_range){0, args->start_offset});
+    if (v->is_start_unknown)
+        rw_diag(log->env->diag, RW_WARN, "log",
+                "without a manifest and an epoch checkpoint, it is unknown whether these offsets "
+                "were deleted or lost",
+                rw_kv_str("dir", log->dir), rw_kv_int("from", args->start_offset),
+                rw_kv_int("below", r->evidence.first_base));
+    if (v->epochs != RW_EPOCHS_UNKNOWN)
+        return;
+    if (log->epochs.n > 0)
+        rw_epochs_clear(&log->epochs);
+    rw_diag(log->env->diag, RW_WARN, "log",
+            "the epoch checkpoint is damaged, or another program wrote it; reading the batches",
+            rw_kv_str("dir", log->dir));
+}
+
+static int load_listing(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
+{
+    const bool cleaned = log->manifest.kafka_cleaned >= 0;
+    int rc = raise_recovery_point(r, args);
     if (!rc)
-        rc = raise_recovery_point(l, args);
+        rc = replace_missing_first(r, args->start_offset);
     if (!rc)
-        rc = replace_missing_first(l, args->start_offset);
-    if (!rc)
-        rc = load_segments(log, args, l);
+        rc = load_segments(log, args, r);
     /* A compaction may have run meanwhile. RW_E_NOT_FOUND makes rw_log_open() try again. */
     if (!rc && log->read_only && !rw_log_is_marked_contiguous(log))
         rc = log->contiguous ? RW_E_NOT_FOUND : rw_swap_check_current(log);
@@ -663,18 +458,15 @@ static bool has_damage_between_epochs(const struct rw_log *log, int64_t from)
     return false;
 }
 
-static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct listing *l)
+static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
-    atomic_store(&log->gapless_from, INT64_MAX);
-    atomic_store(&log->start, args->start_offset); /* damage below it does not count */
-    int rc = load_listing(log, args, l);
-    const int epochs = l->epochs;
-    const bool has_lost_epochs =
-        l->epochs_crc != RW_NO_EPOCHS_CRC && log->manifest.epochs_crc == RW_NO_EPOCHS_CRC;
+    int rc = load_listing(log, args, r);
+    const bool has_lost_epochs = r->verdict.epochs == RW_EPOCHS_UNKNOWN;
+    const bool has_epochs = r->evidence.epochs_state == RW_FILE_READABLE && !has_lost_epochs;
     /* Then no batch that is left knows better (has_unsynced_epoch), though one may be damaged. */
     const bool is_cache_true =
         log->manifest.epochs_crc != RW_NO_EPOCHS_CRC && rw_log_is_synced_always(log);
-    vouch_for_epochs(log, epochs);
+    vouch_for_epochs(log, r->evidence.epochs_state);
     if (!rc)
         rc = rw_log_load_compacted(log);
     if (!rc && !log->read_only)
@@ -683,9 +475,9 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
         rc = set_positions(log, args);
     log->last_end = atomic_load(&log->end);
     /* Damage has taken more than the unsynced end, or the point's producers may be wrong. */
-    if (!rc && l->point.offset > rw_min(log->last_end, log->manifest.replay_from)) {
-        rw_buf_deinit(&l->point.file);
-        rc = rw_resume_find(log, 0, &l->point);
+    if (!rc && r->point.offset > rw_min(log->last_end, log->manifest.replay_from)) {
+        rw_buf_deinit(&r->point.file);
+        rc = rw_resume_find(log, 0, &r->point);
     }
     rw_log_forget_offsets(log, (struct rw_range){log->last_end, INT64_MAX});
     const int64_t gaps_below = rw_max(log->manifest.gaps_below, log->compacted.clean_offset);
@@ -710,27 +502,35 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct li
     if (!args->clean && log->epochs.n && log->epochs.at[0].start > atomic_load(&log->start))
         rw_epochs_clear(&log->epochs);
     rc = drop_outdated_snapshots(log, known);
-    int64_t epochs_from = log->epochs.n && epochs == RW_OK ? epochs_known : 0;
-    if (args->clean && epochs == RW_OK)
+    int64_t epochs_from = log->epochs.n && has_epochs ? epochs_known : 0;
+    if (args->clean && has_epochs)
         epochs_from = INT64_MAX;
     if (!rc)
-        rc = rw_log_load_producers(log, epochs_from, &l->point);
+        rc = rw_log_load_producers(log, epochs_from, &r->point);
     if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
         rc = rw_log_demand_copy(log);
     if (rc || !has_lost_epochs)
         return rc;
-    rc = rw_log_check_read_epochs(log, l->epochs_crc);
+    rc = rw_log_check_read_epochs(log, r->epochs_crc);
     /* Nothing vouches for it now, so an open before the next flush would believe it. */
     return rc ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
 }
 
 int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)
 {
-    struct listing l = {.log = log, .min_cleaned = INT64_MAX};
+    struct recovery r = {.log = log};
     struct rw_log_open_args raised = *args;
-    const int rc = load_all(log, &raised, &l);
-    rw_free(l.bases);
-    rw_free(l.swaps);
-    rw_buf_deinit(&l.point.file);
+    atomic_store(&log->gapless_from, INT64_MAX);
+    atomic_store(&log->start, args->start_offset); /* damage below it does not count */
+    int rc = rw_log_listing_load(&r.dir, log);
+    if (!rc)
+        rc = rw_log_gather_evidence(&r.dir, args, &r.evidence);
+    if (!rc) {
+        r.verdict = rw_verdict_of_log(&r.evidence);
+        apply_verdict(&r, &raised);
+        rc = load_all(log, &raised, &r);
+    }
+    rw_log_listing_deinit(&r.dir);
+    rw_buf_deinit(&r.point.file);
     return rc;
 }

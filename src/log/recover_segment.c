@@ -19,6 +19,7 @@
 #include "log/recover_segment.h"
 
 #include "base/order.h"
+#include "log/evidence.h"
 
 #define CHUNK    (1u << 20)
 #define PAGE_MAX (2u << 20)
@@ -132,14 +133,18 @@ static bool follows_unknown_gap(const struct pass *p)
     return !is_known && !p->log->contiguous && !rw_scan_is_continued(&p->scan);
 }
 
-/* Its header is in order and leads to another, so the chain goes on behind it. But one that claims
- * to reach past the mark may be wrong itself, and would move the end of the log. */
-static bool is_damaged_not_torn(const struct pass *p)
+/* For a batch with a wrong CRC. Returns RW_E_CORRUPT unless a read fails. */
+static int judge_bad_batch(const struct pass *p, bool *ret_is_kept)
 {
-    if (rw_batch_last_offset(&p->scan.batch) < p->mark)
-        return rw_scan_leads_on(&p->scan);
-    return p->log->is_served && (p->is_clean || rw_log_is_synced_always(p->log)) &&
-           rw_scan_is_continued(&p->scan) && (p->is_clean || !rw_scan_may_be_torn(&p->scan));
+    const bool is_whole =
+        p->is_clean || (rw_log_is_synced_always(p->log) && !rw_scan_may_be_torn(&p->scan));
+    struct rw_batch_evidence e = {.synced = p->mark,
+                                  .may_be_unsynced = !p->log->is_served || !is_whole};
+    const int rc = rw_scan_gather_evidence(&p->scan, &e);
+    if (rc)
+        return rc;
+    *ret_is_kept = rw_verdict_keeps_batch(&e);
+    return RW_E_CORRUPT;
 }
 
 static int check_one(struct pass *p)
@@ -150,7 +155,9 @@ static int check_one(struct pass *p)
         return rc == RW_E_SHORT ? RW_E_CORRUPT : rc;
     const struct rw_batch *b = &p->scan.batch;
     rc = p->check ? rw_scan_check(&p->scan, &body) : RW_OK;
-    const bool is_damaged = rc == RW_E_CORRUPT && is_damaged_not_torn(p);
+    bool is_damaged = false;
+    if (rc == RW_E_CORRUPT)
+        rc = judge_bad_batch(p, &is_damaged);
     if ((rc == RW_OK || is_damaged) && has_unsynced_epoch(p)) {
         /* Damage before it stays as far as its epochs are known. The journal goes on from there. */
         if (p->next < epochs_known_below(p)) {

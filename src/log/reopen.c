@@ -157,23 +157,36 @@ static int take_back(struct rw_log *log, const char *former, int code)
               : code;
 }
 
-int rw_log_reset_aside(struct rw_log **log, int64_t offset)
+static int reset_aside_as(struct rw_log **log, int64_t offset, struct rw_uuid id)
 {
     struct rw_log *old = *log;
     struct rw_path former;
-    if (rw_log_bytes(old) == 0 || rw_log_has_former(old->env, old->dir, old->topic_id))
+    if (rw_log_bytes(old) == 0 || rw_log_has_former(old->env, old->dir, id))
         return rw_log_reset(old, offset);
     rw_log_unlink_deleted(old, INT64_MAX);
     int rc = rw_log_flush_now(old, NULL);
     if (!rc)
-        rc = former_path(old->dir, old->topic_id, &former);
+        rc = former_path(old->dir, id, &former);
     if (!rc)
         rc = rename_durably(old->env, old->dir, former.s);
-    if (rc && !rw_log_has_former(old->env, old->dir, old->topic_id))
+    if (rc && !rw_log_has_former(old->env, old->dir, id))
         return rc;
     if (!rc)
         rc = open_in_place_of(log, (struct rw_log_open_args){.start_offset = offset});
     return rc ? take_back(old, former.s, rc) : RW_OK;
+}
+
+int rw_log_reset_aside(struct rw_log **log, int64_t offset)
+{
+    return reset_aside_as(log, offset, (*log)->topic_id);
+}
+
+int rw_log_reset_to_stray(struct rw_log **log, int64_t offset)
+{
+    const struct rw_env *env = (*log)->env;
+    struct rw_uuid id;
+    env->rand->fill(env->rand, id.b, sizeof(id.b));
+    return reset_aside_as(log, offset, id);
 }
 
 static int open_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,

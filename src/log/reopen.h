@@ -23,6 +23,8 @@ RW_MUST int rw_log_insert_segment(struct rw_log **log, struct rw_slice batches);
 
 /* rw_log_reset(), but the log becomes the former copy, unless there is one already. */
 RW_MUST int rw_log_reset_aside(struct rw_log **log, int64_t offset);
+/* rw_log_reset(), but the log is renamed to a directory *-stray that only an operator deletes. */
+RW_MUST int rw_log_reset_to_stray(struct rw_log **log, int64_t offset);
 bool rw_log_has_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id);
 /* [R] As rw_log_read_unchecked(), with its rw_log_dropped_below(). RW_E_NOT_FOUND: there is no
  * former copy. */

@@ -232,7 +232,7 @@ static int take_out_first(struct rw_log *log, size_t n)
     return RW_OK;
 }
 
-static int delete_first(struct rw_log *log, size_t n)
+static int remove_first(struct rw_log *log, size_t n, bool is_for_all)
 {
     if (!n)
         return RW_OK;
@@ -241,8 +241,14 @@ static int delete_first(struct rw_log *log, size_t n)
         rc = take_out_first(log, n);
     if (rc)
         return rc;
-    rw_log_note_number(log, &log->manifest.deleted_below, log->segments[0]->base);
+    if (is_for_all)
+        rw_log_note_number(log, &log->manifest.deleted_below, log->segments[0]->base);
     return rw_log_drop_snapshots(log, log->segments[0]->base, INT64_MAX);
+}
+
+static int delete_first(struct rw_log *log, size_t n)
+{
+    return remove_first(log, n, true);
 }
 
 int64_t rw_log_deleted_below(const struct rw_log *log)
@@ -412,7 +418,7 @@ bool rw_log_old_segment(struct rw_log *log, size_t i, int64_t below,
     return true;
 }
 
-int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below)
+int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below, bool is_for_all)
 {
     RW_ASSERT(!log->read_only);
     size_t n = 0;
@@ -420,7 +426,7 @@ int rw_log_delete_before(struct rw_log *log, int64_t before_ms, int64_t below)
            (newest_of(log, log->segments[n]) < before_ms ||
             modified_ms(log, log->segments[n]) < before_ms))
         n++;
-    return rw_log_state(log) ? RW_E_OFFLINE : delete_first(log, n);
+    return rw_log_state(log) ? RW_E_OFFLINE : remove_first(log, n, is_for_all);
 }
 
 int rw_log_retain(struct rw_log *log, int64_t now_ms, int64_t below, int *ret_deleted)

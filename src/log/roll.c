@@ -166,13 +166,7 @@ static int store_epochs(struct rw_log *log, const struct rw_buf *text, bool is_c
     struct rw_path path;
     if (crc != RW_NO_EPOCHS_CRC && crc == log->manifest.epochs_crc)
         return RW_OK; /* recovery has found in the batches what the file says */
-    /* Once this file exists, recovery takes a manifest that it cannot read for a damaged one. */
-    rw_log_lock(log);
-    log->manifest_file.is_dirty |= log->manifest_file.is_unsynced;
-    rw_log_unlock(log);
-    int rc = rw_log_sync_manifest(log);
-    if (!rc)
-        rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
+    int rc = rw_path_join(&path, log->dir, RW_EPOCHS_NAME, NULL);
     if (!rc)
         rc = text->failed ? RW_E_NOMEM : rw_file_replace(log->env, path.s, text->p, text->n, true);
     /* After a failure, batches will be synced that the file does not know. */

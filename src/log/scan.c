@@ -204,6 +204,33 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
     return RW_OK;
 }
 
+/* The next batch may have a wrong offset too. There is no gap before b if the third batch has the
+ * offset that follows from that, and this offset is confirmed. */
+static int check_against_third(struct rw_scan *s, const struct rw_batch *b)
+{
+    struct rw_batch next = *b;
+    uint64_t at = s->next;
+    int64_t offsets = 0;
+    int rc = RW_OK;
+    for (int i = 0; i < 2 && !rc; i++) {
+        offsets += (int64_t)next.last_offset_delta + 1;
+        at += rw_batch_size(&next);
+        rc = peek_header(s, at, &next);
+    }
+    if (!rc && next.base_offset >= s->offset && next.base_offset - s->offset == offsets &&
+        (rc = confirm_offset(s, at, &next)) == RW_OK)
+        return RW_E_CORRUPT;
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
+static int check_gap(struct rw_scan *s, const struct rw_batch *b)
+{
+    const uint64_t bits = (uint64_t)b->base_offset ^ (uint64_t)s->offset;
+    const bool may_be_one_flip = (bits & (bits - 1)) == 0;
+    const int rc = check_against_next(s, b);
+    return rc || !may_be_one_flip ? rc : check_against_third(s, b);
+}
+
 int rw_scan_next(struct rw_scan *s)
 {
     if (s->next >= s->limit)
@@ -227,7 +254,7 @@ int rw_scan_next(struct rw_scan *s)
         return RW_E_SHORT;
     if (!in_order(s, &batch) && (rc = out_of_order(s, &batch)) != RW_OK)
         return rc;
-    if (s->placed && batch.base_offset > s->offset && (rc = check_against_next(s, &batch)) != RW_OK)
+    if (s->placed && batch.base_offset > s->offset && (rc = check_gap(s, &batch)) != RW_OK)
         return rc;
     s->batch = batch;
     s->at = s->next;

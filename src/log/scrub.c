@@ -308,6 +308,28 @@ static bool has_gaps(int64_t next, struct rw_slice batches)
     return false;
 }
 
+/* An open hides what follows the batches of a sealed segment, such as preallocated zeros. If the
+ * patch supplies the segment's last offset, those bytes hold no record. */
+static int cut_hidden_tail(struct rw_log *log, const struct rw_scrub *s, uint64_t patch_end,
+                           int64_t next)
+{
+    struct rw_file *file = s->segment->file;
+    uint64_t size = 0, file_size = 0;
+    int64_t end = 0;
+    bool is_last = true;
+    struct rw_segment *now = rw_log_hold(log, s->offset, NULL, &size, &end, &is_last);
+    const bool completes = now == s->segment && !is_last && patch_end == size && next == end;
+    rw_segment_unref(now);
+    int rc = completes ? file->ops->size(file, &file_size) : RW_OK;
+    if (rc || file_size <= size)
+        return rc;
+    rc = file->ops->truncate(file, size);
+    if (rc)
+        return rc;
+    rc = file->ops->sync_full(file);
+    return rc ? rw_log_fail(log, rc, "truncating a repaired segment", s->offset) : RW_OK;
+}
+
 int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
                    int64_t *ret_next)
 {
@@ -316,6 +338,10 @@ int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice
     int rc = measure_patch(s, contiguous, batches, &n, ret_next);
     if (!contiguous)
         rc = compare_first(s, batches, rc, &n, ret_next);
+    if (!rc && *ret_next == s->damage_below && n < s->damage_bytes)
+        return RW_E_TOO_BIG;
+    if (!rc)
+        rc = cut_hidden_tail(log, s, s->at + n, *ret_next);
     if (rc)
         return rc;
     struct rw_file *file = s->segment->file;

@@ -43,6 +43,7 @@ struct rw_slice rw_scrub_vouched(struct rw_log *log, const struct rw_scrub *s,
 bool rw_scrub_contradicts(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches);
 /* [R] Durably overwrites the damage, or its beginning, with batches that start at s->offset.
  * RW_E_RANGE: they are not the ones that were there, as after a compaction; nothing is written.
+ * RW_E_TOO_BIG: they are, but the damage has more bytes, which only a splice removes.
  * RW_E_SHORT: that shows only when the same replica's batches from *ret_next on are added. */
 RW_MUST int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice batches,
                            int64_t *ret_next);

@@ -27,7 +27,6 @@ struct rw_log_compacted {
 struct rw_manifest_file {
     uint64_t sequence; /* of the newest slot */
     bool is_kept, exists, is_dirty, is_busy;
-    bool is_unsynced; /* as that of a new log is at first */
 };
 
 /* What the file of a resume point says (resume_file.c). */
@@ -160,9 +159,7 @@ bool rw_log_is_marked_contiguous(const struct rw_log *log);
  * RW_E_NOMEM. (kafka_cleaner_checkpoint.c) */
 RW_MUST int rw_log_kafka_cleaned(const struct rw_log *log, int64_t *ret_offset);
 
-/* manifest_file.c. While opening. */
-RW_MUST int rw_log_load_manifest(struct rw_log *log);
-/* Changes a number of the manifest. */
+/* manifest_file.c. Changes a number of the manifest. */
 void rw_log_note_number(struct rw_log *log, int64_t *number, int64_t value);
 /* For rw_log_sync_manifest(). On a full disk the file may go instead. */
 RW_MUST int rw_log_store_manifest(struct rw_log *log);
@@ -199,9 +196,7 @@ uint64_t rw_log_unchecked_bytes(struct rw_log *log, struct rw_segment *s, uint64
                                 uint64_t to);
 void rw_log_forget_checked(struct rw_log *log, struct rw_segment *s, uint64_t from, uint64_t to);
 
-/* torn.c. For a scan that stands at a bad batch: its length leads to a header, or to the end. */
-bool rw_scan_leads_on(const struct rw_scan *scan);
-/* An intact one follows at once. */
+/* torn.c. An intact batch follows the one at which the scan stands, without a gap. */
 bool rw_scan_is_continued(const struct rw_scan *scan);
 /* Could that bad batch be a write that has not reached the disk as a whole? */
 bool rw_scan_may_be_torn(const struct rw_scan *scan);

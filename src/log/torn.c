@@ -6,27 +6,31 @@
  * No segment is ever written over. So where a write has not reached a sector, its part of that
  * sector is zeros. A batch without such a part was written as a whole.
  */
-#include "log/state.h"
+#include "log/evidence.h"
 
 enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10 };
 
-bool rw_scan_leads_on(const struct rw_scan *scan)
-{
-    struct rw_scan behind;
-    rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, RW_BATCH_HEADER_SIZE);
-    const int rc = rw_scan_next(&behind);
-    rw_scan_deinit(&behind);
-    return rc != RW_E_CORRUPT && rc != RW_E_SHORT;
-}
-
-bool rw_scan_is_continued(const struct rw_scan *scan)
+int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence *e)
 {
     struct rw_scan behind;
     const uint8_t *bytes;
     rw_scan_init(&behind, scan->file, scan->next, scan->limit, NULL, RW_BATCH_HEADER_SIZE);
-    const bool is_intact = rw_scan_next(&behind) == 1 && rw_scan_check(&behind, &bytes) == RW_OK;
+    int rc = rw_scan_next(&behind);
+    e->claimed_end = rw_batch_last_offset(&scan->batch) + 1;
+    e->count_agrees = scan->batch.records_count - 1 == scan->batch.last_offset_delta;
+    e->known_end = scan->known_end;
+    e->is_last = rc == 0;
+    e->next_offset = rc == 1 ? behind.batch.base_offset : -1;
+    e->is_next_intact = rc == 1 && (rc = rw_scan_check(&behind, &bytes)) == RW_OK;
     rw_scan_deinit(&behind);
-    return is_intact && behind.batch.base_offset == rw_batch_last_offset(&scan->batch) + 1;
+    return rw_read_has_failed(rc) ? rc : RW_OK;
+}
+
+bool rw_scan_is_continued(const struct rw_scan *scan)
+{
+    struct rw_batch_evidence e;
+    return rw_scan_gather_evidence(scan, &e) == RW_OK && e.is_next_intact &&
+           e.next_offset == e.claimed_end;
 }
 
 bool rw_scan_may_be_torn(const struct rw_scan *scan)

@@ -81,8 +81,8 @@ static int reload_after_truncation(struct rw_log *log, int64_t offset,
         atomic_store(&log->durable, offset);
     rw_epochs_truncate_end(&log->epochs, offset);
     rw_log_unlock(log);
-    /* The last segment may now be one that this replica has compacted. */
-    rw_log_note_number(log, &log->manifest.gaps_below, log->contiguous ? 0 : offset);
+    rw_log_note_number(log, &log->manifest.gaps_below,
+                       log->contiguous ? 0 : rw_min(log->manifest.gaps_below, offset));
     rw_log_note_number(log, &log->manifest.dropped_below,
                        rw_min(log->manifest.dropped_below, offset));
     rw_log_forget_offsets(log, (struct rw_range){offset, INT64_MAX});
@@ -145,22 +145,31 @@ static int restart_at(struct rw_log *log, int64_t offset, const struct rw_resume
               : reload_after_truncation(log, offset, point);
 }
 
-/* No batch of this segment ends there, and the segment does not begin there. */
-static bool lies_in_gap(struct rw_log *log, size_t i, int64_t offset)
+/* What a segment has just below an offset. */
+enum predecessor { BATCH_OR_BASE, GAP, DAMAGE };
+
+static enum predecessor predecessor_of(struct rw_log *log, size_t i, int64_t offset)
 {
     struct rw_segment *s = log->segments[i];
     struct rw_locate last = {.at = s->size};
-    if (!log->manifest_file.is_kept || log->contiguous || offset == s->base)
-        return false;
+    if (!log->manifest_file.is_kept || offset == s->base)
+        return BATCH_OR_BASE;
     const int rc = rw_log_locate(log, s, s->size, rw_log_segment_end(log, i), offset - 1, &last);
-    return rc || last.at == s->size || rw_batch_last_offset(&last.batch) != offset - 1;
+    if (!rc && last.at < s->size && rw_batch_last_offset(&last.batch) == offset - 1)
+        return BATCH_OR_BASE;
+    return log->contiguous || rc == RW_E_CORRUPT ||
+                   rw_log_has_damage_in(log, (struct rw_range){offset - 1, offset})
+               ? DAMAGE
+               : GAP;
 }
 
 /* The segment will end at `size`, before the next one begins, and that is no loss. */
 static int list_gap(struct rw_log *log, struct rw_segment *s, uint64_t size, int64_t offset)
 {
     int64_t end;
-    const int rc = rw_log_batches_end(log, s, size, offset, &end);
+    int rc = rw_log_batches_end(log, s, size, offset, &end);
+    if (!rc)
+        rc = rw_log_admit_gaps(log, offset);
     return rc ? rc : rw_log_list_gap(log, (struct rw_range){end, offset});
 }
 
@@ -175,7 +184,10 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
     /* Inside of a batch: the batch goes as a whole, and the log goes on behind the gap. */
     if (!rc && at.at < s->size && at.batch.base_offset < offset)
         rc = rw_log_unmark_contiguous(log);
-    if (!rc && lies_in_gap(log, i, offset))
+    if (rc)
+        return rc;
+    const enum predecessor predecessor = predecessor_of(log, i, offset);
+    if (predecessor == GAP)
         rc = list_gap(log, s, at.at, offset);
     if (!rc)
         rc = rw_segment_activate(s);
@@ -188,7 +200,8 @@ static int cut(struct rw_log *log, int64_t offset, const struct rw_resume_point 
      * it. */
     if (!rc)
         rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-    if (!rc && at.at < s->size)
+    /* An unreadable tail stays as long as it may hold records below the offset. */
+    if (!rc && (at.at < s->size || (s->keep_tail && predecessor != DAMAGE)))
         rc = shorten(log, i, at.at, point);
     rw_log_lock(log);
     rw_log_active(log)->sealed = false;
@@ -237,10 +250,16 @@ static int cut_epochs(struct rw_log *log, int64_t offset, const struct rw_resume
 }
 
 /* Only the name of a new segment can tell the next open of an end that lies behind the last batch.
- * Without room for one, that open finds the log short, and the replica is filled by its leader. */
-static int store_end_in_gap(struct rw_log *log, int64_t end)
+ * Without room for one, that open finds the log short, and the replica is filled by its leader.
+ * Until then it can append behind a gap, but a batch behind missing ones would be unreadable. */
+static int begin_segment_at_end(struct rw_log *log, int64_t end)
 {
+    const enum predecessor predecessor = predecessor_of(log, log->segments_n - 1, end);
+    if (predecessor == BATCH_OR_BASE)
+        return RW_OK;
     int rc = rw_log_roll_with_reserve(log, end);
+    if (rc && predecessor == DAMAGE)
+        return rw_log_fail(log, rc, "starting a segment after a truncation", end);
     if (rc == RW_E_FULL)
         return rw_log_state(log);
     if (!rc)
@@ -254,8 +273,7 @@ int rw_log_truncate(struct rw_log *log, int64_t offset)
     if (offset >= atomic_load(&log->end))
         return with_token(log, offset, cut_epochs);
     const int rc = with_token(log, offset, cut);
-    return !rc && lies_in_gap(log, log->segments_n - 1, offset) ? store_end_in_gap(log, offset)
-                                                                : rc;
+    return rc ? rc : begin_segment_at_end(log, offset);
 }
 
 int rw_log_reset(struct rw_log *log, int64_t offset)

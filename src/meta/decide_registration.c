@@ -93,14 +93,19 @@ static int16_t check_other(const struct rw_roster *r, const struct rw_meta_broke
     if (is_too_old(r->meta, in) || rw_meta_would_ignore_guard(r->meta, in) ||
         rw_meta_would_ignore_mark(r->meta, in))
         return RW_KERR_UNSUPPORTED_VERSION;
-    if (!known || !s || s->ends_us <= r->now_us || stopped_cleanly(known, in))
+    if (!known || !s || s->has_ended || stopped_cleanly(known, in))
         return 0;
+    const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
+    /* An expired session does not prove that the process is gone, and a delayed request of its
+     * predecessor would make it exit. Apache Kafka's brokers are treated as in Kafka. */
+    if (s->ends_us <= r->now_us) {
+        const bool may_be_delayed = same_disk && s->is_heard && supports(in, RW_SESSION_FEATURE, 0);
+        return !may_be_delayed || asks_again(s, in) ? 0 : RW_KERR_DUPLICATE_BROKER_REGISTRATION;
+    }
     /* One that is still starting keeps its id too, or two would take it from each other for ever;
      * but not against its own disk, which only one process can have locked. Nor does one that this
      * controller has never heard: after a power cut of all nodes nobody waits for a session. */
-    const bool same_disk = rw_uuid_eq(rw_meta_directory_of(r->meta, known->id), directory_in(in));
-    const bool is_over =
-        s->has_ended || (same_disk && (!s->is_heard || (known->fenced && asks_again(s, in))));
+    const bool is_over = same_disk && (!s->is_heard || (known->fenced && asks_again(s, in)));
     return is_over ? 0 : RW_KERR_DUPLICATE_BROKER_REGISTRATION;
 }
 

@@ -301,7 +301,7 @@ bool rw_plan_elect(struct rw_plan *p, enum rw_election how)
     int32_t id = choose_eligible(p);
     if (id < 0) {
         id = rw_recovery_choose(p);
-        p->has_unheard = id >= 0 && rw_recovery_has_unheard(p);
+        p->has_unheard = id >= 0 && rw_recovery_is_in_doubt(p, id);
     }
     if (id < 0 && (how == RW_ELECT_UNCLEAN || (id == RW_NO_BROKER && rw_plan_allows_unclean(p)))) {
         id = rw_recovery_choose_unclean(p);

@@ -12,6 +12,8 @@
  *    two last known replicas show no sign of a loss.
  * 4. After a leader has yielded (part/handback.h), its log may be out. Then any that is not takes
  *    its place on the same terms, since their reports may name no common epoch.
+ * 5. Missing evidence proves nothing. A log whose epochs are unknown refutes no other, and a
+ *    log that has lost records cannot stand in for a candidate that has not reported.
  *
  * "The latest record of all replicas" would lose records without any damage. Broker 1 leads in
  * epoch 1 and writes a; 2 leads in epoch 2, writes b at the same offset and is cut off; 1 leads in
@@ -64,6 +66,18 @@ static int32_t latest_epoch(const rw_log_report *log)
     return log->n_epoch_ends > 0 ? log->epoch_ends[0].epoch : -1;
 }
 
+/* Version 0.5.0 reports a log without epochs as RW_LOG_KNOWN. */
+static bool knows_epochs(const rw_log_report *log)
+{
+    return log->log_state != RW_LOG_UNPROVEN &&
+           (log->n_epoch_ends > 0 || log->log_start == log->log_end);
+}
+
+static bool is_sound(const rw_log_report *log)
+{
+    return log->log_state == RW_LOG_KNOWN && knows_epochs(log);
+}
+
 /* A tiered log has cold_offsets more records below log_start, in the bucket. */
 static int64_t deleted_below(const rw_log_report *log)
 {
@@ -84,11 +98,12 @@ static bool continues(const rw_log_report *a, const rw_log_report *b)
     return a->log_end > b->log_end && rw_logs_agree_below(a, b) == b->log_end;
 }
 
-/* Records that one of the two has deleted prove nothing against the other. */
+/* Records that one of the two has deleted, or has no epoch for, prove nothing. */
 static bool differs_below(const rw_log_report *a, const rw_log_report *b, int64_t offset)
 {
     const int64_t deleted = rw_min(rw_max(a->log_start, b->log_start), a->log_end);
-    return rw_max(rw_logs_agree_below(a, b), deleted) < offset;
+    return a->n_epoch_ends > 0 && b->n_epoch_ends > 0 &&
+           rw_max(rw_logs_agree_below(a, b), deleted) < offset;
 }
 
 /* What was committed before it has been given up, and other records may have taken its offsets. */
@@ -108,8 +123,7 @@ static bool lacks_committed(const struct rw_plan *p, const rw_log_report *log)
         const int64_t shown =
             witness->high_watermark < witness->log_end ? witness->high_watermark : witness->log_end;
         /* The offsets and epochs of a damaged log may be wrong; its checkpoint has a checksum. */
-        const bool can_refute =
-            witness->log_state == RW_LOG_KNOWN || log->log_state != RW_LOG_KNOWN;
+        const bool can_refute = knows_epochs(witness) && (is_sound(witness) || !is_sound(log));
         if (log->log_end < witness->high_watermark ||
             (can_refute && differs_below(log, witness, shown)))
             return true;
@@ -151,7 +165,7 @@ static int32_t count_sound_candidates(const struct rw_plan *p)
     int32_t n = 0;
     for (int32_t i = 0; i < p->last_known.n; i++) {
         const rw_log_report *log = log_of(p, p->last_known.id[i]);
-        n += log && log->log_state == RW_LOG_KNOWN && !lacks_committed(p, log);
+        n += log && is_sound(log) && !lacks_committed(p, log);
     }
     return n;
 }
@@ -163,8 +177,8 @@ bool rw_recovery_is_unconfirmed(const struct rw_plan *p, const rw_log_report *lo
 
 static bool overrules(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
 {
-    return rw_recovery_is_unconfirmed(p, b) && a->log_state == RW_LOG_KNOWN &&
-           lacks_committed(p, b) && !lacks_committed(p, a);
+    return rw_recovery_is_unconfirmed(p, b) && is_sound(a) && lacks_committed(p, b) &&
+           !lacks_committed(p, a);
 }
 
 static bool takes_place_of(const struct rw_plan *p, const rw_log_report *a, const rw_log_report *b)
@@ -201,6 +215,27 @@ static bool waits_for_others(const struct rw_plan *p, int32_t best)
     return false;
 }
 
+static bool is_unheard(const struct rw_plan *p, int32_t id)
+{
+    return rw_plan_has_its_disk(p, id) && !log_of(p, id);
+}
+
+/* A stored high watermark lags, so it may not show that the lost records were committed. */
+static bool needs_unheard_candidate(const struct rw_plan *p)
+{
+    bool has_unheard = false;
+    for (int32_t i = 0; i < p->replicas.n; i++) {
+        const int32_t id = p->replicas.id[i];
+        const rw_log_report *log = log_of(p, id);
+        if (!rw_meta_is_candidate(p->was, id))
+            continue;
+        if (log && log->log_state != RW_LOG_SHORT)
+            return false;
+        has_unheard |= is_unheard(p, id);
+    }
+    return has_unheard;
+}
+
 /* ---- choosing ---- */
 
 int32_t rw_recovery_choose(const struct rw_plan *p)
@@ -225,14 +260,19 @@ int32_t rw_recovery_choose(const struct rw_plan *p)
             takes_place_of(p, log_of(p, id), log_of(p, best)))
             best = id;
     }
-    return lacks_committed(p, log_of(p, best)) ? RW_NO_BROKER : best;
+    return lacks_committed(p, log_of(p, best)) || needs_unheard_candidate(p) ? RW_NO_BROKER : best;
 }
 
-bool rw_recovery_has_unheard(const struct rw_plan *p)
+bool rw_recovery_is_in_doubt(const struct rw_plan *p, int32_t chosen)
 {
-    for (int32_t i = 0; i < p->replicas.n; i++)
-        if (rw_plan_has_its_disk(p, p->replicas.id[i]) && !log_of(p, p->replicas.id[i]))
+    const rw_log_report *own = log_of(p, chosen);
+    const bool is_proven = knows_epochs(own) && own->log_state != RW_LOG_SHORT;
+    for (int32_t i = 0; i < p->replicas.n; i++) {
+        const rw_log_report *other = log_of(p, p->replicas.id[i]);
+        if (is_unheard(p, p->replicas.id[i]) || (!is_proven && other && other != own &&
+                                                 rw_logs_agree_below(own, other) < other->log_end))
             return true;
+    }
     return false;
 }
 
@@ -256,7 +296,7 @@ int32_t rw_recovery_choose_unclean(const struct rw_plan *p)
         if (!rw_plan_can_take_office(p, id) || (r && r->log.log_state == RW_LOG_FAILED))
             continue;
         choices++;
-        is_expected |= rw_plan_has_reports(p) && rw_plan_has_its_disk(p, id) && !log_of(p, id);
+        is_expected |= rw_plan_has_reports(p) && is_unheard(p, id);
         if (best < 0 || loses_less(p, id, best))
             best = id;
     }

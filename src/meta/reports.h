@@ -16,13 +16,15 @@ enum rw_log_report_state {
     RW_LOG_KNOWN = 0,
     RW_LOG_PENDING = 1, /* it is being recovered */
     RW_LOG_FAILED = 2,
-    RW_LOG_SHORT = 3, /* known, and it has lost records, or leads and yields */
-    RW_LOG_UNFIT = 4  /* known, but it has a hole, or no follower could copy from it */
+    RW_LOG_SHORT = 3,   /* known, and it has lost records, or leads and yields */
+    RW_LOG_UNFIT = 4,   /* known, but it has a hole, or no follower could copy from it */
+    RW_LOG_UNPROVEN = 5 /* its offsets are known, but its epochs are missing or may be wrong */
 };
 
 enum { RW_REPORT_EVERY_US = 1000000 };
 
 /*
+ * log_end is the durable offset, and nothing above it is described.
  * epoch_ends names the epochs of the records from the high watermark on, and that of the record
  * before it, the latest first. A high watermark above log_end says that records are missing.
  * agreed_epoch is the one that it has stored (part/part.h); 0: none; -1: its release stores none.

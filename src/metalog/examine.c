@@ -121,13 +121,15 @@ static int see_name(void *arg, const char *name)
 }
 
 /* No checksum covers an offset, and a wrong one would hide all batches up to it. So behind damage
- * the next header must confirm it, or what is known of the segment's end. */
+ * the next header must confirm it, or the segment's known end if no header follows. */
 static bool is_confirmed(const struct walk *w, const struct rw_buf *bytes, size_t at,
                          const struct rw_batch *b)
 {
+    enum { MAGIC_AT = 16, MAGIC = 2 };
     const int64_t end = rw_batch_last_offset(b) + 1;
     const size_t next = at + rw_batch_size(b);
-    return end == w->known_end ||
+    const bool is_last = bytes->n - next <= MAGIC_AT || bytes->p[next + MAGIC_AT] != MAGIC;
+    return (is_last && end == w->known_end) ||
            (bytes->n - next >= sizeof(uint64_t) && rw_load_be64(bytes->p + next) == (uint64_t)end);
 }
 

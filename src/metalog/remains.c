@@ -142,6 +142,14 @@ static int64_t agree_below(const struct rw_remains *own, const struct rw_remains
     return agreed;
 }
 
+/* No checksum covers a base offset, so only the batches before the first gap are certain to be in
+ * the right place. */
+static int64_t contiguous_below(const struct rw_remains *r)
+{
+    struct rw_gap gap;
+    return rw_remains_find_gap(r, 0, &gap) ? gap.from : rw_remains_last(r).end;
+}
+
 int rw_remains_fill(struct rw_remains *own, const struct rw_remains *other)
 {
     const int64_t agreed = agree_below(own, other);
@@ -152,6 +160,8 @@ int rw_remains_fill(struct rw_remains *own, const struct rw_remains *other)
     rw_buf_add(&both.snapshot_bytes, base->snapshot_bytes.p, base->snapshot_bytes.n);
     int rc = both.snapshot_bytes.failed ? RW_E_NOMEM : RW_OK;
     const size_t n_other = count_below(other, agreed);
+    const struct rw_gap replaced = {rw_max(contiguous_below(own), other->snapshot.end),
+                                    rw_min(contiguous_below(other), agreed)};
     size_t i = 0;
     size_t k = 0;
     while (rc == RW_OK && (i < own->n || k < n_other)) {
@@ -159,7 +169,8 @@ int rw_remains_fill(struct rw_remains *own, const struct rw_remains *other)
             k == n_other || (i < own->n && own->rows[i].base <= other->rows[k].base);
         const struct rw_remains *from = is_own ? own : other;
         const struct rw_remains_row row = from->rows[is_own ? i++ : k++];
-        rc = add_row(&both, from->batches.p + row.at, row);
+        if (!is_own || row.base < replaced.from || row.base >= replaced.below)
+            rc = add_row(&both, from->batches.p + row.at, row);
     }
     if (rc) {
         rw_remains_deinit(&both);

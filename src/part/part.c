@@ -48,7 +48,10 @@ int64_t rw_part_checkpoint(const struct rw_part *p)
 {
     if (p->had > p->end || p->is_filling)
         return p->had > p->end ? p->had : p->start;
-    return is_alone(p) ? p->high_watermark : rw_part_last_stable(p);
+    const int64_t stable = is_alone(p) ? p->high_watermark : rw_part_last_stable(p);
+    /* Recovery takes it as proof of a sync, and a follower can learn it before its own sync ends.
+     */
+    return p->role == RW_PART_LEADER ? stable : rw_min(stable, rw_part_mark(p, RW_MARK_DURABLE));
 }
 
 /* Replicas on their way in do not count, so that adding some never stops the writers. */

@@ -12,12 +12,26 @@
  *   has heard of records anywhere                             only with the votes of all
  */
 #include "quorum/raft_private.h"
+#include "quorum/stored.h"
 
 void rw_raft_recall(struct rw_raft *r, bool is_new, int64_t committed)
 {
     /* A log that ends below what it had committed has lost records, like a new one. */
     r->is_new = is_new || committed > rw_raft_end(r);
     rw_raft_commit(r, rw_min(committed, rw_raft_end(r)));
+}
+
+/* Copying records removes the evidence of a loss before the node has caught up. */
+bool rw_raft_must_store_at_start(const struct rw_raft *r, bool was_new)
+{
+    return r->is_new && !was_new;
+}
+
+struct rw_raft_stored rw_raft_to_store(const struct rw_raft *r)
+{
+    /* A sole voter stores no commit offset: nobody could tell it to truncate its log. */
+    const int64_t committed = rw_raft_is_alone(r) ? 0 : rw_min(r->committed, r->durable);
+    return (struct rw_raft_stored){r->ballot, r->is_new, committed};
 }
 
 /* A node that kafka-storage has given its voters was told that the cluster is new. */

@@ -175,6 +175,29 @@ static struct rw_raft_peer *hear_voter(struct rw_raft *r, const struct rw_raft_r
     return p;
 }
 
+/* A new node that has records cannot be elected, and prevents another bootstrap (found.c). If
+ * only new nodes had records, nobody could ever lead. So while a power cut could take all of the
+ * leader's log, new nodes get no records, and no other node is told to truncate its own. The
+ * voters that elected the leader are not new, and do not wait for its disk. */
+static bool must_await_first_sync(const struct rw_raft *r, bool is_new, bool is_in_line)
+{
+    return r->durable == 0 && r->committed == 0 && (is_new || !is_in_line);
+}
+
+/* The commit offset for a fetch response, or -1. A new node votes once it has reached it. */
+static int64_t commit_to_report(const struct rw_raft *r, const struct rw_raft_peer *voter,
+                                bool is_new)
+{
+    /* A new leader may know less of what is committed than its followers do. */
+    if (!rw_raft_is_established(r))
+        return -1;
+    if (voter)
+        return voter->new_at >= r->committed ? -1 : r->committed;
+    /* The committed voters may still include this node, whose old disk may have acknowledged
+     * records that are yet to commit. It must get the record that excludes it first. */
+    return is_new && r->log.voters_end > r->committed ? -1 : r->committed;
+}
+
 int16_t rw_raft_lead_fetched(struct rw_raft *r, const struct rw_raft_request *q, bool is_repeat,
                              struct rw_raft_out *out)
 {
@@ -187,13 +210,13 @@ int16_t rw_raft_lead_fetched(struct rw_raft *r, const struct rw_raft_request *q,
         voter->end = q->mark.end;
         rw_raft_lead_commit(r);
     }
-    /* A new leader may know less of what is committed than its followers do. */
-    reply->committed = rw_raft_is_established(r) ? r->committed : -1;
-    if (voter && voter->new_at >= r->committed)
-        reply->committed = -1;
-    if (!is_in_line)
+    reply->committed = commit_to_report(r, voter, q->is_new);
+    if (must_await_first_sync(r, q->is_new, is_in_line))
+        reply->diverging = RW_RAFT_NO_MARK;
+    else if (is_in_line)
+        reply->below = voter ? rw_raft_end(r) : reply->committed;
+    else
         return 0;
-    reply->below = voter ? rw_raft_end(r) : reply->committed;
     bool has_news = reply->below > q->mark.end;
     int64_t wait_us = q->wait_us;
     if (voter) {
@@ -204,7 +227,7 @@ int16_t rw_raft_lead_fetched(struct rw_raft *r, const struct rw_raft_request *q,
     } else if (r->change.stage == RW_RAFT_CHANGE_WAITS &&
                rw_raft_key_names(r->change.joiner, q->from.key)) {
         /* Thesis 4.2.1: it has caught up. A fetch that has waited does not show that it lives. */
-        if (!is_repeat && !has_news && !q->is_new)
+        if (is_in_line && !is_repeat && !has_news && !q->is_new)
             r->change.joiner.id = RW_RAFT_NOBODY;
         has_news |= is_repeat;
     }

@@ -9,6 +9,7 @@ import struct
 from kit import LATEST, Broker, batch, errors, main, same, scenario, until
 from kit.ailments import HANG, ailing
 from kit.group_requests import commit
+from kit.schemas import record, register
 from kit.txn_requests import Producer, read_committed, stable_offset
 
 NEVER = ("rollway.log.idle.ms", "log.flush.offset.checkpoint.interval.ms",
@@ -149,6 +150,16 @@ def _(before, after):
     # A journal that is not erased is given up after 30 s, which filling it may take on a busy
     # machine. Nothing may be lost then either.
     assert any(map(has_restored_all_topics, (16, 1, 1, 1, 1))), "the journal is not used"
+
+
+@scenario("a broker stops cleanly while the schema registry waits for another shard's closed log")
+def _():
+    for _ in range(6):  # the shards race
+        with Broker("rollway.shards=4", "rollway.log.idle.ms=20", "rollway.search.default=off",
+                    http=True) as b:
+            register(b, "a", record("f"))
+            until(lambda: glob.glob(b.data + "/_schemas-0/*.snapshot"), "the log stays open")
+            b.stop()
 
 
 main()

@@ -15,6 +15,7 @@ from kit.clients import Writer, check
 from kit.ending import remove
 from kit.group_requests import commit
 from kit.health import health, is_healthy, is_missed, is_named, is_reported
+from kit.relays import Relays
 
 
 def content(node):
@@ -281,6 +282,20 @@ def _():
     time.sleep(1.5)  # for the log to be closed
     c[2].resume()
     c[1].says("repaired damage with the batches of another replica")
+
+
+@scenario("a leader with damage resigns when it cannot connect to its in-sync follower", long=True)
+def _():
+    relays = Relays()
+    c = Cluster(network=relays, rollway_log_pool_bytes=0)
+    c.create("t", [(1, 2)], min_insync_replicas=1)
+    written = write_batches(c)
+    relays.cuts = {(c[1], c[2], "INNER")}
+    overwrite(c[1], "batch1-3", 0, 1)
+    c[1].says("found damage in a log")
+    c[1].says("broker 2 may have them")
+    until(lambda: c[1].fetch("t", 0, 5) and c.partitions("t")[0].leader == 2, "broker 1 leads on")
+    same(written, values(c.read("t")), "the records")
 
 
 @scenario("a leader hands over when its damage is in records that the others have deleted")

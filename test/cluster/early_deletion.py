@@ -2,6 +2,7 @@
 """Topics that give up their oldest segments when a real file system fills."""
 
 import contextlib
+import glob
 import os
 import random
 import time
@@ -176,6 +177,48 @@ def _():
         c.lead("logs", {0: 1})
         same(2, c.start_of("logs"))
         until(lambda: "leader_lacks_records" not in str(health(c)), "health still warns")
+        c[3].stop()
+
+
+@scenario("a shortened leader costs the other replicas nothing, also after the setting is removed")
+def _():
+    c = Cluster(start=False, **KEYS)
+    with small_disk(64) as disk, contextlib.ExitStack() as stack:
+        c[3].data = disk + "/data"
+        stack.callback(c[3].kill)
+        c.start()
+        c.create("logs", [(1, 2, 3)], **MARKED)
+        write(c, "logs", 2)
+        c[2].stop()
+        write(c, "logs", 2, 7)
+        fill(c[3], 93)
+        is_relieved(c[3])
+        os.remove(disk + "/other")
+        c.rollway("topic", "alter", "logs", "--delete", "rollway.pressure.retention.ms")
+        c[3].stop()
+        c[3].start()
+        c.formed()
+        until(lambda: 3 in c.partitions("logs")[0].isr, "node 3 does not rejoin")
+        c[1].stop()
+        step("a follower returns whose log ends below the leader's start")
+        c[2].start()
+        c.formed()
+        is_reported(c, c[2], "records_set_aside")
+        [aside] = glob.glob(c[2].data + "/logs-0.*-stray")
+        with open(f"{aside}/{0:020}.log", "rb") as f:
+            assert RECORD in f.read()
+        step("that follower does not pass the start on either, even after a crash")
+        c[1].start()
+        c.formed()
+        c.settled("logs")
+        c[2].kill()
+        c[2].start()
+        c.formed()
+        for leader in (2, 1):
+            c.settled("logs")
+            c.lead("logs", {0: leader})
+            c.write("logs", ["new"])
+        same(0, c.start_of("logs"))
         c[3].stop()
 
 

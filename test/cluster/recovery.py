@@ -9,12 +9,13 @@ import time
 
 from kit import Cluster, Skip, errors, main, numbered, options, same, scenario, stays, step, until
 from kit import values, write_file
-from kit.ailments import FAIL, NO_SPACE, SYNCS, ailing
+from kit.ailments import FAIL, HANG, NO_SPACE, SYNCS, ailing
 from kit.health import is_healthy, is_missed, is_named, is_reported
 from kit.relay import Relay
 from kit.requests import produce_request
 
 FETCH, ASSIGN_REPLICAS_TO_DIRS = 1, 73
+LOG_END = b"\x93\x4e\x08"  # the tag 10003, and its length
 LOST_DIRECTORY = (1).to_bytes(16, "big")
 
 
@@ -564,6 +565,91 @@ def _():
     c[2].says("began a log anew")
     c.settled("t")
     until(lambda: not glob.glob(c[2].data + "/t-0.*-stray"), "the former copy stays")
+
+
+@scenario("a replica without batches or epochs does not win the election, and is copied again")
+def _():
+    c = Cluster(replica_high_watermark_checkpoint_interval_ms=3600000)
+    c.create("t", [(1, 2, 3)], segment_bytes=16384)
+    written = [v.ljust(10000, ".") for v in numbered("r", 2)]
+    for value in written:
+        c.write("t", [value])
+    for node in (c[1], c[2]):
+        node.kill()
+        until(lambda: node.id not in c.partitions("t")[0].isr, f"{node} stays in sync")
+    c[3].kill()
+    for segment in c[3].segments("t"):
+        os.truncate(segment, 0)
+    for pattern in ("/t-0/leader-epoch-checkpoint", "/t-0/.rollway-manifest", "/*journal*"):
+        for path in glob.glob(c[3].data + pattern):
+            os.remove(path)
+    write_file(c[3].data + "/replication-offset-checkpoint", "0\n1\nt 0 1\n")
+    start(c, c[2], c[3])
+    until(lambda: sorted(c.partitions("t")[0].isr) == [2, 3], "node 3 does not rejoin")
+    c[3].says("began a log anew")
+    start(c, c[1])
+    same(written, values(c.equal_replicas("t")[0]), "the records")
+    is_healthy(c)
+
+
+@scenario("a replica whose syncs hang reports only its durable records")
+def _():
+    if options.controller != "rollway":
+        raise Skip("Kafka's controller compares no logs")
+
+    def note_log_end(request):
+        if int.from_bytes(request[4:6], "big") == ASSIGN_REPLICAS_TO_DIRS and LOG_END in request:
+            ends.append(int.from_bytes(request.split(LOG_END)[-1][:8], "big"))
+        return request
+
+    c, ends = Cluster(), []
+    with Relay(c.controller.listens["CONTROLLER"], note_log_end) as relay:
+        c[2].stop()
+        c[2].keys["controller.quorum.voters"] = f"{c.controller.id}@127.0.0.1:{relay.port}"
+        start(c, c[2])
+        c.create("t", [(1, 2)], min_insync_replicas=1)
+        c.write("t", ["durable"])
+        c.settled("t")
+        with ailing(c[2], SYNCS, HANG):
+            c[1].produce("t", 0, ["not synced"], acks=1)
+            until(lambda: c[1].view().topics["t"][0].isr == [1], "node 2 stays in sync")
+            c[1].kill()
+            same(1, until(lambda: ends, "no report")[0], "the reported log end")
+
+
+@scenario("followers keep the first segment that their leader has lost without a trace")
+def _():
+    c = Cluster()
+    written = write_segments(c, "t")
+    c[3].stop()
+    for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
+        os.remove(path)
+    for name in (".rollway-manifest", "leader-epoch-checkpoint"):
+        os.remove(f"{c[3].data}/t-0/{name}")
+    start(c, c[3])
+    c.settled("t")
+    c.lead("t", {0: 3})
+    c.write("t", ["after"])
+    c.settled("t")
+    c.lead("t", {0: 1})
+    same(written + ["after"], values(c.read("t")), "the records")
+
+
+@scenario("a follower behind retention sets nothing aside, although its leader has crashed since")
+def _():
+    c = Cluster(log_flush_start_offset_checkpoint_interval_ms=3600000)
+    c.create("t", [(1, 2)], segment_bytes=16384, retention_bytes=16384, min_insync_replicas=1)
+    c.write("t", ["expires"])
+    c[2].stop()
+    first = c[1].first_segment("t")
+    for value in numbered("r", 6):
+        c.write("t", [value.ljust(10000, ".")])
+    until(lambda: not os.path.exists(first), "nothing is deleted")
+    c[1].kill()
+    start(c, c[1], c[2])
+    c.settled("t")
+    same([], glob.glob(c[2].data + "/*-stray"))
+    assert "leader_lacks_records" not in c[1].log()
 
 
 @scenario("deleted records stay deleted when all are killed at once")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Transactions span brokers, and end once whatever happens to coordinators and leaders."""
 
+import glob
 import itertools
 
 import confluent_kafka as ck
@@ -85,12 +86,15 @@ def at(producer, node):
     return twin
 
 
-@scenario("a marker that was long on its way does not end the next transaction")
-def _():
-    c = Cluster()
+@scenario("a marker that was long on its way does not end the next transaction", False)
+@scenario("a late marker is also rejected after the log was closed as idle", True, long=True)
+def _(is_closed):
+    c = Cluster(rollway_log_idle_ms=200) if is_closed else Cluster()
     p = begin(c, False)
     p.write("t", 0, b"a")
     surely(lambda: p.end(True))
+    if is_closed:
+        until(lambda: glob.glob(c[1].data + "/t-0/*[2-9].snapshot"), "the log stays open")
     p.write("t", 0, b"b")
     rows = [{"name": "t", "partition_indexes": [0]}]
     told = c[1].ask("DescribeProducers", 0, topics=rows)["topics"][0]["partitions"][0]

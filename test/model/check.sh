@@ -33,6 +33,8 @@ case ${1:-} in
     ;;
 --long)
     check holds "a disk that is rolled back, and a reassignment" ROLL_BACK MOVE RECORDS=1
+    check holds "a log that has lost its epochs" LOSE_EPOCHS RECORDS=1
+    check fails "a log without epochs refutes the others" LOSE_EPOCHS RECORDS=1 MISTAKE_UNKNOWN_DIFFERS
     check fails "a leader stores no agreement" ROLL_BACK RECORDS=1 MISTAKE_ONLY_FOLLOWERS_AGREE
     check fails "a follower stores no agreement" ROLL_BACK RECORDS=1 MISTAKE_ONLY_LEADERS_AGREE
     check fails "the last replica in sync is taken at its word" CUT RECORDS=1 MISTAKE_TRUST_THE_LAST

@@ -15,12 +15,19 @@
 #endif
 
 #define NONE      3
+#define UNKNOWN   255 /* in place of a record */
 #define BIT(r)    (1 << (r))
 #define HAS(s, r) (((s) >> (r)) & 1)
 #define SIZE(s)   (HAS(s, 0) + HAS(s, 1) + HAS(s, 2))
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define LOG(r, i) logs[(r) * RECORDS + (i)]
-#define LATEST(r) (ends[r] > 0 -> LOG(r, ends[r] - 1) : 0)
+#define NO_EPOCHS(r) (LOG(r, 0) == UNKNOWN) /* it knows where it ends, but has neither batches nor epochs */
+#ifdef MISTAKE_UNKNOWN_DIFFERS
+#define COMPARABLE(a, b) ((a) != (b))
+#else
+#define COMPARABLE(a, b) (!NO_EPOCHS(a) && !NO_EPOCHS(b))
+#endif
+#define LATEST(r) (ends[r] > 0 && !NO_EPOCHS(r) -> LOG(r, ends[r] - 1) : 0)
 #define AT(r, i)  ((i) < ends[r] -> LOG(r, i) : 0)
 #define AGREED(r) (agreed[r] > LATEST(r) -> agreed[r] : LATEST(r))
 #define ENDS_LATER(a, b) (LATEST(a) > LATEST(b) || (LATEST(a) == LATEST(b) && ends[a] > ends[b]))
@@ -134,7 +141,7 @@ inline find_lacking() {
         for (k : 0 .. 2) {
             agree(i, k);
             if
-            :: HAS(heard, k) && (ends[i] < marks[k] || common < MIN(marks[k], ends[k])) -> lacking = lacking | BIT(i)
+            :: HAS(heard, k) && (ends[i] < marks[k] || (COMPARABLE(i, k) && common < MIN(marks[k], ends[k]))) -> lacking = lacking | BIT(i)
             :: else
             fi
         }
@@ -166,6 +173,7 @@ inline recover() {
     }
     if
     :: HAS(lacking, best) -> assert(heard != replicas) /* or the partition would wait for good */
+    :: !HAS(lacking, best) && NO_EPOCHS(best) -> assert(n_committed == 0) /* its repair is not modeled */
     :: else -> elect(best)
     fi
 }
@@ -208,7 +216,7 @@ inline commit(r) {
 /* One round of a follower: it cuts what differs, or copies a record. */
 inline fetch(r) {
     agree(r, leader);
-    assert(common >= MIN(marks[r], ends[r])); /* no follower has to refuse a cut */
+    assert(NO_EPOCHS(r) || common >= MIN(marks[r], ends[r])); /* no follower has to refuse a cut */
     if
     :: common < ends[r] -> k = (common > 0 -> LATEST(r) : 0); store_agreed(r, k); cut(r, common)
     :: common == ends[r] && ends[r] < ends[leader] -> LOG(r, ends[r]) = LOG(leader, ends[r]); ends[r]++
@@ -246,6 +254,9 @@ end:
 #ifdef CUT /* also what a snapshot without records does */
     :: d_step { !has_lied && ends[_pid] > 0 -> has_lied = 1; cut(_pid, 0); register_after_crash(_pid) }
     :: d_step { !has_lied && ends[_pid] > 1 -> has_lied = 1; cut(_pid, 1); register_after_crash(_pid) }
+#endif
+#ifdef LOSE_EPOCHS
+    :: d_step { !has_lied && ends[_pid] > 0 -> has_lied = 1; cut(_pid, 1); LOG(_pid, 0) = UNKNOWN; register_after_crash(_pid) }
 #endif
 #ifdef ROLL_BACK
     :: d_step { old_of == NONE && !has_lied && ends[_pid] > 0 -> old_of = _pid; old_end = ends[_pid]; old_mark = marks[_pid];

@@ -28,6 +28,9 @@ RELEASE_SCENARIOS = {
 RELEASE_OTHER = ("arm64", "fuzz --canary", "grpc", "logger-faults kill", "logger-faults soak",
                  "logger-faults threads", "logger-load kills", "logger-load rate", "roundtrip",
                  "simulate --planted", "try-pip")
+RELEASE_SEEDS = {"cluster": ("sim/simulate", 200_000), "quorum": ("sim/simulate-quorum", 3_000_000)}
+SEED_PARTS = 10
+SIMULATOR_JOBS_MAX = 256
 ON_MANY_CORES = ("broker/cold_reading", "broker/compaction", "broker/groups", "broker/queues",
                  "broker/restarts_under_load", "broker/tiering", "broker/transactions",
                  "cluster/failover")
@@ -112,6 +115,19 @@ def promises(build: Build) -> list[Job]:
             script("upgrade", 2400), replace(alerts, targets=["rollway", chatter])]
 
 
+def new_seeds(build: Build) -> list[Job]:
+    """In parts, so that one slow core meets the time limit and a stopped run loses little."""
+    jobs = []
+    for name, (target, total) in RELEASE_SEEDS.items():
+        count = total // SEED_PARTS
+        for part in range(SEED_PARTS):
+            command = ["test/simulation/fresh.sh", f"{build.folder}/{target}", str(count),
+                       str(part * count), str(min(CORES, SIMULATOR_JOBS_MAX))]
+            jobs.append(Job(f"new {name} seeds, part {part + 1}", command, 6 * HOUR, Lane.ALONE,
+                            targets=[target]))
+    return jobs
+
+
 def before_a_release(build: Build) -> list[Job]:
     """They take hours, so a run that was stopped goes on where it was, while no file changes."""
     suites = [f"interop {suite}" for suite in output_of("script/interop", "--list").split()
@@ -121,6 +137,7 @@ def before_a_release(build: Build) -> list[Job]:
     jobs += [replace(scenarios(name, line, build, 6 * HOUR, Lane.ALONE),
                      env={"ROLLWAY_PATIENCE": os.environ.get("ROLLWAY_PATIENCE", "120")})
              for name, line in RELEASE_SCENARIOS.items()]
+    jobs += new_seeds(build)
     trial = ["sh", "-c", "script/release >&2 && exec script/try-release"]
     jobs.append(Job("script/try-release", trial, 6 * HOUR, Lane.ALONE))
     sources = output_of("git", "ls-files", "-z").split("\0")[:-1]

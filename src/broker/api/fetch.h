@@ -10,6 +10,7 @@
 struct rw_fetch_positions {
     int64_t high_watermark, last_stable, log_start;
     int64_t everywhere; /* for followers only */
+    int64_t lacked;     /* likewise: how far log_start is above the shared start */
 };
 
 /*

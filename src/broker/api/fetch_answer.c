@@ -187,6 +187,7 @@ static void fill_row(struct rw_fetch *f, struct rw_fetch_item *item)
     row->last_stable_offset = item->at.last_stable;
     row->log_start_offset = item->at.log_start;
     row->replicated_offset = item->at.everywhere;
+    row->intact_from = item->at.lacked;
     row->preferred_read_replica = item->nearer;
     if (item->diverges) {
         row->diverging_epoch.epoch = item->diverging_epoch;

@@ -128,7 +128,7 @@ static bool check_cold(struct rw_fetch_item *item)
 
 bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_fetch_item *item)
 {
-    item->at = (struct rw_fetch_positions){-1, -1, -1, -1};
+    item->at = (struct rw_fetch_positions){-1, -1, -1, -1, 0};
     item->diverges = item->more = item->is_unchecked = item->is_throttled = false;
     item->is_cold = item->is_loading = false;
     item->nearer = -1;
@@ -157,8 +157,10 @@ bool rw_fetch_check(struct rw_shard *owner, const struct rw_fetch *f, struct rw_
         return false;
     }
     item->base.error = range_error(f, item, p);
-    if (item->base.error) /* a follower has to start again where this log does */
+    if (item->base.error) { /* a follower has to start again where this log does */
+        item->at.lacked = p->part.start - item->at.log_start;
         item->at.log_start = p->part.start;
+    }
     if (f->any_replica) /* tools that compare or repair replicas see only their disks */
         item->at.log_start = p->part.local_start;
     if (item->base.error)

@@ -20,9 +20,18 @@ enum { DEFERRED = 1 }; /* in place of an error code: the request is decided agai
 
 /* ---- answers ---- */
 
+/* A broker lists the reassignments of no topics to make sure that its metadata is current. */
+static bool is_read_barrier(const struct rw_controller_request *a)
+{
+    const struct rw_list_partition_reassignments_request *in = a->base.body;
+    return a->base.api_key == RW_API_LIST_PARTITION_REASSIGNMENTS && in->n_topics == 0;
+}
+
 static void answer_committed(struct rw_controller *c, struct rw_controller_request *a)
 {
-    if (a->until <= c->quorum.raft.committed)
+    if (a->until <= c->quorum.raft.committed && is_read_barrier(a))
+        rw_quorum_respond_if_leader(&c->quorum, a);
+    else if (a->until <= c->quorum.raft.committed)
         rw_controller_answer(a, RW_OK);
     else if (rw_controller_failed(c))
         rw_controller_answer(a, rw_controller_failed(c));

@@ -77,6 +77,7 @@ static void leave_office(struct rw_controller *c)
     rw_reports_deinit(&c->reports);
     c->active_epoch = -1;
     rw_controller_answer_all(&c->waiting, RW_E_CLOSED);
+    rw_quorum_cancel_confirmations(&c->quorum);
 }
 
 static void report_if_failed(struct rw_controller *c)

@@ -11,10 +11,11 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
     [RW_TROUBLE_DELETED_EARLY] = {"deleted_early", RW_WARN,
                                   "records were deleted early to make room",
                                   "find what fills the disk, enlarge it or shorten retention"},
-    [RW_TROUBLE_LEADER_LACKS_RECORDS] = {"leader_lacks_records", RW_WARN,
-                                         "a leader lacks old records because of early deletion",
-                                         "move the leadership to a replica that still has them, or "
-                                         "delete them on all replicas with `rollway topic trim`"},
+    [RW_TROUBLE_LEADER_LACKS_RECORDS] =
+        {"leader_lacks_records", RW_WARN,
+         "a leader lacks old records, after early deletion or the loss of a segment",
+         "move the leadership to a replica that still has them, or "
+         "delete them on all replicas with `rollway topic trim`"},
     [RW_TROUBLE_METADATA_STALLED] = {"metadata_stalled", RW_WARN, "the metadata stands still",
                                      "look at this node's disk and its way to the controllers"},
     [RW_TROUBLE_SHARD_HANGS] = {"shard_hangs", RW_ERROR, "a shard hangs",

@@ -311,6 +311,7 @@ void rw_partition_cold_before_cut(struct rw_partition *p)
     struct rw_cut *cut = &p->work.cut;
     if (!cut->everything && cut->offset < p->part.local_start)
         cut->offset = rw_min(cut->offset, p->part.start);
+    p->cold.work.start = rw_isr_limit_start(&p->part.isr, cut->offset); /* the next shared start */
     p->cold.work.removes_file =
         p->cold.is_kept && (cut->everything || cut->offset < p->part.local_start ||
                             cut->offset < rw_cold_rows_end(p->rows) || p->cold.is_unsaved);
@@ -324,7 +325,7 @@ int rw_partition_cold_cutting(const struct rw_partition *p)
     int rc = seed ? rw_log_dir_mark_cold(dir) : RW_OK;
     /* After a crash, an older start would have the records up to the segments sought in the bucket.
      */
-    const int64_t start = seed ? seed->start : p->work.cut.everything ? p->work.cut.offset : 0;
+    const int64_t start = seed ? seed->start : p->work.cut.everything ? p->cold.work.start : 0;
     if (!rc && (seed || start > 0))
         rc = rw_log_dir_set_checkpoint(dir, RW_CHECKPOINT_LOG_START, p->topic, p->index, start);
     return !rc && p->cold.work.removes_file ? rw_partition_remove_rows_files(p) : rc;

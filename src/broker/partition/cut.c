@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/order.h"
 #include "broker/metrics/metrics.h"
 #include "broker/partition/cold.h"
 #include "log/damage.h"
@@ -81,12 +82,23 @@ static int keep_latest_epoch(const struct rw_partition *p, int64_t offset)
     return rw_log_flush_now(log, NULL);
 }
 
+/* Nobody has deleted the records from the shared start on, and the leader will not send those below
+ * the new start again. This may be their last copy. */
+static bool drops_undeleted_records(const struct rw_partition *p, struct rw_cut cut)
+{
+    const int64_t shared_start = p->cold.work.start;
+    return cut.everything && rw_max(shared_start, rw_log_start(p->work.log)) <
+                                 rw_min(cut.offset, rw_log_end(p->work.log));
+}
+
 static int take_away(struct rw_partition *p, struct rw_cut cut)
 {
     const struct rw_cold_seed *seed = p->cold.work.seed;
     if (seed)
         return rw_log_begin_at(p->work.log, cut.offset,
                                rw_slice(seed->snapshot.p, seed->snapshot.n));
+    if (drops_undeleted_records(p, cut))
+        return rw_log_reset_to_stray(&p->work.log, cut.offset);
     if (rw_cut_rule(cut.reason).keeps == RW_KEEPS_FORMER_COPY)
         return rw_log_reset_aside(&p->work.log, cut.offset);
     return cut.everything ? rw_log_reset(p->work.log, cut.offset)

@@ -215,6 +215,7 @@ void rw_partition_hand_over(struct rw_partition *p)
     if (p->part.recovered || p->part.end > 0)
         p->found.high_watermark = rw_part_checkpoint(&p->part);
     p->found.clean = false;
+    rw_partition_save_memo(p);
     p->work.log = p->log;
     p->log = NULL;
 }

@@ -8,6 +8,7 @@
 #include "log/damage.h"
 #include "log/journal.h"
 #include "log/reopen.h"
+#include "log/scrub.h"
 
 enum { READ_BYTES = 256 << 10, ZEROS_MIN = 4 << 10, ZEROS_MAX = 256 << 10 };
 
@@ -275,15 +276,31 @@ static int restore_across_start(struct rw_log *log, const struct rw_journal_entr
     return rc ? rc : rw_log_trim(log, start);
 }
 
+/* The journal's checksum covers a batch's leader epoch, and the batch's own CRC does not. Truncates
+ * the log where it has an older epoch, provided that the journal has every batch that this removes.
+ */
+static int truncate_wrong_epochs(struct rw_log *log, const struct rw_journal_entry *first, size_t n)
+{
+    int64_t covered_from = rw_log_end(log), wrong = -1;
+    for (size_t i = n; i-- > 0 && first[i].offset >= rw_log_durable(log);) {
+        if (first[i].last_offset + 1 != covered_from)
+            continue;
+        covered_from = first[i].offset;
+        if (rw_scrub_epoch_at(log, covered_from) < first[i].leader_epoch)
+            wrong = covered_from;
+    }
+    return wrong < 0 ? RW_OK : rw_log_truncate(log, wrong);
+}
+
 int rw_journal_recovery_restore(const struct rw_journal_recovery *r, struct rw_log *log,
                                 int32_t partition)
 {
     const struct rw_journal_entry *first;
     const size_t n = rw_journal_entries_of(&r->entries, rw_log_topic_id(log), partition, &first);
     const struct rw_append_args args = {.now_ms = rw_wall_ms(r->entries.env->clock)};
+    int rc = truncate_wrong_epochs(log, first, n);
     const int64_t old_end = rw_log_end(log);
     struct rw_append_info info;
-    int rc = RW_OK;
     for (size_t i = 0; rc == RW_OK && i < n; i++) {
         const struct rw_journal_entry *e = &first[i];
         /* A later epoch in the log: it was continued without this entry. */

@@ -16,6 +16,7 @@
 #include "broker/partition/shared_start.h"
 #include "broker/partition/troubles.h"
 #include "log/damage.h"
+#include "log/tiered.h"
 #include "wire/error.h"
 
 static bool is_durable_policy(const struct rw_topic_config *c)
@@ -340,6 +341,13 @@ void rw_partition_configure_log(struct rw_partition *p)
     rw_log_configure(p->log, &config);
 }
 
+/* No leader can check such a log for divergence, so it has to be copied again. */
+static bool has_lost_epochs(struct rw_log *log)
+{
+    return rw_log_latest_epoch(log) < 0 && rw_log_start(log) < rw_log_end(log) &&
+           rw_log_is_damaged(log);
+}
+
 void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
 {
     struct rw_part_event found = {.kind = kind,
@@ -351,10 +359,11 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
                                   .agree_from = rw_partition_agree_from(p),
                                   .high_watermark = p->found.high_watermark};
     if (kind == RW_PART_RECOVERED && p->found.has_replicas && !p->found.is_new) {
-        found.has_hole = rw_log_is_suspect(p->log);
+        found.has_hole = rw_log_is_suspect(p->log) || has_lost_epochs(p->log);
         found.has_lost = found.has_hole || found.end < p->found.recovery_point;
     }
     rw_partition_configure_log(p); /* changed while a job had it */
+    rw_partition_release_memo(p);
     rw_log_use_pool(p->log, &p->shard->broker->store->pool);
     rw_flusher_init(&p->flusher, p->shard, p->log, flushed);
     p->flush_timer.fire = flush_due;
@@ -365,8 +374,11 @@ void rw_partition_take_up(struct rw_partition *p, enum rw_part_event_kind kind)
     p->damage.has_former = p->work.has_former;
     if (rw_log_is_damaged(p->log))
         rw_tell_damage(p, -1);
+    if (kind == RW_PART_RECOVERED) /* the checkpoint lags behind retention */
+        rw_shared_start_raise(p, rw_log_deleted_below(p->log));
     rw_partition_step(p, found);
     rw_partition_cold_review(p);
+    rw_shared_start_review(p);
     if (p->found.has_replicas && rw_log_must_be_copied(p->log))
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
     note_new_replicas(p);

@@ -170,7 +170,10 @@ static void read_checkpoints(struct rw_partition *p)
     p->found.clean = store->was_clean && !p->journal.needs_restore;
     p->found.recovery_point = recovery < 0 ? 0 : recovery;
     p->found.start = start < 0 ? 0 : start;
-    rw_shared_start_raise(p, start);
+    if (p->found.has_replicas)
+        rw_shared_start_hold(p, start);
+    else
+        rw_shared_start_raise(p, start);
     p->found.high_watermark =
         rw_log_dir_checkpoint(store->dir, RW_CHECKPOINT_HIGH_WATERMARK, p->topic, p->index);
 }
@@ -196,9 +199,11 @@ static enum rw_summary_state look_for_files(struct rw_partition *p, enum rw_part
         known = RW_SUMMARY_UNKNOWN;
     if (known != RW_SUMMARY_NO_FILES)
         read_checkpoints(p);
-    /* Another program may have moved the log start: that changes no file of the log. */
-    const bool has_other_start = p->config.tier.is_enabled ? p->found.start != summary->start
-                                                           : p->found.start > summary->start;
+    /* Another program may have moved the log start: that changes no file of the log. And only
+     * the manifest tells why a replica starts above its checkpoint. */
+    const bool has_other_start = p->config.tier.is_enabled || p->found.has_replicas
+                                     ? p->found.start != summary->start
+                                     : p->found.start > summary->start;
     return known == RW_SUMMARY_UNTOUCHED && has_other_start ? RW_SUMMARY_UNKNOWN : known;
 }
 
@@ -232,6 +237,7 @@ static void find_positions(struct rw_partition *p, enum rw_partition_origin orig
                                                 .has_lost = has_lost,
                                                 .agree_from = rw_partition_agree_from(p),
                                                 .high_watermark = p->found.high_watermark});
+    rw_shared_start_review(p);
 }
 
 struct rw_partition *rw_partition_add(struct rw_shard *s, const struct rw_meta_topic *t,
@@ -381,6 +387,7 @@ void rw_partition_forget(struct rw_partition *p)
         rw_store_unclean(store);
     }
     rw_partition_troubles_forget(p);
+    rw_partition_release_memo(p);
     partition_free(p);
     ps->leaving--;
     rw_partitions_stop_end(ps);
@@ -418,6 +425,7 @@ void rw_partitions_stop_end(struct rw_partitions *ps)
         rw_timer_stop(s->loop, timers[i]);
     rw_direct_free_spares(ps);
     rw_map_deinit(&ps->map);
+    rw_map_deinit(&ps->memos);
     rw_map_deinit(&ps->txn_questions);
     rw_precheck_deinit(&ps->precheck);
     s->partitions = NULL;

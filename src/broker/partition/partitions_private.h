@@ -73,6 +73,7 @@ struct rw_partitions {
     struct rw_msg append_turn;
     struct rw_link direct_spares; /* direct.c: the one that was used last comes first */
     struct rw_timer sweep;        /* tails.c */
+    struct rw_map memos;          /* memos.c */
     struct rw_map txn_questions;  /* txn_verify.c: batches that wait for the coordinator */
     void (*stopped)(struct rw_shard *s);
 };
@@ -211,3 +212,8 @@ void rw_disk_pressure_set_shortfall(struct rw_disk_pressure *w, int64_t shortfal
 void rw_disk_pressure_configure(struct rw_disk_pressure *w);
 /* Frees the set and goes on with the stop, when nothing refers to it any more. */
 void rw_partitions_stop_end(struct rw_partitions *ps);
+
+/* memos.c. Before the shard gives up p->log. */
+void rw_partition_save_memo(struct rw_partition *p);
+/* Applies the memo to p->log, unless that is NULL, and frees it. */
+void rw_partition_release_memo(struct rw_partition *p);

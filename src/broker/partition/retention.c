@@ -34,14 +34,21 @@ void rw_shared_start_raise(struct rw_partition *p, int64_t offset)
     rw_store_moved(p->shard->broker->store);
 }
 
+void rw_shared_start_hold(struct rw_partition *p, int64_t offset)
+{
+    p->part.isr.shared_start = rw_max(rw_shared_start(p), offset);
+    p->part.isr.has_shared_start = !rw_partition_uses_bucket(p);
+}
+
 void rw_shared_start_review(struct rw_partition *p)
 {
     struct rw_isr *isr = &p->part.isr;
+    const bool is_held = isr->has_shared_start && !p->part.recovered;
     if (!isr->has_shared_start)
         isr->shared_start = rw_max(p->part.start, p->found.start);
     isr->has_shared_start =
-        !rw_partition_uses_bucket(p) &&
-        (isr->shared_start < p->part.start || rw_partition_pressure_retention_ms(p) >= 0);
+        !rw_partition_uses_bucket(p) && (is_held || isr->shared_start < p->part.start ||
+                                         rw_partition_pressure_retention_ms(p) >= 0);
     if (p->part.role != RW_PART_LEADER || rw_shared_start_follows(p))
         rw_partition_trouble_end(p, RW_TROUBLE_LEADER_LACKS_RECORDS);
     else
@@ -220,7 +227,7 @@ int rw_partition_trim(struct rw_partition *p, int64_t offset)
 int64_t rw_retention_delete_before(struct rw_partition *p, int64_t before_ms, int64_t below)
 {
     const uint64_t bytes = rw_partition_bytes(p);
-    const int rc = rw_log_delete_before(p->log, before_ms, below);
+    const int rc = rw_log_delete_before(p->log, before_ms, below, rw_shared_start_follows(p));
     const int64_t deleted = count_deleted(p, bytes), start = rw_log_start(p->log);
     if (rw_shared_start_follows(p))
         rw_shared_start_raise(p, start);

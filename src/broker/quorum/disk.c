@@ -1,6 +1,7 @@
 /* The machine's actions on the log and on quorum-state. Appends happen at once; the rest are jobs.
  */
 #include "broker/quorum/quorum_private.h"
+#include "quorum/stored.h"
 
 enum { SAVE_AGAIN_US = 500000 };
 
@@ -275,14 +276,15 @@ void rw_quorum_note_state(struct rw_quorum *q)
 {
     const struct rw_raft *r = &q->raft;
     const bool is_alone = rw_raft_is_alone(r);
-    q->state.leader_epoch = r->ballot.epoch;
+    const struct rw_raft_stored stored = rw_raft_to_store(r);
+    q->state.leader_epoch = stored.ballot.epoch;
     q->state.leader_id = is_alone ? r->settings.self.key.id : RW_RAFT_NOBODY;
-    q->state.vote = r->ballot.vote;
+    q->state.vote = stored.ballot.vote;
     if (is_alone && r->ballot.vote.id == r->settings.self.key.id) /* leader_id says so */
         q->state.vote = (struct rw_raft_key){.id = RW_RAFT_NOBODY};
     q->state.has_voters_record = r->log.voters_end >= 0;
-    q->state.is_new = r->is_new;
-    q->state.committed = rw_quorum_commit_to_store(q);
+    q->state.is_new = stored.is_new;
+    q->state.committed = stored.committed;
 }
 
 void rw_quorum_store_state(struct rw_quorum *q)

@@ -14,6 +14,7 @@
 #include "broker/quorum/quorum_private.h"
 #include "metalog/stored_log.h"
 #include "log/path.h"
+#include "quorum/stored.h"
 
 /* Beyond any that the lost voters may have reached, so that who followed them notices. */
 enum { EPOCHS_SKIPPED = 1000 };
@@ -379,7 +380,7 @@ static void replace_lost_state(struct rw_quorum *q)
 static int settle_state(struct rw_quorum *q)
 {
     const struct rw_env *env = q->broker->env;
-    const bool is_short = q->raft.is_new && !q->state.is_new;
+    const bool is_short = rw_raft_must_store_at_start(&q->raft, q->state.is_new);
     if (!is_short && !q->state.begins_alone) {
         replace_lost_state(q);
         return RW_OK;
@@ -408,6 +409,8 @@ int rw_quorum_open(struct rw_quorum *q, struct rw_broker *b, const struct rw_quo
     q->told_epoch = -1;
     rw_list_init(&q->asks);
     rw_list_init(&q->held);
+    rw_list_init(&q->confirm.current);
+    rw_list_init(&q->confirm.next);
     rw_list_init(&q->replies);
     rw_list_init(&q->calls);
     int rc = read_log(q, config, ret_err);

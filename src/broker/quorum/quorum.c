@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "broker/quorum/quorum_private.h"
+#include "quorum/stored.h"
 
 enum { STORE_COMMIT_EVERY_US = 1000000 };
 
@@ -47,18 +48,11 @@ static void tell_of_leader(const struct rw_quorum *q, int32_t was, int32_t was_e
             rw_kv_int("epoch", r->ballot.epoch));
 }
 
-/* A sole voter stores none: nobody could tell it to cut its log. */
-int64_t rw_quorum_commit_to_store(const struct rw_quorum *q)
-{
-    const struct rw_raft *r = &q->raft;
-    const int64_t safe = r->committed < r->durable ? r->committed : r->durable;
-    return rw_raft_is_alone(r) ? 0 : safe;
-}
-
 /* Nothing waits for it, so a crash may leave an earlier one. That only weakens a check. */
 static void store_commit_soon(struct rw_quorum *q)
 {
-    const int64_t committed = rw_quorum_commit_to_store(q), founding_end = q->store.founding_end;
+    const int64_t committed = rw_raft_to_store(&q->raft).committed;
+    const int64_t founding_end = q->store.founding_end;
     const bool has_founded = q->state.committed < founding_end && committed >= founding_end;
     if (committed == q->state.committed ||
         (q->raft.now_us < q->store_commit_us && !has_founded && !q->ends_waits))

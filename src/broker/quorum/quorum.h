@@ -102,6 +102,13 @@ struct rw_quorum {
     uint32_t detours; /* voters of the settings, by place, that are called at the address there */
     int64_t warned_us;
 
+    /* confirm.c */
+    struct {
+        struct rw_link current, next;    /* the requests of these rounds */
+        int fetches[RW_RAFT_VOTERS_MAX]; /* in the current round, by the voter's place */
+        int64_t voters_end;
+    } confirm;
+
     /* founding.c */
     struct rw_uuid founding; /* zero: not known */
     int64_t tell_founding_us;
@@ -173,6 +180,11 @@ void rw_quorum_save_state(struct rw_quorum *q);
 void rw_quorum_nudge(struct rw_quorum *q);
 void rw_quorum_fail(struct rw_quorum *q, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Sends the prepared response when a majority has confirmed that this node leads. (confirm.c) */
+void rw_quorum_respond_if_leader(struct rw_quorum *q, struct rw_controller_request *a);
+/* It leads no more: those requests end with RW_E_CLOSED. */
+void rw_quorum_cancel_confirmations(struct rw_quorum *q);
 
 /* Reads the store's files now, and sets q->has_damage. For after the stop. (scrub.c) */
 void rw_quorum_scrub_now(struct rw_quorum *q);

@@ -62,7 +62,6 @@ void rw_quorum_begin_steps(struct rw_quorum *q);
 
 /* Replaces q->out, whose actions are all done. */
 void rw_quorum_step(struct rw_quorum *q, struct rw_raft_event e);
-int64_t rw_quorum_commit_to_store(const struct rw_quorum *q);
 /* Goes on until it has to wait. Not from a hook. */
 void rw_quorum_run(struct rw_quorum *q);
 
@@ -122,6 +121,12 @@ void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_request *a,
 bool rw_quorum_serve_snapshot(struct rw_quorum *q, struct rw_controller_request *a);
 void rw_quorum_reply_snapshot(struct rw_quorum *q, struct rw_controller_request *a,
                               const struct rw_raft_reply *reply);
+
+/* ---- confirm.c ---- */
+
+/* For each Fetch that is served without an error. True: it must not wait for records. */
+bool rw_quorum_confirm_by_fetch(struct rw_quorum *q, const struct rw_controller_request *fetch,
+                                struct rw_raft_key sender);
 
 /* ---- fetchers.c ---- */
 

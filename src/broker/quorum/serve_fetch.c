@@ -238,7 +238,8 @@ void rw_quorum_reply_fetch(struct rw_quorum *q, struct rw_controller_request *a,
             q->hooks->fetched(q, fetcher_of(in).id,
                               offset < reply->committed ? offset : reply->committed);
     }
-    if (!hold_us) {
+    const bool is_urgent = !reply->error && rw_quorum_confirm_by_fetch(q, a, fetcher_of(in));
+    if (!hold_us || is_urgent) {
         const int rc = write_fetched(q, a, reply);
         /* Nothing would be committed, and having the longest log it would be elected again. */
         if ((rc == RW_E_IO || rc == RW_E_CORRUPT) && a->is_remote &&

@@ -87,7 +87,7 @@ int64_t rw_errand_offset(struct rw_schemas_errand *e)
     return e->offset.row.at_time;
 }
 
-/* Any request would do. This one costs the controller nothing, and may be sent twice. */
+/* The controller responds when the voters have confirmed it. The request may be sent twice. */
 bool rw_image_request_init(struct rw_link_request *a, struct rw_arena *arena,
                            void (*done)(struct rw_node_request *a))
 {

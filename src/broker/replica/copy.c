@@ -16,8 +16,9 @@ struct turn {
     const uint8_t *batches; /* the whole ones of an answer */
     size_t bytes;
     struct rw_copied kinds;
-    int16_t error; /* why it failed: the leader's answer, or ... */
-    int code;      /* ... an error here */
+    int64_t lacked; /* offsets below the leader's log start that were not deleted for all */
+    int16_t error;  /* why it failed: the leader's answer, or ... */
+    int code;       /* ... an error here */
 };
 
 static enum rw_follower_action run_turn(struct rw_replica *r, struct turn *t);
@@ -43,6 +44,12 @@ static bool has_stepped_back(const struct rw_partition *p)
     return at >= 0 && p->part.is_outside && rw_directory_is_lost(m, at);
 }
 
+/* Without an epoch a fetch is not checked for divergence, so it must not get into the ISR first. */
+static bool would_join_unchecked(const struct rw_partition *p)
+{
+    return rw_partition_latest_epoch(p) < 0 && (p->part.is_doubted || p->part.is_outside);
+}
+
 /* The metadata is looked up only where it counts, which is not on the path of a record. */
 static struct rw_follower_facts gather_facts(const struct rw_replica *r,
                                              enum rw_follower_event_kind kind)
@@ -65,7 +72,8 @@ static struct rw_follower_facts gather_facts(const struct rw_replica *r,
         .is_streamed = rw_stream_has(r),
         .is_disk_full = rw_partition_lacks_room(p),
         .needs_seed = looks && rw_tier_needs_seed(p),
-        .has_stepped_back = looks && p->part.has_hole && has_stepped_back(p),
+        .has_stepped_back =
+            looks && p->part.has_hole && (has_stepped_back(p) || would_join_unchecked(p)),
         .missed_unclean_election = m && m->unclean_epoch > epoch,
         .missed_election_with_unheard = m && m->unheard_epoch > 0 && m->unheard_epoch > epoch};
 }
@@ -246,6 +254,8 @@ static bool act(struct rw_replica *r, struct turn *t, const struct rw_follower_o
         t->event.kind = finish_answer(p, t);
         return true;
     case RW_FOLLOWER_TRUNCATE:
+        if (t->event.kind == RW_FOLLOWER_OUT_OF_RANGE)
+            rw_shared_start_hold(p, out->cut.offset - t->lacked);
         cut_log(p, out->cut);
         break;
     case RW_FOLLOWER_NOTE_HOLE:
@@ -368,6 +378,7 @@ void rw_copy_take(struct rw_replica *r, const struct rw_fetch_response_partition
         t.event.common_end = p->log ? rw_partition_common_end(p, cut) : -1;
     } else if (row->error_code == RW_KERR_OFFSET_OUT_OF_RANGE && !rw_partition_is_recovering(p)) {
         t.event.kind = RW_FOLLOWER_OUT_OF_RANGE;
+        t.lacked = row->intact_from > 0 ? row->intact_from : 0;
     } else {
         t.event.kind = RW_FOLLOWER_FAILED;
         t.error = row->error_code;

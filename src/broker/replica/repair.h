@@ -31,6 +31,7 @@ struct rw_repair_obstacles {
     int64_t intact_from; /* one has the batches from here on */
     bool do_not_fit;     /* one has compacted them differently, or left them to the bucket */
     bool could_revive;   /* one has them, but deleted keys could come back with them */
+    bool is_link_broken; /* an in-sync one fetches from this broker, but cannot be reached */
     bool were_deleted;   /* at one of them */
     bool are_lacked;     /* by a candidate for the lead, whose log ends before or has others */
 };
@@ -77,6 +78,10 @@ struct rw_repair {
     bool is_running;
     bool has_unread_producers; /* log/damage.h */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
+    struct {
+        int32_t id;
+        int64_t since_us; /* 0: there is none */
+    } unreachable;        /* an in-sync replica that has not responded since then */
     /* The partition, when the last attempt began. */
     int64_t start;
     int32_t leader_epoch;

@@ -8,7 +8,7 @@
 #include "log/substitute.h"
 #include "wire/error.h"
 
-enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000 };
+enum { FETCH_VERSION = 17, ANY_REPLICA = -2, TIMEOUT_US = 10000000, BROKEN_LINK_US = 5000000 };
 
 static const struct rw_meta_partition *metadata_of(const struct rw_repair *r)
 {
@@ -72,10 +72,32 @@ bool rw_repair_receive(struct rw_repair *r, struct rw_slice batches)
     return true;
 }
 
+/* A follower that has died is still in the ISR for a moment. Only one that continues to fetch shows
+ * that the link is at fault, and could lead instead. */
+static void note_reachability(struct rw_repair *r, const struct rw_meta_partition *m)
+{
+    const int32_t id = m->replicas[r->asked];
+    const bool has_failed = r->call.base.code != RW_OK;
+    if (!rw_meta_has_id(m->isr, m->n_isr, r->unreachable.id) ||
+        (id == r->unreachable.id && !has_failed))
+        r->unreachable.since_us = 0;
+    if (!has_failed || !rw_meta_has_id(m->isr, m->n_isr, id))
+        return;
+    if (!r->unreachable.since_us) {
+        r->unreachable.id = id;
+        r->unreachable.since_us = rw_shard_now_us(r->shard);
+    }
+    const int64_t fetched_us = r->shard->broker->store->vitals.heard_us[id % RW_HEARD_PLACES];
+    r->obstacles.is_link_broken |=
+        id == r->unreachable.id && fetched_us > r->unreachable.since_us + BROKEN_LINK_US;
+}
+
 static void take_answer(struct rw_repair *r)
 {
     const struct rw_fetch_response_partition *row = row_of(&r->call.base);
     const struct rw_meta_partition *m = metadata_of(r);
+    if (m && r->asked < m->n_replicas)
+        note_reachability(r, m);
     /* That matters only if the stretch is left, and then this answer was of no use. */
     r->obstacles.are_lacked |= row && !row->error_code && m && r->asked < m->n_replicas &&
                                rw_meta_is_candidate(m, m->replicas[r->asked]);

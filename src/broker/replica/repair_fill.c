@@ -4,6 +4,7 @@
  *   the batches                                     what happens
  *   have the size of the damaged bytes              they are written over these
  *   have another size, and nothing was compacted    they are spliced in (log/splice.h)
+ *   are the lost ones, but would leave stray bytes  they are spliced in
  *   may have been compacted differently             the log is copied anew
  *   the same, from a former copy to the leader      they are spliced in
  *   the same, from a backup                         they are spliced in
@@ -125,6 +126,17 @@ static bool would_mix(const struct rw_repair *r)
            (r->source == RW_FROM_BACKUP || !is_given_up(r));
 }
 
+static void extend_splice(struct rw_repair *r)
+{
+    r->code = r->splice ? RW_OK : rw_splice_begin(r->partition->log, &r->scrub, &r->splice);
+    if (r->code || !r->splice) {
+        rw_repair_left(r);
+        return;
+    }
+    r->splice->loses_records |= r->source == RW_FROM_SUBSTITUTES;
+    rw_repair_run(r, add_to_splice, added_to_splice);
+}
+
 static void splice_batches(struct rw_repair *r)
 {
     struct rw_partition *p = r->partition;
@@ -137,13 +149,7 @@ static void splice_batches(struct rw_repair *r)
         rw_repair_ask_another(r);
         return;
     }
-    r->code = r->splice ? RW_OK : rw_splice_begin(p->log, &r->scrub, &r->splice);
-    if (r->code || !r->splice) {
-        rw_repair_left(r);
-        return;
-    }
-    r->splice->loses_records |= r->source == RW_FROM_SUBSTITUTES;
-    rw_repair_run(r, add_to_splice, added_to_splice);
+    extend_splice(r);
 }
 
 /* A follower need not mix: its leader has to get the batches anyway. */
@@ -168,6 +174,8 @@ static void patched(struct rw_repair *r)
     if (r->code == RW_OK) {
         report_success(r);
         rw_repair_patched(r);
+    } else if (r->code == RW_E_TOO_BIG) {
+        extend_splice(r);
     } else if (r->code == RW_E_SHORT && is_from_elsewhere(r) && r->batches.n < RW_REPAIR_BYTES) {
         rw_repair_ask(r);
     } else if (does_not_fit && r->asks_by_claim) {
@@ -245,10 +253,12 @@ void rw_repair_exhausted(struct rw_repair *r)
         rw_repair_run(r, finish_splice, splice_finished);
         return;
     }
-    /* A successor has deleted them too; or it has all that is committed, and this one will cut. */
+    /* A successor has deleted them too; or it can serve them; or it has all that is committed, and
+     * this one will cut. */
     r->lacked_below = o->are_lacked ? r->scrub.damage_below : r->lacked_below;
     r->could_revive |= o->could_revive;
-    r->steps_back |= o->were_deleted || r->lacked_below > p->part.high_watermark;
+    r->steps_back |=
+        o->were_deleted || o->is_link_broken || r->lacked_below > p->part.high_watermark;
     if (o->do_not_fit && p->replica) {
         rw_partition_step(p, (struct rw_part_event){.kind = RW_PART_HOLE_FOUND});
         if (p->replica->fetcher)

@@ -10,7 +10,9 @@
 #include "broker/replica/replicas_private.h"
 
 #include <inttypes.h>
+#include "base/order.h"
 #include "broker/partition/troubles.h"
+#include "log/damage.h"
 #include "meta/apache.h"
 #include "meta/levels.h"
 #include "meta/reports.h"
@@ -136,20 +138,50 @@ static void log_opened(struct rw_waiter *w)
 static int32_t list_epochs(const struct rw_partition *p,
                            struct rw_assign_replicas_to_dirs_request_epoch_end *to)
 {
+    const int64_t durable = rw_part_mark(&p->part, RW_MARK_DURABLE);
+    const int64_t committed = rw_min(p->part.high_watermark, durable);
     int32_t n = 0, epoch = rw_partition_latest_epoch(p);
     int64_t end = p->part.end;
-    while (epoch >= 0 && end > p->part.local_start && end >= p->part.high_watermark) {
+    while (epoch >= 0 && rw_min(end, durable) > p->part.local_start && end >= committed) {
+        if (end >= durable && durable < p->part.end)
+            n = 0; /* the later epochs have no durable record */
         if (to)
-            to[n] = (struct rw_assign_replicas_to_dirs_request_epoch_end){epoch, end};
+            to[n] =
+                (struct rw_assign_replicas_to_dirs_request_epoch_end){epoch, rw_min(end, durable)};
         n++;
-        if (end == p->part.high_watermark)
+        if (end == committed)
             break;
         const int64_t later_end = end;
+        const bool is_latest = epoch == rw_partition_latest_epoch(p);
         rw_log_epoch_end(p->log, epoch - 1, &epoch, &end);
-        if (end == later_end && n > 1) /* below the first epoch, which may be in the millions */
+        if (end == later_end &&
+            !is_latest) /* below the first epoch, which may be in the millions */
             break;
     }
     return n;
+}
+
+/* Recovery reads epochs from the batches, so those of a corrupt range may be a neighbor's. */
+static bool are_epochs_proven(const struct rw_partition *p)
+{
+    struct rw_ranges damage = {0};
+    if (p->log)
+        rw_log_damage(p->log, &damage);
+    const int64_t damaged_below = p->log ? rw_ranges_end(&damage) : p->damage.below;
+    return p->part.local_start == p->part.end ||
+           (rw_partition_latest_epoch(p) >= 0 &&
+            (damaged_below <= p->part.local_start || damaged_below < p->part.high_watermark));
+}
+
+static enum rw_log_report_state state_of(const struct rw_partition *p)
+{
+    if (rw_part_is_short(&p->part) || p->part.yields)
+        return RW_LOG_SHORT;
+    if (is_unfit(p))
+        return RW_LOG_UNFIT;
+    if (p->part.was_short)
+        return RW_LOG_SHORT;
+    return are_epochs_proven(p) ? RW_LOG_KNOWN : RW_LOG_UNPROVEN;
 }
 
 /* False: there is nothing to say yet, or no memory. */
@@ -164,7 +196,9 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
         row->log_state = has_failed ? RW_LOG_FAILED : RW_LOG_PENDING;
         return true;
     }
-    if (!p->log && p->part.high_watermark < p->part.end) { /* its epochs have to be read */
+    row->log_end = rw_part_mark(&p->part, RW_MARK_DURABLE);
+    /* Its epochs have to be read, or its end synced. */
+    if (!p->log && rw_min(p->part.high_watermark, row->log_end) < p->part.end) {
         r->for_epochs.wake = log_opened;
         if (rw_list_empty(&r->for_epochs.link))
             rw_partition_wait_log(p, &r->for_epochs);
@@ -172,13 +206,8 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     }
     row->log_start = p->part.local_start; /* below it no epochs are known */
     row->cold_offsets = p->part.local_start - p->part.start;
-    row->log_end = p->part.end;
     row->agreed_epoch = p->log && rw_log_agreed_epoch(p->log) > 0 ? rw_log_agreed_epoch(p->log) : 0;
-    row->log_state = (int8_t)(is_unfit(p)         ? RW_LOG_UNFIT
-                              : p->part.was_short ? RW_LOG_SHORT
-                                                  : RW_LOG_KNOWN);
-    if (rw_part_is_short(&p->part) || p->part.yields)
-        row->log_state = RW_LOG_SHORT;
+    row->log_state = (int8_t)state_of(p);
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;

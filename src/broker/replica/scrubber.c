@@ -5,6 +5,9 @@
  * After a round it rests 50 times as long as the round's budget lasted, and a day at most. Small
  * logs are so checked every few seconds and large ones daily.
  *
+ * A log that is offline or being recovered at its turn is the most likely one to be corrupt. It is
+ * postponed, and tried again every few seconds until the next round.
+ *
  * A round goes by topic id and partition, so that a stored place means the same after a restart.
  * The first round is what was left from that place on, and no rest follows it.
  */
@@ -19,6 +22,7 @@
 #include "log/scrub.h"
 
 #define FIRST_ROUND_US 2000000
+#define POSTPONE_US    2000000
 #define REST_MIN_US    10000000
 #define REST_MAX_US    (INT64_C(1000000) * 3600 * 24)
 #define STORE_EVERY_US 1000000 /* of the budget, so a round over small logs writes nothing */
@@ -31,6 +35,8 @@ struct rw_scrubber {
     struct rw_timer timer;
     struct rw_scrub_place *round; /* where it is to begin in each log; NULL between rounds */
     size_t round_n, at;
+    size_t postponed_n;                 /* these have been moved to the front of `round` */
+    int64_t next_round_us;              /* 0: not set before each log has had its turn */
     uint64_t round_bytes, stored_bytes; /* the latter: of the round when its place was stored */
     struct rw_scrub_place resumed;
     bool is_resumed, is_stopped;
@@ -152,7 +158,17 @@ static int order_logs(const void *a, const void *b)
 
 static bool has_records_from(const struct rw_partition *p, int64_t offset)
 {
-    return rw_max(p->part.local_start, offset) < p->part.end && !p->part.offline;
+    return rw_max(p->part.local_start, offset) < p->part.end;
+}
+
+static bool is_unavailable(const struct rw_partition *p)
+{
+    return p->part.offline || rw_partition_is_recovering(p);
+}
+
+static void postpone_log(struct rw_scrubber *s)
+{
+    s->round[s->postponed_n++] = s->round[s->at - 1];
 }
 
 /* Partitions that come later, or for which memory is short, wait for the next round. */
@@ -162,7 +178,7 @@ static void plan_round(struct rw_scrubber *s)
     for (const struct rw_partition *p; (p = rw_partitions_each(s->shard, &at));) {
         const struct rw_scrub_place start = {p->topic_id, p->index, 0};
         const int order = s->is_resumed ? order_logs(&start, &s->resumed) : 1;
-        if (order < 0 || !(rw_partition_is_recovering(p) || has_records_from(p, 0)))
+        if (order < 0 || !(is_unavailable(p) || has_records_from(p, 0)))
             continue;
         struct rw_scrub_place *round = rw_array_grow(s->round, s->round_n, &cap, sizeof(*round));
         if (!round)
@@ -182,7 +198,9 @@ static bool enter_next_log(struct rw_scrubber *s)
     while (s->round && s->at < s->round_n) {
         const struct rw_scrub_place *next = &s->round[s->at++];
         struct rw_partition *p = rw_partition_find(s->shard, next->topic_id, next->partition);
-        if (p && !rw_partition_is_recovering(p) && has_records_from(p, next->offset)) {
+        if (p && is_unavailable(p)) {
+            postpone_log(s);
+        } else if (p && has_records_from(p, next->offset)) {
             s->current = p;
             s->scrub = (struct rw_scrub){.offset = rw_max(p->part.local_start, next->offset)};
             s->must_seek = next->offset > p->part.local_start;
@@ -196,11 +214,21 @@ static bool enter_next_log(struct rw_scrubber *s)
 static void rest(struct rw_scrubber *s)
 {
     const int64_t us = cost_us(s, s->round_bytes) * REST_FACTOR;
-    rw_timer_start_in(s->shard->loop, &s->timer,
-                      s->is_resumed ? 0 : rw_min(rw_max(us, REST_MIN_US), REST_MAX_US));
+    const int64_t now_us = rw_shard_now_us(s->shard);
+    if (!s->next_round_us)
+        s->next_round_us =
+            now_us + (s->is_resumed ? 0 : rw_min(rw_max(us, REST_MIN_US), REST_MAX_US));
+    s->round_n = s->postponed_n;
+    s->postponed_n = s->at = 0;
+    if (s->round_n > 0 && now_us + POSTPONE_US < s->next_round_us) {
+        rw_timer_start_in(s->shard->loop, &s->timer, POSTPONE_US);
+        return;
+    }
+    rw_timer_start_at(s->shard->loop, &s->timer, s->next_round_us);
     rw_free(s->round);
     s->round = NULL;
-    s->round_n = s->at = 0;
+    s->round_n = 0;
+    s->next_round_us = 0;
     s->round_bytes = s->stored_bytes = 0;
     s->is_resumed = false;
 }
@@ -218,8 +246,10 @@ static bool awaits_recovery(const struct rw_scrubber *s)
 static void take_step(struct rw_timer *t)
 {
     struct rw_scrubber *s = RW_CONTAINER(t, struct rw_scrubber, timer);
-    if (s->current && s->current->part.offline)
+    if (s->current && s->current->part.offline) {
+        postpone_log(s);
         leave_log(s);
+    }
     if (awaits_recovery(s)) {
         rw_timer_start_in(s->shard->loop, &s->timer, FIRST_ROUND_US);
     } else if (!s->current && !enter_next_log(s)) {

@@ -14,6 +14,7 @@ static void end_request(struct rw_route_request *r, int code)
     r->bytes += r->handled->arena.used;
     r->base.response = code ? NULL : r->handled->out;
     r->base.code = code;
+    rw_routes_release(r->handled->shard, r->routes);
     if (r->is_being_sent)
         rw_route_end_later(r->handled->shard, r, code);
     else
@@ -105,6 +106,8 @@ void rw_route_ask_locally(struct rw_shard *s, struct rw_route_request *r)
         rw_route_end_later(s, r, code == RW_E_NOMEM ? code : RW_E_INVAL);
         return;
     }
+    r->routes = s->routes;
+    r->routes->holds++;
     r->is_being_sent = true;
     rw_inner_run(r->handled, handler_answered, r);
     r->is_being_sent = false;

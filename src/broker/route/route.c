@@ -140,7 +140,7 @@ static int choose_peer(struct rw_shard *s, struct rw_route_request *r, struct rw
 void rw_route_ask(struct rw_shard *s, struct rw_route_request *r)
 {
     r->base.response = NULL;
-    if (r->local && r->broker == rw_config_broker(s->config)->node_id) {
+    if (s->routes && r->local && r->broker == rw_config_broker(s->config)->node_id) {
         rw_route_ask_locally(s, r);
         return;
     }
@@ -202,6 +202,7 @@ int rw_routes_start(struct rw_shard *s)
     if (!s->routes)
         return RW_E_NOMEM;
     rw_list_init(&s->routes->connections);
+    s->routes->holds = 1;
     return RW_OK;
 }
 
@@ -217,14 +218,26 @@ void rw_routes_metadata_changed(struct rw_shard *s)
     }
 }
 
-void rw_routes_stop(struct rw_shard *s)
+void rw_routes_release(struct rw_shard *s, struct rw_routes *routes)
 {
-    if (!s->routes)
+    if (--routes->holds > 0)
         return;
+    routes->stopped(s);
+    rw_free(routes);
+}
+
+void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s))
+{
+    struct rw_routes *routes = s->routes;
+    if (!routes) {
+        stopped(s);
+        return;
+    }
     RW_LIST_EACH_SAFE (it, next, &s->routes->connections)
         close_connection(connection_of(it), RW_E_CANCELED);
     rw_buf_deinit(&s->routes->spare_producers);
     rw_routes_forget_masks(s->routes);
-    rw_free(s->routes);
     s->routes = NULL;
+    routes->stopped = stopped;
+    rw_routes_release(s, routes);
 }

@@ -51,6 +51,7 @@ struct rw_route_request {
     struct rw_peer_request call;
     struct rw_msg ending;
     /* local.c's. */
+    struct rw_routes *routes;   /* kept alive while a handler of this broker has the request */
     struct rw_request *handled; /* NULL: it goes over the network */
     struct rw_job load;
     uint8_t *records;
@@ -71,5 +72,6 @@ int16_t rw_route_error(int code);
 
 RW_MUST int rw_routes_start(struct rw_shard *s);
 void rw_routes_metadata_changed(struct rw_shard *s);
-/* Cancels all requests, and those that follow. Also when the start was not made. */
-void rw_routes_stop(struct rw_shard *s);
+/* Cancels all requests, and those that follow. Also when the start was not made.
+ * stopped() is called, at once or later, when the requests to this broker have ended too. */
+void rw_routes_stop(struct rw_shard *s, void (*stopped)(struct rw_shard *s));

@@ -7,6 +7,8 @@
 
 struct rw_routes {
     struct rw_link connections; /* route.c */
+    size_t holds; /* one until the stop, and one for each running request to this broker */
+    void (*stopped)(struct rw_shard *s);
 
     /* producer_ids.c: what is left of the shard's block, and the request for the next */
     int64_t next_id, ids_end;
@@ -17,6 +19,7 @@ struct rw_routes {
     struct rw_map masks;           /* masks.c */
 };
 
+void rw_routes_release(struct rw_shard *s, struct rw_routes *routes);
 void rw_routes_forget_masks(struct rw_routes *r);
 void rw_route_end_later(struct rw_shard *s, struct rw_route_request *r, int code);
 void rw_route_ask_locally(struct rw_shard *s, struct rw_route_request *r); /* local.c */

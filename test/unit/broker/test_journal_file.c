@@ -147,6 +147,28 @@ static void a_log_that_went_on_without_the_journal_is_left_alone(void **state)
     world_deinit(&w);
 }
 
+static void the_journal_corrects_an_epoch_that_flipped_to_the_previous_one(void **state)
+{
+    enum { EPOCH_LOW_BYTE = 15 };
+    struct world w;
+    (void)state;
+    world_init(&w);
+    assert_true(write_round(&w) && drain_journal(&w));
+    const uint64_t at = rw_log_bytes(w.logs[0]) + EPOCH_LOW_BYTE;
+    w.epoch = 1;
+    assert_true(write_round(&w));
+    close_files(&w);
+    assert_int_equal(rw_sim_disk_rot(w.sim.disk, "/data/t-0/00000000000000000000.log", at, 1),
+                     RW_OK);
+    open_logs(&w);
+    assert_int_equal(rw_log_end(w.logs[0]), 2);
+    assert_int_equal(rw_log_latest_epoch(w.logs[0]), 0);
+    restore_logs(&w);
+    assert_int_equal(rw_log_end(w.logs[0]), 2);
+    assert_int_equal(rw_log_latest_epoch(w.logs[0]), 1);
+    world_deinit(&w);
+}
+
 static void batches_behind_damage_at_the_end_of_a_segment_come_back(void **state)
 {
     struct rw_journal_recovery *r;
@@ -271,6 +293,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_power_cut_at_any_step_loses_nothing_acknowledged),
         cmocka_unit_test(a_log_that_went_on_without_the_journal_is_left_alone),
+        cmocka_unit_test(the_journal_corrects_an_epoch_that_flipped_to_the_previous_one),
         cmocka_unit_test(batches_behind_damage_at_the_end_of_a_segment_come_back),
         cmocka_unit_test(a_recycled_file_has_no_entries_but_those_that_were_collected_stay),
         cmocka_unit_test(files_stay_until_every_claim_is_released),

@@ -23,6 +23,11 @@ static struct rw_masks *masks_of(struct rw_shard *s, uint8_t id, const char *fie
     return masks;
 }
 
+static void ignore_stop(struct rw_shard *s)
+{
+    (void)s;
+}
+
 /* Those of topic 1. The first are held meanwhile, so that new ones cannot get their address. */
 static bool are_kept_after(enum rw_meta_change_kind kind, uint8_t id)
 {
@@ -37,7 +42,7 @@ static bool are_kept_after(enum rw_meta_change_kind kind, uint8_t id)
     const bool are_kept = before == after;
     rw_masks_release(before);
     rw_masks_release(after);
-    rw_routes_stop(&s);
+    rw_routes_stop(&s, ignore_stop);
     return are_kept;
 }
 

@@ -98,7 +98,7 @@ static void make_log(struct rw_sim_env *sim)
     assert_int_equal(
         rw_metalog_open(&m, &sim->env, "/data", (struct rw_log_open_args){0}, &batches), RW_OK);
     for (int i = 0; i < BATCHES; i++)
-        assert_int_equal(rw_metalog_append(&m, &list, 1), RW_OK);
+        assert_int_equal(rw_metalog_append(&m, &list, 1 + i), RW_OK);
     assert_int_equal(rw_metalog_close(&m), RW_OK);
     rw_buf_deinit(&batches);
 }
@@ -163,6 +163,26 @@ static void a_wrong_offset_behind_damage_hides_no_other_batch(void **state)
     rw_sim_env_deinit(&sim);
 }
 
+static void a_wrong_offset_that_ends_at_the_mark_replaces_no_batch(void **state)
+{
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains good = examine(&sim, &all_synced, false);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, RW_BATCH_HEADER_SIZE, 1), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 7, 3), RW_OK);
+    struct rw_remains damaged = examine(&sim, &all_synced, false);
+    assert_true(damaged.n == 1 && damaged.rows[0].base == 2);
+    assert_memory_equal(damaged.batches.p, good.batches.p + good.rows[2].at, good.rows[2].size);
+    /* Two wrong offsets can still confirm each other. A contiguous copy overrules them. */
+    memcpy(damaged.batches.p, good.batches.p + good.rows[1].at, good.rows[1].size);
+    assert_int_equal(rw_remains_fill(&damaged, &good), RW_OK);
+    assert_memory_equal(damaged.batches.p, good.batches.p, good.batches.n);
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_sim_env_deinit(&sim);
+}
+
 static void no_wrong_bit_of_the_state_gives_a_wrong_value(void **state)
 {
     const struct rw_quorum_state written = {.leader_id = -1, .leader_epoch = 7, .committed = 2};
@@ -215,6 +235,7 @@ int main(void)
         cmocka_unit_test(only_a_whole_log_that_is_as_new_takes_the_place),
         cmocka_unit_test(each_wrong_bit_is_damage_below_the_mark_and_a_torn_end_above_it),
         cmocka_unit_test(a_wrong_offset_behind_damage_hides_no_other_batch),
+        cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
     };

@@ -225,6 +225,27 @@ static void survives_restart(void **state)
     log_test_deinit(&t);
 }
 
+static void a_corrupt_sequence_makes_no_new_batch_a_duplicate(void **state)
+{
+    enum { SEQUENCE_LOW_BYTE_AT = 56 };
+    const uint8_t next_sequence = 2;
+    struct log_test t;
+    struct rw_append_info info;
+    (void)state;
+    log_test_open_sim(&t, 1);
+    for (int i = 0; i < next_sequence; i++)
+        assert_int_equal(log_test_produce(&t, 7, 0, i, 1, &info), RW_OK);
+    log_test_close(&t, true);
+    struct rw_file *f = log_test_open_file(&t, "00000000000000000000.log");
+    assert_int_equal(rw_file_write_at(f, SEQUENCE_LOW_BYTE_AT, &next_sequence, 1), RW_OK);
+    rw_file_close(f);
+    assert_int_equal(log_test_open(&t, true, next_sequence), RW_OK);
+    (void)log_test_produce(&t, 7, 0, 50, 1, &info); /* has the older batches read in any case */
+    assert_int_equal(log_test_produce(&t, 7, 0, next_sequence, 1, &info), RW_OK);
+    assert_false(info.duplicate);
+    log_test_deinit(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +258,7 @@ int main(void)
         cmocka_unit_test(nobody_is_forgotten_while_it_may_repeat),
         cmocka_unit_test(snapshot_bytes),
         cmocka_unit_test(survives_restart),
+        cmocka_unit_test(a_corrupt_sequence_makes_no_new_batch_a_duplicate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,7 +9,9 @@
 #include "log/dir.h"
 #include "log/manifest.h"
 #include "log/path.h"
+#include "log/reopen.h"
 #include "log/scrub.h"
+#include "log/splice.h"
 #include "sim/disk.h"
 
 enum {
@@ -420,6 +422,124 @@ static void a_segment_below_a_gap_is_missed_too(void **state)
     }
 }
 
+static void assert_verifies(struct replica *r)
+{
+    struct rw_log_verify v = {0};
+    uint64_t trailing = 0;
+    assert_int_equal(rw_log_verify(r->t.log, &v), RW_OK);
+    assert_int_equal(v.bad_batches, 0);
+    assert_int_equal(rw_log_trailing_bytes(r->t.log, &trailing), RW_OK);
+    assert_int_equal(trailing, 0);
+}
+
+/* The second segment is left with batch 3 and so many bytes of batch 4. */
+static void lose_end_of_segment(struct replica *r, int64_t stride, size_t rest)
+{
+    fill(r, stride);
+    log_test_close(&r->t, false);
+    rw_sim_disk_shorten(r->t.disk, segment_of(r, 3).s, r->batch_bytes + rest);
+    open_replica(r, false, 6 * stride - (stride - RECORDS));
+}
+
+static void a_truncation_into_lost_records_keeps_them_as_damage(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        struct replica r;
+        struct rw_scrub s = {0};
+        struct rw_log_range range;
+        lose_end_of_segment(&r, i % 2 ? 4 : RECORDS, i / 2 ? 70 : 0);
+        const int64_t end = 4 * r.stride + RECORDS;
+        assert_int_equal(rw_log_truncate(r.t.log, end), RW_OK);
+        copy_batch(&r, end, 9);
+        assert_int_equal(rw_log_read(r.t.log, end, INT64_MAX, 1024, true, &range), RW_OK);
+        assert_int_equal(range.first_offset, end);
+        rw_log_range_release(&range);
+        rw_scrub_seek(r.t.log, &s, 3 * r.stride);
+        assert_int_equal(rw_scrub_step(r.t.log, &s, end, 1 << 20), RW_E_CORRUPT);
+        assert_int_equal(s.damage_below, end);
+        rw_scrub_deinit(&s);
+        log_test_deinit(&r.t);
+    }
+}
+
+static void a_truncation_removes_an_unreadable_tail_above_it(void **state)
+{
+    (void)state;
+    struct replica r;
+    lose_end_of_segment(&r, RECORDS, 70);
+    assert_int_equal(rw_log_truncate(r.t.log, 4 * r.stride), RW_OK);
+    assert_verifies(&r);
+    log_test_deinit(&r.t);
+}
+
+/* With its offset raised, the first batch would seem to follow a gap and to end the log. */
+static void a_truncation_makes_no_wrong_offset_plausible(void **state)
+{
+    (void)state;
+    struct replica r = {.stride = RECORDS};
+    log_test_init_sim(&r.t, 1, false);
+    r.t.config.cleanup_compact = true;
+    open_replica(&r, false, 0);
+    for (int i = 0; i < PER_SEGMENT; i++)
+        copy_batch(&r, i * r.stride, epoch_of(i));
+    assert_int_equal(rw_log_truncate(r.t.log, 2 * r.stride), RW_OK);
+    log_test_close(&r.t, true);
+    flip(&r, 0, 7, 1);
+    flip(&r, 1, 7, 1);
+    open_replica(&r, true, 2 * r.stride);
+    assert_int_equal(read_batches(&r), 0);
+    log_test_deinit(&r.t);
+}
+
+static void insert_zeros_after(struct replica *r, int batch)
+{
+    static const uint8_t zeros[100];
+    const struct rw_path path = segment_of(r, batch);
+    const struct rw_slice old = rw_sim_disk_written(r->t.disk, path.s);
+    const size_t at = (size_t)(batch % PER_SEGMENT + 1) * r->batch_bytes;
+    struct rw_buf bytes = {0};
+    rw_buf_add(&bytes, old.p, at);
+    rw_buf_add(&bytes, zeros, sizeof(zeros));
+    rw_buf_add(&bytes, old.p + at, PER_SEGMENT * r->batch_bytes - at);
+    assert_int_equal(rw_file_replace(&r->t.env, path.s, bytes.p, bytes.n, true), RW_OK);
+    rw_buf_deinit(&bytes);
+}
+
+static void splice_in(struct replica *r, const struct rw_scrub *s, const struct rw_buf *batches)
+{
+    struct rw_splice *splice = NULL;
+    assert_int_equal(rw_splice_begin(r->t.log, s, &splice), RW_OK);
+    assert_int_equal(rw_splice_add(r->t.log, splice, rw_slice(batches->p, batches->n)), RW_OK);
+    assert_int_equal(rw_splice_finish(r->t.log, splice), RW_OK);
+    assert_int_equal(rw_log_mend(&r->t.log, splice), RW_OK);
+    rw_splice_free(splice);
+}
+
+/* A crash has left zeros behind a corrupt batch, inside of a segment or at its end. */
+static void a_repair_leaves_no_stray_bytes(void **state)
+{
+    (void)state;
+    for (int batch = 1; batch < PER_SEGMENT; batch++) {
+        struct replica r;
+        struct rw_scrub s = {0};
+        struct rw_buf given = {0};
+        fill(&r, RECORDS);
+        copy_batch(&r, 100, 9); /* a gap, as in a compacted log */
+        log_test_close(&r.t, true);
+        insert_zeros_after(&r, batch);
+        flip(&r, batch, PRODUCER_ID_AT, 0);
+        open_replica(&r, true, 100 + RECORDS);
+        assert_int_equal(rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20), RW_E_CORRUPT);
+        if (offer(&r, &s, &given, batch * r.stride) != RW_OK)
+            splice_in(&r, &s, &given);
+        assert_verifies(&r);
+        rw_buf_deinit(&given);
+        rw_scrub_deinit(&s);
+        log_test_deinit(&r.t);
+    }
+}
+
 static void a_gap_that_was_cut_off_excuses_no_later_loss(void **state)
 {
     (void)state;
@@ -740,6 +860,10 @@ int main(void)
         cmocka_unit_test(a_segment_that_is_removed_or_cut_between_batches_is_missed),
         cmocka_unit_test(what_a_replica_removes_itself_is_not_missed),
         cmocka_unit_test(a_segment_below_a_gap_is_missed_too),
+        cmocka_unit_test(a_truncation_into_lost_records_keeps_them_as_damage),
+        cmocka_unit_test(a_truncation_removes_an_unreadable_tail_above_it),
+        cmocka_unit_test(a_truncation_makes_no_wrong_offset_plausible),
+        cmocka_unit_test(a_repair_leaves_no_stray_bytes),
         cmocka_unit_test(a_gap_that_was_cut_off_excuses_no_later_loss),
         cmocka_unit_test(an_agreement_is_stored_by_a_flush_that_has_nothing_else_to_do),
         cmocka_unit_test(a_gap_that_was_copied_is_no_wrong_offset),

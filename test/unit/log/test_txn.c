@@ -1,6 +1,7 @@
 /* Transactions in a log: verification tokens, and the aborted ones against a model. */
 #include "../../property/property.h"
 
+#include "log/producers_memo.h"
 #include "log/txn.h"
 #include "log_test.h"
 #include "sim/disk.h"
@@ -51,6 +52,26 @@ static void a_marker_outdates_the_token(void **state)
     append_entry(&t, (struct entry){7, DATA});
     assert_int_equal(rw_log_check_txn(t.log, 7, 0, RW_TXN_NO_TOKEN), RW_OK);
     assert_int_equal(rw_log_check_txn(t.log, 7, 1, RW_TXN_NO_TOKEN), RW_E_AGAIN);
+    log_test_deinit(&t);
+}
+
+static void a_memo_does_not_reject_a_marker_that_was_truncated(void **state)
+{
+    struct rw_txn_marker marker = {.producer_id = 7, .commit = true};
+    struct rw_producers_memo *memo = NULL;
+    struct log_test t;
+    (void)state;
+    log_test_open_sim(&t, 1);
+    while (marker.sent_at < 2) {
+        marker.sent_at++;
+        append_entry(&t, (struct entry){7, DATA});
+        assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
+    }
+    assert_int_equal(rw_producers_memo_new(t.log, &memo), RW_OK);
+    assert_int_equal(rw_log_truncate(t.log, 3), RW_OK);
+    rw_producers_memo_apply(memo, t.log);
+    assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
+    rw_free(memo);
     log_test_deinit(&t);
 }
 
@@ -188,6 +209,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_marker_outdates_the_token),
+        cmocka_unit_test(a_memo_does_not_reject_a_marker_that_was_truncated),
         cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
         cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
         property_test(aborts_survive_power_cuts_truncation_and_retention),

@@ -20,7 +20,9 @@ static struct rw_broker_registration_request with_level(struct cluster *c, int32
 static void upgrade(struct cluster *c, int32_t id)
 {
     crash(c, id);
-    assert_int_equal(register_with(c, with_level(c, id, RW_LEVEL_LATEST)), 0);
+    const struct rw_broker_registration_request in = with_level(c, id, RW_LEVEL_LATEST);
+    assert_int_equal(register_with(c, in), RW_KERR_DUPLICATE_BROKER_REGISTRATION);
+    assert_int_equal(register_with(c, in), 0);
 }
 
 static int16_t review(struct cluster *c)

@@ -1,0 +1,201 @@
+/* See new_disks.h. Each schedule chooses who is elected, who can fetch, and whose syncs hang. */
+#include "sim/quorum/new_disks.h"
+
+#include "sim/quorum/checks.h"
+#include "sim/quorum/storm.h"
+
+enum { NODE_1 = 1 << 1, NODE_2 = 1 << 2, NODE_3 = 1 << 3, NODE_4 = 1 << 4, NODE_5 = 1 << 5 };
+enum { PATIENCE_MS = 60000 };
+
+static struct script {
+    int leader;         /* only messages from and to this node arrive */
+    unsigned electors;  /* nodes that get its Vote requests */
+    unsigned unheard;   /* electors whose responses are lost */
+    unsigned followers; /* nodes that exchange all other messages with it */
+    int64_t fetch_min;  /* fetches from a lower offset are lost */
+} script;
+
+static bool passes(const struct rw_qsim_message *m)
+{
+    if (m->asker != script.leader && m->server != script.leader)
+        return false;
+    const unsigned other = 1u << (m->asker + m->server - script.leader);
+    if (m->request.kind == RW_RAFT_VOTE)
+        return m->asker == script.leader && (script.electors & other) &&
+               (m->stage == RW_QSIM_REQUEST || !(script.unheard & other));
+    return (script.followers & other) &&
+           (m->request.kind != RW_RAFT_FETCH || m->request.mark.end >= script.fetch_min);
+}
+
+static void start_voters(int n_voters, int64_t founding_wait_us)
+{
+    rw_qsim_plan = (struct rw_qsim_plan){.n_nodes = n_voters,
+                                         .n_voters = n_voters,
+                                         .timeout_us = RW_SIM_SECOND,
+                                         .election_us = RW_SIM_SECOND,
+                                         .founding_wait_us = founding_wait_us};
+    rw_qsim_weather =
+        (struct rw_qsim_weather){.latency_us = 100, .batches_max = 1, .passes = passes};
+    rw_qsim_nodes_begin();
+}
+
+/* Returns a second after the election, before a leader without followers resigns. */
+static struct rw_qsim_node *elect(struct script next)
+{
+    struct rw_qsim_node *n = rw_qsim_node(next.leader);
+    script = next;
+    for (int ms = 0; !rw_qsim_leads(n); ms++) {
+        RW_SIM_CHECK(ms < PATIENCE_MS, "no progress: %d is not elected", n->id);
+        rw_sim_world_run(RW_SIM_MS);
+    }
+    rw_sim_world_run(RW_SIM_SECOND);
+    return n;
+}
+
+static void hang_leader_syncs(struct rw_qsim_node *n, enum rw_raft_action_kind kind)
+{
+    if (kind == RW_RAFT_WRITE_EPOCH || kind == RW_RAFT_WRITE_VOTERS)
+        rw_sim_event_cancel(&n->flush);
+}
+
+/* The node loses all unsynced records, and starts again when the world next runs. */
+static void power_cycle(struct rw_qsim_node *n)
+{
+    n->disk.last = n->disk.durable;
+    rw_qsim_node_kill(n, true);
+    rw_sim_event_in(&n->start, 0);
+}
+
+static void heal_and_end(void)
+{
+    rw_qsim_plan.notice = NULL;
+    rw_qsim_weather.passes = NULL;
+    rw_sim_world_run(PATIENCE_MS * RW_SIM_MS);
+    const struct rw_qsim_node *leader = rw_qsim_leader();
+    RW_SIM_CHECK(leader, "no progress: nobody is elected");
+    for (int id = 1; id <= rw_qsim_plan.n_nodes; id++) {
+        const struct rw_raft *r = &rw_qsim_node(id)->raft;
+        RW_SIM_CHECK(r->committed == leader->disk.last->mark.end && rw_raft_is_voter(r) &&
+                         !r->is_new,
+                     "no progress: %d is behind or has no vote", id);
+    }
+    rw_qsim_nodes_end();
+}
+
+/* ---- bootstrap ---- */
+
+/* Only node 3, which has not voted and so is still new, fetches before the leader loses power. */
+void rw_qsim_first_batch_is_lost(void)
+{
+    start_voters(3, RW_SIM_SECOND);
+    rw_qsim_plan.notice = hang_leader_syncs;
+    power_cycle(elect((struct script){.leader = 1, .electors = NODE_2, .followers = NODE_3}));
+    heal_and_end();
+}
+
+/* Node 1 and the new node 5 have a first batch. The next leader must not make node 1 truncate that
+ * batch and then lose its own. */
+void rw_qsim_second_bootstrap_is_lost(void)
+{
+    start_voters(5, RW_SIM_SECOND);
+    elect((struct script){.leader = 1, .electors = NODE_2 | NODE_3, .followers = NODE_5});
+    RW_SIM_CHECK(rw_qsim_node(5)->disk.last->mark.end > 0, "no progress: 5 gets no records");
+    power_cycle(rw_qsim_node(1));
+    rw_qsim_plan.notice = hang_leader_syncs;
+    power_cycle(elect((struct script){
+        .leader = 2, .electors = NODE_3 | NODE_4, .followers = NODE_1, .fetch_min = 1}));
+    heal_and_end();
+}
+
+/* Voters that know of a leader bootstrap no other cluster, so they must not depend on its disk. */
+void rw_qsim_first_sync_hangs(void)
+{
+    start_voters(3, -1);
+    rw_qsim_plan.notice = hang_leader_syncs;
+    struct rw_qsim_node *leader = elect(
+        (struct script){.leader = 1, .electors = NODE_2 | NODE_3, .followers = NODE_2 | NODE_3});
+    RW_SIM_CHECK(rw_raft_is_established(&leader->raft), "no progress: nothing is committed");
+    power_cycle(leader);
+    heal_and_end();
+}
+
+/* ---- lost disks and records ---- */
+
+/* The first voters record has no directory id for node 3, and the second names its disk. That disk
+ * acknowledges the second record and is replaced, and only then does the record commit. Node 2 and
+ * the new disk lack it, and must not elect a leader. */
+void rw_qsim_disk_is_replaced_during_change(void)
+{
+    start_voters(3, RW_SIM_SECOND);
+    struct rw_qsim_node *leader = elect((struct script){
+        .leader = 1, .electors = NODE_2 | NODE_3, .unheard = NODE_3, .followers = NODE_2});
+    struct rw_qsim_node *replaced = rw_qsim_node(3);
+    rw_qsim_plan.notice = hang_leader_syncs;
+    script.followers = NODE_3;
+    for (int ms = 0; replaced->disk.durable->mark.end <= leader->raft.committed; ms++) {
+        RW_SIM_CHECK(ms < PATIENCE_MS, "no progress: no record names the disk of 3");
+        rw_sim_world_run(RW_SIM_MS);
+    }
+    rw_sim_world_run(RW_SIM_MS);
+    power_cycle(replaced);
+    rw_qsim_node_replace_disk(replaced);
+    rw_sim_world_run(RW_SIM_SECOND);
+    RW_SIM_CHECK(replaced->raft.has_fetched, "no progress: the new disk does not fetch");
+
+    rw_qsim_plan.notice = NULL;
+    script = (struct script){.leader = 2, .electors = NODE_3, .followers = NODE_3};
+    rw_sim_event_in(&leader->flush, 0);
+    rw_sim_world_run(20 * RW_SIM_SECOND);
+    RW_SIM_CHECK(rw_qsim_committed() == leader->disk.last, "no progress: the change is lost");
+    heal_and_end();
+}
+
+static void isolate_after_one_batch(struct rw_qsim_node *n, enum rw_raft_action_kind kind)
+{
+    if (n->id == 3 && kind == RW_RAFT_TAKE_RECORDS)
+        script.followers = NODE_2;
+}
+
+/* Node 3 notices that its log ends below the stored commit offset, copies records up to that
+ * offset, and restarts. It still lacks a later record that it had acknowledged. */
+void rw_qsim_voter_restarts_during_catch_up(void)
+{
+    const struct script all = {
+        .leader = 1, .electors = NODE_2 | NODE_3, .followers = NODE_2 | NODE_3};
+    start_voters(3, -1);
+    power_cycle(elect(all));
+    elect(all); /* the commit offset is stored with the vote */
+    struct rw_qsim_node *voter = rw_qsim_node(3);
+    power_cycle(voter);
+    rw_qsim_node_lose_tail(voter);
+    rw_qsim_plan.notice = isolate_after_one_batch;
+    rw_sim_world_run(5 * RW_SIM_SECOND);
+    RW_SIM_CHECK(voter->disk.durable->before == &rw_qsim_empty_log,
+                 "no progress: 3 has not copied the first batch");
+    power_cycle(voter);
+    rw_sim_world_run(RW_SIM_SECOND);
+    RW_SIM_CHECK(voter->raft.is_new, "lost: 3 may vote, and lacks committed records");
+    heal_and_end();
+}
+
+/* Node 1 truncates the batch of a failed bootstrap, and node 3 loses its disk. A storm must not do
+ * that while a majority may bootstrap. If all voters must agree, nothing is lost. */
+void rw_qsim_two_voters_are_empty(void)
+{
+    start_voters(3, RW_SIM_SECOND);
+    struct rw_qsim_node *truncated = elect((struct script){.leader = 1, .electors = NODE_2});
+    elect((struct script){.leader = 2, .electors = NODE_3, .followers = NODE_3});
+    RW_SIM_CHECK(!rw_qsim_may_lose_disk(), "a storm may leave two voters empty");
+    rw_qsim_plan.founding_wait_us = -1;
+    RW_SIM_CHECK(rw_qsim_may_lose_disk(), "a storm omits a fault that the quorum must survive");
+
+    script = (struct script){.leader = 2, .followers = NODE_1 | NODE_3, .fetch_min = 1};
+    rw_sim_world_run(5 * RW_SIM_SECOND);
+    RW_SIM_CHECK(truncated->disk.last == &rw_qsim_empty_log, "no progress: 1 does not truncate");
+    power_cycle(truncated);
+    power_cycle(rw_qsim_node(3));
+    rw_qsim_node_replace_disk(rw_qsim_node(3));
+    script = (struct script){.leader = 1, .electors = NODE_3, .followers = NODE_3};
+    rw_sim_world_run(20 * RW_SIM_SECOND);
+    heal_and_end();
+}

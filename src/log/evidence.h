@@ -1,0 +1,30 @@
+/* The first step of opening a log: reads the directory and the files beside the segments. */
+#pragma once
+
+#include "log/state.h"
+#include "log/verdict.h"
+
+struct rw_log_listing {
+    struct rw_log *log;
+    int64_t *bases; /* of the segments, ascending */
+    int64_t *swaps; /* of the results of an interrupted compaction */
+    size_t bases_n, bases_cap, swaps_n, swaps_cap;
+    int64_t min_cleaned;
+    bool has_old_labels, has_own_files;
+};
+
+/* listing.c. Also removes temporary files and completes an interrupted compaction, unless the log
+ * is read-only. The caller deinitializes the listing, also after a failure. */
+RW_MUST int rw_log_listing_load(struct rw_log_listing *listing, struct rw_log *log);
+RW_MUST int rw_log_listing_add(struct rw_log_listing *listing, int64_t base);
+void rw_log_listing_deinit(struct rw_log_listing *listing);
+
+/* Loads the manifest and the epoch checkpoint into the log. It follows the listing, because a
+ * writer in another process changes the manifest before it deletes a segment. */
+RW_MUST int rw_log_gather_evidence(const struct rw_log_listing *listing,
+                                   const struct rw_log_open_args *args,
+                                   struct rw_log_evidence *evidence);
+/* manifest_file.c */
+RW_MUST int rw_log_load_manifest(struct rw_log *log, struct rw_log_evidence *evidence);
+/* torn.c. Adds what follows the batch at which the scan stands. RW_E_IO, RW_E_NOMEM. */
+RW_MUST int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence *evidence);

@@ -1,0 +1,109 @@
+/* Lists the segments of a log that is being opened. See evidence.h. */
+#include "log/evidence.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/order.h"
+#include "log/checkpoint.h"
+
+static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
+{
+    int64_t *p = rw_array_grow(*list, *n, cap, sizeof(*p));
+    if (!p)
+        return RW_E_NOMEM;
+    *list = p;
+    (*list)[(*n)++] = v;
+    return RW_OK;
+}
+
+static int unlink_name(struct rw_log *log, const char *name)
+{
+    struct rw_path path;
+    int rc = rw_path_join(&path, log->dir, name, NULL);
+    return rc ? rc : rw_file_remove(log->env, path.s);
+}
+
+static int see_name(void *arg, const char *name)
+{
+    struct rw_log_listing *l = arg;
+    int64_t base;
+    const char *suffix;
+    bool ours = rw_name_parse(name, &base, &suffix);
+    if (ours && strcmp(suffix, RW_SUFFIX_LOG) == 0)
+        return add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
+    if (ours && strcmp(suffix, RW_SUFFIX_LOG RW_SUFFIX_SWAP) == 0)
+        return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
+    l->has_own_files |= strstr(name, "rollway-") != NULL;
+    l->has_old_labels |= rw_is_old_label(name);
+    if (l->log->read_only)
+        return RW_OK;
+    l->log->resume.has_file |= strcmp(name, RW_RESUME_NAME) == 0;
+    if (rw_name_ends(name, RW_SUFFIX_TMP))
+        return unlink_name(l->log, name);
+    if (!ours)
+        return RW_OK;
+    if (rw_name_ends(suffix, RW_SUFFIX_DELETED))
+        return unlink_name(l->log, name);
+    if (rw_name_ends(suffix, RW_SUFFIX_CLEANED)) {
+        if (base < l->min_cleaned)
+            l->min_cleaned = base;
+        return unlink_name(l->log, name);
+    }
+    if (rw_name_ends(suffix, RW_SUFFIX_SWAP))
+        return unlink_name(l->log, name); /* indexes of swapped segments are rebuilt */
+    return RW_OK;
+}
+
+static void sort_bases(struct rw_log_listing *l)
+{
+    if (l->bases_n)
+        qsort(l->bases, l->bases_n, sizeof(*l->bases), rw_order_int64);
+}
+
+/* A compaction was interrupted after its result was complete: finish it. Kafka may split a segment
+ * into several; while one of them is still called .cleaned, those above it do not count. */
+static int take_swap(struct rw_log_listing *l, int64_t base)
+{
+    struct rw_log *log = l->log;
+    struct rw_path swap;
+    int64_t end = 0;
+    int rc = rw_path_of(&swap, log->dir, base, RW_SUFFIX_LOG, RW_SUFFIX_SWAP);
+    if (!rc && base >= l->min_cleaned)
+        return rw_file_remove(log->env, swap.s);
+    if (!rc)
+        rc = rw_swap_recover(
+            &(struct rw_found_swap){log, base, l->bases, l->bases_n, l->swaps_n == 1}, &end);
+    if (rc || end == base)
+        return rc;
+    size_t kept = 0;
+    for (size_t i = 0; i < l->bases_n; i++)
+        if (l->bases[i] < base || l->bases[i] >= end)
+            l->bases[kept++] = l->bases[i];
+    l->bases_n = kept;
+    return rw_log_listing_add(l, base);
+}
+
+int rw_log_listing_load(struct rw_log_listing *l, struct rw_log *log)
+{
+    *l = (struct rw_log_listing){.log = log, .min_cleaned = INT64_MAX};
+    int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, l);
+    sort_bases(l);
+    for (size_t i = 0; i < l->swaps_n && !rc; i++)
+        rc = take_swap(l, l->swaps[i]);
+    return rc;
+}
+
+int rw_log_listing_add(struct rw_log_listing *l, int64_t base)
+{
+    const int rc = add_offset(&l->bases, &l->bases_n, &l->bases_cap, base);
+    sort_bases(l);
+    return rc;
+}
+
+void rw_log_listing_deinit(struct rw_log_listing *l)
+{
+    rw_free(l->bases);
+    rw_free(l->swaps);
+}

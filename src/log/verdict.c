@@ -1,0 +1,103 @@
+/* See verdict.h. */
+#include "log/verdict.h"
+
+#include "base/order.h"
+
+static bool has_manifest(const struct rw_log_evidence *e)
+{
+    return e->manifest_state == RW_FILE_READABLE;
+}
+
+/* Other programs write logs without a manifest, and a repair of the metadata log writes only a
+ * segment. Any other replica had one. */
+static bool has_lost_manifest(const struct rw_log_evidence *e)
+{
+    return e->manifest_state == RW_FILE_CORRUPT ||
+           (!has_manifest(e) && e->is_replica && (e->has_own_files || e->is_compacted) &&
+            !e->has_old_labels && !e->is_empty);
+}
+
+static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
+{
+    const int64_t crc = e->manifest->epochs_crc;
+    const bool is_readable = e->epochs_state == RW_FILE_READABLE;
+    if (e->read_only)
+        return RW_EPOCHS_UNCHECKED;
+    if (crc == RW_NO_EPOCHS_CRC) {
+        const bool may_be_kafkas = e->manifest_state == RW_FILE_MISSING && is_readable;
+        return has_lost_manifest(e) && !may_be_kafkas ? RW_EPOCHS_UNKNOWN : RW_EPOCHS_UNCHECKED;
+    }
+    /* The checkpoint is written first, so a crash can leave it one entry ahead of the manifest. */
+    if (is_readable && (crc == e->epochs_crc || crc == e->previous_epochs_crc))
+        return RW_EPOCHS_VERIFIED;
+    const bool was_never_written =
+        crc == RW_NO_EPOCHS_FILE_CRC && e->epochs_state == RW_FILE_MISSING && !e->has_bad_slot;
+    return was_never_written ? RW_EPOCHS_VERIFIED : RW_EPOCHS_UNKNOWN;
+}
+
+/* The log start offset and the epoch checkpoint may each lag behind a deletion. */
+static void judge_start(const struct rw_log_evidence *e, struct rw_recovery_verdict *v)
+{
+    v->first = e->manifest->first;
+    if (!e->is_served || has_manifest(e) || e->has_old_labels || !v->must_have_all_segments ||
+        e->first_base <= e->start)
+        return;
+    if (e->first_epoch_start < e->first_base)
+        v->first = rw_max(e->start, e->first_epoch_start);
+    if (e->first_epoch_start < INT64_MAX)
+        return;
+    v->is_start_unknown = has_lost_manifest(e) || !e->is_empty;
+    if (has_lost_manifest(e))
+        v->first = e->start;
+}
+
+/* Writers without a manifest sync before a roll only if the log may have gaps. */
+static int64_t judge_sealed_below(const struct rw_log_evidence *e)
+{
+    const bool was_never_flushed =
+        !has_manifest(e) && !has_lost_manifest(e) && e->epochs_state == RW_FILE_MISSING;
+    if (e->has_old_labels || was_never_flushed)
+        return e->is_contiguous ? 0 : INT64_MAX;
+    return e->manifest->sealed_below;
+}
+
+static int64_t judge_synced(const struct rw_log_evidence *e, int64_t sealed_below)
+{
+    int64_t synced = e->synced;
+    /* Under a lazy flush policy the high watermark runs ahead of the syncs. */
+    if (e->is_served ? e->is_synced_always && (e->was_synced_always || !has_manifest(e))
+                     : e->was_synced_always)
+        synced = rw_max(synced, e->committed);
+    /* Corrupt offsets were assigned once. A replica fetches them again. */
+    if (!e->is_replica)
+        synced = rw_max(synced, rw_ranges_end(&e->manifest->damage));
+    /* Another program may have truncated the log since. */
+    return sealed_below <= e->last_base ? rw_max(synced, sealed_below) : synced;
+}
+
+struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
+{
+    struct rw_recovery_verdict v = {.epochs = judge_epochs(e),
+                                    .epochs_crc = e->manifest->epochs_crc,
+                                    .sealed_below = judge_sealed_below(e)};
+    if (v.epochs != RW_EPOCHS_UNCHECKED)
+        v.epochs_crc = v.epochs == RW_EPOCHS_VERIFIED ? e->epochs_crc : RW_NO_EPOCHS_CRC;
+    /* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in.
+     * It tiers no compacted log, which in turn may have no file of ours but the manifest. */
+    v.must_have_all_segments =
+        (e->has_own_files || e->is_compacted) && e->manifest->kafka_cleaned < 0;
+    v.synced = judge_synced(e, v.sealed_below);
+    judge_start(e, &v);
+    return v;
+}
+
+bool rw_verdict_keeps_batch(const struct rw_batch_evidence *e)
+{
+    const bool is_continued = e->next_offset == e->claimed_end;
+    if (e->claimed_end > e->synced)
+        return is_continued && e->is_next_intact && !e->may_be_unsynced;
+    if (e->next_offset < 0)
+        return e->is_last && e->claimed_end == e->known_end;
+    /* No CRC covers the next offset. If two fields contradict it, it is the one to doubt. */
+    return is_continued || e->claimed_end == e->known_end || e->count_agrees;
+}

@@ -1,0 +1,84 @@
+/*
+ * Decides what recovery may believe. evidence.c reads a log's directory, the functions here judge
+ * what it found, and recover.c applies the result. Pure.
+ *
+ * Missing or corrupt evidence means "unknown". It never justifies removing records, and a replica
+ * does not present what is unknown as fact.
+ *
+ *   manifest                   epoch checkpoint                leader epochs
+ *   has a checksum             matches, or has one more entry  VERIFIED
+ *   says that there is none    missing                         VERIFIED, if both slots are intact
+ *   has a checksum             anything else                   UNKNOWN
+ *   corrupt                    any                             UNKNOWN
+ *   missing, in a replica      missing or corrupt              UNKNOWN
+ *   otherwise                  any                             UNCHECKED
+ *
+ * Offsets between the log start offset and the first segment were either deleted or lost:
+ *
+ *   manifest                   epoch checkpoint                the offsets are lost
+ *   readable                   any                             from the manifest's first offset
+ *   missing or corrupt         has entries                     from its first entry
+ *   corrupt                    has none                        unknown, so reported as lost
+ *   missing, in a replica      has none                        the same
+ *   missing, otherwise         has none                        unknown, so a warning is logged
+ */
+#pragma once
+
+#include "log/manifest.h"
+
+/* The manifest's epochs_crc until the checkpoint is first written: the CRC of no bytes. */
+#define RW_NO_EPOCHS_FILE_CRC 0
+
+enum rw_file_state { RW_FILE_MISSING, RW_FILE_CORRUPT, RW_FILE_READABLE };
+
+struct rw_log_evidence {
+    /* From the caller; see struct rw_log_open_args. */
+    bool read_only, is_served, is_replica, is_synced_always, is_compacted;
+    int64_t start, synced, committed;
+
+    int64_t first_base, last_base; /* of the segments; -1: there are none */
+    bool is_empty;                 /* examined only without a readable manifest */
+    bool is_contiguous, has_own_files, has_old_labels;
+
+    enum rw_file_state manifest_state;
+    const struct rw_manifest *manifest; /* with the facts from old labels */
+    bool has_bad_slot;                  /* so a readable manifest may be the older version */
+    bool was_synced_always;             /* according to a readable manifest */
+
+    enum rw_file_state epochs_state;
+    int64_t epochs_crc;
+    int64_t previous_epochs_crc; /* without the last entry; RW_NO_EPOCHS_CRC: none would remain */
+    int64_t first_epoch_start;   /* INT64_MAX: there is no entry */
+};
+
+enum rw_epochs_verdict {
+    RW_EPOCHS_VERIFIED,  /* the checkpoint overrules the batches */
+    RW_EPOCHS_UNCHECKED, /* no checksum was stored; a readable checkpoint is used as it is */
+    RW_EPOCHS_UNKNOWN    /* they are read from the batches, and need confirmation (headers.c) */
+};
+
+struct rw_recovery_verdict {
+    int64_t synced; /* no intact batch below this offset is removed */
+    enum rw_epochs_verdict epochs;
+    int64_t first, sealed_below, epochs_crc; /* new values for the manifest */
+    bool must_have_all_segments;
+    bool is_start_unknown;
+};
+
+struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *evidence);
+
+/* Of a batch whose header can be decoded but whose CRC is wrong. */
+struct rw_batch_evidence {
+    int64_t claimed_end;  /* by its last offset delta */
+    int64_t known_end;    /* a batch is known to end there */
+    int64_t next_offset;  /* in the header that its length leads to; -1: there is none */
+    int64_t synced;       /* the synced mark */
+    bool count_agrees;    /* its record count gives the same end */
+    bool is_last;         /* its length leads to the end of the file */
+    bool is_next_intact;  /* the next batch has a correct CRC */
+    bool may_be_unsynced; /* a crash can have interrupted its write */
+};
+
+/* True: other evidence confirms its size and offsets, so it stays as one corrupt batch. False: its
+ * header counts for nothing, and it is handled like any bytes that cannot be decoded. */
+bool rw_verdict_keeps_batch(const struct rw_batch_evidence *evidence);

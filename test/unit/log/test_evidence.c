@@ -1,0 +1,200 @@
+/* Opens a broker's log whose evidence is missing or corrupt: recovery must not guess. */
+#include "log_test.h"
+
+#include "log/damage.h"
+#include "log/manifest.h"
+#include "log/path.h"
+#include "sim/disk.h"
+
+enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
+/* The lowest byte of each field. */
+enum { OFFSET_AT = 7, EPOCH_AT = 15, ATTRIBUTES_AT = 22, LAST_OFFSET_DELTA_AT = 26 };
+
+/* The last two are for the manifest only. */
+enum fate { INTACT, LOST, CORRUPT, FIRST_SLOT_CORRUPT, SECOND_SLOT_CORRUPT, FATES };
+
+static void open_log(struct log_test *t, struct rw_log_open_args args)
+{
+    args.resumes = true;
+    assert_int_equal(rw_log_open(&t->env, t->dir, &t->config, &args, &t->log), RW_OK);
+}
+
+static void create(struct log_test *t)
+{
+    struct rw_buf batch = {0};
+    log_test_init_sim(t, 1, false);
+    log_test_producer_batch(&batch, 7, 0, 0, RECORDS, 20);
+    t->config.segment_bytes = (int64_t)batch.n * PER_SEGMENT;
+    t->config.flush_messages = 1;
+    rw_buf_deinit(&batch);
+    open_log(t, (struct rw_log_open_args){0});
+}
+
+static void append_up_to(struct log_test *t, int end)
+{
+    for (int offset = 0; offset < end; offset += RECORDS) {
+        struct rw_buf batch = {0};
+        struct rw_append_info info;
+        const struct rw_append_args args = {.as_leader = true, .now_ms = 1000};
+        log_test_producer_batch(&batch, 7, 0, offset, RECORDS, 20);
+        assert_int_equal(rw_log_append(t->log, batch.p, batch.n, &args, &info), RW_OK);
+        rw_buf_deinit(&batch);
+    }
+}
+
+static void fill(struct log_test *t, int end)
+{
+    create(t);
+    append_up_to(t, end);
+    assert_int_equal(rw_log_flush_now(t->log, NULL), RW_OK);
+    log_test_close(t, false);
+}
+
+static void flip(const struct log_test *t, int64_t offset, uint64_t at, uint8_t mask)
+{
+    struct rw_path path;
+    const int64_t within = offset % SECOND_BASE;
+    at += (uint64_t)(within / RECORDS * t->config.segment_bytes / PER_SEGMENT);
+    assert_int_equal(rw_path_of(&path, t->dir, offset - within, RW_SUFFIX_LOG, NULL), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(t->disk, path.s, at, mask), RW_OK);
+}
+
+static void damage(const struct log_test *t, const char *name, enum fate fate)
+{
+    struct rw_path path;
+    const uint64_t slot = fate == SECOND_SLOT_CORRUPT ? RW_MANIFEST_SLOT_BYTES : 0;
+    assert_int_equal(rw_path_join(&path, t->dir, name, NULL), RW_OK);
+    if (fate == LOST)
+        rw_sim_disk_lose(t->disk, path.s);
+    else if (fate == CORRUPT)
+        rw_sim_disk_shorten(t->disk, path.s, 3);
+    else if (fate != INTACT)
+        assert_int_equal(rw_sim_disk_rot(t->disk, path.s, slot, 1), RW_OK);
+}
+
+enum { COMBINATIONS = FATES * (CORRUPT + 1) };
+
+static void damage_evidence(const struct log_test *t, int combination)
+{
+    damage(t, RW_MANIFEST_NAME, (enum fate)(combination % FATES));
+    damage(t, RW_EPOCHS_NAME, (enum fate)(combination / FATES));
+}
+
+static void lost_evidence_costs_no_record(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int i = 0; i < 4 * COMBINATIONS; i++) {
+        const int end = i / 2 % 2 ? END : RECORDS;
+        int64_t records = 0;
+        fill(&t, end);
+        damage_evidence(&t, i / 4);
+        open_log(&t, (struct rw_log_open_args){.is_replica = i % 2});
+        assert_int_equal(log_test_read_all(&t, 0, &records), end);
+        assert_int_equal(records, end);
+        log_test_deinit(&t);
+    }
+}
+
+static void a_replica_never_takes_a_lost_first_segment_for_deleted(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int i = 0; i < COMBINATIONS; i++) {
+        fill(&t, END);
+        damage_evidence(&t, i);
+        damage(&t, "00000000000000000000.log", LOST);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = END});
+        assert_int_equal(rw_log_start(t.log), 0);
+        assert_int_equal(rw_log_end(t.log), END);
+        assert_true(rw_log_is_damaged(t.log));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_replica_never_presents_a_flipped_epoch_as_fact(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int i = 0; i < COMBINATIONS; i++) {
+        fill(&t, END);
+        damage_evidence(&t, i);
+        flip(&t, END - RECORDS, EPOCH_AT, 0x10);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+        assert_true(rw_log_latest_epoch(t.log) == 0 ||
+                    (rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log)));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_power_cut_alone_leaves_nothing_unknown_in_a_new_log(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (uint64_t seed = 0; seed < 50; seed++) {
+        create(&t);
+        append_up_to(&t, END);
+        log_test_power_cut(&t, seed);
+        open_log(&t, (struct rw_log_open_args){.is_replica = true});
+        assert_false(rw_log_is_suspect(t.log) || rw_log_is_damaged(t.log));
+        assert_int_equal(rw_log_end(t.log), 0); /* acknowledged batches are in the journal */
+        log_test_deinit(&t);
+    }
+}
+
+static void a_replica_never_ends_inside_of_a_corrupt_batch(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (unsigned bit = 0; bit < 8; bit++) {
+        fill(&t, END);
+        flip(&t, END - RECORDS, LAST_OFFSET_DELTA_AT, (uint8_t)(1U << bit));
+        open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = END});
+        assert_int_equal(rw_log_end(t.log), END - RECORDS);
+        log_test_deinit(&t);
+    }
+}
+
+static void a_corrupt_batch_opens_no_transaction(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int64_t point = 0; point <= END; point += END) {
+        fill(&t, END);
+        flip(&t, END - RECORDS, ATTRIBUTES_AT, RW_ATTR_TRANSACTIONAL);
+        open_log(&t, (struct rw_log_open_args){.recovery_point = point, .committed = END});
+        assert_true(rw_log_is_damaged(t.log));
+        assert_int_equal(rw_log_first_txn(t.log), -1);
+        log_test_deinit(&t);
+    }
+}
+
+static void a_flipped_offset_does_not_confirm_the_one_before_it(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_log_range range;
+    fill(&t, SECOND_BASE);
+    t.config.cleanup_compact = true;
+    damage(&t, RW_MANIFEST_NAME, LOST); /* it would rule gaps out */
+    flip(&t, 0, OFFSET_AT, 0x01);
+    flip(&t, RECORDS, OFFSET_AT, 0x20);
+    open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = SECOND_BASE});
+    assert_int_equal(rw_log_end(t.log), SECOND_BASE);
+    assert_int_equal(rw_log_read(t.log, 0, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
+    log_test_deinit(&t);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(lost_evidence_costs_no_record),
+        cmocka_unit_test(a_replica_never_takes_a_lost_first_segment_for_deleted),
+        cmocka_unit_test(a_replica_never_presents_a_flipped_epoch_as_fact),
+        cmocka_unit_test(a_power_cut_alone_leaves_nothing_unknown_in_a_new_log),
+        cmocka_unit_test(a_replica_never_ends_inside_of_a_corrupt_batch),
+        cmocka_unit_test(a_corrupt_batch_opens_no_transaction),
+        cmocka_unit_test(a_flipped_offset_does_not_confirm_the_one_before_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
