@@ -55,7 +55,7 @@ class Build:
                   env={**env, **self.env, **entry["env"]},
                   suites={suite.partition(":")[2] for suite in entry["suite"]},
                   targets=[os.path.relpath(files[name], self.path) for name in entry["depends"]])
-        if job.name.startswith("manual/"):
+        if job.name == "manual/blocks":
             job.width = 2  # it follows several pages at once
         if job.name.startswith((*DETERMINISTIC, "simulation/")):
             job.lane, job.seconds_max = Lane.COMPUTES, HOUR
