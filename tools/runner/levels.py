@@ -34,6 +34,9 @@ SIMULATOR_JOBS_MAX = 256
 ON_MANY_CORES = ("broker/cold_reading", "broker/compaction", "broker/groups", "broker/queues",
                  "broker/restarts_under_load", "broker/tiering", "broker/transactions",
                  "cluster/failover")
+# Expensive repeats of tests that --long runs on another build. --all has them.
+NOT_IN_LONG = ("threads broker/bad_clients", "sanitizers cluster/securing", "sanitizers http times",
+               "sanitizers search memory")
 
 Jobs = Callable[[Build], list[Job]]
 

@@ -14,7 +14,7 @@ import changed
 import environment
 from builds import ASAN, COVERAGE, PLAIN, TSAN, Build
 from job import CORES, HOUR, TOP, Job, Lane
-from levels import LEVELS, LONG, RELEASE_SCENARIOS, USUAL, features
+from levels import LEVELS, LONG, NOT_IN_LONG, RELEASE_SCENARIOS, USUAL, features
 from plan import Plan
 from report import Report
 from schedule import Queue
@@ -52,7 +52,7 @@ def plan_of(options: argparse.Namespace, shipped: Build) -> Plan:
         return Plan(shipped, levels, names, lambda job: runs_of(job, options))
 
     if options.levels:
-        left_out = features() if options.long and not options.all else []
+        left_out = [*features(), *NOT_IN_LONG] if options.long and not options.all else []
         return replace(plan(options.levels, options.names), left_out=left_out)
     if options.names:
         levels = [level for level in GROUPS["all"] if not LEVELS[level].build]

@@ -31,7 +31,7 @@ class Plan:
     levels: list[str]
     names: list[str]  # patterns for the names of jobs; none: all jobs
     expand: Callable[[Job], list[Job]]
-    left_out: list[str] = field(default_factory=list)  # names that have run on the shipped build
+    left_out: list[str] = field(default_factory=list)  # titles, or names on the shipped build
     builds_only_what_is_declared: bool = False
 
     def offered(self, level: str, build: Build) -> list[Job]:
@@ -43,7 +43,7 @@ class Plan:
     def chosen(self, build: Build) -> list[Job]:
         return [copy for level in self.levels_on(build) for job in self.offered(level, build)
                 if any(fnmatchcase(job.name, name) for name in self.names or ["*"])
-                and not (build is self.shipped and job.name in self.left_out)
+                and (job.name if build is self.shipped else job.title) not in self.left_out
                 for copy in self.expand(job)]
 
     def levels_on(self, build: Build) -> list[str]:
