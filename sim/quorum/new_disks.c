@@ -27,9 +27,9 @@ static bool passes(const struct rw_qsim_message *m)
            (m->request.kind != RW_RAFT_FETCH || m->request.mark.end >= script.fetch_min);
 }
 
-static void start_voters(int n_voters, int64_t founding_wait_us)
+static void start_nodes(int n_nodes, int n_voters, int64_t founding_wait_us)
 {
-    rw_qsim_plan = (struct rw_qsim_plan){.n_nodes = n_voters,
+    rw_qsim_plan = (struct rw_qsim_plan){.n_nodes = n_nodes,
                                          .n_voters = n_voters,
                                          .timeout_us = RW_SIM_SECOND,
                                          .election_us = RW_SIM_SECOND,
@@ -37,6 +37,11 @@ static void start_voters(int n_voters, int64_t founding_wait_us)
     rw_qsim_weather =
         (struct rw_qsim_weather){.latency_us = 100, .batches_max = 1, .passes = passes};
     rw_qsim_nodes_begin();
+}
+
+static void start_voters(int n_voters, int64_t founding_wait_us)
+{
+    start_nodes(n_voters, n_voters, founding_wait_us);
 }
 
 /* Returns a second after the election, before a leader without followers resigns. */
@@ -137,6 +142,7 @@ void rw_qsim_disk_is_replaced_during_change(void)
         rw_sim_world_run(RW_SIM_MS);
     }
     rw_sim_world_run(RW_SIM_MS);
+    const struct rw_qsim_batch *change = leader->disk.last;
     power_cycle(replaced);
     rw_qsim_node_replace_disk(replaced);
     rw_sim_world_run(RW_SIM_SECOND);
@@ -146,7 +152,7 @@ void rw_qsim_disk_is_replaced_during_change(void)
     script = (struct script){.leader = 2, .electors = NODE_3, .followers = NODE_3};
     rw_sim_event_in(&leader->flush, 0);
     rw_sim_world_run(20 * RW_SIM_SECOND);
-    RW_SIM_CHECK(rw_qsim_committed() == leader->disk.last, "no progress: the change is lost");
+    RW_SIM_CHECK(rw_qsim_committed() == change, "no progress: the change is lost");
     heal_and_end();
 }
 
@@ -197,5 +203,81 @@ void rw_qsim_two_voters_are_empty(void)
     rw_qsim_node_replace_disk(rw_qsim_node(3));
     script = (struct script){.leader = 1, .electors = NODE_3, .followers = NODE_3};
     rw_sim_world_run(20 * RW_SIM_SECOND);
+    heal_and_end();
+}
+
+/* ---- a stale leader ---- */
+
+static void change_voters(enum rw_raft_event_kind kind, int id)
+{
+    struct rw_qsim_node *leader = rw_qsim_leader();
+    const struct rw_raft_voter voter = rw_qsim_voter_of(rw_qsim_node(id));
+    rw_qsim_node_ask(leader, kind, &voter);
+    rw_sim_world_run(2 * RW_SIM_SECOND);
+    RW_SIM_CHECK(rw_raft_voters_have(rw_qsim_committed()->voters, voter.key) ==
+                     (kind == RW_RAFT_ADD_VOTER),
+                 "no progress: the voters have not changed");
+}
+
+static void replace_paused_leader(unsigned others)
+{
+    rw_qsim_node(1)->process.paused_until_us = rw_sim_now_us() + PATIENCE_MS * RW_SIM_MS;
+    elect((struct script){.leader = 2, .electors = others, .followers = others});
+    rw_sim_world_run(10 * RW_SIM_SECOND);
+}
+
+/* Only node 2 and this node have the last committed record. This node loses its log and copies
+ * that of node 1, which has resumed and still acts as the leader. */
+static void copy_stale_leader(int id)
+{
+    struct rw_qsim_node *n = rw_qsim_node(id);
+    script.followers = 1u << id;
+    rw_qsim_node_append(rw_qsim_node(2));
+    rw_sim_world_run(rw_qsim_node(1)->process.paused_until_us - rw_sim_now_us());
+    RW_SIM_CHECK(rw_qsim_committed() == n->disk.last, "no progress: the record is not committed");
+    power_cycle(n);
+    rw_qsim_node_lose_log(n);
+    script = (struct script){.leader = 1, .followers = 1u << id};
+    rw_sim_world_run(3 * RW_SIM_SECOND);
+    RW_SIM_CHECK(n->disk.last->mark.end > 0, "no progress: %d does not copy the stale log", id);
+    RW_SIM_CHECK(n->raft.is_new, "lost: %d may vote, and lacks committed records", id);
+}
+
+/* Node 4 becomes a voter while node 1 is paused, so node 1 still regards it as an observer. */
+void rw_qsim_added_voter_meets_stale_leader(void)
+{
+    const unsigned others = NODE_2 | NODE_3 | NODE_4;
+    start_nodes(4, 3, -1);
+    elect((struct script){.leader = 1, .electors = others, .followers = others});
+    replace_paused_leader(others);
+    change_voters(RW_RAFT_ADD_VOTER, 4);
+    change_voters(RW_RAFT_REMOVE_VOTER, 1);
+    copy_stale_leader(4);
+    rw_qsim_weather.passes = NULL;
+    rw_sim_world_run(PATIENCE_MS * RW_SIM_MS);
+    change_voters(RW_RAFT_ADD_VOTER, 1);
+    heal_and_end();
+}
+
+static void isolate_when_caught_up(struct rw_qsim_node *n, enum rw_raft_action_kind kind)
+{
+    if (n->id == 3 && kind == RW_RAFT_SAVE && !n->raft.is_new)
+        script.followers = NODE_2;
+}
+
+/* Node 1 commits a record for the new node 3, and never hears that node 3 has caught up. That
+ * record proves nothing when node 3 loses its log again. */
+void rw_qsim_voter_meets_stale_leader_twice(void)
+{
+    const unsigned others = NODE_2 | NODE_3;
+    start_voters(3, -1);
+    elect((struct script){.leader = 1, .electors = others, .followers = others});
+    power_cycle(rw_qsim_node(3));
+    rw_qsim_node_lose_log(rw_qsim_node(3));
+    rw_qsim_plan.notice = isolate_when_caught_up;
+    rw_sim_world_run(5 * RW_SIM_SECOND);
+    rw_qsim_plan.notice = NULL;
+    replace_paused_leader(others);
+    copy_stale_leader(3);
     heal_and_end();
 }

@@ -7,3 +7,5 @@ void rw_qsim_first_sync_hangs(void);
 void rw_qsim_disk_is_replaced_during_change(void);
 void rw_qsim_voter_restarts_during_catch_up(void);
 void rw_qsim_two_voters_are_empty(void);
+void rw_qsim_added_voter_meets_stale_leader(void);
+void rw_qsim_voter_meets_stale_leader_twice(void);

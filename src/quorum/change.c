@@ -164,11 +164,11 @@ static bool can_pin_more(const struct rw_raft *r)
     return false;
 }
 
-/* See lead.c:note_if_new. The same voters, written again, are such a record. */
+/* See catch_up.c. The same voters, written again, are such a record. */
 static bool is_record_awaited(const struct rw_raft *r)
 {
     for (size_t i = 0; i < r->n_peers; i++)
-        if (r->peers[i].new_at >= rw_raft_end(r))
+        if (r->peers[i].new_at == rw_raft_end(r))
             return true;
     return false;
 }

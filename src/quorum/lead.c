@@ -17,6 +17,7 @@ void rw_raft_lead_begin(struct rw_raft *r, struct rw_raft_out *out)
     r->leader = r->settings.self.key.id;
     r->leader_at = r->settings.self.at;
     r->lost_elections = 0;
+    r->newcomers = (struct rw_raft_newcomers){0};
     r->epoch_start = rw_raft_end(r);
     /* Paper 8: a first record of its own, which commits all before it. */
     rw_raft_act(out, RW_RAFT_WRITE_EPOCH)->voters = founders;
@@ -109,7 +110,8 @@ void rw_raft_lead_poll(struct rw_raft *r, struct rw_raft_out *out)
         return;
     }
     announce(r, out);
-    rw_raft_change_poll(r, out);
+    if (!rw_raft_catch_up_write(r, out))
+        rw_raft_change_poll(r, out);
 }
 
 /* ---- fetches ---- */
@@ -143,18 +145,6 @@ void rw_raft_read(const struct rw_raft *r, struct rw_raft_mark from,
         ret_reply->below = r->committed;
 }
 
-/* A voter that has lost its log but not its directory id may have helped to depose this leader. So
- * it does not count, and is told of no commit, until the others have committed a later record.
- * change.c writes one, if the voters are in the log. */
-static void note_if_new(const struct rw_raft *r, struct rw_raft_peer *p, bool is_new)
-{
-    p->can_vote = !is_new;
-    if (!is_new)
-        p->new_at = -1;
-    else if (p->new_at < 0 && r->log.voters_end >= 0)
-        p->new_at = rw_raft_end(r);
-}
-
 /* The voter that a fetch comes from, or NULL. */
 static struct rw_raft_peer *hear_voter(struct rw_raft *r, const struct rw_raft_request *q,
                                        bool is_repeat)
@@ -167,8 +157,6 @@ static struct rw_raft_peer *hear_voter(struct rw_raft *r, const struct rw_raft_r
     if (!rw_uuid_eq(p->key.directory, q->from.key.directory))
         p->end = -1;
     p->key = q->from.key;
-    if (q->kind == RW_RAFT_FETCH)
-        note_if_new(r, p, q->is_new);
     p->heard_us = p->fetched_us = r->now_us;
     p->line.pause_us = 0;
     p->line.next_us = r->now_us + r->settings.fetch_timeout_us / 2;
@@ -184,20 +172,6 @@ static bool must_await_first_sync(const struct rw_raft *r, bool is_new, bool is_
     return r->durable == 0 && r->committed == 0 && (is_new || !is_in_line);
 }
 
-/* The commit offset for a fetch response, or -1. A new node votes once it has reached it. */
-static int64_t commit_to_report(const struct rw_raft *r, const struct rw_raft_peer *voter,
-                                bool is_new)
-{
-    /* A new leader may know less of what is committed than its followers do. */
-    if (!rw_raft_is_established(r))
-        return -1;
-    if (voter)
-        return voter->new_at >= r->committed ? -1 : r->committed;
-    /* The committed voters may still include this node, whose old disk may have acknowledged
-     * records that are yet to commit. It must get the record that excludes it first. */
-    return is_new && r->log.voters_end > r->committed ? -1 : r->committed;
-}
-
 int16_t rw_raft_lead_fetched(struct rw_raft *r, const struct rw_raft_request *q, bool is_repeat,
                              struct rw_raft_out *out)
 {
@@ -205,16 +179,20 @@ int16_t rw_raft_lead_fetched(struct rw_raft *r, const struct rw_raft_request *q,
     if (q->mark.end < 0)
         return RW_KERR_INVALID_REQUEST;
     struct rw_raft_peer *voter = hear_voter(r, q, is_repeat);
+    if (!is_repeat)
+        rw_raft_catch_up_fetched(r, voter, q);
     const bool is_in_line = goes_on(&r->log, q->mark, reply);
     if (voter && is_in_line && !is_repeat) {
         voter->end = q->mark.end;
         rw_raft_lead_commit(r);
     }
-    reply->committed = commit_to_report(r, voter, q->is_new);
+    /* A new leader may know less of what is committed than its followers do. */
+    const int64_t committed = rw_raft_is_established(r) ? r->committed : -1;
+    reply->committed = rw_raft_catch_up_may_end(r, voter, q) ? committed : -1;
     if (must_await_first_sync(r, q->is_new, is_in_line))
         reply->diverging = RW_RAFT_NO_MARK;
     else if (is_in_line)
-        reply->below = voter ? rw_raft_end(r) : reply->committed;
+        reply->below = voter ? rw_raft_end(r) : committed;
     else
         return 0;
     bool has_news = reply->below > q->mark.end;

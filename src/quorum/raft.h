@@ -122,12 +122,18 @@ struct rw_raft_peer {
     struct rw_raft_key key; /* with the directory that it has fetched with */
     bool has_granted;
     bool can_vote;  /* by a fetch since the last change of the voters began */
-    int64_t new_at; /* the log's end when it first fetched as new; -1: it is not new */
+    int64_t new_at; /* it is new, and the record at this offset must commit; -1: not new */
     struct rw_raft_line line;
     int64_t end;      /* it has the leader's log below this, durably; -1: not known */
     int64_t told;     /* the high watermark that it was sent */
     int64_t heard_us; /* by the leader */
     int64_t fetched_us;
+};
+
+/* A new node that is not a voter in the leader's log. */
+struct rw_raft_newcomer {
+    struct rw_raft_key key;
+    int64_t new_at; /* as for a voter; 0: the entry is free */
 };
 
 /* May be read; only a step changes it. */
@@ -175,6 +181,12 @@ struct rw_raft {
         struct rw_raft_mark snapshot; /* end -1: none is being fetched */
         int64_t position;
     } download;
+
+    /* catch_up.c */
+    struct rw_raft_newcomers {
+        struct rw_raft_newcomer items[RW_RAFT_VOTERS_MAX];
+        struct rw_raft_line write;
+    } newcomers;
 
     /* lead.c, change.c */
     int64_t epoch_start;

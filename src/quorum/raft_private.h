@@ -95,3 +95,13 @@ int16_t rw_raft_change_update(struct rw_raft *r, const struct rw_raft_voter *vot
 bool rw_raft_change_is_due(const struct rw_raft *r);
 void rw_raft_change_poll(struct rw_raft *r, struct rw_raft_out *out);
 void rw_raft_change_end(struct rw_raft *r, int16_t error, const char *why, struct rw_raft_out *out);
+
+/* ---- catch_up.c; voter: the sender of the fetch, or NULL if it is not a voter ---- */
+
+void rw_raft_catch_up_fetched(struct rw_raft *r, struct rw_raft_peer *voter,
+                              const struct rw_raft_request *q);
+/* Whether the response may include the commit offset. */
+bool rw_raft_catch_up_may_end(const struct rw_raft *r, const struct rw_raft_peer *voter,
+                              const struct rw_raft_request *q);
+/* True: it appends a record, which must be the last action of the step. */
+bool rw_raft_catch_up_write(struct rw_raft *r, struct rw_raft_out *out);
