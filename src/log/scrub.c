@@ -2,6 +2,7 @@
 #include "log/scrub.h"
 
 #include "base/bytes.h"
+#include "log/damage.h"
 #include "log/state.h"
 
 #define SCAN_BYTES (256u << 10)
@@ -107,7 +108,23 @@ static int conclude(struct rw_log *log, struct rw_scrub *s, int rc)
         return 1;
     }
     rw_log_note_damage(log, (struct rw_range){s->offset, s->damage_below});
+    /* A failure takes the log offline, or leaves the manifest to the next flush. */
+    if (log->is_served)
+        (void)!rw_log_store_damage(log);
     return RW_E_CORRUPT;
+}
+
+/* A process that was killed during a repair may have left its patch in the page cache only. */
+static int forget_repaired(struct rw_log *log, const struct rw_scrub *s, struct rw_range intact)
+{
+    struct rw_file *file = s->segment->file;
+    if (intact.from >= intact.below || !rw_log_has_damage_in(log, intact))
+        return RW_OK;
+    const int rc = log->read_only ? RW_OK : file->ops->sync_data(file);
+    if (rc)
+        return rw_log_fail(log, rc, "syncing a repaired segment", intact.from);
+    rw_log_forget_damage(log, intact);
+    return RW_OK;
 }
 
 int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes)
@@ -129,8 +146,8 @@ int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_
         rc = note_damage(s, s->at, end);
     else if (rc == 0)
         s->offset = end;
-    rw_log_forget_damage(log, (struct rw_range){from, s->offset});
-    rc = conclude(log, s, rc);
+    const int failure = forget_repaired(log, s, (struct rw_range){from, s->offset});
+    rc = failure ? failure : conclude(log, s, rc);
     return rc < 0 ? rc : s->offset < below && !(is_last && s->offset >= end);
 }
 
