@@ -42,6 +42,13 @@ int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s, struct rw_spli
     return RW_OK;
 }
 
+void rw_splice_make_atomic(struct rw_splice *splice)
+{
+    if (splice->is_tail)
+        splice->to = UINT64_MAX; /* nothing is copied from behind the damage */
+    splice->is_tail = false;
+}
+
 static int write_bytes(struct rw_splice *splice, const void *p, size_t n)
 {
     int rc = RW_OK;

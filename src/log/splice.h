@@ -1,7 +1,8 @@
 /*
  * Fills damage with batches that do not fit into its bytes. They go into a new file: with the rest
  * of the segment around them, or alone if they continue its end. One rename puts that file in its
- * place, so a crash leaves the old segment or the new one. [R], [W]: log.h.
+ * place, so a crash leaves the old segment or the new one. A damaged tail is truncated before that
+ * rename, so after a crash its replacement may have to be fetched again. [R], [W]: log.h.
  */
 #pragma once
 
@@ -25,6 +26,9 @@ struct rw_splice {
  */
 RW_MUST int rw_splice_begin(struct rw_log *log, const struct rw_scrub *s,
                             struct rw_splice **ret_splice);
+/* For a batch that was rebuilt from the damaged bytes, which may be its last copy: the whole
+ * segment is replaced, even if the damage is its tail. Call it before the batch is added. */
+void rw_splice_make_atomic(struct rw_splice *splice);
 /* [R] Takes those that lie in the damage. RW_E_RANGE: they do not go on at `next`. */
 RW_MUST int rw_splice_add(struct rw_log *log, struct rw_splice *splice, struct rw_slice batches);
 /* It may be finished: more is not needed, or can be added by a later one. */

@@ -133,6 +133,8 @@ static void extend_splice(struct rw_repair *r)
         rw_repair_left(r);
         return;
     }
+    if (r->source == RW_FROM_ITSELF)
+        rw_splice_make_atomic(r->splice);
     r->splice->loses_records |= r->source == RW_FROM_SUBSTITUTES;
     rw_repair_run(r, add_to_splice, added_to_splice);
 }
