@@ -63,6 +63,7 @@ void rw_epochs_assign(struct rw_epochs *e, int32_t epoch, int64_t offset)
 void rw_epochs_clear(struct rw_epochs *e)
 {
     e->n = 0;
+    e->went_back = false;
     changed(e, 0);
 }
 

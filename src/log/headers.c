@@ -105,8 +105,7 @@ static int compare_with_file(const struct rw_log *log, struct rw_buf *text, bool
  * knows may have a wrong bit, and one that is too high would win an election. */
 int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
 {
-    if (!log->is_replica || !rw_log_is_synced_always(log) ||
-        atomic_load(&log->start) == atomic_load(&log->end))
+    if (!log->is_replica || atomic_load(&log->start) == atomic_load(&log->end))
         return RW_OK;
     struct rw_buf text = {0};
     rw_epochs_truncate_start(&log->epochs, atomic_load(&log->start));

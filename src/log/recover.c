@@ -458,6 +458,17 @@ static bool has_damage_between_epochs(const struct rw_log *log, int64_t from)
     return false;
 }
 
+/* Of epochs that were read from the batches from this offset on. Under a lazy flush policy or on a
+ * full disk the checkpoint may lack the latest ones, but they must still ascend. A checkpoint that
+ * begins after the log start may be from a log whose epochs did decrease under an older release. */
+static bool are_epochs_in_doubt(const struct recovery *r, int64_t from)
+{
+    const int64_t first = r->evidence.first_epoch_start;
+    const bool must_ascend = first == INT64_MAX || first <= atomic_load(&r->log->start);
+    return from < atomic_load(&r->log->end) &&
+           (r->verdict.must_confirm_epochs || (must_ascend && r->log->epochs.went_back));
+}
+
 static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct recovery *r)
 {
     int rc = load_listing(log, args, r);
@@ -509,11 +520,10 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_load_producers(log, epochs_from, &r->point);
     if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
         rc = rw_log_demand_copy(log);
-    if (rc || !has_lost_epochs)
-        return rc;
-    rc = rw_log_check_read_epochs(log, r->epochs_crc);
+    if (!rc && are_epochs_in_doubt(r, epochs_from))
+        rc = rw_log_check_read_epochs(log, r->epochs_crc);
     /* Nothing vouches for it now, so an open before the next flush would believe it. */
-    return rc ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
+    return rc || !has_lost_epochs ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
 }
 
 int rw_log_load(struct rw_log *log, const struct rw_log_open_args *args)

@@ -24,7 +24,8 @@ static enum rw_epochs_verdict judge_epochs(const struct rw_log_evidence *e)
     if (e->read_only)
         return RW_EPOCHS_UNCHECKED;
     if (crc == RW_NO_EPOCHS_CRC) {
-        const bool may_be_kafkas = e->manifest_state == RW_FILE_MISSING && is_readable;
+        const bool may_be_kafkas =
+            e->manifest_state == RW_FILE_MISSING && is_readable && !e->has_own_files;
         return has_lost_manifest(e) && !may_be_kafkas ? RW_EPOCHS_UNKNOWN : RW_EPOCHS_UNCHECKED;
     }
     /* The checkpoint is written first, so a crash can leave it one entry ahead of the manifest. */
@@ -82,6 +83,8 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
                                     .sealed_below = judge_sealed_below(e)};
     if (v.epochs != RW_EPOCHS_UNCHECKED)
         v.epochs_crc = v.epochs == RW_EPOCHS_VERIFIED ? e->epochs_crc : RW_NO_EPOCHS_CRC;
+    v.must_confirm_epochs =
+        e->is_synced_always && (v.epochs == RW_EPOCHS_UNKNOWN || has_lost_manifest(e));
     /* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in.
      * It tiers no compacted log, which in turn may have no file of ours but the manifest. */
     v.must_have_all_segments =

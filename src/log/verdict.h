@@ -11,6 +11,7 @@
  *   has a checksum             anything else                   UNKNOWN
  *   corrupt                    any                             UNKNOWN
  *   missing, in a replica      missing or corrupt              UNKNOWN
+ *   missing, in a replica      readable                        UNKNOWN, unless it may be Kafka's
  *   otherwise                  any                             UNCHECKED
  *
  * Offsets between the log start offset and the first segment were either deleted or lost:
@@ -61,6 +62,7 @@ struct rw_recovery_verdict {
     int64_t synced; /* no intact batch below this offset is removed */
     enum rw_epochs_verdict epochs;
     int64_t first, sealed_below, epochs_crc; /* new values for the manifest */
+    bool must_confirm_epochs; /* those read from batches, by the checkpoint or its checksum */
     bool must_have_all_segments;
     bool is_start_unknown;
 };

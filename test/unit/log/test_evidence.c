@@ -4,6 +4,8 @@
 #include "log/damage.h"
 #include "log/manifest.h"
 #include "log/path.h"
+#include "log/reopen.h"
+#include "log/splice.h"
 #include "sim/disk.h"
 
 enum { RECORDS = 4, PER_SEGMENT = 3, SECOND_BASE = RECORDS * PER_SEGMENT, END = 2 * SECOND_BASE };
@@ -116,13 +118,47 @@ static void a_replica_never_presents_a_flipped_epoch_as_fact(void **state)
 {
     (void)state;
     struct log_test t;
-    for (int i = 0; i < COMBINATIONS; i++) {
+    for (int i = 0; i < 4 * COMBINATIONS; i++) {
         fill(&t, END);
-        damage_evidence(&t, i);
+        damage_evidence(&t, i / 4);
+        t.config.cleanup_compact = i / 2 % 2;
+        damage(&t, RW_CONTIGUOUS_NAME, t.config.cleanup_compact ? LOST : INTACT);
         flip(&t, END - RECORDS, EPOCH_AT, 0x10);
-        open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+        open_log(&t,
+                 (struct rw_log_open_args){.is_replica = true, .recovery_point = i % 2 ? END : 0});
         assert_true(rw_log_latest_epoch(t.log) == 0 ||
                     (rw_log_is_suspect(t.log) && rw_log_must_be_copied(t.log)));
+        log_test_deinit(&t);
+    }
+}
+
+static void a_replica_without_a_manifest_does_not_believe_its_checkpoint(void **state)
+{
+    (void)state;
+    enum { FIRST_EPOCH_AT = 4 };
+    struct log_test t;
+    char path[128];
+    fill(&t, END);
+    damage(&t, RW_MANIFEST_NAME, LOST);
+    log_test_file(&t, RW_EPOCHS_NAME, path, sizeof(path));
+    assert_int_equal(rw_sim_disk_rot(t.disk, path, FIRST_EPOCH_AT, 2), RW_OK);
+    open_log(&t, (struct rw_log_open_args){.is_replica = true, .recovery_point = END});
+    assert_int_equal(rw_log_latest_epoch(t.log), 0);
+    log_test_deinit(&t);
+}
+
+static void a_lazy_replica_is_copied_only_if_its_epochs_decrease(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (int i = 0; i < 2 * COMBINATIONS; i++) {
+        fill(&t, END);
+        damage_evidence(&t, i / 2);
+        flip(&t, RECORDS, EPOCH_AT, i % 2 ? 0x10 : 0);
+        t.config.flush_messages = 1000;
+        open_log(&t, (struct rw_log_open_args){.is_replica = true});
+        assert_int_equal(rw_log_must_be_copied(t.log), i % 2);
+        assert_int_equal(rw_log_end(t.log), END);
         log_test_deinit(&t);
     }
 }
@@ -185,6 +221,91 @@ static void a_flipped_offset_does_not_confirm_the_one_before_it(void **state)
     log_test_deinit(&t);
 }
 
+/* ---- crashes during a repair ---- */
+
+static const struct rw_log_open_args all_synced = {.recovery_point = END};
+
+/* Leaves `batch` empty unless the first segment has a header that can be rebuilt. */
+static void find_bad_header(struct log_test *t, struct rw_scrub *scrub, struct rw_buf *batch)
+{
+    if (rw_scrub_step(t->log, scrub, SECOND_BASE, UINT32_MAX) == RW_E_CORRUPT)
+        assert_int_equal(rw_scrub_rebuild(scrub, batch), RW_OK);
+}
+
+static bool scrub_finds_damage(struct log_test *t)
+{
+    struct rw_scrub scrub = {0};
+    const int rc = rw_scrub_step(t->log, &scrub, SECOND_BASE, UINT32_MAX);
+    rw_scrub_deinit(&scrub);
+    return rc == RW_E_CORRUPT;
+}
+
+static void found_damage_is_remembered_until_its_repair_is_durable(void **state)
+{
+    (void)state;
+    struct log_test t;
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        fill(&t, END);
+        flip(&t, 0, ATTRIBUTES_AT, 1);
+        open_log(&t, all_synced);
+        assert_true(scrub_finds_damage(&t));
+        struct rw_file *segment = log_test_open_file(&t, "00000000000000000000.log");
+        assert_int_equal(rw_file_write_at(segment, ATTRIBUTES_AT, "", 1), RW_OK);
+        rw_file_close(segment);
+        log_test_close(&t, false); /* killed before that patch was synced */
+        open_log(&t, all_synced);
+        assert_true(rw_log_is_damaged(t.log));
+        assert_false(scrub_finds_damage(&t));
+        assert_false(rw_log_is_damaged(t.log));
+        log_test_power_cut(&t, seed);
+        open_log(&t, all_synced);
+        assert_false(scrub_finds_damage(&t));
+        log_test_deinit(&t);
+    }
+}
+
+/* The power fails in that operation of the installation; 0: it does not. */
+static void repair_last_header(struct log_test *t, uint64_t cut_at)
+{
+    struct rw_scrub scrub = {0};
+    struct rw_buf batch = {0};
+    struct rw_splice *splice = NULL;
+    find_bad_header(t, &scrub, &batch);
+    if (batch.n) {
+        assert_int_equal(rw_splice_begin(t->log, &scrub, &splice), RW_OK);
+        rw_splice_make_atomic(splice);
+        assert_int_equal(rw_splice_add(t->log, splice, rw_slice(batch.p, batch.n)), RW_OK);
+        assert_int_equal(rw_splice_finish(t->log, splice), RW_OK);
+        rw_sim_disk_arm(t->disk, &(struct rw_sim_faults){.cut_at = cut_at});
+        assert_true(rw_log_mend(&t->log, splice) == RW_OK || rw_sim_disk_is_cut(t->disk));
+    }
+    rw_splice_free(splice);
+    rw_scrub_deinit(&scrub);
+    rw_buf_deinit(&batch);
+}
+
+static void repairing_a_header_never_removes_the_only_copy(void **state)
+{
+    (void)state;
+    struct log_test t;
+    bool was_cut = true;
+    for (uint64_t i = 0; was_cut; i++) {
+        int64_t records = 0;
+        fill(&t, END);
+        flip(&t, SECOND_BASE - RECORDS, OFFSET_AT, 0x20);
+        open_log(&t, all_synced);
+        repair_last_header(&t, 1 + i / 4);
+        was_cut = rw_sim_disk_is_cut(t.disk);
+        log_test_power_cut(&t, i);
+        open_log(&t, all_synced);
+        repair_last_header(&t, 0);
+        assert_false(scrub_finds_damage(&t));
+        assert_int_equal(log_test_read_all(&t, 0, &records), END);
+        assert_int_equal(records, END);
+        log_test_deinit(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +316,10 @@ int main(void)
         cmocka_unit_test(a_replica_never_ends_inside_of_a_corrupt_batch),
         cmocka_unit_test(a_corrupt_batch_opens_no_transaction),
         cmocka_unit_test(a_flipped_offset_does_not_confirm_the_one_before_it),
+        cmocka_unit_test(a_replica_without_a_manifest_does_not_believe_its_checkpoint),
+        cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
+        cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
+        cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
