@@ -140,26 +140,33 @@ int rw_log_aborted(struct rw_log *log, int64_t from, int64_t below, struct rw_tx
 }
 
 /* An offset above every record of the range. It is exact only where that shortens the answer,
- * because it costs a read. */
+ * because it costs reads. */
 static int64_t range_end(struct rw_log *log, const struct rw_log_range *range)
 {
-    const struct rw_segment *s = range->hold;
+    if (range->bytes)
+        return range->next_offset;
+    struct rw_segment *s = range->hold;
     const uint64_t behind = range->at + range->n;
     bool any_aborted = false;
     rw_log_lock(log);
     size_t i = rw_log_segment_at(log, range->first_offset);
     const int64_t segment_end = rw_log_segment_end(log, i);
-    const bool is_followed = behind < s->size;
+    const uint64_t size = s->size;
     for (; i < log->segments_n && !any_aborted; i++)
         any_aborted = log->segments[i]->aborted.n > 0;
     rw_log_unlock(log);
 
     uint8_t header[RW_BATCH_HEADER_SIZE];
     struct rw_batch next;
+    struct rw_locate found;
     size_t n;
-    if (any_aborted && is_followed &&
+    /* Nothing has checked the next header, so no batch of the range may reach its offset. */
+    if (any_aborted && behind < size &&
         rw_file_read_at(range->file, behind, header, sizeof(header), &n) == RW_OK &&
-        rw_batch_decode(header, n, &next) == RW_OK && next.base_offset > range->first_offset)
+        rw_batch_decode(header, n, &next) == RW_OK && next.base_offset > range->first_offset &&
+        next.base_offset < segment_end &&
+        rw_log_locate(log, s, size, segment_end, next.base_offset, &found) == RW_OK &&
+        found.at == behind)
         return next.base_offset;
     return segment_end;
 }

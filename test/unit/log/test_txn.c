@@ -1,6 +1,7 @@
 /* Transactions in a log: verification tokens, and the aborted ones against a model. */
 #include "../../property/property.h"
 
+#include "log/path.h"
 #include "log/producers_memo.h"
 #include "log/txn.h"
 #include "log_test.h"
@@ -91,6 +92,38 @@ static void a_marker_that_was_overtaken_leaves_the_next_transaction_open(void **
     assert_int_equal(rw_log_first_txn(t.log), 3);
     assert_int_equal(rw_log_append_marker(t.log, &marker, 0, 1), RW_OK);
     assert_int_equal(rw_log_first_txn(t.log), -1);
+    log_test_deinit(&t);
+}
+
+static void a_corrupt_offset_after_a_range_hides_no_aborted_transaction(void **state)
+{
+    struct log_test t;
+    struct rw_path segment;
+    struct rw_log_range range;
+    (void)state;
+    log_test_open_sim(&t, 1);
+    log_test_append(&t, 6, 1000, 10);
+    append_entry(&t, (struct entry){7, DATA});
+    const size_t bytes = (size_t)rw_log_bytes(t.log);
+    append_entry(&t, (struct entry){8, DATA});
+    append_entry(&t, (struct entry){7, ABORT});
+    append_entry(&t, (struct entry){8, ABORT});
+    log_test_close(&t, true);
+    const struct rw_log_open_args args = {.resumes = true, .clean = true, .recovery_point = 10};
+    assert_int_equal(rw_log_open(&t.env, t.dir, &t.config, &args, &t.log), RW_OK);
+    assert_int_equal(rw_path_of(&segment, t.dir, 0, RW_SUFFIX_LOG, NULL), RW_OK);
+    for (uint8_t bits = 0; bits < 16; bits++) {
+        struct rw_txn_index found = {0};
+        assert_int_equal(rw_sim_disk_rot(t.disk, segment.s, bytes + 7, bits), RW_OK);
+        assert_int_equal(rw_log_read(t.log, 0, 10, bits ? UINT32_MAX : bytes, true, &range), RW_OK);
+        assert_int_equal(range.n, bytes);
+        assert_int_equal(rw_log_aborted_in(t.log, &range, 10, &found), RW_OK);
+        assert_true(rw_txn_index_covers(&found, 7, 6));
+        assert_true(bits || found.n == 1);
+        rw_txn_index_deinit(&found);
+        rw_log_range_release(&range);
+        assert_int_equal(rw_sim_disk_rot(t.disk, segment.s, bytes + 7, bits), RW_OK);
+    }
     log_test_deinit(&t);
 }
 
@@ -212,6 +245,7 @@ int main(void)
         cmocka_unit_test(a_memo_does_not_reject_a_marker_that_was_truncated),
         cmocka_unit_test(a_marker_that_was_overtaken_leaves_the_next_transaction_open),
         cmocka_unit_test(a_brokers_roll_syncs_no_aborts_and_a_power_cut_exposes_none),
+        cmocka_unit_test(a_corrupt_offset_after_a_range_hides_no_aborted_transaction),
         property_test(aborts_survive_power_cuts_truncation_and_retention),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
