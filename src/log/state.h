@@ -202,7 +202,7 @@ bool rw_scan_is_continued(const struct rw_scan *scan);
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
 /* The same of any batch in the stretch that the scan has skipped, from this position on. */
 bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
-/* The cache vouches for the epoch of some batch behind it, or in the next segment. */
+/* The cache vouches for the epoch of some batch behind it, or in a later segment. */
 bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */

@@ -8,6 +8,8 @@
  */
 #include "log/evidence.h"
 
+#include <string.h>
+
 enum { SECTOR_BYTES = 512, WALK_BYTES = 64 << 10 };
 
 int rw_scan_gather_evidence(const struct rw_scan *scan, struct rw_batch_evidence *e)
@@ -72,17 +74,35 @@ static bool has_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t
     return has;
 }
 
+struct epoch_search {
+    struct rw_log *log;
+    int64_t from;
+    bool is_found;
+};
+
+static int search_segment(void *arg, const char *name)
+{
+    struct epoch_search *s = arg;
+    struct rw_file *file = NULL;
+    struct rw_path path;
+    const char *suffix;
+    int64_t base;
+    uint64_t size = 0;
+    if (s->is_found || !rw_name_parse(name, &base, &suffix) || base < s->from ||
+        strcmp(suffix, RW_SUFFIX_LOG) != 0)
+        return RW_OK;
+    s->is_found = rw_path_join(&path, s->log->dir, name, NULL) == RW_OK &&
+                  rw_vfs_open(s->log->env->vfs, path.s, RW_OPEN_READ, &file) == RW_OK &&
+                  file->ops->size(file, &size) == RW_OK && has_vouched_batch(s->log, file, 0, size);
+    rw_file_close(file);
+    return RW_OK;
+}
+
+/* The next segment may be corrupt too, so all later ones count. */
 bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan)
 {
-    struct rw_file *next = NULL;
-    struct rw_path path;
-    uint64_t size = 0;
-    if (has_vouched_batch(log, scan->file, scan->next, scan->limit))
-        return true;
-    const bool is_known = rw_path_of(&path, log->dir, scan->below, RW_SUFFIX_LOG, NULL) == RW_OK &&
-                          rw_vfs_open(log->env->vfs, path.s, RW_OPEN_READ, &next) == RW_OK &&
-                          next->ops->size(next, &size) == RW_OK &&
-                          has_vouched_batch(log, next, 0, size);
-    rw_file_close(next);
-    return is_known;
+    struct epoch_search s = {.log = log, .from = scan->below};
+    return has_vouched_batch(log, scan->file, scan->next, scan->limit) ||
+           (log->env->vfs->ops->list(log->env->vfs, log->dir, search_segment, &s) == RW_OK &&
+            s.is_found);
 }

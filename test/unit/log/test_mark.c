@@ -139,6 +139,29 @@ static void an_intact_batch_between_two_wrong_offsets_is_served(void **state)
     log_test_deinit(&l.t);
 }
 
+static void a_wrong_epoch_before_a_lost_segment_costs_no_later_segment(void **state)
+{
+    (void)state;
+    struct lone l;
+    struct rw_path second;
+    fill(&l, 1);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true});
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(rw_log_roll(l.t.log), RW_OK);
+        log_test_append(&l.t, RECORDS, 1000, 20);
+    }
+    assert_int_equal(rw_log_flush_now(l.t.log, NULL), RW_OK);
+    log_test_close(&l.t, false);
+    flip(&l, BATCHES - 1, 15);
+    assert_int_equal(rw_path_of(&second, l.t.dir, END, RW_SUFFIX_LOG, NULL), RW_OK);
+    rw_sim_disk_shorten(l.t.disk, second.s, VALUE_AT);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true});
+    assert_int_equal(rw_log_end(l.t.log), END + 2 * RECORDS);
+    assert_int_equal(read_at(&l, END - 1), RW_OK);
+    assert_int_equal(read_at(&l, END + RECORDS), RW_OK);
+    log_test_deinit(&l.t);
+}
+
 static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
 {
     (void)state;
@@ -363,6 +386,7 @@ int main(void)
         cmocka_unit_test(a_wrong_offset_behind_damage_does_not_move_the_end_of_a_compacted_log),
         cmocka_unit_test(a_wrong_length_at_the_mark_costs_no_batch_behind_it),
         cmocka_unit_test(an_intact_batch_between_two_wrong_offsets_is_served),
+        cmocka_unit_test(a_wrong_epoch_before_a_lost_segment_costs_no_later_segment),
         cmocka_unit_test(under_a_lazy_flush_policy_the_high_watermark_is_no_witness),
         cmocka_unit_test(offsets_of_a_lost_end_are_not_given_again),
         cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),
