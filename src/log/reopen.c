@@ -2,6 +2,7 @@
 #include "log/reopen.h"
 
 #include "base/bytes.h"
+#include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/damage.h"
 #include "log/splice.h"
@@ -216,18 +217,28 @@ int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
     return rc;
 }
 
+static bool has_missed_election(struct rw_log *log, int32_t epoch)
+{
+    return epoch > 0 && rw_log_latest_epoch(log) < epoch && rw_log_agreed_epoch(log) < epoch;
+}
+
+static bool overlaps(const struct rw_log *log, struct rw_range offsets)
+{
+    return rw_max(offsets.from, rw_log_start(log)) < rw_min(offsets.below, rw_log_end(log));
+}
+
 int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,
-                         int32_t unclean_epoch)
+                         int32_t unclean_epoch, struct rw_range not_copied)
 {
     struct rw_path path, kept;
     struct rw_log *former = NULL;
     if (!rw_log_has_former(env, dir, topic_id))
         return RW_OK;
     int rc = former_path(dir, topic_id, &path);
-    if (!rc && unclean_epoch > 0)
+    if (!rc && (unclean_epoch > 0 || not_copied.from < not_copied.below))
         rc = open_former(env, dir, topic_id, &path, &former);
-    const bool may_be_last = former && rw_log_latest_epoch(former) < unclean_epoch &&
-                             rw_log_agreed_epoch(former) < unclean_epoch;
+    const bool may_be_last =
+        former && (has_missed_election(former, unclean_epoch) || overlaps(former, not_copied));
     (void)rw_log_close(former, false); /* it was only read */
     if (rc && rc != RW_E_NOT_FOUND)
         return rc;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "log/log.h"
+#include "log/ranges.h"
 
 struct rw_splice;
 
@@ -30,7 +31,7 @@ bool rw_log_has_former(const struct rw_env *env, const char *dir, struct rw_uuid
  * former copy. */
 RW_MUST int rw_log_read_former(struct rw_log *log, int64_t offset, size_t max_bytes,
                                struct rw_log_range *ret_range, int64_t *ret_dropped_below);
-/* Deletes it. One that has followed no leader since `unclean_epoch` may have what that election
- * has lost, and only gets another name. */
+/* Deletes it, or only renames it if it may be the last copy of some records: it has followed no
+ * leader since `unclean_epoch`, or has offsets in `not_copied`. */
 RW_MUST int rw_log_remove_former(const struct rw_env *env, const char *dir, struct rw_uuid topic_id,
-                                 int32_t unclean_epoch);
+                                 int32_t unclean_epoch, struct rw_range not_copied);

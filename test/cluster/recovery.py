@@ -617,22 +617,47 @@ def _():
             same(1, until(lambda: ends, "no report")[0], "the reported log end")
 
 
+def lead_without_the_first_segment(c, *also_lost):
+    c[3].stop()
+    for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
+        os.remove(path)
+    for pattern in (".rollway-manifest", "leader-epoch-checkpoint", *also_lost):
+        for path in pathlib.Path(c[3].data, "t-0").glob(pattern):
+            path.unlink()
+    start(c, c[3])
+    c.settled("t")
+    c.lead("t", {0: 3})
+
+
 @scenario("followers keep the first segment that their leader has lost without a trace")
 def _():
     c = Cluster()
     written = write_segments(c, "t")
-    c[3].stop()
-    for path in glob.glob(c[3].segments("t")[0].replace(".log", ".*")):
-        os.remove(path)
-    for name in (".rollway-manifest", "leader-epoch-checkpoint"):
-        os.remove(f"{c[3].data}/t-0/{name}")
-    start(c, c[3])
-    c.settled("t")
-    c.lead("t", {0: 3})
+    lead_without_the_first_segment(c)
     c.write("t", ["after"])
     c.settled("t")
     c.lead("t", {0: 1})
     same(written + ["after"], values(c.read("t")), "the records")
+
+
+@scenario("a former copy is kept if the leader lacks its first records")
+def _():
+    c = Cluster(auto_leader_rebalance_enable="false")
+    written = write_segments(c, "t")
+    lead_without_the_first_segment(c, "*rollway-*")  # or it would notice, and repair itself
+    c[3].says("leader_lacks_records")
+    c[2].stop()
+    change_an_epoch_and_remove_its_file(c[2], "t")
+    with open(c[2].data + "/t-0/partition.metadata") as f:
+        topic_id = f.read().split()[-1]
+    start(c, c[2])
+    c[2].says("began a log anew")
+    c.settled("t")
+    former = f"{c[2].data}/t-0.{topic_id}-stray"
+    until(lambda: not os.path.exists(former), "the former copy is neither deleted nor renamed")
+    kept = b"".join(p.read_bytes() for p in pathlib.Path(c[2].data).glob("t-0.*-stray/*.log"))
+    assert written[0].encode() in kept, "the former copy is deleted"
+    is_reported(c, c[2], "records_set_aside")
 
 
 @scenario("a follower behind retention sets nothing aside, although its leader has crashed since")

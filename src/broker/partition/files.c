@@ -349,7 +349,8 @@ static void end_work(struct rw_job *job)
     p->work.code = destroy(p);
     p->work.log = NULL;
     if (p->work.code == RW_OK && p->damage.has_former && !p->files.is_kept)
-        p->work.code = rw_log_remove_former(p->shard->env, p->dir, p->topic_id, 0);
+        p->work.code =
+            rw_log_remove_former(p->shard->env, p->dir, p->topic_id, 0, (struct rw_range){0});
     if (p->work.code == RW_OK)
         p->work.code = rw_journal_delete_saved(p);
     forget_wide_topic(p);

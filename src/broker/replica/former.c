@@ -2,11 +2,13 @@
 #include "broker/replica/replicas_private.h"
 
 #include "base/mem.h"
+#include "broker/partition/shared_start.h"
 #include "log/reopen.h"
 
 struct removal {
     struct rw_partition_job job;
     int32_t unclean_epoch;
+    struct rw_range not_copied; /* nobody deleted them for all, but the new log starts later */
     int code;
 };
 
@@ -14,7 +16,8 @@ static void remove_former(struct rw_partition_job *job)
 {
     struct removal *r = RW_CONTAINER(job, struct removal, job);
     const struct rw_partition *p = job->partition;
-    r->code = rw_log_remove_former(p->shard->env, p->dir, p->topic_id, r->unclean_epoch);
+    r->code =
+        rw_log_remove_former(p->shard->env, p->dir, p->topic_id, r->unclean_epoch, r->not_copied);
 }
 
 static void former_removed(struct rw_partition_job *job)
@@ -52,6 +55,7 @@ void rw_former_check(struct rw_replica *replica)
     if (!r)
         return;
     r->unclean_epoch = m->unclean_epoch;
+    r->not_copied = (struct rw_range){rw_shared_start(p), p->part.start};
     p->damage.has_former = false;
     rw_partition_run(p, RW_JOB_BACKGROUND, &r->job, remove_former, former_removed);
 }

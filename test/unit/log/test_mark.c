@@ -279,6 +279,43 @@ static void a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fail
     }
 }
 
+static int count_stray(void *count, const char *name)
+{
+    *(int *)count += rw_name_ends(name, "-stray");
+    return RW_OK;
+}
+
+/* Its records have epoch 0. */
+static bool is_former_kept(int32_t agreed_epoch, int32_t unclean_epoch, struct rw_range not_copied)
+{
+    const struct rw_uuid id = {0};
+    struct lone l;
+    struct rw_path parent;
+    int strays = 0;
+    fill(&l, 1);
+    open_log(&l, (struct rw_log_open_args){.is_replica = true, .committed = END});
+    rw_log_agree(l.t.log, agreed_epoch);
+    assert_int_equal(rw_log_reset_aside(&l.t.log, 0), RW_OK);
+    assert_true(rw_log_has_former(&l.t.env, l.t.dir, id));
+    assert_int_equal(rw_log_remove_former(&l.t.env, l.t.dir, id, unclean_epoch, not_copied), RW_OK);
+    assert_false(rw_log_has_former(&l.t.env, l.t.dir, id));
+    assert_int_equal(rw_path_parent(&parent, l.t.dir), RW_OK);
+    assert_int_equal(l.t.env.vfs->ops->list(l.t.env.vfs, parent.s, count_stray, &strays), RW_OK);
+    log_test_deinit(&l.t);
+    return strays > 0;
+}
+
+static void a_former_copy_is_kept_only_if_it_may_be_the_last_copy(void **state)
+{
+    (void)state;
+    const struct rw_range none = {0};
+    assert_false(is_former_kept(0, 0, none));
+    assert_true(is_former_kept(1, 2, none));
+    assert_false(is_former_kept(2, 2, none));
+    assert_true(is_former_kept(2, 2, (struct rw_range){END - 1, END + 1}));
+    assert_false(is_former_kept(0, 0, (struct rw_range){END, END + 1}));
+}
+
 static uint64_t unchecked(struct rw_checked *c, uint64_t from, uint64_t to, int64_t now_us)
 {
     const struct rw_stretch rest = rw_checked_rest(c, from, to, 2000, now_us);
@@ -392,6 +429,7 @@ int main(void)
         cmocka_unit_test(a_lost_end_leaves_the_producers_before_it_known),
         cmocka_unit_test(giving_up_loses_nothing_else_wherever_the_power_fails),
         cmocka_unit_test(a_log_that_begins_anew_keeps_its_former_copy_wherever_the_power_fails),
+        cmocka_unit_test(a_former_copy_is_kept_only_if_it_may_be_the_last_copy),
         cmocka_unit_test(readers_share_a_check_until_it_is_old_or_its_pages_are_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
