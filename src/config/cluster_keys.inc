@@ -52,7 +52,7 @@
  .fallback = "15000", RANGE(0, INT32_MAX), BROKER(recovery_wait_ms),
  .doc = "If all replicas that may lead a partition are down or have restarted after a crash, the "
         "controller waits this long for those that are down. It then elects the replica with the "
-        "most complete log."},
+        "most complete log, unless that log is known to have lost records."},
 {"replica.lag.time.max.ms", RW_SCOPE_BROKER, RW_CONFIG_LONG, RW_ABOUT_CLUSTER, .unit = RW_UNIT_MS,
  .fallback = "30000", RANGE(1, INT64_MAX), BROKER(replica_lag_ms),
  .doc = "Time that a follower may stay behind its leader before it leaves the in-sync set. A "

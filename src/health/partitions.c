@@ -43,6 +43,15 @@ static const char *add_brokers(struct rw_judging *j, const char *text, const int
     return rw_health_text(j, "%s (%s)", text, which);
 }
 
+/* If its log has lost records, no timeout ends the wait (meta/recovery.c). */
+static bool has_running_last_known(const struct rw_judging *j, const struct rw_meta_partition *p)
+{
+    for (int32_t i = 0; i < p->n_last_known; i++)
+        if (is_up(j, p->last_known[i]))
+            return true;
+    return false;
+}
+
 static const char *awaited_by(struct rw_judging *j, const struct rw_meta_partition *p)
 {
     const char *text =
@@ -52,6 +61,12 @@ static const char *awaited_by(struct rw_judging *j, const struct rw_meta_partiti
                         : "in sync");
     text = add_brokers(j, text, p->eligible, p->n_eligible, "eligible");
     text = add_brokers(j, text, p->last_known, p->n_last_known, "last known");
+    if (has_running_last_known(j, p))
+        text = rw_health_text(
+            j,
+            "%s; start any that are down; if they or their records are gone for good, "
+            "`rollway cluster elect --unclean` accepts the loss",
+            text);
     return *text ? text
                  : add_brokers(j, "", p->replicas, p->n_replicas, "not known to be complete");
 }

@@ -76,6 +76,15 @@ static void without_rights_only_what_is_certain_is_a_problem(void **state)
     finds("broker_down under_replicated", "not_permitted");
 }
 
+static void a_wait_that_may_not_end_comes_with_advice(void **state)
+{
+    (void)state;
+    partition = (struct rw_meta_partition){
+        .leader = -1, .n_replicas = 3, .replicas = ids, .n_last_known = 2, .last_known = ids};
+    finds("no_leader", "");
+    assert_non_null(strstr(found.problems.of[0].text, "`rollway cluster elect --unclean`"));
+}
+
 static void hidden_topics_are_counted(void **state)
 {
     (void)state;
@@ -114,6 +123,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_new_replica_hides_no_old_one_that_is_behind),
         TEST(without_rights_only_what_is_certain_is_a_problem),
+        TEST(a_wait_that_may_not_end_comes_with_advice),
         TEST(hidden_topics_are_counted),
         TEST(warnings_come_only_where_something_better_is_possible),
         TEST(a_lack_of_memory_is_no_verdict),

@@ -665,6 +665,29 @@ static void a_short_log_is_not_elected_while_a_candidate_is_silent(void **test_s
     assert_int_equal(report(c, 2, "0000", 0), 2);
 }
 
+static void an_unclean_election_ends_that_wait(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    report_short(c, 3, 0);
+    pass(2 * WAIT_S);
+    report_short(c, 3, 0);
+    assert_int_equal(elect(c, UNCLEAN), 0);
+    assert_int_equal(topic(c)->partitions[0].leader, 3);
+}
+
+static void so_does_the_timeout_if_unclean_elections_are_enabled(void **test_state)
+{
+    struct cluster *c = *test_state;
+    all_crash(c);
+    c->rig.policy.unclean_by_default = true;
+    report_short(c, 3, 0);
+    assert_int_equal(topic(c)->partitions[0].leader, -1);
+    pass(2 * WAIT_S);
+    report_short(c, 3, 0);
+    assert_int_equal(topic(c)->partitions[0].leader, 3);
+}
+
 static void one_that_still_recovers_is_waited_for_longer(void **test_state)
 {
     struct cluster *c = *test_state;
@@ -772,6 +795,8 @@ int main(void)
         CASE(unproven_epochs_do_not_even_refute_an_unfit_log),
         CASE(followers_of_an_unproven_log_keep_what_they_truncate),
         CASE(a_short_log_is_not_elected_while_a_candidate_is_silent),
+        CASE(an_unclean_election_ends_that_wait),
+        CASE(so_does_the_timeout_if_unclean_elections_are_enabled),
         CASE(one_that_still_recovers_is_waited_for_longer),
         CASE(a_report_ends_with_the_process_that_made_it),
         CASE(a_short_log_leads_only_by_an_unclean_election),
