@@ -88,3 +88,8 @@ int rw_log_demand_copy(struct rw_log *log)
     rw_log_unlock(log);
     return rw_log_store_damage(log);
 }
+
+bool rw_log_may_checkpoint_lag(const struct rw_log *log)
+{
+    return log->may_checkpoint_lag;
+}

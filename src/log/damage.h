@@ -29,3 +29,5 @@ int64_t rw_log_dropped_below(struct rw_log *log);
 bool rw_log_must_be_copied(struct rw_log *log);
 /* [R] Durably. */
 RW_MUST int rw_log_demand_copy(struct rw_log *log);
+/* [R] At the open, its epochs ascended, and a full disk could explain an outdated checkpoint. */
+bool rw_log_may_checkpoint_lag(const struct rw_log *log);

@@ -474,7 +474,7 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     int rc = load_listing(log, args, r);
     const bool has_lost_epochs = r->verdict.epochs == RW_EPOCHS_UNKNOWN;
     const bool has_epochs = r->evidence.epochs_state == RW_FILE_READABLE && !has_lost_epochs;
-    /* Then no batch that is left knows better (has_unsynced_epoch), though one may be damaged. */
+    /* Then no batch that is left knows better (has_denied_epoch), though one may be damaged. */
     const bool is_cache_true =
         log->manifest.epochs_crc != RW_NO_EPOCHS_CRC && rw_log_is_synced_always(log);
     vouch_for_epochs(log, r->evidence.epochs_state);
@@ -520,6 +520,7 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_load_producers(log, epochs_from, &r->point);
     if (!rc && log->is_replica && has_damage_between_epochs(log, epochs_from))
         rc = rw_log_demand_copy(log);
+    log->may_checkpoint_lag = r->verdict.may_checkpoint_lag && !log->epochs.went_back;
     if (!rc && are_epochs_in_doubt(r, epochs_from))
         rc = rw_log_check_read_epochs(log, r->epochs_crc);
     /* Nothing vouches for it now, so an open before the next flush would believe it. */

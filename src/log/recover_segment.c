@@ -110,12 +110,11 @@ static int64_t epochs_known_below(const struct pass *p)
 /* The cache is written before a batch is synced. One that it denies was never acknowledged, or is
  * in the broker's journal too; unless the cache knows a later batch, and this one has a wrong bit.
  */
-static bool has_unsynced_epoch(const struct pass *p)
+static bool has_denied_epoch(const struct pass *p)
 {
     const int64_t offset = p->damage.from < p->damage.below ? p->scan.batch.base_offset : p->next;
     return p->note && offset >= epochs_known_below(p) && rw_log_is_synced_always(p->log) &&
-           !rw_log_epoch_is_true(p->log, &p->scan.batch) &&
-           !rw_log_knows_later_epoch(p->log, &p->scan);
+           !rw_log_epoch_is_true(p->log, &p->scan.batch);
 }
 
 /* Neither a later segment nor the recovery point vouches for its offset. */
@@ -158,7 +157,11 @@ static int check_one(struct pass *p)
     bool is_damaged = false;
     if (rc == RW_E_CORRUPT)
         rc = judge_bad_batch(p, &is_damaged);
-    if ((rc == RW_OK || is_damaged) && has_unsynced_epoch(p)) {
+    const bool is_denied = (rc == RW_OK || is_damaged) && has_denied_epoch(p);
+    const int later = is_denied ? rw_log_find_later_epoch(p->log, &p->scan) : 0;
+    if (later < 0)
+        return later;
+    if (is_denied && !later) {
         /* Damage before it stays as far as its epochs are known. The journal goes on from there. */
         if (p->next < epochs_known_below(p)) {
             p->next = epochs_known_below(p);

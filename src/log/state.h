@@ -59,6 +59,7 @@ struct rw_log {
     bool has_recalled_all; /* also the batches of producers that seemed silent */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
     bool is_suspect;                           /* see rw_log_is_suspect() */
+    bool may_checkpoint_lag;                   /* see damage.h */
     atomic_bool is_replica;
     bool no_cut;            /* while opening */
     bool is_new;            /* while opening: it made the directory, and syncs it once at its end */
@@ -202,8 +203,9 @@ bool rw_scan_is_continued(const struct rw_scan *scan);
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
 /* The same of any batch in the stretch that the scan has skipped, from this position on. */
 bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
-/* The cache vouches for the epoch of some batch behind it, or in a later segment. */
-bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan);
+/* 1: the cache vouches for the epoch of some batch behind it, or in a later segment. 0: for none.
+ * Otherwise a read has failed. */
+RW_MUST int rw_log_find_later_epoch(struct rw_log *log, const struct rw_scan *scan);
 
 /* headers.c. False: the epoch cache vouches for another epoch at that offset. */
 bool rw_log_epoch_is_true(struct rw_log *log, const struct rw_batch *b);

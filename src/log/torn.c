@@ -58,7 +58,8 @@ bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
     return is_zero;
 }
 
-static bool has_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t at, uint64_t limit)
+/* 1: there is one; 0: there is none; or an error. */
+static int find_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t at, uint64_t limit)
 {
     struct rw_scan scan;
     bool has = false;
@@ -71,13 +72,13 @@ static bool has_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t
             rc = rw_scan_resync(&scan);
     }
     rw_scan_deinit(&scan);
-    return has;
+    return rc;
 }
 
 struct epoch_search {
     struct rw_log *log;
     int64_t from;
-    bool is_found;
+    int result; /* of find_vouched_batch() */
 };
 
 static int search_segment(void *arg, const char *name)
@@ -88,21 +89,25 @@ static int search_segment(void *arg, const char *name)
     const char *suffix;
     int64_t base;
     uint64_t size = 0;
-    if (s->is_found || !rw_name_parse(name, &base, &suffix) || base < s->from ||
+    if (s->result != 0 || !rw_name_parse(name, &base, &suffix) || base < s->from ||
         strcmp(suffix, RW_SUFFIX_LOG) != 0)
         return RW_OK;
-    s->is_found = rw_path_join(&path, s->log->dir, name, NULL) == RW_OK &&
-                  rw_vfs_open(s->log->env->vfs, path.s, RW_OPEN_READ, &file) == RW_OK &&
-                  file->ops->size(file, &size) == RW_OK && has_vouched_batch(s->log, file, 0, size);
+    int rc = rw_path_join(&path, s->log->dir, name, NULL);
+    if (!rc)
+        rc = rw_vfs_open(s->log->env->vfs, path.s, RW_OPEN_READ, &file);
+    if (!rc)
+        rc = file->ops->size(file, &size);
+    s->result = rc ? rc : find_vouched_batch(s->log, file, 0, size);
     rw_file_close(file);
     return RW_OK;
 }
 
 /* The next segment may be corrupt too, so all later ones count. */
-bool rw_log_knows_later_epoch(struct rw_log *log, const struct rw_scan *scan)
+int rw_log_find_later_epoch(struct rw_log *log, const struct rw_scan *scan)
 {
-    struct epoch_search s = {.log = log, .from = scan->below};
-    return has_vouched_batch(log, scan->file, scan->next, scan->limit) ||
-           (log->env->vfs->ops->list(log->env->vfs, log->dir, search_segment, &s) == RW_OK &&
-            s.is_found);
+    struct epoch_search s = {log, scan->below,
+                             find_vouched_batch(log, scan->file, scan->next, scan->limit)};
+    const int rc =
+        s.result ? RW_OK : log->env->vfs->ops->list(log->env->vfs, log->dir, search_segment, &s);
+    return rc ? rc : s.result;
 }

@@ -59,6 +59,22 @@ def _():
     is_healthy(c)
 
 
+@scenario("voters elect a leader although full disks have left all their epoch checkpoints behind")
+def _():
+    c = with_topics()
+    paths = [log.folder(node) + "/leader-epoch-checkpoint" for node in c.voters]
+    stale = list(map(text_of, paths))
+    c.kill()
+    c.start()
+    c.create("later")
+    c.kill()
+    for node, path, text in zip(c.voters, paths, stale):
+        write_file(path, text)
+        os.remove(log.folder(node) + "/.rollway-manifest")
+    c.start()
+    is_repaired(c)
+
+
 @scenario("all voters are killed, and each is damaged in another place: they repair each other")
 def _():
     c = with_topics()

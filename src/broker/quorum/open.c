@@ -13,6 +13,7 @@
 #include "broker/partition/store.h"
 #include "broker/quorum/quorum_private.h"
 #include "metalog/stored_log.h"
+#include "log/damage.h"
 #include "log/path.h"
 #include "quorum/stored.h"
 
@@ -153,7 +154,10 @@ static bool may_have_wrong_epoch(const struct rw_quorum *q, const struct rw_raft
     const bool is_unsaved = q->state.writer == RW_STATE_OURS &&
                             q->state.leader_id == RW_RAFT_NOBODY &&
                             rw_raft_outline_last(log).epoch > q->state.leader_epoch;
-    return log->voters.n > 2 && (is_unsaved || rw_log_is_suspect(q->store.log));
+    /* The disks of all voters can fill together, and then none could be elected. */
+    const bool is_suspect =
+        rw_log_is_suspect(q->store.log) && !rw_log_may_checkpoint_lag(q->store.log);
+    return log->voters.n > 2 && (is_unsaved || is_suspect);
 }
 
 static int make_machine(struct rw_quorum *q, const struct rw_broker_config *b,

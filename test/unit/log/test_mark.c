@@ -139,9 +139,9 @@ static void an_intact_batch_between_two_wrong_offsets_is_served(void **state)
     log_test_deinit(&l.t);
 }
 
-static void a_wrong_epoch_before_a_lost_segment_costs_no_later_segment(void **state)
+/* That read fails in the first attempt to open the log; 0: none does. */
+static void open_with_wrong_epoch_before_lost_segment(uint64_t failing_read)
 {
-    (void)state;
     struct lone l;
     struct rw_path second;
     fill(&l, 1);
@@ -155,11 +155,23 @@ static void a_wrong_epoch_before_a_lost_segment_costs_no_later_segment(void **st
     flip(&l, BATCHES - 1, 15);
     assert_int_equal(rw_path_of(&second, l.t.dir, END, RW_SUFFIX_LOG, NULL), RW_OK);
     rw_sim_disk_shorten(l.t.disk, second.s, VALUE_AT);
-    open_log(&l, (struct rw_log_open_args){.is_replica = true});
+    const struct rw_log_open_args args = {.is_replica = true, .resumes = true};
+    rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){.read_at = failing_read});
+    const int rc = rw_log_open(&l.t.env, l.t.dir, &l.t.config, &args, &l.t.log);
+    rw_sim_disk_arm(l.t.disk, &(struct rw_sim_faults){0});
+    if (rc)
+        open_log(&l, args);
     assert_int_equal(rw_log_end(l.t.log), END + 2 * RECORDS);
     assert_int_equal(read_at(&l, END - 1), RW_OK);
     assert_int_equal(read_at(&l, END + RECORDS), RW_OK);
     log_test_deinit(&l.t);
+}
+
+static void a_wrong_epoch_before_a_lost_segment_costs_no_later_segment(void **state)
+{
+    (void)state;
+    for (uint64_t failing_read = 0; failing_read < 50; failing_read++)
+        open_with_wrong_epoch_before_lost_segment(failing_read);
 }
 
 static void under_a_lazy_flush_policy_the_high_watermark_is_no_witness(void **state)
