@@ -72,6 +72,7 @@ struct rw_sim_history {
     int64_t deleted_below;      /* by a DeleteRecords that was answered */
     int32_t deleted_from_epoch; /* what earlier leaders have answered does not count */
     int64_t floor;             /* the highest of any replica: objects with a lower stamp are void */
+    unsigned corrupted;        /* the nodes on which decay.c has corrupted this log, as a set */
     bool is_doomed;            /* a client has asked for the deletion of its topic */
     struct rw_sim_state state; /* the latest that a broker has seen */
     uint64_t states[RW_SIM_EPOCHS];  /* hashes, by partition epoch */

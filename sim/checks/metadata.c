@@ -59,15 +59,17 @@ static bool is_unclean_election(const struct rw_sim_history *h, const struct rw_
 }
 
 /* Where logs are compared, a later start may be a lost segment, and a shorter log may have lost its
- * end. So with one witness of a deletion, or with one that lies, records count for more. */
-static bool may_undo_deletions(const struct rw_sim_state *last, int32_t leader)
+ * end. So with one witness of a deletion, or with one that lies, records count for more. A corrupt
+ * log is no witness either, since it cannot prove where it ended (meta/recovery.c, rule 3). */
+static bool may_undo_deletions(const struct rw_sim_history *h, int32_t leader)
 {
+    const struct rw_sim_state *last = &h->state;
     const unsigned candidates = last->isr | last->eligible | last->last_known;
     if (leader < 0 || last->leader >= 0 || !candidates)
         return false;
     if (candidates >> leader & 1)
         return leader == rw_sim_plan.odd_node && rw_sim_plan.kinds & RW_SIM_LIES;
-    return __builtin_popcount(candidates & ~(1u << rw_sim_plan.odd_node)) < 2;
+    return __builtin_popcount(candidates & ~(1u << rw_sim_plan.odd_node) & ~h->corrupted) < 2;
 }
 
 /* From the state before it. */
@@ -117,7 +119,7 @@ static void check_partition(struct rw_sim_history *h, const struct rw_meta *meta
         rw_sim_plan.needs_odd_node = true;
     if (is_unclean_election(h, m))
         rw_sim_history_begin_anew(h, m->leader_epoch);
-    if (may_undo_deletions(&h->state, state.leader)) {
+    if (may_undo_deletions(h, state.leader)) {
         h->deleted_below = 0;
         h->deleted_from_epoch = state.leader_epoch;
     }

@@ -177,6 +177,7 @@ bool rw_sim_decay_admits(const struct rw_sim_node *n, const char *path, uint64_t
     }
     for (int64_t offset = hit.from; is_alone && offset < hit.below; offset++)
         h->entries[offset].is_damaged = true;
+    h->corrupted |= (unsigned)(hit.from < hit.below) << (unsigned)n->id;
     return hit.from < hit.below;
 }
 
