@@ -277,17 +277,23 @@ static void cut_at_divergence(const struct step *s)
         cut_log(s, cut);
 }
 
+/* A log that reaches beyond the leader's start may have committed records there, whatever its high
+ * watermark says. A member of the ISR can be elected at any moment, so it keeps them until the
+ * leader has removed it for lagging. */
 static void begin_at_leaders_start(const struct step *s)
 {
     const struct rw_told told = s->event->told;
     const int64_t start = told.log_start >= 0 ? told.log_start : s->f->leaders_start;
     s->f->leaders_start = start >= 0 ? RW_START_UNKNOWN : RW_START_ASKED;
+    const bool overlaps = s->part->end > rw_max(start, s->part->start);
     if (start < 0)
         back_off(s, RW_FOLLOWER_PAUSED, RW_FOLLOWER_ASK_START);
     else if (has_committed_above(s, rw_max(start, told.high_watermark)))
         cut_committed(s, (struct rw_follower_cut){.everything = true, .offset = start});
+    else if (overlaps && s->facts->is_in_sync)
+        back_off(s, RW_FOLLOWER_PAUSED, RW_FOLLOWER_NOTHING);
     else
-        begin_anew(s, start, has_committed_above(s, start) ? RW_CUT_ANEW : RW_CUT_OUT_OF_RANGE);
+        begin_anew(s, start, overlaps ? RW_CUT_ANEW : RW_CUT_OUT_OF_RANGE);
 }
 
 /* ---- the step ---- */

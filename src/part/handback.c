@@ -3,8 +3,9 @@
 
 static bool ends_later(const struct rw_handback *h)
 {
-    return h->follower_epoch != h->own_epoch ? h->follower_epoch > h->own_epoch
-                                             : h->follower_end > h->own_end;
+    const bool epochs_decide =
+        h->follower_epoch != h->own_epoch && h->follower_epoch <= h->leader_epoch;
+    return epochs_decide ? h->follower_epoch > h->own_epoch : h->follower_end > h->own_end;
 }
 
 enum rw_handback_verdict rw_handback_decide(const struct rw_handback *h)

@@ -18,6 +18,7 @@
 
 struct rw_handback {
     int32_t unheard_epoch, unclean_epoch; /* of the last such elections; 0: none */
+    int32_t leader_epoch;                 /* a record with a higher one has a corrupt header */
     int64_t compared_broker_epoch;        /* the highest of its followers when it last yielded */
     /* Where the two logs end, and the epochs of their last records. */
     int32_t own_epoch, follower_epoch;

@@ -160,6 +160,15 @@ static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
     p->holds[1].until = 0;
 }
 
+/* A candidate that is copied again is short until it has its committed records back. */
+static void take_cut(struct rw_part *p, const struct rw_part_event *e)
+{
+    p->has_lost |= e->has_lost;
+    if (e->has_lost && p->durable_policy)
+        p->had = rw_max(p->had, p->high_watermark);
+    take_positions(p, e, p->high_watermark);
+}
+
 /* A marker that only this replica has can be lost with it, and its transaction is open again. And
  * some consumers deliver aborted records unless the marker comes in the same response. */
 static void hold_last_stable(struct rw_part *p, int64_t until)
@@ -248,7 +257,7 @@ static void apply_event(struct rw_part *p, const struct rw_part_event *e)
         p->recovered = false;
         break;
     case RW_PART_CUT:
-        take_positions(p, e, p->high_watermark);
+        take_cut(p, e);
         break;
     case RW_PART_AGREED:
         p->agree_from = e->agree_from;

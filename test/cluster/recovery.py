@@ -369,12 +369,7 @@ def _():
     until(lambda: os.path.exists(folder + "/quorum-state"), "quorum-state is not written anew")
     c[3].kill()
     os.remove(folder + "/leader-epoch-checkpoint")
-    with open(max(filter(os.path.getsize, c[3].segments("__cluster_metadata"))), "r+b") as f:
-        batches, at = f.read(), 0
-        while size := int.from_bytes(batches[at + 8:at + 12], "big"):
-            last, at = at, at + 12 + size
-        f.seek(last + 14)
-        f.write(b"\x01")
+    raise_last_epoch(c[3], "__cluster_metadata")
     c[3].start()
     c[3].says("this node has no vote")
     c[3].kill()
@@ -589,6 +584,34 @@ def _():
     c[3].says("began a log anew")
     start(c, c[1])
     same(written, values(c.equal_replicas("t")[0]), "the records")
+    is_healthy(c)
+
+
+def raise_last_epoch(node, topic):
+    with open(max(filter(os.path.getsize, node.segments(topic))), "r+b") as f:
+        batches, at = f.read(), 0
+        while size := int.from_bytes(batches[at + 8:at + 12], "big"):
+            last, at = at, at + 12 + size
+        f.seek(last + 14)
+        f.write(b"\x01")
+
+
+@scenario("followers that copy an impossible epoch from the only complete log keep their records")
+def _():
+    c = Cluster(replica_lag_time_max_ms=3000)
+    c.create("t", [(1, 2, 3)], min_insync_replicas=1)
+    for node in c.brokers:
+        c.write("t", [str(node.id)])
+        node.stop()
+    raise_last_epoch(c[3], "t")
+    for name in ("leader-epoch-checkpoint", ".rollway-manifest"):
+        os.remove(f"{c[3].data}/t-0/{name}")
+    os.remove(c[3].data + "/rollway-partition-summaries")
+    start(c)
+    c.write("t", ["4"])
+    until(lambda: len(c.partitions("t")[0].isr) == 3, "the ISR stays incomplete")
+    # A retry can store the last one twice, since node 3 resigns meanwhile.
+    same(["1", "2", "3", "4"], values(c.read("t"))[:4], "the records")
     is_healthy(c)
 
 

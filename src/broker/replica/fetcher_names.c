@@ -10,6 +10,15 @@ struct rw_fetch_request rw_fetcher_blank_request(const struct rw_fetcher *f)
     return q;
 }
 
+/* An epoch above the leader's is corrupt, and the leader would reject it. Once that leader has
+ * compared the logs, this one is a prefix of the leader's and needs no further check. */
+static int32_t last_fetched_epoch(const struct rw_partition *p)
+{
+    const struct rw_part *part = &p->part;
+    const int32_t epoch = part->local_start < part->end ? rw_partition_latest_epoch(p) : -1;
+    return epoch > part->leader_epoch && part->told_epoch == part->leader_epoch ? -1 : epoch;
+}
+
 static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
                           struct rw_fetch_request_partition *row)
 {
@@ -22,7 +31,7 @@ static void name_position(struct rw_replica *r, struct rw_fetch_request *q,
     row->fetch_offset = r->follower.fetch_from > p->part.end ? r->follower.fetch_from : p->part.end;
     row->copy_number = r->copy_number;
     row->must_agree = r->told_must_agree = p->part.must_agree;
-    row->last_fetched_epoch = p->part.local_start < p->part.end ? rw_partition_latest_epoch(p) : -1;
+    row->last_fetched_epoch = last_fetched_epoch(p);
     row->log_start_offset = rw_starts_stored(r);
     row->partition_max_bytes = (int32_t)rw_config_broker(p->shard->config)->replica_fetch_bytes;
     if (!rw_list_empty(&r->throttled) ||

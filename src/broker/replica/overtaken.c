@@ -29,6 +29,7 @@ bool rw_overtaken_by(struct rw_partition *p, struct rw_follower_log follower)
     const enum rw_handback_verdict verdict = rw_handback_decide(
         &(struct rw_handback){.unheard_epoch = m->unheard_epoch,
                               .unclean_epoch = m->unclean_epoch,
+                              .leader_epoch = p->part.leader_epoch,
                               .compared_broker_epoch = p->replica->compared_broker_epoch,
                               .own_epoch = rw_partition_latest_epoch(p),
                               .own_end = p->part.end,

@@ -211,6 +211,10 @@ static bool describe_log(struct rw_replica *r, struct rw_arena *arena, rw_log_re
     if (row->log_state == RW_LOG_UNFIT && p->part.role == RW_PART_NONE)
         r->unfit_choice = p->part.leader_epoch + 1;
     row->high_watermark = p->part.had > p->part.end ? p->part.had : p->part.high_watermark;
+    /* This state does not tell the controller that the log is unfit, so a corrupt epoch would win.
+     */
+    if (row->log_state == RW_LOG_SHORT && p->part.has_hole && p->part.role == RW_PART_NONE)
+        return true;
     row->epoch_ends =
         rw_arena_array(arena, (size_t)list_epochs(p, NULL) + 1, sizeof(*row->epoch_ends));
     row->n_epoch_ends = row->epoch_ends ? list_epochs(p, row->epoch_ends) : 0;

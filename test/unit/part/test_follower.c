@@ -183,6 +183,20 @@ static void test_it_begins_at_the_leaders_start(void **state)
     assert_true(out.cut.offset == 18 && f.fetch_from == 20);
 }
 
+static void test_a_member_of_the_isr_never_discards_its_log(void **state)
+{
+    (void)state;
+    for (int64_t high_watermark = 0; high_watermark <= 5; high_watermark += 5) {
+        begin_in(RW_FOLLOWER_FETCHING);
+        part.high_watermark = high_watermark;
+        facts.is_in_sync = true;
+        assert_int_equal(reason_after(RW_FOLLOWER_OUT_OF_RANGE), RW_CUT_NONE);
+        assert_true(out.pauses);
+        facts.is_in_sync = false;
+        assert_int_equal(reason_after(RW_FOLLOWER_OUT_OF_RANGE), RW_CUT_ANEW);
+    }
+}
+
 static void test_a_candidate_keeps_a_log_that_may_miss_tombstones(void **state)
 {
     (void)state;
@@ -247,6 +261,7 @@ int main(void)
         cmocka_unit_test(test_what_keeps_it_waiting),
         cmocka_unit_test(test_committed_records_go_only_if_they_were_given_up),
         cmocka_unit_test(test_it_begins_at_the_leaders_start),
+        cmocka_unit_test(test_a_member_of_the_isr_never_discards_its_log),
         cmocka_unit_test(test_a_candidate_keeps_a_log_that_may_miss_tombstones),
         cmocka_unit_test(test_a_compacted_log_is_filled_by_one_leader),
         cmocka_unit_test(test_an_emptied_candidate_doubts_the_gaps_of_a_second_leader),

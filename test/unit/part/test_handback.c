@@ -8,6 +8,7 @@
 
 /* Elected in epoch 5 without this follower, which has three more records of epoch 2. */
 static const struct rw_handback overtaken = {.unheard_epoch = 5,
+                                             .leader_epoch = 5,
                                              .own_epoch = 2,
                                              .own_end = 10,
                                              .follower_epoch = 2,
@@ -21,6 +22,8 @@ static void a_later_log_gets_it(void **state)
     struct rw_handback h = overtaken;
     assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NOW);
     h.follower_end = 10;
+    assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NO);
+    h.follower_epoch = 258; /* corrupt */
     assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NO);
     h.follower_epoch = 3;
     assert_int_equal(rw_handback_decide(&h), RW_HANDBACK_NOW);

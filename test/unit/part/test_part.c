@@ -267,6 +267,19 @@ static void test_a_log_is_being_filled_across_a_restart(void **state)
     assert_false(p.is_filling);
 }
 
+static void test_a_candidate_is_short_while_it_is_copied_again(void **state)
+{
+    (void)state;
+    struct rw_part p = restarted((struct rw_part_event){.high_watermark = 10});
+    assign(&p, (struct rw_part_event){.role = RW_PART_FOLLOWER, .is_doubted = true});
+    step(&p, (struct rw_part_event){RW_PART_TOLD, .high_watermark = 20});
+    step(&p, (struct rw_part_event){RW_PART_CUT, .first_unstable = INT64_MAX, .has_lost = true});
+    for (int64_t end = 19; end <= 20; end++) {
+        step(&p, (struct rw_part_event){RW_PART_APPENDED, .end = end, .first_unstable = INT64_MAX});
+        assert_int_equal(rw_part_is_short(&p), end < 20);
+    }
+}
+
 static void test_a_follower_checkpoints_only_what_it_has_synced(void **state)
 {
     (void)state;
@@ -381,6 +394,7 @@ int main(void)
         cmocka_unit_test(test_random_walk),
         cmocka_unit_test(test_a_short_log_stays_so_until_nobody_counts_on_it),
         cmocka_unit_test(test_a_log_is_being_filled_across_a_restart),
+        cmocka_unit_test(test_a_candidate_is_short_while_it_is_copied_again),
         cmocka_unit_test(test_a_follower_checkpoints_only_what_it_has_synced),
         cmocka_unit_test(test_one_that_was_catching_up_leads_with_what_it_has_synced),
         cmocka_unit_test(test_nothing_is_committed_or_deleted_without_an_eligible_replica),
