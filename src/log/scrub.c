@@ -5,9 +5,11 @@
 #include "log/damage.h"
 #include "log/state.h"
 
+#include <string.h>
+
 #define SCAN_BYTES (256u << 10)
 
-enum { AT_LENGTH = 8, AT_MAGIC = 16, AT_LAST_OFFSET_DELTA = 23 };
+enum { AT_LENGTH = 8, AT_MAGIC = 16, AT_CRC = 17, AT_LAST_OFFSET_DELTA = 23 };
 
 void rw_scrub_deinit(struct rw_scrub *s)
 {
@@ -289,12 +291,49 @@ static int measure_patch(const struct rw_scrub *s, bool contiguous, struct rw_sl
     return n == batches.n ? RW_E_SHORT : RW_E_RANGE;
 }
 
+/* Bytes that cannot be read count as different. */
+static bool file_has(struct rw_file *file, uint64_t at, const uint8_t *p, size_t n)
+{
+    uint8_t own[4096];
+    for (size_t done = 0, got = 0; done < n; done += got) {
+        const size_t want = n - done < sizeof(own) ? n - done : sizeof(own);
+        if (rw_file_read_at(file, at + done, own, want, &got) || got == 0 ||
+            memcmp(own, p + done, got) != 0)
+            return false;
+    }
+    return true;
+}
+
+/* A patch must change something. The damage begins with an intact batch if the next one claims its
+ * offsets, so the patch goes on to the first batch that differs, as long as the CRCs match. */
+static bool find_partial_patch(const struct rw_scrub *s, bool denies_gaps, struct rw_slice batches,
+                               size_t *ret_bytes, int64_t *ret_next)
+{
+    struct rw_file *file = s->segment->file;
+    int64_t next = s->offset;
+    size_t n = 0;
+    struct rw_batch b;
+    for (bool changes = false; !changes; n += rw_batch_size(&b)) {
+        const uint8_t *p = batches.p + n;
+        if (rw_batch_check(p, batches.n - n, &b) || n + rw_batch_size(&b) > s->damage_bytes ||
+            b.base_offset < next || rw_batch_last_offset(&b) >= s->damage_below ||
+            !file_has(file, s->at + n + AT_CRC, p + AT_CRC, sizeof(uint32_t)))
+            return false;
+        changes = (denies_gaps && b.base_offset > next) ||
+                  !file_has(file, s->at + n, p, rw_batch_size(&b));
+        next = rw_batch_last_offset(&b) + 1;
+        changes |= next == s->damage_below; /* a splice removes the bytes that follow */
+    }
+    *ret_bytes = n;
+    *ret_next = next;
+    return true;
+}
+
 /* Where there are gaps, the first damaged header tells more than the size does. With its CRC it is
  * the very batch, whatever follows; with neither its CRC nor its offset it is another. */
-static int compare_first(const struct rw_scrub *s, struct rw_slice batches, int measured,
-                         size_t *bytes, int64_t *next)
+static int compare_first(const struct rw_scrub *s, bool denies_gaps, struct rw_slice batches,
+                         int measured, size_t *bytes, int64_t *next)
 {
-    enum { AT_CRC = 17 };
     uint8_t header[AT_CRC + sizeof(uint32_t)];
     struct rw_batch b;
     size_t got = 0;
@@ -305,12 +344,7 @@ static int compare_first(const struct rw_scrub *s, struct rw_slice batches, int 
         return header[AT_MAGIC] == RW_BATCH_MAGIC && (int64_t)rw_load_be64(header) != b.base_offset
                    ? RW_E_RANGE
                    : measured;
-    if (measured == RW_OK || rw_batch_size(&b) > s->damage_bytes || b.base_offset < s->offset ||
-        rw_batch_last_offset(&b) >= s->damage_below)
-        return measured;
-    *bytes = rw_batch_size(&b);
-    *next = rw_batch_last_offset(&b) + 1;
-    return RW_OK;
+    return measured && find_partial_patch(s, denies_gaps, batches, bytes, next) ? RW_OK : measured;
 }
 
 static bool has_gaps(int64_t next, struct rw_slice batches)
@@ -351,10 +385,11 @@ int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice
                    int64_t *ret_next)
 {
     const bool contiguous = rw_log_is_contiguous(log);
+    const bool denies_gaps = s->segment->base >= atomic_load(&log->gapless_from);
     size_t n = 0;
     int rc = measure_patch(s, contiguous, batches, &n, ret_next);
     if (!contiguous)
-        rc = compare_first(s, batches, rc, &n, ret_next);
+        rc = compare_first(s, denies_gaps, batches, rc, &n, ret_next);
     if (!rc && *ret_next == s->damage_below && n < s->damage_bytes)
         return RW_E_TOO_BIG;
     if (!rc)
@@ -363,8 +398,7 @@ int rw_scrub_patch(struct rw_log *log, const struct rw_scrub *s, struct rw_slice
         return rc;
     struct rw_file *file = s->segment->file;
     /* Where the manifest denies gaps, the same batches would be damage again. */
-    if (!contiguous && s->segment->base >= atomic_load(&log->gapless_from) &&
-        has_gaps(s->offset, rw_slice(batches.p, n))) {
+    if (!contiguous && denies_gaps && has_gaps(s->offset, rw_slice(batches.p, n))) {
         rw_log_note_dropped(log, *ret_next);
         rc = rw_log_admit_gaps_durably(log, *ret_next);
     }

@@ -155,6 +155,27 @@ static void a_compacted_log_is_not_patched_with_an_outdated_batch_of_the_same_si
     log_test_deinit(&r.t);
 }
 
+static void a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims(void **state)
+{
+    (void)state;
+    struct replica r;
+    struct rw_scrub s = {0};
+    struct rw_buf given = {0};
+    fill(&r, 5);
+    flip(&r, 4, LENGTH_AT - 1, 2); /* its offset, 20, becomes 16 */
+    int rc = 1;
+    while (rc == 1)
+        rc = rw_scrub_step(r.t.log, &s, end_of(&r), 1 << 20);
+    assert_int_equal(rc, RW_E_CORRUPT);
+    assert_int_equal(s.damage_bytes, 2 * r.batch_bytes);
+    assert_int_equal(offer(&r, &s, &given, 15), RW_E_SHORT);
+    assert_int_equal(offer(&r, &s, &given, 20), RW_OK);
+    assert_int_equal(read_batches(&r), BATCHES);
+    rw_buf_deinit(&given);
+    rw_scrub_deinit(&s);
+    log_test_deinit(&r.t);
+}
+
 static void a_wrong_epoch_is_corrected_or_cut_and_never_read(void **state)
 {
     (void)state;
@@ -847,6 +868,7 @@ static void nor_one_whose_checksum_line_is_damaged_too(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_patch_goes_beyond_an_intact_batch_whose_offsets_the_next_one_claims),
         cmocka_unit_test(a_wrong_epoch_is_corrected_or_cut_and_never_read),
         cmocka_unit_test(a_wrong_epoch_is_corrected_though_the_checkpoint_found_no_space),
         cmocka_unit_test(a_wrong_epoch_does_not_get_into_the_cache_after_a_crash),
