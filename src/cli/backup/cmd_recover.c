@@ -137,12 +137,14 @@ static void print_text(const struct survivor *s)
         for (int32_t k = 0; k < s->topics[i]->n_partitions; k++, all++)
             at_risk += add_row(&table, s, s->topics[i], k);
     print_damage(s, out);
+    rw_buf_printf(out, "The metadata log of node %d ends in epoch %d at offset %" PRId64, s->id,
+                  s->end.epoch, s->end.end);
+    if (s->changed_ms > 0)
+        rw_buf_printf(out, ", with a change of %s ago", rw_human_ms(age, age_ms > 0 ? age_ms : 0));
     rw_buf_printf(out,
-                  "The metadata log of node %d ends in epoch %d at offset %" PRId64 ", with a "
-                  "change of %s ago.\nLater changes of topics, settings, users and rights are "
+                  ".\nLater changes of topics, settings, users and rights are "
                   "lost, and so are records written while this node was away.\n"
                   "It was in sync in %zu of %zu partitions.%s\n",
-                  s->id, s->end.epoch, s->end.end, rw_human_ms(age, age_ms > 0 ? age_ms : 0),
                   all - at_risk, all,
                   at_risk ? " These lose records unless a broker that was in sync returns:" : "");
     if (at_risk)
