@@ -421,13 +421,20 @@ def _():
     start(c, c[1])
     is_reported(c, c[1], "cut_refused")
     assert b"new" in log_bytes(c[1], "t")
+    step("the third replica copies the leader, so it could take over")
+    c[2].wipe()
+    start(c, c[2])
+    until(lambda: 2 in c.partitions("t")[0].isr, "the third replica is not in sync")
     step("the operator does as the log says")
+    c[1].says("stop all other replicas")
     c[3].stop()
-    until(lambda: "t-0" in c.rollway("cluster", "elect", "--unclean", "--yes"), "no election")
+    c[2].stop()
+    until(lambda: "t-0" in c.rollway("cluster", "elect", "--unclean", "--yes", "t"), "no election")
     start(c, c[2], c[3])
     same(["old", "new"], values(c.equal_replicas("t")[0])[:2], "the records")
-    for aside in glob.glob(c[3].data + "/t-0.*-stray"):  # what the old disk took meanwhile
-        shutil.rmtree(aside)
+    for node in (c[2], c[3]):
+        for aside in glob.glob(node.data + "/t-0.*-stray"):  # what the old disk took meanwhile
+            shutil.rmtree(aside)
     is_healthy(c)
 
 

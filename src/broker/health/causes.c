@@ -32,15 +32,16 @@ const struct rw_trouble_cause rw_trouble_causes[RW_TROUBLE_COUNT] = {
                               "disk"},
     [RW_TROUBLE_CUT_REFUSED] =
         {"cut_refused", RW_ERROR, "a follower refuses to cut committed records",
-         "keep this replica's files; to get the records back, stop the leader "
-         "and run `rollway cluster elect --unclean`"},
+         "keep this replica's files; to get the records back, stop all other replicas (run voters "
+         "with process.roles=controller meanwhile) and run `rollway cluster elect --unclean "
+         "TOPIC`"},
     [RW_TROUBLE_SET_ASIDE] =
         {"records_set_aside", RW_WARN, "records that may exist nowhere else are set aside",
          "read the folder with `rollway log dump --records`, produce again what is missed, and "
          "then delete it or move it out of log.dirs"},
     [RW_TROUBLE_LOG_DAMAGED] = {"log_damaged", RW_ERROR, "a log has damage that is not repaired",
-                                "start the other replicas, from which it is repaired, and check "
-                                "the disk; without one, restore a backup with `rollway cluster "
+                                "check the disk, and start any replica that is down; if no replica "
+                                "has the records, restore a backup with `rollway cluster "
                                 "restore`, or run `rollway topic give-up`"},
     [RW_TROUBLE_STORE_REFUSED] = {"store_refused", RW_ERROR,
                                   "a store has changed, but the old one stays in use",
