@@ -10,7 +10,7 @@
 #include "base/crc32c.h"
 #include "log/checkpoint.h"
 
-enum { EPOCH_AT = 12 };
+enum { EPOCH_AT = 12, WALK_BYTES = 64 << 10 };
 
 /* [L] */
 static bool is_vouched_for(const struct rw_log *log, const struct rw_batch *b)
@@ -101,6 +101,14 @@ static int compare_with_file(const struct rw_log *log, struct rw_buf *text, bool
     return rc == RW_E_NOMEM || rc == RW_E_IO ? rc : RW_OK;
 }
 
+static int mark_suspect(struct rw_log *log, const char *why)
+{
+    rw_diag(log->env->diag, RW_ERROR, "log", why, rw_kv_str("dir", log->dir),
+            rw_kv_int("offset", atomic_load(&log->end)));
+    log->is_suspect = true;
+    return rw_log_demand_copy(log);
+}
+
 /* A crash between the writes of file and manifest leaves one of them right. An epoch that neither
  * knows may have a wrong bit, and one that is too high would win an election. */
 int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
@@ -118,9 +126,23 @@ int rw_log_check_read_epochs(struct rw_log *log, int64_t crc)
     rw_buf_deinit(&text);
     if (rc || (agrees && !log->epochs.went_back))
         return rc;
-    rw_diag(log->env->diag, RW_ERROR, "log",
-            "nothing confirms the leader epochs of the batches below this offset",
-            rw_kv_str("dir", log->dir), rw_kv_int("offset", atomic_load(&log->end)));
-    log->is_suspect = true;
-    return rw_log_demand_copy(log);
+    return mark_suspect(log, "nothing confirms the leader epochs of the batches below this offset");
+}
+
+int rw_log_check_last_offset(struct rw_log *log)
+{
+    const struct rw_segment *s = rw_log_active(log);
+    struct rw_scan scan;
+    int64_t next = s->base;
+    bool follows_gap = false;
+    int rc;
+    rw_scan_init(&scan, s->file, 0, s->size, NULL, WALK_BYTES);
+    while ((rc = rw_scan_next(&scan)) == 1) {
+        follows_gap = scan.batch.base_offset > next;
+        next = rw_batch_last_offset(&scan.batch) + 1;
+    }
+    rw_scan_deinit(&scan);
+    if (rc == RW_E_CORRUPT || rc == RW_E_SHORT || (!rc && follows_gap))
+        return mark_suspect(log, "nothing confirms the offsets of the last batch");
+    return rc;
 }

@@ -523,6 +523,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
     log->may_checkpoint_lag = r->verdict.may_checkpoint_lag && !log->epochs.went_back;
     if (!rc && are_epochs_in_doubt(r, epochs_from))
         rc = rw_log_check_read_epochs(log, r->epochs_crc);
+    if (!rc && r->verdict.must_confirm_end)
+        rc = rw_log_check_last_offset(log);
     /* Nothing vouches for it now, so an open before the next flush would believe it. */
     return rc || !has_lost_epochs ? rc : rw_file_remove_in(log->env, log->dir, RW_EPOCHS_NAME);
 }

@@ -85,6 +85,7 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
         v.epochs_crc = v.epochs == RW_EPOCHS_VERIFIED ? e->epochs_crc : RW_NO_EPOCHS_CRC;
     v.must_confirm_epochs =
         e->is_synced_always && (v.epochs == RW_EPOCHS_UNKNOWN || has_lost_manifest(e));
+    v.must_confirm_end = e->is_replica && e->is_compacted && has_lost_manifest(e);
     v.may_checkpoint_lag =
         e->manifest_state == RW_FILE_MISSING && e->epochs_state == RW_FILE_READABLE;
     /* Apache Kafka's logs have gaps between segments, and may leave their first ones to a plug-in.

@@ -163,9 +163,10 @@ static void take_recovery(struct rw_part *p, const struct rw_part_event *e)
 /* A candidate that is copied again is short until it has its committed records back. */
 static void take_cut(struct rw_part *p, const struct rw_part_event *e)
 {
-    p->has_lost |= e->has_lost;
-    if (e->has_lost && p->durable_policy)
-        p->had = rw_max(p->had, p->high_watermark);
+    if (e->has_lost) {
+        p->has_lost = true;
+        p->had = p->durable_policy ? rw_max(p->had, p->high_watermark) : 0;
+    }
     take_positions(p, e, p->high_watermark);
 }
 
