@@ -184,6 +184,20 @@ static int judge_overlap(struct rw_scan *s, const struct rw_batch *b, uint64_t n
     return RW_E_CORRUPT;
 }
 
+/* `next` has an impossible offset, but if it is intact, its records still need offsets after b. */
+static int check_room_for(struct rw_scan *s, const struct rw_batch *b, uint64_t next_at,
+                          const struct rw_batch *next)
+{
+    const uint8_t *p;
+    const int64_t below = s->below - next->last_offset_delta - 1;
+    if (rw_batch_last_offset(b) < below || !would_fit(b, s->offset, below) ||
+        !would_fit(next, s->offset + b->last_offset_delta + 1, s->below) ||
+        rw_batch_size(next) > RW_SCAN_BATCH_MAX)
+        return RW_OK;
+    const int rc = check_batch_crc(s, next_at, next, &p);
+    return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? RW_OK : rc ? rc : RW_E_CORRUPT;
+}
+
 /* The batch at s->next lies behind a gap, so any higher offset would be in order too. Only an
  * overlap with the next one shows that. One whose own offset cannot be right says nothing, and the
  * one after it is asked. */
@@ -194,12 +208,14 @@ static int check_against_next(struct rw_scan *s, const struct rw_batch *b)
     uint64_t at = s->next;
     for (int i = 0; i < WITNESSES_MAX; i++) {
         at += rw_batch_size(&next);
-        const int rc = peek_header(s, at, &next);
+        int rc = peek_header(s, at, &next);
         if (rc)
             return rc == RW_E_CORRUPT ? RW_OK : rc;
         if (next.base_offset > s->offset + b->last_offset_delta && next.base_offset < s->below)
             return next.base_offset > rw_batch_last_offset(b) ? RW_OK
                                                               : judge_overlap(s, b, at, &next);
+        if ((rc = check_room_for(s, b, at, &next)) != RW_OK)
+            return rc;
     }
     return RW_OK;
 }

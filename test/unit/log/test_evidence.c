@@ -238,6 +238,27 @@ static void a_flipped_offset_does_not_confirm_the_one_before_it(void **state)
     log_test_deinit(&t);
 }
 
+static void a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes(void **state)
+{
+    (void)state;
+    struct log_test t;
+    struct rw_log_range range;
+    create(&t);
+    append_up_to(&t, 2 * RECORDS);
+    assert_int_equal(rw_log_roll(t.log), RW_OK);
+    log_test_append(&t, RECORDS, 1000, 20);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    t.config.cleanup_compact = true;
+    damage(&t, RW_CONTIGUOUS_NAME, LOST);
+    damage(&t, RW_MANIFEST_NAME, LOST);
+    flip(&t, 0, OFFSET_AT, RECORDS);
+    flip(&t, RECORDS, OFFSET_AT, 0x40);
+    open_log(&t, (struct rw_log_open_args){.is_replica = true, .committed = SECOND_BASE});
+    assert_int_equal(rw_log_read(t.log, 0, INT64_MAX, 1, true, &range), RW_E_CORRUPT);
+    log_test_deinit(&t);
+}
+
 /* ---- crashes during a repair ---- */
 
 static const struct rw_log_open_args all_synced = {.recovery_point = END};
@@ -336,6 +357,7 @@ int main(void)
         cmocka_unit_test(a_compacted_replica_without_a_manifest_doubts_a_final_gap),
         cmocka_unit_test(a_replica_without_a_manifest_does_not_believe_its_checkpoint),
         cmocka_unit_test(a_lazy_replica_is_copied_only_if_its_epochs_decrease),
+        cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
     };
