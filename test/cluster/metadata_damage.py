@@ -8,8 +8,10 @@ import re
 import shutil
 
 from kit import Cluster, main, numbered, same, scenario, step, text_of, until, values, write_file
+from kit import Skip, new_topic
 from kit import metadata_log as log
 from kit.health import is_healthy, is_reported
+from kit.relays import Relays
 
 RECORDS = numbered("r", 20)
 TOPICS = ["first", "billing", "orders"]
@@ -142,6 +144,10 @@ def _():
         for epoch in range(told["leader_epoch"], told["leader_epoch"] + 5):
             os.mkdir(name % (offset, epoch))
     log.scramble(active, "billing")
+    # A write during the handover could stay uncommitted, which is the next scenario.
+    step("the scrubber finds the corruption")
+    active.says("could not make a snapshot")
+    until(lambda: c.active_controller() is not active, "it still leads")
     c.add(4).start()
     c.formed()
     is_reported(c, active, "metadata_damaged")
@@ -149,6 +155,26 @@ def _():
         with contextlib.suppress(NotADirectoryError, FileNotFoundError):  # the node's own
             os.rmdir(blocked)
     is_repaired(c)
+
+
+@scenario("a voter that must truncate its corrupt log exits, and repairs it at the restart")
+def _():
+    c = with_topics(rollway_scrub_bytes_per_second=0, network=Relays())
+    old = c.active_controller()
+    c.cut_off(old)
+    old.ask("CreateTopics", 4, **{**new_topic("uncommitted", [(1, 2, 3)]), "timeout_ms": 1000})
+    if not log.is_intact(old, "uncommitted"):
+        raise Skip("the leader resigned before the request arrived")
+    c.active_controller()
+    c.create("meanwhile", [[node.id for node in c.running()]])
+    log.scramble(old, "billing")
+    old.may_end = True
+    c.mend()
+    old.ends_saying("restart this node")
+    old.start()
+    c.formed()
+    is_repaired(c)
+    assert "uncommitted" not in old.topics()
 
 
 @scenario("the only controller refuses its damaged log, and the cluster goes on after the repair")

@@ -324,7 +324,9 @@ static bool finish_work(struct rw_quorum *q)
     if (w->code == RW_OK)
         apply_batches(q, rw_slice(w->batches.p, w->batches.n), true);
     else if (w->kind == RW_RAFT_CUT || w->code == RW_E_OFFLINE)
-        rw_quorum_fail(q, w->code, "the metadata log could not be made like the leader's");
+        rw_quorum_fail(q, w->code,
+                       "the metadata log could not be made like the leader's; check the disk and "
+                       "restart this node, which then repairs the log from the other voters");
     if (w->kind == RW_RAFT_INSTALL)
         report_installed(q, w->code);
     else if (w->code == RW_OK)
