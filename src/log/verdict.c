@@ -8,8 +8,8 @@ static bool has_manifest(const struct rw_log_evidence *e)
     return e->manifest_state == RW_FILE_READABLE;
 }
 
-/* Other programs write logs without a manifest, and a repair of the metadata log writes only a
- * segment. Any other replica had one. */
+/* Other programs write logs without a manifest, and a repair of the metadata log writes
+ * none. Any other replica had one. */
 static bool has_lost_manifest(const struct rw_log_evidence *e)
 {
     return e->manifest_state == RW_FILE_CORRUPT ||

@@ -10,6 +10,7 @@
 #include "metalog/snapshot_file.h"
 #include "metalog/stored_log.h"
 #include "log/checkpoint.h"
+#include "log/epochs.h"
 
 struct places {
     struct rw_path log, next, old;
@@ -44,6 +45,26 @@ int rw_stored_log_settle(const struct rw_env *env, const char *root)
     return rc ? rc : rw_log_remove(env, p.next.s);
 }
 
+/* A later repair needs it if the last batch of an epoch is corrupt (examine.c). */
+static int write_epoch_checkpoint(const struct rw_env *env, const char *dir,
+                                  const struct rw_remains *whole)
+{
+    struct rw_epochs epochs;
+    struct rw_buf text = {0};
+    struct rw_path path;
+    rw_epochs_init(&epochs);
+    int rc = rw_path_join(&path, dir, RW_EPOCHS_NAME, NULL);
+    for (size_t i = 0; i < whole->n && rc == RW_OK; i++)
+        if ((rc = rw_epochs_reserve(&epochs, 1)) == RW_OK)
+            rw_epochs_assign(&epochs, whole->rows[i].mark.epoch, whole->rows[i].base);
+    rw_epochs_format(&epochs, &text);
+    if (rc == RW_OK && !epochs.went_back)
+        rc = text.failed ? RW_E_NOMEM : rw_file_replace(env, path.s, text.p, text.n, true);
+    rw_buf_deinit(&text);
+    rw_epochs_deinit(&epochs);
+    return rc;
+}
+
 /* The state comes first, so that its mark shows an incomplete directory for what it is. The next
  * open of the log makes the indexes. */
 static int write_log(const struct rw_env *env, const char *dir, const struct rw_remains *whole,
@@ -56,6 +77,8 @@ static int write_log(const struct rw_env *env, const char *dir, const struct rw_
     if (rc == RW_OK && whole->snapshot_bytes.n > 0)
         rc = rw_snapshot_write(env, dir, whole->snapshot,
                                rw_slice(whole->snapshot_bytes.p, whole->snapshot_bytes.n));
+    if (rc == RW_OK)
+        rc = write_epoch_checkpoint(env, dir, whole);
     if (rc == RW_OK)
         rc = rw_path_of(&segment, dir, whole->snapshot.end, RW_SUFFIX_LOG, NULL);
     return rc ? rc : rw_file_replace(env, segment.s, whole->batches.p, whole->batches.n, true);

@@ -228,6 +228,29 @@ static void a_power_cut_leaves_the_damaged_log_or_the_whole_one(void **state)
     }
 }
 
+static void a_repaired_log_still_knows_where_its_epochs_end(void **state)
+{
+    enum { EPOCH_AT = 15 };
+    const struct rw_quorum_state synced = {.synced = {BATCHES, 1}};
+    struct rw_sim_env sim;
+    (void)state;
+    make_log(&sim);
+    struct rw_remains behind = examine(&sim, &all_synced, false);
+    behind.n--;
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, behind.rows[2].at + EPOCH_AT, 1), RW_OK);
+    struct rw_remains good = examine(&sim, &synced, false);
+    assert_int_equal(rw_stored_log_replace(&sim.env, "/data", &good, synced, false), RW_OK);
+    assert_int_equal(rw_sim_disk_rot(sim.disk, SEGMENT, good.rows[1].at + 70, 1), RW_OK);
+    struct rw_remains damaged = examine(&sim, &synced, false);
+    assert_false(rw_remains_are_whole(&damaged));
+    assert_int_equal(rw_remains_fill(&damaged, &behind), RW_OK);
+    assert_true(rw_remains_are_whole(&damaged));
+    rw_remains_deinit(&damaged);
+    rw_remains_deinit(&good);
+    rw_remains_deinit(&behind);
+    rw_sim_env_deinit(&sim);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +261,7 @@ int main(void)
         cmocka_unit_test(a_wrong_offset_that_ends_at_the_mark_replaces_no_batch),
         cmocka_unit_test(no_wrong_bit_of_the_state_gives_a_wrong_value),
         cmocka_unit_test(a_power_cut_leaves_the_damaged_log_or_the_whole_one),
+        cmocka_unit_test(a_repaired_log_still_knows_where_its_epochs_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
