@@ -52,6 +52,12 @@ void rw_tier_keep_log(struct rw_partition *p)
         p->cold.tier->seeded_epoch = p->part.leader_epoch;
 }
 
+void rw_tier_allow_seed(struct rw_partition *p)
+{
+    if (p->cold.tier)
+        p->cold.tier->seeded_epoch = -1;
+}
+
 bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut)
 {
     struct rw_tier *t = p->cold.tier;
