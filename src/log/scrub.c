@@ -129,12 +129,34 @@ static int forget_repaired(struct rw_log *log, const struct rw_scrub *s, struct 
     return RW_OK;
 }
 
+/* Epochs are corrected, and other replicas' batches accepted, only while the checkpoint is
+ * verified. After a failed write the next flush stores it, but an idle log has none. */
+static void retry_epoch_checkpoint(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const bool is_due = log->is_served && !log->read_only && log->epochs.dirty &&
+                        log->manifest.epochs_crc == RW_NO_EPOCHS_CRC;
+    if (is_due)
+        rw_log_take_token(log);
+    rw_log_unlock(log);
+    if (!is_due)
+        return;
+    const int rc = rw_log_state(log) ? RW_OK : rw_log_write_epochs(log);
+    if (rc)
+        rw_diag(log->env->diag, RW_WARN, "log", "cannot write the epoch checkpoint",
+                rw_kv_str("dir", log->dir), rw_kv_code("error", rc));
+    rw_log_lock(log);
+    rw_log_give_token(log);
+    rw_log_unlock(log);
+}
+
 int rw_scrub_step(struct rw_log *log, struct rw_scrub *s, int64_t below, uint64_t bytes)
 {
     uint64_t size;
     int64_t end;
     bool is_last;
     struct rw_scan scan;
+    retry_epoch_checkpoint(log);
     if (s->offset >= below || !find_segment(log, s, &size, &end, &is_last))
         return 0;
     const int64_t from = s->offset;
