@@ -119,6 +119,12 @@ static bool is_stranger(const struct rw_log *log, int64_t producer_id)
     return !p || p->epoch == RW_NO_PRODUCER_EPOCH;
 }
 
+static bool has_corrupt_batch(const struct rw_log *log, int64_t producer_id)
+{
+    const struct rw_producer *p = rw_producers_find(&log->producers, producer_id);
+    return p && p->has_corrupt_batch;
+}
+
 /* Is it a retry of something that is in the log already, or does it contradict what is there? */
 static int check_producer(struct rw_log *log, struct rw_append *a, const struct rw_batch *batch)
 {
@@ -141,6 +147,8 @@ static int check_producer(struct rw_log *log, struct rw_append *a, const struct 
     if (log->awaits_producers && (rc || is_stranger(log, batch->producer_id)))
         return refuse(&a->info, RW_E_TIMEOUT,
                       "a producer snapshot was lost, and is being made again from the bucket");
+    if (a->args.awaits_repair && has_corrupt_batch(log, batch->producer_id))
+        return refuse(&a->info, RW_E_SEQUENCE, "it may be a retry of a corrupt batch");
     if (a->args.from_zero && batch->base_sequence > 0 && is_stranger(log, batch->producer_id)) {
         rc = RW_E_SEQUENCE;
         verdict.why = "the first batch of a producer must have sequence 0";

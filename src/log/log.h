@@ -95,7 +95,8 @@ struct rw_append_args {
     bool txn_verify; /* a transactional batch must pass rw_log_check_txn() with txn_token */
     /* Each transaction has an epoch of its own (KIP-890), so it begins with sequence 0. */
     bool txn_v2;
-    bool from_zero; /* so does every producer that the log does not know */
+    bool from_zero;     /* so does every producer that the log does not know */
+    bool awaits_repair; /* another replica may have the corrupt batches */
     int64_t txn_token;
     int64_t
         now_ms; /* a batch that was built may leave it 0: the clock is asked if the time matters */

@@ -222,6 +222,9 @@ int rw_producers_check(const struct rw_producers *ps, const struct rw_batch *bat
         ret_verdict->why = "the producer epoch is older than the current one";
         return RW_E_FENCED;
     }
+    if (p->has_corrupt_batch && batch->base_sequence == p->claimed_next_sequence &&
+        !find_duplicate(p, batch))
+        return RW_OK;
     if (batch->producer_epoch > p->epoch) {
         if (batch->base_sequence == 0)
             return RW_OK;
@@ -277,6 +280,7 @@ void rw_producers_add(struct rw_producers *ps, const struct rw_batch *batch, int
     struct rw_producer *p = rw_producers_find(ps, batch->producer_id);
     RW_ASSERT(p);
     set_epoch(p, batch->producer_epoch);
+    p->has_corrupt_batch = false;
     if (p->batches_n == RW_PRODUCER_BATCHES) {
         memmove(p->batches, p->batches + 1, sizeof(p->batches) - sizeof(p->batches[0]));
         p->batches_n--;
@@ -289,12 +293,25 @@ void rw_producers_add(struct rw_producers *ps, const struct rw_batch *batch, int
         rw_producers_open_txn(ps, p, batch->base_offset);
 }
 
+void rw_producers_add_corrupt(struct rw_producers *ps, const struct rw_batch *batch, int64_t now_ms)
+{
+    struct rw_producer *p = rw_producers_find(ps, batch->producer_id);
+    RW_ASSERT(p);
+    if (batch->base_sequence < 0) /* a marker, or a coordinator's batch */
+        return;
+    p->has_corrupt_batch = true;
+    p->claimed_next_sequence =
+        rw_sequence_add(rw_sequence_add(batch->base_sequence, batch->last_offset_delta), 1);
+    p->last_seen_ms = now_ms;
+}
+
 int64_t rw_producers_end_txn(struct rw_producers *ps, const struct rw_batch *batch,
                              int32_t coordinator_epoch, int64_t now_ms)
 {
     struct rw_producer *p = rw_producers_find(ps, batch->producer_id);
     RW_ASSERT(p);
     set_epoch(p, batch->producer_epoch);
+    p->has_corrupt_batch = false;
     p->coordinator_epoch = coordinator_epoch;
     p->marker_end = batch->base_offset + 1;
     p->last_seen_ms = now_ms;

@@ -31,6 +31,10 @@ struct rw_producer {
     int64_t id;
     int16_t epoch;
     uint8_t batches_n; /* oldest first */
+    /* A corrupt batch after these has this producer's id, and claims to end before that sequence
+     * number. It changes no state, but shows that the state may be outdated. */
+    bool has_corrupt_batch;
+    int32_t claimed_next_sequence;
     struct rw_producer_batch batches[RW_PRODUCER_BATCHES];
     int64_t last_seen_ms;
     int32_t coordinator_epoch;
@@ -76,6 +80,9 @@ RW_MUST int rw_producers_reserve(struct rw_producers *ps, int64_t id);
 /* Notes an appended (or replayed) data batch of a known-reserved producer. Never refuses: on replay
  * the log is the truth. */
 void rw_producers_add(struct rw_producers *ps, const struct rw_batch *batch, int64_t now_ms);
+/* Notes a batch with a wrong CRC, whose producer id is reserved. */
+void rw_producers_add_corrupt(struct rw_producers *ps, const struct rw_batch *batch,
+                              int64_t now_ms);
 /* p must have no open transaction. */
 void rw_producers_open_txn(struct rw_producers *ps, struct rw_producer *p, int64_t first_offset);
 /* Notes a marker. Returns the first offset of the transaction that it ends; -1: none was open. */

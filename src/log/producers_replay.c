@@ -98,7 +98,8 @@ struct replay {
     int64_t now_ms;
 };
 
-static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r)
+static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct replay *r,
+                        bool is_corrupt)
 {
     const struct rw_batch *b = &scan->batch;
     int rc = RW_OK;
@@ -111,6 +112,10 @@ static int replay_batch(struct rw_log *log, struct rw_scan *scan, const struct r
     if (b->producer_id < 0 || rw_batch_last_offset(b) < r->producers_from)
         return RW_OK;
     rc = rw_producers_reserve(&log->producers, b->producer_id);
+    if (!rc && is_corrupt) {
+        rw_producers_add_corrupt(&log->producers, b, r->now_ms);
+        return RW_OK;
+    }
     const uint8_t *body = NULL;
     if (!rc && rw_batch_is_control(b)) {
         rc = rw_scan_body(scan, &body);
@@ -169,10 +174,8 @@ static int replay_segment(struct rw_log *log, size_t i, int64_t from, const stru
         if (rw_batch_last_offset(&scan.batch) < from)
             continue;
         rc = check_batch(log, &scan, r);
-        if (rc == 1)
-            scan.batch.producer_id = -1;
         if (rc >= 0)
-            rc = replay_batch(log, &scan, r);
+            rc = replay_batch(log, &scan, r, rc == 1);
         if (rc)
             break;
     }

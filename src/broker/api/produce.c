@@ -599,6 +599,7 @@ static void produce_append_begins(struct rw_partition_append *a)
 {
     struct produce_item *item = RW_CONTAINER(a, struct produce_item, in);
     a->append.args.from_zero = rw_produce_place_is_doubted(&item->place, a->written_by);
+    a->append.args.awaits_repair = a->written_by->damage.may_lack_producers;
     if (item->is_restored && !rw_produce_restored_continues(a->written_by, &a->append)) {
         item->why = "a restored batch must begin where the log ends";
         a->append.n = 0; /* the log refuses that */
@@ -674,7 +675,7 @@ static void produce_append_finished(struct rw_partition_append *a)
         produce_item_finished(item->leg);
         return;
     }
-    if (a->append.code == RW_E_SEQUENCE && p->damage.may_lack_producers) {
+    if (a->append.code == RW_E_SEQUENCE && a->append.args.awaits_repair) {
         item->base.error = RW_KERR_NOT_ENOUGH_REPLICAS;
         item->why = "its earlier batches may lie in damage that waits for another replica";
         produce_item_finished(item->leg);

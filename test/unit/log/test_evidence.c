@@ -32,16 +32,22 @@ static void create(struct log_test *t)
     open_log(t, (struct rw_log_open_args){0});
 }
 
+static int produce(struct log_test *t, int64_t producer, int sequence, struct rw_append_args args)
+{
+    struct rw_buf batch = {0};
+    struct rw_append_info info;
+    args.as_leader = true;
+    args.now_ms = 1000;
+    log_test_producer_batch(&batch, producer, 0, sequence, RECORDS, 20);
+    const int rc = rw_log_append(t->log, batch.p, batch.n, &args, &info);
+    rw_buf_deinit(&batch);
+    return rc;
+}
+
 static void append_up_to(struct log_test *t, int end)
 {
-    for (int offset = 0; offset < end; offset += RECORDS) {
-        struct rw_buf batch = {0};
-        struct rw_append_info info;
-        const struct rw_append_args args = {.as_leader = true, .now_ms = 1000};
-        log_test_producer_batch(&batch, 7, 0, offset, RECORDS, 20);
-        assert_int_equal(rw_log_append(t->log, batch.p, batch.n, &args, &info), RW_OK);
-        rw_buf_deinit(&batch);
-    }
+    for (int offset = 0; offset < end; offset += RECORDS)
+        assert_int_equal(produce(t, 7, offset, (struct rw_append_args){0}), RW_OK);
 }
 
 static void fill(struct log_test *t, int end)
@@ -222,6 +228,23 @@ static void a_corrupt_batch_opens_no_transaction(void **state)
     }
 }
 
+static void the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected(void **state)
+{
+    (void)state;
+    const struct rw_append_args waiting = {.awaits_repair = true};
+    const struct rw_append_args alone = {0};
+    struct log_test t;
+    fill(&t, END);
+    flip(&t, END - RECORDS, RW_BATCH_HEADER_SIZE, 1);
+    open_log(&t, (struct rw_log_open_args){.recovery_point = END});
+    assert_int_equal(produce(&t, 7, END - RECORDS, waiting), RW_E_SEQUENCE);
+    assert_int_equal(produce(&t, 8, 0, waiting), RW_OK);
+    assert_int_equal(produce(&t, 7, END + RECORDS, alone), RW_E_SEQUENCE);
+    assert_int_equal(produce(&t, 7, END, alone), RW_OK);
+    assert_int_equal(rw_log_end(t.log), END + 2 * RECORDS);
+    log_test_deinit(&t);
+}
+
 static void a_flipped_offset_does_not_confirm_the_one_before_it(void **state)
 {
     (void)state;
@@ -302,6 +325,29 @@ static void found_damage_is_remembered_until_its_repair_is_durable(void **state)
     }
 }
 
+static void an_idle_log_corrects_epochs_again_after_a_full_disk(void **state)
+{
+    (void)state;
+    struct log_test t;
+    uint8_t epoch = 0;
+    size_t got = 0;
+    fill(&t, END);
+    open_log(&t, all_synced);
+    assert_int_equal(produce(&t, 7, END, (struct rw_append_args){.leader_epoch = 1}), RW_OK);
+    rw_sim_disk_set_capacity(t.disk, 1);
+    assert_int_equal(rw_log_flush_now(t.log, NULL), RW_OK);
+    log_test_close(&t, false);
+    rw_sim_disk_set_capacity(t.disk, 0);
+    flip(&t, 0, EPOCH_AT, 0x08);
+    open_log(&t, all_synced);
+    assert_false(scrub_finds_damage(&t));
+    struct rw_file *segment = log_test_open_file(&t, "00000000000000000000.log");
+    assert_int_equal(rw_file_read_at(segment, EPOCH_AT, &epoch, 1, &got), RW_OK);
+    assert_true(got == 1 && epoch == 0);
+    rw_file_close(segment);
+    log_test_deinit(&t);
+}
+
 /* The power fails in that operation of the installation; 0: it does not. */
 static void repair_last_header(struct log_test *t, uint64_t cut_at)
 {
@@ -360,6 +406,8 @@ int main(void)
         cmocka_unit_test(a_flipped_offset_does_not_turn_the_next_batch_into_stray_bytes),
         cmocka_unit_test(found_damage_is_remembered_until_its_repair_is_durable),
         cmocka_unit_test(repairing_a_header_never_removes_the_only_copy),
+        cmocka_unit_test(the_producer_of_a_corrupt_batch_waits_only_if_a_repair_is_expected),
+        cmocka_unit_test(an_idle_log_corrects_epochs_again_after_a_full_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
