@@ -20,26 +20,29 @@
  * is NULL.
  *
  * Threads: one log may be used by any number of threads at once; appends are serialised inside.
- * Cursors belong to one thread at a time. The library starts no thread unless `flush_interval_ms`
- * is set, handles no signal, never exits and never aborts on bad input.
+ * Cursors belong to one thread at a time. The library starts one thread for durability INTERVAL and
+ * one for `retention_check_ms`; both block all signals. It handles no signal, never exits and never
+ * aborts on bad input.
  *
  * Processes: one process writes a directory at a time (ROLLWAY_E_LOCKED for a second one); any
  * number of processes may open it read-only beside the writer. A partition of a broker's data
  * directory can be opened while nobody has that directory; its lock and its checkpoints are used
- * then. After fork() a log belongs to the parent: the child may exit, but not use or close it.
+ * then. After fork() a log belongs to the parent: the child may exit, but not use or close it. The
+ * child does not inherit the lock, so it cannot keep the log locked after the parent has died.
  *
  * Descriptors: a log keeps about 30 at most, and a compaction briefly needs 35 more. Old segments
  * are opened on demand, so a read may fail with ROLLWAY_E_LIMIT. Under any durability, a segment is
  * synced once about five newer ones have begun.
  *
  * Read-only beside a writer: the handle knows what was in the files when it looked last, which it
- * does when a cursor is at the end, waits, or meets damage, and in find_time and verify. So start
- * and end are as they were then, and a start inside of a segment is known when the writer has saved
- * it (the library does with each trim, a broker once a minute). What was truncated or trimmed
- * meanwhile is RANGE for a cursor that comes to it; where other records have taken its place they
- * are given. CORRUPT is told when another look finds no truncation, or one hundred in a row. Of
- * truncations that follow each other within milliseconds that look can still miss one (seen once in
- * 180,000 opens): a new handle tells for certain.
+ * does when a cursor is at the end, waits, or meets damage, before it rejects an offset, and in
+ * refresh, commit, committed, find_time and verify. So start and end are as they were then, and a
+ * start inside of a segment is known when the writer has saved it (the library does with each trim,
+ * a broker once a minute). What was truncated or trimmed meanwhile is RANGE for a cursor that comes
+ * to it; where other records have taken its place they are given. CORRUPT is told when another look
+ * finds no truncation, or one hundred in a row. Of truncations that follow each other within
+ * milliseconds that look can still miss one (seen once in 180,000 opens): a new handle tells for
+ * certain.
  *
  * C99 and C++ clean. Sources: KIP-98 (record batch v2), KIP-32 (timestamps), KIP-101 and KIP-279
  * (leader epochs).
@@ -69,7 +72,7 @@ enum {
     ROLLWAY_E_UNSUPPORTED = -6,
     ROLLWAY_E_RANGE = -7,     /* offset below the log start or above the log end */
     ROLLWAY_E_NOT_FOUND = -8, /* no such directory; no record at or after that time */
-    ROLLWAY_E_LOCKED = -10,   /* another process writes this directory */
+    ROLLWAY_E_LOCKED = -10,   /* another handle writes this directory */
     ROLLWAY_E_FULL = -11,     /* disk full; nothing was appended; retry when there is space */
     ROLLWAY_E_IO = -12,
     ROLLWAY_E_OFFLINE = -13, /* an earlier write or fsync failed: close, find out why, reopen */
@@ -127,14 +130,22 @@ struct rollway_log_options {
     int64_t segment_ms;           /* roll at this age; default 7 days */
     int64_t index_interval_bytes; /* one index entry per this many bytes; default 4096 */
     int64_t index_bytes;          /* index full at this size; default 10 MiB */
-    int64_t retention_bytes;      /* delete oldest segments above this; default -1 (0 too): never */
-    int64_t retention_ms;         /* delete segments older than this; default -1 (0 too): never */
+    int64_t retention_bytes;      /* size limit, see retention_check_ms; default -1 (0 too): none */
+    int64_t retention_ms;         /* age limit, see retention_check_ms; default -1 (0 too): none */
     int64_t batch_bytes_max;      /* largest batch accepted; default 1048588, at most 256 MiB */
     int compression;              /* enum rollway_compression for records appended one by one */
     /* Gather single records in memory up to this many bytes; default 0: write each append at once.
      * At most batch_bytes_max. Not with durability EACH. */
     int64_t buffer_bytes;
     int no_cut; /* 1: ROLLWAY_E_CORRUPT instead of cutting off what is damaged or unfinished */
+    /* How long open waits for the writer's lock before it returns ROLLWAY_E_LOCKED; default 0: it
+     * does not wait. -1: no limit. */
+    int64_t lock_timeout_ms;
+    /* Default 0: retention_bytes and retention_ms take effect only in rollway_log_retain(). If set,
+     * they are also applied after open, at this interval, when the log outgrows retention_bytes,
+     * and by close, which returns the error if retention fails. segment_bytes and segment_ms then
+     * default to at most a quarter of the limits. Requires a writer and at least one limit. */
+    int64_t retention_check_ms;
 };
 
 /* Header of a record. The key is text with its size; the value may be NULL. */
@@ -215,6 +226,12 @@ ROLLWAY_API uint64_t rollway_log_cut_bytes(const struct rollway_log *log);
 /* Bytes of all segments. */
 ROLLWAY_API uint64_t rollway_log_size(const struct rollway_log *log);
 
+/* Updates the offsets and the size of a read-only handle. A writer's are always current. */
+ROLLWAY_API int rollway_log_refresh(struct rollway_log *log);
+/* After CORRUPT at `offset`: the offset at which intact records resume, or the end offset. */
+ROLLWAY_API int rollway_log_find_intact(struct rollway_log *log, int64_t offset,
+                                        int64_t *ret_offset);
+
 /* First offset whose timestamp is >= timestamp_ms. NOT_FOUND when there is none. */
 ROLLWAY_API int rollway_log_find_time(struct rollway_log *log, int64_t timestamp_ms,
                                       int64_t *ret_offset);
@@ -235,6 +252,22 @@ ROLLWAY_API int rollway_cursor_seek(struct rollway_cursor *cursor, int64_t offse
 ROLLWAY_API int64_t rollway_cursor_offset(const struct rollway_cursor *cursor);
 ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
 
+/*
+ * Named readers. A reader's committed offset is that of the next record it will process. It is
+ * stored in the log's directory, also through a read-only handle. A name has 1 to 200 ASCII
+ * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or retention. When
+ * a truncation or a crash removes records, committed offsets above the new end move back to it.
+ */
+
+/* Durable when it returns. Errors: INVAL, RANGE (negative, or above the end), PERM, FULL, IO,
+ * LOCKED (another commit of this name has stalled), UNSUPPORTED (a broker's partition). */
+ROLLWAY_API int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offset);
+/* NOT_FOUND: the reader has never committed. CORRUPT: its file is; a commit repairs it. */
+ROLLWAY_API int rollway_log_committed(struct rollway_log *log, const char *reader,
+                                      int64_t *ret_offset);
+/* Deletes the reader's committed offset, if it has one. */
+ROLLWAY_API int rollway_log_forget(struct rollway_log *log, const char *reader);
+
 /* Removes every record at `offset` and after it. The next append gets `offset`. A batch that
  * contains it is made smaller and stays what it was (producer, transaction); a crash or a full disk
  * while that is done loses nothing below `offset`: the next open for writing completes it
@@ -242,7 +275,8 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
  * error the log may be OFFLINE, with a part of what was to go: reopen it and do it again.
  * OFFLINE also refuses a cut that the journal of a killed broker would undo. */
 ROLLWAY_API int rollway_log_truncate(struct rollway_log *log, int64_t offset);
-/* Moves the log start to `offset` (DeleteRecords) and deletes segments that fell below it. */
+/* Moves the log start to `offset` (DeleteRecords) and deletes segments that fell below it. That
+ * includes the active segment, once it has 1 MiB or the disk is nearly full. */
 ROLLWAY_API int rollway_log_trim(struct rollway_log *log, int64_t offset);
 /* Applies retention_ms and retention_bytes now; *ret_segments (may be NULL) = segments deleted. As
  * in Kafka this can be all of them, when even the newest record is too old: an empty segment is

@@ -32,6 +32,8 @@ static int append_bytes(struct rollway_log *log, uint8_t *p, size_t n,
         /* Saves work after a crash, nothing else: failing costs a longer scan. */
         (void)rollway_fail_code(log, rollway_save_state(log, INT64_MAX),
                                 "saving the recovery point");
+    if (log->retainer.wake && rw_log_is_too_large(log->log, INT64_MAX))
+        log->env->sync->broadcast(log->env->sync, log->retainer.wake);
     tell_waiters(log);
     return RW_OK;
 }
@@ -62,11 +64,12 @@ static int append_built(struct rollway_log *log, struct rw_append_info *ret_info
 
 int rollway_write_buffer(struct rollway_log *log)
 {
-    if (!log->buffering)
-        return RW_OK;
+    int rc = log->is_inherited ? rollway_lock_inherited(log) : RW_OK;
+    if (rc || !log->buffering)
+        return rc;
     struct rw_append_info info;
     rw_plain_end(&log->open, &log->builder);
-    int rc = append_built(log, &info);
+    rc = append_built(log, &info);
     /* On a full disk the records stay in memory and are tried again with the next flush. */
     if (rc)
         return rc;

@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include "base/list.h"
 #include "batch/batch.h"
 #include "batch/plain.h"
 #include "env/env.h"
@@ -30,6 +31,11 @@ _Static_assert(
         ROLLWAY_E_FENCED == (int)RW_E_FENCED && ROLLWAY_E_TIMESTAMP == (int)RW_E_TIMESTAMP &&
         ROLLWAY_E_RECORD == (int)RW_E_RECORD,
     "public and internal codes");
+
+struct rollway_thread {
+    pthread_t id;
+    struct rw_cond *wake; /* with `append`; NULL: the thread does not run */
+};
 
 struct rollway_log {
     const struct rw_env *env;
@@ -65,10 +71,10 @@ struct rollway_log {
     bool buffering;    /* the builder holds records that are not in the file yet: so many as ... */
     struct rw_plain open; /* ... this counts, which runs ahead of the builder (append.c) */
     int64_t epoch;        /* leader epoch of new batches */
-    pthread_t flusher;
-    bool flusher_runs;
-    bool closing;         /* with `append` */
-    struct rw_cond *wake; /* of the flusher, with `append` */
+    struct rollway_thread flusher, retainer;
+    bool closing;          /* with `append` */
+    struct rw_link writer; /* in the list of this process's handles that hold a lock */
+    bool is_inherited;     /* by fork(), and so without its lock; with `append` */
 };
 
 /* ---- errors (error.c) ---- */
@@ -91,8 +97,6 @@ bool rollway_find_partition(const struct rw_env *env, const char *dir, struct rw
 /* Finds out what log->dir is and fills in dir, home and is_partition. INVAL: no log, but a data
  * directory. NOT_FOUND: nothing, and it must exist. */
 RW_MUST int rollway_find_place(struct rollway_log *log);
-/* Becomes the only writer: of the log, or of the data directory that it is a partition of. */
-RW_MUST int rollway_lock(struct rollway_log *log);
 /* What the last owner left: recovery point, start offset, whether it closed cleanly. Removes the
  * mark of a clean close. */
 RW_MUST int rollway_load_state(struct rollway_log *log, struct rw_log_open_args *args);
@@ -109,6 +113,15 @@ void rollway_pause(struct rollway_log *log);
 RW_MUST int rollway_refresh(struct rollway_log *log);
 /* After everything was closed cleanly. */
 RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
+
+/* ---- lock.c ---- */
+
+/* Becomes the only writer: of the log, or of the data directory that it is a partition of. */
+RW_MUST int rollway_lock(struct rollway_log *log);
+/* Takes the lock for a handle that was inherited by fork(). `append` is held. */
+RW_MUST int rollway_lock_inherited(struct rollway_log *log);
+/* Locks another file, and waits for it up to timeout_ms. */
+RW_MUST int rollway_lock_file(struct rollway_log *log, struct rw_file *file, int64_t timeout_ms);
 /* clean: leaves the mark of a data directory. */
 void rollway_unlock(struct rollway_log *log, bool clean);
 
@@ -130,7 +143,8 @@ static inline void rollway_unlock_compact(struct rollway_log *log)
 {
     log->env->sync->unlock(log->env->sync, log->compact);
 }
-/* Writes the records that were gathered in memory. `append` is held. */
+/* Writes the records that were gathered in memory. Every change of the files begins with this.
+ * `append` is held. */
 RW_MUST int rollway_write_buffer(struct rollway_log *log);
 /* What a reader of this handle must see first: read-only, what the writer did; else what is
  * gathered. */
@@ -149,7 +163,18 @@ RW_MUST int rollway_check_writable(struct rollway_log *log);
  * and what looked damaged may have been cut while it was looked at. */
 unsigned rollway_cuts(struct rollway_log *log);
 
-/* ---- flusher.c ---- */
+/* ---- retention.c ---- */
 
-RW_MUST int rollway_flusher_start(struct rollway_log *log);
-void rollway_flusher_stop(struct rollway_log *log);
+/* Checks the options of automatic retention, and adapts the default segment limits to them. */
+RW_MUST int rollway_configure_retention(struct rollway_log *log);
+
+/* ---- readers.c ---- */
+
+/* Moves committed offsets above `end` back to it, before those offsets are assigned again. */
+RW_MUST int rollway_rewind_readers(struct rollway_log *log, int64_t end);
+
+/* ---- threads.c ---- */
+
+/* Starts the threads that the options ask for: all or none. */
+RW_MUST int rollway_threads_start(struct rollway_log *log);
+void rollway_threads_stop(struct rollway_log *log);

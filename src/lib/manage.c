@@ -1,4 +1,4 @@
-/* Positions, search by time, shrinking and verification. */
+/* Positions, search by time, truncation and verification. */
 #include "lib/lib.h"
 
 #include "base/mem.h"
@@ -36,6 +36,21 @@ uint64_t rollway_log_cut_bytes(const struct rollway_log *log)
 uint64_t rollway_log_size(const struct rollway_log *log)
 {
     return log ? rw_log_bytes(log->log) : 0;
+}
+
+int rollway_log_refresh(struct rollway_log *log)
+{
+    if (!log)
+        return rollway_fail_null(NULL);
+    return log->options.read_only ? rollway_catch_up(log) : RW_OK;
+}
+
+int rollway_log_find_intact(struct rollway_log *log, int64_t offset, int64_t *ret_offset)
+{
+    if (!log || !ret_offset)
+        return rollway_fail_null(log);
+    return rollway_fail_code(log, rw_log_skip_damage(log->log, offset, ret_offset),
+                             "searching for intact records");
 }
 
 /* Was the log truncated since rollway_cuts() said `cuts`? Then what was found may be neither
@@ -88,6 +103,8 @@ static int cut(struct rollway_log *log, int64_t offset)
     /* A recovery point above the cut would vouch for what is appended below it. First, because a
      * cut can not be taken back when this fails. */
     int rc = rollway_save_state(log, batch_start(log, offset));
+    if (!rc)
+        rc = rollway_rewind_readers(log, offset);
     if (rc)
         return rc;
     atomic_fetch_add(&log->cuts, 1);
@@ -146,54 +163,6 @@ int rollway_log_truncate(struct rollway_log *log, int64_t offset)
         rw_log_unlink_deleted(log->log, INT64_MAX);
     rollway_unlock_append(log);
     rollway_unlock_compact(log);
-    return rc;
-}
-
-int rollway_log_trim(struct rollway_log *log, int64_t offset)
-{
-    int rc = rollway_check_writable(log);
-    if (rc)
-        return rc;
-    rollway_lock_compact(log);
-    rollway_lock_append(log);
-    rc = rollway_write_buffer(log);
-    if (!rc)
-        rc = rollway_fail_code(log, rw_log_trim(log->log, offset), "trim");
-    if (!rc)
-        rc = rollway_save_state(log, INT64_MAX);
-    /* At once, not after a delay: readers hold what they need, and who trims because the disk is
-     * full needs the space for the checkpoint. */
-    rw_log_unlink_deleted(log->log, INT64_MAX);
-    if (rc == RW_E_FULL)
-        rc = rollway_save_state(log, INT64_MAX);
-    rc = rollway_fail_code(log, rc, "trim");
-    rollway_unlock_append(log);
-    rollway_unlock_compact(log);
-    return rc;
-}
-
-int rollway_log_retain(struct rollway_log *log, int *ret_segments)
-{
-    int deleted = 0, rc = rollway_check_writable(log);
-    if (rc)
-        return rc;
-    rw_log_check_times(log->log, rw_wall_ms(log->env->clock));
-    rollway_lock_compact(log);
-    rollway_lock_append(log);
-    rc = rollway_write_buffer(log);
-    if (!rc)
-        rc = rollway_fail_code(
-            log,
-            rw_log_retain(log->log, rw_wall_ms(log->env->clock), rw_log_end(log->log), &deleted),
-            "retention");
-    if (!rc && deleted)
-        rc = rollway_fail_code(log, rollway_save_state(log, INT64_MAX), "retention");
-    /* Readers hold what they need; nothing is gained by waiting. */
-    rw_log_unlink_deleted(log->log, INT64_MAX);
-    rollway_unlock_append(log);
-    rollway_unlock_compact(log);
-    if (!rc && ret_segments)
-        *ret_segments = deleted;
     return rc;
 }
 

@@ -59,8 +59,10 @@ static int take_options(struct rollway_log *log, const struct rollway_log_option
         return rollway_fail(log, RW_E_INVAL,
                             "options.buffer_bytes contradicts durability EACH: a record in memory "
                             "is not durable");
+    if (o.lock_timeout_ms < -1)
+        return rollway_fail(log, RW_E_INVAL, "options.lock_timeout_ms must be -1 or more");
     log->options = o;
-    return RW_OK;
+    return o.retention_check_ms ? rollway_configure_retention(log) : RW_OK;
 }
 
 static int ensure_dir(struct rollway_log *log)
@@ -80,8 +82,9 @@ static int ensure_dir(struct rollway_log *log)
             return rollway_fail(log, RW_E_UNSUPPORTED, "%s", err.text);
         if (!rc)
             rc = vfs->ops->mkdir(vfs, log->dir);
-        /* The directory must not vanish with the records in it. */
-        if (!rc)
+        /* The directory must not vanish with the records in it. Another writer may just have
+         * created it. */
+        if (!rc || rc == RW_E_EXISTS)
             rc = vfs->ops->sync_dir(vfs, parent.s);
     }
     return rollway_fail_code(log, rc, log->dir);
@@ -92,8 +95,6 @@ static void handle_free(struct rollway_log *log)
     struct rw_sync *sync = log->env->sync;
     rw_builder_deinit(&log->builder);
     rw_free(log->headers);
-    if (log->wake)
-        sync->cond_free(sync, log->wake);
     if (log->grown)
         sync->cond_free(sync, log->grown);
     if (log->append)
@@ -113,6 +114,7 @@ static int handle_new(const char *dir, struct rollway_log **ret_log)
     if (!log)
         return RW_E_NOMEM;
     log->env = env;
+    rw_list_init(&log->writer);
     log->saved_point = log->saved_start = -1;
     rw_builder_init(&log->builder);
     log->dir = rw_strdup(dir);
@@ -123,8 +125,6 @@ static int handle_new(const char *dir, struct rollway_log **ret_log)
         rc = env->sync->mutex_new(env->sync, &log->compact);
     if (!rc)
         rc = env->sync->cond_new(env->sync, &log->grown);
-    if (!rc)
-        rc = env->sync->cond_new(env->sync, &log->wake);
     if (rc) {
         handle_free(log);
         return rc;
@@ -230,9 +230,9 @@ static int open_log(struct rollway_log *log)
     /* What survived a crash in the page cache only becomes durable now, as was promised. */
     if (log->options.durability == ROLLWAY_DURABLE_EACH)
         rc = rollway_fail_code(log, rw_log_flush(log->log, NULL), "making the log durable");
-    if (!rc && log->options.durability == ROLLWAY_DURABLE_INTERVAL)
-        rc = rollway_flusher_start(log);
-    return rc;
+    if (!rc)
+        rc = rollway_rewind_readers(log, rw_log_end(log->log));
+    return rc ? rc : rollway_threads_start(log);
 }
 
 int rollway_log_open(const char *dir, const struct rollway_log_options *options,
@@ -266,7 +266,8 @@ int rollway_log_close(struct rollway_log *log)
 {
     if (!log)
         return RW_OK;
-    rollway_flusher_stop(log);
+    rollway_threads_stop(log);
+    const int retained = log->options.retention_check_ms ? rollway_log_retain(log, NULL) : RW_OK;
     bool writer = !log->options.read_only;
     int rc = RW_OK;
     if (writer) {
@@ -285,8 +286,8 @@ int rollway_log_close(struct rollway_log *log)
     if (!rc && writer)
         rc = rollway_save_mark(log, end);
     rollway_unlock(log, !rc && writer);
-    if (rc)
-        rc = rollway_fail_code(NULL, rc, log->dir);
+    rc =
+        rc ? rollway_fail_code(NULL, rc, log->dir) : rollway_fail_code(NULL, retained, "retention");
     handle_free(log);
     return rc;
 }

@@ -25,44 +25,6 @@
 
 #define CLEAN_NAME ".rollway-clean"
 
-static int lock_own(struct rollway_log *log)
-{
-    struct rw_path path;
-    struct rw_file *f;
-    int rc = rw_path_join(&path, log->home, RW_LOCK_NAME, NULL);
-    if (!rc)
-        rc = rw_vfs_open(log->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE, &f);
-    if (rc)
-        return rollway_fail_code(log, rc, path.s);
-    rc = f->ops->lock(f);
-    if (rc) {
-        rw_file_close(f);
-        return rc == RW_E_LOCKED
-                   ? rollway_fail(log, rc, "%s is locked: another process writes this log", path.s)
-                   : rollway_fail_code(log, rc, path.s);
-    }
-    log->lock = f;
-    return RW_OK;
-}
-
-int rollway_lock(struct rollway_log *log)
-{
-    struct rw_err err = {0};
-    if (!log->is_partition)
-        return lock_own(log);
-    int rc = rw_log_dir_open(log->env, log->home, NULL, &log->parent, &err);
-    return rc ? rollway_fail(log, rc, "%s", err.text) : RW_OK;
-}
-
-void rollway_unlock(struct rollway_log *log, bool clean)
-{
-    /* The other partitions are as clean as they were. */
-    rw_log_dir_close(log->parent, clean && log->parent && rw_log_dir_was_clean(log->parent));
-    rw_file_close(log->lock);
-    log->parent = NULL;
-    log->lock = NULL;
-}
-
 /* ---- checkpoints ---- */
 
 static const char *name_of(const struct rollway_log *log)

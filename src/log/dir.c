@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "log/checkpoint.h"
+#include "log/dir_lock.h"
 #include "log/inventory.h"
 #include "log/path.h"
 
@@ -260,6 +261,11 @@ static int take_lock(struct rw_log_dir *d, struct rw_err *err)
         return rw_err_set(err, rc, "%s is in use by another process (%s is locked)", d->path,
                           path.s);
     return rc ? rw_err_set(err, rc, "cannot lock %s: %s", path.s, rw_code_text(rc)) : RW_OK;
+}
+
+struct rw_file *rw_log_dir_lock_file(const struct rw_log_dir *d)
+{
+    return d->lock;
 }
 
 /* Reads only. *ret_new: it has no identity yet. */

@@ -20,6 +20,7 @@
 #include "log/oldest.h"
 #include "log/producers_snapshot.h"
 #include "log/tiered.h"
+#include "log/trimmed.h"
 
 static int reserve_deleted(struct rw_log *log, size_t n)
 {
@@ -515,4 +516,30 @@ int rw_log_trim(struct rw_log *log, int64_t offset)
     rw_log_unlock(log);
     rw_log_forget_damage(log, (struct rw_range){0, offset});
     return delete_first(log, below_start(log));
+}
+
+/* A roll costs several syncs, which a log that is trimmed after every record must not pay each
+ * time. */
+static bool is_worth_a_roll(const struct rw_log *log, uint64_t segment_bytes)
+{
+    enum { BYTES_MIN = 1 << 20 };
+    struct rw_vfs *vfs = log->env->vfs;
+    struct rw_space space;
+    return segment_bytes >= BYTES_MIN ||
+           (vfs->ops->space(vfs, log->dir, &space) == RW_OK && space.available < BYTES_MIN);
+}
+
+int rw_log_free_trimmed(struct rw_log *log, int *deleted)
+{
+    const struct rw_segment *active = rw_log_active(log);
+    const int64_t start = atomic_load(&log->start);
+    const int64_t trimmed = start - active->base, kept = atomic_load(&log->end) - start;
+    if (trimmed <= 0 || trimmed < kept || !is_worth_a_roll(log, active->size))
+        return RW_OK;
+    const int rc = rw_log_roll(log);
+    if (rc)
+        return rc;
+    const size_t n = below_start(log);
+    *deleted += (int)n;
+    return delete_first(log, n);
 }

@@ -30,6 +30,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "os/background.h"
+#include "os/inherited.h"
 #include "os/os.h"
 #include "os/parts.h"
 
@@ -102,6 +103,13 @@ static void file_close(struct rw_file *f)
     rw_os_background_closing(posix_file_of(f)->fd);
     close(posix_file_of(f)->fd);
     rw_free(posix_file_of(f));
+}
+
+void rw_os_file_drop_inherited(struct rw_file *f)
+{
+    close(posix_file_of(f)->fd);
+    posix_file_of(f)->fd = -1;
+    posix_file_of(f)->locked = false;
 }
 
 static int file_read_at(struct rw_file *f, uint64_t at, void *p, size_t n, size_t *ret_n)

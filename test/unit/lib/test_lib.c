@@ -70,7 +70,7 @@ static void second_writer_is_refused(void **state)
     struct rollway_log *log = open_with(f, (struct rollway_log_options){0}), *other = NULL;
     put(log, "one");
     assert_int_equal(rollway_log_open(f->dir, NULL, &other), ROLLWAY_E_LOCKED);
-    assert_non_null(strstr(rollway_log_error(NULL), "another process"));
+    assert_non_null(strstr(rollway_log_error(NULL), "this process"));
     pid_t child = fork();
     if (child == 0) {
         struct rollway_log *mine = NULL;

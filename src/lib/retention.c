@@ -1,0 +1,107 @@
+/* Deletes old records: trimming and retention. log/retain.c decides which segments are deleted. */
+#include "lib/lib.h"
+
+#include "base/order.h"
+#include "log/trimmed.h"
+
+int rollway_configure_retention(struct rollway_log *log)
+{
+    enum { SEGMENTS = 4, SEGMENT_BYTES_MIN = 1024, SEGMENT_MS_MIN = 1000 };
+    const struct rollway_log_options *o = &log->options;
+    struct rw_log_config *c = &log->config;
+    if (o->retention_check_ms < 0 || o->retention_check_ms > INT64_MAX / 2000)
+        return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms is out of range");
+    if (o->read_only)
+        return rollway_fail(log, RW_E_INVAL, "options.retention_check_ms contradicts read_only");
+    if (o->retention_bytes < 0 && o->retention_ms < 0)
+        return rollway_fail(log, RW_E_INVAL,
+                            "options.retention_check_ms requires retention_bytes or retention_ms");
+    /* Only whole segments are deleted, so they must be small compared with the limits. */
+    const int64_t bytes_min = rw_max(c->batch_bytes_max, SEGMENT_BYTES_MIN);
+    if (!o->segment_bytes && o->retention_bytes > 0)
+        c->segment_bytes =
+            rw_min(c->segment_bytes, rw_max(o->retention_bytes / SEGMENTS, bytes_min));
+    if (!o->segment_ms && o->retention_ms > 0)
+        c->segment_ms = rw_min(c->segment_ms, rw_max(o->retention_ms / SEGMENTS, SEGMENT_MS_MIN));
+    return RW_OK;
+}
+
+/* Files are unlinked without a delay: readers hold what they need, and on a full disk the
+ * checkpoint needs the space. */
+static int save_and_unlink(struct rollway_log *log)
+{
+    const int rc = rollway_save_state(log, INT64_MAX);
+    rw_log_unlink_deleted(log->log, INT64_MAX);
+    return rc == RW_E_FULL ? rollway_save_state(log, INT64_MAX) : rc;
+}
+
+/* Ends a deletion that returned `code`. Even a failed one may have deleted some segments. */
+static int finish_deletion(struct rollway_log *log, int code, bool must_save, int *deleted)
+{
+    const int rc = code ? code : rw_log_free_trimmed(log->log, deleted);
+    if (code || !(must_save || *deleted)) {
+        rw_log_unlink_deleted(log->log, INT64_MAX);
+        return rc;
+    }
+    const int saved = save_and_unlink(log);
+    return rc ? rc : saved;
+}
+
+/* Buffered records that do not fit on the disk must not prevent the deletion that makes room. */
+static int write_buffer_if_room(struct rollway_log *log)
+{
+    const int rc = rollway_write_buffer(log);
+    return rc == RW_E_FULL ? RW_OK : rc;
+}
+
+static int trim_files(struct rollway_log *log, int64_t offset)
+{
+    int deleted = 0;
+    return rollway_fail_code(
+        log, finish_deletion(log, rw_log_trim(log->log, offset), true, &deleted), "trim");
+}
+
+static int trim(struct rollway_log *log, int64_t offset)
+{
+    int rc = write_buffer_if_room(log);
+    /* The offset is still in the buffer, so the disk is full. */
+    if (!rc && offset > rw_log_end(log->log) && offset <= rollway_end(log)) {
+        rc = trim_files(log, rw_log_end(log->log));
+        if (!rc)
+            rc = rollway_write_buffer(log);
+    }
+    return rc ? rc : trim_files(log, offset);
+}
+
+int rollway_log_trim(struct rollway_log *log, int64_t offset)
+{
+    int rc = rollway_check_writable(log);
+    if (rc)
+        return rc;
+    rollway_lock_compact(log);
+    rollway_lock_append(log);
+    rc = trim(log, offset);
+    rollway_unlock_append(log);
+    rollway_unlock_compact(log);
+    return rc;
+}
+
+int rollway_log_retain(struct rollway_log *log, int *ret_segments)
+{
+    int deleted = 0, rc = rollway_check_writable(log);
+    if (rc)
+        return rc;
+    rw_log_check_times(log->log, rw_wall_ms(log->env->clock));
+    rollway_lock_compact(log);
+    rollway_lock_append(log);
+    rc = write_buffer_if_room(log);
+    if (!rc) {
+        rc = rw_log_retain(log->log, rw_wall_ms(log->env->clock), rw_log_end(log->log), &deleted);
+        rc = rollway_fail_code(log, finish_deletion(log, rc, false, &deleted), "retention");
+    }
+    rollway_unlock_append(log);
+    rollway_unlock_compact(log);
+    if (!rc && ret_segments)
+        *ret_segments = deleted;
+    return rc;
+}

@@ -1,0 +1,9 @@
+/* Frees the space of trimmed records in the active segment. (retain.c) */
+#pragma once
+
+#include "log/log.h"
+
+/* [W] Rolls the active segment if at least half of its offsets are trimmed and its size matters.
+ * If all are trimmed, deletes it as rw_log_trim() does and adds it to *deleted. Otherwise a later
+ * trim can, so a queue that is never quite empty stays small too. */
+RW_MUST int rw_log_free_trimmed(struct rw_log *log, int *deleted);
