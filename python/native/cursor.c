@@ -6,7 +6,6 @@
 #include "native.h"
 
 #define CAPSULE_NAME "rollway.cursor"
-#define WAIT_MS      100 /* Ctrl-C and close() get their turn between two waits */
 
 struct reader {
     PyObject *owner; /* the capsule of `handle` */
@@ -134,11 +133,22 @@ PyObject *rw_py_cursor_next(PyObject *Py_UNUSED(module), PyObject *capsule)
     return found ? copy_record(reader, &record) : rw_py_none();
 }
 
-PyObject *rw_py_cursor_wait(PyObject *Py_UNUSED(module), PyObject *capsule)
+PyObject *rw_py_cursor_wait(PyObject *Py_UNUSED(module), PyObject *args)
 {
     struct rw_py_call call;
+    PyObject *capsule;
+    int timeout_ms;
+    if (!PyArg_ParseTuple(args, "Oi", &capsule, &timeout_ms))
+        return NULL;
     const struct reader *reader = PyCapsule_GetPointer(capsule, CAPSULE_NAME);
     if (!reader || !rw_py_enter(reader->handle, &call))
         return NULL;
-    return rw_py_leave(&call, rollway_cursor_wait(reader->cursor, WAIT_MS)) ? rw_py_none() : NULL;
+    return rw_py_leave(&call, rollway_cursor_wait(reader->cursor, timeout_ms)) ? rw_py_none()
+                                                                               : NULL;
+}
+
+PyObject *rw_py_cursor_offset(PyObject *Py_UNUSED(module), PyObject *capsule)
+{
+    const struct reader *reader = PyCapsule_GetPointer(capsule, CAPSULE_NAME);
+    return reader ? PyLong_FromLongLong(rollway_cursor_offset(reader->cursor)) : NULL;
 }

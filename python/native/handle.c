@@ -23,12 +23,12 @@ bool rw_py_is_inherited(const struct rw_py_handle *handle)
     return handle->forks != forks;
 }
 
-static PyObject *raise_error(PyObject *error_class, int code, const char *why)
+static PyObject *raise_error(PyObject *make_error, int code, const char *why)
 {
     PyObject *message = PyUnicode_DecodeFSDefault(*why ? why : rollway_strerror(code));
-    PyObject *error = PyObject_CallFunction(error_class, "Ni", message, code);
+    PyObject *error = PyObject_CallFunction(make_error, "Ni", message, code);
     if (error)
-        PyErr_SetObject(error_class, error);
+        PyErr_SetObject((PyObject *)Py_TYPE(error), error);
     Py_XDECREF(error);
     return NULL;
 }
@@ -53,7 +53,7 @@ static void free_handle(PyObject *capsule)
     /* Log.__del__() closes and reports. This is for a Log.__init__() that was interrupted. */
     if (handle->log)
         (void)close_log(handle);
-    Py_DECREF(handle->error_class);
+    Py_DECREF(handle->make_error);
     Py_DECREF(handle->record_class);
     Py_DECREF(handle->mapping_class);
     PyMem_Free(handle);
@@ -69,14 +69,14 @@ PyObject *rw_py_open(PyObject *Py_UNUSED(module), PyObject *args)
     *handle = (struct rw_py_handle){.lock = PTHREAD_RWLOCK_INITIALIZER, .forks = forks};
     PyObject *capsule = NULL;
     if (PyArg_ParseTuple(args, "yO&OO!O", &directory, rw_py_to_log_options, &options,
-                         &handle->error_class, &PyType_Type, &handle->record_class,
+                         &handle->make_error, &PyType_Type, &handle->record_class,
                          &handle->mapping_class))
         capsule = PyCapsule_New(handle, CAPSULE_NAME, free_handle);
     if (!capsule) {
         PyMem_Free(handle);
         return NULL;
     }
-    Py_INCREF(handle->error_class);
+    Py_INCREF(handle->make_error);
     Py_INCREF(handle->record_class);
     Py_INCREF(handle->mapping_class);
 
@@ -84,7 +84,7 @@ PyObject *rw_py_open(PyObject *Py_UNUSED(module), PyObject *args)
     const int code = rollway_log_open(directory, &options, &handle->log);
     PyEval_RestoreThread(thread);
     if (code) {
-        raise_error(handle->error_class, code, rollway_log_error(NULL));
+        raise_error(handle->make_error, code, rollway_log_error(NULL));
         Py_CLEAR(capsule);
     }
     return capsule;
@@ -128,7 +128,7 @@ bool rw_py_leave(const struct rw_py_call *call, int code)
     pthread_rwlock_unlock(&call->handle->lock);
     PyEval_RestoreThread(call->thread);
     if (why)
-        raise_error(call->handle->error_class, code, why);
+        raise_error(call->handle->make_error, code, why);
     return !why;
 }
 
@@ -138,5 +138,5 @@ PyObject *rw_py_close(PyObject *Py_UNUSED(module), PyObject *capsule)
     if (!rw_py_to_handle(capsule, &handle))
         return NULL;
     const int code = close_log(handle);
-    return code ? raise_error(handle->error_class, code, rollway_log_error(NULL)) : rw_py_none();
+    return code ? raise_error(handle->make_error, code, rollway_log_error(NULL)) : rw_py_none();
 }

@@ -1,4 +1,5 @@
-/* The module's table of functions, and those that pass only numbers to the library and back. */
+/* The module's table of functions, and those that pass only numbers and names to the library and
+ * back. */
 #include "native.h"
 
 static bool enter(PyObject *capsule, struct rw_py_call *ret_call)
@@ -64,6 +65,61 @@ static PyObject *log_find_time(PyObject *Py_UNUSED(module), PyObject *args)
     if (code == ROLLWAY_E_NOT_FOUND)
         return rw_py_leave(&call, ROLLWAY_OK) ? rw_py_none() : NULL;
     return leave_with(&call, code, offset);
+}
+
+static PyObject *log_find_intact(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct rw_py_call call;
+    int64_t offset;
+    PyObject *capsule;
+    if (!PyArg_ParseTuple(args, "OO&", &capsule, rw_py_to_int64, &offset) || !enter(capsule, &call))
+        return NULL;
+    const int code = rollway_log_find_intact(call.log, offset, &offset);
+    return leave_with(&call, code, offset);
+}
+
+static PyObject *log_refresh(PyObject *Py_UNUSED(module), PyObject *capsule)
+{
+    struct rw_py_call call;
+    if (!enter(capsule, &call))
+        return NULL;
+    return rw_py_leave(&call, rollway_log_refresh(call.log)) ? rw_py_none() : NULL;
+}
+
+static PyObject *log_commit(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct rw_py_call call;
+    const char *reader;
+    int64_t offset;
+    PyObject *capsule;
+    if (!PyArg_ParseTuple(args, "OsO&", &capsule, &reader, rw_py_to_int64, &offset) ||
+        !enter(capsule, &call))
+        return NULL;
+    return rw_py_leave(&call, rollway_log_commit(call.log, reader, offset)) ? rw_py_none() : NULL;
+}
+
+static PyObject *log_committed(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct rw_py_call call;
+    const char *reader;
+    int64_t offset = 0;
+    PyObject *capsule;
+    if (!PyArg_ParseTuple(args, "Os", &capsule, &reader) || !enter(capsule, &call))
+        return NULL;
+    const int code = rollway_log_committed(call.log, reader, &offset);
+    if (code == ROLLWAY_E_NOT_FOUND)
+        return rw_py_leave(&call, ROLLWAY_OK) ? rw_py_none() : NULL;
+    return leave_with(&call, code, offset);
+}
+
+static PyObject *log_forget(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct rw_py_call call;
+    const char *reader;
+    PyObject *capsule;
+    if (!PyArg_ParseTuple(args, "Os", &capsule, &reader) || !enter(capsule, &call))
+        return NULL;
+    return rw_py_leave(&call, rollway_log_forget(call.log, reader)) ? rw_py_none() : NULL;
 }
 
 static PyObject *log_flush(PyObject *Py_UNUSED(module), PyObject *capsule)
@@ -137,13 +193,19 @@ static PyMethodDef functions[] = {
     {"extend", rw_py_extend, METH_VARARGS, NULL},
     {"cursor_new", rw_py_cursor_new, METH_VARARGS, NULL},
     {"cursor_next", rw_py_cursor_next, METH_O, NULL},
-    {"cursor_wait", rw_py_cursor_wait, METH_O, NULL},
+    {"cursor_wait", rw_py_cursor_wait, METH_VARARGS, NULL},
+    {"cursor_offset", rw_py_cursor_offset, METH_O, NULL},
     {"start_offset", log_start_offset, METH_O, NULL},
     {"end_offset", log_end_offset, METH_O, NULL},
     {"durable_offset", log_durable_offset, METH_O, NULL},
     {"size", log_size, METH_O, NULL},
     {"cut_bytes", log_cut_bytes, METH_O, NULL},
     {"find_time", log_find_time, METH_VARARGS, NULL},
+    {"find_intact", log_find_intact, METH_VARARGS, NULL},
+    {"refresh", log_refresh, METH_O, NULL},
+    {"commit", log_commit, METH_VARARGS, NULL},
+    {"committed", log_committed, METH_VARARGS, NULL},
+    {"forget", log_forget, METH_VARARGS, NULL},
     {"flush", log_flush, METH_O, NULL},
     {"truncate", log_truncate, METH_VARARGS, NULL},
     {"trim", log_trim, METH_VARARGS, NULL},
@@ -153,7 +215,13 @@ static PyMethodDef functions[] = {
     {0},
 };
 
+/* These are in the stable ABI since 3.12. Older versions reject the slot, and get the rest. */
+#define SLOT_MULTIPLE_INTERPRETERS    3
+#define PER_INTERPRETER_GIL_SUPPORTED ((void *)2)
+#define PYTHON_3_12                   0x030c0000
+
 static PyModuleDef_Slot slots[] = {
+    {SLOT_MULTIPLE_INTERPRETERS, PER_INTERPRETER_GIL_SUPPORTED},
 #ifdef Py_GIL_DISABLED
     {Py_mod_gil, Py_MOD_GIL_NOT_USED},
 #endif
@@ -166,5 +234,10 @@ PyMODINIT_FUNC PyInit__native(void)
 {
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "rollway._native",
                                      .m_methods = functions, .m_slots = slots};
-    return PyModuleDef_Init(&definition);
+    static PyModuleDef before_3_12 = {PyModuleDef_HEAD_INIT, .m_name = "rollway._native",
+                                      .m_methods = functions, .m_slots = slots + 1};
+    const long version = PyLong_AsLong(PySys_GetObject("hexversion"));
+    if (version < 0)
+        return NULL;
+    return PyModuleDef_Init(version >= PYTHON_3_12 ? &definition : &before_3_12);
 }

@@ -28,7 +28,7 @@ struct rw_py_handle {
     struct rollway_log *log; /* with `lock`; NULL when closed */
     atomic_bool is_closing;  /* turns new calls away, so that closing gets its turn */
     unsigned forks;          /* tells the process that opened the log from its children */
-    PyObject *error_class, *record_class, *mapping_class;
+    PyObject *make_error, *record_class, *mapping_class;
 };
 
 struct rw_py_call {
@@ -62,7 +62,8 @@ PyObject *rw_py_extend(PyObject *module, PyObject *args);
 
 PyObject *rw_py_cursor_new(PyObject *module, PyObject *args);
 PyObject *rw_py_cursor_next(PyObject *module, PyObject *capsule);
-PyObject *rw_py_cursor_wait(PyObject *module, PyObject *capsule);
+PyObject *rw_py_cursor_wait(PyObject *module, PyObject *args);
+PyObject *rw_py_cursor_offset(PyObject *module, PyObject *capsule);
 
 /* Py_RETURN_NONE of newer headers counts no reference, which Pythons before 3.12 need. */
 static inline PyObject *rw_py_none(void)

@@ -1,0 +1,173 @@
+"""What applications build on rollway.Log: following, errors, locks, full disks, and the guide."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import pickle
+import subprocess
+import sys
+import textwrap
+import time
+from typing import Any, Iterable
+from unittest import TestCase
+
+import rollway
+from kit import Skip, main, parse, same, scenario
+from rollway import Log, Record
+
+raises = TestCase().assertRaisesRegex
+
+
+def output_of(code: str, *wrapper: str) -> str:
+    env = {**os.environ, "PYTHONPATH": os.path.dirname(os.path.dirname(rollway.__file__))}
+    command = [*wrapper, sys.executable, "-B", "-Xdev", "-c", textwrap.dedent(code)]
+    done = subprocess.run(command, env=env, text=True, capture_output=True, timeout=200)
+    same((0, ""), (done.returncode, done.stderr))
+    return done.stdout
+
+
+@scenario("get() returns the record at exactly that offset")
+def get() -> None:
+    with Log("get") as log:
+        log.extend(Record(str(n), key) for n, key in enumerate("abcc"))
+        log.compact()
+        log.trim(1)
+        found = map(log.get, range(-1, 6))
+        same([None, None, b"1", None, b"3", None, None], [r.value if r else None for r in found])
+
+
+@scenario("errors have a class and an offset, also after pickling")
+def errors() -> None:
+    with Log("errors") as log:
+        for call in log.trim, log.truncate, lambda n: log.commit("a", n), lambda n: [*log.read(n)]:
+            with raises(rollway.RangeError, ".") as caught:
+                call(7)
+            copy = pickle.loads(pickle.dumps(caught.exception))
+            same((rollway.RangeError, -7, 7), (type(copy), copy.code, copy.offset))
+        raises(rollway.TooBigError, "batch", log.append, bytes(2 << 20))
+        raises(rollway.LockedError, "this process", Log, "errors", lock_timeout_ms=300)
+        raises(ValueError, "follow", log.read, timeout=1)
+        raises(ValueError, "nan", log.aread, follow=True, timeout=float("nan"))
+    raises(rollway.NotFoundError, "absent", Log, "absent", read_only=True)
+    raises(rollway.Error, "lock_timeout_ms", Log, "errors", lock_timeout_ms=-2)
+    raises(rollway.Error, "requires retention_bytes", Log, "errors", retention_check_ms=1)
+
+
+@scenario("a follower starts at the current start, and ends after its timeout")
+def timeout() -> None:
+    with Log("timeout") as log, Log("timeout", read_only=True) as reader:
+        log.trim(log.extend([b"a", b"b"]) + 1)
+        began = time.monotonic()
+        same([1], [r.offset for r in reader.read(follow=True, timeout=0.15)])
+        assert time.monotonic() - began >= 0.15
+
+
+@scenario("a follower continues when the writer deletes the segment that it has read")
+def follow_trimmed() -> None:
+    with Log("trimmed") as log, Log("trimmed", read_only=True) as reader:
+        follower = reader.read(follow=True, timeout=60)
+        for _ in range(8):
+            same(log.append(bytes(600000)), next(follower).offset)
+            log.trim(log.end_offset)
+
+
+@scenario("async following survives cancellation, and ends when the log is closed")
+def following() -> None:
+    async def run(log: Log) -> None:
+        follower = log.aread(follow=True)
+        for n in range(3):
+            with raises(asyncio.TimeoutError, "^"):
+                await asyncio.wait_for(follower.__anext__(), 0.01)
+            log.append("x")
+            same(n, (await follower.__anext__()).offset)
+        log.extend(["x"] * 1000)
+        same(list(log.read()), [r async for r in log.aread(follow=True, timeout=0.01)])
+        with raises(rollway.RangeError, "2000"):
+            await log.aread(2000).__anext__()
+        asyncio.get_running_loop().call_later(0.01, log.close)
+        with raises(ValueError, "closed"):
+            async for _ in follower:
+                pass
+
+    asyncio.run(run(Log("async")))
+
+
+@scenario("append() passes through a subclass's extend(), once")
+def subclasses() -> None:
+    class Marking(Log):
+        def extend(self, records: Iterable[Any]) -> int:
+            return super().extend(r._replace(value=r.value + "!") for r in records)
+
+    class Looping(Marking):
+        def extend(self, records: Iterable[Any]) -> int:
+            return min(self.append(r.value + "!", r.key) for r in records)
+
+    class Both(Log):
+        def append(self, value: Any, *args: Any, **keywords: Any) -> int:
+            return super().append(value + "!", *args, **keywords)
+
+        def extend(self, records: Iterable[Any]) -> int:
+            return super().extend(r._replace(value=r.value + "!") for r in records)
+
+    for subclass in Marking, Looping, Both:
+        with subclass(subclass.__name__) as log:
+            same((0, 1), (log.append("a", key="k"), log.extend([Record("b")])))
+            same([(b"a!", b"k"), (b"b!", None)], [r[:2] for r in log.read()])
+
+
+@scenario("Ctrl-C ends the wait for the lock")
+def interrupted() -> None:
+    with Log("held"):
+        output_of("""
+            import contextlib, signal, rollway
+            rollway.Log("held", read_only=True).close()
+            signal.signal(signal.SIGALRM, signal.default_int_handler)
+            with contextlib.suppress(KeyboardInterrupt):
+                signal.setitimer(signal.ITIMER_REAL, 0.15)
+                rollway.Log("held", lock_timeout_ms=-1)
+        """)
+
+
+@scenario("subinterpreters with their own GIL use logs at the same time")
+def subinterpreters() -> None:
+    if sys.hexversion < 0x030E0000:
+        raise Skip("needs Python 3.14")
+    output_of("""
+        from concurrent.futures import InterpreterPoolExecutor
+        code = '''if True:
+            import rollway
+            with rollway.Log("interpreters", lock_timeout_ms=-1) as log:
+                assert log.get(log.append("x")).value == b"x"
+        '''
+        with InterpreterPoolExecutor(3) as pool:
+            list(pool.map(exec, [code] * 6, [{}] * 6))
+    """)
+    same(6, Log("interpreters").end_offset)
+
+
+@scenario("a full disk can be drained and filled again", "4m", "")
+@scenario("also a tiny one", "512k", "")
+@scenario("also with buffered records", "4m", "durability='os', buffer_bytes=65536")
+def full_disk(size: str, options: str) -> None:
+    os.makedirs("disk", exist_ok=True)
+    mount = f'mount -t tmpfs -o size={size} none disk && exec "$@"'
+    wrapper = ["unshare", "-rm", "sh", "-c", mount, "-"]
+    if subprocess.run([*wrapper, "true"], capture_output=True).returncode:
+        raise Skip("cannot mount a file system")
+    output_of(f"""
+        import contextlib, rollway
+        with rollway.Log("disk/outbox", {options}) as log:
+            log.commit("sender", 0)
+            for _ in range(3):
+                with contextlib.suppress(rollway.DiskFullError):
+                    while True:
+                        log.append(bytes(1000))
+                assert log.end_offset - log.start_offset > 200
+                log.commit("sender", log.end_offset)
+                log.trim(log.end_offset)
+    """, *wrapper)
+
+
+parse()
+main()
