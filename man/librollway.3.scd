@@ -36,6 +36,7 @@ _options.read_only_. The header says everything about each function, and lists t
 
 *rollway_log_open*, *rollway_log_close*
 	Open or create, repairing what a crash left; flush and free. *rollway_log_cut_bytes* tells how much was not whole.
+	Opening waits up to _options.lock_timeout_ms_ for another writer to close the log.
 
 *rollway_log_append*, *rollway_log_append_batch*
 	Records, all or none; a record batch as a producer of Kafka sends it.
@@ -45,6 +46,7 @@ _options.read_only_. The header says everything about each function, and lists t
 
 *rollway_log_truncate*, *rollway_log_trim*, *rollway_log_retain*
 	Remove the end, from an offset on; the start, up to one; what is older or more than the options allow.
+	Retention is automatic only with _options.retention_check_ms_.
 
 *rollway_log_compact*
 	Keeps only the latest record of each key; offsets stay, with gaps. Other threads append and read meanwhile.
@@ -56,6 +58,12 @@ _options.read_only_. The header says everything about each function, and lists t
 
 *rollway_cursor_wait*, *rollway_cursor_seek*, *rollway_cursor_offset*
 	Wait for more at the end; go elsewhere, also past damage; where the cursor is.
+
+*rollway_log_commit*, *rollway_log_committed*, *rollway_log_forget*
+	Durably store, return and delete the offset at which a named reader resumes. A read-only handle can commit too.
+
+*rollway_log_refresh*, *rollway_log_find_intact*
+	Update the offsets of a read-only handle; find the first intact record after a corrupt batch.
 
 *rollway_log_start_offset*, *rollway_log_end_offset*, *rollway_log_durable_offset*
 	The first record; the one that comes next; up to where all is on disk.

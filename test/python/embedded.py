@@ -5,23 +5,26 @@ from __future__ import annotations
 import asyncio
 import os
 import pickle
+import re
 import subprocess
 import sys
 import textwrap
 import time
+from pathlib import Path
 from typing import Any, Iterable
 from unittest import TestCase
 
 import rollway
-from kit import Skip, main, parse, same, scenario
+from kit import TOP, Skip, main, parse, same, scenario
 from rollway import Log, Record
 
 raises = TestCase().assertRaisesRegex
 
 
 def output_of(code: str, *wrapper: str) -> str:
+    Path("program.py").write_text(textwrap.dedent(code), encoding="utf-8")
     env = {**os.environ, "PYTHONPATH": os.path.dirname(os.path.dirname(rollway.__file__))}
-    command = [*wrapper, sys.executable, "-B", "-Xdev", "-c", textwrap.dedent(code)]
+    command = [*wrapper, sys.executable, "-B", "-Xdev", "program.py"]
     done = subprocess.run(command, env=env, text=True, capture_output=True, timeout=200)
     same((0, ""), (done.returncode, done.stderr))
     return done.stdout
@@ -167,6 +170,22 @@ def full_disk(size: str, options: str) -> None:
                 log.commit("sender", log.end_offset)
                 log.trim(log.end_offset)
     """, *wrapper)
+
+
+def output_of_c(code: str) -> str:
+    paths = [f"-I{TOP}/include", *("-L" + d for d in os.environ["LD_LIBRARY_PATH"].split(":"))]
+    command = ["cc", "-std=c99", "-Wall", "-Werror", *paths, "-xc", "-", "-lrollway"]
+    subprocess.run(command, input=code, text=True, check=True)
+    return subprocess.check_output(["./a.out"], text=True, timeout=200)
+
+
+@scenario("the examples of the guide print what it shows")
+def guide() -> None:
+    page = Path(TOP, "docs/embedded/guide.md").read_text(encoding="utf-8")
+    examples = re.findall(r"```(python|c)\n(.*?)```\n```text\n(.*?)```", page, re.S)
+    same(page.count("```"), 4 * len(examples))
+    for language, code, shown in examples:
+        same(shown, output_of_c(code) if language == "c" else output_of(code))
 
 
 parse()
