@@ -6,7 +6,7 @@ import socket
 import time
 
 from kit import SPREAD, Cluster, errors, main, new_topic, note, same, scenario, step, until, values
-from kit import options, spawn, text_of
+from kit import metadata_log, options, spawn, text_of
 from kit.clients import Reader, Writer, check
 from kit.health import is_missed
 from kit.relays import Relays
@@ -138,13 +138,14 @@ def _():
 def _():
     c = Cluster(voters=3, network=SlowRelays())
     c[3].stop()
-    names = ["t%d" % i for i in range(16)]
+    names = ["topic-%d" % i for i in range(32)]
     for name in names:  # 20 kB each
         c.create(name, [(1,)], leader_replication_throttled_replicas=",".join(["0:1"] * 5000))
     step("node 3 comes back")
     c.network.is_slow = True
     c[3].start()
     until(lambda: sorted(c[3].view().topics) == sorted(names), "it does not catch up")
+    until(lambda: metadata_log.is_intact(c[3], names[-1]), "its metadata log does not catch up")
 
 
 @scenario("one node grows to three voters, and a voter gets a new disk")
