@@ -35,16 +35,24 @@ static int save_and_unlink(struct rollway_log *log)
     return rc == RW_E_FULL ? rollway_save_state(log, INT64_MAX) : rc;
 }
 
-/* Ends a deletion that returned `code`. Even a failed one may have deleted some segments. */
+/* Ends a deletion that returned `code`. Sealed segments go first, since the roll that frees the
+ * active one may need their space. If it still finds none, the next deletion tries again. */
 static int finish_deletion(struct rollway_log *log, int code, bool must_save, int *deleted)
 {
-    const int rc = code ? code : rw_log_free_trimmed(log->log, deleted);
-    if (code || !(must_save || *deleted)) {
+    if (code) { /* it may have deleted some segments nevertheless */
         rw_log_unlink_deleted(log->log, INT64_MAX);
-        return rc;
+        return code;
     }
-    const int saved = save_and_unlink(log);
-    return rc ? rc : saved;
+    const int sealed = *deleted;
+    int rc = must_save || sealed ? save_and_unlink(log) : RW_OK;
+    if (rc && rc != RW_E_FULL)
+        return rc;
+    const int freed = rw_log_free_trimmed(log->log, deleted);
+    if (rc || *deleted > sealed)
+        rc = save_and_unlink(log);
+    else
+        rw_log_unlink_deleted(log->log, INT64_MAX); /* retries an earlier failure */
+    return rc || freed == RW_E_FULL ? rc : freed;
 }
 
 /* Buffered records that do not fit on the disk must not prevent the deletion that makes room. */
