@@ -121,7 +121,7 @@ types() {
     # shellcheck disable=SC2086 # the words of the command
     $compiler "${strict[@]}" "$@" "${cflags[@]}" -o "$work/types" "$source/test/logger/$file" "${libs[@]}" ||
         fail "$file as $compiler $*"
-    "$work/types" | diff "$source/test/logger/$expected" - || fail "$file as $compiler $*: other lines"
+    "$work/types" | sed 's/^{"time".*"message"://' | diff "$source/test/logger/$expected" - || fail "$file as $compiler $*: other lines"
 }
 # moved COMPILER...: a program that was written for other libraries, with the header for that.
 moved() {
@@ -141,7 +141,7 @@ needs_literal() {
 refused() {
     printf '#include <rollway/logger.h>\nvoid f(const char *s);\nvoid f(const char *s) { (void)s; %s; }\n' "$2" >"$work/fault.c"
     # shellcheck disable=SC2086 # the words of the command
-    ! $1 -c "${cflags[@]}" -o "$work/fault.o" "$work/fault.c" 2>/dev/null || fail "$1 takes $2"
+    ! $1 -c "${cflags[@]}" -o "$work/fault.o" "$work/fault.c" 2>"$work/fault.err" || fail "$1 takes $2"
 }
 for compiler in cc clang; do
     command -v "$compiler" >/dev/null || continue
@@ -170,6 +170,10 @@ for compiler in c++ clang++; do
     for standard in c++11 c++14 c++20; do
         types "$compiler" types.cc types_cc.expected "-std=$standard" -O2 -Wold-style-cast -Wzero-as-null-pointer-constant
     done
+    types "$compiler" classes.cc classes.expected -std=c++17 -Wold-style-cast -Wzero-as-null-pointer-constant
+    refused "$compiler -std=c++11 -x c++" 'struct point {} p; rollway_info("m", "p", p)'
+    [ "$(grep -c 'error:.*cannot be logged' "$work/fault.err")$(grep -c error: "$work/fault.err")" = 11 ] ||
+        fail "$compiler says of an unsupported type: $(cat "$work/fault.err")"
     for call in 'rollway_info("m", s, 1)' 'rollway_info("m", "i", (__int128)1)' 'rollway_info("m", "key")'; do
         refused "$compiler -std=gnu++17 -x c++" "$call"
     done

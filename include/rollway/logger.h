@@ -17,7 +17,8 @@
  * compiler: integers, floating point, bool, char, text (`char *`, NULL allowed), pointers,
  * ROLLWAY_TEXT(p, n), ROLLWAY_BYTES(p, n), and ROLLWAY_ERRNO, which stands for a whole pair. At
  * most 16 pairs. C11 and C++11; in C99 the calls that end in f, which take a printf format (its
- * arguments are copied; all conversions but %n and wide text).
+ * arguments are copied; all conversions but %n and wide text). C++ also takes strings, durations,
+ * paths, optionals and classes with an operator<<; converting those may allocate.
  *
  * Settings are lines of text, "key = value", from a file, from the options of
  * rollway_logger_start() and from the environment (ROLLWAY_LOG="level=debug; level.net=info"):
@@ -39,6 +40,7 @@
 #include <stdint.h>
 
 #ifdef __cplusplus
+#include <sstream>
 #include <type_traits>
 extern "C" {
 #endif
@@ -346,7 +348,8 @@ enum {
     ROLLWAY_T_ERRNO_,
     ROLLWAY_T_CSTR_, /* from here on the value has a length of its own */
     ROLLWAY_T_TEXT_,
-    ROLLWAY_T_BYTES_
+    ROLLWAY_T_BYTES_,
+    ROLLWAY_T_OPTIONAL_ /* a rollway_bytes: NULL, or the 8 bytes of a number and 1 of its type */
 };
 
 struct rollway_site_field {
@@ -579,7 +582,10 @@ template <class Value> struct type {
 };
 
 struct slot {
-    rollway_text text;
+    union {
+        rollway_text text;
+        rollway_bytes bytes;
+    };
 };
 template <class Value>
 inline typename std::enable_if<std::is_integral<Value>::value || std::is_enum<Value>::value,
@@ -627,12 +633,135 @@ inline unsigned long long bits(const rollway_errno &v, slot &)
     return address(&v);
 }
 template <class Value>
-inline auto bits(const Value &v, slot &s) -> decltype(v.data(), v.size(), 0ULL)
+inline auto bits(const Value &v, slot &s) -> decltype(s.text.p = v.data(), v.size(), 0ULL)
 {
     s.text.p = v.data();
     s.text.n = v.size();
     return address(&s.text);
 }
+
+/* An optional value, which is written as null when it is empty. */
+template <class Value> struct nullable {
+    Value value;
+    bool has_value;
+};
+struct optional_number {
+    unsigned char bytes[9];
+    bool has_value;
+};
+template <> struct type<optional_number> {
+    static const unsigned char value = ROLLWAY_T_OPTIONAL_;
+};
+inline unsigned long long bits(const optional_number &v, slot &s)
+{
+    s.bytes = rollway_bytes{v.has_value ? v.bytes : nullptr, sizeof(v.bytes)};
+    return address(&s.bytes);
+}
+template <class Value> struct type<nullable<Value>> : type<Value> {
+};
+template <class Value> inline unsigned long long bits(const nullable<Value> &v, slot &s)
+{
+    return v.has_value ? bits(v.value, s) : 0;
+}
+
+/* Its template argument makes argument-dependent lookup search the global namespace too. */
+template <class Global = rollway_text> struct stream : std::ostringstream {
+    stream() : saved_errno(errno)
+    {
+        imbue(std::locale::classic());
+    }
+    ~stream() override
+    {
+        errno = saved_errno;
+    }
+    int saved_errno;
+};
+
+inline const char *unit_of(intmax_t num, intmax_t den)
+{
+    static const struct {
+        intmax_t num, den;
+        const char *name;
+    } units[] = {{1, 1000000000, "ns"}, {1, 1000000, "us"}, {1, 1000, "ms"}, {1, 1, "s"},
+                 {60, 1, "min"},        {3600, 1, "h"},     {86400, 1, "d"}};
+    for (const auto &unit : units)
+        if (unit.num == num && unit.den == den)
+            return unit.name;
+    return nullptr;
+}
+
+/* to_field() turns a value into one that bits() takes. The overload of the highest rank wins. Types
+ * are recognized by their members, so that their headers need not be included. */
+template <int n> struct rank : rank<n - 1> {
+};
+template <> struct rank<0> {
+};
+typedef rank<5> best;
+template <class Value>
+using converted =
+    typename std::decay<decltype(to_field(std::declval<const Value &>(), best()))>::type;
+
+template <class Value,
+          class = decltype(bits(std::declval<const Value &>(), std::declval<slot &>()))>
+inline const Value &to_field(const Value &v, rank<5>)
+{
+    return v;
+}
+template <class Path>
+inline auto to_field(const Path &v, rank<4>) -> decltype(void(v.has_root_path()), v.native())
+{
+    return v.native();
+}
+template <class Duration, class Period = typename Duration::period>
+inline auto to_field(const Duration &v, rank<3>) -> decltype(std::to_string(v.count()))
+{
+    const char *unit = unit_of(Period::num, Period::den);
+    if (unit && std::is_integral<typename Duration::rep>::value)
+        return std::to_string(v.count()) + unit;
+    stream<Duration> out;
+    const long double count = static_cast<long double>(v.count());
+    out.precision(std::is_same<typename Duration::rep, float>::value ? 7 : 15);
+    out << (unit ? count : count * Period::num / Period::den) << (unit ? unit : "s");
+    return out.str();
+}
+template <class Optional, class = decltype(std::declval<Optional &>().has_value(),
+                                           std::declval<Optional &>().reset())>
+using content = converted<typename Optional::value_type>;
+template <class Optional, class Value = content<Optional>>
+inline typename std::enable_if<(type<Value>::value < ROLLWAY_T_ERRNO_), optional_number>::type
+to_field(const Optional &v, rank<2>)
+{
+    slot unused;
+    optional_number result = {{0}, v.has_value()};
+    const unsigned long long word = v.has_value() ? bits(to_field(*v, best()), unused) : 0;
+    __builtin_memcpy(result.bytes, &word, sizeof(word));
+    result.bytes[sizeof(word)] = type<Value>::value;
+    return result;
+}
+template <class Optional, class Value = content<Optional>>
+inline typename std::enable_if<(type<Value>::value > ROLLWAY_T_ERRNO_), nullable<Value>>::type
+to_field(const Optional &v, rank<2>)
+{
+    return {v.has_value() ? to_field(*v, best()) : Value(), v.has_value()};
+}
+template <class Value,
+          class = decltype(std::declval<stream<> &>() << std::declval<const Value &>())>
+inline typename std::enable_if<std::is_class<Value>::value || std::is_union<Value>::value,
+                               std::string>::type
+to_field(const Value &v, rank<1>)
+{
+    stream<> out;
+    out << v;
+    return out.str();
+}
+template <class Value> inline int to_field(const Value &, rank<0>)
+{
+    static_assert(!std::is_same<Value, Value>::value,
+                  "this type cannot be logged: define operator<<(std::ostream &, const T &) for "
+                  "it, or pass a number or a string");
+    return 0;
+}
+
 template <class... Values>
 inline void put(rollway_site *site, const rollway_logger *logger, int level, int has_strings,
                 const Values &...v)
@@ -650,8 +779,9 @@ inline void put(rollway_site *site, const rollway_logger *logger, int level, int
 #define ROLLWAY_BYTES(p, n) (rollway_bytes{(p), (n)})
 #define ROLLWAY_ERRNO       "error", (rollway_errno{errno})
 #define ROLLWAY_FIELD_(k, v)                                                                       \
-    {"" k, ::rollway::detail::type<typename std::decay<decltype(v)>::type>::value},
-#define ROLLWAY_VALUE_(k, v) , (v)
+    {"" k, ::rollway::detail::type<                                                                \
+               ::rollway::detail::converted<typename std::decay<decltype(v)>::type>>::value},
+#define ROLLWAY_VALUE_(k, v) , ::rollway::detail::to_field((v), ::rollway::detail::best())
 #define ROLLWAY_PUT_(site, logger, level, ...)                                                     \
     ::rollway::detail::put(site, logger, level,                                                    \
                            ROLLWAY_STRINGS_ ROLLWAY_PAIRS_(ROLLWAY_VALUE_, __VA_ARGS__))

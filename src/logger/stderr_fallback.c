@@ -21,7 +21,7 @@ static struct rw_lg_value value_of(unsigned type, unsigned long long bits)
     } else if (type == ROLLWAY_T_TEXT_ && p) {
         v.p = ((const struct rollway_text *)p)->p;
         v.n = ((const struct rollway_text *)p)->n;
-    } else if (type == ROLLWAY_T_BYTES_ && p) {
+    } else if (type >= ROLLWAY_T_BYTES_ && p) {
         v.p = ((const struct rollway_bytes *)p)->p;
         v.n = ((const struct rollway_bytes *)p)->n;
     } else if (type == ROLLWAY_T_FLOAT_) {
@@ -30,6 +30,8 @@ static struct rw_lg_value value_of(unsigned type, unsigned long long bits)
     } else if (type == ROLLWAY_T_ERRNO_ && p) {
         v.bits = (uint64_t)((const struct rollway_errno *)p)->value;
     }
+    if (type == ROLLWAY_T_OPTIONAL_)
+        rw_lg_unwrap_optional(&v);
     return v;
 }
 

@@ -69,7 +69,7 @@ static bool fields_are_sound(const struct rw_lg_site *s, size_t *ret_key_bytes)
         const char *key;
         size_t n;
         uint8_t type = rw_lg_site_types(s)[i];
-        if (type < ROLLWAY_T_INT_ || type > ROLLWAY_T_BYTES_ || !text_of(s, at, &key, &n) ||
+        if (type < ROLLWAY_T_INT_ || type > ROLLWAY_T_OPTIONAL_ || !text_of(s, at, &key, &n) ||
             n > KEY_MAX)
             return false;
         at += n + 1;

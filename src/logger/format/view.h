@@ -12,7 +12,8 @@ enum {
     RW_LG_CONTEXT_FIELDS = 8,
     RW_LG_PACKED_FIELDS = 64, /* more than a call site has */
     RW_LG_VIEW_FIELDS = RW_LG_PACKED_FIELDS + RW_LG_CONTEXT_FIELDS + 2,
-    RW_LG_T_JSON = ROLLWAY_T_BYTES_ + 1 /* in a packed record: text that needs no quotes in JSON */
+    RW_LG_T_JSON =
+        ROLLWAY_T_OPTIONAL_ + 1 /* in a packed record: text that needs no quotes in JSON */
 };
 
 /* The message of the call site of rollway_log_packed(), by which its records are known. */
@@ -24,6 +25,22 @@ struct rw_lg_value {
     const char *p;
     size_t n;
 };
+
+/* Replaces a value of ROLLWAY_T_OPTIONAL_ by its number, or by null. */
+static inline void rw_lg_unwrap_optional(struct rw_lg_value *v)
+{
+    struct rw_lg_value inner = {.type = ROLLWAY_T_TEXT_};
+    const uint8_t type = v->p && v->n == sizeof(inner.bits) + 1 ? (uint8_t)v->p[v->n - 1] : 0;
+    if (type >= ROLLWAY_T_INT_ && type < ROLLWAY_T_ERRNO_) {
+        inner.type = type;
+        memcpy(&inner.bits, v->p, sizeof(inner.bits));
+    }
+    if (type == ROLLWAY_T_FLOAT_) {
+        inner.type = ROLLWAY_T_DOUBLE_;
+        inner.bits = rw_lg_float_bits(inner.bits);
+    }
+    *v = inner;
+}
 
 /* The values of an entry and the texts behind them. */
 struct rw_lg_values {
@@ -45,6 +62,8 @@ static inline bool rw_lg_next_value(struct rw_lg_values *c, uint8_t type,
         if (type == ROLLWAY_T_FLOAT_) {
             ret_value->type = ROLLWAY_T_DOUBLE_;
             ret_value->bits = rw_lg_float_bits(bits);
+        } else if (type == ROLLWAY_T_OPTIONAL_) {
+            ret_value->type = ROLLWAY_T_TEXT_;
         }
         return true;
     }
@@ -53,6 +72,8 @@ static inline bool rw_lg_next_value(struct rw_lg_values *c, uint8_t type,
     ret_value->p = c->text;
     ret_value->n = (size_t)bits;
     c->text += bits;
+    if (type == ROLLWAY_T_OPTIONAL_)
+        rw_lg_unwrap_optional(ret_value);
     return true;
 }
 
