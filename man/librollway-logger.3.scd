@@ -30,7 +30,8 @@ names end in _f_.
 
 *rollway_trace*, *rollway_debug*, *rollway_info*, *rollway_warn*, *rollway_error*, *rollway_fatal*
 	A message, which is a string literal, and at most 16 pairs of a key, also a literal, and a value: integers,
-	floating point, _bool_, _char_, text (NULL is allowed), pointers; in C++ also what has _data()_ and _size()_.
+	floating point, _bool_, _char_, text (NULL is allowed), pointers; in C++ also what has _data()_ and _size()_,
+	durations, paths, optionals and classes with an _operator<<_. Converting those may allocate memory.
 
 *rollway_tracef*, *rollway_debugf*, *rollway_infof*, *rollway_warnf*, *rollway_errorf*, *rollway_fatalf*
 	A format of *printf*(3) and its arguments, which are copied.
@@ -234,6 +235,10 @@ environment wins over the file.
 *path*, *mode*, *owner* (those of the log before; at first 0640), *sync* (never), *share* (false), *rotate.size*, *rotate.interval*, *rotate.count*, *rotate.total*, *rotate.age*, *rotate.compress* (none)
 	Of a file. _%p_ in the path is the process. sync: never, always, interval or a time; compress: none, gzip, zstd.
 	A small size or time without a unit is ignored, with a warning, where it would delete logs.
+
+*rotate.zone* (utc), *rotate.name* (time), *create.dirs* (false)
+	Of a file. With the zone local, an interval of 1d ends at local midnight. With the name date, a rotated file is
+	named like _app.log.2026-11-23_, which needs extended attributes. create.dirs creates all missing directories of the path.
 
 *stream* (stderr), *timeout* (1s)
 	Of the console.

@@ -407,11 +407,13 @@ static int read_appender(struct reader *r, struct rw_str key, struct rw_str rest
 /* A setting whose value is a keyword takes it in any letter case: the result lies in `lower`. */
 static struct rw_str fold_keyword(struct rw_str key, struct rw_str value, char *lower, size_t size)
 {
-    static const char *const keys[] = {"mode",           "overflow",  "reload",          "type",
-                                       "site",           "thread",    "colour",          "color",
-                                       "share",          "sync",      "rotate.compress", "stream",
-                                       "facility",       "partition", "compression",     "acks",
-                                       "spool.overflow", "spool.sync"};
+    static const char *const keys[] = {
+        "mode",           "overflow",   "reload",          "type",
+        "site",           "thread",     "colour",          "color",
+        "share",          "sync",       "rotate.compress", "stream",
+        "facility",       "partition",  "compression",     "acks",
+        "spool.overflow", "spool.sync", "rotate.zone",     "rotate.name",
+        "create.dirs"};
     struct rw_str rest;
     const char *dot = begins(key, "appender.", &rest) ? memchr(rest.p, '.', (size_t)rest.n) : NULL;
     if (dot)

@@ -1,7 +1,7 @@
 # logger: the logging library, librollway-logger of include/rollway/logger.h. Sources in reading order: what lies in the shared file,
 # the call, the way to the appenders, lines, sinks, settings and life.
 logger_sink_sources = files(
-  'sink/settings.c', 'sink/rotate.c', 'sink/pid_logs.c', 'sink/compress.c', 'sink/copytruncate.c', 'sink/find_rotated.c', 'sink/late_write.c', 'sink/file_settings.c', 'sink/file_open.c', 'sink/file.c', 'sink/console.c', 'sink/memory.c',
+  'sink/settings.c', 'sink/tag.c', 'sink/rotated.c', 'sink/rotate.c', 'sink/pid_logs.c', 'sink/compress.c', 'sink/copytruncate.c', 'sink/find_rotated.c', 'sink/late_write.c', 'sink/file_settings.c', 'sink/file_open.c', 'sink/file.c', 'sink/console.c', 'sink/memory.c',
   'sink/callback.c', 'sink/socket.c', 'sink/syslog.c', 'sink/journald.c')
 logger_broker_sources = files(
   'spool/slot.c', 'spool/lane.c', 'spool/write.c', 'spool/spool.c', 'spool/backoff.c', 'spool/ship_dead_letters.c', 'spool/ship_prepare.c', 'spool/ship_answers.c',

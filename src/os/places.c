@@ -73,19 +73,17 @@ int rw_os_place(unsigned i, char *ret, size_t n)
     return size < 0 ? RW_E_NOT_FOUND : size == 0 || (size_t)size >= n ? RW_E_TOO_BIG : RW_OK;
 }
 
-/* With the folders above it. */
-static int make_folders(const char *path)
+int rw_os_make_folders(const char *path, size_t n, unsigned mode)
 {
     char part[512];
-    size_t n = strlen(path);
     if (n >= sizeof(part))
         return RW_E_TOO_BIG;
     for (size_t i = 1; i <= n; i++) {
-        if (path[i] != '/' && path[i])
+        if (i < n && path[i] != '/')
             continue;
         memcpy(part, path, i);
         part[i] = 0;
-        if (mkdir(part, 0700) != 0 && errno != EEXIST && (errno != EACCES || i == n))
+        if (mkdir(part, mode) != 0 && errno != EEXIST && (errno != EACCES || i == n))
             return rw_os_fail(errno, "create", part);
     }
     return RW_OK;
@@ -125,7 +123,7 @@ int rw_os_place_make(char *ret, size_t n)
             break;
         if (size == 0)
             continue;
-        rc = (size_t)size >= n ? RW_E_TOO_BIG : make_folders(ret);
+        rc = (size_t)size >= n ? RW_E_TOO_BIG : rw_os_make_folders(ret, strlen(ret), 0700);
         if (!rc)
             rc = is_own(ret);
         if (!rc)

@@ -15,5 +15,7 @@ RW_MUST int rw_os_place(unsigned i, char *ret, size_t n);
  * (it is somebody else's), RW_E_IO ... */
 RW_MUST int rw_os_place_make(char *ret, size_t n);
 
+/* Creates the directory that the first n bytes of `path` name, and its missing parents. */
+RW_MUST int rw_os_make_folders(const char *path, size_t n, unsigned mode);
 /* Gives it the mode 0700, where its file system has modes. */
 void rw_os_close_folder_to_others(const char *path);

@@ -57,7 +57,7 @@ static void warn(struct check *c, const char *text)
 }
 
 /* A file that could not be made, as it looks from here: a folder, or in one that is not there. */
-static void warn_of_place(struct check *c, const char *path, const char *result)
+static void warn_of_place(struct check *c, const char *path, bool creates_dirs, const char *result)
 {
     char folder[512], text[128];
     const char *cause;
@@ -68,7 +68,8 @@ static void warn_of_place(struct check *c, const char *path, const char *result)
     snprintf(folder, sizeof(folder), "%.*s", slash > path ? (int)(slash - path) : 1, path);
     if ((slash && !slash[1]) || (stat(path, &st) == 0 && S_ISDIR(st.st_mode)))
         cause = "this is a folder, not a file";
-    else if (slash && (stat(folder, &st) != 0 || !S_ISDIR(st.st_mode)))
+    else if (slash &&
+             (stat(folder, &st) == 0 ? !S_ISDIR(st.st_mode) : !creates_dirs || errno != ENOENT))
         cause = "the folder is not there, as it looks from here";
     else
         return;
@@ -194,7 +195,7 @@ static void process(struct check *c)
         rw_buf_printf(c->out, "%s, every ", g->metrics_path);
         ms(c, g->metrics_ms);
         rw_buf_add_u8(c->out, '\n');
-        warn_of_place(c, g->metrics_path, "no metrics would be written");
+        warn_of_place(c, g->metrics_path, false, "no metrics would be written");
     }
     if (!has_room_for_rings(g))
         warn(c,
@@ -284,7 +285,8 @@ static void warn_of_unknown_conversions(struct check *c, const struct rw_lg_form
 static void remarks(struct check *c, const struct rw_lg_config_appender *a)
 {
     if (strcmp(a->type, "file") == 0)
-        warn_of_place(c, setting(a, "path"), "the program would not start");
+        warn_of_place(c, setting(a, "path"), strcmp(setting(a, "create.dirs"), "true") == 0,
+                      "the program would not start");
     warn_of_units(c, a);
     warn_of_unknown_conversions(c, &a->o.format);
     for (unsigned i = 0; i < a->o.n_loggers; i++)

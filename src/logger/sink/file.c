@@ -15,10 +15,12 @@
 #include <string.h>
 #include <time.h>
 #include "base/crc32c.h"
+#include "base/datetime.h"
 #include "base/mem.h"
 #include "logger/engine.h"
 #include "logger/sink/find_rotated.h"
 #include "logger/sink/pid_logs.h"
+#include "os/attribute.h"
 #include "os/os.h"
 #include "os/ticks.h"
 #include "os/word.h"
@@ -43,9 +45,16 @@ static int64_t now_ms(void)
     return rw_os_wall_ns() / 1000000;
 }
 
-static int64_t period_of(const struct rw_lg_file *f, int64_t ms)
+static int64_t in_zone(struct rw_lg_file *f, int64_t ms)
 {
-    return f->interval_ms ? ms / f->interval_ms : 0;
+    if (f->is_local)
+        rw_os_zone_at(ms / 1000, &f->zone);
+    return ms + (int64_t)f->zone.offset_s * 1000;
+}
+
+int64_t rw_lg_file_period(struct rw_lg_file *f, int64_t ms)
+{
+    return f->interval_ms ? in_zone(f, ms) / f->interval_ms : 0;
 }
 
 /* Cuts what stands behind the last line end, of the last `TAIL` bytes or from `from` on; *size is
@@ -213,10 +222,18 @@ static int append(struct rw_lg_file *f, const char *p, size_t n, uint64_t size, 
 
 /* ---- rotation ---- */
 
-static bool rotation_is_due(const struct rw_lg_file *f, uint64_t size, size_t more)
+/* A log belongs to the period of its first line, however long it was empty before. */
+static void update_period(struct rw_lg_file *f, uint64_t size, size_t more, int64_t ms)
+{
+    if (!size || (f->was_empty && rw_os_append_size(&f->file, &size, &ms) == RW_OK))
+        f->period = rw_lg_file_period(f, ms);
+    f->was_empty = !size && !more;
+}
+
+static bool rotation_is_due(struct rw_lg_file *f, uint64_t size, size_t more)
 {
     return size > 0 && ((f->size_max && size + more > (uint64_t)f->size_max) ||
-                        (f->interval_ms && period_of(f, now_ms()) != f->period));
+                        (f->interval_ms && rw_lg_file_period(f, now_ms()) != f->period));
 }
 
 static void tidy(struct rw_lg_file *f, int64_t ms)
@@ -229,13 +246,24 @@ static void tidy(struct rw_lg_file *f, int64_t ms)
     f->tidied_ms = ms;
 }
 
+static int rotate(struct rw_lg_file *f, uint64_t size, int64_t now)
+{
+    char date[RW_TIME_SIZE];
+    if (f->log.folder.fd < 0)
+        return RW_E_UNSUPPORTED;
+    rw_time_format(date, f->interval_ms ? f->period * f->interval_ms : in_zone(f, now));
+    date[RW_LG_DATE] = 0;
+    return rw_lg_rotate(&f->log, &f->keep, size, now, f->is_dated ? date : NULL);
+}
+
 /* A rotation that fails (no right to rename) does not keep lines from being written. */
 static int rotate_if_due(struct rw_lg_file *f, size_t n, uint64_t *size)
 {
     int64_t now = now_ms();
+    update_period(f, *size, n, now);
     if (!rotation_is_due(f, *size, n) || now < f->rotate_again_ms)
         return RW_OK;
-    int rc = f->log.folder.fd < 0 ? RW_E_UNSUPPORTED : rw_lg_rotate(&f->log, &f->keep, *size, now);
+    int rc = rotate(f, *size, now);
     if (rc && rc != RW_E_NOT_FOUND) {
         if (!f->rotate_again_ms) { /* once, until it has worked again */
             rw_lg_report("the log can not be rotated and keeps growing", f->appender, rc);
@@ -249,6 +277,8 @@ static int rotate_if_due(struct rw_lg_file *f, size_t n, uint64_t *size)
     rw_lg_file_close(f);
     f->moved = rc; /* by somebody else */
     rc = rw_lg_file_open_and_lock(f, size);
+    if (!rc)
+        update_period(f, *size, n, now_ms());
     tidy(f, now);
     return rc;
 }
@@ -466,11 +496,9 @@ static void tick(struct rw_lg_sink *s, int64_t ms)
     }
     /* By time it is rotated although nothing is written; and what was written last may have been
      * cut off. */
-    bool over = f->interval_ms && period_of(f, ms) != f->period;
+    bool over = f->interval_ms && rw_lg_file_period(f, ms) != f->period;
     if (f->file.fd >= 0 && f->file.regular && (over || f->recent.n || f->owed.n)) {
         (void)!prepare_write(f, 0, &size);
-        if (over && size == 0)
-            f->period = period_of(f, ms);
         rw_lg_file_unlock(f);
     }
     if (f->file.fd >= 0)
@@ -487,8 +515,14 @@ static void set_name(struct rw_lg_sink *s, const char *application, const char *
 
 static int is_complete(struct rw_lg_sink *s, struct rw_err *ret_err)
 {
-    return file_of(s)->path[0] ? RW_OK
-                               : rw_err_set(ret_err, RW_E_INVAL, "path: a file appender needs one");
+    const struct rw_lg_file *f = file_of(s);
+    if (!f->path[0])
+        return rw_err_set(ret_err, RW_E_INVAL, "path: a file appender needs one");
+    if (f->is_dated && !f->interval_ms && !f->size_max)
+        return rw_err_set(ret_err, RW_E_INVAL, "rotate.name: needs rotate.interval or rotate.size");
+    if (f->is_local && !f->interval_ms && !f->is_dated)
+        return rw_err_set(ret_err, RW_E_INVAL, "rotate.zone: needs rotate.interval, such as 1d");
+    return RW_OK;
 }
 
 static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
@@ -502,6 +536,9 @@ static int open_sink(struct rw_lg_sink *s, struct rw_err *ret_err)
         return RW_OK; /* that may pass */
     if (rc)
         return rw_err_set(ret_err, rc, "path: %s", rw_os_last_error());
+    if (f->is_dated && f->file.regular && !rw_os_has_attributes(f->file.fd))
+        return rw_err_set(ret_err, RW_E_UNSUPPORTED,
+                          "rotate.name: date needs a file system with extended attributes");
     if (f->appender[0] && !f->has_predecessor)
         (void)!rw_os_append_size(&f->file, &f->size_at_start, NULL);
     if (f->file.regular) /* what an earlier process left half done */

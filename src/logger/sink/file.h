@@ -4,6 +4,7 @@
 #include "logger/sink/copytruncate.h"
 #include "logger/sink/rotate.h"
 #include "logger/sink/sink.h"
+#include "os/zone.h"
 
 enum rw_lg_sync { RW_LG_SYNC_NEVER, RW_LG_SYNC_INTERVAL, RW_LG_SYNC_ALWAYS };
 
@@ -18,7 +19,8 @@ struct rw_lg_file {
     struct rw_lg_keep keep;
     enum rw_lg_sync sync;
     int64_t sync_ms;
-    bool share;
+    bool share, creates_dirs;
+    bool is_local, is_dated; /* rotate.zone, rotate.name */
     /* the file */
     struct rw_os_append file;
     struct rw_os_append borrowed; /* until the first open: used if that is not allowed */
@@ -27,8 +29,10 @@ struct rw_lg_file {
     struct rw_lg_log log; /* where `path` leads; no folder: that can not be told */
     struct rw_os_access before;
     bool locked, dirty, folder_dirty;
-    bool moved;             /* somebody else has moved or removed it */
-    int64_t period;         /* of the interval, in which it was begun */
+    bool moved;     /* somebody else has moved or removed it */
+    int64_t period; /* of the interval, in which it was begun */
+    bool was_empty; /* so another writer may begin it, in a later period */
+    struct rw_os_zone zone;
     uint64_t size_at_start; /* 0 once its last line is known to be complete */
     bool has_predecessor;   /* a sink of the same path, before a reload or fork */
     /* the write */
@@ -46,6 +50,9 @@ struct rw_lg_file {
 
 int rw_lg_file_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str value,
                    struct rw_err *ret_err);
+
+/* The number of the rotation interval that contains this time; 0 without an interval. */
+int64_t rw_lg_file_period(struct rw_lg_file *f, int64_t ms);
 
 /* ---- file_open.c ---- */
 

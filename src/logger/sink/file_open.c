@@ -5,7 +5,10 @@
 #include "logger/sink/file.h"
 
 #include <time.h>
+#include "logger/engine.h"
+#include "logger/sink/tag.h"
 #include "os/descriptor.h"
+#include "os/places.h"
 #include "os/task.h"
 #include "os/ticks.h"
 #include "os/word.h"
@@ -124,27 +127,50 @@ static int use_borrowed(struct rw_lg_file *f)
     return RW_OK;
 }
 
+static int create_log(struct rw_lg_file *f, const struct rw_os_access *access)
+{
+    int rc = open_log(f, access);
+    const char *slash = strrchr(f->path, '/');
+    if (rc != RW_E_NOT_FOUND || !f->creates_dirs || !slash || !has_path(f))
+        return rc;
+    rc = rw_os_make_folders(f->path, (size_t)(slash - f->path), 0755);
+    return rc ? rc : open_log(f, access);
+}
+
+/* Tells other processes that this one is alive, and that the log may be deleted once it has ended
+ * (pid_logs.h). Contents that were there before may be somebody else's. */
+static void claim_pid_log(struct rw_lg_file *f)
+{
+    rw_os_folder_mark(&f->log.folder, rw_os_process_id());
+    const int rc = f->was_empty ? rw_lg_tag_write(&f->file, f->log.name, 0) : RW_OK;
+    if (rc && f->keep.age_ms && !f->before.mode)
+        rw_lg_report("rotate.age will not delete this process's logs after it has ended, because "
+                     "an extended attribute could not be set",
+                     f->appender, rc);
+}
+
 int rw_lg_file_open(struct rw_lg_file *f)
 {
     const struct rw_os_access access = access_of_new(f);
     int rc = f->moved ? open_next(f) : RW_E_NOT_FOUND;
     if (rc == RW_E_NOT_FOUND)
-        rc = open_log(f, &access);
+        rc = create_log(f, &access);
     if (rc == RW_E_PERM && f->borrowed.fd >= 0)
         rc = use_borrowed(f);
     rw_os_append_close(&f->borrowed);
     if (rc)
         return rc;
-    uint64_t size;
+    uint64_t size = 0;
     int64_t now = rw_os_wall_ns() / 1000000, modified = now;
     rc = rw_os_append_size(&f->file, &size, &modified);
-    f->period = f->interval_ms ? (size ? modified : now) / f->interval_ms : 0;
+    f->period = rw_lg_file_period(f, size ? modified : now);
+    f->was_empty = !rc && !size;
     f->folder_dirty |= f->file.made;
     f->moved = false;
     rw_lg_recent_clear(&f->recent);
     find_folder(f);
-    if (f->pattern[0]) /* others must not take it for an ended process's log (pid_logs.h) */
-        rw_os_folder_mark(&f->log.folder, rw_os_process_id());
+    if (f->pattern[0] && f->log.folder.fd >= 0)
+        claim_pid_log(f);
     return rc;
 }
 

@@ -88,6 +88,15 @@ static int set_compress(struct rw_lg_file *f, struct rw_str v, struct rw_err *er
     return RW_OK;
 }
 
+static int set_either(struct rw_str key, struct rw_str v, const char *off, const char *on,
+                      bool *ret_on, struct rw_err *err)
+{
+    if (!rw_str_is(v, off) && !rw_str_is(v, on))
+        return rw_err_set(err, RW_E_INVAL, "%.*s: %s or %s", (int)key.n, key.p, off, on);
+    *ret_on = rw_str_is(v, on);
+    return RW_OK;
+}
+
 int rw_lg_file_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, struct rw_err *err)
 {
     struct rw_lg_file *f = (struct rw_lg_file *)s;
@@ -101,6 +110,12 @@ int rw_lg_file_set(struct rw_lg_sink *s, struct rw_str key, struct rw_str v, str
         return set_sync(f, v, err);
     if (rw_str_is(key, "share"))
         return rw_lg_set_bool(key, v, &f->share, err);
+    if (rw_str_is(key, "create.dirs"))
+        return rw_lg_set_bool(key, v, &f->creates_dirs, err);
+    if (rw_str_is(key, "rotate.zone"))
+        return set_either(key, v, "utc", "local", &f->is_local, err);
+    if (rw_str_is(key, "rotate.name"))
+        return set_either(key, v, "time", "date", &f->is_dated, err);
     if (rw_str_is(key, "rotate.compress"))
         return set_compress(f, v, err);
     if (rw_str_is(key, "rotate.size"))

@@ -11,6 +11,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "base/text.h"
+#include "logger/sink/rotated.h"
 #include "os/ticks.h"
 
 enum { GZIP_LEAST = 18, FOLDERS_MAX = 256, LOOKS = 4 };
@@ -106,8 +107,11 @@ static size_t stem_length(const char *log)
 
 /* app.log.1, app.log-20261123.gz, app-20261123.log.gz of app.log; not app-errors.log, and not what
  * we have rotated ourselves. */
-static bool is_rotated(const char *name, const char *log)
+static bool is_rotated(const struct rw_os_folder *folder, const struct rw_os_listed *e,
+                       const char *log)
 {
+    const char *name = e->name;
+    struct rw_lg_rotated own;
     size_t n = strlen(log), stem = stem_length(log);
     if (strncmp(name, log, n) == 0)
         name += n;
@@ -116,7 +120,7 @@ static bool is_rotated(const char *name, const char *log)
     else
         return false;
     return (*name == '.' || *name == '-' || *name == '_') && rw_text_is_digit(name[1]) &&
-           !rw_lg_is_stamp(name + 1);
+           !rw_lg_is_rotated(folder, e, &own);
 }
 
 static bool starts_with(const struct rw_os_append *f, const char *magic)
@@ -223,7 +227,7 @@ static bool look_for_copy(void *arg, const struct rw_os_folder *folder)
     for (size_t i = 0; i < l.n && !found; i++) {
         const struct rw_os_listed *e = &l.files[i];
         struct rw_os_append f;
-        if (e->changed_ns < c->since_ns || !is_rotated(e->name, c->name) ||
+        if (e->changed_ns < c->since_ns || !is_rotated(folder, e, c->name) ||
             is_being_compressed(&l, e->name) || rw_os_append_open_in(folder, e->name, NULL, &f))
             continue;
         if (rw_os_append_size(&f, &c->bytes, NULL) == RW_OK)
@@ -288,11 +292,12 @@ static bool is_named(const char *name, const char *base, const char *suffix)
 }
 
 /* renamecopy copies LOG.tmp to the rotated name; compress copies NAME to NAME.gz. */
-static bool is_growing_copy(const struct late_search *s, const struct rw_os_listed *e)
+static bool is_growing_copy(const struct late_search *s, const struct rw_os_folder *folder,
+                            const struct rw_os_listed *e)
 {
     const char *log = s->write->log->name;
     if (is_named(s->moved_to, log, ".tmp"))
-        return is_rotated(e->name, log) && e->modified_ns >= s->since_ns;
+        return is_rotated(folder, e, log) && e->modified_ns >= s->since_ns;
     return is_named(e->name, s->moved_to, ".gz");
 }
 
@@ -307,7 +312,7 @@ static bool look_for_growing_copy(void *arg, const struct rw_os_folder *folder)
         if (is_same_file(&l.files[i], s->write->file))
             snprintf(s->moved_to, sizeof(s->moved_to), "%s", l.files[i].name);
     for (size_t i = 0; i < l.n && !found; i++) {
-        found = is_growing_copy(s, &l.files[i]);
+        found = is_growing_copy(s, folder, &l.files[i]);
         s->found_bytes = l.files[i].size;
     }
     rw_os_listing_free(&l);
@@ -375,7 +380,7 @@ static bool look_for_copied_lines(void *arg, const struct rw_os_folder *folder)
     for (size_t i = 0; i < l.n && !found; i++) {
         const struct rw_os_listed *e = &l.files[i];
         struct rw_os_append copy;
-        if (e->changed_ns < s->since_ns || !is_rotated(e->name, log) ||
+        if (e->changed_ns < s->since_ns || !is_rotated(folder, e, log) ||
             is_same_file(e, s->write->file) || rw_os_append_open_in(folder, e->name, NULL, &copy))
             continue;
         found = compare_with_write(s, &copy);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/text.h"
+#include "logger/sink/rotated.h"
+#include "logger/sink/tag.h"
 #include "os/task.h"
 
 enum { PID_MAX = 4 * 1024 * 1024 }; /* that of Linux; a date such as 20261123 is larger */
@@ -84,25 +86,40 @@ static bool has_ended(const struct rw_os_folder *folder, uint32_t pid)
     return !rw_os_process_exists(pid) && !rw_os_folder_is_marked(folder, pid);
 }
 
-/* `owner`: the id in the folder's name, or 0. */
-static void expire_files(const struct rw_os_folder *folder, uint32_t owner, const struct part *file,
+/* Whether a file of this name exists that no process has tagged as its log. Its rotated files are
+ * then unrelated too: they may be those of an appender with a fixed path. */
+static bool is_unrelated(const struct rw_os_folder *folder, const struct rw_os_listing *l,
+                         size_t last, struct rw_str log)
+{
+    int64_t ms;
+    for (size_t i = last + 1; i-- > 0;) /* a log sorts before its rotated files */
+        if (rw_str_is(log, l->files[i].name))
+            return !rw_lg_tag_read(folder, l->files[i].name, (size_t)log.n, &ms) || ms != 0;
+    return false;
+}
+
+/* `owner`: the id in the folder's name, or 0. Returns whether a file was removed. */
+static bool expire_files(const struct rw_os_folder *folder, uint32_t owner, const struct part *file,
                          int64_t before_ms)
 {
     struct rw_os_listing l;
+    bool has_removed = false;
     if (rw_os_folder_list(folder, file->prefix, false, &l))
-        return;
-    for (size_t i = 0; i < l.n; i++) {
-        struct rw_str log = rw_str(l.files[i].name);
-        int64_t ms;
-        if (!rw_lg_is_rotated(l.files[i].name, &log, &ms))
-            ms = l.files[i].modified_ns / 1000000;
-        if (ms >= before_ms)
+        return false;
+    for (size_t i = l.n; i-- > 0;) { /* a log is removed after its rotated files */
+        const struct rw_os_listed *f = &l.files[i];
+        struct rw_lg_rotated r;
+        if (!rw_lg_is_rotated(folder, f, &r))
+            r = (struct rw_lg_rotated){.log = rw_str(f->name), .ms = f->modified_ns / 1000000};
+        if (r.ms >= before_ms)
             continue;
-        const uint32_t pid = owner ? owner : pid_in(file, log);
-        if (pid && is_name_of(file, pid, log) && has_ended(folder, pid))
-            (void)rw_os_folder_remove(folder, l.files[i].name);
+        const uint32_t pid = owner ? owner : pid_in(file, r.log);
+        if (pid && is_name_of(file, pid, r.log) && has_ended(folder, pid) &&
+            !is_unrelated(folder, &l, i, r.log))
+            has_removed |= rw_os_folder_remove(folder, f->name) == RW_OK;
     }
     rw_os_listing_free(&l);
+    return has_removed;
 }
 
 static void expire_folders(const struct rw_os_folder *top, const struct part *folders,
@@ -116,9 +133,7 @@ static void expire_folders(const struct rw_os_folder *top, const struct part *fo
         const uint32_t pid = pid_in(folders, rw_str(l.files[i].name));
         if (!pid || rw_os_folder_open(top, l.files[i].name, &folder))
             continue;
-        expire_files(&folder, pid, file, before_ms);
-        /* A new one may be that of a process which has not marked it yet. */
-        if (l.files[i].modified_ns / 1000000 < before_ms && has_ended(&folder, pid))
+        if (expire_files(&folder, pid, file, before_ms))
             rw_os_folder_remove_empty(top, l.files[i].name);
         rw_os_folder_close(&folder);
     }

@@ -1,7 +1,8 @@
 /*
  * Paths with %p, which give each process a log of its own, and the logs of processes that have
  * ended. A process lives if its id exists or marks the log's folder (os/folder.h): the id of a
- * process in another container says nothing here.
+ * process in another container says nothing here. A name that fits the path proves nothing, so each
+ * process tags the log that it creates (tag.h).
  */
 #pragma once
 

@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/datetime.h"
+#include "logger/sink/rotated.h"
+#include "logger/sink/tag.h"
 #include "os/task.h"
 #include "os/ticks.h"
 
@@ -31,114 +33,80 @@ static void stamp(char *ret, int64_t ms)
     ret[n] = 0;
 }
 
-bool rw_lg_is_stamp(const char *text)
-{
-    static const char form[RW_LG_STAMP + 1] = "00000000T000000.000Z";
-    for (int i = 0; i < RW_LG_STAMP; i++)
-        if (form[i] == '0' ? text[i] < '0' || text[i] > '9' : text[i] != form[i])
-            return false;
-    return true;
-}
-
-/* A file of the log: of which rotation, and what part of it. */
-struct rotated {
-    const char *stamp, *suffix;
-    int64_t ms;
-    bool temporary;
-};
-
-/* False: the name is not one of ours. */
-static bool parse_ending(const char *p, struct rotated *ret)
-{
-    char iso[64];
-    if (!rw_lg_is_stamp(p))
-        return false;
-    int n = snprintf(iso, sizeof(iso), "%.4s-%.2s-%.2sT%.2s:%.2s:%.6sZ", p, p + 4, p + 6, p + 9,
-                     p + 11, p + 13);
-    ret->stamp = p;
-    ret->suffix = p + RW_LG_STAMP;
-    ret->temporary = strcmp(ret->suffix, ".gz.tmp") == 0 || strcmp(ret->suffix, ".zst.tmp") == 0;
-    bool known = ret->temporary;
-    for (int i = 0; i < 3; i++)
-        known |= strcmp(ret->suffix, suffixes[i]) == 0;
-    return known && rw_time_parse((struct rw_str){iso, n}, &ret->ms);
-}
-
-static bool parse(const char *name, const char *log, struct rotated *ret)
-{
-    return parse_ending(name + strlen(log) + 1, ret);
-}
-
-bool rw_lg_is_rotated(const char *name, struct rw_str *ret_log, int64_t *ret_ms)
-{
-    struct rotated r;
-    for (const char *dot = strchr(name, '.'); dot; dot = strchr(dot + 1, '.'))
-        if (parse_ending(dot + 1, &r)) {
-            *ret_log = (struct rw_str){name, (int32_t)(dot - name)};
-            *ret_ms = r.ms;
-            return true;
-        }
-    return false;
-}
-
-static int list(const struct rw_lg_log *log, struct rw_os_listing *ret_listing)
-{
-    char prefix[NAME];
-    snprintf(prefix, sizeof(prefix), "%s.", log->name);
-    return rw_os_folder_list(&log->folder, prefix, false, ret_listing);
-}
-
 /*
  * From the youngest to the oldest: the first rotation that is too much and all behind it go, with
  * all their files. `coming`: beside one more of `size` bytes.
  */
 static void retain(const struct rw_lg_log *log, const struct rw_lg_keep *k, int64_t now_ms,
-                   bool coming, uint64_t size, const struct rw_os_listing *l)
+                   bool coming, uint64_t size, const struct rw_lg_rotations *l)
 {
     int64_t count = coming, total = (int64_t)size;
-    struct rotated r, younger = {.stamp = ""};
     bool over = false;
     for (size_t i = l->n; i-- > 0;) {
-        const struct rw_os_listed *f = &l->files[i];
-        if (!parse(f->name, log->name, &r))
-            continue;
-        count += strncmp(r.stamp, younger.stamp, RW_LG_STAMP) != 0;
-        total += (int64_t)f->size;
+        const struct rw_lg_rotated *r = &l->files[i];
+        count += i + 1 == l->n || r->ms != r[1].ms;
+        total += (int64_t)r->size;
         over |= (k->count && count > k->count) || (k->total_bytes && total > k->total_bytes) ||
-                (k->age_ms && now_ms - r.ms > k->age_ms);
+                (k->age_ms && now_ms - r->ms > k->age_ms);
         if (over)
-            (void)rw_os_folder_remove(&log->folder, f->name);
-        younger = r;
+            (void)rw_os_folder_remove(&log->folder, r->name);
     }
 }
 
-int rw_lg_rotate(const struct rw_lg_log *log, const struct rw_lg_keep *keep, uint64_t size,
-                 int64_t now_ms)
+/* Tags the file `name` before it gets the name `to`. With `access`, a missing file is created. */
+static int tag_as(const struct rw_os_folder *folder, const char *name,
+                  const struct rw_os_access *access, const char *to, int64_t ms)
+{
+    struct rw_os_append file;
+    int rc = rw_os_append_open_in(folder, name, access, &file);
+    if (rc)
+        return rc;
+    rc = rw_lg_tag_write(&file, to, ms);
+    rw_os_append_close(&file);
+    return rc;
+}
+
+static int rename_to_date(const struct rw_lg_log *log, const char *date, unsigned long number,
+                          int64_t ms)
+{
+    char to[NAME + 8];
+    if (number)
+        snprintf(to, sizeof(to), "%s.%s.%lu", log->name, date, number);
+    else
+        snprintf(to, sizeof(to), "%s.%s", log->name, date);
+    const int rc = tag_as(&log->folder, log->name, NULL, to, ms);
+    return rc ? rc : rw_os_folder_rename(&log->folder, log->name, to);
+}
+
+static int rename_to_time(const struct rw_lg_log *log, int64_t ms)
 {
     char to[NAME], text[RW_LG_STAMP + 1];
-    struct rw_os_listing l;
-    struct rotated r;
-    int64_t ms = now_ms;
-    int rc = list(log, &l);
+    stamp(text, ms);
+    snprintf(to, sizeof(to), "%s.%s", log->name, text);
+    return rw_os_folder_rename(&log->folder, log->name, to);
+}
+
+int rw_lg_rotate(const struct rw_lg_log *log, const struct rw_lg_keep *keep, uint64_t size,
+                 int64_t now_ms, const char *date)
+{
+    struct rw_lg_rotations l;
+    int rc = rw_lg_rotations_list(log, &l);
     if (rc)
         return rc;
     /* A clock that was set back must not make the newest file look like the oldest. */
-    for (size_t i = 0; i < l.n; i++)
-        if (parse(l.files[i].name, log->name, &r) && r.ms >= ms)
-            ms = r.ms + 1;
+    int64_t ms = l.n && l.files[l.n - 1].ms >= now_ms ? l.files[l.n - 1].ms + 1 : now_ms;
+    unsigned long number = date ? rw_lg_rotations_next_number(&l, log->name, date) : 0;
     retain(log, keep, now_ms, true, size, &l);
-    rw_os_listing_free(&l);
+    rw_lg_rotations_free(&l);
     do {
-        stamp(text, ms++);
-        snprintf(to, sizeof(to), "%s.%s", log->name, text);
-        rc = rw_os_folder_rename(&log->folder, log->name, to);
+        rc = date ? rename_to_date(log, date, number++, ms) : rename_to_time(log, ms++);
     } while (rc == RW_E_EXISTS);
     return rc;
 }
 
 /* ---- tidying ---- */
 
-static bool there(const struct rw_os_listing *l, const char *name, size_t n, const char *suffix)
+static bool there(const struct rw_lg_rotations *l, const char *name, size_t n, const char *suffix)
 {
     for (size_t i = 0; i < l->n; i++)
         if (strncmp(l->files[i].name, name, n) == 0 && strcmp(l->files[i].name + n, suffix) == 0)
@@ -147,16 +115,20 @@ static bool there(const struct rw_os_listing *l, const char *name, size_t n, con
 }
 
 /* Its lock is held, and it is where it was. `done`: only the last step is missing. */
-static int compress_locked(struct rw_lg_tidy *t, struct rw_os_append *f, const char *name,
-                           bool done)
+static int compress_locked(struct rw_lg_tidy *t, struct rw_os_append *f,
+                           const struct rw_lg_rotated *r, bool done)
 {
+    const char *name = r->name;
     char to[NAME], temp[NAME + 8];
     const struct rw_os_folder *folder = &t->log.folder;
     snprintf(to, sizeof(to), "%s%s", name, suffixes[t->keep.compress]);
     snprintf(temp, sizeof(temp), "%s.tmp", to);
     int rc = RW_OK;
     if (!done) {
-        rc = rw_lg_compress_file(f, folder, temp, t->keep.compress, &t->stop);
+        if (r->is_dated)
+            rc = tag_as(folder, temp, &f->access, name, r->ms);
+        if (!rc)
+            rc = rw_lg_compress_file(f, folder, temp, t->keep.compress, &t->stop);
         if (!rc && !rw_os_append_is_linked(f)) /* it was too much meanwhile */
             rc = RW_E_CANCELED;
         if (!rc)
@@ -164,6 +136,8 @@ static int compress_locked(struct rw_lg_tidy *t, struct rw_os_append *f, const c
         if (rc)
             (void)rw_os_folder_remove(folder, temp);
     }
+    if (rc == RW_E_EXISTS && r->is_dated) /* that file may be unrelated: keep the original */
+        return RW_OK;
     if (rc && rc != RW_E_EXISTS)
         return rc;
     rc = rw_os_append_is_linked(f) ? rw_os_folder_sync(folder) : RW_E_NOT_FOUND;
@@ -175,15 +149,16 @@ static int compress_locked(struct rw_lg_tidy *t, struct rw_os_append *f, const c
 }
 
 /* One file, under its lock; another process may be at it, or done with it. */
-static int compress_one(struct rw_lg_tidy *t, const char *name, bool done)
+static int compress_one(struct rw_lg_tidy *t, const struct rw_lg_rotated *r, bool done)
 {
+    const char *name = r->name;
     struct rw_os_append f;
     int rc = rw_os_append_open_in(&t->log.folder, name, NULL, &f);
     if (rc)
         return rc == RW_E_NOT_FOUND ? RW_OK : rc;
     if (rw_os_append_lock(&f, 0) == RW_OK) {
         if (rw_os_append_at(&f, &t->log.folder, name) == RW_OS_AT_HERE)
-            rc = compress_locked(t, &f, name, done);
+            rc = compress_locked(t, &f, r, done);
         /* By name: a child that was forked meanwhile has the descriptor as well, and would keep the
          * lock. */
         rw_os_append_unlock(&f);
@@ -194,34 +169,29 @@ static int compress_one(struct rw_lg_tidy *t, const char *name, bool done)
 
 /* Whether there is work: something to compress, or half of it left behind by a process that was
  * killed. */
-static bool has_work(const struct rw_lg_log *log, const struct rw_lg_keep *keep,
-                     const struct rw_os_listing *l)
+static bool has_work(const struct rw_lg_keep *keep, const struct rw_lg_rotations *l)
 {
-    struct rotated r;
     for (size_t i = 0; i < l->n; i++)
-        if (parse(l->files[i].name, log->name, &r) &&
-            (r.temporary || (!*r.suffix && keep->compress)))
+        if (l->files[i].is_temporary || (!*l->files[i].suffix && keep->compress))
             return true;
     return false;
 }
 
 int rw_lg_tidy_once(struct rw_lg_tidy *t)
 {
-    struct rw_os_listing l;
-    struct rotated r;
-    int rc = list(&t->log, &l);
+    struct rw_lg_rotations l = {0};
+    int rc = rw_lg_rotations_list(&t->log, &l);
     for (size_t i = 0; !rc && i < l.n && !t->stop; i++) {
-        const char *name = l.files[i].name;
-        if (!parse(name, t->log.name, &r))
-            continue;
-        size_t n = (size_t)(r.suffix - name);
-        if (!*r.suffix && t->keep.compress)
-            rc = compress_one(t, name, there(&l, name, n, suffixes[t->keep.compress]));
+        const struct rw_lg_rotated *r = &l.files[i];
+        const char *name = r->name;
+        size_t n = (size_t)(r->suffix - name);
+        if (!*r->suffix && t->keep.compress)
+            rc = compress_one(t, r, there(&l, name, n, suffixes[t->keep.compress]));
         /* With its original there, somebody is at it, or it is written anew from its start. */
-        else if (r.temporary && !there(&l, name, n, ""))
+        else if (r->is_temporary && !there(&l, name, n, ""))
             (void)rw_os_folder_remove(&t->log.folder, name);
     }
-    rw_os_listing_free(&l);
+    rw_lg_rotations_free(&l);
     return rc;
 }
 
@@ -257,12 +227,12 @@ static void join(struct rw_lg_tidy *t)
 
 void rw_lg_tidy_start(struct rw_lg_tidy *t, const struct rw_lg_log *log, int64_t now_ms)
 {
-    struct rw_os_listing l;
-    if (list(log, &l))
+    struct rw_lg_rotations l;
+    if (rw_lg_rotations_list(log, &l))
         return;
     retain(log, &t->keep, now_ms, false, 0, &l);
-    bool work = has_work(log, &t->keep, &l);
-    rw_os_listing_free(&l);
+    bool work = has_work(&t->keep, &l);
+    rw_lg_rotations_free(&l);
     if (!work)
         return;
     atomic_store(&t->again, true);

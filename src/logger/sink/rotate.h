@@ -5,7 +5,7 @@
  * ...) would mean that each rotation renames every old file: a kill in the middle leaves a gap, two
  * processes get in each other's way, a file that is being compressed or read by a shipper changes
  * its name. Names with times sort by age, never change, and say what is in them: logrotate's
- * "dateext", log4j's filePattern with a date.
+ * "dateext", log4j's filePattern with a date. rotated.h describes the names with only a date.
  */
 #pragma once
 
@@ -23,7 +23,7 @@ struct rw_lg_keep {
     enum rw_lg_compress compress;
 };
 
-enum { RW_LG_PATH = 512, RW_LG_STAMP = 20 };
+enum { RW_LG_PATH = 512, RW_LG_STAMP = 20, RW_LG_DATE = 10 };
 
 /* A log: its folder and its name there. */
 struct rw_lg_log {
@@ -31,15 +31,12 @@ struct rw_lg_log {
     char name[RW_OS_NAME];
 };
 
-/* "20261123T014405.123Z", as rotated files have it behind the log's name. */
-bool rw_lg_is_stamp(const char *text);
-/* Whether this is the name of a rotated file; then of which log, and when it was rotated. */
-bool rw_lg_is_rotated(const char *name, struct rw_str *ret_log, int64_t *ret_ms);
 /* Gives the log, of `size` bytes, its rotated name; the time is moved on when there is one of this
  * time, or a younger one, already. What is too much then is removed before, so that there are never
- * more files than `keep` allows. */
+ * more files than `keep` allows. `date`, such as "2026-11-23", replaces the time in the name
+ * unless it is NULL. */
 RW_MUST int rw_lg_rotate(const struct rw_lg_log *log, const struct rw_lg_keep *keep, uint64_t size,
-                         int64_t now_ms);
+                         int64_t now_ms, const char *date);
 
 /* Tidies up: removes what is too old or too much, and compresses; in a thread of its own with the
  * lowest priority, which ends when it is done. */

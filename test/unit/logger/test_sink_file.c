@@ -10,6 +10,8 @@
 #include <time.h>
 #include "base/crc32c.h"
 #include "logger/sink/file.h"
+#include "logger/sink/tag.h"
+#include "os/attribute.h"
 
 static const struct rw_lg_keep no_limit;
 
@@ -34,6 +36,8 @@ static void test_settings(void **state)
     (void)state;
     static const char *const bad[][2] = {{"rotate.size", "many"},
                                          {"rotate.interval", "-1s"},
+                                         {"rotate.zone", "CET"},
+                                         {"rotate.name", "%F"},
                                          {"mode", "9"},
                                          {"mode", "0400"},
                                          {"sync", "often"},
@@ -78,6 +82,30 @@ static uint32_t unused_pid(void)
     return (uint32_t)pid;
 }
 
+static void needs_attributes(void)
+{
+    struct rw_os_folder folder;
+    char name[RW_OS_NAME];
+    assert_int_equal(rw_os_folder_of(dir, &folder, name), RW_OK);
+    const bool has = rw_os_has_attributes(folder.fd);
+    rw_os_folder_close(&folder);
+    if (!has)
+        skip();
+}
+
+/* Makes it the log of a process. The shell expands the name. */
+static void tag_log(const char *name)
+{
+    char command[128];
+    struct rw_os_append file;
+    needs_attributes();
+    snprintf(command, sizeof(command), "realpath %s", name);
+    const char *path = sink_shell(dir, command);
+    assert_int_equal(rw_os_append_open(path, 0, &file), RW_OK);
+    assert_int_equal(rw_lg_tag_write(&file, strrchr(path, '/') + 1, 0), RW_OK);
+    rw_os_append_close(&file);
+}
+
 /* What is there after a start with this path, without the new log. */
 static const char *left_by_age(const char *path)
 {
@@ -94,9 +122,11 @@ static void test_age_of_ended_processes(void **state)
     (void)state;
     unused_pid();
     sink_shell(dir, "touch a-$ENDED.log a-$ENDED.log.20200101T000000.000Z.gz");
+    tag_log("a-$ENDED.log");
     assert_string_equal(left_by_age("a-%p.log"), "a-E.log");
     sink_shell(dir, "touch -d 2020-01-01 a-$ENDED.log a-0$ENDED.log a-1.log a-20200101.log "
                     "a-$ENDED.log.22000101T000000.000Z a-$ENDED.log.bak b-$ENDED.log");
+    tag_log("a-1.log");
     assert_string_equal(left_by_age("a-%p.log"),
                         "a-0E.log a-1.log a-20200101.log "
                         "a-E.log.22000101T000000.000Z a-E.log.bak b-E.log");
@@ -107,8 +137,11 @@ static void test_age_of_ended_processes_with_folders(void **state)
     (void)state;
     unused_pid();
     sink_shell(dir, "mkdir a-1 a-$ENDED; touch -d 2020-01-01 a-1/log a-$ENDED/log a-$ENDED/logo *");
+    tag_log("a-1/log");
+    tag_log("a-$ENDED/log");
     assert_string_equal(left_by_age("a-%p/log"), "a-1 a-1/log a-E a-E/logo");
     sink_shell(dir, "mv a-$ENDED/logo a-$ENDED/log; touch -d 2020-01-01 *");
+    tag_log("a-$ENDED/log");
     assert_string_equal(left_by_age("a-%p/log"), "a-1 a-1/log");
 }
 
@@ -123,9 +156,88 @@ static void test_age_spares_a_process_of_another_namespace(void **state)
     s->ops->free(s);
     rw_os_folder_mark(&folder, unused_pid());
     sink_shell(dir, "touch -d 2020-01-01 a-$ENDED.log");
+    tag_log("a-$ENDED.log");
     assert_string_equal(left_by_age("a-%p.log"), "a-E.log");
     rw_os_folder_close(&folder);
     assert_string_equal(left_by_age("a-%p.log"), "");
+}
+
+static void test_age_spares_unrelated_files(void **state)
+{
+    (void)state;
+    needs_attributes();
+    unused_pid();
+    const pid_t child = fork();
+    if (child == 0) {
+        sink_open(sink_new(dir, "a-%p.log"));
+        _exit(0);
+    }
+    assert_int_equal(waitpid(child, NULL, 0), child);
+    sink_shell(dir, "cp -a a-*.log a-$ENDED.log; mkdir a-$ENDED; "
+                    "touch -d 2020-01-01 * a-$ENDED.log.20200101T000000.000Z");
+    assert_string_equal(left_by_age("a-%p.log"), "a-E a-E.log a-E.log.20200101T000000.000Z");
+    sink_shell(dir, "rm *.log*; touch -d 2020-01-01 a-$ENDED.log");
+    assert_string_equal(left_by_age("a-%p.log"), "a-E a-E.log");
+    assert_string_equal(left_by_age("a-%p/log"), "a-E a-E.log");
+}
+
+static void test_local_midnight(void **state)
+{
+    (void)state;
+    needs_attributes();
+    assert_int_equal(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);
+    tzset();
+    sink_shell(dir, "echo old > app.log; touch -d '2020-03-29 00:30' app.log");
+    struct rw_lg_sink *s = sink_new(dir, "app.log");
+    struct rw_lg_file *f = (struct rw_lg_file *)s;
+    sink_set(s, "rotate.interval", "1d");
+    sink_set(s, "rotate.zone", "local");
+    sink_set(s, "rotate.name", "date");
+    sink_open(s);
+    const int64_t start = 1585436400000, end = start + 23 * 3600000; /* summer time begins */
+    assert_int_equal(rw_lg_file_period(f, start - 1), f->period - 1);
+    assert_int_equal(rw_lg_file_period(f, start), f->period);
+    assert_int_equal(rw_lg_file_period(f, end - 1), f->period);
+    assert_int_equal(rw_lg_file_period(f, end), f->period + 1);
+    assert_int_equal(sink_write(s, "new\n"), RW_OK);
+    assert_string_equal(sink_shell(dir, "grep . *"), "app.log:new\napp.log.2020-03-29:old");
+    s->ops->free(s);
+    unsetenv("TZ");
+    tzset();
+}
+
+static void test_dated_names(void **state)
+{
+    (void)state;
+    needs_attributes();
+    sink_shell(dir, "touch a.1969-01-01 a.1970-01-01.gz a.20200101T000000.000Z");
+    struct rw_lg_sink *s = sink_new(dir, "a");
+    sink_set(s, "rotate.interval", "36500d"); /* which began in 1970 */
+    sink_set(s, "rotate.name", "date");
+    sink_set(s, "rotate.size", "3");
+    sink_set(s, "rotate.count", "2");
+    sink_set(s, "rotate.compress", "gzip");
+    sink_open(s);
+    for (char line[] = "a\n"; line[0] <= 'l'; line[0]++) {
+        assert_int_equal(sink_write(s, line), RW_OK);
+        s->ops->finish(s);
+    }
+    assert_string_equal(
+        sink_shell(dir, "LC_ALL=C ls | xargs; zcat *.1?.gz"),
+        "a a.1969-01-01 a.1970-01-01.10.gz a.1970-01-01.11.gz a.1970-01-01.gz\nj\nk");
+    s->ops->free(s);
+}
+
+static void test_create_dirs(void **state)
+{
+    (void)state;
+    struct rw_lg_sink *s = sink_new(dir, "a/b/c/app.log");
+    sink_set(s, "create.dirs", "true");
+    sink_open(s);
+    sink_shell(dir, "rm -r a");
+    assert_int_equal(sink_write(s, "one\n"), RW_OK);
+    assert_string_equal(sink_shell(dir, "cat a/b/c/app.log"), "one");
+    s->ops->free(s);
 }
 
 static void test_size_and_count(void **state)
@@ -460,8 +572,8 @@ static void test_settled(void **state)
     sink_shell(dir, "printf 'one\\ntwo\\nthree\\n' >> app.log");
     assert_true(s->ops->settled(s, &mark, 8, hash));
     assert_false(s->ops->settled(s, &mark, 8, hash + 1));
-    assert_int_equal(rw_lg_rotate(&((struct rw_lg_file *)s)->log, &no_limit, 15, 1700000000000),
-                     RW_OK);
+    assert_int_equal(
+        rw_lg_rotate(&((struct rw_lg_file *)s)->log, &no_limit, 15, 1700000000000, NULL), RW_OK);
     s->ops->reopen(s);
     assert_true(s->ops->settled(s, &mark, 8, hash)); /* in the rotated file */
     assert_string_equal(sink_shell(dir, "ls app.log.*"), "app.log.20231114T221320.000Z");
@@ -492,9 +604,9 @@ static void test_clock_back(void **state)
     snprintf(path, sizeof(path), "%s/app.log", dir);
     assert_int_equal(rw_os_folder_of(path, &log.folder, log.name), RW_OK);
     sink_shell(dir, "echo 1 > app.log");
-    assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1700000000000), RW_OK);
+    assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1700000000000, NULL), RW_OK);
     sink_shell(dir, "echo 2 > app.log");
-    assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1600000000000), RW_OK);
+    assert_int_equal(rw_lg_rotate(&log, &no_limit, 2, 1600000000000, NULL), RW_OK);
     assert_string_equal(sink_shell(dir, "cat app.log.*"), "1\n2");
     rw_os_folder_close(&log.folder);
 }
@@ -568,6 +680,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(test_settings),
                                        TEST(test_mode_and_pid),
+                                       TEST(test_age_spares_unrelated_files),
+                                       TEST(test_local_midnight),
+                                       TEST(test_dated_names),
+                                       TEST(test_create_dirs),
                                        TEST(test_size_and_count),
                                        TEST(test_age_of_ended_processes),
                                        TEST(test_age_of_ended_processes_with_folders),
