@@ -40,6 +40,8 @@ if get_option('b_sanitize') == 'none' and get_option('default_library') != 'stat
     test('python/' + name, python, args: ['-B', files('python' / name + '.py'), more], protocol: 'tap',
       suite: 'plain', env: python_env, depends: [librollway_linked, librollway_logger_linked, python_module], timeout: 240)
   endforeach
+  test('python/formatters', python, args: ['-B', files('python/formatters.py')], protocol: 'tap', suite: ['plain', 'long'],
+    env: python_env, depends: [librollway_linked, librollway_logger_linked, python_module], timeout: 240)
   test('python/server', python, args: ['-B', files('python/server.py'), rollway_exe], protocol: 'tap',
     suite: ['plain', 'long'], timeout: 1200)
 endif

@@ -9,7 +9,7 @@ import threading
 import traceback
 from itertools import filterfalse
 from math import isfinite
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Iterable, Optional
 
 Format = Optional[Callable[[logging.LogRecord], str]]
 
@@ -141,25 +141,35 @@ def pack(record: logging.LogRecord) -> bytes:
     if has_traceback or type(record.msg) is not str or WITHHELD in record.__dict__:
         return pack_any(record, None)
     try:
-        attributes, message, count = record.__dict__, record.getMessage(), HEAD
-        text = f"{record.name}\0{record.pathname}\0{record.lineno}\0{record.funcName}\0{message}\0"
-        if not NOT_FIELDS.issuperset(attributes):
-            for key in filterfalse(NOT_FIELDS.__contains__, attributes):
-                value = attributes[key]
-                kind = type(value)
-                if kind is str:
-                    text += f"{key}\0s{value}\0"
-                elif kind is int or kind is float and isfinite(value):
-                    text += f"{key}\0j{value!r}\0"
-                else:
-                    text += f"{key}\0{tagged(value)}\0"
-                count += 2
-        packed = text.encode()
-        if len(packed) <= BYTES_MAX and packed.count(0) == count < HEAD + 2 * FIELDS_MAX:
-            return packed
+        values = record.__dict__
+        keys = () if NOT_FIELDS.issuperset(values) else filterfalse(NOT_FIELDS.__contains__, values)
+        return pack_usual(values, record.getMessage(), keys)
     except Exception:
-        pass
-    return pack_any(record, None)
+        return pack_any(record, None)
+
+
+def pack_usual(values: dict[str, Any], message: str, keys: Iterable[str], last: str = "") -> bytes:
+    """values: a record's attributes. last: one more field, already packed. Raises ValueError for
+    a record that needs pack_any()."""
+    text = (f"{values['name']}\0{values['pathname']}\0{values['lineno']}\0"
+            f"{values['funcName']}\0{message}\0")
+    count = HEAD + 2 if last else HEAD
+    for key in keys:
+        value = values[key]
+        kind = type(value)
+        if kind is str:
+            text += f"{key}\0s{value}\0"
+        elif kind is int or kind is float and isfinite(value):
+            text += f"{key}\0j{value!r}\0"
+        elif kind is bool:
+            text += f"{key}\0jtrue\0" if value else f"{key}\0jfalse\0"
+        else:
+            text += f"{key}\0{tagged(value)}\0"
+        count += 2
+    packed = (text + last).encode()
+    if len(packed) <= BYTES_MAX and packed.count(0) == count < HEAD + 2 * FIELDS_MAX:
+        return packed
+    raise ValueError("the record is too large, or has a NUL")
 
 
 def pack_any(record: logging.LogRecord, formatter: Format) -> bytes:

@@ -12,9 +12,10 @@ from __future__ import annotations
 import copy
 import logging
 import re
+from math import isfinite
 from typing import Any, Callable, Optional
 
-from ._fields import add, name_of, pack_any, tagged, text_of
+from ._fields import add, encode_json, name_of, pack_any, tagged, text_of
 from ._masks import extra_of, message_with
 from ._removed import Text
 
@@ -35,6 +36,15 @@ def may_mask(formatter: logging.Formatter) -> bool:
     return type(getattr(formatter, "_style", None)) not in STYLES
 
 
+def copy_of(record: logging.LogRecord) -> logging.LogRecord:
+    """The same as copy.copy(), and several times faster for the usual class."""
+    if type(record) is not logging.LogRecord:
+        return copy.copy(record)
+    other = object.__new__(logging.LogRecord)
+    other.__dict__ = record.__dict__.copy()
+    return other
+
+
 def render_by_copies(formatter: logging.Formatter) -> Render:
     """For trials, which must not advance a formatter that counts its lines."""
     before = copy.copy(formatter)
@@ -45,16 +55,24 @@ def _written(value: object) -> str:
     return tagged(value)[1:]
 
 
+def _as_member(key: str, value: object) -> str:
+    is_scalar = type(value) in (int, bool) or type(value) is float and isfinite(value)
+    if type(value) is str:
+        return f'"{key}": {encode_json(value)}'
+    return f'"{key}": {_written(value) if is_scalar else _written([value])[1:-1]}'
+
+
 class Trials:
     """record: as it was before the formatter made `text` of it."""
 
     def __init__(self, record: logging.LogRecord, render: Render, text: Text) -> None:
         self._record, self._render, self._text = record, render, text
         self._extra = extra_of(record)
+        self._members = {key: _as_member(key, value) for key, value in self._extra.items()}
 
     def _run(self, changes: dict[str, Any], *without: str) -> Optional[Text]:
         """None: the formatter fails."""
-        trial = copy.copy(self._record)
+        trial = copy_of(self._record)
         vars(trial).update(changes)
         for key in without:
             del vars(trial)[key]
@@ -69,7 +87,7 @@ class Trials:
 
     def masked_in_a_message(self) -> set[str]:
         probes = [(k, f"{k}={text_of(v)}") for k, v in self._extra.items()]
-        probes += [(k, f'"{k}": {_written([v])[1:-1]}') for k, v in self._extra.items()]
+        probes += self._members.items()
         # One by one only if need be, and then without the others: long messages may be cut.
         if not self._masks(" ".join(probe for _, probe in probes)):
             return set()
@@ -85,12 +103,17 @@ class Trials:
         return all(a == b or a != c for a, b, c in zip(first, words, again))
 
     def read_but_not_shown(self) -> set[str]:
+        message = Text(message_with(self._record.msg, self._record.args))
+        unseen = [k for k, m in self._members.items() if not self._text.has(m) or message.has(m)]
+        if not unseen:
+            return set()
         with_unknown = self._run({UNKNOWN_KEY: UNKNOWN_KEY})
         writes_all = not with_unknown or UNKNOWN_KEY in with_unknown.plain
         if not writes_all and self._is_unchanged(self._run({}, *self._extra)):
             return set()
         keys = set()
-        for key, value in self._extra.items():
+        for key in unseen:
+            value = self._extra[key]
             other = self._run({}, key) or self._run({key: "" if isinstance(value, str) else 0})
             if not writes_all and self._is_unchanged(other):
                 continue
@@ -98,6 +121,9 @@ class Trials:
             if not any(self._text.adds(form, other or Text("")) for form in forms):
                 keys.add(key)
         return keys
+
+    def withheld(self) -> set[str]:
+        return self.masked_in_a_message() | self.read_but_not_shown()
 
 
 def _traceback(record: logging.LogRecord) -> str:
@@ -124,20 +150,25 @@ def _withhold_exception(record: logging.LogRecord, trace: str, text: Text) -> se
     return gone
 
 
-def pack_unless_masked(record: logging.LogRecord, render: Render, trial_render: Render) -> bytes:
-    before, extra = copy.copy(record), extra_of(record)  # formatters change records
+def pack_unless_masked(
+    record: logging.LogRecord, render: Render, trial_render: Render,
+    known: Optional[list[str]] = None,
+) -> bytes:
+    """known: the result of the trials, if they need not be run."""
+    before, extra = copy_of(record), extra_of(record)  # formatters change records
     message, trace = message_with(record.msg, record.args), _traceback(record)
     formatted = render(record)
-    text, kept = Text(formatted), copy.copy(before)
-    gone = text.lacks(message)
+    if not isinstance(formatted, str):
+        raise TypeError(f"the formatter returned {type(formatted).__name__}, not str")
+    text, kept = Text(formatted), copy_of(before)
+    gone = text.lacks(message) if extra else set()
     if trace and text.lacks(trace):
         gone |= _withhold_exception(kept, trace, text)
     if before.stack_info and text.lacks(before.stack_info):
         kept.stack_info = None
-    withheld: set[str] = set()
-    if extra:
-        trials = Trials(before, trial_render, text)
-        withheld = trials.masked_in_a_message() | trials.read_but_not_shown()
+    withheld = set(known or ())
+    if extra and known is None:
+        withheld = Trials(before, trial_render, text).withheld()
     for key, value in extra.items():
         now = vars(record).get(key, formatted)  # one that was taken off has to be in the text
         if now is not value and Text(text_of(now)).lacks(text_of(value)):

@@ -8,13 +8,15 @@ import zlib
 from typing import Any, Mapping, Optional, Union
 
 from ._fields import pack, pack_any
-from ._formatters import may_mask, pack_unless_masked, render_by_copies
+from ._formatters import may_mask, pack_unless_masked
 from ._masks import as_called, withhold_masked
+from ._packer import Packer
 from ._route import Route
 from ._setup import Setup, script_name
 
 FATAL = 5  # trace, debug, info, warn, error and fatal are Python's levels divided by ten
 PLAIN_FORMATS = (logging.BASIC_FORMAT, "%(message)s")
+USUAL_FORMAT = logging.Handler.format
 LOGGERS = logging.root.manager.loggerDict
 
 
@@ -72,6 +74,7 @@ class Handler(logging.Handler):
         name = application or _default_application(path)
         self._route = Route(Setup(name, application or script_name(), chosen))
         self._keep_fields = keep_fields
+        self._packer: Optional[Packer] = None
         self._has_own_format = type(self).format is not logging.Handler.format
         super().__init__(level)
 
@@ -110,11 +113,14 @@ class Handler(logging.Handler):
     def _pack_formatted(self, record: logging.LogRecord) -> bytes:
         if self._keep_fields:
             return pack_any(record, self.format)
-        if self._has_own_format:
+        if self._has_own_format or getattr(self.format, "__func__", None) is not USUAL_FORMAT:
             return pack_unless_masked(record, self.format, self.format)
-        if self.formatter and may_mask(self.formatter):
-            return pack_unless_masked(record, self.format, render_by_copies(self.formatter))
-        return pack_any(record, self.format)
+        formatter, packer = self.formatter, self._packer
+        if not packer or packer.formatter is not formatter or not packer.inspection.is_current():
+            if not formatter or not may_mask(formatter):
+                return pack_any(record, self.format)
+            packer = self._packer = Packer(formatter)
+        return packer.pack(record)
 
     def flush(self) -> None:
         """Waits up to two seconds until all lines are in their file, or in a broker's spool."""

@@ -22,7 +22,6 @@ FUNCTIONS = {
     "logger_get": [c_void_p, c_char_p],
     "logger_flush": [c_int, c_int],
     "logger_close": [c_int64, c_int],
-    "log_packed": [None, c_void_p, c_int, c_char_p, c_size_t],
     "logger_finish": [None],
     "logger_finish_on": [c_int, c_int],
     "output_open": [c_int, POINTER(Options), POINTER(c_void_p)],
@@ -33,6 +32,7 @@ FUNCTIONS = {
 WAIT_MS = 2000  # as long as exit() waits for a stalled destination
 KEPT_NAMES_MAX = 1000  # a logger is never freed; without one, the library reads the record's name
 E_INVAL, E_TIMEOUT = -2, -16
+_size_t = functools.lru_cache(maxsize=1024)(c_size_t)
 
 
 @functools.lru_cache(maxsize=None)
@@ -115,7 +115,8 @@ class Logger:
     def __init__(self) -> None:
         self.setup: Setup | None = None
         self._lib: Any = None
-        self._by_name: dict[str, int] = {}
+        self._log: Any = None
+        self._by_name: dict[str, c_void_p] = {}
         self.after_fork()
 
     def after_fork(self) -> None:
@@ -129,6 +130,9 @@ class Logger:
             if setup == self.setup:
                 return
             self._lib, options = library(), _options(setup)
+            # Without argtypes, whose conversions would take longer than the call.
+            self._log = self._lib.rollway_log_packed
+            self._log.restype = None
             before, self.setup = self.setup, None
             if before:
                 self._lib.rollway_logger_finish()
@@ -144,13 +148,13 @@ class Logger:
     def put(self, setup: Setup, name: str, level: int, packed: bytes) -> bool:
         """False: it does not run with this setup."""
         with self.lock:
-            if setup != self.setup:
+            if setup is not self.setup and setup != self.setup:
                 return False
             logger = self._by_name.get(name)
             if logger is None and len(self._by_name) < KEPT_NAMES_MAX:
                 encoded = str(name).encode(errors="backslashreplace")
-                logger = self._by_name[name] = self._lib.rollway_logger_get(encoded)
-            self._lib.rollway_log_packed(logger, level, packed, len(packed))
+                logger = self._by_name[name] = c_void_p(self._lib.rollway_logger_get(encoded))
+            self._log(logger, level, packed, _size_t(len(packed)))
         return True
 
     def flush(self) -> None:

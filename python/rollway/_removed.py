@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
 
@@ -20,7 +21,17 @@ def _unescape(escape: re.Match[str]) -> str:
 class Text:
     def __init__(self, text: str) -> None:
         self._written = text
-        self.plain = NO_WORD.sub(" ", ESCAPE.sub(_unescape, text)).casefold()
+        self._plain: str | None = None
+
+    @property
+    def plain(self) -> str:
+        if self._plain is None:
+            self._plain = NO_WORD.sub(" ", ESCAPE.sub(_unescape, self._written)).casefold()
+        return self._plain
+
+    def has(self, part: str) -> bool:
+        """As it is, or escaped for JSON."""
+        return part in self._written or json.dumps(part)[1:-1] in self._written
 
     def words(self) -> list[str]:
         return WORD.findall(self.plain)
@@ -28,7 +39,7 @@ class Text:
     def lacks(self, original: str) -> set[str]:
         """The words of the original that are not here, or have lost both their neighbours: a
         masked password may equal a name that is written elsewhere."""
-        if original in self._written:
+        if self.has(original):
             return set()
         wanted = Text(original)
         if wanted.plain in self.plain:
