@@ -10,12 +10,13 @@ A formatter is code, so it is found out by trials with copies of the record. A f
 from __future__ import annotations
 
 import copy
+import functools
 import logging
 import re
 from math import isfinite
 from typing import Any, Callable, Optional
 
-from ._fields import add, encode_json, name_of, pack_any, tagged, text_of
+from ._fields import NOT_FIELDS, add, encode_json, name_of, pack_any, tagged, text_of
 from ._masks import extra_of, message_with
 from ._removed import Text
 
@@ -24,16 +25,26 @@ Render = Callable[[logging.LogRecord], str]
 FORMATTING = ("format", "formatMessage", "formatException", "formatStack")
 STYLES = (logging.PercentStyle, logging.StrFormatStyle, logging.StringTemplateStyle)
 FRAMES = re.compile(r'^([ |]*)  File ".*\n(?:\1    .*\n)*|Traceback \(most recent.*', re.MULTILINE)
+# %(card).4s, {card:.4}, {user[name]} and {user.name}; not a rounded number such as %(price).2f.
+PARTIAL = re.compile(r"%\((\w+)\)[-\d]*\.\d+[sra]|\{(\w+)(?:[.\[]|[!:][^{}]*\.\d+s?\})")
 UNKNOWN_KEY = "rollwaytrial"
 
 
+@functools.lru_cache(maxsize=64)
+def _shows_part_of_an_extra(form: str) -> bool:
+    return not NOT_FIELDS.issuperset("".join(key) for key in PARTIAL.findall(form))
+
+
 def may_mask(formatter: logging.Formatter) -> bool:
-    """Whether code other than that of logging makes more of its text than the time."""
+    """Whether code other than that of logging makes more of its text than the time, or its format
+    shows only a part of an extra."""
     for name in FORMATTING:
         method = getattr(formatter, name, None)
         if getattr(method, "__func__", None) is not getattr(logging.Formatter, name):
             return True
-    return type(getattr(formatter, "_style", None)) not in STYLES
+    if type(getattr(formatter, "_style", None)) not in STYLES:
+        return True
+    return _shows_part_of_an_extra(formatter._style._fmt)
 
 
 def copy_of(record: logging.LogRecord) -> logging.LogRecord:

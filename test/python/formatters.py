@@ -110,5 +110,20 @@ def added_masks() -> None:
         same((False, ["note"], 7), (SECRET in str(line), line["withheld"], line["order"]))
 
 
+@scenario("a plain format that shows a part of an extra withholds the rest")
+def partial_values() -> None:
+    handler = start()
+    cases: list[tuple[str, Any, object]] = [
+        ("%(pin).4s", "%", SECRET), ("{pin:.4}", "{", SECRET),
+        ("{pin[name]}", "{", {"name": "door", "code": SECRET}), ("{pin[0]}", "{", ["door", SECRET]),
+    ]
+    for form, style, pin in cases:
+        handler.setFormatter(logging.Formatter(form, style=style))
+        line = line_of(handler, record(pin=pin))
+        same((False, ["pin"]), (SECRET in str(line), line["withheld"]), form)
+    handler.setFormatter(logging.Formatter("%(message)s %(price).2f"))
+    same(1.234, line_of(handler, record(price=1.234))["price"])
+
+
 parse()
 main()
