@@ -12,11 +12,11 @@
 
 #include "base/mem.h"
 #include "batch/record.h"
+#include "lib/follow.h"
 
 #define READ_PEEK (6u << 10) /* an index interval, and a batch behind it */
 #define READ_MIN  (16u << 10)
 #define READ_MAX  (256u << 10)
-#define POLL_US   10000 /* how often a read-only log looks for what its writer did */
 #define AGAIN_MAX                                                                                  \
     100 /* truncations of the writer, one after the other, before damage is believed */
 
@@ -26,12 +26,14 @@ struct rollway_cursor {
     unsigned cuts;  /* rollway_cuts() when it was read */
     uint8_t *p;     /* what was read: [at, n) is still to come */
     size_t cap, n, at;
-    size_t ahead; /* how much was read last; 0 after a seek */
+    size_t ahead;   /* how much was read last; 0 after a seek */
+    size_t located; /* where the batch lies that the engine found for the offset */
     struct rw_records records;
     bool in_batch;     /* records stands in the batch before `at` */
     int64_t batch_end; /* offset after that batch */
     struct rollway_header *headers;
     size_t headers_cap;
+    struct rollway_waiter waiter;
 };
 
 static void forget(struct rollway_cursor *c)
@@ -47,12 +49,21 @@ static bool was_cut(struct rollway_cursor *c)
     return atomic_load(&c->log->cuts) != c->cuts;
 }
 
+static bool is_outside(const struct rollway_log *log, int64_t offset)
+{
+    return offset < rw_log_start(log->log) || offset > rollway_log_end_offset(log);
+}
+
 int rollway_cursor_seek(struct rollway_cursor *c, int64_t offset)
 {
     if (!c)
         return rollway_fail_null(NULL);
     struct rollway_log *log = c->log;
-    if (offset < rw_log_start(log->log) || offset > rollway_log_end_offset(log))
+    const int rc =
+        log->options.read_only && is_outside(log, offset) ? rollway_catch_up(log) : RW_OK;
+    if (rc)
+        return rc;
+    if (is_outside(log, offset))
         return rollway_fail(log, RW_E_RANGE, "offset %lld is outside of [%lld, %lld]",
                             (long long)offset, (long long)rw_log_start(log->log),
                             (long long)rollway_log_end_offset(log));
@@ -84,6 +95,7 @@ void rollway_cursor_free(struct rollway_cursor *c)
 {
     if (!c)
         return;
+    rw_os_dir_watch_close(&c->waiter.watch);
     rw_records_deinit(&c->records);
     rw_free(c->headers);
     rw_free(c->p);
@@ -122,11 +134,14 @@ static int load(struct rollway_cursor *c)
 {
     struct rw_log_range range;
     c->n = c->at = 0;
+    if (c->offset == rw_log_end(c->log->log))
+        return 0;
     int rc = grow(c, READ_PEEK);
     if (!rc && !c->ahead)
         rc = rw_log_peek(c->log->log, c->offset, c->p, READ_PEEK, &c->at, &c->n);
     if (rc)
         return rollway_fail_code(c->log, rc, "read");
+    c->located = c->at;
     if (c->n) {
         c->ahead = READ_PEEK;
         return 1;
@@ -149,9 +164,17 @@ static int load(struct rollway_cursor *c)
 /* The base offset lies outside of the CRC. Can the batch be what comes at the cursor's offset? */
 static bool is_next(const struct rollway_cursor *c, const struct rw_batch *b)
 {
-    return rw_batch_last_offset(b) >= c->offset &&
-           rw_batch_last_offset(b) < rw_log_end(c->log->log) &&
-           (b->base_offset <= c->offset || !rw_log_is_contiguous(c->log->log));
+    struct rw_batch after;
+    const int64_t last = rw_batch_last_offset(b);
+    const size_t end = c->at + rw_batch_size(b);
+    if (last < c->offset || last >= rw_log_end(c->log->log))
+        return false;
+    if (b->base_offset <= c->offset)
+        return b->base_offset == c->offset || c->at == c->located;
+    /* After a gap, an offset that is too high shows as an overlap with the following batch. */
+    return !rw_log_is_contiguous(c->log->log) &&
+           (c->at == c->located ||
+            (rw_batch_decode(c->p + end, c->n - end, &after) == RW_OK && after.base_offset > last));
 }
 
 /* Steps into the next batch that was read. 1, 0: none left (or cut off by a truncation),
@@ -163,8 +186,8 @@ static int next_batch(struct rollway_cursor *c)
         return 0;
     int rc = rw_batch_check(c->p + c->at, c->n - c->at, &b);
     /* Not what was expected behind other batches: read anew from there, and be told what is
-     * wrong. */
-    if (rc == RW_E_SHORT || (!rc && !is_next(c, &b))) {
+     * wrong. The same after a peek, which a corrupt last offset may have misled. */
+    if (rc ? rc == RW_E_SHORT || c->ahead == READ_PEEK : !is_next(c, &b)) {
         c->at = c->n = 0;
         return 0;
     }
@@ -276,24 +299,19 @@ int rollway_cursor_wait(struct rollway_cursor *c, int timeout_ms)
     struct rw_sync *sync = log->env->sync;
     int64_t now = rw_mono_us(log->env->clock);
     int64_t until = timeout_ms < 0 ? INT64_MAX : now + (int64_t)timeout_ms * 1000;
-    int rc = log->options.read_only ? rollway_catch_up(log) : RW_OK;
-    if (rc || rollway_log_end_offset(log) > c->offset)
-        return rc ? rc : 1;
+    if (log->options.read_only)
+        return rollway_wait_for_writer(log, &c->waiter, c->offset, until);
+    if (rollway_log_end_offset(log) > c->offset)
+        return 1;
     rollway_lock_append(log);
     atomic_fetch_add(&log->waiters, 1);
     while (rollway_end(log) <= c->offset && now < until) {
         int64_t pause = until == INT64_MAX ? -1 : until - now;
-        if (log->options.read_only) {
-            if (pause < 0 || pause > POLL_US)
-                pause = POLL_US;
-        }
         (void)sync->wait(sync, log->grown, log->append, pause);
-        if (log->options.read_only && (rc = rollway_refresh(log)) != RW_OK)
-            break;
         now = rw_mono_us(log->env->clock);
     }
     atomic_fetch_sub(&log->waiters, 1);
     bool more = rollway_end(log) > c->offset;
     rollway_unlock_append(log);
-    return rc ? rollway_fail_code(log, rc, "refresh") : more;
+    return more;
 }

@@ -37,6 +37,13 @@ struct rollway_thread {
     struct rw_cond *wake; /* with `append`; NULL: the thread does not run */
 };
 
+/* The directory as a read-only log last listed it (follow.c). */
+struct rollway_listed {
+    uint64_t id;
+    int64_t mtime_ms, seen_us;
+    bool is_valid;
+};
+
 struct rollway_log {
     const struct rw_env *env;
     struct rw_log *log;
@@ -58,8 +65,8 @@ struct rollway_log {
     struct rw_builder builder;
     struct rw_record_header *headers; /* scratch of the appender */
     size_t headers_cap;
-    /* What the checkpoints of a log of its own say, durably; -1: not known. Read-only: the start is
-     * what was read last, of that file. */
+    /* What the checkpoints of a log of its own say, durably; -1: not known. Read-only: what
+     * was last read from them. */
     int64_t saved_point, saved_start;
     /* Of a tiered partition when it was opened: the records between the two are in the bucket. */
     int64_t cold_start, local_start;
@@ -67,6 +74,7 @@ struct rollway_log {
     int64_t journal_end;
     /* Of `home`. It is emptied after each use, since it may list 100,000 other partitions. */
     struct rw_inventory inventory;
+    struct rollway_listed listed;
     int64_t unflushed; /* records since the last flush (COUNT) */
     bool buffering;    /* the builder holds records that are not in the file yet: so many as ... */
     struct rw_plain open; /* ... this counts, which runs ahead of the builder (append.c) */
@@ -104,6 +112,13 @@ RW_MUST int rollway_load_state(struct rollway_log *log, struct rw_log_open_args 
  * power cut must not leave less of an older one, or what was trimmed would come back, and damage be
  * cut off. */
 RW_MUST int rollway_save_state(struct rollway_log *log, int64_t below);
+/* After everything was closed cleanly. */
+RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
+/* clean: leaves the mark of a data directory. */
+void rollway_unlock(struct rollway_log *log, bool clean);
+
+/* ---- follow.c ---- */
+
 /* Damage that a read-only log sees may be the writer of another process in the middle of something,
  * also when no truncation was heard of: what he takes back and writes again the same is none. It is
  * looked at so many times more, a millisecond apart, before it is believed. */
@@ -111,8 +126,6 @@ enum { ROLLWAY_DOUBTS_MAX = 5 };
 void rollway_pause(struct rollway_log *log);
 /* Read-only: takes in what the writer did, and what he says about the start. `append` is held. */
 RW_MUST int rollway_refresh(struct rollway_log *log);
-/* After everything was closed cleanly. */
-RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
 
 /* ---- lock.c ---- */
 

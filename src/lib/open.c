@@ -9,6 +9,7 @@
 #include "log/journal.h"
 #include "log/path.h"
 #include "log/scan.h"
+#include "log/sync_point.h"
 #include "os/os.h"
 
 static int64_t or_default(int64_t v, int64_t fallback)
@@ -210,8 +211,13 @@ static int open_log(struct rollway_log *log)
     if (rc)
         return rc;
     rc = log->is_partition ? open_partition(log, &args) : open_files(log, &args);
-    if (rc || args.read_only)
+    if (rc)
         return rc;
+    if (args.read_only) /* only a refresh counts corrupt batches at the end */
+        return rollway_catch_up(log);
+    rc = rw_sync_point_enable(log->log);
+    if (rc)
+        return rollway_fail_code(log, rc, "opening the sync point");
     if (log->is_partition && rw_file_is_in(log->env, log->dir, RW_ROWS_NAME)) {
         log->local_start = rw_log_start(log->log);
         log->cold_start = rw_min(args.start_offset, log->local_start);

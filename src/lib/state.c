@@ -181,33 +181,6 @@ static int take_mark(struct rollway_log *log, struct rw_log_open_args *args)
     return rc;
 }
 
-static int reload_start(struct rollway_log *log)
-{
-    const int rc = rw_inventory_refresh(&log->inventory, RW_ITEM_BIT(RW_ITEM_STARTS));
-    const int64_t start = rw_inventory_find(&log->inventory, name_of(log)).start;
-    rw_inventory_deinit(&log->inventory);
-    if (start >= 0)
-        log->saved_start = start;
-    return rc;
-}
-
-void rollway_pause(struct rollway_log *log)
-{
-    struct rw_sync *sync = log->env->sync;
-    rollway_lock_append(log);
-    (void)sync->wait(sync, log->grown, log->append, 1000);
-    rollway_unlock_append(log);
-}
-
-int rollway_refresh(struct rollway_log *log)
-{
-    int rc = reload_start(log);
-    if (!rc)
-        rc = rw_log_refresh(log->log, log->saved_start);
-    atomic_store(&log->cuts, 2 * rw_log_rewinds(log->log));
-    return rc;
-}
-
 int rollway_load_state(struct rollway_log *log, struct rw_log_open_args *args)
 {
     struct rw_log_facts facts;
@@ -221,8 +194,10 @@ int rollway_load_state(struct rollway_log *log, struct rw_log_open_args *args)
     args->synced = args->recovery_point;
     args->committed = facts.high_watermark;
     args->start_offset = facts.start < 0 ? 0 : facts.start;
-    if (log->options.read_only)
+    if (log->options.read_only) {
         log->saved_start = args->start_offset;
+        log->saved_point = args->recovery_point;
+    }
     if (!log->is_partition)
         rc = take_mark(log, args);
     else if (log->parent && !rw_log_dir_was_clean(log->parent))

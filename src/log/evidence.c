@@ -3,6 +3,7 @@
 
 #include "base/crc32c.h"
 #include "log/checkpoint.h"
+#include "log/sync_point.h"
 
 static int checksum_previous_epochs(struct rw_epochs epochs, struct rw_buf *text, int64_t *ret_crc)
 {
@@ -78,12 +79,15 @@ int rw_log_gather_evidence(const struct rw_log_listing *l, const struct rw_log_o
                                   .last_base = l->bases_n ? l->bases[l->bases_n - 1] : -1,
                                   .has_own_files = l->has_own_files,
                                   .has_old_labels = l->has_old_labels,
+                                  .has_lock_file = l->has_lock_file,
                                   .manifest = &log->manifest};
     int rc = rw_log_load_manifest(log, e);
     e->was_synced_always = log->manifest.is_synced_always;
     rw_log_note_policy(log);
     if (!rc && l->has_old_labels)
         rc = rw_log_convert_old_labels(log);
+    if (!rc && l->has_sync_point && !log->is_served)
+        rc = rw_sync_point_load(log, &e->sync_point);
     if (!rc)
         rc = load_epochs(log, e);
     if (!rc)

@@ -10,7 +10,7 @@ struct rw_log_listing {
     int64_t *swaps; /* of the results of an interrupted compaction */
     size_t bases_n, bases_cap, swaps_n, swaps_cap;
     int64_t min_cleaned;
-    bool has_old_labels, has_own_files;
+    bool has_old_labels, has_own_files, has_lock_file, has_sync_point;
 };
 
 /* listing.c. Also removes temporary files and completes an interrupted compaction, unless the log

@@ -11,6 +11,7 @@
 
 #include "log/file_budget.h"
 #include "log/path.h"
+#include "log/sync_point.h"
 
 #define SHORTAGE_WAIT_US (100 * 1000)
 #define SHORTAGE_WAITS   100
@@ -138,6 +139,8 @@ static int flush_to(struct rw_log *log, int64_t target)
         rw_segment_ref(s);
         uint64_t size = s->size;
         bool sealed = s->sealed;
+        const struct rw_sync_point point = {covers, s->base, (uint32_t)log->last_at, (uint32_t)size,
+                                            log->last_crc};
         rw_log_unlock(log);
         write_epochs(log);
         rc = rw_log_sync_directory(log);
@@ -145,6 +148,8 @@ static int flush_to(struct rw_log *log, int64_t target)
             rc = rw_log_fail(log, rc, "syncing a segment", s->base);
         if (!rc)
             rc = store_sealed_below(log, sealed ? covers : s->base);
+        if (!rc && !sealed)
+            rw_sync_point_store(log, &point);
         rw_log_lock(log);
         bool again = s->sealed && !sealed; /* meanwhile: its indexes are still to be synced */
         if (!rc) {

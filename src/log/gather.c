@@ -150,6 +150,7 @@ static void index_written_batch(struct rw_log *log, const struct rw_batch *batch
     rw_log_note_producer(log, batch, bytes, now_ms);
     rw_log_lock(log);
     rw_segment_note(s, batch, s->size + at, log->config.index_interval_bytes);
+    rw_log_remember_last(log, s->size + at, batch->crc);
     rw_tail_add(log, batch, bytes, s->size + at);
     rw_epochs_assign(&log->epochs, batch->leader_epoch, batch->base_offset);
 }

@@ -7,6 +7,8 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/checkpoint.h"
+#include "log/dir.h"
+#include "log/sync_point.h"
 
 static int add_offset(int64_t **list, size_t *n, size_t *cap, int64_t v)
 {
@@ -37,6 +39,8 @@ static int see_name(void *arg, const char *name)
         return add_offset(&l->swaps, &l->swaps_n, &l->swaps_cap, base);
     l->has_own_files |= strstr(name, "rollway-") != NULL;
     l->has_old_labels |= rw_is_old_label(name);
+    l->has_lock_file |= strcmp(name, RW_LOCK_NAME) == 0;
+    l->has_sync_point |= strcmp(name, RW_SYNC_POINT_NAME) == 0;
     if (l->log->read_only)
         return RW_OK;
     l->log->resume.has_file |= strcmp(name, RW_RESUME_NAME) == 0;

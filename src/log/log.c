@@ -15,6 +15,7 @@
 #include "log/checkpoint.h"
 #include "log/descriptors.h"
 #include "log/file_budget.h"
+#include "log/sync_point.h"
 #include "log/tail.h"
 
 void rw_log_config_init(struct rw_log_config *c)
@@ -111,6 +112,7 @@ static void log_free(struct rw_log *log)
     for (size_t i = 0; i < log->deleted_n; i++)
         rw_segment_unref(log->deleted[i]);
     rw_file_cache_free(log->files);
+    rw_file_close(log->sync_point);
     rw_tail_unref(log->tail);
     rw_free(log->segments);
     rw_free(log->deleted);
@@ -311,6 +313,8 @@ int rw_log_close(struct rw_log *log, bool clean)
     rw_log_unlock(log);
     if (clean && !rc && !log->read_only)
         rc = close_cleanly(log);
+    if (clean && !rc)
+        rc = rw_sync_point_remove(log);
     rw_log_lock(log);
     rw_log_give_token(log);
     rw_log_unlock(log);

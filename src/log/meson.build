@@ -8,7 +8,7 @@ log_lib = static_library('rw_log',
   'listing.c', 'evidence.c', 'verdict.c', 'recover.c', 'recover_segment.c', 'torn.c',
   'ranges.c', 'manifest.c', 'manifest_file.c', 'old_labels.c', 'damage.c', 'missing.c', 'checked.c', 'read_check.c',
   'splice.c', 'substitute.c', 'reopen.c',
-  'resume.c',
+  'sync_point.c', 'reader_index.c', 'resume.c',
   'resume_file.c', 'producers_replay.c', 'producers_memo.c', 'producers_recall.c', 'refresh.c', 'verify.c', 'repair.c', 'scrub.c', 'remove.c', 'copy_aside.c', 'write_again.c', 'identity.c', 'offset_table.c', 'inventory.c', 'judge.c', 'dir.c', 'journal.c', 'pressure.c', 'shortfall.c',
   'compact/backlog.c', 'compact/pass.c', 'compact/key_map.c', 'compact/copy.c', 'compact/filter.c', 'compact/output.c', 'compact/swap.c', 'compact/swap_recover.c',
   include_directories: inc, dependencies: [base, batch], pic: true)

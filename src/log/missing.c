@@ -6,9 +6,10 @@
  * truncation inside of a gap. The manifest lists those gaps and the first segment. So it names all
  * segments, and need not be written at a roll.
  */
-#include "log/state.h"
+#include "log/missing.h"
 
 #include "base/order.h"
+#include "log/state.h"
 
 /* ---- keeping the manifest true ---- */
 
@@ -59,6 +60,14 @@ bool rw_log_lacks(struct rw_log *log, struct rw_range between)
                              !rw_ranges_contain(&m->gaps, between);
     rw_log_unlock(log);
     return between.from < between.below && (log->contiguous || is_promised);
+}
+
+int64_t rw_log_expected_first(struct rw_log *log)
+{
+    rw_log_lock(log);
+    const int64_t first = log->manifest_file.exists ? log->manifest.first : INT64_MAX;
+    rw_log_unlock(log);
+    return first;
 }
 
 static void report_missing(struct rw_log *log, struct rw_range range)

@@ -99,16 +99,33 @@ static int step_hinted(struct rw_scan *scan, int64_t last_offset)
                                                                         : RW_E_CORRUPT;
 }
 
+/* step_over() for a log with gaps. A corrupt last offset looks like a gap, so the batch before the
+ * gap must be intact. */
+static int step_over_checked(struct rw_scan *scan, int64_t offset)
+{
+    struct rw_scan before;
+    const uint8_t *body;
+    rw_scan_init(&before, scan->file, scan->at, scan->next, NULL, LOOK);
+    const int rc = step_over(scan, offset);
+    const bool is_gap =
+        rc == 1 ? scan->batch.base_offset > offset : rc == 0 && offset < scan->below;
+    int checked = is_gap ? scan_next_whole(&before) : RW_OK;
+    if (checked == 1)
+        checked = rw_scan_check(&before, &body);
+    rw_scan_deinit(&before);
+    return checked ? checked : rc;
+}
+
 /* Walks to the first batch that ends at or after offset, from where an index entry points (`hint`),
- * or from the start (NULL). */
+ * or from the start (NULL). `checks_gaps`: no scrubber has vouched for the headers. */
 static int walk(struct rw_scan *scan, const struct rw_segment *s, int64_t offset,
-                const struct rw_offset_entry *hint)
+                const struct rw_offset_entry *hint, bool checks_gaps)
 {
     int rc = hint ? step_hinted(scan, s->base + hint->relative) : step_over(scan, offset);
     while (rc == 1) {
         if (rw_batch_last_offset(&scan->batch) < offset)
-            rc = step_over(scan, offset);
-        else if (!scan->contiguous || scan->batch.base_offset >= offset)
+            rc = checks_gaps ? step_over_checked(scan, offset) : step_over(scan, offset);
+        else if (!(scan->contiguous || checks_gaps) || scan->batch.base_offset >= offset)
             break;
         else if ((rc = look_behind(scan, offset)) == 0)
             return 1;
@@ -127,7 +144,7 @@ static int walk_from(struct rw_log *log, struct rw_segment *s, uint64_t size, in
     struct rw_scan scan;
     rw_log_scan(log, s, hint ? (uint64_t)hint->position : 0, size, below, room, sizeof(room),
                 &scan);
-    int rc = walk(&scan, s, offset, hint);
+    int rc = walk(&scan, s, offset, hint, log->is_standalone && !scan.contiguous);
     ret_locate->at = rc == 1 ? scan.at : size;
     ret_locate->batch = scan.batch;
     rw_scan_deinit(&scan);
@@ -315,6 +332,8 @@ static int read_range(struct rw_log *log, int64_t offset, int64_t below, size_t 
                           &range);
         if (last && range.n)
             rw_tail_note_miss(log, size - range.at);
+        if (!rc && !range.n && last && offset < atomic_load(&log->corrupt_end))
+            rc = RW_E_CORRUPT;
         if (bounded || last)
             break;
         range.more |= range.n > 0 && below > next;

@@ -296,11 +296,12 @@ static int go_on_behind_loss(struct rw_log *log, const struct rw_log_open_args *
     const struct rw_range lost = {rw_max(end, args->start_offset), base};
     if (end < base && is_bare(log))
         return begin_at(log, base, lost);
+    const bool has_corrupt_tail = active->keep_tail;
     active->keep_tail = true;
     atomic_store(&log->end, base);
     /* Without a manifest, the next open would take the gap for a torn end. */
     int rc = log->manifest_file.is_kept ? RW_OK : rw_log_unmark_contiguous(log);
-    if (log->manifest_file.is_kept)
+    if (log->manifest_file.is_kept || (log->is_standalone && has_corrupt_tail))
         rw_log_note_damage(log, (struct rw_range){end, rw_max(base, active->base + 1)});
     /* The producers are not loaded yet, so the roll must not write a snapshot of them. */
     const int64_t snapshot_at = log->snapshot_at;
@@ -391,6 +392,7 @@ static void apply_verdict(struct recovery *r, struct rw_log_open_args *args)
     const struct rw_recovery_verdict *v = &r->verdict;
     r->epochs_crc = log->manifest.epochs_crc;
     args->synced = v->synced;
+    log->is_standalone = v->is_standalone;
     rw_log_note_number(log, &log->manifest.first, v->first);
     rw_log_note_number(log, &log->manifest.sealed_below, v->sealed_below);
     rw_log_note_number(log, &log->manifest.epochs_crc, v->epochs_crc);

@@ -13,6 +13,9 @@
  *   message format before v2               leave alone                refuse to open
  *   index missing or invalid               rebuild                    always rebuilt
  *
+ * A standalone log also keeps bad bytes above the mark, if an intact batch follows them and they
+ * cannot be a torn write.
+ *
  * A replica's log is cut where its unreadable end begins, also below the synced mark: were it to
  * go on behind a gap, it would claim records that only the other replicas have.
  */
@@ -20,6 +23,7 @@
 
 #include "base/order.h"
 #include "log/evidence.h"
+#include "log/reader_index.h"
 
 #define CHUNK    (1u << 20)
 #define PAGE_MAX (2u << 20)
@@ -78,6 +82,9 @@ static void accept_batch(struct pass *p)
         p->s->max_timestamp = b->max_timestamp;
         p->s->max_timestamp_offset = rw_batch_last_offset(b);
     }
+    if (p->log->read_only)
+        rw_reader_index_add(p->log, p->s, &p->scan, p->s->max_timestamp,
+                            p->s->max_timestamp_offset);
     p->next = rw_batch_last_offset(b) + 1;
     p->good = p->scan.next;
     rw_log_remember_last(p->log, p->scan.at, b->crc);
@@ -199,6 +206,21 @@ static int skip_damage(struct pass *p)
     return 0;
 }
 
+/* check_one(), after any corruption that lies above the mark. */
+static int check_next(struct pass *p)
+{
+    int rc = check_one(p);
+    const bool is_offset_known = p->good == 0 || p->next > p->s->base;
+    if (rc != RW_E_CORRUPT || p->next < p->mark || !is_offset_known)
+        return rc;
+    rc = rw_log_skip_corruption(p->log, &p->scan, p->good, p->next, p->mark);
+    if (rc != 1)
+        return rc ? rc : RW_E_CORRUPT;
+    begin_damage(p, "a stretch of the segment is damaged; it is kept", p->good);
+    p->mark = p->scan.offset;
+    return check_one(p);
+}
+
 /* Walks over the segment from `from`. Stops at the end, or at the place to cut (p->good). */
 static int walk_segment(struct pass *p, uint64_t from)
 {
@@ -211,7 +233,7 @@ static int walk_segment(struct pass *p, uint64_t from)
         p->scan.known_end = p->mark;
     p->good = from;
     int rc;
-    while ((rc = check_one(p)) != 0) {
+    while ((rc = check_next(p)) != 0) {
         if (rc == RW_E_CORRUPT && p->next < p->mark) {
             begin_damage(p, "a stretch of the segment is damaged; it is kept", p->scan.next);
             rc = skip_damage(p);

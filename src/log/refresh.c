@@ -1,16 +1,22 @@
 /*
  * Lets a read-only log follow a writer in another process. Only the files are shared, and the
  * writer may be in the middle of anything: incomplete batches and inconsistent states are left for
- * the next refresh.
+ * the next refresh. Corruption is told from an incomplete batch as in recovery (verdict.h), and
+ * becomes part of the log, so that readers get an error there and can continue after it.
  *
  * Invariant: a reader that loads the start first always sees start <= end.
  */
-#include "log/state.h"
+#include "log/refresh.h"
 
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/order.h"
 #include "log/descriptors.h"
+#include "log/reader_index.h"
+#include "log/sync_point.h"
+
+enum { CHUNK = 64 << 10 };
 
 struct newer {
     int64_t after, best;
@@ -46,7 +52,7 @@ static void set_bounds(struct rw_log *log, int64_t start)
 {
     if (start < log->segments[0]->base)
         start = log->segments[0]->base;
-    int64_t end = log->last_end > start ? log->last_end : start;
+    int64_t end = rw_max(rw_max(log->last_end, atomic_load(&log->corrupt_end)), start);
     if (end < atomic_load(&log->start))
         atomic_store(&log->start, start);
     atomic_store(&log->end, end);
@@ -99,53 +105,56 @@ static int was_cut(struct rw_log *log, struct rw_segment *s, uint64_t file_size,
     return rc;
 }
 
-/* 1 when there is a header behind the end. Most of the time there is none, and then no more than
- * that is read of the zeros that are there. */
-static int is_news(struct rw_segment *s, uint64_t file_size)
-{
-    uint8_t room[RW_BATCH_HEADER_SIZE];
-    struct rw_scan scan;
-    rw_scan_init(&scan, s->file, s->size, file_size, room, sizeof(room));
-    int rc = rw_scan_next(&scan);
-    rw_scan_deinit(&scan);
-    return rc == RW_E_CORRUPT || rc == RW_E_SHORT ? 0 : rc;
-}
-
 /* What is whole of a segment. */
 struct seen {
     uint64_t size;
     int64_t end;
-    int64_t max_timestamp, max_timestamp_offset; /* of what is new; -1: none */
+    int64_t max_timestamp, max_timestamp_offset; /* -1: none */
     uint64_t last_at;
     uint32_t last_crc;
-    bool any;
+    bool any, has_skipped;
 };
+
+static void see_batch(struct seen *seen, const struct rw_scan *scan)
+{
+    seen->end = rw_batch_last_offset(&scan->batch) + 1;
+    seen->size = scan->next;
+    seen->last_at = scan->at;
+    seen->last_crc = scan->batch.crc;
+    seen->any = true;
+    if (scan->batch.max_timestamp > seen->max_timestamp) {
+        seen->max_timestamp = scan->batch.max_timestamp;
+        seen->max_timestamp_offset = seen->end - 1;
+    }
+}
 
 /* From byte `from` on, where offset `end` comes next. */
 static int scan_new_batches(struct rw_log *log, struct rw_segment *s, uint64_t from, int64_t end,
-                            struct seen *ret_seen)
+                            int64_t synced, struct seen *ret_seen)
 {
-    struct seen seen = {.size = from, .end = end, .max_timestamp = -1, .max_timestamp_offset = -1};
+    struct seen seen = {.size = from,
+                        .end = end,
+                        .max_timestamp = from ? s->max_timestamp : -1,
+                        .max_timestamp_offset = s->max_timestamp_offset};
     struct rw_scan scan;
     uint64_t file_size;
     int rc = s->file->ops->size(s->file, &file_size);
     if (rc)
         return rc;
-    rw_log_scan(log, s, from, file_size, INT64_MAX, NULL, 256u << 10, &scan);
-    while ((rc = rw_scan_next(&scan)) == 1) {
+    rw_log_scan(log, s, from, file_size, INT64_MAX, NULL, CHUNK, &scan);
+    rw_scan_continue(&scan, end);
+    scan.known_end = synced;
+    while ((rc = rw_scan_next(&scan)) != 0) {
         const uint8_t *body;
-        rc = rw_scan_check(&scan, &body);
-        if (rc || scan.batch.base_offset < seen.end)
-            break;
-        seen.end = rw_batch_last_offset(&scan.batch) + 1;
-        seen.size = scan.next;
-        seen.last_at = scan.at;
-        seen.last_crc = scan.batch.crc;
-        seen.any = true;
-        if (scan.batch.max_timestamp > seen.max_timestamp) {
-            seen.max_timestamp = scan.batch.max_timestamp;
-            seen.max_timestamp_offset = seen.end - 1;
+        if (rc == 1 && (rc = rw_scan_check(&scan, &body)) == RW_OK) {
+            see_batch(&seen, &scan);
+            rw_reader_index_add(log, s, &scan, seen.max_timestamp, seen.max_timestamp_offset);
+            continue;
         }
+        if (rw_read_has_failed(rc) ||
+            (rc = rw_log_skip_corruption(log, &scan, seen.size, seen.end, synced)) != 1)
+            break;
+        seen.has_skipped = true;
     }
     rw_scan_deinit(&scan);
     *ret_seen = seen;
@@ -169,7 +178,7 @@ static void publish_new_end(struct rw_log *log, const struct seen *seen)
 
 /* The writer took something back: the first `left` segments are still there, and the last of them
  * is looked at anew. All of it is replaced in one step, so that no other thread sees half of it. */
-static int go_back(struct rw_log *log, size_t left)
+static int go_back(struct rw_log *log, size_t left, int64_t synced)
 {
     struct rw_segment *fresh = NULL;
     struct seen seen;
@@ -177,9 +186,10 @@ static int go_back(struct rw_log *log, size_t left)
     if (rc || (!left && !fresh))
         return rc; /* he is in the middle of it */
     struct rw_segment *s = left ? log->segments[left - 1] : fresh;
+    rw_reader_index_clear(log, s);
     rc = rw_segment_activate(s);
     if (!rc)
-        rc = scan_new_batches(log, s, 0, s->base, &seen);
+        rc = scan_new_batches(log, s, 0, s->base, synced, &seen);
     if (rc) {
         rw_segment_unref(fresh);
         return rc;
@@ -195,6 +205,7 @@ static int go_back(struct rw_log *log, size_t left)
     s->sealed = false;
     s->max_timestamp = s->max_timestamp_offset = -1;
     log->last_known = false;
+    (void)rw_ranges_remove(&log->manifest.damage, (struct rw_range){s->base, INT64_MAX});
     publish_new_end(log, &seen);
     set_bounds(log, fresh ? fresh->base : atomic_load(&log->start));
     atomic_fetch_add(&log->rewinds, 1);
@@ -203,7 +214,7 @@ static int go_back(struct rw_log *log, size_t left)
 }
 
 /* Follows the end of the active segment. */
-static int follow_active(struct rw_log *log)
+static int follow_active(struct rw_log *log, int64_t synced)
 {
     struct rw_segment *s = rw_log_active(log);
     struct seen seen;
@@ -212,13 +223,20 @@ static int follow_active(struct rw_log *log)
     int rc = s->file->ops->size(s->file, &file_size);
     if (!rc)
         rc = was_cut(log, s, file_size, &cut);
-    if (!rc && cut)
-        return go_back(log, log->segments_n);
-    if (rc || (rc = is_news(s, file_size)) != 1)
+    if (rc || cut)
+        return rc ? rc : go_back(log, log->segments_n, synced);
+    /* Most of the time only zeros follow, and then no more than a header is read of them. */
+    bool is_idle = file_size == s->size;
+    if (!is_idle && log->last_end >= synced)
+        rc = rw_scan_is_zero(s->file, s->size, s->size + RW_BATCH_HEADER_SIZE, &is_idle);
+    if (rc || is_idle)
         return rc;
-    rc = scan_new_batches(log, s, s->size, log->last_end, &seen);
-    if (rc)
-        return rc;
+    rc = scan_new_batches(log, s, s->size, log->last_end, synced, &seen);
+    /* After a truncation, the scan may have begun inside of a new batch. */
+    if (!rc && seen.has_skipped)
+        rc = was_cut(log, s, file_size, &cut);
+    if (rc || cut)
+        return rc ? rc : go_back(log, log->segments_n, synced);
     rw_log_lock(log);
     publish_new_end(log, &seen);
     set_bounds(log, atomic_load(&log->start));
@@ -249,11 +267,12 @@ static int next_segment(struct rw_log *log, struct newer *n)
     /* The writer is done with the segment before: its last batches may have come since we looked.
      * Or he took some of it back, and the name that was found is an old one. */
     unsigned rewinds = rw_log_rewinds(log);
-    rc = follow_active(log);
+    rc = follow_active(log, s->base);
     if (rc || rewinds != rw_log_rewinds(log)) {
         rw_segment_unref(s);
         return rc ? rc : 1;
     }
+    rw_reader_index_release(log, s->base);
     rw_segment_deactivate(rw_log_active(log));
     rw_log_lock(log);
     rw_log_active(log)->sealed = true;
@@ -283,15 +302,15 @@ static void drop_gone(struct rw_log *log, int64_t lowest)
     rw_log_unlock(log);
 }
 
-static int follow_contiguous(struct rw_log *log)
+static int follow_contiguous(struct rw_log *log, int64_t synced)
 {
     struct newer n;
     size_t left;
     int rc = count_left(log, &left);
     if (!rc)
-        rc = left < log->segments_n ? go_back(log, left) : follow_active(log);
+        rc = left < log->segments_n ? go_back(log, left, synced) : follow_active(log, synced);
     while (!rc && (rc = next_segment(log, &n)) == 1)
-        rc = follow_active(log);
+        rc = follow_active(log, synced);
     if (rc)
         return rc;
     if (n.lowest != INT64_MAX)
@@ -301,9 +320,9 @@ static int follow_contiguous(struct rw_log *log)
 
 /* ---- logs that may be compacted: any segment can be replaced, or merged with the next ---- */
 
-static int reopen_segments(struct rw_log *log)
+static int reopen_segments(struct rw_log *log, int64_t synced)
 {
-    const struct rw_log_open_args args = {.read_only = true, .clean = true};
+    const struct rw_log_open_args args = {.read_only = true, .clean = true, .synced = synced};
     struct rw_log *fresh;
     int rc =
         rw_log_open_keeping(log->env, log->dir, &log->config, &args, log->idle_files_max, &fresh);
@@ -320,6 +339,7 @@ static int reopen_segments(struct rw_log *log)
     log->segments_n = fresh->segments_n;
     log->segments_cap = fresh->segments_cap;
     log->bytes = fresh->bytes;
+    log->manifest.damage = fresh->manifest.damage;
     log->last_end = fresh->last_end;
     log->last_at = fresh->last_at;
     log->last_crc = fresh->last_crc;
@@ -333,32 +353,90 @@ static int reopen_segments(struct rw_log *log)
     return rw_log_close(fresh, false);
 }
 
-static int follow_compacted(struct rw_log *log)
+static int follow_compacted(struct rw_log *log, int64_t synced)
 {
     struct newer n = {rw_log_active(log)->base, INT64_MAX, INT64_MAX};
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, see_name, &n);
     if (rc)
         return rc;
     rc = n.best == INT64_MAX ? rw_swap_check_current(log) : RW_E_NOT_FOUND;
-    return rc == RW_E_NOT_FOUND ? reopen_segments(log) : rc ? rc : follow_active(log);
+    return rc == RW_E_NOT_FOUND ? reopen_segments(log, synced)
+           : rc                 ? rc
+                                : follow_active(log, synced);
+}
+
+static int follow_directory(struct rw_log *log, int64_t synced)
+{
+    int rc = log->contiguous ? follow_contiguous(log, synced) : follow_compacted(log, synced);
+    if (!rc && log->contiguous && !rw_log_is_marked_contiguous(log)) {
+        log->contiguous = false;
+        rc = reopen_segments(log, synced);
+    } else if ((!rc || rc == RW_E_NOT_FOUND) && rw_file_cache_is_stale(log->files)) {
+        rc = reopen_segments(log, synced);
+    }
+    return rc;
+}
+
+static void publish_bounds(struct rw_log *log, int64_t start, int64_t corrupt_end)
+{
+    rw_log_lock(log);
+    atomic_store(&log->corrupt_end, corrupt_end);
+    set_bounds(log, start <= rw_max(log->last_end, corrupt_end) ? start : rw_log_start(log));
+    rw_log_unlock(log);
 }
 
 int rw_log_refresh(struct rw_log *log, int64_t start)
 {
+    const int rc = log->read_only ? follow_directory(log, 0) : RW_E_INVAL;
+    if (!rc)
+        publish_bounds(log, start, 0);
+    return rc;
+}
+
+/* 1: the active segment's file continues after its last intact batch; 0: it does not. */
+static int has_unread_bytes(struct rw_log *log)
+{
+    const struct rw_segment *s = rw_log_active(log);
+    uint64_t size = 0;
+    const int rc = s->file->ops->size(s->file, &size);
+    return rc ? rc : size > s->size;
+}
+
+/* The scan has stopped before the end of the file. If those bytes were synced before a second scan
+ * began, and that one stops too, they are corrupt. */
+static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t *ret_end)
+{
+    int64_t synced = rw_max(recovery_point, log->last_end);
+    int rc = rw_sync_point_load(log, &synced);
+    if (rc || synced == log->last_end)
+        return rc;
+    rc = follow_active(log, synced);
+    if (!rc && log->last_end < synced) /* they may lie in a new segment */
+        rc = follow_directory(log, synced);
+    if (rc || log->last_end >= synced || (rc = has_unread_bytes(log)) != 1)
+        return rc;
+    *ret_end = synced;
+    return RW_OK;
+}
+
+int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
+{
+    int64_t corrupt_end = 0;
     if (!log->read_only)
         return RW_E_INVAL;
-    int rc = log->contiguous ? follow_contiguous(log) : follow_compacted(log);
-    if (!rc && log->contiguous && !rw_log_is_marked_contiguous(log)) {
-        log->contiguous = false;
-        rc = reopen_segments(log);
-    } else if ((!rc || rc == RW_E_NOT_FOUND) && rw_file_cache_is_stale(log->files)) {
-        rc = reopen_segments(log);
-    }
-    if (rc)
-        return rc;
-    rw_log_lock(log);
-    if (start <= log->last_end)
-        set_bounds(log, start);
-    rw_log_unlock(log);
-    return RW_OK;
+    int rc = args->has_same_files && !rw_file_cache_is_stale(log->files)
+                 ? follow_active(log, args->synced)
+                 : follow_directory(log, args->synced);
+    if (!rc && (rc = has_unread_bytes(log)) == 1)
+        rc = find_corrupt_end(log, args->synced, &corrupt_end);
+    if (!rc)
+        publish_bounds(log, args->start, corrupt_end);
+    return rc;
+}
+
+void rw_log_pin_segments(struct rw_log *log, int64_t descriptors)
+{
+    /* A segment that cannot be opened now fails when it is read. */
+    for (size_t i = 0; i < log->segments_n && (int64_t)i < descriptors / RW_LOG_FILES; i++)
+        (void)!rw_segment_activate(log->segments[i]);
 }

@@ -54,7 +54,9 @@ struct rw_log {
     char *topic_name;
     struct rw_uuid topic_id;
     bool read_only;
-    bool is_served; /* by a broker */
+    bool is_served;     /* by a broker */
+    bool is_standalone; /* see verdict.h */
+    bool stores_sync_points;
     bool resumes;
     bool has_recalled_all; /* also the batches of producers that seemed silent */
     bool has_lost_producers, awaits_producers; /* see tiered.h */
@@ -71,6 +73,7 @@ struct rw_log {
     struct rw_cond *flushed;
     struct rw_log_config config; /* [L] to change; the writer reads it freely */
 
+    struct rw_file *sync_point; /* with the token; NULL: not open */
     struct rw_file_cache *files;
     size_t idle_files_max;
     struct rw_segment **segments; /* [L] ascending; the last one is active; never empty */
@@ -118,11 +121,13 @@ struct rw_log {
     int64_t closed_end;
     uint64_t closed_changes;
 
-    /* Read-only (refresh.c): the last batch of the active segment as it was seen. */
+    /* [L] The last batch of the active segment, as it was appended or seen (refresh.c). */
     uint64_t last_at;
     uint32_t last_crc;
     bool last_known;
     int64_t last_end; /* offset behind it; where the segment begins while there is none */
+    /* Read-only. If it is above last_end, the batches up to it were synced and are corrupt. */
+    _Atomic int64_t corrupt_end;
     atomic_uint rewinds;
 };
 
@@ -203,6 +208,10 @@ bool rw_scan_is_continued(const struct rw_scan *scan);
 bool rw_scan_may_be_torn(const struct rw_scan *scan);
 /* The same of any batch in the stretch that the scan has skipped, from this position on. */
 bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from);
+/* The batch at position `from`, which should begin at `offset`, is bad. 1: it is corrupt, and the
+ * scan stands before the next intact one. 0: the segment ends at `from`. Otherwise an error. */
+RW_MUST int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint64_t from,
+                                   int64_t offset, int64_t synced);
 /* 1: the cache vouches for the epoch of some batch behind it, or in a later segment. 0: for none.
  * Otherwise a read has failed. */
 RW_MUST int rw_log_find_later_epoch(struct rw_log *log, const struct rw_scan *scan);

@@ -58,6 +58,40 @@ bool rw_scan_may_have_torn(const struct rw_scan *scan, uint64_t from)
     return is_zero;
 }
 
+/* 1: an intact batch with this offset lies there; 0: none does; or an error. */
+static int is_intact_at(const struct rw_scan *scan, uint64_t at, int64_t offset)
+{
+    struct rw_scan again;
+    const uint8_t *bytes;
+    rw_scan_init(&again, scan->file, at, scan->limit, NULL, RW_BATCH_HEADER_SIZE);
+    int rc = rw_scan_next(&again);
+    const bool is_intact = rc == 1 && again.batch.base_offset == offset &&
+                           (rc = rw_scan_check(&again, &bytes)) == RW_OK;
+    rw_scan_deinit(&again);
+    return rw_read_has_failed(rc) ? rc : is_intact;
+}
+
+int rw_log_skip_corruption(const struct rw_log *log, struct rw_scan *scan, uint64_t from,
+                           int64_t offset, int64_t synced)
+{
+    struct rw_stretch_evidence e = {
+        .offset = offset, .synced = synced, .is_standalone = log->is_standalone};
+    /* Each piece of evidence costs more than the one before, and can only turn the verdict to no.
+     */
+    if (!rw_verdict_keeps_stretch(&e))
+        return 0;
+    int rc =
+        rw_scan_is_zero(scan->file, from, (from / SECTOR_BYTES + 1) * SECTOR_BYTES, &e.may_be_torn);
+    if (rc || !rw_verdict_keeps_stretch(&e) || (rc = rw_scan_resync(scan)) != 1)
+        return rc;
+    e.may_be_torn |= rw_scan_may_have_torn(scan, from);
+    if (!rw_verdict_keeps_stretch(&e))
+        return 0;
+    /* A writer in another process may have completed the batch since it was read. */
+    rc = log->read_only ? is_intact_at(scan, from, offset) : 0;
+    return rc < 0 ? rc : !rc;
+}
+
 /* 1: there is one; 0: there is none; or an error. */
 static int find_vouched_batch(struct rw_log *log, struct rw_file *file, uint64_t at, uint64_t limit)
 {

@@ -10,6 +10,7 @@
 
 #include "base/order.h"
 #include "log/checkpoint.h"
+#include "log/sync_point.h"
 #include "log/tail.h"
 
 /* Gives `to` fresh indexes with the entries of the batches before `size`. */
@@ -229,6 +230,8 @@ static int with_token(struct rw_log *log, int64_t offset,
     rw_log_take_token(log);
     rw_log_unlock(log);
     int rc = rw_log_forget_compacted(log, offset);
+    if (!rc && offset < atomic_load(&log->end))
+        rc = rw_sync_point_clear(log);
     if (!rc)
         rc = rw_resume_find(log, act == restart_at ? 0 : offset, &point);
     if (!rc)

@@ -64,7 +64,7 @@ static int64_t judge_sealed_below(const struct rw_log_evidence *e)
 
 static int64_t judge_synced(const struct rw_log_evidence *e, int64_t sealed_below)
 {
-    int64_t synced = e->synced;
+    int64_t synced = rw_max(e->synced, e->sync_point);
     /* Under a lazy flush policy the high watermark runs ahead of the syncs. */
     if (e->is_served ? e->is_synced_always && (e->was_synced_always || !has_manifest(e))
                      : e->was_synced_always)
@@ -92,6 +92,7 @@ struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *e)
      * It tiers no compacted log, which in turn may have no file of ours but the manifest. */
     v.must_have_all_segments =
         (e->has_own_files || e->is_compacted) && e->manifest->kafka_cleaned < 0;
+    v.is_standalone = !e->is_served && e->has_lock_file && e->manifest_state == RW_FILE_MISSING;
     v.synced = judge_synced(e, v.sealed_below);
     judge_start(e, &v);
     return v;
@@ -106,4 +107,9 @@ bool rw_verdict_keeps_batch(const struct rw_batch_evidence *e)
         return e->is_last && e->claimed_end == e->known_end;
     /* No CRC covers the next offset. If two fields contradict it, it is the one to doubt. */
     return is_continued || e->claimed_end == e->known_end || e->count_agrees;
+}
+
+bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *e)
+{
+    return e->offset < e->synced || (e->is_standalone && !e->may_be_torn);
 }

@@ -37,9 +37,10 @@ struct rw_log_evidence {
     bool read_only, is_served, is_replica, is_synced_always, is_compacted;
     int64_t start, synced, committed;
 
+    int64_t sync_point;            /* see sync_point.h; 0: there is no valid one */
     int64_t first_base, last_base; /* of the segments; -1: there are none */
     bool is_empty;                 /* examined only without a readable manifest */
-    bool is_contiguous, has_own_files, has_old_labels;
+    bool is_contiguous, has_own_files, has_old_labels, has_lock_file;
 
     enum rw_file_state manifest_state;
     const struct rw_manifest *manifest; /* with the facts from old labels */
@@ -67,6 +68,7 @@ struct rw_recovery_verdict {
     bool must_confirm_end;    /* only the manifest tells a final gap from a corrupt base offset */
     bool must_have_all_segments;
     bool is_start_unknown;
+    bool is_standalone; /* a log of the library: no journal or replica can restore what is cut */
 };
 
 struct rw_recovery_verdict rw_verdict_of_log(const struct rw_log_evidence *evidence);
@@ -86,3 +88,14 @@ struct rw_batch_evidence {
 /* True: other evidence confirms its size and offsets, so it stays as one corrupt batch. False: its
  * header counts for nothing, and it is handled like any bytes that cannot be decoded. */
 bool rw_verdict_keeps_batch(const struct rw_batch_evidence *evidence);
+
+/* Of bad bytes that an intact batch follows. */
+struct rw_stretch_evidence {
+    int64_t offset; /* that was expected there */
+    int64_t synced; /* the synced mark */
+    bool is_standalone;
+    bool may_be_torn; /* a sector may not have been written (torn.c) */
+};
+
+/* True: they are corruption, and the log continues after them. False: the log ends before them. */
+bool rw_verdict_keeps_stretch(const struct rw_stretch_evidence *evidence);

@@ -90,6 +90,15 @@ static int check_batch(struct check *c, struct rw_scan *scan)
     return RW_OK;
 }
 
+/* Corrupt batches at the end of a segment do not count toward its size. */
+static bool has_corrupt_tail(const struct check *c)
+{
+    return c->next < c->end &&
+           (c->end == atomic_load(&c->log->corrupt_end) ||
+            (c->log->is_standalone &&
+             rw_log_has_damage_in(c->log, (struct rw_range){c->end - 1, c->end})));
+}
+
 static int check_log(struct check *c)
 {
     struct rw_scan scan;
@@ -118,8 +127,12 @@ static int check_log(struct check *c)
     }
     rw_scan_deinit(&scan);
     /* What lies below the start is not missed: an empty log may end behind its last batch. */
-    if (!rc && hole && rw_log_lacks(c->log, (struct rw_range){c->next, c->end}) &&
-        atomic_load(&c->log->start) < c->end)
+    if (rc || !hole || atomic_load(&c->log->start) >= c->end)
+        return rc;
+    if (has_corrupt_tail(c))
+        damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
+               "the last batches of this segment are corrupt or missing");
+    else if (rw_log_lacks(c->log, (struct rw_range){c->next, c->end}))
         damage(c, RW_SUFFIX_LOG, c->size, c->next, RW_E_CORRUPT,
                "batches between this segment and the next are missing");
     return rc;

@@ -145,7 +145,7 @@ assert d[3] == {'type': 'zeros', 'position': $size, 'size': 50000}"
 @test "reindex never removes records" {
     make_log a
     second=$("$RW_BIN" log dump --json "a/$FIRST.log" | python 'print(d[1]["position"])')
-    flip "a/$FIRST.log" $((second + 100))
+    dd if=/dev/zero of="a/$FIRST.log" bs=512 seek=$((second / 512 + 2)) count=1 conv=notrunc status=none
     cp -r a known
     # Nothing says any more that the records were durable: a writer would take the damage for a torn end.
     rm a/.rollway-clean a/recovery-point-offset-checkpoint

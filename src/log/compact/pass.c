@@ -60,6 +60,9 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
                         struct rw_compaction **ret_compaction)
 {
     RW_ASSERT(!log->compacting && !log->read_only);
+    /* A pass does not read the corrupt end of a segment, and would drop it without an error. */
+    if (log->is_standalone && rw_log_is_damaged(log))
+        return RW_E_CORRUPT;
     int rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
     if (rc)
         return rc;

@@ -198,7 +198,8 @@ static void what_opening_cuts_off_is_told(void **state)
         snprintf(path, sizeof(path), "%s/%s", f->dir, own[i]);
         assert_int_equal(unlink(path), 0);
     }
-    flip(f->dir, (long)whole + 70);
+    for (uint64_t at = whole; at < all; at += (all - whole) / 3) /* no intact batch follows */
+        flip(f->dir, (long)at + 70);
     const struct rollway_log_options o = {.size = sizeof(o), .no_cut = 1};
     for (int i = 0; i < 2; i++) {
         assert_int_equal(rollway_log_open(f->dir, &o, &log), ROLLWAY_E_CORRUPT);

@@ -1,0 +1,103 @@
+/*
+ * A read-only handle beside its writer: refreshing and waiting. While the directory is unchanged,
+ * the cost of a refresh does not depend on the number of segments.
+ */
+#include "lib/follow.h"
+
+#include <string.h>
+
+#include "base/order.h"
+#include "log/refresh.h"
+
+enum {
+    POLL_US = 10 * 1000,   /* polling takes in a busy writer's records in groups */
+    IDLE_US = 200 * 1000,  /* after that long without a record, a cursor watches the directory */
+    WATCH_US = 250 * 1000, /* and still polls this often, for a writer on another host */
+    /* Upper bounds of a file system's timestamp resolution, with and without fractions. */
+    FINE_TICK_US = 50 * 1000,
+    COARSE_TICK_US = 2100 * 1000
+};
+
+static int reload_checkpoints(struct rollway_log *log)
+{
+    const int rc = rw_inventory_refresh(&log->inventory, RW_ITEM_BIT(RW_ITEM_STARTS) |
+                                                             RW_ITEM_BIT(RW_ITEM_RECOVERY_POINTS));
+    const struct rw_log_facts facts =
+        rw_inventory_find(&log->inventory, strrchr(log->dir, '/') + 1);
+    if (log->inventory.checkpoints[RW_CHECKPOINT_RECOVERY_POINT].n > 0) /* it has changed */
+        log->saved_point = facts.recovery_point;
+    rw_inventory_deinit(&log->inventory);
+    if (facts.start >= 0)
+        log->saved_start = facts.start;
+    return rc;
+}
+
+/* Two changes within one tick leave the same modification time. So a listing stays valid only if
+ * it was made at least a tick after that time was first seen. False: the caller must list. */
+static bool has_same_files(struct rollway_log *log)
+{
+    struct rollway_listed *listed = &log->listed;
+    struct rw_stat st = {0};
+    const int rc = log->env->vfs->ops->stat(log->env->vfs, log->dir, &st);
+    const int64_t now = rw_mono_us(log->env->clock);
+    if (rc || st.id != listed->id || st.mtime_ms != listed->mtime_ms)
+        *listed = (struct rollway_listed){.id = st.id, .mtime_ms = st.mtime_ms, .seen_us = now};
+    if (listed->is_valid)
+        return true;
+    listed->is_valid = now - listed->seen_us > (st.mtime_ms % 1000 ? FINE_TICK_US : COARSE_TICK_US);
+    return false;
+}
+
+int rollway_refresh(struct rollway_log *log)
+{
+    const bool is_same = has_same_files(log);
+    /* Checkpoints are replaced by a rename, but a partition has them in another directory. */
+    int rc = is_same && !log->is_partition ? RW_OK : reload_checkpoints(log);
+    if (!rc)
+        rc = rw_log_follow(log->log, &(struct rw_refresh_args){.start = log->saved_start,
+                                                               .synced = log->saved_point,
+                                                               .has_same_files = is_same});
+    if (rc)
+        log->listed.is_valid = false;
+    atomic_store(&log->cuts, 2 * rw_log_rewinds(log->log));
+    return rc;
+}
+
+static void sleep_for(struct rollway_log *log, int64_t us)
+{
+    struct rw_sync *sync = log->env->sync;
+    rollway_lock_append(log);
+    (void)sync->wait(sync, log->grown, log->append, us);
+    rollway_unlock_append(log);
+}
+
+void rollway_pause(struct rollway_log *log)
+{
+    sleep_for(log, 1000);
+}
+
+int rollway_wait_for_writer(struct rollway_log *log, struct rollway_waiter *waiter, int64_t offset,
+                            int64_t until_us)
+{
+    int64_t now = rw_mono_us(log->env->clock);
+    if (waiter->offset != offset || !waiter->since_us) {
+        waiter->offset = offset;
+        waiter->since_us = now;
+    }
+    for (bool was_woken = false;; now = rw_mono_us(log->env->clock)) {
+        /* It is armed before the refresh, so that no append falls between the two. After a change
+         * that brought no record, such as a compaction, one poll limits the rate. */
+        const bool watches = !was_woken && now < until_us && now - waiter->since_us >= IDLE_US &&
+                             rw_os_dir_watch_arm(&waiter->watch, log->dir);
+        const int rc = rollway_catch_up(log);
+        const bool has_more = rw_log_end(log->log) > offset;
+        if (rc || has_more || now >= until_us)
+            return rc ? rc : has_more;
+        const int64_t us = rw_min(until_us - now, watches ? WATCH_US : POLL_US);
+        if (watches)
+            rw_os_dir_watch_wait(&waiter->watch, (int)((us + 999) / 1000));
+        else
+            sleep_for(log, us);
+        was_woken = watches && !waiter->watch.is_armed;
+    }
+}

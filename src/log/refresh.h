@@ -1,0 +1,18 @@
+/* Further operations of a read-only log beside its writer. One thread at a time may call these
+ * and rw_log_refresh(). */
+#pragma once
+
+#include "log/log.h"
+
+struct rw_refresh_args {
+    int64_t start;       /* as for rw_log_refresh() */
+    int64_t synced;      /* the recovery point in the writer's checkpoint */
+    bool has_same_files; /* no name in the directory has changed since the last refresh began */
+};
+
+/* rw_log_refresh() for a caller that serves records. If the last synced batches are corrupt, the
+ * log ends after them, and reading them fails with RW_E_CORRUPT. */
+RW_MUST int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args);
+/* Keeps the oldest segments open, within this many descriptors, so that they stay readable until
+ * the next refresh even if the writer deletes them. */
+void rw_log_pin_segments(struct rw_log *log, int64_t descriptors);
