@@ -134,6 +134,7 @@ def _():
             lost = range(5 * segment, 5 * segment + 5)
             b.stop()
             os.remove(b.segments("t")[segment])
+            same(8, b.try_rollway("log", "verify", b.data).returncode)
             b.start()
             is_named(b, f"{lost[0]}-{lost[-1]}")
             give_up(b, lost[1], status=1)

@@ -10,6 +10,11 @@
 #include "cli/progress_bar.h"
 #include "cli/record/record_json.h"
 #include "cli/times.h"
+#include "lib/lib.h"
+#include "log/refresh.h"
+#include "os/machine.h"
+
+enum { SPARE_DESCRIPTORS = 128 };
 
 static void print_json(struct rw_buf *out, const struct rollway_record *r)
 {
@@ -38,6 +43,18 @@ static int step_over(struct rw_cli *cli, struct rollway_log *log, struct rollway
     return rollway_cursor_seek(cursor, next);
 }
 
+/* Retention has deleted the next records. Those appended after the export began, at `end`, are not
+ * missed. Older ones are, and the export fails. */
+static int end_overtaken(struct rw_cli *cli, int64_t offset, int64_t start, int64_t end)
+{
+    if (offset >= end)
+        return RW_EXIT_OK;
+    return rw_cli_fail(
+        cli, rw_cli_exit_of(ROLLWAY_E_RANGE),
+        "--offset continues after them; a higher ulimit -n keeps more segments readable",
+        "offsets %" PRId64 " to %" PRId64 " were deleted during the export", offset, start - 1);
+}
+
 static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway_cursor *cursor,
                      bool json, struct rw_uncommitted *hidden)
 {
@@ -45,11 +62,11 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
     struct rollway_record r;
     struct rw_progress progress;
     int64_t limit = rw_cli_int(cli, "limit", INT64_MAX), done = 0, bytes = 0;
+    const int64_t end = rollway_log_end_offset(log);
     int exit_code = RW_EXIT_OK, rc = 0;
     if (limit < 0)
         return rw_cli_usage(cli, "--limit is a number of records: 0 or more");
-    rw_progress_start(&progress, cli, "records",
-                      rollway_log_end_offset(log) - rollway_cursor_offset(cursor));
+    rw_progress_start(&progress, cli, "records", end - rollway_cursor_offset(cursor));
     while (done < limit && !rw_cli_interrupted() && (rc = rollway_cursor_next(cursor, &r)) != 0) {
         if (rc == ROLLWAY_E_CORRUPT) {
             exit_code = RW_EXIT_UNHEALTHY;
@@ -75,8 +92,12 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
             rw_progress_update(&progress, done, bytes, rw_progress_now());
     }
     rw_progress_end(&progress);
-    if (rc < 0 && !exit_code)
-        exit_code = rw_log_cli_fail(cli, log, rc);
+    if (rc < 0) {
+        const int64_t offset = rollway_cursor_offset(cursor), start = rollway_log_start_offset(log);
+        const int failed =
+            offset < start ? end_overtaken(cli, offset, start, end) : rw_log_cli_fail(cli, log, rc);
+        exit_code = exit_code ? exit_code : failed;
+    }
     return exit_code ? exit_code : rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : RW_EXIT_OK;
 }
 
@@ -98,6 +119,7 @@ static int run_export(struct rw_cli *cli)
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
+    rw_log_pin_segments(log->log, rw_os_files_max() - SPARE_DESCRIPTORS);
     struct rw_uncommitted hidden = {.unstable = INT64_MAX};
     struct rw_client_err err = {0};
     int64_t from = rw_cli_int(cli, "offset", rollway_log_start_offset(log));

@@ -13,8 +13,10 @@
 #include "cli/log/checkpoints.h"
 #include "cli/log/common.h"
 #include "cli/log/journal_check.h"
+#include "log/checkpoint.h"
 #include "log/descriptors.h"
 #include "log/log.h"
+#include "log/missing.h"
 #include "os/machine.h"
 #include "os/os.h"
 
@@ -98,6 +100,34 @@ static void print_result(struct rw_cli *cli, const char *dir, int64_t start, int
     rw_json_finish(&j);
 }
 
+/* A broker updates the manifest before it deletes a segment. The library updates its checkpoint
+ * afterwards, so that one is proof only after a clean close. */
+static int report_missing_start(struct rw_cli *cli, const char *dir, struct rw_log_home *home,
+                                int64_t expected, int64_t first)
+{
+    struct rw_log_beside now;
+    const bool is_proven =
+        expected < INT64_MAX || rw_file_is_in(rw_os_env(), dir, ".rollway-clean");
+    const int rc = rw_log_beside_read(home, dir, &now);
+    if (rc)
+        return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
+    if (expected == INT64_MAX && !now.partition && now.facts.start >= 0)
+        expected = now.start;
+    const int64_t from = rw_max(expected, now.start);
+    if (from >= first)
+        return RW_EXIT_OK;
+    if (is_proven)
+        return rw_cli_fail(cli, RW_EXIT_UNHEALTHY, RW_LOST_HINT,
+                           "%s: offsets %" PRId64 " to %" PRId64
+                           " are missing: its oldest segments are gone",
+                           dir, from, first - 1);
+    rw_cli_note(cli,
+                "%s: offsets %" PRId64 " to %" PRId64
+                " are missing, which is right only if the writer was deleting them",
+                dir, from, first - 1);
+    return RW_EXIT_OK;
+}
+
 /* only: as in struct report. home: NULL if the end of the log does not matter. */
 static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
                       struct rw_log_home *home, bool is_incomplete)
@@ -137,12 +167,15 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
     }
     const bool is_short = !rc && rw_log_is_short(home, &beside, &found);
     int exit_code = is_short ? rw_log_report_short(cli, dir, end, beside.recovery) : RW_EXIT_OK;
+    if (!rc && home && start > beside.start)
+        exit_code = (int)rw_max(
+            exit_code, report_missing_start(cli, dir, home, rw_log_expected_first(log), start));
     if (rc == RW_E_CANCELED)
         exit_code = RW_EXIT_INTERRUPTED;
     else if (rc)
         exit_code = rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     else
-        print_result(cli, dir, start, end, &v, is_incomplete || is_short);
+        print_result(cli, dir, start, end, &v, is_incomplete || exit_code);
     if (!exit_code && (only ? report.matching : v.bad_batches + v.bad_index_entries))
         exit_code = RW_EXIT_UNHEALTHY;
     rc = rw_log_close(log, false);
