@@ -309,13 +309,13 @@ static uint64_t known_to(struct rw_log *log, struct rw_segment *s, int64_t next_
 int rw_log_find_end(struct rw_log *log, struct rw_segment *s, int64_t next_base, int64_t mark,
                     int64_t *ret_next, bool *ret_torn)
 {
+    const bool checks_end = (log->is_served || log->is_standalone) && next_base == INT64_MAX;
     const struct pass begin = {.log = log,
                                .s = s,
                                .next = s->base,
                                .below = next_base,
                                .mark = mark,
-                               .check =
-                                   log->read_only || (log->is_served && next_base == INT64_MAX)};
+                               .check = log->read_only || checks_end};
     struct pass p = begin;
     const uint64_t from = known_to(log, s, next_base);
     p.mark = from ? 0 : mark; /* nothing is known of the offsets before the entry */

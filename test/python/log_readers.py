@@ -52,6 +52,14 @@ def wrong_byte(durability: str, offset: int) -> None:
                 same((byte, offset), (byte, log.verify()["first_bad_offset"]))
 
 
+@scenario("a wrong last offset does not move the end of a closed log")
+def wrong_last_offset() -> None:
+    writer, directory = filled(8)
+    overwrite(directory, writer.size // 8 * 7 + 26, b"\x20")
+    writer.close()
+    same(8, Log(directory).end_offset)
+
+
 @scenario("a zeroed sector is corruption if it was synced", "each", 8)
 @scenario("a zeroed sector is a torn write if it was not", "os", 1)
 def zeroed_sector(durability: str, end: int) -> None:
