@@ -40,8 +40,10 @@ bool rw_tier_needs_seed(const struct rw_partition *p)
     const struct rw_tier *t = p->cold.tier;
     if (!t || p->part.role != RW_PART_FOLLOWER)
         return false;
+    const bool has_reported_end = t->fetch_offset > 0 && t->fetch_offset == p->part.end &&
+                                  t->fetch_epoch == p->part.leader_epoch;
     return t->behind_epoch == p->part.leader_epoch ||
-           (p->part.local_start == p->part.end && p->part.is_outside &&
+           (p->part.local_start == p->part.end && p->part.is_outside && !has_reported_end &&
             t->seeded_epoch != p->part.leader_epoch &&
             (p->config.tier.is_enabled || rw_partition_has_cold(p)));
 }
@@ -52,10 +54,15 @@ void rw_tier_keep_log(struct rw_partition *p)
         p->cold.tier->seeded_epoch = p->part.leader_epoch;
 }
 
-void rw_tier_allow_seed(struct rw_partition *p)
+void rw_tier_note_fetch(struct rw_partition *p)
 {
-    if (p->cold.tier)
-        p->cold.tier->seeded_epoch = -1;
+    struct rw_tier *t = p->cold.tier;
+    if (p->part.local_start == p->part.end) {
+        rw_tier_keep_log(p);
+    } else if (t) {
+        t->fetch_epoch = p->part.leader_epoch;
+        t->fetch_offset = p->part.end;
+    }
 }
 
 bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut)

@@ -59,7 +59,7 @@ void rw_tier_fell_behind(struct rw_partition *p);
 bool rw_tier_needs_seed(const struct rw_partition *p);
 /* Its leader may count on its end from now on: no seed takes that back, unless it falls behind. */
 void rw_tier_keep_log(struct rw_partition *p);
-/* A truncation takes that end back. If it leaves the log empty, a seed is needed. */
-void rw_tier_allow_seed(struct rw_partition *p);
+/* The same holds after a fetch, even if retention empties the log, until the log is truncated. */
+void rw_tier_note_fetch(struct rw_partition *p);
 /* Asks the leader for one. True: it has come, and the caller must make this cut now. */
 bool rw_tier_take_seed(struct rw_partition *p, struct rw_cut *ret_cut);

@@ -227,7 +227,7 @@ static bool act(struct rw_replica *r, struct turn *t, const struct rw_follower_o
         rw_stream_watch_sync(r);
         break;
     case RW_FOLLOWER_FETCH:
-        rw_tier_keep_log(p);
+        rw_tier_note_fetch(p);
         break;
     case RW_FOLLOWER_AWAIT_LOG:
         wait_for_log(r);
@@ -255,8 +255,6 @@ static bool act(struct rw_replica *r, struct turn *t, const struct rw_follower_o
     case RW_FOLLOWER_TRUNCATE:
         if (t->event.kind == RW_FOLLOWER_OUT_OF_RANGE)
             rw_shared_start_hold(p, out->cut.offset - t->lacked);
-        if (t->event.kind != RW_FOLLOWER_SEEDED)
-            rw_tier_allow_seed(p);
         cut_log(p, out->cut);
         break;
     case RW_FOLLOWER_NOTE_HOLE:
