@@ -28,7 +28,9 @@ struct rw_raft_mark rw_remains_last(const struct rw_remains *r)
 struct rw_raft_mark rw_remains_reach(const struct rw_remains *r)
 {
     const struct rw_raft_mark last = rw_remains_last(r);
-    return r->synced.end > last.end ? r->synced : last;
+    /* A checksum covers the epoch of the synced mark, but not that of a batch. */
+    const bool is_confirmed = r->synced.end == last.end && r->synced.epoch >= 0;
+    return r->synced.end > last.end || is_confirmed ? r->synced : last;
 }
 
 static int add_row(struct rw_remains *r, const uint8_t *bytes, struct rw_remains_row row)

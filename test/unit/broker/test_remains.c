@@ -77,6 +77,7 @@ static void only_a_whole_log_that_is_as_new_takes_the_place(void **state)
     assert_false(supersedes("112", synced));
     assert_false(supersedes("11111", synced));
     assert_false(supersedes("1.333", synced));
+    assert_true(supersedes("111", (struct rw_raft_mark){3, 1})); /* the last epoch is corrupt */
 }
 
 /* ---- on a disk ---- */
