@@ -2,7 +2,8 @@
 retention, compaction, kills and bit flips. SEEDS=FIRST:COUNT selects other seeds.
 
 A reader must return every synced record unchanged, or report the batch with the flipped bit and
-continue after it. No offset is assigned twice. A seed fixes everything but the instant of a kill.
+continue after it. No offset is assigned twice. A seed fixes every step. Only with SEEDS does a kill
+interrupt an operation, at an instant that cannot be reproduced.
 """
 
 from __future__ import annotations
@@ -163,7 +164,11 @@ class Model:
         if not batch:
             self.expect_compaction()
         self.pipe.send(["extend", batch] if batch else ["compact"])
-        time.sleep(self.random.random() / 500)
+        delay = self.random.random() / 500
+        if "SEEDS" in os.environ:
+            time.sleep(delay)
+        else:
+            self.receive()
         self.kill_writer()
         end = self.start_writer()
         self.records += batch
