@@ -29,6 +29,7 @@ import importlib.util
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -75,9 +76,8 @@ def writer(directory, name, count, size, *prefix):
     return done.returncode, events_in(done.stdout), done.stderr
 
 
-def strace(inject, *more):
-    return ("strace", "-f", "-o", "/dev/null", "-e", "trace=" + inject.split(":")[0],
-            "-e", "inject=" + inject) + more
+def strace(inject, trace="/dev/null"):
+    return ("strace", "-f", "-y", "-o", trace, "-e", "trace=" + inject.split(":")[0], "-e", "inject=" + inject)
 
 
 # ---- the faults ----
@@ -105,6 +105,13 @@ def kill_sync():
     return "%d kills" % (2 * kills)
 
 
+def failed_file(trace):
+    """The file on which the injected call failed; "" if the writer made fewer calls."""
+    with open(trace, encoding="utf-8") as lines:
+        found = re.search(r"\(\d+<([^>]*)>.*\(INJECTED\)", lines.read())
+    return found[1] if found else ""
+
+
 def errors():
     """The call fails; what was acked stays, and what was refused is not there."""
     need("strace")
@@ -115,24 +122,30 @@ def errors():
                                 ("pwrite64", "ENOSPC", 3), ("pwritev", "ENOSPC", None),
                                 ("fdatasync", "ENOSPC", 4),
                                 ("fallocate", "ENOSPC", None), ("fallocate", "EIO", None)):
-        told, before = 0, cases
+        segment_faults = 0
         for n in range(1, 30, step):
             what = "%s at %s %d" % (error, call, n)
             directory = here("e%d" % cases)
             status, events, said = writer(directory, "r", 20, 9000,
-                                          *strace("%s:error=%s:when=%s" % (call, error, n)))
+                                          *strace("%s:error=%s:when=%s" % (call, error, n), here("trace")))
             if status not in (0, 3, 4):
                 raise AssertionError("%s: exit %d: %s" % (what, status, said[-300:]))
-            told += any(e["type"] in ("fail", "unknown") for e in events)
+            told = any(e["type"] in ("fail", "unknown") for e in events)
+            path = failed_file(here("trace"))
+            # A failure on a segment must fail the append, and one on the sync point must not.
+            must_fail = bool(expect) and path.endswith(".log")
+            must_succeed = not path or path.endswith(".sync-point")
+            segment_faults += must_fail
+            if (must_fail and (status != expect or not told)) or (must_succeed and status):
+                raise AssertionError("%s on %s: exit %d, an append failed: %s" % (what, path, status, told))
             status, more, said = writer(directory, "again", 5, 9000)
             if status:
                 raise AssertionError("%s: writing after a reopen: exit %d: %s" % (what, status, said[-300:]))
             read_back(directory, events + more, what)
             shutil.rmtree(directory)
             cases += 1
-        # Most of these calls are on the log itself (checkpoints can be written again): its writer hears.
-        if expect and told * 3 < cases - before:
-            raise AssertionError("%s at %s: only %d of %d writers were told" % (error, call, told, cases - before))
+        if expect and not segment_faults:
+            raise AssertionError("%s at %s: the fault never reached a segment" % (error, call))
     return "%d cases" % cases
 
 
