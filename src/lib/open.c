@@ -7,6 +7,7 @@
 #include "base/order.h"
 #include "log/checkpoint.h"
 #include "log/journal.h"
+#include "log/lost.h"
 #include "log/path.h"
 #include "log/scan.h"
 #include "log/sync_point.h"
@@ -197,6 +198,15 @@ static int open_partition(struct rollway_log *log, struct rw_log_open_args *args
     return rc;
 }
 
+static int open_standalone(struct rollway_log *log, const struct rw_log_open_args *args)
+{
+    const int rc = open_files(log, args);
+    if (rc || args->read_only || !rw_file_is_in(log->env, log->dir, RW_CLOSE_MARK_NAME))
+        return rc;
+    return rollway_fail_code(log, rw_file_remove_in(log->env, log->dir, RW_CLOSE_MARK_NAME),
+                             "removing " RW_CLOSE_MARK_NAME);
+}
+
 static int open_log(struct rollway_log *log)
 {
     struct rw_log_open_args args = {.read_only = log->options.read_only != 0,
@@ -210,7 +220,7 @@ static int open_log(struct rollway_log *log)
         rc = rollway_load_state(log, &args);
     if (rc)
         return rc;
-    rc = log->is_partition ? open_partition(log, &args) : open_files(log, &args);
+    rc = log->is_partition ? open_partition(log, &args) : open_standalone(log, &args);
     if (rc)
         return rc;
     if (args.read_only) /* only a refresh counts corrupt batches at the end */

@@ -10,7 +10,7 @@
  *   .rollway-clean                     a log of its own, closed cleanly: "0", "1", "<end> <bytes>"
  *
  * .rollway-clean names the end and the size of the log: when another program appended meanwhile, it
- * does not fit and is worth nothing.
+ * does not fit and the log is recovered. If the log has shrunk, it proves a loss (log/lost.h).
  */
 #include "lib/lib.h"
 
@@ -21,9 +21,8 @@
 
 #include "base/assert.h"
 #include "log/checkpoint.h"
+#include "log/lost.h"
 #include "log/path.h"
-
-#define CLEAN_NAME ".rollway-clean"
 
 /* ---- checkpoints ---- */
 
@@ -47,7 +46,7 @@ static int write_checkpoint(struct rollway_log *log, enum rw_checkpoint which, i
  * counts. */
 static int remove_own(struct rollway_log *log)
 {
-    static const char *const names[] = {RW_RECOVERY_NAME, RW_START_NAME, CLEAN_NAME};
+    static const char *const names[] = {RW_RECOVERY_NAME, RW_START_NAME, RW_CLOSE_MARK_NAME};
     int rc = RW_OK;
     for (size_t i = 0; i < RW_COUNT(names) && !rc; i++) {
         struct rw_path path;
@@ -89,17 +88,6 @@ int rollway_save_state(struct rollway_log *log, int64_t below)
 
 /* ---- the mark of a clean close ---- */
 
-struct mark {
-    long long end;
-    unsigned long long bytes;
-};
-
-static int see_mark(void *arg, char *line)
-{
-    struct mark *m = arg;
-    return sscanf(line, "%lld %llu", &m->end, &m->bytes) == 2 ? RW_OK : RW_E_CORRUPT;
-}
-
 struct total {
     struct rollway_log *log;
     unsigned long long bytes;
@@ -131,7 +119,7 @@ int rollway_save_mark(struct rollway_log *log, int64_t end)
         return RW_OK; /* see rollway_unlock() */
     int rc = log->env->vfs->ops->list(log->env->vfs, log->dir, add_size, &t);
     if (!rc)
-        rc = rw_path_join(&path, log->dir, CLEAN_NAME, NULL);
+        rc = rw_path_join(&path, log->dir, RW_CLOSE_MARK_NAME, NULL);
     int n = snprintf(text, sizeof(text), "0\n1\n%" PRId64 " %llu\n", end, t.bytes);
     return rc ? rc : rw_file_replace(log->env, path.s, text, (size_t)n, true);
 }
@@ -151,34 +139,22 @@ static int sync_names(struct rollway_log *log)
     return rc == RW_E_PERM ? RW_OK : rc;
 }
 
+/* A mark that does not fit is evidence for recovery, so open.c removes that one afterwards. */
 static int take_mark(struct rollway_log *log, struct rw_log_open_args *args)
 {
-    struct rw_path path;
-    struct rw_buf text;
-    struct mark m = {0};
+    struct rw_close_mark mark = {0};
     struct total t = {.log = log};
-    rw_buf_init(&text);
-    int rc = rw_path_join(&path, log->dir, CLEAN_NAME, NULL);
-    if (!rc)
-        rc = rw_file_load(log->env, path.s, &text);
-    if (rc == RW_E_NOT_FOUND) {
-        rw_buf_deinit(&text);
-        return log->options.read_only ? RW_OK : sync_names(log);
-    }
+    int rc = rw_close_mark_load(log->env, log->dir, &mark);
     if (!rc)
         rc = log->env->vfs->ops->list(log->env->vfs, log->dir, add_size, &t);
-    if (!rc && rw_checkpoint_parse((const char *)text.p, text.n, see_mark, &m) == RW_OK &&
-        m.bytes == t.bytes) {
-        args->clean = true;
-        args->recovery_point = m.end;
-    }
-    rw_buf_deinit(&text);
-    if (!rc && !log->options.read_only) {
-        rc = rw_file_remove(log->env, path.s);
-        if (!rc)
-            rc = log->env->vfs->ops->sync_dir(log->env->vfs, log->dir);
-    }
-    return rc;
+    if (rc && rc != RW_E_NOT_FOUND && rc != RW_E_CORRUPT)
+        return rc;
+    if (rc || mark.bytes != t.bytes)
+        return log->options.read_only ? RW_OK : sync_names(log);
+    args->clean = true;
+    args->recovery_point = mark.end;
+    return log->options.read_only ? RW_OK
+                                  : rw_file_remove_in(log->env, log->dir, RW_CLOSE_MARK_NAME);
 }
 
 int rollway_load_state(struct rollway_log *log, struct rw_log_open_args *args)

@@ -32,6 +32,7 @@
 #include "log/checkpoint.h"
 #include "log/damage.h"
 #include "log/evidence.h"
+#include "log/lost.h"
 #include "log/recover_segment.h"
 
 struct recovery {
@@ -484,6 +485,8 @@ static int load_all(struct rw_log *log, struct rw_log_open_args *args, struct re
         rc = rw_log_load_compacted(log);
     if (!rc && !log->read_only)
         rc = rw_log_finish_truncate_batch(log);
+    if (!rc && !log->read_only && log->is_standalone)
+        rc = rw_log_preserve_losses(log, args->synced, r->evidence.is_contiguous);
     if (!rc)
         rc = set_positions(log, args);
     log->last_end = atomic_load(&log->end);

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "log/descriptors.h"
+#include "log/lost.h"
 #include "log/reader_index.h"
 #include "log/sync_point.h"
 
@@ -402,8 +403,8 @@ static int has_unread_bytes(struct rw_log *log)
     return rc ? rc : size > s->size;
 }
 
-/* The scan has stopped before the end of the file. If those bytes were synced before a second scan
- * began, and that one stops too, they are corrupt. */
+/* The scan has stopped before the end of the file, or below the recovery point. If more was synced
+ * before a second scan began, and that one stops too, the rest is corrupt or lost. */
 static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t *ret_end)
 {
     int64_t synced = rw_max(recovery_point, log->last_end);
@@ -413,7 +414,12 @@ static int find_corrupt_end(struct rw_log *log, int64_t recovery_point, int64_t 
     rc = follow_active(log, synced);
     if (!rc && log->last_end < synced) /* they may lie in a new segment */
         rc = follow_directory(log, synced);
-    if (rc || log->last_end >= synced || (rc = has_unread_bytes(log)) != 1)
+    if (rc || log->last_end >= synced)
+        return rc;
+    rc = has_unread_bytes(log);
+    if (rc == 0)
+        rc = rw_log_is_end_lost(log, synced, log->contiguous);
+    if (rc != 1)
         return rc;
     *ret_end = synced;
     return RW_OK;
@@ -427,7 +433,8 @@ int rw_log_follow(struct rw_log *log, const struct rw_refresh_args *args)
     int rc = args->has_same_files && !rw_file_cache_is_stale(log->files)
                  ? follow_active(log, args->synced)
                  : follow_directory(log, args->synced);
-    if (!rc && (rc = has_unread_bytes(log)) == 1)
+    const bool is_short = log->is_standalone && log->last_end < args->synced;
+    if (!rc && (is_short || (rc = has_unread_bytes(log)) == 1))
         rc = find_corrupt_end(log, args->synced, &corrupt_end);
     if (!rc)
         publish_bounds(log, args->start, corrupt_end);

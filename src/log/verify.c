@@ -19,12 +19,15 @@ struct check {
     int64_t next; /* behind the last batch */
     int64_t end;  /* where the segment ends */
     uint64_t size;
+    uint64_t trimmed; /* corruption before this position does not count */
 };
 
 static void damage(struct check *c, const char *suffix, uint64_t at, int64_t offset, int code,
                    const char *why)
 {
     struct rw_log_verify *v = c->v;
+    if (at < c->trimmed)
+        return;
     v->bad_batches++;
     if (v->first_bad_offset < 0)
         v->first_bad_offset = offset;
@@ -118,10 +121,15 @@ static int check_log(struct check *c)
         }
         if (rc != RW_E_CORRUPT && rc != RW_E_SHORT)
             break;
-        damage(c, RW_SUFFIX_LOG, scan.next, c->next, RW_E_CORRUPT,
-               "this is not a batch that can be here");
-        hole = false; /* what follows is told with it */
+        const uint64_t at = scan.next;
         rc = rw_scan_resync(&scan);
+        /* A wrong length in a trimmed batch can lead past the start, so the stretch's end counts.
+         */
+        if ((rc == 1 ? scan.next : c->size) > c->trimmed) {
+            damage(c, RW_SUFFIX_LOG, at > c->trimmed ? at : c->trimmed, c->next, RW_E_CORRUPT,
+                   "this is not a batch that can be here");
+            hole = false; /* what follows is told with it */
+        }
         if (rc != 1)
             break;
     }
@@ -151,7 +159,8 @@ static void check_indexes(struct check *c, const struct rw_index_view *offsets,
             continue; /* the same again (index_repair.c) */
         if (e.relative <= before.relative || e.position <= before.position)
             bad_entry(c, RW_SUFFIX_INDEX, i, RW_OFFSET_ENTRY_SIZE, "the entries do not ascend");
-        else if (!rw_offset_entry_is_true(e, c->s->base, c->s->file, c->size))
+        else if ((uint64_t)e.position >= c->trimmed &&
+                 !rw_offset_entry_is_true(e, c->s->base, c->s->file, c->size))
             bad_entry(c, RW_SUFFIX_INDEX, i, RW_OFFSET_ENTRY_SIZE,
                       "the batch with that last offset does not lie there");
         before = e;
@@ -170,6 +179,21 @@ static void check_indexes(struct check *c, const struct rw_index_view *offsets,
     }
 }
 
+/* Nobody can read what was trimmed from a standalone log. */
+static int find_trimmed(struct check *c)
+{
+    const int64_t start = atomic_load(&c->log->start);
+    struct rw_locate first = {.at = c->size};
+    c->trimmed = 0;
+    if (!c->log->is_standalone || start <= c->s->base)
+        return RW_OK;
+    const int rc =
+        start < c->end ? rw_log_locate(c->log, c->s, c->size, c->end, start, &first) : RW_OK;
+    if (!rc)
+        c->trimmed = first.at;
+    return rc == RW_E_CORRUPT ? RW_OK : rc;
+}
+
 int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
 {
     v->batches = v->records = v->bytes = v->bad_batches = v->bad_index_entries = 0;
@@ -186,10 +210,12 @@ int rw_log_verify(struct rw_log *log, struct rw_log_verify *v)
         if (!s)
             break;
         c.next = s->base;
+        rc = find_trimmed(&c);
         rw_log_lock(log);
         struct rw_index_view offsets = rw_index_view(&s->offsets), times = rw_index_view(&s->times);
         rw_log_unlock(log);
-        rc = check_log(&c);
+        if (!rc)
+            rc = check_log(&c);
         if (!rc)
             check_indexes(&c, &offsets, &times, c.end);
     } while (!rc && !last);

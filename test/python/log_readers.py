@@ -1,5 +1,6 @@
 """Logs that were not closed, and readers beside a live writer: followers, export and verify."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -9,7 +10,7 @@ from pathlib import Path
 from kit import PATIENCE, adopt, main, options, rollway, same, scenario, try_rollway
 from kit.process import in_memory
 from log_model import read_all
-from rollway import Log, Record
+from rollway import CorruptError, Log, Record
 
 FIRST = "0" * 20 + ".log"
 
@@ -47,8 +48,7 @@ def wrong_byte(durability: str, offset: int) -> None:
         overwrite(directory, begin + byte, bytes([data[begin + byte] ^ 1]))
         for read_only in True, False, True, False:
             with Log(directory, read_only=read_only) as log:
-                found = [getattr(each, "offset", each) for each in read_all(log)]
-                same((byte, expected, 0), (byte, found, log.cut_bytes))
+                same((byte, expected, 0), (byte, offsets(log), log.cut_bytes))
                 same((byte, offset), (byte, log.verify()["first_bad_offset"]))
 
 
@@ -114,6 +114,99 @@ def missing_first_segment() -> None:
     min(directory.glob("*.log")).unlink()
     done = try_rollway("log", "verify", directory)
     assert done.returncode == 8 and "offsets 4 to 5 are missing" in done.stderr, done
+    done = try_rollway("log", "export", directory)
+    assert done.returncode == 0 and "offsets 4 to 5 are missing" in done.stderr, done
+    Log(directory).close()
+    expect(directory, [*range(6, 20)])
+
+
+def offsets(log: Log) -> list[object]:
+    return [getattr(each, "offset", each) for each in read_all(log)]
+
+
+def expect(directory: Path, expected: list[object]) -> None:
+    """Tools, readers and writers agree, also after a writer has closed the log or was killed."""
+    is_corrupt = any(isinstance(each, range) for each in expected)
+    for _ in range(2):
+        for command in "verify", "export":
+            done = try_rollway("log", command, directory)
+            assert done.returncode == 8 * is_corrupt, done
+        with Log(directory, read_only=True) as reader:
+            same((expected, is_corrupt), (offsets(reader), reader.verify()["bad_batches"] > 0))
+            with Log(directory, no_cut=True) as writer, Log(as_if_killed(directory)) as copy:
+                for log in writer, reader, copy:
+                    same((expected, is_corrupt), (offsets(log), log.verify()["bad_batches"] > 0))
+
+
+@scenario("a lost end is reported until a trim or repair", 5, {3: 1}, [0, 1, 2, 3, range(4, 5)])
+@scenario("an emptied segment is reported", 3, {0: 0}, [range(3)])
+@scenario("a lost last segment is reported", 5, {3: None}, [0, 1, 2, range(3, 5)])
+@scenario("a lost middle segment is reported", 7, {3: None}, [0, 1, 2, range(3, 6), 6])
+@scenario("one loss does not hide another", 5, {0: 1, 3: 1}, [0, range(1, 3), 3, range(4, 5)])
+def lost_records(count: int, batches_left: dict[int, int | None], expected: list[object]) -> None:
+    writer, directory = filled(count, segment_bytes=4000)
+    batch_bytes = writer.size // count
+    writer.close()
+    for base, left in batches_left.items():
+        path = directory / f"{base:020}.log"
+        if left is None:
+            path.unlink()
+        else:
+            os.truncate(path, left * batch_bytes)
+    repaired = [as_if_killed(directory)]
+    expect(directory, expected)
+    repaired.append(as_if_killed(directory))
+    for copy in repaired:
+        rollway("log", "repair", "--yes", copy)
+        expect(copy, [each for each in expected if isinstance(each, int)])
+    with Log(directory) as log:
+        same(count, log.append("new", key="k"))
+        with contextlib.suppress(CorruptError):
+            log.compact()
+        same([*expected, count], offsets(log))
+        log.trim(count)
+        log.compact()
+    expect(directory, [count])
+
+
+@scenario("a compacted log's lost end is reported, but no gap from compaction or truncation")
+def lost_after_compaction() -> None:
+    writer, directory = filled(0)
+    for _ in range(3):
+        writer.append("old", key="k")
+    writer.compact()
+    writer.extend(["a", "b", "c"])
+    writer.close()
+    os.truncate(max(directory.glob("*.log")), 0)
+    expect(directory, [2, range(3, 6)])
+    rollway("log", "repair", "--yes", directory)
+    with Log(directory) as log:
+        log.truncate(5)
+        killed = as_if_killed(directory)
+    for path in directory, killed:
+        same([[2]] * 3, [offsets(Log(path, read_only=mode)) for mode in (True, False, True)])
+
+
+@scenario("trimming past a corrupt first batch removes it", 0)
+@scenario("trimming past a corrupt batch removes it", 4)
+@scenario("trimming past a corrupt last batch removes it", 6)
+def trimmed_corruption(offset: int) -> None:
+    for byte in 7, 10, 11, 16, 26, 100:
+        writer, directory = filled(0)
+        for _ in range(7):
+            writer.append(b"x" * 1000, key="k")
+        at = writer.size // 7 * offset + byte
+        overwrite(directory, at, bytes([(directory / FIRST).read_bytes()[at] ^ 2]))
+        writer.trim(offset)
+        assert writer.verify()["bad_batches"], byte
+        writer.trim(offset + 1)
+        same((byte, 0), (byte, writer.verify()["bad_batches"]))
+        writer.close()
+        expect(directory, [*range(offset + 1, 7)])
+        with Log(directory) as log:
+            log.append("new", key="k")
+            log.compact()
+            same([7], offsets(log))
 
 
 @scenario("a follower does not reread the segment", 0)

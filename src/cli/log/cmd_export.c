@@ -11,6 +11,8 @@
 #include "cli/record/record_json.h"
 #include "cli/times.h"
 #include "lib/lib.h"
+#include "log/checkpoint.h"
+#include "log/lost.h"
 #include "log/refresh.h"
 #include "os/machine.h"
 
@@ -101,6 +103,17 @@ static int print_all(struct rw_cli *cli, struct rollway_log *log, struct rollway
     return exit_code ? exit_code : rw_cli_interrupted() ? RW_EXIT_INTERRUPTED : RW_EXIT_OK;
 }
 
+/* Removing the oldest segments by hand counts as a trim, so this is only a warning. */
+static void warn_of_missing_start(struct rw_cli *cli, const struct rollway_log *log)
+{
+    const int64_t start = rollway_log_start_offset(log);
+    if (!log->is_partition && log->saved_start < start &&
+        rw_file_is_in(log->env, log->dir, RW_CLOSE_MARK_NAME))
+        rw_cli_note(
+            cli, "%s: offsets %" PRId64 " to %" PRId64 " are missing: its oldest segments are gone",
+            log->dir, log->saved_start, start - 1);
+}
+
 static int run_export(struct rw_cli *cli)
 {
     const struct rollway_log_options options = {
@@ -119,6 +132,7 @@ static int run_export(struct rw_cli *cli)
     struct rollway_log *log = rw_log_cli_open(cli, rw_cli_operand(cli, 0), &options, &exit_code);
     if (!log)
         return exit_code;
+    warn_of_missing_start(cli, log);
     rw_log_pin_segments(log->log, rw_os_files_max() - SPARE_DESCRIPTORS);
     struct rw_uncommitted hidden = {.unstable = INT64_MAX};
     struct rw_client_err err = {0};

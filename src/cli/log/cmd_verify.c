@@ -16,6 +16,7 @@
 #include "log/checkpoint.h"
 #include "log/descriptors.h"
 #include "log/log.h"
+#include "log/lost.h"
 #include "log/missing.h"
 #include "os/machine.h"
 #include "os/os.h"
@@ -107,7 +108,7 @@ static int report_missing_start(struct rw_cli *cli, const char *dir, struct rw_l
 {
     struct rw_log_beside now;
     const bool is_proven =
-        expected < INT64_MAX || rw_file_is_in(rw_os_env(), dir, ".rollway-clean");
+        expected < INT64_MAX || rw_file_is_in(rw_os_env(), dir, RW_CLOSE_MARK_NAME);
     const int rc = rw_log_beside_read(home, dir, &now);
     if (rc)
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
@@ -126,6 +127,13 @@ static int report_missing_start(struct rw_cli *cli, const char *dir, struct rw_l
                 " are missing, which is right only if the writer was deleting them",
                 dir, from, first - 1);
     return RW_EXIT_OK;
+}
+
+/* A closed standalone log without records. Whatever its files lack was trimmed. */
+static bool is_all_trimmed(const char *dir, const struct rw_log_beside *beside)
+{
+    return !beside->partition && beside->start >= beside->recovery &&
+           rw_file_is_in(rw_os_env(), dir, RW_CLOSE_MARK_NAME);
 }
 
 /* only: as in struct report. home: NULL if the end of the log does not matter. */
@@ -147,10 +155,15 @@ static int verify_log(struct rw_cli *cli, const char *dir, const char *only,
         return rw_cli_fail(cli, rw_cli_exit_of(rc), NULL, "%s: %s", dir, rw_code_text(rc));
     struct report report = {.cli = cli, .only = only};
     struct rw_log_verify v = {.report = print_damage, .stop = rw_cli_should_stop, .arg = &report};
-    int64_t start = rw_log_start(log), end = rw_log_end(log);
-    rc = rw_log_verify(log, &v);
-    uint64_t tail = 0;
+    const int64_t start = rw_log_start(log);
+    if (!beside.partition && beside.start > start)
+        rc = rw_log_refresh(log, rw_min(beside.start, rw_log_end(log)));
+    const bool is_end_trimmed = rw_log_end(log) < beside.start && is_all_trimmed(dir, &beside);
+    const int64_t end = is_end_trimmed ? beside.start : rw_log_end(log);
     if (!rc)
+        rc = rw_log_verify(log, &v);
+    uint64_t tail = 0;
+    if (!rc && !is_end_trimmed)
         rc = find_tail(log, &tail);
     const struct rw_log_found found = {
         .end = end, .has_bad_batches = v.bad_batches > 0, .has_bad_tail = tail > 0};

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "log/lost.h"
 #include "log/txn.h"
 
 #define IO_BYTES_MIN 4096
@@ -37,10 +38,13 @@ static int hold_sources(struct rw_compaction *c)
         return RW_E_NOMEM;
     c->sources_n = rw_log_segment_at(log, c->args.below);
     RW_ASSERT(log->segments[c->sources_n]->base == c->args.below);
+    const size_t trimmed =
+        log->is_standalone ? rw_log_segment_at(log, rw_min(rw_log_start(log), c->args.below)) : 0;
+    struct rw_segment **segments = log->segments + trimmed;
+    c->sources_n -= trimmed;
     for (size_t i = 0; i < c->sources_n; i++) {
-        c->sources[i] =
-            (struct rw_source){.segment = log->segments[i], .end = log->segments[i + 1]->base};
-        rw_segment_ref(log->segments[i]);
+        c->sources[i] = (struct rw_source){.segment = segments[i], .end = segments[i + 1]->base};
+        rw_segment_ref(segments[i]);
     }
     return RW_OK;
 }
@@ -60,10 +64,13 @@ int rw_compaction_begin(struct rw_log *log, const struct rw_compaction_args *arg
                         struct rw_compaction **ret_compaction)
 {
     RW_ASSERT(!log->compacting && !log->read_only);
+    int rc = rw_log_note_losses(log);
+    if (rc)
+        return rc;
     /* A pass does not read the corrupt end of a segment, and would drop it without an error. */
     if (log->is_standalone && rw_log_is_damaged(log))
         return RW_E_CORRUPT;
-    int rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
+    rc = rw_log_state(log) ? RW_E_OFFLINE : save_aborted_below(log, args->below);
     if (rc)
         return rc;
     struct rw_compaction *c = rw_alloc(sizeof(*c));
@@ -93,7 +100,8 @@ void rw_pass_read_source(struct rw_compaction *c, size_t i)
     if (i == c->sources_n)
         return;
     const struct rw_segment *s = c->sources[i].segment;
-    rw_log_scan(c->log, s, 0, s->size, c->sources[i].end, NULL, c->args.io_bytes, &c->scan);
+    rw_log_scan(c->log, s, c->sources[i].from, s->size, c->sources[i].end, NULL, c->args.io_bytes,
+                &c->scan);
 }
 
 /* A crash must neither lose a record whose older values were removed, nor bring back a segment
@@ -113,8 +121,32 @@ static int make_sources_durable(struct rw_compaction *c)
     return rc;
 }
 
+/* If the trimmed batches of the first source are corrupt, the pass begins after them. */
+static int skip_trimmed_corruption(struct rw_compaction *c, struct rw_source *source)
+{
+    struct rw_segment *s = source->segment;
+    struct rw_locate first;
+    struct rw_scan scan;
+    const uint8_t *bytes;
+    bool is_corrupt = false;
+    int rc = rw_log_locate(c->log, s, s->size, source->end, rw_log_start(c->log), &first);
+    if (rc)
+        return rc;
+    rw_log_scan(c->log, s, 0, first.at, rw_log_start(c->log), NULL, c->args.io_bytes, &scan);
+    do
+        rc = rw_scan_next_intact(&scan, &bytes, &is_corrupt);
+    while (rc == 1);
+    rw_scan_deinit(&scan);
+    source->from = is_corrupt ? first.at : 0;
+    return rc;
+}
+
 static int begin_mapping(struct rw_compaction *c)
 {
+    const int rc =
+        c->log->is_standalone && c->sources_n ? skip_trimmed_corruption(c, c->sources) : RW_OK;
+    if (rc)
+        return rc;
     size_t first_dirty = 0;
     while (first_dirty < c->sources_n && c->sources[first_dirty].end <= c->filter.map.from)
         first_dirty++;

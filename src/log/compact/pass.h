@@ -8,6 +8,7 @@
 
 struct rw_source {
     struct rw_segment *segment; /* referenced until its group is done */
+    uint64_t from;              /* the position where reading begins */
     int64_t end;
     uint64_t records; /* counted while mapping */
     /* Known when all of it was mapped and it has no markers: then parts may be skipped unread. */
