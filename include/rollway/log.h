@@ -80,7 +80,8 @@ enum {
     ROLLWAY_E_LIMIT = -15,
     ROLLWAY_E_TIMEOUT = -16,
     ROLLWAY_E_CLOSED = -18,
-    /* append_batch only: what a broker would answer to the producer of the batch */
+    /* append_batch (FENCED: also commit): what a broker would answer to the producer of the batch
+     */
     ROLLWAY_E_SEQUENCE = -22,  /* its sequence number does not follow the producer's last one */
     ROLLWAY_E_FENCED = -23,    /* its producer epoch is older than one that is known */
     ROLLWAY_E_TIMESTAMP = -24, /* a timestamp below -1 */
@@ -192,7 +193,7 @@ ROLLWAY_API const char *rollway_strerror(int code);
 ROLLWAY_API int rollway_log_open(const char *dir, const struct rollway_log_options *options,
                                  struct rollway_log **ret_log);
 /* Flushes, writes the clean-shutdown mark, frees. log may be NULL. Returns the flush's error; the
- * handle is gone in any case. */
+ * handle is gone in any case. FULL is returned only if records could not be made durable. */
 ROLLWAY_API int rollway_log_close(struct rollway_log *log);
 /* What the last failure on this thread for this log (NULL: of open or close, or of a call without a
  * log) was about: path, offset, errno in words. "" when there was none. Valid until the next call
@@ -254,13 +255,15 @@ ROLLWAY_API void rollway_cursor_free(struct rollway_cursor *cursor);
 
 /*
  * Named readers. A reader's committed offset is that of the next record it will process. It is
- * stored in the log's directory, also through a read-only handle. A name has 1 to 200 ASCII
+ * stored in the log's directory, also through a read-only handle. A name has 1 to 48 ASCII
  * letters, digits, '.', '_' and '-'. Committed offsets do not hold back trimming or retention. When
  * a truncation or a crash removes records, committed offsets above the new end move back to it.
  */
 
 /* Durable when it returns. Errors: INVAL, RANGE (negative, or above the end), PERM, FULL, IO,
- * LOCKED (another commit of this name has stalled), UNSUPPORTED (a broker's partition). */
+ * LOCKED (another commit of this name has stalled), UNSUPPORTED (a broker's partition), FENCED (the
+ * log was truncated since this handle was opened or last fetched this reader's offset: call
+ * rollway_log_committed(), and seek there). */
 ROLLWAY_API int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offset);
 /* NOT_FOUND: the reader has never committed. CORRUPT: its file is; a commit repairs it. */
 ROLLWAY_API int rollway_log_committed(struct rollway_log *log, const char *reader,

@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, AsyncIterator
 from typing import Any, Iterable, Iterator, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from ._errors import CorruptError, DiskFullError, Error, LockedError, NotFoundError, RangeError
-from ._errors import StorageError, TooBigError, at_offset, make_error
+from ._errors import StorageError, TooBigError, TruncatedError, at_offset, make_error
 from ._handler import Handler
 from ._library import extension, lib
 from ._subclass import route_append_through_extend
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Error", "Handler", "Log", "Record"]
 __all__ += ["CorruptError", "DiskFullError", "LockedError", "NotFoundError", "RangeError"]
-__all__ += ["StorageError", "TooBigError"]
+__all__ += ["StorageError", "TooBigError", "TruncatedError"]
 __version__ = lib.rollway_version().decode()
 
 Data = Union[bytes, bytearray, memoryview, str, None]
@@ -166,6 +166,7 @@ class Log:
 
     def get(self, offset: int) -> Optional[Record]:
         """The record at `offset`; None if it was deleted, or is not appended yet."""
+        self._native.refresh(self._handle)
         try:
             record = next(self.read(operator.index(offset)), None)
         except RangeError:
@@ -224,7 +225,8 @@ class Log:
 
     def commit(self, reader: str, offset: int) -> None:
         """Durably stores the offset of the next record that the named reader will process. A
-        read-only log can commit too."""
+        read-only log can commit too. After a truncation, it raises TruncatedError until
+        committed(reader) is called on this Log."""
         with at_offset(offset):
             self._native.commit(self._handle, reader, offset)
 

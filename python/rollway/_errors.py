@@ -34,6 +34,10 @@ class RangeError(Error):
     """`offset` is below the start of the log or above its end."""
 
 
+class TruncatedError(Error):
+    """commit() was rejected because the log was truncated. Read again from committed()."""
+
+
 class NotFoundError(Error):
     """The log or its parent directory does not exist."""
 
@@ -59,6 +63,7 @@ _CLASSES: dict[int, type[Error]] = {
     -11: DiskFullError,
     -12: StorageError,
     -13: StorageError,
+    -23: TruncatedError,
 }
 
 for _class in Error, *_CLASSES.values():

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "log/identity.h"
 #include "log/path.h"
+#include "log/reader_name.h"
 
 #define HEAD     "rollway-backup "
 #define VERSION  "2\n"
@@ -185,6 +186,8 @@ static bool skip_source_name(const char *name, const char **ret_rest)
                                         RW_BACKUP_QUORUM_STATE, RW_BACKUP_USERS};
     static const char *const suffixes[] = {RW_SUFFIX_LOG, RW_SUFFIX_SNAPSHOT};
     const char *rest = skip_metadata_snapshot(name);
+    if (!rest)
+        rest = rw_reader_skip_file_name(name);
     if (rest && *rest == '.') {
         *ret_rest = rest;
         return true;

@@ -44,6 +44,13 @@ struct rollway_listed {
     bool is_valid;
 };
 
+/* The generations that a handle's readers know (fence.c). With `append`. */
+struct rollway_fence {
+    uint64_t at_open; /* for readers that are not listed */
+    struct rollway_fetch *fetches;
+    size_t n, cap;
+};
+
 struct rollway_log {
     const struct rw_env *env;
     struct rw_log *log;
@@ -75,6 +82,7 @@ struct rollway_log {
     /* Of `home`. It is emptied after each use, since it may list 100,000 other partitions. */
     struct rw_inventory inventory;
     struct rollway_listed listed;
+    struct rollway_fence fence;
     int64_t unflushed; /* records since the last flush (COUNT) */
     bool buffering;    /* the builder holds records that are not in the file yet: so many as ... */
     struct rw_plain open; /* ... this counts, which runs ahead of the builder (append.c) */
@@ -181,10 +189,29 @@ unsigned rollway_cuts(struct rollway_log *log);
 /* Checks the options of automatic retention, and adapts the default segment limits to them. */
 RW_MUST int rollway_configure_retention(struct rollway_log *log);
 
+/* ---- reserve.c ---- */
+
+/* Allocates as much of the reserve as fits. */
+void rollway_reserve_fill(const struct rollway_log *log);
+/* After RW_E_FULL. If it returns true, the caller retries and then fills the reserve again. */
+bool rollway_reserve_release(const struct rollway_log *log);
+
+/* ---- fence.c ---- */
+
+RW_MUST int rollway_fence_generation(const struct rollway_log *log, uint64_t *ret_generation);
+/* Begins a new generation. Only the writer calls it. */
+RW_MUST int rollway_fence_raise(const struct rollway_log *log);
+/* Set and get the generation in which a reader may commit. Both take `append`. */
+RW_MUST int rollway_fence_lift(struct rollway_log *log, const char *reader, uint64_t generation);
+uint64_t rollway_fence_known(struct rollway_log *log, const char *reader);
+
 /* ---- readers.c ---- */
 
-/* Moves committed offsets above `end` back to it, before those offsets are assigned again. */
+/* Fences all readers and moves committed offsets above `end` back to it, before those offsets are
+ * assigned again. */
 RW_MUST int rollway_rewind_readers(struct rollway_log *log, int64_t end);
+/* For a writer that opens: rewinds if a committed offset is above the end of the log. */
+RW_MUST int rollway_recover_readers(struct rollway_log *log);
 
 /* ---- threads.c ---- */
 

@@ -110,7 +110,8 @@ static int cut(struct rollway_log *log, int64_t offset)
     atomic_fetch_add(&log->cuts, 1);
     rc = rw_log_truncate_records(log->log, offset);
     atomic_fetch_add(&log->cuts, 1);
-    return rc;
+    /* Until now, a reader could fetch its offset and read the old records again. */
+    return rc ? rc : rollway_rewind_readers(log, offset);
 }
 
 unsigned rollway_cuts(struct rollway_log *log)

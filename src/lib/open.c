@@ -97,6 +97,7 @@ static void handle_free(struct rollway_log *log)
     struct rw_sync *sync = log->env->sync;
     rw_builder_deinit(&log->builder);
     rw_free(log->headers);
+    rw_free(log->fence.fetches);
     if (log->grown)
         sync->cond_free(sync, log->grown);
     if (log->append)
@@ -214,8 +215,9 @@ static int open_log(struct rollway_log *log)
     int rc = ensure_dir(log);
     if (!rc)
         rc = rollway_find_place(log);
-    if (!rc && !args.read_only)
-        rc = rollway_lock(log);
+    if (!rc)
+        rc =
+            args.read_only ? rollway_fence_generation(log, &log->fence.at_open) : rollway_lock(log);
     if (!rc)
         rc = rollway_load_state(log, &args);
     if (rc)
@@ -247,7 +249,9 @@ static int open_log(struct rollway_log *log)
     if (log->options.durability == ROLLWAY_DURABLE_EACH)
         rc = rollway_fail_code(log, rw_log_flush(log->log, NULL), "making the log durable");
     if (!rc)
-        rc = rollway_rewind_readers(log, rw_log_end(log->log));
+        rc = rollway_recover_readers(log);
+    if (!rc)
+        rollway_reserve_fill(log);
     return rc ? rc : rollway_threads_start(log);
 }
 
@@ -294,6 +298,7 @@ int rollway_log_close(struct rollway_log *log)
     int64_t end = rw_log_end(log->log);
     if (!rc && writer)
         rc = rw_log_flush(log->log, NULL);
+    const bool is_durable = !rc;
     if (!rc && writer)
         rc = rollway_save_state(log, INT64_MAX);
     int closed = rw_log_close(log->log, writer && !rc);
@@ -302,8 +307,11 @@ int rollway_log_close(struct rollway_log *log)
     if (!rc && writer)
         rc = rollway_save_mark(log, end);
     rollway_unlock(log, !rc && writer);
-    rc =
-        rc ? rollway_fail_code(NULL, rc, log->dir) : rollway_fail_code(NULL, retained, "retention");
+    /* The next open makes up for what did not fit. An error would make the caller append again. */
+    if (rc == RW_E_FULL && is_durable)
+        rc = RW_OK;
+    rc = rc || retained == RW_E_FULL ? rollway_fail_code(NULL, rc, log->dir)
+                                     : rollway_fail_code(NULL, retained, "retention");
     handle_free(log);
     return rc;
 }

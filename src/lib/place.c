@@ -95,5 +95,5 @@ int rollway_find_place(struct rollway_log *log)
     }
     rw_free(log->dir);
     log->dir = dir;
-    return log->options.must_exist ? check_exists(log) : RW_OK;
+    return log->options.must_exist || log->options.read_only ? check_exists(log) : RW_OK;
 }

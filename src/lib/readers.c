@@ -10,29 +10,27 @@
 #include "base/order.h"
 #include "lib/reader_file.h"
 #include "log/checkpoint.h"
+#include "log/reader_name.h"
 
-#define PREFIX          "reader-"
-#define SUFFIX          ".offset"
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-
-enum { NAME_BYTES_MAX = 200, LOCK_TIMEOUT_MS = 60000 };
+enum { LOCK_TIMEOUT_MS = 60000 };
 
 static int path_of(struct rollway_log *log, const char *reader, struct rw_path *ret_path)
 {
-    char name[sizeof(PREFIX) + NAME_BYTES_MAX];
-    const size_t n = strspn(reader, NAME_CHARACTERS);
-    if (n == 0 || n > NAME_BYTES_MAX || reader[n])
+    char name[sizeof(RW_READER_PREFIX) + RW_READER_BYTES_MAX];
+    const size_t n = rw_reader_span(reader);
+    if (n == 0 || n > RW_READER_BYTES_MAX || reader[n])
         return rollway_fail(
             log, RW_E_INVAL,
             "a reader's name must have 1 to %d ASCII letters, digits, '.', '_' or '-'",
-            NAME_BYTES_MAX);
+            RW_READER_BYTES_MAX);
     /* A broker truncates and moves its partitions without regard to these files. */
     if (log->is_partition)
         return rollway_fail(log, RW_E_UNSUPPORTED,
                             "%s is a broker's partition: use a consumer group to commit offsets",
                             log->dir);
-    snprintf(name, sizeof(name), PREFIX "%.*s", NAME_BYTES_MAX, reader);
-    return rollway_fail_code(log, rw_path_join(ret_path, log->dir, name, SUFFIX), log->dir);
+    snprintf(name, sizeof(name), RW_READER_PREFIX "%.*s", RW_READER_BYTES_MAX, reader);
+    return rollway_fail_code(log, rw_path_join(ret_path, log->dir, name, RW_READER_SUFFIX),
+                             log->dir);
 }
 
 static int load(struct rollway_log *log, const char *path, int64_t *ret_offset)
@@ -45,14 +43,34 @@ static int load(struct rollway_log *log, const char *path, int64_t *ret_offset)
     return rc;
 }
 
-static int store(struct rollway_log *log, const char *path, int64_t offset)
+/* Corruption is reported to that reader, and must stop neither its next commit nor the writer. */
+static bool has_no_offset(int code)
+{
+    return code == RW_E_NOT_FOUND || code == RW_E_CORRUPT;
+}
+
+static int check_generation(const struct rollway_log *log, uint64_t known)
+{
+    uint64_t generation;
+    const int rc = rollway_fence_generation(log, &generation);
+    return rc || generation == known ? rc : RW_E_FENCED;
+}
+
+/* The check is made under the file's lock: a truncation either fences this commit or rewinds it. */
+static int store(struct rollway_log *log, const char *path, int64_t offset, uint64_t generation)
 {
     struct rw_file *file = NULL;
     int rc = rw_vfs_open(log->env->vfs, path, RW_OPEN_WRITE | RW_OPEN_CREATE, &file);
     if (!rc)
         rc = rollway_lock_file(log, file, LOCK_TIMEOUT_MS);
     if (!rc)
+        rc = check_generation(log, generation);
+    if (!rc)
         rc = rollway_reader_file_store(file, log->dir, offset);
+    if (rc == RW_E_FULL && file && rollway_reserve_release(log)) {
+        rc = rollway_reader_file_store(file, log->dir, offset);
+        rollway_reserve_fill(log);
+    }
     rw_file_close(file);
     return rc;
 }
@@ -67,21 +85,32 @@ int rollway_log_commit(struct rollway_log *log, const char *reader, int64_t offs
         rc = rollway_log_refresh(log);
     if (rc)
         return rc;
+    const uint64_t generation = rollway_fence_known(log, reader);
     const int64_t end = rollway_log_end_offset(log);
-    if (offset < 0 || offset > end)
+    const bool is_inside = offset >= 0 && offset <= end;
+    rc = is_inside ? store(log, path.s, offset, generation) : check_generation(log, generation);
+    if (rc == RW_E_FENCED)
+        return rollway_fail(log, rc,
+                            "cannot commit offset %lld: the log was truncated; reader %s must "
+                            "fetch its committed offset and read again from there",
+                            (long long)offset, reader);
+    if (!rc && !is_inside)
         return rollway_fail(log, RW_E_RANGE,
                             "cannot commit offset %lld: it is outside of [0, %lld]",
                             (long long)offset, (long long)end);
-    return rollway_fail_code(log, store(log, path.s, offset), path.s);
+    return rollway_fail_code(log, rc, path.s);
 }
 
 int rollway_log_committed(struct rollway_log *log, const char *reader, int64_t *ret_offset)
 {
     struct rw_path path;
     int64_t offset;
+    uint64_t generation;
     if (!log || !reader || !ret_offset)
         return rollway_fail_null(log);
     int rc = path_of(log, reader, &path);
+    if (!rc)
+        rc = rollway_fence_generation(log, &generation);
     if (!rc)
         rc = rollway_log_refresh(log);
     if (rc)
@@ -89,6 +118,8 @@ int rollway_log_committed(struct rollway_log *log, const char *reader, int64_t *
     /* After a power failure, a reader may start before the writer has rewound its offset. */
     const int64_t end = rollway_log_end_offset(log);
     rc = load(log, path.s, &offset);
+    if ((!rc || has_no_offset(rc)) && rollway_fence_lift(log, reader, generation))
+        rc = RW_E_NOMEM;
     if (rc == RW_E_NOT_FOUND)
         return rollway_fail(log, rc, "reader %s has no committed offset", reader);
     if (!rc)
@@ -113,27 +144,59 @@ int rollway_log_forget(struct rollway_log *log, const char *reader)
 struct rewind {
     struct rollway_log *log;
     int64_t end;
+    bool is_needed;
 };
 
 static int rewind_reader(void *arg, const char *name)
 {
     const struct rewind *r = arg;
     struct rw_path path;
+    struct rw_file *file = NULL;
     int64_t offset;
-    if (strncmp(name, PREFIX, strlen(PREFIX)) != 0 || !rw_name_ends(name, SUFFIX))
+    if (!rw_reader_is_file_name(name))
         return RW_OK;
     int rc = rw_path_join(&path, r->log->dir, name, NULL);
     if (!rc)
-        rc = load(r->log, path.s, &offset);
+        rc = rw_vfs_open(r->log->env->vfs, path.s, RW_OPEN_WRITE, &file);
+    if (!rc)
+        rc = rollway_lock_file(r->log, file, LOCK_TIMEOUT_MS);
+    if (!rc)
+        rc = rollway_reader_file_load(file, &offset);
     if (!rc && offset > r->end)
-        return store(r->log, path.s, r->end);
-    /* Corruption is reported to that reader, and must not stop the writer. */
-    return rc == RW_E_NOT_FOUND || rc == RW_E_CORRUPT ? RW_OK : rc;
+        rc = rollway_reader_file_store(file, r->log->dir, r->end);
+    rw_file_close(file);
+    return has_no_offset(rc) ? RW_OK : rc;
 }
 
 int rollway_rewind_readers(struct rollway_log *log, int64_t end)
 {
     struct rw_vfs *vfs = log->env->vfs;
-    const int rc = vfs->ops->list(vfs, log->dir, rewind_reader, &(struct rewind){log, end});
-    return rollway_fail_code(log, rc, "rewinding committed offsets");
+    struct rewind r = {.log = log, .end = end};
+    const int rc = log->is_partition ? RW_OK : rollway_fence_raise(log);
+    return rc ? rc : vfs->ops->list(vfs, log->dir, rewind_reader, &r);
+}
+
+static int check_reader(void *arg, const char *name)
+{
+    struct rewind *r = arg;
+    struct rw_path path;
+    int64_t offset;
+    if (!rw_reader_is_file_name(name))
+        return RW_OK;
+    int rc = rw_path_join(&path, r->log->dir, name, NULL);
+    if (!rc)
+        rc = load(r->log, path.s, &offset);
+    r->is_needed |= !rc && offset > r->end;
+    return has_no_offset(rc) ? RW_OK : rc;
+}
+
+int rollway_recover_readers(struct rollway_log *log)
+{
+    struct rw_vfs *vfs = log->env->vfs;
+    struct rewind r = {.log = log, .end = rw_log_end(log->log)};
+    int rc = vfs->ops->list(vfs, log->dir, check_reader, &r);
+    if (!rc && r.is_needed)
+        rc = rollway_rewind_readers(log, r.end);
+    return rc ? rollway_fail_code(log, rc, "rewinding committed offsets")
+              : rollway_fence_generation(log, &log->fence.at_open);
 }

@@ -30,9 +30,14 @@ int rollway_configure_retention(struct rollway_log *log)
  * checkpoint needs the space. */
 static int save_and_unlink(struct rollway_log *log)
 {
-    const int rc = rollway_save_state(log, INT64_MAX);
+    int rc = rollway_save_state(log, INT64_MAX);
     rw_log_unlink_deleted(log->log, INT64_MAX);
-    return rc == RW_E_FULL ? rollway_save_state(log, INT64_MAX) : rc;
+    if (rc == RW_E_FULL)
+        rc = rollway_save_state(log, INT64_MAX);
+    if (rc == RW_E_FULL && rollway_reserve_release(log))
+        rc = rollway_save_state(log, INT64_MAX);
+    rollway_reserve_fill(log);
+    return rc;
 }
 
 /* Ends a deletion that returned `code`. Sealed segments go first, since the roll that frees the
@@ -64,9 +69,14 @@ static int write_buffer_if_room(struct rollway_log *log)
 
 static int trim_files(struct rollway_log *log, int64_t offset)
 {
+    const int64_t before = rw_log_start(log->log);
+    /* A partition's checkpoint has two copies, so a failed trim is repeated rather than undone. */
+    const bool must_save = offset > before || log->is_partition;
     int deleted = 0;
-    return rollway_fail_code(
-        log, finish_deletion(log, rw_log_trim(log->log, offset), true, &deleted), "trim");
+    const int rc = finish_deletion(log, rw_log_trim(log->log, offset), must_save, &deleted);
+    if (rc && !log->is_partition && log->saved_start != rw_log_start(log->log))
+        rw_log_undo_trim(log->log, before);
+    return rollway_fail_code(log, rc, "trim");
 }
 
 static int trim(struct rollway_log *log, int64_t offset)

@@ -543,3 +543,10 @@ int rw_log_free_trimmed(struct rw_log *log, int *deleted)
     *deleted += (int)n;
     return delete_first(log, n);
 }
+
+void rw_log_undo_trim(struct rw_log *log, int64_t start)
+{
+    rw_log_lock(log);
+    atomic_store(&log->start, rw_max(start, log->segments[0]->base));
+    rw_log_unlock(log);
+}

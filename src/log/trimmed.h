@@ -7,3 +7,6 @@
  * If all are trimmed, deletes it as rw_log_trim() does and adds it to *deleted. Otherwise a later
  * trim can, so a queue that is never quite empty stays small too. */
 RW_MUST int rw_log_free_trimmed(struct rw_log *log, int *deleted);
+/* [W] Moves the start back to `start`, or to the oldest remaining segment, after a trim that could
+ * not be stored. */
+void rw_log_undo_trim(struct rw_log *log, int64_t start);

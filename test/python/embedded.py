@@ -40,6 +40,49 @@ def get() -> None:
         same([None, None, b"1", None, b"3", None, None], [r.value if r else None for r in found])
 
 
+@scenario("a read-only get() does not return trimmed records")
+def get_trimmed() -> None:
+    with Log("stale") as log, Log("stale", read_only=True) as reader:
+        assert reader.get(log.extend(["a", "b"]))
+        log.trim(1)
+        same(None, reader.get(0))
+
+
+@scenario("after a truncation, each named reader must fetch its offset before it commits")
+def truncated() -> None:
+    with Log("truncated") as log, Log("truncated", read_only=True) as reader:
+        log.extend(["old"] * 5)
+        reader.commit("ahead", 5)
+        reader.commit("behind", 1)
+        log.truncate(2)
+        raises(rollway.TruncatedError, "truncated", reader.commit, "ahead", 5)
+        log.extend(["new"] * 8)
+        for name, offset in ("ahead", 2), ("behind", 1), ("new", None):
+            for handle in log, reader:
+                raises(rollway.TruncatedError, name, handle.commit, name, 6)
+                same(offset, handle.committed(name))
+            same([b"new"] * 8, [r.value for r in reader.read(2)])
+            reader.commit(name, 10)
+    with Log("truncated", read_only=True) as reader:
+        reader.commit("ahead", 3)
+
+
+@scenario("a backup has the latest committed offsets")
+def backup() -> None:
+    names = "a.offset.b", "x" * 48
+    with Log("source") as log:
+        log.extend(["x"] * 5)
+        raises(rollway.Error, "48", log.commit, "x" * 49, 0)
+        for offset in 1, 3:
+            for name in names:
+                log.commit(name, offset)
+            subprocess.run([ROLLWAY, "log", "backup", "-q", "source", "backup"], check=True)
+    same(2, len(list(Path("backup").glob("reader-*"))))
+    subprocess.run([ROLLWAY, "log", "restore", "-q", "backup", "restored"], check=True)
+    with Log("restored") as log:
+        same([3, 3], [log.committed(name) for name in names])
+
+
 @scenario("errors have a class and an offset, also after pickling")
 def errors() -> None:
     with Log("errors") as log:
@@ -53,6 +96,8 @@ def errors() -> None:
         raises(ValueError, "follow", log.read, timeout=1)
         raises(ValueError, "nan", log.aread, follow=True, timeout=float("nan"))
     raises(rollway.NotFoundError, "absent", Log, "absent", read_only=True)
+    os.mkdir("empty")
+    raises(rollway.NotFoundError, "holds no log", Log, "empty", read_only=True)
     raises(rollway.Error, "lock_timeout_ms", Log, "errors", lock_timeout_ms=-2)
     raises(rollway.Error, "requires retention_bytes", Log, "errors", retention_check_ms=1)
 
@@ -149,19 +194,22 @@ def subinterpreters() -> None:
     same(6, Log("interpreters").end_offset)
 
 
-@scenario("a full disk can be drained and filled again", "4m", "")
-@scenario("also a tiny one", "512k", "")
-@scenario("also with buffered records", "4m", "durability='os', buffer_bytes=65536")
-def full_disk(size: str, options: str) -> None:
+def small_disk(size: str) -> list[str]:
     os.makedirs("disk", exist_ok=True)
     mount = f'mount -t tmpfs -o size={size} none disk && exec "$@"'
     wrapper = ["unshare", "-rm", "sh", "-c", mount, "-"]
     if subprocess.run([*wrapper, "true"], capture_output=True).returncode:
         raise Skip("cannot mount a file system")
+    return wrapper
+
+
+@scenario("a full disk can be drained and filled again", "4m", "")
+@scenario("also a tiny one", "512k", "")
+@scenario("also with buffered records", "4m", "durability='os', buffer_bytes=65536")
+def full_disk(size: str, options: str) -> None:
     output_of(f"""
         import contextlib, rollway
         with rollway.Log("disk/outbox", {options}) as log:
-            log.commit("sender", 0)
             for _ in range(3):
                 with contextlib.suppress(rollway.DiskFullError):
                     while True:
@@ -169,7 +217,35 @@ def full_disk(size: str, options: str) -> None:
                 assert log.end_offset - log.start_offset > 200
                 log.commit("sender", log.end_offset)
                 log.trim(log.end_offset)
-    """, *wrapper)
+    """, *small_disk(size))
+
+
+@scenario("on a disk that others have filled, only a call that had no effect fails")
+def filled_disk() -> None:
+    output_of("""
+        import contextlib, unittest, rollway
+        def fill():
+            with open("disk/other", "ab", 0) as other, contextlib.suppress(OSError):
+                while True:
+                    other.write(bytes(4096))
+        with rollway.Log("disk/log") as log:
+            log.extend([bytes(10000)] * 20)
+        for n in range(3):
+            with rollway.Log("disk/log") as log:
+                fill()
+                assert (log.start_offset, log.append("pay")) == (n, 20 + n)
+                log.trim(n + 1)
+        with rollway.Log("disk/log") as log:
+            with contextlib.suppress(rollway.DiskFullError):
+                for n in range(100):  # uses up the reserve
+                    log.commit(str(n), 0)
+            fill()
+            log.trim(0)
+            unittest.TestCase().assertRaises(rollway.DiskFullError, log.trim, 5)
+            assert log.start_offset == 3 and log.get(3)
+            log.trim(log.end_offset)
+            log.append(bytes(50000))
+    """, *small_disk("512k"))
 
 
 def output_of_c(code: str) -> str:
@@ -188,5 +264,5 @@ def guide() -> None:
         same(shown, output_of_c(code) if language == "c" else output_of(code))
 
 
-parse()
+ROLLWAY = parse("program").program
 main()

@@ -21,6 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "backup/files.h"
+#include "base/crc32c.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/choice.h"
@@ -37,6 +38,7 @@
 #include "cli/private_files.h"
 #include "log/checkpoint.h"
 #include "log/log.h"
+#include "log/reader_name.h"
 #include "metalog/stored_topics.h"
 #include "os/os.h"
 
@@ -62,8 +64,33 @@ static bool is_state(const char *name)
     const char *suffix;
     return strcmp(name, RW_EPOCHS_NAME) == 0 || strcmp(name, RW_METADATA_NAME) == 0 ||
            strcmp(name, RW_CONTIGUOUS_NAME) == 0 || strcmp(name, RW_BACKUP_QUORUM_STATE) == 0 ||
-           rw_backup_is_metadata_snapshot(name) ||
+           rw_backup_is_metadata_snapshot(name) || rw_reader_is_file_name(name) ||
            (rw_name_parse(name, &offset, &suffix) && strcmp(suffix, RW_SUFFIX_SNAPSHOT) == 0);
+}
+
+/* A commit overwrites its file in place, so the file is read only once. That happens after the plan
+ * was made, since an earlier offset could lie below the start of the copy. An offset above its end
+ * is rewound when the restored log is opened. */
+static int store_reader(struct rw_backup_copy *c, const char *from, const char *to,
+                        struct rw_backup_file *file, bool *ret_copied)
+{
+    struct rw_buf bytes = {0};
+    struct rw_path path;
+    char stored[80];
+    int rc = rw_backup_load_file(c, from, file->name, &bytes);
+    if (!rc) {
+        file->size = bytes.n;
+        file->crc = rw_crc32c(0, bytes.p, bytes.n);
+        rw_backup_stored_name(file, stored);
+        rc = rw_path_join(&path, to, stored, NULL);
+    }
+    if (!rc) { /* an equal checksum does not prove an equal offset */
+        *ret_copied = !rw_file_is_in(c->env, to, stored);
+        rc = rw_file_place(c->env, path.s, bytes.p, bytes.n);
+        c->target_failed = rc != RW_OK;
+    }
+    rw_buf_deinit(&bytes);
+    return rc;
 }
 
 static int store(struct backup *b, const char *from, const char *to, const char *name,
@@ -74,7 +101,8 @@ static int store(struct backup *b, const char *from, const char *to, const char 
     if (strlen(name) >= sizeof(f.name))
         return RW_E_TOO_BIG;
     memcpy(f.name, name, strlen(name) + 1);
-    int rc = rw_backup_store(&b->copy, from, to, &f, &copied);
+    int rc = rw_reader_is_file_name(name) ? store_reader(&b->copy, from, to, &f, &copied)
+                                          : rw_backup_store(&b->copy, from, to, &f, &copied);
     if (!rc)
         rc = rw_backup_add_file(files, &f);
     *ret_copied += !rc && copied;

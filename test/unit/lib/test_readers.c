@@ -53,8 +53,10 @@ static void offsets_that_are_assigned_again_are_not_skipped(void **state)
     assert_int_equal(rollway_log_commit(log, "truncated", 4), 0);
     assert_int_equal(rollway_log_truncate(log, 2), 0);
     put(log, "other");
+    assert_int_equal(rollway_log_commit(log, "truncated", 3), ROLLWAY_E_FENCED);
     assert_int_equal(committed(log, "crashed"), 0);
     assert_int_equal(committed(log, "truncated"), 2);
+    assert_int_equal(rollway_log_commit(log, "truncated", 3), 0);
     assert_int_equal(rollway_log_close(log), 0);
 }
 
