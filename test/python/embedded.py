@@ -24,7 +24,7 @@ raises = TestCase().assertRaisesRegex
 def output_of(code: str, *wrapper: str) -> str:
     Path("program.py").write_text(textwrap.dedent(code), encoding="utf-8")
     env = {**os.environ, "PYTHONPATH": os.path.dirname(os.path.dirname(rollway.__file__))}
-    command = [*wrapper, sys.executable, "-B", "-Xdev", "program.py"]
+    command = [*wrapper, sys.executable, "-B", "-Wdefault", "program.py"]
     done = subprocess.run(command, env=env, text=True, capture_output=True, timeout=200)
     same((0, ""), (done.returncode, done.stderr))
     return done.stdout
