@@ -269,6 +269,25 @@ def _():
     c[1].says("repaired damage with the batches of another replica")
 
 
+@scenario("a leader that could not read its producer state repairs it before writes resume")
+def _():
+    c = Cluster(rollway_recovery_wait_ms=0)
+    c.create("t", [(1, 2)], min_insync_replicas=2)
+    write_batches(c)
+    whole = content(c[1])
+    for node in c[2], c[1]:
+        node.stop()
+    for snapshot in glob.glob(c[1].data + "/t-0/*.snapshot"):
+        os.remove(snapshot)
+    overwrite(c[1], "batch2-3", 0, 1)
+    c[1].start()
+    until(lambda: c[1].get("/readyz")[0] == 200, "node 1 does not start")
+    until(lambda: c[1].produce("t", 0, ["alone"], acks=1)[0] == "NONE", "node 1 does not lead")
+    c[2].start()
+    c.write("t", ["next"])
+    assert content(c[1]).startswith(whole), "it accepted a write before the repair"
+
+
 @scenario("a repair goes on although the log was closed while a replica was silent")
 def _():
     c = Cluster(rollway_log_idle_ms=200)

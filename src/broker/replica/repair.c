@@ -9,6 +9,7 @@
 #include "log/reopen.h"
 
 enum { RUNNING_MAX = 4, STEP_BYTES = 16 << 20, RETRY_MIN_US = 1000000, RETRY_MAX_US = 300000000 };
+enum { NOT_TRIED = -2 }; /* no partition has this leader epoch */
 
 static void begin_attempt(struct rw_repair *r);
 static void read_next_range(struct rw_repair *r);
@@ -359,7 +360,8 @@ struct rw_repair *rw_repair_of(struct rw_partition *p)
                             .began_us = rw_shard_now_us(p->shard),
                             .suspect = -1,
                             .backup.wanted = -1,
-                            .tried_epoch = -2};
+                            .isr_size = rw_isr_size(&p->part.isr),
+                            .tried_epoch = NOT_TRIED};
     rw_list_init(&r->queue);
     rw_list_init(&r->for_log.link);
     rw_arena_init(&r->arena, 0);
@@ -393,11 +395,22 @@ bool rw_repair_lost_segment(struct rw_partition *p)
     return p->damage.repair && !p->damage.repair->last_error;
 }
 
+/* A follower that joins the ISR has the corrupt offsets, and may be what allows writes again. So
+ * the leader waits for one more attempt, as it does after its election. */
+static void note_isr(struct rw_repair *r)
+{
+    const int32_t size = rw_isr_size(&r->partition->part.isr);
+    if (size > r->isr_size && r->has_unread_producers)
+        r->leader_epoch = r->tried_epoch = NOT_TRIED;
+    r->isr_size = size;
+}
+
 static void partition_moved(struct rw_partition *p)
 {
     struct rw_repair *r = p->damage.repair;
     if (!r)
         return;
+    note_isr(r);
     review_service(r);
     if (p->part.offline && r->has_job)
         r->is_void = true;

@@ -78,6 +78,7 @@ struct rw_repair {
     bool is_running;
     bool has_unread_producers; /* log/damage.h */
     int32_t tried_epoch;       /* the leader epoch of the last attempt that has left damage */
+    int32_t isr_size;
     struct {
         int32_t id;
         int64_t since_us; /* 0: there is none */
