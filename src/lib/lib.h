@@ -122,8 +122,6 @@ RW_MUST int rollway_load_state(struct rollway_log *log, struct rw_log_open_args 
 RW_MUST int rollway_save_state(struct rollway_log *log, int64_t below);
 /* After everything was closed cleanly. */
 RW_MUST int rollway_save_mark(struct rollway_log *log, int64_t end);
-/* clean: leaves the mark of a data directory. */
-void rollway_unlock(struct rollway_log *log, bool clean);
 
 /* ---- follow.c ---- */
 
