@@ -49,9 +49,9 @@ class Writer(threading.Thread):
 
 
 def on_disk():
-    """What the rotations have left."""
+    """What the rotations have left. A copy may end inside a line, so the files are separated."""
     paths = glob.glob(here("logs/*"))
-    return b"".join(
+    return b"\n".join(
         (gzip.open if p.endswith(".gz") else open)(p, "rb").read() for p in paths
     ).decode()
 
