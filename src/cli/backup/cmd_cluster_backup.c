@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include "base/mem.h"
 #include "base/order.h"
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 #include "cli/backup/in_bucket.h"
-#include "cli/backup/origin.h"
+#include "backup/origin.h"
 #include "cli/backup/prune.h"
 #include "cli/backup/users.h"
 #include "cli/commands.h"

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/pins.h"
-#include "cli/backup/schemas.h"
+#include "backup/schemas/ids.h"
 #include "cli/backup/threads.h"
 #include "cli/backup/users.h"
 #include "cli/backup/verify.h"

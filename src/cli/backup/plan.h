@@ -1,7 +1,7 @@
 /* What a backup takes of one log: where it starts and ends, and how much of it is damaged. */
 #pragma once
 
-#include "cli/backup/moment.h"
+#include "backup/create/moment.h"
 #include "cli/log/checkpoints.h"
 #include "log/log.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cli/backup/choice.h"
-#include "cli/backup/moment.h"
+#include "backup/create/moment.h"
 #include "cli/backup/threads.h"
 #include "cli/connect.h"
 #include "meta/records.h"

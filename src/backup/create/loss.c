@@ -12,15 +12,15 @@
  *   ends earlier, or has another there      is refused, or with --accept-loss marks the loss
  *   has none there, as after retention      goes on, and marks a loss
  */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include "backup/kafka.h"
 #include "backup/plan/plan.h"
 #include "backup/schemas/merge.h"
 #include "base/text.h"
-#include "cli/backup/likeness.h"
-#include "cli/backup/origin.h"
-#include "cli/backup/schemas.h"
+#include "backup/create/likeness.h"
+#include "backup/origin.h"
+#include "backup/schemas/ids.h"
 #include "cli/backup/verify.h"
 #include "client/consumer.h"
 

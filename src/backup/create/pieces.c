@@ -16,13 +16,13 @@
  *
  * Steps 1 and 2 run on a copier's thread. They only read what the partitions have in common.
  */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include <inttypes.h>
 #include "backup/piece_reader.h"
 #include "backup/piece_writer.h"
 #include "base/order.h"
-#include "cli/backup/origin.h"
+#include "backup/origin.h"
 #include "client/admin/retry.h"
 #include "client/consumer.h"
 #include "wire/error.h"

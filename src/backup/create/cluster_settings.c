@@ -1,5 +1,5 @@
 /* The settings of a cluster, as records for the metadata log of its backup. */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include "admin/restoring.h"
 #include "backup/ask.h"

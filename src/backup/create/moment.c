@@ -1,6 +1,6 @@
 /* Markers and the coordinators' records have the broker's time. Producers' batches do not: one is
  * late when its transaction was not open in that partition at the moment. */
-#include "cli/backup/moment.h"
+#include "backup/create/moment.h"
 
 #include <stdio.h>
 #include "backup/manifest.h"

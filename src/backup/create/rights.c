@@ -1,6 +1,6 @@
 /* A cluster's ACLs, quotas and users. The answers lie in the list's arena, so the records point
  * into them. */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include <inttypes.h>
 #include "admin/access.h"

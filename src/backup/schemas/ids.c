@@ -1,5 +1,5 @@
 /* See schemas.h. */
-#include "cli/backup/schemas.h"
+#include "backup/schemas/ids.h"
 
 #include "base/order.h"
 #include "log/log.h"

@@ -1,5 +1,5 @@
 /* See likeness.h. */
-#include "cli/backup/likeness.h"
+#include "backup/create/likeness.h"
 
 #include "cli/log/replica.h"
 

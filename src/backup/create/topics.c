@@ -11,7 +11,7 @@
  *
  * A topic that is deleted meanwhile is passed over. One that is being restored keeps its copy.
  */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include <inttypes.h>
 #include "admin/settings.h"
@@ -19,7 +19,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/order.h"
-#include "cli/backup/schemas.h"
+#include "backup/schemas/ids.h"
 #include "client/consumer.h"
 #include "meta/alerts.h"
 #include "meta/image.h"

@@ -3,10 +3,10 @@
  * and markers. The metadata log is new: it has the topics, settings and rights, with every replica
  * on one broker.
  */
-#include "cli/backup/cluster.h"
+#include "backup/create/cluster.h"
 
 #include "base/map.h"
-#include "cli/backup/schemas.h"
+#include "backup/schemas/ids.h"
 #include "log/checkpoint.h"
 #include "metalog/metalog.h"
 #include "os/os.h"

@@ -2,7 +2,7 @@
  * Reads ids from the stored meta.properties and partition.metadata. A stored file that is missing
  * or damaged yields no id, so that the next backup can still replace it.
  */
-#include "cli/backup/origin.h"
+#include "backup/origin.h"
 
 #include <string.h>
 #include "backup/files.h"
