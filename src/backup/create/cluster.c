@@ -5,11 +5,10 @@
  */
 #include "backup/create/cluster.h"
 
+#include "backup/schemas/stored.h"
 #include "base/map.h"
-#include "backup/schemas/ids.h"
 #include "log/checkpoint.h"
 #include "metalog/metalog.h"
-#include "os/os.h"
 
 enum { RECORDS_PER_BATCH = 1000 };
 
@@ -27,13 +26,14 @@ int rw_backup_rank(const char *name)
 
 int rw_cluster_copy_cannot_write(const struct rw_cluster_copy *c, int code)
 {
-    return rw_client_fail(&c->client->err, code, "cannot write in %s: %s", c->stage.s,
+    return rw_client_fail(c->admin->err, code, "cannot write in %s: %s", c->stage.s,
                           rw_code_text(code));
 }
 
-static int fail_to_write(const struct rw_cluster_copy *c, int code)
+int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *what, int code)
 {
-    return rw_cli_client_fail(c->client, rw_cluster_copy_cannot_write(c, code));
+    c->caller.tell_file_failure(c->caller.arg, what, code);
+    return code;
 }
 
 int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
@@ -50,13 +50,13 @@ int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind k
         if (strcmp(known, text) == 0)
             return RW_OK;
     return rw_backup_add_fact(&c->now.manifest, kind, "%s", text)
-               ? rw_client_no_memory(&c->client->err)
+               ? rw_client_no_memory(c->admin->err)
                : RW_OK;
 }
 
 static int write_identity(const struct rw_cluster_copy *c)
 {
-    const struct rw_cluster *cluster = c->client->cluster;
+    const struct rw_cluster *cluster = c->admin->cluster;
     struct rw_log_dir_identity identity = {.node_id = RW_BACKUP_NODE_ID,
                                            .has_cold_records = c->has_cold};
     uint8_t bytes[16];
@@ -64,7 +64,7 @@ static int write_identity(const struct rw_cluster_copy *c)
     rw_store_be64(bytes, rw_hash_str(rw_str(cluster->cluster_id)));
     rw_store_be64(bytes + 8, rw_hash(bytes, 8));
     identity.directory_id = rw_uuid_v4(bytes);
-    return rw_identity_write(rw_os_env(), c->stage.s, &identity);
+    return rw_identity_write(c->files->env, c->stage.s, &identity);
 }
 
 static int open_piece(struct rw_cluster_copy *c, int index)
@@ -74,20 +74,20 @@ static int open_piece(struct rw_cluster_copy *c, int index)
     (void)snprintf(name, sizeof(name), "piece.%d", index);
     const int rc = rw_path_join(&path, c->stage.s, name, NULL);
     return rc ? rc
-              : rw_vfs_open(rw_os_env()->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE,
+              : rw_vfs_open(c->files->env->vfs, path.s, RW_OPEN_WRITE | RW_OPEN_CREATE,
                             &c->pieces[index]);
 }
 
 int rw_cluster_copy_begin(struct rw_cluster_copy *c)
 {
-    int rc = rw_cluster_refresh(c->client->cluster, NULL, -1, false, &c->client->err);
+    int rc = rw_cluster_refresh(c->admin->cluster, NULL, -1, false, c->admin->err);
     if (rc)
-        return rw_cli_client_fail(c->client, rc);
-    rc = rw_backup_make_dir(&c->place.copy, c->stage.s);
+        return rc;
+    rc = rw_backup_make_dir(c->files, c->stage.s);
     rc = rc ? rc : write_identity(c);
     for (int i = 0; !rc && i < c->n_copiers; i++)
         rc = open_piece(c, i);
-    return rc ? fail_to_write(c, rc) : RW_EXIT_OK;
+    return rc ? rw_cluster_copy_cannot_write(c, rc) : RW_OK;
 }
 
 static int write_metadata(struct rw_cluster_copy *c, const struct rw_meta_records *list)
@@ -96,17 +96,17 @@ static int write_metadata(struct rw_cluster_copy *c, const struct rw_meta_record
     struct rw_buf before = {0};
     struct rw_path dir;
     int rc = rw_path_join(&dir, c->stage.s, RW_BACKUP_METADATA_LOG, NULL);
-    if (rc || (rc = rw_backup_remove_dir(&c->place.copy, dir.s)) != RW_OK)
-        return fail_to_write(c, rc);
-    rc = rw_metalog_open(&m, rw_os_env(), c->stage.s, (struct rw_log_open_args){0}, &before);
+    if (rc || (rc = rw_backup_remove_dir(c->files, dir.s)) != RW_OK)
+        return rw_cluster_copy_cannot_write(c, rc);
+    rc = rw_metalog_open(&m, c->files->env, c->stage.s, (struct rw_log_open_args){0}, &before);
     for (size_t at = 0; !rc && at < list->n; at += RECORDS_PER_BATCH) {
         const size_t n = list->n - at < RECORDS_PER_BATCH ? list->n - at : RECORDS_PER_BATCH;
         rc = rw_metalog_append(&m, &(struct rw_meta_records){.items = list->items + at, .n = n},
-                               rw_wall_ms(rw_os_env()->clock));
+                               rw_wall_ms(c->files->env->clock));
     }
     const int closed = rw_metalog_close(&m);
     rw_buf_deinit(&before);
-    return rc || closed ? fail_to_write(c, rc ? rc : closed) : rw_cluster_copy_metadata(c, dir.s);
+    return rc || closed ? rw_cluster_copy_cannot_write(c, rc ? rc : closed) : rw_cluster_copy_metadata(c, dir.s);
 }
 
 static int store_file(struct rw_cluster_copy *c, const char *name, struct rw_backup_file *ret_file)
@@ -114,18 +114,20 @@ static int store_file(struct rw_cluster_copy *c, const char *name, struct rw_bac
     bool copied = false;
     *ret_file = (struct rw_backup_file){.size = UINT64_MAX};
     (void)snprintf(ret_file->name, sizeof(ret_file->name), "%s", name);
-    const int rc = rw_backup_store(&c->place.copy, c->stage.s, c->now.data.s, ret_file, &copied);
-    return rc ? rw_backup_place_fail(&c->place, name, rc) : RW_EXIT_OK;
+    const int rc = rw_backup_store(c->files, c->stage.s, c->now.data.s, ret_file, &copied);
+    return rc ? rw_cluster_copy_file_failed(c, name, rc) : RW_OK;
 }
 
 static int store_identity(struct rw_cluster_copy *c)
 {
     struct rw_backup_file file;
-    const int rc = write_identity(c);
-    const int status = rc ? fail_to_write(c, rc) : store_file(c, RW_IDENTITY_FILE, &file);
-    if (status || !rw_backup_add_file(&c->now.manifest.files, &file))
-        return status;
-    return rw_cli_out_of_memory(c->client->cli);
+    int rc = write_identity(c);
+    if (rc)
+        return rw_cluster_copy_cannot_write(c, rc);
+    rc = store_file(c, RW_IDENTITY_FILE, &file);
+    if (rc || !rw_backup_add_file(&c->now.manifest.files, &file))
+        return rc;
+    return rw_client_no_memory(c->admin->err);
 }
 
 /* First, so that a missing right shows before hours of copying. */
@@ -133,32 +135,23 @@ static int store_users(struct rw_cluster_copy *c)
 {
     bool is_written = false;
     const int rc = rw_cluster_copy_users(c, &is_written);
-    if (rc)
-        return rw_cli_client_fail(c->client, rc);
-    return is_written ? store_file(c, RW_BACKUP_USERS, &c->now.manifest.users) : RW_EXIT_OK;
+    return !rc && is_written ? store_file(c, RW_BACKUP_USERS, &c->now.manifest.users) : rc;
 }
 
 int rw_cluster_copy_all(struct rw_cluster_copy *c)
 {
     struct rw_arena arena;
     struct rw_meta_records list = {.arena = &arena};
-    int rc = rw_backup_make_dir(&c->place.copy, c->now.data.s);
-    int status = rc ? rw_backup_place_fail(&c->place, "its data", rc) : store_users(c);
     rw_arena_init(&arena, 0);
     c->arena = &arena;
-    if (!status && (rc = rw_cluster_copy_check_reserved(c, &arena)))
-        status = rw_cli_client_fail(c->client, rc);
-    status =
-        status ? status : rw_copiers_open(c->client, &c->place.copy, c->n_copiers, &c->copiers);
-    status = status ? status : rw_cluster_copy_topics(c, &list);
-    rw_copiers_close(c->copiers);
-    c->copiers = NULL;
-    if (!status) {
-        rc = rw_cluster_copy_other_settings(c, &list);
-        rc = rc ? rc : rw_cluster_copy_rights(c, &list);
-        status = rc ? rw_cli_client_fail(c->client, rc) : write_metadata(c, &list);
-    }
+    int rc = rw_backup_make_dir(c->files, c->now.data.s);
+    rc = rc ? rw_cluster_copy_file_failed(c, "its data", rc) : store_users(c);
+    rc = rc ? rc : rw_cluster_copy_check_reserved(c, &arena);
+    rc = rc ? rc : rw_cluster_copy_topics(c, &list);
+    rc = rc ? rc : rw_cluster_copy_other_settings(c, &list);
+    rc = rc ? rc : rw_cluster_copy_rights(c, &list);
+    rc = rc ? rc : write_metadata(c, &list);
     c->arena = NULL;
     rw_arena_deinit(&arena);
-    return status ? status : store_identity(c);
+    return rc ? rc : store_identity(c);
 }

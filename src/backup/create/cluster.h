@@ -1,11 +1,12 @@
 /* Makes a generation of a running cluster. Its logs are those of a single broker's data directory.
- * Functions return an exit code unless they are RW_MUST, which set client->err. */
+ * Functions return a result code and set admin->err. Notes go to admin->tell. */
 #pragma once
 
-#include "cli/backup/choice.h"
+#include <stdio.h>
+#include "backup/copiers.h"
 #include "backup/create/moment.h"
-#include "cli/backup/threads.h"
-#include "cli/connect.h"
+#include "backup/generations.h"
+#include "client/admin/tell.h"
 #include "meta/records.h"
 
 /* A partition on its way into the generation. */
@@ -21,9 +22,20 @@ struct rw_taken_settings {
     bool is_compacted, is_closed, is_restoring;
 };
 
+/* All are called on the caller's thread. */
+struct rw_backup_caller {
+    /* The log is in the generation, and `copied` of its files were new. */
+    void (*tell_log)(void *arg, const struct rw_backup_log *log, size_t copied);
+    /* A call of files.h has failed on this file or log. The run ends without setting admin->err. */
+    void (*tell_file_failure)(void *arg, const char *what, int code);
+    rw_pause_fn *pause;
+    void *arg;
+};
+
 struct rw_cluster_copy {
-    struct rw_cli_client *client;
-    struct rw_backup_place place;
+    struct rw_backup_caller caller;
+    struct rw_admin *admin;
+    struct rw_backup_copy *files;
     struct rw_arena *arena;
     struct rw_path stage; /* where files are put together; it is removed afterwards */
     int n_copiers;
@@ -35,7 +47,7 @@ struct rw_cluster_copy {
     bool skips_cold, accepts_loss;
     bool skips_alerts, skips_schemas; /* this user may not read them */
     bool has_cold;                    /* records were left to cold storage */
-    bool reports_loss; /* the generation is made, and the command ends with RW_EXIT_UNHEALTHY */
+    bool reports_loss; /* the cluster has lost records, and that was not accepted */
     size_t n_faults;   /* partitions that it lacks, or has an older copy of */
     bool has_waited;   /* for an election, in vain */
     bool has_met_restore;
@@ -58,13 +70,14 @@ struct rw_log_fetch {
 };
 
 /* cluster.c. Writes meta.properties into the stage. The ids follow from the cluster's. */
-int rw_cluster_copy_begin(struct rw_cluster_copy *c);
+RW_MUST int rw_cluster_copy_begin(struct rw_cluster_copy *c);
 /* Fills `now`, and stores its files. */
-int rw_cluster_copy_all(struct rw_cluster_copy *c);
+RW_MUST int rw_cluster_copy_all(struct rw_cluster_copy *c);
 /* Adds a sentence to the generation, once. */
 RW_MUST int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
                                    const char *format, ...) __attribute__((format(printf, 3, 4)));
 RW_MUST int rw_cluster_copy_cannot_write(const struct rw_cluster_copy *c, int code);
+RW_MUST int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *what, int code);
 /* Where a log comes in a backup: from 0 to RW_BACKUP_RANKS - 1. */
 int rw_backup_rank(const char *name);
 
@@ -75,24 +88,24 @@ enum { RW_BACKUP_NODE_ID = 1 };
 struct rw_uuid rw_cluster_copy_id_of(const struct rw_cluster_copy *c, const struct rw_topic *t);
 /* Before anything is written: refuses a cluster that has begun anew without the records of
  * `before`. */
-int rw_cluster_copy_check_life(struct rw_cluster_copy *c);
+RW_MUST int rw_cluster_copy_check_life(struct rw_cluster_copy *c);
 /* When `now` is filled: notes the topics that only `before` has. */
 void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c);
 
 /* topics.c. Stores the logs of all topics, and adds their metadata to the list. */
-int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list);
+RW_MUST int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list);
 
 /* pieces.c. The work of that task, and what the command's thread makes of its outcome. */
-int rw_log_fetch_work(struct rw_copy_task *task);
-int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f);
-/* Makes client->err the partition's fault, unless it has to end the run. */
+RW_MUST int rw_log_fetch_work(struct rw_copy_task *task);
+RW_MUST int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f);
+/* Makes admin->err the partition's fault, unless it has to end the run. */
 RW_MUST int rw_taken_log_fail(struct rw_cluster_copy *c, struct rw_taken_log *taken, int code);
 /* Adds it to `now`, or after a fault its older copy. */
 RW_MUST int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken);
 /* Adds a log of `before` to `now`. */
 RW_MUST int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old);
 /* Stores the metadata log that lies in the stage. */
-int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir);
+RW_MUST int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir);
 
 /* cluster_settings.c. What the topic inherits goes to `now`. */
 RW_MUST int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c, const struct rw_topic *t,

@@ -19,7 +19,7 @@ static int add_record(struct rw_cluster_copy *c, struct rw_meta_records *list,
     const struct rw_str name = {rw_arena_cstr(list->arena, k->name), k->name.n};
     const struct rw_str value = {rw_arena_cstr(list->arena, k->value), k->value.n};
     return !name.p || !value.p || rw_meta_add_config(list, of, name, value)
-               ? rw_client_no_memory(&c->client->err)
+               ? rw_client_no_memory(c->admin->err)
                : RW_OK;
 }
 
@@ -37,7 +37,7 @@ static int note_inherited(struct rw_cluster_copy *c, const setting *k)
         return RW_OK;
     const int rc =
         rw_backup_add_fact(m, kind, "%.*s %.*s", k->name.n, k->name.p, k->value.n, k->value.p);
-    return rc ? rw_client_fail(&c->client->err, rc, "the default of %.*s cannot be stored: %s",
+    return rc ? rw_client_fail(c->admin->err, rc, "the default of %.*s cannot be stored: %s",
                                k->name.n, k->name.p, rw_code_text(rc))
               : RW_OK;
 }
@@ -53,7 +53,7 @@ static enum rw_kafka_setting_fate fate_of(const struct rw_cluster_copy *c, int8_
 static int describe(struct rw_cluster_copy *c, struct rw_resource of, struct rw_arena *arena,
                     const settings **ret_all)
 {
-    struct rw_admin *a = &c->client->admin;
+    struct rw_admin *a = c->admin;
     const int rc = rw_backup_describe_settings(a, RW_ANY_NODE, of, arena, ret_all);
     if (!rc && of.type == RW_RESOURCE_TOPIC)
         c->is_kafka = rw_settings_are_kafkas(*ret_all);
@@ -108,9 +108,9 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
     const settings *all = NULL;
     const char *name = rw_arena_printf(arena, "%d", id);
     if (!name)
-        return rw_client_no_memory(&c->client->err);
+        return rw_client_no_memory(c->admin->err);
     int rc = rw_backup_describe_settings(
-        &c->client->admin, id, (struct rw_resource){RW_RESOURCE_BROKER, .name = rw_str(name)},
+        c->admin, id, (struct rw_resource){RW_RESOURCE_BROKER, .name = rw_str(name)},
         arena, &all);
     /* A broker that has just gone down must not keep the backup from being made. */
     if (rc && rc != RW_E_CANCELED)
@@ -126,7 +126,7 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
 static int add_settings_of_groups(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
     void *response = NULL;
-    int rc = rw_admin_demand(&c->client->admin, RW_ANY_NODE,
+    int rc = rw_admin_demand(c->admin, RW_ANY_NODE,
                              rw_build_list_resources(list->arena, RW_RESOURCE_GROUP),
                              "the settings of groups", &response);
     if (rc == RW_E_UNSUPPORTED)
@@ -145,10 +145,10 @@ int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_rec
 {
     const struct rw_meta_resource all_brokers = {RW_RESOURCE_BROKER, .name = RW_STR_LIT("")};
     int rc = RW_OK;
-    for (int i = 0; !rc && i < c->client->cluster->n_nodes; i++)
-        rc = name_settings_of_broker(c, c->client->cluster->nodes[i].id, list->arena);
+    for (int i = 0; !rc && i < c->admin->cluster->n_nodes; i++)
+        rc = name_settings_of_broker(c, c->admin->cluster->nodes[i].id, list->arena);
     rc = rc ? rc : add_settings(c, list, all_brokers, RW_SOURCE_DYNAMIC_DEFAULT_BROKER, NULL);
-    if (!rc && c->is_kafka && rw_cluster_topic(c->client->cluster, "__share_group_state"))
+    if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
         rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the positions of Kafka's share groups");
     return rc ? rc : add_settings_of_groups(c, list);
 }

@@ -14,19 +14,18 @@
  */
 #include "backup/create/cluster.h"
 
+#include "backup/create/likeness.h"
 #include "backup/kafka.h"
+#include "backup/origin.h"
 #include "backup/plan/plan.h"
 #include "backup/schemas/merge.h"
+#include "backup/schemas/stored.h"
 #include "base/text.h"
-#include "backup/create/likeness.h"
-#include "backup/origin.h"
-#include "backup/schemas/ids.h"
-#include "cli/backup/verify.h"
 #include "client/consumer.h"
 
 struct rw_uuid rw_cluster_copy_id_of(const struct rw_cluster_copy *c, const struct rw_topic *t)
 {
-    return rw_source_topic_id(c->client->cluster->cluster_id, t->name, t->id);
+    return rw_source_topic_id(c->admin->cluster->cluster_id, t->name, t->id);
 }
 
 /* The topic that now has the name of that log's. NULL: none. */
@@ -35,7 +34,7 @@ static struct rw_topic *namesake_of(const struct rw_cluster_copy *c,
 {
     char name[sizeof(log->name)];
     return rw_name_partition(log->name, name, ret_partition)
-               ? rw_cluster_topic(c->client->cluster, name)
+               ? rw_cluster_topic(c->admin->cluster, name)
                : NULL;
 }
 
@@ -45,13 +44,13 @@ static bool has_survived(const struct rw_cluster_copy *c, const struct rw_backup
     int32_t partition = 0;
     const struct rw_topic *t = namesake_of(c, log, &partition);
     return t && !rw_generation_dir_of(&c->before, log, &dir) &&
-           rw_uuid_eq(rw_cluster_copy_id_of(c, t), rw_backup_topic_id(&c->place.copy, dir.s, log));
+           rw_uuid_eq(rw_cluster_copy_id_of(c, t), rw_backup_topic_id(c->files, dir.s, log));
 }
 
 static bool is_same_life(const struct rw_cluster_copy *c)
 {
     const struct rw_backup *before = &c->before.manifest;
-    const struct rw_cluster *cluster = c->client->cluster;
+    const struct rw_cluster *cluster = c->admin->cluster;
     for (int i = 0; i < cluster->n_topics; i++) {
         const char *was =
             rw_backup_fact_of(before, RW_FACT_TOPIC, rw_str(cluster->topics[i]->name));
@@ -79,25 +78,25 @@ static int compare_with(struct rw_cluster_copy *c, const struct rw_backup_log *l
     struct rw_record_sample saved;
     int64_t end = 0;
     int rc = t && partition < t->n_partitions
-                 ? rw_list_offsets(c->client->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
-                                   &end, &c->client->err)
+                 ? rw_list_offsets(c->admin->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
+                                   &end, c->admin->err)
                  : RW_OK;
     if (rc && rc != RW_E_NOT_FOUND) /* one that is deleted meanwhile lacks its records */
-        return rw_cli_client_fail(c->client, rc);
+        return rc;
     end = rc ? 0 : end;
     *ret = end < log->end ? RW_RECORD_DIFFERS : RW_RECORD_IS_UNKNOWN;
     if (end < log->end)
-        return RW_EXIT_OK;
+        return RW_OK;
     rc = rw_record_sample_take(&c->before, log, log->end, &saved);
     if (rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND) /* damage must not prevent a new backup */
-        return RW_EXIT_OK;
+        return RW_OK;
     if (rc)
-        return rw_backup_place_fail(&c->place, log->name, rc);
+        return rw_cluster_copy_file_failed(c, log->name, rc);
     if (saved.offset < 0)
         *ret = RW_RECORD_IS_SAME;
     else
-        rc = rw_record_sample_compare(saved, c->client, t, partition, ret);
-    return rc && rc != RW_E_NOT_FOUND ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+        rc = rw_record_sample_compare(saved, c->admin, t, partition, ret);
+    return rc && rc != RW_E_NOT_FOUND ? rc : RW_OK;
 }
 
 /* An audit topic is restored beside the new cluster's own. */
@@ -107,13 +106,13 @@ static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_lo
     char name[sizeof(log->name) + sizeof(RW_RESTORED_AUDIT_SUFFIX)];
     int32_t partition = 0;
     struct rw_topic *t = namesake_of(c, log, &partition);
-    int status = compare_with(c, log, t, partition, ret);
-    while (!status && t && *ret == RW_RECORD_DIFFERS) {
+    int rc = compare_with(c, log, t, partition, ret);
+    while (!rc && t && *ret == RW_RECORD_DIFFERS) {
         (void)snprintf(name, sizeof(name), "%s" RW_RESTORED_AUDIT_SUFFIX, t->name);
-        t = rw_cluster_topic(c->client->cluster, name);
-        status = compare_with(c, log, t, partition, ret);
+        t = rw_cluster_topic(c->admin->cluster, name);
+        rc = compare_with(c, log, t, partition, ret);
     }
-    return status;
+    return rc;
 }
 
 /* A restore gives the schemas other offsets, so it is their ids that count. */
@@ -122,7 +121,7 @@ static bool has_saved_schemas(struct rw_cluster_copy *c)
     struct rw_schema_set saved = {0}, now = {0};
     struct rw_subjects there = {0};
     bool has = !rw_backup_read_schemas(&c->before, &saved) &&
-               !rw_schemas_export(&c->client->admin, &now) && !rw_schema_set_put(&now, &there);
+               !rw_schemas_export(c->admin, &now) && !rw_schema_set_put(&now, &there);
     for (size_t i = 0; has && i < saved.n_versions; i++) {
         const struct rw_schema_set_version *v = &saved.versions[i];
         const struct rw_schema_id *id = rw_subjects_id(&there, (struct rw_schema_key){.id = v->id});
@@ -140,7 +139,7 @@ static bool find_missing_topic(const struct rw_cluster_copy *c, char ret_name[RW
     const char *text;
     for (size_t at = 0; (text = rw_backup_next_fact(&c->before.manifest, RW_FACT_TOPIC, &at));) {
         (void)snprintf(ret_name, RW_FACT_BYTES, "%.*s", (int)strcspn(text, " "), text);
-        if (rw_backup_rank(ret_name) == 1 && !rw_cluster_topic(c->client->cluster, ret_name))
+        if (rw_backup_rank(ret_name) == 1 && !rw_cluster_topic(c->admin->cluster, ret_name))
             return true;
     }
     return false;
@@ -155,9 +154,9 @@ static int check_new_life(struct rw_cluster_copy *c)
     for (size_t i = 0; !first && i < before->n; i++) {
         const struct rw_backup_log *log = &before->logs[i];
         enum rw_likeness likeness = RW_RECORD_IS_SAME;
-        const int status = has_records_of_clients(log) ? compare_namesake(c, log, &likeness) : 0;
-        if (status)
-            return status;
+        rc = has_records_of_clients(log) ? compare_namesake(c, log, &likeness) : 0;
+        if (rc)
+            return rc;
         if (likeness != RW_RECORD_IS_SAME && strcmp(log->name, RW_BACKUP_SCHEMAS_LOG) == 0 &&
             has_saved_schemas(c))
             continue;
@@ -166,8 +165,8 @@ static int check_new_life(struct rw_cluster_copy *c)
     }
     if (!first && find_missing_topic(c, topic))
         first = topic;
-    if (first && !c->accepts_loss)
-        return rw_cli_fail(c->client->cli, RW_EXIT_UNHEALTHY,
+    c->reports_loss = first && !c->accepts_loss;
+if (c->reports_loss) return rw_admin_refuse(c->admin, RW_E_INVAL,
                            "restore it with rollway cluster restore; if the records are to be "
                            "gone, back up once with --accept-loss",
                            "no backup was made: the cluster has begun anew, and lacks what "
@@ -177,12 +176,12 @@ static int check_new_life(struct rw_cluster_copy *c)
         rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
                                     "what the cluster lacked when it began anew, such as %s",
                                     first ? first : unproven);
-    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+    return rc;
 }
 
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c)
 {
-    return is_same_life(c) ? RW_EXIT_OK : check_new_life(c);
+    return is_same_life(c) ? RW_OK : check_new_life(c);
 }
 
 void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c)
@@ -200,7 +199,7 @@ void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c)
             continue;
         const bool may_be_hidden = rw_name_partition(log->name, topic, &partition) &&
                                    rw_generation_may_miss(&c->now.manifest, rw_str(topic));
-        rw_cli_note(c->client->cli, "%s %s; generation %s is the last that has it", log->name,
+        rw_admin_tell(c->admin, "%s %s; generation %s is the last that has it", log->name,
                     may_be_hidden ? "is hidden from this user, or gone" : "was deleted",
                     c->before.name.id);
     }

@@ -6,10 +6,7 @@
 #include "backup/manifest.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "cli/log/common.h"
 #include "log/scan.h"
-#include "os/os.h"
-#include "os/word.h"
 #include "wire/messages.h"
 
 enum { ONGOING = 1, PREPARE_COMMIT, PREPARE_ABORT }; /* as stored */
@@ -81,6 +78,11 @@ bool rw_moment_is_coordinators(const char *name)
     return is_of_topic(name, "__transaction_state");
 }
 
+bool rw_moment_has_own_times(const char *name)
+{
+    return is_of_topic(name, "__consumer_offsets") || is_of_topic(name, "__share_group_state");
+}
+
 int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end)
 {
     struct log_end *noted = find_or_add(&m->logs, rw_str(name), sizeof(*noted));
@@ -88,6 +90,12 @@ int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end)
         return RW_E_NOMEM;
     noted->offset = end;
     return RW_OK;
+}
+
+int64_t rw_moment_end_of(const struct rw_moment *m, const char *name)
+{
+    const struct log_end *noted = find_named(&m->logs, rw_str(name));
+    return noted ? noted->offset : 0;
 }
 
 /* ---- the coordinators ---- */
@@ -127,40 +135,25 @@ static int apply_record(struct rw_moment *m, const struct rw_record *r, struct r
     return t->logs.failed ? RW_E_NOMEM : RW_OK;
 }
 
-static int apply_batch(struct rw_moment *m, struct rw_slice batch, struct rw_records *records,
-                       struct rw_arena *arena)
+int rw_moment_apply(struct rw_moment *m, const char *name, const struct rw_batch *b,
+                    struct rw_slice bytes, struct rw_client_err *err)
 {
-    struct rw_record r;
-    int rc = rw_records_open(records, batch.p, batch.n);
-    while (!rc && (rc = rw_records_next(records, &r)) == 1)
-        rc = apply_record(m, &r, arena);
-    return rc;
-}
-
-int rw_moment_read(struct rw_moment *m, const char *name, struct rw_replica_reader *r,
-                   struct rw_client_err *err)
-{
-    struct log_end *read = find_or_add(&m->logs, rw_str(name), sizeof(*read));
     struct rw_records records = {0};
+    struct rw_record r;
     struct rw_arena arena;
-    int rc;
-    if (!read)
-        return rw_client_no_memory(err);
+    if (b->max_timestamp >= m->ms)
+        return 1;
     rw_arena_init(&arena, 0);
-    if (read->offset > r->at)
-        r->at = read->offset;
-    while ((rc = rw_replica_next(r, err)) == 1 && r->batch.max_timestamp < m->ms) {
-        if ((rc = apply_batch(m, r->bytes, &records, &arena)) != RW_OK) {
-            rw_client_fail(err, rc, "%s: %s", name, rw_code_text(rc));
-            break;
-        }
-        read->offset = r->at;
-        if (r->batch.max_timestamp > m->latest_ms)
-            m->latest_ms = r->batch.max_timestamp;
-    }
+    int rc = rw_records_open(&records, bytes.p, bytes.n);
+    while (!rc && (rc = rw_records_next(&records, &r)) == 1)
+        rc = apply_record(m, &r, &arena);
     rw_records_deinit(&records);
     rw_arena_deinit(&arena);
-    return rc < 0 ? rc : RW_OK;
+    if (rc || (rc = rw_moment_note_end(m, name, rw_batch_last_offset(b) + 1)) != RW_OK)
+        return rw_client_fail(err, rc, "%s: %s", name, rw_code_text(rc));
+    if (b->max_timestamp > m->latest_ms)
+        m->latest_ms = b->max_timestamp;
+    return RW_OK;
 }
 
 /* If a transaction began and was decided within a millisecond, a marker of that time may be its own
@@ -184,8 +177,7 @@ static int list_open(struct rw_moment *m, struct rw_client_err *err)
     return RW_OK;
 }
 
-int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
-                  struct rw_client_err *err)
+int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause, struct rw_client_err *err)
 {
     int64_t before = -1;
     m->former_ms = m->ms;
@@ -195,7 +187,7 @@ int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
         m->ms = INT64_MAX;
         int rc = read_all(arg);
         m->ms = m->latest_ms + 1;
-        rw_os_pause(PASS_NS); /* now the broker's clock has passed it */
+        pause(PASS_NS); /* now the broker's clock has passed it */
         if (rc || (rc = read_all(arg)) != RW_OK)
             return rc;
         if (!is_ambiguous(m) || m->ms == before) /* a marker that is stuck stays so */
@@ -214,79 +206,14 @@ int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at)
     return -1;
 }
 
-/* ---- in a data directory ---- */
-
-struct survey {
-    struct rw_moment *moment;
-    struct rw_log_home *home;
-    const char *dir;
-    struct rw_client_err *err;
-};
-
-/* A log that cannot be opened now is not cut. */
-static int survey_log(const struct survey *s, const char *name)
-{
-    const bool is_coordinators = rw_moment_is_coordinators(name);
-    struct rw_replica_reader r;
-    struct rw_path dir;
-    if (rw_path_join(&dir, s->dir, name, NULL) || !rw_log_is_log_dir(dir.s))
-        return RW_OK;
-    int rc = rw_replica_open_folder(&r, s->home, dir.s, s->err);
-    r.end = rc ? INT64_MAX : rw_log_end(r.log);
-    if (!is_coordinators)
-        rc = rw_moment_note_end(s->moment, name, r.end) ? rw_client_no_memory(s->err) : RW_OK;
-    else if (!rc)
-        rc = rw_moment_read(s->moment, name, &r, s->err);
-    rw_replica_close(&r);
-    return rc;
-}
-
-static int survey_logs(const struct survey *s, bool (*want)(const char *name))
-{
-    struct log_names names;
-    int rc = rw_log_names(s->dir, want, &names);
-    if (rc)
-        return rw_client_fail(s->err, rc, "%s", rw_os_last_error());
-    for (size_t i = 0; !rc && i < names.n; i++)
-        rc = rw_log_name_may_be_log(names.at[i]) ? survey_log(s, names.at[i]) : RW_OK;
-    rw_log_names_free(&names);
-    return rc;
-}
-
-static bool has_own_times(const char *name)
-{
-    return is_of_topic(name, "__consumer_offsets") || is_of_topic(name, "__share_group_state");
-}
-
-static bool has_producers_times(const char *name)
-{
-    return !has_own_times(name) && !rw_moment_is_coordinators(name);
-}
-
-static int read_coordinators(void *arg)
-{
-    return survey_logs(arg, rw_moment_is_coordinators);
-}
-
-int rw_moment_fix_in(struct rw_moment *m, struct rw_log_home *home, const char *data_dir,
-                     struct rw_client_err *err)
-{
-    struct survey s = {m, home, data_dir, err};
-    int rc = survey_logs(&s, has_own_times);
-    if (!rc)
-        rc = survey_logs(&s, has_producers_times);
-    return rc ? rc : rw_moment_fix(m, read_coordinators, &s, err);
-}
-
 /* ---- the cut ---- */
 
 void rw_cut_init(struct rw_cut *c, const struct rw_moment *m, const char *name)
 {
-    const struct log_end *noted = find_named(&m->logs, rw_str(name));
     *c = (struct rw_cut){.moment = m,
                          .ends_at_floor = rw_moment_is_coordinators(name),
-                         .has_own_times = has_own_times(name),
-                         .floor = noted ? noted->offset : 0,
+                         .has_own_times = rw_moment_has_own_times(name),
+                         .floor = rw_moment_end_of(m, name),
                          .stranger = -1};
     (void)snprintf(c->name, sizeof(c->name), "\n%s\n", name);
 }

@@ -9,7 +9,11 @@
 #pragma once
 
 #include "base/map.h"
-#include "cli/log/replica.h"
+#include "batch/batch.h"
+#include "client/error.h"
+#include "log/log.h"
+
+typedef void rw_pause_fn(int64_t ns);
 
 /* Zero-initialise. */
 struct rw_moment {
@@ -24,18 +28,18 @@ struct rw_moment {
 
 void rw_moment_deinit(struct rw_moment *m);
 bool rw_moment_is_coordinators(const char *name);
+/* Whether all its batches have the broker's timestamps. */
+bool rw_moment_has_own_times(const char *name);
 /* For all logs but the coordinators'. */
 RW_MUST int rw_moment_note_end(struct rw_moment *m, const char *name, int64_t end);
-/* Goes on in a coordinator's log where the last call has stopped. */
-RW_MUST int rw_moment_read(struct rw_moment *m, const char *name, struct rw_replica_reader *r,
-                           struct rw_client_err *err);
-/* read_all() calls rw_moment_read() for each coordinator's log. Done again, after the ends were
+/* The noted end, or the next offset to apply of a coordinator's log. 0: there is none yet. */
+int64_t rw_moment_end_of(const struct rw_moment *m, const char *name);
+/* Applies the next batch of a coordinator's log. 1: it follows the moment, so stop reading. */
+RW_MUST int rw_moment_apply(struct rw_moment *m, const char *name, const struct rw_batch *b,
+                            struct rw_slice bytes, struct rw_client_err *err);
+/* read_all() applies what is new in each coordinator's log. Done again, after the ends were
  * noted again, it fixes a later moment. */
-RW_MUST int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
-                          struct rw_client_err *err);
-/* All of these steps for a data directory. */
-RW_MUST int rw_moment_fix_in(struct rw_moment *m, struct rw_log_home *home, const char *data_dir,
-                             struct rw_client_err *err);
+RW_MUST int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause, struct rw_client_err *err);
 /* The next producer from *at on, which begins at 0, whose transaction was decided to commit and may
  * lack markers. -1: there is no more. */
 int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at);

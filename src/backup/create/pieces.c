@@ -19,12 +19,16 @@
 #include "backup/create/cluster.h"
 
 #include <inttypes.h>
+#include "backup/create/reader.h"
+#include "backup/origin.h"
 #include "backup/piece_reader.h"
 #include "backup/piece_writer.h"
+#include "base/list.h"
 #include "base/order.h"
-#include "backup/origin.h"
 #include "client/admin/retry.h"
 #include "client/consumer.h"
+#include "log/dir.h"
+#include "metalog/metalog.h"
 #include "wire/error.h"
 
 enum { EARLIEST_LOCAL = -4, TRIES_MAX = 5, STRETCHES_MAX = 20 };
@@ -47,7 +51,7 @@ struct taking {
 
 /* ---- 1. what is wanted, and what the generation before has of it ---- */
 
-static int skip_cold(struct rw_replica_reader *r, struct rw_client_err *err)
+static int skip_cold(struct rw_remote_reader *r, struct rw_client_err *err)
 {
     int64_t local_start = 0, start = 0;
     int rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, EARLIEST_LOCAL, false,
@@ -98,13 +102,13 @@ static void check_compacted_seam(struct taking *k, const struct rw_batch *found)
 }
 
 /* The reader is left where it was, or behind the seam with what it has read ahead. */
-static int check_seam(struct taking *k, struct rw_replica_reader *r, int64_t wanted)
+static int check_seam(struct taking *k, struct rw_remote_reader *r, int64_t wanted)
 {
     const int64_t last = k->old->end - 1;
     if (!k->old->seam || last < wanted)
         return RW_OK;
     r->at = last;
-    const int read = rw_replica_next(r, k->err);
+    const int read = rw_remote_next(r, k->err);
     if (read < 0 || (read == 1 && rw_seam_of(r->bytes) == k->old->seam))
         return read < 0 ? read : RW_OK;
     k->has_other_seam = true;
@@ -135,7 +139,7 @@ static int count_intact(struct taking *k, const struct rw_backup_files *pieces, 
             rc = RW_OK;
         }
     if (!rc && n < pieces->n)
-        rw_cli_note(k->copy->client->cli,
+        rw_admin_tell(k->copy->admin,
                     "%s: the backup's %s is damaged or missing, and is fetched again", k->log->name,
                     pieces->at[n].name);
     *ret_n = n;
@@ -169,7 +173,7 @@ static int share_pieces(struct taking *k, bool has_grown)
     return has_grown ? rw_piece_writer_join(&k->writer) : RW_OK;
 }
 
-static int begin_log(struct taking *k, struct rw_replica_reader *r)
+static int begin_log(struct taking *k, struct rw_remote_reader *r)
 {
     const struct rw_cluster_copy *c = k->copy;
     int rc = c->skips_cold ? skip_cold(r, k->err) : RW_OK;
@@ -196,7 +200,7 @@ static int begin_log(struct taking *k, struct rw_replica_reader *r)
 
 /* ---- 2. fetching the rest ---- */
 
-static int store_batch(struct taking *k, const struct rw_replica_reader *r)
+static int store_batch(struct taking *k, const struct rw_remote_reader *r)
 {
     int rc = RW_OK;
     for (; !rc && k->next_cut < k->n_cuts && cut_at(k, k->next_cut) <= r->batch.base_offset;
@@ -207,15 +211,15 @@ static int store_batch(struct taking *k, const struct rw_replica_reader *r)
 
 /* Up to the reader's end, or to the moment. A batch that seems too late is passed over with all
  * that follows, and is read again if an early marker shows that it is not. */
-static int fetch_stretch(struct taking *k, struct rw_replica_reader *r)
+static int fetch_stretch(struct taking *k, struct rw_remote_reader *r)
 {
     const struct rw_batch *b = &r->batch;
     int64_t at = k->log->end, judged = at;
     int rc;
     k->has_gap = false;
     if (r->at != at)
-        rw_replica_seek(r, at);
-    for (; (rc = rw_replica_next(r, k->err)) == 1; at = r->at) {
+        rw_remote_seek(r, at);
+    for (; (rc = rw_remote_next(r, k->err)) == 1; at = r->at) {
         if (k->copy->copiers->is_stopping)
             return RW_E_CANCELED;
         k->has_gap |= b->base_offset > at || b->records_count < r->at - b->base_offset;
@@ -225,7 +229,7 @@ static int fetch_stretch(struct taking *k, struct rw_replica_reader *r)
         if (k->cut.stranger >= 0)
             continue;
         if (at > k->log->end)
-            rw_replica_seek(r, k->log->end);
+            rw_remote_seek(r, k->log->end);
         else if ((rc = store_batch(k, r)) != RW_OK)
             break;
     }
@@ -234,7 +238,7 @@ static int fetch_stretch(struct taking *k, struct rw_replica_reader *r)
     return rc == RW_E_NOMEM ? rw_client_no_memory(k->err) : rc < 0 ? rc : RW_OK;
 }
 
-static int fetch_rest(struct taking *k, struct rw_replica_reader *r)
+static int fetch_rest(struct taking *k, struct rw_remote_reader *r)
 {
     struct rw_client_err *err = k->err;
     int64_t needed = 0, asked = -1;
@@ -258,7 +262,7 @@ static int fetch_rest(struct taking *k, struct rw_replica_reader *r)
 }
 
 /* What an earlier round has taken may hold a marker that the cut has to see. */
-static bool can_go_on(const struct taking *k, const struct rw_replica_reader *r)
+static bool can_go_on(const struct taking *k, const struct rw_remote_reader *r)
 {
     return k->log->end > r->start && k->log->end <= r->end &&
            !rw_cut_awaits_marker(&k->cut, k->copy->moment.former_ms);
@@ -288,11 +292,11 @@ static int find_topic(const struct rw_log_fetch *f, struct rw_topic **ret_topic)
 static int take_remote(struct taking *k)
 {
     const struct rw_log_fetch *f = k->fetch;
-    struct rw_replica_reader r = {0};
+    struct rw_remote_reader r = {0};
     struct rw_topic *t = NULL;
     int rc = find_topic(f, &t);
     if (!rc)
-        rc = rw_replica_open_remote(&r, f->task.copier->admin.cluster, t, f->partition,
+        rc = rw_remote_open_remote(&r, f->task.copier->admin.cluster, t, f->partition,
                                     RW_REPLICA_LEADER, k->err);
     if (!rc && !can_go_on(k, &r))
         rc = begin_log(k, &r);
@@ -300,7 +304,7 @@ static int take_remote(struct taking *k)
         rc = fetch_rest(k, &r);
     if (rc)
         k->log->end = 0;
-    rw_replica_close(&r);
+    rw_remote_close(&r);
     return rc;
 }
 
@@ -340,8 +344,8 @@ int rw_log_fetch_work(struct rw_copy_task *task)
 static int tell_failure(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
 {
     return f->stage_failed
-               ? rw_cli_client_fail(c->client, rw_cluster_copy_cannot_write(c, f->failure))
-               : rw_backup_place_fail(&c->place, f->taken->log.name, f->failure);
+               ? rw_cluster_copy_cannot_write(c, f->failure)
+               : rw_cluster_copy_file_failed(c, f->taken->log.name, f->failure);
 }
 
 int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
@@ -351,16 +355,16 @@ int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
     c->reports_loss |= f->reports_loss;
     if ((f->loss[0] && rw_cluster_copy_remark(c, RW_FACT_LOST, "%s", f->loss)) ||
         (f->fault[0] && !(f->taken->fault = rw_arena_cstr(c->arena, rw_str(f->fault)))))
-        return rw_cli_out_of_memory(c->client->cli);
+        return rw_client_no_memory(c->admin->err);
     if (!f->task.code)
-        return RW_EXIT_OK;
-    c->client->err = *f->task.copier->admin.err;
-    return rw_cli_client_status(c->client, rw_taken_log_fail(c, f->taken, f->task.code));
+        return RW_OK;
+    *c->admin->err = *f->task.copier->admin.err;
+    return rw_taken_log_fail(c, f->taken, f->task.code);
 }
 
 int rw_taken_log_fail(struct rw_cluster_copy *c, struct rw_taken_log *taken, int code)
 {
-    struct rw_client_err *err = &c->client->err;
+    struct rw_client_err *err = c->admin->err;
     const struct rw_client_err why = *err;
     if (code == RW_E_CANCELED || code == RW_E_NOMEM || code == RW_E_AUTH)
         return rw_client_fail(err, code, "no backup was made: %s: %s", taken->log.name, why.text);
@@ -375,13 +379,13 @@ int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *
 {
     c->has_cold |= rw_pieces_begin(old) > old->start;
     return rw_backup_keep(&c->now.manifest, &c->before.manifest, old->name)
-               ? rw_client_no_memory(&c->client->err)
+               ? rw_client_no_memory(c->admin->err)
                : RW_OK;
 }
 
 static int enter_old(struct rw_cluster_copy *c, struct rw_taken_log *taken)
 {
-    const struct rw_backup_log *old = find_old(c, &c->place.copy, &taken->log);
+    const struct rw_backup_log *old = find_old(c, c->files, &taken->log);
     const char *name = taken->log.name;
     c->n_faults++;
     if (!old || !c->before.manifest.is_generation)
@@ -402,11 +406,11 @@ static int enter_new(struct rw_cluster_copy *c, struct rw_taken_log *taken)
     const int64_t begin = rw_pieces_begin(log);
     log->recovery = log->end;
     log->high_watermark = -1;
-    rw_backup_print_log(c->client->cli, c->place.path.s, log->name, log, taken->copied);
+    c->caller.tell_log(c->caller.arg, log, taken->copied);
     const int rc = rw_backup_add_log(&c->now.manifest, log);
     log->files = (struct rw_backup_files){0};
     if (rc || begin <= log->start)
-        return rc ? rw_client_no_memory(&c->client->err) : RW_OK;
+        return rc ? rw_client_no_memory(c->admin->err) : RW_OK;
     c->has_cold = true;
     return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
                                   "%s: offsets below %" PRId64 " are only in cold storage",
@@ -420,24 +424,34 @@ int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken)
     return taken->fault ? enter_old(c, taken) : taken->log.end > 0 ? enter_new(c, taken) : RW_OK;
 }
 
+static int store_metadata(struct taking *k)
+{
+    struct rw_metalog m;
+    struct rw_buf all = {0};
+    struct rw_batch b = {0};
+    int rc = rw_metalog_inspect(&m, k->copy->files->env, k->copy->stage.s, &all);
+    (void)rw_metalog_close(&m); /* read-only: nothing to lose */
+    for (size_t at = 0; !rc && at < all.n; at += rw_batch_size(&b))
+        if ((rc = rw_batch_check(all.p + at, all.n - at, &b)) == RW_OK)
+            rc = k->fetch->failure = rw_piece_writer_add(&k->writer, &b, rw_slice(all.p + at, rw_batch_size(&b)));
+    rw_buf_deinit(&all);
+    return rc ? rw_cluster_copy_cannot_write(k->copy, rc) : RW_OK;
+}
+
 int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir)
 {
     struct rw_taken_log taken = {.log.name = RW_BACKUP_METADATA_LOG};
     struct rw_log_fetch f = {.copy = c, .taken = &taken};
-    struct rw_replica_reader r = {0};
     struct taking k;
-    int rc = rw_log_dir_topic_id(c->place.copy.env, dir, &taken.log.topic_id);
+    int rc = rw_log_dir_topic_id(c->files->env, dir, &taken.log.topic_id);
     if (rc && rc != RW_E_NOT_FOUND)
-        return rw_cli_client_fail(c->client, rw_cluster_copy_cannot_write(c, rc));
-    rc = begin_taking(&k, &f, &c->place.copy, c->pieces[0], &c->client->err);
-    rc = rc ? rc : rw_replica_open_folder(&r, NULL, dir, &c->client->err);
-    while (!rc && (rc = rw_replica_next(&r, &c->client->err)) == 1)
-        rc = store_batch(&k, &r);
-    rw_replica_close(&r);
+        return rw_cluster_copy_cannot_write(c, rc);
+    rc = begin_taking(&k, &f, c->files, c->pieces[0], c->admin->err);
+    rc = rc ? rc : store_metadata(&k);
     if (!rc)
         rc = f.failure = rw_piece_writer_flush(&k.writer);
     end_taking(&k);
     rc = rc ? rc : enter_new(c, &taken);
     rw_backup_log_deinit(&taken.log);
-    return f.failure ? tell_failure(c, &f) : rw_cli_client_status(c->client, rc);
+    return f.failure ? tell_failure(c, &f) : rc;
 }

@@ -5,11 +5,10 @@
 #include <inttypes.h>
 #include "admin/access.h"
 #include "admin/topics.h"
-#include "cli/backup/users.h"
+#include "backup/ask.h"
 #include "log/checkpoint.h"
 #include "meta/alerts.h"
 #include "meta/schemas.h"
-#include "os/os.h"
 #include "tls/seal.h"
 #include "wire/error.h"
 
@@ -33,20 +32,20 @@ static int add_acl(struct rw_meta_records *list,
     return RW_OK;
 }
 
-static int add_acls(struct rw_cli_client *client, struct rw_meta_records *list)
+static int add_acls(struct rw_admin *admin, struct rw_meta_records *list)
 {
     void *response = NULL;
-    const int rc = rw_admin_ask(&client->admin, RW_ANY_NODE,
+    const int rc = rw_admin_ask(admin, RW_ANY_NODE,
                                 rw_build_describe_acls(list->arena, &RW_ACL_FILTER_ALL), &response);
     const struct rw_describe_acls_response *m = response;
     if (rc || m->error_code == RW_KERR_SECURITY_DISABLED)
         return rc;
     if (m->error_code)
-        return rw_client_fail_kafka(&client->err, m->error_code, NULL, 0, "the ACLs");
+        return rw_client_fail_kafka(admin->err, m->error_code, NULL, 0, "the ACLs");
     for (int32_t i = 0; i < m->n_resources; i++)
         for (int32_t k = 0; k < m->resources[i].n_acls; k++)
             if (add_acl(list, &m->resources[i], &m->resources[i].acls[k]))
-                return rw_client_no_memory(&client->err);
+                return rw_client_no_memory(admin->err);
     return RW_OK;
 }
 
@@ -74,9 +73,9 @@ static int add_quota(struct rw_meta_records *list,
 
 static int add_quotas(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
-    struct rw_cli_client *client = c->client;
+    struct rw_admin *admin = c->admin;
     void *response = NULL;
-    const int rc = rw_admin_demand(&client->admin, RW_ANY_NODE,
+    const int rc = rw_admin_demand(admin, RW_ANY_NODE,
                                    rw_build_describe_quotas(list->arena), "the quotas", &response);
     const struct rw_describe_client_quotas_response *m = response;
     if (rc == RW_E_UNSUPPORTED)
@@ -86,7 +85,7 @@ static int add_quotas(struct rw_cluster_copy *c, struct rw_meta_records *list)
         return rc;
     for (int32_t i = 0; i < m->n_entries; i++)
         if (add_quota(list, &m->entries[i]))
-            return rw_client_no_memory(&client->err);
+            return rw_client_no_memory(admin->err);
     return RW_OK;
 }
 
@@ -103,10 +102,10 @@ static struct rw_str name_under(const struct rw_access_control_entry_record *acl
 }
 
 /* One name that no ACL has, and one for each ACL of topics. */
-static bool list_probes(const struct rw_meta_records *list, struct rw_str *names, int32_t *n)
+static bool list_probes(struct rw_rand *rand, const struct rw_meta_records *list, struct rw_str *names, int32_t *n)
 {
     const char *unused =
-        rw_arena_printf(list->arena, "%016" PRIx64, rw_rand_u64(rw_os_env()->rand));
+        rw_arena_printf(list->arena, "%016" PRIx64, rw_rand_u64(rand));
     if (!unused)
         return false;
     names[(*n)++] = rw_str(unused);
@@ -132,9 +131,9 @@ static int check_sight(struct rw_cluster_copy *c, const struct rw_meta_records *
     struct rw_str *names = rw_arena_array(list->arena, list->n + 1, sizeof(*names));
     int32_t n = 0;
     void *response = NULL;
-    if (!names || !list_probes(list, names, &n))
-        return rw_client_no_memory(&c->client->err);
-    const int rc = rw_admin_ask(&c->client->admin, RW_ANY_NODE,
+    if (!names || !list_probes(c->files->env->rand, list, names, &n))
+        return rw_client_no_memory(c->admin->err);
+    const int rc = rw_admin_ask(c->admin, RW_ANY_NODE,
                                 rw_build_describe_topics(list->arena, names, n, false), &response);
     const struct rw_metadata_response *m = response;
     for (int32_t i = 0; !rc && i < m->n_topics; i++)
@@ -153,10 +152,10 @@ static int check_reserved(struct rw_cluster_copy *c, struct rw_arena *arena, con
     void *response = NULL;
     if (*skips)
         return RW_OK;
-    int rc = rw_admin_ask(&c->client->admin, RW_ANY_NODE,
+    int rc = rw_admin_ask(c->admin, RW_ANY_NODE,
                           rw_build_describe_topics(arena, &topic, 1, true), &response);
     if (rc == RW_E_UNSUPPORTED) /* Kafka tells the operations from 2.3 on */
-        rc = rw_admin_ask(&c->client->admin, RW_ANY_NODE,
+        rc = rw_admin_ask(c->admin, RW_ANY_NODE,
                           rw_build_describe_topics(arena, &topic, 1, false), &response);
     const struct rw_metadata_response *m = response;
     if (rc || m->n_topics != 1)
@@ -181,19 +180,19 @@ int rw_cluster_copy_check_reserved(struct rw_cluster_copy *c, struct rw_arena *a
 
 int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
-    int rc = add_acls(c->client, list);
+    int rc = add_acls(c->admin, list);
     rc = rc ? rc : add_quotas(c, list);
     return rc ? rc : check_sight(c, list);
 }
 
 /* ---- users ---- */
 
-static int count_users(struct rw_cli_client *client, int32_t *ret_n)
+static int count_users(struct rw_admin *admin, int32_t *ret_n)
 {
     struct rw_arena arena;
     void *response = NULL;
     rw_arena_init(&arena, 0);
-    int rc = rw_admin_demand(&client->admin, RW_ANY_NODE, rw_build_describe_users(&arena),
+    int rc = rw_admin_demand(admin, RW_ANY_NODE, rw_build_describe_users(&arena),
                              "the users", &response);
     const struct rw_describe_user_scram_credentials_response *m = response;
     if (!rc)
@@ -204,14 +203,14 @@ static int count_users(struct rw_cli_client *client, int32_t *ret_n)
 
 static int write_sealed(struct rw_cluster_copy *c, const struct rw_buf *lines)
 {
-    const struct rw_env *env = rw_os_env();
+    const struct rw_env *env = c->files->env;
     struct rw_buf sealed = {0};
     struct rw_path path;
     struct rw_err err;
     int rc = rw_seal(env->rand, rw_str(rw_buf_cstr(&c->passphrase)), rw_slice(lines->p, lines->n),
                      &sealed, &err);
     if (rc) {
-        rw_client_fail(&c->client->err, rc, "the users cannot be encrypted: %s", err.text);
+        rw_client_fail(c->admin->err, rc, "the users cannot be encrypted: %s", err.text);
     } else {
         rc = rw_path_join(&path, c->stage.s, RW_BACKUP_USERS, NULL);
         rc = rc ? rc : rw_file_replace(env, path.s, sealed.p, sealed.n, true);
@@ -225,7 +224,7 @@ int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
 {
     struct rw_buf lines = {0};
     int32_t n = 0;
-    int rc = count_users(c->client, &n);
+    int rc = count_users(c->admin, &n);
     if (rc == RW_E_UNSUPPORTED)
         return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
                                       RW_LEFT_OUT_USERS ", which Kafka lists only from 2.7 on");
@@ -235,10 +234,10 @@ int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written)
         return rw_cluster_copy_remark(
             c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because no --passphrase-file was given",
             n);
-    rc = rw_backup_fetch_users(&c->client->admin, &lines);
+    rc = rw_backup_fetch_users(c->admin, &lines);
     if (rc == RW_E_UNSUPPORTED)
         rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, RW_LEFT_OUT_USERS " (%d), because %s", n,
-                                    c->client->err.text);
+                                    c->admin->err->text);
     else if (!rc)
         *ret_is_written = (rc = write_sealed(c, &lines)) == RW_OK;
     rw_buf_deinit(&lines);

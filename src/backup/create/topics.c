@@ -15,11 +15,12 @@
 
 #include <inttypes.h>
 #include "admin/settings.h"
+#include "backup/create/reader.h"
 #include "backup/piece_reader.h"
+#include "backup/schemas/stored.h"
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/order.h"
-#include "backup/schemas/ids.h"
 #include "client/consumer.h"
 #include "meta/alerts.h"
 #include "meta/image.h"
@@ -84,20 +85,20 @@ static int follow_partitions(const struct rw_cluster_copy *c, struct topic *t)
 /* name: of one topic, or NULL for all. */
 static int learn_topics(struct topics *all, const char *name)
 {
-    struct rw_cli_client *client = all->copy->client;
-    int rc = rw_cluster_refresh(client->cluster, &name, name ? 1 : -1, false, &client->err);
-    while (!rc && all->n < (size_t)client->cluster->n_topics) {
+    const struct rw_admin *admin = all->copy->admin;
+    int rc = rw_cluster_refresh(admin->cluster, &name, name ? 1 : -1, false, admin->err);
+    while (!rc && all->n < (size_t)admin->cluster->n_topics) {
         struct topic *at = rw_array_grow(all->at, all->n, &all->cap, sizeof(*at));
         if (!at)
-            return rw_client_no_memory(&client->err);
+            return rw_client_no_memory(admin->err);
         all->at = at;
-        at[all->n] = (struct topic){.there = client->cluster->topics[all->n]};
+        at[all->n] = (struct topic){.there = admin->cluster->topics[all->n]};
         all->n++;
     }
     for (size_t i = 0; !rc && i < all->n; i++)
         if ((!name || strcmp(name, all->at[i].there->name) == 0) &&
             follow_partitions(all->copy, &all->at[i]))
-            rc = rw_client_no_memory(&client->err);
+            rc = rw_client_no_memory(admin->err);
     return rc;
 }
 
@@ -111,7 +112,7 @@ static bool is_gone(const struct topic *t)
 static int look_again(const struct rw_cluster_copy *c, const struct topic *t)
 {
     const char *name = t->there->name;
-    return rw_cluster_refresh(c->client->cluster, &name, 1, false, &c->client->err);
+    return rw_cluster_refresh(c->admin->cluster, &name, 1, false, c->admin->err);
 }
 
 static bool is_of_rank(const struct rw_cluster_copy *c, const struct topic *t, int rank)
@@ -139,22 +140,24 @@ static int note_end(struct rw_cluster_copy *c, struct topic *t, int32_t i)
     const char *name = t->logs[i].log.name;
     const struct rw_backup_log *old = rw_backup_find(&c->before.manifest, name);
     int64_t end = 0;
-    const int rc = rw_list_offsets(c->client->cluster, t->there, &i, 1, RW_OFFSET_LATEST, false,
-                                   &end, &c->client->err);
+    const int rc = rw_list_offsets(c->admin->cluster, t->there, &i, 1, RW_OFFSET_LATEST, false,
+                                   &end, c->admin->err);
     if (rc)
         return rc;
     t->is_short |= old && end < old->end && !rw_uuid_eq(old->topic_id, t->id);
-    return rw_moment_note_end(&c->moment, name, end) ? rw_client_no_memory(&c->client->err) : RW_OK;
+    return rw_moment_note_end(&c->moment, name, end) ? rw_client_no_memory(c->admin->err) : RW_OK;
 }
 
 static int read_coordinator(struct rw_cluster_copy *c, struct topic *t, int32_t i)
 {
-    struct rw_client_err *err = &c->client->err;
-    struct rw_replica_reader r;
-    int rc = rw_replica_open_remote(&r, c->client->cluster, t->there, i, RW_REPLICA_LEADER, err);
-    rc = rc ? rc : rw_moment_read(&c->moment, t->logs[i].log.name, &r, err);
-    rw_replica_close(&r);
-    return rc;
+    struct rw_client_err *err = c->admin->err;
+    struct rw_remote_reader r;
+    int rc = rw_remote_open_remote(&r, c->admin->cluster, t->there, i, RW_REPLICA_LEADER, err);
+    r.at = rw_max(r.at, rw_moment_end_of(&c->moment, t->logs[i].log.name));
+    while (!rc && (rc = rw_remote_next(&r, err)) == 1)
+        rc = rw_moment_apply(&c->moment, t->logs[i].log.name, &r.batch, r.bytes, err);
+    rw_remote_close(&r);
+    return rc < 0 ? rc : RW_OK;
 }
 
 static int survey_topic(struct rw_cluster_copy *c, struct topic *t, bool coordinators)
@@ -193,9 +196,8 @@ static int fix_moment(struct topics *all)
     int rc = learn_topics(all, NULL);
     rc = rc ? rc : survey_topics(all, false);
     rc = rc ? rc : learn_topics(all, NULL);
-    rc = rc ? rc : rw_moment_fix(&c->moment, read_coordinators, all, &c->client->err);
-    rc = rc ? rc : learn_topics(all, NULL);
-    return rc ? rw_cli_client_fail(c->client, rc) : RW_EXIT_OK;
+    rc = rc ? rc : rw_moment_fix(&c->moment, read_coordinators, all, c->caller.pause, c->admin->err);
+    return rc ? rc : learn_topics(all, NULL);
 }
 
 /* ---- fetching ---- */
@@ -203,12 +205,12 @@ static int fix_moment(struct topics *all)
 static int describe(struct rw_cluster_copy *c, struct topic *t)
 {
     const int rc = rw_cluster_copy_topic_settings(c, t->there, &t->settings);
-    const struct rw_client_err why = c->client->err;
+    const struct rw_client_err why = *c->admin->err;
     t->is_described = true;
     if (!rc || (!look_again(c, t) && is_gone(t)))
-        return RW_EXIT_OK;
-    c->client->err = why;
-    return rw_cli_client_fail(c->client, rc);
+        return RW_OK;
+    *c->admin->err = why;
+    return rc;
 }
 
 /* A restore by 0.4.0 only closes its topic, as an operator may. */
@@ -220,70 +222,70 @@ static bool is_being_restored(const struct rw_cluster_copy *c, const struct topi
 static int finish_log(struct rw_cluster_copy *c, struct topic *t, bool has_failed)
 {
     t->n_unfinished--;
-    return has_failed || t->n_unfinished == 0 ? rw_cli_client_status(c->client, look_again(c, t))
-                                              : RW_EXIT_OK;
+    return has_failed || t->n_unfinished == 0 ? look_again(c, t)
+                                              : RW_OK;
 }
 
 /* Only the first failure is told, and stops the other copiers. */
-static int await_fetch(struct rw_cluster_copy *c, int status)
+static int await_fetch(struct rw_cluster_copy *c, int rc)
 {
-    c->copiers->is_stopping = status != RW_EXIT_OK;
+    c->copiers->is_stopping = rc != RW_OK;
     struct rw_copy_task *task = c->copiers->await(c->copiers);
-    if (!status)
-        rw_backup_copy_advance(&c->place.copy, (uint64_t)atomic_exchange(&c->copiers->progress, 0));
+    if (!rc)
+        rw_backup_copy_advance(c->files, (uint64_t)atomic_exchange(&c->copiers->progress, 0));
     if (!task)
-        return status;
+        return rc;
     struct fetch *f = RW_CONTAINER(task, struct fetch, log.task);
-    status = status ? status : rw_log_fetch_end(c, &f->log);
-    status = status ? status : finish_log(c, f->topic, f->log.taken->fault != NULL);
+    rc = rc ? rc : rw_log_fetch_end(c, &f->log);
+    rc = rc ? rc : finish_log(c, f->topic, f->log.taken->fault != NULL);
     rw_free(f);
-    return status;
+    return rc;
 }
 
 /* Returns when a copier is idle again, so what is decided next is carried out at once. */
 static int start_fetch(struct rw_cluster_copy *c, struct topic *t, int32_t i)
 {
-    int status = RW_EXIT_OK;
+    int rc = RW_OK;
     struct fetch *f = rw_alloc(sizeof(*f));
     if (!f)
-        return rw_cli_out_of_memory(c->client->cli);
+        return rw_client_no_memory(c->admin->err);
     *f = (struct fetch){
         {{.work = rw_log_fetch_work}, c, &t->logs[i], t->there->name, .partition = i}, t};
     c->copiers->start(c->copiers, &f->log.task);
     while (c->copiers->n_busy == c->copiers->n)
-        status = await_fetch(c, status);
-    return status;
+        rc = await_fetch(c, rc);
+    return rc;
 }
 
 static int start_topic(struct rw_cluster_copy *c, struct topic *t)
 {
-    int status = RW_EXIT_OK;
+    int rc = RW_OK;
     t->is_fetched = true;
     t->n_unfinished = t->n_logs;
-    for (int32_t i = 0; !status && i < t->n_logs; i++) {
+    for (int32_t i = 0; !rc && i < t->n_logs; i++) {
         t->logs[i].log.is_compacted = t->settings.is_compacted;
-        status = !is_being_restored(c, t) && is_worth_asking(c, t, i) ? start_fetch(c, t, i)
+        rc = !is_being_restored(c, t) && is_worth_asking(c, t, i) ? start_fetch(c, t, i)
                                                                       : finish_log(c, t, false);
     }
-    return status;
+    return rc;
 }
 
 static int fetch_compacted(struct topics *all, int rank)
 {
     struct rw_cluster_copy *c = all->copy;
-    int status = RW_EXIT_OK;
-    for (size_t i = 0; !status && i < all->n; i++) {
+    int rc = RW_OK;
+    for (size_t i = 0; !rc && i < all->n; i++) {
         struct topic *t = &all->at[i];
         if (!is_of_rank(c, t, rank))
             continue;
-        status = t->is_described ? RW_EXIT_OK : describe(c, t);
+        rc = t->is_described ? RW_OK : describe(c, t);
         /* The positions of queues are not compacted, but must precede the records too. */
-        if (!status && (t->settings.is_compacted || rank == 0))
-            status = start_topic(c, t);
+        if (!rc && (t->settings.is_compacted || rank == 0))
+            rc = start_topic(c, t);
     }
     while (c->copiers->n_busy > 0)
-        status = await_fetch(c, status);
-    return status;
+        rc = await_fetch(c, rc);
+    return rc;
 }
 
 static bool needs_later_moment(const struct topics *all)
@@ -358,8 +360,8 @@ static int enter_present(struct rw_cluster_copy *c, struct topic *t, struct rw_m
     rw_uuid_format(t->id, id);
     if (!is_added || rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s %" PRId64,
                                         there->name, id, replicas))
-        return rw_cli_out_of_memory(c->client->cli);
-    return RW_EXIT_OK;
+        return rw_client_no_memory(c->admin->err);
+    return RW_OK;
 }
 
 static bool add_earlier(struct rw_cluster_copy *c, const char *name,
@@ -385,7 +387,7 @@ static int enter_earlier(struct topics *all, const char *name, struct rw_meta_re
     if (!c->has_met_restore && c->before.manifest.is_generation) {
         const int rc = rw_generation_read_metadata(&c->before, &all->earlier);
         if (rc)
-            return rw_backup_place_fail(&c->place, RW_BACKUP_METADATA_LOG, rc);
+            return rw_cluster_copy_file_failed(c, RW_BACKUP_METADATA_LOG, rc);
     }
     c->has_met_restore = true;
     const struct rw_meta_topic *was = fact ? rw_meta_topic(&all->earlier, rw_str(name)) : NULL;
@@ -393,45 +395,45 @@ static int enter_earlier(struct topics *all, const char *name, struct rw_meta_re
                  rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s", name, fact))) ||
         rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the present %s, which is being restored%s",
                                name, was ? "; its earlier copy is kept" : ""))
-        return rw_cli_out_of_memory(c->client->cli);
-    return RW_EXIT_OK;
+        return rw_client_no_memory(c->admin->err);
+    return RW_OK;
 }
 
 /* From *next on, up to the first that is not yet whole. */
 static int enter_fetched(struct topics *all, int rank, size_t *next, struct rw_meta_records *list)
 {
     struct rw_cluster_copy *c = all->copy;
-    int status = RW_EXIT_OK;
-    for (; !status && *next < all->n && all->at[*next].n_unfinished == 0; ++*next) {
+    int rc = RW_OK;
+    for (; !rc && *next < all->n && all->at[*next].n_unfinished == 0; ++*next) {
         struct topic *t = &all->at[*next];
         if (!is_of_rank(c, t, rank))
             continue;
         if (!t->is_fetched)
             break;
-        status = is_being_restored(c, t) ? enter_earlier(all, t->there->name, list)
+        rc = is_being_restored(c, t) ? enter_earlier(all, t->there->name, list)
                                          : enter_present(c, t, list);
     }
-    return status;
+    return rc;
 }
 
 static int finish_rank(struct topics *all, int rank, struct rw_meta_records *list)
 {
     struct rw_cluster_copy *c = all->copy;
-    int status = RW_EXIT_OK;
+    int rc = RW_OK;
     size_t entered = 0;
-    for (size_t i = 0; !status && i < all->n; i++) {
+    for (size_t i = 0; !rc && i < all->n; i++) {
         struct topic *t = &all->at[i];
         /* It is described again, because hours may have passed. */
-        if (is_of_rank(c, t, rank) && !t->is_fetched && !(status = describe(c, t)))
-            status = start_topic(c, t);
-        status = status ? status : enter_fetched(all, rank, &entered, list);
+        if (is_of_rank(c, t, rank) && !t->is_fetched && !(rc = describe(c, t)))
+            rc = start_topic(c, t);
+        rc = rc ? rc : enter_fetched(all, rank, &entered, list);
     }
     while (c->copiers->n_busy > 0) {
-        status = await_fetch(c, status);
-        status = status ? status : enter_fetched(all, rank, &entered, list);
+        rc = await_fetch(c, rc);
+        rc = rc ? rc : enter_fetched(all, rank, &entered, list);
     }
-    RW_ASSERT(status || entered == all->n);
-    return status;
+    RW_ASSERT(rc || entered == all->n);
+    return rc;
 }
 
 /* The first schema may have been registered while the records were copied. */
@@ -439,7 +441,7 @@ static int finish_schemas(struct topics *all, struct rw_meta_records *list)
 {
     int rc = learn_topics(all, RW_SCHEMAS_TOPIC);
     rc = rc ? rc : rw_cluster_copy_check_reserved(all->copy, list->arena);
-    return rc ? rw_cli_client_fail(all->copy->client, rc)
+    return rc ? rc
               : finish_rank(all, RW_BACKUP_RANK_OF_SCHEMAS, list);
 }
 
@@ -447,22 +449,22 @@ int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *li
 {
     struct topics all = {.copy = c};
     int64_t producer;
-    int status, rounds = 0;
+    int rc, rounds = 0;
     rw_meta_init(&all.earlier);
     do {
-        status = fix_moment(&all);
-        for (int rank = 0; !status && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
-            status = fetch_compacted(&all, rank);
-    } while (!status && needs_later_moment(&all) && ++rounds < ROUNDS_MAX);
-    for (size_t at = 0; !status && (producer = rw_moment_next_committing(&c->moment, &at)) >= 0;)
+        rc = fix_moment(&all);
+        for (int rank = 0; !rc && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
+            rc = fetch_compacted(&all, rank);
+    } while (!rc && needs_later_moment(&all) && ++rounds < ROUNDS_MAX);
+    for (size_t at = 0; !rc && (producer = rw_moment_next_committing(&c->moment, &at)) >= 0;)
         if (rw_backup_add_fact(&c->now.manifest, RW_FACT_COMMITTING, "%" PRId64, producer))
-            status = rw_cli_out_of_memory(c->client->cli);
-    for (int rank = 0; !status && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
-        status = finish_rank(&all, rank, list);
-    status = status ? status : finish_schemas(&all, list);
+            rc = rw_client_no_memory(c->admin->err);
+    for (int rank = 0; !rc && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
+        rc = finish_rank(&all, rank, list);
+    rc = rc ? rc : finish_schemas(&all, list);
     for (size_t i = 0; i < all.n; i++)
         forget_logs(&all.at[i]);
     rw_free(all.at);
     rw_meta_deinit(&all.earlier);
-    return status;
+    return rc;
 }

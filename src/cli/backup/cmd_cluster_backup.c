@@ -4,145 +4,181 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include "backup/create/cluster.h"
+#include "backup/origin.h"
 #include "base/mem.h"
 #include "base/order.h"
-#include "backup/create/cluster.h"
 #include "cli/backup/in_bucket.h"
-#include "backup/origin.h"
 #include "cli/backup/prune.h"
+#include "cli/backup/threads.h"
 #include "cli/backup/users.h"
 #include "cli/commands.h"
 #include "cli/log/common.h"
 #include "cli/private_files.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
+#include "os/word.h"
 
 #define STAGE_NAME ".fetching"
 
-static int open_stage(struct rw_cluster_copy *c)
+struct backup {
+    struct rw_cli_client *client;
+    struct rw_backup_place place;
+    struct rw_cluster_copy run;
+    int status; /* of a failure that has been printed */
+};
+
+static void print_log(void *arg, const struct rw_backup_log *log, size_t copied)
 {
-    const char *tmp = getenv("TMPDIR"), *dest = c->place.path.s;
+    const struct backup *b = arg;
+    rw_backup_print_log(b->place.cli, b->place.path.s, log->name, log, copied);
+}
+
+static void print_file_failure(void *arg, const char *what, int code)
+{
+    struct backup *b = arg;
+    b->status = rw_backup_place_fail(&b->place, what, code);
+}
+
+static int status_of(const struct backup *b, int code)
+{
+    return b->status ? b->status : rw_cli_client_status(b->client, code);
+}
+
+static int open_stage(struct backup *b)
+{
+    const char *tmp = getenv("TMPDIR"), *dest = b->place.path.s;
     struct rw_path stage;
-    int rc = rw_path_join(&c->now.data, dest, RW_GENERATIONS_DATA_FOLDER, NULL);
+    int rc = rw_path_join(&b->run.now.data, dest, RW_GENERATIONS_DATA_FOLDER, NULL);
     if (!rc && rw_in_bucket(dest))
         rc = rw_path_join(&stage, tmp && *tmp ? tmp : "/var/tmp", "rollway-backup.XXXXXX", NULL);
     else if (!rc)
         rc = rw_path_join(&stage, dest, STAGE_NAME, NULL);
     if (rc)
-        return rw_backup_place_fail(&c->place, "its path", rc);
+        return rw_backup_place_fail(&b->place, "its path", rc);
     if (rw_in_bucket(dest) && !mkdtemp(stage.s))
-        return rw_cli_fail(c->client->cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
+        return rw_cli_fail(b->place.cli, RW_EXIT_FAILED, "name another directory in TMPDIR",
                            "cannot make %s: %s", stage.s, strerror(errno));
-    c->stage = stage;
+    b->run.stage = stage;
     return RW_EXIT_OK;
 }
 
 static int remove_staged_log(void *arg, const char *name)
 {
     struct rw_path path;
-    const struct rw_cluster_copy *c = arg;
-    const int rc = rw_path_join(&path, c->stage.s, name, NULL);
-    return rc || !rw_log_is_log_dir(path.s) ? rc : rw_backup_remove_dir(&c->place.copy, path.s);
+    const struct backup *b = arg;
+    const int rc = rw_path_join(&path, b->run.stage.s, name, NULL);
+    return rc || !rw_log_is_log_dir(path.s) ? rc : rw_backup_remove_dir(&b->place.copy, path.s);
 }
 
 /* With the log that a killed run may have left. */
-static void remove_stage(struct rw_cluster_copy *c)
+static void remove_stage(struct backup *b)
 {
-    for (int i = 0; i < c->n_copiers; i++)
-        rw_file_close(c->pieces[i]);
-    if (rw_backup_list(&c->place.copy, c->stage.s, remove_staged_log, c) ||
-        rw_backup_remove_dir(&c->place.copy, c->stage.s))
-        rw_cli_note(c->client->cli, "%s is left over, and may be deleted", c->stage.s);
+    for (int i = 0; i < b->run.n_copiers; i++)
+        rw_file_close(b->run.pieces[i]);
+    if (rw_backup_list(&b->place.copy, b->run.stage.s, remove_staged_log, b) ||
+        rw_backup_remove_dir(&b->place.copy, b->run.stage.s))
+        rw_cli_note(b->place.cli, "%s is left over, and may be deleted", b->run.stage.s);
 }
 
 /* The newest generation that can be read. */
-static int load_before(struct rw_cluster_copy *c)
+static int load_before(struct backup *b)
 {
     struct rw_generations all = {0};
-    int rc = rw_generations_list(&c->place.copy, c->place.path.s, &all);
+    int rc = rw_generations_list(&b->place.copy, b->place.path.s, &all);
     if (!rc && all.n > 0) /* also if the clock was set back */
-        c->now.manifest.made_ms = all.at[all.n - 1].made_ms + 1;
+        b->run.now.manifest.made_ms = all.at[all.n - 1].made_ms + 1;
     for (size_t i = all.n; !rc && i-- > 0;) {
-        if ((rc = rw_generation_load(&c->place.copy, c->place.path.s, &all.at[i], &c->before)) !=
+        if ((rc = rw_generation_load(&b->place.copy, b->place.path.s, &all.at[i], &b->run.before)) !=
             RW_E_CORRUPT)
             break;
-        rw_cli_note(c->client->cli, "the manifest of generation %s is damaged", all.at[i].id);
+        rw_cli_note(b->place.cli, "the manifest of generation %s is damaged", all.at[i].id);
         rc = RW_OK;
     }
     rw_free(all.at);
-    return rc ? rw_backup_place_fail(&c->place, "its last generation", rc) : RW_EXIT_OK;
+    return rc ? rw_backup_place_fail(&b->place, "its last generation", rc) : RW_EXIT_OK;
 }
 
 /* A piece that is older than the last manifest was read by an earlier run. */
-static void choose_care(struct rw_cluster_copy *c)
+static void choose_care(struct backup *b)
 {
-    struct rw_backup_copy *copy = &c->place.copy;
+    struct rw_backup_copy *copy = &b->place.copy;
     struct rw_vfs *vfs = copy->env->vfs;
     struct rw_path path;
     struct rw_stat st;
-    copy->care = rw_cli_has(c->client->cli, "verify") ? RW_READ_ALL : RW_READ_CHANGED;
-    if (!rw_in_bucket(c->place.path.s) &&
-        !rw_generation_path(c->place.path.s, &c->before.name, &path) &&
+    copy->care = rw_cli_has(b->place.cli, "verify") ? RW_READ_ALL : RW_READ_CHANGED;
+    if (!rw_in_bucket(b->place.path.s) &&
+        !rw_generation_path(b->place.path.s, &b->run.before.name, &path) &&
         !vfs->ops->stat(vfs, path.s, &st))
         copy->checked_ms = st.mtime_ms;
 }
 
-static int check_origin(struct rw_cluster_copy *c)
+static int check_life(struct backup *b)
 {
-    const struct rw_backup *before = &c->before.manifest;
+    const struct rw_client_err *err = &b->client->err;
+    const int rc = rw_cluster_copy_check_life(&b->run);
+    return b->run.reports_loss ? rw_cli_fail(b->place.cli, RW_EXIT_UNHEALTHY, err->hint, "%s", err->text) : status_of(b, rc);
+}
+
+static int check_origin(struct backup *b)
+{
+    const struct rw_backup *before = &b->run.before.manifest;
     const bool is_other =
         (before->n > 0 && !before->data) ||
-        rw_backup_is_of_other_dir(&c->place.copy, c->before.data.s, before, c->stage.s);
+        rw_backup_is_of_other_dir(&b->place.copy, b->run.before.data.s, before, b->run.stage.s);
     if (rw_in_bucket_failure())
-        return rw_backup_place_fail(&c->place, RW_IDENTITY_FILE, RW_E_IO);
-    if (!is_other || (before->is_generation && c->accepts_loss))
-        return rw_cluster_copy_check_life(c);
-    return rw_cli_fail(c->client->cli, RW_EXIT_EXISTS,
+        return rw_backup_place_fail(&b->place, RW_IDENTITY_FILE, RW_E_IO);
+    if (!is_other || (before->is_generation && b->run.accepts_loss))
+        return check_life(b);
+    return rw_cli_fail(b->place.cli, RW_EXIT_EXISTS,
                        before->is_generation
                            ? "give another DEST; if this cluster has taken that one's place, back "
                              "up once with --accept-loss"
                            : "give another DEST",
-                       "%s holds a backup of another data directory or cluster", c->place.path.s);
+                       "%s holds a backup of another data directory or cluster", b->place.path.s);
 }
 
 /* A generation has the time of its beginning: it has all that was written before. */
-static int add_generation(struct rw_cluster_copy *c)
+static int add_generation(struct backup *b)
 {
-    struct rw_cli *cli = c->client->cli;
-    struct rw_backup *now = &c->now.manifest;
-    int status = rw_cluster_copy_begin(c);
-    status = status ? status : load_before(c);
-    status = status ? status : check_origin(c);
-    choose_care(c);
+    struct rw_cli *cli = b->place.cli;
+    struct rw_backup *now = &b->run.now.manifest;
+    int status = status_of(b, rw_cluster_copy_begin(&b->run));
+    status = status ? status : load_before(b);
+    status = status ? status : check_origin(b);
+    choose_care(b);
     now->made_ms = rw_max(now->made_ms, rw_wall_ms(rw_os_env()->clock));
-    rw_progress_start(&c->place.progress, cli, "bytes", 0);
-    status = status ? status : rw_cluster_copy_all(c);
-    rw_progress_end(&c->place.progress);
+    rw_progress_start(&b->place.progress, cli, "bytes", 0);
+    if (!status)
+ status = rw_copiers_open(b->client, &b->place.copy, b->run.n_copiers, &b->run.copiers);
+ status = status ? status : status_of(b, rw_cluster_copy_all(&b->run));
+ rw_copiers_close(b->run.copiers);
+    rw_progress_end(&b->place.progress);
     if (status)
         return status;
-    const int rc = rw_generation_save(c->place.path.s, &c->now);
+    const int rc = rw_generation_save(b->place.path.s, &b->run.now);
     if (rc)
-        return rw_backup_place_fail(&c->place, "the new manifest", rc);
+        return rw_backup_place_fail(&b->place, "the new manifest", rc);
     if (!rw_cli_json(cli))
-        rw_cli_note(cli, "generation %s is in %s", c->now.name.id, c->place.path.s);
-    rw_cluster_copy_tell_missing(c);
+        rw_cli_note(cli, "generation %s is in %s", b->run.now.name.id, b->place.path.s);
+    rw_cluster_copy_tell_missing(&b->run);
     rw_generation_tell_gaps(cli, now);
-    if (!c->reports_loss && c->n_faults > 0)
+    if (!b->run.reports_loss && b->run.n_faults > 0)
         return rw_cli_fail(
             cli, RW_EXIT_PARTLY,
             "rollway cluster health tells what to do, and rollway backup list names them",
-            "generation %s lacks the present records of %zu partition%s", c->now.name.id,
-            c->n_faults, c->n_faults == 1 ? "" : "s");
-    if (!c->reports_loss)
+            "generation %s lacks the present records of %zu partition%s", b->run.now.name.id,
+            b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
+    if (!b->run.reports_loss)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
                        "rollway cluster restore brings them back; to go on without them, back up "
                        "once with --accept-loss",
-                       "the cluster has lost records that generation %s has", c->before.name.id);
+                       "the cluster has lost records that generation %s has", b->run.before.name.id);
 }
 
 /* For the textfile collector of Prometheus' node exporter. */
-static int write_metrics(const struct rw_cluster_copy *c, const char *path)
+static int write_metrics(const struct backup *b, const char *path)
 {
     struct rw_buf text = {0};
     rw_buf_printf(&text,
@@ -150,12 +186,12 @@ static int write_metrics(const struct rw_cluster_copy *c, const char *path)
                   "ended well began.\n"
                   "# TYPE rollway_backup_last_success_timestamp_seconds gauge\n"
                   "rollway_backup_last_success_timestamp_seconds{cluster_id=\"%s\"} %" PRId64 "\n",
-                  c->client->cluster->cluster_id,
-                  rw_min(c->now.manifest.made_ms, rw_wall_ms(rw_os_env()->clock)) / 1000);
+                  b->client->cluster->cluster_id,
+                  rw_min(b->run.now.manifest.made_ms, rw_wall_ms(rw_os_env()->clock)) / 1000);
     const int rc =
         text.failed ? RW_E_NOMEM : rw_file_replace(rw_os_env(), path, text.p, text.n, true);
     rw_buf_deinit(&text);
-    return rc ? rw_cli_fail(c->client->cli, rw_cli_exit_of(rc), NULL,
+    return rc ? rw_cli_fail(b->place.cli, rw_cli_exit_of(rc), NULL,
                             "the backup is made, but %s is not written: %s", path,
                             rw_os_last_error())
               : RW_EXIT_OK;
@@ -170,57 +206,58 @@ static void tell_removed(void *arg, const struct rw_generation *g, const char *w
 }
 
 /* A restore that was interrupted pins nothing, and needs its generation to go on. */
-static int apply_rule(struct rw_cluster_copy *c, const struct rw_prune_args *pruning)
+static int apply_rule(struct backup *b, const struct rw_prune_args *pruning)
 {
-    struct rw_cli *cli = c->client->cli;
+    struct rw_cli *cli = b->place.cli;
     if (rw_keep_rule_is_empty(&pruning->rule))
         rw_cli_note(cli,
                     "the backup grows with each run; a rule such as --keep-daily 14 bounds it");
-    else if (c->has_met_restore)
+    else if (b->run.has_met_restore)
         rw_cli_note(cli, "no generation is removed while a topic is being restored");
     else
-        return rw_prune(&c->place, pruning);
+        return rw_prune(&b->place, pruning);
     return RW_EXIT_OK;
 }
 
-static int back_up(struct rw_cluster_copy *c)
+static int back_up(struct backup *b)
 {
-    struct rw_cli *cli = c->client->cli;
+    struct rw_cli *cli = b->place.cli;
     struct rw_prune_args pruning = {.tell = tell_removed, .arg = cli};
     const char *metrics = rw_cli_string(cli, "metrics-file", NULL);
-    const mode_t usual_mask = rw_cli_make_files_private(c->place.path.s);
+    const mode_t usual_mask = rw_cli_make_files_private(b->place.path.s);
     int status = rw_keep_rule_read(cli, &pruning.rule);
-    status = status ? status : rw_copiers_count(cli, &c->n_copiers);
-    status = status ? status : rw_backup_passphrase(cli, &c->passphrase);
-    if (!status && !rw_in_bucket(c->place.path.s))
-        status = rw_backup_prepare_folder(cli, &c->place.copy, c->place.path.s);
-    status = status ? status : rw_backup_place_lock(&c->place, rw_cli_has(cli, "wait-for-lock"));
-    status = status ? status : open_stage(c);
+    status = status ? status : rw_copiers_count(cli, &b->run.n_copiers);
+    status = status ? status : rw_backup_passphrase(cli, &b->run.passphrase);
+    if (!status && !rw_in_bucket(b->place.path.s))
+        status = rw_backup_prepare_folder(cli, &b->place.copy, b->place.path.s);
+    status = status ? status : rw_backup_place_lock(&b->place, rw_cli_has(cli, "wait-for-lock"));
+    status = status ? status : open_stage(b);
     if (status)
         return status;
-    status = add_generation(c);
-    remove_stage(c);
-    status = status ? status : apply_rule(c, &pruning);
+    status = add_generation(b);
+    remove_stage(b);
+    status = status ? status : apply_rule(b, &pruning);
     (void)umask(usual_mask); /* an exporter reads the metrics */
-    return status || !metrics ? status : write_metrics(c, metrics);
+    return status || !metrics ? status : write_metrics(b, metrics);
 }
 
 static int run_cluster_backup(struct rw_cli *cli, struct rw_cli_client *client,
                               struct rw_arena *arena)
 {
-    struct rw_cluster_copy c = {.client = client,
-                                .now.copy = &c.place.copy,
+    struct backup b = {.client = client};
+ b.run = (struct rw_cluster_copy){.caller = {print_log, print_file_failure, rw_os_pause, &b}, .admin = &client->admin, .files = &b.place.copy,
+                                .now.copy = &b.place.copy,
                                 .now.manifest = {.data = true, .is_generation = true},
                                 .skips_cold = rw_cli_has(cli, "no-cold"),
                                 .accepts_loss = rw_cli_has(cli, "accept-loss")};
     (void)arena;
-    int status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &c.place);
-    status = status ? status : back_up(&c);
-    rw_backup_place_close(&c.place);
-    rw_moment_deinit(&c.moment);
-    rw_backup_deinit(&c.before.manifest);
-    rw_backup_deinit(&c.now.manifest);
-    rw_buf_deinit(&c.passphrase);
+    int status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &b.place);
+    status = status ? status : back_up(&b);
+    rw_backup_place_close(&b.place);
+    rw_moment_deinit(&b.run.moment);
+    rw_backup_deinit(&b.run.before.manifest);
+    rw_backup_deinit(&b.run.now.manifest);
+    rw_buf_deinit(&b.run.passphrase);
     return status;
 }
 

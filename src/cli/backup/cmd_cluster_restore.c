@@ -1,9 +1,9 @@
 /* rollway cluster restore: opens a generation, shows the plan, asks, and has it carried out. */
+#include "backup/schemas/ids.h"
 #include "base/human.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/pins.h"
-#include "backup/schemas/ids.h"
 #include "cli/backup/threads.h"
 #include "cli/backup/users.h"
 #include "cli/backup/verify.h"
@@ -76,7 +76,7 @@ static int open_generation(struct command *c)
     if (rw_generations_later_ends(c->cli, &c->place.copy, path, &c->all, name, &s->later_ends))
         return rw_cli_out_of_memory(c->cli);
     if (!c->run.restore.args.no_schemas)
-        s->later_schema_id = rw_generations_later_id(c->cli, &c->place.copy, path, &c->all, name);
+        s->later_schema_id = rw_generations_later_id(&c->run.client->admin, &c->place.copy, path, &c->all, name);
     return c->run.restore.args.n_topics > 0
                ? RW_EXIT_OK
                : rw_backup_read_users(&c->place, &s->generation, &s->users);

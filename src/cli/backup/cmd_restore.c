@@ -19,17 +19,17 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include "backup/origin.h"
 #include "backup/piece_reader.h"
+#include "backup/schemas/ids.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/order.h"
 #include "cli/backup/choice.h"
 #include "cli/backup/in_bucket.h"
-#include "backup/origin.h"
 #include "cli/backup/pins.h"
 #include "cli/backup/restore_metadata.h"
 #include "cli/backup/restore_readers.h"
-#include "backup/schemas/ids.h"
 #include "cli/backup/users.h"
 #include "cli/cold/mark_copy.h"
 #include "cli/commands.h"
@@ -680,11 +680,17 @@ static int restore_unwritten(struct restore *r)
     return exit_code;
 }
 
+static void print_note(void *cli, const char *text)
+{
+ rw_cli_note(cli, "%s", text);
+}
+
 static int spare_schema_ids(struct restore *r)
 {
     const struct rw_loaded_generation g = {
         .copy = &r->copy, .manifest = r->backup, .data = r->from};
-    const int rc = rw_restore_spare_ids(r->cli, r->place.s, &g, r->later_id);
+    const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
+const int rc = rw_restore_spare_ids(&notes, r->place.s, &g, r->later_id);
     return rc ? restore_failed(r, RW_BACKUP_SCHEMAS_LOG, rc) : RW_EXIT_OK;
 }
 
@@ -782,8 +788,8 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
     rw_generation_tell_gaps(r->cli, &r->backup);
     if (rw_generations_later_ends(r->cli, &r->copy, dest->s, all, &g.name, &r->later_ends))
         return rw_cli_out_of_memory(r->cli);
-    r->later_id =
-        wants_users ? rw_generations_later_id(r->cli, &r->copy, dest->s, all, &g.name) : 0;
+    const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
+r->later_id = wants_users ? rw_generations_later_id(&notes, &r->copy, dest->s, all, &g.name) : 0;
     struct rw_backup_place place = {.cli = r->cli, .copy = r->copy, .path = *dest};
     return wants_users ? rw_backup_read_users(&place, &g, &r->users) : RW_EXIT_OK;
 }
