@@ -18,6 +18,8 @@ struct rw_taken_log {
 };
 
 struct rw_taken_settings {
+    const struct rw_topic *topic;
+    int16_t error; /* Kafka's, for this topic */
     struct rw_meta_records own;
     bool is_compacted, is_closed, is_restoring;
 };
@@ -107,9 +109,10 @@ RW_MUST int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_back
 /* Stores the metadata log that lies in the stage. */
 RW_MUST int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir);
 
-/* cluster_settings.c. What the topic inherits goes to `now`. */
-RW_MUST int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c, const struct rw_topic *t,
-                                           struct rw_taken_settings *ret);
+/* cluster_settings.c. Fills in each from its `topic`, with one request for all. What the topics
+ * inherit goes to `now`. */
+RW_MUST int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c,
+                                           struct rw_taken_settings *const *topics, int32_t n);
 /* Those for all brokers, and those of groups. */
 RW_MUST int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_records *list);
 

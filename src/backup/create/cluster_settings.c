@@ -55,8 +55,6 @@ static int describe(struct rw_cluster_copy *c, struct rw_resource of, struct rw_
 {
     struct rw_admin *a = c->admin;
     const int rc = rw_backup_describe_settings(a, RW_ANY_NODE, of, arena, ret_all);
-    if (!rc && of.type == RW_RESOURCE_TOPIC)
-        c->is_kafka = rw_settings_are_kafkas(*ret_all);
     return rc || !c->is_kafka
                ? rc
                : rw_admin_settings(a, RW_ANY_NODE, (struct rw_settings_query){.of = of},
@@ -64,13 +62,11 @@ static int describe(struct rw_cluster_copy *c, struct rw_resource of, struct rw_
 }
 
 /* topic: NULL for other resources. */
-static int add_settings(struct rw_cluster_copy *c, struct rw_meta_records *list,
-                        struct rw_meta_resource of, int8_t source, struct rw_taken_settings *topic)
+static int add_described(struct rw_cluster_copy *c, struct rw_meta_records *list,
+                         struct rw_meta_resource of, const settings *all, int8_t source,
+                         struct rw_taken_settings *topic)
 {
-    const settings *all = NULL;
-    struct rw_arena answer;
-    rw_arena_init(&answer, 0);
-    int rc = describe(c, (struct rw_resource){of.type, of.name}, &answer, &all);
+    int rc = RW_OK;
     for (int32_t i = 0; !rc && all && i < all->n_configs; i++) {
         const setting *k = &all->configs[i];
         const enum rw_kafka_setting_fate fate = fate_of(c, of.type, k);
@@ -89,17 +85,65 @@ static int add_settings(struct rw_cluster_copy *c, struct rw_meta_records *list,
         topic->is_closed = !is_mirrored && rw_str_is(rw_settings_value(all, RW_CLOSING_KEY), "0");
         topic->is_restoring = !is_mirrored && rw_settings_are_restoring(all);
     }
+    return rc;
+}
+
+static int add_settings(struct rw_cluster_copy *c, struct rw_meta_records *list,
+                        struct rw_meta_resource of, int8_t source)
+{
+    const settings *all = NULL;
+    struct rw_arena answer;
+    rw_arena_init(&answer, 0);
+    int rc = describe(c, (struct rw_resource){of.type, of.name}, &answer, &all);
+    rc = rc ? rc : add_described(c, list, of, all, source, NULL);
     rw_arena_deinit(&answer);
     return rc;
 }
 
-int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c, const struct rw_topic *t,
-                                   struct rw_taken_settings *ret)
+static int describe_topics(struct rw_cluster_copy *c, struct rw_taken_settings *const *topics,
+                           int32_t n, struct rw_arena *arena, void **ret_response)
 {
-    *ret = (struct rw_taken_settings){.own.arena = c->arena};
-    return add_settings(c, &ret->own,
-                        (struct rw_meta_resource){RW_RESOURCE_TOPIC, rw_str(t->name), t->id},
-                        RW_SOURCE_TOPIC, ret);
+    struct rw_settings_query like = {.of.type = RW_RESOURCE_TOPIC};
+    struct rw_settings_query *queries = rw_admin_rows(arena, n, sizeof(*queries));
+    if (!queries || (!c->is_kafka && !rw_backup_name_all_keys(&like, arena)))
+        return rw_client_no_memory(c->admin->err);
+    for (int32_t i = 0; i < n; i++) {
+        queries[i] = like;
+        queries[i].of.name = rw_str(topics[i]->topic->name);
+    }
+    return rw_admin_ask(c->admin, RW_ANY_NODE, rw_build_describe_settings(arena, queries, n, 0),
+                        ret_response);
+}
+
+static int add_topic(struct rw_cluster_copy *c, const struct rw_describe_configs_response *m,
+                     struct rw_taken_settings *s)
+{
+    const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(s->topic->name), s->topic->id};
+    *s = (struct rw_taken_settings){s->topic, RW_KERR_UNKNOWN_SERVER_ERROR, .own.arena = c->arena};
+    for (int32_t i = 0; i < m->n_results; i++)
+        if (rw_str_eq(m->results[i].resource_name, of.name) &&
+            !(s->error = m->results[i].error_code))
+            return add_described(c, &s->own, of, &m->results[i], RW_SOURCE_TOPIC, s);
+    return RW_OK;
+}
+
+int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c,
+                                   struct rw_taken_settings *const *topics, int32_t n)
+{
+    struct rw_arena arena;
+    void *response = NULL;
+    rw_arena_init(&arena, 0);
+    c->is_kafka = false;
+    int rc = describe_topics(c, topics, n, &arena, &response);
+    const struct rw_describe_configs_response *m = response;
+    for (int32_t i = 0; !rc && i < m->n_results; i++)
+        c->is_kafka |= !m->results[i].error_code && rw_settings_are_kafkas(&m->results[i]);
+    if (!rc && c->is_kafka)
+        rc = describe_topics(c, topics, n, &arena, &response);
+    for (int32_t i = 0; !rc && i < n; i++)
+        rc = add_topic(c, response, topics[i]);
+    rw_arena_deinit(&arena);
+    return rc;
 }
 
 /* They belong to a machine, and the backup may go to others. */
@@ -137,7 +181,7 @@ static int add_settings_of_groups(struct rw_cluster_copy *c, struct rw_meta_reco
         rc = add_settings(c, list,
                           (struct rw_meta_resource){RW_RESOURCE_GROUP,
                                                     .name = m->config_resources[i].resource_name},
-                          RW_SOURCE_GROUP, NULL);
+                          RW_SOURCE_GROUP);
     return rc;
 }
 
@@ -147,7 +191,7 @@ int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_rec
     int rc = RW_OK;
     for (int i = 0; !rc && i < c->admin->cluster->n_nodes; i++)
         rc = name_settings_of_broker(c, c->admin->cluster->nodes[i].id, list->arena);
-    rc = rc ? rc : add_settings(c, list, all_brokers, RW_SOURCE_DYNAMIC_DEFAULT_BROKER, NULL);
+    rc = rc ? rc : add_settings(c, list, all_brokers, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
     if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
         rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the positions of Kafka's share groups");
     return rc ? rc : add_settings_of_groups(c, list);

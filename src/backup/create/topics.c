@@ -204,7 +204,12 @@ static int fix_moment(struct topics *all)
 
 static int describe(struct rw_cluster_copy *c, struct topic *t)
 {
-    const int rc = rw_cluster_copy_topic_settings(c, t->there, &t->settings);
+    struct rw_taken_settings *one = &t->settings;
+    one->topic = t->there;
+    int rc = rw_cluster_copy_topic_settings(c, &one, 1);
+    if (!rc && one->error)
+        rc = rw_client_fail(c->admin->err, RW_E_BROKER, "the settings of '%s' are not told: %s",
+                            t->there->name, rw_kerr_name(one->error));
     const struct rw_client_err why = *c->admin->err;
     t->is_described = true;
     if (!rc || (!look_again(c, t) && is_gone(t)))
