@@ -106,7 +106,8 @@ static int write_metadata(struct rw_cluster_copy *c, const struct rw_meta_record
     }
     const int closed = rw_metalog_close(&m);
     rw_buf_deinit(&before);
-    return rc || closed ? rw_cluster_copy_cannot_write(c, rc ? rc : closed) : rw_cluster_copy_metadata(c, dir.s);
+    return rc || closed ? rw_cluster_copy_cannot_write(c, rc ? rc : closed)
+                        : rw_cluster_copy_metadata(c, dir.s);
 }
 
 static int store_file(struct rw_cluster_copy *c, const char *name, struct rw_backup_file *ret_file)

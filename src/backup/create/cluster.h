@@ -49,9 +49,9 @@ struct rw_cluster_copy {
     bool skips_cold, accepts_loss;
     bool skips_alerts, skips_schemas; /* this user may not read them */
     bool has_cold;                    /* records were left to cold storage */
-    bool reports_loss; /* the cluster has lost records, and that was not accepted */
-    size_t n_faults;   /* partitions that it lacks, or has an older copy of */
-    bool has_waited;   /* for an election, in vain */
+    bool reports_loss;                /* the cluster has lost records, and that was not accepted */
+    size_t n_faults;                  /* partitions that it lacks, or has an older copy of */
+    bool has_waited;                  /* for an election, in vain */
     bool has_met_restore;
     bool is_kafka; /* as far as the settings that were read show */
 };
@@ -79,7 +79,8 @@ RW_MUST int rw_cluster_copy_all(struct rw_cluster_copy *c);
 RW_MUST int rw_cluster_copy_remark(struct rw_cluster_copy *c, enum rw_backup_fact_kind kind,
                                    const char *format, ...) __attribute__((format(printf, 3, 4)));
 RW_MUST int rw_cluster_copy_cannot_write(const struct rw_cluster_copy *c, int code);
-RW_MUST int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *what, int code);
+RW_MUST int rw_cluster_copy_file_failed(const struct rw_cluster_copy *c, const char *what,
+                                        int code);
 /* Where a log comes in a backup: from 0 to RW_BACKUP_RANKS - 1. */
 int rw_backup_rank(const char *name);
 

@@ -120,8 +120,8 @@ static bool has_saved_schemas(struct rw_cluster_copy *c)
 {
     struct rw_schema_set saved = {0}, now = {0};
     struct rw_subjects there = {0};
-    bool has = !rw_backup_read_schemas(&c->before, &saved) &&
-               !rw_schemas_export(c->admin, &now) && !rw_schema_set_put(&now, &there);
+    bool has = !rw_backup_read_schemas(&c->before, &saved) && !rw_schemas_export(c->admin, &now) &&
+               !rw_schema_set_put(&now, &there);
     for (size_t i = 0; has && i < saved.n_versions; i++) {
         const struct rw_schema_set_version *v = &saved.versions[i];
         const struct rw_schema_id *id = rw_subjects_id(&there, (struct rw_schema_key){.id = v->id});
@@ -166,12 +166,13 @@ static int check_new_life(struct rw_cluster_copy *c)
     if (!first && find_missing_topic(c, topic))
         first = topic;
     c->reports_loss = first && !c->accepts_loss;
-if (c->reports_loss) return rw_admin_refuse(c->admin, RW_E_INVAL,
-                           "restore it with rollway cluster restore; if the records are to be "
-                           "gone, back up once with --accept-loss",
-                           "no backup was made: the cluster has begun anew, and lacks what "
-                           "generation %s has, such as %s",
-                           c->before.name.id, first);
+    if (c->reports_loss)
+        return rw_admin_refuse(c->admin, RW_E_INVAL,
+                               "restore it with rollway cluster restore; if the records are to be "
+                               "gone, back up once with --accept-loss",
+                               "no backup was made: the cluster has begun anew, and lacks what "
+                               "generation %s has, such as %s",
+                               c->before.name.id, first);
     if (first || unproven)
         rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
                                     "what the cluster lacked when it began anew, such as %s",
@@ -200,7 +201,7 @@ void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c)
         const bool may_be_hidden = rw_name_partition(log->name, topic, &partition) &&
                                    rw_generation_may_miss(&c->now.manifest, rw_str(topic));
         rw_admin_tell(c->admin, "%s %s; generation %s is the last that has it", log->name,
-                    may_be_hidden ? "is hidden from this user, or gone" : "was deleted",
-                    c->before.name.id);
+                      may_be_hidden ? "is hidden from this user, or gone" : "was deleted",
+                      c->before.name.id);
     }
 }

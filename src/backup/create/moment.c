@@ -177,7 +177,8 @@ static int list_open(struct rw_moment *m, struct rw_client_err *err)
     return RW_OK;
 }
 
-int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause, struct rw_client_err *err)
+int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause,
+                  struct rw_client_err *err)
 {
     int64_t before = -1;
     m->former_ms = m->ms;

@@ -39,7 +39,8 @@ RW_MUST int rw_moment_apply(struct rw_moment *m, const char *name, const struct 
                             struct rw_slice bytes, struct rw_client_err *err);
 /* read_all() applies what is new in each coordinator's log. Done again, after the ends were
  * noted again, it fixes a later moment. */
-RW_MUST int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg, rw_pause_fn *pause, struct rw_client_err *err);
+RW_MUST int rw_moment_fix(struct rw_moment *m, int (*read_all)(void *arg), void *arg,
+                          rw_pause_fn *pause, struct rw_client_err *err);
 /* The next producer from *at on, which begins at 0, whose transaction was decided to commit and may
  * lack markers. -1: there is no more. */
 int64_t rw_moment_next_committing(const struct rw_moment *m, size_t *at);

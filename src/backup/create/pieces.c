@@ -140,8 +140,8 @@ static int count_intact(struct taking *k, const struct rw_backup_files *pieces, 
         }
     if (!rc && n < pieces->n)
         rw_admin_tell(k->copy->admin,
-                    "%s: the backup's %s is damaged or missing, and is fetched again", k->log->name,
-                    pieces->at[n].name);
+                      "%s: the backup's %s is damaged or missing, and is fetched again",
+                      k->log->name, pieces->at[n].name);
     *ret_n = n;
     return rc;
 }
@@ -297,7 +297,7 @@ static int take_remote(struct taking *k)
     int rc = find_topic(f, &t);
     if (!rc)
         rc = rw_remote_open_remote(&r, f->task.copier->admin.cluster, t, f->partition,
-                                    RW_REPLICA_LEADER, k->err);
+                                   RW_REPLICA_LEADER, k->err);
     if (!rc && !can_go_on(k, &r))
         rc = begin_log(k, &r);
     if (!rc && !f->fault[0])
@@ -343,9 +343,8 @@ int rw_log_fetch_work(struct rw_copy_task *task)
 
 static int tell_failure(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
 {
-    return f->stage_failed
-               ? rw_cluster_copy_cannot_write(c, f->failure)
-               : rw_cluster_copy_file_failed(c, f->taken->log.name, f->failure);
+    return f->stage_failed ? rw_cluster_copy_cannot_write(c, f->failure)
+                           : rw_cluster_copy_file_failed(c, f->taken->log.name, f->failure);
 }
 
 int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f)
@@ -433,7 +432,8 @@ static int store_metadata(struct taking *k)
     (void)rw_metalog_close(&m); /* read-only: nothing to lose */
     for (size_t at = 0; !rc && at < all.n; at += rw_batch_size(&b))
         if ((rc = rw_batch_check(all.p + at, all.n - at, &b)) == RW_OK)
-            rc = k->fetch->failure = rw_piece_writer_add(&k->writer, &b, rw_slice(all.p + at, rw_batch_size(&b)));
+            rc = k->fetch->failure =
+                rw_piece_writer_add(&k->writer, &b, rw_slice(all.p + at, rw_batch_size(&b)));
     rw_buf_deinit(&all);
     return rc ? rw_cluster_copy_cannot_write(k->copy, rc) : RW_OK;
 }

@@ -46,7 +46,7 @@ static int read_remote(struct rw_remote_reader *r, struct rw_client_err *err)
 }
 
 int rw_remote_open_remote(struct rw_remote_reader *r, struct rw_cluster *c, struct rw_topic *t,
-                           int32_t partition, int32_t node, struct rw_client_err *err)
+                          int32_t partition, int32_t node, struct rw_client_err *err)
 {
     struct rw_fetch_response_partition row = {0};
     *r = (struct rw_remote_reader){.cluster = c, .topic = t, .partition = partition, .node = node};
@@ -85,7 +85,7 @@ int rw_remote_next(struct rw_remote_reader *r, struct rw_client_err *err)
         if (rc == RW_E_SHORT && is_fresh && r->left.n == 0)
             return 0; /* compaction has left nothing here */
         if (rc == RW_E_SHORT && !is_fresh) {
-            const int read =  read_remote(r, err);
+            const int read = read_remote(r, err);
             if (read)
                 return read;
             is_fresh = true;

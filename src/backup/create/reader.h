@@ -30,8 +30,8 @@ struct rw_remote_reader {
 /* node: whose replica, or RW_REPLICA_LEADER for whoever leads from moment to moment. The reader has
  * to be closed also when these fail. */
 RW_MUST int rw_remote_open_remote(struct rw_remote_reader *r, struct rw_cluster *c,
-                                   struct rw_topic *t, int32_t partition, int32_t node,
-                                   struct rw_client_err *err);
+                                  struct rw_topic *t, int32_t partition, int32_t node,
+                                  struct rw_client_err *err);
 void rw_remote_close(struct rw_remote_reader *r);
 
 /* Also backwards. */

@@ -196,7 +196,8 @@ static int fix_moment(struct topics *all)
     int rc = learn_topics(all, NULL);
     rc = rc ? rc : survey_topics(all, false);
     rc = rc ? rc : learn_topics(all, NULL);
-    rc = rc ? rc : rw_moment_fix(&c->moment, read_coordinators, all, c->caller.pause, c->admin->err);
+    rc =
+        rc ? rc : rw_moment_fix(&c->moment, read_coordinators, all, c->caller.pause, c->admin->err);
     return rc ? rc : learn_topics(all, NULL);
 }
 
@@ -227,8 +228,7 @@ static bool is_being_restored(const struct rw_cluster_copy *c, const struct topi
 static int finish_log(struct rw_cluster_copy *c, struct topic *t, bool has_failed)
 {
     t->n_unfinished--;
-    return has_failed || t->n_unfinished == 0 ? look_again(c, t)
-                                              : RW_OK;
+    return has_failed || t->n_unfinished == 0 ? look_again(c, t) : RW_OK;
 }
 
 /* Only the first failure is told, and stops the other copiers. */
@@ -270,7 +270,7 @@ static int start_topic(struct rw_cluster_copy *c, struct topic *t)
     for (int32_t i = 0; !rc && i < t->n_logs; i++) {
         t->logs[i].log.is_compacted = t->settings.is_compacted;
         rc = !is_being_restored(c, t) && is_worth_asking(c, t, i) ? start_fetch(c, t, i)
-                                                                      : finish_log(c, t, false);
+                                                                  : finish_log(c, t, false);
     }
     return rc;
 }
@@ -416,7 +416,7 @@ static int enter_fetched(struct topics *all, int rank, size_t *next, struct rw_m
         if (!t->is_fetched)
             break;
         rc = is_being_restored(c, t) ? enter_earlier(all, t->there->name, list)
-                                         : enter_present(c, t, list);
+                                     : enter_present(c, t, list);
     }
     return rc;
 }
@@ -446,8 +446,7 @@ static int finish_schemas(struct topics *all, struct rw_meta_records *list)
 {
     int rc = learn_topics(all, RW_SCHEMAS_TOPIC);
     rc = rc ? rc : rw_cluster_copy_check_reserved(all->copy, list->arena);
-    return rc ? rc
-              : finish_rank(all, RW_BACKUP_RANK_OF_SCHEMAS, list);
+    return rc ? rc : finish_rank(all, RW_BACKUP_RANK_OF_SCHEMAS, list);
 }
 
 int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list)

@@ -22,8 +22,8 @@ int32_t rw_generations_later_id(const struct rw_admin *notes, const struct rw_ba
                                               : rw_backup_find(&g.manifest, RW_BACKUP_SCHEMAS_LOG);
         if (log && !rw_uuid_eq(log->topic_id, read) && rw_backup_read_schemas(&g, &later))
             rw_admin_tell(notes,
-                        "the schemas of generation %s cannot be read: new ones may get their ids",
-                        g.name.id);
+                          "the schemas of generation %s cannot be read: new ones may get their ids",
+                          g.name.id);
         else if (log)
             read = log->topic_id;
         highest = (int32_t)rw_max(highest, later.highest_id);
@@ -59,7 +59,8 @@ static int append_highest_id(const struct rw_env *env, struct rw_log *log, int32
     return rc;
 }
 
-static int store_highest_id(const struct rw_env *env, const char *data_dir, const struct rw_backup_log *saved, int32_t id)
+static int store_highest_id(const struct rw_env *env, const char *data_dir,
+                            const struct rw_backup_log *saved, int32_t id)
 {
     const struct rw_log_open_args args = {
         .clean = true, .recovery_point = saved->recovery, .start_offset = saved->start};
@@ -100,8 +101,8 @@ int rw_restore_spare_ids(const struct rw_admin *notes, const char *data_dir,
     const int32_t id = rw_floors((struct rw_history){.schema_id = known_id}).schema_id;
     rw_schema_set_deinit(&own);
     if (is_read && may_append(g->copy->env, data_dir)) {
-        rw_admin_tell(notes, "new schemas get ids above %d, since later records may name those below",
-                    id);
+        rw_admin_tell(notes,
+                      "new schemas get ids above %d, since later records may name those below", id);
         return store_highest_id(g->copy->env, data_dir, log, id);
     }
     rw_admin_tell(notes, RW_SCHEMAS_FLOOR_ADVICE, id);

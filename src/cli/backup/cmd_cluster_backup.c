@@ -89,8 +89,8 @@ static int load_before(struct backup *b)
     if (!rc && all.n > 0) /* also if the clock was set back */
         b->run.now.manifest.made_ms = all.at[all.n - 1].made_ms + 1;
     for (size_t i = all.n; !rc && i-- > 0;) {
-        if ((rc = rw_generation_load(&b->place.copy, b->place.path.s, &all.at[i], &b->run.before)) !=
-            RW_E_CORRUPT)
+        if ((rc = rw_generation_load(&b->place.copy, b->place.path.s, &all.at[i],
+                                     &b->run.before)) != RW_E_CORRUPT)
             break;
         rw_cli_note(b->place.cli, "the manifest of generation %s is damaged", all.at[i].id);
         rc = RW_OK;
@@ -117,7 +117,9 @@ static int check_life(struct backup *b)
 {
     const struct rw_client_err *err = &b->client->err;
     const int rc = rw_cluster_copy_check_life(&b->run);
-    return b->run.reports_loss ? rw_cli_fail(b->place.cli, RW_EXIT_UNHEALTHY, err->hint, "%s", err->text) : status_of(b, rc);
+    return b->run.reports_loss
+               ? rw_cli_fail(b->place.cli, RW_EXIT_UNHEALTHY, err->hint, "%s", err->text)
+               : status_of(b, rc);
 }
 
 static int check_origin(struct backup *b)
@@ -150,9 +152,9 @@ static int add_generation(struct backup *b)
     now->made_ms = rw_max(now->made_ms, rw_wall_ms(rw_os_env()->clock));
     rw_progress_start(&b->place.progress, cli, "bytes", 0);
     if (!status)
- status = rw_copiers_open(b->client, &b->place.copy, b->run.n_copiers, &b->run.copiers);
- status = status ? status : status_of(b, rw_cluster_copy_all(&b->run));
- rw_copiers_close(b->run.copiers);
+        status = rw_copiers_open(b->client, &b->place.copy, b->run.n_copiers, &b->run.copiers);
+    status = status ? status : status_of(b, rw_cluster_copy_all(&b->run));
+    rw_copiers_close(b->run.copiers);
     rw_progress_end(&b->place.progress);
     if (status)
         return status;
@@ -174,7 +176,8 @@ static int add_generation(struct backup *b)
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
                        "rollway cluster restore brings them back; to go on without them, back up "
                        "once with --accept-loss",
-                       "the cluster has lost records that generation %s has", b->run.before.name.id);
+                       "the cluster has lost records that generation %s has",
+                       b->run.before.name.id);
 }
 
 /* For the textfile collector of Prometheus' node exporter. */
@@ -245,11 +248,13 @@ static int run_cluster_backup(struct rw_cli *cli, struct rw_cli_client *client,
                               struct rw_arena *arena)
 {
     struct backup b = {.client = client};
- b.run = (struct rw_cluster_copy){.caller = {print_log, print_file_failure, rw_os_pause, &b}, .admin = &client->admin, .files = &b.place.copy,
-                                .now.copy = &b.place.copy,
-                                .now.manifest = {.data = true, .is_generation = true},
-                                .skips_cold = rw_cli_has(cli, "no-cold"),
-                                .accepts_loss = rw_cli_has(cli, "accept-loss")};
+    b.run = (struct rw_cluster_copy){.caller = {print_log, print_file_failure, rw_os_pause, &b},
+                                     .admin = &client->admin,
+                                     .files = &b.place.copy,
+                                     .now.copy = &b.place.copy,
+                                     .now.manifest = {.data = true, .is_generation = true},
+                                     .skips_cold = rw_cli_has(cli, "no-cold"),
+                                     .accepts_loss = rw_cli_has(cli, "accept-loss")};
     (void)arena;
     int status = rw_backup_place_open(cli, rw_cli_operand(cli, 0), &b.place);
     status = status ? status : back_up(&b);

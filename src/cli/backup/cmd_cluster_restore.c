@@ -76,7 +76,8 @@ static int open_generation(struct command *c)
     if (rw_generations_later_ends(c->cli, &c->place.copy, path, &c->all, name, &s->later_ends))
         return rw_cli_out_of_memory(c->cli);
     if (!c->run.restore.args.no_schemas)
-        s->later_schema_id = rw_generations_later_id(&c->run.client->admin, &c->place.copy, path, &c->all, name);
+        s->later_schema_id =
+            rw_generations_later_id(&c->run.client->admin, &c->place.copy, path, &c->all, name);
     return c->run.restore.args.n_topics > 0
                ? RW_EXIT_OK
                : rw_backup_read_users(&c->place, &s->generation, &s->users);

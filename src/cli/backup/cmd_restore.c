@@ -682,7 +682,7 @@ static int restore_unwritten(struct restore *r)
 
 static void print_note(void *cli, const char *text)
 {
- rw_cli_note(cli, "%s", text);
+    rw_cli_note(cli, "%s", text);
 }
 
 static int spare_schema_ids(struct restore *r)
@@ -690,7 +690,7 @@ static int spare_schema_ids(struct restore *r)
     const struct rw_loaded_generation g = {
         .copy = &r->copy, .manifest = r->backup, .data = r->from};
     const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
-const int rc = rw_restore_spare_ids(&notes, r->place.s, &g, r->later_id);
+    const int rc = rw_restore_spare_ids(&notes, r->place.s, &g, r->later_id);
     return rc ? restore_failed(r, RW_BACKUP_SCHEMAS_LOG, rc) : RW_EXIT_OK;
 }
 
@@ -789,7 +789,8 @@ static int load_chosen(struct restore *r, const struct rw_path *dest,
     if (rw_generations_later_ends(r->cli, &r->copy, dest->s, all, &g.name, &r->later_ends))
         return rw_cli_out_of_memory(r->cli);
     const struct rw_admin notes = {.tell = print_note, .tell_arg = r->cli};
-r->later_id = wants_users ? rw_generations_later_id(&notes, &r->copy, dest->s, all, &g.name) : 0;
+    r->later_id =
+        wants_users ? rw_generations_later_id(&notes, &r->copy, dest->s, all, &g.name) : 0;
     struct rw_backup_place place = {.cli = r->cli, .copy = r->copy, .path = *dest};
     return wants_users ? rw_backup_read_users(&place, &g, &r->users) : RW_EXIT_OK;
 }

@@ -72,4 +72,3 @@ int rw_moment_fix_in(struct rw_moment *m, struct rw_log_home *home, const char *
         rc = survey_logs(&s, has_producers_times);
     return rc ? rc : rw_moment_fix(m, read_coordinators, &s, rw_os_pause, err);
 }
-
