@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include "base/mem.h"
+#include "batch/fetch_cursor.h"
 #include "broker/rpc/methods.h"
 #include "broker/rpc/records.h"
 
@@ -214,21 +215,6 @@ static void check_answer(struct rw_rpc_call *call, struct rw_rpc_reader *r, stru
         note_trouble(call, r, error);
 }
 
-/* A marker ends the entries of its producer that began before it. */
-static bool is_aborted(struct rw_fetch_response_partition *row, const struct rw_batch *batch)
-{
-    bool found = false;
-    for (int32_t i = 0; i < row->n_aborted_transactions; i++) {
-        struct rw_fetch_response_aborted_transaction *a = &row->aborted_transactions[i];
-        if (a->producer_id != batch->producer_id || a->first_offset > rw_batch_last_offset(batch))
-            continue;
-        found = true;
-        if (rw_batch_is_control(batch))
-            a->first_offset = INT64_MAX;
-    }
-    return found;
-}
-
 static void move_cursor(struct rw_rpc_cursor *c, int64_t next)
 {
     if (next > c->stop)
@@ -242,20 +228,20 @@ static void move_cursor(struct rw_rpc_cursor *c, int64_t next)
 static int open_batch(struct rw_rpc_leg *leg, struct rw_fetch_response_partition *row,
                       struct rw_rpc_cursor *c)
 {
-    struct rw_batch batch;
-    while (leg->at < row->records.n) {
-        const uint8_t *p = row->records.p + leg->at;
-        const int code = rw_batch_check(p, row->records.n - leg->at, &batch);
-        if (code)
-            return code;
-        leg->at += rw_batch_size(&batch);
-        const bool is_hidden =
-            (batch.attributes & RW_ATTR_TRANSACTIONAL) && is_aborted(row, &batch);
-        if (!is_hidden && !rw_batch_is_control(&batch))
-            return rw_records_open(&leg->records, p, rw_batch_size(&batch));
-        move_cursor(c, rw_batch_last_offset(&batch) + 1);
+    if (leg->at >= row->records.n)
+        return RW_E_SHORT;
+    struct rw_fetch_cursor batches = {rw_slice(row->records.p + leg->at, row->records.n - leg->at),
+                                      (struct rw_fetch_aborted *)row->aborted_transactions,
+                                      .n_aborted = row->n_aborted_transactions};
+    struct rw_fetched_batch batch;
+    int code;
+    while ((code = rw_fetch_cursor_next(&batches, &batch)) == 1) {
+        leg->at += batch.bytes.n;
+        if (batch.kind == RW_FETCHED_COMMITTED)
+            return rw_records_open(&leg->records, batch.bytes.p, batch.bytes.n);
+        move_cursor(c, rw_batch_last_offset(&batch.header) + 1);
     }
-    return RW_E_SHORT;
+    return code ? code : RW_E_SHORT;
 }
 
 /* RW_E_AGAIN: the outlet is full. RW_E_SHORT: the row is used up. */
