@@ -63,7 +63,7 @@ static int read_topic(struct query *q, const struct rw_list_offsets_response_top
 static int64_t timestamp_for(const struct rw_client_conn *conn, int64_t timestamp)
 {
     const bool is_unknown =
-        timestamp == EARLIEST_LOCAL && conn &&
+        timestamp == EARLIEST_LOCAL &&
         rw_conn_version(conn, RW_API_LIST_OFFSETS, INT16_MAX) < EARLIEST_LOCAL_VERSION;
     return is_unknown ? RW_OFFSET_EARLIEST : timestamp;
 }
@@ -74,6 +74,7 @@ static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node, struc
 {
     struct rw_list_offsets_request request;
     const struct rw_topic *last = NULL;
+    struct rw_client_conn *conn = NULL;
     void *response;
     rw_arena_reset(arena);
     rw_list_offsets_request_init(&request);
@@ -85,6 +86,9 @@ static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node, struc
         if (w->offset != PENDING || w->partition >= w->topic->n_partitions ||
             w->topic->partitions[w->partition].leader != node)
             continue;
+        const int rc = conn ? RW_OK : rw_cluster_conn(c, node, &conn, err);
+        if (rc != RW_OK)
+            return rw_cluster_may_fail_over(c, rc) ? RW_OK : rc;
         if (w->topic != last)
             request.topics[request.n_topics++] =
                 (struct rw_list_offsets_request_topic){rw_str(w->topic->name), .partitions = p};
@@ -93,7 +97,7 @@ static int ask_leader(struct rw_cluster *c, struct query *q, int32_t node, struc
         rw_list_offsets_request_partition_init(p);
         p->partition_index = w->partition;
         p->current_leader_epoch = w->topic->partitions[w->partition].leader_epoch;
-        p++->timestamp = timestamp_for(rw_cluster_node(c, node)->conn, q->timestamp);
+        p++->timestamp = timestamp_for(conn, q->timestamp);
     }
     if (request.n_topics == 0)
         return RW_OK;
