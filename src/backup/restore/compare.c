@@ -3,64 +3,55 @@
 
 #include "backup/record_reader.h"
 #include "base/order.h"
-#include "client/admin/batches.h"
+#include "client/fetcher.h"
 
 enum { FETCH_BYTES = 4 << 20 };
 
 /* ---- the cluster's records ---- */
 
 struct living {
-    struct rw_batch_query query; /* its offset is that of the next batch */
-    struct rw_arena arena;
+    struct rw_fetcher *fetcher;
+    struct rw_fetch_partition *fetched;
     int64_t from, end;
-    struct rw_slice left;
-    struct rw_batch batch;
     struct rw_records records;
     struct rw_record record;
     bool is_in_batch;
     bool is_cut_short; /* by retention or damage */
 };
 
-static void begin_living(struct living *l, struct rw_compared_range range)
+static int begin_living(struct rw_restore *r, struct living *l, struct rw_compared_range range)
 {
-    *l = (struct living){.query = {range.there, range.partition, range.start,
-                                   range.is_whole ? FETCH_BYTES : 1, .arena = &l->arena},
-                         .from = range.start,
-                         .end = range.end};
+    const struct rw_fetcher_options options = {.max_bytes = range.is_whole ? FETCH_BYTES : 1};
+    const struct rw_fetch_range wanted = {range.there, range.partition, range.start,
+                                          .end = range.end};
+    *l = (struct living){.from = range.start, .end = range.end};
+    const int rc = rw_fetcher_new(rw_restore_cluster(r), &options, &l->fetcher, rw_restore_err(r));
+    return rc ? rc : rw_fetcher_assign(l->fetcher, &wanted, &l->fetched, rw_restore_err(r));
 }
 
 static void end_living(struct living *l)
 {
     rw_records_deinit(&l->records);
-    rw_arena_deinit(&l->arena);
+    rw_fetcher_free(l->fetcher);
 }
 
 /* 1, or 0 at the end. */
-static int next_batch(struct rw_restore *r, struct living *l)
+static int next_batch(struct rw_restore *r, struct living *l, struct rw_fetched_batch *ret_batch)
 {
-    struct rw_fetch_response_partition row = {0};
-    if (l->query.offset >= l->end)
+    const int rc = rw_fetcher_next_batch(l->fetcher, ret_batch, rw_restore_err(r));
+    l->is_cut_short = rc == RW_E_RANGE || rc == RW_E_CORRUPT;
+    if (l->is_cut_short)
         return 0;
-    if (l->left.n > 0 && rw_batch_check(l->left.p, l->left.n, &l->batch) == RW_OK)
-        return 1;
-    const int rc = rw_admin_fetch_from_leader(rw_restore_cluster(r), &l->query, l->end, &row,
-                                              rw_restore_err(r));
-    if (rc)
-        return rc;
-    if (row.error_code && row.error_code != RW_KERR_OFFSET_OUT_OF_RANGE &&
-        row.error_code != RW_KERR_CORRUPT_MESSAGE &&
-        row.error_code != RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE)
-        return rw_client_fail_kafka(rw_restore_err(r), row.error_code, NULL, 0,
-                                    l->query.topic->name);
-    l->left = rw_slice(row.records.p, row.records.p ? row.records.n : 0);
-    l->is_cut_short =
-        row.error_code || (l->left.n > 0 && rw_batch_check(l->left.p, l->left.n, &l->batch));
-    return !l->is_cut_short && l->left.n > 0;
+    return rc < 0 && l->fetched->kafka_error && rw_restore_err(r)->kafka
+               ? rw_client_fail_kafka(rw_restore_err(r), l->fetched->kafka_error, NULL, 0,
+                                      l->fetched->range.topic->name)
+               : rc;
 }
 
 /* The same. */
 static int next_living(struct rw_restore *r, struct living *l)
 {
+    struct rw_fetched_batch batch = {0};
     int rc = 0;
     while (rc >= 0) {
         rc = l->is_in_batch ? rw_records_next(&l->records, &l->record) : 0;
@@ -68,16 +59,13 @@ static int next_living(struct rw_restore *r, struct living *l)
             return l->record.offset < l->end;
         if (rc)
             continue;
-        if ((rc = next_batch(r, l)) != 1)
+        if ((rc = next_batch(r, l, &batch)) != 1)
             return rc;
-        const size_t n = rw_batch_size(&l->batch);
-        l->query.offset = rw_batch_last_offset(&l->batch) + 1;
-        l->is_in_batch = !rw_batch_is_control(&l->batch);
-        rc = rw_records_open(&l->records, l->left.p, n);
-        l->left = rw_slice(l->left.p + n, l->left.n - n);
+        l->is_in_batch = batch.kind != RW_FETCHED_CONTROL;
+        rc = rw_records_open(&l->records, batch.bytes.p, batch.bytes.n);
     }
     return rw_client_fail(rw_restore_err(r), rc, "a batch of %s cannot be read",
-                          l->query.topic->name);
+                          l->fetched->range.topic->name);
 }
 
 /* ---- both side by side ---- */
@@ -118,7 +106,8 @@ static int compare_next_offset(struct walk *w)
     } else if (saved_at < living_at) {
         rc = rw_matching_see(&w->comparison, &w->saved.record,
                              saved_at < w->living.end ? RW_ONLY_SAVED : RW_YET_TO_BE_WRITTEN);
-    } else if (!(w->living.batch.attributes & RW_ATTR_TRANSACTIONAL)) { /* it may be aborted */
+    } else if (!(w->living.records.batch.attributes &
+                 RW_ATTR_TRANSACTIONAL)) { /* it may be aborted */
         rc = rw_matching_see(&w->comparison, &w->living.record, RW_ONLY_IN_CLUSTER);
     }
     if (living_at <= saved_at)
@@ -150,7 +139,7 @@ static int compare_all(struct rw_restore *r, const struct rw_backup_log *log,
 {
     struct walk w = {.restore = r, .comparison.is_compacted = is_compacted(r, range.topic)};
     int rc = rw_restore_masking_open(r, range.there->name, &w.masking);
-    begin_living(&w.living, range);
+    rc = rc ? rc : begin_living(r, &w.living, range);
     w.has_living = rc ? rc : next_living(r, &w.living);
     w.has_saved = rw_record_reader_open(&w.saved, &r->source->generation, log, range.start);
     w.has_saved = w.has_saved ? w.has_saved : rw_record_reader_next(&w.saved);
@@ -179,8 +168,8 @@ static int compare_last(struct rw_restore *r, const struct rw_backup_log *log,
         return RW_OK;
     range.start = saved.offset;
     range.end = saved.offset + 1;
-    begin_living(&l, range);
-    rc = next_living(r, &l);
+    rc = begin_living(r, &l, range);
+    rc = rc ? rc : next_living(r, &l);
     if (rc == 1 && rw_backup_record_crc(&l.record) == saved.crc)
         *ret_match = RW_MATCH_SAME;
     else if (rc == 1) /* masks may explain it */

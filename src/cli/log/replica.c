@@ -3,9 +3,6 @@
 
 #include <inttypes.h>
 #include "cli/log/checkpoints.h"
-#include "client/admin/batches.h"
-#include "client/consumer.h"
-#include "client/old_format.h"
 #include "log/descriptors.h"
 #include "os/machine.h"
 #include "os/os.h"
@@ -21,52 +18,48 @@ static int fail_at(const struct rw_replica_reader *r, int code, const char *why,
 
 /* ---- from a broker ---- */
 
-static int fetch(struct rw_replica_reader *r, int32_t bytes,
-                 struct rw_fetch_response_partition *ret_row, struct rw_client_err *err)
+static int fail_remote(const struct rw_replica_reader *r, struct rw_client_err *err)
 {
-    const struct rw_batch_query q = {r->topic, r->partition, r->at, bytes, .arena = &r->arena};
-    return r->node == RW_REPLICA_LEADER
-               ? rw_admin_fetch_from_leader(r->cluster, &q, r->end, ret_row, err)
-               : rw_admin_fetch_from_replica(r->cluster, r->node, &q, ret_row, err);
-}
-
-static int read_remote(struct rw_replica_reader *r, struct rw_client_err *err)
-{
-    struct rw_fetch_response_partition row = {0};
-    const int rc = fetch(r, READ_BYTES, &row, err);
-    if (rc)
-        return rc;
-    if (row.error_code == RW_KERR_OFFSET_OUT_OF_RANGE ||
-        row.error_code == RW_KERR_OFFSET_MOVED_TO_TIERED_STORAGE)
+    const struct rw_client_err *why = &r->fetched->err;
+    if (why->code == RW_E_RANGE)
         return fail_at(r, RW_E_RANGE, "it was deleted meanwhile", err);
-    if (row.error_code)
-        return fail_at(r, row.error_code == RW_KERR_CORRUPT_MESSAGE ? RW_E_CORRUPT : RW_E_BROKER,
-                       rw_kerr_name(row.error_code), err);
-    if (row.high_watermark < r->end)
-        return fail_at(r, RW_E_BROKER, "the partition has become shorter", err);
-    r->left = rw_slice(row.records.p, row.records.p ? row.records.n : 0);
-    return RW_OK;
+    if (r->fetched->kafka_error)
+        return fail_at(r, why->code == RW_E_CORRUPT ? RW_E_CORRUPT : RW_E_BROKER,
+                       rw_kerr_name(r->fetched->kafka_error), err);
+    *err = *why;
+    return rw_code_is_connection(why->code) ? why->code : fail_at(r, why->code, why->text, err);
 }
 
+static int next_remote(struct rw_replica_reader *r, struct rw_fetched_batch *ret_batch,
+                       struct rw_client_err *err)
+{
+    if (r->at > r->fetched->position)
+        rw_fetcher_seek(r->fetched, r->at, r->end);
+    const int rc = rw_fetcher_next_batch(r->fetcher, ret_batch, err);
+    return rc < 0 && r->fetched->err.code ? fail_remote(r, err) : rc;
+}
+
+/* A Fetch response has the replica's start and end, even if its offset is out of range. */
 int rw_replica_open_remote(struct rw_replica_reader *r, struct rw_cluster *c, struct rw_topic *t,
                            int32_t partition, int32_t node, struct rw_client_err *err)
 {
-    struct rw_fetch_response_partition row = {0};
-    *r = (struct rw_replica_reader){.cluster = c, .topic = t, .partition = partition, .node = node};
-    rw_arena_init(&r->arena, 0);
-    int rc = node == RW_REPLICA_LEADER
-                 ? rw_list_offsets(c, t, &partition, 1, RW_OFFSET_EARLIEST, false, &r->start, err)
-                 : fetch(r, 1, &row, err);
-    if (!rc && node == RW_REPLICA_LEADER) {
-        rc = rw_list_offsets(c, t, &partition, 1, RW_OFFSET_LATEST, false, &r->end, err);
-    } else if (!rc && row.high_watermark >= 0 && row.log_start_offset >= 0) {
-        r->start = row.log_start_offset; /* told also when offset 0 is out of range */
-        r->end = row.high_watermark;
-    } else if (!rc) {
-        rc = fail_at(r, RW_E_BROKER, rw_kerr_name(row.error_code), err);
-    }
-    r->at = r->start;
-    return rc;
+    const struct rw_fetcher_options options = {
+        .max_bytes = 1, .reads_replica = true, .replica = node};
+    const struct rw_fetch_range first = {t, partition, .start = 0, .end = 1};
+    struct rw_fetch_event event;
+    *r = (struct rw_replica_reader){0};
+    int rc = rw_fetcher_new(c, &options, &r->fetcher, err);
+    if (rc || (rc = rw_fetcher_assign(r->fetcher, &first, &r->fetched, err)) != RW_OK ||
+        (rc = rw_fetcher_next(r->fetcher, &event, err)) < 0)
+        return rc;
+    if (r->fetched->log_start_offset < 0)
+        return r->fetched->err.code ? fail_remote(r, err)
+                                    : fail_at(r, RW_E_BROKER, "its start offset is unknown", err);
+    r->at = r->start = r->fetched->log_start_offset;
+    r->end = r->fetched->high_watermark;
+    rw_fetcher_set_max_bytes(r->fetcher, READ_BYTES);
+    rw_fetcher_seek(r->fetched, r->start, r->end);
+    return RW_OK;
 }
 
 /* ---- from a folder ---- */
@@ -82,8 +75,25 @@ static int read_folder(struct rw_replica_reader *r, struct rw_client_err *err)
     uint8_t *p = rw_arena_alloc(&r->arena, range.n + 1);
     rc = !p ? RW_E_NOMEM : range.n ? rw_file_read_at(range.file, range.at, p, range.n, &n) : RW_OK;
     rw_log_range_release(&range);
-    r->left = rw_slice(p, n);
+    r->batches.left = rw_slice(p, n);
     return rc ? fail_at(r, rc, rw_code_text(rc), err) : RW_OK;
+}
+
+static int next_in_folder(struct rw_replica_reader *r, struct rw_fetched_batch *ret_batch,
+                          struct rw_client_err *err)
+{
+    for (bool is_fresh = false;; is_fresh = true) {
+        int rc;
+        while ((rc = rw_fetch_cursor_next(&r->batches, ret_batch)) == 1)
+            if (rw_batch_last_offset(&ret_batch->header) >= r->at)
+                return 1;
+        if (rc < 0 || (is_fresh && r->batches.left.n > 0))
+            return fail_at(r, RW_E_CORRUPT, "the batch is damaged", err);
+        if (is_fresh)
+            return 0; /* compaction has left nothing here */
+        if ((rc = read_folder(r, err)) != RW_OK)
+            return rc;
+    }
 }
 
 int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_home *home, const char *dir,
@@ -114,38 +124,20 @@ int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_home *home
 void rw_replica_close(struct rw_replica_reader *r)
 {
     (void)rw_log_close(r->log, false); /* read-only: nothing to lose */
+    rw_fetcher_free(r->fetcher);
     rw_arena_deinit(&r->arena);
-}
-
-void rw_replica_seek(struct rw_replica_reader *r, int64_t offset)
-{
-    r->at = offset;
-    r->left = rw_slice(NULL, 0);
 }
 
 int rw_replica_next(struct rw_replica_reader *r, struct rw_client_err *err)
 {
-    for (bool is_fresh = false; r->at < r->end;) {
-        const int rc = r->left.n ? rw_batch_check(r->left.p, r->left.n, &r->batch) : RW_E_SHORT;
-        if (rc == RW_E_SHORT && is_fresh && r->left.n == 0)
-            return 0; /* compaction has left nothing here */
-        if (rc == RW_E_SHORT && !is_fresh) {
-            const int read = r->log ? read_folder(r, err) : read_remote(r, err);
-            if (read)
-                return read;
-            is_fresh = true;
-            continue;
-        }
-        if (rc == RW_E_UNSUPPORTED && !r->log)
-            return fail_at(r, rc, RW_OLD_FORMAT_TEXT, err);
-        if (rc)
-            return fail_at(r, RW_E_CORRUPT, "the batch is damaged", err);
-        r->bytes = rw_slice(r->left.p, rw_batch_size(&r->batch));
-        r->left = rw_slice(r->left.p + r->bytes.n, r->left.n - r->bytes.n);
-        if (rw_batch_last_offset(&r->batch) < r->at)
-            continue;
-        r->at = rw_batch_last_offset(&r->batch) + 1;
-        return r->batch.base_offset < r->end;
-    }
-    return 0;
+    struct rw_fetched_batch next = {0};
+    if (r->at >= r->end)
+        return 0;
+    const int rc = r->log ? next_in_folder(r, &next, err) : next_remote(r, &next, err);
+    if (rc != 1)
+        return rc;
+    r->batch = next.header;
+    r->bytes = next.bytes;
+    r->at = rw_batch_last_offset(&r->batch) + 1;
+    return r->batch.base_offset < r->end;
 }

@@ -1,11 +1,8 @@
 /* The batches of one replica, in order and checked: from a broker, or from its folder. */
 #pragma once
 
-#include "batch/batch.h"
-#include "client/cluster.h"
+#include "client/fetcher.h"
 #include "log/log.h"
-
-#define RW_REPLICA_LEADER (-1)
 
 struct rw_log_home;
 
@@ -19,16 +16,14 @@ struct rw_replica_reader {
     struct rw_slice bytes;
 
     /* replica.c's. */
-    struct rw_cluster *cluster;
-    struct rw_topic *topic;
-    int32_t partition, node;
+    struct rw_fetcher *fetcher;
+    struct rw_fetch_partition *fetched;
     struct rw_log *log;
     struct rw_arena arena;
-    struct rw_slice left;
+    struct rw_fetch_cursor batches;
 };
 
-/* node: whose replica, or RW_REPLICA_LEADER for whoever leads from moment to moment. The reader has
- * to be closed also when these fail. */
+/* node: whose replica. The reader has to be closed also when these fail. */
 RW_MUST int rw_replica_open_remote(struct rw_replica_reader *r, struct rw_cluster *c,
                                    struct rw_topic *t, int32_t partition, int32_t node,
                                    struct rw_client_err *err);
@@ -37,7 +32,5 @@ RW_MUST int rw_replica_open_folder(struct rw_replica_reader *r, struct rw_log_ho
                                    const char *dir, struct rw_client_err *err);
 void rw_replica_close(struct rw_replica_reader *r);
 
-/* Also backwards. */
-void rw_replica_seek(struct rw_replica_reader *r, int64_t offset);
 /* 1, or 0 at the end. RW_E_CORRUPT: it is damaged there. RW_E_RANGE: retention came first. */
 int rw_replica_next(struct rw_replica_reader *r, struct rw_client_err *err);
