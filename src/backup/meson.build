@@ -26,7 +26,7 @@ backup_lib = static_library('rw_backup',
   'restore/take_up.c', 'restore/take_over.c', 'restore/alert_rules.c', 'restore/repair.c',
   'mirror/mirror.c', 'mirror/seen.c', 'mirror/from_cluster.c', 'mirror/groups.c', 'mirror/survey.c',
   'mirror/schemas.c', 'mirror/followed.c', 'mirror/positions.c', 'mirror/report.c',
-  'mirror/lane.c', 'mirror/lane_resume.c', 'mirror/lane_write.c', 'mirror/fetched.c',
+  'mirror/lane.c', 'mirror/lane_resume.c', 'mirror/lane_write.c',
   'mirror/transcript.c', 'mirror/reader.c', 'mirror/promote.c',
   include_directories: inc, dependencies: backup_deps)
 backup = declare_dependency(link_with: backup_lib, include_directories: inc, dependencies: backup_deps)

@@ -8,6 +8,7 @@
 
 #include "backup/mirror/transcript.h"
 #include "base/list.h"
+#include "client/fetcher.h"
 
 enum { RW_LANES = 4, RW_LANE_TEXT_SIZE = 256 };
 
@@ -38,12 +39,10 @@ struct rw_copy {
 
     /* The lane's. */
     struct rw_transcript transcript;
-    struct rw_peer *from, *to; /* its leaders; NULL: it is interrupted */
-    int32_t source_epoch;
-    int64_t next;                                  /* to fetch */
-    bool is_asked;                                 /* in the Fetch that `from` has under way */
-    bool is_behind;                                /* after the last answer */
-    const struct rw_fetch_response_partition *row; /* while that is being written */
+    struct rw_fetch_partition *from; /* NULL: it is interrupted */
+    struct rw_peer *to;
+    bool is_fetched; /* the response that is being written covers it, with so many bytes */
+    size_t fetched_bytes;
     int64_t resume_us;
     int failures;
     int64_t stable_end, stable_ms; /* the source had it then, and the copy has yet to reach it */
@@ -65,8 +64,8 @@ struct rw_lane {
     struct rw_link copies, sources, targets;
     struct rw_transcriber transcriber;
     struct rw_copy *writing;
-    struct rw_arena scratch, answer;
-    int32_t fetch_bytes;
+    struct rw_arena scratch;
+    struct rw_fetcher *fetcher;
     int64_t looked_us, resumed_us;
 };
 

@@ -9,11 +9,8 @@ enum { RW_PEER_ROWS = 256 };
 struct rw_peer {
     struct rw_link link;
     int32_t node;
-    struct rw_client_conn *conn; /* NULL: no copy has it as its leader */
+    struct rw_client_conn *conn; /* of the target; NULL: no copy has it as its leader */
     int64_t failed_us;           /* when it could last not be reached */
-    /* Of the source. */
-    int64_t asked_ms, heard_us;
-    bool has_quota; /* Kafka would never send an answer that is larger than that allows */
     /* Of the target: the Produce that is being gathered, with one batch of each copy. */
     struct rw_buf batches;
     const struct rw_copy *copies[RW_PEER_ROWS];

@@ -16,8 +16,9 @@ void rw_lane_interrupt(struct rw_lane *l, struct rw_copy *c, const char *why)
 {
     const struct rw_cluster *cluster = l->source->cluster;
     const enum rw_mirror_stop stop = c->transcript.stop;
-    c->from = c->to = NULL;
-    c->is_asked = false;
+    rw_fetcher_remove(c->from);
+    c->from = NULL;
+    c->to = NULL;
     c->transcript.stop = RW_MIRROR_GOES_ON;
     c->resume_us =
         rw_cluster_now(cluster) + (stop ? STOPPED_US : rw_cluster_pause_us(cluster, c->failures));
@@ -35,7 +36,7 @@ void rw_lane_interrupt(struct rw_lane *l, struct rw_copy *c, const char *why)
 void rw_lane_lose_peer(struct rw_lane *l, struct rw_peer *p, const char *why)
 {
     RW_LIST_EACH (it, &l->copies)
-        if (rw_copy_of(it)->from == p || rw_copy_of(it)->to == p)
+        if (rw_copy_of(it)->to == p)
             rw_lane_interrupt(l, rw_copy_of(it), why);
     rw_conn_close(p->conn);
     p->conn = NULL;
@@ -79,11 +80,15 @@ static struct rw_peer *reach_leader(const struct rw_lane *l, const struct side *
         rw_client_fail(s->admin->err, RW_E_REFUSED, "no leader answers for it in %s", s->name);
         return NULL;
     }
-    if (!p->conn && rw_conn_open(cluster->env, cluster->dialer, n->host, (uint16_t)n->port,
-                                 cluster->options.client_id, cluster->options.connect_timeout_us,
-                                 &p->conn, s->admin->err))
+    struct rw_client_conn *conn = NULL;
+    if (s->admin == l->source
+            ? rw_cluster_conn(cluster, n->id, &conn, s->admin->err)
+            : !p->conn &&
+                  rw_conn_open(cluster->env, cluster->dialer, n->host, (uint16_t)n->port,
+                               cluster->options.client_id, cluster->options.connect_timeout_us,
+                               &p->conn, s->admin->err))
         p->failed_us = rw_cluster_now(cluster);
-    return p->conn ? p : NULL;
+    return conn || p->conn ? p : NULL;
 }
 
 /* ---- all that are due ---- */
@@ -154,13 +159,15 @@ static const char *resume_copy(struct resuming *r, int i)
         return "a leader does not tell its offsets";
     if (!(c->to = reach_leader(l, &r->target, c)) || rw_live_last_record(has, &c->transcript.last))
         return l->target->err->text;
-    if (!(c->from = reach_leader(l, &r->source, c)))
+    if (!reach_leader(l, &r->source, c))
         return l->source->err->text;
-    c->source_epoch = r->source.ends[i].topic->partitions[c->index].leader_epoch;
     c->transcript.end = has.end;
     rw_transcript_resume(&c->transcript, start, end, rw_lane_wall_ms(l));
-    c->next = c->transcript.at;
-    c->is_behind = c->next < end;
+    const struct rw_fetch_range rest = {r->source.ends[i].topic, c->index, c->transcript.at,
+                                        RW_FETCH_NO_END, c};
+    if (rw_fetcher_assign(l->fetcher, &rest, &c->from, l->source->err))
+        return l->source->err->text;
+    c->from->has_no_gaps = !c->transcript.rules.is_compacted;
     return NULL;
 }
 

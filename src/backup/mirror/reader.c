@@ -5,49 +5,47 @@
 
 enum { FETCH_BYTES = 4 << 20, USUAL_RECORD_BYTES = 1024 };
 
-static int fetch(struct rw_live_reader *r)
+static int open_fetcher(struct rw_live_reader *r)
 {
     const struct rw_live_range *of = &r->range;
     const int64_t records = rw_min(of->end - of->start, FETCH_BYTES / USUAL_RECORD_BYTES);
-    const struct rw_batch_query query = {of->topic, of->partition,
-                                         of->start, (int32_t)records * USUAL_RECORD_BYTES,
-                                         &r->arena, true};
-    const int rc =
-        rw_admin_fetch_from_leader(of->admin->cluster, &query, of->end, &r->row, of->admin->err);
-    r->fetched = (struct rw_fetched){.row = &r->row};
-    return rc || !r->row.error_code
-               ? rc
-               : rw_client_fail_kafka(of->admin->err, r->row.error_code, NULL, 0, of->topic->name);
+    const struct rw_fetcher_options options = {.max_bytes = (int32_t)records * USUAL_RECORD_BYTES,
+                                               .read_committed = true};
+    const struct rw_fetch_range range = {of->topic, of->partition, of->start, .end = of->end};
+    const int rc = rw_fetcher_new(of->admin->cluster, &options, &r->fetcher, of->admin->err);
+    return rc ? rc : rw_fetcher_assign(r->fetcher, &range, &r->fetched, of->admin->err);
 }
 
 int rw_live_reader_next(struct rw_live_reader *r)
 {
-    struct rw_fetched *f = &r->fetched;
+    struct rw_client_err *err = r->range.admin->err;
+    struct rw_fetched_batch batch;
     int rc = RW_OK;
+    if (r->range.start >= r->range.end || (!r->fetcher && (rc = open_fetcher(r)) != RW_OK))
+        return rc;
     while (rc >= 0) {
-        rc = f->is_committed ? rw_records_next(&r->records, &r->record) : 0;
+        rc = r->is_in_batch ? rw_records_next(&r->records, &r->record) : 0;
         if (rc == 1 && r->record.offset >= r->range.start)
             return r->record.offset < r->range.end;
         if (rc)
             continue;
-        if (f->at > 0)
-            r->range.start = rw_max(r->range.start, rw_batch_last_offset(&f->batch) + 1);
-        if (r->range.start >= r->range.end)
-            return 0;
-        rc = f->row ? rw_fetched_next(f) : 0;
-        if (rc == 0 && ((rc = fetch(r)) != RW_OK || (rc = rw_fetched_next(f)) == 0))
+        rc = rw_fetcher_next_batch(r->fetcher, &batch, err);
+        r->is_in_batch = rc == 1 && batch.kind == RW_FETCHED_COMMITTED;
+        if (r->is_in_batch)
+            rc = rw_records_open(&r->records, batch.bytes.p, batch.bytes.n);
+        else if (rc < 0 && err->kafka)
+            return rw_client_fail_kafka(err, err->kafka, NULL, 0, r->range.topic->name);
+        else if (rc <= 0 && rc != RW_E_CORRUPT && rc != RW_E_UNSUPPORTED)
             return rc;
-        if (rc == 1 && f->is_committed)
-            rc = rw_records_open(&r->records, f->bytes.p, f->bytes.n);
     }
-    return rw_client_fail(r->range.admin->err, rc, "a batch of %s-%d cannot be read: %s",
-                          r->range.topic->name, r->range.partition, rw_code_text(rc));
+    return rw_client_fail(err, rc, "a batch of %s-%d cannot be read: %s", r->range.topic->name,
+                          r->range.partition, rw_code_text(rc));
 }
 
 void rw_live_reader_deinit(struct rw_live_reader *r)
 {
     rw_records_deinit(&r->records);
-    rw_arena_deinit(&r->arena);
+    rw_fetcher_free(r->fetcher);
 }
 
 /* Any number of offsets at the end may be empty, so it looks back in steps that grow. */

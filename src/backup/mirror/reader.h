@@ -2,7 +2,8 @@
 #pragma once
 
 #include "backup/mirror/transcript.h"
-#include "client/admin/batches.h"
+#include "client/admin/admin.h"
+#include "client/fetcher.h"
 
 struct rw_live_range {
     struct rw_admin *admin;
@@ -11,14 +12,14 @@ struct rw_live_range {
     int64_t start, end;
 };
 
-/* Set the range, zero the rest, and do not move it. */
+/* Set the range, and zero the rest. */
 struct rw_live_reader {
-    struct rw_live_range range; /* its start moves on */
+    struct rw_live_range range;
     struct rw_record record;
 
-    struct rw_arena arena;
-    struct rw_fetch_response_partition row;
-    struct rw_fetched fetched;
+    struct rw_fetcher *fetcher;
+    struct rw_fetch_partition *fetched;
+    bool is_in_batch;
     struct rw_records records;
 };
 

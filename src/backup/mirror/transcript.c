@@ -85,7 +85,7 @@ static void pass_gap(struct rw_transcript *t, int64_t end, int64_t now_ms)
 }
 
 static int add_records(struct rw_transcript *t, struct rw_transcriber *by,
-                       const struct rw_fetched *f)
+                       const struct rw_fetched_batch *f)
 {
     struct rw_record r;
     int rc = rw_records_open(&by->records, f->bytes.p, f->bytes.n);
@@ -96,7 +96,7 @@ static int add_records(struct rw_transcript *t, struct rw_transcriber *by,
             continue;
         if (r.offset < t->end)
             compare_record(t, &r);
-        else if ((rc = rw_batcher_add_record(&by->batcher, &f->batch, &r)) != RW_OK)
+        else if ((rc = rw_batcher_add_record(&by->batcher, &f->header, &r)) != RW_OK)
             return rc;
         t->at += !t->stop;
     }
@@ -104,7 +104,7 @@ static int add_records(struct rw_transcript *t, struct rw_transcriber *by,
         return rw_client_no_memory(by->batcher.err);
     if (rc < 0)
         t->stop = RW_MIRROR_DAMAGED;
-    pass_gap(t, rw_batch_last_offset(&f->batch) + 1, by->now_ms);
+    pass_gap(t, rw_batch_last_offset(&f->header) + 1, by->now_ms);
     return RW_OK;
 }
 
@@ -115,32 +115,35 @@ static bool stays_whole(const struct rw_transcript *t, const struct rw_batch *b)
            rw_batch_size(b) >= (rw_batch_codec(b) ? WHOLE_COMPRESSED_BYTES : WHOLE_BYTES);
 }
 
-static int add_batch(struct rw_transcript *t, struct rw_transcriber *by, const struct rw_fetched *f)
+static int add_batch(struct rw_transcript *t, struct rw_transcriber *by,
+                     const struct rw_fetched_batch *f)
 {
-    pass_gap(t, f->batch.base_offset, by->now_ms);
+    pass_gap(t, f->header.base_offset, by->now_ms);
     if (t->stop)
         return RW_OK;
-    if (f->is_committed && !stays_whole(t, &f->batch))
+    if (f->kind == RW_FETCHED_COMMITTED && !stays_whole(t, &f->header))
         return add_records(t, by, f);
-    advance(t, rw_batch_last_offset(&f->batch) + 1);
-    return f->is_committed ? rw_batcher_add_whole(&by->batcher, &f->batch, f->bytes) : RW_OK;
+    advance(t, rw_batch_last_offset(&f->header) + 1);
+    return f->kind == RW_FETCHED_COMMITTED
+               ? rw_batcher_add_whole(&by->batcher, &f->header, f->bytes)
+               : RW_OK;
 }
 
 int rw_transcript_add(struct rw_transcript *t, struct rw_transcriber *by,
-                      const struct rw_fetch_response_partition *row, int64_t next)
+                      struct rw_fetch_cursor batches, int64_t next, int64_t last_stable_offset)
 {
-    struct rw_fetched f = {.row = row};
+    struct rw_fetched_batch f;
     int read = 0;
     rw_builder_reset(&by->batcher.builder, t->end);
     int rc = rw_batcher_reach(&by->batcher, t->at);
-    while (!rc && !t->stop && (read = rw_fetched_next(&f)) == 1)
+    while (!rc && !t->stop && (read = rw_fetch_cursor_next(&batches, &f)) == 1)
         rc = add_batch(t, by, &f);
     if (rc)
         return rc;
     if (read < 0)
         t->stop = read == RW_E_UNSUPPORTED ? RW_MIRROR_OLD_FORMAT : RW_MIRROR_DAMAGED;
     pass_gap(t, next, by->now_ms);
-    if (t->at >= row->last_stable_offset)
+    if (t->at >= last_stable_offset)
         t->began_empty_ms = 0;
     t->end = rw_max(t->end, t->at);
     return rw_batcher_reach(&by->batcher, t->end);

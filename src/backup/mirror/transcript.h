@@ -11,8 +11,8 @@
  */
 #pragma once
 
-#include "backup/mirror/fetched.h"
 #include "backup/restore/batcher.h"
+#include "batch/fetch_cursor.h"
 
 enum rw_mirror_stop {
     RW_MIRROR_GOES_ON,
@@ -63,7 +63,8 @@ struct rw_transcriber {
     int64_t now_ms;
 };
 
-/* The answer to a Fetch at t->at. `next` is rw_fetched_end(), or more if nothing is left up to
- * there. All that comes before a reason to stop is copied. Fails as the batcher does. */
+/* The answer to a Fetch at t->at. The source has no other batch below `next`.
+ * All that comes before a reason to stop is copied. Fails as the batcher does. */
 RW_MUST int rw_transcript_add(struct rw_transcript *t, struct rw_transcriber *by,
-                              const struct rw_fetch_response_partition *row, int64_t next);
+                              struct rw_fetch_cursor batches, int64_t next,
+                              int64_t last_stable_offset);

@@ -18,8 +18,9 @@ static struct {
     size_t value_size;
     struct rw_transcript transcript;
     struct rw_buf bytes;
-    struct rw_fetch_response_aborted_transaction aborted[ROOM];
-    struct rw_fetch_response_partition row;
+    struct rw_fetch_aborted aborted[ROOM];
+    struct rw_fetch_cursor batches;
+    int64_t stable_end;
 } m;
 
 static struct rw_record record_at(const char *log, int64_t offset)
@@ -70,18 +71,16 @@ static void add_batch(const char *log, int64_t offset)
 
 static void fetch(const char *log)
 {
-    m.row = (struct rw_fetch_response_partition){.last_stable_offset = (int64_t)strlen(log),
-                                                 .aborted_transactions = m.aborted};
+    m.stable_end = (int64_t)strlen(log);
+    m.batches = (struct rw_fetch_cursor){.aborted = m.aborted};
     for (int64_t i = 0, first = 0; log[i]; i++) {
         if (i >= m.transcript.at && log[i] != '.')
             add_batch(log, i);
         if (i >= m.transcript.at && log[i] == '-')
-            m.aborted[m.row.n_aborted_transactions++] =
-                (struct rw_fetch_response_aborted_transaction){PRODUCER, first};
+            m.aborted[m.batches.n_aborted++] = (struct rw_fetch_aborted){PRODUCER, first};
         first = log[i] == '+' || log[i] == '-' ? i + 1 : first;
     }
-    m.row.records.p = m.bytes.p;
-    m.row.records.n = m.bytes.n;
+    m.batches.left = rw_slice(m.bytes.p, m.bytes.n);
 }
 
 static void resume(const char *copy, const char *source, int64_t start,
@@ -105,7 +104,9 @@ static void check_copy(const char *expected, enum rw_mirror_stop stop)
     struct rw_transcript *t = &m.transcript;
     rw_builder_init(&by.batcher.builder);
     if (!t->stop)
-        assert_int_equal(rw_transcript_add(t, &by, &m.row, rw_fetched_end(&m.row, t->at)), RW_OK);
+        assert_int_equal(rw_transcript_add(t, &by, m.batches,
+                                           rw_fetch_cursor_end(&m.batches, t->at), m.stable_end),
+                         RW_OK);
     rw_builder_deinit(&by.batcher.builder);
     rw_records_deinit(&by.records);
     rw_buf_deinit(&m.bytes);
@@ -166,7 +167,7 @@ static void a_batch_that_is_cut_off_waits_and_a_bad_one_stops(void **state)
 {
     (void)state;
     resume("", "ab", 0, (struct rw_mirror_rules){0});
-    m.row.records.n--;
+    m.batches.left.n--;
     check_copy("a", RW_MIRROR_GOES_ON);
     resume("", "ab", 0, (struct rw_mirror_rules){0});
     m.bytes.p[m.bytes.n - 2] ^= 1;
