@@ -14,6 +14,7 @@ struct fake_stream {
     struct fake_broker *broker;
     struct rw_buf in, out;
     size_t out_at;
+    int32_t node;
     bool closed;
 };
 
@@ -237,9 +238,9 @@ static void delete_topics(struct fake_broker *b, struct rw_arena *a,
 static void api_versions(struct fake_broker *b, int16_t version, struct rw_arena *a,
                          struct rw_api_versions_response *r)
 {
-    static const int16_t keys[] = {RW_API_PRODUCE,          RW_API_FETCH,
-                                   RW_API_METADATA,         RW_API_API_VERSIONS,
-                                   RW_API_INIT_PRODUCER_ID, RW_API_DELETE_TOPICS};
+    static const int16_t keys[] = {
+        RW_API_PRODUCE,          RW_API_FETCH,         RW_API_METADATA,    RW_API_API_VERSIONS,
+        RW_API_INIT_PRODUCER_ID, RW_API_DELETE_TOPICS, RW_API_LIST_OFFSETS};
     r->error_code = version > b->api_versions_max ? RW_KERR_UNSUPPORTED_VERSION : 0;
     r->api_keys = rw_arena_array(a, RW_COUNT(keys), sizeof(*r->api_keys));
     r->n_api_keys = (int32_t)RW_COUNT(keys);
@@ -271,7 +272,11 @@ static void handle(struct fake_broker *b, const struct rw_request_header *h, con
         produce(b, q, a, r);
         break;
     case RW_API_FETCH:
-        fetch(b, q, a, r);
+        if (!b->amend)
+            fetch(b, q, a, r);
+        break;
+    case RW_API_LIST_OFFSETS:
+        assert_non_null(b->amend);
         break;
     default:
         fail_msg("unexpected request %d", h->api_key);
@@ -304,6 +309,8 @@ static void answer(struct fake_stream *s, const uint8_t *p, size_t n)
     } else {
         api->response_init(r);
         handle(b, &h, q, &arena, r);
+        if (b->amend && !b->amend(s->node, h.api_key, q, &arena, r))
+            mute = s->closed = true;
         int16_t version = h.api_key == RW_API_API_VERSIONS && h.api_version > b->api_versions_max
                               ? 0
                               : h.api_version;
@@ -344,7 +351,8 @@ static int fake_connect(struct rw_dialer *d, const char *host, uint16_t port, in
     }
     struct fake_stream *s = rw_zalloc(sizeof(*s));
     assert_non_null(s);
-    *s = (struct fake_stream){.stream = {.ops = &ops, .dialer = d}, .broker = b};
+    *s = (struct fake_stream){
+        .stream = {.ops = &ops, .dialer = d}, .broker = b, .node = port - 9091};
     *ret_stream = &s->stream;
     return RW_OK;
 }

@@ -51,6 +51,10 @@ struct fake_broker {
     unsigned leaderless;    /* a bit for each partition that they tell to have no leader */
     unsigned few_replicas;  /* and for each that answers NOT_ENOUGH_REPLICAS */
     size_t cut_fetch;       /* a fetched partition ends after so many bytes; 0: whole */
+    /* Sees each request to a node, and may change the response; it alone answers Fetch and
+     * ListOffsets. False: the connection is closed. */
+    bool (*amend)(int32_t node, int16_t api_key, const void *request, struct rw_arena *arena,
+                  void *response);
 };
 
 void fake_broker_init(struct fake_broker *b);
