@@ -82,11 +82,11 @@ static int enter_batch(struct rw_record_reader *r)
 {
     const struct rw_batch *b = &r->pieces.batch;
     if (rw_batch_is_control(b))
-        return RW_OK;
+        return rw_gap_note(&r->gap, b, r->pieces.bytes);
     if (b->attributes & RW_ATTR_TRANSACTIONAL) {
         const int rc = r->has_markers ? RW_OK : read_markers(r);
         if (rc || !is_committed(r, b))
-            return rc;
+            return rc ? rc : rw_gap_note(&r->gap, b, r->pieces.bytes);
     }
     r->is_in_batch = true;
     return rw_records_open(&r->records, r->pieces.bytes.p, r->pieces.bytes.n);

@@ -2,6 +2,7 @@
  * transaction that is open at the end counts if its coordinator had decided to commit it. */
 #pragma once
 
+#include "backup/gap.h"
 #include "backup/generations.h"
 #include "backup/piece_reader.h"
 
@@ -14,6 +15,7 @@ struct rw_record_reader {
     /* What rw_record_reader_next() gave. Its batch is pieces.batch. */
     struct rw_record record;
     struct rw_piece_reader pieces;
+    struct rw_gap gap; /* what it has skipped last */
 
     /* record_reader.c's. */
     const struct rw_loaded_generation *generation;

@@ -8,10 +8,11 @@
  * Invariant: a control batch holds exactly one record; this file builds no other kind.
  * Not here: deciding when a marker is due (txn/).
  */
-#include "batch/batch.h"
+#include "batch/gap_marker.h"
 
 #define KEY_SIZE   4
 #define VALUE_SIZE 6
+#define GAP_EPOCHS 32749 /* a prime, so that transactions of equal size do not share one */
 
 int rw_control_type(const struct rw_record *record, int16_t *ret_type,
                     int32_t *ret_coordinator_epoch)
@@ -33,8 +34,9 @@ int rw_control_type(const struct rw_record *record, int16_t *ret_type,
     return RW_OK;
 }
 
-int rw_control_build(struct rw_builder *b, enum rw_control_type type, int64_t now_ms,
-                     int64_t producer_id, int16_t producer_epoch, int32_t coordinator_epoch)
+static int build_marker(struct rw_builder *b, int64_t offset, enum rw_control_type type,
+                        int64_t now_ms, int64_t producer_id, int16_t producer_epoch,
+                        int32_t coordinator_epoch)
 {
     uint8_t key[KEY_SIZE] = {0}, value[VALUE_SIZE] = {0};
     if (type != RW_CONTROL_ABORT && type != RW_CONTROL_COMMIT)
@@ -48,10 +50,42 @@ int rw_control_build(struct rw_builder *b, enum rw_control_type type, int64_t no
     b->producer_epoch = producer_epoch;
     b->base_sequence = RW_NO_SEQUENCE;
     const struct rw_record record = {
-        .offset = b->base_offset,
+        .offset = offset,
         .timestamp = now_ms,
         .key = rw_slice(key, sizeof(key)),
         .value = rw_slice(value, sizeof(value)),
     };
     return rw_builder_add(b, &record, NULL, 0);
+}
+
+int rw_control_build(struct rw_builder *b, enum rw_control_type type, int64_t now_ms,
+                     int64_t producer_id, int16_t producer_epoch, int32_t coordinator_epoch)
+{
+    return build_marker(b, b->base_offset, type, now_ms, producer_id, producer_epoch,
+                        coordinator_epoch);
+}
+
+/* Compaction keeps every marker without a producer, and every marker in the current epoch of a
+ * producer without records. So gap markers have a producer, and their epoch varies. */
+int rw_gap_marker_build(struct rw_builder *b, int64_t offset, enum rw_control_type type,
+                        int64_t timestamp, int32_t coordinator_epoch)
+{
+    return build_marker(b, offset, type, timestamp, RW_GAP_PRODUCER_ID,
+                        (int16_t)(offset % GAP_EPOCHS), coordinator_epoch);
+}
+
+bool rw_batch_is_gap_marker(const struct rw_batch *b, const uint8_t *bytes)
+{
+    struct rw_records records = {0};
+    struct rw_record r;
+    if (b->producer_id != RW_GAP_PRODUCER_ID || b->producer_epoch < 0 || b->records_count != 1 ||
+        b->attributes != (RW_ATTR_CONTROL | RW_ATTR_TRANSACTIONAL))
+        return false;
+    const bool is_marker = rw_records_open(&records, bytes, rw_batch_size(b)) == RW_OK &&
+                           rw_records_next(&records, &r) == 1 &&
+                           r.offset == rw_batch_last_offset(b) && r.headers_count == 0 &&
+                           r.key.n == KEY_SIZE && rw_load_be32(r.key.p) <= RW_CONTROL_COMMIT &&
+                           r.value.n == VALUE_SIZE && rw_load_be16(r.value.p) == 0;
+    rw_records_deinit(&records);
+    return is_marker;
 }

@@ -59,9 +59,14 @@ static void note_end(struct rw_copy *c, int64_t end, int64_t stable_end, int64_t
     c->stable_ms = asked_ms;
 }
 
+static int write_batch(struct rw_batcher *b, struct rw_slice batch)
+{
+    struct rw_lane *l = RW_CONTAINER(b, struct rw_lane, transcriber.batcher);
+    return rw_batch_writer_add(&l->writer, &l->writing->to, batch);
+}
+
 static void write_batches(struct rw_lane *l, struct rw_copy *c, struct rw_fetch_cursor batches)
 {
-    /* A write that fails interrupts the copy, which frees c->from. */
     const int64_t stable_end = c->from->last_stable_offset, asked_ms = c->from->requested_ms;
     const int64_t stored = c->transcript.end;
     c->is_fetched = true;
@@ -75,7 +80,7 @@ static void write_batches(struct rw_lane *l, struct rw_copy *c, struct rw_fetch_
         note_end(c, stored, stable_end, asked_ms);
         rw_lanes_unlock(l->shared);
     }
-    if (rc && c->to)
+    if (rc && !c->to.err.code)
         rw_lane_interrupt(l, c, l->target->err->text);
 }
 
@@ -111,10 +116,12 @@ static void copy_response(struct rw_lane *l)
             write_batches(l, c, batches);
         }
     }
-    rw_lane_finish_writes(l);
+    rw_batch_writer_flush(&l->writer);
     RW_LIST_EACH (it, &l->copies) {
         struct rw_copy *c = rw_copy_of(it);
-        if (c->is_fetched && c->from)
+        if (c->from && c->to.err.code)
+            rw_lane_interrupt(l, c, c->to.err.text);
+        else if (c->is_fetched && c->from)
             note_written(l, c);
         c->is_fetched = false;
     }
@@ -124,7 +131,7 @@ static void copy_response(struct rw_lane *l)
 
 void rw_lane_init(struct rw_lane *l, struct rw_lanes_shared *shared)
 {
-    *l = (struct rw_lane){.shared = shared, .transcriber.batcher.take = rw_lane_write};
+    *l = (struct rw_lane){.shared = shared, .transcriber.batcher.take = write_batch};
     rw_builder_init(&l->transcriber.batcher.builder);
     rw_list_init(&l->added);
     rw_list_init(&l->copies);
@@ -146,6 +153,7 @@ void rw_lane_run(struct rw_lane *l)
     while (rw_fetcher_new(l->source->cluster, &options, &l->fetcher, l->source->err))
         if (rw_cluster_backoff(l->source->cluster, 0))
             return;
+    rw_batch_writer_init(&l->writer, l->target->cluster);
     while (!dialer->canceled(dialer->canceled_arg)) {
         if (rw_cluster_now(l->source->cluster) >= l->looked_us + LOOK_US) {
             l->looked_us = rw_cluster_now(l->source->cluster);
@@ -155,6 +163,7 @@ void rw_lane_run(struct rw_lane *l)
         if (rw_fetcher_poll(l->fetcher, LOOK_US, l->source->err) == 1)
             copy_response(l);
     }
+    rw_batch_writer_deinit(&l->writer);
     rw_fetcher_free(l->fetcher);
     l->fetcher = NULL;
 }
@@ -165,11 +174,8 @@ void rw_lane_deinit(struct rw_lane *l)
     RW_LIST_EACH_SAFE (it, later, &l->copies)
         rw_free(rw_copy_of(it));
     rw_list_push_all(&l->sources, &l->targets);
-    RW_LIST_EACH_SAFE (it, later, &l->sources) {
-        rw_conn_close(rw_peer_of(it)->conn);
-        rw_buf_deinit(&rw_peer_of(it)->batches);
+    RW_LIST_EACH_SAFE (it, later, &l->sources)
         rw_free(rw_peer_of(it));
-    }
     rw_builder_deinit(&l->transcriber.batcher.builder);
     rw_records_deinit(&l->transcriber.records);
     rw_arena_deinit(&l->scratch);

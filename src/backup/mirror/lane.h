@@ -7,6 +7,7 @@
 #pragma once
 
 #include "backup/mirror/transcript.h"
+#include "backup/writer.h"
 #include "base/list.h"
 #include "client/fetcher.h"
 
@@ -40,7 +41,7 @@ struct rw_copy {
     /* The lane's. */
     struct rw_transcript transcript;
     struct rw_fetch_partition *from; /* NULL: it is interrupted */
-    struct rw_peer *to;
+    struct rw_write_partition to;
     bool is_fetched; /* the response that is being written covers it, with so many bytes */
     size_t fetched_bytes;
     int64_t resume_us;
@@ -66,6 +67,7 @@ struct rw_lane {
     struct rw_copy *writing;
     struct rw_arena scratch;
     struct rw_fetcher *fetcher;
+    struct rw_batch_writer writer; /* flushed after each response of the source */
     int64_t looked_us, resumed_us;
 };
 

@@ -18,7 +18,6 @@ void rw_lane_interrupt(struct rw_lane *l, struct rw_copy *c, const char *why)
     const enum rw_mirror_stop stop = c->transcript.stop;
     rw_fetcher_remove(c->from);
     c->from = NULL;
-    c->to = NULL;
     c->transcript.stop = RW_MIRROR_GOES_ON;
     c->resume_us =
         rw_cluster_now(cluster) + (stop ? STOPPED_US : rw_cluster_pause_us(cluster, c->failures));
@@ -31,15 +30,6 @@ void rw_lane_interrupt(struct rw_lane *l, struct rw_copy *c, const char *why)
         (void)snprintf(c->progress.trouble, RW_LANE_TEXT_SIZE, "%.*s", RW_LANE_TEXT_SIZE - 1, why);
     }
     rw_lanes_unlock(l->shared);
-}
-
-void rw_lane_lose_peer(struct rw_lane *l, struct rw_peer *p, const char *why)
-{
-    RW_LIST_EACH (it, &l->copies)
-        if (rw_copy_of(it)->to == p)
-            rw_lane_interrupt(l, rw_copy_of(it), why);
-    rw_conn_close(p->conn);
-    p->conn = NULL;
 }
 
 /* ---- a partition in one of the clusters ---- */
@@ -76,19 +66,14 @@ static struct rw_peer *reach_leader(const struct rw_lane *l, const struct side *
     const struct rw_node *n =
         is_there ? rw_cluster_node(cluster, t->partitions[c->index].leader) : NULL;
     struct rw_peer *p = n ? find_peer(s->peers, n->id) : NULL;
-    if (!p || (!p->conn && p->failed_us >= l->resumed_us)) {
+    if (!p || p->failed_us >= l->resumed_us) {
         rw_client_fail(s->admin->err, RW_E_REFUSED, "no leader answers for it in %s", s->name);
         return NULL;
     }
     struct rw_client_conn *conn = NULL;
-    if (s->admin == l->source
-            ? rw_cluster_conn(cluster, n->id, &conn, s->admin->err)
-            : !p->conn &&
-                  rw_conn_open(cluster->env, cluster->dialer, n->host, (uint16_t)n->port,
-                               cluster->options.client_id, cluster->options.connect_timeout_us,
-                               &p->conn, s->admin->err))
+    if (rw_cluster_conn(cluster, n->id, &conn, s->admin->err))
         p->failed_us = rw_cluster_now(cluster);
-    return conn || p->conn ? p : NULL;
+    return conn ? p : NULL;
 }
 
 /* ---- all that are due ---- */
@@ -157,7 +142,10 @@ static const char *resume_copy(struct resuming *r, int i)
     const int64_t start = r->source.starts[i].offset, end = r->source.ends[i].offset;
     if (has.start < 0 || has.end < 0 || start < 0 || end < 0)
         return "a leader does not tell its offsets";
-    if (!(c->to = reach_leader(l, &r->target, c)) || rw_live_last_record(has, &c->transcript.last))
+    if (!reach_leader(l, &r->target, c))
+        return l->target->err->text;
+    rw_write_partition_open(&c->to, has.topic, c->index, has.end);
+    if (rw_live_last_record(has, &c->transcript.last))
         return l->target->err->text;
     if (!reach_leader(l, &r->source, c))
         return l->source->err->text;

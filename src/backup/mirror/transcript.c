@@ -108,10 +108,12 @@ static int add_records(struct rw_transcript *t, struct rw_transcriber *by,
     return RW_OK;
 }
 
-static bool stays_whole(const struct rw_transcript *t, const struct rw_batch *b)
+/* Behind a gap that would need an empty batch, the records get a new batch that spans it. */
+static bool stays_whole(const struct rw_transcript *t, const struct rw_batcher *batcher,
+                        const struct rw_batch *b)
 {
-    return b->base_offset >= rw_max(t->at, t->end) && b->records_count > b->last_offset_delta &&
-           !(b->attributes & RW_ATTR_DELETE_HORIZON) &&
+    return b->base_offset >= t->at && b->base_offset == rw_batcher_exact_end(batcher) &&
+           b->records_count > b->last_offset_delta && !(b->attributes & RW_ATTR_DELETE_HORIZON) &&
            rw_batch_size(b) >= (rw_batch_codec(b) ? WHOLE_COMPRESSED_BYTES : WHOLE_BYTES);
 }
 
@@ -119,9 +121,12 @@ static int add_batch(struct rw_transcript *t, struct rw_transcriber *by,
                      const struct rw_fetched_batch *f)
 {
     pass_gap(t, f->header.base_offset, by->now_ms);
+    if (!t->stop && f->kind != RW_FETCHED_COMMITTED &&
+        rw_gap_note(&by->batcher.gap, &f->header, f->bytes))
+        t->stop = RW_MIRROR_DAMAGED;
     if (t->stop)
         return RW_OK;
-    if (f->kind == RW_FETCHED_COMMITTED && !stays_whole(t, &f->header))
+    if (f->kind == RW_FETCHED_COMMITTED && !stays_whole(t, &by->batcher, &f->header))
         return add_records(t, by, f);
     advance(t, rw_batch_last_offset(&f->header) + 1);
     return f->kind == RW_FETCHED_COMMITTED
@@ -133,9 +138,8 @@ int rw_transcript_add(struct rw_transcript *t, struct rw_transcriber *by,
                       struct rw_fetch_cursor batches, int64_t next, int64_t last_stable_offset)
 {
     struct rw_fetched_batch f;
-    int read = 0;
-    rw_builder_reset(&by->batcher.builder, t->end);
-    int rc = rw_batcher_reach(&by->batcher, t->at);
+    int read = 0, rc = RW_OK;
+    rw_batcher_begin(&by->batcher, t->end);
     while (!rc && !t->stop && (read = rw_fetch_cursor_next(&batches, &f)) == 1)
         rc = add_batch(t, by, &f);
     if (rc)
@@ -145,6 +149,8 @@ int rw_transcript_add(struct rw_transcript *t, struct rw_transcriber *by,
     pass_gap(t, next, by->now_ms);
     if (t->at >= last_stable_offset)
         t->began_empty_ms = 0;
-    t->end = rw_max(t->end, t->at);
+    /* While more is to come, a gap waits for the record or the marker that ends it. */
+    const bool has_more = !t->stop && t->at < last_stable_offset;
+    t->end = has_more ? rw_batcher_exact_end(&by->batcher) : rw_max(t->end, t->at);
     return rw_batcher_reach(&by->batcher, t->end);
 }

@@ -11,20 +11,33 @@ static int fail_to_make_batch(struct rw_batcher *b, int code)
     return rw_client_fail(b->err, code, "cannot make a batch: %s", rw_code_text(code));
 }
 
+static void begin_batch(struct rw_builder *b, int64_t offset)
+{
+    rw_builder_reset(b, offset);
+    b->attributes = 0;
+    b->codec = RW_CODEC_NONE;
+    b->producer_id = RW_NO_PRODUCER_ID;
+    b->producer_epoch = RW_NO_PRODUCER_EPOCH;
+}
+
+void rw_batcher_begin(struct rw_batcher *b, int64_t offset)
+{
+    begin_batch(&b->builder, offset);
+    b->gap = (struct rw_gap){0};
+}
+
 /* The batch spans the offsets below `end`. The next one begins there. */
 static int finish_batch(struct rw_batcher *b, int64_t end)
 {
     struct rw_slice batch;
+    int rc = b->builder.count == 0 ? rw_gap_fill(&b->gap, &b->builder, end) : RW_OK;
     b->builder.last_offset = end - 1;
     b->builder.leader_epoch = RW_RESTORED_BATCH_EPOCH;
-    int rc = rw_builder_finish(&b->builder, &batch);
+    rc = rc ? rc : rw_builder_finish(&b->builder, &batch);
     rc = rc ? fail_to_make_batch(b, rc) : b->take(b, batch);
-    if (rc)
-        return rc;
-    rw_builder_reset(&b->builder, end);
-    b->builder.attributes = 0;
-    b->builder.codec = RW_CODEC_NONE;
-    return RW_OK;
+    if (!rc)
+        begin_batch(&b->builder, end);
+    return rc;
 }
 
 /* A batch ends with its last record, and a gap belongs to the next one. A fetch at the gap would

@@ -7,6 +7,8 @@
 #include "meta/masking.h"
 #include "wire/backup.h"
 
+enum { TASK_PARTITIONS_MAX = 256, TASK_BYTES = 16 << 20 };
+
 /* ---- the outcomes ---- */
 
 /* A topic whose files turn out to be damaged stays closed, and costs no other. */
@@ -92,15 +94,35 @@ static int await_partition(struct rw_restore *r, int code)
     return code;
 }
 
+/* Small partitions share a task, and so their round trips. Every copier still gets work. */
+static int32_t task_size(const struct rw_restore *r, const struct rw_topic_copy *t, int32_t first)
+{
+    const struct rw_planned_topic *planned = &r->plan.topics[t->index];
+    const int32_t total = planned->was->n_partitions;
+    const int64_t share = rw_min(TASK_PARTITIONS_MAX, (total - 1) / r->caller->copiers->n + 1);
+    uint64_t bytes = 0;
+    int32_t n = 0;
+    while (n < share && first + n < total && bytes < TASK_BYTES) {
+        const int32_t index = first + n++;
+        const struct rw_saved_partition *was = &planned->was->partitions[index];
+        /* No other partition is written before this one has shown that the topic is closed. */
+        if (t->is_untouched && planned->is->ends[index] < was->floor)
+            break;
+        for (size_t i = 0; was->log && i < was->log->files.n; i++)
+            bytes += was->log->files.at[i].size;
+    }
+    return n;
+}
+
 /* Returns when the next one may start. */
-static int start_partition(struct rw_restore *r, struct rw_topic_copy *t, int32_t partition)
+static int start_task(struct rw_restore *r, struct rw_topic_copy *t, int32_t first, int32_t n)
 {
     struct rw_copiers *copiers = r->caller->copiers;
     int rc = RW_OK;
     struct rw_partition_copy *p = rw_alloc(sizeof(*p));
     if (!p)
         return rw_restore_no_memory(r);
-    *p = (struct rw_partition_copy){{.work = rw_partition_copy_work}, t, .partition = partition};
+    *p = (struct rw_partition_copy){{.work = rw_partition_copy_work}, t, .first = first, .n = n};
     t->holders++;
     copiers->start(copiers, &p->task);
     while (copiers->n_busy == copiers->n || (t->is_untouched && t->holders > 1))
@@ -118,9 +140,11 @@ int rw_restore_copy_records(struct rw_restore *r, size_t topic)
     *t = (struct rw_topic_copy){r, topic, .holders = 1};
     t->is_untouched = is->exists && !rw_str_is(rw_known_own(is->settings, RW_CLOSING_KEY), "0");
     int rc = rw_restore_masking_open(r, is->name, &t->masking);
-    for (int32_t i = 0; !rc && !r->topics[topic].lacks_records && i < planned->was->n_partitions;
-         i++)
-        rc = start_partition(r, t, i);
+    for (int32_t i = 0; !rc && !r->topics[topic].lacks_records && i < planned->was->n_partitions;) {
+        const int32_t n = task_size(r, t, i);
+        rc = start_task(r, t, i, n);
+        i += n;
+    }
     release_topic(r, t, rc);
     return rc;
 }

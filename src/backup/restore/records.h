@@ -1,4 +1,4 @@
-/* The task in which a copier restores the records of one partition. */
+/* The task in which a copier restores the records of consecutive partitions of one topic. */
 #pragma once
 
 #include "backup/copiers.h"
@@ -18,12 +18,13 @@ struct rw_topic_copy {
 struct rw_partition_copy {
     struct rw_copy_task task;
     struct rw_topic_copy *topic;
-    int32_t partition;
+    int32_t first, n; /* its partitions */
 
     /* If it lacks records and is not overtaken, they are below those that the backup has. */
     struct rw_restored_topic outcome;
+    int32_t partition;      /* the one that lacks them */
     const char *unreadable; /* as that of the caller */
 };
 
-/* It moves the partition's end in restore->present. */
+/* It moves the partitions' ends in restore->present. */
 int rw_partition_copy_work(struct rw_copy_task *task);

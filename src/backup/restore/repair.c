@@ -134,11 +134,12 @@ static int make_as_restored(struct offering *o, int64_t offset)
     struct rw_record_reader reader;
     o->batcher = (struct rw_batcher){.take = keep_batch, .err = rw_restore_err(o->restore)};
     rw_builder_init(&o->batcher.builder);
-    rw_builder_reset(&o->batcher.builder, offset);
+    rw_batcher_begin(&o->batcher, offset);
     rw_buf_clear(&o->batches);
     int rc = rw_record_reader_open(&reader, &o->restore->source->generation, o->log, offset);
     while (!rc && o->batches.n < OFFER_BYTES && (rc = rw_record_reader_next(&reader)) == 1)
         rc = rw_batcher_add(&o->batcher, &reader);
+    o->batcher.gap = reader.gap;
     if (!rc && o->batches.n < OFFER_BYTES)
         rc = rw_batcher_reach(&o->batcher, o->log->end);
     rw_record_reader_close(&reader);

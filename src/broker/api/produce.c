@@ -244,6 +244,8 @@ static bool produce_check(struct rw_request *req, struct produce *produce,
     item->is_restored = rw_produce_is_restored(req, a);
     if (item->is_restored && (item->why = rw_produce_check_restored(req, a)))
         return true;
+    if (item->is_restored && rw_batch_is_control(a->args.built))
+        return true; /* masks would destroy a gap marker */
     /* Restored records may be older than the rules, and their schemas may be restored later. */
     const struct rw_schema_rules rules = rw_schema_rules_of(item->is_restored ? NULL : topic);
     const bool needs_schemas = rw_schema_rules_demand(rules);

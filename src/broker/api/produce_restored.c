@@ -1,6 +1,7 @@
 /* See produce_restored.h. */
 #include "broker/api/produce_restored.h"
 
+#include "batch/gap_marker.h"
 #include "meta/restoring.h"
 #include "wire/backup.h"
 
@@ -32,9 +33,10 @@ const char *rw_produce_check_restored(struct rw_request *req, struct rw_append *
     rw_records_deinit(&scratch);
     if (rc)
         return result->why ? result->why : rw_code_text(rc);
-    if (result->batch.producer_id != RW_NO_PRODUCER_ID ||
-        (result->batch.attributes &
-         (RW_ATTR_CONTROL | RW_ATTR_TRANSACTIONAL | RW_ATTR_DELETE_HORIZON)))
+    const bool is_plain = result->batch.producer_id == RW_NO_PRODUCER_ID &&
+                          !(result->batch.attributes &
+                            (RW_ATTR_CONTROL | RW_ATTR_TRANSACTIONAL | RW_ATTR_DELETE_HORIZON));
+    if (!is_plain && !rw_batch_is_gap_marker(&result->batch, a->bytes))
         return "a restored batch has only plain records, and no producer";
     a->args.built = &result->batch;
     a->args.internal = true;

@@ -8,7 +8,7 @@
 
 /* A follower answers a Fetch whose replica id is that of Kafka's debugging tools. */
 enum { CONSUMER = -1, DEBUGGING_REPLICA = -2 };
-enum { FETCH_BY_NAME = 12, PRODUCE_BY_TOPIC_ID = 13, EARLIEST_LOCAL = -4, WRITE_MS = 25000 };
+enum { FETCH_BY_NAME = 12, EARLIEST_LOCAL = -4 };
 
 /* Under a quota, Kafka answers without any partition, and Rollway without its high watermark. */
 static bool is_held_back(const struct rw_fetch_response *m)
@@ -131,25 +131,4 @@ int rw_admin_fetch_from_leader(struct rw_cluster *c, const struct rw_batch_query
                           "cannot read offset %" PRId64
                           ": it is cold, and the leader does not get it from its bucket",
                           q->offset);
-}
-
-int rw_admin_write_batch(struct rw_admin *a, const struct rw_topic *t, int32_t partition,
-                         struct rw_slice batch, struct rw_arena *arena, void **ret_response)
-{
-    struct rw_produce_request_partition row = {.index = partition,
-                                               .records = {.p = batch.p, .n = batch.n}};
-    struct rw_produce_request_topic topic = {
-        .topic_id = t->id, .partition_data = &row, .n_partition_data = 1};
-    const struct rw_produce_request m = {.transactional_id = RW_STR_NULL,
-                                         .acks = -1,
-                                         .timeout_ms = WRITE_MS,
-                                         .topic_data = &topic,
-                                         .n_topic_data = 1,
-                                         .unlimited = true};
-    const int32_t leader = t->partitions[partition].leader;
-    if (!rw_cluster_node(a->cluster, leader))
-        return rw_client_fail(a->err, RW_E_REFUSED, "it has no leader");
-    return rw_admin_ask_once(a, leader,
-                             rw_admin_request(arena, RW_API_PRODUCE, PRODUCE_BY_TOPIC_ID, &m, 1),
-                             ret_response);
 }

@@ -23,7 +23,3 @@ RW_MUST int rw_admin_fetch_from_replica(struct rw_cluster *c, int32_t node,
 RW_MUST int rw_admin_fetch_from_leader(struct rw_cluster *c, const struct rw_batch_query *q,
                                        int64_t end, struct rw_fetch_response_partition *ret_row,
                                        struct rw_client_err *err);
-/* Sends a batch that is to keep its offsets (wire/backup.h), once. */
-RW_MUST int rw_admin_write_batch(struct rw_admin *a, const struct rw_topic *t, int32_t partition,
-                                 struct rw_slice batch, struct rw_arena *arena,
-                                 void **ret_response);

@@ -9,11 +9,19 @@
 #include <cmocka.h>
 #include "backup/mirror/transcript.h"
 #include "base/assert.h"
+#include "batch/gap_marker.h"
 #include "wire/backup.h"
 
 enum { ROOM = 32, PRODUCER = 7, LARGE = 200000, DAY_MS = 86400000 };
 
+struct marker {
+    int64_t offset, timestamp;
+    char type;
+};
+
 static struct {
+    struct marker marker; /* the copy's last */
+    int n_empty;
     char copy[ROOM];
     size_t value_size;
     struct rw_transcript transcript;
@@ -39,12 +47,17 @@ static int append(struct rw_batcher *b, struct rw_slice batch)
     (void)b;
     assert_int_equal(rw_batch_check(batch.p, batch.n, &header), RW_OK);
     assert_int_equal(header.base_offset, strlen(m.copy));
-    assert_true(header.leader_epoch == RW_RESTORED_BATCH_EPOCH && header.attributes == 0 &&
-                header.producer_id == RW_NO_PRODUCER_ID);
+    assert_true(header.leader_epoch == RW_RESTORED_BATCH_EPOCH);
+    assert_true(rw_batch_is_gap_marker(&header, batch.p) ||
+                (header.attributes == 0 && header.producer_id == RW_NO_PRODUCER_ID));
+    m.n_empty += header.records_count == 0;
     memset(m.copy + header.base_offset, '.', (size_t)header.last_offset_delta + 1);
     assert_int_equal(rw_records_open(&all, batch.p, batch.n), RW_OK);
     while (rw_records_next(&all, &r) == 1)
-        m.copy[r.offset] = (char)r.key.p[0];
+        if (rw_batch_is_control(&header))
+            m.marker = (struct marker){r.offset, r.timestamp, "-+"[r.key.p[3]]};
+        else
+            m.copy[r.offset] = (char)r.key.p[0];
     rw_records_deinit(&all);
     return RW_OK;
 }
@@ -61,8 +74,8 @@ static void add_batch(const char *log, int64_t offset)
     b.attributes = c < 'a' ? RW_ATTR_TRANSACTIONAL : 0;
     assert_int_equal(c >= 'A'
                          ? rw_builder_copy(&b, &r)
-                         : rw_control_build(&b, c == '+' ? RW_CONTROL_COMMIT : RW_CONTROL_ABORT, 0,
-                                            PRODUCER, 0, 0),
+                         : rw_control_build(&b, c == '+' ? RW_CONTROL_COMMIT : RW_CONTROL_ABORT,
+                                            r.timestamp, PRODUCER, 0, 0),
                      RW_OK);
     assert_int_equal(rw_builder_finish(&b, &batch), RW_OK);
     rw_buf_add(&m.bytes, batch.p, batch.n);
@@ -88,6 +101,8 @@ static void resume(const char *copy, const char *source, int64_t start,
 {
     struct rw_transcript *t = &m.transcript;
     *t = (struct rw_transcript){rules, .last.offset = -1, .end = (int64_t)strlen(copy)};
+    m.marker = (struct marker){0};
+    m.n_empty = 0;
     memset(m.copy, 0, sizeof(m.copy));
     for (int64_t i = 0; copy[i]; i++) {
         const struct rw_record r = record_at(copy, i);
@@ -127,6 +142,31 @@ static void only_committed_records_are_copied_wherever_it_resumes(void **state)
         m.value_size = i % 2 ? 1 : LARGE;
         resume(copy, source, 0, (struct rw_mirror_rules){0});
         check_copy(whole, RW_MIRROR_GOES_ON);
+        assert_int_equal(m.n_empty, 0);
+    }
+}
+
+static void a_gap_gets_a_marker_only_from_a_transaction(void **state)
+{
+    const struct {
+        const char *source, *expected;
+        int64_t fetched_end, stable_end;
+        struct marker marker;
+    } cases[] = {
+        {"A+", "A.", 2, 2, {1, 101, '+'}},    {"A+BC-", "A....", 5, 5, {4, 104, '-'}},
+        {"A+BC-", "A.", 4, 5, {1, 101, '+'}}, {"A+BC-", "A...", 4, 4, {3, RW_NO_TIMESTAMP, '-'}},
+        {"a..b", "a..b", 4, 4, {0}},
+    };
+    (void)state;
+    for (size_t i = 0; i < RW_COUNT(cases); i++) {
+        resume("", cases[i].source, 0, (struct rw_mirror_rules){0});
+        m.row.records.n -= cases[i].source[cases[i].fetched_end] != 0;
+        m.row.last_stable_offset = cases[i].stable_end;
+        check_copy(cases[i].expected, RW_MIRROR_GOES_ON);
+        assert_int_equal(m.marker.type, cases[i].marker.type);
+        assert_int_equal(m.marker.offset, cases[i].marker.offset);
+        assert_int_equal(m.marker.timestamp, cases[i].marker.timestamp);
+        assert_int_equal(m.n_empty, 0);
     }
 }
 
@@ -181,6 +221,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_committed_records_are_copied_wherever_it_resumes),
+        cmocka_unit_test(a_gap_gets_a_marker_only_from_a_transaction),
         cmocka_unit_test(it_stops_where_the_copy_would_differ),
         cmocka_unit_test(a_batch_that_is_cut_off_waits_and_a_bad_one_stops),
     };
