@@ -14,6 +14,6 @@ client_lib = static_library('rw_client',
   'consumer.c', 'offsets.c', 'positions.c', 'lag.c', 'topic_setting.c',
   'remote_group.c', 'group_offsets.c', 'balance.c', 'membership.c',
   'admin/retry.c', 'admin/tell.c', 'admin/admin.c', 'admin/one_topic.c', 'admin/configure.c', 'admin/abort.c',
-  'admin/voters.c', 'admin/moves.c', 'admin/services.c', 'admin/batches.c', 'admin/group_admin.c', 'admin/group_list.c',
+  'admin/voters.c', 'admin/moves.c', 'admin/services.c', 'admin/group_admin.c', 'admin/group_list.c',
   include_directories: inc, dependencies: [connections, admin], pic: true)
 client = declare_dependency(link_with: client_lib, include_directories: inc, dependencies: [connections, admin])

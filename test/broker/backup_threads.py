@@ -5,9 +5,10 @@ import itertools
 import os
 import threading
 
-from kit import PATIENCE, Broker, main, numbered, same, scenario, text_of, write_file
+from kit import PATIENCE, Broker, free_port, main, numbered, same, scenario, text_of, write_file
 from kit.bucket import NAME, Bucket, refusal
 from kit.kwire import batch
+from kit.relay import Relay
 
 MANY = ("--threads", 4)
 
@@ -56,6 +57,24 @@ def _():
     new.rollway("cluster", "restore", "by8", "-y", "--threads", 8)
     same(records(old), records(new))
     assert "from 1 to" in old.rollway("cluster", "backup", "by0", "--threads", 0, status=2)
+
+
+@scenario("a backup of many small partitions and topics takes few requests")
+def _():
+    port, requests = free_port(), []
+    with Relay(port, lambda request: requests.append(request) or request) as relay:
+        address = f"127.0.0.1:{relay.port}"
+        b = Broker("advertised.listeners=PLAINTEXT://" + address, port=port)
+        b.create("wide", 260)  # more than one request covers
+        b.rollway("topic", "create", *numbered("t", 20))
+        written = [("wide", i) for i in (0, 255, 256, 259)] + [(t, 0) for t in numbered("t", 20)]
+        for end in 1, 2:
+            for topic, i in written:
+                b.write(topic, ["v"], partition=i)
+            requests.clear()
+            said = b.try_rollway("cluster", "backup", "backup", "-b", address).stderr
+            same([], [(t, i) for t, i in written if f"{t}-{i}: offsets 0 to {end}," not in said])
+            assert len(requests) < 260, len(requests)
 
 
 @scenario("partitions of several topics are under way at once, and a failure is told once")

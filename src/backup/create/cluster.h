@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include "backup/copiers.h"
 #include "backup/create/moment.h"
+#include "backup/create/reader.h"
 #include "backup/generations.h"
 #include "client/admin/tell.h"
 #include "meta/records.h"
@@ -57,13 +58,12 @@ struct rw_cluster_copy {
 };
 
 /* A copier's task: one partition up to the moment. Done again after a later one was fixed, it goes
- * on. Set the first five. */
+ * on. Set the first four. */
 struct rw_log_fetch {
     struct rw_copy_task task;
     const struct rw_cluster_copy *copy;
     struct rw_taken_log *taken;
-    const char *topic;
-    int32_t partition;
+    struct rw_partition_reader reader; /* the task closes it */
 
     /* pieces.c's. */
     int failure; /* of the backup's files, which ends the run */
@@ -98,7 +98,10 @@ void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c);
 /* topics.c. Stores the logs of all topics, and adds their metadata to the list. */
 RW_MUST int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list);
 
-/* pieces.c. The work of that task, and what the command's thread makes of its outcome. */
+/* pieces.c. Where that task will probably begin to read. */
+int64_t rw_taken_log_first_read(const struct rw_cluster_copy *c, const struct rw_taken_log *taken,
+                                const struct rw_partition_reader *r);
+/* The work of that task, and what the command's thread makes of its outcome. */
 RW_MUST int rw_log_fetch_work(struct rw_copy_task *task);
 RW_MUST int rw_log_fetch_end(struct rw_cluster_copy *c, const struct rw_log_fetch *f);
 /* Makes admin->err the partition's fault, unless it has to end the run. */

@@ -5,23 +5,27 @@
  * without topic ids gets a new cluster id when it loses its metadata.)
  *
  * A cluster without such a proof must have each topic and its records, as after a restore. Each
- * partition is judged by the last committed record that the generation before has of it:
- *
- *   the partition in the cluster            the backup
- *   has that record                         goes on
- *   ends earlier, or has another there      is refused, or with --accept-loss marks the loss
- *   has none there, as after retention      goes on, and marks a loss
+ * partition is judged by the last committed record that the generation before has of it (decide.h).
  */
 #include "backup/create/cluster.h"
 
-#include "backup/create/likeness.h"
+#include "backup/create/decide.h"
 #include "backup/kafka.h"
 #include "backup/origin.h"
 #include "backup/plan/plan.h"
 #include "backup/schemas/merge.h"
 #include "backup/schemas/stored.h"
+#include "base/mem.h"
+#include "base/order.h"
 #include "base/text.h"
-#include "client/consumer.h"
+
+enum { TAIL_OFFSETS = 4 }; /* markers may follow the last committed record */
+
+/* The worst result so far, and the partition or topic that had it. */
+struct finding {
+    enum rw_likeness likeness;
+    const char *name;
+};
 
 struct rw_uuid rw_cluster_copy_id_of(const struct rw_cluster_copy *c, const struct rw_topic *t)
 {
@@ -72,45 +76,62 @@ static bool has_records_of_clients(const struct rw_backup_log *log)
     return log->end > log->start && (rank == 1 || rank == RW_BACKUP_RANK_OF_SCHEMAS);
 }
 
-static int compare_with(struct rw_cluster_copy *c, const struct rw_backup_log *log,
-                        struct rw_topic *t, int32_t partition, enum rw_likeness *ret)
+static struct rw_partition_reader reader_of(const struct rw_cluster_copy *c,
+                                            const struct rw_topic *t, int32_t partition)
 {
-    struct rw_record_sample saved;
-    int64_t end = 0;
-    int rc = t && partition < t->n_partitions
-                 ? rw_list_offsets(c->admin->cluster, t, &partition, 1, RW_OFFSET_LATEST, false,
-                                   &end, c->admin->err)
-                 : RW_OK;
+    if (!t || partition >= t->n_partitions)
+        return (struct rw_partition_reader){0};
+    return (struct rw_partition_reader){c->admin, t->name, t->id, .partition = partition};
+}
+
+/* A record that is deleted or corrupt is not found. */
+static int find_sample(struct rw_partition_reader *r, struct rw_sample_facts *s)
+{
+    struct rw_records records = {0};
+    struct rw_record record;
+    r->at = s->saved.offset;
+    const int rc = r->at < r->start ? 0 : rw_partition_reader_next(r);
+    if (rc == 1 && !rw_records_open(&records, r->batch.bytes.p, r->batch.bytes.n))
+        while (rw_records_next(&records, &record) == 1)
+            if (record.offset == s->saved.offset)
+                s->found = (struct rw_record_sample){record.offset, rw_backup_record_crc(&record)};
+    rw_records_deinit(&records);
+    return rc >= 0 || rc == RW_E_RANGE || rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND ? RW_OK : rc;
+}
+
+static int compare_with(struct rw_cluster_copy *c, const struct rw_backup_log *log,
+                        struct rw_partition_reader *r, enum rw_likeness *ret)
+{
+    int rc = r->topic ? rw_partition_reader_open(r, RW_READER_START) : RW_E_NOT_FOUND;
     if (rc && rc != RW_E_NOT_FOUND) /* one that is deleted meanwhile lacks its records */
         return rc;
-    end = rc ? 0 : end;
-    *ret = end < log->end ? RW_RECORD_DIFFERS : RW_RECORD_IS_UNKNOWN;
-    if (end < log->end)
-        return RW_OK;
-    rc = rw_record_sample_take(&c->before, log, log->end, &saved);
-    if (rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND) /* damage must not prevent a new backup */
-        return RW_OK;
-    if (rc)
-        return rw_cluster_copy_file_failed(c, log->name, rc);
-    if (saved.offset < 0)
-        *ret = RW_RECORD_IS_SAME;
-    else
-        rc = rw_record_sample_compare(saved, c->admin, t, partition, ret);
-    return rc && rc != RW_E_NOT_FOUND ? rc : RW_OK;
+    struct rw_sample_facts s = {log->end, rc ? 0 : r->end, .found.offset = -1};
+    if (s.end >= s.saved_end) {
+        rc = rw_record_sample_take(&c->before, log, log->end, &s.saved);
+        s.is_unreadable = rc == RW_E_CORRUPT || rc == RW_E_NOT_FOUND;
+        if (rc && !s.is_unreadable)
+            return rw_cluster_copy_file_failed(c, log->name, rc);
+        if (!rc && (rc = find_sample(r, &s)) != RW_OK)
+            return rc;
+    }
+    *ret = rw_decide_likeness(&s);
+    return RW_OK;
 }
 
 /* An audit topic is restored beside the new cluster's own. */
 static int compare_namesake(struct rw_cluster_copy *c, const struct rw_backup_log *log,
-                            enum rw_likeness *ret)
+                            struct rw_partition_reader *r, enum rw_likeness *ret)
 {
     char name[sizeof(log->name) + sizeof(RW_RESTORED_AUDIT_SUFFIX)];
     int32_t partition = 0;
-    struct rw_topic *t = namesake_of(c, log, &partition);
-    int rc = compare_with(c, log, t, partition, ret);
+    const struct rw_topic *t = namesake_of(c, log, &partition);
+    int rc = compare_with(c, log, r, ret);
     while (!rc && t && *ret == RW_RECORD_DIFFERS) {
         (void)snprintf(name, sizeof(name), "%s" RW_RESTORED_AUDIT_SUFFIX, t->name);
         t = rw_cluster_topic(c->admin->cluster, name);
-        rc = compare_with(c, log, t, partition, ret);
+        rw_partition_reader_close(r);
+        *r = reader_of(c, t, partition);
+        rc = compare_with(c, log, r, ret);
     }
     return rc;
 }
@@ -145,39 +166,63 @@ static bool find_missing_topic(const struct rw_cluster_copy *c, char ret_name[RW
     return false;
 }
 
+static int compare_logs(struct rw_cluster_copy *c, const struct rw_backup_log *logs, int n,
+                        struct finding *worst)
+{
+    struct rw_partition_reader *readers = rw_alloc_array((size_t)n, sizeof(*readers));
+    if (!readers)
+        return rw_client_no_memory(c->admin->err);
+    for (int i = 0; i < n; i++) {
+        int32_t partition = 0;
+        const struct rw_topic *t = namesake_of(c, &logs[i], &partition);
+        readers[i] = reader_of(c, has_records_of_clients(&logs[i]) ? t : NULL, partition);
+    }
+    int rc = rw_readers_open(readers, n, RW_READER_START);
+    for (int i = 0; i < n; i++) {
+        readers[i].at = rw_max(readers[i].start, logs[i].end - TAIL_OFFSETS);
+        readers[i].end = rw_min(readers[i].end, logs[i].end);
+    }
+    for (int i = 0; i < n; i++) {
+        enum rw_likeness likeness = RW_RECORD_IS_SAME;
+        if (!rc && worst->likeness != RW_RECORD_DIFFERS && has_records_of_clients(&logs[i])) {
+            rc = rw_readers_read_ahead(&readers[i], n - i);
+            rc = rc ? rc : compare_namesake(c, &logs[i], &readers[i], &likeness);
+        }
+        rw_partition_reader_close(&readers[i]);
+        if (!rc && likeness != RW_RECORD_IS_SAME &&
+            !(strcmp(logs[i].name, RW_BACKUP_SCHEMAS_LOG) == 0 && has_saved_schemas(c)))
+            *worst = (struct finding){likeness, logs[i].name};
+    }
+    rw_free(readers);
+    return rc;
+}
+
 static int check_new_life(struct rw_cluster_copy *c)
 {
     const struct rw_backup *before = &c->before.manifest;
     char topic[RW_FACT_BYTES];
-    const char *first = NULL, *unproven = NULL;
-    int rc = RW_OK;
-    for (size_t i = 0; !first && i < before->n; i++) {
-        const struct rw_backup_log *log = &before->logs[i];
-        enum rw_likeness likeness = RW_RECORD_IS_SAME;
-        rc = has_records_of_clients(log) ? compare_namesake(c, log, &likeness) : 0;
+    struct finding worst = {RW_RECORD_IS_SAME, ""};
+    for (size_t i = 0; worst.likeness != RW_RECORD_DIFFERS && i < before->n; i += RW_READERS_MAX) {
+        const int n = (int)rw_min((int64_t)(before->n - i), RW_READERS_MAX);
+        const int rc = compare_logs(c, &before->logs[i], n, &worst);
         if (rc)
             return rc;
-        if (likeness != RW_RECORD_IS_SAME && strcmp(log->name, RW_BACKUP_SCHEMAS_LOG) == 0 &&
-            has_saved_schemas(c))
-            continue;
-        first = likeness == RW_RECORD_DIFFERS ? log->name : NULL;
-        unproven = likeness == RW_RECORD_IS_UNKNOWN ? log->name : unproven;
     }
-    if (!first && find_missing_topic(c, topic))
-        first = topic;
-    c->reports_loss = first && !c->accepts_loss;
+    if (worst.likeness != RW_RECORD_DIFFERS && find_missing_topic(c, topic))
+        worst = (struct finding){RW_RECORD_DIFFERS, topic};
+    const enum rw_loss_decision decision = rw_decide_loss(worst.likeness, c->accepts_loss);
+    if (decision == RW_LOSS_NONE)
+        return RW_OK;
+    c->reports_loss = decision == RW_LOSS_REJECT;
     if (c->reports_loss)
         return rw_admin_refuse(c->admin, RW_E_INVAL,
                                "restore it with rollway cluster restore; if the records are to be "
                                "gone, back up once with --accept-loss",
                                "no backup was made: the cluster has begun anew, and lacks what "
                                "generation %s has, such as %s",
-                               c->before.name.id, first);
-    if (first || unproven)
-        rc = rw_cluster_copy_remark(c, RW_FACT_LOST,
-                                    "what the cluster lacked when it began anew, such as %s",
-                                    first ? first : unproven);
-    return rc;
+                               c->before.name.id, worst.name);
+    return rw_cluster_copy_remark(
+        c, RW_FACT_LOST, "what the cluster lacked when it began anew, such as %s", worst.name);
 }
 
 int rw_cluster_copy_check_life(struct rw_cluster_copy *c)

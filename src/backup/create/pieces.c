@@ -1,14 +1,7 @@
 /*
  * One partition of a generation. Its pieces are those of the generation before, and new ones with
- * what has come since. What is compared is the log's end and its last record then, the "seam":
- *
- *   the partition                pieces                                reported
- *   goes on from the seam        the old ones, and the new records
- *   is compacted, and has grown  all is fetched, and cut as before,
- *                                so unchanged pieces keep their names
- *   ends below the seam          the old ones alone                    until it is accepted
- *   has another record there     all is fetched                        once, as a loss
- *   cannot be read               the old ones alone                    each time
+ * what has come since (decide.h). What is fetched again is cut as before, so unchanged pieces keep
+ * their names. A partition that cannot be read keeps its old pieces, and is reported each time.
  *
  * Where offsets are missing, compaction may just have removed a record in favour of a later one.
  * That one lies below the end which the partition has afterwards. So the copy is whole once it
@@ -19,20 +12,16 @@
 #include "backup/create/cluster.h"
 
 #include <inttypes.h>
-#include "backup/create/reader.h"
+#include "backup/create/decide.h"
 #include "backup/origin.h"
 #include "backup/piece_reader.h"
 #include "backup/piece_writer.h"
 #include "base/list.h"
 #include "base/order.h"
-#include "client/admin/retry.h"
-#include "client/consumer.h"
 #include "log/dir.h"
 #include "metalog/metalog.h"
-#include "wire/error.h"
 
-enum { EARLIEST_LOCAL = -4, TRIES_MAX = 5, STRETCHES_MAX = 20 };
-enum { ELECTIONS_MAX = 1000 }; /* between two batches, without a restore */
+enum { TRIES_MAX = 5, STRETCHES_MAX = 20 };
 
 struct taking {
     struct rw_log_fetch *fetch;
@@ -43,30 +32,11 @@ struct taking {
     struct rw_piece_writer writer;
     struct rw_cut cut;
     const struct rw_backup_log *old; /* the same partition in the generation before; or NULL */
-    bool can_share;                  /* its files are pieces, and the log has not changed below */
-    bool has_other_seam;
-    size_t next_cut, n_cuts; /* pieces of it at whose bases new ones begin too */
-    bool has_gap, is_cut;    /* of the stretch that was read last */
+    size_t next_cut, n_cuts;         /* pieces of it at whose bases new ones begin too */
+    bool has_gap, is_cut;            /* of the stretch that was read last */
 };
 
 /* ---- 1. what is wanted, and what the generation before has of it ---- */
-
-static int skip_cold(struct rw_remote_reader *r, struct rw_client_err *err)
-{
-    int64_t local_start = 0, start = 0;
-    int rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, EARLIEST_LOCAL, false,
-                             &local_start, err);
-    if (rc)
-        return err->kafka == RW_KERR_UNSUPPORTED_VERSION ? RW_OK : rc;
-    if (local_start <= r->start)
-        return RW_OK;
-    /* Or retention has just moved both. */
-    rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, RW_OFFSET_EARLIEST, false, &start,
-                         err);
-    if (!rc && start < local_start)
-        r->at = rw_min(local_start, r->end);
-    return rc;
-}
 
 static const struct rw_backup_log *find_old(const struct rw_cluster_copy *c,
                                             const struct rw_backup_copy *files,
@@ -80,43 +50,32 @@ static const struct rw_backup_log *find_old(const struct rw_cluster_copy *c,
                : NULL;
 }
 
+static struct rw_partition_facts facts_of(const struct rw_cluster_copy *c,
+                                          const struct rw_backup_copy *files,
+                                          const struct rw_backup_log *log,
+                                          const struct rw_partition_reader *r)
+{
+    return (struct rw_partition_facts){.old = find_old(c, files, log),
+                                       .has_pieces = c->before.manifest.is_generation,
+                                       .is_compacted = log->is_compacted,
+                                       .accepts_loss = c->accepts_loss,
+                                       .first = r->first,
+                                       .end = r->end};
+}
+
+int64_t rw_taken_log_first_read(const struct rw_cluster_copy *c, const struct rw_taken_log *taken,
+                                const struct rw_partition_reader *r)
+{
+    const struct rw_partition_facts facts = facts_of(c, c->files, &taken->log, r);
+    return taken->log.end > r->start ? taken->log.end : rw_first_offset_to_read(&facts);
+}
+
 static void note_loss(struct taking *k, const char *what, int64_t offset)
 {
     struct rw_log_fetch *f = k->fetch;
     (void)snprintf(f->loss, sizeof(f->loss), "%s went up to offset %" PRId64 ", and %s %" PRId64,
                    k->log->name, k->old->end, what, offset);
     f->reports_loss = !k->copy->accepts_loss;
-    k->can_share = false;
-    k->old = NULL;
-}
-
-/* The seam is gone, and `found` was read in its place. Compaction explains that, unless there was a
- * restore: its skipped offsets have no time, and its leader epochs leap (meta/rollback.h). */
-static void check_compacted_seam(struct taking *k, const struct rw_batch *found)
-{
-    const bool is_skip = found->records_count == 0 && found->max_timestamp == RW_NO_TIMESTAMP;
-    if (is_skip || (int64_t)found->leader_epoch - k->old->epoch >= ELECTIONS_MAX)
-        (void)snprintf(k->fetch->loss, sizeof(k->fetch->loss),
-                       "%s was restored, and lacks the record at offset %" PRId64, k->log->name,
-                       k->old->end - 1);
-}
-
-/* The reader is left where it was, or behind the seam with what it has read ahead. */
-static int check_seam(struct taking *k, struct rw_remote_reader *r, int64_t wanted)
-{
-    const int64_t last = k->old->end - 1;
-    if (!k->old->seam || last < wanted)
-        return RW_OK;
-    r->at = last;
-    const int read = rw_remote_next(r, k->err);
-    if (read < 0 || (read == 1 && rw_seam_of(r->bytes) == k->old->seam))
-        return read < 0 ? read : RW_OK;
-    k->has_other_seam = true;
-    if (!k->old->is_compacted && !k->log->is_compacted)
-        note_loss(k, "now has another record at offset", last);
-    else if (read == 1)
-        check_compacted_seam(k, &r->batch);
-    return RW_OK;
 }
 
 static int64_t cut_at(const struct taking *k, size_t index)
@@ -147,16 +106,19 @@ static int count_intact(struct taking *k, const struct rw_backup_files *pieces, 
 }
 
 /* From the one that has the log's end so far, which is the first offset that is wanted. */
+static void cut_as_before(struct taking *k)
+{
+    while (k->next_cut + 1 < k->old->files.n && cut_at(k, k->next_cut + 1) <= k->log->end)
+        k->next_cut++;
+    k->n_cuts = k->old->files.n + 1 - rw_pieces_to_join(&k->old->files);
+}
+
 static int share_pieces(struct taking *k, bool has_grown)
 {
     const struct rw_backup_log *old = k->old;
-    const int64_t wanted = k->log->end;
     size_t intact = 0;
-    while (k->next_cut + 1 < old->files.n && cut_at(k, k->next_cut + 1) <= wanted)
-        k->next_cut++;
-    k->n_cuts = old->files.n + 1 - rw_pieces_to_join(&old->files);
-    if (((old->is_compacted || k->log->is_compacted) && (has_grown || k->has_other_seam)) ||
-        cut_at(k, k->next_cut) > wanted || old->end <= wanted)
+    cut_as_before(k);
+    if (cut_at(k, k->next_cut) > k->log->end || old->end <= k->log->end)
         return RW_OK;
     const struct rw_backup_files pieces = {old->files.at + k->next_cut,
                                            .n = old->files.n - k->next_cut};
@@ -173,53 +135,74 @@ static int share_pieces(struct taking *k, bool has_grown)
     return has_grown ? rw_piece_writer_join(&k->writer) : RW_OK;
 }
 
-static int begin_log(struct taking *k, struct rw_remote_reader *r)
+static int apply_decision(struct taking *k, const struct rw_partition_facts *facts)
 {
-    const struct rw_cluster_copy *c = k->copy;
-    int rc = c->skips_cold ? skip_cold(r, k->err) : RW_OK;
+    struct rw_log_fetch *f = k->fetch;
+    switch (rw_decide_pieces(facts)) {
+    case RW_PIECES_NEW:
+        break;
+    case RW_PIECES_APPEND:
+        return f->failure = share_pieces(k, facts->end > k->old->end);
+    case RW_PIECES_REFETCH:
+        cut_as_before(k);
+        break;
+    case RW_PIECES_RESTORED:
+        cut_as_before(k);
+        (void)snprintf(f->loss, sizeof(f->loss),
+                       "%s was restored, and lacks the record at offset %" PRId64, k->log->name,
+                       k->old->end - 1);
+        break;
+    case RW_PIECES_KEEP_OLD:
+        f->reports_loss = true;
+        (void)snprintf(f->fault, sizeof(f->fault), "has lost records and ends at offset %" PRId64,
+                       facts->end);
+        break;
+    case RW_PIECES_TRUNCATED:
+        note_loss(k, "now ends at", facts->end);
+        break;
+    case RW_PIECES_DIVERGED:
+        note_loss(k, "now has another record at offset", k->old->end - 1);
+        break;
+    }
+    return RW_OK;
+}
+
+static int begin_log(struct taking *k, struct rw_partition_reader *r)
+{
+    struct rw_partition_facts facts = facts_of(k->copy, k->writer.copy, k->log, r);
     k->log->files.n = k->log->seam = 0;
     k->log->start = r->start;
-    k->log->end = r->at;
-    k->old = find_old(c, k->writer.copy, k->log);
-    k->can_share = k->old && c->before.manifest.is_generation;
-    if (!rc && k->old && r->end < k->old->end) {
-        if (k->can_share && !c->accepts_loss) {
-            k->fetch->reports_loss = true;
-            (void)snprintf(k->fetch->fault, sizeof(k->fetch->fault),
-                           "has lost records and ends at offset %" PRId64, r->end);
-            return RW_OK;
-        }
-        note_loss(k, "now ends at", r->end);
+    k->log->end = r->first;
+    k->old = facts.old;
+    r->at = rw_seam_offset(&facts);
+    const int rc = r->at < 0 ? 0 : rw_partition_reader_next(r);
+    if (rc == 1) {
+        facts.found = &r->batch.header;
+        facts.found_seam = rw_seam_of(r->batch.bytes);
     }
-    if (!rc && k->can_share)
-        rc = check_seam(k, r, k->log->end);
-    if (!rc && k->can_share)
-        rc = k->fetch->failure = share_pieces(k, r->end > k->old->end);
-    return rc;
+    return rc < 0 ? rc : k->old ? apply_decision(k, &facts) : RW_OK;
 }
 
 /* ---- 2. fetching the rest ---- */
 
-static int store_batch(struct taking *k, const struct rw_remote_reader *r)
+static int store_batch(struct taking *k, const struct rw_fetched_batch *b)
 {
     int rc = RW_OK;
-    for (; !rc && k->next_cut < k->n_cuts && cut_at(k, k->next_cut) <= r->batch.base_offset;
+    for (; !rc && k->next_cut < k->n_cuts && cut_at(k, k->next_cut) <= b->header.base_offset;
          k->next_cut++)
         rc = rw_piece_writer_flush(&k->writer);
-    return k->fetch->failure = rc ? rc : rw_piece_writer_add(&k->writer, &r->batch, r->bytes);
+    return k->fetch->failure = rc ? rc : rw_piece_writer_add(&k->writer, &b->header, b->bytes);
 }
 
 /* Up to the reader's end, or to the moment. A batch that seems too late is passed over with all
  * that follows, and is read again if an early marker shows that it is not. */
-static int fetch_stretch(struct taking *k, struct rw_remote_reader *r)
+static int fetch_stretch(struct taking *k, struct rw_partition_reader *r)
 {
-    const struct rw_batch *b = &r->batch;
+    const struct rw_batch *b = &r->batch.header;
     int64_t at = k->log->end, judged = at;
     int rc;
     k->has_gap = false;
-    if (r->at != at)
-        rw_remote_seek(r, at);
-    for (; (rc = rw_remote_next(r, k->err)) == 1; at = r->at) {
+    for (r->at = at; (rc = rw_partition_reader_next(r)) == 1; at = r->at) {
         if (k->copy->copiers->is_stopping)
             return RW_E_CANCELED;
         k->has_gap |= b->base_offset > at || b->records_count < r->at - b->base_offset;
@@ -229,8 +212,8 @@ static int fetch_stretch(struct taking *k, struct rw_remote_reader *r)
         if (k->cut.stranger >= 0)
             continue;
         if (at > k->log->end)
-            rw_remote_seek(r, k->log->end);
-        else if ((rc = store_batch(k, r)) != RW_OK)
+            r->at = k->log->end;
+        else if ((rc = store_batch(k, &r->batch)) != RW_OK)
             break;
     }
     k->has_gap |= rc == 0 && at < r->end;
@@ -238,7 +221,7 @@ static int fetch_stretch(struct taking *k, struct rw_remote_reader *r)
     return rc == RW_E_NOMEM ? rw_client_no_memory(k->err) : rc < 0 ? rc : RW_OK;
 }
 
-static int fetch_rest(struct taking *k, struct rw_remote_reader *r)
+static int fetch_rest(struct taking *k, struct rw_partition_reader *r)
 {
     struct rw_client_err *err = k->err;
     int64_t needed = 0, asked = -1;
@@ -246,8 +229,7 @@ static int fetch_rest(struct taking *k, struct rw_remote_reader *r)
     for (int i = 0; !rc && !k->is_cut && asked < r->end && i < STRETCHES_MAX; i++) {
         asked = r->end;
         if ((rc = fetch_stretch(k, r)) == RW_OK && k->has_gap)
-            rc = rw_list_offsets(r->cluster, r->topic, &r->partition, 1, RW_OFFSET_LATEST, false,
-                                 &needed, err);
+            rc = rw_partition_reader_later_end(r, &needed);
         r->end = rw_max(r->end, needed);
     }
     if (rc || (rc = k->fetch->failure = rw_piece_writer_flush(&k->writer)) != RW_OK)
@@ -262,49 +244,24 @@ static int fetch_rest(struct taking *k, struct rw_remote_reader *r)
 }
 
 /* What an earlier round has taken may hold a marker that the cut has to see. */
-static bool can_go_on(const struct taking *k, const struct rw_remote_reader *r)
+static bool can_go_on(const struct taking *k, const struct rw_partition_reader *r)
 {
     return k->log->end > r->start && k->log->end <= r->end &&
            !rw_cut_awaits_marker(&k->cut, k->copy->moment.former_ms);
 }
 
-/* A copier may ask another broker than the command has, which may be behind. */
-static int find_topic(const struct rw_log_fetch *f, struct rw_topic **ret_topic)
-{
-    const struct rw_admin *a = &f->task.copier->admin;
-    struct rw_retry retry = rw_retry(a->cluster, RW_FOR_A_MOMENT);
-    for (bool is_fresh = false;; is_fresh = true) {
-        struct rw_topic *t = rw_cluster_topic(a->cluster, f->topic);
-        if (t && f->partition < t->n_partitions &&
-            (rw_uuid_is_zero(t->id) || rw_uuid_eq(t->id, f->taken->log.topic_id))) {
-            *ret_topic = t;
-            return RW_OK;
-        }
-        if (is_fresh && !rw_retry_again(&retry))
-            return rw_client_fail(a->err, rw_retry_result(&retry, RW_E_NOT_FOUND),
-                                  "a broker does not know it");
-        const int rc = rw_cluster_refresh(a->cluster, &f->topic, 1, false, a->err);
-        if (rc)
-            return rc;
-    }
-}
-
 static int take_remote(struct taking *k)
 {
-    const struct rw_log_fetch *f = k->fetch;
-    struct rw_remote_reader r = {0};
-    struct rw_topic *t = NULL;
-    int rc = find_topic(f, &t);
-    if (!rc)
-        rc = rw_remote_open_remote(&r, f->task.copier->admin.cluster, t, f->partition,
-                                   RW_REPLICA_LEADER, k->err);
-    if (!rc && !can_go_on(k, &r))
-        rc = begin_log(k, &r);
+    struct rw_log_fetch *f = k->fetch;
+    struct rw_partition_reader *r = &f->reader;
+    int rc =
+        rw_partition_reader_open(r, k->copy->skips_cold ? RW_READER_LOCAL_START : RW_READER_START);
+    if (!rc && !can_go_on(k, r))
+        rc = begin_log(k, r);
     if (!rc && !f->fault[0])
-        rc = fetch_rest(k, &r);
+        rc = fetch_rest(k, r);
     if (rc)
         k->log->end = 0;
-    rw_remote_close(&r);
     return rc;
 }
 
@@ -330,10 +287,12 @@ int rw_log_fetch_work(struct rw_copy_task *task)
     struct rw_log_fetch *f = RW_CONTAINER(task, struct rw_log_fetch, task);
     struct rw_copier *own = task->copier;
     int rc = RW_E_RANGE; /* retention overtakes the reader */
+    f->reader.admin = &own->admin;
     for (int tries = 0; !f->failure && rc == RW_E_RANGE && tries < TRIES_MAX; tries++) {
         struct taking k;
         rc = begin_taking(&k, f, &own->copy, f->copy->pieces[own->index], own->admin.err);
         rc = rc ? rc : take_remote(&k);
+        rw_partition_reader_close(&f->reader);
         end_taking(&k);
     }
     return rc;
@@ -427,13 +386,12 @@ static int store_metadata(struct taking *k)
 {
     struct rw_metalog m;
     struct rw_buf all = {0};
-    struct rw_batch b = {0};
+    struct rw_fetched_batch b;
     int rc = rw_metalog_inspect(&m, k->copy->files->env, k->copy->stage.s, &all);
     (void)rw_metalog_close(&m); /* read-only: nothing to lose */
-    for (size_t at = 0; !rc && at < all.n; at += rw_batch_size(&b))
-        if ((rc = rw_batch_check(all.p + at, all.n - at, &b)) == RW_OK)
-            rc = k->fetch->failure =
-                rw_piece_writer_add(&k->writer, &b, rw_slice(all.p + at, rw_batch_size(&b)));
+    struct rw_fetch_cursor cursor = {.left = rw_slice(all.p, all.n)};
+    while (!rc && (rc = rw_fetch_cursor_next(&cursor, &b)) == 1)
+        rc = store_batch(k, &b);
     rw_buf_deinit(&all);
     return rc ? rw_cluster_copy_cannot_write(k->copy, rc) : RW_OK;
 }

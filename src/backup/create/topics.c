@@ -6,8 +6,8 @@
  *    then fetches only what is new, which compaction has had little time to reach.
  * 3. The other topics are copied up to the last moment, and then the schemas.
  *
- * The copiers fetch several partitions at once, of any topics of one rank. Topics are entered in
- * their order, whichever is fetched first.
+ * Requests cover a window of partitions, of any topics of one rank (reader.h). The copiers store
+ * several at once. Topics are entered in their order, whichever is fetched first.
  *
  * A topic that is deleted meanwhile is passed over. One that is being restored keeps its copy.
  */
@@ -15,18 +15,17 @@
 
 #include <inttypes.h>
 #include "admin/settings.h"
-#include "backup/create/reader.h"
 #include "backup/piece_reader.h"
 #include "backup/schemas/stored.h"
 #include "base/assert.h"
+#include "base/list.h"
 #include "base/mem.h"
 #include "base/order.h"
-#include "client/consumer.h"
 #include "meta/alerts.h"
 #include "meta/image.h"
 #include "wire/error.h"
 
-enum { ROUNDS_MAX = 20 };
+enum { ROUNDS_MAX = 20, CHECK_INTERVAL_US = 1000000 };
 
 struct topic {
     struct rw_topic *there;
@@ -36,7 +35,8 @@ struct topic {
     int32_t n_logs;
     int32_t n_unfinished; /* of them, while it is fetched */
     bool is_described, is_fetched;
-    bool is_short; /* the generation before has more records under another id */
+    bool needs_check; /* that it still exists, once nothing is unfinished */
+    bool is_short;    /* the generation before has more records under another id */
 };
 
 struct fetch {
@@ -49,6 +49,17 @@ struct topics {
     struct topic *at; /* in the order of the cluster's, which only grow */
     size_t n, cap;
     struct rw_meta earlier; /* of the generation before, once a restore was met */
+
+    /* The pass over one rank that is under way. */
+    int rank;
+    struct rw_meta_records *list; /* NULL in step 1, which enters nothing */
+    size_t n_entered;
+    int64_t checked_us;
+
+    /* The window: partitions whose requests are combined. */
+    struct rw_partition_reader *readers;
+    struct topic *owners[RW_READERS_MAX];
+    int n_readers;
 };
 
 /* ---- which there are ---- */
@@ -108,7 +119,6 @@ static bool is_gone(const struct topic *t)
            (!t->there->error && !rw_uuid_eq(t->told_id, t->there->id));
 }
 
-/* Records are fetched by the topic's name, so only this shows whose they were. */
 static int look_again(const struct rw_cluster_copy *c, const struct topic *t)
 {
     const char *name = t->there->name;
@@ -133,54 +143,107 @@ static bool is_worth_asking(const struct rw_cluster_copy *c, struct topic *t, in
     return !t->logs[i].fault;
 }
 
-/* ---- the moment ---- */
-
-static int note_end(struct rw_cluster_copy *c, struct topic *t, int32_t i)
+/* Adds the topic's partitions. flush() empties a full window. */
+static int add_to_window(struct topics *all, struct topic *t, int (*flush)(struct topics *all))
 {
-    const char *name = t->logs[i].log.name;
-    const struct rw_backup_log *old = rw_backup_find(&c->before.manifest, name);
-    int64_t end = 0;
-    const int rc = rw_list_offsets(c->admin->cluster, t->there, &i, 1, RW_OFFSET_LATEST, false,
-                                   &end, c->admin->err);
-    if (rc)
-        return rc;
-    t->is_short |= old && end < old->end && !rw_uuid_eq(old->topic_id, t->id);
-    return rw_moment_note_end(&c->moment, name, end) ? rw_client_no_memory(c->admin->err) : RW_OK;
+    int rc = RW_OK;
+    for (int32_t i = 0; !rc && i < t->n_logs; i++) {
+        const char *name = is_worth_asking(all->copy, t, i) ? t->there->name : NULL;
+        all->owners[all->n_readers] = t;
+        all->readers[all->n_readers++] =
+            (struct rw_partition_reader){all->copy->admin, name, t->id, .partition = i};
+        if (all->n_readers == RW_READERS_MAX)
+            rc = flush(all);
+    }
+    return rc;
 }
 
-static int read_coordinator(struct rw_cluster_copy *c, struct topic *t, int32_t i)
+static struct rw_taken_log *log_in_window(const struct topics *all, int i)
 {
-    struct rw_client_err *err = c->admin->err;
-    struct rw_remote_reader r;
-    int rc = rw_remote_open_remote(&r, c->admin->cluster, t->there, i, RW_REPLICA_LEADER, err);
-    r.at = rw_max(r.at, rw_moment_end_of(&c->moment, t->logs[i].log.name));
-    while (!rc && (rc = rw_remote_next(&r, err)) == 1)
-        rc = rw_moment_apply(&c->moment, t->logs[i].log.name, &r.batch, r.bytes, err);
-    rw_remote_close(&r);
+    return &all->owners[i]->logs[all->readers[i].partition];
+}
+
+static bool is_still_worth_asking(const struct topics *all, int i)
+{
+    return all->readers[i].topic &&
+           is_worth_asking(all->copy, all->owners[i], all->readers[i].partition);
+}
+
+static void clear_window(struct topics *all)
+{
+    while (all->n_readers > 0)
+        rw_partition_reader_close(&all->readers[--all->n_readers]);
+}
+
+/* ---- the moment ---- */
+
+static int fail_in_window(struct topics *all, int i, int code)
+{
+    const int rc = rw_taken_log_fail(all->copy, log_in_window(all, i), code);
+    return rc ? rc : look_again(all->copy, all->owners[i]);
+}
+
+static int note_end(struct rw_cluster_copy *c, struct topic *t, struct rw_partition_reader *r)
+{
+    const char *name = t->logs[r->partition].log.name;
+    const struct rw_backup_log *old = rw_backup_find(&c->before.manifest, name);
+    const int rc = rw_partition_reader_open(r, RW_READER_END);
+    if (rc)
+        return rc;
+    t->is_short |= old && r->end < old->end && !rw_uuid_eq(old->topic_id, t->id);
+    return rw_moment_note_end(&c->moment, name, r->end) ? rw_client_no_memory(c->admin->err)
+                                                        : RW_OK;
+}
+
+static int note_window_ends(struct topics *all)
+{
+    int rc = rw_readers_open(all->readers, all->n_readers, RW_READER_END);
+    for (int i = 0; !rc && i < all->n_readers; i++)
+        if (is_still_worth_asking(all, i) &&
+            (rc = note_end(all->copy, all->owners[i], &all->readers[i])))
+            rc = fail_in_window(all, i, rc);
+    clear_window(all);
+    return rc;
+}
+
+static int read_coordinator(struct rw_moment *m, const char *name, struct rw_partition_reader *r)
+{
+    int rc = rw_partition_reader_open(r, RW_READER_START);
+    r->at = rw_max(r->start, rw_moment_end_of(m, name));
+    while (!rc && (rc = rw_partition_reader_next(r)) == 1)
+        rc = rw_moment_apply(m, name, &r->batch.header, r->batch.bytes, r->admin->err);
+    rw_partition_reader_close(r);
     return rc < 0 ? rc : RW_OK;
 }
 
-static int survey_topic(struct rw_cluster_copy *c, struct topic *t, bool coordinators)
+static int read_window_coordinators(struct topics *all)
 {
-    int rc = RW_OK;
-    if (rw_moment_is_coordinators(t->logs->log.name) != coordinators)
-        return RW_OK;
-    for (int32_t i = 0; !rc && i < t->n_logs; i++)
-        if (is_worth_asking(c, t, i) &&
-            (rc = coordinators ? read_coordinator(c, t, i) : note_end(c, t, i))) {
-            rc = rw_taken_log_fail(c, &t->logs[i], rc);
-            rc = rc ? rc : look_again(c, t);
-        }
+    struct rw_moment *m = &all->copy->moment;
+    struct rw_partition_reader *r = all->readers;
+    int rc = rw_readers_open(r, all->n_readers, RW_READER_START);
+    for (int i = 0; i < all->n_readers; i++)
+        r[i].at = rw_max(r[i].start, rw_moment_end_of(m, log_in_window(all, i)->log.name));
+    for (int i = 0; !rc && i < all->n_readers; i++) {
+        rc = rw_readers_read_ahead(&r[i], all->n_readers - i);
+        if (!rc && is_still_worth_asking(all, i) &&
+            (rc = read_coordinator(m, log_in_window(all, i)->log.name, &r[i])))
+            rc = fail_in_window(all, i, rc);
+    }
+    clear_window(all);
     return rc;
 }
 
 static int survey_topics(struct topics *all, bool coordinators)
 {
+    int (*flush)(struct topics *) = coordinators ? read_window_coordinators : note_window_ends;
     int rc = RW_OK;
-    for (int rank = 0; rank <= RW_BACKUP_RANK_OF_SCHEMAS; rank++)
+    for (int rank = 0; rank <= RW_BACKUP_RANK_OF_SCHEMAS; rank++) {
         for (size_t i = 0; !rc && i < all->n; i++)
-            if (is_of_rank(all->copy, &all->at[i], rank))
-                rc = survey_topic(all->copy, &all->at[i], coordinators);
+            if (is_of_rank(all->copy, &all->at[i], rank) &&
+                rw_moment_is_coordinators(all->at[i].logs->log.name) == coordinators)
+                rc = add_to_window(all, &all->at[i], flush);
+        rc = rc ? rc : flush(all);
+    }
     return rc;
 }
 
@@ -199,98 +262,6 @@ static int fix_moment(struct topics *all)
     rc =
         rc ? rc : rw_moment_fix(&c->moment, read_coordinators, all, c->caller.pause, c->admin->err);
     return rc ? rc : learn_topics(all, NULL);
-}
-
-/* ---- fetching ---- */
-
-static int describe(struct rw_cluster_copy *c, struct topic *t)
-{
-    struct rw_taken_settings *one = &t->settings;
-    one->topic = t->there;
-    int rc = rw_cluster_copy_topic_settings(c, &one, 1);
-    if (!rc && one->error)
-        rc = rw_client_fail(c->admin->err, RW_E_BROKER, "the settings of '%s' are not told: %s",
-                            t->there->name, rw_kerr_name(one->error));
-    const struct rw_client_err why = *c->admin->err;
-    t->is_described = true;
-    if (!rc || (!look_again(c, t) && is_gone(t)))
-        return RW_OK;
-    *c->admin->err = why;
-    return rc;
-}
-
-/* A restore by 0.4.0 only closes its topic, as an operator may. */
-static bool is_being_restored(const struct rw_cluster_copy *c, const struct topic *t)
-{
-    return t->settings.is_restoring || (t->settings.is_closed && t->is_short && !c->accepts_loss);
-}
-
-static int finish_log(struct rw_cluster_copy *c, struct topic *t, bool has_failed)
-{
-    t->n_unfinished--;
-    return has_failed || t->n_unfinished == 0 ? look_again(c, t) : RW_OK;
-}
-
-/* Only the first failure is told, and stops the other copiers. */
-static int await_fetch(struct rw_cluster_copy *c, int rc)
-{
-    c->copiers->is_stopping = rc != RW_OK;
-    struct rw_copy_task *task = c->copiers->await(c->copiers);
-    if (!rc)
-        rw_backup_copy_advance(c->files, (uint64_t)atomic_exchange(&c->copiers->progress, 0));
-    if (!task)
-        return rc;
-    struct fetch *f = RW_CONTAINER(task, struct fetch, log.task);
-    rc = rc ? rc : rw_log_fetch_end(c, &f->log);
-    rc = rc ? rc : finish_log(c, f->topic, f->log.taken->fault != NULL);
-    rw_free(f);
-    return rc;
-}
-
-/* Returns when a copier is idle again, so what is decided next is carried out at once. */
-static int start_fetch(struct rw_cluster_copy *c, struct topic *t, int32_t i)
-{
-    int rc = RW_OK;
-    struct fetch *f = rw_alloc(sizeof(*f));
-    if (!f)
-        return rw_client_no_memory(c->admin->err);
-    *f = (struct fetch){
-        {{.work = rw_log_fetch_work}, c, &t->logs[i], t->there->name, .partition = i}, t};
-    c->copiers->start(c->copiers, &f->log.task);
-    while (c->copiers->n_busy == c->copiers->n)
-        rc = await_fetch(c, rc);
-    return rc;
-}
-
-static int start_topic(struct rw_cluster_copy *c, struct topic *t)
-{
-    int rc = RW_OK;
-    t->is_fetched = true;
-    t->n_unfinished = t->n_logs;
-    for (int32_t i = 0; !rc && i < t->n_logs; i++) {
-        t->logs[i].log.is_compacted = t->settings.is_compacted;
-        rc = !is_being_restored(c, t) && is_worth_asking(c, t, i) ? start_fetch(c, t, i)
-                                                                  : finish_log(c, t, false);
-    }
-    return rc;
-}
-
-static int fetch_compacted(struct topics *all, int rank)
-{
-    struct rw_cluster_copy *c = all->copy;
-    int rc = RW_OK;
-    for (size_t i = 0; !rc && i < all->n; i++) {
-        struct topic *t = &all->at[i];
-        if (!is_of_rank(c, t, rank))
-            continue;
-        rc = t->is_described ? RW_OK : describe(c, t);
-        /* The positions of queues are not compacted, but must precede the records too. */
-        if (!rc && (t->settings.is_compacted || rank == 0))
-            rc = start_topic(c, t);
-    }
-    while (c->copiers->n_busy > 0)
-        rc = await_fetch(c, rc);
-    return rc;
 }
 
 static bool needs_later_moment(const struct topics *all)
@@ -404,40 +375,171 @@ static int enter_earlier(struct topics *all, const char *name, struct rw_meta_re
     return RW_OK;
 }
 
-/* From *next on, up to the first that is not yet whole. */
-static int enter_fetched(struct topics *all, int rank, size_t *next, struct rw_meta_records *list)
+/* A restore by 0.4.0 only closes its topic, as an operator may. */
+static bool is_being_restored(const struct rw_cluster_copy *c, const struct topic *t)
+{
+    return t->settings.is_restoring || (t->settings.is_closed && t->is_short && !c->accepts_loss);
+}
+
+/* Up to the first that is not yet whole. */
+static int enter_fetched(struct topics *all)
 {
     struct rw_cluster_copy *c = all->copy;
     int rc = RW_OK;
-    for (; !rc && *next < all->n && all->at[*next].n_unfinished == 0; ++*next) {
-        struct topic *t = &all->at[*next];
-        if (!is_of_rank(c, t, rank))
-            continue;
-        if (!t->is_fetched)
+    for (; !rc && all->n_entered < all->n; all->n_entered++) {
+        struct topic *t = &all->at[all->n_entered];
+        if (t->needs_check || (is_of_rank(c, t, all->rank) && !t->is_fetched))
             break;
-        rc = is_being_restored(c, t) ? enter_earlier(all, t->there->name, list)
-                                     : enter_present(c, t, list);
+        if (is_of_rank(c, t, all->rank))
+            rc = is_being_restored(c, t) ? enter_earlier(all, t->there->name, all->list)
+                                         : enter_present(c, t, all->list);
     }
     return rc;
 }
 
-static int finish_rank(struct topics *all, int rank, struct rw_meta_records *list)
+/* Offsets are requested by a topic's name, so only fresh metadata shows whose they were. */
+static int check_fetched(struct topics *all)
+{
+    const struct rw_admin *a = all->copy->admin;
+    const char **names = rw_alloc_array(all->n + 1, sizeof(*names));
+    int n = 0;
+    if (!names)
+        return rw_client_no_memory(a->err);
+    for (size_t i = 0; i < all->n; i++)
+        if (all->at[i].needs_check && all->at[i].n_unfinished == 0) {
+            all->at[i].needs_check = false;
+            names[n++] = all->at[i].there->name;
+        }
+    const int rc = n > 0 ? rw_cluster_refresh(a->cluster, names, n, false, a->err) : RW_OK;
+    rw_free(names);
+    all->checked_us = rw_cluster_now(a->cluster);
+    return rc || !all->list ? rc : enter_fetched(all);
+}
+
+/* ---- fetching ---- */
+
+/* Only the first failure is told, and stops the other copiers. */
+static int await_fetch(struct topics *all, int rc)
+{
+    struct rw_cluster_copy *c = all->copy;
+    c->copiers->is_stopping = rc != RW_OK;
+    struct rw_copy_task *task = c->copiers->await(c->copiers);
+    if (!rc)
+        rw_backup_copy_advance(c->files, (uint64_t)atomic_exchange(&c->copiers->progress, 0));
+    if (task) {
+        struct fetch *f = RW_CONTAINER(task, struct fetch, log.task);
+        f->topic->n_unfinished--;
+        rc = rc ? rc : rw_log_fetch_end(c, &f->log);
+        if (!rc && f->log.taken->fault)
+            rc = look_again(c, f->topic);
+        rw_free(f);
+    }
+    const bool is_due = rw_cluster_now(c->admin->cluster) - all->checked_us >= CHECK_INTERVAL_US;
+    return !rc && is_due ? check_fetched(all) : rc;
+}
+
+/* Returns when a copier is idle again, so what is decided next is carried out at once. */
+static int start_fetch(struct topics *all, int i)
 {
     struct rw_cluster_copy *c = all->copy;
     int rc = RW_OK;
-    size_t entered = 0;
-    for (size_t i = 0; !rc && i < all->n; i++) {
-        struct topic *t = &all->at[i];
-        /* It is described again, because hours may have passed. */
-        if (is_of_rank(c, t, rank) && !t->is_fetched && !(rc = describe(c, t)))
-            rc = start_topic(c, t);
-        rc = rc ? rc : enter_fetched(all, rank, &entered, list);
+    struct fetch *f = rw_alloc(sizeof(*f));
+    if (!f)
+        return rw_client_no_memory(c->admin->err);
+    *f = (struct fetch){
+        {{.work = rw_log_fetch_work}, c, log_in_window(all, i), .reader = all->readers[i]},
+        all->owners[i]};
+    all->readers[i] = (struct rw_partition_reader){0};
+    c->copiers->start(c->copiers, &f->log.task);
+    while (c->copiers->n_busy == c->copiers->n)
+        rc = await_fetch(all, rc);
+    return rc;
+}
+
+static int fetch_window(struct topics *all)
+{
+    const struct rw_cluster_copy *c = all->copy;
+    struct rw_partition_reader *r = all->readers;
+    int rc =
+        rw_readers_open(r, all->n_readers, c->skips_cold ? RW_READER_LOCAL_START : RW_READER_START);
+    for (int i = 0; i < all->n_readers; i++) {
+        struct rw_taken_log *taken = log_in_window(all, i);
+        r[i].is_compacted = taken->log.is_compacted = all->owners[i]->settings.is_compacted;
+        r[i].needs_later_end = true;
+        r[i].at = rw_taken_log_first_read(c, taken, &r[i]);
     }
-    while (c->copiers->n_busy > 0) {
-        rc = await_fetch(c, rc);
-        rc = rc ? rc : enter_fetched(all, rank, &entered, list);
+    for (int i = 0; !rc && i < all->n_readers; i++) {
+        if (!is_still_worth_asking(all, i))
+            all->owners[i]->n_unfinished--;
+        else if ((rc = rw_readers_read_ahead(&r[i], all->n_readers - i)) == RW_OK)
+            rc = start_fetch(all, i);
     }
-    RW_ASSERT(rc || entered == all->n);
+    clear_window(all);
+    return rc;
+}
+
+/* Step 3 describes them again, because hours may have passed. */
+static int describe(struct topics *all, struct topic *const *topics, int n)
+{
+    struct rw_cluster_copy *c = all->copy;
+    struct rw_taken_settings *asked[RW_READERS_MAX];
+    int32_t n_asked = 0;
+    for (int i = 0; i < n; i++)
+        if (all->list || !topics[i]->is_described) {
+            topics[i]->is_described = true;
+            topics[i]->settings.topic = topics[i]->there;
+            asked[n_asked++] = &topics[i]->settings;
+        }
+    int rc = n_asked > 0 ? rw_cluster_copy_topic_settings(c, asked, n_asked) : RW_OK;
+    for (int i = 0; !rc && i < n; i++)
+        if (topics[i]->settings.error && (look_again(c, topics[i]) || !is_gone(topics[i])))
+            rc = rw_client_fail(c->admin->err, RW_E_BROKER, "the settings of '%s' are not told: %s",
+                                topics[i]->there->name, rw_kerr_name(topics[i]->settings.error));
+    return rc;
+}
+
+/* The topics from *next on, until they fill a window. */
+static int fetch_topics(struct topics *all, size_t *next)
+{
+    struct topic *topics[RW_READERS_MAX];
+    int n = 0;
+    for (int64_t n_logs = 0; *next < all->n; ++*next) {
+        struct topic *t = &all->at[*next];
+        if (!is_of_rank(all->copy, t, all->rank) || (all->list && t->is_fetched))
+            continue;
+        n_logs += t->n_logs;
+        if (n > 0 && n_logs > RW_READERS_MAX)
+            break;
+        topics[n++] = t;
+    }
+    int rc = describe(all, topics, n);
+    for (int i = 0; !rc && i < n; i++) {
+        struct topic *t = topics[i];
+        /* The positions of queues are not compacted, but must precede the records too. */
+        if (!all->list && !t->settings.is_compacted && all->rank != 0)
+            continue;
+        t->is_fetched = t->needs_check = true;
+        if (!is_being_restored(all->copy, t)) {
+            t->n_unfinished = t->n_logs;
+            rc = add_to_window(all, t, fetch_window);
+        }
+    }
+    return rc ? rc : fetch_window(all);
+}
+
+/* list: NULL for step 1. */
+static int fetch_rank(struct topics *all, int rank, struct rw_meta_records *list)
+{
+    int rc = RW_OK;
+    all->rank = rank;
+    all->list = list;
+    all->n_entered = 0;
+    for (size_t next = 0; !rc && next < all->n;)
+        rc = fetch_topics(all, &next);
+    while (all->copy->copiers->n_busy > 0)
+        rc = await_fetch(all, rc);
+    rc = rc ? rc : check_fetched(all);
+    RW_ASSERT(rc || !list || all->n_entered == all->n);
     return rc;
 }
 
@@ -446,7 +548,7 @@ static int finish_schemas(struct topics *all, struct rw_meta_records *list)
 {
     int rc = learn_topics(all, RW_SCHEMAS_TOPIC);
     rc = rc ? rc : rw_cluster_copy_check_reserved(all->copy, list->arena);
-    return rc ? rc : finish_rank(all, RW_BACKUP_RANK_OF_SCHEMAS, list);
+    return rc ? rc : fetch_rank(all, RW_BACKUP_RANK_OF_SCHEMAS, list);
 }
 
 int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list)
@@ -454,21 +556,24 @@ int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *li
     struct topics all = {.copy = c};
     int64_t producer;
     int rc, rounds = 0;
+    if (!(all.readers = rw_alloc_array(RW_READERS_MAX, sizeof(*all.readers))))
+        return rw_client_no_memory(c->admin->err);
     rw_meta_init(&all.earlier);
     do {
         rc = fix_moment(&all);
         for (int rank = 0; !rc && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
-            rc = fetch_compacted(&all, rank);
+            rc = fetch_rank(&all, rank, NULL);
     } while (!rc && needs_later_moment(&all) && ++rounds < ROUNDS_MAX);
     for (size_t at = 0; !rc && (producer = rw_moment_next_committing(&c->moment, &at)) >= 0;)
         if (rw_backup_add_fact(&c->now.manifest, RW_FACT_COMMITTING, "%" PRId64, producer))
             rc = rw_client_no_memory(c->admin->err);
     for (int rank = 0; !rc && rank < RW_BACKUP_RANK_OF_SCHEMAS; rank++)
-        rc = finish_rank(&all, rank, list);
+        rc = fetch_rank(&all, rank, list);
     rc = rc ? rc : finish_schemas(&all, list);
     for (size_t i = 0; i < all.n; i++)
         forget_logs(&all.at[i]);
     rw_free(all.at);
+    rw_free(all.readers);
     rw_meta_deinit(&all.earlier);
     return rc;
 }

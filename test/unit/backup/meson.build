@@ -1,5 +1,8 @@
+test('backup/reader', executable('test_backup_reader', 'test_reader.c', '../client/fake_broker.c',
+  dependencies: [backup, os_files, dep_cmocka, test_support]))
 foreach name : [
   'manifest',
+  'decide',
   'pruning',
   'keep',
   'kafka',
