@@ -5,6 +5,7 @@ its memory with many partitions, and how it fills a long link. README.md tells w
 import functools
 import os
 import random
+import re
 import subprocess
 import tempfile
 import threading
@@ -12,7 +13,8 @@ import time
 from typing import Any
 
 from common import KAFKA_JVM, begin, keep, new_parser
-from kit import TOP, Broker, apache, free_port, here, options, spawn, until, write_file
+from kit import TOP, Broker, apache, errors, free_port, here, options, spawn, until, write_file
+from kit.group_requests import commit
 from kit.mirror import Mirror
 from kit.process import scope
 from kit.sources import RELEASES, Kafka
@@ -142,6 +144,31 @@ def memory() -> None:
     report("1,000 partitions: idle, % of a core", 100 * (cpu_seconds(pid) - before) / 5)
 
 
+def idle() -> None:
+    """Always from Rollway. The kernel counts the bytes of the mirror's connections."""
+    source, target = Broker(), Broker()
+    topics = [f"application.topic-{i}" for i in range(300)]
+    for topic in topics:
+        source.create(topic)
+        source.write(topic, ["x"])
+    for i in range(500):
+        source.coordinator(f"application-{i}")
+        request = commit(f"application-{i}", topics[i % len(topics)], {0: 1})
+        until(lambda: not errors(source.ask("OffsetCommit", 8, **request)), "the commit fails")
+    mirror = Mirror(source, target)
+    mirror.until(lambda: target.committed("application-99", topics[99], [0])[0] == 1, "no offset")
+
+    def transferred() -> int:
+        sockets = subprocess.check_output(["ss", "-Hti", f"dport = {source.port}"], text=True)
+        return sum(map(int, re.findall(r"bytes_(?:sent|received):(\d+)", sockets)))
+
+    time.sleep(10)
+    before, seconds = transferred(), 2 * options.seconds
+    time.sleep(seconds)
+    report("300 idle topics and 500 groups: traffic to the source, kB/s",
+           (transferred() - before) / seconds / 1000, goal=125)
+
+
 def distance() -> None:
     """Always from Rollway. It leaves this program in a network of its own, and so comes last."""
     zones, port = Zones(), free_port()
@@ -167,7 +194,7 @@ def distance() -> None:
 
 
 def measure() -> None:
-    rows = {row.__name__: row for row in (lag, processor, memory, distance)}
+    rows = {row.__name__: row for row in (lag, processor, memory, idle, distance)}
     parser = new_parser("build-bench", mb=1000, rounds=4, rate=5000, seconds=30, link=25)
     parser.add_argument("--source", choices=("rollway", *RELEASES), default="3.9")
     parser.add_argument("--only", nargs="+", choices=rows, default=rows)

@@ -12,7 +12,8 @@ enum rw_config_scope rw_backup_scope_of(int8_t resource_type)
                                                 : RW_SCOPE_BROKER;
 }
 
-bool rw_backup_name_all_keys(struct rw_settings_query *asked, struct rw_arena *arena)
+/* Rollway reports its own keys only if the request names them. False: no memory. */
+static bool name_all_keys(struct rw_settings_query *asked, struct rw_arena *arena)
 {
     const enum rw_config_scope scope = rw_backup_scope_of(asked->of.type);
     size_t n;
@@ -24,22 +25,88 @@ bool rw_backup_name_all_keys(struct rw_settings_query *asked, struct rw_arena *a
     return asked->keys;
 }
 
+/* Kafka may reorder the results. */
+static bool restore_order(struct rw_describe_configs_response *m, const struct rw_resource *of,
+                          int32_t n)
+{
+    for (int32_t i = 0; i < n; i++) {
+        int32_t k = i;
+        while (k < m->n_results && !rw_str_eq(m->results[k].resource_name, of[i].name))
+            k++;
+        if (k >= m->n_results)
+            return false;
+        const struct rw_describe_configs_response_resource found = m->results[k];
+        m->results[k] = m->results[i];
+        m->results[i] = found;
+    }
+    return true;
+}
+
+int rw_source_describe_settings(struct rw_admin *a, struct rw_settings_batch batch,
+                                struct rw_arena *arena,
+                                const struct rw_describe_configs_response_resource **ret_results)
+{
+    if (batch.n == 0)
+        return RW_OK;
+    struct rw_settings_query query = {.of = *batch.of};
+    struct rw_settings_query *queries = rw_admin_rows(arena, batch.n, sizeof(query));
+    void *response = NULL;
+    if (!queries || (!batch.is_kafka && !name_all_keys(&query, arena)))
+        return rw_client_no_memory(a->err);
+    for (int32_t i = 0; i < batch.n; i++) {
+        queries[i] = query;
+        queries[i].of = batch.of[i];
+    }
+    const int rc = rw_admin_ask(a, batch.node,
+                                rw_build_describe_settings(arena, queries, batch.n, 0), &response);
+    if (rc)
+        return rc;
+    *ret_results = ((const struct rw_describe_configs_response *)response)->results;
+    return restore_order(response, batch.of, batch.n)
+               ? RW_OK
+               : rw_client_fail(a->err, RW_E_BROKER, "a broker omits settings from its response");
+}
+
+int rw_source_check_settings(struct rw_admin *a,
+                             const struct rw_describe_configs_response_resource *result)
+{
+    const struct rw_str name = result->resource_name;
+    return result->error_code
+               ? rw_client_fail(a->err, RW_E_BROKER, "the settings of '%.*s' are not told: %s",
+                                name.n, name.p, rw_kerr_name(result->error_code))
+               : RW_OK;
+}
+
 int rw_backup_describe_settings(struct rw_admin *a, int32_t node, struct rw_resource of,
                                 struct rw_arena *arena,
                                 const struct rw_describe_configs_response_resource **ret_settings)
 {
-    struct rw_settings_query asked = {.of = of};
-    const struct rw_describe_configs_response_resource *all = NULL;
-    if (!rw_backup_name_all_keys(&asked, arena))
-        return rw_client_no_memory(a->err);
-    const int rc = rw_admin_ask_settings(a, node, asked, arena, &all);
-    if (rc)
-        return rc;
-    if (all->error_code)
-        return rw_client_fail(a->err, RW_E_BROKER, "the settings of '%.*s' are not told: %s",
-                              of.name.n, of.name.p, rw_kerr_name(all->error_code));
-    *ret_settings = all;
-    return RW_OK;
+    const struct rw_settings_batch one = {node, &of, .n = 1};
+    const int rc = rw_source_describe_settings(a, one, arena, ret_settings);
+    return rc ? rc : rw_source_check_settings(a, *ret_settings);
+}
+
+static enum rw_setting_origin origin_of(int8_t type, int8_t source)
+{
+    const int own = type == RW_RESOURCE_TOPIC   ? RW_SOURCE_TOPIC
+                    : type == RW_RESOURCE_GROUP ? RW_SOURCE_GROUP
+                                                : RW_SOURCE_DYNAMIC_DEFAULT_BROKER;
+    return source == own                 ? RW_SETTING_IS_OWN
+           : source == RW_SOURCE_DEFAULT ? RW_SETTING_IS_BUILT_IN
+                                         : RW_SETTING_IS_TOLD;
+}
+
+bool rw_source_known_settings(const struct rw_describe_configs_response_resource *result,
+                              struct rw_arena *arena, struct rw_known_settings *into)
+{
+    *into =
+        (struct rw_known_settings){rw_admin_rows(arena, result->n_configs, sizeof(*into->at)), 0};
+    for (int32_t i = 0; into->at && i < result->n_configs; i++) {
+        const struct rw_describe_configs_response_config *k = &result->configs[i];
+        into->at[into->n++] = (struct rw_known_setting){
+            k->name, k->value, origin_of(result->resource_type, k->config_source)};
+    }
+    return into->at;
 }
 
 int rw_backup_fetch_users(struct rw_admin *a, struct rw_buf *out)

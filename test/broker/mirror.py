@@ -391,6 +391,19 @@ def _():
     same(["FENCED_INSTANCE_ID"], errors(new.ask("OffsetCommit", 8, **marked)))
 
 
+@scenario("a mirror of many topics does not write its cached settings over newer ones")
+def _():
+    old, new = two_brokers()
+    for i in range(60):
+        old.create(f"more-{i}")
+    mirror = caught_up(old, new)
+    for offset, b in (1, old), (2, new):  # the second is what a promotion or another mirror does
+        b.rollway("topic", "alter", "t", "--set", "retention.bytes=123456789")
+        set_position(old, offset)
+        mirror.until(lambda: position(new) == offset, "the committed offset does not follow")
+    assert "123456789" in new.rollway("topic", "describe", "t", "--configs")
+
+
 @scenario("a cluster is not mirrored into itself, nor into the source of its copies")
 def _():
     old, new = two_brokers()

@@ -6,7 +6,8 @@ import common
 SENDING = re.compile(r"\b(RW_API_[A-Z_]+|rw_cluster_backoff|rw_cluster_call|rw_conn_call)\b")
 REQUEST = re.compile(r"\bstruct rw_(\w+)_request\b")
 BUILDER = re.compile(r"rw_admin_request\(\s*arena,\s+RW_API_(\w+)")
-CALLERS = ("src/cli", "src/client", "src/health", "src/broker/rpc", "src/broker/balancing")
+CALLERS = ("src/backup", "src/cli", "src/client", "src/health", "src/broker/rpc",
+           "src/broker/balancing")
 # Producers and consumers send these too, in forms of their own.
 OF_ALL_CLIENTS = {"api_versions", "metadata", "init_producer_id", "offset_fetch"}
 

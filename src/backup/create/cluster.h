@@ -7,7 +7,7 @@
 #include "backup/create/moment.h"
 #include "backup/create/reader.h"
 #include "backup/generations.h"
-#include "client/admin/tell.h"
+#include "backup/source/source.h"
 #include "meta/records.h"
 
 /* A partition on its way into the generation. */
@@ -120,7 +120,9 @@ RW_MUST int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c,
 /* Those for all brokers, and those of groups. */
 RW_MUST int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_records *list);
 
-/* rights.c. ACLs and quotas. */
+/* rights.c. Describes s->copied into s->arena, and adds its warnings to the generation. */
+RW_MUST int rw_cluster_copy_describe(struct rw_cluster_copy *c, struct rw_source *s);
+/* ACLs and quotas. */
 RW_MUST int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *list);
 /* Sets c->skips_alerts and c->skips_schemas, with a remark the first time. */
 RW_MUST int rw_cluster_copy_check_reserved(struct rw_cluster_copy *c, struct rw_arena *arena);

@@ -4,8 +4,6 @@
 #include "admin/restoring.h"
 #include "backup/ask.h"
 #include "backup/kafka.h"
-#include "client/admin/configure.h"
-#include "wire/error.h"
 
 typedef struct rw_describe_configs_response_resource settings;
 typedef struct rw_describe_configs_response_config setting;
@@ -49,18 +47,6 @@ static enum rw_kafka_setting_fate fate_of(const struct rw_cluster_copy *c, int8_
                        : RW_KAFKA_SETTING_TAKEN;
 }
 
-/* Kafka is asked again for all its keys, so that those which only it has can be named. */
-static int describe(struct rw_cluster_copy *c, struct rw_resource of, struct rw_arena *arena,
-                    const settings **ret_all)
-{
-    struct rw_admin *a = c->admin;
-    const int rc = rw_backup_describe_settings(a, RW_ANY_NODE, of, arena, ret_all);
-    return rc || !c->is_kafka
-               ? rc
-               : rw_admin_settings(a, RW_ANY_NODE, (struct rw_settings_query){.of = of},
-                                   "the settings", arena, ret_all);
-}
-
 /* topic: NULL for other resources. */
 static int add_described(struct rw_cluster_copy *c, struct rw_meta_records *list,
                          struct rw_meta_resource of, const settings *all, int8_t source,
@@ -89,59 +75,40 @@ static int add_described(struct rw_cluster_copy *c, struct rw_meta_records *list
 }
 
 static int add_settings(struct rw_cluster_copy *c, struct rw_meta_records *list,
-                        struct rw_meta_resource of, int8_t source)
+                        const settings *all, int8_t source)
 {
-    const settings *all = NULL;
-    struct rw_arena answer;
-    rw_arena_init(&answer, 0);
-    int rc = describe(c, (struct rw_resource){of.type, of.name}, &answer, &all);
-    rc = rc ? rc : add_described(c, list, of, all, source, NULL);
-    rw_arena_deinit(&answer);
-    return rc;
+    const struct rw_meta_resource of = {all->resource_type, .name = all->resource_name};
+    const int rc = rw_source_check_settings(c->admin, all);
+    return rc ? rc : add_described(c, list, of, all, source, NULL);
 }
 
-static int describe_topics(struct rw_cluster_copy *c, struct rw_taken_settings *const *topics,
-                           int32_t n, struct rw_arena *arena, void **ret_response)
-{
-    struct rw_settings_query like = {.of.type = RW_RESOURCE_TOPIC};
-    struct rw_settings_query *queries = rw_admin_rows(arena, n, sizeof(*queries));
-    if (!queries || (!c->is_kafka && !rw_backup_name_all_keys(&like, arena)))
-        return rw_client_no_memory(c->admin->err);
-    for (int32_t i = 0; i < n; i++) {
-        queries[i] = like;
-        queries[i].of.name = rw_str(topics[i]->topic->name);
-    }
-    return rw_admin_ask(c->admin, RW_ANY_NODE, rw_build_describe_settings(arena, queries, n, 0),
-                        ret_response);
-}
-
-static int add_topic(struct rw_cluster_copy *c, const struct rw_describe_configs_response *m,
-                     struct rw_taken_settings *s)
+static int add_topic(struct rw_cluster_copy *c, const settings *all, struct rw_taken_settings *s)
 {
     const struct rw_meta_resource of = {RW_RESOURCE_TOPIC, rw_str(s->topic->name), s->topic->id};
-    *s = (struct rw_taken_settings){s->topic, RW_KERR_UNKNOWN_SERVER_ERROR, .own.arena = c->arena};
-    for (int32_t i = 0; i < m->n_results; i++)
-        if (rw_str_eq(m->results[i].resource_name, of.name) &&
-            !(s->error = m->results[i].error_code))
-            return add_described(c, &s->own, of, &m->results[i], RW_SOURCE_TOPIC, s);
-    return RW_OK;
+    *s = (struct rw_taken_settings){s->topic, all->error_code, .own.arena = c->arena};
+    return s->error ? RW_OK : add_described(c, &s->own, of, all, RW_SOURCE_TOPIC, s);
 }
 
+/* Kafka is asked again for all its keys, so that those which only it has can be named. */
 int rw_cluster_copy_topic_settings(struct rw_cluster_copy *c,
                                    struct rw_taken_settings *const *topics, int32_t n)
 {
-    struct rw_arena arena;
-    void *response = NULL;
-    rw_arena_init(&arena, 0);
-    c->is_kafka = false;
-    int rc = describe_topics(c, topics, n, &arena, &response);
-    const struct rw_describe_configs_response *m = response;
-    for (int32_t i = 0; !rc && i < m->n_results; i++)
-        c->is_kafka |= !m->results[i].error_code && rw_settings_are_kafkas(&m->results[i]);
-    if (!rc && c->is_kafka)
-        rc = describe_topics(c, topics, n, &arena, &response);
+    struct rw_arena arena = {0};
+    const settings *all = NULL;
+    struct rw_resource *of = rw_admin_rows(&arena, n, sizeof(*of));
+    struct rw_settings_batch batch = {RW_ANY_NODE, of, .n = n};
+    if (!of)
+        return rw_client_no_memory(c->admin->err);
+    for (int32_t i = 0; i < n; i++)
+        of[i] = RW_OF_TOPIC(topics[i]->topic->name);
+    int rc = rw_source_describe_settings(c->admin, batch, &arena, &all);
     for (int32_t i = 0; !rc && i < n; i++)
-        rc = add_topic(c, response, topics[i]);
+        batch.is_kafka |= !all[i].error_code && rw_settings_are_kafkas(&all[i]);
+    c->is_kafka |= batch.is_kafka;
+    if (!rc && batch.is_kafka)
+        rc = rw_source_describe_settings(c->admin, batch, &arena, &all);
+    for (int32_t i = 0; !rc && i < n; i++)
+        rc = add_topic(c, &all[i], topics[i]);
     rw_arena_deinit(&arena);
     return rc;
 }
@@ -154,8 +121,7 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
     if (!name)
         return rw_client_no_memory(c->admin->err);
     int rc = rw_backup_describe_settings(
-        c->admin, id, (struct rw_resource){RW_RESOURCE_BROKER, .name = rw_str(name)},
-        arena, &all);
+        c->admin, id, (struct rw_resource){RW_RESOURCE_BROKER, .name = rw_str(name)}, arena, &all);
     /* A broker that has just gone down must not keep the backup from being made. */
     if (rc && rc != RW_E_CANCELED)
         return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "any settings of broker %d alone", id);
@@ -169,29 +135,22 @@ static int name_settings_of_broker(struct rw_cluster_copy *c, int32_t id, struct
 
 static int add_settings_of_groups(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
-    void *response = NULL;
-    int rc = rw_admin_demand(c->admin, RW_ANY_NODE,
-                             rw_build_list_resources(list->arena, RW_RESOURCE_GROUP),
-                             "the settings of groups", &response);
-    if (rc == RW_E_UNSUPPORTED)
-        return rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
-                                      "any settings of groups, which Kafka lists only from 4.1 on");
-    const struct rw_list_config_resources_response *m = response;
-    for (int32_t i = 0; !rc && i < m->n_config_resources; i++)
-        rc = add_settings(c, list,
-                          (struct rw_meta_resource){RW_RESOURCE_GROUP,
-                                                    .name = m->config_resources[i].resource_name},
-                          RW_SOURCE_GROUP);
+    struct rw_source s = {.arena = list->arena, .copied = RW_STATE(GROUP_SETTINGS)};
+    int rc = rw_cluster_copy_describe(c, &s);
+    for (int32_t i = 0; !rc && i < s.n_group_settings; i++)
+        rc = add_settings(c, list, &s.group_settings[i], RW_SOURCE_GROUP);
     return rc;
 }
 
 int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_meta_records *list)
 {
-    const struct rw_meta_resource all_brokers = {RW_RESOURCE_BROKER, .name = RW_STR_LIT("")};
+    const settings *all = NULL;
     int rc = RW_OK;
     for (int i = 0; !rc && i < c->admin->cluster->n_nodes; i++)
         rc = name_settings_of_broker(c, c->admin->cluster->nodes[i].id, list->arena);
-    rc = rc ? rc : add_settings(c, list, all_brokers, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
+    const struct rw_settings_batch all_brokers = {RW_ANY_NODE, &RW_OF_ALL_BROKERS, 1, c->is_kafka};
+    rc = rc ? rc : rw_source_describe_settings(c->admin, all_brokers, list->arena, &all);
+    rc = rc ? rc : add_settings(c, list, all, RW_SOURCE_DYNAMIC_DEFAULT_BROKER);
     if (!rc && c->is_kafka && rw_cluster_topic(c->admin->cluster, "__share_group_state"))
         rc = rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the positions of Kafka's share groups");
     return rc ? rc : add_settings_of_groups(c, list);

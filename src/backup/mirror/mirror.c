@@ -6,6 +6,9 @@
 
 /* Rounds that are dear, as with thousands of topics, take at most a third of the time. */
 enum { PAUSE_US = 1000000, PAUSE_US_MAX = 10000000, PAUSES_PER_PLAN = 2, LOOK_US = 50000 };
+/* These bound the traffic to a large source. A topic's settings take 4 kB, and the offsets of a
+ * partition or a group take about 150 bytes. */
+enum { CACHE_US_PER_TOPIC = 100000, CACHE_US_MAX = 60000000, IDLE_US_PER_OFFSET = 3000 };
 
 int rw_mirror_init(struct rw_mirror *m)
 {
@@ -26,7 +29,7 @@ void rw_mirror_keep(struct rw_mirror *m, struct rw_round **place, struct rw_roun
 {
     struct rw_round *old = *place;
     *place = round;
-    if (old && old != m->round && old != m->held && old != m->stored) {
+    if (old && old != m->round && old != m->held && old != m->stored && old != m->cached) {
         rw_restore_deinit(&old->restore);
         rw_free(old);
     }
@@ -43,6 +46,7 @@ void rw_mirror_deinit(struct rw_mirror *m)
     rw_mirror_keep(m, &m->round, NULL);
     rw_mirror_keep(m, &m->held, NULL);
     rw_mirror_keep(m, &m->stored, NULL);
+    rw_mirror_keep(m, &m->cached, NULL);
     rw_restore_deinit(&m->brokers);
     rw_map_deinit(&m->followed);
     rw_map_deinit(&m->told[0]);
@@ -87,9 +91,8 @@ static int check_at_start(struct rw_mirror *m)
     return rc == RW_E_EXISTS || rc == RW_E_CANCELED ? rc : RW_OK;
 }
 
-int rw_mirror_plan(struct rw_mirror *m)
+static int plan_round(struct rw_mirror *m, const struct rw_seen_topics *cached)
 {
-    m->began_us = rw_cluster_now(m->target.cluster);
     m->n_faults = 0;
     m->is_source_gone = false;
     rw_mirror_keep(m, &m->round, rw_zalloc(sizeof(*m->round)));
@@ -98,11 +101,36 @@ int rw_mirror_plan(struct rw_mirror *m)
     struct rw_restore *r = &m->round->restore;
     *r = (struct rw_restore){&m->once, m->args, .is_fenced = !m->promotes};
     int rc = m->has_planned ? RW_OK : rw_restore_survey_brokers(&m->brokers);
-    rc = rc ? rc : rw_round_load(m);
+    rc = rc ? rc : rw_round_load(m, cached);
     rc = rc ? rc : rw_round_survey(m);
     if (!rc && rw_restore_plan(&r->saved, &r->present, &r->args, &r->arena, &r->plan))
         rc = rw_restore_no_memory(r);
+    if (!cached) {
+        rw_mirror_keep(m, &m->cached, rc || m->promotes ? NULL : m->round);
+        m->cached_us = m->began_us;
+    }
     find_if_over(m);
+    return rc;
+}
+
+static bool writes_settings(const struct rw_restore_plan *plan)
+{
+    for (size_t i = 0; i < plan->n_actions; i++)
+        if (plan->actions[i].kind == RW_DO_CONFIGURE || plan->actions[i].kind == RW_DO_CREATE)
+            return true;
+    return false;
+}
+
+int rw_mirror_plan(struct rw_mirror *m)
+{
+    m->began_us = rw_cluster_now(m->target.cluster);
+    const bool uses_cache =
+        m->cached && m->began_us - m->cached_us <
+                         rw_min((int64_t)m->cached->there.n * CACHE_US_PER_TOPIC, CACHE_US_MAX);
+    int rc = plan_round(m, uses_cache ? &m->cached->there : NULL);
+    /* Cached settings are never written: a promotion or another mirror may have seen newer ones. */
+    if (!rc && uses_cache && writes_settings(&m->round->restore.plan))
+        rc = plan_round(m, NULL);
     if (rc || m->is_over)
         return rc;
     rw_round_tell_plan(m);
@@ -133,10 +161,26 @@ static int act(struct rw_mirror *m, bool *has_new_partitions)
     return RW_OK;
 }
 
+/* 0 if an end offset or a committed offset has moved since the last call. */
+static int64_t idle_pause_us(struct rw_mirror *m)
+{
+    const struct rw_saved_cluster *s = &m->round->restore.saved;
+    const uint64_t before = m->offsets_sum;
+    int64_t n = 0;
+    m->offsets_sum = 0;
+    for (size_t i = 0; i < s->n_positions; i++, n++)
+        m->offsets_sum += (uint64_t)s->positions[i].offset;
+    for (size_t i = 0; i < s->n_topics; i++)
+        for (int32_t k = 0; k < s->topics[i].n_partitions; k++, n++)
+            m->offsets_sum += (uint64_t)s->topics[i].partitions[k].end;
+    return m->offsets_sum == before && !m->promotes ? n * IDLE_US_PER_OFFSET : 0;
+}
+
 int rw_mirror_carry_out(struct rw_mirror *m, int planned)
 {
     struct rw_cluster *cluster = m->target.cluster;
-    const int64_t pause_us = (rw_cluster_now(cluster) - m->began_us) * PAUSES_PER_PLAN;
+    const int64_t pause_us = rw_max((rw_cluster_now(cluster) - m->began_us) * PAUSES_PER_PLAN,
+                                    planned ? 0 : idle_pause_us(m));
     const int rc = planned ? planned : rw_followed_update(m);
     bool has_new_partitions = false;
     size_t none = 0;

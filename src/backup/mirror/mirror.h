@@ -8,22 +8,7 @@
 
 #include "backup/mirror/lane.h"
 #include "backup/restore/restore.h"
-
-/* A topic as either cluster has described it. */
-struct rw_seen_topic {
-    struct rw_topic *there;
-    struct rw_uuid id;
-    int32_t n_partitions;
-    const struct rw_offset_lookup *starts, *ends;
-    int16_t error;
-    struct rw_known_settings settings; /* also those that it inherits */
-};
-
-struct rw_seen_topics {
-    struct rw_seen_topic *at; /* by name */
-    size_t n;
-    struct rw_known_settings defaults; /* that any of them inherits */
-};
+#include "backup/source/topics.h"
 
 /* A topic whose partitions the lanes have. */
 struct rw_followed {
@@ -51,11 +36,13 @@ struct rw_mirror {
     struct rw_map told[2];  /* hashes of texts: since told_ms, and before */
     struct rw_map unlike;   /* hashes of the ids of topics whose records differ */
     size_t next_lane;
-    int64_t began_us, told_ms;
+    int64_t began_us, cached_us, told_ms;
     int64_t schemas_end;       /* of the source's topic, when they were last added */
     struct rw_restore brokers; /* rw_restore_survey_brokers() */
     /* The last round; that whose positions wait for records; that whose positions are stored. */
     struct rw_round *round, *held, *stored;
+    struct rw_round *cached;     /* the last that requested all settings of the source; or NULL */
+    uint64_t offsets_sum;        /* of the source in the last round, to see that it is idle */
     int64_t positions_ms;        /* when those were read, or the mirror began */
     int n_faults, n_last_faults; /* in this round, and in the last whole one */
     bool has_planned;

@@ -23,7 +23,7 @@ int rw_promotion_find(struct rw_promotion *p, struct rw_admin *a,
     struct rw_seen_topics all = {0};
     struct rw_str moment = RW_STR_NULL;
     bool has_any = false;
-    const int rc = rw_seen_topics_ask(a, args, p->arena, &all);
+    const int rc = rw_seen_topics_ask(a, args, NULL, p->arena, &all);
     if (rc || !(p->topics = rw_arena_array(p->arena, all.n + 1, sizeof(*p->topics))))
         return rc ? rc : rw_client_no_memory(a->err);
     for (const struct rw_seen_topic *t = all.at; t < all.at + all.n; t++) {
@@ -201,7 +201,7 @@ static bool is_chosen(const struct rw_promotion *p, const struct rw_mirror *m,
 int rw_promotion_measure(struct rw_promotion *p, struct rw_mirror *m)
 {
     int32_t n = 0;
-    int rc = rw_seen_topics_ask(&m->target, &m->args, p->arena, &p->seen);
+    int rc = rw_seen_topics_ask(&m->target, &m->args, NULL, p->arena, &p->seen);
     rc = rc ? rc : rw_seen_offsets_ask(&m->target, p->arena, &p->seen);
     for (size_t i = 0; i < p->seen.n; i++)
         n += p->seen.at[i].n_partitions;

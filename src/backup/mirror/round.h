@@ -16,25 +16,10 @@ static inline int64_t rw_mirror_now_ms(const struct rw_mirror *m)
     return rw_wall_ms(m->target.cluster->env->clock);
 }
 
-/* ---- seen.c ---- */
-
-bool rw_mirror_wants(const struct rw_restore_args *args, const struct rw_topic *t);
-/* The wanted topics, and that of the schemas. */
-RW_MUST int rw_seen_topics_ask(struct rw_admin *a, const struct rw_restore_args *args,
-                               struct rw_arena *arena, struct rw_seen_topics *into);
-/* NULL: there is none. */
-struct rw_seen_topic *rw_seen_topic(const struct rw_seen_topics *all, const char *name);
-/* It is mirrored, or was opened by hand. */
-bool rw_seen_awaits_promotion(const struct rw_seen_topic *t);
-bool rw_seen_has_masks(const struct rw_seen_topic *t);
-/* Of all their partitions. One without a leader has -1. */
-RW_MUST int rw_seen_offsets_ask(struct rw_admin *a, struct rw_arena *arena,
-                                struct rw_seen_topics *all);
-
 /* ---- the plan ---- */
 
-/* from_cluster.c: looks at both clusters, and at this one also if the source fails. */
-RW_MUST int rw_round_load(struct rw_mirror *m);
+/* describe.c: looks at both clusters, and at this one also if the source fails. */
+RW_MUST int rw_round_load(struct rw_mirror *m, const struct rw_seen_topics *cached);
 /* survey.c */
 RW_MUST int rw_round_survey(struct rw_mirror *m);
 /* schemas.c */
@@ -57,13 +42,8 @@ void rw_followed_drop(struct rw_mirror *m, struct rw_followed *f);
 void rw_followed_trim(struct rw_mirror *m);
 RW_MUST int rw_followed_store_times(struct rw_mirror *m);
 
-/* ---- groups.c, positions.c ---- */
+/* ---- positions.c ---- */
 
-RW_MUST int rw_round_ask_groups(struct rw_mirror *m, struct rw_arena *arena,
-                                struct rw_group_list *into);
-RW_MUST int rw_round_load_positions(struct rw_restore *r, const struct rw_group_list *groups);
-/* Of all groups that have any, or with named topics of those that have positions in them. */
-RW_MUST int rw_round_load_group_settings(struct rw_mirror *m, const struct rw_group_list *groups);
 /* A copy for which the held ones wait. NULL: there is none. */
 const struct rw_copy *rw_round_find_laggard(const struct rw_mirror *m);
 /* Stores those that have become safe. */
@@ -72,7 +52,7 @@ void rw_round_store_positions(struct rw_mirror *m, struct rw_round *round);
 
 /* ---- mirror.c, report.c ---- */
 
-/* One of the mirror's three gets another, which may be NULL. A round that none has is freed. */
+/* One of the mirror's four gets another, which may be NULL. A round that none has is freed. */
 void rw_mirror_keep(struct rw_mirror *m, struct rw_round **place, struct rw_round *round);
 /* Tells the admin's err as a fault, if rc is one. */
 void rw_mirror_tell_failure(struct rw_mirror *m, int rc);

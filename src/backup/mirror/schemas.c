@@ -4,7 +4,6 @@
 
 #include "backup/mirror/reader.h"
 #include "backup/schemas/merge.h"
-#include "client/admin/one_topic.h"
 #include "meta/rollback.h"
 #include "meta/schemas.h"
 #include "registry/records.h"
@@ -74,11 +73,6 @@ int rw_round_add_schemas(struct rw_mirror *m, bool is_dry)
     const struct rw_seen_topic *t = rw_seen_topic(&m->round->there, RW_SCHEMAS_TOPIC);
     if (m->args.no_schemas || rw_round_copies_schemas_topic(m))
         return RW_OK;
-    if (!t && (is_dry || m->promotes) &&
-        rw_admin_topic_is_hidden(&m->source, RW_STR_LIT(RW_SCHEMAS_TOPIC),
-                                 &m->round->restore.arena))
-        rw_admin_tell(&m->target, "any schemas are left out: the source hides " RW_SCHEMAS_TOPIC
-                                  " from this user");
     if (!t)
         return RW_OK;
     if (t->error || t->n_partitions == 0 || t->starts->offset < 0 || t->ends->offset < 0)

@@ -19,6 +19,14 @@ struct rw_restore_args {
     bool takes_over, is_forced;
 };
 
+static inline bool rw_restore_names(const struct rw_restore_args *args, struct rw_str topic)
+{
+    for (int i = 0; i < args->n_topics; i++)
+        if (rw_str_is(topic, args->topics[i]))
+            return true;
+    return false;
+}
+
 /* ---- what the running cluster has ---- */
 
 struct rw_present_topic {

@@ -96,3 +96,9 @@ bool rw_saved_keys_are_same(const struct rw_user_scram_credential_record *a,
     return a && b && a->stored_key.n == b->stored_key.n &&
            memcmp(a->stored_key.p, b->stored_key.p, a->stored_key.n) == 0;
 }
+
+bool rw_restore_is_of_coordinators(const char *topic)
+{
+    return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0 ||
+           strcmp(topic, "__share_group_state") == 0;
+}

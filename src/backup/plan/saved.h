@@ -130,3 +130,5 @@ const struct rw_user_scram_credential_record *rw_saved_user(const struct rw_save
 /* False if either is NULL. */
 bool rw_saved_keys_are_same(const struct rw_user_scram_credential_record *a,
                             const struct rw_user_scram_credential_record *b);
+/* Its contents come back as positions. */
+bool rw_restore_is_of_coordinators(const char *topic);

@@ -88,12 +88,6 @@ static bool load_resources(struct rw_restore *r)
 
 /* ---- topics ---- */
 
-bool rw_restore_is_of_coordinators(const char *topic)
-{
-    return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0 ||
-           strcmp(topic, "__share_group_state") == 0;
-}
-
 static bool is_wanted(const struct rw_restore_args *args, const char *topic)
 {
     return args->n_topics > 0

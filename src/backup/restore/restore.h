@@ -61,8 +61,6 @@ struct rw_restore {
 /* Fills in the metadata of its generation. RW_E_INVAL: it is the backup of a directory. It sets no
  * text. */
 RW_MUST int rw_generation_source_read(struct rw_generation_source *s);
-/* Its contents come back as positions. */
-bool rw_restore_is_of_coordinators(const char *topic);
 
 /* The source has all topics that are named, and outlives the restore. */
 RW_MUST int rw_restore_load_generation(struct rw_restore *r, const struct rw_generation_source *s);

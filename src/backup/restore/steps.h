@@ -25,14 +25,6 @@ static inline void *rw_restore_array(struct rw_restore *r, size_t n, size_t size
     return rw_arena_array(&r->arena, n + 1, size);
 }
 
-static inline bool rw_restore_names(const struct rw_restore_args *args, struct rw_str topic)
-{
-    for (int i = 0; i < args->n_topics; i++)
-        if (rw_str_is(topic, args->topics[i]))
-            return true;
-    return false;
-}
-
 /* ---- the sources ---- */
 
 /* saved_positions.c: from the coordinators' logs of a generation. */
@@ -44,7 +36,6 @@ RW_MUST int rw_restore_load_newer(struct rw_restore *r);
 
 /* ---- the running cluster: survey.c ---- */
 
-enum rw_setting_origin rw_restore_origin_of(int8_t type, int8_t source);
 /* By the client's last metadata. NULL: it does not exist. */
 struct rw_topic *rw_restore_find_topic(const struct rw_restore *r, const char *name);
 RW_MUST int rw_restore_survey_brokers(struct rw_restore *r);
@@ -57,9 +48,6 @@ RW_MUST int rw_restore_list_offsets(struct rw_restore *r, struct rw_topic *there
 /* The rest needs the topics. */
 RW_MUST int rw_restore_survey_defaults(struct rw_restore *r);
 RW_MUST int rw_restore_survey_access(struct rw_restore *r);
-/* Of the cluster that `a` leads to. */
-RW_MUST int rw_restore_survey_acls(struct rw_restore *r, struct rw_admin *a,
-                                   struct rw_saved_access *into);
 RW_MUST int rw_restore_survey_users(struct rw_restore *r, struct rw_saved_access *into);
 RW_MUST int rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
                                   struct rw_saved_access *into);

@@ -2,40 +2,21 @@
  * restore needs no permissions beyond what it restores. */
 #include "backup/restore/steps.h"
 
-#include <stdlib.h>
-#include "admin/access.h"
 #include "admin/topics.h"
 #include "backup/ask.h"
+#include "backup/source/source.h"
 #include "base/order.h"
 #include "client/admin/configure.h"
 #include "client/consumer.h"
 
 /* ---- settings ---- */
 
-enum rw_setting_origin rw_restore_origin_of(int8_t type, int8_t source)
-{
-    const int own = type == RW_RESOURCE_TOPIC   ? RW_SOURCE_TOPIC
-                    : type == RW_RESOURCE_GROUP ? RW_SOURCE_GROUP
-                                                : RW_SOURCE_DYNAMIC_DEFAULT_BROKER;
-    return source == own                 ? RW_SETTING_IS_OWN
-           : source == RW_SOURCE_DEFAULT ? RW_SETTING_IS_BUILT_IN
-                                         : RW_SETTING_IS_TOLD;
-}
-
 static int survey_settings(struct rw_restore *r, struct rw_resource of,
                            struct rw_known_settings *into)
 {
     const struct rw_describe_configs_response_resource *all = NULL;
     const int rc = rw_backup_describe_settings(r->caller->admin, RW_ANY_NODE, of, &r->arena, &all);
-    if (rc)
-        return rc;
-    into->at = rw_restore_array(r, (size_t)all->n_configs, sizeof(*into->at));
-    into->n = 0;
-    for (int32_t i = 0; into->at && i < all->n_configs; i++)
-        into->at[into->n++] =
-            (struct rw_known_setting){all->configs[i].name, all->configs[i].value,
-                                      rw_restore_origin_of(of.type, all->configs[i].config_source)};
-    return into->at ? RW_OK : rw_restore_no_memory(r);
+    return rc || rw_source_known_settings(all, &r->arena, into) ? rc : rw_restore_no_memory(r);
 }
 
 int rw_restore_survey_brokers(struct rw_restore *r)
@@ -203,66 +184,6 @@ int rw_restore_list_offsets(struct rw_restore *r, struct rw_topic *there, int32_
 
 /* ---- access ---- */
 
-static int compare_acls(const void *a, const void *b)
-{
-    return rw_acl_compare(a, b);
-}
-
-int rw_restore_survey_acls(struct rw_restore *r, struct rw_admin *a, struct rw_saved_access *into)
-{
-    void *response = NULL;
-    size_t n = 0;
-    const int rc = rw_admin_ask(a, RW_ANY_NODE,
-                                rw_build_describe_acls(&r->arena, &RW_ACL_FILTER_ALL), &response);
-    const struct rw_describe_acls_response *m = response;
-    r->present.hides_acls = !rc && m->error_code == RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
-    if (rc || r->present.hides_acls || m->error_code == RW_KERR_SECURITY_DISABLED)
-        return rc;
-    if (m->error_code)
-        return rw_client_fail_kafka(a->err, m->error_code, NULL, 0, "the ACLs");
-    for (int32_t i = 0; i < m->n_resources; i++)
-        n += (size_t)m->resources[i].n_acls;
-    if (!(into->acls = rw_restore_array(r, n, sizeof(*into->acls))))
-        return rw_restore_no_memory(r);
-    for (int32_t i = 0; i < m->n_resources; i++) {
-        const struct rw_describe_acls_response_resource *of = &m->resources[i];
-        for (int32_t k = 0; k < of->n_acls; k++)
-            into->acls[into->n_acls++] =
-                (struct rw_acl){of->resource_type,     of->pattern_type,
-                                of->acls[k].operation, of->acls[k].permission_type,
-                                of->resource_name,     of->acls[k].principal,
-                                of->acls[k].host};
-    }
-    qsort(into->acls, n, sizeof(*into->acls), compare_acls);
-    return RW_OK;
-}
-
-static int survey_quotas(struct rw_restore *r, struct rw_saved_access *into)
-{
-    void *response = NULL;
-    size_t n = 0;
-    const int rc = rw_admin_demand(r->caller->admin, RW_ANY_NODE,
-                                   rw_build_describe_quotas(&r->arena), "the quotas", &response);
-    const struct rw_describe_client_quotas_response *m = response;
-    if (rc)
-        return rc;
-    for (int32_t i = 0; i < m->n_entries; i++)
-        n += (size_t)m->entries[i].n_values;
-    into->quotas = rw_restore_array(r, n, sizeof(*into->quotas));
-    for (int32_t i = 0; i < m->n_entries; i++) {
-        const struct rw_describe_client_quotas_response_entry *e = &m->entries[i];
-        struct rw_pair *whose = rw_restore_array(r, (size_t)e->n_entity, sizeof(*whose));
-        if (!whose || !into->quotas)
-            return rw_restore_no_memory(r);
-        for (int32_t k = 0; k < e->n_entity; k++)
-            whose[k] = (struct rw_pair){e->entity[k].entity_type, e->entity[k].entity_name};
-        for (int32_t k = 0; k < e->n_values; k++)
-            into->quotas[into->n_quotas++] =
-                (struct rw_saved_quota){whose, e->n_entity, e->values[k].key, e->values[k].value};
-    }
-    return RW_OK;
-}
-
 int rw_restore_list_users(struct rw_restore *r, const struct rw_meta_records *list,
                           struct rw_saved_access *into)
 {
@@ -292,12 +213,15 @@ int rw_restore_survey_access(struct rw_restore *r)
     bool needs_acls = had->n_acls > 0;
     for (size_t i = 0; i < r->saved.n_topics; i++)
         needs_acls |= rw_topic_is_renamed(&r->saved.topics[i], &r->present.topics[i]);
+    const unsigned kinds =
+        (needs_acls ? RW_STATE(ACLS) : 0) | (had->n_quotas > 0 ? RW_STATE(QUOTAS) : 0);
+    struct rw_source cluster = {r->caller->admin, &r->arena, .copied = r->args.no_acls ? 0 : kinds};
+    int rc = rw_source_describe(&cluster);
+    r->present.hides_acls = cluster.outcomes[RW_STATE_ACLS] == RW_STATE_DENIED;
+    *has = cluster.access;
     if (!(has->resources = rw_restore_array(r, had->n_resources, sizeof(*has->resources))))
         return rw_restore_no_memory(r);
     has->n_resources = had->n_resources;
-    int rc =
-        r->args.no_acls || !needs_acls ? RW_OK : rw_restore_survey_acls(r, r->caller->admin, has);
-    rc = rc || r->args.no_acls || had->n_quotas == 0 ? rc : survey_quotas(r, has);
     rc = rc || had->n_users == 0 ? rc : rw_restore_survey_users(r, has);
     for (size_t i = 0; !rc && i < had->n_resources; i++)
         rc =

@@ -1,20 +1,18 @@
-/* A cluster that lives as a saved one. Its positions are read before its topics and their ends
- * (positions.c). */
-#include "backup/mirror/round.h"
+/* Converts the description of a running cluster into the planner's saved cluster. */
+#include "backup/source/source.h"
 
 #include "backup/kafka.h"
+#include "base/bisect.h"
 #include "base/order.h"
-#include "client/admin/group_list.h"
-#include "meta/schemas.h"
 
 /* In the spelling in which this cluster will tell it. Here and below, false: no memory. */
-static bool load_setting(struct rw_restore *r, struct rw_known_setting k,
+static bool load_setting(const struct rw_source *s, struct rw_known_setting k,
                          struct rw_known_settings *into)
 {
     struct rw_buf text = {0};
     struct rw_err why;
     const int rc = rw_config_canonical(rw_config_find(RW_SCOPE_TOPIC, k.key), k.value, &text, &why);
-    k.value = rw_arena_str(&r->arena, rw_buf_cstr(&text));
+    k.value = rw_arena_str(s->arena, rw_buf_cstr(&text));
     into->at[into->n++] = k;
     const bool fine = !rc && !text.failed && k.value.p;
     rw_buf_deinit(&text);
@@ -22,35 +20,34 @@ static bool load_setting(struct rw_restore *r, struct rw_known_setting k,
 }
 
 /* topic NULL: the defaults. */
-static bool load_settings(struct rw_restore *r, const char *topic, struct rw_known_settings from,
-                          struct rw_known_settings *into)
+static bool load_settings(const struct rw_source *s, const char *topic,
+                          struct rw_known_settings from, struct rw_known_settings *into)
 {
     size_t n = 0;
     for (size_t i = 0; i < from.n; i++)
         n += !topic || from.at[i].origin == RW_SETTING_IS_OWN;
-    into->at = rw_restore_array(r, n, sizeof(*into->at));
+    into->at = rw_arena_array(s->arena, n + 1, sizeof(*into->at));
     for (size_t i = 0; into->at && i < from.n; i++) {
         const struct rw_known_setting k = from.at[i];
         if (topic && k.origin != RW_SETTING_IS_OWN)
             continue;
         const enum rw_kafka_setting_fate fate = rw_kafka_setting_fate(
             RW_SCOPE_TOPIC, &(struct rw_describe_configs_response_config){k.key, .value = k.value});
-        if (fate == RW_KAFKA_SETTING_TAKEN && !load_setting(r, k, into))
+        if (fate == RW_KAFKA_SETTING_TAKEN && !load_setting(s, k, into))
             return false;
         if (fate == RW_KAFKA_SETTING_REFUSED && k.origin != RW_SETTING_IS_BUILT_IN)
-            rw_admin_tell(r->caller->admin,
-                          "%s=%s of %s is left out, because Rollway would refuse it", k.key.p,
-                          k.value.p, topic ? topic : "the source's brokers");
+            rw_admin_tell(s->admin, "%s=%s of %s is left out, because Rollway would refuse it",
+                          k.key.p, k.value.p, topic ? topic : "the source's brokers");
     }
     return into->at;
 }
 
-static bool load_topic(struct rw_restore *r, const struct rw_seen_topic *seen)
+static bool load_topic(const struct rw_source *s, const struct rw_seen_topic *seen,
+                       struct rw_saved_topic *t)
 {
-    struct rw_saved_topic *t = &r->saved.topics[r->saved.n_topics++];
     *t = (struct rw_saved_topic){
         seen->there->name, seen->id, INT16_MAX, seen->n_partitions,
-        .partitions = rw_restore_array(r, (size_t)seen->n_partitions, sizeof(*t->partitions))};
+        .partitions = rw_admin_rows(s->arena, seen->n_partitions, sizeof(*t->partitions))};
     for (int32_t i = 0; t->partitions && i < t->n_partitions; i++) {
         const int64_t start = seen->starts[i].offset;
         t->partitions[i] =
@@ -58,96 +55,79 @@ static bool load_topic(struct rw_restore *r, const struct rw_seen_topic *seen)
         /* A partition that is being moved has more for a while. */
         t->replicas = (int32_t)rw_min(t->replicas, seen->there->partitions[i].n_replicas);
     }
-    return t->partitions && load_settings(r, t->name, seen->settings, &t->settings);
+    return t->partitions && load_settings(s, t->name, seen->settings, &t->settings);
 }
 
-static bool is_taken(struct rw_mirror *m, const struct rw_seen_topic *t)
+static bool load_group(struct rw_arena *arena, const struct rw_described_group *g,
+                       struct rw_saved_cluster *s)
 {
-    const char *name = t->there->name;
-    const struct rw_seen_topic *here = rw_seen_topic(&m->round->here, name);
-    const int16_t error = (int16_t)(t->error || !here ? t->error : here->error);
-    if (strcmp(name, RW_SCHEMAS_TOPIC) == 0 && !rw_round_copies_schemas_topic(m))
-        return false;
-    if (rw_str_is(rw_str(m->brokers.audit_topic), name)) {
-        rw_admin_tell(&m->target, "%s is left out: this cluster writes its own audit log there",
-                      name);
-        return false;
+    const char *name = rw_arena_cstr(arena, rw_str(g->name));
+    for (int k = 0; k < g->partitions.n; k++) {
+        const struct rw_position *p = &g->partitions.v[k];
+        const size_t topic = RW_BISECT(i, s->n_topics, strcmp(s->topics[i].name, p->topic) < 0);
+        if (topic == s->n_topics || strcmp(s->topics[topic].name, p->topic) != 0 || p->offset < 0 ||
+            p->partition < 0 || p->partition >= s->topics[topic].n_partitions)
+            continue;
+        const char *metadata = p->metadata ? rw_arena_cstr(arena, rw_str(p->metadata)) : "";
+        if (!name || !metadata)
+            return false;
+        s->positions[s->n_positions++] =
+            (struct rw_saved_position){name,      rw_str_is(g->protocol_type, "share"),
+                                       topic,     p->partition,
+                                       p->offset, .metadata = metadata};
     }
-    if (!error && t->n_partitions > 0)
-        return true;
-    rw_restore_fault(
-        &m->once,
-        error == RW_KERR_TOPIC_AUTHORIZATION_FAILED ? "that needs DescribeConfigs on it" : NULL,
-        "%s is not mirrored: %s does not describe it (%s)", name,
-        t->error ? "the source" : "this cluster", rw_kerr_name(error));
-    m->round->lacks_output = true;
-    return false;
+    return true;
 }
 
-static bool load_topics(struct rw_mirror *m)
+static bool load_group_settings(const struct rw_source *s,
+                                const struct rw_describe_configs_response_resource *of,
+                                struct rw_saved_access *into)
 {
-    struct rw_restore *r = &m->round->restore;
-    const struct rw_seen_topics *all = &m->round->there;
-    r->saved.topics = rw_restore_array(r, all->n, sizeof(*r->saved.topics));
-    bool fine = r->saved.topics && load_settings(r, NULL, all->defaults, &r->saved.defaults);
-    for (size_t i = 0; fine && i < all->n; i++)
-        fine = !is_taken(m, &all->at[i]) || load_topic(r, &all->at[i]);
-    return fine;
+    const struct rw_str name = of->resource_name;
+    struct rw_known_settings own = {rw_admin_rows(s->arena, of->n_configs, sizeof(*own.at)), 0};
+    if (of->error_code)
+        rw_source_fault(s, "that needs DescribeConfigs on the group",
+                        "the source does not tell the settings of %.*s: %s", name.n, name.p,
+                        rw_kerr_name(of->error_code));
+    for (int32_t i = 0; own.at && i < of->n_configs; i++) {
+        const struct rw_describe_configs_response_config *k = &of->configs[i];
+        if (k->config_source != RW_SOURCE_GROUP)
+            continue;
+        if (rw_kafka_setting_fate(RW_SCOPE_GROUP, k) == RW_KAFKA_SETTING_TAKEN)
+            own.at[own.n++] = (struct rw_known_setting){k->name, k->value, RW_SETTING_IS_OWN};
+        else
+            rw_admin_tell(s->admin, "%.*s of the group %.*s is left out", k->name.n, k->name.p,
+                          name.n, name.p);
+    }
+    if (own.n > 0)
+        into->resources[into->n_resources++] =
+            (struct rw_saved_resource){RW_RESOURCE_GROUP, name, own};
+    return own.at;
 }
 
-static int load_acls(struct rw_mirror *m, struct rw_restore *r)
+int rw_source_save(const struct rw_source *s,
+                   bool (*includes)(void *arg, const struct rw_seen_topic *t),
+                   struct rw_saved_cluster *into)
 {
-    const int rc = rw_restore_survey_acls(r, &m->source, &r->saved.access);
-    return rc || !r->present.hides_acls
-               ? rc
-               : rw_client_fail_kafka(m->source.err, RW_KERR_CLUSTER_AUTHORIZATION_FAILED, NULL, 0,
-                                      "the ACLs, which need Describe on the cluster");
-}
-
-static int ask_source(struct rw_mirror *m, struct rw_arena *scratch, struct rw_group_list *groups)
-{
-    struct rw_restore *r = &m->round->restore;
-    struct rw_cluster *source = m->source.cluster;
-    r->saved = (struct rw_saved_cluster){RW_RECORDS_ARE_MIRRORED, .time_ms = rw_mirror_now_ms(m),
-                                         .brokers = source->options.brokers};
-    int rc = rw_cluster_refresh(source, NULL, 0, false, m->source.err);
-    /* One that closes connections may only want a login. */
-    m->is_source_gone = rw_code_is_connection(rc) && rc != RW_E_CLOSED;
-    if (!(r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id)))
-        return rw_restore_no_memory(r);
-    const bool is_unreached = rc != RW_OK;
-    rc = rc || m->args.no_groups ? rc : rw_round_ask_groups(m, scratch, groups);
-    rc = rc || m->args.no_groups ? rc : rw_round_load_group_settings(m, groups);
-    rc = rc ? rc : rw_seen_topics_ask(&m->source, &m->args, &r->arena, &m->round->there);
-    rc = rc ? rc : rw_seen_offsets_ask(&m->source, &r->arena, &m->round->there);
-    rc = rc || m->args.no_acls ? rc : load_acls(m, r);
-    if (!rc)
-        return RW_OK;
-    const struct rw_client_err why = *m->source.err;
-    return rw_admin_refuse(
-        &m->source, rc,
-        is_unreached ? "--from names its brokers, and --from-config FILE has its login and TLS"
-                     : why.hint,
-        "the source: %s", why.text);
-}
-
-/* This cluster comes last. So what is done to the source after a promotion, such as emptying it, is
- * never planned for a promoted topic. */
-int rw_round_load(struct rw_mirror *m)
-{
-    struct rw_restore *r = &m->round->restore;
-    struct rw_group_list groups = {0};
-    struct rw_arena scratch = {0};
-    const int asked = ask_source(m, &scratch, &groups);
-    const struct rw_client_err why = *m->source.err;
-    int rc = rw_seen_topics_ask(&m->target, &m->args, &r->arena, &m->round->here);
-    if (rc)
-        m->round->here.n = 0;
-    else if ((rc = asked) != RW_OK)
-        *m->source.err = why;
-    rc = rc ? rc : rw_seen_offsets_ask(&m->target, &r->arena, &m->round->here);
-    rc = rc || load_topics(m) ? rc : rw_restore_no_memory(r);
-    rc = rc ? rc : rw_round_load_positions(r, &groups);
-    rw_arena_deinit(&scratch);
-    return rc;
+    size_t n_offsets = 0;
+    for (int i = 0; i < s->groups.n; i++)
+        n_offsets += (size_t)s->groups.groups[i].partitions.n;
+    if (s->copied & RW_STATE(ACLS)) {
+        into->access.acls = s->access.acls;
+        into->access.n_acls = s->access.n_acls;
+    }
+    into->topics = rw_arena_array(s->arena, s->topics.n + 1, sizeof(*into->topics));
+    into->positions = rw_arena_array(s->arena, n_offsets + 1, sizeof(*into->positions));
+    into->access.resources =
+        rw_admin_rows(s->arena, s->n_group_settings, sizeof(struct rw_saved_resource));
+    bool fine = into->topics && into->positions && into->access.resources &&
+                load_settings(s, NULL, s->topics.defaults, &into->defaults);
+    for (size_t i = 0; fine && i < s->topics.n; i++)
+        if (includes(s->admin->tell_arg, &s->topics.at[i]))
+            fine = load_topic(s, &s->topics.at[i], &into->topics[into->n_topics++]);
+    for (int i = 0; fine && i < s->groups.n; i++)
+        fine = load_group(s->arena, &s->groups.groups[i], into);
+    for (int32_t i = 0; fine && i < s->n_group_settings; i++)
+        fine = load_group_settings(s, &s->group_settings[i], &into->access);
+    return fine ? RW_OK : rw_client_no_memory(s->admin->err);
 }

@@ -1,16 +1,14 @@
-/* Describes the topics of a cluster in a few requests, since it may be far away. */
-#include "backup/mirror/round.h"
+/* See topics.h. */
+#include "backup/source/topics.h"
 
 #include <stdlib.h>
+#include "admin/restoring.h"
 #include "backup/ask.h"
 #include "base/bisect.h"
-#include "base/order.h"
 #include "meta/alerts.h"
 #include "meta/masking.h"
 #include "meta/schemas.h"
 #include "wire/offsets.h"
-
-enum { TOPICS_AT_ONCE = 200 };
 
 bool rw_mirror_wants(const struct rw_restore_args *args, const struct rw_topic *t)
 {
@@ -42,7 +40,7 @@ bool rw_seen_has_masks(const struct rw_seen_topic *t)
 struct describing {
     struct rw_seen_topics *all;
     struct rw_arena *arena;
-    struct rw_settings_query query;
+    size_t defaults_max;
     struct rw_known_settings last; /* the next topic shares the texts that it has too */
 };
 
@@ -59,55 +57,68 @@ static bool take_setting(struct describing *d, size_t i, struct rw_known_setting
     k->value.p = rw_arena_cstr(d->arena, k->value);
     if (!k->key.p || !k->value.p)
         return false;
-    if (k->origin != RW_SETTING_IS_OWN && defaults->n < (size_t)d->query.n_keys &&
+    if (k->origin != RW_SETTING_IS_OWN && defaults->n < d->defaults_max &&
         !rw_known_find(*defaults, k->key))
         defaults->at[defaults->n++] = *k;
     return true;
 }
 
-static bool take_settings(struct describing *d,
-                          const struct rw_describe_configs_response_resource *of)
+/* Copies them into the arena. False: no memory. */
+static bool take_settings(struct describing *d, struct rw_seen_topic *t,
+                          struct rw_known_settings from)
 {
-    const char *name = rw_arena_cstr(d->arena, of->resource_name);
-    if (!name)
-        return false;
-    struct rw_seen_topic *t = rw_seen_topic(d->all, name);
-    if (!t || (t->error = (int16_t)(t->there->error ? t->there->error : of->error_code)))
-        return true;
     struct rw_known_settings *into = &t->settings;
-    *into =
-        (struct rw_known_settings){rw_admin_rows(d->arena, of->n_configs, sizeof(*into->at)), 0};
-    for (int32_t i = 0; into->at && i < of->n_configs; i++) {
-        struct rw_known_setting k = {
-            of->configs[i].name, of->configs[i].value,
-            rw_restore_origin_of(RW_RESOURCE_TOPIC, of->configs[i].config_source)};
+    into->at = rw_arena_array(d->arena, from.n + 1, sizeof(*into->at));
+    for (size_t i = 0; into->at && i < from.n; i++) {
+        struct rw_known_setting k = from.at[i];
         if (k.value.n < 0)
             continue;
         if (!take_setting(d, into->n, &k))
             return false;
         into->at[into->n++] = k;
     }
+    t->error = 0;
     d->last = *into;
     return into->at;
 }
 
-static int describe_some(struct rw_admin *a, struct describing *d, size_t first)
+static int describe_batch(struct rw_admin *a, struct describing *d, const struct rw_resource *of,
+                          int32_t n)
 {
-    const int32_t n = (int32_t)rw_min((int64_t)(d->all->n - first), TOPICS_AT_ONCE);
-    struct rw_settings_query queries[TOPICS_AT_ONCE];
-    struct rw_arena answer = {0};
-    void *response = NULL;
-    for (int32_t i = 0; i < n; i++) {
-        queries[i] = d->query;
-        queries[i].of = RW_OF_TOPIC(d->all->at[first + (size_t)i].there->name);
+    const struct rw_describe_configs_response_resource *results = NULL;
+    struct rw_arena scratch = {0};
+    int rc = rw_source_describe_settings(a, (struct rw_settings_batch){RW_ANY_NODE, of, .n = n},
+                                         &scratch, &results);
+    for (int32_t i = 0; !rc && i < n; i++) {
+        struct rw_seen_topic *t = rw_seen_topic(d->all, of[i].name.p);
+        struct rw_known_settings known;
+        t->error = (int16_t)(t->there->error ? t->there->error : results[i].error_code);
+        if (!t->error && (!rw_source_known_settings(&results[i], &scratch, &known) ||
+                          !take_settings(d, t, known)))
+            rc = rw_client_no_memory(a->err);
     }
-    int rc =
-        rw_admin_ask(a, RW_ANY_NODE, rw_build_describe_settings(&answer, queries, n, 0), &response);
-    const struct rw_describe_configs_response *m = response;
-    for (int32_t i = 0; !rc && i < m->n_results; i++)
-        rc = take_settings(d, &m->results[i]) ? RW_OK : rw_client_no_memory(a->err);
-    rw_arena_deinit(&answer);
+    rw_arena_deinit(&scratch);
     return rc;
+}
+
+static int describe_settings(struct rw_admin *a, struct describing *d,
+                             const struct rw_seen_topics *cached)
+{
+    struct rw_resource batch[RW_SETTINGS_BATCH];
+    int32_t n = 0;
+    int rc = RW_OK;
+    for (struct rw_seen_topic *t = d->all->at; !rc && t < d->all->at + d->all->n; t++) {
+        const struct rw_seen_topic *old = cached ? rw_seen_topic(cached, t->there->name) : NULL;
+        if (old && !old->error && !t->there->error && rw_uuid_eq(old->id, t->id))
+            rc = take_settings(d, t, old->settings) ? RW_OK : rw_client_no_memory(a->err);
+        else
+            batch[n++] = RW_OF_TOPIC(t->there->name);
+        if (n == RW_SETTINGS_BATCH) {
+            rc = describe_batch(a, d, batch, n);
+            n = 0;
+        }
+    }
+    return rc || n == 0 ? rc : describe_batch(a, d, batch, n);
 }
 
 /* ---- topics ---- */
@@ -119,10 +130,11 @@ static int by_name(const void *left, const void *right)
 }
 
 int rw_seen_topics_ask(struct rw_admin *a, const struct rw_restore_args *args,
-                       struct rw_arena *arena, struct rw_seen_topics *into)
+                       const struct rw_seen_topics *cached, struct rw_arena *arena,
+                       struct rw_seen_topics *into)
 {
     struct rw_cluster *c = a->cluster;
-    struct describing d = {into, arena, .query.of.type = RW_RESOURCE_TOPIC};
+    struct describing d = {into, .arena = arena};
     for (int i = 0; i < c->n_topics; i++) /* the answer does not name those that were deleted */
         c->topics[i]->error = RW_KERR_UNKNOWN_TOPIC_OR_PARTITION;
     int rc = rw_cluster_refresh(c, NULL, -1, false, a->err);
@@ -130,9 +142,9 @@ int rw_seen_topics_ask(struct rw_admin *a, const struct rw_restore_args *args,
         return rc;
     if (c->n_nodes == 0)
         return rw_client_fail(a->err, RW_E_AGAIN, "the cluster has no broker yet");
-    if (!rw_backup_name_all_keys(&d.query, arena) ||
-        !(into->at = rw_admin_rows(arena, c->n_topics, sizeof(*into->at))) ||
-        !(into->defaults.at = rw_admin_rows(arena, d.query.n_keys, sizeof(*into->defaults.at))))
+    (void)rw_config_table(&d.defaults_max);
+    if (!(into->at = rw_admin_rows(arena, c->n_topics, sizeof(*into->at))) ||
+        !(into->defaults.at = rw_arena_array(arena, d.defaults_max, sizeof(*into->defaults.at))))
         return rw_client_no_memory(a->err);
     for (int i = 0; i < c->n_topics; i++) {
         struct rw_topic *t = c->topics[i];
@@ -141,9 +153,7 @@ int rw_seen_topics_ask(struct rw_admin *a, const struct rw_restore_args *args,
                                                          .error = RW_KERR_UNKNOWN_SERVER_ERROR};
     }
     qsort(into->at, into->n, sizeof(*into->at), by_name);
-    for (size_t i = 0; !rc && i < into->n; i += TOPICS_AT_ONCE)
-        rc = describe_some(a, &d, i);
-    return rc;
+    return describe_settings(a, &d, cached);
 }
 
 int rw_seen_offsets_ask(struct rw_admin *a, struct rw_arena *arena, struct rw_seen_topics *all)

@@ -1,0 +1,99 @@
+/* Chooses what a round requests of both clusters, and which topics it mirrors. */
+#include "backup/mirror/round.h"
+
+#include "backup/source/source.h"
+#include "meta/schemas.h"
+
+static bool is_taken(void *mirror, const struct rw_seen_topic *t)
+{
+    struct rw_mirror *m = mirror;
+    const char *name = t->there->name;
+    const struct rw_seen_topic *here = rw_seen_topic(&m->round->here, name);
+    const int16_t error = (int16_t)(t->error || !here ? t->error : here->error);
+    if (strcmp(name, RW_SCHEMAS_TOPIC) == 0 && !rw_round_copies_schemas_topic(m))
+        return false;
+    if (rw_str_is(rw_str(m->brokers.audit_topic), name)) {
+        rw_admin_tell(&m->target, "%s is left out: this cluster writes its own audit log there",
+                      name);
+        return false;
+    }
+    if (!error && t->n_partitions > 0)
+        return true;
+    rw_restore_fault(
+        &m->once,
+        error == RW_KERR_TOPIC_AUTHORIZATION_FAILED ? "that needs DescribeConfigs on it" : NULL,
+        "%s is not mirrored: %s does not describe it (%s)", name,
+        t->error ? "the source" : "this cluster", rw_kerr_name(error));
+    m->round->lacks_output = true;
+    return false;
+}
+
+/* Only the first round looks for what is omitted: each denied request adds a line to the source's
+ * audit log. A promotion looks again. */
+static void choose_kinds(const struct rw_mirror *m, struct rw_source *s)
+{
+    const struct rw_restore_args *args = &m->args;
+    s->required = args->no_acls ? 0 : RW_STATE(ACLS);
+    s->copied = s->required | RW_STATE(TOPICS) |
+                (args->no_groups ? 0 : RW_STATE(OFFSETS) | RW_STATE(GROUP_SETTINGS));
+    if (m->has_planned)
+        return;
+    s->copied |= (args->no_schemas ? 0 : RW_STATE(SCHEMAS)) |
+                 (args->n_topics > 0 ? 0 : RW_STATE(HIDDEN_TOPICS));
+    s->omitted = ~s->copied & (RW_STATE(OFFSETS) | RW_STATE(ACLS) | RW_STATE(QUOTAS) |
+                               RW_STATE(USERS) | RW_STATE(ALERT_RULES) | RW_STATE(SCHEMAS));
+}
+
+static int describe_source(struct rw_mirror *m, struct rw_source *s)
+{
+    struct rw_restore *r = &m->round->restore;
+    struct rw_cluster *source = m->source.cluster;
+    r->saved = (struct rw_saved_cluster){RW_RECORDS_ARE_MIRRORED, .time_ms = rw_mirror_now_ms(m),
+                                         .brokers = source->options.brokers};
+    int rc = rw_cluster_refresh(source, NULL, 0, false, m->source.err);
+    /* One that closes connections may only want a login. */
+    m->is_source_gone = rw_code_is_connection(rc) && rc != RW_E_CLOSED;
+    if (!(r->saved.moment = rw_arena_printf(&r->arena, RW_MIRROR_MOMENT "%s", source->cluster_id)))
+        return rw_restore_no_memory(r);
+    const bool is_unreached = rc != RW_OK;
+    choose_kinds(m, s);
+    rc = rc ? rc : rw_source_describe(s);
+    m->round->there = s->topics;
+    const char *warning;
+    for (int at = 0; !rc && (warning = rw_source_next_warning(s, &at));)
+        rw_admin_tell(&m->target, "not copied: %s", warning);
+    if (!rc)
+        return RW_OK;
+    const struct rw_client_err why = *m->source.err;
+    return rw_admin_refuse(
+        &m->source, rc,
+        is_unreached ? "--from names its brokers, and --from-config FILE has its login and TLS"
+                     : why.hint,
+        "the source: %s", why.text);
+}
+
+/* This cluster comes last. So what is done to the source after a promotion, such as emptying it, is
+ * never planned for a promoted topic. */
+int rw_round_load(struct rw_mirror *m, const struct rw_seen_topics *cached)
+{
+    struct rw_restore *r = &m->round->restore;
+    struct rw_arena scratch = {0};
+    struct rw_source source = {.admin = &m->source,
+                               .arena = &r->arena,
+                               .args = &m->args,
+                               .cached = cached,
+                               .groups_arena = &scratch,
+                               .requires_stable_offsets = m->promotes,
+                               .tell_fault = rw_mirror_tell_fault};
+    const int asked = describe_source(m, &source);
+    const struct rw_client_err why = *m->source.err;
+    int rc = rw_seen_topics_ask(&m->target, &m->args, NULL, &r->arena, &m->round->here);
+    if (rc)
+        m->round->here.n = 0;
+    else if ((rc = asked) != RW_OK)
+        *m->source.err = why;
+    rc = rc ? rc : rw_seen_offsets_ask(&m->target, &r->arena, &m->round->here);
+    rc = rc ? rc : rw_source_save(&source, is_taken, &r->saved);
+    rw_arena_deinit(&scratch);
+    return rc;
+}

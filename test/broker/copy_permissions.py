@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""Backup, mirror and promote name each kind of state that they do not copy. Speaks TAP."""
+
+import pathlib
+
+from kit import Broker, errors, main, same, scenario, until
+from kit.group_requests import commit
+from kit.logins import PLAIN_MODULE
+from kit.mirror import Mirror
+from kit.secured import Secured
+
+HIDDEN = "topics that this user may not see"
+# A user, what that user is denied, the backup's status and words, and those of mirror and promote.
+CASES = [
+    ("topics", ["all topic hidden"], 0, HIDDEN, 0, HIDDEN),
+    ("settings", ["describe-configs topic t"], 1, "settings of 't'", 7, "needs DescribeConfigs"),
+    ("offsets", ["all topic __consumer_offsets", "all group g"], 0, "committed offsets",
+     7, "positions of g"),
+    ("schemas", ["all topic _schemas"], 0, "the schemas", 0, "the schemas"),
+    ("alerts", ["all topic __rollway_alerts"], 0, "the alert rules", 0, "the alert rules"),
+    # Several kinds share one permission, and a backup fails at the first of them.
+    ("users", ["describe cluster"], 4, "the users",
+     0, "SCRAM users|any ACLs|hidden topics cannot be ruled out|offsets of any groups"),
+    ("quotas", ["describe-configs cluster"], 1, "the settings", 0, "any quotas|settings of groups"),
+]
+
+
+def mirrored_pair(users):
+    old = Secured(users=users, anonymous_admin=True)
+    new = Broker("offsets.topic.num.partitions=1")
+    for user in "admin", *users:
+        pathlib.Path(user).write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+            f'sasl.jaas.config={PLAIN_MODULE} username="{user}" password="{user}-secret";\n')
+    old.create("t")
+    old.write("t", ["a"])
+    mirror = Mirror(old, new, "--from-config", "admin")
+    mirror.reaches("t", 1)
+    mirror.stop()
+    return old, new
+
+
+def messages(broker, *words, status=0):
+    done = broker.try_rollway(*words)
+    same(status, done.returncode, done.stderr)
+    return done.stderr
+
+
+def dry_runs(old, new, user, status=0):
+    return [messages(new, "cluster", command, "--from", old.address, "--from-config", user, "--dry",
+                     status=status) for command in ("mirror", "promote")]
+
+
+@scenario("each kind of state is denied in turn, and backup, mirror and promote name it")
+def _():
+    old, new = mirrored_pair([case[0] for case in CASES])
+    old.create("hidden")
+    old.coordinator("g")
+    until(lambda: not errors(old.ask("OffsetCommit", 8, **commit("g", "t", {0: 1}))), "no commit")
+    for user, denied, backup_status, backup_words, status, words in CASES:
+        everything = "cluster", "group *", "topic *", "topic _schemas", "topic __rollway_alerts"
+        old.allow(*(f"allow {user} all {resource}" for resource in everything),
+                  *(f"deny {user} {permission}" for permission in denied))
+        output = messages(old, "-b", old.address, "--command-config", user, "cluster", "backup",
+                          user + ".backup", status=backup_status)
+        assert backup_words in output, (user, output)
+        for output in dry_runs(old, new, user, status):
+            assert all(part in output for part in words.split("|")), (user, output)
+    assert HIDDEN in messages(new, "cluster", "promote", "--from-config", "topics", "--yes",
+                              "--idle", "0")
+
+
+@scenario("a mirror warns of ACLs, quotas and users only if the source has some")
+def _():
+    old, new = mirrored_pair([])
+    for output in dry_runs(old, new, "admin"):
+        assert "not copied" not in output, output
+    old.allow("allow ann read topic t")
+    old.rollway("quota", "set", "user=ann", "producer_byte_rate=1000000")
+    old.rollway("user", "set", "ann", stdin="ann-secret\n")
+    for output in dry_runs(old, new, "admin"):
+        assert all(f"not copied: any {kind}" in output for kind in ("ACLs", "quotas", "SCRAM"))
+
+
+main()
