@@ -153,15 +153,15 @@ static void a_gap_gets_a_marker_only_from_a_transaction(void **state)
         int64_t fetched_end, stable_end;
         struct marker marker;
     } cases[] = {
-        {"A+", "A.", 2, 2, {1, 101, '+'}},    {"A+BC-", "A....", 5, 5, {4, 104, '-'}},
-        {"A+BC-", "A.", 4, 5, {1, 101, '+'}}, {"A+BC-", "A...", 4, 4, {3, RW_NO_TIMESTAMP, '-'}},
+        {"A+", "A.", 2, 2, {1, 101, '+'}}, {"A+BC-", "A....", 5, 5, {4, 104, '-'}},
+        {"A+BC-", "A", 4, 5, {0}},         {"A+BC-", "A...", 4, 4, {3, RW_NO_TIMESTAMP, '-'}},
         {"a..b", "a..b", 4, 4, {0}},
     };
     (void)state;
     for (size_t i = 0; i < RW_COUNT(cases); i++) {
         resume("", cases[i].source, 0, (struct rw_mirror_rules){0});
-        m.row.records.n -= cases[i].source[cases[i].fetched_end] != 0;
-        m.row.last_stable_offset = cases[i].stable_end;
+        m.batches.left.n -= cases[i].source[cases[i].fetched_end] != 0;
+        m.stable_end = cases[i].stable_end;
         check_copy(cases[i].expected, RW_MIRROR_GOES_ON);
         assert_int_equal(m.marker.type, cases[i].marker.type);
         assert_int_equal(m.marker.offset, cases[i].marker.offset);
