@@ -387,3 +387,9 @@ SH
     fails admin_requests "RW_API_FETCH: a command asks through"
     fails admin_requests "has its builder in src/admin/topics.c"
 }
+
+@test "a Fetch request outside the fetcher is found" {
+    mkdir -p "$TREE/src/backup"
+    echo 'struct rw_fetch_request m;' >"$TREE/src/backup/reader.c"
+    fails fetch_requests "src/backup/reader.c:1: read through client/fetcher.h"
+}

@@ -127,7 +127,7 @@ static void fill_rows(int32_t node, const struct rw_fetch_request *q, struct rw_
         has_records |= row->records.n > 0;
         t->n_partitions += q->session_epoch <= 0 || row->error_code || row->records.n > 0;
     }
-    broker.now_us += has_records ? 0 : q->max_wait_ms * 1000;
+    broker.now_us += has_records ? 0 : q->max_wait_ms * INT64_C(1000);
 }
 
 static void fetch(int32_t node, enum fault fault, const struct rw_fetch_request *q,
