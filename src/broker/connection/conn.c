@@ -454,11 +454,6 @@ void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c)
         begin_within_quota(c);
 }
 
-void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s))
-{
-    rw_conns_stop_party(s, RW_PARTY_CONTROLLERS, grace_us, stopped);
-}
-
 void rw_conns_stop_party(struct rw_shard *s, enum rw_party party, int64_t grace_us,
                          void (*stopped)(struct rw_shard *s))
 {

@@ -211,9 +211,8 @@ void rw_conns_free(struct rw_shard *s);
 /* Takes over a connection whose sock, listener, kind and gone are set. In any case gone(c) is
  * called on shard 0 in the end. */
 void rw_conns_adopt(struct rw_shard *s, struct rw_conn *c);
-/* No new requests; what is in flight is answered within grace_us; then stopped(s). */
-void rw_conns_stop(struct rw_shard *s, int64_t grace_us, void (*stopped)(struct rw_shard *s));
-/* The same for one party and those before it; the others go on. One such call at a time. */
+/* For one party and those before it: no new requests; what is in flight is answered within
+ * grace_us; then stopped(s). The others go on. One such call at a time. */
 void rw_conns_stop_party(struct rw_shard *s, enum rw_party party, int64_t grace_us,
                          void (*stopped)(struct rw_shard *s));
 
