@@ -165,7 +165,7 @@ LONG = {
     "slow": Level(meson_tests(lambda test: {"long", "plain"} <= test.suites)),
     "sanitizers": Level(meson_tests(lambda test: not test.suites & {"plain", "fuzz"}), ASAN),
     "threads": Level(races, TSAN),
-    "matrix": Level(scripts(1800, "interop --ci matrix", "interop java-clients")),
+    "matrix": Level(scripts(1800, "interop --ci matrix copies", "interop java-clients")),
     "console": Level(scripts(HOUR, "console")),
     "faults": Level(scripts(1800, "faults --sample")),
     "chaos": Level(chaos),

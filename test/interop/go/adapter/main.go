@@ -1,4 +1,4 @@
-// The adapters of franz-go and sarama (see ../../matrix/README.md), with the client's name in front.
+// The adapters of franz-go, sarama and kafka-go (see ../../matrix/README.md), with the client's name in front.
 package main
 
 import (
@@ -20,7 +20,8 @@ var (
 )
 
 func main() {
-	map[string]map[string]func(){"franz-go": franzVerbs, "sarama": saramaVerbs}[client][verb]()
+	map[string]map[string]func(){"franz-go": franzVerbs, "sarama": saramaVerbs,
+		"kafka-go": kafkaGoVerbs}[client][verb]()
 }
 
 func version() {
