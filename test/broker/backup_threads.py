@@ -3,12 +3,13 @@
 import glob
 import itertools
 import os
+import socket
 import threading
 
 from kit import PATIENCE, Broker, free_port, main, numbered, same, scenario, text_of, write_file
 from kit.bucket import NAME, Bucket, refusal
 from kit.kwire import batch
-from kit.relay import Relay
+from kit.relay import Relay, read_frame
 
 MANY = ("--threads", 4)
 
@@ -116,6 +117,33 @@ def _():
     old.rollway("cluster", "backup", "backup")
     said = Broker().rollway("cluster", "restore", "backup", "-y", *MANY, status=7)
     assert "t: its masks withheld 5 of" in said, said
+
+
+@scenario("after a lost write and a lost response, each withheld value counts once")
+def _():
+    def lose_two(request):
+        number = next(writes) if request[4:6] == bytes(2) else None
+        if number == 1:
+            with socket.create_connection(("127.0.0.1", port)) as s, s.makefile("rb") as responses:
+                s.sendall(request)
+                read_frame(responses)
+        if number in (0, 1):
+            raise ConnectionError
+        return request
+
+    old, port, writes = filled(t=8), free_port(), itertools.count()
+    for i in range(8):
+        old.produce("t", i, batch([b"\0\1\xff\xfe binary"]))
+        old.delete_records("t", i, i % 3)
+    old.configure("t", rollway_mask_fields="password")
+    old.rollway("cluster", "backup", "backup")
+    with Relay(port, lose_two) as relay:
+        new = Broker(f"advertised.listeners=PLAINTEXT://127.0.0.1:{relay.port}", port=port)
+        said = new.rollway("cluster", "restore", "backup", "-y", "--threads", 1, status=7)
+    assert "t: its masks withheld 8 of" in said, said
+    assert next(writes) > 2
+    for i in range(8):
+        same((i % 3, old.read("t", i)[:-1]), (new.start_of("t", i), new.read("t", i)[:-1]))
 
 
 @scenario("the threads share a quota, and wait for it")

@@ -13,3 +13,5 @@ foreach name : [
   test('backup/' + name, executable('test_backup_' + name, 'test_' + name + '.c',
     dependencies: [backup, sim, dep_cmocka, test_support]))
 endforeach
+test('backup/writer', executable('test_backup_writer', 'test_writer.c', fake_broker,
+  dependencies: [backup, os_files, dep_cmocka, test_support]))
