@@ -12,6 +12,7 @@ enum {
     WRITE_MS = 25000,
     REQUEST_BYTES = 512 << 10,
     REQUEST_ROWS = 256,
+    LARGE_BATCH_BYTES = 64 << 10,
     NO_MARKERS_US = 600 * 1000000 /* the broker may have been upgraded by then */
 };
 
@@ -20,8 +21,7 @@ struct batch {
     struct rw_write_partition *partition;
     int64_t base_offset, end;
     bool is_marker;
-    uint8_t *bytes; /* NULL once it is sent */
-    size_t size;
+    struct rw_buf bytes; /* until it is sent */
 };
 
 struct leader {
@@ -46,9 +46,11 @@ static struct batch *pop_batch(struct rw_link *list)
 
 static void release_bytes(struct rw_batch_writer *w, struct batch *b)
 {
-    w->queued_bytes -= b->size;
-    rw_free(b->bytes);
-    b->bytes = NULL;
+    w->queued_bytes -= b->bytes.n;
+    if (b->bytes.n >= LARGE_BATCH_BYTES && w->n_spares < RW_COUNT(w->spares))
+        w->spares[w->n_spares++] = b->bytes;
+    else
+        rw_buf_deinit(&b->bytes);
 }
 
 static void fail_partition(struct rw_batch_writer *w, struct rw_write_partition *p,
@@ -196,7 +198,7 @@ static int32_t take_batches(struct leader *l, struct batch *batches[REQUEST_ROWS
         struct rw_write_partition *p = RW_CONTAINER(it, struct rw_write_partition, link);
         if (!may_send(p))
             continue;
-        bytes += RW_CONTAINER(p->queue.next, struct batch, link)->size;
+        bytes += RW_CONTAINER(p->queue.next, struct batch, link)->bytes.n;
         if (n == REQUEST_ROWS || (n > 0 && bytes > REQUEST_BYTES))
             break;
         batches[n] = pop_batch(&p->queue);
@@ -221,7 +223,7 @@ static int send_request(struct rw_batch_writer *w, struct leader *l, struct batc
     for (int32_t i = 0; i < n; i++) {
         const struct rw_write_partition *p = batches[i]->partition;
         rows[i] = (struct rw_produce_request_partition){
-            .index = p->index, .records = {.p = batches[i]->bytes, .n = batches[i]->size}};
+            .index = p->index, .records = {.p = batches[i]->bytes.p, .n = batches[i]->bytes.n}};
         if (i == 0 || !rw_uuid_eq(p->topic_id, batches[i - 1]->partition->topic_id))
             topics[m.n_topic_data++] = (struct rw_produce_request_topic){
                 .topic_id = p->topic_id, .partition_data = &rows[i]};
@@ -295,6 +297,8 @@ void rw_batch_writer_deinit(struct rw_batch_writer *w)
         RW_ASSERT(rw_list_empty(&l->partitions) && rw_list_empty(&l->in_flight));
         rw_free(l);
     }
+    while (w->n_spares > 0)
+        rw_buf_deinit(&w->spares[--w->n_spares]);
     rw_arena_deinit(&w->arena);
 }
 
@@ -317,23 +321,29 @@ static bool enqueue(struct rw_batch_writer *w, struct leader *l, struct rw_write
     const int rc = rw_batch_decode(batch.p, batch.n, &header);
     RW_ASSERT(rc == RW_OK && header.base_offset == p->next);
     struct batch *b = rw_zalloc(sizeof(*b));
-    if (!b || !(b->bytes = rw_memdup(batch.p, batch.n))) {
+    if (!b)
+        return false;
+    if (batch.n >= LARGE_BATCH_BYTES && w->n_spares > 0)
+        b->bytes = w->spares[--w->n_spares];
+    rw_buf_clear(&b->bytes);
+    rw_buf_add(&b->bytes, batch.p, batch.n);
+    if (b->bytes.failed) {
+        rw_buf_deinit(&b->bytes);
         rw_free(b);
         return false;
     }
     b->partition = p;
     b->base_offset = p->next;
     b->end = p->next = rw_batch_last_offset(&header) + 1;
-    b->size = batch.n;
     if (rw_batch_is_control(&header) && rw_cluster_now(w->cluster) < w->no_markers_until_us)
-        b->size = rw_gap_marker_to_empty_batch(b->bytes);
+        b->bytes.n = rw_gap_marker_to_empty_batch(b->bytes.p);
     else
         b->is_marker = rw_batch_is_control(&header);
     if (rw_list_empty(&p->queue))
         rw_list_push(&l->partitions, &p->link);
     rw_list_push(&p->queue, &b->link);
-    w->queued_bytes += b->size;
-    l->added_bytes += b->size;
+    w->queued_bytes += b->bytes.n;
+    l->added_bytes += b->bytes.n;
     return true;
 }
 

@@ -42,6 +42,8 @@ struct rw_batch_writer {
     struct rw_link leaders;
     struct rw_arena arena;
     size_t queued_bytes;
+    struct rw_buf spares[4]; /* a new buffer for each large batch would cost page faults */
+    size_t n_spares;
     int64_t no_markers_until_us; /* a broker has rejected a gap marker */
 };
 
