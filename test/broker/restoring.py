@@ -2,6 +2,7 @@
 
 import datetime
 import glob
+import itertools
 import json
 import os
 import pty
@@ -152,10 +153,10 @@ def _():
     for _ in range(3):
         old.write("t", [os.urandom(300000).hex()])
         old.rollway("cluster", "backup", url, *sets, env={"TMPDIR": old.dir})
-    new = Broker(*FEW)
+    new, pieces = Broker(*FEW), itertools.count()
 
     def fail_midway(kind):
-        has_begun = kind == "GET" and "t" in new.topics() and new.end("t") > 0
+        has_begun = kind == "GET" and "t" in new.topics() and next(pieces) >= 2
         return refusal(403, "AccessDenied") if has_begun else None
 
     old.write("t", ["last"])
