@@ -40,8 +40,9 @@ struct rw_fetch_broker {
     bool has_quota;
     int64_t send_at_us, heard_us, checked_us;
     /* Of the last request. */
+    bool is_probe;
     int32_t max_bytes, wait_ms;
-    int64_t requested_ms;
+    int64_t requested_ms, sent_us; /* both from before it was sent */
     /* Consecutive responses that withheld all records. */
     int stalls;
     int64_t stalled_since_us;

@@ -51,7 +51,7 @@ static void choose_session(struct rw_fetch_broker *b, const struct summary *s,
         b->session_epoch = b->session_epoch % INT32_MAX + 1;
     else
         b->session_epoch = s->n_behind < s->n ? SESSION_OPEN : SESSION_CLOSE;
-    b->needs_full_request = s->is_probe;
+    b->needs_full_request = b->is_probe = s->is_probe;
     m->session_id = b->session_id;
     m->session_epoch = b->session_epoch;
 }
@@ -72,8 +72,8 @@ static int add_partitions(struct rw_fetcher *f, struct rw_fetch_broker *b, const
     RW_LIST_EACH (it, &b->partitions) {
         struct rw_fetch_state *p = rw_fetch_state_of(it);
         const struct rw_topic *t = p->pub.range.topic;
-        p->is_requested = !s->is_probe || p->needs_probe;
-        p->needs_probe = false;
+        p->is_requested = !s->is_probe || (p->needs_probe && m->n_topics == 0);
+        p->needs_probe &= !p->is_requested;
         if (!p->is_requested || (m->session_epoch > 0 && p->requested_at == p->fetch_at))
             continue;
         if (t != last || !rw_uuid_eq(m->topics[m->n_topics - 1].topic_id, p->topic_id))
@@ -108,7 +108,7 @@ static int send_request(struct rw_fetcher *f, struct rw_fetch_broker *b, struct 
     if (add_partitions(f, b, &s, &m))
         return rw_client_no_memory(err);
     b->requested_ms = rw_wall_ms(f->cluster->env->clock);
-    b->heard_us = rw_cluster_now(f->cluster);
+    b->sent_us = b->heard_us = rw_cluster_now(f->cluster);
     return rw_conn_send(b->conn, RW_API_FETCH, s.lacks_ids ? FETCH_BY_NAME : FETCH_BY_ID, &m, NULL,
                         true, rw_cluster_request_us(f->cluster), err);
 }

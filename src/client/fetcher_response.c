@@ -8,11 +8,13 @@
  *   no earlier response had that end       the records are new     none
  *   the response is throttled              a quota                 wait for the throttle time
  *   it is large                            no room                 the others go to the back
- *   it has records of other partitions     unknown                 probe: fetch without them
+ *   the request was no probe               unknown                 probe: fetch it alone, at once
+ *   the probe was slow                     the log is not open     retry
  *   the offset is below the local start    a slow tiered read      double max_wait_ms
  *   none of these                          a gap from compaction   skip to the earlier end
  *
  * Kafka cancels a tiered read (KIP-405) when the fetch expires, so the same wait would never do.
+ * That read also uses up the byte limit, so even an entirely empty response may have had no room.
  */
 #include "client/fetcher_private.h"
 
@@ -24,6 +26,7 @@
 enum { EARLIEST_LOCAL = -4 };
 enum { SMALL_BYTES = 512 << 10 }; /* a larger response may have reached a limit of the broker */
 enum { CLIENT_THROTTLES = 8 };    /* before this version the broker delays its response (KIP-219) */
+enum { SLOW_PROBE_US = 5000000 }; /* a broker waits 10 s for a log to open, then sends nothing */
 enum { COLD_WAIT_MIN_MS = 1000, COLD_WAIT_MAX_MS = 8000, STALLS_MIN = 5, STALL_US = 45000000 };
 
 _Static_assert(sizeof(struct rw_fetch_aborted) ==
@@ -34,7 +37,7 @@ _Static_assert(sizeof(struct rw_fetch_aborted) ==
 struct response {
     struct rw_fetch_broker *broker;
     size_t bytes; /* of records */
-    bool is_throttled, had_room;
+    bool is_throttled, had_room, was_slow;
     bool has_cold;
 };
 
@@ -74,10 +77,13 @@ static void wait_longer(struct response *r, struct rw_fetch_state *p)
         (int32_t)rw_min(rw_max(COLD_WAIT_MIN_MS, INT64_C(2) * p->cold_wait_ms), COLD_WAIT_MAX_MS);
 }
 
-/* It must be looked up after the empty response, and at the same leader. */
-static int look_up_local_start(struct rw_fetch_state *p, struct rw_client_err *err)
+/* Sets the local start, which must be looked up after the empty response, at the same leader. */
+static int check_empty_probe(const struct response *r, struct rw_fetch_state *p,
+                             struct rw_client_err *err)
 {
     const struct rw_fetch_range *of = &p->pub.range;
+    if (r->was_slow)
+        return rw_client_fail(err, RW_E_TIMEOUT, "the broker does not read its log in time");
     if (p->fetcher->options.reads_replica)
         return RW_OK;
     const int rc = rw_list_offsets(p->fetcher->cluster, of->topic, &of->partition, 1,
@@ -99,9 +105,9 @@ static void explain_empty(struct response *r, struct rw_fetch_state *p, int64_t 
     struct rw_client_err why;
     if (p->fetch_at >= earlier_end || earlier_end > p->known_end || r->is_throttled || !r->had_room)
         return;
-    if (may_be_at_gap(p) && r->bytes > 0)
+    if (may_be_at_gap(p) && !r->broker->is_probe)
         p->needs_probe = true;
-    else if (may_be_at_gap(p) && look_up_local_start(p, &why))
+    else if (may_be_at_gap(p) && check_empty_probe(r, p, &why))
         rw_fetcher_retry(p, &why);
     else if (may_be_at_gap(p))
         p->fetch_at = rw_min(earlier_end, p->pub.range.end);
@@ -140,9 +146,12 @@ static void buffer_batches(const struct response *r, struct rw_fetch_state *p)
     struct rw_client_err why;
     p->batches = batches;
     p->fetch_at = rw_fetch_cursor_end(&batches, p->fetch_at);
-    /* The first batch of a response is never truncated (KIP-74), so a retry would not help. */
-    if (p->fetch_at == p->requested_at && batches.left.n == r->bytes &&
-        rw_fetch_cursor_next(&batches, &first) >= 0) {
+    if (p->fetch_at > p->requested_at || batches.left.n < r->bytes ||
+        rw_fetch_cursor_next(&batches, &first) < 0)
+        return;
+    /* The first batch of a probe is never truncated (KIP-74), so a retry would not help. */
+    p->needs_probe = !r->broker->is_probe;
+    if (r->broker->is_probe) {
         rw_client_fail(&why, RW_E_CORRUPT, "the batch is damaged");
         rw_fetcher_finish(p, &why);
     }
@@ -237,7 +246,7 @@ static void apply_to_partitions(struct response *r)
 
 /* The threads of a command share its quota, and do not get their turns in order. So none gives up
  * while the fetches of another get through. */
-static void check_stall(struct rw_fetcher *f, const struct response *r, int64_t sent_us)
+static void check_stall(struct rw_fetcher *f, const struct response *r)
 {
     static atomic_uint progress;
     struct rw_fetch_broker *b = r->broker;
@@ -250,7 +259,7 @@ static void check_stall(struct rw_fetcher *f, const struct response *r, int64_t 
     if (b->stalls == 0 || (r->is_throttled && b->progress_seen != progress))
         b->stalled_since_us = b->heard_us;
     b->progress_seen = progress;
-    b->send_at_us = rw_max(b->send_at_us, sent_us + f->cluster->options.backoff_us);
+    b->send_at_us = rw_max(b->send_at_us, b->sent_us + f->cluster->options.backoff_us);
     b->stalls += b->stalls < STALLS_MIN;
     if (b->stalls < STALLS_MIN || b->heard_us - b->stalled_since_us < STALL_US)
         return;
@@ -288,7 +297,8 @@ int rw_fetcher_process(struct rw_fetcher *f, struct rw_fetch_broker *b, struct r
     for (int32_t i = 0; i < m->n_responses; i++)
         match_rows(&r, &m->responses[i], &at);
     r.had_room = r.bytes <= (size_t)rw_min(b->max_bytes / 2, SMALL_BYTES);
+    r.was_slow = b->heard_us - b->sent_us > SLOW_PROBE_US;
     apply_to_partitions(&r);
-    check_stall(f, &r, reply->request.sent_us);
+    check_stall(f, &r);
     return RW_OK;
 }

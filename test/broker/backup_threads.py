@@ -6,7 +6,8 @@ import os
 import socket
 import threading
 
-from kit import PATIENCE, Broker, free_port, main, numbered, same, scenario, text_of, write_file
+from kit import PATIENCE, Broker, free_port, main, numbered, same, scenario, text_of, until
+from kit import write_file
 from kit.bucket import NAME, Bucket, refusal
 from kit.kwire import batch
 from kit.relay import Relay, read_frame
@@ -68,6 +69,8 @@ def _():
         b = Broker("advertised.listeners=PLAINTEXT://" + address, port=port)
         b.create("wide", 260)  # more than one request covers
         b.rollway("topic", "create", *numbered("t", 20))
+        ends = [(i, -1) for i in range(260)]  # retries for a missing leader would count too
+        until(lambda: all(end == 0 for _, end in b.offsets("wide", *ends)), "no leaders")
         written = [("wide", i) for i in (0, 255, 256, 259)] + [(t, 0) for t in numbered("t", 20)]
         for end in 1, 2:
             for topic, i in written:

@@ -120,7 +120,9 @@ static bool stays_whole(const struct rw_transcript *t, const struct rw_batcher *
 static int add_batch(struct rw_transcript *t, struct rw_transcriber *by,
                      const struct rw_fetched_batch *f)
 {
-    pass_gap(t, f->header.base_offset, by->now_ms);
+    /* The gap marker of another copy may span offsets that compaction has removed. */
+    const bool is_marker = f->kind == RW_FETCHED_CONTROL;
+    pass_gap(t, is_marker ? rw_batch_last_offset(&f->header) : f->header.base_offset, by->now_ms);
     if (!t->stop && f->kind != RW_FETCHED_COMMITTED &&
         rw_gap_note(&by->batcher.gap, &f->header, f->bytes))
         t->stop = RW_MIRROR_DAMAGED;

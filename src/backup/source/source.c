@@ -18,7 +18,7 @@ void rw_source_fault(const struct rw_source *s, const char *hint, const char *fo
 }
 
 /* Clears *may_exist if the source is known to have nothing of this kind. */
-static int ask(struct rw_source *s, enum rw_state_kind kind, bool *may_exist)
+static int request_kind(struct rw_source *s, enum rw_state_kind kind, bool *may_exist)
 {
     int rc = RW_OK;
     switch (kind) {
@@ -61,7 +61,7 @@ static int describe_kind(struct rw_source *s, enum rw_state_kind kind)
 {
     enum rw_state_outcome *outcome = &s->outcomes[kind];
     bool may_exist = true;
-    const int rc = ask(s, kind, &may_exist);
+    const int rc = request_kind(s, kind, &may_exist);
     if (rc == RW_E_CANCELED)
         return rc;
     if (!(s->copied & 1U << kind))

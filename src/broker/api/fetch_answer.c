@@ -127,6 +127,7 @@ static void fill_aborted(struct rw_fetch *f, struct rw_fetch_item *item)
         rw_arena_array(&f->fan.req->arena, n, sizeof(*out->aborted_transactions));
     if (!out->aborted_transactions) {
         rw_fetch_item_drop_range(item); /* not without them: the client asks again */
+        out->error_code = RW_KERR_KAFKA_STORAGE_ERROR;
         return;
     }
     out->n_aborted_transactions = (int32_t)n;

@@ -1,6 +1,7 @@
 /*
  * backup/mirror/transcript.h. A log is a text with a character for each offset: a small letter is a
- * record, a capital one a record of a transaction, + and - are its markers, and . is nothing.
+ * record, a capital one a record of a transaction, + and - are its markers, and . is nothing. A
+ * marker also spans the _ before it, as a gap marker does.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -72,8 +73,10 @@ static void add_batch(const char *log, int64_t offset)
     rw_builder_reset(&b, offset);
     b.producer_id = PRODUCER;
     b.attributes = c < 'a' ? RW_ATTR_TRANSACTIONAL : 0;
-    assert_int_equal(c >= 'A'
-                         ? rw_builder_copy(&b, &r)
+    b.base_offset -= offset > 0 && log[offset - 1] == '_';
+    assert_int_equal(c >= 'A' ? rw_builder_copy(&b, &r)
+                     : b.base_offset < offset
+                         ? rw_gap_marker_build(&b, offset, RW_CONTROL_COMMIT, r.timestamp, 0)
                          : rw_control_build(&b, c == '+' ? RW_CONTROL_COMMIT : RW_CONTROL_ABORT,
                                             r.timestamp, PRODUCER, 0, 0),
                      RW_OK);
@@ -87,7 +90,7 @@ static void fetch(const char *log)
     m.stable_end = (int64_t)strlen(log);
     m.batches = (struct rw_fetch_cursor){.aborted = m.aborted};
     for (int64_t i = 0, first = 0; log[i]; i++) {
-        if (i >= m.transcript.at && log[i] != '.')
+        if (i >= m.transcript.at && log[i] != '.' && log[i] != '_')
             add_batch(log, i);
         if (i >= m.transcript.at && log[i] == '-')
             m.aborted[m.batches.n_aborted++] = (struct rw_fetch_aborted){PRODUCER, first};
@@ -193,6 +196,7 @@ static void it_stops_where_the_copy_would_differ(void **state)
         {".", "abcd", 3, plain, "...d", RW_MIRROR_GOES_ON},
         {"ab", "a.c.e", 0, compacted, "abc.e", RW_MIRROR_GOES_ON},
         {"ab", "a.c.e", 0, away, "abc", RW_MIRROR_MISSED_TOMBSTONES},
+        {"ab", "abc_+e", 0, away, "abc", RW_MIRROR_MISSED_TOMBSTONES},
         {"ab", "..cD-e", 0, away, "abc..e", RW_MIRROR_GOES_ON},
         {"", "a.c.e", 0, away, "a.c.e", RW_MIRROR_GOES_ON},
     };

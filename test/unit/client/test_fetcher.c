@@ -23,8 +23,9 @@ static struct world {
     int32_t leader_shift, epoch;
     uint8_t topic_id;
     int64_t local_start, open_offsets;
-    int32_t bucket_ms; /* a read below local_start needs a fetch that waits so long */
-    int16_t error;     /* of partition 0 */
+    int32_t bucket_ms;   /* a read below local_start needs a fetch that waits so long */
+    int16_t error;       /* of partition 0 */
+    int64_t opens_at_us; /* until then a fetch waits 10 s for the logs, and gets nothing */
     bool flips_bits;
     enum fault fault;
     int fault_from, fault_to, requests, named_partitions;
@@ -106,7 +107,8 @@ static void fill_rows(int32_t node, const struct rw_fetch_request *q, struct rw_
 {
     const struct node *n = &w.nodes[node - 1];
     struct rw_fetch_response_topic *t = r->responses = rw_arena_zalloc(a, sizeof(*t));
-    bool has_records = false;
+    const bool is_open = broker.now_us >= w.opens_at_us;
+    bool has_records = false, has_room = true;
     r->n_responses = 1;
     t->topic_id.b[0] = 1;
     t->partitions = rw_arena_array(a, N, sizeof(*t->partitions));
@@ -121,12 +123,15 @@ static void fill_rows(int32_t node, const struct rw_fetch_request *q, struct rw_
         row->last_stable_offset = end_of(i) - w.open_offsets;
         const int64_t end = q->isolation_level ? row->last_stable_offset : row->high_watermark;
         const int64_t at = row->error_code ? end : skip_gap(i, n->wanted[i].fetch_offset);
+        /* As in Kafka, a tiered read that expires has used up the response's byte limit. */
+        has_room &= at >= w.local_start || q->max_wait_ms >= w.bucket_ms;
         if (at < end && !r->throttle_time_ms && !(has_records && w.logs[i][at] == 'L') &&
-            (at >= w.local_start || q->max_wait_ms >= w.bucket_ms))
+            has_room && is_open)
             row->records = build_batch(a, at);
         has_records |= row->records.n > 0;
         t->n_partitions += q->session_epoch <= 0 || row->error_code || row->records.n > 0;
     }
+    broker.now_us += is_open ? 0 : INT64_C(10) * SECOND_US;
     broker.now_us += has_records ? 0 : q->max_wait_ms * INT64_C(1000);
 }
 
@@ -326,6 +331,30 @@ static void a_slow_bucket_gets_a_longer_wait(void **state)
     end_complete(0);
 }
 
+static void local_records_behind_a_slow_bucket_are_no_gap(void **state)
+{
+    (void)state;
+    begin(plain, true);
+    w.local_start = 1;
+    w.bucket_ms = 3000;
+    rw_fetcher_seek(w.parts[1], w.next[1] = 1, end_of(1));
+    read_to_the_ends();
+    end_complete(0);
+}
+
+static void a_log_that_opens_slowly_is_no_gap(void **state)
+{
+    (void)state;
+    begin(plain, true);
+    w.opens_at_us = broker.now_us + INT64_C(100) * SECOND_US;
+    read_to_the_ends();
+    end_complete(0);
+    begin(plain, true);
+    w.opens_at_us = INT64_MAX;
+    expect_failure(RW_E_TIMEOUT, "in time");
+    end();
+}
+
 static void withheld_records_are_an_error(void **state)
 {
     (void)state;
@@ -424,6 +453,8 @@ int main(void)
         cmocka_unit_test(idle_requests_name_no_partition),
         cmocka_unit_test(seek_and_pause_after_every_event),
         cmocka_unit_test(a_slow_bucket_gets_a_longer_wait),
+        cmocka_unit_test(local_records_behind_a_slow_bucket_are_no_gap),
+        cmocka_unit_test(a_log_that_opens_slowly_is_no_gap),
         cmocka_unit_test(withheld_records_are_an_error),
         cmocka_unit_test(one_partition_fails_alone),
         cmocka_unit_test(damage_a_new_topic_and_the_deadline),
