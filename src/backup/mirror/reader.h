@@ -1,29 +1,7 @@
-/* The committed records of a part of one partition, in either cluster. It blocks. */
+/* The last committed record of a part of one partition, in either cluster. It blocks. */
 #pragma once
 
+#include "backup/live_reader.h"
 #include "backup/mirror/transcript.h"
-#include "client/admin/admin.h"
-#include "client/fetcher.h"
 
-struct rw_live_range {
-    struct rw_admin *admin;
-    struct rw_topic *topic;
-    int32_t partition;
-    int64_t start, end;
-};
-
-/* Set the range, and zero the rest. */
-struct rw_live_reader {
-    struct rw_live_range range;
-    struct rw_record record;
-
-    struct rw_fetcher *fetcher;
-    struct rw_fetch_partition *fetched;
-    bool is_in_batch;
-    struct rw_records records;
-};
-
-/* 1, 0 at the end, or a result code with admin->err. */
-int rw_live_reader_next(struct rw_live_reader *r);
-void rw_live_reader_deinit(struct rw_live_reader *r);
 RW_MUST int rw_live_last_record(struct rw_live_range range, struct rw_last_record *ret_last);

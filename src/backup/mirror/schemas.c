@@ -2,7 +2,7 @@
  * in a cluster where Rollway is not the writer either, is mirrored as a topic. */
 #include "backup/mirror/round.h"
 
-#include "backup/mirror/reader.h"
+#include "backup/live_reader.h"
 #include "backup/schemas/merge.h"
 #include "meta/rollback.h"
 #include "meta/schemas.h"
