@@ -3,14 +3,15 @@
 
 #include "base/order.h"
 
-enum { FETCH_BYTES = 4 << 20, USUAL_RECORD_BYTES = 1024 };
+enum { USUAL_RECORD_BYTES = 1024 };
 
 static int open_fetcher(struct rw_live_reader *r)
 {
     const struct rw_live_range *of = &r->range;
-    const int64_t records = rw_min(of->end - of->start, FETCH_BYTES / USUAL_RECORD_BYTES);
-    const struct rw_fetcher_options options = {.max_bytes = (int32_t)records * USUAL_RECORD_BYTES,
-                                               .read_committed = true};
+    const int64_t records = rw_min(of->end - of->start, RW_LIVE_FETCH_BYTES / USUAL_RECORD_BYTES);
+    const struct rw_fetcher_options options = {
+        .max_bytes = r->max_bytes ? r->max_bytes : (int32_t)records * USUAL_RECORD_BYTES,
+        .read_committed = !r->reads_uncommitted};
     const struct rw_fetch_range range = {of->topic, of->partition, of->start, .end = of->end};
     const int rc = rw_fetcher_new(of->admin->cluster, &options, &r->fetcher, of->admin->err);
     return rc ? rc : rw_fetcher_assign(r->fetcher, &range, &r->fetched, of->admin->err);
@@ -30,6 +31,7 @@ int rw_live_reader_next(struct rw_live_reader *r)
         if (rc)
             continue;
         rc = rw_fetcher_next_batch(r->fetcher, &batch, err);
+        r->is_cut_short = rc == RW_E_RANGE || rc == RW_E_CORRUPT;
         r->is_in_batch = rc == 1 && batch.kind == RW_FETCHED_COMMITTED;
         if (r->is_in_batch)
             rc = rw_records_open(&r->records, batch.bytes.p, batch.bytes.n);

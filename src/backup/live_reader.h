@@ -4,6 +4,8 @@
 #include "client/admin/admin.h"
 #include "client/fetcher.h"
 
+enum { RW_LIVE_FETCH_BYTES = 4 << 20 };
+
 struct rw_live_range {
     struct rw_admin *admin;
     struct rw_topic *topic;
@@ -11,10 +13,14 @@ struct rw_live_range {
     int64_t start, end;
 };
 
-/* Set the range, and zero the rest. */
+/* Set the first group, and zero the rest. */
 struct rw_live_reader {
     struct rw_live_range range;
+    bool reads_uncommitted;
+    int32_t max_bytes; /* of a Fetch; 0: estimated from the range */
+
     struct rw_record record;
+    bool is_cut_short; /* the error is due to retention or a damaged log */
 
     struct rw_fetcher *fetcher;
     struct rw_fetch_partition *fetched;
