@@ -1,23 +1,8 @@
 /* Rule files on this machine. */
 #include <errno.h>
 #include "cli/alert/alert.h"
+#include "cli/input_file.h"
 #include "line/text.h"
-
-static int read_bytes(const char *path, struct rw_buf *out)
-{
-    char piece[BUFSIZ];
-    FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
-    if (!f)
-        return errno;
-    /* rw_rules_read() refuses what is larger. */
-    for (size_t n; out->n <= 4 * (size_t)RW_RULES_FILE_BYTES_MAX &&
-                   (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        rw_buf_add(out, piece, n);
-    const int error = ferror(f) ? errno : out->failed ? ENOMEM : 0;
-    if (f != stdin)
-        (void)fclose(f);
-    return error;
-}
 
 /* "rules/web.yaml" gives "web", as with lokitool. */
 static struct rw_str space_of(const char *path, struct rw_arena *arena)
@@ -36,7 +21,8 @@ int rw_alert_read_file(struct rw_cli *cli, const char *path, struct rw_arena *ar
     struct rw_buf bytes = {0};
     struct rw_rule_file file = {0};
     struct rw_err err;
-    const int error = read_bytes(path, &bytes);
+    int error = rw_cli_read_file(path, 4 * (size_t)RW_RULES_FILE_BYTES_MAX, &bytes);
+    error = error == EFBIG ? 0 : error; /* rw_rules_read() refuses it, and names the limit */
     int rc = error ? RW_OK : rw_rules_read(rw_slice(bytes.p, bytes.n), arena, &file, &err);
     rw_buf_deinit(&bytes);
     if (error)

@@ -6,30 +6,13 @@
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/connect.h"
+#include "cli/input_file.h"
 #include "cli/private_files.h"
 #include "cli/schema/other_registry.h"
 #include "log/checkpoint.h"
 #include "os/os.h"
 
 /* ---- import ---- */
-
-static int read_bytes(const char *path, struct rw_buf *out)
-{
-    char piece[BUFSIZ];
-    FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
-    if (!f)
-        return errno;
-    for (size_t n; out->n <= 2 * (size_t)RW_SCHEMA_SET_BYTES_MAX && !feof(f) && !ferror(f) &&
-                   (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        rw_buf_add(out, piece, n);
-    const int error = ferror(f)                                      ? errno
-                      : out->failed                                  ? ENOMEM
-                      : out->n > 2 * (size_t)RW_SCHEMA_SET_BYTES_MAX ? EFBIG
-                                                                     : 0;
-    if (f != stdin)
-        (void)fclose(f);
-    return error;
-}
 
 static int read_text(struct rw_slice bytes, struct rw_schema_set *into, struct rw_err *err)
 {
@@ -54,7 +37,7 @@ static int read_file(struct rw_cli *cli, const char *path, struct rw_schema_set 
 {
     struct rw_buf bytes = {0};
     struct rw_err err;
-    const int error = read_bytes(path, &bytes);
+    const int error = rw_cli_read_file(path, 2 * (size_t)RW_SCHEMA_SET_BYTES_MAX, &bytes);
     const int rc = error ? RW_OK : read_text(rw_slice(rw_buf_cstr(&bytes), bytes.n), into, &err);
     rw_buf_deinit(&bytes);
     if (error)

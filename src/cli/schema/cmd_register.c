@@ -5,32 +5,18 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "cli/commands.h"
+#include "cli/input_file.h"
 #include "cli/printable.h"
 #include "cli/schema/subjects.h"
 #include "registry/members.h"
 
 /* ---- the file ---- */
 
-/* Returns an errno. UTF-16 takes twice the room; the registry knows the exact limit. */
-static int read_bytes(const char *path, struct rw_buf *out)
-{
-    char piece[BUFSIZ];
-    FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
-    if (!f)
-        return errno;
-    const size_t most = 2 * (size_t)RW_SCHEMA_TEXT_MAX + 2;
-    while (out->n <= most && !out->failed && !feof(f) && !ferror(f))
-        rw_buf_add(out, piece, fread(piece, 1, sizeof(piece), f));
-    const int error = ferror(f) ? errno : out->failed ? ENOMEM : out->n > most ? EFBIG : 0;
-    if (f != stdin)
-        (void)fclose(f);
-    return error;
-}
-
 static int read_text(struct rw_cli *cli, const char *path, struct rw_buf *text)
 {
     struct rw_buf file = {0};
-    const int error = read_bytes(path, &file);
+    /* UTF-16 takes twice the room; the registry knows the exact limit. */
+    const int error = rw_cli_read_file(path, 2 * (size_t)RW_SCHEMA_TEXT_MAX + 2, &file);
     const struct rw_slice bytes = rw_slice(file.p, file.n);
     const enum rw_encoding encoding = file.n ? rw_encoding_of(bytes, true) : RW_ENCODING_BYTES;
     if (encoding == RW_ENCODING_UTF16LE || encoding == RW_ENCODING_UTF16BE)
