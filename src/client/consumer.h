@@ -66,7 +66,7 @@ bool rw_consumer_has_buffered(const struct rw_consumer *c);
 
 /* Asks for the offset that belongs to a time stamp (ms) or to EARLIEST or LATEST, for partitions
  * [0, n) of one topic; ret_offsets[i] is -1 when no record is that young. partitions[i] may name
- * any partitions of the topic. */
+ * any partitions of the topic; NULL names the first n. */
 RW_MUST int rw_list_offsets(struct rw_cluster *c, struct rw_topic *topic, const int32_t *partitions,
                             int n, int64_t timestamp, bool read_committed, int64_t *ret_offsets,
                             struct rw_client_err *err);

@@ -204,7 +204,7 @@ int rw_list_offsets(struct rw_cluster *c, struct rw_topic *topic, const int32_t 
     if (!lookups)
         return rw_client_no_memory(err);
     for (int i = 0; i < n; i++)
-        lookups[i] = (struct rw_offset_lookup){topic, partitions[i], -1};
+        lookups[i] = (struct rw_offset_lookup){topic, partitions ? partitions[i] : i, -1};
     const int rc = rw_look_up_offsets(c, lookups, n, timestamp, read_committed, false, err);
     for (int i = 0; rc == RW_OK && i < n; i++)
         ret_offsets[i] = lookups[i].offset;

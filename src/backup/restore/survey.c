@@ -172,14 +172,9 @@ int rw_restore_list_offsets(struct rw_restore *r, struct rw_topic *there, int32_
 {
     struct rw_cluster *cluster = rw_restore_cluster(r);
     struct rw_client_err *err = rw_restore_err(r);
-    int32_t *all = rw_restore_array(r, (size_t)n, sizeof(*all));
-    if (!all)
-        return rw_restore_no_memory(r);
-    for (int32_t i = 0; i < n; i++)
-        all[i] = i;
-    const int rc = rw_list_offsets(cluster, there, all, n, RW_OFFSET_LATEST, false, ends, err);
+    const int rc = rw_list_offsets(cluster, there, NULL, n, RW_OFFSET_LATEST, false, ends, err);
     return rc ? rc
-              : rw_list_offsets(cluster, there, all, n, RW_OFFSET_EARLIEST, false, starts, err);
+              : rw_list_offsets(cluster, there, NULL, n, RW_OFFSET_EARLIEST, false, starts, err);
 }
 
 /* ---- access ---- */

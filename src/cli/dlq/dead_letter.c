@@ -93,15 +93,8 @@ static int make_room(struct rw_dead_place *p, int32_t n)
 
 static int list(struct rw_dead_place *p, struct rw_topic *t, int64_t when, int64_t *ret)
 {
-    int32_t *all = rw_alloc_array((size_t)p->n_partitions + 1, sizeof(*all));
-    if (!all)
-        return rw_client_no_memory(&p->client->err);
-    for (int32_t i = 0; i < p->n_partitions; i++)
-        all[i] = i;
-    int rc = rw_list_offsets(p->client->cluster, t, all, p->n_partitions, when, true, ret,
-                             &p->client->err);
-    rw_free(all);
-    return rc;
+    return rw_list_offsets(p->client->cluster, t, NULL, p->n_partitions, when, true, ret,
+                           &p->client->err);
 }
 
 int rw_dead_open(struct rw_dead_place *p, struct rw_cli_client *client, const char *topic,
