@@ -11,7 +11,7 @@ from kit import Broker, errors, main, numbered, same, scenario, until, values
 from kit.bucket import Bucket
 from kit.group_requests import commit, enter
 from kit.logins import PLAIN_MODULE
-from kit.mirror import Mirror
+from kit.mirror import Mirror, abort_a_record
 from kit.schemas import answered, record, register
 from kit.secured import Secured
 from kit.txn_requests import Producer
@@ -265,8 +265,11 @@ def _():
         has_made_a_round(mirror)
         same(0, new.end("t"))
     mirror.reaches("t", 5)
-    mirror.reaches("t", old.write("t", ["f" * 10000]) + 1)
-    mirror.until(lambda: is_cold(new), "the copy keeps its segments")
+    mirror.reaches("t", abort_a_record(old, "t"))  # a gap marker goes to the bucket too
+    written = set(new.segments("t"))
+    for letter in "fg":
+        mirror.reaches("t", old.write("t", [letter * 10000]) + 1)
+    mirror.until(lambda: not written & set(new.segments("t")), "the copy keeps its segments")
     promote(new)
     mirror.ends()
     same(shown(old), shown(new))

@@ -14,6 +14,7 @@ from kit.bucket import Bucket
 from kit.clients import Reader, Writer, check
 from kit.health import is_reported
 from kit.requests import OF_TOPIC, produce_request
+from kit.mirror import abort_a_record
 from kit.schemas import MARK, TOPIC, ask, framed, record, register
 from kit.transactions import Transactor
 from kit.web import refused
@@ -369,6 +370,30 @@ def _():
     same(1, c.write("t", ["second"]))
     until(lambda: c[1].describe(OF_TOPIC, "t", ["rollway.search"])[1]["rollway.search"]["value"]
           == "on", "the topic lacks its own setting")
+
+
+@scenario("old leaders and old followers take a restored topic that ends with a transaction")
+def _():
+    if "cluster restore" not in OLD_COMMANDS:
+        raise Skip("that release has no cluster restore")
+    with Broker("transaction.state.log.num.partitions=1") as source:
+        for topic in "ab":
+            source.create(topic)
+            source.write(topic, ["first"])
+            abort_a_record(source, topic)
+        source.rollway("cluster", "backup", here("backup"))
+    c = Cluster(start=False)
+    start_old(c.controller)
+    start_old(c[3])
+    c[1].start()
+    c[2].start()
+    c.formed()
+    for topic, replicas in ("a", (1, 2, 3)), ("b", (3, 1, 2)):
+        c.create(topic, [replicas])
+        c.rollway("cluster", "restore", "--yes", here("backup"), topic)
+        same(3, c.write(topic, ["second"]))
+        c.equal_replicas(topic)
+        same("first\nsecond\n", c.rollway("consume", topic, "-e", "--read-committed"))
 
 
 @scenario("the release before and this one restore each other's bucket, also with schemas in it")

@@ -7,6 +7,20 @@ from . import web
 from .checks import PATIENCE, same, until
 from .ports import free_port
 from .process import here, options, spawn, text_of
+from .txn_requests import Producer
+
+
+def abort_a_record(broker: Any, topic: str) -> int:
+    """Ends partition 0 with offsets that a copy has to fill. Returns the end offset."""
+    end: int = broker.end(topic) + 2
+    broker.coordinator("aborting", transactions=True)
+    with broker.client() as client:
+        producer = Producer(client, "aborting")
+        same("NONE", producer.init())
+        producer.write(topic, 0, b"aborted")
+        same("NONE", producer.end(False))
+    until(lambda: broker.end(topic) == end, "the marker is missing")
+    return end
 
 
 class Mirror:
