@@ -45,7 +45,8 @@ def forward(source: socket.socket, target: socket.socket) -> None:
     threading.Thread(target=receive, daemon=True).start()
     with contextlib.suppress(OSError):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        for due, data in iter(in_flight.get, None):
+        while chunk := in_flight.get():
+            due, data = chunk
             time.sleep(max(0, due - time.monotonic()))
             target.sendall(data)
         target.shutdown(socket.SHUT_WR)

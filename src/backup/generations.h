@@ -20,6 +20,7 @@
 #define RW_LEFT_OUT_SCHEMAS "the schemas, if there are any"
 #define RW_LEFT_OUT_ALERTS  "the alert rules, if there are any"
 #define RW_LEFT_OUT_USERS   "SCRAM users"
+#define RW_LEFT_OUT_WHICH   ", which " /* after the name of a partition; a restore reads it */
 
 struct rw_generation {
     char id[24];

@@ -70,6 +70,16 @@ def _():
                               "--idle", "0")
 
 
+@scenario("a restore names a partition that the backup could not read")
+def _():
+    old, _ = mirrored_pair(["ann"])
+    old.allow("allow ann all cluster", "allow ann all topic *", "deny ann read topic t")
+    assert "needs Read" in messages(old, "-b", old.address, "--command-config", "ann", "cluster",
+                                    "backup", "backup", status=7)
+    output = messages(Broker(), "cluster", "restore", "--yes", "backup", "t")
+    assert "t lacks the records of partition 0" in output and "are back" not in output, output
+
+
 @scenario("a mirror warns of ACLs, quotas and users only if the source has some")
 def _():
     old, new = mirrored_pair([])

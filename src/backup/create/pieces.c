@@ -347,8 +347,8 @@ static int enter_old(struct rw_cluster_copy *c, struct rw_taken_log *taken)
     const char *name = taken->log.name;
     c->n_faults++;
     if (!old || !c->before.manifest.is_generation)
-        return rw_cluster_copy_remark(c, old ? RW_FACT_LOST : RW_FACT_LEFT_OUT, "%s, which %s",
-                                      name, taken->fault);
+        return rw_cluster_copy_remark(c, old ? RW_FACT_LOST : RW_FACT_LEFT_OUT,
+                                      "%s" RW_LEFT_OUT_WHICH "%s", name, taken->fault);
     taken->log.epoch = old->epoch;
     const int rc = rw_cluster_copy_keep(c, old);
     return rc ? rc

@@ -2,6 +2,7 @@
 #include "backup/restore/records.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include "base/mem.h"
 #include "base/order.h"
 #include "meta/masking.h"
@@ -47,12 +48,31 @@ static void add_outcome(struct rw_restore *r, const struct rw_partition_copy *p)
     sum->is_overtaken |= p->outcome.is_overtaken;
 }
 
+/* A partition without a log was either empty, or could not be read. -1: all could be read. */
+static int32_t find_unsaved(const struct rw_restore *r, const struct rw_saved_topic *was)
+{
+    char fact[RW_FACT_BYTES];
+    for (int32_t i = 0; i < was->n_partitions; i++) {
+        (void)snprintf(fact, sizeof(fact), "%s-%" PRId32 RW_LEFT_OUT_WHICH, was->name, i);
+        if (!was->partitions[i].log &&
+            rw_generation_leaves_out(&r->source->generation.manifest, fact))
+            return i;
+    }
+    return -1;
+}
+
 static void release_topic(struct rw_restore *r, struct rw_topic_copy *t, int code)
 {
     const struct rw_restored_topic *outcome = &r->topics[t->index];
     const char *name = r->plan.topics[t->index].is->name;
     if (--t->holders > 0)
         return;
+    const int32_t unsaved = code ? -1 : find_unsaved(r, r->plan.topics[t->index].was);
+    if (unsaved >= 0)
+        rw_admin_tell(r->caller->admin,
+                      "%s lacks the records of partition %" PRId32
+                      ", which the backup could not read",
+                      name, unsaved);
     if (outcome->withheld)
         rw_restore_fault(r->caller,
                          "the backup has them as they were, and a generation from before the masks "
@@ -60,7 +80,7 @@ static void release_topic(struct rw_restore *r, struct rw_topic_copy *t, int cod
                          "%s: its masks withheld %" PRId64 " of the restored records; the "
                          "value is ***, and the header " RW_MASK_WITHHELD_HEADER " says why",
                          name, outcome->withheld);
-    else if (!code && !outcome->lacks_records && r->caller->tell_progress)
+    else if (!code && unsaved < 0 && !outcome->lacks_records && r->caller->tell_progress)
         rw_admin_tell(r->caller->admin, "%s: its records are back", name);
     rw_restore_masking_close(&t->masking);
 }

@@ -62,19 +62,22 @@ static int describe_kind(struct rw_source *s, enum rw_state_kind kind)
     enum rw_state_outcome *outcome = &s->outcomes[kind];
     bool may_exist = true;
     const int rc = request_kind(s, kind, &may_exist);
+    const bool is_denied = rc && s->admin->err->kafka == RW_KERR_CLUSTER_AUTHORIZATION_FAILED;
     if (rc == RW_E_CANCELED)
         return rc;
     if (!(s->copied & 1U << kind))
         *outcome = may_exist ? RW_STATE_NOT_REQUESTED : RW_STATE_COMPLETE;
     else if (rc == RW_E_UNSUPPORTED)
         *outcome = RW_STATE_UNSUPPORTED;
-    else if (rc && s->admin->err->kafka == RW_KERR_CLUSTER_AUTHORIZATION_FAILED &&
-             !(s->required & 1U << kind))
+    else if (is_denied && !(s->required & 1U << kind))
         *outcome = RW_STATE_DENIED;
     /* Nothing is missing in silence: it is either a warning or an error. */
     if (rw_state_warning(kind, *outcome))
         return RW_OK;
     RW_ASSERT(rc || *outcome == RW_STATE_COMPLETE);
+    if (is_denied)
+        rw_client_hint(s->admin->err,
+                       "this user needs Describe and DescribeConfigs on the cluster");
     return rc;
 }
 

@@ -168,7 +168,8 @@ static int add_generation(struct backup *b)
     if (!b->run.reports_loss && b->run.n_faults > 0)
         return rw_cli_fail(
             cli, RW_EXIT_PARTLY,
-            "rollway cluster health tells what to do, and rollway backup list names them",
+            "a denied topic needs Read; otherwise rollway cluster health tells what to do, and "
+            "rollway backup list names them",
             "generation %s lacks the present records of %zu partition%s", b->run.now.name.id,
             b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
     if (!b->run.reports_loss)
