@@ -2,6 +2,7 @@
 #include "collect/kinship.h"
 
 #include "base/assert.h"
+#include "base/order.h"
 #include "collect/names.h"
 
 enum {
@@ -227,8 +228,10 @@ static bool may_be_copy_by_name(struct pair p)
     const struct rw_collect_file *from = &p.old->file, *to = &p.found->file;
     if (!p.found->is_rotated || !is_near(p))
         return false;
+    /* An original that was itself copied may have a modification time from before its birth. */
     if (!p.old->is_rotated)
-        return to->changed_ns >= from->born_ns && (!to->born_ns || to->born_ns >= from->born_ns);
+        return to->changed_ns >= rw_min(from->born_ns, from->changed_ns) &&
+               (!to->born_ns || to->born_ns >= from->born_ns);
     if (p.old->is_gone || rw_str_eq(plain_name(p.old->path), plain_name(p.found->path)))
         return true;
     return is_compressed(p.found->path) && !is_compressed(p.old->path) &&

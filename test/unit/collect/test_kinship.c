@@ -117,6 +117,22 @@ static struct rw_collect_verdict expect(struct world *w, enum rw_collect_kinship
     return v;
 }
 
+/* After `cp -p` and `gzip`, both files have a modification time from before their birth. */
+static void the_compressed_form_of_a_file_with_a_preserved_time_is_a_copy(void **state)
+{
+    struct world w;
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        generate(&w, seed);
+        w.old.file.born_ns = w.old.file.changed_ns + 1;
+        w.found.file.changed_ns = w.old.file.changed_ns;
+        w.found.path = LOG ".gz";
+        w.found.log = LOG;
+        w.found.is_rotated = true;
+        expect(&w, RW_COLLECT_WAITS, RW_COLLECT_IS_COPY);
+    }
+}
+
 static void a_copy_is_held_back_and_then_goes_on_at_the_mark(void **state)
 {
     struct world w;
@@ -180,6 +196,7 @@ static void an_unnamed_log_that_has_grown_alongside_is_no_sequel(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_compressed_form_of_a_file_with_a_preserved_time_is_a_copy),
         cmocka_unit_test(a_copy_is_held_back_and_then_goes_on_at_the_mark),
         cmocka_unit_test(a_copy_that_lacks_the_last_write_has_nothing_to_read),
         cmocka_unit_test(a_later_file_with_the_same_first_line_is_new),
