@@ -76,7 +76,7 @@ static int add_partitions(struct rw_fetcher *f, struct rw_fetch_broker *b, const
         p->needs_probe &= !p->is_requested;
         if (!p->is_requested || (m->session_epoch > 0 && p->requested_at == p->fetch_at))
             continue;
-        if (t != last || !rw_uuid_eq(m->topics[m->n_topics - 1].topic_id, p->topic_id))
+        if (!last || t != last || !rw_uuid_eq(m->topics[m->n_topics - 1].topic_id, p->topic_id))
             m->topics[m->n_topics++] =
                 (struct rw_fetch_request_topic){rw_str(t->name), p->topic_id, .partitions = row};
         last = t;

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include "backup/manifest.h"
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "log/scan.h"
@@ -40,6 +41,7 @@ static void *find_named(const struct rw_map *map, struct rw_str name)
 
 static void *find_or_add(struct rw_map *map, struct rw_str name, size_t size)
 {
+    RW_ASSERT(name.p);
     struct named *item = find_named(map, name);
     if (item)
         return item;

@@ -10,6 +10,7 @@
     "--topic " topic "` allows it"
 #define CREATE_THEM "; create them in the new cluster"
 
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): each element has a designator */
 static const char *const warnings[RW_STATE_KINDS][RW_STATE_OUTCOMES] = {
     [RW_STATE_OFFSETS][RW_STATE_NOT_REQUESTED] = "committed offsets, because of --no-groups",
     [RW_STATE_OFFSETS][RW_STATE_UNVERIFIED] =
@@ -45,6 +46,7 @@ static const char *const warnings[RW_STATE_KINDS][RW_STATE_OUTCOMES] = {
     [RW_STATE_SCHEMAS][RW_STATE_NOT_REQUESTED] = RW_LEFT_OUT_SCHEMAS ", because of --no-schemas",
     [RW_STATE_SCHEMAS][RW_STATE_DENIED] = RW_LEFT_OUT_SCHEMAS UNREADABLE(RW_SCHEMAS_TOPIC),
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 const char *rw_state_warning(enum rw_state_kind kind, enum rw_state_outcome outcome)
 {

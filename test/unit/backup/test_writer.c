@@ -134,7 +134,7 @@ static void add_up_to(struct rw_write_partition *p, int64_t n_batches, size_t si
 {
     static const char value[LARGE];
     struct rw_builder b;
-    struct rw_slice batch;
+    struct rw_slice batch = {0};
     rw_builder_init(&b);
     for (int rc = RW_OK; !rc && p->next < n_batches * SPAN;) {
         const struct rw_record r = {p->next + SPAN - 1, p->index, .value = rw_slice(value, size)};
