@@ -34,9 +34,23 @@ SIMULATOR_JOBS_MAX = 256
 ON_MANY_CORES = ("broker/cold_reading", "broker/compaction", "broker/groups", "broker/queues",
                  "broker/restarts_under_load", "broker/tiering", "broker/transactions",
                  "cluster/failover")
-# Expensive repeats of tests that --long runs on another build. --all has them.
-NOT_IN_LONG = ("threads broker/bad_clients", "sanitizers cluster/securing", "sanitizers http times",
-               "sanitizers search memory")
+# Expensive repeats of tests that --long runs on another build. They would take it far past CI's 40
+# minutes, so only --all has them.
+NOT_IN_LONG = (
+    *(f"sanitizers cluster/{name}" for name in (
+        "alerts", "cold_recovery", "cold_restore", "commands", "control_plane", "damage",
+        "early_deletion", "founding", "health", "may_stop", "metadata_damage", "recovery",
+        "restoring", "scaling", "schemas", "schemas_moving", "search", "securing", "sickness",
+        "tiering")),
+    *(f"sanitizers {name}" for name in (
+        "broker/generations", "broker/inventory", "collect/libraries", "http alert_delivery",
+        "http times", "rights/marked_word", "search against_scan", "search memory",
+        "search schemas")),
+    *(f"threads broker/{name}" for name in (
+        "address", "backlogs", "backup_meanwhile", "bad_clients", "configuration", "damage",
+        "generations", "inventory", "many_partitions", "metadata_damage", "recovery", "restoring",
+        "settings", "storage", "topics")),
+)
 
 Jobs = Callable[[Build], list[Job]]
 
