@@ -259,6 +259,12 @@ struct rw_query *rw_condition_probe(const struct rw_condition *c, size_t index)
     return q;
 }
 
+struct rw_query *rw_condition_probe_stored(const struct rw_condition *c, size_t index)
+{
+    return without_late_lines(
+        rw_logql_probe_stored_range(c->logql.leaves[index], &c->v.grid, c->v.arena));
+}
+
 static void put_own_group(struct rw_buf *out, const struct rw_query *q, const struct rw_str *values)
 {
     struct rw_search_field labels[RW_QUERY_NAMES_MAX];

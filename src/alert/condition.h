@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "logql/metrics.h"
+#include "logql/stored_probe.h"
 
 struct rw_condition {
     struct rw_logql_evaluation v; /* v.err is sticky */
@@ -38,6 +38,8 @@ struct rw_logql_matrix rw_condition_series(struct rw_condition *c);
 
 /* Of LogQL: finds a line of the last 24 hours that a search's selector matches. NULL: no memory. */
 struct rw_query *rw_condition_probe(const struct rw_condition *c, size_t index);
+/* As rw_logql_probe_stored_range(). */
+struct rw_query *rw_condition_probe_stored(const struct rw_condition *c, size_t index);
 /* Finds the lines that one of the searches has counted for the series with these labels. NULL: it
  * has none, or they cannot be asked for. */
 struct rw_query *rw_condition_lines(struct rw_condition *c, size_t index, struct rw_str series);

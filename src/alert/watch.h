@@ -61,8 +61,9 @@ struct rw_rule_watch {
         int64_t from_ms, resume_ms; /* evaluations wait for the second */
         int64_t hold_ms;            /* those for earlier times resolve nothing */
     } pause;
-    int64_t probed_ms; /* when its selectors were last looked up; 0: never */
-    bool lacks_stream; /* one of them matched nothing then */
+    int64_t probed_ms;        /* when its selectors were last looked up; 0: never */
+    bool lacks_stream;        /* one of them matched nothing then */
+    bool matches_only_stored; /* it has done so since its last real match */
     /* Of the last evaluation at this broker. */
     int64_t ended_ms, took_ms;
     struct rw_err err;

@@ -76,6 +76,8 @@ struct rw_logql_selection {
     struct rw_logql_condition *matchers;
     struct rw_logql_stage *stages;
     bool unwraps;
+    /* The matcher __line__, which is not among `matchers`. */
+    enum { RW_LOGQL_LINE_UNSPECIFIED, RW_LOGQL_LINE_STORED, RW_LOGQL_LINE_UNWRAPPED } line;
     int64_t now_ms; /* for templates */
     struct rw_zone_files zone_files;
     struct rw_str regexes[RW_LOGQL_REGEXES_MAX];

@@ -151,6 +151,14 @@ static struct rw_logql_condition *parse_line_filter(struct rw_lexer *x, const ch
     return any;
 }
 
+static void choose_line(struct rw_lexer *x, const struct rw_logql_condition *c)
+{
+    const bool is_stored = rw_str_is(c->text, "stored");
+    if (c->test != RW_LOGQL_EQUALS || c->negated || !(is_stored || rw_str_is(c->text, "unwrapped")))
+        rw_lex_fail(x, "expected __line__=\"stored\" or __line__=\"unwrapped\"");
+    x->selection->line = is_stored ? RW_LOGQL_LINE_STORED : RW_LOGQL_LINE_UNWRAPPED;
+}
+
 void rw_logql_parse_selector(struct rw_lexer *x)
 {
     struct rw_logql_condition **last = &x->selection->matchers;
@@ -158,8 +166,13 @@ void rw_logql_parse_selector(struct rw_lexer *x)
     do {
         if (rw_lex_peek(x) == '}')
             break;
-        *last = parse_comparison(x, rw_lex_name(x), true);
-        last = &(*last)->next;
+        struct rw_logql_condition *c = parse_comparison(x, rw_lex_name(x), true);
+        if (rw_str_is(c->name, "__line__")) {
+            choose_line(x, c);
+        } else {
+            *last = c;
+            last = &c->next;
+        }
     } while (rw_lex_take(x, ","));
     rw_lex_expect(x, "}");
 }

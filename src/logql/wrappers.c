@@ -66,6 +66,8 @@ static bool reads_wrapper(const struct rw_logql_selection *all, const struct rw_
  * written for Loki's agents has their labels. */
 unsigned rw_logql_wrappers(const struct rw_logql_selection *selection)
 {
+    if (selection->line != RW_LOGQL_LINE_UNSPECIFIED)
+        return selection->line == RW_LOGQL_LINE_STORED ? 0 : RW_WRAPPERS_ALL;
     for (const struct rw_logql_stage *s = selection->stages; s && s->kind != RW_LOGQL_LINE_FORMAT;
          s = s->next)
         if (reads_wrapper(selection, s))

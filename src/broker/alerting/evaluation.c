@@ -39,6 +39,7 @@ struct rw_evaluation {
     int64_t lines_until_us;
     struct rw_buf lines;
     bool has_stream; /* the selector that is being probed */
+    size_t n_probed_stored;
 };
 
 static void end_evaluation(struct rw_evaluation *e)
@@ -78,6 +79,41 @@ static int start_search(struct rw_evaluation *e, struct rw_query *take_query,
     args.arg = e;
     e->query = take_query;
     return rw_search_start(e->shard, take_query, &args, &e->search, ret_err);
+}
+
+/* ---- the last step: selections that have found nothing (logql/stored_probe.h) ---- */
+
+static void probe_stored_lines(struct rw_evaluation *e);
+
+static bool take_stored_line(void *arg, const struct rw_search_row *rows, size_t n)
+{
+    (void)rows;
+    ((struct rw_evaluation *)arg)->result.matches_only_stored |= n > 0;
+    return true;
+}
+
+/* The findings are complete, so a probe that fails costs only its warning. */
+static void stored_probe_ended(void *arg, const struct rw_err *err)
+{
+    struct rw_evaluation *e = arg;
+    (void)err;
+    e->search = NULL;
+    probe_stored_lines(e);
+}
+
+static void probe_stored_lines(struct rw_evaluation *e)
+{
+    const struct rw_search_args args = {.rows = take_stored_line, .done = stored_probe_ended};
+    const struct rw_condition *c = &e->condition;
+    struct rw_err err;
+    while (c->logql.root && e->n_probed_stored < c->n_searches) {
+        const size_t i = e->n_probed_stored++;
+        e->result.has_matches |= c->v.buckets[i].n > 0;
+        struct rw_query *q = c->v.buckets[i].n > 0 ? NULL : rw_condition_probe_stored(c, i);
+        if (q && start_search(e, q, args, &err) == RW_OK)
+            return;
+    }
+    end_evaluation(e);
 }
 
 /* ---- lines ---- */
@@ -157,7 +193,7 @@ static void look_up_lines(struct rw_evaluation *e)
         if (!err.code)
             f->lines = keep_text(e, &e->lines);
     }
-    end_evaluation(e);
+    probe_stored_lines(e);
 }
 
 static void lines_are_late(struct rw_timer *t)
@@ -200,7 +236,7 @@ static void probe_next_selector(struct rw_evaluation *e)
         else if (start_search(e, rw_condition_probe(c, i), args, &err) == RW_OK)
             return;
     }
-    end_evaluation(e);
+    probe_stored_lines(e);
 }
 
 /* ---- findings ---- */

@@ -17,6 +17,7 @@ struct rw_evaluation_result {
     const char *warning; /* static; why it may have seen too little. May be NULL */
     /* Lacking: a selector of LogQL matches none. */
     enum { RW_STREAMS_UNKNOWN, RW_STREAMS_FINE, RW_STREAMS_LACKING } streams;
+    bool has_matches, matches_only_stored; /* some selection of LogQL (logql/stored_probe.h) */
 };
 
 /* All of it is copied. */

@@ -138,7 +138,11 @@ static void note_warning(struct rw_rule_watch *w, const struct rw_evaluation_res
         w->lacks_stream = result->streams == RW_STREAMS_LACKING;
         w->probed_ms = now_ms;
     }
+    if (result->has_matches || result->matches_only_stored)
+        w->matches_only_stored = result->matches_only_stored;
     w->warning = result->warning;
+    if (!w->warning && w->matches_only_stored)
+        w->warning = RW_LOGQL_STORED_WARNING;
     if (!w->warning && w->lacks_stream)
         w->warning = "a selector matches no stream of the last 24 hours: check its labels";
 }

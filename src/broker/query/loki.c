@@ -11,6 +11,7 @@
 #include "broker/search/search.h"
 #include "logql/labels.h"
 #include "broker/query/output.h"
+#include "logql/stored_probe.h"
 #include "search/zones.h"
 
 #define MEMORY_MAX (128u << 20)
@@ -297,6 +298,46 @@ static void search_ended(void *arg, const struct rw_err *err)
     rw_loki_answer(l, l->render);
 }
 
+static bool collect_probed(void *arg, const struct rw_search_row *rows, size_t n)
+{
+    (void)rows;
+    ((struct rw_loki *)arg)->matches_only_stored |= n > 0;
+    return true;
+}
+
+/* The result is complete, so a probe that fails costs only its warning. */
+static void probe_ended(void *arg, const struct rw_err *err)
+{
+    struct rw_loki *l = arg;
+    (void)err;
+    l->search = NULL;
+    rw_loki_answer(l, l->render);
+}
+
+static void probe_and_render(struct rw_loki *l)
+{
+    const struct rw_search_args args = {
+        .who = &l->call->principal, .arg = l, .rows = collect_probed, .done = probe_ended};
+    while (l->n_unprobed > 0 && !l->matches_only_stored) {
+        const struct rw_logql_expr *leaf = l->logql.leaves[--l->n_unprobed];
+        struct rw_err err = {0};
+        if (l->n_rows > 0 || l->v.buckets[l->n_unprobed].n > 0)
+            continue;
+        struct rw_query *q =
+            leaf->kind == RW_LOGQL_LINES
+                ? rw_logql_probe_stored_lines(leaf->selection, l->start_ns, l->end_ns, l->v.arena)
+                : rw_logql_probe_stored_range(leaf, &l->v.grid, l->v.arena);
+        if (!q)
+            continue;
+        rw_param_tenants(l->call, q, &err);
+        if (err.code)
+            rw_query_free(q);
+        else if (rw_search_start(l->call->shard, q, &args, &l->search, &err) == RW_OK)
+            return;
+    }
+    begin_rendering(l);
+}
+
 void rw_loki_answer(struct rw_loki *l, void (*render)(struct rw_loki *l))
 {
     if (!l->account && !(l->account = rw_search_memory_begin(l->call->shard)))
@@ -311,7 +352,7 @@ void rw_loki_answer(struct rw_loki *l, void (*render)(struct rw_loki *l))
     l->job = (struct rw_job){.work = render_answer, .done = rendering_ended};
     l->call->cancel = cancel_searches;
     if (!l->v.err.code && l->n_started == l->n_queries)
-        begin_rendering(l);
+        probe_and_render(l);
     else if (l->v.err.code || rw_search_start(l->call->shard, l->queries[l->n_started++], &args,
                                               &l->search, &l->v.err))
         send_answer(&l->job);

@@ -31,6 +31,8 @@ struct rw_loki {
     size_t head_bytes;   /* if set, only so much of each line is kept, and no headers */
     struct rw_loki_pattern *patterns;
     struct rw_search_progress cost;
+    size_t n_unprobed; /* selections whose empty result is to be checked (logql/stored_probe.h) */
+    bool matches_only_stored;
 
     void (*render)(struct rw_loki *l);
     struct rw_job job;

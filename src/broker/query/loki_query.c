@@ -5,6 +5,7 @@
 #include "broker/query/loki.h"
 #include "broker/query/output.h"
 #include "logql/labels.h"
+#include "logql/stored_probe.h"
 
 enum { POINTS_MAX = 11001, POINTS_DEFAULT = 250, LIMIT_DEFAULT = 100, SAMPLES_MAX = 1000000 };
 
@@ -37,7 +38,8 @@ static void end_result(struct rw_loki *l, const char *warning)
     rw_json_double(&j, "execTime", (double)l->cost.elapsed_us / 1e6);
     rw_json_end(&j);
     rw_buf_add_str(&l->out, "}}");
-    if (rw_result_warning(&l->cost, held_back) || warning || l->logql.has_doubtful_span) {
+    if (rw_result_warning(&l->cost, held_back) || warning || l->logql.has_doubtful_span ||
+        l->matches_only_stored) {
         rw_buf_add_str(&l->out, ",\"warnings\":");
         rw_json_init(&j, &l->out, 0);
         rw_json_array(&j, NULL);
@@ -45,6 +47,8 @@ static void end_result(struct rw_loki *l, const char *warning)
             rw_json_cstr(&j, NULL, warning);
         if (l->logql.has_doubtful_span)
             rw_json_cstr(&j, NULL, RW_TYPED_WARNING);
+        if (l->matches_only_stored)
+            rw_json_cstr(&j, NULL, RW_LOGQL_STORED_WARNING);
         if (held_back[0])
             rw_json_cstr(&j, NULL, held_back);
         rw_json_end(&j);
@@ -226,7 +230,10 @@ static void answer_query(struct rw_http_call *call, bool instant)
     struct rw_str text = rw_http_param(call, "query");
     if (!rw_loki_parse(l, text.p ? text : RW_STR_LIT(""))) {
         rw_loki_answer(l, NULL);
-    } else if (l->logql.root->kind == RW_LOGQL_LINES) {
+        return;
+    }
+    l->n_unprobed = l->logql.n_leaves;
+    if (l->logql.root->kind == RW_LOGQL_LINES) {
         if (!rw_str_is(rw_http_param(call, "interval"), "0"))
             rw_param_duration_ms(call, "interval", &l->interval_ms, &l->v.err);
         rw_loki_add_lines(l);

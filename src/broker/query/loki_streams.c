@@ -69,7 +69,8 @@ static size_t make_entries(struct rw_loki *l, const struct rw_search_row *rows, 
     size_t made = 0;
     if (!p)
         rw_err_set(&l->v.err, RW_E_NOMEM, "out of memory");
-    else if (!p->selection->stages) /* those who export by a bare selector rely on whole lines */
+    /* Those who export by a bare selector rely on whole lines. */
+    else if (!p->selection->stages && p->selection->line == RW_LOGQL_LINE_UNSPECIFIED)
         p->wrappers &= ~(unsigned)RW_WRAPPERS_OF_CONTAINERS;
     rw_search_record_init(&r);
     for (size_t i = 0; i < n && !l->v.err.code; i++) {
