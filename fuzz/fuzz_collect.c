@@ -39,7 +39,7 @@ static size_t count_records(struct rw_slice all, enum rw_collect_form form, size
 
 static void as_log(struct rw_slice all)
 {
-    const enum rw_collect_form form = rw_collect_judge(RW_COLLECT_UNJUDGED, all, true);
+    const enum rw_collect_form form = rw_collect_judge(RW_COLLECT_UNJUDGED, all, true, false);
     RW_ASSERT(rw_collect_hole(form, all) <= all.n);
     RW_ASSERT(rw_collect_whole_characters(form, all) <= all.n);
     const size_t at_once = count_records(all, form, 0);

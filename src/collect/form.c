@@ -11,9 +11,10 @@ enum {
     UTF16_HOLE_MIN = 2
 };
 
+/* Text has ESC for colors. SOH and the four bytes after ESC separate fields, as in FIX and HL7. */
 static bool is_odd(uint8_t c)
 {
-    return c < '\a' || (c > '\r' && c < ' ' && c != '\x1b');
+    return (c < '\a' && c != '\x01') || (c > '\r' && c < '\x1b');
 }
 
 /* The first line may quote what a client has sent to the wrong port. */
@@ -42,11 +43,18 @@ static bool looks_binary(struct rw_slice bytes)
     return odd >= ODD_MIN && odd * ODD_SHARE > counted;
 }
 
+bool rw_collect_is_tar(struct rw_slice head)
+{
+    return head.n >= 512 && !head.p[256] && !memcmp(head.p + 257, "ustar", 5);
+}
+
 enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_slice bytes,
-                                      bool is_all)
+                                      bool is_all, bool is_text)
 {
     if (before > RW_COLLECT_WITHOUT_LF || bytes.n == 0)
         return before;
+    if (rw_collect_is_tar(bytes))
+        return RW_COLLECT_BINARY;
     const bool has_lf = memchr(bytes.p, '\n', bytes.n);
     const enum rw_encoding encoding = before ? RW_ENCODING_BYTES : rw_encoding_of(bytes, is_all);
     if (encoding == RW_ENCODING_UNKNOWN)
@@ -55,7 +63,7 @@ enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_sli
         return encoding == RW_ENCODING_UTF16LE   ? RW_COLLECT_UTF16LE
                : encoding == RW_ENCODING_UTF16BE ? RW_COLLECT_UTF16BE
                                                  : RW_COLLECT_UTF32;
-    if (looks_binary(bytes) && !is_text_behind_first_line(bytes))
+    if (!is_text && looks_binary(bytes) && !is_text_behind_first_line(bytes))
         return RW_COLLECT_BINARY;
     return has_lf ? RW_COLLECT_WITH_LF : RW_COLLECT_WITHOUT_LF;
 }

@@ -34,9 +34,11 @@ static inline bool rw_collect_is_utf16(enum rw_collect_form form)
     return form == RW_COLLECT_UTF16LE || form == RW_COLLECT_UTF16BE;
 }
 
-/* The form after these next bytes of the file. `is_all`: no more will come. */
+/* The form after these next bytes of the file. `is_all`: no more will come. `is_text`: the user
+ * has said so, and control characters do not count. */
 enum rw_collect_form rw_collect_judge(enum rw_collect_form before, struct rw_slice bytes,
-                                      bool is_all);
+                                      bool is_all, bool is_text);
+bool rw_collect_is_tar(struct rw_slice head);
 /* The length of the hole that they begin with. A writer that does not append leaves one when its
  * file is truncated, and so does a power cut. */
 size_t rw_collect_hole(enum rw_collect_form form, struct rw_slice bytes);

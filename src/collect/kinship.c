@@ -124,6 +124,16 @@ static bool is_made_as_copy(struct pair p)
                                    writing_ns / NS_PER_MS <= COPYING_MS));
 }
 
+/* It is named and written like an archived file, and not like a second log such as worker-2.log
+ * beside worker-1.log. */
+static bool is_numbered_copy(struct pair p)
+{
+    const struct rw_str name = rw_collect_name_of(p.found->path);
+    return is_neighbour(p) && strpbrk(name.p, "0123456789") &&
+           !rw_collect_differ_in_digits(rw_collect_name_of(p.old->log), name) &&
+           (p.found->file.changed_ns - p.found->file.born_ns) / NS_PER_MS <= COPYING_MS;
+}
+
 /* ---- sequels ---- */
 
 /* A mistake here would send a file that nobody has named. */
@@ -134,7 +144,8 @@ static bool may_stray_continue(struct pair p)
     if (!keeps_stem(p))
         return rw_str_is(rw_collect_unpacked_name(rw_str(p.found->path)), p.old->path);
     if (rw_collect_mark_is_weak(&p.old->mark))
-        return is_made_as_copy(p);
+        return is_made_as_copy(p) &&
+               (!p.found->is_excluded || rw_collect_is_rotated_name(log, name));
     return !strncmp(name.p, log.p, (size_t)log.n) || is_made_as_copy(p);
 }
 
@@ -169,7 +180,8 @@ static enum rw_collect_kinship continuation_by_time(struct pair p)
         return unproven_copy(p);
     if (is_compressed(p.found->path) || p.found->file.changed_ns == old->file.changed_ns)
         return RW_COLLECT_IS_SEQUEL;
-    if ((!keeps_stem(p) && is_small(&old->mark)) || strcmp(old->path, old->log) != 0)
+    if ((is_small(&old->mark) && !keeps_stem(p) && !is_numbered_copy(p)) ||
+        strcmp(old->path, old->log) != 0)
         return RW_COLLECT_IS_ALIKE;
     if (exists(p, old->log))
         return RW_COLLECT_IS_SEQUEL;

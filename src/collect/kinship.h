@@ -42,6 +42,7 @@ struct rw_collect_found {
     int64_t now_ms;
     bool is_rotated, is_quiet;
     bool is_stray;      /* no operand leads to it */
+    bool is_excluded;   /* it is a stray because of --exclude */
     bool is_fresh;      /* it was found less than RW_COLLECT_QUIET_MS ago */
     bool has_waited;    /* an earlier verdict was RW_COLLECT_WAITS */
     bool was_empty;     /* it was followed as a file of its log before it had content */

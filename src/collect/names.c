@@ -76,6 +76,15 @@ int rw_collect_origins(struct rw_str name, char ret_names[RW_COLLECT_ORIGINS][RW
                                        ret_names);
 }
 
+bool rw_collect_is_rotated_name(struct rw_str log, struct rw_str name)
+{
+    char origins[RW_COLLECT_ORIGINS][RW_COLLECT_NAME];
+    for (int i = rw_collect_origins(name, origins); i-- > 0;)
+        if (rw_str_is(log, origins[i]))
+            return true;
+    return false;
+}
+
 bool rw_collect_is_related(struct rw_str log, struct rw_str name)
 {
     const char *dot = log.n > 1 ? memrchr(log.p + 1, '.', (size_t)log.n - 1) : NULL;

@@ -13,6 +13,8 @@ struct rw_str rw_collect_unpacked_name(struct rw_str name);
  * app.log.1, app.log-20261123.gz, app.2.log or app-2026-11-23.log. Returns how many there are.
  */
 int rw_collect_origins(struct rw_str name, char ret_names[RW_COLLECT_ORIGINS][RW_COLLECT_NAME]);
+/* Whether `log` is among them. */
+bool rw_collect_is_rotated_name(struct rw_str log, struct rw_str name);
 
 /* Whether a rotation of any kind could make `name` of `log`: it keeps the stem, as in app-1.log. */
 bool rw_collect_is_related(struct rw_str log, struct rw_str name);

@@ -99,6 +99,7 @@ struct rw_ingest {
     struct rw_str body;       /* the lines that may settle what one of them leaves open */
     struct rw_zone zone;      /* without options.time_zone, the caller may load its host's file */
     bool is_live;             /* the caller knows that the lines have just been written */
+    bool is_in_utc;           /* the caller knows that they are not in the host's zone */
     enum rw_line_order order; /* 0: not looked for yet */
     int time_column;          /* the same; -1: there is none */
 };

@@ -194,7 +194,8 @@ static int64_t instant_in_zone(const struct rw_ingest *in, int64_t clock_s)
  * is off by whole half hours, and it would hide the line from every rule. */
 static int64_t instant_on_host(const struct rw_ingest *in, int64_t clock_s)
 {
-    const int64_t s = instant_in_zone(in, clock_s), now_s = in->options.rules.now_ms / 1000;
+    const int64_t s = in->is_in_utc ? clock_s : instant_in_zone(in, clock_s);
+    const int64_t now_s = in->options.rules.now_ms / 1000;
     const int64_t age_s = now_s - s;
     const int64_t shift_s = (age_s + (age_s < 0 ? -LIVE_S : LIVE_S)) / ZONE_STEP_S * ZONE_STEP_S;
     const bool is_live = in->is_live || llabs(now_s - line_before_s(in)) < LIVE_S;
@@ -235,6 +236,25 @@ static int64_t instant_of(struct rw_ingest *in, struct found f)
     return !f.is_in_text || is_late || rw_ingest_keeps_time(in, ns)
                ? ns
                : untimed(in, RW_INGEST_TIME_REFUSED);
+}
+
+int64_t rw_ingest_zoneless_clock_s(const struct rw_ingest *in, struct rw_str line, int64_t near_s)
+{
+    struct rw_line_record r;
+    struct found f;
+    rw_line_record_init(&r);
+    const bool has_time = rw_ingest_parse(in, line, &r) == RW_OK && find_time(in, &r, line, &f);
+    rw_line_record_deinit(&r);
+    if (!has_time || f.time.unix_ns || f.time.zone)
+        return 0;
+    struct rw_line_time swapped = f.time;
+    if (f.time.order == RW_LINE_UNCLEAR_ORDER) {
+        swapped.month = f.time.day;
+        swapped.day = f.time.month;
+    }
+    const int64_t s = rw_line_clock_s(&f.time, near_s * 1000);
+    const int64_t swapped_s = rw_line_clock_s(&swapped, near_s * 1000);
+    return llabs(swapped_s - near_s) < llabs(s - near_s) ? swapped_s : s;
 }
 
 int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uint64_t *ret_opening)

@@ -8,6 +8,10 @@ int64_t rw_ingest_time_ns(struct rw_str text);
 /* The same of a number that should be nanoseconds: seconds or milliseconds are a common slip. */
 int64_t rw_ingest_unix_ns(int64_t number);
 
+/* The line's timestamp in seconds as if it were UTC; 0 if it has none, or one with a zone. An
+ * ambiguous date is the one nearer to `near_s`. */
+int64_t rw_ingest_zoneless_clock_s(const struct rw_ingest *in, struct rw_str line, int64_t near_s);
+
 /* Of JSON that begins with its time, as most does, and opens like in->plain_opening. 0: ask
  * rw_ingest_time_of(). */
 int64_t rw_ingest_leading_time(struct rw_ingest *in, struct rw_str document, uint64_t *ret_opening);

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import random
+import shutil
 import socket
 
 from kit import here, main, same, scenario, until
@@ -185,6 +186,20 @@ def _():
     wanted += [f"request {i} is fine" for i in range(20)]
     append(LOG, wanted[1:])
     c.has_stored(wanted)
+
+
+@scenario("FIX messages are text, --text overrides an earlier rejection, and tar stays unread")
+def _():
+    fix, odd = ["8=FIX.4.4\x019=5\x0135=0\x0110=163\x01"] * 99, ["a\2b\3c\2d\3e"] * 999
+    append("logs/fix.log", fix)
+    append("logs/odd.log", odd)
+    shutil.copy(shutil.make_archive(here("old"), "gztar", here("logs"), "fix.log"), here("logs"))
+    c = collector(start=False)
+    said = c.once(status=7)
+    assert "name it with --text" in said and "old.tar.gz is not read: it is binary (a tar" in said
+    c.has_stored(fix)
+    c.words += ["--text", "*"]
+    c.has_stored(fix + odd)
 
 
 @scenario("a binary, a damaged and an endless file are each named once, and stop no other")

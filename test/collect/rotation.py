@@ -358,16 +358,52 @@ def _():
     c.has_stored(wanted + write(), status=7)
 
 
-@scenario("a rotated file does not bring its log, nor a log a rotated file that is excluded")
+@scenario("a rotated file does not bring its log, and an excluded one is only finished")
 def _():
     wanted = write(path="logs/b.log.1") + write()
     c = collector(here(LOG), here("logs/b.log.1"), "--exclude", "*.gz", start=False)
     write(path="logs/b.log")
     c.once()
-    write()
+    wanted += write()
     logrotate("create", "compress")
-    assert "app.log was deleted or truncated" in c.once()
+    write()
+    os.utime(here(LOG), (0, os.path.getmtime(here(LOG)) + 0.02))  # the clock is coarse
+    logrotate("create", "compress")
+    assert "app.log.1.gz is excluded, but may have lines" in c.once()
     c.has_stored(wanted + write(), in_order=False)
+
+
+@scenario("a file that was begun is finished in an excluded directory")
+def _():
+    wanted, c = write(), collector(here("logs"), "--exclude", "old", start=False)
+    write(path="logs/old/app.log.1")
+    c.once()
+    for directives in (["create"], ["create", "compress"], ["copytruncate"]):
+        wanted += write()
+        logrotate("olddir old", *directives)
+        wanted += write()
+        c.has_stored(wanted)
+
+
+@scenario("a file is read from its start whichever path or pattern reaches it first")
+def _():
+    wanted = write(path="logs/a.log.1") + write(path="logs/b.log.20261123")
+    os.symlink("logs/b.log.20261123", here("current"))
+    c = collector(here("logs/*.log"), here("logs/a.log.1"), here("current"), start=False)
+    c.has_stored(wanted, in_order=False)
+
+
+@scenario("the targets that a link had between two runs are read, and doubtful ones are reported")
+def _():
+    wanted, c = [], collector(here("current"), start=False)
+    for day in ("11/29", "11/30", "12/01", "12/02"):
+        wanted += write(path=f"logs/{day}/access.log")
+        subprocess.run(["ln", "-sfn", f"logs/{day}/access.log", here("current")], check=True)
+        if day == "11/29":
+            c.once()
+    write(path="logs/12/24/access.log")
+    assert "12/24/access.log is not read, though the link" in c.once()
+    c.has_stored(wanted, in_order=False)
 
 
 @scenario("rotated files that no operand leads to are named until a pattern matches them")

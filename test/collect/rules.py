@@ -8,7 +8,7 @@ from datetime import datetime
 from zoneinfo import ZoneInfo
 
 from kit import here, main, same, scenario, until
-from kit.alerts import group
+from kit.alerts import becomes, group, put
 from kit.collector import Collector, append
 from kit.logs import Web
 
@@ -81,6 +81,30 @@ scenario("LogQL sees the line in Docker's JSON, and still has its members", dock
          r'|= `\"status\":500`')(sees_the_program)
 
 
+@scenario("a query or rule that matches only stored lines gets a warning, and can select them")
+def _():
+    def warns(query):
+        return [any("__line__" in w for w in broker.json(route, query=q).get("warnings", []))
+                for route, q in (("/loki/api/v1/query_range", query),
+                                 ("/loki/api/v1/query", f"count_over_time({query} [1h])"))]
+
+    stored = [cri(FAILED), docker(PAID), cri("plain", "stdout")]
+    append(LOG, stored)
+    selector = '{topic="%s"%%s} ' % collect(here(LOG)).topic
+    default = selector % ""
+    whole, inner = (selector % f', __line__="{form}"' for form in ("stored", "unwrapped"))
+    for stages, wanted in (('|= "stderr"', stored[:2]),
+                           ('| pattern "<_> F <log>"' + INNER, [FAILED])):
+        same(([], [True] * 2), (lines(default + stages), warns(default + stages)))
+        same((wanted, [False] * 2), (lines(whole + stages), warns(whole + stages)))
+        same(([], [False] * 2), (lines(inner + stages), warns(inner + stages)))
+    same([False] * 4, warns(default + '|= "absent"') + warns(default + '|= "plain"'))
+    same((sorted([FAILED, PAID, "plain"]), []), (lines(inner), lines(inner + '|= "stderr F"')))
+    expr = 'count_over_time(%s |= "stderr" [1h])' % default
+    put(broker, group("g", {"alert": "A", "expr": expr}))
+    becomes(broker, "A", warning="matches only stored lines")
+
+
 @scenario("pods get job and app, which hide no field and rename no service")
 def _():
     pods = {"a-web-7d9f8b6c54-x2k9p": "a-web", "b-x2k9p": "b", "c-29012345-x2k9p": "c", "d-0": "d",
@@ -137,6 +161,22 @@ def _():
 
     until(is_seen, "lines in UTC are nine hours old", every=0.5)
     c.stop()
+
+
+@scenario("a backlog in UTC is recognized by the file's modification time")
+def _():
+    written = int(time.time()) - 600
+    for host, program in itertools.product(("Asia/Tokyo", "America/Lima"), ("UTC", "Asia/Tokyo")):
+        log = here(f"{host}/{program}/app.log")
+        for path, at in (log + ".1", written - 100), (log, written):
+            append(path, [datetime.fromtimestamp(at, ZoneInfo(program)).strftime("%F %T INFO x")])
+        os.utime(log, (written, written))
+        c = Collector(broker, log + "*", topic=f"t{next(topics)}", env={"TZ": host}, start=False)
+        said = c.once()
+        same(host != program, "--time-zone" in said, said)
+        if program in (host, "UTC"):
+            same([written - 100, written],
+                 [datetime.fromisoformat(r["time"]).timestamp() for r in broker.records(c.topic)])
 
 
 @scenario("in the hour that comes twice, a line follows the one before")

@@ -1,13 +1,15 @@
 """Generated schemes of rotation, many at once: schemes.py ROLLWAY [--seed N] [--schemes N]
 
 Each scheme has a folder and a log of its own. They take their steps side by side, so the collector
-meets them at any point of a rotation.
+meets them at any point of a rotation. No scheme may repeat a line. A scheme's own properties decide
+whether it may miss lines, and then the collector has to say so.
 """
 
 import collections
 import gzip
 import os
 import random
+import re
 import shutil
 import time
 from collections.abc import Iterator
@@ -23,6 +25,9 @@ parser.add_argument("--schemes", type=int, default=40)
 parse("program", parser=parser)
 broker = Broker()
 HEADING, ROTATIONS = "time,user,action", 4
+WAYS = ["rename", "rename aside", "copy and truncate", "copy and delete", "link"]
+# The names that belong to app.log according to the manual.
+USUAL_NAME = re.compile(r"log/app(\.log[-._]\d[-_\d]*|\.\d\.log|[-._]2026[-_\d]+\.log)")
 
 
 class Scheme:
@@ -42,12 +47,18 @@ class Scheme:
             chance.choice(["{}", "2026-11-0{}", "2026110{}_00-00"]),
             chance.choice(["", ".log", "." + word]),
         ))
-        self.way = chance.choice(["rename", "rename aside", "copy and truncate", "copy and delete"])
+        if chance.random() < 0.25:
+            self.pattern = chance.choice(["log/app.log.{}", "log/app.log-2026110{}"])
+        self.way = chance.choice(WAYS)
         self.compresses, self.keeps_time = chance.random() < 0.5, chance.random() < 0.5
         self.shifts = "2026" not in self.pattern and chance.random() < 0.5
+        self.must_be_exact = (self.is_named or self.way == "link"
+                              or bool(USUAL_NAME.fullmatch(self.pattern.format(1))))
         os.makedirs(os.path.dirname(self.path(0)))
         for other in ("staff/app.log", "staff/app.log.1", "log/audit.log"):
             append(f"{self.home}/{other}", [*self.heading, "private"])
+        if self.way == "link":
+            self.point_link(0)
         self.write(self.heading)
 
     def __repr__(self) -> str:
@@ -76,6 +87,21 @@ class Scheme:
             shutil.copystat(old, new)
         yield
 
+    def point_link(self, number: int) -> None:
+        if self.chance.random() < 0.5:  # some file systems list in the order of creation
+            append(self.path(number), [])
+        os.symlink(self.path(number), self.home + "/link")
+        os.rename(self.home + "/link", self.log)
+
+    def move_link(self, turn: int) -> Iterator[None]:
+        self.point_link(turn + 1)
+        append(self.log, self.heading)
+        yield
+        self.write([])
+        if self.compresses:
+            yield from self.copy(self.path(turn), self.path(turn) + ".gz")
+            os.remove(self.path(turn))
+
     def rotate(self, turn: int) -> Iterator[None]:
         ending = ".gz" * self.compresses
         for number in range(turn if self.shifts else 0, 0, -1):
@@ -101,7 +127,7 @@ class Scheme:
             for _ in range(self.chance.randrange(2, 5)):
                 yield
                 self.write([])
-            yield from self.rotate(turn)
+            yield from self.move_link(turn) if self.way == "link" else self.rotate(turn)
 
 
 def play(mode):
@@ -125,17 +151,14 @@ def play(mode):
     told = [line for line in (c.log() + last.stderr).splitlines() if "no file matches" not in line]
     counts = collections.Counter(c.stored())
     same(0, counts["private"], "lines that nobody has named")
-    faults, exact = [], 0
+    faults = []
     for s in schemes:
         said = [line for line in told if s.home + "/" in line]
         missing = sum(counts[line] == 0 for line in s.written)
         twice = sum(counts[line] > 1 for line in s.written)
-        exact += s.is_named and not missing and not twice
-        may_miss = not s.is_named and said
-        may_repeat = any("is read whole" in line for line in said)
-        if (missing and not may_miss) or (twice and not may_repeat):
+        if twice or (missing and (s.must_be_exact or not said)):
             faults.append(f"{s}: {missing} missing, {twice} twice; {said}")
-    note(f"{exact} of {sum(s.is_named for s in schemes)} with a pattern have each line once")
+    note(f"{sum(s.must_be_exact for s in schemes)} of {len(schemes)} schemes have to be exact")
     assert not faults, "\n".join(faults)
 
 

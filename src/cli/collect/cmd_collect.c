@@ -42,12 +42,13 @@ static int take_state(struct rw_collector *c)
     return RW_EXIT_OK;
 }
 
-static int take_pattern(struct rw_collector *c, const char *given, bool excludes)
+static int take_pattern(struct rw_collector *c, struct rw_buf *patterns, const char *given,
+                        bool excludes)
 {
     if (!*given || !strcmp(given, "-"))
         return rw_cli_usage(c->cli, "\"%s\" names no file; `rollway pipe -` reads standard input",
                             given);
-    const int rc = rw_collect_add_pattern(&c->patterns, given, excludes);
+    const int rc = rw_collect_add_pattern(patterns, given, excludes);
     return rc ? rw_cli_fail(c->cli, RW_EXIT_FAILED, NULL, "%s: %s", given, rw_code_text(rc))
               : RW_EXIT_OK;
 }
@@ -60,9 +61,11 @@ static int take_sources(struct rw_collector *c)
     if (rw_cli_operand_count(c->cli) == 0 && !c->journal.is_wanted)
         return rw_cli_usage(c->cli, "what is to be collected? Give files, folders or --journal");
     for (int i = 0; i < rw_cli_operand_count(c->cli) && rc == RW_EXIT_OK; i++)
-        rc = take_pattern(c, rw_cli_operand(c->cli, i), false);
+        rc = take_pattern(c, &c->patterns, rw_cli_operand(c->cli, i), false);
     for (int i = 0; i < rw_cli_count(c->cli, "exclude") && rc == RW_EXIT_OK; i++)
-        rc = take_pattern(c, rw_cli_list(c->cli, "exclude", i), true);
+        rc = take_pattern(c, &c->patterns, rw_cli_list(c->cli, "exclude", i), true);
+    for (int i = 0; i < rw_cli_count(c->cli, "text") && rc == RW_EXIT_OK; i++)
+        rc = take_pattern(c, &c->text_patterns, rw_cli_list(c->cli, "text", i), true);
     return rc;
 }
 
@@ -114,9 +117,9 @@ static int take_output(struct rw_collector *c, struct rw_client_security **ret_s
 
 static int show_status(struct rw_collector *c)
 {
-    static const char *const others[] = {"journal",     "exclude",    "label",     "exit",
-                                         "metrics",     "spool-size", "time-zone", "time-field",
-                                         "time-format", "compression"};
+    static const char *const others[] = {"journal",     "exclude",     "label",     "exit",
+                                         "metrics",     "spool-size",  "time-zone", "time-field",
+                                         "time-format", "compression", "text"};
     bool has_other = rw_cli_operand_count(c->cli) > 0;
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
         has_other |= rw_cli_has(c->cli, others[i]);
@@ -188,6 +191,7 @@ static int run_collect(struct rw_cli *cli)
     rw_map_deinit(&c->told);
     rw_buf_deinit(&c->patterns);
     rw_buf_deinit(&c->earlier_patterns);
+    rw_buf_deinit(&c->text_patterns);
     rw_buf_deinit(&c->labels);
     rw_buf_deinit(&c->bytes);
     rw_free(c);
@@ -198,6 +202,7 @@ static const struct rw_option options[] = {
     {"topic", 't', RW_OPT_STRING, "TOPIC", "where the lines go (default logs)", "topic"},
     {"journal", 0, RW_OPT_OPTIONAL, "DIR", "read systemd's journal too, or the one in DIR", "dir"},
     {"exclude", 0, RW_OPT_LIST, "PATTERN", "leave out these files and folders", "file"},
+    {"text", 0, RW_OPT_LIST, "PATTERN", "read these files even if they look binary", "file"},
     {"label", 'l', RW_OPT_LIST, "NAME=VALUE", "a label for every line", NULL},
     {"state", 0, RW_OPT_STRING, "DIR",
      "the folder of positions and spool (default collect/TOPIC in the state directory)", "dir"},

@@ -34,6 +34,7 @@ struct rw_collect_log {
     size_t n_trails;
     struct rw_buf labels;
     bool has_all_labels, has_context;
+    bool is_in_utc; /* its timestamps without a zone */
     struct rw_collect_context context;
     int64_t idle_ms; /* since when it has had nothing more; 0: it has */
 };
@@ -68,7 +69,8 @@ struct rw_collect_trail {
     bool is_stray, has_waited, was_empty; /* as in collect/kinship.h */
     bool may_be_missed;                   /* a stray that was written after its log was last seen */
     bool waits_for_piece;
-    bool is_sought; /* it is lost, and that has not been told yet */
+    bool is_zone_checked, is_form_checked; /* by this process */
+    bool is_sought;                        /* it is lost, and that has not been told yet */
     bool is_dirty, is_stored;
 };
 
@@ -138,6 +140,7 @@ struct rw_collector {
     const char *topic;
     char state[512], host[256];
     struct rw_buf patterns, earlier_patterns; /* as in a head */
+    struct rw_buf text_patterns;              /* of --text, in the form of exclusions */
     struct rw_buf labels;                     /* of all lines */
     bool exits, only_looks;
     int failure; /* the first result that ends the collector */
@@ -258,6 +261,7 @@ bool rw_collect_is_excluded(const struct rw_collector *c, const char *path);
 /* The same for a file of this log. A link that is named may lead into a folder that is excluded. */
 bool rw_collect_is_barred(const struct rw_collector *c, const struct rw_collect_log *log,
                           const char *path);
+bool rw_collect_is_declared_text(const struct rw_collector *c, const struct rw_collect_trail *t);
 /* Calls each() for every folder that the pattern leads to, with what names in it must match. */
 void rw_collect_walk(struct rw_collector *c, const char *pattern,
                      void (*each)(void *arg, const char *folder, const char *names), void *arg);
@@ -285,6 +289,17 @@ struct rw_collect_log *rw_collect_owner_of_stray(struct rw_collector *c,
                                                  const struct rw_collect_trail *t);
 /* Forgets it, and names it if a log's lines may be missing without it. */
 void rw_collect_drop_stray(struct rw_collector *c, struct rw_collect_trail *t);
+
+/* ---- targets.c ---- */
+
+/* `log` is the new target of a link. Adds a log for each target that no scan has seen. */
+void rw_collect_add_missed_targets(struct rw_collector *c, const struct rw_collect_log *log);
+
+/* ---- zone_check.c ---- */
+
+/* Before the first lines of `t` are taken. `newest` is the last file of its log with content. */
+void rw_collect_check_zone(struct rw_collector *c, struct rw_collect_trail *t,
+                           const struct rw_collect_trail *newest, struct rw_slice unread);
 
 /* ---- watch.c ---- */
 

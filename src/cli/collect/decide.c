@@ -151,10 +151,11 @@ static int ask_kinship(struct inquiry *q, enum rw_collect_step step, struct rw_s
         .is_rotated = t->at.is_rotated,
         .is_quiet = rw_collect_is_quiet(q->c, t),
         .is_stray = t->is_stray,
-        .is_fresh =
-            q->c->now_ms - t->found_ms<RW_COLLECT_QUIET_MS, .has_waited = t->has_waited,
-                                       .was_empty = t->was_empty, .is_on_overlay = q->n_known> 0 &&
-            rw_collect_content_is_on_overlay(&t->content)};
+        .is_excluded = t->is_stray && rw_collect_is_barred(q->c, t->log, t->path),
+        .is_fresh = (q->c->now_ms - t->found_ms < RW_COLLECT_QUIET_MS),
+        .has_waited = t->has_waited,
+        .was_empty = t->was_empty,
+        .is_on_overlay = q->n_known > 0 && rw_collect_content_is_on_overlay(&t->content)};
     return rc ? rc : rw_collect_recognize(step, &found, q->known, q->n_known, &probe, ret_verdict);
 }
 
@@ -218,7 +219,8 @@ static int take_as_new(struct rw_collector *c, struct rw_collect_trail *t, struc
         const int rc = rw_collect_content_end(&t->content, &t->at.mark);
         if (rc)
             return rc;
-        t->at.form = rw_collect_judge(RW_COLLECT_UNJUDGED, head, true);
+        t->at.form =
+            rw_collect_judge(RW_COLLECT_UNJUDGED, head, true, rw_collect_is_declared_text(c, t));
     }
     rw_collect_mark_first(&t->at.mark, head);
     follow(c, t);

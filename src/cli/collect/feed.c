@@ -175,6 +175,7 @@ struct rw_collect_taken rw_collect_feed(struct rw_collector *c, struct rw_collec
     text.now_ms = rw_collect_wall_ms();
     text.log = rw_str(what);
     in->why_untimed = NULL;
+    in->is_in_utc = log->is_in_utc;
     in->is_live = log->idle_ms != 0;
     c->job_source = !log->label                                     ? RW_COLLECT_JOB_OF_JOURNAL
                     : !c->failure && has_label(&log->labels, "pod") ? RW_COLLECT_JOB_OF_POD

@@ -1,11 +1,14 @@
 /*
  * Finds the files that are wanted: those that a pattern matches, the rotated files of those, and
- * any that a trail has under another name now.
+ * any that a trail has under another name now. It lists first, and then lets collect/claims.h
+ * decide.
  */
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
+#include "base/mem.h"
 #include "cli/collect/collect.h"
+#include "collect/claims.h"
 #include "collect/labels.h"
 #include "line/text.h"
 #include "log/path.h"
@@ -15,6 +18,8 @@ struct listing {
     struct rw_map listed; /* hashes of folders */
     uint32_t pattern;
     bool is_new_pattern, has_matched;
+    struct entry *entries; /* listed, and not decided yet */
+    size_t n_entries, entries_cap;
     /* The folder that is being listed. */
     const char *folder;
     const char *names; /* NULL: only the files of known logs */
@@ -25,6 +30,14 @@ struct listing {
 struct sighting {
     struct rw_collect_log *log; /* NULL: it is wanted only if a trail has it */
     bool is_rotated, is_matched;
+};
+
+struct entry {
+    char *path;
+    struct rw_collect_file file;
+    uint64_t device;
+    struct rw_collect_log *log;
+    struct rw_collect_listed listed;
 };
 
 /* ---- which log a name belongs to ---- */
@@ -130,16 +143,13 @@ static void see_again(struct rw_collector *c, struct rw_collect_trail *t, const 
     }
 }
 
-/* A pattern that matches only rotated files does not name their log. `t` may be NULL. */
-static bool is_wanted(const struct rw_collector *c, const struct rw_collect_trail *t,
-                      const char *path, struct sighting s)
+static enum rw_collect_progress progress_of(const struct rw_collect_trail *t, const char *path,
+                                            struct sighting s)
 {
-    if (s.is_matched)
-        return s.log != NULL;
-    if (!s.log)
-        return t && t->log->is_wanted && !rw_collect_is_barred(c, t->log, path);
-    return (t || s.is_rotated || strcmp(s.log->path, s.log->label) != 0) &&
-           !rw_collect_is_barred(c, s.log, path);
+    if (!t || !(s.log || t->log->is_wanted))
+        return RW_COLLECT_UNTRACKED;
+    return t->at.mark.position > 0 || t->is_stray || strcmp(t->path, path) != 0 ? RW_COLLECT_BEGUN
+                                                                                : RW_COLLECT_UNREAD;
 }
 
 /* Without a birth time or generation, a closed file that was modified and has another log's name
@@ -151,40 +161,73 @@ static bool may_be_other_file(const struct rw_collect_trail *t, const struct rw_
            s.log != t->log && !t->is_stray && file->changed_ns != t->at.file.changed_ns;
 }
 
-static void see_file(struct rw_collector *c, int folder, const char *path, struct sighting s)
+static void list_file(struct listing *l, int folder, const char *path, struct sighting s)
 {
-    struct rw_collect_file file;
-    uint64_t device;
+    struct rw_collector *c = l->c;
+    struct entry e = {.log = s.log, .listed = {s.log != NULL, s.is_rotated, s.is_matched}};
     const int rc = rw_collect_stat(folder, folder == AT_FDCWD ? path : rw_collect_name_of(path).p,
-                                   &file, &device);
+                                   &e.file, &e.device);
     c->wants_scan |= rc == RW_E_NOT_FOUND && s.log;
     if (rc && rc != RW_E_NOT_FOUND && rc != RW_E_INVAL) {
         rw_collect_tell(c, "%s can not be read: %s", path, rw_code_text(rc));
         c->has_skipped = true;
     }
-    struct rw_collect_trail *t = rc ? NULL : rw_collect_find_trail(c, path, &file, device);
-    if (rc || (t && t->seen_scan == c->scan && !(t->is_stray && s.log)) ||
-        !is_wanted(c, t, path, s))
+    if (rc)
         return;
-    if (t && may_be_other_file(t, &file, s)) {
+    e.listed.is_excluded = !s.is_matched && (s.log ? rw_collect_is_barred(c, s.log, path)
+                                                   : rw_collect_is_excluded(c, path));
+    e.listed.is_behind_link = s.log && strcmp(s.log->path, s.log->label) != 0;
+    struct entry *all = rw_array_grow(l->entries, l->n_entries, &l->entries_cap, sizeof(*all));
+    l->entries = all ? all : l->entries;
+    if (all && (e.path = rw_strdup(path)))
+        all[l->n_entries++] = e;
+    else
+        rw_collect_fail(c, RW_E_NOMEM);
+}
+
+static void track_entry(struct rw_collector *c, struct entry *e)
+{
+    const struct sighting s = {e->listed.is_excluded ? NULL : e->log, e->listed.is_rotated,
+                               e->listed.is_matched};
+    struct rw_collect_trail *t = rw_collect_find_trail(c, e->path, &e->file, e->device);
+    if ((t && t->seen_scan == c->scan && !(t->is_stray && s.log)) ||
+        !rw_collect_is_wanted(e->listed, progress_of(t, e->path, s)))
+        return;
+    if (t && may_be_other_file(t, &e->file, s)) {
         rw_collect_release_inode(c, t);
         t = NULL;
     }
     if (t) {
-        see_again(c, t, path, &file, s);
-    } else if (s.log && (t = rw_collect_add_trail(c, s.log, path, &file))) {
+        see_again(c, t, e->path, &e->file, s);
+    } else if (s.log && (t = rw_collect_add_trail(c, s.log, e->path, &e->file))) {
         t->at.is_rotated = s.is_rotated;
         t->is_history = s.is_rotated && !s.is_matched && s.log->is_new;
     } else {
         return;
     }
-    t->device = device;
+    t->device = e->device;
     t->seen_scan = c->scan;
+}
+
+/* The first entry that reaches a file takes it, so the strongest claims go first. */
+static void track_entries(struct listing *l)
+{
+    for (int claim = RW_COLLECT_CLAIM_MATCHED_LIVE; claim >= 0; claim--)
+        for (size_t i = 0; i < l->n_entries; i++)
+            if ((int)rw_collect_claim_of(l->entries[i].listed) == claim)
+                track_entry(l->c, &l->entries[i]);
+    while (l->n_entries > 0)
+        rw_free(l->entries[--l->n_entries].path);
+    rw_free(l->entries);
+    l->entries = NULL;
+    l->entries_cap = 0;
 }
 
 void rw_collect_see_stray(struct rw_collector *c, const char *path)
 {
-    see_file(c, AT_FDCWD, path, (struct sighting){0});
+    struct listing l = {.c = c};
+    list_file(&l, AT_FDCWD, path, (struct sighting){0});
+    track_entries(&l);
 }
 
 /* A file is rotated where it lies, not where a link to it is. */
@@ -210,7 +253,7 @@ static void see_link(struct listing *l, const char *path)
     log->is_unlisted |= !is_known;
     if (!is_known || log->linked_by) /* a user's link takes nothing from a log that is known */
         log->linked_by = target.linked_by;
-    see_file(l->c, AT_FDCWD, real.s, (struct sighting){log, .is_matched = true});
+    list_file(l, AT_FDCWD, real.s, (struct sighting){log, .is_matched = true});
 }
 
 static void see_name(struct listing *l, int folder, const struct dirent *e)
@@ -227,7 +270,7 @@ static void see_name(struct listing *l, int folder, const struct dirent *e)
     if (s.log && s.is_matched && !s.is_rotated) /* it is wanted without any link */
         s.log->linked_by = 0;
     if (s.log || rw_collect_knows_inode(l->c, e->d_ino))
-        see_file(l->c, folder, path.s, s);
+        list_file(l, folder, path.s, s);
 }
 
 /* ---- folders ---- */
@@ -296,6 +339,7 @@ static void list_folder_of(struct listing *l, const char *path, bool again)
         return;
     snprintf(copy.s, sizeof(copy.s), "%.*s", folder.n, folder.p);
     list_folder(l, copy.s, NULL);
+    track_entries(l);
 }
 
 void rw_collect_list(struct rw_collector *c)
@@ -312,6 +356,12 @@ void rw_collect_list(struct rw_collector *c)
         if (!l.has_matched && c->scan == 1)
             rw_collect_tell(c, "no file matches %s%s", pattern, c->exits ? "" : " yet");
         c->has_skipped |= !l.has_matched && c->scan == 1;
+    }
+    track_entries(&l);
+    for (size_t i = 0, n = c->n_trails; i < n; i++) {
+        const struct rw_collect_log *log = c->trails[i]->log;
+        if (log && log->is_unlisted && !log->is_new) /* a link has a new target */
+            rw_collect_add_missed_targets(c, log);
     }
     for (size_t i = 0; i < c->n_trails; i++) {
         const struct rw_collect_trail *t = c->trails[i];

@@ -68,13 +68,24 @@ bool rw_collect_has_pattern(const struct rw_buf *patterns, uint32_t id)
     return false;
 }
 
-bool rw_collect_is_excluded(const struct rw_collector *c, const char *path)
+static bool matches_exclusion(const struct rw_buf *patterns, const char *path)
 {
     const char *pattern;
-    for (size_t at = 0; (pattern = rw_collect_next_pattern(&c->patterns, &at));)
+    for (size_t at = 0; (pattern = rw_collect_next_pattern(patterns, &at));)
         if (pattern[0] == '!' && fnmatch(pattern + 1, path, FNM_LEADING_DIR) == 0)
             return true;
     return false;
+}
+
+bool rw_collect_is_excluded(const struct rw_collector *c, const char *path)
+{
+    return matches_exclusion(&c->patterns, path);
+}
+
+bool rw_collect_is_declared_text(const struct rw_collector *c, const struct rw_collect_trail *t)
+{
+    return matches_exclusion(&c->text_patterns, t->log->label) ||
+           matches_exclusion(&c->text_patterns, t->path);
 }
 
 bool rw_collect_is_barred(const struct rw_collector *c, const struct rw_collect_log *log,

@@ -194,7 +194,8 @@ static int take_long(struct rw_collector *c, struct turn *turn, size_t index,
     const int rc = turn->is_at_end ? RW_OK : begin_turn(c, turn, t, rw_collect_long_read(c));
     if (rc)
         return rc;
-    t->at.form = rw_collect_judge(t->at.form, unread(c, turn), false);
+    t->at.form =
+        rw_collect_judge(t->at.form, unread(c, turn), false, rw_collect_is_declared_text(c, t));
     if (taken->waits_for_piece && t->at.is_rotated)
         add_successors(c, turn, index);
     if (turn->n > 1 || unread(c, turn).n > RW_COLLECT_READ_BYTES)
@@ -229,10 +230,21 @@ static bool skip_hole(struct rw_collector *c, struct turn *turn)
 static void refuse(struct rw_collector *c, struct turn *turn)
 {
     struct rw_collect_trail *t = turn->parts->trail;
+    const char *advice = rw_collect_is_tar(unread(c, turn)) ? " (a tar archive)"
+                         : t->at.form == RW_COLLECT_BINARY
+                             ? "; if it is a text log, name it with --text"
+                             : "";
     advance(c, turn, unread(c, turn).n); /* so that other content is noticed */
     t->at.is_finished = t->content.ending != NULL;
-    rw_collect_tell(c, "%s is not read: %s", t->log->label, rw_collect_refusal(t->at.form));
+    rw_collect_tell(c, "%s is not read: %s%s", t->path, rw_collect_refusal(t->at.form), advice);
     c->has_skipped = true;
+}
+
+static void rewind_trail(struct rw_collect_trail *t)
+{
+    t->at.form = RW_COLLECT_UNJUDGED;
+    t->at.is_finished = false;
+    rw_collect_mark_move(&t->at.mark, 0, rw_slice("", 0));
 }
 
 /* It was refused, and has grown. False: the judgement stands. */
@@ -240,9 +252,37 @@ static bool judge_again(struct rw_collect_trail *t)
 {
     if (t->at.form != RW_COLLECT_BINARY || t->at.mark.position >= RW_COLLECT_JUDGED_BYTES)
         return false;
-    t->at.form = RW_COLLECT_UNJUDGED;
-    rw_collect_mark_move(&t->at.mark, 0, rw_slice("", 0));
+    rewind_trail(t);
     return true;
+}
+
+/* An earlier process has rejected it as binary, perhaps by an older rule or without --text. */
+static int check_form(struct rw_collector *c, struct rw_collect_trail *t)
+{
+    const bool is_declared = rw_collect_is_declared_text(c, t);
+    rw_buf_clear(&c->bytes);
+    int rc = rw_collect_open(c, t);
+    if (!rc)
+        rc = rw_collect_content_read(&t->content, 0, RW_COLLECT_READ_BYTES, &c->bytes);
+    if (rc)
+        return rc;
+    const size_t hole = rw_collect_hole(RW_COLLECT_UNJUDGED, rw_slice(c->bytes.p, c->bytes.n));
+    const enum rw_collect_form form = rw_collect_judge(
+        RW_COLLECT_UNJUDGED, rw_slice(c->bytes.p + hole, c->bytes.n - hole), true, is_declared);
+    if (form == RW_COLLECT_WITH_LF || (is_declared && rw_collect_is_text(form)))
+        rewind_trail(t);
+    return RW_OK;
+}
+
+static const struct rw_collect_trail *newest_with_content(const struct rw_collector *c,
+                                                          size_t index)
+{
+    const struct rw_collect_trail *newest = c->trails[index];
+    for (size_t i = index + 1; i < c->n_trails && is_same_log(newest, c->trails[i]); i++)
+        if (is_readable(c->trails[i]) && c->trails[i]->at.file.size > 0 &&
+            !rw_collect_ending_of(c->trails[i]->path))
+            newest = c->trails[i];
+    return newest;
 }
 
 /* *ret_has_more: it may have more to take right now. */
@@ -260,6 +300,8 @@ static int take_turn(struct rw_collector *c, size_t index, bool *ret_has_more, b
         *ret_has_more = judge_again(t);
         return RW_OK;
     }
+    if (!t->is_zone_checked)
+        rw_collect_check_zone(c, t, newest_with_content(c, index), unread(c, &turn));
     if (!t->log->has_context) {
         t->log->has_context = *ret_has_more = true;
         restore_context(c, t);
@@ -267,7 +309,8 @@ static int take_turn(struct rw_collector *c, size_t index, bool *ret_has_more, b
     }
     if ((*ret_has_more = skip_hole(c, &turn)))
         return RW_OK;
-    t->at.form = rw_collect_judge(t->at.form, unread(c, &turn), rw_collect_is_quiet(c, t));
+    t->at.form = rw_collect_judge(t->at.form, unread(c, &turn), rw_collect_is_quiet(c, t),
+                                  rw_collect_is_declared_text(c, t));
     if (!rw_collect_is_text(t->at.form)) {
         refuse(c, &turn);
         return RW_OK;
@@ -337,6 +380,9 @@ static void read_trail(struct rw_collector *c, size_t index)
 {
     struct rw_collect_trail *t = c->trails[index];
     bool has_more = false, has_rest = false;
+    if (!t->is_form_checked)
+        t->is_form_checked =
+            t->at.form != RW_COLLECT_BINARY || t->is_history || check_form(c, t) == RW_OK;
     if (t->at.is_finished) {
         t->due_ms = 0;
         if (t->is_gone)

@@ -2,7 +2,7 @@
  * Looks for a log's rotated files where no operand leads: under an unusual name in its folder, or
  * in a folder below or beside that one. What may be one becomes a stray trail, which is read only
  * if it proves to be a sequel, or lies beside one in logrotate's "olddir". Others are named at
- * most.
+ * most. An excluded file is read only as a sequel.
  */
 #include <fcntl.h>
 #include "cli/collect/collect.h"
@@ -71,7 +71,6 @@ static void try_file(struct search *s, const char *folder, const struct dirent *
     const bool is_candidate = may_be_rotated(s, folder, e->d_name);
     if (!(is_candidate || rw_collect_misses_inode(s->c, e->d_ino)) ||
         rw_path_join(&path, folder, e->d_name, NULL) ||
-        rw_collect_is_barred(s->c, s->log, path.s) ||
         rw_collect_stat(AT_FDCWD, path.s, &file, &device))
         return;
     struct rw_collect_trail *t = rw_collect_find_trail(s->c, path.s, &file, device);
@@ -88,14 +87,14 @@ static void try_file(struct search *s, const char *folder, const struct dirent *
         t->may_be_missed |= rw_collect_may_be_later(file.changed_ns, s->wish.missed_ns);
 }
 
-static DIR *open_folder(const struct search *s, const char *path)
+static DIR *open_folder(const char *path)
 {
-    return rw_collect_is_barred(s->c, s->log, path) ? NULL : opendir(*path ? path : "/");
+    return opendir(*path ? path : "/");
 }
 
 static void try_folder(struct search *s, const char *path)
 {
-    DIR *folder = s->folders++ < FOLDERS_MAX ? open_folder(s, path) : NULL;
+    DIR *folder = s->folders++ < FOLDERS_MAX ? open_folder(path) : NULL;
     for (const struct dirent *e; folder && (e = readdir(folder));)
         if (e->d_type == DT_REG || e->d_type == DT_UNKNOWN)
             try_file(s, path, e);
@@ -106,7 +105,7 @@ static void try_folder(struct search *s, const char *path)
 static void try_folders_in(struct search *s, const char *path)
 {
     struct rw_path inner;
-    DIR *folder = open_folder(s, path);
+    DIR *folder = open_folder(path);
     for (const struct dirent *e; folder && (e = readdir(folder));)
         if (e->d_type != DT_REG && e->d_name[0] != '.' &&
             rw_path_join(&inner, path, e->d_name, NULL) == RW_OK &&
@@ -153,16 +152,15 @@ static bool is_followed_stray(const struct rw_collect_trail *t)
 struct rw_collect_log *rw_collect_owner_of_stray(struct rw_collector *c,
                                                  const struct rw_collect_trail *t)
 {
-    char origins[RW_COLLECT_ORIGINS][RW_COLLECT_NAME];
-    const int n = t->may_be_missed ? rw_collect_origins(rw_collect_name_of(t->path), origins) : 0;
-    for (size_t i = 0; i < c->n_trails && n > 0; i++) {
+    if (!t->may_be_missed || rw_collect_is_barred(c, t->log, t->path))
+        return NULL;
+    for (size_t i = 0; i < c->n_trails; i++) {
         const struct rw_collect_trail *other = c->trails[i];
-        if (!is_followed_stray(other) || rw_collect_is_unproven(other) ||
-            !rw_str_eq(rw_collect_folder_of(other->path), rw_collect_folder_of(t->path)))
-            continue;
-        for (int k = 0; k < n; k++)
-            if (rw_str_is(rw_collect_name_of(other->log->path), origins[k]))
-                return other->log;
+        if (is_followed_stray(other) && !rw_collect_is_unproven(other) &&
+            rw_str_eq(rw_collect_folder_of(other->path), rw_collect_folder_of(t->path)) &&
+            rw_collect_is_rotated_name(rw_collect_name_of(other->log->path),
+                                       rw_collect_name_of(t->path)))
+            return other->log;
     }
     return NULL;
 }
@@ -191,7 +189,12 @@ static const struct rw_collect_log *suspected_owner(const struct rw_collector *c
 void rw_collect_drop_stray(struct rw_collector *c, struct rw_collect_trail *t)
 {
     const struct rw_collect_log *log = t->may_be_missed ? suspected_owner(c, t) : NULL;
-    if (log) {
+    if (rw_collect_is_barred(c, t->log, t->path)) {
+        if (t->may_be_missed && rw_collect_is_rotated_name(rw_collect_name_of(t->log->path),
+                                                           rw_collect_name_of(t->path)))
+            rw_collect_tell(c, "%s is excluded, but may have lines of %s that were never read",
+                            t->path, t->log->label);
+    } else if (log) {
         c->has_skipped = true;
         c->files_lost += rw_collect_tell(
             c,

@@ -141,8 +141,8 @@ static void a_copy_is_held_back_and_then_goes_on_at_the_mark(void **state)
         generate(&w, seed);
         expect(&w, RW_COLLECT_WAITS, RW_COLLECT_IS_COPY);
         lose_original(&w);
-        const bool is_sure =
-            w.keeps_stem || w.is_compressed || w.old.mark.position >= RW_COLLECT_MARK_BYTES;
+        const bool is_sure = w.keeps_stem || w.is_compressed || strpbrk(w.path, "0123") ||
+                             w.old.mark.position >= RW_COLLECT_MARK_BYTES;
         const struct rw_collect_verdict v =
             expect(&w, RW_COLLECT_IS_SEQUEL, is_sure ? RW_COLLECT_IS_SEQUEL : RW_COLLECT_IS_ALIKE);
         assert_true(rw_collect_mark_is(&v.mark, &w.old.mark));
@@ -193,12 +193,28 @@ static void an_unnamed_log_that_has_grown_alongside_is_no_sequel(void **state)
     }
 }
 
+static void a_second_workers_log_with_the_same_banner_is_read_whole(void **state)
+{
+    struct world w;
+    (void)state;
+    generate(&w, 0);
+    w.old.mark = mark_at(&w.old_text, 2 * LINE_BYTES);
+    snprintf(w.path, sizeof(w.path), "/var/shop/worker-1.log");
+    w.old.path = w.old.log = w.path;
+    w.found.path = w.found.log = "/var/shop/worker-2.log";
+    w.found.file.changed_ns = w.found.file.born_ns;
+    w.found.is_rotated = false;
+    lose_original(&w);
+    expect(&w, RW_COLLECT_IS_ALIKE, RW_COLLECT_IS_ALIKE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_compressed_form_of_a_file_with_a_preserved_time_is_a_copy),
         cmocka_unit_test(a_copy_is_held_back_and_then_goes_on_at_the_mark),
         cmocka_unit_test(a_copy_that_lacks_the_last_write_has_nothing_to_read),
+        cmocka_unit_test(a_second_workers_log_with_the_same_banner_is_read_whole),
         cmocka_unit_test(a_later_file_with_the_same_first_line_is_new),
         cmocka_unit_test(an_unnamed_log_that_has_grown_alongside_is_no_sequel)};
     return cmocka_run_group_tests(tests, NULL, NULL);
