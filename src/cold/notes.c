@@ -62,6 +62,19 @@ static int64_t highest_stamp(const struct rw_cold_listing *l, struct rw_uuid top
     return stamp;
 }
 
+/* A source may have continued after a drill, and trimmed offsets at which its successor has other
+ * records. So the search ends with the newest topic that has objects. */
+int64_t rw_cold_restored_start(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+{
+    struct rw_uuid id = s->topic_id;
+    int64_t start = rw_cold_certain_start(l, id);
+    for (size_t i = s->sources->n; i > 0 && highest_stamp(l, id) < 0; i--) {
+        id = s->sources->ids[i - 1];
+        start = rw_max(start, rw_cold_certain_start(l, id));
+    }
+    return start;
+}
+
 /* Its stamp lies above those of the former owner's objects. */
 static int add_claim(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
                      struct rw_cold_name claim, struct rw_cold_listing *due)
@@ -75,14 +88,21 @@ static int add_claim(const struct rw_cold_listing *l, const struct rw_cold_surve
                                                                  : RW_OK;
 }
 
-static bool is_start_due(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
+/* 0: none. A new leader repeats the note that it agrees with, before its own objects outdate it. */
+static int64_t start_to_note(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s)
 {
-    int64_t noted = 0;
-    for (size_t i = 0; i < l->n && l->names[i].from == 0; i++)
-        if (l->names[i].note == RW_COLD_START && l->names[i].to <= s->end &&
-            rw_uuid_eq(l->names[i].topic_id, s->topic_id))
-            noted = rw_max(noted, l->names[i].to);
-    return s->removable > noted;
+    int64_t noted = 0, due = s->removable;
+    for (size_t i = 0; i < l->n && l->names[i].from == 0; i++) {
+        const struct rw_cold_name *note = &l->names[i];
+        if (note->note != RW_COLD_START || note->to > s->end ||
+            !rw_uuid_eq(note->topic_id, s->topic_id))
+            continue;
+        if (note->epoch >= s->leader_epoch)
+            noted = rw_max(noted, note->to);
+        else if (note->to <= s->start)
+            due = rw_max(due, note->to);
+    }
+    return due > noted ? due : 0;
 }
 
 /* A start behind the log's end is of a history that was given up. */
@@ -92,7 +112,7 @@ static bool is_spent(const struct rw_cold_listing *l, const struct rw_cold_surve
     if (!rw_uuid_eq(note->topic_id, s->topic_id))
         return s->takes_over && highest_stamp(l, note->topic_id) < 0;
     return note->note == RW_COLD_START && rw_cold_stamp(note) <= s->stamp &&
-           (note->to < new_start || note->to > s->end);
+           (note->to <= new_start || note->to > s->end);
 }
 
 int rw_cold_notes_plan(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s,
@@ -112,7 +132,7 @@ int rw_cold_notes_plan(const struct rw_cold_listing *l, const struct rw_cold_sur
     }
     const struct rw_cold_name start = {.topic_id = s->topic_id,
                                        .partition = partition,
-                                       .to = is_start_due(l, s) ? s->removable : 0,
+                                       .to = start_to_note(l, s),
                                        .epoch = s->leader_epoch,
                                        .random = rw_cold_stamped(s->stamp, 0),
                                        .note = RW_COLD_START};

@@ -20,6 +20,8 @@ bool rw_cold_is_claimed_by_other(const struct rw_cold_listing *l, struct rw_uuid
 int64_t rw_cold_deleted_below(const struct rw_cold_listing *l);
 /* The same, as far as that is sure to hold for the records that the topic's objects still have. */
 int64_t rw_cold_certain_start(const struct rw_cold_listing *l, struct rw_uuid topic_id);
+/* The same for an empty log, which begins with its own objects or those of its sources. */
+int64_t rw_cold_restored_start(const struct rw_cold_listing *l, const struct rw_cold_surveyor *s);
 
 /* Adds the notes that the surveyor has to put before it removes anything to `due`, and those that
  * it may remove afterwards to `garbage`. RW_E_NOMEM. */

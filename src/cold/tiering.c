@@ -129,9 +129,11 @@ static void apply_event(struct rw_tiering *m, const struct rw_tiering_event *e,
 /* ---- what follows ---- */
 
 /* The start that calls for a survey. One within an object is noted too, for the case that all
- * replicas are lost, but not as often as a client may move it. */
+ * replicas are lost, but not as often as retention may move it. */
 static int64_t start_to_survey(const struct rw_tiering *m, const struct rw_tiering_facts *f)
 {
+    if (f->is_note_awaited && f->trimmed > m->noted)
+        return m->noted + 1;
     const bool may_note = m->garbage_to < INT64_MAX && f->now_us >= m->note_us;
     return may_note && f->trimmed < m->garbage_to ? m->noted + 1 : m->garbage_to;
 }
@@ -144,7 +146,7 @@ static enum rw_tiering_action lead(const struct rw_tiering *m, const struct rw_t
     const bool may_upload = f->is_upload_due && m->has_surveyed && !m->is_unsure;
     const bool wants_survey =
         (has_expired || m->has_garbage || f->has_covered_tail || m->is_missing || f->has_hole) &&
-        f->now_us >= m->survey_us;
+        (f->now_us >= m->survey_us || (f->is_note_awaited && f->trimmed > m->noted));
     const bool may_have_to_claim = m->term.taken_over_ms > 0 && !m->term.is_copy;
     const bool needs_survey =
         m->is_unsure ||

@@ -64,6 +64,7 @@ struct rw_tiering_facts {
     bool has_uncopied;     /* committed records that the bucket is not known to have */
     bool has_covered_tail; /* an object has its records now */
     bool awaits_sources;   /* it was restored or lost, and has yet to find where it goes on */
+    bool is_note_awaited;  /* a DeleteRecords waits until the bucket has its start */
     bool is_upload_due, is_catalog_due;
     bool was_never_written;
 };

@@ -1,14 +1,19 @@
 /*
  * DeleteRecords (KIP-107): moves the log start offset; -1 stands for the high watermark. Nothing
  * above the high watermark can be deleted, and topics that are only compacted refuse. The
- * answer waits until the followers have the new log starts, and they are on disk here.
+ * answer waits until the followers have the new log starts, and they are on disk here. For a
+ * tiered partition it also waits for the bucket, from which the records could otherwise return.
  *
  * A row with a range of damage, which is our own, gives that up instead (replica/replicas.h).
  */
+#include "base/order.h"
 #include "broker/api/api.h"
+#include "broker/cold/tier.h"
 #include "broker/partition/fan_out.h"
 #include "broker/partition/shared_start.h"
 #include "broker/replica/replicas.h"
+
+enum { BUCKET_WAIT_MAX_MS = 10000 };
 
 struct delete_item {
     struct rw_fan_item base;
@@ -16,6 +21,7 @@ struct delete_item {
     int64_t offset, low_watermark;
     struct rw_range damage;
     int64_t damaged_offsets;
+    bool is_tiered;
     struct rw_buf why;
     struct rw_waiter waiter;
 };
@@ -129,6 +135,7 @@ static void deletion_on_shard(struct rw_fan *fan, struct rw_fan_item *i)
     i->error = advance_log_start(i->partition, item->offset);
     if (i->error == 0)
         item->low_watermark = rw_shared_start(i->partition);
+    item->is_tiered = i->partition->config.tier.is_enabled;
 }
 
 /* ---- the followers ---- */
@@ -143,6 +150,31 @@ static void wait_for_followers(struct rw_shard *owner, struct rw_fan_leg *leg)
             wait_for_mark(leg, item, RW_MARK_TRIMMED, item->low_watermark);
     }
     item_finished(leg);
+}
+
+/* ---- the bucket ---- */
+
+static void wait_for_bucket(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    leg->pending = 1; /* ours, until every item is in */
+    for (struct rw_fan_item *i = leg->first; i; i = i->next) {
+        struct delete_item *item = RW_CONTAINER(i, struct delete_item, base);
+        if (i->error || !item->is_tiered || !rw_fan_resolve(owner, i))
+            continue;
+        item->waiter.offset = item->low_watermark;
+        item->waiter.wake = mark_reached;
+        i->leg = leg;
+        leg->pending += rw_tier_wait_for_note(i->partition, &item->waiter);
+    }
+    item_finished(leg);
+}
+
+/* The records are deleted all the same, and the leader keeps trying. */
+static void bucket_timed_out(struct rw_shard *owner, struct rw_fan_leg *leg)
+{
+    for (struct rw_fan_item *i = leg->first; i; i = i->next)
+        rw_list_remove(&RW_CONTAINER(i, struct delete_item, base)->waiter.link);
+    rw_fan_leg_done(owner, leg);
 }
 
 /* ---- the answer ---- */
@@ -183,9 +215,27 @@ static void deletion_checkpoint(struct rw_fan *fan)
     rw_checkpoint_starts(fan->req->shard, &d->wait);
 }
 
+static void deletion_replicated(struct rw_fan *fan)
+{
+    const struct rw_delete_records_request *in = fan->req->in;
+    const int64_t wait_ms = fan->given_up ? 0 : rw_min(in->timeout_ms / 2, BUCKET_WAIT_MAX_MS);
+    bool has_tiered = false;
+    for (int s = 0; s < fan->req->shard->broker->n_shards; s++)
+        for (struct rw_fan_item *i = fan->legs[s].first; i; i = i->next)
+            has_tiered |= RW_CONTAINER(i, struct delete_item, base)->is_tiered;
+    if (!has_tiered || wait_ms <= 0) {
+        deletion_checkpoint(fan);
+        return;
+    }
+    fan->run = wait_for_bucket;
+    fan->halt = bucket_timed_out;
+    fan->done = deletion_checkpoint;
+    rw_fan_start(fan, wait_ms * 1000);
+}
+
 static void deletion_done_here(struct rw_fan *fan)
 {
-    start_waiting(fan, wait_for_followers, deletion_checkpoint);
+    start_waiting(fan, wait_for_followers, deletion_replicated);
 }
 
 static void deletion_begin(struct rw_fan *fan)

@@ -350,7 +350,7 @@ static void begin_behind_objects(struct rw_cold_survey *v)
     }
     s.start = rw_max(s.start, proven_start(v));
     if (p->part.end == 0) /* a log from a backup keeps what it has brought */
-        s.start = rw_max(s.start, rw_cold_certain_start(&v->listing, p->topic_id));
+        s.start = rw_max(s.start, rw_cold_restored_start(&v->listing, &s));
     const struct rw_cold_keep all = {s.start, INT64_MAX, p->cold.floor};
     struct rw_cold_seed *seed = rw_zalloc(sizeof(*seed));
     if (!seed || rw_cold_rows_merge(p->rows, found->found, n, all, &seed->rows)) {

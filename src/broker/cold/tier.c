@@ -11,6 +11,7 @@
 #include "broker/cold_state/schemas_keeper.h"
 #include "broker/metadata/view.h"
 #include "broker/partition/troubles.h"
+#include "wire/error.h"
 
 static void step_tier(struct rw_tier *t, struct rw_tiering_event event);
 
@@ -79,6 +80,7 @@ struct rw_tiering_facts rw_tier_facts(struct rw_tier *t)
                             t->tails.least_to <= rw_partition_uncopied(p) &&
                             t->tails.least_to > p->part.start,
         .awaits_sources = rw_partition_awaits_bucket(p),
+        .is_note_awaited = !rw_list_empty(&t->note_waiters),
         .is_upload_due = may_put && (is_segment_due || is_tail_due),
         .is_catalog_due = may_put && t->machine.has_surveyed && rw_catalogs_are_due(t),
         .was_never_written = p->part.end == 0};
@@ -111,6 +113,39 @@ int64_t rw_tier_vouches_behind_gaps(const struct rw_partition *p, int64_t *ret_f
         return 0;
     *ret_from = t->missing_below;
     return rw_partition_uncopied(p);
+}
+
+/* ---- waiting for the note of a start ---- */
+
+bool rw_tier_wait_for_note(struct rw_partition *p, struct rw_waiter *w)
+{
+    struct rw_tier *t = p->cold.tier;
+    if (!t || role_of(t) != RW_TIERING_LEADS)
+        return false;
+    rw_list_push(&t->note_waiters, &w->link);
+    rw_tier_stir(t);
+    return true;
+}
+
+/* Trimming may be what frees a full disk, so it must work while the bucket or the disk fails. */
+static void wake_note_waiters(struct rw_tier *t)
+{
+    const struct rw_tiering *m = &t->machine;
+    struct rw_link waiting, *it;
+    rw_list_init(&waiting);
+    rw_list_push_all(&waiting, &t->note_waiters);
+    while ((it = rw_list_pop(&waiting))) {
+        struct rw_waiter *w = RW_CONTAINER(it, struct rw_waiter, link);
+        const bool leads = t->partition && t->partition->part.role == RW_PART_LEADER;
+        if (leads && m->term.role == RW_TIERING_LEADS && m->noted < w->offset &&
+            !rw_tier_why_barred(t) &&
+            rw_shard_now_us(t->home->shard) >= rw_max(m->retry_us, m->save_us)) {
+            rw_list_push(&t->note_waiters, it);
+            continue;
+        }
+        w->error = leads ? RW_KERR_NONE : RW_KERR_NOT_LEADER_OR_FOLLOWER;
+        w->wake(w);
+    }
 }
 
 /* ---- the step ---- */
@@ -187,6 +222,7 @@ static void step_tier(struct rw_tier *t, struct rw_tiering_event event)
     tell_if_barred(t, &facts);
     const enum rw_tiering_action action = rw_tiering_step(&t->machine, &event, &facts);
     release_segments(t);
+    wake_note_waiters(t);
     switch (action) {
     case RW_TIERING_WAIT:
         break;
@@ -320,6 +356,7 @@ struct rw_tier *rw_tier_of(struct rw_partition *p)
                           .seeded_epoch = -1};
     rw_list_init(&t->stirred);
     rw_list_init(&t->to_ask);
+    rw_list_init(&t->note_waiters);
     rw_list_init(&t->for_log.link);
     rw_list_push(&home->tiers, &t->link);
     rw_shard_hold(p->shard);
@@ -337,6 +374,7 @@ static void detach(struct rw_tier *t)
     rw_list_remove(&t->link);
     rw_list_remove(&t->stirred);
     rw_list_remove(&t->to_ask);
+    wake_note_waiters(t);
 }
 
 void rw_tier_retire(struct rw_tier *t)

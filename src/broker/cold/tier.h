@@ -44,6 +44,9 @@ struct rw_tier_standing {
 
 /* False: it is not tiered, or does not lead. */
 bool rw_tier_standing(struct rw_partition *p, struct rw_tier_standing *ret_standing);
+/* Wakes w when the bucket has a log start offset of at least w->offset, or has failed, or with an
+ * error when the leadership ends. False: there is nothing to wait for. */
+bool rw_tier_wait_for_note(struct rw_partition *p, struct rw_waiter *w);
 /* Objects that it puts now get this stamp. */
 int64_t rw_tier_stamp(const struct rw_partition *p);
 /* Followers may count on its rows below this offset. */

@@ -66,6 +66,7 @@ struct rw_tier {
         uint32_t file_crc, edition;
     } saved;
     /* A leader's. */
+    struct rw_link note_waiters; /* rw_tier_wait_for_note() */
     struct rw_cold_survey *survey;
     struct rw_cold_upload *upload;
     struct rw_cold_catalog *catalog;

@@ -243,6 +243,23 @@ static void a_start_is_noted_when_it_has_moved(void **state)
     rw_cold_listing_deinit(&garbage);
 }
 
+static void a_new_leader_repeats_the_start_that_it_agrees_with(void **state)
+{
+    (void)state;
+    struct rw_cold_listing due = {0}, garbage = {0};
+    list_note(own, RW_COLD_START, 15, 1);
+    surveyor.end = 40;
+    surveyor.leader_epoch = 1;
+    surveyor.removable = 0;
+    for (surveyor.start = 14; surveyor.start <= 15; surveyor.start++) {
+        assert_int_equal(due.n, 0);
+        assert_int_equal(rw_cold_notes_plan(&listing, &surveyor, 0, 0, &due, &garbage), RW_OK);
+    }
+    assert_true(due.n == 1 && due.names->to == 15 && due.names->epoch == 1 && garbage.n == 1);
+    rw_cold_listing_deinit(&due);
+    rw_cold_listing_deinit(&garbage);
+}
+
 static void a_start_hides_no_records_of_a_later_leader(void **state)
 {
     (void)state;
@@ -406,6 +423,7 @@ int main(void)
         TEST(a_hole_gets_the_latest_objects_and_gaps_are_told),
         TEST(a_note_is_no_object_and_a_foreign_file_is_not_garbled),
         TEST(a_start_is_noted_when_it_has_moved),
+        TEST(a_new_leader_repeats_the_start_that_it_agrees_with),
         TEST(a_start_hides_no_records_of_a_later_leader),
         TEST(a_start_within_an_object_is_noted_now_and_then),
         TEST(what_a_new_owner_has_put_outranks_later_epochs_of_the_old_one),
