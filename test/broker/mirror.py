@@ -321,7 +321,7 @@ def _():
     joined = old.ask("ConsumerGroupHeartbeat", 1, **enter("g", "m", "t"))
     assert joined["assignment"]["topic_partitions"], joined
     promote(new, "t", "--wait", "2s", status=1)
-    new.configure("other", max_message_bytes=5000)
+    new.configure("other", max_message_bytes=5000, rollway_restore_pending=5000)
     mirror.says("opened without a promotion")
     promote(new, "other", "--wait", "0", status=1)
     promote(new, "--force", status=7)

@@ -15,7 +15,7 @@ from kit import spawn, text_of, write_file
 from kit.bucket import NAME, Bucket, refusal
 from kit.group_requests import commit
 from kit.kwire import batch
-from kit.requests import OF_TOPIC
+from kit.requests import DELETE, OF_TOPIC
 from kit.secured import Secured
 from kit.txn_requests import Producer
 
@@ -433,7 +433,7 @@ def _():
         try:
             for topic in ["plain", "masked"] * 25:
                 b.configure(topic, max_message_bytes=0, rollway_restore_pending="inherited")
-                b.configure(topic, max_message_bytes=100000)
+                b.alter(OF_TOPIC, topic, ("rollway.restore.pending", DELETE, None))
         finally:
             has_ended = True
         list(writers)

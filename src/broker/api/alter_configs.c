@@ -11,6 +11,7 @@
 #include "broker/api/logger_levels.h"
 #include "broker/api/new_stores.h"
 #include "broker/authorization/rights.h"
+#include "broker/controller_link/closed_topics.h"
 #include "broker/controller_link/own_keys.h"
 #include "config/hidden.h"
 #include "meta/decide.h"
@@ -239,6 +240,8 @@ static void alter_unless_refused(struct rw_request *req, struct rw_str refusal)
 {
     if (refusal.n >= 0)
         refuse_all(req, refusal);
+    else if (rw_closed_topics_rewrite(rw_api_meta(req), req->in, &req->arena) < 0)
+        rw_api_no_memory(req);
     else
         alter(req, req->in);
 }
@@ -301,9 +304,12 @@ static bool make_incremental(struct rw_request *req,
 
 static void replace_unless_refused(struct rw_request *req, struct rw_str refusal)
 {
+    const int rewritten = rw_closed_topics_rewrite(rw_api_meta(req), req->state, &req->arena);
     if (refusal.n >= 0)
         refuse_all(req, refusal);
-    else if (rw_own_keys_travel_apart(req->shard))
+    else if (rewritten < 0)
+        rw_api_no_memory(req);
+    else if (rewritten || rw_own_keys_travel_apart(req->shard))
         alter(req, req->state);
     else
         rw_api_forward(req, RW_API_NO_TIMEOUT_MS, rw_api_end_whole);
