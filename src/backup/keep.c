@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include "backup/generations.h"
 #include "base/datetime.h"
+#include "meta/schemas.h"
 
 enum { DAY_MS = 86400000, DAYS_FROM_MONDAY_TO_1970 = 3 };
 
@@ -48,6 +49,15 @@ static bool is_same_life(const struct rw_backup *a, const struct rw_backup *b)
     return false;
 }
 
+/* The schemas that one user could see do not succeed the registry's whole topic. */
+static bool has_successor(const struct rw_backup *next, const char *fact)
+{
+    if (rw_str_is(topic_of(fact), RW_SCHEMAS_TOPIC) &&
+        rw_generation_leaves_out(next, RW_LEFT_OUT_SCHEMAS))
+        return has_topic_id(next, fact);
+    return find_namesake(next, fact);
+}
+
 /* `later` may be `next`. */
 static bool accounts_for_topics(const struct rw_backup *old, const struct rw_backup *next,
                                 const struct rw_backup *later)
@@ -57,7 +67,7 @@ static bool accounts_for_topics(const struct rw_backup *old, const struct rw_bac
         return !rw_generation_may_miss(later, RW_STR_NULL);
     const bool is_successor = later == next || is_same_life(old, later);
     for (size_t at = 0; (fact = rw_backup_next_fact(old, RW_FACT_TOPIC, &at));)
-        if (!find_namesake(next, fact) && !has_topic_id(later, fact) &&
+        if (!has_successor(next, fact) && !has_topic_id(later, fact) &&
             (!is_successor || rw_generation_may_miss(later, topic_of(fact))))
             return false;
     return true;

@@ -276,7 +276,7 @@ def _():
     same({"b": 1}, json.loads(b.rollway("consume", "t.old", "-e", "--decode")))
 
 
-@scenario("a backup says when it may not see the schemas; export and import take Alter")
+@scenario("a backup has the schemas that its user may see; export and import take Alter")
 def _():
     b = Secured("rollway.http.schemas=on")
     register(b, "t-value", record("a"), basic("admin"))
@@ -284,6 +284,17 @@ def _():
     b.allow(*(f"allow ANONYMOUS {right}" for right in (
         "all topic t", "describe cluster", "describe-configs cluster")))
     says(b, 0, "the schemas, if there are any", "cluster", "backup", here("limited"))
+    new = broker()
+    new.rollway("cluster", "restore", here("limited"), "-y", "--no-acls")
+    b.rollway("log", "restore", here("limited"), here("node"))
+    for restored in new, Broker(data=here("node")):
+        same(b.rollway("schema", "show", "t-value"), restored.rollway("schema", "show", "t-value"))
+    register(b, "hidden", record("b"), basic("admin"))
+    b.write("t", [framed(1), framed(99)])
+    says(b, 0, "may not describe", "cluster", "backup", here("limited"))
+    b.write("t", [framed(2)])
+    for _ in range(2):
+        says(b, 7, "needed to decode t-0", "cluster", "backup", here("limited"))
     says(b, 4, "Alter on the cluster", "schema", "export")
     same(401, ask(b, "POST /schemas/import", record()))
 

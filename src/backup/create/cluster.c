@@ -151,6 +151,7 @@ int rw_cluster_copy_all(struct rw_cluster_copy *c)
     rc = rc ? rc : rw_cluster_copy_topics(c, &list);
     rc = rc ? rc : rw_cluster_copy_other_settings(c, &list);
     rc = rc ? rc : rw_cluster_copy_rights(c, &list);
+    rc = rc || !c->skips_schemas ? rc : rw_cluster_copy_visible_schemas(c, &list);
     rc = rc ? rc : write_metadata(c, &list);
     c->arena = NULL;
     rw_arena_deinit(&arena);

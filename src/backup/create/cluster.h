@@ -53,6 +53,7 @@ struct rw_cluster_copy {
     bool reports_loss;                /* the cluster has lost records, and that was not accepted */
     size_t n_faults;                  /* partitions that it lacks, or has an older copy of */
     bool has_waited;                  /* for an election, in vain */
+    bool lacks_schemas;               /* that its records need */
     bool has_met_restore;
     bool is_kafka; /* as far as the settings that were read show */
 };
@@ -97,6 +98,13 @@ void rw_cluster_copy_tell_missing(const struct rw_cluster_copy *c);
 
 /* topics.c. Stores the logs of all topics, and adds their metadata to the list. */
 RW_MUST int rw_cluster_copy_topics(struct rw_cluster_copy *c, struct rw_meta_records *list);
+/* Adds a topic of the schema registry that consists of these batches. */
+RW_MUST int rw_cluster_copy_enter_schemas(struct rw_cluster_copy *c, struct rw_slice batches,
+                                          struct rw_meta_records *list);
+
+/* visible_schemas.c. For c->skips_schemas, after the topics and the rights. */
+RW_MUST int rw_cluster_copy_visible_schemas(struct rw_cluster_copy *c,
+                                            struct rw_meta_records *list);
 
 /* pieces.c. Where that task will probably begin to read. */
 int64_t rw_taken_log_first_read(const struct rw_cluster_copy *c, const struct rw_taken_log *taken,
@@ -110,6 +118,9 @@ RW_MUST int rw_taken_log_fail(struct rw_cluster_copy *c, struct rw_taken_log *ta
 RW_MUST int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken);
 /* Adds a log of `before` to `now`. */
 RW_MUST int rw_cluster_copy_keep(struct rw_cluster_copy *c, const struct rw_backup_log *old);
+/* Stores the batches as that log, adds it to `now`, and releases it. */
+RW_MUST int rw_taken_log_store(struct rw_cluster_copy *c, struct rw_taken_log *taken,
+                               struct rw_slice batches);
 /* Stores the metadata log that lies in the stage. */
 RW_MUST int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir);
 
@@ -124,7 +135,7 @@ RW_MUST int rw_cluster_copy_other_settings(struct rw_cluster_copy *c, struct rw_
 RW_MUST int rw_cluster_copy_describe(struct rw_cluster_copy *c, struct rw_source *s);
 /* ACLs and quotas. */
 RW_MUST int rw_cluster_copy_rights(struct rw_cluster_copy *c, struct rw_meta_records *list);
-/* Sets c->skips_alerts and c->skips_schemas, with a remark the first time. */
+/* Sets c->skips_alerts, with a remark the first time, and c->skips_schemas. */
 RW_MUST int rw_cluster_copy_check_reserved(struct rw_cluster_copy *c, struct rw_arena *arena);
 /* Writes them into the stage, encrypted, if there are any and they can be had. */
 RW_MUST int rw_cluster_copy_users(struct rw_cluster_copy *c, bool *ret_is_written);

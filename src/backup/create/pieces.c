@@ -352,10 +352,11 @@ static int enter_old(struct rw_cluster_copy *c, struct rw_taken_log *taken)
     taken->log.epoch = old->epoch;
     const int rc = rw_cluster_copy_keep(c, old);
     return rc ? rc
-              : rw_cluster_copy_remark(
-                    c, RW_FACT_LEFT_OUT,
-                    "the present %s, which %s; its last copy up to offset %" PRId64 " is kept",
-                    name, taken->fault, old->end);
+              : rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                                       RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_WHICH
+                                                           "%s; its last copy up to offset %" PRId64
+                                                           " is kept",
+                                       name, taken->fault, old->end);
 }
 
 static int enter_new(struct rw_cluster_copy *c, struct rw_taken_log *taken)
@@ -382,34 +383,36 @@ int rw_taken_log_enter(struct rw_cluster_copy *c, struct rw_taken_log *taken)
     return taken->fault ? enter_old(c, taken) : taken->log.end > 0 ? enter_new(c, taken) : RW_OK;
 }
 
-static int store_metadata(struct taking *k)
+int rw_taken_log_store(struct rw_cluster_copy *c, struct rw_taken_log *taken,
+                       struct rw_slice batches)
 {
-    struct rw_metalog m;
-    struct rw_buf all = {0};
+    struct rw_log_fetch f = {.copy = c, .taken = taken};
+    struct rw_fetch_cursor cursor = {.left = batches};
     struct rw_fetched_batch b;
-    int rc = rw_metalog_inspect(&m, k->copy->files->env, k->copy->stage.s, &all);
-    (void)rw_metalog_close(&m); /* read-only: nothing to lose */
-    struct rw_fetch_cursor cursor = {.left = rw_slice(all.p, all.n)};
+    struct taking k;
+    int rc = begin_taking(&k, &f, c->files, c->pieces[0], c->admin->err);
     while (!rc && (rc = rw_fetch_cursor_next(&cursor, &b)) == 1)
-        rc = store_batch(k, &b);
-    rw_buf_deinit(&all);
-    return rc ? rw_cluster_copy_cannot_write(k->copy, rc) : RW_OK;
+        rc = store_batch(&k, &b);
+    if (!rc)
+        rc = f.failure = rw_piece_writer_flush(&k.writer);
+    end_taking(&k);
+    rc = rc ? rw_cluster_copy_cannot_write(c, rc) : enter_new(c, taken);
+    rw_backup_log_deinit(&taken->log);
+    return f.failure ? tell_failure(c, &f) : rc;
 }
 
 int rw_cluster_copy_metadata(struct rw_cluster_copy *c, const char *dir)
 {
     struct rw_taken_log taken = {.log.name = RW_BACKUP_METADATA_LOG};
-    struct rw_log_fetch f = {.copy = c, .taken = &taken};
-    struct taking k;
+    struct rw_metalog m;
+    struct rw_buf all = {0};
     int rc = rw_log_dir_topic_id(c->files->env, dir, &taken.log.topic_id);
     if (rc && rc != RW_E_NOT_FOUND)
         return rw_cluster_copy_cannot_write(c, rc);
-    rc = begin_taking(&k, &f, c->files, c->pieces[0], c->admin->err);
-    rc = rc ? rc : store_metadata(&k);
-    if (!rc)
-        rc = f.failure = rw_piece_writer_flush(&k.writer);
-    end_taking(&k);
-    rc = rc ? rc : enter_new(c, &taken);
-    rw_backup_log_deinit(&taken.log);
-    return f.failure ? tell_failure(c, &f) : rc;
+    rc = rw_metalog_inspect(&m, c->files->env, c->stage.s, &all);
+    (void)rw_metalog_close(&m); /* read-only: nothing to lose */
+    rc = rc ? rw_cluster_copy_cannot_write(c, rc)
+            : rw_taken_log_store(c, &taken, rw_slice(all.p, all.n));
+    rw_buf_deinit(&all);
+    return rc;
 }

@@ -4,6 +4,7 @@
 
 #include "backup/ask.h"
 #include "log/checkpoint.h"
+#include "meta/schemas.h"
 #include "tls/seal.h"
 
 int rw_cluster_copy_describe(struct rw_cluster_copy *c, struct rw_source *s)
@@ -54,8 +55,9 @@ static bool add_quota(struct rw_meta_records *list, const struct rw_saved_quota 
 
 int rw_cluster_copy_check_reserved(struct rw_cluster_copy *c, struct rw_arena *arena)
 {
-    struct rw_source s = {.arena = arena, .copied = RW_STATE(ALERT_RULES) | RW_STATE(SCHEMAS)};
-    const int rc = rw_cluster_copy_describe(c, &s);
+    struct rw_source s = {.arena = arena, .copied = RW_STATE(ALERT_RULES)};
+    int rc = rw_cluster_copy_describe(c, &s);
+    rc = rc ? rc : rw_source_probe_topic(&s, RW_STATE_SCHEMAS, RW_SCHEMAS_TOPIC, &(bool){true});
     c->skips_alerts |= s.outcomes[RW_STATE_ALERT_RULES] == RW_STATE_DENIED;
     c->skips_schemas |= s.outcomes[RW_STATE_SCHEMAS] == RW_STATE_DENIED;
     return rc;

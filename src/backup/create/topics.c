@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include "admin/settings.h"
+#include "backup/kafka.h"
 #include "backup/piece_reader.h"
 #include "backup/schemas/stored.h"
 #include "base/assert.h"
@@ -369,10 +370,36 @@ static int enter_earlier(struct topics *all, const char *name, struct rw_meta_re
     const struct rw_meta_topic *was = fact ? rw_meta_topic(&all->earlier, rw_str(name)) : NULL;
     if ((was && (!add_earlier(c, name, was, list) ||
                  rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, "%s %s", name, fact))) ||
-        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT, "the present %s, which is being restored%s",
-                               name, was ? "; its earlier copy is kept" : ""))
+        rw_cluster_copy_remark(c, RW_FACT_LEFT_OUT,
+                               RW_LEFT_OUT_PRESENT "%s" RW_LEFT_OUT_RESTORING "%s", name,
+                               was ? "; its earlier copy is kept" : ""))
         return rw_client_no_memory(c->admin->err);
     return RW_OK;
+}
+
+/* Its offsets are not those of the cluster's topic, so its id must differ too. */
+int rw_cluster_copy_enter_schemas(struct rw_cluster_copy *c, struct rw_slice batches,
+                                  struct rw_meta_records *list)
+{
+    static const char *const settings[][2] = {{"cleanup.policy", "compact"},
+                                              {"max.message.bytes", "16777216"},
+                                              {RW_SCHEMAS_MARK, "true"}};
+    const struct rw_topic *real = rw_cluster_topic(c->admin->cluster, RW_SCHEMAS_TOPIC);
+    char text[RW_UUID_TEXT_SIZE];
+    rw_uuid_format(real ? real->id : (struct rw_uuid){0}, text);
+    const struct rw_uuid id =
+        rw_source_topic_id(c->admin->cluster->cluster_id, text, (struct rw_uuid){0});
+    struct rw_taken_log taken = {
+        .log = {RW_BACKUP_SCHEMAS_LOG, .topic_id = id, .is_compacted = true}};
+    bool is_added = add_topic(list, RW_SCHEMAS_TOPIC, id) && add_partition(list, id, 0, 1);
+    for (size_t i = 0; is_added && i < RW_COUNT(settings); i++)
+        is_added = add_setting(list, RW_SCHEMAS_TOPIC, id,
+                               (struct rw_pair){rw_str(settings[i][0]), rw_str(settings[i][1])});
+    rw_uuid_format(id, text);
+    if (!is_added ||
+        rw_backup_add_fact(&c->now.manifest, RW_FACT_TOPIC, RW_SCHEMAS_TOPIC " %s 1", text))
+        return rw_client_no_memory(c->admin->err);
+    return rw_taken_log_store(c, &taken, batches);
 }
 
 /* A restore by 0.4.0 only closes its topic, as an operator may. */

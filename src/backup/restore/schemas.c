@@ -99,10 +99,13 @@ static void leave_topic_out(struct rw_saved_cluster *s)
             s->topics[s->n_topics++] = s->topics[i];
 }
 
-/* It then knows all ids that it has given. If there was none yet, any other topic's id tells. */
+/* It then knows all ids that it has given. If the backup lacks its id, any other topic's id tells.
+ */
 static bool has_registry_lived_on(const struct rw_restore *r)
 {
     const struct rw_meta_topic *registrys = rw_meta_schemas_topic(&r->source->meta), *was;
+    if (rw_generation_leaves_out(&r->source->generation.manifest, RW_LEFT_OUT_SCHEMAS))
+        registrys = NULL;
     for (size_t at = 0; (was = rw_map_next(&r->source->meta.by_id, &at));) {
         const struct rw_topic *t =
             !registrys || was == registrys ? rw_restore_find_topic(r, was->name) : NULL;

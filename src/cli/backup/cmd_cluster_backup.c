@@ -172,6 +172,11 @@ static int add_generation(struct backup *b)
             "rollway backup list names them",
             "generation %s lacks the present records of %zu partition%s", b->run.now.name.id,
             b->run.n_faults, b->run.n_faults == 1 ? "" : "s");
+    if (!b->run.reports_loss && b->run.lacks_schemas)
+        return rw_cli_fail(
+            cli, RW_EXIT_PARTLY,
+            "allow this user Read and DescribeConfigs on the topic _schemas, by its name",
+            "generation %s lacks schemas that its records need", b->run.now.name.id);
     if (!b->run.reports_loss)
         return RW_EXIT_OK;
     return rw_cli_fail(cli, RW_EXIT_UNHEALTHY,
